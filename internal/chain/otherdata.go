@@ -1,18 +1,21 @@
 package chain
 
 import (
+	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// On returns the program for other data of the same shapes, without compiling. It is to be closed before p is. It panics if p has rows or replicas outside of
-// its chains.
-func (p *Program) On(columns []dataset.Column) *Program {
+// On returns the program for a bundle with the same Code and for its data, without compiling. It is to be closed before p is. It panics if p has rows or
+// replicas outside of its chains.
+func (p *Program) On(b *bundle.Bundle, columns []dataset.Column) *Program {
 	var data [][]byte
 	for _, c := range columns {
 		data = append(data, c.Bytes)
 	}
-	return p.with(data)
+	q := p.with(data)
+	q.bundle = b
+	return q
 }
 
 // Seeded returns the program for chains with another seed. Otherwise as On.

@@ -99,7 +99,7 @@ func (c *command) sampleEach(ctx context.Context, m *Model, flags *runFlags, clu
 	if cluster.url == "" {
 		err = fitAll(fitter.Fit, cfg.Threads())
 	} else {
-		err = c.eachThere(ctx, cluster, fitter, fitAll)
+		err = c.eachThere(ctx, cluster, fitter.Config(), fitAll)
 	}
 	if err != nil {
 		return err

@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/client"
-	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/plan"
 	"github.com/drey-sampler/drey/internal/results"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -22,15 +21,17 @@ const fewestAtOnce, mostAtOnce = 4, 128
 // remoteFitter fits data sets on a cluster, each as a run of its own that is removed once it is fetched. It is safe for concurrent use.
 type remoteFitter struct {
 	conn   *client.Client
-	fitter *local.Fitter // which has the configuration
-	dir    string        // for the runs that are fetched
+	engine string // that was asked for
+	terms  plan.Terms
+	dir    string // for the runs that are fetched
 
-	mu   sync.Mutex // guards tracing, and runs
-	runs int
+	mu     sync.Mutex // guards what follows, and tracing
+	series *plan.Series
+	runs   int
 }
 
 // eachThere calls fitAll with what fits a data set on a cluster, and with how many it is to fit at a time.
-func (c *command) eachThere(ctx context.Context, cluster *clusterFlags, fitter *local.Fitter, fitAll func(fitting, int) error) error {
+func (c *command) eachThere(ctx context.Context, cluster *clusterFlags, cfg plan.Config, fitAll func(fitting, int) error) error {
 	return cluster.with(ctx, func(conn *client.Client) (err error) {
 		if err := conn.MayChange(); err != nil {
 			return clusterError(err)
@@ -46,7 +47,11 @@ func (c *command) eachThere(ctx context.Context, cluster *clusterFlags, fitter *
 		for _, w := range workers {
 			slots += int(w.Slots)
 		}
-		f := &remoteFitter{conn: conn, fitter: fitter}
+		if err := conn.Ready(ctx); err != nil {
+			return err
+		}
+		f := &remoteFitter{conn: conn, engine: cfg.Engine, terms: plan.DefaultTerms()}
+		f.series, f.terms.By = plan.NewSeries(cfg.OnCluster(f.terms)), submitter()
 		if f.dir, err = os.MkdirTemp("", "drey-each-"); err != nil {
 			return err
 		}
@@ -88,15 +93,29 @@ func (f *remoteFitter) fit(ctx context.Context, bind func() (plan.Model, error))
 
 // submit begins the run of a data set, and returns where it is to be fetched to.
 func (f *remoteFitter) submit(ctx context.Context, bind func() (plan.Model, error)) (transport.RunID, string, error) {
+	p, dir, err := f.plan(bind)
+	if err != nil {
+		return "", "", err
+	}
+	j, manifest, err := p.Submission(f.engine, f.terms)
+	if err != nil {
+		return "", "", err
+	}
+	id, err := handIn(ctx, f.conn, j, manifest, p.Model.Name, 0)
+	return id, dir, err
+}
+
+// plan returns the plan of a data set, and a directory of its own.
+func (f *remoteFitter) plan(bind func() (plan.Model, error)) (plan.Member, string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	m, err := bind()
 	if err != nil {
-		return "", "", err
+		return plan.Member{}, "", err
 	}
 	f.runs++
-	id, err := begin(ctx, f.conn, f.fitter.ConfigOf(m), m, plan.DefaultTerms(), m.Name)
-	return id, filepath.Join(f.dir, strconv.Itoa(f.runs)), err
+	p, err := f.series.Plan(m)
+	return p, filepath.Join(f.dir, strconv.Itoa(f.runs)), err
 }
 
 // fetched are draws whose directory goes with them.

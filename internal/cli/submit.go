@@ -17,6 +17,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/client"
 	"github.com/drey-sampler/drey/internal/engines"
+	"github.com/drey-sampler/drey/internal/job"
 	"github.com/drey-sampler/drey/internal/plan"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -169,11 +170,16 @@ func begin(ctx context.Context, conn *client.Client, cfg plan.Config, m plan.Mod
 	if err := conn.Ready(ctx); err != nil {
 		return "", err
 	}
+	return handIn(ctx, conn, j, manifest, name, cfg.MaxTime)
+}
+
+// handIn stores a job at the cluster, and submits its run.
+func handIn(ctx context.Context, conn *client.Client, j *job.Job, manifest *transport.Manifest, name string, maxTime time.Duration) (transport.RunID, error) {
 	for again := false; ; again = true {
 		if err := j.Put(ctx, conn.Put(), manifest); err != nil {
 			return "", err
 		}
-		id, err := conn.Submit(ctx, manifest, name, plan.Millis(cfg.MaxTime))
+		id, err := conn.Submit(ctx, manifest, name, plan.Millis(maxTime))
 		if err == nil || again || transport.KindOf(err) != transport.NotFound {
 			return id, err
 		} // else what it shared with a run went with that just now

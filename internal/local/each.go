@@ -20,17 +20,9 @@ import (
 type Fitter struct {
 	cfg plan.Config
 
-	mu       sync.Mutex          // guards what follows, and tracing
-	traced   map[string]*planned // by model.Model.Signature
-	compiled map[string]*shared  // by programs and settings
-}
-
-// planned is a plan that serves all data of one signature.
-type planned struct {
-	*plan.Plan
-	run   store.Run
-	check func(plan.Model) error
-	key   string // of Fitter.compiled
+	mu       sync.Mutex // guards what follows, and tracing
+	series   *plan.Series
+	compiled map[string]*shared // by plan.Member.Code
 }
 
 // shared is a compiled program, and the starts that it knows.
@@ -39,14 +31,7 @@ type shared struct {
 	starts  []chain.Start
 }
 
-const (
-	// mostKept bounds the plans and programs that wait for data that they fit.
-	mostKept = 256
-	// smallData, in bytes, are read row by row: to find their sums takes longer than their chains would gain.
-	smallData = 32 << 10
-)
-
-// NewFitter returns a Fitter of runs with a configuration, which has a seed. Their draws are those of Run with it, for small data without Reduce.
+// NewFitter returns a Fitter of runs with a configuration, which has a seed. Their draws are as plan.Series says.
 func NewFitter(cfg plan.Config) (*Fitter, error) {
 	if k := chain.Kernel(cfg.Kernel); k == chain.Surrogate || k == chain.HMCECS {
 		return nil, fmt.Errorf("--kernel %s is for one data set of many rows", k)
@@ -55,8 +40,11 @@ func NewFitter(cfg plan.Config) (*Fitter, error) {
 		cfg.Kernel = string(chain.NUTS)
 	}
 	cfg.Batch, cfg.ShareRows, cfg.SaveWarmup = 1, plan.No, false
-	return &Fitter{cfg: cfg, traced: map[string]*planned{}, compiled: map[string]*shared{}}, nil
+	return &Fitter{cfg: cfg, series: plan.NewSeries(cfg), compiled: map[string]*shared{}}, nil
 }
+
+// Config returns the configuration of its runs.
+func (f *Fitter) Config() plan.Config { return f.cfg }
 
 // Close frees the programs, once no Fit is under way.
 func (f *Fitter) Close() (err error) {
@@ -70,14 +58,11 @@ func (f *Fitter) Close() (err error) {
 
 // Fit returns the draws of the model that bind returns. Calls of bind take turns.
 func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (_ results.Draws, err error) {
-	p, m, s, err := f.prepare(bind)
+	p, s, err := f.prepare(bind)
 	if err != nil {
 		return nil, err
 	}
-	columns, own := p.Run.Columns, s == nil
-	if m.Model != p.Model.Model {
-		columns = m.Columns
-	}
+	own := s == nil
 	if own {
 		s = share(p.Plan)
 	}
@@ -88,9 +73,9 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (_ re
 	if own {
 		defer func(first *chain.Program) { err = errors.Join(err, first.Close()) }(program)
 	}
-	program = program.On(columns)
+	program = program.On(p.Run.Bundle, p.Run.Columns)
 	defer func() { err = errors.Join(err, program.Close()) }()
-	return p.sample(ctx, program, s.starts)
+	return sample(ctx, p, program, s.starts)
 }
 
 func share(p *plan.Plan) *shared {
@@ -99,71 +84,36 @@ func share(p *plan.Plan) *shared {
 	}), p.Starts}
 }
 
-// prepare returns a model with its plan, and its program if there is room to keep that.
-func (f *Fitter) prepare(bind func() (plan.Model, error)) (*planned, plan.Model, *shared, error) {
+// prepare returns the plan of a model, and its program if there is room to keep that.
+func (f *Fitter) prepare(bind func() (plan.Model, error)) (p plan.Member, _ *shared, _ error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	m, err := bind()
 	if err != nil {
-		return nil, m, nil, err
+		return p, nil, err
 	}
-	p, err := f.plan(m)
-	if err != nil {
-		return nil, m, nil, err
+	if p, err = f.series.Plan(m); err != nil {
+		return p, nil, err
 	}
-	if f.compiled[p.key] == nil && len(f.compiled) < mostKept {
-		f.compiled[p.key] = share(p.Plan)
+	if f.compiled[p.Code] == nil && len(f.compiled) < plan.MostKept {
+		f.compiled[p.Code] = share(p.Plan)
 	}
-	return p, m, f.compiled[p.key], nil
+	return p, f.compiled[p.Code], nil
 }
 
-// ConfigOf returns the configuration of a run that has the draws of a data set's fit.
-func (f *Fitter) ConfigOf(m plan.Model) plan.Config {
-	cfg, size := f.cfg, 0
-	for _, c := range m.Columns {
-		size += len(c.Bytes)
-	}
-	cfg.Reduce = cfg.Reduce && size > smallData
-	return cfg
-}
-
-// plan returns the plan of an earlier model that differs in the elements of its columns alone, or else a new one.
-func (f *Fitter) plan(m plan.Model) (*planned, error) {
-	cfg := f.ConfigOf(m)
-	signature, alike := m.Signature()
-	if alike = alike && !cfg.Reduce; alike && f.traced[signature] != nil {
-		return f.traced[signature], f.traced[signature].check(m)
-	}
-	made, err := plan.New(cfg, m)
-	if err != nil {
-		return nil, err
-	}
-	p := &planned{Plan: made}
-	if p.run, err = made.Outline(); err != nil {
-		return nil, err
-	}
-	p.key = fmt.Sprint(p.Run.LogDensity.Digest(), p.Run.Constrain.Digest(), p.Run.Init.Digest(), p.run.Settings)
-	if alike && len(f.traced) < mostKept {
-		if p.check, err = made.DataCheck(); err != nil {
-			return nil, err
-		}
-		f.traced[signature] = p
-	}
-	return p, nil
-}
-
-// sample runs all chains to their end.
-func (p *planned) sample(ctx context.Context, program *chain.Program, starts []chain.Start) (_ results.Draws, err error) {
+// sample runs all chains of a plan to their end, on a program that knows starts like its own.
+func sample(ctx context.Context, p plan.Member, program *chain.Program, starts []chain.Start) (_ results.Draws, err error) {
 	w, err := program.NewWorker()
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, w.Close()) }()
-	chains, mem := make([]*chain.Chain, len(starts)), results.NewMemory(p.run)
+	chains, mem := make([]*chain.Chain, len(starts)), results.NewMemory(p.Outlined)
 	for i := range chains {
-		chains[i] = program.NewChain(i, starts[i])
+		chains[i] = program.NewChain(i, chain.Start{Init: starts[i].Init, Given: p.Starts[i].Given})
 	}
 	goal := chain.Goal{Draws: p.Config.Draws, Slice: time.Hour, Stop: func() bool { return ctx.Err() != nil }}
+	pooling := p.Chain.Pooling(len(chains))
 	for {
 		for i, c := range chains {
 			for !c.Done(goal.Draws) && !c.Waiting() {
@@ -175,7 +125,7 @@ func (p *planned) sample(ctx context.Context, program *chain.Program, starts []c
 		if !chains[0].Waiting() {
 			break
 		}
-		if err := decide(program, chains, p.Chain.Pooling(len(chains))); err != nil {
+		if err := decide(program, chains, pooling); err != nil {
 			return nil, err
 		}
 	}

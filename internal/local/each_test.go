@@ -2,8 +2,9 @@ package local_test
 
 import (
 	"context"
+	"math"
 	"math/rand/v2"
-	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,9 +41,9 @@ func shopOf(shop uint64, rows int, sign float64) func() (plan.Model, error) {
 	}
 }
 
-func fitterOf(t testing.TB) (*local.Fitter, plan.Config) {
+func fitterOf(t testing.TB, reduce bool) (*local.Fitter, plan.Config) {
 	cfg, seed := plan.DefaultConfig(), uint64(1)
-	cfg.Seed, cfg.Engine = &seed, "wasm"
+	cfg.Seed, cfg.Engine, cfg.Reduce = &seed, "wasm", reduce
 	f, err := local.NewFitter(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -55,40 +56,66 @@ func fitterOf(t testing.TB) (*local.Fitter, plan.Config) {
 	return f, cfg
 }
 
-// TestFitter: each data set has the draws of a run of its own, whether it is the first of its shape or not, and large or small; and its data are checked.
+// TestFitter: each data set has the draws of a run of its own, whether it is the first of its shape or not, and large or small; and its data are checked. Sums
+// of small data are made in another way, and round otherwise.
 func TestFitter(t *testing.T) {
-	f, cfg := fitterOf(t)
 	ctx := context.Background()
-	for shop, rows := range []int{20, 20, 1, 3000, 3000} {
-		bind := shopOf(uint64(shop), rows, 1)
-		fitted, err := f.Fit(ctx, bind)
-		if err != nil {
-			t.Fatal(err)
-		}
-		m, _ := bind()
-		cfg.Reduce = rows > 20
-		alone, err := local.Run(ctx, cfg, m, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var draws [2][][][]float64
-		for i, d := range []results.Draws{fitted, alone.Draws} {
-			if draws[i], err = d.Elements(ctx, store.Sampling, cfg.Draws, []store.Element{{Site: "b"}, {Site: "sigma"}}); err != nil {
+	for _, reduce := range []bool{false, true} {
+		f, cfg := fitterOf(t, reduce)
+		for shop, rows := range []int{20, 20, 31, 1, 3000, 3000} {
+			bind := shopOf(uint64(shop), rows, 1)
+			fitted, err := f.Fit(ctx, bind)
+			if err != nil {
 				t.Fatal(err)
 			}
+			m, _ := bind()
+			cfg.Reduce = reduce && rows == 3000
+			alone, err := local.Run(ctx, cfg, m, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var draws [2][]float64
+			for i, d := range []results.Draws{fitted, alone.Draws} {
+				all, err := d.Elements(ctx, store.Sampling, cfg.Draws, []store.Element{{Site: "b"}, {Site: "sigma"}})
+				if err != nil {
+					t.Fatal(err)
+				}
+				draws[i] = slices.Concat(slices.Concat(all...)...)
+			}
+			summed := reduce && rows > 1 && rows < 3000
+			if slices.Equal(draws[0], draws[1]) == summed || !slices.EqualFunc(draws[0], draws[1], func(x, y float64) bool { return math.Abs(x-y) < 1e-4 }) {
+				t.Errorf("shop %d, with sums: %t, begins with %v, and in a run of its own with %v", shop, summed, draws[0][:3], draws[1][:3])
+			}
 		}
-		if !reflect.DeepEqual(draws[0], draws[1]) {
-			t.Errorf("shop %d has other draws than in a run of its own", shop)
+		if _, err := f.Fit(ctx, shopOf(9, 20, -1)); err == nil || !strings.Contains(err.Error(), "y[0]") {
+			t.Errorf("an outcome outside of the support: %v", err)
 		}
 	}
-	if _, err := f.Fit(ctx, shopOf(9, 20, -1)); err == nil || !strings.Contains(err.Error(), "y[0]") {
-		t.Errorf("an outcome outside of the support: %v", err)
+}
+
+// TestFitterLengths: one program serves any number of rows, and says of each data set why it has no start.
+func TestFitterLengths(t *testing.T) {
+	f, _ := fitterOf(t, true)
+	for rows := 20; rows < 24; rows++ {
+		_, err := f.Fit(context.Background(), func() (plan.Model, error) {
+			m, err := model.New("shop", tensor.F64, func(c *model.Context, d shopRows) {
+				shopSales(c, d)
+				c.Factor("root", c.Sample("shift", dist.Normal(0, 1)).Square().Neg().Mul(d.X.Sum()).Sqrt().Neg())
+			}, model.Data{"x": slices.Repeat([]float64{float64(rows) - 22.5}, rows), "y": slices.Repeat([]float64{1, 2, 3}, rows)[:rows]})
+			return plan.Model{Model: m}, err
+		})
+		if (err != nil) != (rows == 23) || err != nil && !strings.Contains(err.Error(), "root = NaN") {
+			t.Errorf("%d rows: %v", rows, err)
+		}
+	}
+	if n := f.Programs(); n != 1 {
+		t.Errorf("%d programs", n)
 	}
 }
 
 // BenchmarkFitter fits and summarises data sets of 100 rows, after the first.
 func BenchmarkFitter(b *testing.B) {
-	f, _ := fitterOf(b)
+	f, _ := fitterOf(b, true)
 	fit := func(shop uint64) {
 		d, err := f.Fit(context.Background(), shopOf(shop, 100, 1))
 		if err == nil {

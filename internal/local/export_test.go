@@ -17,3 +17,6 @@ var (
 
 // Keep decides whether a run takes the flow that it has learnt.
 var Keep = keep
+
+// Programs returns how many the Fitter keeps.
+func (f *Fitter) Programs() int { return len(f.compiled) }

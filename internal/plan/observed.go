@@ -67,12 +67,6 @@ func checkData(b *model.Bundle, m Model) error {
 	return c.run(m.Model)
 }
 
-// DataCheck returns what checks the observations of other models that have the plan's programs.
-func (p *Plan) DataCheck() (func(Model) error, error) {
-	c, err := newDataCheck(p.Bundle)
-	return func(m Model) error { return c.run(m.Model) }, err
-}
-
 // allInside returns the program of a bundle's DataCheck that tells only whether all observations are in their supports: of most, which are
 // all numbers, it takes no data.
 func allInside(f *tensor.Func) (*tensor.Func, error) {

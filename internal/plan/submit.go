@@ -48,16 +48,7 @@ func DefaultTerms() Terms { return Terms{Lease: 15 * time.Second, Priority: stor
 // Manifest returns the job of a run for a cluster, and its manifest, in which only what Job.Put sets is missing. The draws are
 // those that Run makes of the same configuration, where workers have this program's version and engine.
 func Manifest(cfg Config, m Model, terms Terms) (*job.Job, *transport.Manifest, error) {
-	wanted := cfg.Engine
-	_, lanes := engines.XLAPlatform(wanted)
-	if lanes || wanted == engines.Auto {
-		lanes = lanes || terms.Lanes
-		cfg.Engine = engines.Wasm // what runs the chains is the workers' matter: where a run is submitted from it may not be there
-	}
-	if lanes {
-		cfg.lanes, cfg.HalveSteps = true, cmp.Or(cfg.HalveSteps, No) // as setBatch does
-	}
-	p, err := New(cfg, m)
+	p, err := New(cfg.OnCluster(terms), m)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -65,16 +56,58 @@ func Manifest(cfg Config, m Model, terms Terms) (*job.Job, *transport.Manifest, 
 	if err != nil {
 		return nil, nil, err
 	}
+	width := packWidth(cfg.Chains, cfg.Batch, p.Config.lanes)
+	if p.Config.ShareRows == Yes { // one request for all chains of a pack
+		width = p.Batch
+	}
+	size := func(draws int) int { return min(max(draws/blocksOfRun, leastBlock), mostBlock) }
+	c := cutting{width: width,
+		warm:  size(max(cfg.Warmup, cfg.Draws)), // few draws are no reason for many blocks before them, each of which takes the disk's time
+		drawn: size(cfg.Draws),                  // of a run without draws, for when it is extended
+	}
+	j, manifest, err := p.submission(run, cfg.Engine, c, terms)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, c := range copies {
+		j.Files = append(j.Files, job.File(c))
+	}
+	return j, manifest, nil
+}
+
+// OnCluster returns the configuration by which a run on a cluster is planned.
+func (c Config) OnCluster(terms Terms) Config {
+	_, lanes := engines.XLAPlatform(c.Engine)
+	if lanes || c.Engine == engines.Auto {
+		lanes = lanes || terms.Lanes
+		c.Engine = engines.Wasm // what runs the chains is the workers' matter: where a run is submitted from it may not be there
+	}
+	if lanes {
+		c.lanes, c.HalveSteps = true, cmp.Or(c.HalveSteps, No) // as setBatch does
+	}
+	return c
+}
+
+// Submission is Manifest for a data set of a Series whose configuration is OnCluster; engine is what it named before. The run is one of many that are only
+// summarised, so it keeps no inputs, has one pack, and blocks as long as they may be: each pack and block costs messages and the disk's time.
+func (p Member) Submission(engine string, terms Terms) (*job.Job, *transport.Manifest, error) {
+	c := cutting{width: min(p.Config.Chains, packChains), warm: max(1, p.Config.Warmup)}
+	c.drawn = max(leastBlock, mostBytes/max(1, c.width*p.Outlined.Schema.RowBytes()))
+	return p.submission(p.Outlined, engine, c, terms)
+}
+
+// cutting is the chains of a pack, and the most transitions of a block of warmup and the most draws of a later one.
+type cutting struct{ width, warm, drawn int }
+
+// submission returns the job and the manifest of a run, without files; wanted is the engine that was asked for.
+func (p *Plan) submission(run store.Run, wanted string, c cutting, terms Terms) (*job.Job, *transport.Manifest, error) {
+	cfg := p.Config
 	if wanted == engines.Auto {
 		wanted = ""
 	} else {
 		run.Settings.Engine = wanted
 	}
-	width := packWidth(cfg.Chains, cfg.Batch, lanes)
-	if p.Config.ShareRows == Yes { // one request for all chains of a pack
-		width = p.Batch
-	}
-	run.Settings.Batch = width
+	run.Settings.Batch = c.width
 	run.TimingDependent, run.SubmittedBy, run.Priority = terms.Deadline > 0, terms.By, terms.Priority
 	if run.Priority == store.Normal {
 		run.Priority = "" // as runs have it from before there was the choice
@@ -93,21 +126,15 @@ func Manifest(cfg Config, m Model, terms Terms) (*job.Job, *transport.Manifest, 
 		return nil, nil, fmt.Errorf("the names of groups take %s, packed, and a cluster has room for %s: give the groups numbers from 0, with index=", phrase.Bytes(len(about)), phrase.Bytes(most))
 	}
 	j := p.Job()
-	j.Precision, j.Folder = m.Precision(), terms.Folder
-	for _, c := range copies {
-		j.Files = append(j.Files, job.File(c))
-	}
-	size := func(draws int) int { return min(max(draws/blocksOfRun, leastBlock), mostBlock) }
-	warm := size(max(cfg.Warmup, cfg.Draws)) // few draws are no reason for many blocks before them, each of which takes the disk's time
-	drawn := size(cfg.Draws)                 // of a run without draws, for when it is extended
+	j.Precision, j.Folder = p.Model.Precision(), terms.Folder
 	if cfg.Fits() {
-		warm = fitRounds
+		c.warm = fitRounds
 	}
 	if cfg.Draws > 0 {
-		drawn = blockDraws(cfg.Draws, drawn)
+		c.drawn = blockDraws(cfg.Draws, c.drawn)
 	}
 	return j, &transport.Manifest{
-		Engine: wanted, Chains: uint32(cfg.Chains), Width: uint32(width), Warmup: job.Warmup(p.Chain, warm), Block: uint32(drawn),
+		Engine: wanted, Chains: uint32(cfg.Chains), Width: uint32(c.width), Warmup: job.Warmup(p.Chain, c.warm), Block: uint32(c.drawn),
 		Draws: uint64(cfg.Draws), Stop: cfg.StopRule(), Lease: uint32(terms.Lease.Milliseconds()), Late: lateMillis, About: about,
 		Deadline: uint32(terms.Deadline.Milliseconds()), Open: uint32(open),
 	}, nil

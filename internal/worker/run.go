@@ -150,7 +150,7 @@ func (w *worker) program(r *run, cfg chain.Config, told string) error {
 	r.giveBack = func() { w.alike.giveBack(k) }
 	p, err := k.program()
 	if err == nil {
-		r.program, r.job.Starts = p.On(r.job.Columns), k.starts
+		r.program, r.job.Starts = p.On(r.job.Bundle, r.job.Columns), k.starts
 	}
 	return err
 }

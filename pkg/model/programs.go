@@ -16,6 +16,7 @@ type (
 	Precision  = bundle.Precision  // in which floats a model computes
 
 	Reduced   = bundle.Reduced   // a bundle that reads fewer rows
+	General   = bundle.General   // a bundle whose programs serve many data sets
 	Surrogate = bundle.Surrogate // how the rows are asked for that a bundle's log density lacks
 	Expansion = bundle.Expansion // of a sum over rows
 	Finder    = bundle.Finder    // finds where to expand it

@@ -11,7 +11,8 @@
 // What is added up by an index before it is summed, as where a discrete variable is summed out, takes each kind of row once too, and then each kind of
 // what the rows were added to.
 //
-// Still does the first two for what is known only within a program: the elements of the position that stand still while others move.
+// Still does the first two for what is known only within a program: the elements of the position that stand still while others move. Ahead does them for
+// data that are not known yet.
 //
 // A sum is rewritten as a whole, where that is cheaper by a clear margin, and else left alone with all its bits. What is computed here is made
 // of + - × ÷ √ in a fixed order, and of package eval's operations: it is the same on every machine.

@@ -15,6 +15,7 @@ type source struct {
 	arrays map[*tensor.Node]*tensor.Array
 	// position is that of a source of Still, of which no element is known; else it is absent.
 	position tensor.Value
+	stay     stay
 }
 
 func newSource(f *tensor.Func, data func(param int) *tensor.Array) *source {

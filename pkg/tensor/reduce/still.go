@@ -9,19 +9,41 @@ import (
 // While only some elements of the position move, the others are as good as data. But they are known only within a chain's program, so a sum over
 // rows is cut into addends as always, with formulas for columns, and a program makes the sums of these.
 
-const (
-	// fewestStill are the fewest rows whose sums are worth a program, and the most numbers that are kept of a product or a sum that stands still.
-	fewestStill = 256
-	// mostStill are the most parameters of a square. Its sums take about their square in passes over the rows and a gradient twice their number, so that
-	// with more a turn of three to seven gradients would gain nothing.
-	mostStill = 8
+// stay is for how long sums hold, and thus which are worth their making.
+type stay struct {
+	fewest int // rows
+	most   int // parameters of a square
+	margin int // how many times fewer numbers than rows there are of each kind
+	// centred says that a square is expanded around the position where its sums are made. Else they take none.
+	centred bool
+}
+
+var (
+	// forTurn is the stay of Still. The sums of a square take about the square of its parameters in passes over the rows and a gradient twice their number,
+	// so that with more a turn of three to seven gradients would gain nothing.
+	forTurn = stay{fewest: 256, most: 8, margin: muchLess, centred: true}
+	// forRun is that of Ahead, whose sums serve thousands of gradients. Their triangle is computed number by number and rows several at a time.
+	forRun = stay{fewest: 8, most: 12, margin: 2}
 )
+
+// mostKept are the most numbers that are kept of a product or a sum that stands still.
+const mostKept = 256
 
 // Still cuts f, a function of a position and data, in two for as long as only some elements of the position move. before has f's parameters and
 // returns sums over rows. rest takes these after f's parameters, and has f's results, rounding aside, at all positions with the same other elements.
 // Both are nil where no sum over rows is worth that.
 func Still(f *tensor.Func, moves []bool) (before, rest *tensor.Func, err error) {
-	s := stillSource(f, moves)
+	return stillSource(f, moves, forTurn).cut(f)
+}
+
+// Ahead is Still where all elements move: before makes the sums of whatever data it gets, and doesn't read the position. So unlike those of Run, the
+// programs serve all data of the same shapes.
+func Ahead(f *tensor.Func) (before, rest *tensor.Func, err error) {
+	return stillSource(f, slices.Repeat([]bool{true}, f.In[0].Shape[0]), forRun).cut(f)
+}
+
+// cut returns the programs of Still for f, which s is the source of.
+func (s *source) cut(f *tensor.Func) (before, rest *tensor.Func, err error) {
 	var all []stillPart
 	seen := map[*tensor.Node]bool{}
 	for todo := slices.Clone(f.Body.Results); len(todo) > 0; {
@@ -30,7 +52,7 @@ func Still(f *tensor.Func, moves []bool) (before, rest *tensor.Func, err error) 
 			continue
 		}
 		seen[n] = true
-		if s.fixed[n] && shrinks(n) {
+		if s.fixed[n] && s.shrinks(n) {
 			all = append(all, stillValue{n})
 			continue
 		}
@@ -49,8 +71,8 @@ func Still(f *tensor.Func, moves []bool) (before, rest *tensor.Func, err error) 
 }
 
 // stillSource returns f as a source in which the slices of the position that have none of some elements are fixed too, and nothing is known.
-func stillSource(f *tensor.Func, moves []bool) *source {
-	s := &source{fixed: map[*tensor.Node]bool{}, position: f.Body.Params[0]}
+func stillSource(f *tensor.Func, moves []bool, long stay) *source {
+	s := &source{fixed: map[*tensor.Node]bool{}, position: f.Body.Params[0], stay: long}
 	for _, p := range f.Body.Params[1:] {
 		s.fixed[p.Node()] = true
 	}
@@ -65,12 +87,12 @@ func stillSource(f *tensor.Func, moves []bool) *source {
 }
 
 // shrinks reports whether n makes few numbers of many.
-func shrinks(n *tensor.Node) bool {
+func (s *source) shrinks(n *tensor.Node) bool {
 	if !n.Op.IsReduction() && n.Op != tensor.OpDot && n.Op != tensor.OpScatterAdd {
 		return false
 	}
 	size := tensor.NumElements(n.Shape)
-	return size <= fewestStill && slices.ContainsFunc(n.In, func(v tensor.Value) bool { return v.Size() >= max(fewestStill, muchLess*size) })
+	return size <= mostKept && slices.ContainsFunc(n.In, func(v tensor.Value) bool { return v.Size() >= max(s.stay.fewest, s.stay.margin*size) })
 }
 
 // stillPart is an instruction whose result can be had from a few numbers.

@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// turn is a sum over rows of which the first elements of the position move, and what Still makes of it.
+// turn is a sum over rows of which the first elements of the position move, and what Still makes of it, or Ahead where all do.
 type turn struct {
 	plain, before, rest *tensor.Func // the first and the last with gradients
 	moving              int
@@ -31,7 +31,12 @@ func turnOf(t *testing.T, moving, dim int, data []*tensor.Array, sum func(v []te
 		t.Fatal(err)
 	}
 	out := turn{moving: moving}
-	if out.before, out.rest, err = reduce.Still(f, slices.Concat(slices.Repeat([]bool{true}, moving), make([]bool, dim-moving))); err != nil {
+	if moving == dim {
+		out.before, out.rest, err = reduce.Ahead(f)
+	} else {
+		out.before, out.rest, err = reduce.Still(f, slices.Concat(slices.Repeat([]bool{true}, moving), make([]bool, dim-moving)))
+	}
+	if err != nil {
 		t.Fatalf("%v\n%s", err, f)
 	}
 	if out.before == nil {
@@ -149,6 +154,60 @@ func TestStillKeepsDigits(t *testing.T) {
 	for k := range ofSums {
 		if !(ofSums[k] <= 3*ofRows[k]) {
 			t.Errorf("figure %d is off by %.3g, and by %.3g from the rows", k, ofSums[k], ofRows[k])
+		}
+	}
+}
+
+// TestAheadKeepsDigits is TestStillKeepsDigits for sums that know no position near the fit. They are off by as much as if each outcome had been rounded a
+// few times more, and all in one direction.
+func TestAheadKeepsDigits(t *testing.T) {
+	const rows, moving, level = 100, 4, 1e9
+	rng := rand.New(rand.NewPCG(49, 4))
+	x, y := make([]float64, rows*moving), make([]float64, rows)
+	for i := range rows {
+		year, twice := 1e6+rng.NormFloat64(), rng.NormFloat64()
+		copy(x[i*moving:], []float64{1, year, twice, twice})
+		y[i] = level + 3*year + 2*twice + rng.NormFloat64()
+	}
+	data := []*tensor.Array{tensor.ArrayOf(tensor.F64, []int{rows, moving}, x), tensor.ArrayOf(tensor.F64, []int{rows}, y)}
+	u := turnOf(t, moving, moving, data, func(v []tensor.Value) tensor.Value { return v[2].Sub(v[1].Dot(v[0])).Square().Sum() })
+	if u.before == nil || u.readsRows(rows) {
+		t.Fatal("the rows stay")
+	}
+	nowhere := slices.Repeat([]float64{math.NaN()}, moving)
+	for range 20 {
+		along, apart := 0.1*rng.NormFloat64(), 10*rng.NormFloat64()
+		to := []float64{level - 1e6*along + 0.1*rng.NormFloat64(), 3 + along, 1 + apart, 1 - apart}
+		got, _ := u.at(t, nowhere, to, data)
+		for k, want := range exactSquares(x, y, slices.Concat(to, slices.Repeat([]float64{1}, rows))) {
+			if size := []float64{1, 1, 1e6, 1, 1}[k]; !(math.Abs(got[k]-want) <= 4*0x1p-52*level*rows*size) {
+				t.Errorf("figure %d is %v, want %v", k, got[k], want)
+			}
+		}
+	}
+}
+
+// TestAheadOfFewRows: no rows or a few stay as they are, and from there on masked ones may be no numbers, also all of them.
+func TestAheadOfFewRows(t *testing.T) {
+	for _, rows := range []int{0, 1, 2, 3, 8, 9} {
+		for _, seen := range []int{0, 1, 2, 3, rows} {
+			y := make([]float64, rows)
+			for i := range y {
+				y[i] = math.Sqrt(float64(seen - 1 - i))
+			}
+			data, at := []*tensor.Array{tensor.ArrayOf(tensor.F64, []int{rows}, y)}, []float64{0.3}
+			u := turnOf(t, 1, 1, data, func(v []tensor.Value) tensor.Value {
+				return tensor.Select(v[1].IsNaN(), 0.0, tensor.Select(v[1].IsNaN(), 0.0, v[1]).Sub(v[0].Reshape()).Square()).Sum()
+			})
+			if (u.before == nil) != (rows < 8) {
+				t.Fatalf("%d rows stay: %t", rows, u.before == nil)
+			}
+			if u.before == nil {
+				continue
+			}
+			if got, want := u.at(t, at, at, data); !slices.EqualFunc(got, want, func(x, y float64) bool { return math.Abs(x-y) < 1e-13 }) {
+				t.Errorf("%d of %d rows: %v, from rows %v", seen, rows, got, want)
+			}
 		}
 	}
 }

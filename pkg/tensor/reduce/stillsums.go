@@ -33,7 +33,7 @@ func (s *source) stillSum(n *tensor.Node) *stillSum {
 		return nil
 	}
 	rows := n.In[0].Dim(0)
-	if rows < fewestStill || n.In[0].Size() > mostEach*rows {
+	if rows < s.stay.fewest || n.In[0].Size() > mostEach*rows {
 		return nil
 	}
 	r, out := newRowwise(s, rows), &stillSum{n: n}
@@ -64,7 +64,7 @@ func (s *stillSum) add(r *rowwise, a addend) bool {
 		p.groups = min(p.groups*r.sizes[v], r.rows)
 	}
 	s.parts = append(s.parts, p)
-	return len(p.linear) <= mostStill && p.groups*(len(p.linear)+1) <= r.rows/muchLess
+	return len(p.linear) <= r.stay.most && p.groups*(len(p.linear)+1) <= r.rows/r.stay.margin
 }
 
 func (s *stillSum) node() *tensor.Node { return s.n }
@@ -126,11 +126,15 @@ func (p stillAddend) keep(e *emission) []tensor.Value {
 	if !p.square {
 		return []tensor.Value{used, g.sums(weight)}
 	}
-	centre := p.point(p.picked(e, used))
+	var centre []tensor.Value
+	if p.rows.stay.centred {
+		centre = p.point(p.picked(e, used))
+	}
 	columns, left := make([]tensor.Value, len(p.linear)), column(p.offset)
 	for k, x := range p.linear {
-		columns[k] = column(x.coef)
-		left = left.Add(columns[k].Mul(g.spread(centre[k])))
+		if columns[k] = column(x.coef); centre != nil {
+			left = left.Add(columns[k].Mul(g.spread(centre[k])))
+		}
 	}
 	columns = append(columns, left)
 	kept := append([]tensor.Value{used}, centre...)
@@ -198,8 +202,9 @@ func (p stillAddend) point(each *picked) []tensor.Value {
 	return out
 }
 
-// emit returns the addend's sum over all rows. A square is one of how far the parameters are from where they were when its sums were made, with what
-// the rows left there as the last column: so what is rounded is small where a chain is, however far the data are from 0.
+// emit returns the addend's sum over all rows. A centred square is one of how far the parameters are from where they were when its sums were made, with what
+// the rows left there as the last column: so what is rounded is small where a chain is, however far the data are from 0. Another one is off by as much as if
+// the data had been rounded a few times more.
 func (p stillAddend) emit(e *emission, kept []tensor.Value) tensor.Value {
 	used, kept := kept[0], kept[1:]
 	each, sum := p.picked(e, used), tensor.Value{}
@@ -207,7 +212,7 @@ func (p stillAddend) emit(e *emission, kept []tensor.Value) tensor.Value {
 		sum, kept = kept[0], nil
 	}
 	x := p.point(each)
-	for k := range x {
+	for k := 0; p.rows.stay.centred && k < len(x); k++ {
 		x[k], kept = x[k].Sub(kept[0]), kept[1:]
 	}
 	for len(kept) > 0 { // for each sign of the weights

@@ -1,0 +1,144 @@
+package bundle
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/eval"
+	"github.com/drey-sampler/drey/pkg/tensor/reduce"
+	"github.com/drey-sampler/drey/pkg/tensor/simplify"
+)
+
+// General is a bundle whose log density and whose Constrain take what is particular to a data set from one more column: the sums of its rows, and their own
+// constants. So they are compiled once for many data sets, and where sums are all that they read, for any number of rows. It is safe for concurrent use.
+type General struct {
+	*Reduced              // its last column has no elements: For computes them
+	Summed   bool         // whether the log density has sums in the place of rows
+	numbers  *tensor.Func // (position, the model's columns…) → the elements of that column, in pieces; the position is not read
+}
+
+// generalPart is a program of a General, which takes pieces of the column after the model's columns, and what they are made by.
+type generalPart struct {
+	rest      *tensor.Func
+	before    *tensor.Func // of the first pieces; nil without sums
+	constants []*tensor.Array
+}
+
+// General returns the General of a bundle of f64, given columns of the shapes that it takes; nil where it takes indices of subsamples too, or its gradient
+// is not that of its operations alone.
+func (b *Bundle) General(columns []dataset.Column) (*General, error) {
+	if len(b.LogDensity.In) != 1+len(columns) || b.Density == nil || hasCall(b.LogDensity.Body) || hasCall(b.Constrain.Body) {
+		return nil, nil
+	}
+	density, err := partOf(b.Density, b.LogDensity, func(f *tensor.Func) (*tensor.Func, error) { return WithGradient(f, false) })
+	if err != nil {
+		return nil, err
+	}
+	constrain, err := partOf(b.Constrain, b.Constrain, func(f *tensor.Func) (*tensor.Func, error) { return f, nil })
+	if err != nil {
+		return nil, err
+	}
+	g := &General{Reduced: b.Whole(columns), Summed: density.before != nil}
+	if g.numbers, err = tensor.TraceLike(b.LogDensity, func(args []tensor.Value) []tensor.Value {
+		return []tensor.Value{tensor.Concat(0, slices.Concat(density.pieces(args), constrain.pieces(args), []any{tensor.In(args[0], tensor.Zeros(tensor.F64, 1))})...)}
+	}); err != nil {
+		return nil, err
+	}
+	g.numbers = simplify.Run(g.numbers)
+	column := dataset.Column{Name: reducedPrefix + "general", DType: tensor.F64, Shape: g.numbers.Out[0].Shape}
+	g.added, g.Columns = []dataset.Column{column}, append(slices.Clip(columns), column)
+	at := 0
+	var programs [2]*tensor.Func
+	for i, part := range []generalPart{density, constrain} {
+		if programs[i], err = part.taking(1+len(columns), column, &at); err != nil {
+			return nil, err
+		}
+	}
+	return g, g.take(programs[0], programs[1])
+}
+
+// partOf returns the part that computes whole, which finish makes of f.
+func partOf(f, whole *tensor.Func, finish func(*tensor.Func) (*tensor.Func, error)) (p generalPart, err error) {
+	if p.before, p.rest, err = reduce.Ahead(f); err != nil {
+		return p, err
+	}
+	if p.before != nil && !slices.ContainsFunc(p.before.Out, func(o tensor.Param) bool { return o.DType != tensor.F64 && o.DType != tensor.Bool }) {
+		for i := len(f.In); i < len(p.rest.In); i++ {
+			p.rest.In[i].Finite = p.rest.In[i].DType == tensor.F64 // as For sees to
+		}
+		if whole, err = finish(simplify.Run(p.rest)); err != nil {
+			return p, err
+		}
+	} else {
+		p.before = nil
+	}
+	p.rest, p.constants, err = reduce.Constants(simplify.Run(whole))
+	return p, err
+}
+
+// pieces computes the part's pieces of the column.
+func (p generalPart) pieces(args []tensor.Value) (out []any) {
+	var all []tensor.Value
+	if p.before != nil {
+		all = p.before.ApplyWith(nil, args...)
+	}
+	for _, a := range p.constants {
+		all = append(all, tensor.In(args[0], a))
+	}
+	for _, v := range all {
+		out = append(out, v.Convert(tensor.F64).Reshape(v.Size()))
+	}
+	return out
+}
+
+// taking returns the program that has a column in the place of the parameters from first on. They are its elements from *at on, which it moves past them.
+func (p generalPart) taking(first int, column dataset.Column, at *int) (*tensor.Func, error) {
+	last := column.Param()
+	last.Name, last.Finite = DataPrefix+last.Name, true
+	f, err := tensor.Trace(p.rest.Name, p.rest.Float, append(slices.Clip(p.rest.In[:first]), last), func(args []tensor.Value) []tensor.Value {
+		in := slices.Clone(args[:first])
+		for _, param := range p.rest.In[first:] {
+			size := tensor.NumElements(param.Shape)
+			piece := args[first].Slice(0, *at, *at+size).Reshape(param.Shape...)
+			if param.DType == tensor.Bool {
+				piece = piece.Ne(0.0)
+			}
+			in, *at = append(in, piece), *at+size
+		}
+		return p.rest.ApplyWith(nil, in...)
+	})
+	if err != nil {
+		return nil, err
+	}
+	copy(f.Out, p.rest.Out)
+	return simplify.Run(f), nil
+}
+
+// For returns the bundle with the columns of a data set; nil where one of their sums is not finite, which the rows may be all the same.
+func (g *General) For(columns []dataset.Column) (*Reduced, error) {
+	in := []*tensor.Array{tensor.NewArray(tensor.F64, g.numbers.In[0].Shape)}
+	for _, c := range columns {
+		in = append(in, c.Shared())
+	}
+	out, err := eval.Run(g.numbers, in)
+	if err != nil || slices.ContainsFunc(out[0].Float64s(), func(x float64) bool { return x-x != 0 }) {
+		return nil, err
+	}
+	r := *g.Reduced
+	r.added = []dataset.Column{dataset.ColumnOf(g.added[0].Name, out[0])}
+	r.Columns = slices.Concat(columns, r.added)
+	r.read(r.LogDensity, 1)
+	return &r, nil
+}
+
+// Code returns a text that is the same for bundles whose chains run the same programs, whatever the shapes of the columns that these don't read. inits are those
+// of their starts.
+func (b *Bundle) Code(inits ...*tensor.Func) (text string) {
+	for _, f := range append([]*tensor.Func{b.LogDensity, b.Constrain}, inits...) {
+		used, kept := simplify.Used(f, len(f.In)-len(b.Manifest.Columns))
+		text += fmt.Sprint(used.Digest(), kept)
+	}
+	return text
+}
