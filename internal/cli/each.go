@@ -144,7 +144,7 @@ func fit(ctx context.Context, one fitting, file string, bind func(string) (plan.
 		if err != nil {
 			return err
 		}
-		if out.Summary, err = results.Summarise(d, defaultProb); err == nil { // the description is a part of the draws, which are to be freed
+		if out.Summary, err = results.Brief(d, defaultProb); err == nil { // the description is a part of the draws, which are to be freed
 			run := *out.Summary.Run
 			out.Summary.Run, out.Summary.Alone = &run, true
 		}

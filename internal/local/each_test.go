@@ -119,7 +119,7 @@ func BenchmarkFitter(b *testing.B) {
 	fit := func(shop uint64) {
 		d, err := f.Fit(context.Background(), shopOf(shop, 100, 1))
 		if err == nil {
-			_, err = results.Summarise(d, 0.9)
+			_, err = results.Brief(d, 0.9)
 		}
 		if err != nil {
 			b.Fatal(err)

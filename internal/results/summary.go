@@ -93,7 +93,12 @@ func repeated(x float64, draws [][]float64) [][]float64 {
 }
 
 // Summarise returns the summary of a run's sampling draws, with intervals of probability prob.
-func Summarise(d Draws, prob float64) (*Summary, error) {
+func Summarise(d Draws, prob float64) (*Summary, error) { return summarise(d, prob, false) }
+
+// Brief is Summarise for a table, which has no MCSESD.
+func Brief(d Draws, prob float64) (*Summary, error) { return summarise(d, prob, true) }
+
+func summarise(d Draws, prob float64, brief bool) (*Summary, error) {
 	run := d.Run()
 	s := &Summary{Run: run, Draws: d.Len(store.Sampling), Prob: prob, Notice: d.Notice(store.Sampling),
 		Divergences: run.Counts.Divergences, Leapfrogs: run.Counts.Leapfrogs}
@@ -124,7 +129,7 @@ func Summarise(d Draws, prob float64) (*Summary, error) {
 			elements = append(elements, store.Element{Site: site.Name, Index: k})
 		}
 	}
-	spaces, done := workspaces(run.Settings.Chains * s.Draws)
+	spaces, done := workspaces(run.Settings.Chains*s.Draws, brief)
 	defer done()
 	together := max(len(spaces), heldBytes/max(1, 8*run.Settings.Chains*s.Draws))
 	for first := 0; first < len(elements); first += together {
@@ -169,11 +174,14 @@ var spare sync.Pool
 const fewDraws = 1 << 14
 
 // workspaces returns one for each core, for so many draws, and what to call when they are no longer used.
-func workspaces(draws int) ([]diag.Workspace, func()) {
+func workspaces(draws int, brief bool) ([]diag.Workspace, func()) {
 	spaces, ok := spare.Get().(*[]diag.Workspace)
 	if cores := runtime.GOMAXPROCS(0); !ok || len(*spaces) != cores {
 		made := make([]diag.Workspace, cores)
 		spaces = &made
+	}
+	for i := range *spaces {
+		(*spaces)[i].Brief = brief
 	}
 	return *spaces, func() {
 		if draws <= fewDraws {

@@ -151,7 +151,7 @@ func (g *correlogram) reach() int {
 // reach guesses from the autocorrelations at half a lag and at the lag where they are lost in the noise: they go on to fall as they did.
 func reach(lag int, half, whole float64) int {
 	switch {
-	case !(whole > noise):
+	case !(whole > noise && half > noise):
 		return lag
 	case whole >= half:
 		return math.MaxInt32

@@ -33,22 +33,22 @@ func (b *indicator) within(rows [][]float64, low, high float64) {
 		row := b.memory[i*words : (i+1)*words]
 		ones := 0
 		for k := range row {
-			word := uint64(0)
-			for j, v := range x[min(64*k, len(x)):min(64*(k+1), len(x))] {
-				bit := uint64(0)
-				if v <= high {
-					bit = 1
-				}
-				if v < low {
-					bit = 0
-				}
-				word |= bit << j
+			word, some := uint64(0), x[min(64*k, len(x)):min(64*(k+1), len(x))]
+			for j := len(some) - 1; j >= 0; j-- {
+				word += word + oneIf(some[j] <= high)&^oneIf(some[j] < low)
 			}
 			row[k] = word
 			ones += bits.OnesCount64(word)
 		}
 		b.rows, b.ones = append(b.rows, row), append(b.ones, ones)
 	}
+}
+
+func oneIf(holds bool) uint64 {
+	if holds {
+		return 1
+	}
+	return 0
 }
 
 // autocovariance returns that at a lag, averaged over the rows, each about its own mean, with divisor draws. Lags are asked for in

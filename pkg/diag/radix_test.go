@@ -10,9 +10,13 @@ import (
 // TestSortedOrder: the order is that of a stable sort by comparison, for numbers of all sizes and signs, and many that are equal.
 func TestSortedOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for _, n := range []int{0, 1, 2, 3000} {
+	for _, n := range []int{0, 1, 2, 3, 400, 3000, 40000} {
 		for _, draw := range []func() float64{
 			r.NormFloat64,
+			func() float64 { return r.NormFloat64() / r.NormFloat64() },
+			func() float64 { return math.Round(100*r.NormFloat64()) + 1e-9*float64(r.IntN(3)) }, // places in common
+			func() float64 { return math.MaxFloat64 * (2*r.Float64() - 1) },
+			func() float64 { return 1e-310 * r.NormFloat64() },
 			func() float64 { return 5000 + 1e-7*r.NormFloat64() },
 			func() float64 { return math.Exp(100*r.NormFloat64()) * float64(r.IntN(2)) }, // a run in common for some
 			func() float64 { return float64(r.IntN(7) - 3) },

@@ -2,13 +2,15 @@ package diag
 
 import (
 	"math"
-	"sort"
 
 	"gonum.org/v1/gonum/mathext"
 )
 
-// scores are the normal scores of the ranks of so many numbers, as far as they were asked for: they depend on nothing else.
-type scores struct{ known []float64 } // of rank i+1; 0 where it is not known, and in the middle
+// scores are the normal scores of the ranks of so many numbers: they depend on nothing else.
+type scores struct {
+	known []float64 // of rank 1, 1½, 2, …
+	first []int32   // memory of set
+}
 
 // normalScore returns the normal quantile of the fractional rank of one of size numbers, counted from 1 (ties have their average rank):
 // Φ⁻¹((r − 3/8)/(S + 1/4)), Vehtari et al. (2021), section 4, after Blom (1958). Ranks as far from both ends have opposite ones.
@@ -19,33 +21,33 @@ func normalScore(rank, size float64) float64 {
 	return mathext.NormalQuantile((rank - 0.375) / (size + 0.25))
 }
 
-// set sets z[order[i]] to the score of values[i], which ascend; z is zero at indices that order leaves out.
+// set sets z[order[i]] to the score of values[i], which ascend and are not none; z is zero at indices that order leaves out.
 func (s *scores) set(z, values []float64, order []int32) {
 	if len(order) < len(z) {
 		clear(z)
 	}
-	if len(s.known) != len(order) {
-		s.known = sized(s.known, len(order))
-		clear(s.known)
+	n := len(order)
+	if len(s.known) != 2*n-1 {
+		s.known = sized(s.known, 2*n-1)
+		for i := range n {
+			score := normalScore(float64(i+2)/2, float64(n))
+			s.known[2*n-2-i], s.known[i] = -score, score
+		}
 	}
-	size := float64(len(order))
-	for i := 0; i < len(order); {
-		if i+1 == len(order) || values[i+1] != values[i] {
-			if s.known[i] == 0 {
-				s.known[i] = normalScore(float64(i+1), size)
-			}
-			z[order[i]] = s.known[i]
-			i++
-			continue
+	// A chain that stays where it is makes ties, at places that no processor foresees. So the first and the last of each are found without branches.
+	s.first = sized(s.first, n)
+	known, first, values := s.known, s.first[:n], values[:n]
+	at, before := 0, values[0]
+	for i, v := range values {
+		if v != before {
+			at = i
 		}
-		j := i + 1
-		for j < len(order) && values[j] == values[i] {
-			j++
-		}
-		score := normalScore(float64(i+1+j)/2, size) // of the ranks i+1 … j
-		for ; i < j; i++ {
-			z[order[i]] = score
-		}
+		first[i], before = int32(at), v
+	}
+	for i, last := n-1, n-1; i >= 0; i-- {
+		begins := int(first[i])
+		z[order[i]] = known[begins+last]
+		last -= (last - i + 1) & ((i - begins - 1) >> 31) // past the tie, where i begins it
 	}
 }
 
@@ -68,28 +70,21 @@ func (p *pool) foldedScores() (z []float64, ok bool) {
 	if math.IsInf(median, 0) || math.IsNaN(median) {
 		return nil, false
 	}
-	// Distances fall up to the median and rise from it: merging the two runs sorts them.
-	p.distances, p.merged = sized(p.distances, n), sized(p.merged, n)
-	right := sort.Search(n, func(i int) bool { return values[i] >= median })
-	left := right - 1
-	at := 0
-	for left >= 0 && right < n {
-		below, above := median-values[left], values[right]-median
-		distance, draw := above, order[right]
-		nearer := 0
-		if below < above {
-			distance, draw, nearer = below, order[left], 1
+	// Distances fall up to the median and rise from it: to take the larger of the two ends, again and again, sorts them. Their bits are in their order, and
+	// choosing between whole numbers takes no branch.
+	p.distances, p.merged, p.scored = sized(p.distances, n), sized(p.merged, n), sized(p.scored, len(p.flat))
+	unsorted, distances, merged := p.scored[:n], p.distances, p.merged
+	for i, v := range values {
+		unsorted[i] = math.Abs(v - median)
+	}
+	for at, left := n-1, 0; at >= 0; at-- {
+		from, step := left+at, 0
+		if math.Float64bits(unsorted[left]) > math.Float64bits(unsorted[from]) {
+			step = 1
 		}
-		p.distances[at], p.merged[at] = distance, draw
-		at, left, right = at+1, left-nearer, right+1-nearer
+		from -= at & -step
+		distances[at], merged[at], left = unsorted[from], order[from], left+step
 	}
-	for ; left >= 0; at, left = at+1, left-1 {
-		p.distances[at], p.merged[at] = median-values[left], order[left]
-	}
-	for ; right < n; at, right = at+1, right+1 {
-		p.distances[at], p.merged[at] = values[right]-median, order[right]
-	}
-	p.scored = sized(p.scored, len(p.flat))
 	p.ranks.set(p.scored, p.distances, p.merged)
 	return p.scored, true
 }

@@ -14,7 +14,10 @@ type Summary struct {
 
 // Workspace is memory for summaries of many parameters: it is used again, and so is what depends on the number of draws alone. The zero
 // value is ready. One goroutine uses it at a time.
-type Workspace struct{ pool pool }
+type Workspace struct {
+	Brief bool // MCSESD is not wanted, and is NaN: it takes an eighth of the time
+	pool  pool
+}
 
 // Summarise returns the Summary of draws [chain][draw] with intervals of probability prob. Each field is what the
 // function of its name returns; the draws are copied and sorted once for all of them. Without draws every field is NaN.
@@ -42,7 +45,10 @@ func (w *Workspace) Summarise(draws [][]float64, prob float64) Summary {
 	if !p.estimable(1) {
 		return s
 	}
-	s.MCSEMean, s.MCSESD, s.ESSTail = p.mcseMean(s.SD), p.mcseSD(m), p.essTail()
+	s.MCSEMean, s.ESSTail = p.mcseMean(s.SD), p.essTail()
+	if !w.Brief {
+		s.MCSESD = p.mcseSD(m)
+	}
 	s.ESSBulk = p.essHalves(p.bulkScores())
 	if p.chains > 1 {
 		s.RHat = largerRHat(p.correlogram.rhat(), p.rhatOfFolded())

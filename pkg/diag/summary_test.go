@@ -35,6 +35,10 @@ func TestSummariseIsItsParts(t *testing.T) {
 		if again := used.Summarise(draws, prob); fmt.Sprint(again) != fmt.Sprint(s) {
 			t.Errorf("%v: %+v in memory that was used, %+v in new", size, again, s)
 		}
+		s.MCSESD = math.NaN()
+		if brief := (&diag.Workspace{Brief: true}).Summarise(draws, prob); fmt.Sprint(brief) != fmt.Sprint(s) {
+			t.Errorf("%v: %+v in brief, want %+v", size, brief, s)
+		}
 		if !reflect.DeepEqual(draws, before) {
 			t.Errorf("%v: Summarise changed the draws", size)
 		}
