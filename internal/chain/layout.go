@@ -105,8 +105,8 @@ func (l *layout) donations() []engine.Donation {
 
 // part returns which part of a chain's state an index in params is.
 func (l *layout) part(param int) int {
-	k := slices.Index(l.state, param)
-	if k < 0 {
+	k, found := slices.BinarySearch(l.state, param)
+	if !found {
 		panic("chain: no part of the state has this index")
 	}
 	return k

@@ -32,8 +32,8 @@ func CheckPut(f *tensor.Func, param, size int) error {
 	if param < 0 || param >= len(f.In) {
 		return fmt.Errorf("engine: %s: put: no parameter %d, the program has %d", f.Name, param, len(f.In))
 	}
-	if p := f.In[param]; size != SizeOf(p) {
-		return fmt.Errorf("engine: %s: put: %d bytes for parameter %s, want %d", f.Name, size, describe(param, p), SizeOf(p))
+	if p := &f.In[param]; size != p.DType.Size()*tensor.NumElements(p.Shape) { // a copy of p takes longer than most puts
+		return fmt.Errorf("engine: %s: put: %d bytes for parameter %s, want %d", f.Name, size, describe(param, *p), SizeOf(*p))
 	}
 	return nil
 }
@@ -43,8 +43,8 @@ func CheckGet(f *tensor.Func, result, size int) error {
 	if result < 0 || result >= len(f.Out) {
 		return fmt.Errorf("engine: %s: get: no result %d, the program has %d", f.Name, result, len(f.Out))
 	}
-	if p := f.Out[result]; size != SizeOf(p) {
-		return fmt.Errorf("engine: %s: get: %d bytes for result %s, want %d", f.Name, size, describe(result, p), SizeOf(p))
+	if p := &f.Out[result]; size != p.DType.Size()*tensor.NumElements(p.Shape) {
+		return fmt.Errorf("engine: %s: get: %d bytes for result %s, want %d", f.Name, size, describe(result, *p), SizeOf(*p))
 	}
 	return nil
 }
