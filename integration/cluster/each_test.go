@@ -10,13 +10,13 @@ import (
 	"testing"
 )
 
-// TestEachOnCluster: many data sets have the table that they have in one process, a worker compiles for two of them, and the cluster keeps none.
+// TestEachOnCluster: many data sets have the table that they have in one process, a worker compiles once for all of their lengths, and the cluster keeps none.
 func TestEachOnCluster(t *testing.T) {
 	u, worker, _ := open(t)
 	w, dir := worker(), t.TempDir()
 	const files = 6
 	for i := range files {
-		text := fmt.Sprintf(`{"x": [[1], [2], [3], [4]], "y": [1.2, 1.9, 3.4, %d.5]}`, i)
+		text := fmt.Sprintf(`{"x": [%s[2], [3], [4]], "y": [%s1.9, 3.4, %d.5]}`, strings.Repeat("[1], ", 8+i/2), strings.Repeat("1.2, ", 8+i/2), i)
 		if err := os.WriteFile(filepath.Join(dir, fmt.Sprint(i, ".json")), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -37,8 +37,8 @@ func TestEachOnCluster(t *testing.T) {
 	if there, here := table(u, "there.csv"), table(user{}, "here.csv"); there != here || strings.Count(here, "\n") <= files {
 		t.Errorf("the table of the cluster:\n%s\nof one process:\n%s", there, here)
 	}
-	if n := strings.Count(w.out.String(), `msg="program compiled"`); n != 2 {
-		t.Errorf("the worker compiled %d times for %d files, want 2", n, files)
+	if n := strings.Count(w.out.String(), `msg="program compiled"`); n != 1 {
+		t.Errorf("the worker compiled %d times for %d files, want 1", n, files)
 	}
 	if left := u.must(t, "ls"); strings.Contains(left, "linear-regression") {
 		t.Errorf("runs are left:\n%s", left)

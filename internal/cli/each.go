@@ -26,9 +26,9 @@ const eachFlag = "each"
 var notWithEach = []string{deadlineFlag, "page", "stop-rhat", "stop-ess", maxTimeFlag, "save-warmup", "batch", "share-rows", "spread-replicas", "transport", "json"}
 
 // eachFiles returns the files that --data names, once the flags are seen to go with --each.
-func eachFiles(flags *runFlags) ([]string, error) {
+func eachFiles(flags *runFlags, onCluster bool) ([]string, error) {
 	for _, name := range notWithEach {
-		if flags.flags.Changed(name) {
+		if flags.flags.Changed(name) && (name != "batch" || !onCluster) { // some workers take only narrow packs
 			return nil, usage("run: --%s doesn't go with --each, which keeps summaries, not draws", name)
 		}
 	}
@@ -62,7 +62,7 @@ func eachTable(cfg plan.Config, model string) (string, error) {
 
 // sampleEach is drey run --each. A file that can't be fitted keeps no other from it.
 func (c *command) sampleEach(ctx context.Context, m *Model, flags *runFlags, cluster *clusterFlags) (err error) {
-	files, err := eachFiles(flags)
+	files, err := eachFiles(flags, cluster.url != "")
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (c *command) sampleEach(ctx context.Context, m *Model, flags *runFlags, clu
 	if cluster.url == "" {
 		err = fitAll(fitter.Fit, cfg.Threads())
 	} else {
-		err = c.eachThere(ctx, cluster, fitter.Config(), fitAll)
+		err = c.eachThere(ctx, cluster, fitter.Config(), widthOfEach(cfg.Batch, len(files)), fitAll)
 	}
 	if err != nil {
 		return err

@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -22,6 +24,7 @@ const fewestAtOnce, mostAtOnce = 4, 128
 type remoteFitter struct {
 	conn   *client.Client
 	engine string // that was asked for
+	width  int    // of packs
 	terms  plan.Terms
 	dir    string // for the runs that are fetched
 
@@ -30,8 +33,8 @@ type remoteFitter struct {
 	runs   int
 }
 
-// eachThere calls fitAll with what fits a data set on a cluster, and with how many it is to fit at a time.
-func (c *command) eachThere(ctx context.Context, cluster *clusterFlags, cfg plan.Config, fitAll func(fitting, int) error) error {
+// eachThere calls fitAll with what fits a data set on a cluster, and with how many it is to fit at a time. width returns that of packs, given the workers.
+func (c *command) eachThere(ctx context.Context, cluster *clusterFlags, cfg plan.Config, width func([]transport.WorkerSummary) int, fitAll func(fitting, int) error) error {
 	return cluster.with(ctx, func(conn *client.Client) (err error) {
 		if err := conn.MayChange(); err != nil {
 			return clusterError(err)
@@ -43,21 +46,37 @@ func (c *command) eachThere(ctx context.Context, cluster *clusterFlags, cfg plan
 		if len(workers) == 0 {
 			c.note("the cluster has no worker: the files wait for one")
 		}
-		slots := 0
-		for _, w := range workers {
-			slots += int(w.Slots)
-		}
 		if err := conn.Ready(ctx); err != nil {
 			return err
 		}
-		f := &remoteFitter{conn: conn, engine: cfg.Engine, terms: plan.DefaultTerms()}
+		f := &remoteFitter{conn: conn, engine: cfg.Engine, width: width(workers), terms: plan.DefaultTerms()}
 		f.series, f.terms.By = plan.NewSeries(cfg.OnCluster(f.terms)), submitter()
 		if f.dir, err = os.MkdirTemp("", "drey-each-"); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, os.RemoveAll(f.dir)) }()
-		return fitAll(f.fit, min(max(2*slots, fewestAtOnce), mostAtOnce))
+		return fitAll(f.fit, min(max(2*slotsOf(workers), fewestAtOnce), mostAtOnce))
 	})
+}
+
+func slotsOf(workers []transport.WorkerSummary) (slots int) {
+	for _, w := range workers {
+		slots += int(w.Slots)
+	}
+	return slots
+}
+
+// widestOfEach are the chains of a pack where there are files for all slots: each pack costs a lease and blocks of its own.
+const widestOfEach = 8
+
+// widthOfEach returns what chooses the width of packs for so many files, unless --batch has. On XLA a wider one would have other draws than this machine's.
+func widthOfEach(batch, files int) func([]transport.WorkerSummary) int {
+	return func(workers []transport.WorkerSummary) int {
+		if files < slotsOf(workers) || slices.ContainsFunc(workers, onXLA) {
+			return max(batch, 1)
+		}
+		return cmp.Or(batch, widestOfEach)
+	}
 }
 
 // fit is local.Fitter.Fit on the cluster.
@@ -97,7 +116,7 @@ func (f *remoteFitter) submit(ctx context.Context, bind func() (plan.Model, erro
 	if err != nil {
 		return "", "", err
 	}
-	j, manifest, err := p.Submission(f.engine, f.terms)
+	j, manifest, err := p.Submission(f.engine, f.width, f.terms)
 	if err != nil {
 		return "", "", err
 	}

@@ -157,7 +157,7 @@ func begin(ctx context.Context, conn *client.Client, cfg plan.Config, m plan.Mod
 		if err != nil {
 			return "", err
 		}
-		terms.Lanes = slices.ContainsFunc(workers, func(w transport.WorkerSummary) bool { return strings.HasPrefix(w.Class, engines.XLA+":") })
+		terms.Lanes = slices.ContainsFunc(workers, onXLA)
 	}
 	terms.By = submitter()
 	j, manifest, err := plan.Manifest(cfg, m, terms)
@@ -172,6 +172,8 @@ func begin(ctx context.Context, conn *client.Client, cfg plan.Config, m plan.Mod
 	}
 	return handIn(ctx, conn, j, manifest, name, cfg.MaxTime)
 }
+
+func onXLA(w transport.WorkerSummary) bool { return strings.HasPrefix(w.Class, engines.XLA+":") }
 
 // handIn stores a job at the cluster, and submits its run.
 func handIn(ctx context.Context, conn *client.Client, j *job.Job, manifest *transport.Manifest, name string, maxTime time.Duration) (transport.RunID, error) {

@@ -56,11 +56,10 @@ const (
 // into packs and blocks, when it stops, and who may run it.
 func (j *Job) Put(ctx context.Context, inputs transport.Objects, m *transport.Manifest) error {
 	m.Inits, m.Starts = nil, nil
-	var inits []*tensor.Func
+	inits := j.Inits()
 	for _, s := range j.Starts {
 		k := slices.Index(inits, s.Init)
-		if k < 0 {
-			k, inits = len(inits), append(inits, s.Init)
+		if k == len(m.Inits) {
 			m.Inits = append(m.Inits, initSpec(k, s))
 		}
 		m.Starts = append(m.Starts, transport.StartSpec{Init: uint32(k), Given: s.Given})
@@ -108,6 +107,16 @@ func (j *Job) Put(ctx context.Context, inputs transport.Objects, m *transport.Ma
 	}
 	j.configure(m)
 	return nil
+}
+
+// Inits returns the programs of the starts, each once.
+func (j *Job) Inits() (inits []*tensor.Func) {
+	for _, s := range j.Starts {
+		if !slices.Contains(inits, s.Init) {
+			inits = append(inits, s.Init)
+		}
+	}
+	return inits
 }
 
 // Describe sets the fields of a manifest that Put sets, without programs, data or starting values: of a run whose workers have the job
@@ -175,7 +184,7 @@ func Get(ctx context.Context, inputs transport.Objects, m *transport.Manifest) (
 	if err != nil {
 		return nil, fmt.Errorf("job: the program: %w", err)
 	}
-	b, inits, err := decode(text, m.Inits)
+	b, inits, err := decoded(text, m.Inits)
 	if err != nil {
 		return nil, fmt.Errorf("job: the program: %w", err)
 	}
@@ -214,7 +223,7 @@ func Get(ctx context.Context, inputs transport.Objects, m *transport.Manifest) (
 func Check(ctx context.Context, inputs transport.Objects, m *transport.Manifest) error {
 	text, err := get(ctx, inputs, m.Program, maxProgram)
 	if err == nil {
-		_, _, err = decode(text, m.Inits)
+		_, _, err = decoded(text, m.Inits)
 	}
 	if err != nil {
 		return fmt.Errorf("job: the program: %w", err)

@@ -88,10 +88,10 @@ func (c Config) OnCluster(terms Terms) Config {
 	return c
 }
 
-// Submission is Manifest for a data set of a Series whose configuration is OnCluster; engine is what it named before. The run is one of many that are only
-// summarised, so it keeps no inputs, has one pack, and blocks as long as they may be: each pack and block costs messages and the disk's time.
-func (p Member) Submission(engine string, terms Terms) (*job.Job, *transport.Manifest, error) {
-	c := cutting{width: min(p.Config.Chains, packChains), warm: max(1, p.Config.Warmup)}
+// Submission is Manifest for a data set of a Series whose configuration is OnCluster; engine is what it named before, and a pack has at most width chains.
+// The run is one of many that are only summarised, so it keeps no inputs and has blocks as long as they may be: each costs messages and the disk's time.
+func (p Member) Submission(engine string, width int, terms Terms) (*job.Job, *transport.Manifest, error) {
+	c := cutting{width: min(p.Config.Chains, width), warm: max(1, p.Config.Warmup)}
 	c.drawn = max(leastBlock, mostBytes/max(1, c.width*p.Outlined.Schema.RowBytes()))
 	return p.submission(p.Outlined, engine, c, terms)
 }

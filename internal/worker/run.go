@@ -23,7 +23,7 @@ type run struct {
 	manifest *transport.Manifest
 	job      *job.Job
 	program  *chain.Program
-	giveBack func()        // says that program, which is borrowed, was closed; nil where it is the run's own
+	giveBack func() error  // says that program, which is borrowed, was closed; nil where it is the run's own
 	sharing  *sharing      // of passes over the rows, or replicas; nil where there are none, or nobody to share them with
 	took     time.Duration // to compile it
 	abreast  int           // chains that a call of the program advances; 0: one
@@ -123,7 +123,7 @@ func (r *run) spread() int { return r.job.Config.SpreadOver(r.job.Bundle.Manifes
 func (r *run) shares() bool { return r.job.Bundle.Surrogate != nil || r.spread() > 0 }
 
 // program gives a run its program: that of runs like it, or one of its own.
-func (w *worker) program(r *run, cfg chain.Config, told string) error {
+func (w *worker) program(r *run, cfg chain.Config, told string) (err error) {
 	compile := func() (p *chain.Program, err error) {
 		begin := time.Now()
 		err = chain.Guard(func() (err error) {
@@ -139,15 +139,12 @@ func (w *worker) program(r *run, cfg chain.Config, told string) error {
 	}
 	begin := time.Now()
 	defer func() { r.took = time.Since(begin) }()
-	k, err := w.alike.borrow(r, told, compile)
-	if err != nil {
-		return err
-	}
+	k := w.alike.borrow(r, told, compile)
 	if k == nil {
 		r.program, err = compile()
 		return err
 	}
-	r.giveBack = func() { w.alike.giveBack(k) }
+	r.giveBack = func() error { return w.alike.giveBack(k) }
 	p, err := k.program()
 	if err == nil {
 		r.program, r.job.Starts = p.On(r.job.Bundle, r.job.Columns), k.starts
@@ -162,7 +159,7 @@ func (r *run) close() error {
 		errs = append(errs, r.program.Close())
 	}
 	if r.giveBack != nil {
-		r.giveBack()
+		errs = append(errs, r.giveBack())
 	}
 	if r.sharing != nil {
 		errs = append(errs, r.sharing.Close())

@@ -3,6 +3,7 @@ package bundle
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -19,6 +20,9 @@ type General struct {
 	numbers  *tensor.Func // (position, the model's columns…) → the elements of that column, in pieces; the position is not read
 }
 
+// generalColumn is the name of that column.
+const generalColumn = reducedPrefix + "general"
+
 // generalPart is a program of a General, which takes pieces of the column after the model's columns, and what they are made by.
 type generalPart struct {
 	rest      *tensor.Func
@@ -26,10 +30,10 @@ type generalPart struct {
 	constants []*tensor.Array
 }
 
-// General returns the General of a bundle of f64, given columns of the shapes that it takes; nil where it takes indices of subsamples too, or its gradient
-// is not that of its operations alone.
+// General returns the General of a bundle of f64, given columns of the shapes that it takes; nil where it takes indices of subsamples too, has programs
+// for other kernels, or a gradient that is not that of its operations alone.
 func (b *Bundle) General(columns []dataset.Column) (*General, error) {
-	if len(b.LogDensity.In) != 1+len(columns) || b.Density == nil || hasCall(b.LogDensity.Body) || hasCall(b.Constrain.Body) {
+	if len(b.LogDensity.In) != 1+len(columns) || b.Density == nil || b.Conditionals != nil || b.Guide != (Guide{}) || hasCall(b.LogDensity.Body) || hasCall(b.Constrain.Body) {
 		return nil, nil
 	}
 	density, err := partOf(b.Density, b.LogDensity, func(f *tensor.Func) (*tensor.Func, error) { return WithGradient(f, false) })
@@ -47,7 +51,7 @@ func (b *Bundle) General(columns []dataset.Column) (*General, error) {
 		return nil, err
 	}
 	g.numbers = simplify.Run(g.numbers)
-	column := dataset.Column{Name: reducedPrefix + "general", DType: tensor.F64, Shape: g.numbers.Out[0].Shape}
+	column := dataset.Column{Name: generalColumn, DType: tensor.F64, Shape: g.numbers.Out[0].Shape}
 	g.added, g.Columns = []dataset.Column{column}, append(slices.Clip(columns), column)
 	at := 0
 	var programs [2]*tensor.Func
@@ -133,12 +137,23 @@ func (g *General) For(columns []dataset.Column) (*Reduced, error) {
 	return &r, nil
 }
 
-// Code returns a text that is the same for bundles whose chains run the same programs, whatever the shapes of the columns that these don't read. inits are those
-// of their starts.
-func (b *Bundle) Code(inits ...*tensor.Func) (text string) {
-	for _, f := range append([]*tensor.Func{b.LogDensity, b.Constrain}, inits...) {
-		used, kept := simplify.Used(f, len(f.In)-len(b.Manifest.Columns))
-		text += fmt.Sprint(used.Digest(), kept)
+// Code returns a text that is the same for the bundles of Generals whose chains run the same programs, whatever the shapes of the columns that these don't
+// read; "" for other bundles. inits are the programs of their starts.
+func (b *Bundle) Code(inits ...*tensor.Func) string {
+	m := &b.Manifest
+	if len(m.Columns) == 0 || m.Columns[len(m.Columns)-1].Name != generalColumn || b.Guide != (Guide{}) || b.Conditionals != nil || b.Surrogate != nil {
+		return ""
 	}
-	return text
+	var text strings.Builder
+	for _, f := range append([]*tensor.Func{b.LogDensity, b.Constrain}, inits...) {
+		used, kept := simplify.Used(f, len(f.In)-len(m.Columns))
+		fmt.Fprint(&text, used.Digest(), kept)
+	}
+	for _, s := range m.Sites {
+		if s.Kind != Observed && s.Kind != FactorSite {
+			s.Constraint = "" // in words, which may tell of the data
+			fmt.Fprint(&text, s)
+		}
+	}
+	return text.String()
 }
