@@ -3,11 +3,15 @@ package lanes
 import (
 	"math"
 	"slices"
+	"sync"
 
 	"github.com/drey-sampler/drey/internal/stan/syntax"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
+
+// folders have what Compute needs for a logarithm, say, from one call to the next.
+var folders = sync.Pool{New: func() any { return eval.NewFolder() }}
 
 // Space is where values are computed.
 type Space struct {
@@ -177,7 +181,9 @@ func (s *Space) Compute(args []*Value, f func(t *Space, args []*Value) *Value) *
 	if err != nil {
 		panic(err)
 	}
-	results, err := eval.Run(program, given)
+	folder := folders.Get().(*eval.Folder)
+	defer folders.Put(folder)
+	results, err := folder.Run(program, given)
 	if err != nil {
 		panic(err)
 	}

@@ -32,6 +32,10 @@ func Compile(f *tensor.Func) (*Program, error) { return CompileObserved(f, nil) 
 func CompileObserved(f *tensor.Func, observe func(n *tensor.Node, out *tensor.Array, in []*tensor.Array)) (*Program, error) {
 	c := newCompiler()
 	c.observe = observe
+	return c.program(f)
+}
+
+func (c *compiler) program(f *tensor.Func) (*Program, error) {
 	body, err := c.region(f.Body)
 	if err != nil {
 		return nil, fmt.Errorf("eval: %s: %w", f.Name, err)

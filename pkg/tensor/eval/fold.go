@@ -12,6 +12,17 @@ type Folder struct{ expansions *expansions }
 // NewFolder returns a Folder.
 func NewFolder() *Folder { return &Folder{newExpansions()} }
 
+// Run is the function Run with the expansions kept, which take longer to make than a small program to run.
+func (f *Folder) Run(program *tensor.Func, args []*tensor.Array) ([]*tensor.Array, error) {
+	c := newCompiler()
+	c.expansions = f.expansions
+	p, err := c.program(program)
+	if err != nil {
+		return nil, err
+	}
+	return p.Run(args)
+}
+
 // Fold evaluates one operation without regions. Operands are as for tensor.Emit: elementwise ones have one shape. An
 // operation that does not accept them gives an error.
 func Fold(op tensor.Op, attr *tensor.Attr, in []*tensor.Array) (*tensor.Array, error) {
