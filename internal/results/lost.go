@@ -2,7 +2,6 @@ package results
 
 import (
 	"math"
-	"slices"
 
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -34,10 +33,13 @@ func lostOf(densities [][]float64, run *store.Run) *Lost {
 		if len(chain) == 0 {
 			return nil
 		}
-		highest[c] = slices.Max(chain)
+		mean, most := 0.0, chain[0]
 		for _, x := range chain {
-			means[c] += x / float64(len(chain))
+			if mean += x / float64(len(chain)); x > most {
+				most = x
+			}
 		}
+		means[c], highest[c] = mean, most
 		best = max(best, means[c])
 	}
 	out := &Lost{Theirs: math.Inf(-1), Other: best}

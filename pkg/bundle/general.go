@@ -15,9 +15,9 @@ import (
 // General is a bundle whose log density and whose Constrain take what is particular to a data set from one more column: the sums of its rows, and their own
 // constants. So they are compiled once for many data sets, and where sums are all that they read, for any number of rows. It is safe for concurrent use.
 type General struct {
-	*Reduced              // its last column has no elements: For computes them
-	Summed   bool         // whether the log density has sums in the place of rows
-	numbers  *tensor.Func // (position, the model's columns…) → the elements of that column, in pieces; the position is not read
+	*Reduced               // its last column has no elements: For computes them
+	Summed   bool          // whether the log density has sums in the place of rows
+	numbers  *eval.Program // (position, the model's columns…) → the elements of that column; the position is not read
 }
 
 // generalColumn is the name of that column.
@@ -45,13 +45,17 @@ func (b *Bundle) General(columns []dataset.Column) (*General, error) {
 		return nil, err
 	}
 	g := &General{Reduced: b.Whole(columns), Summed: density.before != nil}
-	if g.numbers, err = tensor.TraceLike(b.LogDensity, func(args []tensor.Value) []tensor.Value {
-		return []tensor.Value{tensor.Concat(0, slices.Concat(density.pieces(args), constrain.pieces(args), []any{tensor.In(args[0], tensor.Zeros(tensor.F64, 1))})...)}
-	}); err != nil {
+	numbers, err := tensor.TraceLike(b.LogDensity, func(args []tensor.Value) []tensor.Value {
+		spare := tensor.In(args[0], tensor.Zeros(tensor.F64, 1)) // so that there is a column where there are no pieces
+		return []tensor.Value{tensor.Concat(0, slices.Concat(density.pieces(args), constrain.pieces(args), []any{spare})...)}
+	})
+	if err != nil {
 		return nil, err
 	}
-	g.numbers = simplify.Run(g.numbers)
-	column := dataset.Column{Name: generalColumn, DType: tensor.F64, Shape: g.numbers.Out[0].Shape}
+	if g.numbers, err = eval.Compile(simplify.Run(numbers)); err != nil {
+		return nil, err
+	}
+	column := dataset.Column{Name: generalColumn, DType: tensor.F64, Shape: numbers.Out[0].Shape}
 	g.added, g.Columns = []dataset.Column{column}, append(slices.Clip(columns), column)
 	at := 0
 	var programs [2]*tensor.Func
@@ -122,11 +126,11 @@ func (p generalPart) taking(first int, column dataset.Column, at *int) (*tensor.
 
 // For returns the bundle with the columns of a data set; nil where one of their sums is not finite, which the rows may be all the same.
 func (g *General) For(columns []dataset.Column) (*Reduced, error) {
-	in := []*tensor.Array{tensor.NewArray(tensor.F64, g.numbers.In[0].Shape)}
+	in := []*tensor.Array{tensor.NewArray(tensor.F64, g.LogDensity.In[0].Shape)}
 	for _, c := range columns {
 		in = append(in, c.Shared())
 	}
-	out, err := eval.Run(g.numbers, in)
+	out, err := g.numbers.Run(in)
 	if err != nil || slices.ContainsFunc(out[0].Float64s(), func(x float64) bool { return x-x != 0 }) {
 		return nil, err
 	}
