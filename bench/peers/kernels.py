@@ -3,7 +3,7 @@
     go build -o bin/kernels ./bench/cmd/kernels && taskset -c 0 python bench/peers/kernels.py bin/kernels [KERNEL...]
 
 It needs numpyro, blackjax and arviz. Effective draws are the least bulk ones of any element, by ArviZ for both; evaluations are those of sampling.
-Seconds are of the processor. Loop against loop: both have compiled and warmed up ahead, keep their draws in memory, and the quickest of three runs counts.
+Seconds are of the processor. Loop against loop: both have compiled and warmed up ahead, keep their draws in memory, and take turns; the quickest run of each counts.
 Whole against whole: drey's program, with its files and its summary, against the peer's compiling and its loop for as many effective draws.
 Under smc and laps all that is done counts, and effective draws are from how far the means of groups of draws differ.
 """
@@ -16,6 +16,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import timeit
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
@@ -33,7 +34,7 @@ from numpyro import infer
 
 numpyro.enable_x64()
 KEY = jax.random.key(1)
-WARMUP, GROUPS, TRIALS = 1000, 32, 3
+WARMUP, GROUPS, ROUNDS, TRIALS = 1000, 32, 7, 3
 Y, SIGMA = np.array([28.0, 8, -3, 7, -1, 1, 18, 12]), np.array([15.0, 10, 16, 11, 9, 11, 10, 18])
 Array = Any
 Model = Callable[[Callable[[Array], None]], None]
@@ -42,7 +43,7 @@ Model = Callable[[Callable[[Array], None]], None]
 class Result(NamedTuple):
     draws: Array  # [chain, draw, element]
     evaluations: float
-    seconds: float  # of the loop
+    loop: Callable[[], float]  # runs it TRIALS times, and returns the least seconds
     besides: float  # seconds of all else that counts
 
 
@@ -84,15 +85,12 @@ def constrained(u: Array) -> Array:
     return jnp.asarray(u).at[..., 1].set(jnp.exp(u[..., 1]))
 
 
-def timed(f: Callable[[Any], Any], x: Any) -> tuple[Any, tuple[float, float]]:
-    """Returns f(x), and the seconds of computing and of compiling it."""
-    times = [time.process_time()]
+def timed(f: Callable[[Any], Any], x: Any) -> tuple[Any, tuple[Callable[[], float], float]]:
+    """Returns f(x), what times it, and the seconds of compiling it."""
+    began = time.process_time()
     compiled = jax.jit(f).lower(x).compile()
-    for _ in range(TRIALS):
-        times.append(time.process_time())
-        y = jax.block_until_ready(compiled(x))
-    took = np.diff([*times, time.process_time()])
-    return y, (took[1:].min(), took[0])
+    compiling = time.process_time() - began
+    return compiled(x), (lambda: min(timeit.repeat(lambda: jax.block_until_ready(compiled(x)), timer=time.process_time, repeat=TRIALS, number=1)), compiling)
 
 
 def of_numpyro(model: Model, make: Callable[[Any], Any], draws: int, thin: int, walkers: int = 0) -> Result:
@@ -180,30 +178,31 @@ def smc() -> Result:
 def of_laps() -> Result:
     """At most 500 gradients without a choice and 300 with, as asked for here. It compiles as it runs: a run of few chains is taken off."""
 
-    def run(chains: int) -> Result:
+    def run(chains: int) -> tuple[Array, float, float]:
         began = time.process_time()
         mesh = jax.sharding.Mesh(jax.devices()[:1], "chains")
         info, _, _, state = laps(schools, lambda key: jax.random.uniform(key, (10,), minval=-2, maxval=2), 10, 500, 300, chains, mesh, KEY)
         x = constrained(state.position).reshape(GROUPS, -1, 10).block_until_ready()
-        return Result(x, chains * (len(info["phase_1"]["L"]) + 300), time.process_time() - began, 0)
+        return x, chains * (len(info["phase_1"]["L"]) + 300), time.process_time() - began
 
     run(GROUPS)
-    few, many = run(2 * GROUPS), run(1024)
-    return many._replace(seconds=many.seconds - few.seconds, besides=few.seconds)
+    (_, _, few), (x, evaluations, many) = run(2 * GROUPS), run(1024)
+    return Result(x, evaluations, lambda: many - few, few)
 
 
-def of_drey(program: str, model: str, flags: str) -> Result:
-    with tempfile.TemporaryDirectory() as directory:
-        began = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
-        command = [program, model, "run", "--seed", "1", "--engine", "wasm", "--json", "--quiet", "--out", directory, *flags.split()]
-        told = json.loads(subprocess.run(command, check=True, capture_output=True).stdout)
-        seconds = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - began
-        loop = json.loads(subprocess.run([program, model, "loop", directory], check=True, capture_output=True).stdout)
-        text = subprocess.run([program, model, "export", directory, "--format", "csv"], check=True, capture_output=True, text=True).stdout
-    x = np.loadtxt(io.StringIO(text), delimiter=",", skiprows=1)[:, 2:].reshape(told["chains"], told["draws"], -1)
-    grouped = flags.split()[1] in GROUPED
-    looping = loop["all"] - loop["warmup"] * (not grouped)
-    return Result(x, told["leapfrogs"] + told["warmup_leapfrogs"] * grouped, looping, seconds - looping)
+def of_drey(program: str, model: str, flags: str, directory: str) -> Result:
+    def output(*words: str) -> str:
+        return subprocess.run([program, model, *words], check=True, capture_output=True, text=True).stdout
+
+    def loop() -> float:
+        took = json.loads(output("loop", directory))
+        return float(took["all"] - took["warmup"] * (not grouped))
+
+    grouped, began = flags.split()[1] in GROUPED, sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+    told = json.loads(output("run", "--seed", "1", "--engine", "wasm", "--json", "--quiet", "--out", directory, *flags.split()))
+    seconds = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - began
+    x = np.loadtxt(io.StringIO(output("export", directory, "--format", "csv")), delimiter=",", skiprows=1)[:, 2:].reshape(told["chains"], told["draws"], -1)
+    return Result(x, told["leapfrogs"] + told["warmup_leapfrogs"] * grouped, loop, seconds - loop())
 
 
 def effective(kernel: str, x: Array) -> float:
@@ -252,10 +251,12 @@ def main() -> None:
     for name, peer, model, flags, run in CASES:
         if wanted and name.split()[0] not in wanted:
             continue
-        ours, theirs = of_drey(program, model, "--kernel " + flags), run()
+        with tempfile.TemporaryDirectory() as directory:
+            ours, theirs = of_drey(program, model, "--kernel " + flags, directory), run()
+            seconds, peers = np.min([(ours.loop(), theirs.loop()) for _ in range(ROUNDS)], axis=0)  # a busy machine is slower for seconds at a time
         m, n = effective(name, ours.draws), effective(name, theirs.draws)
-        a, b, c, d = m / ours.evaluations * 1000, n / theirs.evaluations * 1000, m / ours.seconds, n / theirs.seconds
-        whole = (theirs.besides + m / d) / (ours.besides + ours.seconds)
+        a, b, c, d = m / ours.evaluations * 1000, n / theirs.evaluations * 1000, m / seconds, n / peers
+        whole = (theirs.besides + m / d) / (ours.besides + seconds)
         print(f"| `{name}` | {peer} | {a:.3g} | {b:.3g} | {a / b:.2f} | {c:.0f} | {d:.0f} | {c / d:.1f} | {whole:.1f} |", flush=True)
 
 
