@@ -143,6 +143,21 @@ func TestEachKernel(t *testing.T) {
 	}
 }
 
+// TestEnsemblesClosely: in so many draws a move along an axis shows that goes one way more often than the other, or whose interval depends on the walker's place.
+// Calibration, with its hundreds of simulations, sees neither.
+func TestEnsemblesClosely(t *testing.T) {
+	for _, k := range []chain.Kernel{chain.AIES, chain.ESS} {
+		t.Run(string(k), func(t *testing.T) {
+			c := of("skewed", func(c *model.Context, _ none) {
+				c.Sample("c", dist.Normal(c.Sample("b", dist.Normal(c.Sample("a", dist.Gamma(1.5, 1)), 0.5)), 1))
+			})
+			c.Figures = []Figure{figure("a", 0, 1.5, 1.5), figure("b", 0, 1.5, 1.75), figure("c", 0, 1.5, 2.75)}
+			c.Configure = func(c *sampling.Config) { c.Chain.Kernel, c.Chain.Metric, c.Draws = k, adapt.MetricUnit, c.MostDraws }
+			requireRight(t, c)
+		})
+	}
+}
+
 // moments returns the figure of a site whose value is k with a probability in proportion to weights[k].
 func moments(site string, weights []float64) Figure {
 	var total, sum, squares float64

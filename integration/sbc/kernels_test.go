@@ -89,6 +89,14 @@ func (c forgetting[S]) Tick(k rng.Key, t kernels.Target, e model.Env, p kernels.
 	return s, done
 }
 
+// climbingESS has the first slice of each tick higher by what a slice is below the walker on average.
+type climbingESS struct{ kernels.ESS }
+
+func (c climbingESS) Tick(k rng.Key, t kernels.Target, e model.Env, p kernels.Params, s kernels.ESSState) (kernels.ESSState, tensor.Value) {
+	s.Ensemble.LogDensities = s.Ensemble.LogDensities.Add(1.0)
+	return c.ESS.Tick(k, t, e, p, s)
+}
+
 // blamed calibrates a kernel on the conjugate model with a bug, and if thorough without it, in so many times the usual simulations and with chains of one length.
 func blamed[S kernels.Located](t *testing.T, c Case, times, thin int, wrong kernels.Kernel[kernels.Params, S, kernels.Info]) {
 	t.Helper()
@@ -120,13 +128,11 @@ func TestPlantedBugsOfKernels(t *testing.T) {
 	}
 	t.Run("aies that forgets", func(t *testing.T) {
 		blamed(t, few(t, chain.AIES), 3, 4, forgetting[kernels.AIESState]{
-			kernels.AIES{Walkers: 4, Move: kernels.Differential}, func(s *kernels.AIESState) *kernels.Ensemble { return &s.Ensemble },
+			kernels.AIES{Walkers: 4, Move: kernels.Conjugate}, func(s *kernels.AIESState) *kernels.Ensemble { return &s.Ensemble },
 		})
 	})
-	t.Run("ess that forgets", func(t *testing.T) {
-		blamed(t, few(t, chain.ESS), 4, 1, forgetting[kernels.ESSState]{
-			kernels.ESS{Slice: kernels.DefaultSlice(), Walkers: 4, Move: kernels.Differential}, func(s *kernels.ESSState) *kernels.Ensemble { return &s.Ensemble },
-		})
+	t.Run("ess with slices that are too high", func(t *testing.T) {
+		blamed(t, few(t, chain.ESS), 4, 1, climbingESS{kernels.ESS{Slice: kernels.DefaultSlice(), Walkers: 4, Move: kernels.Conjugate}})
 	})
 	t.Run("sa that forgets", func(t *testing.T) {
 		blamed(t, whitened(t, chain.SA, 1), 1, 1, forgetting[kernels.SAState]{kernels.SA{}, func(s *kernels.SAState) *kernels.Ensemble { return &s.Ensemble }})
@@ -140,7 +146,7 @@ func TestOtherMoves(t *testing.T) {
 		t.Run(string(k), func(t *testing.T) {
 			t.Parallel()
 			c := under(k, Case{Model: constrainedModel(t, constrained), Quantities: ofConstrained})
-			c.Chain.Move, c.Chain.Direction = "stretch=4,differential", "gaussian,kde,random"
+			c.Chain.Move, c.Chain.Direction = "stretch=4,differential", "differential,gaussian,kde,random"
 			if p := run(t, c); p < uniformLevel {
 				t.Errorf("ranks are not uniform: p = %.3g", p)
 			}

@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// AIES is the affine-invariant ensemble sampler: a walker's proposal is made of the places of others. A step has as many proposals as there
-// are walkers, two a move, and up to mostMoves moves a Tick. It looks at no gradient and has no metric; the step size multiplies the length of moves.
+// AIES is the affine-invariant ensemble sampler: a walker's proposal is made of the places of others. A move has two proposals, and a Tick
+// up to mostMoves moves. It looks at no gradient and has no metric; the step size multiplies the length of moves.
 // Sources: ter Braak (2006), "A Markov chain Monte Carlo version of the genetic algorithm differential evolution"; Goodman & Weare (2010),
 // "Ensemble samplers with affine invariance"; Gustafson (1998), "A guided walk Metropolis algorithm"; NumPyro, AIES.
 type AIES struct {
@@ -20,7 +20,7 @@ type AIES struct {
 
 // Validate returns an error that joins all problems of the configuration.
 func (c AIES) Validate() error {
-	return errors.Join(c.Walkers.validate(), c.Move.validate("aies", string(Differential), string(Stretch)))
+	return errors.Join(c.Walkers.validate(), c.Move.validate("aies", string(Conjugate), string(Differential), string(Stretch)))
 }
 
 // TargetAcceptanceRate lies between the best ones of a random walk in one dimension and in many, 0.44 and 0.23. Source: Gelman, Roberts & Gilks
@@ -40,7 +40,7 @@ type AIESState struct {
 	Ensemble  Ensemble
 	SumAccept tensor.Value // f[]
 	Step      tensor.Value // f[]
-	Moves     tensor.Value // i32[], proposals
+	Moves     tensor.Value // i32[]
 	Steps     tensor.Value // i32[], evaluations
 }
 
@@ -50,7 +50,7 @@ func (s AIESState) Current() Point { return s.Chain }
 // Init returns the state of a chain at a position.
 func (c AIES) Init(t Target, e bundle.Env, position tensor.Value) AIESState {
 	at, count := arrive(t, e, position), tensor.In(position, int32(0))
-	return AIESState{at, gather(at, c.Walkers), at.Energy, at.Energy, count, count}
+	return AIESState{at, gather(at, c.Walkers, c.Move), at.Energy, at.Energy, count, count}
 }
 
 // Refresh recomputes the log densities.
@@ -62,9 +62,15 @@ func (c AIES) Refresh(t Target, e bundle.Env, s AIESState) AIESState {
 
 // Begin starts the counts.
 func (c AIES) Begin(k rng.Key, t Target, e bundle.Env, p Params, s AIESState) AIESState {
-	count := tensor.ZerosLike(s.Steps)
-	s.SumAccept, s.Step, s.Moves, s.Steps = tensor.ZerosLike(s.SumAccept), p.StepSize, count, count
+	s.SumAccept, s.Step, s.Steps = tensor.ZerosLike(s.SumAccept), p.StepSize, tensor.ZerosLike(s.Steps)
+	s.Moves = s.Ensemble.begun(k, e.Warming, s.pace())
 	return s
+}
+
+// pace has as many proposals as there are walkers.
+func (s AIESState) pace() pace {
+	moves := (s.Ensemble.size() + 1) / 2
+	return s.Ensemble.paced(pace{moves, moves})
 }
 
 // Tick places a walker, or makes moves.
@@ -77,25 +83,23 @@ func (c AIES) Tick(k rng.Key, t Target, e bundle.Env, p Params, s AIESState) (AI
 			return s
 		},
 		func() AIESState { return c.moves(k.With(rng.PurposeProposal).Series(), t, e, s) })
-	return s, s.Moves.Ge(s.Ensemble.size())
+	return s, s.Moves.Ge(s.pace().ofStep(e.Warming))
 }
 
 // moves makes those of a tick.
 func (c AIES) moves(r rng.Series, t Target, e bundle.Env, s AIESState) AIESState {
-	n := s.Ensemble.size()
-	most := inTick((n + 1) / 2)
-	count, levels := s.Moves.Neg().Add(n+1).Shr(1).Min(most), r.Fold(0).Uniforms(2*most).Log().Reshape(most, 2)
-	lengths, pairs, kinds := r.Fold(1), r.Fold(2), r.Fold(3)
-	w, taken := walked(s.Ensemble, r.Fold(4), e.Warming, count, tensor.ZerosLike(count), func(m moveOf, x leaping) leaping {
+	most := s.pace().inTick()
+	levels, lengths, pairs, kinds := r.Fold(0).Uniforms(2*most).Log().Reshape(most, 2), r.Fold(1), r.Fold(2), r.Fold(3)
+	start := stroll[tensor.Value]{s.Ensemble, s.Moves, tensor.ZerosLike(s.Moves)}
+	end := walked(start, r.Fold(4), e.Warming, s.pace(), func(m moveOf, x leaping) leaping {
 		own := func() tensor.Value { return m.others.LogDensities.Row(m.walker) } // what a proposal from another's place is compared with
 		x.LogDensity = tensor.Cond(e.Warming, own, func() tensor.Value { return x.LogDensity })
-		a, b := m.others.pair(pairs.WordAt(m.j), m.walker)
 		return drawn(c.Move, kinds.UniformAt(m.j), func(kind Move) leaping {
-			return guided(t, e, x, leapOf(kind, a, b, s.Step, lengths.UniformAt(m.j)), levels.Row(m.j))
+			return guided(t, e, x, m.leap(kind, pairs, s.Step, lengths.UniformAt(m.j)), levels.Row(m.j))
 		})
 	})
-	s.Ensemble, s.SumAccept = w, s.SumAccept.Add(taken.Convert(s.Step.DType()))
-	s.Moves, s.Steps = s.Moves.Add(count.Mul(2)), s.Steps.Add(count.Mul(2))
+	s.SumAccept, s.Steps = s.SumAccept.Add(end.Counts.Convert(s.Step.DType())), s.Steps.Add(end.Moves.Sub(s.Moves).Mul(2))
+	s.Ensemble, s.Moves = end.Ensemble, end.Moves
 	return s
 }
 
@@ -121,10 +125,11 @@ func guided(t Target, e bundle.Env, x leaping, by leap, levels tensor.Value) lea
 // leap is a map of positions, or its inverse, with the logarithm of what volumes grow by under it.
 type leap func(x tensor.Value, forth bool) (to, jacobian tensor.Value)
 
-// leapOf returns a leap that is made of the positions of two other walkers. u is uniform.
-func leapOf(kind Move, a, b, step, u tensor.Value) leap {
-	dim := float64(a.Dim(0))
+// leap returns one that is made of the positions of other walkers, two of which a series draws. u is uniform.
+func (m moveOf) leap(kind Move, pairs rng.Series, step, u tensor.Value) leap {
+	dim := float64(m.others.Positions.Dim(1))
 	if kind == Stretch { // by z from 1/(1 + step) to 1 + step; its logarithm is uniform, since a guided walk needs an inverse to be as likely
+		a, _ := m.others.pair(pairs.WordAt(m.j), m.walker)
 		logZ := u.Mul(2.0).Sub(1.0).Mul(step.Log1p())
 		z, jacobian := logZ.Exp(), logZ.Mul(dim)
 		return func(x tensor.Value, forth bool) (tensor.Value, tensor.Value) {
@@ -135,7 +140,16 @@ func leapOf(kind Move, a, b, step, u tensor.Value) leap {
 		}
 	}
 	// Lengths vary by a fifth, so that the places of a walker lie on no lattice.
-	shift := a.Sub(b).Mul(tensor.Select(u.Lt(wholeJumps), 1.0, u.Mul(0.4).Add(0.8).Mul(step.Mul(differentialScale/math.Sqrt(2*dim)))))
+	length := u.Mul(0.4).Add(0.8).Mul(step.Mul(differentialScale / math.Sqrt(2*dim)))
+	shift := onAxis(m, kind,
+		func(row tensor.Value) tensor.Value {
+			way, _ := rng.Below(pairs.WordAt(m.j), 2, 1) // a guided walk needs either to be as likely, as they are of a difference
+			return row.Mul(length.Mul(way.Mul(2).Sub(1).Convert(u.DType())))
+		},
+		func() tensor.Value {
+			a, b := m.others.pair(pairs.WordAt(m.j), m.walker)
+			return a.Sub(b).Mul(tensor.Select(u.Lt(wholeJumps), 1.0, length))
+		})
 	return func(x tensor.Value, forth bool) (tensor.Value, tensor.Value) {
 		if forth {
 			return x.Add(shift), tensor.ZerosLike(u)
@@ -148,7 +162,7 @@ func leapOf(kind Move, a, b, step, u tensor.Value) leap {
 func (c AIES) End(s AIESState) (AIESState, Info) {
 	s.Chain = s.Ensemble.walker(tensor.ZerosLike(s.Steps))
 	return s, Info{
-		LogDensity: s.Chain.LogDensity, AcceptanceRate: s.SumAccept.Div(s.Moves.Max(1).Convert(s.Step.DType())), StepSize: s.Step,
+		LogDensity: s.Chain.LogDensity, AcceptanceRate: s.SumAccept.Div(s.Steps.Max(1).Convert(s.Step.DType())), StepSize: s.Step,
 		Diverging: tensor.In(s.Step, false), Steps: s.Steps,
 	}
 }

@@ -92,6 +92,7 @@ func (c among[S]) Refresh(t Target, e bundle.Env, s amongState[S]) amongState[S]
 // Begin draws the spare elements too.
 func (c among[S]) Begin(k rng.Key, t Target, e bundle.Env, p Params, s amongState[S]) amongState[S] {
 	g := givenTo(c.spans, t, e)
+	c.ensemble(&s.Walkers).alone = true
 	s.Walkers = c.kernel.Begin(k, g.target, g.env, p, s.Walkers)
 	if c.spans != nil {
 		s.Place.Position = k.With(rng.PurposeSite).Normal(t.Dim())
@@ -101,7 +102,6 @@ func (c among[S]) Begin(k rng.Key, t Target, e bundle.Env, p Params, s amongStat
 
 func (c among[S]) Tick(k rng.Key, t Target, e bundle.Env, p Params, s amongState[S]) (amongState[S], tensor.Value) {
 	g := givenTo(c.spans, t, e)
-	c.ensemble(&s.Walkers).alone = true
 	walkers, done := c.kernel.Tick(k, g.target, g.env, p, s.Walkers)
 	s.Walkers = walkers
 	return s, done

@@ -3,7 +3,6 @@ package kernels
 import (
 	"cmp"
 	"fmt"
-	"math"
 
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/rng"
@@ -45,15 +44,20 @@ type Ensemble struct {
 	LogDensities tensor.Value // f[N]
 	Placed       tensor.Value // i32[]
 	Radius       tensor.Value // f[], of the normal distribution about the first walker that places the next
-	Turn         tensor.Value // i32[], moves so far, but for whole rounds
+	Turn         tensor.Value // i32[], the walker that moved last in a round
+	Axes         Axes         // absent without Conjugate moves
 
 	alone bool // after warmup only the first walker moves: see among
 }
 
 // gather returns an ensemble of which only the first walker has been placed.
-func gather(at Point, w Walkers) Ensemble {
+func gather(at Point, w Walkers, m Move) Ensemble {
 	all, count := repeated(at, w.of(at.Position.Dim(0))), tensor.In(at.Position, int32(0))
-	return Ensemble{Positions: all.Position, LogDensities: all.LogDensity, Placed: count.Add(1), Radius: at.Energy.Add(1.0), Turn: count}
+	out := Ensemble{Positions: all.Position, LogDensities: all.LogDensity, Placed: count.Add(1), Radius: at.Energy.Add(1.0), Turn: count}
+	if m.has(Conjugate) {
+		out.Axes = noAxes(at.Position)
+	}
+	return out
 }
 
 func (w Ensemble) size() int { return w.Positions.Dim(0) }
@@ -90,70 +94,6 @@ func (w Ensemble) with(i tensor.Value, at Point) Ensemble {
 	return w
 }
 
-// othersEvery is of how many moves after warmup one is not the first walker's. The chain's draws are the places of that one alone. A move leaves
-// the target as it is whichever walker makes it, so the order is free, and most of the work goes into what is kept.
-const othersEvery = 1 << 4
-
-// mover returns the walker whose turn it is. In warmup they all move equally often.
-func (w Ensemble) mover(warming tensor.Value) tensor.Value {
-	if w.alone {
-		return tensor.Select(warming, w.Turn.Rem(w.size()), 0)
-	}
-	return tensor.Cond(warming.Or(w.Turn.And(othersEvery-1).Eq(0)),
-		func() tensor.Value {
-			return tensor.Select(warming, w.Turn.Rem(w.size()), w.Turn.Div(othersEvery).Rem(w.size()-1).Add(1))
-		},
-		func() tensor.Value { return tensor.ZerosLike(w.Turn) })
-}
-
-// inRow returns how many moves that walker has before it is another's turn.
-func (w Ensemble) inRow(warming tensor.Value) tensor.Value {
-	past := w.Turn.And(othersEvery - 1)
-	return tensor.Select(warming.Or(past.Eq(0)), 1, past.Neg().Add(othersEvery))
-}
-
-// turned returns the ensemble after so many moves of one walker.
-func (w Ensemble) turned(moves tensor.Value) Ensemble {
-	n, next := w.size(), w.Turn.Add(moves)
-	w.Turn = tensor.Select(next.Ge(othersEvery*n*(n-1)), 0, next)
-	return w
-}
-
-// walking is the place of the walker that moves, and what the moves of all have counted.
-type walking[C any] struct {
-	Position, LogDensity tensor.Value
-	Counts               C
-}
-
-// moveOf is a move's ensemble, in which the walker that moves may be where it was some moves ago; that walker; and the move's number in the tick.
-type moveOf struct {
-	others    Ensemble
-	walker, j tensor.Value
-}
-
-// walked returns an ensemble and counts after so many moves, i32[]. Those that a walker has in a row leave its place out of the ensemble.
-func walked[C any](w Ensemble, r rng.Series, warming, moves tensor.Value, counts C, move func(moveOf, walking[C]) walking[C]) (Ensemble, C) {
-	type moving struct {
-		Ensemble Ensemble
-		Made     tensor.Value
-		Counts   C
-	}
-	end := tensor.While(moving{w, tensor.ZerosLike(moves), counts},
-		func(m moving) tensor.Value { return m.Made.Lt(moves) },
-		func(m moving) moving {
-			i, inRow := m.Ensemble.mover(warming), m.Ensemble.inRow(warming).Min(moves.Sub(m.Made))
-			w, origin := m.Ensemble, m.Ensemble.origin(r, m.Made, i, warming)
-			from := w.walker(origin)
-			x := between(m.Made, m.Made.Add(inRow), walking[C]{from.Position, from.LogDensity, m.Counts}, func(j tensor.Value, x walking[C]) walking[C] {
-				return move(moveOf{w, i, j}, x)
-			})
-			// One that began at another's place and took no proposal stays where it was: walkers in one place would propose nothing, for ever.
-			stays := origin.Ne(i).And(x.LogDensity.Eq(w.LogDensities.Row(i)))
-			return moving{w.with(i, Point{Position: tensor.Select(stays, w.Positions.Row(i), x.Position), LogDensity: x.LogDensity}).turned(inRow), m.Made.Add(inRow), x.Counts}
-		})
-	return end.Ensemble, end.Counts
-}
-
 // pair returns the positions of two different walkers other than one, drawn by a random word.
 func (w Ensemble) pair(word, i tensor.Value) (a, b tensor.Value) {
 	past := func(n, taken tensor.Value) tensor.Value { return n.Add(n.Ge(taken).Convert(tensor.I32)) }
@@ -163,12 +103,6 @@ func (w Ensemble) pair(word, i tensor.Value) (a, b tensor.Value) {
 
 // mostMoves bounds the moves of a tick. They are a loop of their own, and their logarithms are computed side by side before it.
 const mostMoves = 64
-
-// inTick returns how many of so many moves a tick has.
-func inTick(moves int) int {
-	ticks := (moves + mostMoves - 1) / mostMoves
-	return (moves + ticks - 1) / ticks
-}
 
 // between returns x after f has changed it for each i, i32[], from first on and below n.
 func between[T any](first, n tensor.Value, x T, f func(i tensor.Value, x T) T) T {
@@ -188,17 +122,4 @@ func (w Ensemble) spread(k rng.Key, i tensor.Value) tensor.Value {
 	z := tensor.Select(others, k.Normal(n), 0.0)
 	z = tensor.Select(others, z.Sub(z.Sum().Div(n-1)), 0.0)
 	return z.MatMul(w.Positions).Mul(tensor.In(w.Radius, float64(n-1)).Rsqrt())
-}
-
-// origin returns the walker at whose place one's move begins. In warmup one that is far behind another, drawn by word j, begins at that one's place: on its own it might
-// never come. Log densities of walkers that have arrived differ by about √D. Source of the idea: Vrugt et al. (2009), "Accelerating Markov chain Monte Carlo
-// simulation by differential evolution with self-adaptive randomized subspace sampling", outlier chains.
-func (w Ensemble) origin(r rng.Series, j, i, warming tensor.Value) tensor.Value {
-	far := 10 + 5*math.Sqrt(float64(w.Positions.Dim(1)))
-	return tensor.Cond(warming,
-		func() tensor.Value {
-			other, _ := rng.Below(r.WordAt(j), w.size(), 1)
-			return tensor.Select(w.LogDensities.Row(other).Sub(w.LogDensities.Row(i)).Gt(far), other, i)
-		},
-		func() tensor.Value { return i })
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// ESS is the ensemble slice sampler: a walker samples from a slice along a direction that is made of the places of others. A step has as many
-// moves as there are walkers, and half as many after warmup; a Tick has up to mostMoves. It looks at no gradient and has no metric; the step size is the paper's μ.
+// ESS is the ensemble slice sampler: a walker samples from a slice along a direction that is made of the places of others. A Tick has up to
+// mostMoves moves. It looks at no gradient and has no metric; the step size is the paper's μ.
 // Source: Karamanis & Beutler (2021), "Ensemble slice sampling"; NumPyro, ESS.
 type ESS struct {
 	Slice   Slice
@@ -20,7 +20,7 @@ type ESS struct {
 
 // Validate returns an error that joins all problems of the configuration.
 func (c ESS) Validate() error {
-	return errors.Join(c.Slice.Validate(), c.Walkers.validate(), c.Move.validate("ess", string(Differential), string(Gaussian), string(KDE), string(Random)))
+	return errors.Join(c.Slice.Validate(), c.Walkers.validate(), c.Move.validate("ess", string(Conjugate), string(Differential), string(Gaussian), string(KDE), string(Random)))
 }
 
 // TargetAcceptanceRate is that of Slice.
@@ -43,7 +43,7 @@ func (s ESSState) Current() Point { return s.Slice.Chain }
 // Init returns the state of a chain at a position.
 func (c ESS) Init(t Target, e bundle.Env, position tensor.Value) ESSState {
 	s := c.Slice.Init(t, e, position)
-	return ESSState{s, gather(s.Chain, c.Walkers), position, s.Steps}
+	return ESSState{s, gather(s.Chain, c.Walkers, c.Move), position, s.Steps}
 }
 
 // Refresh recomputes the log densities.
@@ -56,65 +56,68 @@ func (c ESS) Refresh(t Target, e bundle.Env, s ESSState) ESSState {
 // Begin starts the counts.
 func (c ESS) Begin(k rng.Key, t Target, e bundle.Env, p Params, s ESSState) ESSState {
 	x, count := &s.Slice, tensor.ZerosLike(s.Moves)
-	x.Width, x.Steps, x.Expansions, x.Contractions, s.Moves = p.StepSize, count, count, count, count
+	x.Width, x.Steps, x.Expansions, x.Contractions = p.StepSize, count, count, count
+	s.Moves = s.Ensemble.begun(k, e.Warming, s.pace())
 	return s
 }
 
 // leastInterval, in widths, ends a move where the walker is: far out, rounding may keep even that place out of the slice.
 const leastInterval = 1e-20
 
-// fewestMoves is the least that a step has after warmup. It has one for two walkers, 2 D by default: more would go into draws that are independent already.
-const fewestMoves = 8
-
-// later returns the moves of a step after warmup.
-func (ESS) later(s ESSState) int {
-	return max(s.Ensemble.size()/2, min(s.Ensemble.size(), fewestMoves))
+// pace has a move for each walker in warmup, and then one for two, 2 D by default: more would go into draws that are independent already.
+func (s ESSState) pace() pace {
+	n := s.Ensemble.size()
+	return s.Ensemble.paced(pace{n, max(n/2, min(n, fewestMoves))})
 }
 
 // Tick places a walker, or makes moves.
 func (c ESS) Tick(k rng.Key, t Target, e bundle.Env, p Params, s ESSState) (ESSState, tensor.Value) {
-	k, n := k.At(s.Slice.Steps), s.Ensemble.size()
-	later := c.later(s)
-	all := tensor.Select(e.Warming, n, tensor.In(s.Moves, int32(later)))
+	k = k.At(s.Slice.Steps)
 	s = tensor.Cond(s.Ensemble.placing(),
 		func() ESSState {
 			s := s
 			s.Ensemble, s.Slice.Steps = s.Ensemble.place(k, t, e), s.Slice.Steps.Add(1)
 			return s
 		},
-		func() ESSState { return c.moves(k, flat{t}, e, all.Sub(s.Moves).Clamp(0, inTick(later)), s) })
-	return s, s.Moves.Ge(all)
+		func() ESSState { return c.moves(k, flat{t}, e, s) })
+	return s, s.Moves.Ge(s.pace().ofStep(e.Warming))
 }
 
 // sliced are the counts of SliceState.
 type sliced struct{ Steps, Expansions, Contractions tensor.Value }
 
-// moves makes so many, i32[]. In each a walker samples from a slice: Neal (2003), "Slice sampling", figures 3 and 5.
-func (c ESS) moves(k rng.Key, t Target, e bundle.Env, count tensor.Value, s ESSState) ESSState {
-	r, width, none := k.With(rng.PurposeProposal).Series(), s.Slice.Width, tensor.ZerosLike(count)
-	depths := r.Fold(0).Uniforms(inTick(c.later(s))).Log()
+// moves makes those of a tick. In each a walker samples from a slice: Neal (2003), "Slice sampling", figures 3 and 5.
+func (c ESS) moves(k rng.Key, t Target, e bundle.Env, s ESSState) ESSState {
+	r, width, none := k.With(rng.PurposeProposal).Series(), s.Slice.Width, tensor.ZerosLike(s.Moves)
+	depths := r.Fold(0).Uniforms(s.pace().inTick()).Log()
 	kinds, pairs, places, shares, points := r.Fold(1), r.Fold(2), r.Fold(3), r.Fold(4), r.Fold(5)
-	counts := sliced{s.Slice.Steps, s.Slice.Expansions, s.Slice.Contractions}
-	w, counts := walked(s.Ensemble, r.Fold(6), e.Warming, count, counts, func(m moveOf, x walking[sliced]) walking[sliced] {
-		direction := drawn(c.Move, kinds.UniformAt(m.j), func(kind Move) tensor.Value {
-			return m.others.direction(kind, k.FoldAt(m.j), pairs.WordAt(m.j), m.walker)
+	start := stroll[sliced]{s.Ensemble, s.Moves, sliced{s.Slice.Steps, s.Slice.Expansions, s.Slice.Contractions}}
+	all := walked(start, r.Fold(6), e.Warming, s.pace(), func(m moveOf, x walking[sliced]) walking[sliced] {
+		wide, u := width.Mul(fixedWidths), places.UniformAt(m.j)
+		line := drawn(c.Move, kinds.UniformAt(m.j), func(kind Move) bearing {
+			return onAxis(m, kind,
+				func(row tensor.Value) bearing { return bearing{row, m.others.Axes.share(m.axis, x.Position, wide)} },
+				func() bearing {
+					return bearing{m.others.direction(kind, k.FoldAt(m.j), pairs.WordAt(m.j), m.walker), u}
+				})
 		})
-		l, u := chord{t, e, x.Position, direction, x.LogDensity.Add(depths.Row(m.j))}, places.UniformAt(m.j)
-		span := tensor.Cond(e.Warming.Or(s.Ensemble.Turn.Add(m.j).And(growsEvery-1).Eq(1)),
+		l := chord{t, e, x.Position, line.Direction, x.LogDensity.Add(depths.Row(m.j))}
+		span := tensor.Cond(e.Warming.Or(k.Draw.Convert(tensor.I32).Add(m.j).And(growsEvery-1).Eq(1)),
 			func() bracket { return c.steppedOut(shares.WordAt(m.j), u, width, l.inside) },
-			func() bracket {
-				wide := width.Mul(fixedWidths)
-				return bracket{u.Mul(wide).Neg(), wide.Sub(u.Mul(wide)), none, none}
-			})
+			func() bracket { return bracket{line.Share.Mul(wide).Neg(), wide.Sub(line.Share.Mul(wide)), none, none} })
 		before := x.Counts.Steps.Add(span.Looks)
 		end := l.shrunk(span, points, before, width.Mul(leastInterval))
 		x.Counts = sliced{end.Steps, x.Counts.Expansions.Add(span.Grown), x.Counts.Contractions.Add(end.Steps.Sub(before).Sub(1))}
 		return either(end.LogDensity.Ge(l.level), walking[sliced]{end.Position, end.LogDensity, x.Counts}, x)
 	})
-	s.Ensemble, s.Moves = w, s.Moves.Add(count)
-	s.Slice.Steps, s.Slice.Expansions, s.Slice.Contractions = counts.Steps, counts.Expansions, counts.Contractions
+	s.Ensemble, s.Moves = all.Ensemble, all.Moves
+	s.Slice.Steps, s.Slice.Expansions, s.Slice.Contractions = all.Counts.Steps, all.Counts.Expansions, all.Counts.Contractions
 	return s
 }
+
+// bearing is the direction of a move, and how much of an interval that doesn't step out lies behind the walker. That is uniform, or such that all places
+// in the interval would have the same one: one about the mean of the others seldom cuts a slice.
+type bearing struct{ Direction, Share tensor.Value }
 
 // chord is a line through a walker's place, and the log density at the edge of its slice.
 type chord struct {
@@ -154,7 +157,7 @@ func (l chord) shrunk(span bracket, r rng.Series, steps, little tensor.Value) sh
 
 // After warmup the interval of one move in growsEvery steps out, for slices that are much longer than most. The others have fixedWidths and only shrink,
 // which takes fewer than half the evaluations. Both leave the target as it is.
-const growsEvery, fixedWidths = 1 << 2, 2.0
+const growsEvery, fixedWidths = 1 << 4, 3.0
 
 // bracket is an interval around a walker, with how often it has grown and the evaluations that it took, i32[].
 type bracket struct{ Low, High, Grown, Looks tensor.Value }

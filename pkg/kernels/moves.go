@@ -15,6 +15,7 @@ type Move string
 
 // The moves.
 const (
+	Conjugate    Move = "conjugate"    // along one of Axes after another, then as Differential; in warmup and for other walkers than the first only so
 	Differential Move = "differential" // along the difference of two others
 	Stretch      Move = "stretch"      // to or from another; of AIES
 	Gaussian     Move = "gaussian"     // along a normal draw with the covariances of the others; of ESS
@@ -40,6 +41,12 @@ func (m Move) parse() (kinds []Move, shares []float64, err error) {
 		shares[i] /= total
 	}
 	return kinds, shares, nil
+}
+
+// has reports whether a kind is among those of a move.
+func (m Move) has(kind Move) bool {
+	kinds, _, _ := m.parse()
+	return slices.Contains(kinds, kind)
 }
 
 // validate returns an error unless a kernel has all kinds of a move.

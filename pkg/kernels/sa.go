@@ -36,7 +36,7 @@ func (s SAState) Current() Point { return s.Chain }
 // Init returns the state of a chain at a position.
 func (c SA) Init(t Target, e bundle.Env, position tensor.Value) SAState {
 	at, count := arrive(t, e, position), tensor.In(position, int32(0))
-	return SAState{at, gather(at, c.Walkers), count, at.Energy, count, count}
+	return SAState{at, gather(at, c.Walkers, ""), count, at.Energy, count, count}
 }
 
 // Refresh recomputes the log densities.
