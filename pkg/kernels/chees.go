@@ -86,11 +86,7 @@ func (ChEES) Begin(k rng.Key, t Target, e bundle.Env, p Params, s ChEESState) Ch
 // Tick makes leapfrog steps, up to mostMoves, and the Metropolis choice after the last one.
 func (ChEES) Tick(k rng.Key, t Target, e bundle.Env, p Params, s ChEESState) (ChEESState, tensor.Value) {
 	steps := s.HMC.Left.Clamp(1, mostMoves)
-	moving := between(tensor.In(steps, int32(1)), steps, s.HMC.Moving, func(_ tensor.Value, z Phase) Phase {
-		z, _ = leapfrog(t, e, p.Metric, s.HMC.Step, z) // all but the last do without the log density
-		return z
-	})
-	moving, leaf := leapfrog(t, e, p.Metric, s.HMC.Step, moving)
+	moving, leaf := leapfrogs(t, e, p.Metric, s.HMC.Step, steps, s.HMC.Moving)
 	s.HMC.Moving, s.HMC.Steps, s.HMC.Left = moving, s.HMC.Steps.Add(steps), s.HMC.Left.Sub(steps)
 	done := s.HMC.Left.Le(0).Or(leaf.Energy.IsFinite().Not())
 	return tensor.Cond(done,

@@ -19,7 +19,27 @@ type Phase struct {
 func leapfrog(t Target, e bundle.Env, m Metric, eps tensor.Value, z Phase) (Phase, Point) {
 	half := eps.Mul(0.5)
 	mid := z.Momentum.Add(z.Gradient.Mul(half))
-	position := z.Position.Add(m.velocity(mid).Mul(eps))
+	return landed(t, e, m, half, z.Position.Add(m.velocity(mid).Mul(eps)), mid)
+}
+
+// leapfrogs makes so many steps, i32[] and at least 1. All but the last do without the log density, and their half kicks are whole ones. The next position
+// doesn't wait for the momentum: on a small target the time is that of the operations which wait for each other.
+func leapfrogs(t Target, e bundle.Env, m Metric, eps, steps tensor.Value, z Phase) (Phase, Point) {
+	type flying struct{ Position, Stride, Momentum tensor.Value }
+	half, square := eps.Mul(0.5), eps.Square()
+	mid := z.Momentum.Add(z.Gradient.Mul(half))
+	stride := m.velocity(mid).Mul(eps)
+	end := between(tensor.In(steps, int32(1)), steps, flying{z.Position.Add(stride), stride, mid}, func(_ tensor.Value, x flying) flying {
+		_, gradient := t.At(e, x.Position)
+		white := m.whiten(gradient)
+		stride := x.Stride.Add(m.velocity(white).Mul(square))
+		return flying{x.Position.Add(stride), stride, x.Momentum.Add(white.Mul(eps))}
+	})
+	return landed(t, e, m, half, end.Position, end.Momentum)
+}
+
+// landed ends a leapfrog step at a position with the second half kick.
+func landed(t Target, e bundle.Env, m Metric, half, position, mid tensor.Value) (Phase, Point) {
 	logDensity, gradient := t.At(e, position)
 	white := m.whiten(gradient)
 	momentum := mid.Add(white.Mul(half))

@@ -76,11 +76,15 @@ func (b *batcher) branches(n *tensor.Node, p tensor.Value) []lanes {
 	return out
 }
 
-// work counts the instructions of a region.
+// work counts the instructions of a region. The product of a matrix with a vector is one for each row.
 func work(r *tensor.Region) int {
 	count := 0
 	for _, n := range r.Nodes {
-		if n.Op != tensor.OpGet && n.Op != tensor.OpConst {
+		switch n.Op {
+		case tensor.OpGet, tensor.OpConst:
+		case tensor.OpDot:
+			count += max(1, n.In[0].Size(), n.In[1].Size()) / max(1, min(n.In[0].Size(), n.In[1].Size()))
+		default:
 			count++
 		}
 		for _, inner := range n.Regions {
