@@ -47,6 +47,9 @@ func (p product) freeB() int { return p.b.rank() - len(p.batchB) - len(p.contrac
 func (s *site) dot() lanes {
 	d := s.Attr.Dot
 	p := product{s.in[0], s.in[1], d.BatchA, d.BatchB, d.ContractA, d.ContractB}
+	if v, ok := p.small(d.Order); ok {
+		return lanes{v, last}
+	}
 	if p.a.batched() && p.b.batched() {
 		batch := func(axes []int) []int { return append([]int{0}, lead.axes(axes)...) }
 		v := p.emit(s.as(p.a, lead), s.as(p.b, lead), tensor.DotDims{
@@ -76,6 +79,25 @@ func (s *site) dot() lanes {
 		return moved(v, len(p.batchA)+p.freeA())
 	}
 	return lanes{v, last}
+}
+
+// mostSmall bounds the sides of a matrix whose products with vectors are too short to be made lane by lane.
+const mostSmall = 32
+
+// small returns the product of a small matrix and a vector that both have their lanes last, as products of elements and their sums: the lanes stay side by side.
+func (p product) small(order tensor.SumOrder) (_ tensor.Value, ok bool) {
+	if p.a.at != last || p.b.at != last {
+		return tensor.Value{}, false
+	}
+	if p.a.rank() == 1 {
+		p = p.swapped()
+	}
+	if p.a.rank() != 2 || p.b.rank() != 1 || len(p.contractA) != 1 || slices.Max(p.a.shape()) > mostSmall {
+		return tensor.Value{}, false
+	}
+	axis := p.contractA[0]
+	terms := p.a.v.Mul(p.b.v.ExpandDims(1 - axis))
+	return tensor.Emit(tensor.OpReduceSum, &tensor.Attr{Axis: axis, Axis2: axis + 1, Order: order}, terms), true
 }
 
 func (p product) emit(a, b tensor.Value, d tensor.DotDims) tensor.Value {

@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -56,6 +57,9 @@ func lowerNode(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 			return nil, false
 		}
 		if x := in[0]; n.Attr.Order == tensor.SumLanes && n.Attr.Axis2 < x.Rank() { // lanes over leading axes: bring them last
+			if isFewRows(n) {
+				return []tensor.Value{byRows(n.Attr.Axis, x)}, true
+			}
 			return []tensor.Value{lanesLast(n.Attr, x)}, true
 		}
 	case tensor.OpTake:
@@ -88,18 +92,36 @@ func isNarrow(n *tensor.Node) bool {
 // byColumns returns that product with rows side by side, in the loop that takes it, where each row would add up its own lanes. A column is a lane, so the bits
 // are the same.
 func byColumns(a, x tensor.Value) tensor.Value {
-	var halves [2]tensor.Value
-	for j := range a.Dim(1) {
-		p := a.Slice(1, j, j+1).Reshape(a.Dim(0)).Mul(x.At(j))
-		if halves[j%2].IsValid() {
-			p = halves[j%2].Add(p)
+	return laneSum(a.Dim(1), func(j int) tensor.Value { return a.Slice(1, j, j+1).Reshape(a.Dim(0)).Mul(x.At(j)) })
+}
+
+// laneSum returns the sum of some arrays, one or more, by the lane rule.
+func laneSum(n int, term func(i int) tensor.Value) tensor.Value {
+	plus := func(a, b tensor.Value) tensor.Value {
+		if !a.IsValid() || !b.IsValid() {
+			return cmp.Or(a, b)
 		}
-		halves[j%2] = p
+		return a.Add(b)
 	}
-	if halves[1].IsValid() {
-		halves[0] = halves[0].Add(halves[1])
+	var l [4]tensor.Value
+	for i := range n {
+		l[i%4] = plus(l[i%4], term(i))
 	}
-	return halves[0].Add(0) // lanes start at +0
+	return plus(plus(l[0], l[2]), plus(l[1], l[3])).Add(0) // lanes start at +0
+}
+
+// A sum has few rows up to mostRows, which are no shorter than shortestRow: so are those of small targets over chains or particles side by side.
+const mostRows, shortestRow = 32, 8
+
+// isFewRows reports whether a sum of floats is over one short axis, behind which there are enough elements for vectors.
+func isFewRows(n *tensor.Node) bool {
+	shape, at := n.In[0].Shape(), n.Attr
+	return n.DType.IsFloat() && at.Axis2 == at.Axis+1 && shape[at.Axis] >= 1 && shape[at.Axis] <= mostRows && tensor.NumElements(shape[at.Axis2:]) >= shortestRow
+}
+
+// byRows returns such a sum with whole rows at a time, where each column would gather its own lanes.
+func byRows(axis int, x tensor.Value) tensor.Value {
+	return laneSum(x.Dim(axis), func(i int) tensor.Value { return x.Slice(axis, i, i+1).Squeeze(axis) })
 }
 
 // InBounds in Attr.Index marks a gather whose indices are known to lie within the axis.
