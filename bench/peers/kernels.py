@@ -148,6 +148,7 @@ def mams() -> Result:
     return r._replace(draws=constrained(r.draws))
 
 
+@functools.cache
 def chees() -> Result:
     warmup = blackjax.chees_adaptation(schools, 64, mass_matrix_estimation="diagonal")
     (states, found), _ = warmup.run(KEY, jax.random.uniform(KEY, (64, 10), minval=-2, maxval=2), 0.1, optax.adam(0.025, b1=0, b2=0.95), WARMUP, max_sampling_steps=4000)
@@ -239,6 +240,7 @@ CASES: list[tuple[str, str, str, str, Callable[[], Result]]] = [
     ),
     ("mams", "BlackJAX", "schools", f"mams {ONE} 2", mams),
     ("chees", "BlackJAX", "schools", "chees --chains 64 --draws 2000 --thin 3", chees),
+    ("chees --batch 32", "BlackJAX", "schools", "chees --chains 64 --draws 2000 --thin 3 --batch 32", chees),  # side by side, as the peer's are
     ("smc", "BlackJAX", "schools", f"smc --chains {GROUPS} --warmup 200", smc),
     ("smc --reach 5", "BlackJAX", "schools", f"smc --chains {GROUPS} --warmup 200 --reach 5", smc),  # the widest prior's scale, which the peer's moves have too
     ("laps", "BlackJAX", "schools", "laps --chains 1024 --draws 10", of_laps),

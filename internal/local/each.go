@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -39,7 +40,7 @@ func NewFitter(cfg plan.Config) (*Fitter, error) {
 	if cfg.Kernel == plan.KernelAuto {
 		cfg.Kernel = string(chain.NUTS)
 	}
-	cfg.Batch, cfg.ShareRows, cfg.SaveWarmup = 1, plan.No, false
+	cfg.Batch, cfg.ShareRows, cfg.SaveWarmup = max(1, cfg.Batch), plan.No, false
 	return &Fitter{cfg: cfg, series: plan.NewSeries(cfg), compiled: map[string]*shared{}}, nil
 }
 
@@ -115,9 +116,9 @@ func sample(ctx context.Context, p plan.Member, program *chain.Program, starts [
 	goal := chain.Goal{Draws: p.Config.Draws, Slice: time.Hour, Stop: func() bool { return ctx.Err() != nil }}
 	pooling := p.Chain.Pooling(len(chains))
 	for {
-		for i, c := range chains {
-			for !c.Done(goal.Draws) && !c.Waiting() {
-				if err := errors.Join(w.Advance(chains[i:i+1], goal, inMemory{mem, program}), context.Cause(ctx)); err != nil {
+		for pack := range slices.Chunk(chains, p.Batch) {
+			for slices.ContainsFunc(pack, func(c *chain.Chain) bool { return !c.Done(goal.Draws) && !c.Waiting() }) {
+				if err := errors.Join(w.Advance(pack, goal, inMemory{mem, program}), context.Cause(ctx)); err != nil {
 					return nil, err
 				}
 			}
