@@ -122,7 +122,10 @@ func (c Config) adaptation() adapt.Adaptation {
 
 // Pooling returns what takes the decisions of the pooled warmup of a run of so many chains, which ends when they have converged.
 func (c Config) Pooling(chains int) adapt.Pooling {
-	return adapt.Pooling{Adaptation: c.adaptation(), Warmup: c.Warmup, Chains: chains, Superchain: max(1, c.Superchain), Early: !c.WholeWarmup, Shorten: c.ShortenSteps}
+	return adapt.Pooling{
+		Adaptation: c.adaptation(), Warmup: c.Warmup, Chains: chains, Superchain: max(1, c.Superchain), Early: !c.WholeWarmup, Shorten: c.ShortenSteps,
+		InTurns: c.OwnElements,
+	}
 }
 
 // full reports whether the given inverse mass matrix is a full one, for positions of length dim.

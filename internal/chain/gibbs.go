@@ -89,8 +89,12 @@ func (c Config) enough(k Kernel, moves kernels.Block) error {
 }
 
 // inTurns returns the Gibbs of a main kernel and its blocks.
-func inTurns[S kernels.Located](k kernels.Kernel[kernels.Params, S, kernels.Info], blocks []kernels.Block, b *bundle.Bundle) (kernels.Gibbs, error) {
-	return GibbsOf(kernels.InTurns(k, kernels.Unmoved(b.Manifest.Dimension, blocks...)), blocks, b)
+func inTurns[S kernels.Located](t *tracer, k kernels.Kernel[kernels.Params, S, kernels.Info], blocks []kernels.Block) (kernels.Gibbs, error) {
+	main := kernels.InTurns[S]
+	if t.cfg.OwnElements && t.cfg.Kernel != MixedHMC {
+		main = kernels.Within
+	}
+	return GibbsOf(main(k, kernels.Unmoved(t.bundle.Manifest.Dimension, blocks...)), blocks, t.bundle)
 }
 
 // GibbsBlocks returns the kernels that take turns with the configured one in a model: that of the discrete sites that chains draw, and those of the

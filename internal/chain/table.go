@@ -92,7 +92,7 @@ func mixing() row {
 		if blocks = blocks[1:]; len(blocks) == 0 { // the first is that of the discrete sites
 			return traceWith(t, mixed, stepAndMetric())
 		}
-		g, err := inTurns(mixed, blocks, t.bundle)
+		g, err := inTurns(t, mixed, blocks)
 		if err != nil {
 			return nil, err
 		}

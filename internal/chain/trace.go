@@ -67,7 +67,7 @@ func traceKernel[S kernels.Located, A any](t *tracer, k kernels.Kernel[kernels.P
 		return nil, err
 	}
 	if len(blocks) > 0 {
-		g, err := inTurns(k, blocks, t.bundle)
+		g, err := inTurns(t, k, blocks)
 		if err == nil {
 			err = t.cfg.withSums(&g, &t.bundle.Manifest, nil)
 		}

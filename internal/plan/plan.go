@@ -80,6 +80,9 @@ func New(cfg Config, m Model) (*Plan, error) {
 	if err := p.chooseBlockSums(); err != nil {
 		return nil, err
 	}
+	if !cfg.begun {
+		p.Config.OwnElements = p.takesTurns()
+	}
 	p.metricAsOfNUTS()
 	p.chooseMetric()
 	p.chooseTarget()

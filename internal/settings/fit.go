@@ -47,6 +47,9 @@ var ofSampling = map[string]bool{
 
 // Offered reports whether users choose the setting where they fit, or where they sample.
 func (d *Definition) Offered(fit bool) bool {
+	if d.Help == "" {
+		return false
+	}
 	if fit {
 		return d.Belongs(FitKernel) && !ofSampling[d.Name]
 	}

@@ -17,7 +17,7 @@ func (s Settings) MarshalJSON() ([]byte, error) {
 	}
 	b = b[:len(b)-1]
 	for _, d := range All() {
-		if len(d.Of) == 0 || !s.Has(&d) || slices.Contains([]string{"gibbs", "discrete_proposal", "block_sums"}, d.Key) && d.Unset(&s) { // few runs have blocks
+		if len(d.Of) == 0 || !s.Has(&d) || slices.Contains([]string{"gibbs", "discrete_proposal", "block_sums", "own_elements"}, d.Key) && d.Unset(&s) { // few runs have blocks
 			continue
 		}
 		value, err := json.Marshal(d.Field(&s))

@@ -2,7 +2,7 @@
 // Flags, run.json and what travels to workers are made from these definitions.
 //
 // A field's tags: json is its name, with dashes for underscores that of its flag; default and in, an interval in mathematicians'
-// notation, hold where a user says nothing and for what a user says; help is a line for people; of names the kernels that have it,
+// notation, hold where a user says nothing and for what a user says; help is a line for people, without which nobody can choose it; of names the kernels that have it,
 // and blocks says that they have it in a block of Gibbs too.
 package settings
 
@@ -63,7 +63,9 @@ type Kernels struct {
 	Gibbs string `json:"gibbs,omitempty" of:"nuts,hmc,mala,slice,barker,mams,tempering,smc,elliptical,sa,aies,ess,mixedhmc,chees,laps" arg:"sites" help:"other kernels for some sites, as in 'discrete: z, slice: a b'"`
 	// BlockSums says whether kernels that take turns have sums of rows that hold while the others stand still: Yes or No. "" leaves it to drey, which makes it
 	// Yes where there are such; a run that has "" has none.
-	BlockSums        string  `json:"block_sums,omitempty" of:"nuts,hmc,mala,slice,barker,mams,tempering,smc,elliptical,sa,aies,ess,chees,laps" help:"of gibbs: a kernel begins its turn with sums of the rows that hold while the others stand still (default: where there are such)"`
+	BlockSums string `json:"block_sums,omitempty" of:"nuts,hmc,mala,slice,barker,mams,tempering,smc,elliptical,sa,aies,ess,chees,laps" help:"of gibbs: a kernel begins its turn with sums of the rows that hold while the others stand still (default: where there are such)"`
+	// OwnElements is on in new runs whose kernels take turns: the one with the * moves its sites alone. Before, it moved a spare number for each other element too.
+	OwnElements      bool    `json:"own_elements,omitempty" of:"nuts,hmc,mala,slice,barker,mams,elliptical,chees,laps"`
 	DiscreteProposal string  `json:"discrete_proposal,omitempty" of:"nuts,hmc,mala,slice,barker,mams,tempering,smc,elliptical,sa,aies,ess,mixedhmc,chees,laps" help:"what is proposed to a discrete site that chains draw; the first unless another is given"`
 	DiscreteUpdates  int     `json:"discrete_updates" of:"mixedhmc" in:"[1,1048576]" help:"of mixedhmc: updates of single discrete elements in a trajectory (default: one of each)"`
 	Replicas         int     `json:"replicas" blocks:"too" of:"tempering" in:"[3,1024]" help:"of tempering: densities from a wide one to the posterior (default: 6 + 5√parameters, 64 at most)"`

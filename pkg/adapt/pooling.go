@@ -17,6 +17,7 @@ type Pooling struct {
 	Superchain int  // chains that began at one place: SuperchainSize
 	Early      bool // warmup ends when the chains have converged
 	Shorten    bool // the last step size is shorter where transitions diverge with it: Shortening
+	InTurns    bool // steps are on a density given other sites, so how far the draws are from normal says nothing of them
 }
 
 // Thresholds of pooled warmup.
@@ -123,7 +124,7 @@ func (p Pooling) stride(reports []Report, d *Decision) float64 {
 		divergences, transitions = divergences+reports[i].Divergences, transitions+reports[i].Positions.Count
 	}
 	by := Shortening(int64(divergences), int64(transitions))
-	if off, ok := misfit(reports, d); ok && off >= 0 {
+	if off, ok := misfit(reports, d); ok && off >= 0 && !p.InTurns {
 		by *= cautious + confident/(1+float64(off*off))
 	}
 	return by * by
