@@ -140,6 +140,9 @@ func newSimulator(c Case) (*simulator, error) {
 	if b.Prior == nil {
 		return nil, fmt.Errorf("sbc: %s", b.Manifest.Unavailable["prior"])
 	}
+	if err := sampling.Refer(c.Model, b, c.Chain); err != nil {
+		return nil, err
+	}
 	s := &simulator{c: c, data: newDatasets(wasm.Engine{}, c.Replace), start: chain.Start{Init: b.Init}, results: map[string]int{}}
 	for i, p := range b.Prior.Out {
 		s.results[p.Name] = i

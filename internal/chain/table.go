@@ -54,9 +54,7 @@ func table() []row {
 		of(Barker, stepAndMetric(), func(settings.Kernels) kernels.Barker { return kernels.Barker{} }),
 		of(MAMS, stepAndMetric(), func(settings.Kernels) kernels.MAMS { return kernels.MAMS{} }),
 		tempering(),
-		of(SMC, stepAndMetric(), func(s settings.Kernels) kernels.SMC {
-			return kernels.SMC{NUTS: kernels.NUTS{MaxTreeDepth: s.MaxTreeDepth}, Particles: s.Population, Reach: s.Reach}
-		}),
+		particles(),
 		of(Elliptical, stepAlone("step-size", "target-accept"), func(settings.Kernels) kernels.Elliptical { return kernels.Elliptical{} }),
 		of(SA, stepAlone("step-size", "target-accept"), func(s settings.Kernels) kernels.SA { return kernels.SA{Walkers: kernels.Walkers(s.Walkers)} }),
 		of(AIES, stepAlone(), func(s settings.Kernels) kernels.AIES {
@@ -117,6 +115,18 @@ func tempering() row {
 	r.trace = func(t *tracer) (*traced, error) {
 		return over(siteLengths(&t.bundle.Manifest), t.cfg.SpreadReplicas).trace(t)
 	}
+	return r
+}
+
+// particles returns the row of SMC, which is told the model's reference.
+func particles() row {
+	from := func(reference *bundle.Reference) row {
+		return of(SMC, stepAndMetric(), func(s settings.Kernels) kernels.SMC {
+			return kernels.SMC{NUTS: kernels.NUTS{MaxTreeDepth: s.MaxTreeDepth}, Particles: s.Population, Reference: reference, Reach: s.Reach}
+		})
+	}
+	r := from(nil)
+	r.trace = func(t *tracer) (*traced, error) { return from(t.bundle.Manifest.Reference).trace(t) }
 	return r
 }
 

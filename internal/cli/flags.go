@@ -198,6 +198,7 @@ var words = withFitWords(map[string][]string{
 	"discrete-proposal": chain.Proposals(),
 	"share-rows":        {plan.Yes, plan.No},
 	"halve-steps":       {plan.Yes, plan.No},
+	"reference":         {plan.FromPrior, plan.FromWide},
 	"block-sums":        {plan.Yes, plan.No},
 })
 

@@ -118,6 +118,9 @@ func (c Config) Validate() error {
 	if !slices.Contains([]string{"", Yes, No}, c.BlockSums) {
 		problem("blocks have sums: %q (want %s or %s)", c.BlockSums, Yes, No)
 	}
+	if !slices.Contains([]string{"", FromPrior, FromWide}, c.Reference) {
+		problem("unknown reference %q (want %s or %s)", c.Reference, FromPrior, FromWide)
+	}
 	if !slices.Contains([]string{AdaptAuto, AdaptPooled, AdaptPerChain}, c.Adapt) {
 		problem("unknown adaptation %q (want %s, %s or %s)", c.Adapt, AdaptAuto, AdaptPooled, AdaptPerChain)
 	}

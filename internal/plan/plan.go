@@ -74,6 +74,9 @@ func New(cfg Config, m Model) (*Plan, error) {
 	if err := p.fitKernel(); err != nil {
 		return nil, err
 	}
+	if err := p.chooseReference(); err != nil {
+		return nil, err
+	}
 	if err := p.reduce(); err != nil {
 		return nil, err
 	}

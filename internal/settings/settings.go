@@ -71,10 +71,12 @@ type Kernels struct {
 	Replicas         int     `json:"replicas" blocks:"too" of:"tempering" in:"[3,1024]" help:"of tempering: densities from a wide one to the posterior (default: 6 + 5√parameters, 64 at most)"`
 	SpreadReplicas   bool    `json:"spread_replicas" of:"tempering" help:"of tempering: the replicas of a chain move on all cores or workers at once, which pays where a gradient takes 0.1 ms or more"`
 	Reach            float64 `json:"reach" blocks:"too" of:"tempering,smc" default:"10" in:"(0,)" help:"of tempering and smc: how far from 0 modes are looked for at least, on unconstrained space"`
-	Population       int     `json:"population" blocks:"too" of:"smc" default:"1000" in:"[16,1048576]" help:"of smc: particles of each chain"`
-	Walkers          int     `json:"walkers" blocks:"too" of:"sa,aies,ess" in:"[4,4096]" help:"of sa, aies and ess: size of each chain's ensemble (default: 4 a parameter, 16 at least)"`
-	Move             string  `json:"move" blocks:"too" of:"aies" default:"conjugate" help:"of aies: how a walker proposes: conjugate, differential, stretch, or several with weights, as in differential=3,stretch=1"`
-	Direction        string  `json:"direction" blocks:"too" of:"ess" default:"conjugate" help:"of ess: along what a walker moves: conjugate, differential, gaussian, kde, random, or several, as with --move"`
+	// Reference is "" where it is left to drey, and in runs from before there was the choice, whose particles begin wide.
+	Reference  string `json:"reference" of:"smc" help:"of smc: particles begin where the prior lies, or as wide as --reach says (default: prior, if it can be drawn from)"`
+	Population int    `json:"population" blocks:"too" of:"smc" default:"1000" in:"[16,1048576]" help:"of smc: particles of each chain"`
+	Walkers    int    `json:"walkers" blocks:"too" of:"sa,aies,ess" in:"[4,4096]" help:"of sa, aies and ess: size of each chain's ensemble (default: 4 a parameter, 16 at least)"`
+	Move       string `json:"move" blocks:"too" of:"aies" default:"conjugate" help:"of aies: how a walker proposes: conjugate, differential, stretch, or several with weights, as in differential=3,stretch=1"`
+	Direction  string `json:"direction" blocks:"too" of:"ess" default:"conjugate" help:"of ess: along what a walker moves: conjugate, differential, gaussian, kde, random, or several, as with --move"`
 }
 
 // Words of settings that say whether drey does something, where it is left to drey unless one is given.

@@ -14,6 +14,14 @@ type Manifest struct {
 	Plates    []PlateInfo         `json:"plates,omitempty"`
 	// Unavailable says why a program of the bundle is missing: its name → the reason.
 	Unavailable map[string]string `json:"unavailable,omitempty"`
+	// Reference is where the particles of a run under smc begin; nil: at a wide normal distribution about 0.
+	Reference *Reference `json:"reference,omitempty"`
+}
+
+// Reference is a normal distribution of the position, whose elements are independent.
+type Reference struct {
+	Mean []float64 `json:"mean"`
+	SD   []float64 `json:"sd"`
 }
 
 // SiteInfo describes a site of a model.

@@ -14,7 +14,7 @@ type flock struct {
 	t     Target
 	e     bundle.Env
 	size  int
-	reach float64
+	from  reference
 	lanes *tensor.Func // the target over L lanes; nil: it is evaluated for one particle after another
 }
 
@@ -25,8 +25,8 @@ const (
 )
 
 // flockOf returns the flock for so many particles, at least fewestInFlock.
-func flockOf(t Target, e bundle.Env, particles int, reach float64) flock {
-	f := flock{t: t, e: e, size: fewestInFlock, reach: reach}
+func flockOf(t Target, e bundle.Env, particles int, from reference) flock {
+	f := flock{t: t, e: e, size: fewestInFlock, from: from.ofFlock()}
 	whole, ok := t.(bundle.Target)
 	if !ok || whole.Outside() || e.Held.IsValid() || !small(whole.LogDensity.Body) {
 		return f
@@ -110,7 +110,7 @@ type outing struct {
 
 // drawn returns the outing to draws of the reference, which are made of standard normal numbers. One where the gradient is not finite gets no weight.
 func (f flock) drawn(z tensor.Value) outing {
-	end := f.at(z.Mul(f.reach))
+	end := f.at(z.Mul(f.from.sd).Add(f.from.mean))
 	end.LogDensity = tensor.Select(end.Gradient.Square().Sum(0).Add(end.LogDensity).IsFinite(), end.LogDensity, math.Inf(-1))
 	none := tensor.ZerosLike(end.LogDensity)
 	return outing{end, none, none.Eq(0.0), tensor.In(z, 0.0), tensor.In(z, int32(1))}
@@ -118,16 +118,17 @@ func (f flock) drawn(z tensor.Value) outing {
 
 // flown returns the outing along trajectories under a stage's density, with whitened momenta u. All have the same number of leapfrog steps.
 func (f flock) flown(r rng.Series, u tensor.Value, x Stage, from Cloud) outing {
-	pull := x.Beta.Neg().Add(1.0).Div(f.reach * f.reach)
+	left := f.from
+	left.precision = left.precision.Mul(x.Beta.Neg().Add(1.0))
 	velocity := x.Factor.Mul(x.Step)
 	whiten := velocity
 	times := func(factor, v tensor.Value) tensor.Value { return factor.ExpandDims(1).Mul(v) }
 	if x.Factor.Rank() == 2 {
 		whiten, times = whiten.Transpose(1, 0), func(factor, v tensor.Value) tensor.Value { return factor.MatMul(v) }
 	}
-	kick := func(c Cloud) tensor.Value { return times(whiten, c.Gradient.Mul(x.Beta).Sub(c.Position.Mul(pull))) }
+	kick := func(c Cloud) tensor.Value { return times(whiten, c.Gradient.Mul(x.Beta).Sub(left.pull(c.Position))) }
 	energy := func(c Cloud, u tensor.Value) tensor.Value {
-		return u.Square().Add(c.Position.Square().Mul(pull)).Sum(0).Mul(0.5).Sub(c.LogDensity.Mul(x.Beta))
+		return u.Square().Add(left.squares(c.Position)).Sum(0).Mul(0.5).Sub(c.LogDensity.Mul(x.Beta))
 	}
 	type flying struct {
 		At       Cloud

@@ -49,7 +49,7 @@ func TestFlockInLanes(t *testing.T) {
 			c.Plate("group", groups).Sample("x", dist.Normal(1, c.Sample("tau", dist.HalfCauchy(5))))
 		}).LogDensity}
 		out := computed(t, func(k rng.Key) []tensor.Value {
-			f := flockOf(target, bundle.Env{}, 100, 10)
+			f := flockOf(target, bundle.Env{}, 100, SMC{Reach: 10}.referenceOf(k.Normal(target.Dim())))
 			if lanes := f.lanes != nil; lanes != (groups < smallArray) {
 				t.Errorf("%d groups: in lanes: %v", groups, lanes)
 			}

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// SMC is sequential Monte Carlo with adaptive tempering. Particles begin as draws of a wide normal distribution, the reference, and go through the
+// SMC is sequential Monte Carlo with adaptive tempering. Particles begin as draws of a normal distribution, the reference, and go through the
 // densities reference^(1-β) · target^β: each stage weighs them for the next β, resamples them, and moves them by short trajectories. The mean weights
 // multiply to the evidence.
 //
@@ -20,8 +20,9 @@ type SMC struct {
 	NUTS NUTS
 	// Particles is their number, 16 to 2^20.
 	Particles int
-	// Reach is the standard deviation of the reference, > 0.
-	Reach float64
+	// Reference is of the whole target; nil: each element has the mean 0 and the standard deviation Reach, > 0.
+	Reference *bundle.Reference
+	Reach     float64
 }
 
 // Validate returns an error that joins all problems of the configuration.
@@ -132,7 +133,7 @@ func (c SMC) Tick(k rng.Key, t Target, e bundle.Env, p Params, s SMCState) (SMCS
 
 // advance moves the next particles, and has NUTS begin once all are ready.
 func (c SMC) advance(k rng.Key, t Target, e bundle.Env, p Params, s SMCState) SMCState {
-	f := flockOf(t, e, c.Particles, c.Reach)
+	f := flockOf(t, e, c.Particles, c.referenceOf(s.Current().Position))
 	first := s.Particle.Min(c.Particles - f.size) // the last flock may have some that have moved
 	old, r := f.of(s.Cloud, first), k.FoldAt(s.Stage.Sweeps).At(s.Particle).With(rng.PurposeMomentum).Series()
 	number := tensor.Iota(tensor.I32, 0, f.size).Add(first)

@@ -28,6 +28,8 @@ type Stage struct {
 const (
 	// keptShare is the effective share of the particles that the weights of a stage leave: BlackJAX's examples and PyMC have this one.
 	keptShare = 0.5
+	// lastShare is enough for the stage that comes to the target: one more would cost as much as any, to go a short way.
+	lastShare = 0.3
 	// bisections find the logarithm of the rise of β, which is above -mostSpan, to a thousandth.
 	bisections = 17
 	// mostStages ends particles that get nowhere: a posterior a thousand standard deviations of the reference away takes fewer.
@@ -41,17 +43,18 @@ const (
 // firstStage returns that of the reference, for positions like one.
 func (c SMC) firstStage(position tensor.Value) Stage {
 	dim, zero, count := position.Dim(0), tensor.In(position, 0.0), tensor.In(position, int32(0))
-	factor := tensor.ZerosLike(position).Add(c.Reach)
+	r := c.referenceOf(position)
+	factor := r.sd
 	if dim > 1 && dim <= mostForDense && particlesForDense*dim <= c.Particles {
 		factor = factor.Diag()
 	}
-	whole := tensor.In(zero, c.Reach*math.Sqrt(2*math.Pi)).Log().Mul(dim)
-	return Stage{Beta: zero, LogEvidence: whole, Number: count, Step: zero.Add(0.5), Factor: factor, Sweeps: count, Began: count, Accepted: zero, Jumped: zero}
+	return Stage{Beta: zero, LogEvidence: r.logIntegral(), Number: count, Step: zero.Add(0.5), Factor: factor, Sweeps: count, Began: count, Accepted: zero, Jumped: zero}
 }
 
 // colder returns the next stage and its particles. u is uniform.
 func (c SMC) colder(cloud Cloud, x Stage, u tensor.Value) (Cloud, Stage) {
-	ratios := cloud.LogDensity.Add(cloud.Position.Div(c.Reach).Square().Sum(1).Mul(0.5)) // of the target to the reference
+	r := c.referenceOf(cloud.Position)
+	ratios := cloud.LogDensity.Add(r.squares(cloud.Position).Sum(1).Mul(0.5)) // of the target to the reference
 	ratios = tensor.Select(ratios.IsFinite(), ratios, math.Inf(-1))
 	top, rest := ratios.MaxOver(), x.Beta.Neg().Add(1.0)
 	x.Number = x.Number.Add(1)
@@ -64,28 +67,28 @@ func (c SMC) colder(cloud Cloud, x Stage, u tensor.Value) (Cloud, Stage) {
 	x.LogEvidence = x.LogEvidence.Add(weights.Mean().Log()).Add(top.Mul(rise))
 	chosen := systematic(weights, u)
 	cloud = each(cloud, func(_ int, v tensor.Value) tensor.Value { return v.Take(chosen, 0) })
-	gradients := cloud.Gradient.Mul(x.Beta).Sub(cloud.Position.Mul(x.Beta.Neg().Add(1.0).Div(c.Reach * c.Reach)))
+	gradients := cloud.Gradient.Mul(x.Beta).Sub(r.pull(cloud.Position).Mul(x.Beta.Neg().Add(1.0)))
 	x.Factor, x.Began, x.Jumped = factorOf(cloud.Position, gradients, x.Factor), x.Sweeps, tensor.ZerosLike(x.Jumped)
 	return cloud, x
 }
 
-// riseOf returns the largest rise of β, at most rest, whose weights leave keptShare of the particles that have any. ratios, f[N], are at most 0.
+// riseOf returns the largest rise of β, at most rest, whose weights leave enough of the particles that have any. ratios, f[N], are at most 0.
 // Source: Jasra, Stephens, Doucet & Tsagaris (2011), "Inference for Lévy-driven stochastic volatility models via adaptive sequential Monte Carlo".
 func riseOf(ratios, rest tensor.Value) tensor.Value {
-	wanted := ratios.IsFinite().Convert(rest.DType()).Sum().Mul(keptShare)
-	keeps := func(rise tensor.Value) tensor.Value {
+	all := ratios.IsFinite().Convert(rest.DType()).Sum()
+	keeps := func(rise tensor.Value, share float64) tensor.Value {
 		w := ratios.Mul(rise).Exp()
-		return w.Sum().Square().Ge(w.Square().Sum().Mul(wanted))
+		return w.Sum().Square().Ge(w.Square().Sum().Mul(all).Mul(share))
 	}
 	type interval struct{ Low, High, Left tensor.Value }
 	found := tensor.While(interval{tensor.In(rest, -mostSpan), rest.Log(), tensor.In(rest, int32(bisections))},
 		func(i interval) tensor.Value { return i.Left.Gt(0) },
 		func(i interval) interval {
 			middle := i.Low.Add(i.High).Mul(0.5)
-			ok := keeps(middle.Exp())
+			ok := keeps(middle.Exp(), keptShare)
 			return interval{tensor.Select(ok, middle, i.Low), tensor.Select(ok, i.High, middle), i.Left.Sub(1)}
 		})
-	return tensor.Select(keeps(rest), rest, found.Low.Exp())
+	return tensor.Select(keeps(rest, lastShare), rest, found.Low.Exp())
 }
 
 // systematic returns N particles, i32[N] in rising order, each as often as its share of N weights says, rounded up or down by a uniform number.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/chain"
+	"github.com/drey-sampler/drey/internal/plan"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -135,12 +136,23 @@ type sampler struct {
 // Options returns what a model is compiled with to have the sites and programs that the blocks of a configuration need.
 func Options(c chain.Config) model.Options { return model.Options{Drawn: c.Drawn(), Own: c.Owned()} }
 
+// Refer gives a model's bundle the reference that a configuration asks for.
+func Refer(m *model.Model, b *model.Bundle, c chain.Config) (err error) {
+	if c.Reference == plan.FromPrior {
+		b.Manifest.Reference, err = plan.ReferenceOf(m, b, c.Reach)
+	}
+	return err
+}
+
 func newSampler(m *model.Model, cfg Config, quantities []Quantity) (*sampler, error) {
 	sites := slices.Sorted(maps.Keys(cfg.Start))
 	options := Options(cfg.Chain)
 	options.Given = sites
 	b, err := model.Compile(m, options)
 	if err != nil {
+		return nil, err
+	}
+	if err := Refer(m, b, cfg.Chain); err != nil {
 		return nil, err
 	}
 	wanted := map[string]bool{}
