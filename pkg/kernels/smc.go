@@ -52,6 +52,8 @@ const (
 	// A stage ends when the mean squared jumps of its sweeps add up to farEnough, a little more than the 2 between independent draws. With 1, a quarter
 	// of the posteriors of make kernels failed.
 	farEnough, mostSweeps = 2.5, 10
+	// It goes on, up to mostClimbs sweeps, while the particles climb by so many standard errors: they are behind the stage's density, as on the way down a funnel.
+	climbing, mostClimbs = 1, 40
 )
 
 // SMCState is a chain under SMC.
@@ -60,19 +62,21 @@ type SMCState struct {
 	Cloud Cloud
 	Stage Stage
 
-	Making      tensor.Value // bool[]: the particles are on their way
-	Particle    tensor.Value // i32[], the first that is to move then; else the last that was taken
-	Moving      Phase        // unused, as are the next three: checkpoints have them
-	StartEnergy tensor.Value // f[]
-	Time        tensor.Value // f[]
-	Left        tensor.Value // i32[]
-	Steps       tensor.Value // i32[], those of all particles in this step
+	Making   tensor.Value // bool[]: the particles are on their way
+	Particle tensor.Value // i32[], the first that is to move then; else the last that was taken
+	Moving   Phase        // unused, as is Left: checkpoints have them
+	Climb    Climb
+	Left     tensor.Value // i32[]
+	Steps    tensor.Value // i32[], those of all particles in this step
 
 	Unused   tensor.Value // i32[], particles that no step of sampling has taken
 	Clouds   tensor.Value // f[], how many have been made
 	Evidence tensor.Value // f[], log of the sum of their estimates
 	Arrived  tensor.Value // bool[]
 }
+
+// Climb is the sum of what a sweep has added to the particles' log densities, and that of the squares: f[] each.
+type Climb struct{ Sum, Squares tensor.Value }
 
 // Current returns the chain's place.
 func (s SMCState) Current() Point { return s.Cold.Current() }
@@ -84,7 +88,7 @@ func (c SMC) Init(t Target, e bundle.Env, position tensor.Value) SMCState {
 	zero := at.Energy
 	return SMCState{
 		Cold: cold, Cloud: repeated(Cloud{position, at.Gradient, at.LogDensity, count}, c.Particles), Stage: c.firstStage(position),
-		Making: no, Particle: count, Moving: cold.Moving, StartEnergy: zero, Time: zero, Left: count, Steps: count,
+		Making: no, Particle: count, Moving: cold.Moving, Climb: Climb{zero, zero}, Left: count, Steps: count,
 		Unused: count, Clouds: zero, Evidence: zero, Arrived: no,
 	}
 }
@@ -144,6 +148,8 @@ func (c SMC) advance(k rng.Key, t Target, e bundle.Env, p Params, s SMCState) SM
 	end := Cloud{Ancestor: tensor.Select(s.Stage.Sweeps.Eq(0), number, old.Ancestor)}
 	end.Position, end.Gradient = tensor.Select(takes, m.End.Position, old.Position), tensor.Select(takes, m.End.Gradient, old.Gradient)
 	end.LogDensity = tensor.Select(takes, m.End.LogDensity, old.LogDensity)
+	rise := end.LogDensity.Sub(old.LogDensity)
+	s.Climb = Climb{s.Climb.Sum.Add(rise.Sum()), s.Climb.Squares.Add(rise.Square().Sum())}
 	accepted := tensor.Select(due, m.Accept, 0.0).Sum()
 	s.Stage.Accepted, s.Stage.Jumped = s.Stage.Accepted.Add(accepted), s.Stage.Jumped.Add(accepted.Mul(m.Time.Square().Min(2.0)))
 	s.Cloud, s.Particle, s.Steps = f.into(s.Cloud, first, end), first.Add(f.size), s.Steps.Add(m.Steps.Mul(f.size))
@@ -156,7 +162,10 @@ func (c SMC) swept(k rng.Key, s SMCState) SMCState {
 	x, first := &s.Stage, s.Stage.Sweeps.Eq(0)
 	x.Step = tensor.Select(first, x.Step, x.Step.Mul(x.Accepted.Div(c.Particles).Sub(particleTarget).Mul(particleGain).Exp()).Clamp(leastScale, 2.0))
 	x.Accepted, x.Sweeps, s.Particle = tensor.ZerosLike(x.Accepted), x.Sweeps.Add(1), tensor.ZerosLike(s.Particle)
-	over := first.Or(x.Jumped.Ge(farEnough * float64(c.Particles))).Or(x.Sweeps.Sub(x.Began).Ge(mostSweeps))
+	made, none := x.Sweeps.Sub(x.Began), x.Accepted
+	behind := s.Climb.Sum.Gt(s.Climb.Squares.Sqrt().Mul(climbing)).And(made.Lt(mostClimbs))
+	over := first.Or(x.Jumped.Ge(farEnough * float64(c.Particles)).Or(made.Ge(mostSweeps)).And(behind.Not()))
+	s.Climb = Climb{none, none}
 	u, ready := uniforms(k.FoldAt(x.Sweeps).With(rng.PurposeSwap), x.Step)[0], over.And(x.Beta.Ge(1.0))
 	s = tensor.Cond(over.And(ready.Not()),
 		func() SMCState {
