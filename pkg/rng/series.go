@@ -51,6 +51,9 @@ func (s Series) Normals(shape ...int) tensor.Value {
 	return tensor.Concat(0, a, b).Slice(0, 0, n).Reshape(shape...)
 }
 
+// mostListed is the most words whose steps from the seed are constants of the program: loops over these have the widest vectors, and loops that count have not.
+const mostListed = 1024
+
 // words returns n of them from first on, u64[n].
 func (s Series) words(first, n int) tensor.Value {
 	if n <= 2*scalarBlocks {
@@ -61,6 +64,13 @@ func (s Series) words(first, n int) tensor.Value {
 		return tensor.Stack(0, each...)
 	}
 	steps := tensor.Iota(tensor.U64, 0, n).Add(uint64(first + 1)).Mul(uint64(goldenGamma))
+	if n <= mostListed {
+		listed := tensor.NewArray(tensor.U64, []int{n})
+		for i := range listed.Bits {
+			listed.Bits[i] = uint64(first+1+i) * uint64(goldenGamma)
+		}
+		steps = tensor.In(s.seed, listed)
+	}
 	return Key{}.mixed(s.seed.Add(steps)).Seed
 }
 
