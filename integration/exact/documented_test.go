@@ -34,7 +34,7 @@ func summed(c *model.Context, x tensor.Value) tensor.Value {
 // kernel sets a kernel, its blocks, and whatever else.
 func kernel(k chain.Kernel, blocks string, more func(*chain.Config)) func(*sampling.Config) {
 	return func(c *sampling.Config) {
-		if c.Chain.Kernel, c.Chain.Gibbs = k, blocks; k.Lacks("metric") {
+		if c.Chain.Kernel, c.Chain.Gibbs, c.Chain.OwnElements = k, blocks, blocks != ""; k.Lacks("metric") {
 			c.Chain.Metric = adapt.MetricUnit
 		}
 		if more != nil {

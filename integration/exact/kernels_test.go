@@ -116,7 +116,7 @@ func TestPopulousInTurns(t *testing.T) {
 			c.Figures = []Figure{figure("x", 0, mean, variance), figure("y", 0, by*mean, 1+by*by*variance)}
 			c.Configure = func(c *sampling.Config) {
 				tempered(x.main, map[string][]float64{"x": {-x.at}})(c)
-				if c.Chain.Gibbs = x.blocks; x.main.Lacks("metric") {
+				if c.Chain.Gibbs, c.Chain.OwnElements = x.blocks, true; x.main.Lacks("metric") {
 					c.Chain.Metric = adapt.MetricUnit
 				}
 			}

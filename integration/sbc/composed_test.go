@@ -115,7 +115,7 @@ func TestPlantedBugsOfComposed(t *testing.T) {
 		c, list := short(chain.MALA, kernels.ProposeModified, 2), list
 		list.Proposal = kernels.ProposeModified
 		blocks := []kernels.Block{{Kernel: kernels.PartOf(symmetricModified{list}), Spans: spans, TargetAcceptanceRate: 1}}
-		requireCaught(t, plant(t, c, composed(t, c, kernels.PartOf(kernels.MALA{}), blocks)))
+		requireCaught(t, plant(t, c, composed(t, c, kernels.Within(kernels.MALA{}, []kernels.Span{{Offset: 1, Size: 1}}), blocks)))
 	})
 	t.Run("own draws with another prior", func(t *testing.T) {
 		t.Parallel()

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/chain"
+	"github.com/drey-sampler/drey/internal/plan"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/kernels"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -25,7 +26,7 @@ func under(k chain.Kernel, c Case) Case {
 	c.Chain = config(k)
 	if populous(k) {
 		c.Thin, c.Chain.Warmup, c.Simulations = 2, 100, *simulations*2/5
-		c.Chain.Population = c.Thin * ranked
+		c.Chain.Population, c.Chain.Reference = c.Thin*ranked, plan.FromPrior
 	}
 	return c
 }
@@ -170,7 +171,7 @@ func counted(c *model.Context, d numbers) {
 
 func gibbsCase(m *model.Model, k chain.Kernel, blocks string, of ...string) Case {
 	c := Case{Model: m, Quantities: quantities(of...), Chain: config(k), Thin: 4}
-	c.Chain.Gibbs = blocks
+	c.Chain.Gibbs, c.Chain.OwnElements = blocks, true
 	return c
 }
 
@@ -236,5 +237,5 @@ func TestShiftedLists(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.MostThin = c.Thin
-	requireCaught(t, plant(t, c, composed(t, c, kernels.PartOf(kernels.DefaultNUTS()), blocks)))
+	requireCaught(t, plant(t, c, composed(t, c, kernels.Within(kernels.DefaultNUTS(), kernels.Unmoved(b.Manifest.Dimension, blocks...)), blocks)))
 }

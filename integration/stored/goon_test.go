@@ -56,6 +56,20 @@ func TestGoOn(t *testing.T) {
 	}
 }
 
+// TestKernelsGoOn: so do runs from before ensembles had axes, particles a reference, and the kernel with the * of Gibbs its own elements.
+func TestKernelsGoOn(t *testing.T) {
+	runs := unpack(t, "kernels")
+	for _, name := range []string{"aies", "ess", "smc", "gibbs", "ensembles"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir := filepath.Join(runs, name)
+			before, _ := must(t, "drey", "export", dir, "--format", "csv")
+			must(t, "drey", "extend", dir, "--draws", "30")
+			stays(t, dir, before, 40)
+		})
+	}
+}
+
 // stays compares the draws of a run that has gone on with those that there were, and their number.
 func stays(t *testing.T, dir, before string, draws int) {
 	t.Helper()

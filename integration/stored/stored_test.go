@@ -62,7 +62,11 @@ func must(t *testing.T, program string, args ...string) (out, said string) {
 // unpack writes what the archive has under one of its folders to a directory of the test's, and returns it.
 func unpack(t *testing.T, folder string) string {
 	t.Helper()
-	f, err := os.Open(filepath.Join("testdata", "stored.tar.gz"))
+	archive := "stored.tar.gz"
+	if folder == "kernels" {
+		archive = "kernels.tar.gz"
+	}
+	f, err := os.Open(filepath.Join("testdata", archive))
 	if err != nil {
 		t.Fatal(err)
 	}

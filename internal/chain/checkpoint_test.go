@@ -27,7 +27,7 @@ func TestResumeIsTheSameRun(t *testing.T) {
 			kernel, blocks = chain.MAMS, "slice: tau"
 		}
 		config := func(c *chain.Config) {
-			c.Kernel, c.Gibbs, c.Warmup, c.SaveWarmup, c.Population = kernel, blocks, warmup, true, 16
+			c.Kernel, c.Gibbs, c.Warmup, c.SaveWarmup, c.Population, c.OwnElements = kernel, blocks, warmup, true, 16, true
 			if kernel.Lacks("metric") {
 				c.Metric = adapt.MetricUnit
 			}

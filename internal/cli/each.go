@@ -23,7 +23,7 @@ import (
 const eachFlag = "each"
 
 // notWithEach are flags of a run that has a directory, or shares its rows.
-var notWithEach = []string{deadlineFlag, "page", "stop-rhat", "stop-ess", maxTimeFlag, "save-warmup", "batch", "share-rows", "spread-replicas", "transport", "json"}
+var notWithEach = []string{deadlineFlag, "page", "stop-rhat", "stop-ess", maxTimeFlag, "save-warmup", "batch", "share-rows", "spread-replicas", "reference", "transport", "json"}
 
 // eachFiles returns the files that --data names, once the flags are seen to go with --each.
 func eachFiles(flags *runFlags, onCluster bool) ([]string, error) {

@@ -192,7 +192,7 @@ func TestSettingsArrive(t *testing.T) {
 		cfg, m := flagged(t, "--kernel", kernel)
 		before := travel(t, cfg, m)
 		for _, d := range settings.All() {
-			if d.Name == "kernel" || !d.Belongs(kernel) || len(d.Of) == 0 && kernel != chain.Kernels()[0] {
+			if d.Name == "kernel" || !d.Offered(false) || !d.Belongs(kernel) || len(d.Of) == 0 && kernel != chain.Kernels()[0] {
 				continue
 			}
 			if d.Name == "gibbs" && kernel == string(chain.MixedHMC) { // whose blocks are of discrete sites
@@ -238,7 +238,7 @@ func TestSettingsOfCheckpoints(t *testing.T) {
 		}
 		args := []string{"--kernel", kernel}
 		for _, d := range settings.All() {
-			if d.Name == without || chain.Kernel(kernel).Lacks(d.Name) {
+			if d.Name == without || !d.Offered(false) || chain.Kernel(kernel).Lacks(d.Name) {
 				continue
 			}
 			if d.Belongs(kernel) && !slices.Contains([]string{"kernel", "engine", "draws", "exclude"}, d.Name) {

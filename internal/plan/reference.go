@@ -48,7 +48,7 @@ func (p *Plan) chooseReference() error {
 	case c.Reference == "":
 		c.Reference = FromWide
 	default:
-		return &InputError{fmt.Errorf("--reference %s: %w: leave it out, and say by --reach how wide the priors are", FromPrior, err)}
+		return &InputError{fmt.Errorf("--reference %s is not to be had: leave it out, and say by --reach how wide the priors are: %w", FromPrior, err)}
 	}
 	return nil
 }

@@ -48,6 +48,9 @@ const (
 
 // NewSeries returns the Series of a configuration, which has a seed and names a kernel.
 func NewSeries(cfg Config) *Series {
+	if cfg.Kernel == string(chain.SMC) && cfg.Reference == "" { // priors may depend on the data, and the reference is part of the program
+		cfg.Reference = FromWide
+	}
 	return &Series{cfg: cfg, traced: map[string]*traced{}, general: map[string]*general{}}
 }
 

@@ -69,12 +69,12 @@ func TestJSON(t *testing.T) {
 	}
 }
 
-// TestDefinitions: all have a name and a line of help, and defaults are within their limits.
+// TestDefinitions: all have a name, and a line of help unless drey alone sets them, and defaults are within their limits.
 func TestDefinitions(t *testing.T) {
 	s := settings.Default()
 	seen := map[string]bool{}
 	for _, d := range settings.All() {
-		if d.Name == "" || d.Help == "" || seen[d.Name] {
+		if d.Name == "" || d.Help == "" && d.Name != "own-elements" || seen[d.Name] {
 			t.Errorf("%+v has no name, no help, or the name of another", d)
 		}
 		seen[d.Name] = true

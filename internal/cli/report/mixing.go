@@ -101,7 +101,7 @@ func crossing(s *results.Summary) string {
 		return "use --kernel tempering or smc, which give each mode its weight"
 	}
 	if s.Run.Settings.Kernel == string(chain.SMC) {
-		return fmt.Sprintf("look further and closer (--reach %g, and a larger --population)", 10*s.Run.Settings.Reach)
+		return fmt.Sprintf("look further and closer (--reference wide --reach %g, and a larger --population)", 10*s.Run.Settings.Reach)
 	}
 	return fmt.Sprintf("look further and on a finer ladder (--reach %g, and more --replicas)", 10*s.Run.Settings.Reach)
 }

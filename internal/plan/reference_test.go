@@ -1,0 +1,76 @@
+package plan
+
+import (
+	"math"
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+// underSMC returns the plan of a model without data.
+func underSMC(t *testing.T, fn func(*model.Context, struct{}), change func(*Config)) (*Plan, error) {
+	t.Helper()
+	m, err := model.NewIn(model.F64, "m", fn, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg := DefaultConfig()
+	cfg.Engine, cfg.Kernel = "wasm", "smc"
+	change(&cfg)
+	return New(cfg, Model{Model: m})
+}
+
+// TestReference: it is where narrow priors are, reaches a light mode, and is the wide one where a prior is vague, or so vague that its draws underflow.
+func TestReference(t *testing.T) {
+	p, err := underSMC(t, func(c *model.Context, _ struct{}) {
+		c.Sample("child", dist.Normal(c.Sample("far", dist.Normal(500, 3)), 4))
+		c.Sample("rate", dist.LogNormal(-2, 0.1))
+		c.Sample("light", dist.MixtureSameFamily(dist.Categorical([]float64{0.99, 0.01}), dist.Normal([]float64{0, 24}, 0.1)))
+		c.Sample("vague", dist.Normal(3, 1000))
+		c.Sample("precision", dist.Gamma(0.001, 0.001))
+	}, func(*Config) {})
+	if err != nil || p.Config.Reference != FromPrior {
+		t.Fatal(p, err)
+	}
+	r := p.Run.Manifest.Reference
+	for i, want := range [][2]float64{{500, 3}, {500, 5}, {-2, 0.1}, {0, 8}, {0, 10}, {0, 10}} {
+		// The mean of 1,000 draws is good to 0.03 standard deviations, and one draw beyond four of them makes the reference a third wider, or a half.
+		if math.Abs(r.Mean[i]-want[0]) > 0.15*want[1] || r.SD[i] < 0.9*want[1] || r.SD[i] > 1.6*want[1] {
+			t.Errorf("element %d: %.4g ± %.3g, want %v", i, r.Mean[i], r.SD[i], want)
+		}
+	}
+}
+
+// TestWideReference: particles begin wide where they can't do otherwise, where that is asked for, and in a run from before there was the choice.
+func TestWideReference(t *testing.T) {
+	proper := func(c *model.Context, _ struct{}) { c.Sample("y", dist.Normal(c.Sample("x", dist.Normal(0, 1)), 1)) }
+	flat := func(c *model.Context, _ struct{}) {
+		c.Factor("f", c.Sample("x", dist.ImproperUniform(dist.Real, nil, nil)).Square().Neg())
+	}
+	for name, c := range map[string]struct {
+		fn     func(*model.Context, struct{})
+		change func(*Config)
+		why    string // that the prior is refused
+	}{
+		"flat":   {flat, func(*Config) {}, "improper"},
+		"turns":  {proper, func(c *Config) { c.Gibbs = "slice: x" }, "take turns"},
+		"asked":  {proper, func(c *Config) { c.Reference = FromWide }, ""},
+		"stored": {proper, func(c *Config) { c.begun = true }, ""},
+	} {
+		if p, err := underSMC(t, c.fn, c.change); err != nil || p.Run.Manifest.Reference != nil || p.Config.Reference == FromPrior {
+			t.Errorf("%s: the reference is not the wide one: %v", name, err)
+		}
+		if c.why == "" {
+			continue
+		}
+		_, err := underSMC(t, c.fn, func(cfg *Config) {
+			c.change(cfg)
+			cfg.Reference = FromPrior
+		})
+		if err == nil || !strings.Contains(err.Error(), c.why) {
+			t.Errorf("%s: with the prior asked for: %v", name, err)
+		}
+	}
+}
