@@ -30,7 +30,7 @@ import (
 var otherWords = map[string]string{
 	"precision": "f32", "engine": "reference", "metric": "dense", "adapt": "per-chain", "init-strategy": "median", "save": "a", "exclude": "b",
 	"subsample": "other=60", "proxy": "taylor1", "inner": "hmc", "share-rows": "yes", "halve-steps": "no", "block-sums": "no",
-	"gibbs": "slice: b", "walkers": "24", "move": "stretch", "direction": "gaussian", "population": "20", "discrete-proposal": "modified",
+	"gibbs": "slice: b", "walkers": "24", "move": "stretch", "direction": "gaussian", "population": "20", "discrete-proposal": "modified", "reference": "wide",
 }
 
 // another returns what a flag is given for the setting to be another than its default.
