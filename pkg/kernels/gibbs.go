@@ -11,7 +11,7 @@ import (
 // Gibbs has kernels take turns: each of Blocks moves its elements of the position given all others, then Main moves the rest.
 //
 // Main has the step size and the metric of warmup, and a position of full length, as warmup expects: in the place of each block's element it has
-// a standard normal number that nothing depends on (bundle.Env.Held). Each block finds a Tuning of its own.
+// a standard normal number that nothing depends on (bundle.Env.Held), and which Within leaves out of its moves. Each block finds a Tuning of its own.
 type Gibbs struct {
 	Main   Part
 	Blocks []Block
