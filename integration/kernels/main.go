@@ -26,6 +26,7 @@ func main() { survey.Main("kernels", parse, settings.measure, settings.print) }
 type settings struct {
 	kernels []string
 	models  int
+	seed    uint64
 }
 
 // parse reads the command line and returns the targets it names.
@@ -33,6 +34,7 @@ func parse(args []string) (settings, []survey.Target, error) {
 	flags := flag.NewFlagSet("kernels", flag.ContinueOnError)
 	pattern := flags.String("models", "", "regular expression of the names of models; all where empty")
 	kernels := flags.String("kernels", "nuts,hmc,mams,mala,barker,slice,elliptical,aies,ess,sa,tempering,smc,chees,laps", "kernels, separated by commas")
+	seed := flags.Uint64("seed", 1, "of all runs")
 	if err := flags.Parse(args); err != nil {
 		return settings{}, nil, err
 	}
@@ -41,7 +43,7 @@ func parse(args []string) (settings, []survey.Target, error) {
 		all = append(all, survey.Target{Name: p.Name, Config: p.Config, Model: p.Model})
 	}
 	chosen, err := survey.Matching(all, *pattern)
-	return settings{strings.Split(*kernels, ","), len(chosen)}, chosen, errors.Join(err, survey.Check(flags, nil))
+	return settings{strings.Split(*kernels, ","), len(chosen), *seed}, chosen, errors.Join(err, survey.Check(flags, nil))
 }
 
 // result is what a kernel made of all targets.
@@ -60,7 +62,7 @@ func (s settings) measure(ctx context.Context, targets []survey.Target) (results
 		r := result{kernel: kernel}
 		for _, t := range targets {
 			began := seconds()
-			run, err := sample(t, kernel)
+			run, err := sample(t, kernel, s.seed)
 			if err := errors.Join(err, context.Cause(ctx)); err != nil {
 				return nil, fmt.Errorf("%s, %s: %w", kernel, t.Name, err)
 			}
@@ -89,7 +91,7 @@ func seconds() float64 {
 }
 
 // sample makes 4 chains of 1,000 draws.
-func sample(t survey.Target, kernel string) (*sampling.Run, error) {
+func sample(t survey.Target, kernel string, seed uint64) (*sampling.Run, error) {
 	m, err := t.Model()
 	if err != nil {
 		return nil, err
@@ -98,7 +100,7 @@ func sample(t survey.Target, kernel string) (*sampling.Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	choices, seed := plan.DefaultConfig(), uint64(1)
+	choices := plan.DefaultConfig()
 	choices.Seed, choices.Kernel, choices.Batch = &seed, kernel, 1
 	p, err := plan.New(choices, plan.Model{Model: m})
 	if err != nil {
