@@ -163,14 +163,24 @@ func (s MAMSState) lengthened() Length {
 	jump := s.Jump.Square().Sum().Mul(weight)
 	slope := s.Jump.Mul(s.Direction.Slice(0, 0, s.Jump.Dim(0))).Sum().Mul(s.Steps.Convert(jump.DType())).Mul(weight).Mul(2.0).Sub(jump)
 	l.Count = l.Count.Add(1.0)
-	l.Jumps = l.Jumps.Add(jump.Sub(l.Jumps).Mul(recent(l.Count)))
+	l.Jumps = l.Jumps.Add(jump.Sub(l.Jumps).Mul(recent(l.Count).Max(latestJump)))
 	by := tensor.Select(l.Jumps.Gt(0.0), slope.Div(l.Jumps).Clamp(-largestPull, largestPull), 0.0)
-	l.Time = l.Time.Mul(by.Mul(gain(l.Count)).Mul(lengthGain).Exp()).Clamp(leastTime, mostTime)
+	l.Time = l.Time.Mul(by.Mul(gain(l.Count)).Mul(lengthGain).Exp())
+	winds := l.Jumps.Lt(l.Time.Square().Mul(winding * float64(s.Jump.Dim(0)) / float64(s.Direction.Dim(0))))
+	l.Time = tensor.Select(winds, l.Time.Mul(unwinding), l.Time).Clamp(leastTime, mostTime)
+	l.Count = tensor.Select(winds, l.Count.Min(1/latestJump), l.Count)
 	return l
 }
 
-// lengthGain is the share of gain that the mean time moves by: after 300 trajectories it is known to about a tenth.
-const lengthGain = 0.2
+const (
+	// lengthGain is the share of gain that the mean time moves by: after 300 trajectories it is known to about a tenth.
+	lengthGain = 0.2
+	// latestJump is the least weight of a trajectory in the mean of the squared jumps.
+	latestJump = 0.1
+	// That mean is 0.8 of the squared time where this is best on a standard normal. Below winding the time is cut by unwinding, and learning begins anew: one
+	// that was learnt under an earlier metric may be a hundred times too long, and the gain has fallen since.
+	winding, unwinding = 0.05, 0.8
+)
 
 // End returns the state between steps and what the step was like. The dynamics keep no energy that BFMI could be made of.
 func (MAMS) End(s MAMSState) (MAMSState, Info) {
