@@ -130,6 +130,16 @@ def of_blackjax(step: Callable[[Array, Any], Any], state: Any, draws: int, count
     return Result(np.reshape(x, (draws, -1, x.shape[-1])).swapaxes(0, 1), float(counts.sum()), *seconds)
 
 
+@functools.cache
+def aies() -> Result:
+    return of_numpyro(ten, lambda m: infer.AIES(m, randomize_split=False), 2000, 10, 40)
+
+
+@functools.cache
+def ess() -> Result:
+    return of_numpyro(ten, lambda m: infer.ESS(m, randomize_split=False), 1000, 5, 40)
+
+
 def elliptical() -> Result:
     kernel = blackjax.elliptical_slice(lambda x: -0.5 * jnp.sum((x - 1) ** 2), mean=jnp.zeros(10), cov=jnp.ones(10))
     return of_blackjax(kernel.step, kernel.init(jnp.full(10, 0.5)), 10_000, lambda info: info.subiter, 20)
@@ -159,7 +169,7 @@ def chees() -> Result:
 
 @functools.cache
 def smc() -> Result:
-    """From the prior, which drey doesn't know apart; the moves are set by hand, to the prior's scales."""
+    """From the prior; the moves are set by hand, to the prior's scales."""
     particles, moves, steps = 1000, 5, 5
     settings = blackjax.smc.extend_params({"step_size": 0.4, "inverse_mass_matrix": jnp.array([25.0] + [1.0] * 9), "num_integration_steps": steps})
     kernel = blackjax.adaptive_tempered_smc(
@@ -219,9 +229,11 @@ ONE = "--chains 1 --draws 50000 --thin"
 # Name, peer, model, drey's flags after --kernel, and the peer's run.
 CASES: list[tuple[str, str, str, str, Callable[[], Result]]] = [
     ("barker", "NumPyro", "ten", f"barker {ONE} 10", lambda: of_numpyro(ten, infer.BarkerMH, 10_000, 10)),
-    ("sa", "NumPyro", "ten", f"sa {ONE} 1", lambda: of_numpyro(ten, lambda m: infer.SA(m, adapt_state_size=40), 2000, 10)),
-    ("aies", "NumPyro", "ten", f"aies {ONE} 1", lambda: of_numpyro(ten, lambda m: infer.AIES(m, randomize_split=False), 2000, 10, 40)),
-    ("ess", "NumPyro", "ten", f"ess {ONE} 1", lambda: of_numpyro(ten, lambda m: infer.ESS(m, randomize_split=False), 1000, 5, 40)),
+    ("sa", "NumPyro", "ten", f"sa {ONE} 1", lambda: of_numpyro(ten, lambda m: infer.SA(m, adapt_state_size=40), 8000, 10)),
+    ("aies", "NumPyro", "ten", f"aies {ONE} 1", aies),
+    ("aies --move differential", "NumPyro", "ten", f"aies {ONE} 1 --move differential", aies),  # the peer's own move
+    ("ess", "NumPyro", "ten", f"ess {ONE} 1", ess),
+    ("ess --direction differential", "NumPyro", "ten", f"ess {ONE} 1 --direction differential", ess),
     ("elliptical", "BlackJAX", "ten", f"elliptical {ONE} 20", elliptical),
     ("own", "NumPyro", "two", f"gibbs(own:x) {ONE} 4", lambda: of_numpyro(two, lambda m: infer.HMCGibbs(infer.NUTS(m), x_given_y, ["x"]), 10_000, 4)),
     (
@@ -242,7 +254,7 @@ CASES: list[tuple[str, str, str, str, Callable[[], Result]]] = [
     ("chees", "BlackJAX", "schools", "chees --chains 64 --draws 2000 --thin 3", chees),
     ("chees --batch 32", "BlackJAX", "schools", "chees --chains 64 --draws 2000 --thin 3 --batch 32", chees),  # side by side, as the peer's are
     ("smc", "BlackJAX", "schools", f"smc --chains {GROUPS} --warmup 200", smc),
-    ("smc --reach 5", "BlackJAX", "schools", f"smc --chains {GROUPS} --warmup 200 --reach 5", smc),  # the widest prior's scale, which the peer's moves have too
+    ("smc --reference wide", "BlackJAX", "schools", f"smc --chains {GROUPS} --warmup 200 --reference wide", smc),  # as for a program in Stan's language
     ("laps", "BlackJAX", "schools", "laps --chains 1024 --draws 10", of_laps),
 ]
 
