@@ -125,6 +125,22 @@ func TestPopulousInTurns(t *testing.T) {
 	}
 }
 
+// TestOwnElements: the kernel with the * is right on its own sites alone, which lie on both sides of the others, with a part of each kind of metric.
+func TestOwnElements(t *testing.T) {
+	for _, metric := range []adapt.MetricKind{adapt.MetricGradients, adapt.MetricDense, adapt.MetricLowRank} {
+		t.Run(string(metric), func(t *testing.T) {
+			c := of("between", func(c *model.Context, _ none) {
+				a := c.Sample("a", dist.Normal(0, 1))
+				c.Plate("i", 20).Sample("z", dist.Normal(a, 4))
+				c.Sample("b", dist.Normal(a, 0.2))
+			})
+			c.Figures = []Figure{figure("a", 0, 0, 1), figure("b", 0, 0, 1.04), figure("z", 0, 0, 17)}
+			c.Configure = func(c *sampling.Config) { c.Chain.Gibbs, c.Chain.OwnElements, c.Chain.Metric = "nuts: z", true, metric }
+			requireRight(t, c)
+		})
+	}
+}
+
 // TestEachKernel: quantiles of a skewed posterior in three dimensions are right under the kernels that no other case has.
 func TestEachKernel(t *testing.T) {
 	if !*every {

@@ -88,10 +88,16 @@ func (c Config) enough(k Kernel, moves kernels.Block) error {
 	return kernels.Walkers(c.Walkers).Check(moves.Size())
 }
 
+// fewSpare elements cost NUTS little, and keep its trajectories from ending early, as those of one or two elements do.
+const fewSpare = 16
+
 // inTurns returns the Gibbs of a main kernel and its blocks.
 func inTurns[S kernels.Located](t *tracer, k kernels.Kernel[kernels.Params, S, kernels.Info], blocks []kernels.Block) (kernels.Gibbs, error) {
-	main := kernels.InTurns[S]
-	if t.cfg.OwnElements && t.cfg.Kernel != MixedHMC {
+	main, spare := kernels.InTurns[S], 0
+	for _, b := range blocks {
+		spare += b.Size()
+	}
+	if t.cfg.OwnElements && t.cfg.Kernel != MixedHMC && (t.cfg.Kernel != NUTS || spare > fewSpare) {
 		main = kernels.Within
 	}
 	return GibbsOf(main(k, kernels.Unmoved(t.bundle.Manifest.Dimension, blocks...)), blocks, t.bundle)

@@ -64,7 +64,7 @@ type Kernels struct {
 	// BlockSums says whether kernels that take turns have sums of rows that hold while the others stand still: Yes or No. "" leaves it to drey, which makes it
 	// Yes where there are such; a run that has "" has none.
 	BlockSums string `json:"block_sums,omitempty" of:"nuts,hmc,mala,slice,barker,mams,tempering,smc,elliptical,sa,aies,ess,chees,laps" help:"of gibbs: a kernel begins its turn with sums of the rows that hold while the others stand still (default: where there are such)"`
-	// OwnElements is on in new runs whose kernels take turns: the one with the * moves its sites alone. Before, it moved a spare number for each other element too.
+	// OwnElements is on in new runs whose kernels take turns: the one with the * may move its sites alone. Before, it always moved a spare number for each other element too.
 	OwnElements      bool    `json:"own_elements,omitempty" of:"nuts,hmc,mala,slice,barker,mams,elliptical,chees,laps"`
 	DiscreteProposal string  `json:"discrete_proposal,omitempty" of:"nuts,hmc,mala,slice,barker,mams,tempering,smc,elliptical,sa,aies,ess,mixedhmc,chees,laps" help:"what is proposed to a discrete site that chains draw; the first unless another is given"`
 	DiscreteUpdates  int     `json:"discrete_updates" of:"mixedhmc" in:"[1,1048576]" help:"of mixedhmc: updates of single discrete elements in a trajectory (default: one of each)"`
