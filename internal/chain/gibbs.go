@@ -88,7 +88,7 @@ func (c Config) enough(k Kernel, moves kernels.Block) error {
 	return kernels.Walkers(c.Walkers).Check(moves.Size())
 }
 
-// fewSpare elements cost NUTS little, and keep its trajectories from ending early, as those of one or two elements do.
+// fewSpare elements cost NUTS little, and keep its trajectories from ending early, as those of one or two elements do. The states of stored runs depend on it.
 const fewSpare = 16
 
 // inTurns returns the Gibbs of a main kernel and its blocks.
