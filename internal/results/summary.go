@@ -256,7 +256,7 @@ func (s *Summary) statistics(d Draws) (diverged, error) {
 	}
 	tempering := chain.Kernel(s.Run.Settings.Kernel).Tempers()
 	if tempering {
-		if s.Tempered, err = temperedOf(element, s.Draws); err != nil {
+		if s.Tempered, err = temperedOf(element, s.Run.Schema.Stats, s.Draws); err != nil {
 			return nil, err
 		}
 	}

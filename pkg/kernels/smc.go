@@ -41,8 +41,8 @@ func (c SMC) SideBySide() SMC {
 }
 
 // Statistics describes whether a draw is the first that descends from its draw of the reference, the estimate of the log evidence so far, and the
-// stages that the draw's particles took.
-func (SMC) Statistics() []tensor.Param { return told("arrived", "log_evidence", "stages") }
+// stages that the draw's particles took, and lagged in.
+func (SMC) Statistics() []tensor.Param { return told("arrived", "log_evidence", "stages", "lagging") }
 
 const (
 	// particleSteps bounds the leapfrog steps of a particle's trajectory, whose time is uniform up to half a period of a standard normal.
@@ -64,9 +64,9 @@ type SMCState struct {
 
 	Making   tensor.Value // bool[]: the particles are on their way
 	Particle tensor.Value // i32[], the first that is to move then; else the last that was taken
-	Moving   Phase        // unused, as is Left: checkpoints have them
+	Moving   Phase        // unused: checkpoints have it
 	Climb    Climb
-	Left     tensor.Value // i32[]
+	Lagging  tensor.Value // i32[], stages of these particles in which they still climbed after mostSweeps
 	Steps    tensor.Value // i32[], those of all particles in this step
 
 	Unused   tensor.Value // i32[], particles that no step of sampling has taken
@@ -88,7 +88,7 @@ func (c SMC) Init(t Target, e bundle.Env, position tensor.Value) SMCState {
 	zero := at.Energy
 	return SMCState{
 		Cold: cold, Cloud: repeated(Cloud{position, at.Gradient, at.LogDensity, count}, c.Particles), Stage: c.firstStage(position),
-		Making: no, Particle: count, Moving: cold.Moving, Climb: Climb{zero, zero}, Left: count, Steps: count,
+		Making: no, Particle: count, Moving: cold.Moving, Climb: Climb{zero, zero}, Lagging: count, Steps: count,
 		Unused: count, Clouds: zero, Evidence: zero, Arrived: no,
 	}
 }
@@ -105,7 +105,7 @@ func (c SMC) Begin(k rng.Key, t Target, e bundle.Env, p Params, s SMCState) SMCS
 	return tensor.Cond(s.Making,
 		func() SMCState {
 			s := s
-			s.Stage, s.Particle = c.firstStage(s.Current().Position), s.Steps
+			s.Stage, s.Particle, s.Lagging = c.firstStage(s.Current().Position), s.Steps, s.Steps
 			return s
 		},
 		func() SMCState { return c.take(k, t, e, p, s) })
@@ -165,7 +165,7 @@ func (c SMC) swept(k rng.Key, s SMCState) SMCState {
 	made, none := x.Sweeps.Sub(x.Began), x.Accepted
 	behind := s.Climb.Sum.Gt(s.Climb.Squares.Sqrt().Mul(climbing)).And(made.Lt(mostClimbs))
 	over := first.Or(x.Jumped.Ge(farEnough * float64(c.Particles)).Or(made.Ge(mostSweeps)).And(behind.Not()))
-	s.Climb = Climb{none, none}
+	s.Climb, s.Lagging = Climb{none, none}, s.Lagging.Add(behind.And(made.Eq(mostSweeps)).Convert(tensor.I32))
 	u, ready := uniforms(k.FoldAt(x.Sweeps).With(rng.PurposeSwap), x.Step)[0], over.And(x.Beta.Ge(1.0))
 	s = tensor.Cond(over.And(ready.Not()),
 		func() SMCState {
@@ -189,6 +189,6 @@ func (c SMC) swept(k rng.Key, s SMCState) SMCState {
 func (c SMC) End(s SMCState) (SMCState, Info) {
 	cold, info := c.NUTS.End(s.Cold)
 	s.Cold, info.Steps, info.Diverging = cold, info.Steps.Add(s.Steps), info.Diverging.Or(s.Stage.Number.Ge(mostStages))
-	info.Own = []tensor.Value{s.Arrived, s.Evidence.Sub(s.Clouds.Log()), s.Stage.Number}
+	info.Own = []tensor.Value{s.Arrived, s.Evidence.Sub(s.Clouds.Log()), s.Stage.Number, s.Lagging}
 	return s, info
 }

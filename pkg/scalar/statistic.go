@@ -56,6 +56,7 @@ var Statistics = []Statistic{
 	{"arrived", Bool, Unseen},          // the draw comes from one of the reference, by way of all replicas or stages, and is the first that does
 	{"log_evidence", F64, Unseen},      // as the chain's replicas or particles estimate it so far; of replicas NaN in warmup
 	{"stages", I32, Unseen},            // that the draw's particles took from the reference to the posterior
+	{"lagging", I32, Unseen},           // those of these stages in which they were far behind the density
 }
 
 // Named returns the statistic of that name, without a type if there is none.

@@ -145,6 +145,14 @@ func ladder(s *results.Summary) string {
 		Count(s.Tempered.Arrivals, "draw"))
 }
 
+// lagged says where the particles of smc came to the posterior later than its stages did.
+func lagged(s *results.Summary) string {
+	if s.Tempered == nil || !s.Tempered.Lagged {
+		return ""
+	}
+	return "The particles fell behind on their way, so the log evidence may be far too low, and the weights of modes wrong: narrower priors help most; the ELBO of drey fit is a lower bound to compare with."
+}
+
 // lost names chains that never came near the others, and says how to start elsewhere.
 func lost(s *results.Summary) string {
 	l := s.Lost
