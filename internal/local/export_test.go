@@ -1,5 +1,14 @@
 package local
 
+import "time"
+
+// QuickEvents has events come so often that a short run has many, and returns what undoes it.
+func QuickEvents() (undo func()) {
+	old := eventEvery
+	eventEvery = 5 * time.Millisecond
+	return func() { eventEvery = old }
+}
+
 // SetFreeMemory replaces what the system says is free, and returns what undoes it.
 func SetFreeMemory(n int64) (undo func()) {
 	old := freeMemory

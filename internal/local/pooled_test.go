@@ -54,11 +54,12 @@ func TestPooled(t *testing.T) {
 	}
 }
 
-// TestPooledResume: a pooled run that is interrupted again and again in warmup, and three times later, and extended has the draws of one that
+// TestPooledResume: a pooled run that is interrupted up to five times in warmup, and three times later, and extended has the draws of one that
 // never stopped.
 func TestPooledResume(t *testing.T) {
+	defer local.QuickEvents()()
 	cfg := together(9)
-	cfg.Draws, cfg.Thin, cfg.Batch = 400, 4, 4
+	cfg.Draws, cfg.Thin, cfg.Batch = 400, 16, 4
 	want := digests(t, localtest.Run(t, cfg))
 	cfg.Dir, cfg.Draws = filepath.Join(t.TempDir(), "run"), 300
 	stop := errors.New("enough")
@@ -71,6 +72,9 @@ func TestPooledResume(t *testing.T) {
 			}
 			switch {
 			case p.Status.State == transport.Warming:
+				if warmup == 5 {
+					return
+				}
 				warmup++
 			case sampling < 3:
 				sampling++

@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// eventEvery is the time between two events.
-const eventEvery = 100 * time.Millisecond
+// eventEvery is the time between two events. Tests shorten it.
+var eventEvery = 100 * time.Millisecond
 
 // Progress is how far a run has come. A callback may keep it, and leaves it as it is.
 type Progress struct {

@@ -78,6 +78,7 @@ func TestBitsOfARun(t *testing.T) {
 // TestBatches: the width of packs changes no draw, in memory or on disk, also where the run is stopped and goes on; it is
 // recorded.
 func TestBatches(t *testing.T) {
+	defer local.QuickEvents()()
 	cfg := localtest.Short(5)
 	cfg.Chains = 5
 	want := digests(t, localtest.Run(t, cfg))
@@ -89,7 +90,7 @@ func TestBatches(t *testing.T) {
 	if r, err := store.ReadRun(dir); err != nil || r.Settings.Batch != 3 {
 		t.Errorf("batches of %d are recorded (%v)", r.Settings.Batch, err)
 	}
-	cfg.Draws, cfg.Thin, cfg.Batch = 400, 20, 0
+	cfg.Draws, cfg.Thin, cfg.Batch = 400, 60, 0
 	whole := digests(t, localtest.Run(t, cfg))
 	cfg.Batch, cfg.Dir = 9, filepath.Join(t.TempDir(), "run")
 	ctx, cancel := context.WithCancel(context.Background())
