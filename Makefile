@@ -93,6 +93,9 @@ sbc: ## simulation-based calibration and its planted bugs
 accuracy: ## posteriors against reference values
 	go run ./internal/gotest $(TIMEOUT) ./integration/posteriors ./integration/exact -every
 
+formulas: ## default priors of 100 random formulas against maximum likelihood, about 3 minutes
+	go run ./internal/gotest $(TIMEOUT) ./internal/formula -run TestInvariance -formulas 100
+
 samplers: ## a million draws at each reference parameter of each distribution, about 20 minutes
 	go test -count=1 -v -timeout 2h -run 'TestSamplersOf|TestFunctionShapes' ./pkg/dist -every
 

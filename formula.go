@@ -17,7 +17,7 @@ import (
 //
 //	drey.Formula(ctx, "orders ~ price + (1 | shop); family poisson; prior price ~ Normal(0, 1)", data)
 //
-// The draws are those of drey run with the same formula and seed.
+// Default priors are scaled to the data; "; prior bambi" takes Bambi's instead. The draws are those of drey run with the same formula and seed.
 func Formula(ctx context.Context, text string, data Data, options ...Option) (*Posterior, error) {
 	s, m, err := prepareFormula(text, data, options)
 	if err != nil {
@@ -40,7 +40,7 @@ func prepareFormula(text string, data Data, options []Option) (s *settings, m pl
 	if s.config.Kernel == string(chain.NUTS) {
 		s.config.TargetAccept = cmp.Or(s.config.TargetAccept, f.TargetAccept())
 	}
-	m.DataSource, m.File = s.source(), plan.File{Document: plan.Document{Text: []byte(f.Text), Source: f.Name()}, Name: store.ModelText + "formula"}
+	m.DataSource, m.File = s.source(), plan.File{Document: plan.Document{Text: []byte(f.Stored()), Source: f.Name()}, Name: store.ModelText + "formula"}
 	m.Model, err = f.New(s.precision, cmp.Or(s.name, f.Name()), data)
 	return s, m, err
 }

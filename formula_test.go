@@ -33,7 +33,7 @@ func TestFormulasOfBambi(t *testing.T) {
 			continue
 		}
 		t.Run(c.Formula, func(t *testing.T) {
-			post, err := drey.Formula(context.Background(), c.Formula, r.Data, drey.Seed(1))
+			post, err := drey.Formula(context.Background(), c.Formula+"; prior bambi", r.Data, drey.Seed(1))
 			if err != nil {
 				t.Fatal(err)
 			}

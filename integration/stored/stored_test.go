@@ -17,6 +17,7 @@ import (
 	eightschools "github.com/drey-sampler/drey/examples/eight-schools"
 	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/internal/daemon"
+	"github.com/drey-sampler/drey/internal/languages"
 )
 
 // role is the variable that has this test's program be one of the two that made the runs: wards, the command of this package, or
@@ -28,9 +29,11 @@ func TestMain(m *testing.M) {
 	case "wards":
 		main()
 	case "drey":
-		os.Exit(cli.Main(cli.Drey(cli.Daemons{Coordinator: daemon.RunCoordinator, Worker: daemon.RunWorker}, []cli.Model{
+		p := cli.Drey(cli.Daemons{Coordinator: daemon.RunCoordinator, Worker: daemon.RunWorker}, []cli.Model{
 			cli.ModelOf("eight-schools", "", eightschools.EightSchools, eightschools.Data),
-		}), os.Args[1:]))
+		})
+		p.Languages = languages.All()
+		os.Exit(cli.Main(p, os.Args[1:]))
 	}
 	os.Exit(m.Run())
 }
@@ -63,8 +66,8 @@ func must(t *testing.T, program string, args ...string) (out, said string) {
 func unpack(t *testing.T, folder string) string {
 	t.Helper()
 	archive := "stored.tar.gz"
-	if folder == "kernels" {
-		archive = "kernels.tar.gz"
+	if folder == "kernels" || folder == "formula" {
+		archive = folder + ".tar.gz"
 	}
 	f, err := os.Open(filepath.Join("testdata", archive))
 	if err != nil {

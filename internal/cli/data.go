@@ -146,7 +146,7 @@ func (p *Program) reopenText(run *store.Run, dir string) (out plan.Model, ok boo
 	if !ok {
 		return out, false, nil
 	}
-	m, err := kind.open(filepath.Join(dir, kept.Name), kept.Source)
+	m, err := kind.reopen(filepath.Join(dir, kept.Name), kept.Source)
 	if err != nil {
 		return out, true, err
 	}

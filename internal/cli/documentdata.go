@@ -95,7 +95,7 @@ func (t table) describe(col *datafile.Column, rows int) string {
 // repeat says how to get the same draws again.
 func (p *reportPage) repeat() []document.Block {
 	run := p.draws.Run()
-	line, place := p.again(run), "These commands make the same draws again, and the page:"
+	line, place := p.again(run, p.at.dir), "These commands make the same draws again, and the page:"
 	if !run.Program.BuiltIn && run.Program.ImportPath != "" {
 		place = fmt.Sprintf("In the folder of the program %s these commands make the same draws again, and the page:", run.Program.ImportPath)
 	}

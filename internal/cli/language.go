@@ -18,6 +18,8 @@ type Language struct {
 	Extension string // of the files: ".stan"
 	// Read returns the model of a file.
 	Read func(path string) (*Text, error)
+	// ReadStored returns the model of the copy that a run keeps, with the meaning that the text had when the run was made; nil where that is Read's.
+	ReadStored func(path string) (*Text, error)
 	// Parse returns the model of a text that stands on the command line itself; nil for languages whose texts are too long for that. Written says whether a
 	// word is one.
 	Parse   func(text string) (*Text, error)
@@ -36,8 +38,9 @@ func Usage(format string, args ...any) error { return usage(format, args...) }
 
 // Text is a model that was read from a file.
 type Text struct {
-	Whole string // the text that a run keeps: with what it includes
-	Name  string // of the model, "" for that of the file
+	Whole string   // the text that a run keeps: with what it includes
+	Name  string   // of the model, "" for that of the file
+	Flags []string // of a run's copy: what a new run needs beside the text to have the same model
 	// TargetAccept is that of Model.
 	TargetAccept float64
 	Source       Writer // writes it in Go; nil where nothing does
@@ -52,16 +55,27 @@ func (l Language) kind() textKind {
 		m.from = written{function{m}, plan.File{Document: plan.Document{Text: []byte(text.Whole), Source: source}, Name: kept}}
 		return m
 	}
-	kind := textKind{
-		named: func(word string) bool { return strings.EqualFold(filepath.Ext(word), l.Extension) },
-		kept:  kept,
-		open: func(path, source string) (*Model, error) {
-			text, err := l.Read(path)
+	opener := func(read func(path string) (*Text, error)) func(path, source string) (*Model, error) {
+		return func(path, source string) (*Model, error) {
+			text, err := read(path)
 			if err != nil {
 				return nil, usage("%s: %w", source, err)
 			}
 			return open(text, source), nil
-		},
+		}
+	}
+	kind := textKind{
+		named: func(word string) bool { return strings.EqualFold(filepath.Ext(word), l.Extension) },
+		kept:  kept, open: opener(l.Read), reopen: opener(l.Read),
+	}
+	if l.ReadStored != nil {
+		kind.reopen = opener(l.ReadStored)
+		kind.flags = func(path string) []string {
+			if text, err := l.ReadStored(path); err == nil {
+				return text.Flags
+			}
+			return nil
+		}
 	}
 	if l.Parse != nil {
 		kind.written = l.Written
@@ -89,7 +103,7 @@ type formulaFlags struct {
 func (p *Program) aboutFormula(f *pflag.FlagSet) {
 	if len(p.Languages) > 0 {
 		f.StringVar(&p.about.family, "family", "", "`distribution` of the outcome of a formula: gaussian, bernoulli, poisson, … (default: what the data suggest)")
-		f.StringArrayVar(&p.about.priors, "prior", nil, "of a formula's parameter: '`price ~ Normal(0, 1)`'; can be given several times")
+		f.StringArrayVar(&p.about.priors, "prior", nil, "of a formula's parameter: '`price ~ Normal(0, 1)`'; can be given several times. --prior bambi: Bambi's default priors")
 		f.StringArrayVar(&p.about.levels, "levels", nil, "the order of a formula's column: '`taste=bad|fair|good`'; likewise")
 	}
 }

@@ -25,6 +25,9 @@ type textKind struct {
 	kept  string                 // name of the copy in a run's directory
 	// open reads one; source is the base name of the file that the user had.
 	open func(path, source string) (*Model, error)
+	// reopen is open for a run's copy, and flags returns Text.Flags of one; it is nil where there are never any.
+	reopen func(path, source string) (*Model, error)
+	flags  func(path string) []string
 	// written says whether a word is such a text itself, which parse reads; nil where none can be.
 	written func(word string) bool
 	parse   func(word string) (*Model, error)
@@ -32,11 +35,16 @@ type textKind struct {
 
 // textKinds returns a row for each.
 func (p *Program) textKinds() []textKind {
-	kinds := []textKind{{named: program.Named, kept: store.ProgramFile, open: openProgram}}
+	kinds := []textKind{{named: program.Named, kept: store.ProgramFile, open: openProgram, reopen: openProgram}}
 	for _, l := range p.Languages {
 		kinds = append(kinds, l.kind())
 	}
 	return kinds
+}
+
+// isText reports whether a word on the command line is the text of a model, and so no name of a file.
+func (p *Program) isText(word string) bool {
+	return slices.ContainsFunc(p.textKinds(), func(t textKind) bool { return t.written != nil && t.written(word) })
 }
 
 // openText returns the model of a file that a word names; nil where it names none.

@@ -55,7 +55,7 @@ func (c *command) packageOf(root *cobra.Command, args []string) (p userPackage, 
 		return p, false, nil // which is told when the command is called
 	}
 	i := firstWord(cmd.Flags(), rest)
-	if i < 0 || slices.ContainsFunc(c.Models, func(m Model) bool { return m.Name == rest[i] }) {
+	if i < 0 || c.isText(rest[i]) || slices.ContainsFunc(c.Models, func(m Model) bool { return m.Name == rest[i] }) {
 		return p, false, nil
 	}
 	if cmd.Name() == "predict" && takesRun(rest, rest[i]) {

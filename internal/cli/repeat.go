@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -14,14 +15,16 @@ import (
 )
 
 // again returns the command line that makes a run's draws again: flags for what drey would choose otherwise, or might.
-func (c *command) again(run *store.Run) string {
+func (c *command) again(run *store.Run, dir string) string {
 	verb, defaults, fit := "run", settings.Default(), run.Settings.Kernel == settings.FitKernel
 	if fit {
 		verb, defaults = fitCommand, defaults.Fitting()
 	}
 	line := []string{c.call(), verb}
-	if _, kept, ok := c.textOf(run); ok {
-		line = append(line, shellWord(kept.Source))
+	if kind, kept, ok := c.textOf(run); ok {
+		if line = append(line, shellWord(kept.Source)); kind.flags != nil {
+			line = append(line, kind.flags(filepath.Join(dir, kept.Name))...)
+		}
 	} else if run.Program.BuiltIn {
 		line = append(line, run.Model)
 	} else {

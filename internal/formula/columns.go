@@ -25,6 +25,7 @@ type column struct {
 	ident   string        // of its field in Go
 	needed  bool          // for predictions of other rows
 	ordered bool          // the order of its levels was asked for
+	trials  string        // the sum that is the number of trials, if the column is part of it and of the outcome too
 
 	levels  []string  // of names; nil for numbers
 	numbers []float64 // as the model gets them; of names their places among the levels
@@ -50,6 +51,8 @@ type table struct {
 	columns []*column
 	rows    int
 	omitted string // says which rows were left out, "" for none
+	// stored are the data of an unversioned run, else nil. They have its derived factors too, whose levels may since be sorted in another way.
+	stored model.Data
 }
 
 func (t *table) column(name string) *column {

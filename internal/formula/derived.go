@@ -3,6 +3,7 @@ package formula
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -16,6 +17,11 @@ func (t *table) derived(field dataset.Field, derive func(model.Data) (dataset.Ar
 	}
 	c := &column{field: field, derive: derive}
 	c.data, _ = derive(t.data())
+	if x, ok := t.stored[field.Name]; ok && field.Kind == dataset.Groups {
+		if a, err := plain(field.Name, x); err == nil {
+			c.data = a
+		}
+	}
 	c.data.Place = t.columns[0].data.Place
 	bind([]*column{c}, tensor.F64)
 	t.columns = append(t.columns, c)
@@ -37,6 +43,10 @@ func (t *table) complete(rows model.Data) (model.Data, error) {
 	n := 0
 	for _, c := range t.columns {
 		x, ok := lookUp(rows, c.field.Name)
+		if c.trials != "" && (!ok || blank(c.field.Name, x)) {
+			return nil, fmt.Errorf("the rows to predict have no values of %s, and their numbers of trials are %s: give any values that add up to "+
+				"the trials, such as 0 successes", c.field.Name, c.trials)
+		}
 		if c.needed && !ok {
 			return nil, fmt.Errorf("the rows to predict have no column %q, which the formula needs%s", c.field.Name, meant(c.field.Name, rows))
 		}
@@ -54,6 +64,17 @@ func (t *table) complete(rows model.Data) (model.Data, error) {
 		}
 	}
 	return rows, nil
+}
+
+// blank reports whether a column has no value in any row.
+func blank(name string, x any) bool {
+	a, err := plain(name, x)
+	if err != nil || len(a.Shape) != 1 || a.Shape[0] == 0 {
+		return false
+	}
+	present := slices.Repeat([]bool{true}, a.Shape[0])
+	markMissing(a, present)
+	return !slices.Contains(present, true)
 }
 
 // taken returns a column of data as a field takes it.

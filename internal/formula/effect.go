@@ -18,6 +18,10 @@ type effect struct {
 	// Of each coefficient's column of the design matrix.
 	mean, sd []float64
 	sumSD    float64 // of the sum of those columns
+	// For autoscaled priors: see setScales. A scale is the root mean square of a column, about its mean if it is centred; an inflation is the root of its
+	// variance inflation factor.
+	scale, inflation []float64
+	centred          bool
 }
 
 // effects returns those of a sum of terms. As in R, a factor has contrasts where an earlier term has the rest of its term, and else a coefficient for each
@@ -49,8 +53,14 @@ func (b *builder) effects(terms list, p *predictor) []*effect {
 		}
 		e.name = strings.Join(names, ":")
 		out = append(out, b.measure(e))
+		b.noteReferences(e, p.prefix)
 	}
 	return out
+}
+
+// ofLevelsAlone reports whether an effect has a coefficient for each level, or each combination of levels, and nothing else: its columns add up to 1.
+func (e *effect) ofLevelsAlone() bool {
+	return e.numbers == nil && e.basis == nil && !slices.ContainsFunc(e.names, func(c category) bool { return c.contrast != eachLevel })
 }
 
 // times multiplies an effect by numbers. Two bases make one, of all products.

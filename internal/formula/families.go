@@ -146,7 +146,7 @@ type other struct {
 	middle      float64 // of its formula, where it has one
 }
 
-// others have the names of brms and the priors of Bambi.
+// others have the names of brms and the priors of Bambi, most of which auxiliary replaces.
 var others = []other{
 	{"sigma", "the scale of the errors", "", positive, 0},
 	{"nu", "degrees of freedom: the fewer, the more outliers", "dist.Gamma(2, 0.1)", positive, 2},

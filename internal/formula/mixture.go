@@ -116,7 +116,7 @@ func (b *builder) ascending(o *outcome, names []string) {
 		b.common(p, false)
 		centres, width = append(centres, b.middle(parameter{name: p.prefix + "Intercept", centre: p.centre})), max(width, p.level())
 	}
-	r, name := o.components[0].rules, o.prefix+"Intercept"
+	r, name := o.components[0].mean.rules, o.prefix+"Intercept"
 	prior, _ := b.priorOf(parameter{name: name, also: []string{"b_" + name}, prior: b.levelPrior(r, width), about: "the components' levels in the middle of the data, in order", context: "c"})
 	if !located(prior) {
 		fail(-1, "the prior of %s is one of %s", name, locatedPriors)
@@ -150,6 +150,9 @@ func (b *builder) shares(o *outcome, names []string) string {
 			fail(p.at, "the shares add up to 1: leave the formula of one theta out")
 		}
 		p.prefix, p.rules = o.prefix+p.name+"_", rules{unit: 1, odds: true, level: 1.5, groups: 1}
+		if !b.bambi {
+			p.rules = b.scaledTo(p, nil, 1)
+		}
 		b.common(p, true)
 		odds[k] = b.rest(p)
 	}

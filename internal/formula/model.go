@@ -13,15 +13,20 @@ import (
 type builder struct {
 	*table
 	writer
-	library  map[string]any
-	centring string
-	priors   []asked
-	used     map[int]bool // of those
+	library     map[string]any
+	centring    string
+	bambi       bool // the default priors are Bambi's
+	unversioned bool // see Formula
+	priors      []asked
+	used        map[int]bool // of those
 
 	current   *outcome
 	imputed   map[*column]string // the variables of columns whose missing values are inferred
 	described []string           // the outcomes in words
 	told      []told
+
+	events, references map[string]string // for the fields of model.Model
+	emptyCells         []string          // a note for each term that has any
 }
 
 // New returns the model of the formula for some data.
@@ -45,8 +50,12 @@ func (f *Formula) build(data model.Data, float tensor.DType) (_ *builder, err er
 	defer f.recovered(&err)
 	outcomes := f.outcomes(func(name string) bool { _, ok := lookUp(data, name); return ok })
 	b := &builder{
-		table: readTable(f.ordered(usesOf(outcomes)), data, float), writer: writer{idents: map[string]bool{}, known: map[string]string{}, digits: f.digits},
+		table: readTable(f.ordered(usesOf(outcomes, f.readingOf(outcomes, data))), data, float), writer: writer{idents: map[string]bool{}, known: map[string]string{}, digits: f.digits},
 		library: library(), centring: f.centring, priors: f.priors, used: map[int]bool{}, imputed: map[*column]string{},
+		bambi: f.defaults == bambiPriors, unversioned: f.unversioned, events: map[string]string{}, references: map[string]string{},
+	}
+	if f.unversioned {
+		b.stored = data
 	}
 	for _, c := range b.columns {
 		b.named(c)
@@ -128,7 +137,7 @@ func (b *builder) named(c *column) *column {
 // bound returns the model's function with its data.
 func (b *builder) bound() *model.Bound {
 	body := statementsOf(strings.Join(b.lines, "\n"))
-	out := &model.Bound{Data: b.data(), Derive: b.complete, Priors: b.inWords}
+	out := &model.Bound{Data: b.data(), Derive: b.complete, Priors: b.inWords, Events: b.events, References: b.references}
 	for _, c := range b.columns {
 		if c.needed || b.imputed[c] != "" {
 			out.Terms = append(out.Terms, c.field.Name)
@@ -155,6 +164,7 @@ func (b *builder) bound() *model.Bound {
 	if b.omitted != "" {
 		out.Notes = []string{b.omitted}
 	}
+	out.Notes = append(out.Notes, b.emptyCells...)
 	return out
 }
 

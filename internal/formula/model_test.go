@@ -64,7 +64,7 @@ func densities(t *testing.T, text string, data model.Data, values at) map[string
 	return out
 }
 
-// TestBambi: with the priors that each chooses by itself, drey and Bambi have the same density, and so the same posterior. testdata/bambi_numbers.py wrote Bambi's.
+// TestBambi: with Bambi's rule for default priors, drey and Bambi have the same density, and so the same posterior. testdata/bambi_numbers.py wrote Bambi's.
 func TestBambi(t *testing.T) {
 	var r struct {
 		Data  model.Data
@@ -80,7 +80,7 @@ func TestBambi(t *testing.T) {
 	for _, c := range r.Cases {
 		t.Run(c.Formula, func(t *testing.T) {
 			for _, p := range c.Points {
-				if got := densities(t, c.Formula+"; centred", r.Data, p.At); math.Abs(got[""]-p.LogDensity) > 1e-8*math.Abs(p.LogDensity) {
+				if got := densities(t, c.Formula+"; centred; prior bambi", r.Data, p.At); math.Abs(got[""]-p.LogDensity) > 1e-8*math.Abs(p.LogDensity) {
 					t.Errorf("log density %v, want %v: %v", got[""], p.LogDensity, got)
 				}
 			}
@@ -114,6 +114,9 @@ func dirichletOf(shares []float64, precision float64, odds ...float64) float64 {
 var y, x, price, three = []float64{1, 2, 3, 5}, []float64{1, 3, 0, 2}, []float64{0.5, 1, 2, -1}, []int{0, 1, 2, 2}
 
 const ordered = "; levels three = a|b|c"
+
+// unshifted centres an intercept's prior at 0, so that chains sample the intercept itself.
+const unshifted = "; prior Intercept ~ Normal(0, 1)"
 
 // features are what Bambi lacks, or has otherwise, with the log density of a row as the literature has it.
 var features = []struct {
@@ -152,14 +155,14 @@ var features = []struct {
 		}
 		return normal(y[i], x[i], 2)
 	}},
-	{"x | rate(y) ~ 1; family negbinomial", at{"Intercept": {0.2}, "shape": {3}}, "x", func(i int) float64 {
+	{"x | rate(y) ~ 1; family negbinomial" + unshifted, at{"Intercept": {0.2}, "shape": {3}}, "x", func(i int) float64 {
 		mean, shape := math.Exp(0.2)*y[i], 3*y[i]
 		return lgamma(x[i]+shape) - lgamma(shape) - lgamma(x[i]+1) + shape*math.Log(shape/(shape+mean)) + x[i]*math.Log(mean/(shape+mean))
 	}},
-	{"cbind(x, y) ~ 1", at{"Intercept": {0.2}}, "x", func(i int) float64 {
+	{"cbind(x, y) ~ 1" + unshifted, at{"Intercept": {0.2}}, "x", func(i int) float64 {
 		return lgamma(x[i]+y[i]+1) - lgamma(x[i]+1) - lgamma(y[i]+1) + x[i]*math.Log(logistic(0.2)) + y[i]*math.Log(logistic(-0.2))
 	}},
-	{"x ~ 1; zi ~ 0 + price; family zero_inflated_poisson", at{"Intercept": {0}, "zi_price": {0.4}}, "x", func(i int) float64 {
+	{"x ~ 1; zi ~ 0 + price; family zero_inflated_poisson" + unshifted, at{"Intercept": {0}, "zi_price": {0.4}}, "x", func(i int) float64 {
 		return math.Log(logistic(0.4*price[i])*max(0, 1-x[i]) + logistic(-0.4*price[i])*math.Exp(-1-lgamma(x[i]+1)))
 	}},
 	{"y ~ 0 + x; family skew_normal", at{"x": {1}, "sigma": {2}, "alpha": {3}}, "y", func(i int) float64 {
@@ -276,7 +279,7 @@ var features = []struct {
 	{"y ~ 0 + x; family mixture(gaussian, exponential)", at{"mu1_x": {1}, "mu2_x": {0.5}, "sigma1": {2}, "theta": {0.3, 0.7}}, "y", func(i int) float64 {
 		return math.Log(0.3*math.Exp(normal(y[i], x[i], 2)) + 0.7*math.Exp(-0.5*x[i]-y[i]*math.Exp(-0.5*x[i])))
 	}},
-	{"x ~ price; mu2 ~ 1; theta1 ~ 0 + y; family mixture(poisson, nmix = 2)", at{"Intercept": {-1, 0.5}, "mu1_price": {0.3}, "theta1_y": {0.2}}, "x", func(i int) float64 {
+	{"x ~ price; mu2 ~ 1; theta1 ~ 0 + y; family mixture(poisson, nmix = 2)" + unshifted, at{"Intercept": {-1, 0.5}, "mu1_price": {0.3}, "theta1_y": {0.2}}, "x", func(i int) float64 {
 		poisson := func(eta float64) float64 { return math.Exp(x[i]*eta - math.Exp(eta) - lgamma(x[i]+1)) }
 		return math.Log(logistic(0.2*y[i])*poisson(-1+0.3*(price[i]-0.625)) + logistic(-0.2*y[i])*poisson(0.5))
 	}},

@@ -72,7 +72,7 @@ func (b *builder) columnNumber(n *node) string {
 	} else if p != nil {
 		fail(n.at, "%s is a parameter of the curve, and can't stand in the terms of one", n.name)
 	}
-	if n.name == "pi" {
+	if n.name == "pi" && (b.unversioned || b.column("pi") == nil) {
 		return lifted(math.Pi)
 	}
 	c := b.column(n.name)

@@ -34,6 +34,11 @@ func (b *builder) amounts(o *outcome, words map[string]string) {
 	if n := o.said["trials"]; n != nil {
 		words["TRIALS"] = b.number(n.only())
 		b.require(words["TRIALS"], n.only(), counts, "a number of trials")
+		for _, c := range b.columns {
+			if mentions(n, c.field.Name) && mentions(n, o.column.field.Name) {
+				c.trials = n.only().String()
+			}
+		}
 		for i, trials := range b.compute(words["TRIALS"], n) {
 			if y := o.column.numbers[i]; y > trials {
 				fail(n.at, "%s is %v in %s, more than its %v trials", o.node, y, o.column.where(i), trials)

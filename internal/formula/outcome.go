@@ -2,7 +2,6 @@ package formula
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
@@ -40,8 +39,14 @@ func (b *builder) inspect(o *outcome) {
 		b.require(o.column.code(), o.node, o.family.takes, "an outcome of family "+o.family.name())
 	}
 	o.column.field.Levels = o.column.levels
-	o.rules = o.scale()
+	o.spread() // refuses an outcome that doesn't vary
 	b.refuseOdd(o)
+	b.noteEvent(o)
+	if b.bambi {
+		o.rules = o.bambiRules()
+	} else if o.mean != nil {
+		o.rules = b.autoscale(o)
+	}
 }
 
 // observed returns the column of an outcome. That of an expression is made beforehand, since other rows may lack what it is made of.
@@ -91,25 +96,6 @@ func (o *outcome) suggested() string {
 		return "bernoulli"
 	}
 	return "gaussian"
-}
-
-// scale returns the rules for the priors of an outcome's terms.
-func (o *outcome) scale() rules {
-	y, name := o.column.numbers, o.family.name()
-	if name == "bernoulli" || name == "binomial" {
-		if o.link == "logit" || o.link == "probit" {
-			return rules{unit: 1, odds: true, level: 1.5}
-		}
-	}
-	m := o.spread()
-	switch {
-	case o.family.takes == categories || o.family.has("odds") || name == "wiener" || name == "cox": // the terms are not in the outcome's units
-	case o.link == "identity":
-		return rules{middle: m.mean, unit: m.sd}
-	case o.link == "log" && o.family.takes != counts && momentsOf(y).mean > 0:
-		return rules{middle: logarithms(m.mean)[0], unit: 1}
-	}
-	return rules{unit: 1}
 }
 
 // spread returns the moments of an outcome on the scale of its family's sigma.
@@ -235,8 +221,10 @@ func (b *builder) locations(o *outcome) (sums []*predictor) {
 		if prior == nil {
 			fail(p.at, "the data don't say how large %s is, a parameter of the curve: give it a prior, as in --prior '%s ~ Normal(1, 1)'", p.name, o.prefix+p.name)
 		}
-		if p.rules.unit = 1; prior.op == "call" && slices.Contains([]string{"normal", "studentt", "student_t", "cauchy", "halfnormal"}, strings.ToLower(prior.name)) && len(prior.args) > 0 {
-			p.rules.unit = prior.args[len(prior.args)-1].constant() / wide
+		if b.bambi {
+			p.rules = bambiCurveRules(prior)
+		} else {
+			p.rules = b.curveRules(prior)
 		}
 		sums = append(sums, p)
 	}
@@ -253,9 +241,11 @@ func (b *builder) locations(o *outcome) (sums []*predictor) {
 	if len(o.column.levels) > most {
 		fail(o.node.at, "%s has %d categories, and family categorical takes %d at most", o.node, len(o.column.levels), most)
 	}
-	for _, level := range o.column.levels[1:] {
+	for k, level := range o.column.levels[1:] {
 		p := *o.mean
-		p.prefix += level + "_"
+		if p.prefix += level + "_"; !b.bambi {
+			p.rules = b.logRatio(&p, o.column.indicator(float64(k+1)), o.column.indicator(0), true)
+		}
 		sums = append(sums, &p)
 	}
 	return sums
@@ -272,7 +262,11 @@ func (b *builder) thresholds(o *outcome) string {
 		between = append(between, levels[i]+"|"+level)
 	}
 	plate := fmt.Sprintf("c.Plate(%q, %d, model.Coords(%s))", o.prefix+"between", len(between), quoted(between))
-	p := parameter{name: o.prefix + "threshold", prior: "dist.Normal(0, 2.5)", about: "between two categories, in the middle of the data", centre: o.mean.centre, intercept: true, threshold: true, context: plate}
+	prior := "dist.Normal(0, 2.5)"
+	if r := o.mean.rules; !b.bambi { // twice an intercept's width: they reach into both tails, and many sorted ones would pull each other in
+		prior = b.levelPrior(rules{middle: -r.middle, unit: r.unit}, 2*wide*r.unit)
+	}
+	p := parameter{name: o.prefix + "threshold", prior: prior, about: "between two categories, in the middle of the data", centre: o.mean.centre, intercept: true, threshold: true, context: plate}
 	if strings.HasSuffix(o.family.name(), "cumulative") {
 		b.line("%s", plate)
 		p.context, p.sorted, p.dims = "", len(between), fmt.Sprintf(", model.Dims(%q)", o.prefix+"between")
@@ -301,19 +295,19 @@ func (b *builder) otherParameters(o *outcome, words map[string]string) {
 		if own, ok := namesakes[o.family.name()+" "+other.name]; ok {
 			other = own
 		}
-		one := parameter{name: o.prefix + other.name + o.number, also: []string{o.prefix + other.name}, prior: other.prior, about: other.about, takes: other.takes}
-		switch other.prior {
-		case belowAll:
-			least := slices.Min(slices.DeleteFunc(slices.Clone(o.column.numbers), math.IsNaN))
-			one.prior, other.middle = "dist.Uniform(0, "+exact(least)+")", logarithms(least / 2)[0]
-		case "":
-			one.unit = o.spread().sd
-			one.prior, other.middle = halfT(b.rounded(one.unit)), logarithms(one.unit)[0]
+		scaled := b.auxiliary
+		if b.bambi {
+			scaled = b.bambiAuxiliary
 		}
+		other, unit := scaled(o, other)
+		one := parameter{name: o.prefix + other.name + o.number, also: []string{o.prefix + other.name}, prior: other.prior, about: other.about, takes: other.takes, unit: unit}
 		gate := slices.Contains(gates, other.name)
 		code := ""
 		if p := o.others[other.name]; p != nil {
 			p.prefix, p.rules = one.name+"_", rules{middle: other.middle, unit: 1, odds: true, level: 1, groups: 1}
+			if !b.bambi {
+				p.rules = b.scaledTo(p, b.everyRow(other.middle), 1)
+			}
 			b.common(p, true)
 			if code = b.rest(p); !gate {
 				code += map[domain]string{positive: ".Exp()", aboveOne: ".Exp().Add(1)", proportion: ".Sigmoid()"}[other.takes]

@@ -25,8 +25,9 @@ type outcome struct {
 	components []*outcome
 	number     string // of a component, from 1
 
-	column *column
-	rules  rules
+	reading reading
+	column  *column
+	rules   rules
 }
 
 // called returns what the names of an outcome's parameters have of it. A ratio of logistic_normal is called as its upper column.

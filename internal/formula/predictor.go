@@ -10,14 +10,33 @@ import (
 
 // common declares the coefficients that all rows share, and the intercept unless thresholds take its place.
 func (b *builder) common(p *predictor, intercept bool) {
-	for _, e := range b.effects(p.common, p) {
+	effects := b.effects(p.common, p)
+	for _, e := range effects {
 		if len(e.sd) == 1 && e.sd[0] == 0 && e.names == nil && p.common.has(nil) {
 			fail(e.at, "%s is %v in all rows, and can't be told from the intercept", e.name, e.mean[0])
 		}
-		b.slopes(p, e)
+		b.noteEmptyCells(e)
 	}
 	for _, n := range p.smooths {
-		b.straightPart(p, n)
+		effects = b.withStraightPart(effects, p, n)
+	}
+	p.declared = effects
+	var levels *effect // stands in for the intercept: 0 + g
+	if !b.bambi {
+		if i := slices.IndexFunc(effects, (*effect).ofLevelsAlone); i >= 0 && !p.common.has(nil) {
+			levels = effects[i]
+		} else if !p.common.has(nil) { // the terms have to reach the outcome from 0
+			p.rules = rules{unit: moments{p.rules.middle, p.rules.unit}.rms()}
+		}
+		b.setScales(effects, levels != nil || p.common.has(nil), levels)
+	}
+	for _, e := range effects {
+		if e != levels {
+			b.slopes(p, e)
+		}
+	}
+	if levels != nil {
+		b.cellMeans(p, levels)
 	}
 	if !intercept || !p.common.has(nil) {
 		return
@@ -43,32 +62,60 @@ func (b *builder) levelPrior(r rules, width float64) string {
 // level returns the width of the intercept's prior.
 func (p *predictor) level() float64 { return cmp.Or(p.rules.level, p.spread()) }
 
-// spread returns the width of a level's prior: the slopes' priors widen it by how far the data are from 0.
+// spread returns the width of a level's prior. By Bambi's rule the slopes' priors widen it by how far the data are from 0.
 func (p *predictor) spread() float64 {
 	return math.Sqrt(float64(wide*wide*p.rules.unit*p.rules.unit) + p.widened)
 }
 
+// coefficients returns the parameter of an effect, without its prior.
+func (b *builder) coefficients(p *predictor, e *effect) parameter {
+	name := p.prefix + e.name
+	out := parameter{name: name, also: []string{"b_" + name, p.prefix + "b"}, about: e.about()}
+	if o := b.current; o.number != "" && p == o.mean { // of all components
+		out.also = append(out.also, o.prefix+e.name, o.prefix+"b")
+	}
+	if e.shape() != nil {
+		out.context = e.plates()
+	}
+	return out
+}
+
+// cellMeans declares the coefficients of a factor that stands in for the intercept. Like the intercept's, their default prior is for the centre of the data.
+func (b *builder) cellMeans(p *predictor, e *effect) {
+	level, widths := b.coefficients(p, e), make([]float64, len(e.sd))
+	for i := range widths {
+		widths[i] = b.rounded(p.rules.slope(e, i))
+	}
+	level.prior = fmt.Sprintf("dist.Normal(%s, %s)", exact(b.near(p.rules.middle, p.rules.unit)), array(widths, e.shape()))
+	if b.current.parameter(p.name) == p { // the prior of a curve's parameter is that of each level
+		level.also = append(level.also, p.prefix+"Intercept", strings.TrimSuffix(p.prefix, "_"))
+	}
+	if b.askedFor(append(level.also, level.name)...) == nil {
+		level.intercept, level.centre, level.about = true, p.centre, level.about+", in the middle of the data"
+	} else {
+		level.unit = p.rules.unit
+	}
+	p.parts = slices.Insert(p.parts, 0, e.ofRows(b.declare(level)))
+}
+
 // slopes declares the coefficients of an effect.
 func (b *builder) slopes(p *predictor, e *effect) {
-	widths, means := make([]float64, len(e.sd)), make([]float64, len(e.sd))
-	name := p.prefix + e.name
-	also := []string{"b_" + name, p.prefix + "b"}
-	if o := b.current; o.number != "" && p == o.mean { // of all components
-		also = append(also, o.prefix+e.name, o.prefix+"b")
-	}
+	slope, widths, means := b.coefficients(p, e), make([]float64, len(e.sd)), make([]float64, len(e.sd))
+	asked := b.askedFor(append(slope.also, slope.name)...) != nil
+	slope.unit = math.Inf(1)
 	for i := range widths {
-		width := p.rules.slope(e, i)
-		widths[i], means[i] = b.rounded(width), b.near(e.mean[i], e.sd[i])
-		if b.askedFor(append(also, name)...) == nil {
+		width, inflation := p.rules.bambiSlope(e, i), 1.0
+		if !b.bambi {
+			width, inflation = p.rules.slope(e, i), e.inflation[i]
+		} else if !asked {
 			p.widened += float64(width * width * e.mean[i] * e.mean[i])
 		}
+		widths[i], means[i] = b.rounded(width), b.near(e.mean[i], e.sd[i]/inflation)
+		slope.unit = min(slope.unit, widths[i]/inflation/wide) // chains start with independent coefficients, which don't cancel
 	}
-	slope := parameter{name: name, also: also, prior: "dist.Normal(0, " + array(widths, e.shape()) + ")", about: e.about(), unit: slices.Min(widths) / wide}
-	if e.shape() != nil {
-		slope.context = e.plates()
-	}
+	slope.prior = "dist.Normal(0, " + array(widths, e.shape()) + ")"
 	ident := b.declare(slope)
-	p.parts, p.declared = append(p.parts, e.ofRows(ident)), append(p.declared, e)
+	p.parts = append(p.parts, e.ofRows(ident))
 	if slices.Min(means) == 0 && slices.Max(means) == 0 {
 		return
 	}
@@ -176,13 +223,23 @@ func (b *builder) ownParts(p *predictor, g varying, effects []*effect) (parts []
 	if g.terms.has(nil) {
 		parts, widths, first = []string{"model.Level()"}, []float64{b.rounded(cmp.Or(p.rules.groups, p.spread()))}, "Intercept"
 	}
+	if !b.bambi {
+		b.setScales(effects, g.terms.has(nil), nil)
+	}
 	for _, e := range effects {
 		if first = cmp.Or(first, e.name); len(parts)+len(e.sd) > mostVarying {
 			fail(e.at, "%s has %d coefficients for each group: for a column of groups write (1 | a:b)", e.name, len(e.sd))
 		}
 		for cell, sd := range e.sd {
 			parts = append(parts, fmt.Sprintf("model.Slope(%q, %s)", e.label(cell), e.ofCell(cell)))
-			widths = append(widths, b.rounded(cmp.Or(p.rules.groups, wide*p.rules.unit)/cmp.Or(sd, 1)))
+			if b.bambi {
+				widths = append(widths, b.rounded(cmp.Or(p.rules.groups, wide*p.rules.unit)/cmp.Or(sd, 1)))
+				continue
+			}
+			width := p.rules.slope(e, cell)
+			if widths = append(widths, b.rounded(width)); g.terms.has(nil) { // a group's intercept is where its columns are 0, which may be far from the data
+				widths[0] = b.rounded(moments{width * e.mean[cell], widths[0]}.rms())
+			}
 		}
 	}
 	return parts, widths, first

@@ -1,6 +1,7 @@
 package formula
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -12,33 +13,22 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// wide is how many standard deviations of the outcome a prior is wide: Bambi's rule (Capretto et al. 2022), which it has from rstanarm.
+// wide is the width of a default prior in standard deviations of the outcome, as in rstanarm and Bambi.
 const wide = 2.5
 
 // rules say how wide the priors of a predictor are.
 type rules struct {
-	middle, unit float64 // of the predictor
-	// odds are Bambi's rules for log odds: 1 for a difference, and for a standard deviation of a column.
+	middle, unit float64 // the predictor's typical value, and its scale
+
+	// The rest is for Bambi's priors. odds are its rules for log odds: 1 for a difference, and for a standard deviation of a column.
 	odds bool
 	// level is the width of the intercept's prior, and groups that of the standard deviation of groups' own. 0: as wide as the slopes make them.
 	level, groups float64
 }
 
-// slope returns the width of the prior of an effect's coefficient.
+// slope returns the width of the autoscaled prior of an effect's coefficient. That of a column without data is as wide as the outcome.
 func (r rules) slope(e *effect, cell int) float64 {
-	sd := e.sd[cell]
-	if r.odds && e.basis == nil {
-		sd = e.sumSD
-	}
-	switch {
-	case r.odds && (e.numbers == nil && e.basis == nil || sd == 0):
-		return 1
-	case r.odds:
-		return 1 / sd
-	case sd == 0: // no row has the level
-		return wide * r.unit
-	}
-	return wide * r.unit / sd
+	return wide * r.unit * e.inflation[cell] / cmp.Or(e.scale[cell], 1)
 }
 
 // parameter is one that is to be declared.
@@ -274,18 +264,27 @@ func (b *builder) inWords() []string {
 	return lines
 }
 
-// bulk says where most of a prior lies; "" where it has several numbers, or no quantiles.
+// quantiles returns some of a prior; nil where it has several numbers, or no quantile function.
+func (b *builder) quantiles(code string, probabilities ...float64) []float64 {
+	d := (&scope{library: b.library}).value(expressionOf(code)).(dist.Distribution)
+	inverse, ok := d.(dist.ICDF)
+	if !ok || len(d.Batch()) > 0 {
+		return nil
+	}
+	q, _ := tensor.Static(eval.Constant(func(t tensor.Value) tensor.Value { return inverse.ICDF(tensor.In(t, probabilities)) }))
+	if slices.ContainsFunc(q, math.IsNaN) {
+		return nil
+	}
+	return q
+}
+
+// bulk says where most of a prior lies; "" where it has no quantiles.
 func (b *builder) bulk(code string) string {
 	if code == "" {
 		return ""
 	}
-	d := (&scope{library: b.library}).value(expressionOf(code)).(dist.Distribution)
-	quantiles, ok := d.(dist.ICDF)
-	if !ok || len(d.Batch()) > 0 {
-		return ""
-	}
-	q, _ := tensor.Static(eval.Constant(func(t tensor.Value) tensor.Value { return quantiles.ICDF(tensor.In(t, []float64{0.05, 0.95})) }))
-	if math.IsNaN(q[0] + q[1]) {
+	q := b.quantiles(code, 0.05, 0.95)
+	if q == nil {
 		return ""
 	}
 	short := writer{digits: 2}

@@ -1,46 +1,89 @@
 package formula
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 )
 
-// smooth is s(x) or t2(x, z): the columns that it is of, and the groups that have a curve each.
-func (b *builder) smooth(n *node) (of []*node, by []category, k int) {
+// smooth is s(x) or t2(x, z).
+type smooth struct {
+	of    []*node
+	by    []category // the factor whose levels have a curve each, if any
+	times *node      // the number that the curve is multiplied by, nil for none
+	k     int
+}
+
+// smooth reads one. As in mgcv, by is a factor or a number.
+func (b *builder) smooth(n *node) smooth {
 	of, named := n.split("k", "by")
 	if len(of) > 2 {
 		fail(n.at, "%s() takes one column or two", n.name)
 	}
-	if g := named["by"]; g != nil {
-		by = []category{{b.names(g), g.name, eachLevel, 0}}
+	s := smooth{of: of, k: named.whole("k", []int{10, 5}[len(of)-1], 4, mostColumns/len(of)/len(of))} // as mgcv has them
+	if g := named["by"]; g != nil && b.unversioned {
+		s.by = []category{{b.names(g), g.name, eachLevel, 0}}
+	} else if g != nil {
+		if c, ok := b.category(g); ok {
+			s.by = []category{{c.column, c.name, eachLevel, 0}}
+		} else {
+			s.times = g
+		}
 	}
-	return of, by, named.whole("k", []int{10, 5}[len(of)-1], 4, mostColumns/len(of)/len(of)) // as mgcv has them
+	return s
 }
 
-// straightPart declares the slopes of a smooth, unless the formula has them: its penalty leaves straight lines free.
-func (b *builder) straightPart(p *predictor, n *node) {
-	if n.is("gp") {
-		return
+// part returns the effect that is the product of some factors with the smooth's by.
+func (b *builder) part(s smooth, at int, factors ...numeric) *effect {
+	e := &effect{names: s.by, at: at}
+	if s.times != nil {
+		code := b.number(s.times)
+		factors = append(slices.Clone(factors), numeric{name: s.times.String(), code: code, values: b.compute(code, s.times)})
 	}
-	of, by, _ := b.smooth(n)
-	lines := list{{of[0]}}
-	if len(of) == 2 {
-		lines = list{{of[0]}, {of[1]}, of}
+	var names []string
+	for _, f := range factors {
+		names = append(names, f.name)
+		b.times(e, f)
+	}
+	if s.by != nil {
+		names = append(names, s.by[0].name)
+	}
+	e.name = strings.Join(names, ":")
+	return e
+}
+
+// withStraightPart adds the slopes of a smooth to some effects, unless the formula has them: its penalty leaves straight lines free. A curve that multiplies a
+// number is not centred, so that number has a coefficient too.
+func (b *builder) withStraightPart(effects []*effect, p *predictor, n *node) []*effect {
+	if n.is("gp") {
+		return effects
+	}
+	s := b.smooth(n)
+	lines := list{{s.of[0]}}
+	if len(s.of) == 2 {
+		lines = list{{s.of[0]}, {s.of[1]}, s.of}
+	}
+	if s.times != nil {
+		lines = append(list{nil}, lines...)
 	}
 	for _, t := range lines {
-		e := &effect{names: by, at: n.at}
-		var names []string
+		var factors []numeric
 		for _, x := range t {
-			names, e.numbers = append(names, x.String()), append(e.numbers, b.centred(x, n))
+			factors = append(factors, b.centred(x, n))
 		}
-		if e.name = "line_" + strings.Join(names, ":"); by != nil {
-			e.name += ":" + by[0].name
+		e := b.part(s, n.at, factors...)
+		if t != nil {
+			e.name = "line_" + e.name
 		}
-		if !slices.ContainsFunc(b.told, func(t told) bool { return t.name == p.prefix+e.name }) && (by != nil || !p.common.has(t)) {
-			b.slopes(p, b.measure(e))
+		if s.times != nil {
+			t = t.times(term{s.times})
+		}
+		if !slices.ContainsFunc(effects, func(other *effect) bool { return other.name == e.name }) && (s.by != nil || !p.common.has(t)) {
+			effects = append(effects, b.measure(e))
 		}
 	}
+	return effects
 }
 
 // centred returns a column of a smooth less its mean.
@@ -53,7 +96,8 @@ func (b *builder) centred(x, of *node) numeric {
 
 // bentPart declares the rest of a smooth. That of two columns has a part for the bends along each, for how these change along the other, and for both.
 func (b *builder) bentPart(p *predictor, n *node) {
-	of, by, k := b.smooth(n)
+	s := b.smooth(n)
+	of, k := s.of, s.k
 	var bases, lines []numeric
 	for _, x := range of {
 		code, sorted := b.spread(x, n, 4)
@@ -65,17 +109,12 @@ func (b *builder) bentPart(p *predictor, n *node) {
 		parts = [][]numeric{{bases[0]}, {bases[1]}, {bases[0], lines[1]}, {lines[0], bases[1]}, bases}
 	}
 	for _, factors := range parts {
-		e := &effect{names: by}
-		var names []string
-		for _, f := range factors {
-			names = append(names, f.name)
-			b.times(e, f)
+		e := b.part(s, n.at, factors...)
+		name, unit := p.prefix+e.name, p.rules.unit
+		if s.times != nil {
+			unit /= cmp.Or(momentsOf(e.numbers[len(e.numbers)-1].values).rms(), 1)
 		}
-		if by != nil {
-			names = append(names, by[0].name)
-		}
-		name := p.prefix + strings.Join(names, ":")
-		sd := b.declare(parameter{name: "sd_" + name, also: []string{"sds"}, prior: halfT(b.rounded(wide * p.rules.unit)), about: "how much the curve bends", takes: positive, unit: p.rules.unit})
+		sd := b.declare(parameter{name: "sd_" + name, also: []string{"sds"}, prior: halfT(b.rounded(wide * unit)), about: "how much the curve bends", takes: positive, unit: unit})
 		weights := b.let(name+" weights", "%s.Sample(%q, dist.Normal(0, 1))", e.plates(), name)
 		p.parts = append(p.parts, e.ofRows(weights+".Mul("+sd+")"))
 	}

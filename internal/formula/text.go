@@ -16,8 +16,18 @@ type Formula struct {
 	priors     []asked
 	orders     []order
 	centring   string // how groups are sampled: centred or noncentred; "" for what the data suggest
+	defaults   string // the rule for default priors; "" where the text names none
 	digits     int    // that priors are written with
+	// unversioned marks the formula of a run that was stored before runs named their rule. It keeps the meaning that it had then: Bambi's priors, pi is
+	// always the constant, and by of a smooth is always a factor.
+	unversioned bool
 }
+
+// The rules for default priors, as "prior bambi" names them.
+const (
+	autoscaledPriors = "autoscale"
+	bambiPriors      = "bambi"
+)
 
 // statement is what has a ~: an outcome with its terms, or a parameter with its own.
 type statement struct{ left, right *node }
@@ -40,7 +50,7 @@ type order struct {
 const priorDigits = 4
 
 // Read reads a formula. More of them, and what else is said, follow in lines of their own or after a semicolon: "sigma ~ x", "family poisson",
-// "prior price ~ Normal(0, 1)", "levels taste = bad|fair|good".
+// "prior price ~ Normal(0, 1)", "prior bambi", "levels taste = bad|fair|good".
 func Read(text string) (_ *Formula, err error) {
 	f := &Formula{Text: strings.TrimSpace(text), digits: priorDigits}
 	defer f.recovered(&err)
@@ -55,6 +65,26 @@ func Read(text string) (_ *Formula, err error) {
 	}
 	return f, nil
 }
+
+// ReadStored reads the text that a run keeps of its formula.
+func ReadStored(text string) (*Formula, error) {
+	f, err := Read(text)
+	if err == nil && f.defaults == "" {
+		f.defaults, f.unversioned = bambiPriors, true
+	}
+	return f, err
+}
+
+// Stored returns the text that a run keeps: it names the rule for default priors, so that the run keeps these when the default changes.
+func (f *Formula) Stored() string {
+	if f.defaults == "" {
+		return f.Text + "\nprior " + autoscaledPriors
+	}
+	return f.Text
+}
+
+// Unversioned reports whether the formula is that of a run which has Bambi's priors without saying so.
+func (f *Formula) Unversioned() bool { return f.unversioned }
 
 // endOf returns where a statement ends: at a semicolon or the end of a line, unless that ends with a plus. A comment goes to the end of its line.
 func endOf(text []rune, at int) int {
@@ -98,10 +128,12 @@ func (f *Formula) line(p *parser) {
 		if p.space(); p.at < len(p.text) {
 			fail(p.at, "a family is written as poisson, or with its link as bernoulli(probit)")
 		}
+	case word == "prior" && slices.Contains([]string{autoscaledPriors, bambiPriors}, strings.ToLower(strings.TrimSpace(rest))):
+		f.defaults = strings.ToLower(strings.TrimSpace(rest))
 	case word == "prior":
 		name, _, ok := strings.Cut(rest, "~")
 		if !ok {
-			fail(at, "a prior is written NAME ~ DISTRIBUTION, as in price ~ Normal(0, 1)")
+			fail(at, "a prior is written NAME ~ DISTRIBUTION, as in price ~ Normal(0, 1); the rules for default priors are autoscale and bambi")
 		}
 		p.at += tilde + 1
 		f.priors = append(f.priors, asked{strings.TrimSpace(name), at + len("prior "), p.whole("a prior is one distribution")})

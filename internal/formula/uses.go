@@ -1,6 +1,10 @@
 package formula
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/model"
+)
 
 // use is how a formula uses a column of the data.
 type use struct {
@@ -19,6 +23,25 @@ type use struct {
 // uses are those of all columns, in the order in which they first stand.
 type uses []*use
 
+// reading says what words mean that may be read in two ways.
+type reading struct {
+	piColumn bool // pi is a column, and not the constant
+	byFactor bool // by = x of a smooth is a factor even if x has numbers
+}
+
+// readingOf returns how a formula is read for some data. As in R a column hides the constant pi. One that is spelled otherwise, such as PI, only does
+// where pi is a factor of a term by itself, which the constant would not be.
+func (f *Formula) readingOf(outcomes []*outcome, data model.Data) reading {
+	if f.unversioned {
+		return reading{byFactor: true}
+	}
+	_, exact := data["pi"]
+	_, similar := lookUp(data, "pi")
+	return reading{piColumn: exact || similar && slices.ContainsFunc(outcomes, func(o *outcome) bool {
+		return slices.ContainsFunc(o.expressions(), func(n *node) bool { return n.op == "column" && n.name == "pi" })
+	})}
+}
+
 func (all *uses) of(n *node) *use {
 	i := slices.IndexFunc(*all, func(u *use) bool { return u.name == n.name })
 	if i < 0 {
@@ -32,8 +55,9 @@ func (all *uses) of(n *node) *use {
 var factorCalls = []string{"factor", "as.factor", "ordered", "C", "S", "T", "relevel", "mo"}
 
 // usesOf finds the columns of a formula.
-func usesOf(outcomes []*outcome) (all uses) {
+func usesOf(outcomes []*outcome, r reading) (all uses) {
 	for _, o := range outcomes {
+		o.reading = r
 		for _, n := range o.expressions() {
 			all.find(n, o)
 			for _, u := range all {
@@ -84,7 +108,7 @@ func (o *outcome) expressions() []*node {
 func (all *uses) find(n *node, o *outcome) {
 	switch {
 	case n.op == "column":
-		if o.parameter(n.name) == nil && n.name != "pi" {
+		if o.parameter(n.name) == nil && (n.name != "pi" || o.reading.piColumn) {
 			all.of(n)
 		}
 	case n.is(factorCalls...):
@@ -118,7 +142,7 @@ func (all *uses) find(n *node, o *outcome) {
 		}
 	default:
 		for _, a := range n.args {
-			if a.key == "by" && a.op == "column" {
+			if a.key == "by" && a.op == "column" && o.reading.byFactor {
 				all.of(a).asNames++
 			} else if !slices.Contains([]string{"raw", "sigma", "intercept", "bs"}, a.key) { // which are words
 				all.find(a, o)

@@ -57,10 +57,18 @@ func (b *builder) whole(all []*outcome) {
 	}
 	b.described = append(b.described, fmt.Sprintf("%s: family %s, each column against %s", first.statement, first.family.name(), first.node))
 	b.comment("The family is %s. Each column has its own terms, against %s.", first.family.name(), first.node)
+	columns := first.statement
+	if columns.op == "|" {
+		columns = columns.args[0]
+	}
+	b.references[columns.String()] = first.node.String()
 	odds := []string{lifted(0)}
 	for _, o := range all[1:] {
 		b.current = o
 		p := b.locations(o)[0]
+		if !b.bambi {
+			p.rules = b.logRatio(p, o.column.numbers, first.column.numbers, o.family.takes.whole())
+		}
 		b.common(p, true)
 		odds = append(odds, b.rest(p))
 	}

@@ -15,7 +15,10 @@ import (
 
 // All returns them.
 func All() []cli.Language {
-	return []cli.Language{{Extension: ".stan", Read: readStan, Convert: convertStan, Command: stanCommand}, {Extension: ".formula", Read: readFormula, Parse: parseFormula, Written: isFormula}}
+	return []cli.Language{
+		{Extension: ".stan", Read: readStan, Convert: convertStan, Command: stanCommand},
+		{Extension: ".formula", Read: readFormula, ReadStored: readStoredFormula, Parse: parseFormula, Written: isFormula},
+	}
 }
 
 // isFormula reports whether a word is a formula: it has a ~ that doesn't stand for the user's folder.
@@ -33,18 +36,38 @@ func readFormula(path string) (*cli.Text, error) {
 	return parseFormula(string(text))
 }
 
+func readStoredFormula(path string) (*cli.Text, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	f, err := formula.ReadStored(string(text))
+	if err != nil {
+		return nil, err
+	}
+	return textOf(f), nil
+}
+
 func parseFormula(text string) (*cli.Text, error) {
 	f, err := formula.Read(text)
 	if err != nil {
 		return nil, err
 	}
-	return &cli.Text{Whole: f.Text, Name: f.Name(), New: f.New, TargetAccept: f.TargetAccept(), Source: func(data model.Data, file string, table bool) (cli.Source, error) {
+	return textOf(f), nil
+}
+
+func textOf(f *formula.Formula) *cli.Text {
+	out := &cli.Text{Whole: f.Stored(), Name: f.Name(), New: f.New, TargetAccept: f.TargetAccept(), Source: func(data model.Data, file string, table bool) (cli.Source, error) {
 		source, err := f.Source(data, file, table)
 		if err == nil {
 			source.Main, err = format.Source(source.Main)
 		}
 		return cli.Source(source), err
-	}}, nil
+	}}
+	if f.Unversioned() {
+		out.Flags = []string{"--prior", "bambi"}
+	}
+	return out
 }
 
 // stanProgram reads a program in Stan's language. What it includes is looked for beside it.

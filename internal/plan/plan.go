@@ -190,6 +190,7 @@ func (p *Plan) Outline() (store.Run, error) {
 		Digest: p.Bundle.Digest, Settings: p.Config.recorded(p.Engine.Name(), string(p.Model.Precision()), p.Batch),
 		Schema: schema, State: store.Running, Created: p.Began.UTC().Format(time.RFC3339), SubsampleOf: p.subsampleOf(),
 		ColumnNames: store.ByCoords,
+		Events:      p.Model.Events, ReferenceLevels: p.Model.References,
 	}, err
 }
 

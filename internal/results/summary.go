@@ -343,6 +343,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 		{"warmup_transitions", s.Transitions()}, {"suspect_chains", append([]int{}, s.Suspects()...)}, {"divergence_places", s.places()},
 		{"timing_dependent", run.TimingDependent}, {"late_decisions", append([]store.LateDecision{}, s.Late()...)},
 		{"advice", append([]string{}, s.Advice...)},
+		{"events", unlessEmpty(run.Events)}, {"reference_levels", unlessEmpty(run.ReferenceLevels)},
 		{"surrogate", corrected}, {"subsampled", subsampled}, {"fit", fit},
 		{"tempering", tempered}, {"superchains", superchains},
 	} {
@@ -422,4 +423,12 @@ func (p *Parameter) encode(b *bytes.Buffer, prob float64, hpdi bool) {
 func QuantileNames(prob float64) (low, high string) {
 	percent := math.Round((1-prob)/2*1e8) / 1e6
 	return "q" + strconv.FormatFloat(percent, 'f', -1, 64), "q" + strconv.FormatFloat(100-percent, 'f', -1, 64)
+}
+
+// unlessEmpty returns m, or nil for a key that is left out.
+func unlessEmpty(m map[string]string) any {
+	if len(m) == 0 {
+		return nil
+	}
+	return m
 }

@@ -21,6 +21,8 @@ type Bound struct {
 	Derive func(rows Data) (Data, error)
 	Priors func() []string // for Model.Priors
 	Terms  []string        // for Model.Terms
+	// Events and References are for the fields of Model.
+	Events, References map[string]string
 }
 
 // FunctionFor returns the Function of a model that is made anew for each data set: its programs depend on the numbers.
@@ -39,6 +41,7 @@ func (f Function) made(name string, float tensor.DType, data Data) (*Model, erro
 	m.Notes = append(m.Notes, b.Notes...)
 	m.complete, m.likelihood = b.Complete, b.Likelihood
 	m.derive, m.Priors, m.Terms = b.Derive, b.Priors, b.Terms
+	m.Events, m.References = b.Events, b.References
 	if b.Anew {
 		m.again = func(data Data) (*Model, error) { return f.made(name, float, data) }
 	}

@@ -23,6 +23,9 @@ type Model struct {
 	// Priors says in words, a line each, the priors of a model that chose them for its data; it is nil for others.
 	Priors func() []string
 	Terms  []string // of such a model: the columns that its outcomes depend on
+	// Events has, for each binary outcome of such a model, the value whose probability is modelled. References has the reference level of each factor with
+	// treatment contrasts, and of each categorical outcome. Both are by the column's name.
+	Events, References map[string]string
 
 	data     dataset.Bound
 	derive   func(Data) (Data, error) // of Bound

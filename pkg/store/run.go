@@ -79,6 +79,9 @@ type Run struct {
 	SubsampleOf int `json:"subsample_of,omitempty"`
 	// ColumnNames are those that exports of the run have unless they are asked for others; "" is ByCoords.
 	ColumnNames Naming `json:"column_names,omitempty"`
+	// Events and ReferenceLevels are those of a formula's binary outcomes and factors, by column: what the signs of its coefficients mean.
+	Events          map[string]string `json:"events,omitempty"`
+	ReferenceLevels map[string]string `json:"reference_levels,omitempty"`
 	// TimingDependent says that the clock may have had a say in the draws: the same program, seed and version need not give them again.
 	TimingDependent bool `json:"timing_dependent,omitempty"`
 	// StoppedAfter is the time that the run was allowed, where that interrupted it.

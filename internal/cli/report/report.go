@@ -42,6 +42,9 @@ func Table(w io.Writer, s *results.Summary, v View) error {
 		}
 	}
 	below = append(below, "")
+	if line := Coding(s.Run); line != "" {
+		below = append(below, screen.Wrap(line, columns)...)
+	}
 	if line := lossLine(s.Fit); line != "" {
 		below = append(below, screen.Cut(line, columns))
 	}

@@ -1,0 +1,67 @@
+package formula
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// What a reader has to know of a formula's factors to read its coefficients: events, reference levels, and cells without data.
+
+// noteEvent records what the probability of a binary outcome is of, or the category that the others are compared with.
+func (b *builder) noteEvent(o *outcome) {
+	switch c := o.column; {
+	case o.family.takes == binary && c.levels != nil:
+		b.events[c.field.Name] = c.levels[1]
+	case o.family.takes == binary:
+		b.events[c.field.Name] = "1"
+	case o.family.name() == "categorical":
+		b.references[c.field.Name] = c.levels[0]
+	}
+}
+
+// noteReferences records the reference levels of an effect's treatment contrasts, by column. Where terms differ in them, the later ones are recorded by
+// their coefficients' name.
+func (b *builder) noteReferences(e *effect, prefix string) {
+	for _, c := range e.names {
+		if c.contrast != treatment {
+			continue
+		}
+		name, level := c.name, c.levels[c.reference]
+		if other, ok := b.references[name]; ok && other != level {
+			name += " in " + prefix + e.name
+		}
+		b.references[name] = level
+	}
+}
+
+// noteEmptyCells adds a note if no row has a level of an effect's factor, or a combination of the levels of several.
+func (b *builder) noteEmptyCells(e *effect) {
+	var columns []*column
+	var names []string
+	for _, c := range e.names {
+		columns, names = append(columns, c.column), append(names, c.name)
+	}
+	cells, n := cellsOf(b.rows, columns...)
+	empty := slices.Repeat([]bool{true}, n)
+	for _, cell := range cells {
+		empty[cell] = false
+	}
+	first := slices.Index(empty, true)
+	if first < 0 {
+		return
+	}
+	levels := make([]string, len(columns))
+	for k, c := range slices.Backward(columns) {
+		levels[k], first = fmt.Sprintf("%s = %q", names[k], c.levels[first%len(c.levels)]), first/len(c.levels)
+	}
+	more := ""
+	if others := len(slices.DeleteFunc(empty, func(is bool) bool { return !is })) - 1; others > 0 {
+		more = fmt.Sprintf(" (%s empty too)", count(others, "more cell"))
+	}
+	note := fmt.Sprintf("%s has an empty cell: no row has %s%s. Estimates and predictions that involve it rest on the priors alone",
+		strings.Join(names, ":"), strings.Join(levels, " and "), more)
+	if !slices.Contains(b.emptyCells, note) {
+		b.emptyCells = append(b.emptyCells, note)
+	}
+}
