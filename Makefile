@@ -12,7 +12,7 @@ GOBENCH  = go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 
 .PHONY: help run build test test-short test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel test-browser check-page
-.PHONY: kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan
+.PHONY: formulas kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan
 
 help: ## what the targets do
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' Makefile
