@@ -28,6 +28,11 @@ type Fit struct {
 	Losses []store.Float `json:"losses"`
 	Ends   []int         `json:"loss_steps"`
 
+	// Repeats is the longest run of equal draws after importance resampling, and 0 without resampling. A candidate stays
+	// for a time proportional to its weight, so Repeats over the number of draws estimates the largest normalised weight
+	// among all candidates. ParetoK sees only one candidate of each draw.
+	Repeats int `json:"longest_repeat,omitempty"`
+
 	Weighed bool `json:"-"` // its draws have weights
 }
 
@@ -44,7 +49,7 @@ func FitOf(d Draws) (*Fit, error) {
 			f.Losses, f.Ends = append(f.Losses, store.Float(loss)), append(f.Ends, int(rounds[1][0][i]))
 		}
 	}
-	draws, err := stats(d, store.Sampling, "loss", "fit_steps", "skipped_steps", "settled", "log_weight")
+	draws, err := stats(d, store.Sampling, "loss", "fit_steps", "skipped_steps", "settled", "log_weight", "acceptance_rate")
 	if draws == nil {
 		return f, err
 	}
@@ -59,8 +64,23 @@ func FitOf(d Draws) (*Fit, error) {
 		if weights := draws[4][c]; !math.IsNaN(weights[0]) && len(finite) > 0 {
 			f.weigh(weights, sd)
 		}
+		if d.Run().Settings.Importance > 1 {
+			f.Repeats = max(f.Repeats, longestRepeat(draws[5][c]))
+		}
 	}
 	return f, nil
+}
+
+// longestRepeat returns the length of a chain's longest run of equal draws, given whether each transition moved.
+func longestRepeat(moved []float64) (longest int) {
+	length := 0
+	for _, x := range moved {
+		if length++; x != 0 {
+			length = 1
+		}
+		longest = max(longest, length)
+	}
+	return longest
 }
 
 // even is the standard deviation of log weights below which they count as equal: the shape of their tail would be that of rounding errors.

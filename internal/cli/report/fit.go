@@ -17,6 +17,15 @@ const (
 	// The shape of a tail doesn't depend on its size: where weights differ by less than a third, a large k is about next to nothing.
 	evenGuide   = 0.9
 	manySkipped = 0.01
+	// Below finiteVariance the weights have a finite variance. Between it and mostK the estimate of k, whose standard error
+	// is about 0.13 at 4,000 draws, can't rule out k = 1: the value for a guide that is far too narrow in one direction.
+	finiteVariance = 0.5
+	// Resampling has failed if one draw makes up more than heaviestShare of a chain, and repeats more than chanceRepeats
+	// times. For a normal posterior and a mean-field guide, that happens from a correlation of about 0.7 on, where the
+	// resampled standard deviations begin to be off by a tenth (integration/variational, TestImportanceVerdict).
+	heaviestShare, chanceRepeats = 0.005, 10
+	// fewCandidates is the --importance below which long repeats may also come from a rough guide with light tails.
+	fewCandidates = 20
 )
 
 // chained reports whether the draws are those of chains, which may mix badly: a fit's are independent, unless importance chooses them, and several fits may differ.
@@ -99,14 +108,28 @@ func trust(s *results.Summary) string {
 		return fmt.Sprintf("Pareto k is %.2f, but nearly all weights are even: the guide can be trusted, except far out in the tails.", k)
 	case f.Efficiency < evenGuide && k > math.Min(mostK, 1-1/math.Log10(float64(s.Draws))):
 		return fmt.Sprintf("Pareto k is %.2f: the guide misses a part of the posterior, so don't trust its intervals. %s", k, richer(f.Guide))
+	case heavyWeights(s) && set.Importance >= fewCandidates:
+		return fmt.Sprintf("Pareto k is %.2f, but one resampled draw repeats %d times: the importance weights have a heavy tail, so don't trust the intervals. %s",
+			k, f.Repeats, richer(f.Guide))
+	case heavyWeights(s):
+		return fmt.Sprintf("Pareto k is %.2f, but one resampled draw repeats %d times, so the intervals may be too narrow. Try --importance %d, or sample with drey run.",
+			k, f.Repeats, 10*set.Importance)
 	case set.Importance > 1 && s.MinESS() < essPerChain:
 		return fmt.Sprintf("Pareto k is %.2f, but a few draws have such weights that they repeat, and leave an ess_bulk of %.0f. Try --importance %d, or sample with drey run.", k, s.MinESS(), 10*set.Importance)
 	case set.Importance > 1:
 		return fmt.Sprintf("Pareto k is %.2f: importance has corrected the draws, and they can be trusted as far as ess_bulk says.", k)
 	case f.Efficiency >= closeGuide:
 		return fmt.Sprintf("Pareto k is %.2f and the weights are even: the guide can be trusted, unless the posterior has other modes.", k)
+	case k > finiteVariance:
+		return fmt.Sprintf("Pareto k is %.2f: the guide is rough, so don't trust its intervals. --importance %.0f or more may correct its draws, and reports whether it did.",
+			k, math.Max(fewCandidates, math.Ceil(4/float64(f.Efficiency))))
 	}
 	return fmt.Sprintf("Pareto k is %.2f: the guide is rough. --importance %.0f or more can correct its draws.", k, math.Ceil(4/float64(f.Efficiency)))
+}
+
+// heavyWeights reports whether a single candidate dominates the draws after importance resampling.
+func heavyWeights(s *results.Summary) bool {
+	return float64(s.Fit.Repeats) > math.Max(chanceRepeats, heaviestShare*float64(s.Draws))
 }
 
 // richer names what may do better than a guide.
