@@ -82,14 +82,6 @@ func (s *Summary) ESSRate() float64 {
 	return s.MinESS() / seconds
 }
 
-// Suspects returns the chains that ended pooled warmup unlike the others: they may be in a mode of their own.
-func (s *Summary) Suspects() []int {
-	if s.Run.Warmup == nil {
-		return nil
-	}
-	return s.Run.Warmup.Suspects
-}
-
 // Late returns the decisions of pooled warmup that were taken without some packs: none but with a deadline.
 func (s *Summary) Late() []store.LateDecision {
 	if s.Run.Warmup == nil {

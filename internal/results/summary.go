@@ -39,6 +39,9 @@ type Summary struct {
 	Alone       bool        // the draws are not kept
 	HPDI        bool        // whether MarshalJSON writes the intervals of highest density
 	Advice      []string    // for MarshalJSON: what people are told beside the parameters, a sentence each
+
+	rejoined   []int       // chains that warmup suspected, and whose draws are like the others'
+	acceptance [][]float64 // of each draw, for kernels that reject whole trajectories; else nil
 }
 
 // Parameter is an element of a site.
@@ -57,6 +60,8 @@ type Parameter struct {
 	Observed float64
 	Modes    []diag.Mode // that chains are in and do not leave; nil where they mix, or may yet
 	rounding float64     // what a number of the site's type may be off by, as a part of it
+
+	Acceptance diag.TailAcceptance // in its worse tail, for kernels that reject whole trajectories
 }
 
 // rounded is how many roundings the draws of a constant may differ by that is computed anew for each, such as the diagonal of a correlation matrix.
@@ -143,6 +148,9 @@ func summarise(d Draws, prob float64, brief bool) (*Summary, error) {
 					p := &described[i][0]
 					p.Shift = s.Subsampled.shift(draws[i]) / p.SD
 				}
+				if s.acceptance != nil && parameters[first+i].Kind == store.Latent {
+					described[i][0].Acceptance = diag.WorstTailAcceptance(draws[i], s.acceptance)
+				}
 				if s.Superchains > 0 && len(described[i]) == 1 {
 					described[i][0].nest(draws[i], s.Superchains)
 				}
@@ -226,6 +234,14 @@ func (s *Summary) statistics(d Draws) (diverged, error) {
 		return nil, err
 	}
 	s.Lost = lostOf(densities, s.Run)
+	if suspects := s.Suspects(); len(suspects) > 0 {
+		s.rejoined = rejoined(suspects, densities)
+	}
+	if rejectsTrajectories(s.Run) {
+		if s.acceptance, err = element("acceptance_rate"); err != nil {
+			return nil, err
+		}
+	}
 	depths, err := element("tree_depth")
 	if err != nil {
 		return nil, err

@@ -54,7 +54,7 @@ func Advice(s *results.Summary) []string {
 		if far != "" { // the others may be well
 			cut, mixed = "", far
 		}
-		all = append(all, apart, cut, single(s), misfit(s), approximate(s), ladder(s), lagged(s), mixed)
+		all = append(all, apart, rejections(s), cut, single(s), misfit(s), approximate(s), ladder(s), lagged(s), mixed)
 		if apart == "" && mixed == "" {
 			all = append(all, energy(s))
 		}
