@@ -35,6 +35,9 @@ type Field struct {
 	Missing string   // what missing elements stand for; "": none may be missing
 	Scaling Scaling
 	Tagged  bool // is one of a struct in Go, whose tag says all this: advice in errors is of Go then, and else of the data alone
+
+	// Type and Tag are the Go type and the struct tag of the field, for programs that use model.DataField. Bind ignores them.
+	Type, Tag string `json:"-"`
 }
 
 // IndexOf is Index, and a Groups' own name where that is empty.

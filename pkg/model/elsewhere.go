@@ -167,12 +167,13 @@ func (f Function) Data() DataStruct {
 	if wrong := new(SchemaError); errors.As(f.wrong, &wrong) {
 		return DataStruct{Wrong: wrong.msg}
 	}
-	return DataStruct{Fields: f.fields}
+	return DataStruct{Fields: withDeclarations(f.fields, f.declared)}
 }
 
 // Elsewhere returns a function that another process has, given its Data. Its models can't be put under handlers here.
 func Elsewhere(d DataStruct, t Tracer) Function {
-	f := Function{fields: d.Fields, tracer: t}
+	f := Function{tracer: t}
+	f.fields, f.wrong = fromDeclarations(d.Fields)
 	if d.Wrong != "" {
 		f.wrong = schemaError("%s", d.Wrong)
 	}

@@ -57,12 +57,13 @@ func New[D any](name string, float tensor.DType, fn func(*Context, D), data Data
 // Function is a model function, whatever its data are. Programs have little of their own to compile for one: the functions that have D as a
 // parameter are a line each.
 type Function struct {
-	fields []dataset.Field
-	wrong  error // with the fields, a *SchemaError
-	call   func(c *Context, data Inputs)
-	guide  func(c *Context, data Inputs) // nil without one of its own
-	tracer Tracer                        // has a function of another process, which can't be called here; else nil
-	make   func(Data) (*Bound, error)    // makes the function for the data, else nil
+	declared []reflect.StructField // of each of fields, where they come from a Go struct
+	fields   []dataset.Field
+	wrong    error // with the fields, a *SchemaError
+	call     func(c *Context, data Inputs)
+	guide    func(c *Context, data Inputs) // nil without one of its own
+	tracer   Tracer                        // has a function of another process, which can't be called here; else nil
+	make     func(Data) (*Bound, error)    // makes the function for the data, else nil
 }
 
 // FunctionOf returns the Function of fn.
@@ -76,7 +77,7 @@ func ofStruct(t reflect.Type, call func(c *Context, data any)) Function {
 	if err != nil {
 		return Function{wrong: err}
 	}
-	return Function{fields: s.fields, call: func(c *Context, in Inputs) {
+	return Function{fields: s.fields, declared: s.declared, call: func(c *Context, in Inputs) {
 		d := reflect.New(t)
 		s.fill(d.Elem(), in)
 		call(c, d.Interface())

@@ -60,7 +60,7 @@ func Bind[D any](data Data, float tensor.DType) (D, []Column, error) {
 	}
 	for i, f := range s.fields {
 		if f.Kind == dataset.Count {
-			reflect.ValueOf(&proto).Elem().FieldByIndex(s.places[i]).SetInt(int64(b.Statics[f.Name]))
+			reflect.ValueOf(&proto).Elem().FieldByIndex(s.declared[i].Index).SetInt(int64(b.Statics[f.Name]))
 		}
 	}
 	return proto, b.Columns, nil
@@ -68,8 +68,8 @@ func Bind[D any](data Data, float tensor.DType) (D, []Column, error) {
 
 // dataStruct is a struct whose fields and tags say what data a model has. Bind tells their meaning.
 type dataStruct struct {
-	fields []dataset.Field
-	places [][]int // of each field, for reflect.Value.FieldByIndex
+	fields   []dataset.Field
+	declared []reflect.StructField // of each field
 }
 
 // structOf reads a data struct. Errors are *SchemaError.
@@ -86,10 +86,10 @@ func structOf(t reflect.Type) (*dataStruct, error) {
 		if err != nil {
 			return nil, schemaError("field %s of %s: %v", sf.Name, t, err)
 		}
-		s.fields, s.places = append(s.fields, f), append(s.places, sf.Index)
+		s.fields, s.declared = append(s.fields, f), append(s.declared, sf)
 	}
 	if i, err := dataset.Check(s.fields); err != nil {
-		return nil, schemaError("field %s of %s: %v", t.FieldByIndex(s.places[i]).Name, t, err)
+		return nil, schemaError("field %s of %s: %v", s.declared[i].Name, t, err)
 	}
 	return s, nil
 }
@@ -98,9 +98,9 @@ func structOf(t reflect.Type) (*dataStruct, error) {
 func (s *dataStruct) fill(d reflect.Value, in Inputs) {
 	for i, x := range in.values {
 		if n, ok := x.(int); ok {
-			d.FieldByIndex(s.places[i]).SetInt(int64(n)) // whatever the program calls the type
+			d.FieldByIndex(s.declared[i].Index).SetInt(int64(n)) // whatever the program calls the type
 		} else {
-			d.FieldByIndex(s.places[i]).Set(reflect.ValueOf(x))
+			d.FieldByIndex(s.declared[i].Index).Set(reflect.ValueOf(x))
 		}
 	}
 }

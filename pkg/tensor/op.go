@@ -197,6 +197,12 @@ type Attr struct {
 	Name        string // OpParam: its name; OpCall: the function's name
 }
 
+// Attributes is an Attr, an *Attr or nil. It is an interface and not a type parameter because an untyped nil has no
+// type to infer, and because methods take it too.
+type Attributes interface{ attributes() }
+
+func (Attr) attributes() {}
+
 // Clone returns a copy to be changed, whose slices are a's.
 func (a *Attr) Clone() *Attr {
 	b := *a

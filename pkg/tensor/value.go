@@ -260,9 +260,17 @@ func emit(op Op, attr *Attr, in ...Value) Value {
 }
 
 // Emit records one instruction without regions, checking operands as the tracing functions do: for passes that copy
-// programs. Elementwise operands must have one shape. attr is nil where op has none, or that of the instruction that is copied, or one that
-// isn't changed any more.
-func Emit(op Op, attr *Attr, in ...Value) Value { return emit(op, attr, in...) }
+// programs. Elementwise operands must have one shape. attr is nil where op has none. An *Attr is shared with the
+// instruction and must not be changed afterwards; an Attr is copied.
+func Emit(op Op, attr Attributes, in ...Value) Value {
+	switch attr := attr.(type) {
+	case *Attr:
+		return emit(op, attr, in...)
+	case Attr:
+		return emit(op, &attr, in...)
+	}
+	return emit(op, nil, in...)
+}
 
 func ownerOf(in []Value) *builder {
 	for _, v := range in {

@@ -25,12 +25,12 @@ func (f *Folder) Run(program *tensor.Func, args []*tensor.Array) ([]*tensor.Arra
 
 // Fold evaluates one operation without regions. Operands are as for tensor.Emit: elementwise ones have one shape. An
 // operation that does not accept them gives an error.
-func Fold(op tensor.Op, attr *tensor.Attr, in []*tensor.Array) (*tensor.Array, error) {
+func Fold(op tensor.Op, attr tensor.Attributes, in []*tensor.Array) (*tensor.Array, error) {
 	return NewFolder().Fold(op, attr, in)
 }
 
 // Fold is the function Fold with the expansions kept.
-func (f *Folder) Fold(op tensor.Op, attr *tensor.Attr, in []*tensor.Array) (out *tensor.Array, err error) {
+func (f *Folder) Fold(op tensor.Op, attr tensor.Attributes, in []*tensor.Array) (out *tensor.Array, err error) {
 	if op.HasRegions() || op == tensor.OpParam || op == tensor.OpGet || op == tensor.OpInvalid {
 		return nil, fmt.Errorf("eval: fold: %s is not an operation on constants", op)
 	}
