@@ -12,7 +12,7 @@ GOBENCH  = go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 
 .PHONY: help run build test test-short test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel test-browser check-page
-.PHONY: formulas kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan
+.PHONY: formulas kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan lint-python
 
 help: ## what the targets do
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' Makefile
@@ -57,9 +57,12 @@ wheel: ## dist/: the Python package with drey in it, for Linux, macOS and Window
 test-browser: ## the page that shows runs, in Chromium
 	DREY_REQUIRE=browser go run ./internal/gotest $(TIMEOUT) ./integration/browser
 
-check-page: ## types of the page's JavaScript, and that its uPlot is the one of package.json: with npm
+lint-python: ## ruff and mypy
+	sh python/lint.sh
+
+check-page: ## lints JavaScript, checks the dashboard's types, and that its uPlot is the one of package.json: with npm
 	mkdir -p bin/page && cp internal/page/package*.json bin/page && npm ci --silent --prefix bin/page
-	bin/page/node_modules/.bin/tsc -p internal/page
+	bin/page/node_modules/.bin/tsc -p internal/page && .ci/linted '*.js' '*.mjs' | xargs -r bin/page/node_modules/.bin/oxlint --deny-warnings
 	cmp bin/page/node_modules/uplot/dist/uPlot.iife.min.js internal/page/files/uplot/uPlot.iife.min.js
 
 race: ## the short tests under the race detector

@@ -26,6 +26,13 @@ type command struct {
 	scratch
 }
 
+// Commands returns the program's tree of commands, for tools that inspect it.
+func (p *Program) Commands() *cobra.Command {
+	root := (&command{Program: p}).root()
+	versionFlag(root)
+	return root
+}
+
 // root builds the commands.
 func (c *command) root() *cobra.Command {
 	p, s := c.Program, c.Streams

@@ -1,0 +1,84 @@
+package api
+
+import (
+	"flag"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/go/packages"
+)
+
+var checkout = flag.String("checkout", "../..", "the checkout whose Go API is compared with the snapshot")
+
+// TestGoAPI: the root package and pkg/ still have everything that a released version exported.
+func TestGoAPI(t *testing.T) {
+	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedTypes, Dir: *checkout}, ".", "./pkg/...")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var public []*types.Package
+	for _, p := range loaded {
+		if len(p.Errors) > 0 {
+			t.Fatal(p.Errors)
+		}
+		if p.Name != "main" && !slices.Contains(strings.Split(p.PkgPath, "/"), "internal") {
+			public = append(public, p.Types)
+		}
+	}
+	slices.SortFunc(public, func(a, b *types.Package) int { return strings.Compare(a.Path(), b.Path()) })
+	s := newSurface(public)
+	checkSnapshot(t, "go.txt", s.features, s.respell)
+}
+
+func surfaceOf(t *testing.T, source string) *surface {
+	t.Helper()
+	files := token.NewFileSet()
+	file, err := parser.ParseFile(files, "p.go", "package p\n"+source, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := new(types.Config).Check(module+"/pkg/p", files, []*ast.File{file}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return newSurface([]*types.Package{p})
+}
+
+// TestBreaksAreFound plants changes of the kinds that break a program, and of kinds that don't.
+func TestBreaksAreFound(t *testing.T) {
+	for _, c := range []struct {
+		name, before, after string
+		breaks              bool
+	}{
+		{"type removed", "type T struct{}", "", true},
+		{"alias removed", "type T struct{}; type U = T", "type T struct{}", true},
+		{"alias becomes a type", "type T struct{}; type U = T", "type T struct{}; type U T", true},
+		{"parameter becomes a pointer", "type T int; func F(T) {}", "type T int; func F(*T) {}", true},
+		{"field retyped", "type T struct{ M map[int]bool }", "type T struct{ M map[string]bool }", true},
+		{"field becomes promoted", "type T struct{ X int }", "type T struct{ E }; type E struct{ X int }", true},
+		{"no longer comparable", "type T struct{ X int }", "type T struct{ X int; y []int }", true},
+		{"receiver becomes a pointer", "type T int; func (T) M() {}", "type T int; func (*T) M() {}", true},
+		{"interface grows", "type I interface{ A() }", "type I interface{ A(); B() }", true},
+		{"member of a hidden type removed", "type t struct{ X int }; var F func() *t", "type t struct{}; var F func() *t", true},
+		{"constant gets a type", "const C = 1", "const C int = 1", true},
+
+		{"additions", "type T struct{ X int }", "type T struct{ X, Y int }; func (T) M() {}; func F() {}", false},
+		{"parameter renamed", "func F(a int) {}", "func F(b int) {}", false},
+		{"type renamed behind an alias", "type T struct{ X int }; func F([]T) {}",
+			"type U struct{ X int }; type T = U; func F([]U) {}", false},
+		{"type hidden behind an alias", "type T struct{ X int }; func F(T) {}",
+			"type u struct{ X int }; type T = u; func F(u) {}", false},
+		{"hidden type renamed", "type t struct{ X int }; var V t", "type u struct{ X int }; var V u", false},
+		{"sealed interface grows", "type I interface{ a() }", "type I interface{ a(); B() }", false},
+	} {
+		before, after := surfaceOf(t, c.before), surfaceOf(t, c.after)
+		if removed, _ := difference(before.features, after.features, after.respell); (len(removed) > 0) != c.breaks {
+			t.Errorf("%s: reported %q, want a break: %t", c.name, removed, c.breaks)
+		}
+	}
+}
