@@ -117,6 +117,9 @@ func (p *reportPage) answer(ctx context.Context) (out []document.Block, err erro
 	if len(left) > 0 {
 		out = append(out, document.Block{Text: "Without a picture, for they have many elements: " + strings.Join(left, ", ") + "."})
 	}
+	if coding := report.Coding(p.draws.Run()); coding != "" {
+		out = append(out, document.Block{Text: coding})
+	}
 	header, cells := report.Cells(p.summary, all[:min(mostListed, len(all))])
 	out = append(out, document.Block{Table: &document.Table{Header: header, Rows: cells[:min(shownFirst, len(cells))]}})
 	if len(cells) > shownFirst {

@@ -106,6 +106,11 @@ func (b *builder) autoscale(o *outcome) rules {
 		floor = 1
 	}
 	r := b.scaledTo(o.mean, z, floor)
+	if o.family.has("odds") {
+		r.bounded = o.link == "identity" || o.link == "log"
+	} else if strings.HasPrefix(o.family.links, ofPositive) {
+		r.bounded = !link.unitless && o.link != "sqrt"
+	}
 	if link.steep {
 		r.unit = max(r.unit, math.Abs(r.middle))
 	}

@@ -44,7 +44,7 @@ func (b *builder) setScales(effects []*effect, constant bool, levels *effect) {
 	products, rows := crossProducts(compared, columns, b.rows)
 	factors, rank := varianceInflation(products)
 	if constant && levels == nil {
-		rank++
+		rank, columns = rank+1, columns+1
 	}
 	if rank >= rows && rank < columns { // more coefficients than rows: only the priors tell them apart
 		return

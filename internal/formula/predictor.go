@@ -113,6 +113,9 @@ func (b *builder) slopes(p *predictor, e *effect) {
 		widths[i], means[i] = b.rounded(width), b.near(e.mean[i], e.sd[i]/inflation)
 		slope.unit = min(slope.unit, widths[i]/inflation/wide) // chains start with independent coefficients, which don't cancel
 	}
+	if p.rules.bounded { // start with slopes near 0, where every row's mean is as valid as the intercept's
+		slope.unit /= 100
+	}
 	slope.prior = "dist.Normal(0, " + array(widths, e.shape()) + ")"
 	ident := b.declare(slope)
 	p.parts = append(p.parts, e.ofRows(ident))

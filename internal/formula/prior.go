@@ -19,6 +19,7 @@ const wide = 2.5
 // rules say how wide the priors of a predictor are.
 type rules struct {
 	middle, unit float64 // the predictor's typical value, and its scale
+	bounded      bool    // the link lets the mean leave the family's range, as the identity does for a probability
 
 	// The rest is for Bambi's priors. odds are its rules for log odds: 1 for a difference, and for a standard deviation of a column.
 	odds bool

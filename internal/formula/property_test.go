@@ -109,7 +109,7 @@ func randomProblem(r *rand.Rand, family glm) problem {
 			row = append(row, columns[term]...)
 		}
 		row = append(row, w[i])
-		for beta == nil || len(beta) < len(row) {
+		for len(beta) < len(row) {
 			beta = append(beta, family.spread*r.NormFloat64()/math.Sqrt(float64(len(row))))
 		}
 		size := math.Max(1, math.Round(family.size*(0.5+r.Float64())))

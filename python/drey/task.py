@@ -91,6 +91,10 @@ def posterior(
     out = results.Posterior(path, origin)
     if temporary:
         weakref.finalize(out, shutil.rmtree, path, ignore_errors=True)
+    for key, name in (("events", "Event"), ("reference_levels", "Reference level")):
+        if key in summary:
+            pairs = [f'{column} = "{level}"' for column, level in summary[key].items()]
+            display.note(f"{name}{'s' if len(pairs) > 1 else ''}: {', '.join(pairs)}.")
     out.told.update(summary["advice"])
     for sentence in summary["advice"]:
         display.note(words.in_python(sentence))

@@ -22,3 +22,14 @@ def test_categories_keep_their_order() -> None:
 def test_mistakes() -> None:
     with pytest.raises(drey.InputError, match='no column "prize"'):
         drey.formula("y ~ prize", {"y": [1.0, 2.0, 4.0], "price": [1.0, 3.0, 2.0]}, family="gaussian", progress=False)
+
+
+def test_event_and_old_priors(capsys: pytest.CaptureFixture[str]) -> None:
+    table = {"ill": ["yes"] * 2 + ["no"] * 398 + ["yes"] * 80 + ["no"] * 320, "age": ["a"] * 400 + ["b"] * 400}
+    post = drey.formula("ill ~ age", table, seed=1, draws=300)
+    said = capsys.readouterr().err
+    assert 'Event: ill = "yes".' in said
+    assert 'Reference level: age = "a".' in said
+    assert abs(post["age"].mean() - np.log(80 / 320 * 398 / 2)) < post["age"].std()
+    old = drey.formula("ill ~ age; prior bambi", table, seed=1, draws=300, progress=False)
+    assert old["age"].mean() < post["age"].mean() - post["age"].std()
