@@ -215,9 +215,20 @@ type Summary struct {
 	Parameters  []Parameter // the sites' elements; auxiliary ones of a reparametrisation only where Save names them
 	Advice      []string    // a sentence for each thing that is wrong, and what to do
 	Fit         *Fitted     // how the guide was found; nil for draws of Sample
+	// PriorCheck is the result of the check for prior-data conflict, of which Advice warns; nil for predictive draws.
+	PriorCheck *PriorCheck
+	// DroppedRows says how many rows a formula left out for missing values; nil for none.
+	DroppedRows *DroppedRows
 
 	source *results.Summary
 }
+
+// Parts of a Summary that run directories record.
+type (
+	PriorCheck    = store.PriorCheck    // whether priors were checked for conflict with the data, which, and the conflicts
+	PriorConflict = store.PriorConflict // a prior that pulls a parameter against the data
+	DroppedRows   = store.DroppedRows   // rows with missing values
+)
 
 // Fitted says how a guide was found, and how near the posterior it is. Of several chains it has the worst.
 type Fitted struct {
@@ -242,6 +253,7 @@ type Parameter struct {
 
 func newSummary(s *results.Summary) *Summary {
 	out := &Summary{Draws: s.Draws, Divergences: int(s.Divergences), EBFMI: s.EBFMI, Advice: report.Advice(s), source: s}
+	out.PriorCheck, out.DroppedRows = s.PriorCheck(), s.Run.DroppedRows
 	if f := s.Fit; f != nil {
 		out.Fit = &Fitted{f.Guide, f.Steps, f.Settled, -float64(f.Loss), float64(f.LossError), float64(f.ParetoK)}
 	}

@@ -111,6 +111,7 @@ func (c *command) modelOfReport(at place) (*plan.Model, error) {
 
 // documentOf puts the page together.
 func (c *command) documentOf(ctx context.Context, d results.Draws, m *plan.Model, at place, how documented) (*document.Document, error) {
+	c.ensurePriorCheck(ctx, d, at)
 	s, err := summarised(d, at.dir, how.prob)
 	if err != nil {
 		return nil, err
@@ -133,7 +134,7 @@ func (c *command) documentOf(ctx context.Context, d results.Draws, m *plan.Model
 		return nil, err
 	}
 	out.Parts = append(out.Parts, document.Part{Heading: "The question", Blocks: p.question()},
-		document.Part{Heading: "The data", Blocks: []document.Block{{Text: t.sentence()}}},
+		document.Part{Heading: "The data", Blocks: []document.Block{{Text: strings.TrimSpace(t.sentence() + " " + report.DroppedRows(s))}}},
 		document.Part{Heading: "The answer", Blocks: answer})
 	if fit := p.fit(ctx); len(fit) > 0 {
 		out.Parts = append(out.Parts, document.Part{Heading: "Does the model fit?", Blocks: fit})

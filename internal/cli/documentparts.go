@@ -69,7 +69,8 @@ const (
 
 // answer has pictures of the parameters, and their table.
 func (p *reportPage) answer(ctx context.Context) (out []document.Block, err error) {
-	if store.Exists(filepath.Join(p.at.dir, store.Predictions)) {
+	// Other rows are a forecast only along a column of the data: row numbers put them in no order.
+	if along, _ := p.table.time(""); along != rowNumber && store.Exists(filepath.Join(p.at.dir, store.Predictions)) {
 		if picture, err := p.forecast(ctx, p.at, plotting{prob: p.how.prob}); err == nil { // predictions may be of anything
 			out = append(out, document.Block{Text: "What is to be expected:"}, drawing(picture))
 		}
@@ -179,18 +180,7 @@ func (p *reportPage) fit(ctx context.Context) []document.Block {
 
 // chains says what is wrong with the run and what to do, or that nothing is, and draws the chains for those who want to see for themselves.
 func (p *reportPage) chains(ctx context.Context) (out []document.Block, err error) {
-	if notes := report.Notes(p.summary); len(notes) > 0 {
-		out = append(out, document.Block{Text: "Not without reserve:"}, document.Block{Warnings: notes})
-	} else {
-		worst := 1.0
-		for _, q := range p.summary.Parameters {
-			if !math.IsNaN(q.RHat) {
-				worst = max(worst, q.RHat)
-			}
-		}
-		out = append(out, document.Block{Text: fmt.Sprintf("Nothing speaks against it. %s agree (R-hat is at most %.3f), no trajectory diverged, and the least certain quantity has as much as %.0f independent draws.",
-			report.Count(p.draws.Run().Settings.Chains, "chain"), worst, p.summary.MinESS())})
-	}
+	out = trustBlocks(p.summary)
 	how := plotting{prob: p.how.prob, quiet: true}
 	var folded []document.Block
 	for _, kind := range []struct{ name, text string }{

@@ -159,7 +159,7 @@ func (c *command) sampleThere(ctx context.Context, cluster *clusterFlags, o ther
 		return err
 	}
 	return cluster.with(ctx, func(conn *client.Client) (err error) {
-		id, err := begin(ctx, conn, cfg, o.model, plan.Terms{Lease: plan.DefaultTerms().Lease, Deadline: o.terms.Deadline}, o.model.Name)
+		id, planned, err := begin(ctx, conn, cfg, o.model, plan.Terms{Lease: plan.DefaultTerms().Lease, Deadline: o.terms.Deadline}, o.model.Name)
 		if err != nil {
 			return clusterError(err)
 		}
@@ -187,6 +187,9 @@ func (c *command) sampleThere(ctx context.Context, cluster *clusterFlags, o ther
 			return err
 		}
 		defer func() { err = errors.Join(err, d.Close()) }()
+		if err := recordPriorCheck(ctx, planned, d, at); err != nil {
+			return err
+		}
 		return c.report(d, place, how)
 	})
 }

@@ -124,7 +124,7 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 		if name == "" {
 			name = m.Name
 		}
-		id, err := begin(ctx, conn, cfg, model, flags.terms, name)
+		id, _, err := begin(ctx, conn, cfg, model, flags.terms, name)
 		if err != nil {
 			return clusterError(err)
 		}
@@ -150,27 +150,32 @@ func submitter() string {
 	return strings.Trim(name+"@"+host, "@")
 }
 
-// begin puts what a run needs onto a cluster, and submits it.
-func begin(ctx context.Context, conn *client.Client, cfg plan.Config, m plan.Model, terms plan.Terms, name string) (transport.RunID, error) {
+// begin puts what a run needs onto a cluster, and submits it. It also returns the run's plan.
+func begin(ctx context.Context, conn *client.Client, cfg plan.Config, m plan.Model, terms plan.Terms, name string) (transport.RunID, *plan.Plan, error) {
 	if cfg.Engine == engines.Auto && cfg.Batch == 0 {
 		workers, err := conn.Workers(ctx)
 		if err != nil {
-			return "", err
+			return "", nil, err
 		}
 		terms.Lanes = slices.ContainsFunc(workers, onXLA)
 	}
 	terms.By = submitter()
-	j, manifest, err := plan.Manifest(cfg, m, terms)
+	p, err := plan.New(cfg.OnCluster(terms), m)
+	if err != nil {
+		return "", nil, err
+	}
+	j, manifest, err := p.ForCluster(cfg, terms)
 	if errors.Is(err, plan.ErrNoBarrier) {
-		return "", usage("--%s %v: %w", deadlineFlag, terms.Deadline, err)
+		return "", nil, usage("--%s %v: %w", deadlineFlag, terms.Deadline, err)
 	}
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
 	if err := conn.Ready(ctx); err != nil {
-		return "", err
+		return "", nil, err
 	}
-	return handIn(ctx, conn, j, manifest, name, cfg.MaxTime)
+	id, err := handIn(ctx, conn, j, manifest, name, cfg.MaxTime)
+	return id, p, err
 }
 
 func onXLA(w transport.WorkerSummary) bool { return strings.HasPrefix(w.Class, engines.XLA+":") }

@@ -52,7 +52,8 @@ type table struct {
 	rows    int
 	omitted string // says which rows were left out, "" for none
 	// stored are the data of an unversioned run, else nil. They have its derived factors too, whose levels may since be sorted in another way.
-	stored model.Data
+	stored  model.Data
+	dropped *model.DroppedRows
 }
 
 func (t *table) column(name string) *column {
@@ -94,6 +95,7 @@ func readTable(all uses, data model.Data, float tensor.DType) *table {
 	}
 	if gaps != nil {
 		t.omitted = fmt.Sprintf("%s without a value in %s left out", count(len(keep)-t.rows, "row"), strings.Join(gaps, " or "))
+		t.dropped = &model.DroppedRows{Count: len(keep) - t.rows, Of: len(keep), Columns: gaps}
 		for _, c := range t.columns {
 			c.data = someRows(c.data, rows)
 		}

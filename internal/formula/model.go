@@ -163,6 +163,7 @@ func (b *builder) bound() *model.Bound {
 	}
 	if b.omitted != "" {
 		out.Notes = []string{b.omitted}
+		out.Dropped = b.dropped
 	}
 	out.Notes = append(out.Notes, b.emptyCells...)
 	return out

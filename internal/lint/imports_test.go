@@ -72,7 +72,7 @@ var below = map[string][]string{
 	"internal/plan":                {"pkg/model", "internal/surrogate", "internal/engines", "internal/version", "internal/job", "internal/datafile"},
 	"internal/check":               {"internal/plan"},
 	"internal/predict":             {"internal/plan", "internal/results"},
-	"internal/local":               {"internal/freemem", "internal/plan", "internal/results", "internal/worker", "internal/coordinator/warmup"},
+	"internal/local":               {"internal/freemem", "internal/plan", "internal/results", "internal/loo", "internal/worker", "internal/coordinator/warmup"},
 	"internal/sink":                {"pkg/store", "pkg/transport"},
 	"internal/coordinator":         {"internal/sink"},
 	"internal/coordinator/replica": {"internal/coordinator"},

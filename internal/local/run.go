@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/coordinator"
+	"github.com/drey-sampler/drey/internal/loo"
 	"github.com/drey-sampler/drey/internal/plan"
 	"github.com/drey-sampler/drey/internal/results"
 	"github.com/drey-sampler/drey/internal/version"
@@ -55,6 +56,7 @@ func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progres
 		state, err := begin(p, newMemoryBlocks(mem, p.Packs()), new(coordinator.Volatile), events).run(ctx, &run)
 		result := &Result{mem, state}
 		if err == nil {
+			mem.Run().PriorCheck = loo.CheckPriors(ctx, p.Model, p.Bundle, mem)
 			tellOfSolvers(p, result)
 		}
 		return result, err
@@ -156,6 +158,9 @@ func write(ctx context.Context, p *plan.Plan, f files, events func(Progress)) (*
 	if r.outcome, cause = openOutcome(w.Dir(), f.disk.sync); cause == nil {
 		state, cause = r.run(ctx, &run)
 		cause = errors.Join(cause, r.outcome.close())
+	}
+	if cause == nil {
+		cause = recordPriorCheck(ctx, p, w, &run)
 	}
 	if err := errors.Join(f.journal.Close(), f.disk.settle(), w.Close()); err != nil {
 		return nil, errors.Join(cause, err)

@@ -3,7 +3,6 @@ package loo
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"math"
 	"runtime"
 	"slices"
@@ -13,7 +12,6 @@ import (
 	"github.com/drey-sampler/drey/internal/results"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
-	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 const (
@@ -37,6 +35,7 @@ type Estimate struct {
 	RelativeESS float64    // of the posterior's parameters, on average, as ArviZ takes it
 	LOO, WAIC   diag.Predictive
 	Guide       string // whose draws they are, if the run is a fit
+	Weighted    bool   // the log likelihood of each observation is multiplied by a weight
 }
 
 // Estimate estimates how well the model predicts each observation of a site, "" for the only one, from the draws of the run.
@@ -53,6 +52,9 @@ func (s *Source) Estimate(ctx context.Context, d results.Draws, site string) (*E
 	out := &Estimate{Site: s.describe(at), Draws: e.chains * e.draws}
 	if s := d.Run().Settings; s.Kernel == string(chain.SVI) {
 		out.Guide = s.Guide
+	}
+	if info := s.manifest.Site(out.Site.Name); info != nil {
+		out.Weighted = info.Weighted
 	}
 	if out.Elements, out.Observed, err = e.observed(at); err != nil {
 		return nil, err
@@ -86,11 +88,7 @@ func (e *evaluation) pass(ctx context.Context, elements []int, relativeESS, shar
 		at, raw := c*e.draws+draw, densities.Raw(0)
 		row := all[at*len(elements) : (at+1)*len(elements)]
 		for k, i := range elements {
-			if dtype == tensor.F32 {
-				row[k] = float64(math.Float32frombits(binary.LittleEndian.Uint32(raw[4*i:])))
-			} else {
-				row[k] = math.Float64frombits(binary.LittleEndian.Uint64(raw[8*i:]))
-			}
+			row[k] = floatAt(raw, dtype, i)
 		}
 		rows[at] = row
 		return nil

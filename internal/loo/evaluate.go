@@ -42,7 +42,16 @@ func (s *Source) evaluation(d results.Draws, sites ...int) (*evaluation, error) 
 
 // evaluate returns the evaluation of some results of the program.
 func (s *Source) evaluate(d results.Draws, places []int) (*evaluation, error) {
-	e := &evaluation{source: s, chains: d.Run().Settings.Chains, draws: d.Len(store.Sampling)}
+	f, err := s.results(places...)
+	if err != nil {
+		return nil, err
+	}
+	return s.start(d, f, runtime.GOMAXPROCS(0))
+}
+
+// start returns the evaluation of a program that takes what the source's does, on at most so many threads.
+func (s *Source) start(d results.Draws, f *tensor.Func, threads int) (*evaluation, error) {
+	e := &evaluation{source: s, chains: d.Run().Settings.Chains, draws: d.Len(store.Sampling), density: f}
 	if e.draws == 0 {
 		return nil, errNoDraws
 	}
@@ -53,10 +62,7 @@ func (s *Source) evaluate(d results.Draws, places []int) (*evaluation, error) {
 	if e.engine, err = engines.Open(engines.Wasm, 0); err != nil {
 		return nil, err
 	}
-	if e.density, err = s.results(places...); err != nil {
-		return nil, err
-	}
-	n := min(runtime.GOMAXPROCS(0), (e.chains*e.draws+drawsAtOnce-1)/drawsAtOnce)
+	n := min(threads, (e.chains*e.draws+drawsAtOnce-1)/drawsAtOnce)
 	for range n {
 		t, err := e.newThread()
 		if err != nil {
@@ -177,6 +183,14 @@ func (t *thread) put(c, d int) error {
 		}
 	}
 	return t.program.Put(0, t.bytes)
+}
+
+// floatAt returns an element of a result, whose type is f32 or f64.
+func floatAt(raw []byte, dtype tensor.DType, i int) float64 {
+	if dtype == tensor.F32 {
+		return float64(math.Float32frombits(binary.LittleEndian.Uint32(raw[4*i:])))
+	}
+	return math.Float64frombits(binary.LittleEndian.Uint64(raw[8*i:]))
 }
 
 // fixed returns results that no draw changes.

@@ -17,6 +17,7 @@ type summary struct {
 	P            store.Float `json:"p_loo"`
 	GoodK        store.Float `json:"good_k"`
 	Warning      bool        `json:"warning"`
+	Weighted     bool        `json:"weighted,omitempty"`
 }
 
 func (e *Estimate) summary() summary {
@@ -24,6 +25,7 @@ func (e *Estimate) summary() summary {
 	return summary{
 		Site: e.Site.Name, Observations: len(e.Elements), Draws: e.Draws,
 		ELPD: store.Float(l.ELPD), SE: store.Float(l.SE), P: store.Float(l.EffectiveParameters), GoodK: store.Float(l.GoodK), Warning: l.Unreliable,
+		Weighted: e.Weighted,
 	}
 }
 

@@ -189,8 +189,8 @@ func (p *Plan) Outline() (store.Run, error) {
 		Format: store.FormatVersion, Model: p.Model.Name, Program: p.Model.Program, Seed: *p.Config.Seed, Versions: version.Of(p.Engine),
 		Digest: p.Bundle.Digest, Settings: p.Config.recorded(p.Engine.Name(), string(p.Model.Precision()), p.Batch),
 		Schema: schema, State: store.Running, Created: p.Began.UTC().Format(time.RFC3339), SubsampleOf: p.subsampleOf(),
-		ColumnNames: store.ByCoords,
-		Events:      p.Model.Events, ReferenceLevels: p.Model.References,
+		Events: p.Model.Events, ReferenceLevels: p.Model.References,
+		ColumnNames: store.ByCoords, DroppedRows: (*store.DroppedRows)(p.Model.Dropped),
 	}, err
 }
 

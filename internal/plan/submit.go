@@ -52,6 +52,11 @@ func Manifest(cfg Config, m Model, terms Terms) (*job.Job, *transport.Manifest, 
 	if err != nil {
 		return nil, nil, err
 	}
+	return p.ForCluster(cfg, terms)
+}
+
+// ForCluster is Manifest for the plan of cfg.OnCluster(terms).
+func (p *Plan) ForCluster(cfg Config, terms Terms) (*job.Job, *transport.Manifest, error) {
 	run, copies, err := p.Describe()
 	if err != nil {
 		return nil, nil, err

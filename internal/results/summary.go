@@ -344,6 +344,13 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 	if s.Superchains > 0 {
 		superchains = s.Superchains
 	}
+	var priorCheck, dropped any
+	if c := s.PriorCheck(); c != nil {
+		priorCheck = c
+	}
+	if run.Schema.SampleStats && run.DroppedRows != nil {
+		dropped = run.DroppedRows
+	}
 	ebfmi := make([]store.Float, len(s.EBFMI))
 	for i, x := range s.EBFMI {
 		ebfmi[i] = store.Float(x)
@@ -360,6 +367,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 		{"timing_dependent", run.TimingDependent}, {"late_decisions", append([]store.LateDecision{}, s.Late()...)},
 		{"advice", append([]string{}, s.Advice...)},
 		{"events", unlessEmpty(run.Events)}, {"reference_levels", unlessEmpty(run.ReferenceLevels)},
+		{"prior_data_conflict", priorCheck}, {"dropped_rows", dropped},
 		{"surrogate", corrected}, {"subsampled", subsampled}, {"fit", fit},
 		{"tempering", tempered}, {"superchains", superchains},
 	} {

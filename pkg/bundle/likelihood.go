@@ -16,7 +16,7 @@ func (b *Bundle) LogLikelihood(m Model) (*tensor.Func, error) { return m.LogLike
 
 // PriorAndLikelihood returns the program of the two parts of a model's log density, without Jacobians: (values f[…] of all latent and auxiliary
 // sites, one after another in the manifest's order, columns…) → the sum of the priors, and that of what Observe declares and of factors. priors
-// are the sites whose priors count; none: all. b is the model's bundle.
+// are the sites whose priors count; none: all. A factor that is the prior of a site with a flat density counts as that prior. b is the model's bundle.
 func (b *Bundle) PriorAndLikelihood(m Model, priors []string) (*tensor.Func, error) {
 	return m.PriorAndLikelihood(b, priors)
 }

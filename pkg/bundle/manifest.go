@@ -39,6 +39,8 @@ type SiteInfo struct {
 	// Offset and UnconstrainedSize say which elements of the position a latent or auxiliary site has.
 	Offset            int `json:"offset"`
 	UnconstrainedSize int `json:"unconstrained_size"`
+	// Weighted says that the log density of an observed site is multiplied by weights.
+	Weighted bool `json:"weighted,omitempty"`
 	// Point says that a latent site is a parameter without a prior, of which a fit finds one value.
 	Point bool `json:"point,omitempty"`
 	// Centred says that the distribution of a latent site depends on other latent ones, and that it can be sampled apart from these: see NonCentred.

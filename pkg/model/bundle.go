@@ -273,7 +273,7 @@ func (k *compiler) describe(t *Trace, f *tensor.Func) (err error) {
 		info := SiteInfo{Name: s.Name, Kind: s.Kind, DType: out.DType.String(), Shape: out.Shape}
 		k.layout.discrete.describe(&info)
 		if s.Kind == Observed {
-			info.Shape = s.shape()
+			info.Shape, info.Weighted = s.shape(), s.scales.IsValid()
 		}
 		info.Dims, info.FromOne, info.Generated, info.Point = s.dimNames(info.Shape), s.fromOne, s.generated, s.isPoint()
 		if s.Kind == Latent && s.countable && !k.layout.slots[s.Name].drawn {

@@ -23,6 +23,15 @@ type Bound struct {
 	Terms  []string        // for Model.Terms
 	// Events and References are for the fields of Model.
 	Events, References map[string]string
+
+	Dropped *DroppedRows // for Model.Dropped
+}
+
+// DroppedRows says how many rows of the data were left out because they have missing values.
+type DroppedRows struct {
+	Count   int
+	Of      int      // rows that the data had
+	Columns []string // in which values are missing
 }
 
 // FunctionFor returns the Function of a model that is made anew for each data set: its programs depend on the numbers.
@@ -42,6 +51,7 @@ func (f Function) made(name string, float tensor.DType, data Data) (*Model, erro
 	m.complete, m.likelihood = b.Complete, b.Likelihood
 	m.derive, m.Priors, m.Terms = b.Derive, b.Priors, b.Terms
 	m.Events, m.References = b.Events, b.References
+	m.Dropped = b.Dropped
 	if b.Anew {
 		m.again = func(data Data) (*Model, error) { return f.made(name, float, data) }
 	}

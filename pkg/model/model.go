@@ -26,6 +26,8 @@ type Model struct {
 	// Events has, for each binary outcome of such a model, the value whose probability is modelled. References has the reference level of each factor with
 	// treatment contrasts, and of each categorical outcome. Both are by the column's name.
 	Events, References map[string]string
+	// Dropped says which rows of its data such a model left out; nil for none.
+	Dropped *DroppedRows
 
 	data     dataset.Bound
 	derive   func(Data) (Data, error) // of Bound

@@ -28,21 +28,49 @@ func (m *Model) PriorAndLikelihood(b *Bundle, priors []string) (*tensor.Func, er
 	if len(priors) == 0 {
 		priors = latent
 	}
-	return m.traceColumns("prior_and_likelihood", []tensor.Param{latentValues(b)}, nil, func(lead, columns, _ []tensor.Value) []result {
+	skipped := slices.Clone(latent) // terms that are no likelihood
+	scaled := slices.Clone(priors)
+	for _, p := range TopLevelPriors(b) { // a Stan program has its priors in factors
+		skipped = append(skipped, p.Terms...)
+		if slices.ContainsFunc(p.Sites, func(site string) bool { return slices.Contains(priors, site) }) {
+			scaled = append(scaled, p.Terms...)
+		}
+	}
+	var likelihood []string
+	for _, term := range b.SiteLogDensity.Out {
+		if !slices.Contains(skipped, term.Name) {
+			likelihood = append(likelihood, term.Name)
+		}
+	}
+	f, err := m.SumsOfTerms(b, [][]string{scaled, likelihood})
+	if err != nil {
+		return nil, err
+	}
+	f.Name, f.Out[0].Name, f.Out[1].Name = "prior_and_likelihood", "log_prior", "log_likelihood"
+	return f, nil
+}
+
+// SumsOfTerms traces a program of parts of the log density, without Jacobians: (values f[…] of all latent and auxiliary
+// sites, one after another in the manifest's order, columns…) → for each group the sum of the results of
+// Bundle.SiteLogDensity that it names. b is the model's bundle, and must have Unconstrain and SiteLogDensity.
+func (m *Model) SumsOfTerms(b *Bundle, groups [][]string) (*tensor.Func, error) {
+	return m.traceColumns("sums_of_terms", []tensor.Param{latentValues(b)}, nil, func(lead, columns, _ []tensor.Value) []result {
 		var values []tensor.Value
 		for _, x := range eachLatent(b, lead[0]) {
 			values = append(values, x)
 		}
 		position := b.Unconstrain.Apply(anys(append(values, columns...))...)[0]
-		prior, likelihood := tensor.Zeros(m.Float), tensor.Zeros(m.Float)
-		for i, x := range b.SiteLogDensity.Apply(anys(append([]tensor.Value{position}, columns...))...) {
-			switch name := b.SiteLogDensity.Out[i].Name; {
-			case slices.Contains(priors, name):
-				prior = prior.Add(x.Sum())
-			case !slices.Contains(latent, name):
-				likelihood = likelihood.Add(x.Sum())
+		terms := b.SiteLogDensity.Apply(anys(append([]tensor.Value{position}, columns...))...)
+		out := make([]result, len(groups))
+		for g, names := range groups {
+			sum := tensor.Zeros(m.Float)
+			for i, x := range terms {
+				if slices.Contains(names, b.SiteLogDensity.Out[i].Name) {
+					sum = sum.Add(x.Sum())
+				}
 			}
+			out[g] = result{fmt.Sprint("sum_", g), tensor.In(lead[0], sum)}
 		}
-		return []result{{"log_prior", tensor.In(lead[0], prior)}, {"log_likelihood", tensor.In(lead[0], likelihood)}}
+		return out
 	})
 }

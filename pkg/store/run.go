@@ -86,6 +86,10 @@ type Run struct {
 	TimingDependent bool `json:"timing_dependent,omitempty"`
 	// StoppedAfter is the time that the run was allowed, where that interrupted it.
 	StoppedAfter string `json:"stopped_after,omitempty"`
+	// DroppedRows is nil where the model uses all rows of its data.
+	DroppedRows *DroppedRows `json:"dropped_rows,omitempty"`
+	// PriorCheck is nil until the draws have been checked: see CurrentPriorCheck.
+	PriorCheck *PriorCheck `json:"prior_data_conflict,omitempty"`
 
 	changed bool // its file is not what was written
 }

@@ -60,6 +60,7 @@ func Advice(s *results.Summary) []string {
 		}
 		all = append(all, timing(s))
 	}
+	all = append(all, priorConflict(s))
 	return slices.DeleteFunc(all, func(sentence string) bool { return sentence == "" })
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -26,6 +27,11 @@ const (
 	leastGoodK  = 0.5 // that of leastDraws
 )
 
+// weightsNote says what is left out of weighted observations.
+const weightsNote = "Note: the observations have weights, and each row is left out with its whole weight. If these are " +
+	"frequency weights, that leaves out all observations of the row at once: elpd_loo is too low, and its se and " +
+	"pareto_k too high. To leave out one at a time, repeat the rows instead of weighting them."
+
 // Estimate writes how well a model predicts its observations, those first for which that is not known well. place is where the run is, if it
 // has a directory.
 func Estimate(w io.Writer, e *loo.Estimate, place string) error {
@@ -42,6 +48,10 @@ func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 		{"elpd_waic", two(e.WAIC.ELPD), two(e.WAIC.SE)}, {"p_waic", two(e.WAIC.EffectiveParameters), ""},
 	})
 	b.WriteByte('\n')
+	if e.Weighted {
+		wrap(&b, weightsNote)
+		b.WriteByte('\n')
+	}
 	if hopeless := unfit(e); hopeless != "" {
 		wrap(&b, hopeless)
 		_, err := io.WriteString(w, b.String())
@@ -130,6 +140,9 @@ func Comparison(w io.Writer, names []string, estimates []*loo.Estimate, compared
 	b.WriteByte('\n')
 	if len(order) > 1 {
 		wrap(&b, verdict(screen.Printable(names[order[0]]), screen.Printable(names[order[1]]), compared[order[1]]))
+	}
+	if slices.ContainsFunc(estimates, func(e *loo.Estimate) bool { return e.Weighted }) {
+		wrap(&b, weightsNote)
 	}
 	if unsure > 0 {
 		wrap(&b, "bad_k is how many observations an elpd_loo can't be relied on for: drey loo DIR names them.")

@@ -29,8 +29,8 @@ type View struct {
 func Table(w io.Writer, s *results.Summary, v View) error {
 	columns := cmp.Or(v.Columns, screen.Columns)
 	var above, below []string
-	if s.Notice != "" {
-		above = screen.Wrap("Note: "+s.Notice+".", columns)
+	for _, note := range preamble(s) {
+		above = append(above, screen.Wrap(note, columns)...)
 	}
 	above = append(above, "")
 	if s.Draws == 0 {
@@ -67,12 +67,21 @@ func Table(w io.Writer, s *results.Summary, v View) error {
 }
 
 // Notes returns what a summary says beside the parameters, a sentence each: which draws it is of, and what is wrong.
-func Notes(s *results.Summary) (all []string) {
+func Notes(s *results.Summary) []string {
+	all := preamble(s)
+	if s.Draws > 0 {
+		all = append(all, Advice(s)...)
+	}
+	return all
+}
+
+// preamble returns the notes on which draws and which rows of the data a summary is of.
+func preamble(s *results.Summary) (all []string) {
 	if s.Notice != "" {
 		all = append(all, "Note: "+s.Notice+".")
 	}
-	if s.Draws > 0 {
-		all = append(all, Advice(s)...)
+	if dropped := DroppedRows(s); dropped != "" {
+		all = append(all, "Note: "+dropped)
 	}
 	return all
 }

@@ -1,0 +1,28 @@
+package local
+
+import (
+	"context"
+
+	"github.com/drey-sampler/drey/internal/loo"
+	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// recordPriorCheck checks the draws in a run directory for prior-data conflict, and records the result in run.json. The
+// plan has the model's programs, which whoever reads the directory later may not be able to trace. before is the run as
+// this process found it: one that was complete already stays untouched.
+func recordPriorCheck(ctx context.Context, p *plan.Plan, w *store.BlockWriter, before *store.Run) error {
+	if before.State == store.Done && before.Settings.Draws >= w.Run().Settings.Draws {
+		return nil
+	}
+	d, err := results.OpenOwn(w.Dir())
+	if err != nil {
+		return err
+	}
+	check := loo.CheckPriors(ctx, p.Model, p.Bundle, d)
+	if err := d.Close(); err != nil || ctx.Err() != nil { // an interrupted check is made up for by the next summary
+		return err
+	}
+	return w.Update(func(run *store.Run) { run.PriorCheck = check })
+}

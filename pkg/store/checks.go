@@ -1,0 +1,73 @@
+package store
+
+import (
+	"errors"
+	"io"
+	"path/filepath"
+)
+
+// PriorCheck is the result of the check of a run's draws for prior-data conflict.
+type PriorCheck struct {
+	Checked   bool            `json:"checked"`
+	Reason    string          `json:"reason,omitempty"` // why the check was not made
+	Draws     int             `json:"draws"`            // that each chain had then
+	Priors    []string        `json:"priors"`           // the sites whose priors were checked
+	Conflicts []PriorConflict `json:"conflicts"`        // at most one for each site, the strongest first
+}
+
+// UncheckedPriors returns the record of a check that was not made, of a run with so many draws in each chain.
+func UncheckedPriors(draws int, reason string) *PriorCheck {
+	return &PriorCheck{Reason: reason, Draws: draws, Priors: []string{}, Conflicts: []PriorConflict{}}
+}
+
+// PriorConflict is a prior that pulls a parameter one way while the likelihood pulls it the other.
+type PriorConflict struct {
+	Site      string `json:"site"`      // whose prior it is
+	Parameter string `json:"parameter"` // the label of the element that is pulled most
+	// Shift is the derivative of the posterior mean with respect to the power of the prior, in posterior standard
+	// deviations. It is negative where the prior pulls the parameter down.
+	Shift Float `json:"shift"`
+	// Prior and Likelihood are the parameter's power-scaling sensitivities: see diag.PowerScaling.
+	Prior      Float `json:"prior"`
+	Likelihood Float `json:"likelihood"`
+}
+
+// DroppedRows says how many rows of the data a model left out because they have missing values.
+type DroppedRows struct {
+	Count   int      `json:"count"`
+	Of      int      `json:"of"`      // rows that the data had
+	Columns []string `json:"columns"` // in which values are missing
+}
+
+// CurrentPriorCheck returns the run's PriorCheck if it was made with so many draws in each chain, else nil.
+func (r *Run) CurrentPriorCheck(draws int) *PriorCheck {
+	if r.PriorCheck == nil || r.PriorCheck.Draws != draws {
+		return nil
+	}
+	return r.PriorCheck
+}
+
+// SavePriorCheck records a check in run.json of a directory that no process writes.
+func SavePriorCheck(dir string, check *PriorCheck) (err error) {
+	l, err := acquire(dir)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, l.release()) }()
+	run, err := ReadRun(dir)
+	if err == nil {
+		err = run.Changed(dir)
+	}
+	if err != nil {
+		return err
+	}
+	run.PriorCheck = check
+	text, err := run.encode()
+	if err != nil {
+		return err
+	}
+	return atomicFile(OS{}, filepath.Join(dir, runFile), func(w io.Writer) error {
+		_, err := w.Write(text)
+		return err
+	})
+}
