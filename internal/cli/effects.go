@@ -19,7 +19,6 @@ import (
 	"github.com/drey-sampler/drey/internal/predict"
 	"github.com/drey-sampler/drey/internal/results"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // effectFlags are the choices of effects.
@@ -27,6 +26,8 @@ type effectFlags struct {
 	of, by     string
 	values, at []string
 	prob       float64
+	fitted     bool // rows keep the effects of their own groups
+	json       bool
 	file       pictureFile
 }
 
@@ -34,7 +35,8 @@ func (c *command) effects() *cobra.Command {
 	f, cluster := effectFlags{prob: defaultProb}, c.cluster()
 	cmd := &cobra.Command{
 		Use: "effects [DIR] --of COLUMN [flags]", Short: "Say what a column of a formula does to the outcome", Args: optional("DIR"),
-		Long: "Say what a column of a formula does to the outcome: what is expected on average over the run's rows, if all of them had a value in that column.",
+		Long: "Say what a column of a formula does to the outcome: what is expected on average over the run's rows, if all of them had a value in that column.\n" +
+			"In a multilevel model this is the population-level effect: group-level effects are set to 0, as with re_formula = NA in brms.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := errors.Join(probability(f.prob), f.file.check()); err != nil {
 				return err
@@ -47,7 +49,9 @@ func (c *command) effects() *cobra.Command {
 	cmd.Flags().StringSliceVar(&f.values, "values", nil, "`values` that it gets (default: all its names, or numbers over its range)")
 	cmd.Flags().StringVar(&f.by, "by", "", "another `column`: the effect for each of its names, or for its quartiles")
 	cmd.Flags().StringArrayVar(&f.at, "at", nil, "a value that another column has in all rows: '`week=3`'; can be given several times")
+	cmd.Flags().BoolVar(&f.fitted, "fitted-groups", false, "condition on the fitted groups: each row keeps the effects of its own")
 	cmd.Flags().Float64Var(&f.prob, "prob", f.prob, "probability of the intervals")
+	cmd.Flags().BoolVar(&f.json, "json", false, "print one JSON object")
 	f.file.add(cmd.Flags())
 	cmd.Flags().Lookup("to").Usage = "`file` for a picture, .svg or .png, or for the table, .csv"
 	cluster.add(cmd.Flags())
@@ -196,7 +200,9 @@ func (g *grid) choose(asked []string) error {
 func (g *grid) changes() (all []predict.Change) {
 	for _, by := range g.by.values {
 		base := maps.Clone(g.at)
-		base[g.by.Name] = by
+		if g.by.Name != "" {
+			base[g.by.Name] = by
+		}
 		for _, x := range slices.Concat(g.of.values, g.curve) {
 			set := maps.Clone(base)
 			set[g.of.Name] = x
@@ -218,7 +224,7 @@ func (c *command) effectsOf(ctx context.Context, at place, f effectFlags) (err e
 		return asUsage(err)
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	if !slices.ContainsFunc(d.Run().Files, func(f store.Input) bool { return f.Name == store.ModelText+formulaKind }) {
+	if !ofFormula(d.Run()) {
 		return usage("effects: %s is no run of a formula: %s predict --data FILE predicts the rows that you want to compare", at.run, c.call())
 	}
 	m, err := c.modelOf("effects", at, d.Run())
@@ -230,14 +236,16 @@ func (c *command) effectsOf(ctx context.Context, at place, f effectFlags) (err e
 		return err
 	}
 	table := strings.EqualFold(filepath.Ext(f.file.to), ".csv")
-	if table || f.file.to == "" && lineLength(c.Out) == 0 {
+	if table || f.file.to == "" && (f.json || lineLength(c.Out) == 0) {
 		g.curve = nil
 	}
 	busy, end := c.busyWith(ctx, "computing effects")
-	outcomes, rows, err := predict.Averages(busy, d, m, g.changes())
+	found, err := predict.Averages(busy, d, m, g.changes(), f.fitted)
 	end()
-	if err != nil {
+	if errors.Is(err, predict.ErrChange) {
+		return usage("effects: %w", err)
+	} else if err != nil {
 		return fmt.Errorf("effects: %w", err)
 	}
-	return c.showEffects(effects{g, outcomes, m, rows, f.prob}, f.file, table)
+	return c.showEffects(effects{g, found, m, f.prob}, f, table)
 }

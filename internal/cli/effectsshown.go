@@ -21,27 +21,26 @@ import (
 // effects are what is expected at the places of a grid.
 type effects struct {
 	grid
-	outcomes []predict.Outcome
-	model    plan.Model
-	rows     int // that the averages are over
-	prob     float64
+	*predict.Effects
+	model plan.Model
+	prob  float64
 }
 
 // name says what an outcome is: orders, log(sales), P(taste = good).
 func (e *effects) name(o predict.Outcome) string {
-	i := slices.IndexFunc(e.model.Columns, func(c model.Column) bool { return c.Name == o.Site })
+	i := slices.IndexFunc(e.model.Columns, func(c model.Column) bool { return c.Name == o.Column })
 	if i < 0 {
-		return o.Site
+		return o.Column
 	}
 	switch c := e.model.Columns[i]; {
 	case c.Groups != nil && o.Category < 0:
-		return fmt.Sprintf("P(%s = %s)", o.Site, c.Groups[1])
+		return fmt.Sprintf("P(%s = %s)", o.Column, c.Groups[1])
 	case c.Groups != nil:
-		return fmt.Sprintf("P(%s = %s)", o.Site, c.Groups[o.Category])
+		return fmt.Sprintf("P(%s = %s)", o.Column, c.Groups[o.Category])
 	case c.Transform != nil && c.Transform.Log:
-		return "log(" + o.Site + ")"
+		return "log(" + o.Column + ")"
 	}
-	return o.Site
+	return o.Column
 }
 
 // block returns the draws for the k-th value of by.
@@ -109,6 +108,12 @@ func (e *effects) table(o predict.Outcome, exact bool) (rows [][]string) {
 
 // text writes an outcome for people.
 func (e *effects) text(w *strings.Builder, o predict.Outcome) error {
+	if e.unaffected(o) {
+		if o.Category <= 0 {
+			w.WriteString(screen.Printable(e.noEffect(o)) + "\n\n")
+		}
+		return nil
+	}
 	rows := e.table(o, false)
 	columns := make([]column, len(rows[0]))
 	for k, head := range rows[0] {
@@ -158,11 +163,11 @@ func (e *effects) picture() picture.Picture {
 	}
 	var all []plot.Series
 	var sites []string
-	for _, o := range e.outcomes {
-		sites = append(sites, o.Site)
+	for _, o := range e.Outcomes {
+		sites = append(sites, o.Column)
 		for k, by := range e.by.values {
 			s := plot.Series{Name: e.name(o), X: places}
-			if e.by.Name != "" && len(e.outcomes) == 1 {
+			if e.by.Name != "" && len(e.Outcomes) == 1 {
 				s.Name = e.by.Name + " " + e.by.label(by)
 			} else if e.by.Name != "" {
 				s.Name += ", " + e.by.label(by)
@@ -174,15 +179,18 @@ func (e *effects) picture() picture.Picture {
 		}
 	}
 	title := strings.Join(slices.Compact(sites), ", ")
-	if len(e.outcomes) == 1 {
-		title = e.name(e.outcomes[0])
+	if len(e.Outcomes) == 1 {
+		title = e.name(e.Outcomes[0])
 	}
-	return plot.Curves(across, fmt.Sprintf("%s, on average, with %.4g %% intervals", title, 100*e.prob), all)
+	average := map[string]string{
+		noGroups: "on average", populationLevel: "population level", fittedGroups: "fitted groups", namedGroups: "named groups",
+	}[e.level()]
+	return plot.Curves(across, fmt.Sprintf("%s, %s, with %.4g %% intervals", title, average, 100*e.prob), all)
 }
 
 // csv writes the tables of all outcomes as one.
 func (e *effects) csv(w io.Writer) error {
-	for k, o := range e.outcomes {
+	for k, o := range e.Outcomes {
 		for i, row := range e.table(o, true) {
 			if i == 0 && k > 0 {
 				continue
@@ -193,6 +201,9 @@ func (e *effects) csv(w io.Writer) error {
 					row[j] = store.CSVCell(row[j])
 				}
 			}
+			if level := e.level(); level != noGroups {
+				row = append(row, map[bool]string{true: "groups", false: level}[i == 0])
+			}
 			if _, err := io.WriteString(w, strings.Join(row, ",")+"\n"); err != nil {
 				return err
 			}
@@ -202,28 +213,36 @@ func (e *effects) csv(w io.Writer) error {
 }
 
 // showEffects prints the tables, and writes a file or, on a terminal, the picture.
-func (c *command) showEffects(e effects, file pictureFile, table bool) error {
-	var b strings.Builder
-	for _, o := range e.outcomes {
-		if err := e.text(&b, o); err != nil {
-			return err
-		}
-	}
-	if _, err := io.WriteString(c.Out, b.String()); err != nil {
-		return err
-	}
-	rows := fmt.Sprintf("all %d", e.rows)
-	if all := e.model.Columns[0].Shape[0]; e.rows < all {
-		rows = fmt.Sprintf("%d of the %d", e.rows, all)
-	}
-	if err := say(c.Out, fmt.Sprintf("Averages over %s rows. A change is from the first value of %s.\n", rows, screen.Printable(e.of.Name))); err != nil {
+func (c *command) showEffects(e effects, f effectFlags, table bool) error {
+	if err := e.print(c.Out, f.json); err != nil {
 		return err
 	}
 	switch {
 	case table:
-		return writeFile(file.to, e.csv)
-	case file.to != "" || lineLength(c.Out) > 0:
-		return c.writePicture(e.picture(), file)
+		return writeFile(f.file.to, e.csv)
+	case f.file.to != "" || !f.json && lineLength(c.Out) > 0:
+		return c.writePicture(e.picture(), f.file)
+	}
+	return nil
+}
+
+func (e *effects) print(w io.Writer, asJSON bool) error {
+	if asJSON {
+		return jsonLine(w, e.json())
+	}
+	var b strings.Builder
+	for _, o := range e.Outcomes {
+		if err := e.text(&b, o); err != nil {
+			return err
+		}
+	}
+	if _, err := io.WriteString(w, b.String()); err != nil {
+		return err
+	}
+	for _, sentence := range e.method() {
+		if err := say(w, screen.Printable(sentence)+"\n"); err != nil {
+			return err
+		}
 	}
 	return nil
 }

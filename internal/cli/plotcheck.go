@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/picture"
 	"github.com/drey-sampler/drey/internal/plot"
+	"github.com/drey-sampler/drey/internal/predict"
 	"github.com/drey-sampler/drey/internal/results"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -45,7 +46,7 @@ func (c *command) checkedIn(base place, dir string, how plotting) (p picture.Pic
 		return p, asUsage(err)
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	site, whole, err := t.predicted(d, how.sites)
+	site, whole, err := t.predicted(d, how.sites, func(site string) (predict.Design, error) { return c.designOf(base, site) })
 	if err != nil {
 		return p, err
 	}
@@ -63,8 +64,27 @@ func (c *command) checkedIn(base place, dir string, how plotting) (p picture.Pic
 	return plot.Check(site, all, how.prob), nil
 }
 
-// predicted returns what a site observed, and data sets in its place, in the units of the data.
-func (t table) predicted(d results.Draws, named []string) (site string, out plot.Checked, err error) {
+// designOf returns the weights and the censoring of a site, which only the run's model knows. The check can do without.
+func (c *command) designOf(at place, site string) (d predict.Design, err error) {
+	m, err := c.reopen("plot", at)
+	if other := new(otherProgram); errors.As(err, &other) {
+		if _, here := packageOfRun(other, nil); here { // its program draws the plot
+			return d, err
+		}
+	}
+	if err == nil {
+		d, err = predict.DesignOf(m.Model, site)
+	}
+	if err != nil {
+		c.note(fmt.Sprintf("Note: if %s has weights or is censored, the check ignores that: %s", site, plain(err.Error())))
+	}
+	return d, nil
+}
+
+// predicted returns what a site observed and how, and data sets in its place, in the units of the data.
+func (t table) predicted(
+	d results.Draws, named []string, designOf func(site string) (predict.Design, error),
+) (site string, out plot.Checked, err error) {
 	var known []string
 	for _, o := range t.observed {
 		if s := d.Run().Schema.Site(o.Site.Name); s == nil || len(s.Shape) == 0 {
@@ -88,25 +108,40 @@ func (t table) predicted(d results.Draws, named []string) (site string, out plot
 			back = done.Back
 		}
 	}
-	a, err := d.Site(site, store.Sampling)
+	design, err := designOf(site)
 	if err != nil {
 		return "", out, err
 	}
-	chains, draws := a.Shape()[0], a.Shape()[1]
-	sets := min(chains*draws, mostSets, max(20, mostNumbers/max(1, len(observed))))
-	for i := range sets {
-		k := i * chains * draws / sets
-		set := make([]float64, len(observed))
-		if err := a.Draw(set, k/draws, k%draws); err != nil {
-			return "", out, err
-		}
-		for row := range set {
-			set[row] = back(row, set[row])
-		}
-		out.Predicted = append(out.Predicted, set)
+	out.Observed, out.Weights, out.Lower, out.Upper = observed, design.Weights, design.Lower, design.Upper
+	if out.Predicted, err = dataSets(d, site, len(observed)); err != nil {
+		return "", out, err
 	}
-	out.Observed = observed
+	for _, set := range append([][]float64{out.Lower, out.Upper}, out.Predicted...) {
+		for row, y := range set {
+			if !math.IsInf(y, 0) { // an open end stays open
+				set[row] = back(row, y)
+			}
+		}
+	}
 	return site, out, nil
+}
+
+// dataSets returns predictive draws of a site of so many elements, evenly spaced among all.
+func dataSets(d results.Draws, site string, size int) ([][]float64, error) {
+	a, err := d.Site(site, store.Sampling)
+	if err != nil {
+		return nil, err
+	}
+	chains, draws := a.Shape()[0], a.Shape()[1]
+	sets := make([][]float64, min(chains*draws, mostSets, max(20, mostNumbers/max(1, size))))
+	for i := range sets {
+		k := i * chains * draws / len(sets)
+		sets[i] = make([]float64, size)
+		if err := a.Draw(sets[i], k/draws, k%draws); err != nil {
+			return nil, err
+		}
+	}
+	return sets, nil
 }
 
 // byGroup parts a check by the groups of a column, or by its whole numbers.
@@ -132,13 +167,8 @@ func (t table) byGroup(whole plot.Checked, name string) ([]plot.Checked, error) 
 	}
 	out := make([]plot.Checked, len(names))
 	for i, group := range names {
-		out[i] = plot.Checked{Name: group, Values: whole.Values, Predicted: make([][]float64, len(whole.Predicted))}
-		for _, row := range rows[group] {
-			out[i].Observed = append(out[i].Observed, whole.Observed[row])
-			for k, set := range whole.Predicted {
-				out[i].Predicted[k] = append(out[i].Predicted[k], set[row])
-			}
-		}
+		out[i] = whole.Of(rows[group])
+		out[i].Name = group
 	}
 	return out, nil
 }

@@ -53,6 +53,9 @@ func (c *command) forecast(ctx context.Context, at place, how plotting) (p pictu
 		return p, err
 	}
 	f := forecasting{history: history, later: later, site: site, x: x, prob: how.prob}
+	if err := c.isForecast(&f, base, how); err != nil {
+		return p, err
+	}
 	all, err := f.series(ctx, draws)
 	if err != nil {
 		return p, err
@@ -63,6 +66,38 @@ func (c *command) forecast(ctx context.Context, at place, how plotting) (p pictu
 	}
 	across := plot.Across{Name: x, Dates: history.dates(x)}
 	return plot.Forecasts(across, site.Name, all, strconv.FormatFloat(100*how.prob, 'g', 3, 64)), nil
+}
+
+// isForecast fails where predictions of other rows would be drawn as a forecast that they are not. Without --kind forecast,
+// as in a report, they have to reach beyond the run's rows along a column of time.
+func (c *command) isForecast(f *forecasting, at place, how plotting) error {
+	if how.x != "" {
+		return nil
+	}
+	asked := how.kind == forecastKind
+	if f.x == rowNumber && f.history.columns.Get(rowNumber) == nil {
+		if asked && !ofFormula(f.history.run) { // a model in Go may be a series of its rows
+			c.note("Note: no column has the time, so the rows are taken to follow one another: --x names a column.")
+			return nil
+		}
+		return usage("plot: no column of %s has dates or grows from row to row, so its predictions are no forecast: "+
+			"%s plot %s --x COLUMN draws them along a column, and --x row here takes the rows to be in order of time",
+			at.run, c.call(), filepath.Join(at.run, store.Predictions))
+	}
+	before, err := f.history.places(f.x)
+	if err != nil || asked {
+		return err
+	}
+	later, err := f.later.places(f.x)
+	if err == nil && !(slices.Max(later) > slices.Max(before)) {
+		return usage("plot: the rows that were predicted are not later than those of %s", at.run)
+	}
+	return err
+}
+
+// ofFormula reports whether a run was fitted from a formula.
+func ofFormula(run *store.Run) bool {
+	return slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == store.ModelText+formulaKind })
 }
 
 // table is the data of a run.
@@ -92,13 +127,13 @@ func (t table) dates(name string) bool {
 	return err == nil && done != nil && done.Date
 }
 
-// time returns the column along which rows follow one another: the one that is named, else that of dates, else one that grows, else the number of the row.
+// time returns the column along which rows follow one another: the one that is named, else that of dates, else one that grows, in all rows or in each group, else the number of the row.
 func (t table) time(named string) (string, error) {
 	if named != "" {
 		_, err := placesOf(t.columns, named, t.run)
 		return named, err
 	}
-	growing := rowNumber
+	growing, inGroups := rowNumber, ""
 	for i := range t.columns {
 		col := &t.columns[i]
 		if len(col.Shape) != 1 || col.Groups != nil || col.Err != nil || isObserved(col, t.observed) {
@@ -109,9 +144,33 @@ func (t table) time(named string) (string, error) {
 		}
 		if x, err := col.Float64s(); err == nil && growing == rowNumber && len(x) > 1 && slices.IsSorted(x) && x[0] < x[len(x)-1] {
 			growing = col.Name
+		} else if err == nil && inGroups == "" && t.growsInGroups(x) {
+			inGroups = col.Name
 		}
 	}
+	if growing == rowNumber && inGroups != "" {
+		return inGroups, nil
+	}
 	return growing, nil
+}
+
+// growsInGroups reports whether some numbers grow from row to row within each group of a column, as the days of a table that
+// has one shop after another do.
+func (t table) growsInGroups(x []float64) bool {
+	const leastRows = 5 // of an average group: fewer may be in order by chance
+	return slices.ContainsFunc(t.columns, func(col datafile.Column) bool {
+		if col.Groups == nil || !slices.Equal(col.Shape, []int{len(x)}) || len(x) < leastRows*len(col.Groups) {
+			return false
+		}
+		last := map[string]float64{}
+		for row, now := range x {
+			if before, ok := last[col.Text(row)]; ok && !(now > before) {
+				return false
+			}
+			last[col.Text(row)] = now
+		}
+		return true
+	})
 }
 
 // places returns the elements of a column, dates as days since 1970.

@@ -31,6 +31,7 @@ type predictFlags struct {
 	seed      uint64 // of the prior of a model, as draws is
 	draws     int
 	flags     *pflag.FlagSet
+	complete  predict.Complete // the rows of data that were predicted
 }
 
 func (c *command) predict() *cobra.Command {
@@ -133,7 +134,7 @@ func (c *command) predictPrior(ctx context.Context, args []string, f predictFlag
 }
 
 // predictive makes predictive draws of a run, and returns its model too.
-func (c *command) predictive(ctx context.Context, at place, f predictFlags) (draws results.Draws, m plan.Model, err error) {
+func (c *command) predictive(ctx context.Context, at place, f *predictFlags) (draws results.Draws, m plan.Model, err error) {
 	if run, err := store.ReadRun(at.dir); err == nil && manyRows(run) && f.data.path == "" {
 		return nil, m, usage("predict: %s is a run of more rows than fit in memory: name those to predict with --data FILE", at.run)
 	}
@@ -154,19 +155,38 @@ func (c *command) predictive(ctx context.Context, at place, f predictFlags) (dra
 		draws, err = predict.Run(ctx, at.dir, f.out, m, f.prior)
 		return draws, m, err
 	}
+	rows, err := c.rowsToPredict(m, *f)
+	if err != nil {
+		return nil, m, err
+	}
+	f.complete = rows.Complete
+	draws, err = predict.Rows(ctx, at.dir, f.out, m, rows)
+	return draws, m, err
+}
+
+// rowsToPredict reads the file of other rows.
+func (c *command) rowsToPredict(m plan.Model, f predictFlags) (predict.NewRows, error) {
+	rows := predict.NewRows{Model: plan.Model{Program: m.Program, DataSource: filepath.Base(f.data.path)}, Draw: f.newGroups}
 	data, err := f.data.read()
 	if err != nil {
-		return nil, m, usage("--data: %w", err)
+		return rows, usage("--data: %w", err)
 	}
-	rows := predict.NewRows{Model: plan.Model{Program: m.Program, DataSource: filepath.Base(f.data.path)}, Draw: f.newGroups}
+	if m.Terms != nil { // a formula
+		if data, rows.Complete, err = predict.CompleteCases(m.Model, data); err != nil {
+			return rows, usage("--data %s: %w", f.data.path, err)
+		}
+	}
 	if rows.Model.Model, err = m.WithRows(data, f.newGroups); err != nil {
-		return nil, m, asUsage(err)
+		return rows, asUsage(err)
+	}
+	if some := rows.Complete; some.Rows != nil {
+		c.note(fmt.Sprintf("No prediction for %d of %d rows, which have no value in %s.",
+			some.Of-len(some.Rows), some.Of, strings.Join(some.Lacking, " or ")))
 	}
 	for _, note := range rows.Notes {
 		c.note(note)
 	}
-	draws, err = predict.Rows(ctx, at.dir, f.out, m, rows)
-	return draws, m, err
+	return rows, nil
 }
 
 // predictable refuses what has no draws to predict from.
@@ -221,7 +241,7 @@ func (c *command) predictRun(ctx context.Context, at place, f predictFlags) (err
 		defer func() { err = errors.Join(err, remove()) }()
 		f.data.path = path
 	}
-	draws, m, err := c.predictive(ctx, at, f)
+	draws, m, err := c.predictive(ctx, at, &f)
 	if err != nil {
 		return err
 	}

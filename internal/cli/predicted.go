@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/datafile"
 	"github.com/drey-sampler/drey/internal/loo"
 	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/predict"
 	"github.com/drey-sampler/drey/internal/results"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -43,7 +44,7 @@ func (c *command) writePredictions(ctx context.Context, at place, f predictFlags
 	if err != nil {
 		return err
 	}
-	table := given(columns, rows)
+	var table []column
 	for _, site := range sites {
 		groups := outcomes[site.Name].groups
 		if len(site.Shape) == 2 {
@@ -60,7 +61,22 @@ func (c *command) writePredictions(ctx context.Context, at place, f predictFlags
 		}
 		table = append(table, predicted...)
 	}
-	return os.WriteFile(f.to, []byte(csvOf(table, rows)), 0o666)
+	if f.complete.Rows != nil {
+		rows = f.complete.Of
+		spread(table, f.complete)
+	}
+	return os.WriteFile(f.to, []byte(csvOf(append(given(columns, rows), table...), rows)), 0o666)
+}
+
+// spread puts predictions in the rows that they belong to, and leaves the other cells empty.
+func spread(table []column, complete predict.Complete) {
+	for k := range table {
+		cells := make([]string, complete.Of)
+		for i, row := range complete.Rows {
+			cells[row] = table[k].cells[i]
+		}
+		table[k].cells = cells
+	}
 }
 
 // forRows returns the sites with an element for each row, those that are observed first, and how many rows there are; without any, those that have several

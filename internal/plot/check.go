@@ -12,17 +12,61 @@ type Checked struct {
 	Name      string
 	Observed  []float64
 	Predicted [][]float64
-	Values    []string // what 0, 1, … are called; nil for numbers
+	Values    []string  // what 0, 1, … are called; nil for numbers
+	Weights   []float64 // of the rows; nil: all are 1
+	// Lower and Upper are the ends of the interval that each observation stands for, infinite where it is open and equal
+	// where it is not censored. They are nil without censoring.
+	Lower, Upper []float64
+}
+
+// Of returns the check of some rows.
+func (k *Checked) Of(rows []int) Checked {
+	pick := func(x []float64) (out []float64) {
+		for i := 0; i < len(rows) && x != nil; i++ {
+			out = append(out, x[rows[i]])
+		}
+		return out
+	}
+	out := Checked{
+		Name: k.Name, Values: k.Values, Observed: pick(k.Observed), Weights: pick(k.Weights), Lower: pick(k.Lower), Upper: pick(k.Upper),
+	}
+	for _, set := range k.Predicted {
+		out.Predicted = append(out.Predicted, pick(set))
+	}
+	return out
+}
+
+// counted returns the check with a weight for each row, and without the rows whose weight is 0.
+func (k Checked) counted() *Checked {
+	if k.Weights == nil {
+		k.Weights = slices.Repeat([]float64{1}, len(k.Observed))
+	}
+	var rows []int
+	for row, w := range k.Weights {
+		if w > 0 && (k.Lower == nil || k.Lower[row] <= k.Upper[row]) { // false for NaN
+			rows = append(rows, row)
+		}
+	}
+	if len(rows) < len(k.Weights) {
+		k = k.Of(rows)
+	}
+	return &k
 }
 
 // mostSets is of how many data sets a picture has the densities.
 const mostSets = 50
 
 // Check returns a picture of data over what a model predicts of them, a panel each. Of numbers it has densities, of a few whole numbers how often each occurs,
-// and of zeros and ones their share among rows for which the model predicts about the same.
+// and of zeros and ones their share among rows for which the model predicts about the same. Of censored data it has survival functions.
 func Check(y string, all []Checked, prob float64) picture.Picture {
+	heading := y
+	if slices.ContainsFunc(all, func(k Checked) bool {
+		return slices.ContainsFunc(k.Weights, func(w float64) bool { return w != 0 && w != 1 })
+	}) {
+		heading += ", weighted"
+	}
 	return picture.Picture{Name: "Data and predictions of " + y, Draw: func(c *picture.Canvas) {
-		c.Text(0, picture.Line-2, c.Cut(y, picture.Letter, c.Width/2), picture.Font{Bold: true})
+		c.Text(0, picture.Line-2, c.Cut(heading, picture.Letter, c.Width/2), picture.Font{Bold: true})
 		at := c.Width - rightEdge
 		for _, word := range []struct {
 			text string
@@ -39,7 +83,7 @@ func Check(y string, all []Checked, prob float64) picture.Picture {
 			if len(all) > 1 {
 				top = title(c, left, top, right-left, all[i].Name)
 			}
-			return all[i].draw(c, left, right, top, lower(c, height), prob)
+			return all[i].counted().draw(c, left, right, top, lower(c, height), prob)
 		})
 	}}
 }
@@ -54,6 +98,8 @@ func (k *Checked) draw(c *picture.Canvas, left, right, top, height, prob float64
 	p := panel{x: axisOf(left+4, right-rightEdge, nil), y: share(c, top, top+height)}
 	counts := countsOf(both)
 	switch {
+	case k.censored():
+		return k.survival(c, p, left) + gap(c, apart)
 	case k.Values == nil && counts != nil && both[0] == 0 && both[len(both)-1] == 1 && len(counts) == 2:
 		return k.shares(c, p, left, prob) + gap(c, apart)
 	case counts != nil || k.Values != nil:
@@ -102,10 +148,10 @@ func (k *Checked) densities(c *picture.Canvas, p panel, observed, predicted []fl
 	var curves []curve
 	for i, set := range k.Predicted {
 		if i < mostSets {
-			curves = append(curves, densityOf(pooled([][]float64{set}), low, high))
+			curves = append(curves, k.density(set, low, high))
 		}
 	}
-	curves = append(curves, densityOf(observed, low, high))
+	curves = append(curves, k.density(k.Observed, low, high))
 	p.y.high = 1e-300
 	for _, d := range curves {
 		_, most := ends(d.y)
@@ -124,13 +170,30 @@ func (k *Checked) densities(c *picture.Canvas, p panel, observed, predicted []fl
 	}
 }
 
+// density returns the weighted density of a data set.
+func (k *Checked) density(set []float64, low, high float64) curve {
+	var rows []int
+	total := 0.0
+	for row, y := range set {
+		if finite(y) {
+			rows, total = append(rows, row), total+k.Weights[row]
+		}
+	}
+	slices.SortFunc(rows, func(a, b int) int { return cmp.Compare(set[a], set[b]) })
+	sorted, weights := make([]float64, len(rows)), make([]float64, len(rows))
+	for i, row := range rows {
+		sorted[i], weights[i] = set[row], k.Weights[row]*float64(len(rows))/total
+	}
+	return weightedDensity(sorted, weights, low, high)
+}
+
 // frequencies draws how often each value occurs in the data, and in what is predicted.
 func (k *Checked) frequencies(c *picture.Canvas, p panel, left float64, both []float64, prob float64) {
 	values := slices.Compact(slices.Clone(both))
-	observed := countsIn(k.Observed)
+	observed := k.countsIn(k.Observed)
 	sets := make([]map[float64]float64, len(k.Predicted))
 	for i, set := range k.Predicted {
-		sets[i] = countsIn(set)
+		sets[i] = k.countsIn(set)
 	}
 	var rows []Interval
 	all := []float64{0}
@@ -166,10 +229,11 @@ func (p panel) against(c *picture.Canvas, places []float64, rows []Interval) {
 	}
 }
 
-func countsIn(x []float64) map[float64]float64 {
+// countsIn returns the sum of the weights for each value in a data set.
+func (k *Checked) countsIn(set []float64) map[float64]float64 {
 	out := map[float64]float64{}
-	for _, v := range x {
-		out[v]++
+	for row, v := range set {
+		out[v] += k.Weights[row]
 	}
 	return out
 }
@@ -198,12 +262,7 @@ func (k *Checked) shares(c *picture.Canvas, p panel, left, prob float64) float64
 		if len(bin) == 0 {
 			continue
 		}
-		mean := func(of []float64) (sum float64) {
-			for _, row := range bin {
-				sum += of[row] / float64(len(bin))
-			}
-			return sum
-		}
+		mean := func(of []float64) float64 { return k.mean(of, bin) }
 		var drawn []float64
 		for _, set := range k.Predicted {
 			drawn = append(drawn, mean(set))
@@ -220,4 +279,13 @@ func (k *Checked) shares(c *picture.Canvas, p panel, left, prob float64) float64
 	p.against(c, places, intervals)
 	c.Text((p.left()+p.right())/2, p.bottom()+2*picture.Line, "predicted share of 1, and share among those rows", picture.Font{Ink: picture.Muted, Size: small, Anchor: picture.Middle})
 	return p.bottom() + 2*picture.Line + gap(c, 4)
+}
+
+// mean returns the weighted mean of some rows of a data set.
+func (k *Checked) mean(set []float64, rows []int) float64 {
+	sum, total := 0.0, 0.0
+	for _, row := range rows {
+		sum, total = sum+k.Weights[row]*set[row], total+k.Weights[row]
+	}
+	return sum / total
 }

@@ -16,6 +16,12 @@ const places = 256
 // densityOf estimates a density from numbers in order between two ends, at which it is reflected: there it ends, or is near 0. The kernel is normal, with the
 // width of Silverman (1986), equation 3.31. Numbers are first spread over the places around them (Wand 1994).
 func densityOf(sorted []float64, low, high float64) curve {
+	return weightedDensity(sorted, nil, low, high)
+}
+
+// weightedDensity is densityOf with a weight for each number, whose mean is 1; nil: all are 1. As in R, the weights leave
+// the kernel's width alone.
+func weightedDensity(sorted, weights []float64, low, high float64) curve {
 	out := curve{make([]float64, places), make([]float64, places)}
 	step := (high - low) / (places - 1)
 	for i := range out.x {
@@ -26,14 +32,17 @@ func densityOf(sorted []float64, low, high float64) curve {
 		return out
 	}
 	counts := make([]float64, places)
-	for _, x := range sorted {
+	for i, x := range sorted {
 		if x < low || x > high {
 			continue
 		}
 		at := (x - low) / step
-		k := min(int(at), places-2)
-		counts[k] += 1 - (at - float64(k))
-		counts[k+1] += at - float64(k)
+		k, w := min(int(at), places-2), 1.0
+		if weights != nil {
+			w = weights[i]
+		}
+		counts[k] += w * (1 - (at - float64(k)))
+		counts[k+1] += w * (at - float64(k))
 	}
 	spread := quantile(sorted, 0.75) - quantile(sorted, 0.25)
 	width := deviation(sorted)

@@ -49,7 +49,8 @@ func Rows(ctx context.Context, dir, to string, m plan.Model, rows NewRows) (resu
 // NewRows are a run's model with other rows of data.
 type NewRows struct {
 	plan.Model
-	Draw bool // latent values of rows that the run hadn't from the model
+	Draw     bool     // latent values of rows that the run hadn't from the model
+	Complete Complete // which rows of a table they are
 }
 
 func inDirectory(ctx context.Context, dir, to string, m plan.Model, rows *NewRows, from source) (results.Draws, error) {

@@ -109,7 +109,11 @@ func newPosterior(d results.Draws, m plan.Model, rows *NewRows, likely bool) (*p
 		}
 		p.posterior = append(p.posterior, a)
 	}
-	return p, p.describeSites()
+	if err := p.describeSites(); err != nil || rows == nil {
+		return p, err
+	}
+	rows.Complete.label(p.sites)
+	return p, nil
 }
 
 // tell notices what predictions may not be.

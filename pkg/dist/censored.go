@@ -167,6 +167,23 @@ func (d MarkedDist) asMarked(x tensor.Value) tensor.Value {
 	return tensor.Select(between, logBetween(d.cdf, low, tensor.Select(between, d.upper, low.Add(1.0))), lp)
 }
 
+// Bounds returns the interval that an observation x stands for: both ends are x where it is not censored, and an open end
+// is infinite.
+func (d MarkedDist) Bounds(x tensor.Value) (lower, upper tensor.Value) {
+	x = number(x)
+	switch d.side {
+	case leftSide:
+		return tensor.Select(d.Censored, math.Inf(-1), x), x
+	case rightSide:
+		return x, tensor.Select(d.Censored, math.Inf(1), x)
+	}
+	upper = tensor.Select(d.marks.Gt(0.0), math.Inf(1), x)
+	if d.upper.IsValid() {
+		upper = tensor.Select(d.marks.Gt(1.0), d.upper, upper)
+	}
+	return tensor.Select(d.marks.Lt(0.0), math.Inf(-1), x), upper
+}
+
 // Sample draws from the base: what would have been seen without censoring.
 func (d MarkedDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return Expand(d.Base, d.batch...).Sample(k, sample...)

@@ -45,9 +45,10 @@ const (
 	predictionsAlone = "predictions"
 	likelihoodAlone  = "log_likelihood"
 	graphAlone       = "graph"
+	designAlone      = "design"
 )
 
-// Traced is what a Task comes to: a bundle, the program of Bundle.LogLikelihood, or a structure.
+// Traced is what a Task comes to: a bundle, the program of Bundle.LogLikelihood or Model.Design, or a structure.
 type Traced struct {
 	Bundle
 	Likelihood *tensor.Func
@@ -70,6 +71,9 @@ func (f Function) Trace(t Task) (*Traced, error) {
 		b, err = CompilePredictions(m, t.Drawn, t.NewRows)
 	case likelihoodAlone:
 		program, err := m.LogLikelihood(&Bundle{Manifest: *t.Manifest})
+		return &Traced{Likelihood: program}, err
+	case designAlone:
+		program, err := m.Design()
 		return &Traced{Likelihood: program}, err
 	case graphAlone:
 		s, err := StructureOf(m)

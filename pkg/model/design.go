@@ -1,0 +1,73 @@
+package model
+
+import (
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/rng"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// Design traces the program that says how the data were observed, which a posterior predictive check has to take into
+// account. Its last parameters are the columns; the results do not depend on the others. A site with weights or a mask has
+// the result "weight:SITE", and a censored one "lower:SITE" and "upper:SITE" (see dist.MarkedDist.Bounds), all of the site's
+// shape. The program is nil if no site has any, and for imported models, whose programs don't tell.
+func (m *Model) Design() (f *tensor.Func, err error) {
+	defer m.recovered(&err)
+	if m.imported != nil {
+		return nil, nil
+	}
+	if m.tracer != nil {
+		out, err := m.traced(Task{Program: designAlone})
+		if err != nil {
+			return nil, err
+		}
+		return out.Likelihood, nil
+	}
+	k := &compiler{m: m}
+	if err := k.lay(false); err != nil {
+		return nil, err
+	}
+	lead := append([]tensor.Param{k.positionParam()}, keyParams()...)
+	empty := true
+	f, err = k.m.trace("design", lead, nil, func(p Program, lead, _ []tensor.Value) []result {
+		at := positioned{layout: &k.layout, position: lead[0]}
+		t := record(p.With(handle(allRows{}), handle(at), Seed(keyOf(lead[1:], rng.PurposeSite))), false)
+		random := dependentsOf(lead)
+		var out []result
+		for _, s := range t.Sites {
+			if s.Kind != Observed || s.inner != nil || s.Dist == nil || len(s.Dist.Event()) > 0 {
+				continue
+			}
+			if some := s.design(); !slices.ContainsFunc(some, func(r result) bool { return random.has(r.value) }) {
+				out = append(out, some...)
+			}
+		}
+		if empty = len(out) == 0; empty {
+			return []result{{"none", lead[0]}} // a program needs a result
+		}
+		return out
+	})
+	if err != nil || empty {
+		return nil, err
+	}
+	return f, nil
+}
+
+// design returns the results of Design for an observed site.
+func (s *Site) design() (out []result) {
+	add := func(prefix string, v tensor.Value) {
+		out = append(out, result{prefix + s.Name, tensor.In(s.context.anchor, v).BroadcastTo(s.shape()...)})
+	}
+	if s.mask.IsValid() {
+		add("weight:", tensor.Select(s.mask, s.weights(), 0.0))
+	} else if s.scales.IsValid() {
+		add("weight:", s.weights())
+	}
+	if d, ok := s.Dist.(dist.MarkedDist); ok {
+		lower, upper := d.Bounds(s.Value)
+		add("lower:", lower)
+		add("upper:", upper)
+	}
+	return out
+}
