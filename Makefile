@@ -12,7 +12,7 @@ GOBENCH  = go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 
 .PHONY: help run build test test-short test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel test-browser check-page
-.PHONY: formulas kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan lint-python
+.PHONY: formulas traps kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan lint-python
 
 help: ## what the targets do
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' Makefile
@@ -142,6 +142,9 @@ pooling: ## pooled warmup beside that of single chains, as docs/benchmarks.md ha
 
 efficiency: ## effective draws a gradient of a run that is told nothing, beside e72e729: 20 minutes
 	go run ./integration/efficiency
+
+traps: ## targets with exact answers, many built to mislead: runs that are right, wrong and warned, or wrong and silent; 2 CPU minutes
+	go run ./integration/traps
 
 kernels: ## each kernel on the posteriors, as docs/kernels.md has it; MODELS=kidiq for some of them
 	go run ./integration/kernels -models '$(MODELS)'

@@ -126,7 +126,7 @@ func (p *Program) compile(t *tracer, keep []int, starts []Start) error {
 	}
 	stats := k.layout.stats
 	k.layout.stats = nil
-	for i, s := range p.cfg.Kernel.Statistics() {
+	for i, s := range p.cfg.Statistics() {
 		if i < scalar.Common || p.cfg.Tells == nil || p.cfg.Tells(s.Name) {
 			p.statistics, k.layout.stats = append(p.statistics, s), append(k.layout.stats, stats[i])
 		}

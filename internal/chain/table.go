@@ -134,15 +134,18 @@ func particles() row {
 func evenOrHalved() row {
 	nuts := func(s settings.Kernels) kernels.NUTS { return kernels.NUTS{MaxTreeDepth: s.MaxTreeDepth} }
 	even := of(NUTS, stepAndMetric(), nuts)
-	halving := of(NUTS, stepAndMetric(), func(s settings.Kernels) kernels.Halving {
-		h := kernels.DefaultHalving()
-		h.NUTS = nuts(s)
-		return h
-	})
+	halving := func(record bool) row {
+		return of(NUTS, stepAndMetric(), func(s settings.Kernels) kernels.Halving {
+			h := kernels.DefaultHalving()
+			h.NUTS, h.Record = nuts(s), record
+			return h
+		})
+	}
 	r := even
 	r.trace = func(t *tracer) (*traced, error) {
 		if t.cfg.HalveSteps == settings.Yes {
-			return halving.trace(t)
+			// The checkpoints of a run that began without these statistics have no counters for them.
+			return halving(t.cfg.Tells == nil || t.cfg.Tells("halved_steps")).trace(t)
 		}
 		return even.trace(t)
 	}
@@ -307,6 +310,17 @@ func (k Kernel) Statistics() []scalar.Statistic {
 	out := slices.Clone(scalar.Statistics[:scalar.Common])
 	if r, err := k.find(); err == nil {
 		for _, own := range r.own {
+			out = append(out, scalar.Named(own.Name))
+		}
+	}
+	return out
+}
+
+// Statistics describes what a new run records of a draw: the kernel's statistics, then those of step halving.
+func (c Config) Statistics() []scalar.Statistic {
+	out := c.Kernel.Statistics()
+	if c.Kernel == NUTS && c.HalveSteps == settings.Yes {
+		for _, own := range (kernels.Halving{}).Statistics() {
 			out = append(out, scalar.Named(own.Name))
 		}
 	}

@@ -139,11 +139,15 @@ func (r *run) draw(c chain) (err error) {
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
 	times := elapsed(float64(d.Run().Seconds.Warmup), float64(d.Run().Seconds.Sampling))
-	if err := r.write(c, d, o, every, given, times); err != nil {
+	marked, warning, err := withNeckAsDivergences(d)
+	if err != nil {
+		return err
+	}
+	if err := r.write(c, marked, o, every, given, times); err != nil {
 		return err
 	}
 	shown.reach(1) // from here on clients take the file for whole
-	r.say("%s\n", strings.Join(times, "\n"))
+	r.say("%s\n%s", strings.Join(times, "\n"), warning)
 	return nil
 }
 

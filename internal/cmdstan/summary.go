@@ -204,7 +204,7 @@ func (c *call) diagnose(paths []string) error {
 			"Treedepth satisfactory for all transitions.")
 		n, share = count("divergent__", 1)
 		c.say("Checking sampler transitions for divergences.\n")
-		verdict(n > 0, share+" ended with a divergence.\nThe draws may miss a part of the posterior: try an adapt delta closer to 1, or reparameterize.", "No divergent transitions found.")
+		verdict(n > 0, share+" ended with a divergence.\n"+all.divergencePlace()+"The draws may miss a part of the posterior: try an adapt delta closer to 1, or reparameterize.", "No divergent transitions found.")
 		least := slices.Min(diag.EBFMI(energies))
 		c.say("Checking E-BFMI - sampler transitions HMC potential energy.\n")
 		verdict(least < diag.MinEBFMI, fmt.Sprintf("The E-BFMI, %.2f, is below the nominal threshold of %.2f: chains reach the tails slowly. Try to reparameterize.", least, diag.MinEBFMI), "E-BFMI satisfactory.")

@@ -136,6 +136,10 @@ func sample(ctx context.Context, p plan.Member, program *chain.Program, starts [
 		t, n := c.Totals(), &run.Counts
 		n.Leapfrogs, n.WarmupLeapfrogs, n.Divergences = n.Leapfrogs+t.Leapfrogs, n.WarmupLeapfrogs+t.WarmupLeapfrogs, n.Divergences+t.Divergences
 	}
+	if d := chains[0].Decision(); d != nil && len(d.Suspects) > 0 {
+		warmup := int(chains[0].Totals().Transitions) - p.Config.Draws*p.Config.Thin
+		run.Warmup = &store.Warmed{Transitions: warmup, Suspects: d.Suspects}
+	}
 	return mem, nil
 }
 

@@ -34,7 +34,7 @@ func (m Model) CheckAgainst(r *store.Run, b *model.Bundle, versions store.Versio
 
 // sameSites returns an error unless a model stores the sites that a run has.
 func sameSites(r *store.Run, m *model.Manifest) error {
-	now, err := schemaOf(r.Settings.Kernel, m, ConfigOf(r).keeps)
+	now, err := schemaOf(ConfigOf(r), m)
 	if err != nil {
 		return err
 	}

@@ -184,7 +184,7 @@ func (p *Plan) Describe() (store.Run, []store.Copy, error) {
 
 // Outline is Describe for a run that keeps no inputs.
 func (p *Plan) Outline() (store.Run, error) {
-	schema, err := schemaOf(p.Config.Kernel, &p.Bundle.Manifest, p.Config.keeps)
+	schema, err := schemaOf(p.Config, &p.Bundle.Manifest)
 	return store.Run{
 		Format: store.FormatVersion, Model: p.Model.Name, Program: p.Model.Program, Seed: *p.Config.Seed, Versions: version.Of(p.Engine),
 		Digest: p.Bundle.Digest, Settings: p.Config.recorded(p.Engine.Name(), string(p.Model.Precision()), p.Batch),
@@ -195,13 +195,13 @@ func (p *Plan) Outline() (store.Run, error) {
 }
 
 // schemaOf returns the schema of the sites that are kept, those without elements left out.
-func schemaOf(kernel string, m *model.Manifest, keeps func(string) bool) (store.Schema, error) {
+func schemaOf(c Config, m *model.Manifest) (store.Schema, error) {
 	s := store.Schema{SampleStats: true}
-	for _, own := range chain.Kernel(kernel).Statistics()[scalar.Common:] {
+	for _, own := range c.chain(0).Statistics()[scalar.Common:] {
 		s.Stats = append(s.Stats, store.Site{Name: own.Name, Shape: []int{}, DType: store.DType(own.Type.String())})
 	}
 	for _, site := range m.Kept() {
-		if keeps(site.Name) {
+		if c.keeps(site.Name) {
 			s.Sites = append(s.Sites, SiteOf(m, site, KindOf(site.Kind)))
 		}
 	}

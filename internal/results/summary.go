@@ -28,6 +28,7 @@ type Summary struct {
 	Saturated   int         // draws whose tree reached the largest depth
 	Cut         int         // draws whose trajectory ended before its length, at the most leapfrog steps that hmc makes
 	Lost        *Lost       // chains that never came near the others; nil without any
+	Halving     *Halving    // what step halving met, and where; nil for a run that has no record of it
 	Corrected   *Corrected  // what all rows said to the draws of an expansion of them; nil where there is none
 	Subsampled  *Subsampled // how near the posterior draws are that a subsample of the rows has made; nil for exact ones
 	Fit         *Fit        // how the guide was found whose draws these are; nil for those of the posterior
@@ -284,7 +285,8 @@ func (s *Summary) statistics(d Draws) (diverged, error) {
 	if surrogate || tempering || s.Run.Settings.Kernel == string(chain.NUTS) {
 		s.Saturated = reaching(depths, float64(s.Run.Settings.MaxTreeDepth))
 	}
-	return divergedOf(diverging), nil
+	s.Halving, err = HalvingOf(d)
+	return divergedOf(diverging), err
 }
 
 // reaching returns how many numbers are at least most.
@@ -341,6 +343,10 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 	if c := s.Tempered; c != nil {
 		tempered = map[string]any{"arrivals": c.Arrivals, "log_evidence": store.Float(c.LogEvidence), "log_evidence_se": store.Float(c.Error)}
 	}
+	var halving any
+	if s.Halving != nil {
+		halving = s.Halving
+	}
 	if s.Superchains > 0 {
 		superchains = s.Superchains
 	}
@@ -369,7 +375,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 		{"events", unlessEmpty(run.Events)}, {"reference_levels", unlessEmpty(run.ReferenceLevels)},
 		{"prior_data_conflict", priorCheck}, {"dropped_rows", dropped},
 		{"surrogate", corrected}, {"subsampled", subsampled}, {"fit", fit},
-		{"tempering", tempered}, {"superchains", superchains},
+		{"tempering", tempered}, {"superchains", superchains}, {"halving", halving},
 	} {
 		if f.value == nil { // what other kernels have
 			continue

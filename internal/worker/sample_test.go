@@ -112,7 +112,7 @@ func (x *sample) alone(t testing.TB) rows {
 
 // sink returns what collects the draws of all chains.
 func (x *sample) sink(p *chain.Program) *rowSink {
-	s := &rowSink{rows: make(rows, x.manifest.Chains)}
+	s := &rowSink{rows: make(rows, x.manifest.Chains), stats: p.Statistics()}
 	for _, site := range p.Sites() {
 		s.widths = append(s.widths, tensor.NumElements(site.Shape)*tensor.ParseDType(site.DType).Size())
 	}
@@ -123,13 +123,14 @@ func (x *sample) sink(p *chain.Program) *rowSink {
 type rowSink struct {
 	rows   rows
 	widths []int
+	stats  []scalar.Statistic
 }
 
 func (s *rowSink) Append(b *chain.Batch) error {
 	for k := range b.Len {
 		var row []byte
 		for i, v := range b.Stats {
-			size := scalar.Statistics[i].Type.Size()
+			size := s.stats[i].Type.Size()
 			row = append(row, v[k*size:(k+1)*size]...)
 		}
 		for i, v := range b.Values {

@@ -22,6 +22,8 @@ type Halving struct {
 	MaxEnergyChange float64
 	// MaxHalvings, 1 to 20, is how often a step is halved at most; one that is still too long then is a divergence. Default 6.
 	MaxHalvings int
+	// Record adds the statistics of Statistics to Info.Own, and their counters to the state. It changes no draw.
+	Record bool
 }
 
 // Defaults of Halving.
@@ -54,6 +56,11 @@ func (h Halving) SideBySide() Halving {
 	return h
 }
 
+// Statistics describes Info.Own, which is empty without Record.
+func (Halving) Statistics() []tensor.Param {
+	return told("halved_steps", "abandoned", "max_step_error")
+}
+
 // HalvingState is a chain under Halving; between steps only the tree's proposal counts.
 type HalvingState struct {
 	Tree NUTSState // Moving is where the trial under way has come to
@@ -62,6 +69,9 @@ type HalvingState struct {
 	Trial       Trial
 	Gradients   tensor.Value // i32[], leapfrog steps of all trials
 	Failed      tensor.Value // bool[]: no trial would do
+	// Halved, i32[], counts the steps of the trajectory that were halved. StepError, f[], is the largest change of
+	// energy over a whole step. Both are absent without Halving.Record.
+	Halved, StepError tensor.Value
 }
 
 // Trial is a try to make a step of the trajectory of 2^Halvings leapfrog steps, or to go back by it.
@@ -82,7 +92,11 @@ func (h Halving) Init(t Target, e bundle.Env, position tensor.Value) HalvingStat
 	tree := h.NUTS.Init(t, e, position)
 	zero, no, count := tree.StartEnergy, tree.Diverging, tree.Steps
 	trial := Trial{count, count, no, zero, zero, tree.Moving, tree.Moving, tree.Proposal}
-	return HalvingState{Tree: tree, Here: zero, There: zero, Trial: trial, Gradients: count, Failed: no}
+	s := HalvingState{Tree: tree, Here: zero, There: zero, Trial: trial, Gradients: count, Failed: no}
+	if h.Record {
+		s.Halved, s.StepError = count, zero
+	}
+	return s
 }
 
 // Refresh recomputes the log density and gradient.
@@ -99,6 +113,9 @@ func (h Halving) Begin(k rng.Key, t Target, e bundle.Env, p Params, s HalvingSta
 	s.Here, s.There = s.Tree.StartEnergy, s.Tree.StartEnergy
 	s.Trial = s.Trial.begin(s.Here, tensor.In(s.Here, 0), tensor.In(s.Here, false))
 	s.Gradients, s.Failed = tensor.In(s.Here, 0), tensor.In(s.Here, false)
+	if h.Record {
+		s.Halved, s.StepError = s.Gradients, tensor.ZerosLike(s.Here)
+	}
 	return s
 }
 
@@ -125,7 +142,12 @@ func (h Halving) Tick(k rng.Key, t Target, e bundle.Env, p Params, s HalvingStat
 	s.Gradients = s.Gradients.Add(1)
 	most := tensor.Select(e.Warming, math.Inf(1), tensor.In(s.Here, h.MaxEnergyChange))
 	whole := s.Trial.Halvings.Eq(0).And(s.Trial.Back.Not())
-	does := leaf.Energy.Sub(s.Here).Abs().Le(most)
+	change := leaf.Energy.Sub(s.Here).Abs()
+	does := change.Le(most)
+	if h.Record {
+		s.Halved = s.Halved.Add(whole.And(does.Not()).Convert(tensor.I32))
+		s.StepError = tensor.Select(whole, s.StepError.Max(change), s.StepError)
+	}
 	no := tensor.In(does, false)
 	next := tensor.Cond(whole.And(does),
 		func() stride { return stride{s.Trial, moving, leaf, tensor.In(does, true), no, no} },
@@ -225,5 +247,8 @@ func (h Halving) End(s HalvingState) (HalvingState, Info) {
 	leaves := next.Steps.Max(1).Convert(next.SumAccept.DType())
 	info.AcceptanceRate = next.SumAccept.Div(leaves)
 	info.Diverging, info.Steps = info.Diverging.Or(s.Failed), s.Gradients
+	if h.Record { // only a failed check of the way back ends a trajectory in the middle of that check
+		info.Own = []tensor.Value{s.Halved, s.Trial.Back, s.StepError}
+	}
 	return s, info
 }

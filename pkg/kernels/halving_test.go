@@ -56,6 +56,9 @@ func (r *recursive) halved(z *node, eps float64) (end *node, ok bool) {
 	for n := 0; n <= r.halvings; n++ {
 		end, ok = r.walk(z, n, eps, r.most)
 		if !ok {
+			if n == 0 {
+				r.split++
+			}
 			continue
 		}
 		for m := n - 1; m >= 0; m-- {
@@ -89,6 +92,7 @@ func TestHalvingIsTheRecursion(t *testing.T) {
 		programs := make(map[bool]func([]*tensor.Array) step)
 		for _, abreast := range []bool{false, true} {
 			k := kernels.Halving{NUTS: kernels.NUTS{MaxTreeDepth: maxDepth, Abreast: abreast}, MaxEnergyChange: c.most, MaxHalvings: 4}
+			k.Record = true
 			p := stepper(t, k, c.d, in)
 			programs[abreast] = func(in []*tensor.Array) step { return take(t, p, in) }
 		}
@@ -106,8 +110,14 @@ func TestHalvingIsTheRecursion(t *testing.T) {
 				skipped++
 				continue
 			}
-			requireSame(t, trial, programs[false](in), want)
-			requireSame(t, trial, programs[true](in), want)
+			for _, program := range programs {
+				got := program(in)
+				requireSame(t, trial, got, want)
+				halved, abandoned, stepError := int(got.own[0]), int(got.own[1]), got.own[2]
+				if halved != r.split || abandoned != r.irreversible || (stepError <= c.most) != (r.split == 0) {
+					t.Errorf("%s, trial %d: statistics %v, want %d halved steps, %d abandoned", name, trial, got.own, r.split, r.irreversible)
+				}
+			}
 			refined, irreversible = refined+r.refined, irreversible+r.irreversible
 			if want.diverging {
 				diverged++

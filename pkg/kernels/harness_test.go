@@ -146,6 +146,7 @@ type step struct {
 	logDensity, energy, accept, size float64
 	diverging                        bool
 	depth, steps                     int
+	own                              []float64 // Info.Own
 }
 
 // stepper traces whole steps of a kernel from a position: (seed, chain, draw, position, step size, factor) → draw and Info.
@@ -170,7 +171,8 @@ func stepper[S kernels.Located](t testing.TB, k kernels.Kernel[kernels.Params, S
 			depth = info.Steps
 		}
 		at := s.Current()
-		return []tensor.Value{at.Position, at.Gradient, at.LogDensity, info.Energy, info.AcceptanceRate, info.StepSize, info.Diverging, depth, info.Steps}
+		common := []tensor.Value{at.Position, at.Gradient, at.LogDensity, info.Energy, info.AcceptanceRate, info.StepSize, info.Diverging, depth, info.Steps}
+		return append(common, info.Own...)
 	})
 	p, err := eval.Compile(f)
 	if err != nil {
@@ -189,7 +191,11 @@ func take(t testing.TB, p *eval.Program, in []*tensor.Array) step {
 		t.Fatal(err)
 	}
 	f := func(i int) float64 { return out[i].Float64s()[0] }
-	return step{out[0].Float64s(), out[1].Float64s(), f(2), f(3), f(4), f(5), f(6) == 1, int(f(7)), int(f(8))}
+	var own []float64
+	for i := 9; i < len(out); i++ {
+		own = append(own, f(i))
+	}
+	return step{out[0].Float64s(), out[1].Float64s(), f(2), f(3), f(4), f(5), f(6) == 1, int(f(7)), int(f(8)), own}
 }
 
 // near reports that a and b agree to a relative (or, below 1, absolute) tolerance.

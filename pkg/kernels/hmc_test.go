@@ -79,7 +79,7 @@ func plainHMC(h kernels.HMC, r *recursive, q, p []float64) step {
 	if rng.Float53(words[0], words[1]) < accept {
 		end = z
 	}
-	return step{end.q, end.g, end.lp, end.energy, accept, eps, !(z.energy-start.energy <= 1000), 0, taken}
+	return step{end.q, end.g, end.lp, end.energy, accept, eps, !(z.energy-start.energy <= 1000), 0, taken, nil}
 }
 
 // TestDenseMetricIsALinearMap: with the factor F, a kernel moves on f from F·z as it moves on f(F·) with the unit metric from z.

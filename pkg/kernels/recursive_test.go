@@ -31,6 +31,7 @@ type recursive struct {
 	most                             float64
 	halvings                         int
 	gradients, refined, irreversible int
+	split                            int // whole steps that would not do
 }
 
 // node is a leaf of the trajectory.
@@ -180,7 +181,7 @@ func (r *recursive) sample(q, p []float64) step {
 	if r.most > 0 {
 		steps = r.gradients
 	}
-	return step{draw.q, draw.g, draw.lp, draw.energy, r.accept / float64(max(1, r.leaves)), math.Abs(eps), r.diverging, depth, steps}
+	return step{draw.q, draw.g, draw.lp, draw.energy, r.accept / float64(max(1, r.leaves)), math.Abs(eps), r.diverging, depth, steps, nil}
 }
 
 // momentum returns the whitened momentum of a step.

@@ -47,6 +47,10 @@ var Statistics = []Statistic{
 	{"block_accepted", Bool, Unseen},   // another block of the subsample was
 	{"log_weight", F64, Unseen},        // of importance, which all rows give a draw; NaN where they were not asked
 
+	{"halved_steps", I32, Unseen},   // leapfrog steps of the trajectory that had to be split into shorter ones
+	{"abandoned", Bool, Unseen},     // the trajectory ended before its U-turn, because a halved step was not reversible
+	{"max_step_error", F64, Unseen}, // the largest absolute change of energy over one leapfrog step, before any halving
+
 	{"loss", F64, Unseen},          // of a fit: in warmup the mean of a round of steps, then the negative log weight of a draw of the guide
 	{"fit_steps", I32, Unseen},     // that its optimiser has made
 	{"skipped_steps", I32, Unseen}, // those of them whose loss or gradient was not finite

@@ -49,12 +49,14 @@ func Advice(s *results.Summary) []string {
 			first = "the divergences"
 		case cut != "":
 			first = "the trajectories"
+		case neck(s) != "":
+			first = "the narrow region"
 		}
 		mixed, far := mixing(s, first), lost(s)
 		if far != "" { // the others may be well
 			cut, mixed = "", far
 		}
-		all = append(all, apart, rejections(s), cut, single(s), misfit(s), approximate(s), ladder(s), lagged(s), mixed)
+		all = append(all, apart, neck(s), rejections(s), cut, single(s), misfit(s), approximate(s), ladder(s), lagged(s), mixed)
 		if apart == "" && mixed == "" {
 			all = append(all, energy(s))
 		}

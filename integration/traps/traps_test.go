@@ -1,0 +1,148 @@
+package main
+
+import (
+	"encoding/json"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"gonum.org/v1/gonum/stat/distuv"
+
+	"github.com/drey-sampler/drey/internal/cli/report"
+	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/results"
+)
+
+// TestQuickTraps is the quick part of make traps. Without the warning about necks both traps fail it.
+func TestQuickTraps(t *testing.T) {
+	var out strings.Builder
+	pattern := "^(hidden-neck|normal-gamma|eight_schools|centred-strong-data|normal-sample-6|exponential|gumbel)$"
+	if err := run(t.Context(), []string{"-models", pattern, "-seeds", "12"}, &out); err != nil {
+		t.Errorf("%v\n%s", err, &out)
+	}
+}
+
+func TestEnoughTargets(t *testing.T) {
+	targets, err := allTargets()
+	traps := len(slices.DeleteFunc(slices.Clone(targets), func(x target) bool { return x.kind == healthy }))
+	if err != nil || len(targets) < 60 || 3*traps < len(targets) {
+		t.Errorf("%d targets, %d traps, %v", len(targets), traps, err)
+	}
+}
+
+// TestQuadrature compares quantiles with gonum's closed forms, for a heavy tail and for mass near zero.
+func TestQuadrature(t *testing.T) {
+	for name, c := range map[string]struct {
+		marginal marginal
+		cdf      func(float64) float64
+	}{
+		"cauchy": {marginal{logDensity: func(x float64) float64 { return logStudent(x, 1) }}, distuv.StudentsT{Sigma: 1, Nu: 1}.CDF},
+		"gamma":  {marginal{logDensity: gamma(0.05, 2).logDensity, positive: true}, distuv.Gamma{Alpha: 0.05, Beta: 2}.CDF},
+	} {
+		for i, q := range c.marginal.quantiles(probabilities) {
+			if got := c.cdf(q); math.Abs(got-probabilities[i]) > 1e-6 {
+				t.Errorf("%s: the quantile at %v has probability %v", name, probabilities[i], got)
+			}
+		}
+	}
+}
+
+// TestCheck: the requirements can fail, and chance alone does not fail them.
+func TestCheck(t *testing.T) {
+	silent := func(n int) tally { return tally{right: 20 - n, wrongSilent: n} }
+	for _, c := range []struct {
+		row   row
+		fails bool
+	}{
+		{row{target{kind: neck}, silent(7), silent(0)}, true},
+		{row{target{kind: neck}, silent(3), silent(1)}, false},
+		{row{target{kind: neck}, silent(0), silent(20)}, false},
+		{row{target{kind: healthy}, tally{right: 20, warned: 2}, silent(0)}, true},
+		{row{target{kind: healthy}, tally{right: 20, warned: 1}, silent(0)}, false},
+	} {
+		if err := check([]row{c.row}); (err != nil) != c.fails {
+			t.Errorf("%v against %v: %v", c.row.byDefault, c.row.conservative, err)
+		}
+	}
+}
+
+// sampled returns a whole run of a target, with a coordinator and files, as drey run makes it.
+func sampled(t *testing.T, x target, cfg plan.Config) (results.Draws, *results.Summary) {
+	t.Helper()
+	m, err := x.model()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg.Dir = t.TempDir()
+	r, err := local.Run(t.Context(), cfg, plan.Model{Model: m}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = r.Draws.Close() })
+	s, err := results.Summarise(r.Draws, 0.9)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r.Draws, s
+}
+
+// TestHiddenNeck: a run with good R-hat and no divergence misses the neck, and says where, in words and in JSON. The
+// harness sees the same warnings.
+func TestHiddenNeck(t *testing.T) {
+	x, seed, cfg := necks()[0], uint64(10), plan.DefaultConfig()
+	cfg.Seed = &seed
+	d, s := sampled(t, x, cfg)
+	v, err := judge(d, x.truths())
+	if err != nil || !v.wrong || s.Divergences > 0 || len(v.warnings) != 1 || !strings.Contains(v.warnings[0], "with tau below") {
+		t.Fatalf("%+v, %d divergences, %v", v, s.Divergences, err)
+	}
+	var object struct {
+		Halving struct {
+			Transitions, Steps, Abandoned int
+			Neck                          struct {
+				Parameter, Side string
+				From, Limit     float64
+			}
+		}
+	}
+	text, err := json.Marshal(s)
+	if err == nil {
+		err = json.Unmarshal(text, &object)
+	}
+	h := object.Halving
+	if n := h.Neck; err != nil || n.Parameter != "tau" || n.Side != "low" || !(0 < n.Limit && n.Limit < n.From && n.From < 1) ||
+		!(0 < h.Abandoned && h.Abandoned <= h.Transitions && h.Transitions <= h.Steps) {
+		t.Errorf("as JSON %+v, %v", h, err)
+	}
+	m, err := x.model()
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = local.RunSeeds(t.Context(), plan.DefaultConfig(), plan.Model{Model: m}, []uint64{seed}, func(d results.Draws) error {
+		again, err := judge(d, nil)
+		if !slices.Equal(again.warnings, v.warnings) {
+			t.Errorf("the harness sees %q, a run %q", again.warnings, v.warnings)
+		}
+		return err
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+// TestFewDraws: runs too short to have tails have a record of halving and no neck; runs without halving have no record.
+func TestFewDraws(t *testing.T) {
+	seed, cfg := uint64(1), plan.DefaultConfig()
+	cfg.Seed, cfg.Chains = &seed, 1
+	for _, cfg.Draws = range []int{1, 2} {
+		if _, s := sampled(t, necks()[0], cfg); s.Halving == nil || s.Halving.Warns() {
+			t.Errorf("%d draws: %+v, %q", cfg.Draws, s.Halving, report.Advice(s))
+		}
+	}
+	cfg.HalveSteps = plan.No
+	if _, s := sampled(t, necks()[0], cfg); s.Halving != nil {
+		t.Errorf("without halving: %+v", s.Halving)
+	}
+}

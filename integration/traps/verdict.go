@@ -1,0 +1,118 @@
+package main
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/integration/exact"
+	"github.com/drey-sampler/drey/integration/internal/sampling"
+	"github.com/drey-sampler/drey/internal/cli/report"
+	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// truth is the exact mean of a quantity.
+type truth struct {
+	exact.Truth
+	probability bool // the quantity is an indicator
+}
+
+// probabilities are those of the quantiles that quadrature provides. The outer ones are where a missed neck shows.
+var probabilities = []float64{0.01, 0.025, 0.05, 0.25, 0.5, 0.75, 0.95, 0.975, 0.99}
+
+// quantileTruths returns, for each quantile of a site's first element, the probability of lying below it.
+func quantileTruths(site string, quantiles []float64) (out []truth) {
+	for i, q := range quantiles {
+		below := sampling.Quantity{Name: fmt.Sprintf("%s < %.4g", site, q), Site: site, Of: func(x float64) float64 {
+			if x < q {
+				return 1
+			}
+			return 0
+		}}
+		out = append(out, truth{exact.Truth{Quantity: below, Mean: probabilities[i]}, true})
+	}
+	return out
+}
+
+// figuresUsed is how many elements of a case of package exact are checked: each costs several ESS estimates a run.
+const figuresUsed = 3
+
+// figureTruths returns the quantiles of a case's first elements, or their means and variances where it has none.
+func figureTruths(c exact.Case) (out []truth) {
+	for _, f := range c.Figures[:min(figuresUsed, len(c.Figures))] {
+		if len(f.Quantiles) > 0 {
+			f.Mean, f.SD = nil, nil
+		}
+		for _, t := range (exact.Case{Figures: []exact.Figure{f}}).Truths() {
+			out = append(out, truth{t, len(f.Quantiles) > 0})
+		}
+	}
+	return out
+}
+
+// wrongFrom is the error, in Monte Carlo standard errors, from which a run is wrong. By chance one estimate in 16,000
+// is that far off, and a run has at most 15.
+const wrongFrom = 4.0
+
+// standardError returns how many Monte Carlo standard errors the draws of an element are from the truth.
+func (t truth) standardError(draws [][]float64) float64 {
+	values, n, mean := make([][]float64, len(draws)), float64(len(draws)*len(draws[0])), 0.0
+	for c, chain := range draws {
+		values[c] = slices.Clone(chain)
+		for i, x := range chain {
+			if t.Of != nil {
+				values[c][i] = t.Of(x)
+			}
+			mean += values[c][i]
+		}
+	}
+	mean /= n
+	if !t.probability {
+		return math.Abs(mean-t.Mean) / diag.MCSEMean(values)
+	}
+	// The likelihood ratio statistic of a binomial proportion, which unlike the Wald statistic holds for a region
+	// without any draw. The indicator of such a region has no ESS: the tail ESS stands in for it.
+	ess := diag.ESSTail(draws)
+	if own := diag.ESSMean(values); mean > 0 && mean < 1 && own < ess {
+		ess = own
+	}
+	term := func(got, want float64) float64 {
+		if got == 0 {
+			return 0
+		}
+		return got * math.Log(got/want)
+	}
+	return math.Sqrt(2 * ess * max(0, term(mean, t.Mean)+term(1-mean, 1-t.Mean)))
+}
+
+// verdict is the outcome of one run.
+type verdict struct {
+	wrong    bool
+	warnings []string
+}
+
+// judge compares a run with the truths, and collects the warnings that drey run prints below its summary.
+func judge(d results.Draws, truths []truth) (v verdict, err error) {
+	s, err := results.Brief(d, 0.9)
+	if err != nil {
+		return v, err
+	}
+	if err := report.Explain(s, d, func() report.Data { return report.Data{} }); err != nil {
+		return v, err
+	}
+	v.warnings = report.Advice(s)
+	for _, t := range truths {
+		site, err := d.Site(t.Site, store.Sampling)
+		if err != nil {
+			return v, err
+		}
+		draws, err := site.Element(t.Element)
+		if err != nil {
+			return v, err
+		}
+		v.wrong = v.wrong || !(t.standardError(draws) < wrongFrom)
+	}
+	return v, nil
+}

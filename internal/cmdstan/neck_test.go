@@ -1,0 +1,34 @@
+package cmdstan
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// hiddenNeck has 2 % of its mass at tau < 0.1, where chains seldom get and, with halved steps, seldom diverge.
+const hiddenNeck = `
+transformed data { vector[8] y = [1.27, 0.11, 0.28, -3.03, 3.9, 2.83, 0.43, 2.22]'; }
+parameters { real mu; real<lower=0> tau; vector[8] th; }
+model { mu ~ normal(0, 5); tau ~ gamma(0.05, 0.05); th ~ normal(mu, tau); y ~ normal(th, 1); }`
+
+// TestNeckReachesClients: a neck shows on the console, in divergent__ and in diagnose; a healthy model shows none.
+func TestNeckReachesClients(t *testing.T) {
+	for _, defaults := range []string{Stans, Dreys} {
+		for program, want := range map[string]bool{hiddenNeck: true, known: false} {
+			f := newFolder(t, defaults, program)
+			console := f.must("m", strings.Fields("data file=@data.json random seed=1 output file=@o.csv sample num_chains=4")...)
+			files := []string{"o_1.csv", "o_2.csv", "o_3.csv", "o_4.csv"}
+			divergent := false
+			for i, name := range files {
+				divergent = divergent || slices.Max(sampled{f.table(name)}.named("divergent__")[0]) > 0
+				files[i] = "@" + name
+			}
+			diagnosis := f.must("stan/bin/diagnose", files...)
+			if divergent != want || strings.Contains(console, "transitions with tau below") != want ||
+				strings.Contains(diagnosis, "They gather where tau is below") != want {
+				t.Errorf("defaults of %s, want a warning: %v; divergent__: %v\n%s\n%s", defaults, want, divergent, console, diagnosis)
+			}
+		}
+	}
+}

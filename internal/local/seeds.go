@@ -1,0 +1,39 @@
+package local
+
+import (
+	"context"
+	"errors"
+
+	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/results"
+)
+
+// RunSeeds samples a model once for each seed, in memory and on the calling thread, and hands each run's draws to use.
+// The model is traced and compiled once. The draws are those of Run with the same seed, for kernels whose plan does not
+// depend on the seed and that keep all rows in their program, such as nuts.
+func RunSeeds(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64, use func(results.Draws) error) (err error) {
+	p, err := plan.New(cfg, m)
+	if err != nil {
+		return err
+	}
+	run, err := p.Outline()
+	if err != nil {
+		return err
+	}
+	compiled, err := share(p).program()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, compiled.Close()) }()
+	for _, run.Seed = range seeds {
+		program := compiled.Seeded(run.Seed)
+		d, err := sample(ctx, plan.Member{Plan: p, Outlined: run}, program, p.Starts)
+		if err == nil {
+			err = errors.Join(use(d), d.Close())
+		}
+		if err = errors.Join(err, program.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,246 @@
+package results
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Halving sums up the step halving of NUTS after warmup. Halving removes most divergences but not the bias that they
+// stand for: a chain still may never enter the neck of a funnel. So its record replaces them as the diagnostic.
+type Halving struct {
+	Transitions int `json:"transitions"` // with at least one halved step
+	Steps       int `json:"steps"`       // leapfrog steps that were halved
+	Abandoned   int `json:"abandoned"`   // trajectories that ended early, because a halved step was not reversible
+	// Averted counts the transitions that did not diverge, but would have in a single step without halving.
+	Averted int   `json:"averted_divergences"`
+	Neck    *Neck `json:"neck"` // nil where none is found
+
+	draws int        // of all chains
+	marks []drawSpot // the transitions that Averted counts
+}
+
+// Neck is a tail of a parameter where the chains stop because the posterior gets too narrow, and not because it ends.
+type Neck struct {
+	Parameter string      `json:"parameter"` // flat name
+	Label     string      `json:"-"`
+	Side      string      `json:"side"`  // "low" or "high"
+	From      store.Float `json:"from"`  // the tail begins here
+	Limit     store.Float `json:"limit"` // no draw lies beyond
+	// Share is the part of the transitions into and out of the tail's draws that had a halved step.
+	Share store.Float `json:"share_halved"`
+	// Scale says that the parameter is positive and that the tail lies towards zero.
+	Scale bool `json:"-"`
+
+	score float64
+	marks []drawSpot // the halved transitions that Share counts
+}
+
+// drawSpot names a draw, or the transition that ended in it.
+type drawSpot struct{ chain, draw int }
+
+// The rule for a neck is empirical: ADR 0035 has its reasons, and make traps its error rates.
+const (
+	// A tail is the most extreme 0.5 % of the draws, and at least 10.
+	tailPart, fewestInTail = 200, 10
+	// A tail's score is the share of its transitions that were halved, plus densityWeight for each unit by which its
+	// mean log density exceeds that of all draws. In an ordinary tail the density falls; in a neck it rises.
+	densityWeight = 0.04
+	neckScore     = 0.64
+	// scaleBonus is added where a positive parameter tends to zero. The likelihood of a scale levels off there, so
+	// that any amount of mass may lie beyond.
+	scaleBonus = 0.43
+	leastShare = 0.1
+	// neckChance bounds the probability that so many halved transitions meet in any one tail by accident.
+	neckChance = 0.01
+
+	divergentError = 1000.0 // the energy error that Stan calls a divergence
+	// Averted divergences are a warning from 5 in 4,000 draws on. Healthy targets of make traps have up to 3.
+	avertedPart, fewestAverted = 800, 5
+)
+
+// Warns reports whether the chains may have missed a part of the posterior.
+func (h *Halving) Warns() bool {
+	return h != nil && (h.Neck != nil || h.Averted >= max(fewestAverted, h.draws/avertedPart))
+}
+
+// Symptom says what Warns is about, in a clause without a capital or a full stop.
+func (h *Halving) Symptom() string {
+	n := h.Neck
+	if n == nil {
+		return fmt.Sprintf("%d transitions would have diverged without step halving", h.Averted)
+	}
+	side := "below"
+	if n.Side == "high" {
+		side = "above"
+	}
+	return fmt.Sprintf("%.0f %% of the transitions with %s %s %.3g needed halved steps (%.1f %% of all did), and no draw is %[3]s %.3[6]g",
+		100*float64(n.Share), n.Label, side, float64(n.From), 100*float64(h.Transitions)/float64(h.draws), float64(n.Limit))
+}
+
+// Marked returns the draws of a chain whose transitions are the reason for the warning, ascending; none without one.
+func (h *Halving) Marked(chain int) (draws []int) {
+	if !h.Warns() {
+		return nil
+	}
+	spots := h.marks
+	if h.Neck != nil {
+		spots = slices.Concat(spots, h.Neck.marks)
+	}
+	for _, s := range spots {
+		if s.chain == chain {
+			draws = append(draws, s.draw)
+		}
+	}
+	slices.Sort(draws)
+	return slices.Compact(draws)
+}
+
+// HalvingOf reads a run's record of step halving and looks for a neck. It returns nil for a run without that record.
+func HalvingOf(d Draws) (*Halving, error) {
+	if !slices.ContainsFunc(d.Run().Schema.Stats, func(s store.Site) bool { return s.Name == "halved_steps" }) {
+		return nil, nil
+	}
+	var failed error
+	stat := func(name string) (x [][]float64) {
+		a, err := d.Stat(name, store.Sampling)
+		if err == nil {
+			x, err = a.Element(0)
+		}
+		failed = errors.Join(failed, err)
+		return x
+	}
+	halved, abandoned, stepError, diverging := stat("halved_steps"), stat("abandoned"), stat("max_step_error"), stat("diverging")
+	search := neckSearch{halved: halved, density: stat("lp")}
+	if failed != nil {
+		return nil, failed
+	}
+	h := &Halving{Transitions: reaching(halved, 1), Steps: int(total(halved)), Abandoned: reaching(abandoned, 1)}
+	for c, chain := range stepError {
+		for i, x := range chain {
+			if !(x <= divergentError) && diverging[c][i] == 0 {
+				h.marks = append(h.marks, drawSpot{c, i})
+			}
+			search.meanDensity += search.density[c][i]
+		}
+		h.draws += len(chain)
+	}
+	h.Averted, search.size = len(h.marks), max(fewestInTail, h.draws/tailPart)
+	if h.draws < 10*search.size || float64(h.Transitions) < leastShare*float64(search.size) {
+		return h, nil // there are no tails, or no tail can reach leastShare: the parameters need not be read
+	}
+	search.meanDensity, search.rate = search.meanDensity/float64(h.draws), float64(h.Transitions)/float64(h.draws)
+	var err error
+	h.Neck, err = search.run(d, h.draws)
+	return h, err
+}
+
+// neckSearch compares the tails of the parameters with the record of step halving.
+type neckSearch struct {
+	halved, density   [][]float64 // chain, draw
+	rate, meanDensity float64     // of all draws
+	size              int         // draws in a tail
+	tails             int         // that are looked at
+}
+
+// run returns the tail with the highest score among those that are necks, or nil.
+func (s neckSearch) run(d Draws, draws int) (best *Neck, err error) {
+	var elements []store.Element
+	var names, labels []string
+	for _, site := range d.Run().Schema.Sites {
+		if site.Kind == store.Latent {
+			names, labels = append(names, store.FlatNames(site)...), append(labels, store.Labels(site)...)
+			for k := range site.Size() {
+				elements = append(elements, store.Element{Site: site.Name, Index: k})
+			}
+		}
+	}
+	s.tails = 2 * len(elements)
+	together := max(1, heldBytes/(8*draws))
+	for first := 0; first < len(elements); first += together {
+		some, err := d.Elements(context.Background(), store.Sampling, len(s.halved[0]), elements[first:min(first+together, len(elements))])
+		if err != nil {
+			return nil, err
+		}
+		for i, x := range some {
+			for _, sign := range []float64{1, -1} {
+				if n := s.tail(x, sign); n != nil && (best == nil || n.score > best.score) {
+					best, n.Parameter, n.Label = n, names[first+i], labels[first+i]
+				}
+			}
+		}
+	}
+	return best, nil
+}
+
+// tail returns the lower (sign 1) or upper (sign -1) tail of a parameter if it is a neck, or nil.
+func (s neckSearch) tail(draws [][]float64, sign float64) *Neck {
+	spots := smallest(draws, sign, s.size)
+	if len(spots) < s.size {
+		return nil
+	}
+	at := func(i int) float64 { return draws[spots[i].chain][spots[i].draw] }
+	n := &Neck{Side: "low", From: store.Float(at(s.size - 1)), Limit: store.Float(at(0))}
+	excess := -s.meanDensity
+	for _, spot := range spots {
+		excess += s.density[spot.chain][spot.draw] / float64(s.size)
+		for i := spot.draw; i <= spot.draw+1 && i < len(s.halved[spot.chain]); i++ {
+			if s.halved[spot.chain][i] > 0 {
+				n.marks = append(n.marks, drawSpot{spot.chain, i})
+			}
+		}
+	}
+	share := float64(len(n.marks)) / float64(2*s.size)
+	if share < leastShare || !s.unlikely(share) {
+		return nil
+	}
+	n.Share, n.score = store.Float(share), share+densityWeight*excess
+	if sign < 0 {
+		n.Side = "high"
+	} else if at(0) >= 0 && 2*reaching(draws, 2*at(0)) > len(draws)*len(draws[0]) { // it gets below half its median
+		n.Scale, n.score = true, n.score+scaleBonus
+	}
+	if !(n.score >= neckScore) {
+		return nil
+	}
+	return n
+}
+
+// unlikely reports whether a tail has more halved transitions than any of the tails would by accident: the Chernoff
+// bound of the binomial distribution, with Bonferroni's correction.
+func (s neckSearch) unlikely(share float64) bool {
+	divergence := share * math.Log(share/s.rate)
+	if share < 1 {
+		divergence += (1 - share) * math.Log((1-share)/(1-s.rate))
+	}
+	return share > s.rate && float64(2*s.size)*divergence >= math.Log(float64(s.tails)/neckChance)
+}
+
+// smallest returns where the n smallest values of sign·draws are, ascending, without NaN. It takes linear time for
+// small n: only values below the n-th smallest so far are ever sorted.
+func smallest(draws [][]float64, sign float64, n int) []drawSpot {
+	spots, bound := make([]drawSpot, 0, 2*n), math.Inf(1)
+	value := func(s drawSpot) float64 { return sign * draws[s.chain][s.draw] }
+	prune := func() {
+		slices.SortStableFunc(spots, func(a, b drawSpot) int { return cmp.Compare(value(a), value(b)) })
+		spots = spots[:min(n, len(spots))]
+	}
+	for c, chain := range draws {
+		for i, x := range chain {
+			if !(sign*x < bound) {
+				continue
+			}
+			if spots = append(spots, drawSpot{c, i}); len(spots) == 2*n {
+				prune()
+				bound = value(spots[n-1])
+			}
+		}
+	}
+	prune()
+	return spots
+}
