@@ -86,7 +86,8 @@ func (p *Posterior) site(name string, phase store.Phase) Array {
 }
 
 // SampleStats returns a statistic of the sampler for each draw, by ArviZ's name: lp, energy, diverging, acceptance_rate,
-// step_size, tree_depth or n_steps. It panics if there is no such statistic.
+// step_size, tree_depth or n_steps; with step halving also halved_steps, abandoned or max_step_error.
+// It panics if there is no such statistic.
 func (p *Posterior) SampleStats(name string) Array {
 	a, err := p.draws.Stat(name, store.Sampling)
 	if err != nil {
