@@ -229,8 +229,8 @@ func (c *Cluster) Standing(ctx context.Context, run transport.RunID) (*Standing,
 	}
 	f.history.Take(s, int(m.Chains))
 	c.remember(run, m, f)
-	s, advice := c.advise(run, f, s, int(m.Chains))
-	return &Standing{Status: s, Chains: int(m.Chains), Width: int(m.Width), Part: part(s), Orders: ordersFor(s.State), Age: time.Since(at), History: &f.history, Rule: m.Stop, Events: c.log.of(run), Advice: advice}, nil
+	s, history, advice := c.advise(run, f, s, int(m.Chains))
+	return &Standing{Status: s, Chains: int(m.Chains), Width: int(m.Width), Part: part(s), Orders: ordersFor(s.State), Age: time.Since(at), History: history, Rule: m.Stop, Events: c.log.of(run), Advice: advice}, nil
 }
 
 // part returns which part of its warmup a run has done, or once that has ended of its draws.
@@ -274,21 +274,21 @@ func (c *Cluster) remember(run transport.RunID, m *transport.Manifest, f *follow
 	})
 }
 
-// advise returns what the summary of a run says of it, or will say; once it has ended and is judged, with the parameters of its summary.
-func (c *Cluster) advise(run transport.RunID, f *followed, s *transport.RunStatus, chains int) (*transport.RunStatus, []string) {
+// advise returns what the summary of a run says of it, or will say; once it has ended and is judged, with the diagnostics of its summary.
+func (c *Cluster) advise(run transport.RunID, f *followed, s *transport.RunStatus, chains int) (*transport.RunStatus, *History, []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.run == nil {
 		f.run, _ = store.ReadRun(c.path(run)) // it comes with the first draws
 	}
 	if f.run == nil {
-		return s, nil
+		return s, &f.history, nil
 	}
 	key := fmt.Sprint(s.State, s.Committed)
 	if s.State.Ended() && f.ended != key {
 		f.ended, f.judged = key, nil
 		c.work.Go(func() {
-			v, err := judge(c.life, c.path(run), new(History))
+			v, err := judge(c.life, c.path(run), &f.history)
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			if f.judged = v; err != nil { // it may not be all here yet
@@ -297,11 +297,9 @@ func (c *Cluster) advise(run transport.RunID, f *followed, s *transport.RunStatu
 		})
 	}
 	if f.judged == nil || f.ended != key {
-		return s, adviceNow(f.run, s, chains)
+		return s, &f.history, adviceNow(f.run, s, chains)
 	}
-	out := *s
-	out.Parameters = f.judged.parameters
-	return &out, f.judged.advice
+	return f.judged.apply(s), f.judged.history, f.judged.advice
 }
 
 // Draws implements Source.

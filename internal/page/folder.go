@@ -291,8 +291,9 @@ func (f *Folder) stored(ctx context.Context, k *kept, id transport.RunID, name s
 		s = *k.figures
 		advice = adviceNow(at.Run, &s, chains)
 	}
+	history := &k.history
 	if k.judged != nil && at.State.Ended() {
-		s.Parameters, advice = k.judged.parameters, k.judged.advice
+		s.Parameters, history, advice = k.judged.parameters, k.judged.history, k.judged.advice
 	}
 	took := at.Run.Seconds
 	s.Run, s.Name, s.State, s.Committed, s.Target, s.SecondsLeft = id, name, at.State, at.Committed, at.Target, math.NaN()
@@ -304,7 +305,7 @@ func (f *Folder) stored(ctx context.Context, k *kept, id transport.RunID, name s
 	if _, ess := worst(&s); s.Sampling > 0 {
 		s.ESSRate = ess / s.Sampling
 	}
-	return &Standing{Status: &s, Chains: chains, Part: at.Progress, History: &k.history, Advice: advice}, nil
+	return &Standing{Status: &s, Chains: chains, Part: at.Progress, History: history, Advice: advice}, nil
 }
 
 // Draws implements Source.

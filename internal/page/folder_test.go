@@ -76,6 +76,7 @@ func TestFolder(t *testing.T) {
 	if c := viewOf(s).History; len(s.Status.Parameters) < 5 || len(c.Draws) < 5 || c.Draws[len(c.Draws)-1] != 2500 || c.Parameters[0].RHat[4] == c.Parameters[0].RHat[5] {
 		t.Errorf("%d parameters, history of %v draws", len(s.Status.Parameters), c.Draws)
 	}
+	agreesWithSummary(t, dir, viewOf(s))
 	if err := f.Order(t.Context(), id, Order{Do: Remove}); transport.KindOf(err) != transport.Invalid {
 		t.Errorf("an order: %v", err)
 	}

@@ -17,6 +17,17 @@ import (
 type verdict struct {
 	parameters []transport.ParameterStatus
 	advice     []string
+	history    *History // ends with the diagnostics of parameters
+}
+
+// apply returns a status with the summary's diagnostics in place of the live ones.
+func (v *verdict) apply(live *transport.RunStatus) *transport.RunStatus {
+	s := *live
+	s.Parameters = v.parameters
+	if _, ess := worst(&s); s.Sampling > 0 {
+		s.ESSRate = ess / s.Sampling
+	}
+	return &s
 }
 
 // Bounds of runs that are judged: of others the page has the figures that came about while they went on.
@@ -26,8 +37,9 @@ const (
 	retraced     = 20         // times
 )
 
-// judge returns the verdict on the run in a directory, nil where it is too large. Where it is small, history has how R-hat and effective sample sizes came about.
-func judge(ctx context.Context, dir string, history *History) (*verdict, error) {
+// judge returns the verdict on the run in a directory, nil where it is too large. Its history is recomputed from the draws of a small
+// run, and is else the live one.
+func judge(ctx context.Context, dir string, live *History) (*verdict, error) {
 	d, err := results.OpenOwn(dir)
 	if err != nil {
 		return nil, err
@@ -45,18 +57,23 @@ func judge(ctx context.Context, dir string, history *History) (*verdict, error) 
 	if err != nil {
 		return nil, err
 	}
-	out := &verdict{advice: report.Notes(s)}
+	out := &verdict{advice: report.Notes(s), history: new(History)}
 	for i := range s.Parameters {
 		if p := &s.Parameters[i]; !p.Fixed {
 			out.parameters = append(out.parameters, transport.ParameterStatus{
-				Name: p.Label, Mean: p.Mean, SD: p.SD, MCSE: p.MCSEMean, ESS: math.Min(p.ESSBulk, p.ESSTail), RHat: p.RHat, NestedRHat: math.NaN(),
+				Name: p.Label, Mean: p.Mean, SD: p.SD, MCSE: p.MCSEMean, ESS: p.ESSBulk, RHat: p.RHat, NestedRHat: math.NaN(),
 			})
 		}
 	}
 	out.parameters = ranked(out.parameters)
-	if draws*run.Settings.Chains <= mostRetraced {
-		err = out.retrace(ctx, d, history)
+	last := &transport.RunStatus{Parameters: out.parameters, NestedRHat: math.NaN(), Seconds: float64(run.Seconds.Total)}
+	out.history.points = []point{pointOf(last, float64(draws))}
+	before := live
+	if draws*run.Settings.Chains <= mostRetraced && s.Superchains == 0 { // many short chains have other estimators
+		before = new(History)
+		err = out.retrace(ctx, d, before)
 	}
+	out.history.Begin(before)
 	return out, err
 }
 
@@ -84,11 +101,10 @@ func (v *verdict) retrace(ctx context.Context, d results.Draws, history *History
 			for c := range part {
 				part[c] = draws[i][c][:end]
 			}
-			rhat, ess, err := diag.Convergence(ctx, part)
-			if err != nil {
+			if err := ctx.Err(); err != nil {
 				return err
 			}
-			s.Parameters = append(s.Parameters, transport.ParameterStatus{Name: p.Name, RHat: rhat, ESS: ess})
+			s.Parameters = append(s.Parameters, transport.ParameterStatus{Name: p.Name, RHat: diag.RHat(part), ESS: diag.ESSBulk(part)})
 		}
 		history.Take(s, chains)
 	}

@@ -186,10 +186,9 @@ func (s *Stream) Chain(chain int) StreamChain {
 // Streamed are the figures of a parameter. What can't be estimated yet is NaN.
 type Streamed struct {
 	Mean, SD float64
-	// ESS and MCSE of the mean are from the means of batches (Flegal & Jones 2010, "Batch means and spectral variance estimators in
-	// Markov chain Monte Carlo"): MCSE² is the variance of the batches' means about the mean of all over their number, and ESS =
-	// SD²/MCSE². With n batches the relative error of ESS is about √(2/n), n ≥ 100 where the blocks allow it; and it is too large
-	// by about τ/b, for batches of b draws and an integrated autocorrelation time τ. Chains that disagree make it small.
+	// ESS and MCSE of the mean estimate what ESSMean and MCSEMean return, from batch means and their autocorrelation, which
+	// includes the variance between chains: chains that never meet have an ESS of about their number. ESS = SD²/MCSE². With
+	// n independent batches its relative error is about √(2/n), and n ≥ 100 where the blocks allow it.
 	ESS, MCSE float64
 	// RHat is SplitGelmanRubin's value, the chains cut between batches: of an odd number of batches the middle one is left out.
 	RHat       float64
@@ -215,47 +214,15 @@ func (s *Stream) Parameter(i int) Streamed {
 	if draws == 1 {
 		variances = nil
 	}
+	variance := all.m2 / (all.count - 1)
 	out := Streamed{
-		Mean: all.mean, SD: math.Sqrt(all.m2 / (all.count - 1)), ESS: math.NaN(), MCSE: math.Sqrt(s.errorVariance(i)), RHat: s.splitRHat(i),
+		Mean: all.mean, SD: math.Sqrt(variance), ESS: math.NaN(), MCSE: math.Sqrt(s.errorVariance(i, variance, means)), RHat: s.splitRHat(i),
 		NestedRHat: NestedRHatOf(means, variances, s.superchains),
 	}
 	if ess := out.SD / out.MCSE; ess > 0 {
 		out.ESS = ess * ess
 	}
 	return out
-}
-
-// errorVariance returns the variance of the mean over all draws.
-func (s *Stream) errorVariance(i int) float64 {
-	scatter, length := s.scatter(i)
-	if scatter.count < fewestForChain {
-		return math.NaN()
-	}
-	return scatter.m2 / (scatter.count - 1) * length / (float64(s.Draws()) * float64(len(s.chains)))
-}
-
-// scatter returns the moments of the means of as long batches as leave batchesForESS of them, and their mean length in draws: blocks may
-// differ in theirs.
-func (s *Stream) scatter(i int) (scatter moments, length float64) {
-	n, halvings := s.blocks>>s.level, 0
-	for n/2 >= fewestForChain && n/2*len(s.chains) >= batchesForESS {
-		n, halvings = n/2, halvings+1
-	}
-	buffer := make([]moments, s.longest)
-	for c := range s.chains {
-		batches := buffer[:0]
-		for _, b := range s.full(c) {
-			batches = append(batches, b.moments(i))
-		}
-		for range halvings {
-			batches = pairs(batches, batches)
-		}
-		for _, b := range batches {
-			scatter = mergeMoments(scatter, moments{1, b.mean, 0})
-			length += b.count
-		}
-	}
-	return scatter, length / scatter.count
 }
 
 // splitRHat returns the split R-hat from the halves of the full batches of each chain.
