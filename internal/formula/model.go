@@ -161,6 +161,7 @@ func (b *builder) bound() *model.Bound {
 		}}
 		s.run(body)
 	}
+	out.Language = model.Formula
 	if b.omitted != "" {
 		out.Notes = []string{b.omitted}
 		out.Dropped = b.dropped

@@ -57,8 +57,8 @@ func StageOf(tell func(text string, took time.Duration), text func() string) (en
 func compiling(p *plan.Plan) string {
 	n := operations(p.Run.LogDensity.Body)
 	text := fmt.Sprintf("compiling %d operations", n)
-	if n >= longProgram {
-		text += "\na loop of the model is written out turn by turn: tensor.Scan has its body once"
+	if hint := p.Model.Language.LoopHint(); n >= longProgram && hint != "" {
+		text += "\n" + hint
 	}
 	return text
 }

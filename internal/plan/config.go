@@ -71,6 +71,8 @@ type Config struct {
 
 	lanes bool // workers on XLA are to run it, whatever Engine says
 	begun bool // the settings are those of a run that exists: none is chosen anew
+
+	like string // the ID of the run that Like was given
 }
 
 // Document is a JSON text and where it came from.

@@ -69,6 +69,7 @@ func (c Config) Like(m Model, e Earlier) (Config, error) {
 	if c.Init.Text, err = json.Marshal(own); err != nil {
 		return c, fmt.Errorf("its draws are no places to begin at: %w", err)
 	}
+	c.like = e.Run.ID
 	return c.withMetricOf(sites, positions)
 }
 

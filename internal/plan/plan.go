@@ -185,7 +185,13 @@ func (p *Plan) Describe() (store.Run, []store.Copy, error) {
 // Outline is Describe for a run that keeps no inputs.
 func (p *Plan) Outline() (store.Run, error) {
 	schema, err := schemaOf(p.Config, &p.Bundle.Manifest)
+	for i := range schema.Sites {
+		if site := &schema.Sites[i]; p.Model.NonCentred[site.Name] != "" {
+			site.Centred, site.NonCentred = true, p.Model.NonCentred[site.Name]
+		}
+	}
 	return store.Run{
+		Language: string(p.Model.Language), Like: p.Config.like,
 		Format: store.FormatVersion, Model: p.Model.Name, Program: p.Model.Program, Seed: *p.Config.Seed, Versions: version.Of(p.Engine),
 		Digest: p.Bundle.Digest, Settings: p.Config.recorded(p.Engine.Name(), string(p.Model.Precision()), p.Batch),
 		Schema: schema, State: store.Running, Created: p.Began.UTC().Format(time.RFC3339), SubsampleOf: p.subsampleOf(),

@@ -33,6 +33,7 @@ type manifest struct {
 	Unavailable map[string]string `json:"unavailable"`
 	SummedOut   []string          `json:"summed_out"`
 	Notes       []string          `json:"notes"`
+	Language    model.Language    `json:"language"`
 }
 
 type site struct {

@@ -35,6 +35,9 @@ func Parse(content []byte) (*model.Model, error) {
 		return nil, err
 	}
 	p := model.Imported{SummedOut: m.SummedOut, Notes: m.Notes}
+	if m.Language == model.NumPyro || m.Language == model.PyMC { // other exporters get the advice for any Python model
+		p.Language = m.Language
+	}
 	if p.Manifest, err = m.describe(); err != nil {
 		return nil, err
 	}

@@ -80,7 +80,10 @@ func (p *Program) bind(data model.Data) (*model.Bound, error) {
 	}
 	b.constants.Complete = true
 	fields, columns := b.columns()
-	return &model.Bound{Fields: fields, Data: columns, Notes: b.notes, Function: b.run, Anew: true, Complete: b.complete, Likelihood: b.likelihood()}, nil
+	return &model.Bound{
+		Fields: fields, Data: columns, Notes: b.notes, Function: b.run, Anew: true, Complete: b.complete, Likelihood: b.likelihood(),
+		Language: model.Stan, NonCentred: p.nonCentred(),
+	}, nil
 }
 
 // transform runs the block 'transformed data'.

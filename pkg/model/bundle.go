@@ -132,8 +132,8 @@ func (k *compiler) bundle(density *tensor.Func) (_ *Bundle, err error) {
 		}
 		*p.program = f
 	}
-	if n := len(b.LogDensity.Body.Nodes); n > manyOperations {
-		k.notes = append(k.notes, fmt.Sprintf("the log density has %d operations and takes long to compile, as where a Go loop has many steps: model.Scan has one step for all", n))
+	if n := len(b.LogDensity.Body.Nodes); n > manyOperations && k.m.Language.LoopHint() != "" {
+		k.notes = append(k.notes, fmt.Sprintf("the log density has %d operations and takes long to compile: %s", n, k.m.Language.LoopHint()))
 	}
 	if k.opts.Guide {
 		if b.Guide, err = k.guide(); err != nil {
@@ -302,7 +302,11 @@ func (k *compiler) describe(t *Trace, f *tensor.Func) (err error) {
 	}
 	k.nameGroups()
 	if len(k.m.Columns) > 0 && !slices.ContainsFunc(t.Sites, func(s *Site) bool { return s.Kind == Observed || s.Kind == FactorSite }) {
-		k.notes = append(k.notes, "the model observes nothing, so that its draws are those of the prior, whatever the data: Observe takes a column")
+		note := "the model observes nothing, so that its draws are those of the prior, whatever the data"
+		if k.m.Language == Go {
+			note += ": Observe takes a column"
+		}
+		k.notes = append(k.notes, note)
 	}
 	return nil
 }

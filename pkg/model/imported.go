@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -17,6 +18,7 @@ type Imported struct {
 	Given     []string // the columns that programs take whatever they hold: WithData replaces them
 	SummedOut []string // discrete sites that LogDensity sums over, which the manifest hasn't
 	Notes     []string // for Bundle.Notes
+	Language  Language // Python, unless one is given
 
 	LogDensity, Constrain *tensor.Func
 	Unconstrain           *tensor.Func // nil: starts can't be given
@@ -38,7 +40,7 @@ func Import(p Imported) (*Model, error) {
 		return nil, fmt.Errorf("model %s: precision %q, want f64 or f32", p.Manifest.Model, p.Manifest.Float)
 	}
 	p.Manifest.Columns = bundle.ColumnInfos(p.Columns)
-	m := &Model{Name: p.Manifest.Model, Float: float, Columns: p.Columns}
+	m := &Model{Name: p.Manifest.Model, Float: float, Columns: p.Columns, Language: cmp.Or(p.Language, Python)}
 	m.program = func([]tensor.Value, map[string]int) Program {
 		return func(*Context) { tensor.Fail("import", "handlers can't change a model that was imported as programs") }
 	}

@@ -21,6 +21,10 @@ type Bound struct {
 	Derive func(rows Data) (Data, error)
 	Priors func() []string // for Model.Priors
 	Terms  []string        // for Model.Terms
+
+	Language   Language          // for Model.Language
+	NonCentred map[string]string // for Model.NonCentred
+
 	// Events and References are for the fields of Model.
 	Events, References map[string]string
 
@@ -52,6 +56,7 @@ func (f Function) made(name string, float tensor.DType, data Data) (*Model, erro
 	m.derive, m.Priors, m.Terms = b.Derive, b.Priors, b.Terms
 	m.Events, m.References = b.Events, b.References
 	m.Dropped = b.Dropped
+	m.Language, m.NonCentred = b.Language, b.NonCentred
 	if b.Anew {
 		m.again = func(data Data) (*Model, error) { return f.made(name, float, data) }
 	}

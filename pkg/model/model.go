@@ -29,6 +29,10 @@ type Model struct {
 	// Dropped says which rows of its data such a model left out; nil for none.
 	Dropped *DroppedRows
 
+	Language Language
+	// NonCentred says how to non-centre each latent site that is centred, for languages whose sites have no distributions.
+	NonCentred map[string]string
+
 	data     dataset.Bound
 	derive   func(Data) (Data, error) // of Bound
 	replaced map[string]bool          // of WithRows: the run's columns, and numbers, that changed with the rows

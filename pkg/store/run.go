@@ -90,6 +90,10 @@ type Run struct {
 	DroppedRows *DroppedRows `json:"dropped_rows,omitempty"`
 	// PriorCheck is nil until the draws have been checked: see CurrentPriorCheck.
 	PriorCheck *PriorCheck `json:"prior_data_conflict,omitempty"`
+	// Language is what the model was written in; "" for Go, and in runs from before it was recorded.
+	Language string `json:"language,omitempty"`
+	// Like is the ID of the earlier run whose draws gave this one its starts and its metric.
+	Like string `json:"like,omitempty"`
 
 	changed bool // its file is not what was written
 }

@@ -53,6 +53,8 @@ type Site struct {
 	FromOne bool                `json:"from_one,omitempty"` // names of elements count from 1
 	// Centred says of a latent site that its distribution depends on others, and that another parametrisation would sample it apart from these.
 	Centred bool `json:"centred,omitempty"`
+	// NonCentred says how to write that parametrisation, where the model's text shows it: in Stan programs.
+	NonCentred string `json:"non_centred,omitempty"`
 }
 
 // Size returns the number of elements.

@@ -14,6 +14,9 @@ _GO = (
     (r"; (?:a field of the|those of a field of|for names its field has the) type model\.[^;,:.]*", ""),
     # Commands for a shell.
     (r"with drey run\b", "with drey.sample"),
+    (r"drey run --transport\b", "drey.sample(transport=…)"),
+    (r"--kernel '([^']*)'", r'kernel="\1"'),
+    (r"--(init|subsample) (prior\b|median\b|\S+=\d+)", r'\1="\2"'),
     (r"draw more \((?:drey )?extend \S+ --draws (\d+)\)", r"draw \1 more of each chain (a larger draws=)"),
     (r"reparametrise \(model\.LocScaleReparam\)", "write them as mu + sigma * z with a standard normal z (NumPyro's LocScaleReparam does so)"),
 )

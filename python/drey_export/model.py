@@ -83,6 +83,7 @@ def numpyro_model(
     export.unavailable.update({k: why for k, why in refused.items() if k in ("predictive", "prior")})
     manifest = {
         "model": name,
+        "language": "numpyro",
         "float": precision,
         "dimension": export.layout.dimension,
         **layout.apply_dims(sites, dims, coords),

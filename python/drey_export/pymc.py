@@ -46,6 +46,7 @@ def pymc_model(model, path="model.drey", *, name=None, precision="f64", shifts=N
     sites, dims = export.sites(outputs), {k: export.dims(k, x.shape) for k, x in observations.columns_of_pymc(model).items()}
     manifest = {
         "model": name,
+        "language": "pymc",
         "float": precision,
         "dimension": export.layout.dimension,
         **export.coords([*(s["dims"] for s in sites), *dims.values()]),

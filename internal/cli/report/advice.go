@@ -24,7 +24,7 @@ const (
 	minEBFMI    = 0.3  // Betancourt (2016), arXiv 1604.00695; Stan's threshold
 	namesShown  = 3
 
-	// From these parts of all draws on divergences, or trees of the largest depth, are a reason for chains not to mix; fewer of these are
+	// From these parts of all transitions on divergences, or trees of the largest depth, are a reason for chains not to mix; fewer of these are
 	// no matter.
 	manyDivergences = 0.001
 	manySaturated   = 0.01
@@ -42,10 +42,11 @@ func Advice(s *results.Summary) []string {
 	} else if s.Run.Schema.SampleStats && s.Cause != "" {
 		all = append(all, s.Cause, symptoms(s), single(s), timing(s))
 	} else if s.Run.Schema.SampleStats { // predictive draws are no chain
+		centred := apart(s) != "" // which the sentence on divergences then says
 		apart, cut := divergences(s), depth(s)
 		first := ""
 		switch {
-		case part(s, s.Divergences) >= manyDivergences:
+		case divergenceRate(s) >= manyDivergences || s.Divergences > 0 && centred:
 			first = "the divergences"
 		case cut != "":
 			first = "the trajectories"
@@ -55,6 +56,9 @@ func Advice(s *results.Summary) []string {
 		mixed, far := mixing(s, first), lost(s)
 		if far != "" { // the others may be well
 			cut, mixed = "", far
+		}
+		if fixed := unadapted(s); fixed != "" {
+			apart, cut, mixed = "", "", fixed
 		}
 		all = append(all, apart, neck(s), rejections(s), cut, single(s), misfit(s), approximate(s), ladder(s), lagged(s), mixed)
 		if apart == "" && mixed == "" {
@@ -69,6 +73,11 @@ func Advice(s *results.Summary) []string {
 // part returns which part of a run's draws so many are.
 func part[T int | int64](s *results.Summary, n T) float64 {
 	return float64(n) / math.Max(1, float64(s.Draws*s.Run.Settings.Chains))
+}
+
+// divergenceRate returns the share of transitions that diverged. Those that thinning drops are counted too.
+func divergenceRate(s *results.Summary) float64 {
+	return part(s, s.Divergences) / float64(max(1, s.Run.Settings.Thin))
 }
 
 // unknown says which sites have no summary, because they are NaN or infinite in some draws: a line a site, however many elements it has.
@@ -131,7 +140,7 @@ func divergences(s *results.Summary) string {
 	set := &s.Run.Settings
 	var do []string
 	switch most := 0.99; {
-	case set.Gibbs != "" && chain.Kernel(set.Kernel).Lacks("metric"): // the settings are not of the kernel that diverged
+	case set.Gibbs != "" && (chain.Kernel(set.Kernel).Lacks("metric") || set.Kernel == string(chain.Slice)): // the settings are not of the kernel that diverged
 		do = append(do, fmt.Sprintf("give the * to a kernel with gradients and run again with --target-accept %v", most))
 	case set.StepSize > 0: // which no target changes
 		do = append(do, fmt.Sprintf("run again with --step-size %.2g", set.StepSize/2))
@@ -142,9 +151,11 @@ func divergences(s *results.Summary) string {
 	}
 	if apart := apart(s); apart != "" && set.StepSize == 0 {
 		do = []string{apart} // smaller steps only come nearer to the neck of the funnel
-	} else if part(s, s.Divergences) >= atAWall && set.Kernel != "hmcecs" { // whose target is low
-		return fmt.Sprintf("%s diverged, so many as where the density ends or jumps, which no step size helps: give variables distributions that end there (HalfNormal, Truncated), or use --kernel slice.",
-			Count(s.Divergences, "transition"))
+	} else if divergenceRate(s) >= atAWall && set.StepSize > 0 {
+		do = append(do, "leave --step-size out")
+	} else if divergenceRate(s) >= atAWall && !longSteps(set) {
+		return fmt.Sprintf("%s diverged, so many as where the density ends or jumps, which no step size helps: %s, or use --kernel slice.",
+			Count(s.Divergences, "transition"), constrain(s))
 	} else if len(do) == 0 {
 		do = append(do, "give its parameters narrower priors")
 	}
@@ -154,6 +165,13 @@ func divergences(s *results.Summary) string {
 	}
 	return fmt.Sprintf("%s diverged%s: the density is too steep%s for the step size, and the draws may miss a part of it; %s.",
 		Count(s.Divergences, "transition"), where, there, strings.Join(do, ", or "))
+}
+
+// longSteps reports whether trajectories aim at so low an acceptance rate that many diverge on smooth densities too.
+func longSteps(set *store.Settings) bool {
+	const usual = 0.8 // Stan's default
+	kernel := chain.Kernel(set.Kernel)
+	return kernel == chain.HMCECS || (kernel == chain.NUTS || kernel == chain.HMC) && set.TargetAccept < usual
 }
 
 // latents returns how many elements of latent sites the summary has.
@@ -289,7 +307,7 @@ func energy(s *results.Summary) string {
 	if len(low) == 0 || few(s) {
 		return ""
 	}
-	do := cmp.Or(apart(s), heavy(s), "run with a longer --warmup")
+	do := cmp.Or(apart(s), heavy(s), "write parameters that share a scale non-centred, or run with a longer --warmup")
 	return fmt.Sprintf("E-BFMI is below %g in chain %s: the momentum can't reach the energies of the tails; %s.", minEBFMI, list(low), do)
 }
 

@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/results"
@@ -13,30 +12,16 @@ import (
 // others do: chains in the elements themselves converge at the rate V/(V+W), for the variance V that the data leave and W that the elements have, and those in the
 // other coordinates at W/(V+W) (Papaspiliopoulos, Roberts and Sköld 2007, Statistical Science 22, 59).
 func apart(s *results.Summary) string {
-	var names []string
-	formula := "mu + tau * z"
+	var sites []*store.Site
 	for i := range s.Run.Schema.Sites {
 		if site := &s.Run.Schema.Sites[i]; site.Centred && pulled(s, site) > 0.5 {
-			names = append(names, site.Name)
-			if len(site.Shape) > 1 {
-				formula = "mu + tau * z (of correlated effects mu + L @ z, with their Cholesky factor L)"
-			}
+			sites = append(sites, site)
 		}
 	}
-	if len(names) == 0 {
+	if len(sites) == 0 {
 		return ""
 	}
-	if slices.ContainsFunc(s.Run.Files, func(f store.Input) bool { return f.Name == store.ModelText+"formula" }) {
-		return "sample the groups non-centred: add \"; noncentred\" to the formula"
-	}
-	if fromPython(s) {
-		return fmt.Sprintf("write %s non-centred, with a standard normal z: %s", list(names), formula)
-	}
-	quoted := make([]string, len(names))
-	for i, name := range names {
-		quoted[i] = fmt.Sprintf("%q", name)
-	}
-	return fmt.Sprintf("sample %s non-centred: model.With(f, model.NonCentred(%s)) in the place of the model f", list(names), strings.Join(quoted, ", "))
+	return nonCentre(s, sites)
 }
 
 // pulled returns how far the elements of a site are drawn to their common mean, 0 to 1: V/(V+W), of the effect for which it is largest. In the posterior each has
@@ -85,7 +70,8 @@ func heavy(s *results.Summary) string {
 	if worst == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s has heavy tails (sd %.3g, and 90 %% of its draws from %.3g to %.3g): give it lighter ones, as of StudentT(4, …)", worst.Label, worst.SD, worst.QLow, worst.QHigh)
+	return fmt.Sprintf("%s has heavy tails (sd %.3g, and 90 %% of its draws from %.3g to %.3g): give it lighter ones, as of %s",
+		worst.Label, worst.SD, worst.QLow, worst.QHigh, priorOf(s, worst.Site, "StudentT", lightTails))
 }
 
 func variance(x []float64) (out float64) {
@@ -99,13 +85,16 @@ func variance(x []float64) (out float64) {
 	return out
 }
 
-// fromPython reports whether the model was written in Python, where the words of Go say nothing.
-func fromPython(s *results.Summary) bool {
-	return slices.ContainsFunc(s.Run.Files, func(f store.Input) bool { return f.Role == "program" })
-}
-
 // symptoms says what a cause that is known has led to.
 func symptoms(s *results.Summary) string {
+	if text := symptomList(s); text != "" {
+		return "That is why " + text + "."
+	}
+	return ""
+}
+
+// symptomList lists the diagnostics that a run fails.
+func symptomList(s *results.Summary) string {
 	var parts []string
 	if s.Divergences > 0 {
 		parts = append(parts, Count(s.Divergences, "transition")+" diverged")
@@ -118,8 +107,5 @@ func symptoms(s *results.Summary) string {
 	} else if names, _ := short(s); names != "" {
 		parts = append(parts, fmt.Sprintf("the effective sample size is below %g for %s", wanted(s), names))
 	}
-	if len(parts) == 0 {
-		return ""
-	}
-	return "That is why " + strings.Join(parts, ", ") + "."
+	return strings.Join(parts, ", ")
 }

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/drey-sampler/drey/internal/datafile"
 	"github.com/drey-sampler/drey/internal/loo"
 	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -21,11 +23,14 @@ type Data struct {
 // Explain finds what in the model and its data is behind a run that has gone badly, so that Advice says that in the place of more draws and smaller steps. data
 // is asked for where it is needed.
 func Explain(s *results.Summary, d results.Draws, data func() Data) error {
-	if !judged(s) || !troubled(s) && !slices.ContainsFunc(s.Parameters, oneSided) {
+	if !judged(s) || !troubled(s) && !slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return oneSided(p) && sampled(s, &p) }) {
 		return nil
 	}
 	given := data()
 	if s.Cause = decided(s, &given); s.Cause != "" || !troubled(s) {
+		return nil
+	}
+	if s.Tempered != nil { // jumps between modes correlate parameters that the data tell apart
 		return nil
 	}
 	ties, err := s.Ties(context.Background(), d)
@@ -47,7 +52,16 @@ func judged(s *results.Summary) bool {
 // oneSided reports whether a parameter is like half of a very wide prior, whose mean lies a fifth of a standard deviation from its median. Chains that halve their
 // steps sample that without any trouble.
 func oneSided(p results.Parameter) bool {
-	return p.Kind == store.Latent && p.SD > 10*runaway && math.Abs(p.Mean-p.Median) > p.SD/10
+	return p.SD > 10*runaway && math.Abs(p.Mean-p.Median) > p.SD/10
+}
+
+// sampled reports whether a parameter has a prior: it is latent, or it is a coefficient of a formula, which chains
+// sample as the rescaled NAME_base. A formula's intercept is extrapolated to 0 from where its prior is, and doesn't count.
+func sampled(s *results.Summary, p *results.Parameter) bool {
+	if p.Kind != store.Deterministic || languageOf(s) != model.Formula {
+		return p.Kind == store.Latent
+	}
+	return s.Run.Schema.Site(p.Site+"_base") != nil && !strings.HasSuffix(p.Site, "Intercept")
 }
 
 // troubled reports whether a run has gone so badly that a cause is worth to be looked for.
@@ -63,10 +77,10 @@ func tied(s *results.Summary, ties []results.Tie, x []predictor) string {
 	for i := range ties {
 		t := &ties[i]
 		if far := farFrom0(x, t); far != nil {
-			return fmt.Sprintf("%s is far from 0, from %s to %s, so that %s: subtract its mean%s.", far.name, far.text(far.low), far.text(far.high), names(t), centring(s))
+			return fmt.Sprintf("%s is far from 0, from %s to %s, so that %s: %s.", far.name, far.text(far.low), far.text(far.high), names(t), centre(s, far.name))
 		}
 		if level, effects := levelAndEffects(s, t); level != "" {
-			return fmt.Sprintf("The data know the sums of %s and %s, and not each (%s): leave %[1]s out, or have %[2]s sum to 0 (ZeroSumNormal).", level, effects, names(t))
+			return fmt.Sprintf("The data know the sums of %s and %s, and not each (%s): %s.", level, effects, names(t), identify(s, level, effects))
 		}
 	}
 	for _, d := range dependent(x) {
@@ -76,14 +90,6 @@ func tied(s *results.Summary, ties []results.Tie, x []predictor) string {
 	}
 	return fmt.Sprintf("The data hardly tell %s from %s: the two are correlated by %.4f. A column that is far from 0 does that (subtract its mean), and so do terms that say the same (leave one out).",
 		ties[0].A.Label, ties[0].B.Label, ties[0].Correlation)
-}
-
-// centring says how a column is centred, where the model is in Go.
-func centring(s *results.Summary) string {
-	if fromPython(s) {
-		return ""
-	}
-	return " (centre in the tag of its field)"
 }
 
 // levelAndEffects returns the names of two tied sites of which one is a number that all elements of the other are added to; "" where they are none.

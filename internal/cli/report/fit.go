@@ -50,8 +50,8 @@ func fitAdvice(s *results.Summary) []string {
 	}
 	all := []string{unknown(s), unsettled(s)}
 	if float64(f.Skipped) > manySkipped*float64(f.Steps) || f.Outside > manySkipped {
-		all = append(all, fmt.Sprintf("The density or its gradient was not finite in %d of %s and at %.0f %% of the draws: the guide reaches where the model can't be. Give each parameter a prior whose support is where it can be.",
-			f.Skipped, Count(f.Steps, "step"), 100*f.Outside))
+		all = append(all, fmt.Sprintf("The density or its gradient was not finite in %d of %s and at %.0f %% of the draws: the guide reaches where the model can't be. To keep it out, %s.",
+			f.Skipped, Count(f.Steps, "step"), 100*f.Outside, constrain(s)))
 	}
 	if s.Run.Settings.Chains > 1 && slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.RHat > maxRHat }) {
 		all = append(all, "The fits of the chains differ (r_hat): the posterior has several modes, or they need more --steps.")

@@ -90,7 +90,7 @@ func TestFollowed(t *testing.T) {
 		advice string
 		good   func(*model.Context, visits)
 	}{
-		{name: "correlated slopes", bad: slopes, advice: `model.With(f, model.NonCentred("ab"))`, good: model.With(slopes, model.NonCentred("ab"))},
+		{name: "correlated slopes", bad: slopes, advice: `sample ab non-centred: model.With(f, model.NonCentred("ab")) in the place of the model f`, good: model.With(slopes, model.NonCentred("ab"))},
 		{name: "a predictor that decides", bad: logistic(wide), advice: "year decides bought late, which is 0 up to 2009 and 1 from 2010 on", good: logistic(narrow)},
 		{name: "a shop where nobody buys", bad: byShop(wide), advice: "the data set no limit to a[C]", good: byShop(narrow)},
 		{name: "a level beside a level for each shop", bad: func(c *model.Context, d visits) {
@@ -105,7 +105,7 @@ func TestFollowed(t *testing.T) {
 		}},
 		{name: "a column far from 0", bad: func(c *model.Context, d visits) {
 			line(c, d, number(c, "a", dist.Normal(0, 1e6)).Add(number(c, "b", wide).Mul(d.Year)))
-		}, advice: "year is far from 0, from 2000 to 2019", good: func(c *model.Context, d visits) {
+		}, advice: "year is far from 0, from 2000 to 2019, so that a and b are correlated by -1.0000: subtract its mean (centre in the tag of its field)", good: func(c *model.Context, d visits) {
 			line(c, d, number(c, "a", dist.Normal(0, 1e6)).Add(number(c, "b", wide).Mul(d.Year.Sub(2009.5))))
 		}},
 		{name: "heavy tails", bad: func(c *model.Context, _ visits) { c.Plate("of", 6).Sample("x", dist.Cauchy(0, 1)) },

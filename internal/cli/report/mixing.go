@@ -10,7 +10,9 @@ import (
 
 	"github.com/drey-sampler/drey/internal/chain"
 	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -37,6 +39,9 @@ func mixing(s *results.Summary, first string) string {
 		if first != "" {
 			return text + "see to " + first + " first."
 		}
+		if do := apart(s); do != "" && slow(s, least) {
+			text += do + ", or "
+		}
 		return text + lengthen(s, more(s, least)) + "."
 	}
 	text := fmt.Sprintf("The chains have not mixed, R-hat is above %g for %s", maxRHat, unmixed)
@@ -49,7 +54,7 @@ func mixing(s *results.Summary, first string) string {
 	if do := cmp.Or(apart(s), heavy(s)); do != "" {
 		return text + ": " + do + "."
 	}
-	return text + fmt.Sprintf(": run longer (--warmup %d --draws %d).", 2*s.Run.Settings.Warmup, 2*s.Run.Settings.Draws)
+	return text + fmt.Sprintf(": run longer (--warmup %d --draws %d).", 2*s.Run.Settings.Warmup, 2*max(s.Run.Settings.Draws, s.Draws))
 }
 
 // lengthen says how to come to so many draws more of each chain. One chain is to be run again in any case.
@@ -57,7 +62,7 @@ func lengthen(s *results.Summary, more float64) string {
 	if s.Run.Settings.Chains == 1 {
 		return fmt.Sprintf("run longer, too (--draws %.0f)", float64(s.Draws)+more)
 	}
-	if fromPython(s) || s.Alone { // which can't go on with a run
+	if languageOf(s) != model.Go || s.Alone { // whose callers, such as Python, may have no way to extend a run
 		return fmt.Sprintf("draw more (--draws %.0f)", float64(s.Draws)+more)
 	}
 	return fmt.Sprintf("draw more (drey extend DIR --draws %.0f)", more)
@@ -163,6 +168,10 @@ func lost(s *results.Summary) string {
 	if s.Run.Settings.InitStrategy == start {
 		start = "median"
 	}
+	// Stan's priors can't be drawn from, so that both strategies are uniform. Program files have no median.
+	if l := languageOf(s); l == model.Stan || start == "median" && l != model.Go && l != model.Formula {
+		start = "FILE, with values near the other chains' draws"
+	}
 	which, is, are := chains(diag.Mode{Chains: l.Chains}), "is", "its draws are"
 	if len(l.Chains) > 1 {
 		is, are = "are", "their draws are"
@@ -216,6 +225,11 @@ func short(s *results.Summary) (names string, least float64) {
 		least = math.Min(least, low)
 		return true
 	}), least
+}
+
+// slow reports whether an effective sample size would fall short even with the default number of draws.
+func slow(s *results.Summary, ess float64) bool {
+	return ess/float64(s.Draws*s.Run.Settings.Chains) < essPerChain/float64(settings.Default().Draws)
 }
 
 // more returns how many draws of each chain an effective sample size lacks. It is itself an estimate: a fifth more.

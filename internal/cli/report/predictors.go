@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,9 +34,21 @@ func (x *predictor) text(i int) string {
 // mostPredictors bounds what is computed of each pair of columns.
 const mostPredictors = 100
 
+// generatedName matches the columns that drey makes of arrays which a Stan or Python model computes from its data.
+var generatedName = regexp.MustCompile(`^constant_\d+$`)
+
 // predictorsOf returns the columns of numbers that vary, those of a matrix one by one.
 func predictorsOf(d *Data) (out []predictor) {
+	// Columns with names of the user's come first, so that they are the ones that advice names.
+	var named, unnamed []int
 	for i := range d.Columns {
+		if generatedName.MatchString(d.Columns[i].Name) {
+			unnamed = append(unnamed, i)
+		} else {
+			named = append(named, i)
+		}
+	}
+	for at, i := range slices.Concat(named, unnamed) {
 		c := &d.Columns[i]
 		values, err := c.Float64s()
 		if err != nil || c.Err != nil || c.Groups != nil || len(c.Shape) == 0 || len(c.Shape) > 2 || observed(d, values) {
@@ -53,6 +66,9 @@ func predictorsOf(d *Data) (out []predictor) {
 			x := predictor{name: c.Name, done: done}
 			if width > 1 {
 				x.name, x.done = fmt.Sprintf("%s[%d]", c.Name, k), nil
+			}
+			if at >= len(named) {
+				x.name = "an unnamed predictor"
 			}
 			for row := k; row < len(values); row += width {
 				x.values = append(x.values, values[row])
@@ -175,7 +191,7 @@ const runaway = 3
 func decided(s *results.Summary, d *Data) string {
 	var widest *results.Parameter
 	for i := range s.Parameters {
-		if p := &s.Parameters[i]; p.Kind == store.Latent && (widest == nil || p.SD > widest.SD) {
+		if p := &s.Parameters[i]; (widest == nil || p.SD > widest.SD) && sampled(s, p) {
 			widest = p
 		}
 	}
@@ -188,12 +204,16 @@ func decided(s *results.Summary, d *Data) string {
 			return text
 		}
 		for _, x := range predictorsOf(d) {
+			widest := widest
+			if k := slices.IndexFunc(s.Parameters, func(p results.Parameter) bool { return p.Site == x.name }); k >= 0 {
+				widest = &s.Parameters[k] // a formula's coefficient has the name of its column
+			}
 			if len(x.values) != len(o.Values) || !(widest.SD*(x.values[x.high]-x.values[x.low]) > runaway) {
 				continue
 			}
 			if how := x.decides(o); how != "" {
-				return fmt.Sprintf("%s, so that the data set no limit to the effect of %s: %s is as far from 0 as its prior lets it be (%s). Give it a narrower one: Normal(0, 2.5) is wide for a standardised column.",
-					how, x.name, widest.Label, spreadOf(widest))
+				return fmt.Sprintf("%s, so that the data set no limit to the effect of %s: %s is as far from 0 as its prior lets it be (%s). Give it a narrower one: %s is wide for a standardised column.",
+					how, x.name, widest.Label, spreadOf(widest), priorOf(s, widest.Site, "Normal", weakPrior))
 			}
 		}
 	}
@@ -262,8 +282,8 @@ func decidedGroups(s *results.Summary, d *Data, o *loo.Observation) string {
 			}
 		}
 		if len(those) > 0 {
-			return fmt.Sprintf("In some groups %s is the same in all rows, so that the data set no limit to %s (%s): give %s a narrower prior, such as Normal(0, 2.5), or one around a mean that is a variable.",
-				o.Site.Name, elements(those), spreadOf(those[0]), those[0].Site)
+			return fmt.Sprintf("In some groups %s is the same in all rows, so that the data set no limit to %s (%s): give %s a narrower prior, such as %s, or one around a mean that is a variable.",
+				o.Site.Name, elements(those), spreadOf(those[0]), those[0].Site, priorOf(s, those[0].Site, "Normal", weakPrior))
 		}
 	}
 	return ""
