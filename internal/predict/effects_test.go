@@ -192,6 +192,23 @@ func TestLogLink(t *testing.T) {
 	}
 }
 
+// TestAveraged: the handler has the weighted mean of each block of rows.
+func TestAveraged(t *testing.T) {
+	f := newTable(48).fit(t, "y | weights(w) ~ x")
+	other, err := f.m.WithRows(model.Data{"x": []float64{0, 4, 1, 1}, "w": []float64{3, 1, 1, 1}}, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	drawn, err := predict.Posterior(context.Background(), f.draws, f.m, &predict.NewRows{Model: plan.Model{Model: other.With(model.Averaged(2))}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	intercept, slope := f.site("Intercept", 0), f.site("x", 0)
+	for block := range 2 {
+		f.equal("block", localtest.Elements(t, drawn, model.Expected+"y", block), func(d int) float64 { return intercept[d] + slope[d] })
+	}
+}
+
 // TestAllRows: with skewed exposures no subsample has the average of all rows, however many values a plot asks for.
 func TestAllRows(t *testing.T) {
 	data := newTable(3000)
