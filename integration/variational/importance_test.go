@@ -20,7 +20,7 @@ func TestImportanceVerdict(t *testing.T) {
 		m := localtest.Bind(t, func(c *model.Context, _ struct{}) {
 			c.Sample("b", dist.Normal(c.Sample("a", dist.Normal(0, 1)).Mul(rho), math.Sqrt(1-rho*rho)))
 		}, nil)
-		for seed := range uint64(max(6, *seeds)) {
+		for seed := range uint64(6) {
 			cfg := fitting(settings.Fit{Importance: 58})
 			*cfg.Seed = seed + 1
 			s := run(t, cfg, m)

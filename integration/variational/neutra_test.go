@@ -17,7 +17,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-var seeds = flag.Uint64("seeds", 0, "seeds of TestNeuTra, which then takes all posteriors, and of TestImportanceVerdict")
+var seeds = flag.Uint64("seeds", 0, "have TestNeuTra take all posteriors, with so many seeds from 1 on")
 
 // The data of schools and baseball are those of the examples.
 func schools(prior dist.Distribution) program {
