@@ -8,7 +8,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -18,6 +17,7 @@ type Group struct {
 	Name      string
 	Variables []Variable
 	Coords    map[string][]string // names of the elements of dimensions; others have numbers from 0
+	Renamed   []string            // says which variables and dimensions couldn't keep their names
 }
 
 // Variable is an array in row-major order.
@@ -33,49 +33,9 @@ type Variable struct {
 // The first dimensions of draws.
 var drawn = []string{"chain", "draw"}
 
-// Add adds an array that a site describes, whose first dimensions have names of their own. xarray wants dimensions that are called otherwise than an array, and of one
-// length: others are called after their array, as ArviZ does.
+// Add adds an array that a site describes, whose first dimensions have names of their own.
 func (g *Group) Add(site store.Site, first []string, shape []int, write func(io.Writer) error) {
-	v := Variable{Name: g.Free(site.Name), DType: site.DType, Shape: shape, Dims: slices.Clone(first), Write: write}
-	for i, n := range shape[len(first):] {
-		dim, names := "", []string(nil)
-		if i < len(site.Dims) {
-			dim, names = clean(site.Dims[i]), site.Coords[site.Dims[i]]
-		}
-		if dim == "" || slices.Contains(drawn, dim) || slices.Contains(v.Dims, dim) || g.taken(dim, n) {
-			dim = fmt.Sprintf("%s_dim_%d", v.Name, i)
-		}
-		if len(names) == n && n > 0 {
-			if g.Coords == nil {
-				g.Coords = map[string][]string{}
-			}
-			g.Coords[dim] = names
-		}
-		v.Dims = append(v.Dims, dim)
-	}
-	g.Variables = append(g.Variables, v)
-}
-
-// clean returns a name without what a folder can't be called.
-func clean(name string) string {
-	return strings.TrimLeft(strings.NewReplacer("/", "_", `\`, "_").Replace(name), ".")
-}
-
-// Free returns the name of an array as files have it, unlike those that the group has.
-func (g *Group) Free(name string) string {
-	name = clean(name)
-	for name == "" || slices.ContainsFunc(g.Variables, func(v Variable) bool { return v.Name == name }) {
-		name += "_"
-	}
-	return name
-}
-
-// taken reports whether a dimension can't have a name with a length: an array has it, or it has another length.
-func (g *Group) taken(dim string, n int) bool {
-	return slices.ContainsFunc(g.Variables, func(v Variable) bool {
-		i := slices.Index(v.Dims, dim)
-		return v.Name == dim || i >= 0 && v.Shape[i] != n
-	})
+	g.Put(Variable{Name: site.Name, DType: site.DType, Shape: shape, Dims: slices.Concat(first, site.Dims), Write: write}, len(first), site)
 }
 
 // AddDraws adds arrays of a run, all draws of them.

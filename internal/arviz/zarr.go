@@ -69,7 +69,9 @@ var numpy = map[store.DType]string{store.F64: "<f8", store.F32: "<f4", store.I32
 
 func (z *zarr) array(group string, v Variable) error {
 	folder := group + "/" + v.Name
-	if err := os.MkdirAll(filepath.Join(z.dir, filepath.FromSlash(folder)), 0o777); err != nil {
+	if err := os.Mkdir(filepath.Join(z.dir, filepath.FromSlash(folder)), 0o777); errors.Is(err, os.ErrExist) {
+		return fmt.Errorf("export: this file system can't tell %s from another name, as sigma from Sigma: write netCDF instead", folder)
+	} else if err != nil {
 		return fmt.Errorf("export: %w", err)
 	}
 	dtype, write, chunks := numpy[v.DType], v.Write, make([]int, len(v.Shape))

@@ -8,6 +8,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/drey-sampler/drey/internal/arviz"
 	"github.com/drey-sampler/drey/internal/datafile"
@@ -47,6 +49,7 @@ func (c *command) exportGroups(ctx context.Context, at place, f exportFlags) (er
 	if err != nil {
 		return err
 	}
+	e.noteRenamed()
 	end := c.busy(outputFlags{}, "writing "+f.to)
 	defer end()
 	attributes := [][2]string{{"created_at", run.Created}, {"inference_library", "drey"}, {"inference_library_version", run.Versions.Drey}, {"model", run.Model}, {"seed", fmt.Sprint(run.Seed)}}
@@ -63,6 +66,21 @@ type collector struct {
 	flags  exportFlags
 	groups []arviz.Group
 	open   []func() error // what is closed after all is written
+}
+
+// noteRenamed says once what the groups have under other names.
+func (e *collector) noteRenamed() {
+	var all []string
+	for _, g := range e.groups {
+		for _, renamed := range g.Renamed {
+			if !slices.Contains(all, renamed) {
+				all = append(all, renamed)
+			}
+		}
+	}
+	if len(all) > 0 {
+		e.note("Note: some names are taken or not allowed in this format: " + strings.Join(all, "; ") + ".")
+	}
 }
 
 func (e *collector) reader(dir string) (*store.Reader, error) {
@@ -243,16 +261,16 @@ func (e *collector) constant(name string, t table) {
 		if col.Err != nil && col.Partial == nil || isObserved(col, t.observed) {
 			continue
 		}
-		v := arviz.Variable{Name: g.Free(col.Name), DType: store.F64, Shape: col.Shape}
+		v := arviz.Variable{Name: col.Name, DType: store.F64, Shape: col.Shape}
 		for k, n := range col.Shape {
-			v.Dims = append(v.Dims, t.dimension(v.Name, k, n))
+			v.Dims = append(v.Dims, t.dimension(k, n))
 		}
 		if len(col.Shape) == 1 && (col.Groups != nil || t.dates(col.Name)) {
 			v.Texts = texts(col.Shape[0], t.text(col))
 		} else {
 			v.Write = arviz.Floats(inData(col))
 		}
-		g.Variables = append(g.Variables, v)
+		g.Put(v, 0, store.Site{})
 	}
 	if len(g.Variables) > 0 {
 		e.groups = append(e.groups, g)
@@ -268,8 +286,8 @@ func (t table) text(col *datafile.Column) func(i int) string {
 	return func(i int) string { return dates.Text(days[i]) }
 }
 
-// dimension returns the name of a column's dimension: that of the sites, where only one is as long.
-func (t table) dimension(column string, i, n int) string {
+// dimension returns the name of a column's dimension: that of the sites, where only one is as long; else "".
+func (t table) dimension(i, n int) string {
 	found := map[string]bool{}
 	for _, o := range t.observed {
 		for k, dim := range o.Site.Dims {
@@ -283,7 +301,7 @@ func (t table) dimension(column string, i, n int) string {
 			return dim
 		}
 	}
-	return fmt.Sprintf("%s_dim_%d", column, i)
+	return ""
 }
 
 // writeFolder writes a folder whole or not at all, in the place of an earlier one of its kind.

@@ -163,6 +163,7 @@ class Groups:
             found, _ = arrays.read(made, place)
             with open(os.path.join(made, "run.json"), encoding="utf-8") as file:
                 sites = _by_name(json.load(file)["schema"]["sites"])
+        found = {name if name in sites else name.removeprefix(_RENAMED): x for name, x in found.items()}
         observed = [name for name in found if sites[name]["kind"] == "predictive"]
         return self._group({name: x[:, :draws] for name, x in found.items()}, sites).divided(observed)
 
@@ -207,6 +208,8 @@ class Groups:
                 dim = named[i]
                 if not dim or dim in DRAWN or dim in own or dim in found or lengths.get(dim, n) != n:
                     dim = f"{name}_dim_{i}"
+                if named[i] in DRAWN:
+                    self._commands.note(f"Note: the dimension {named[i]!r} of {name} is called {dim!r}.")
                 if len(labels.get(named[i], ())) == n:
                     coords[dim] = labels[named[i]]
                     if named[i] in self._types:

@@ -6,7 +6,7 @@ import functools
 import importlib
 import sys
 import traceback
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from drey.errors import Error
@@ -39,15 +39,28 @@ def wanted() -> type | None:
     return found if isinstance(found, type) else None
 
 
-def dataset(group: Group, attributes: Mapping[str, Any]) -> Any:
-    """Returns a group as an xarray.Dataset."""
+def dataset(group: Group, attributes: Mapping[str, Any], note: Callable[[str], None] = lambda _: None) -> Any:
+    """Returns a group as an xarray.Dataset. note is told of names that xarray can't have, which are changed as `drey export` does."""
     import numpy as np
     import xarray as xr
 
     lengths = {dim: n for name, x in group.arrays.items() for dim, n in zip(group.dims[name], x.shape, strict=True)}
     coords = {dim: _typed(group.coords[dim], group.types.get(dim)) if dim in group.coords else np.arange(n) for dim, n in lengths.items()}
-    arrays = {f"site:{name}" if name in DRAWN else name: (group.dims[name], x) for name, x in group.arrays.items()}
-    return xr.Dataset(arrays, coords, attributes)
+    taken = {*DRAWN, *lengths, *group.arrays}
+
+    def renamed(what: str, name: str, to: str) -> str:
+        to = to.replace("/", "_")
+        if to != name:
+            while to in taken:
+                to += "_"
+            taken.add(to)
+            note(f"Note: the {what} {name!r} is called {to!r} in xarray and ArviZ.")
+        return to
+
+    names = {name: renamed("variable", name, f"site:{name}" if name in DRAWN or name in lengths else name) for name in group.arrays}
+    dims = {dim: renamed("dimension", dim, dim) for dim in lengths}
+    arrays = {names[name]: ([dims[dim] for dim in group.dims[name]], x) for name, x in group.arrays.items()}
+    return xr.Dataset(arrays, {dims[dim]: labels for dim, labels in coords.items()}, attributes)
 
 
 def _typed(labels: Any, kind: str | None) -> Any:

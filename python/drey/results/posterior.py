@@ -218,7 +218,7 @@ class Posterior(Mapping[str, "npt.NDArray[Any]"]):
 
     def _dataset(self, name: str) -> Any:
         made = self.run["versions"]["drey"], self.run["created"]
-        return labelled.dataset(self._drawn[name], dict(zip(_ATTRIBUTES, ("drey", *made), strict=True)))
+        return labelled.dataset(self._drawn[name], dict(zip(_ATTRIBUTES, ("drey", *made), strict=True)), self._commands.note)
 
 
 _ELSEWHERE = """a run's directory does not have the model that predicts other rows: drey.sample(…).predict(data) has it. Without it,
