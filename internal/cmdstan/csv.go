@@ -107,6 +107,7 @@ func (s *sheet) rowOf(o *outputs, parameters [][]float64, lead ...float64) ([]fl
 	variables, position, err := o.of(parameters)
 	if err == nil {
 		s.row(lead, variables)
+		o.tell(o.rejected)
 	}
 	return position, err
 }

@@ -94,7 +94,9 @@ func (c *compiled) run(in ...[]float64) (out [][]float64, err error) {
 type outputs struct {
 	*compiled
 	variables []stan.Variable
-	draws     int // so far: each has random numbers of its own
+	draws     int     // so far: each has random numbers of its own
+	rejected  float64 // the last draw, for stan.Direct.Rejection
+	tell      func(rejected float64)
 }
 
 // What an outputs takes of parameters.
@@ -109,7 +111,14 @@ func (r *run) outputs(c chain, given func(string) bool) (*outputs, error) {
 	}
 	seed := tensor.NewArray(tensor.U64, nil)
 	seed.Bits[0] = c.seed
-	return &outputs{compiled: rows, variables: r.direct.Variables}, rows.session.Put(0, engine.Bytes(seed))
+	told := map[float64]bool{0: true}
+	tell := func(rejected float64) { // clients look for Stan's first word
+		if !told[rejected] {
+			told[rejected] = true
+			r.say("Exception: %s. The generated quantities of such draws are NaN.\n", r.direct.Rejection(rejected))
+		}
+	}
+	return &outputs{compiled: rows, variables: r.direct.Variables, tell: tell}, rows.session.Put(0, engine.Bytes(seed))
 }
 
 // of returns the elements of all variables, by rows, and the position of the parameters.
@@ -118,7 +127,7 @@ func (o *outputs) of(parameters [][]float64) (variables [][]float64, position []
 	if err != nil {
 		return nil, nil, err
 	}
-	o.draws++
+	o.draws, o.rejected = o.draws+1, out[len(out)-1][0]
 	n := len(o.variables)
 	return out[:n], slices.Concat(out[n : len(out)-1]...), nil
 }
@@ -150,6 +159,9 @@ func (r *run) start(c chain) (start, error) {
 		return start{}, fmt.Errorf("init: %w", err)
 	}
 	given, err := r.parametersOf(all, path)
+	if err == nil {
+		err = r.checkInitNames(all, given, path)
+	}
 	return start{2, given}, err
 }
 

@@ -30,7 +30,8 @@ func newDrawn(b *model.Bundle, program *tensor.Func) *drawn {
 func (d *drawn) inspect(draw *chain.Evaluator) error {
 	d.total.Add(1)
 	for i, out := range d.results {
-		if out.DType.IsFloat() && d.bundle.Manifest.Site(out.Name).Distribution != "" && hasNaN(draw.Raw(i), out.DType) {
+		site := d.bundle.Manifest.Site(out.Name)
+		if out.DType.IsFloat() && (site.Distribution != "" || site.Generated) && hasNaN(draw.Raw(i), out.DType) {
 			d.missing[i].Add(1)
 		}
 	}
@@ -47,7 +48,11 @@ func (d *drawn) tell(notice func(line string)) {
 	for i, out := range d.results {
 		if n := d.missing[i].Load(); n > 0 && notice != nil {
 			site := d.bundle.Manifest.Site(out.Name)
-			notice(fmt.Sprintf("site %q: %d of %d draws have NaN, where a parameter of %s is infinite, NaN or out of its domain", site.Name, n, d.total.Load(), site.Distribution))
+			why := "a parameter of " + site.Distribution + " is infinite, NaN or out of its domain"
+			if site.Generated {
+				why = "an argument of a _rng function is out of its domain, the program rejects the draw, or it computes a NaN"
+			}
+			notice(fmt.Sprintf("site %q: %d of %d draws have NaN, where %s", site.Name, n, d.total.Load(), why))
 		}
 	}
 }

@@ -38,7 +38,7 @@ func (m *machine) call(e *syntax.Call) *lanes.Value {
 	}
 	f := library.FindFamily(name)
 	if suffix == "_rng" {
-		return m.random(args, func(s *lanes.Space, a []*lanes.Value, k rng.Key) *lanes.Value { return f.Draw(s, e.Type(), a, k) })
+		return m.random(e.Name, args, func(s *lanes.Space, a []*lanes.Value, k rng.Key) *lanes.Value { return f.Draw(s, e.Type(), a, k) })
 	}
 	m.require(f, e.Args, args, isDensity(suffix))
 	out := f.Call(m.space, suffix, args)
@@ -57,7 +57,7 @@ func isDensity(suffix string) bool {
 // function calls one of the library's that belongs to no family.
 func (m *machine) function(f *library.Function, args []*lanes.Value) *lanes.Value {
 	if f.Random != nil {
-		return m.random(args, f.Random)
+		return m.random(f.Name, args, f.Random)
 	}
 	if f.Jacobian != nil {
 		m.add(&term{at: m.at, jacobian: true, value: f.Jacobian(m.space, args)})
@@ -84,7 +84,7 @@ func (m *machine) laplace(e *syntax.Call) *lanes.Value {
 		l.Start = m.eval(e.Args[5]).Parts[0]
 	}
 	if strings.HasSuffix(e.Name, "_rng") {
-		return m.random(nil, func(s *lanes.Space, _ []*lanes.Value, k rng.Key) *lanes.Value { return l.Draw(s, k) })
+		return m.random(e.Name, nil, func(s *lanes.Space, _ []*lanes.Value, k rng.Key) *lanes.Value { return l.Draw(s, k) })
 	}
 	return l.Marginal(m.space)
 }
@@ -102,11 +102,7 @@ func (m *machine) enclosed(f *syntax.Function) library.Callee {
 // unlessRejected returns v, and NaN in its place where one of the terms is -∞: for what can't add to the density, and may reject.
 func (m *machine) unlessRejected(v *lanes.Value) *lanes.Value {
 	for _, t := range m.terms {
-		x := t.value
-		if x.Lanes != m.space.Lanes {
-			x = m.space.SumTo(x, m.space.Lanes)
-		}
-		v = m.space.Choose(m.space.Binary("==", x, lanes.Number(impossible)), unassigned(v.Type, v.Shape), v)
+		v = m.space.Choose(m.space.Binary("==", m.inLanes(t), lanes.Number(impossible)), unassigned(v.Type, v.Shape), v)
 	}
 	return v
 }
@@ -141,12 +137,13 @@ func (m *machine) apply(f *syntax.Function, args []*lanes.Value, varies []bool, 
 }
 
 // random returns what f draws. Those of transformed data depend on the program's seed, not on a run's.
-func (m *machine) random(args []*lanes.Value, f library.Drawing) *lanes.Value {
+func (m *machine) random(function string, args []*lanes.Value, f library.Drawing) *lanes.Value {
 	m.draws++
 	here := make([]*lanes.Value, len(args))
 	for i, v := range args {
 		here[i] = m.space.Here(v)
 	}
+	m.checkRandom(function, here)
 	if !m.space.Trace.IsValid() {
 		return m.space.Compute(nil, func(s *lanes.Space, _ []*lanes.Value) *lanes.Value {
 			return f(s, here, seededKey(s.Trace, m.seed, m.draws))

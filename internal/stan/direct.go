@@ -3,6 +3,7 @@ package stan
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/drey-sampler/drey/internal/stan/lanes"
 	"github.com/drey-sampler/drey/internal/stan/library"
@@ -37,6 +38,19 @@ type Variable struct {
 type Direct struct {
 	b         *bound
 	Variables []Variable
+
+	mu      sync.Mutex
+	reasons []string // for which draws are rejected
+}
+
+// Rejection returns why a draw's generated quantities are NaN, given the last result of Outputs; "" if they aren't.
+func (d *Direct) Rejection(number float64) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if number < 1 || int(number) > len(d.reasons) {
+		return ""
+	}
+	return d.reasons[int(number)-1]
 }
 
 // With reads the data, transforms them, and finds the sizes of all variables.
@@ -62,8 +76,8 @@ func (d *Direct) Of(block Block) []Variable {
 	return slices.DeleteFunc(slices.Clone(d.Variables), func(v Variable) bool { return v.Block != block })
 }
 
-// Outputs returns the program (seed u64, draw u32, a number f64, each parameter…) → all variables, then the unconstrained numbers of each parameter. It takes
-// the values of those parameters that are given, and the unconstrained numbers of the others.
+// Outputs returns the program (seed u64, draw u32, a number f64, each parameter…) → all variables, then the unconstrained numbers of each parameter, then
+// a number for Rejection. It takes the values of those parameters that are given, and the unconstrained numbers of the others.
 func (d *Direct) Outputs(given func(parameter string) bool) (*tensor.Func, error) {
 	params := []tensor.Param{{Name: "seed", DType: tensor.U64}, {Name: "draw", DType: tensor.U32}, {Name: "any", DType: tensor.F64}}
 	const lead = 3
@@ -99,7 +113,10 @@ func (d *Direct) trace(params []tensor.Param, host func(in []tensor.Value) *coll
 			h.block = GeneratedQuantities
 			m.generate(d.b, h)
 		})
-		return slices.Concat(h.values, h.free, []tensor.Value{number})
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.reasons = m.rejection.reasons
+		return slices.Concat(h.values, h.free, []tensor.Value{tensor.In(number, m.space.Tensor(m.rejection.first))})
 	})
 	if problem != nil {
 		return nil, d.b.source.WithLine(problem)

@@ -28,10 +28,15 @@ func (m *machine) generate(b *bound, h host) {
 	if !draws && len(b.random) > 0 {
 		m.terms = nil // these may be about random numbers that aren't those of the draw
 	}
+	if draws {
+		m.rejection = m.rejected()
+	} else {
+		m.terms = slices.DeleteFunc(m.terms, checksArgument)
+	}
 	for _, d := range declarations(g) {
 		m.at = d.Place
 		name, _, _ := strings.Cut(d.Name, ".")
-		m.output(h, d.Name, m.unlessRejected(m.scope.names[d.Name].value), b.random[name])
+		m.output(h, d.Name, m.generated(m.scope.names[d.Name].value), b.random[name])
 	}
 }
 

@@ -166,6 +166,18 @@ func (m *machine) counting(s *syntax.For, ends []*lanes.Value, then *follow) out
 	})
 }
 
+// whileState returns what a traced while begins with: the number of turns, its condition, and the variables.
+func (m *machine) whileState(cond *lanes.Value, vars []*variable, whole func(*lanes.Value) tensor.Value) []tensor.Value {
+	state := []tensor.Value{tensor.In(m.space.Trace, int32(0)), whole(cond)}
+	for _, v := range vars {
+		if v.lanes != m.space.Lanes || v.stream != nil {
+			panic(&lanes.Conflict{Why: "a while within it changes " + v.name})
+		}
+		state = append(state, whole(m.read(v)))
+	}
+	return state
+}
+
 // tracedWhile runs a loop whose condition depends on parameters or random numbers, and holds where cond does. Lanes turn until it is over for all. Where
 // it never is, the variables have no values.
 func (m *machine) tracedWhile(s *syntax.While, cond *lanes.Value) {
@@ -178,12 +190,11 @@ func (m *machine) tracedWhile(s *syntax.While, cond *lanes.Value) {
 	}
 	vars := m.assigned(s.Body)
 	whole := func(v *lanes.Value) tensor.Value { return tensor.In(sp.Trace, sp.Tensor(sp.Each(v, here))) }
-	state := []tensor.Value{tensor.In(sp.Trace, int32(0)), whole(cond)}
-	for _, v := range vars {
-		if v.lanes != here || v.stream != nil {
-			panic(&lanes.Conflict{Why: "a while within it changes " + v.name})
-		}
-		state = append(state, whole(m.read(v)))
+	state := m.whileState(cond, vars, whole)
+	var checks *term // of the arguments of _rng functions; the state of a loop that calls any ends with their sum
+	draws := usesRandom(s, nil)
+	if draws {
+		state = append(state, whole(lanes.Number(0)))
 	}
 	enter := func(p []tensor.Value) *lanes.Value {
 		for i, v := range vars {
@@ -203,10 +214,18 @@ func (m *machine) tracedWhile(s *syntax.While, cond *lanes.Value) {
 		for _, v := range vars {
 			next = append(next, whole(v.value))
 		}
+		if checks = m.takeChecks(terms); draws {
+			sum := p[len(p)-1].Add(whole(checks.value))
+			next[1], next = tensor.Select(sum.Eq(0.0), next[1], 0.0), append(next, sum) // a rejection ends the loop
+		}
 		return next
 	})
 	if sp.Trace = trace; len(m.terms) > terms {
 		panic(syntax.Errorf(s.Place, "how often this loop turns depends on parameters: then it can't add to the density, or reject"))
+	}
+	if checks.what != "" {
+		checks.value = &lanes.Value{Type: syntax.Of(syntax.Real), Lanes: here, Traced: state[len(state)-1]}
+		m.terms = append(m.terms, checks)
 	}
 	endless := enter(state)
 	for _, v := range vars {

@@ -39,11 +39,12 @@ type machine struct {
 	recorder  *recorder
 	keys      func() (rng.Key, bool) // for random numbers; false where there are none
 	told      []string               // by print
+	rejection rejection              // of the generated quantities, once they have run
 }
 
 // machine returns one with the variables that are known.
 func (b *bound) machine(space *lanes.Space) *machine {
-	m := &machine{space: space, known: b.loops, seed: b.seed, scope: &scope{names: map[string]*variable{}}}
+	m := &machine{space: space, known: b.loops, seed: b.seed, rejection: rejection{first: lanes.Number(0)}, scope: &scope{names: map[string]*variable{}}}
 	for name, v := range b.known {
 		m.scope.names[name] = &variable{name: name, typ: v.Type, value: v}
 	}

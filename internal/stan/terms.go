@@ -19,6 +19,7 @@ type term struct {
 	at       syntax.Place
 	what     string // is wrong where it is -∞, if it is that or 0
 	jacobian bool
+	argument bool         // it checks an argument of a _rng function
 	value    *lanes.Value // absent where the term is that of data with a known distribution:
 	seen     *observation
 }

@@ -176,7 +176,9 @@ func (k *compiler) valueParams(names []string) ([]tensor.Param, error) {
 		s := k.manifest.Site(name)
 		if s == nil || !slices.Contains(legal, name) {
 			hint := ""
-			if near := spelling.Nearest(name, legal); near != "" {
+			if i := strings.IndexAny(name, "[."); i > 0 && slices.Contains(legal, name[:i]) {
+				hint = fmt.Sprintf("; give all elements of %s under that name, as in {%[1]q: [0.1, 0.2]}", name[:i])
+			} else if near := spelling.Nearest(name, legal); near != "" {
 				hint = fmt.Sprintf("; did you mean %q?", near)
 			}
 			return nil, fmt.Errorf("model %s: a start is given for %q, which is no latent site (latent: %s)%s", k.m.Name, name, strings.Join(legal, ", "), hint)
