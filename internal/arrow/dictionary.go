@@ -58,6 +58,9 @@ func (a *Array) Entry(i int) (in *Array, at int, err error) {
 	return nil, 0, errRange
 }
 
+// Entries returns the values of a dictionary that is not of text, in their order; Words has those of one that is.
+func (a *Array) Entries() []Array { return a.entries }
+
 // dictionary takes one, or more values for one.
 func (r *Reader) dictionary(message, body []byte) error {
 	head, err := headOf(message, dictionaryMessage)

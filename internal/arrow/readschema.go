@@ -58,7 +58,7 @@ func readFields(all []table, depth int, left *int) ([]Field, error) {
 			}
 		}
 		if coded, ok := t.table(4); ok {
-			f.Type.dictionary = coded.number(0, 8, 0)
+			f.Type.dictionary, f.Type.Ordered = coded.number(0, 8, 0), coded.number(2, 1, 0) != 0
 			f.Type.Indices = &Type{Kind: Int, Bits: 32}
 			if about, ok := coded.table(1); ok {
 				err = f.Type.Indices.read(about)

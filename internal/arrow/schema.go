@@ -64,6 +64,7 @@ type Type struct {
 	Size     int     // of FixedList: its elements
 	Fields   []Field // what lists and structures are of
 	Indices  *Type   // of a dictionary's column: of the numbers that it has in the place of values of this type
+	Ordered  bool    // of a dictionary's column: its values are ordered categories
 
 	dictionary int64 // its number
 	dense      bool  // of Union

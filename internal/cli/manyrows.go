@@ -78,7 +78,10 @@ func (m *Model) bindMany(precision model.Precision, d dataFile) (plan.Model, err
 	if err != nil {
 		return plan.Model{}, err
 	}
-	parts := shards.PartsOf(table)
+	parts, order := shards.PartsOf(table), naturalOrder
+	if d.bytewise {
+		parts, order = shards.Bytewise(parts), ""
+	}
 	whole, err := m.NewOfParts(precision, m.Name, parts)
 	if err != nil {
 		return plan.Model{}, err
@@ -87,7 +90,7 @@ func (m *Model) bindMany(precision model.Precision, d dataFile) (plan.Model, err
 	if err != nil {
 		return plan.Model{}, err
 	}
-	text, err := json.MarshalIndent(dataFiles{path, d.how.Sheet, d.how.Decimal}, "", "  ")
+	text, err := json.MarshalIndent(dataFiles{path, d.how.Sheet, d.how.Decimal, order}, "", "  ")
 	if err != nil {
 		return plan.Model{}, err
 	}
@@ -99,7 +102,10 @@ type dataFiles struct {
 	Path    string `json:"path"`
 	Sheet   string `json:"sheet,omitempty"`
 	Decimal string `json:"decimal,omitempty"`
+	Order   string `json:"order,omitempty"` // of groups: naturalOrder, or "" in older runs, which sorted them by their bytes
 }
+
+const naturalOrder = "natural"
 
 // reopenMany returns the model of a run whose data are where they were.
 func (m *Model) reopenMany(precision model.Precision, dir string) (plan.Model, error) {
@@ -112,7 +118,8 @@ func (m *Model) reopenMany(precision model.Precision, dir string) (plan.Model, e
 	if err := json.Unmarshal(text, &files); err != nil {
 		return plan.Model{}, fmt.Errorf("%s: %w", name, err)
 	}
-	out, err := m.bindMany(precision, dataFile{path: files.Path, how: datafile.Options{Sheet: files.Sheet, Decimal: files.Decimal}})
+	how := datafile.Options{Sheet: files.Sheet, Decimal: files.Decimal}
+	out, err := m.bindMany(precision, dataFile{path: files.Path, how: how, bytewise: files.Order == ""})
 	if err != nil {
 		return out, fmt.Errorf("the data of the run are needed where they were: %w", err)
 	}

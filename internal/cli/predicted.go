@@ -121,7 +121,7 @@ func given(columns datafile.Columns, rows int) (table []column) {
 			if done != nil && err == nil {
 				cell = done.Original(i, col.F64[i])
 			}
-			if col.F64 != nil && math.IsNaN(col.F64[i]) {
+			if col.F64 != nil && col.Called == nil && math.IsNaN(col.F64[i]) {
 				return "" // as the data have it
 			}
 			if col.Called != nil || col.F64 == nil && (col.I64 == nil || col.Groups != nil) {

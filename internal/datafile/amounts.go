@@ -23,13 +23,45 @@ func (c *Column) toNumbers() {
 	}
 }
 
+// isMissingCode reports whether a cell among numbers is a missing value as Stata, SAS and SPSS export it: . or .a to .z.
+func isMissingCode(s string) bool {
+	return s == "." || len(s) == 2 && s[0] == '.' && s[1]|0x20 >= 'a' && s[1]|0x20 <= 'z'
+}
+
+// parseTexts makes numbers of a column of texts that stand for some. Codes for missing values among them become gaps,
+// which Called still spells: a model that takes the column as names has a group for each code.
+func (c *Column) parseTexts() {
+	known := c.known()
+	first := slices.IndexFunc(known.Strings, isMissingCode)
+	if first < 0 || known.Categories != nil {
+		known.toNumbers()
+		return
+	}
+	numbers, count := *known, 0
+	numbers.Strings, numbers.partly = slices.Clone(known.Strings), true
+	for i, s := range numbers.Strings {
+		if s == "" || isMissingCode(s) {
+			numbers.Strings[i] = ""
+			count++
+		}
+	}
+	if numbers.toNumbers(); numbers.Strings != nil {
+		return
+	}
+	code := quote(known.Strings[first])
+	numbers.Called = known.Strings
+	numbers.Note = cmp.Or(numbers.Note, fmt.Sprintf("column %s of the data: %s is taken for a missing value", c.Name, code))
+	file, about := c.File, c.About
+	c.unusable(cmp.Or(c.Err, fmt.Errorf("%s: the cell is missing (%s), %s", known.Place(first), code, missingOf(count, known.Len()))))
+	c.File, c.About, c.Partial = file, about, &numbers
+}
+
 // toText is for columns whose elements are texts elsewhere.
 func (c *Column) toText() {
-	texts := make([]string, c.Len())
-	for i := range texts {
-		if texts[i] = c.Text(i); c.Called == nil && c.Words[1] == "" && c.F64 != nil && c.F64[i] == c.F64[i] {
-			texts[i] = strconv.FormatFloat(c.F64[i], 'f', -1, 64) // as groups are called
-		}
+	texts, err := c.spellings()
+	if c.Spelled = nil; err != nil {
+		c.unusable(err)
+		return
 	}
 	c.Strings, c.F64, c.I64, c.Bool, c.Called, c.Words, c.Note = texts, nil, nil, nil, nil, [2]string{}, ""
 }

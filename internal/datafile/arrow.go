@@ -160,7 +160,9 @@ func (t *table) add(b *arrow.Batch) {
 		row := func(at, per int) int { return t.before + t.rows + at/max(1, per) + 1 }
 		if err := t.cols[k].appendArrow(&b.Columns[i], span{0, b.Rows}, t.dims[k], 1, row); err != nil {
 			t.cols[k].unusable(fmt.Errorf("column %s: %w", t.cols[k].Name, err))
+			continue
 		}
+		t.cols[k].addDictionary(&t.schema.Fields[i], &b.Columns[i])
 	}
 	t.rows += b.Rows
 }

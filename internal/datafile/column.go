@@ -25,6 +25,10 @@ type Column struct {
 	Groups []string  // the names that 0, 1, … stand for, in a run's copy of its data
 	Done   string    // what was done with the numbers of such a copy, as its model says it
 
+	Categories []string                 // of a column that the file declares categorical, in order; empty if they have none; else nil
+	Ordinal    bool                     // the file declares them ordered
+	Spelled    func() ([]string, error) // reads the numbers as the file spells them; nil where values say it all
+
 	Err error // why it has no elements: some are missing, say; nil for a column that can be used
 	// Partial is the column with NaN, or an empty text, for elements that are missing, where that is all that Err says; else nil. Truth values are 1 and 0.
 	Partial *Column

@@ -86,8 +86,9 @@ func (t *textTable) read(rowNames bool) (Columns, error) {
 			return nil, err
 		}
 	}
+	open := t.open
 	t.open = nil // what names elements later has no use for the text
-	return t.columns(), nil
+	return t.columns(open), nil
 }
 
 // firstRow returns the first row that has cells.
@@ -165,7 +166,8 @@ func parseFloat(s string) (float64, error) {
 	return strconv.ParseFloat(s, 64)
 }
 
-func (t *textTable) columns() Columns {
+// columns returns the columns that were read. reopen returns the same rows anew, for Column.Spelled; nil: nothing does.
+func (t *textTable) columns(reopen func() (nextRow, pieces)) Columns {
 	out := make(Columns, 0, len(t.cols))
 	for k := range t.cols {
 		if t.kinds[k] == textUnread {
@@ -179,6 +181,9 @@ func (t *textTable) columns() Columns {
 		c.place = func(i int) string {
 			return fmt.Sprintf("column %s, row %d (line %d)", c.Name, t.above+i+1, t.lines.line(i))
 		}
+		if c.F64 != nil && reopen != nil && !t.workbook {
+			c.Spelled = t.speller(k, reopen)
+		}
 		if c.Strings != nil {
 			c.workbook = t.workbook
 			c.comma, c.decimal = t.comma, map[byte]string{'.': Comma, ',': Point}[t.thousands]
@@ -191,7 +196,7 @@ func (t *textTable) columns() Columns {
 			known.toBool("true", "false")
 		}
 		if c.Err != nil {
-			c.Shape, c.Strings = []int{0}, nil
+			c.Shape, c.Strings, c.Spelled = []int{0}, nil, nil
 		}
 		if c.Err != nil || t.rows == 0 {
 			c.F64 = []float64{}

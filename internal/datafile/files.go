@@ -130,13 +130,12 @@ func joined(name string, files []string, parts []Columns) Column {
 	}
 	out := joinedWhole(name, files, alike(name, whole, gap != nil))
 	out.partly = gap != nil
-	if out.toNumbers(); gap == nil {
-		return out
+	if partial := out; gap != nil {
+		if out.unusable(gap); partial.Err == nil {
+			out.Partial = &partial
+		}
 	}
-	partial := out
-	if out.unusable(gap); partial.Err == nil {
-		out.Partial = &partial
-	}
+	out.parseTexts()
 	return out
 }
 
@@ -170,8 +169,8 @@ func alike(name string, parts []Columns, gaps bool) []Columns {
 	return out
 }
 
-// append appends the rows of another column: its numbers as floats or as they are, and, where numbers stand for names, these.
-func (c *Column) append(other *Column, floats, called bool) {
+// append appends the rows of another column: its numbers as floats or as they are, and its categories.
+func (c *Column) append(other *Column, floats bool) {
 	c.Shape[0] += other.Shape[0]
 	if floats {
 		values, _ := other.Float64s() // of numbers, which are no error
@@ -180,8 +179,22 @@ func (c *Column) append(other *Column, floats, called bool) {
 		c.I64 = append(c.I64, other.I64...)
 	}
 	c.Bool, c.Strings = append(c.Bool, other.Bool...), append(c.Strings, other.Strings...)
-	for i := 0; called && i < other.Len(); i++ { // each part may have other numbers for them
-		c.Called = append(c.Called, other.Text(i))
+	if other.Categories != nil {
+		c.addCategories(other.Categories)
+		c.Ordinal = c.Ordinal || other.Ordinal
+	}
+}
+
+// spellAs gives the rows of some parts the names that their numbers stand for, or their spelling.
+func (c *Column) spellAs(parts []*Column) {
+	var err error
+	if slices.ContainsFunc(parts, func(c *Column) bool { return c.Called != nil }) { // each may have other numbers for them
+		c.Called, err = joinedSpeller(parts)()
+	} else if c.F64 != nil && slices.ContainsFunc(parts, func(c *Column) bool { return c.Spelled != nil || c.I64 != nil }) {
+		c.Spelled = joinedSpeller(parts)
+	}
+	if err != nil {
+		c.unusable(err)
 	}
 }
 
@@ -211,7 +224,6 @@ func joinedWhole(name string, files []string, parts []Columns) Column {
 	first := all[0]
 	out.Words, out.Shape, out.comma, out.decimal = first.Words, append([]int{0}, first.Shape[1:]...), first.comma, first.decimal
 	floats := slices.ContainsFunc(all, func(c *Column) bool { return c.F64 != nil })
-	called := slices.ContainsFunc(all, func(c *Column) bool { return c.Called != nil })
 	ends := make([]int, len(all)) // the number of elements up to the end of each part
 	for i, c := range all {
 		number := c.F64 != nil || c.I64 != nil
@@ -223,7 +235,7 @@ func joinedWhole(name string, files []string, parts []Columns) Column {
 			out.unusable(fmt.Errorf("%s: a row of %s has the shape %v, and %v in %s", c.File, name, c.Shape[1:], first.Shape[1:], first.File))
 			return out
 		}
-		out.append(c, floats && number, called)
+		out.append(c, floats && number)
 		ends[i], out.Note, out.About = out.Len(), cmp.Or(out.Note, c.Note), cmp.Or(out.About, c.About)
 	}
 	out.place = func(i int) string {
@@ -233,5 +245,6 @@ func joinedWhole(name string, files []string, parts []Columns) Column {
 		}
 		return all[part].Place(i - start)
 	}
+	out.spellAs(all)
 	return out
 }

@@ -41,6 +41,7 @@ func (c *Column) toFloats() {
 	if c.Bool != nil && c.Words[1] == "" {
 		c.Words = [2]string{"false", "true"}
 	}
+	c.spellIntegers()
 	c.F64, _ = c.Float64s() // of these there is no error
 	c.I64, c.Bool = nil, nil
 }
@@ -70,7 +71,7 @@ func (c *Column) void() bool {
 // voidAs makes a column without any known element one of the kind of another.
 func (c *Column) voidAs(other *Column) {
 	if n := c.Len(); other.Strings != nil {
-		c.F64, c.Strings = nil, make([]string, n)
+		c.F64, c.Strings, c.Spelled = nil, make([]string, n), nil
 	} else {
 		c.F64, c.Strings = slices.Repeat([]float64{math.NaN()}, n), nil
 	}

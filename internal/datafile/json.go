@@ -44,7 +44,8 @@ type jsonParser struct {
 	cols  Columns
 	begin map[string]int // the line of each
 
-	series []jsonSeries
+	series     []jsonSeries
+	categories []byte // the value of categoriesKey
 
 	counted, lines int // the newlines before counted
 }
@@ -102,6 +103,7 @@ func (p *jsonParser) object() (Columns, error) {
 		return nil, p.fail("%s after the end of the object", p.found())
 	}
 	p.checkSeries()
+	p.cols.declareCategories(p.categories)
 	return p.cols, nil
 }
 
@@ -152,7 +154,11 @@ func (p *jsonParser) column() error {
 		return err
 	}
 	if strings.HasPrefix(name, "_") {
-		return p.skip(0)
+		start := p.pos
+		if err = p.skip(0); err == nil && name == categoriesKey {
+			p.categories = p.data[start:p.pos]
+		}
+		return err
 	}
 	if name == "" {
 		return p.fail("a column has the empty name")

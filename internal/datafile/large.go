@@ -21,16 +21,11 @@ var errUnusual = errors.New("datafile: not written as the head says")
 
 // readLarge reads a large table of text.
 func (o Options) readLarge(path string) (Columns, error) {
-	f, err := os.Open(path)
+	info, err := os.Stat(path)
 	if err != nil {
 		return nil, errUnusual // who reads all of it says why
 	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return nil, errUnusual
-	}
-	text, err := o.textIn(path, f, info.Size())
+	text, err := o.textIn(path, reopened(path), info.Size()) // Column.Spelled may read it later
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ func parquetColumns(f *parquet.File, from, to int, names []string) (cols Columns
 	for _, group := range f.Groups[:from] {
 		before += group.Rows
 	}
-	seen, types := map[string]bool{}, arrowTypes(f)
+	seen, fields := map[string]bool{}, arrowFields(f)
 	for i := range f.Leaves {
 		name := f.Leaves[i].Path[0]
 		if pandasIndex(name) || names != nil && !slices.Contains(names, name) {
@@ -41,7 +41,7 @@ func parquetColumns(f *parquet.File, from, to int, names []string) (cols Columns
 			continue
 		}
 		seen[name] = true
-		p := newParquetLeaf(&f.Leaves[i], types[name])
+		p := newParquetLeaf(&f.Leaves[i], fields[name])
 		p.before = int(before)
 		err := p.read(f, i, from, to)
 		c := p.col
@@ -49,7 +49,7 @@ func parquetColumns(f *parquet.File, from, to int, names []string) (cols Columns
 		if err != nil {
 			c.unusable(fmt.Errorf("column %s: %w", name, err))
 		} else {
-			c.noteTimes(types[name])
+			c.noteTimes(p.was)
 			c.place = rowPlace(name, c.Shape, p.before)
 			c.nulls(p.before)
 		}
@@ -72,8 +72,16 @@ func parquetSize(f *parquet.File) int64 {
 	return size
 }
 
-func newParquetLeaf(leaf *parquet.Leaf, was *arrow.Type) *parquetLeaf {
-	p := &parquetLeaf{Leaf: leaf, was: was, lens: make([]int, leaf.MaxRep), open: make([]int, leaf.MaxRep)}
+func newParquetLeaf(leaf *parquet.Leaf, field *arrow.Field) *parquetLeaf {
+	p := &parquetLeaf{Leaf: leaf, lens: make([]int, leaf.MaxRep), open: make([]int, leaf.MaxRep)}
+	if field != nil {
+		p.was = &field.Type
+	}
+	if field != nil && field.Type.Indices != nil {
+		// Writers keep the order of a dictionary of texts. Of other values they make a new one, in the order of the rows.
+		p.sorted = field.Type.IsText() && hasOrder(field)
+		p.col.Categories, p.col.Ordinal = []string{}, p.sorted && field.Type.Ordered
+	}
 	for k := range p.lens {
 		p.lens[k] = -1
 	}
@@ -112,6 +120,8 @@ type parquetLeaf struct {
 	take   func(x *parquet.Page, i int) error // adds value i of a page
 	room   int                                // of values that there will be
 	number []byte                             // has one for a while
+	sorted bool                               // the pages' dictionaries are the column's categories, in order
+	words  *parquet.Page                      // the last of them
 	col    Column
 	rows   int
 	before int   // rows of the file, which count in messages
@@ -121,6 +131,14 @@ type parquetLeaf struct {
 
 // page takes the values of a page, after their levels were checked.
 func (p *parquetLeaf) page(x *parquet.Page) error {
+	if p.sorted && x.Dictionary != nil && x.Dictionary != p.words {
+		names := make([]string, len(x.Dictionary.Texts))
+		for i, text := range x.Dictionary.Texts {
+			names[i] = string(text)
+		}
+		p.col.addCategories(names)
+		p.words = x.Dictionary
+	}
 	value := 0
 	for i := range max(x.N, len(x.Def)) {
 		rep := 0

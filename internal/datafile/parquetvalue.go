@@ -13,9 +13,9 @@ import (
 	"github.com/drey-sampler/drey/internal/parquet"
 )
 
-// arrowTypes returns the types that columns had, by name, where a program wrote the file that has them of the Arrow project: Parquet itself knows neither
-// durations nor time zones.
-func arrowTypes(f *parquet.File) map[string]*arrow.Type {
+// arrowFields returns the fields that columns were, by name, where an Arrow library wrote the file: Parquet itself has no
+// durations, time zones or categories.
+func arrowFields(f *parquet.File) map[string]*arrow.Field {
 	text, err := base64.StdEncoding.DecodeString(f.Texts["ARROW:schema"])
 	if err != nil || len(text) == 0 {
 		return nil
@@ -24,9 +24,9 @@ func arrowTypes(f *parquet.File) map[string]*arrow.Type {
 	if err != nil {
 		return nil
 	}
-	out := make(map[string]*arrow.Type, len(r.Schema.Fields))
+	out := make(map[string]*arrow.Field, len(r.Schema.Fields))
 	for i := range r.Schema.Fields {
-		out[r.Schema.Fields[i].Name] = &r.Schema.Fields[i].Type
+		out[r.Schema.Fields[i].Name] = &r.Schema.Fields[i]
 	}
 	return out
 }

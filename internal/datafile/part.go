@@ -292,7 +292,7 @@ func (p *part) number(k int, s string) error {
 			c.i64 = append(c.i64, x)
 			return nil
 		} else if errors.Is(err, strconv.ErrRange) {
-			return fmt.Errorf("the integer %s has more than 64 bits: write it with a point or an exponent", s)
+			other = true // a long identifier, which keeps its digits as a code does
 		}
 	}
 	x, err := parseFloat(s)

@@ -91,14 +91,15 @@ func partitionColumn(name string, values []*string, files []string) Column {
 	return c
 }
 
-// each returns what parse makes of texts, if it can do that with all.
-func each[T any](texts []string, parse func(string) (T, error)) ([]T, bool) {
-	out := make([]T, len(texts))
+// each returns what parse makes of texts, if it can do that with all and keeps different ones apart, as 1.1 and 1.10.
+func each[T comparable](texts []string, parse func(string) (T, error)) ([]T, bool) {
+	out, spelled := make([]T, len(texts)), map[T]string{}
 	for i, s := range texts {
 		var err error
-		if out[i], err = parse(s); err != nil {
+		if out[i], err = parse(s); err != nil || spelled[out[i]] != "" && spelled[out[i]] != s {
 			return nil, false
 		}
+		spelled[out[i]] = s
 	}
 	return out, true
 }

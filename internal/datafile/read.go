@@ -232,7 +232,7 @@ func named(path string, cols Columns, err error) (Columns, error) {
 		if known := c.known(); len(known.Strings) > 0 && known.toBool("yes", "no") {
 			known.noteYes()
 		}
-		c.known().toNumbers()
+		c.parseTexts()
 	}
 	return cols, nil
 }

@@ -151,7 +151,6 @@ func TestRefusals(t *testing.T) {
 		{"d.csv", "x\n1\n2,5\n", `d.csv:3: "2,5" is a number with a decimal comma, or the cells of two columns, of which line 1 names one: name both, or --decimal comma says`},
 		{"d.csv", "x;y,z\n1;2,3\n", "d.csv:1: the header has commas, semicolons or tabs side by side"},
 		{"d.csv", "1,2\n3,4\n", "the first line must name the columns, but column 1 is the number 1"},
-		{"d.csv", "x\n18446744073709551616\n", "row 1, column x: the integer 18446744073709551616 has more than 64 bits"},
 		{"d.csv", "x\n1e999\n", "1e999 is not a number that 64 bits can hold"},
 		{"d.csv", "x\n\"a\n", "d.csv:"},
 		{"d.doc", "1", "unknown kind of data file: the name must end in .json, .csv,"},

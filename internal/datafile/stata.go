@@ -272,7 +272,7 @@ func (s *stata) column(k int, cell func(row int) []byte) Column {
 		}
 	}
 	c.place = rowPlace(c.Name, c.Shape, 0)
-	if s.name(&c, k); len(missing) > 0 {
+	if s.name(&c, k, missing); len(missing) > 0 {
 		c.withGaps(missing, fmt.Errorf("column %s: row %d is missing, %s", c.Name, missing[0]+1, missingOf(len(missing), s.rows)))
 	} else if s.rows == 0 {
 		c.F64 = []float64{}

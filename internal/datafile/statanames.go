@@ -63,11 +63,12 @@ func (s *stata) labelSet() map[int]string {
 }
 
 // name gives the elements of variable k names, if its numbers stand for groups or for times.
-func (s *stata) name(c *Column, k int) {
+func (s *stata) name(c *Column, k int, missing []int) {
 	call := stataTime(s.formats[k])
+	var labels map[int]string
 	if call != nil {
 		c.Note = fmt.Sprintf("column %s of the data has dates, which are taken for Stata's numbers, those since 1960", c.Name)
-	} else if labels := s.labels[s.labelled[k]]; len(labels) > 0 {
+	} else if labels = s.labels[s.labelled[k]]; len(labels) > 0 {
 		call = func(x float64) string { return labels[int(x)] }
 	}
 	numbers, err := c.Float64s()
@@ -89,6 +90,10 @@ func (s *stata) name(c *Column, k int) {
 		}
 		c.Called[i] = name
 	}
+	for _, row := range missing {
+		delete(known, numbers[row])
+	}
+	c.addValueLabels(labels, known)
 }
 
 // begin1960 is 1 January 1960 in days since 1970.

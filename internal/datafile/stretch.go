@@ -35,7 +35,7 @@ func (o Options) openText(path string, r io.ReaderAt, size int64) (tableFile, er
 	for _, s := range stretches {
 		out.rows = append(out.rows, s.rows)
 	}
-	known := t.columns() // without elements, but with what is wrong
+	known := t.columns(nil) // without elements, but with what is wrong
 	for _, c := range known {
 		if k := slices.Index(t.names, c.Name); k >= 0 && t.kinds[k] < textUnusable {
 			c = Column{Name: c.Name, partly: t.gaps[k].count == t.above}
@@ -139,7 +139,12 @@ func (t *textTable) stretch(text *csvText, size int64) *textTable {
 // part reads columns of a stretch; of names nil means all. Their elements are those that a reader of all rows has, but for the sign of a zero:
 // that reader takes -0 for an integer until a fraction comes.
 func (t *textTable) part(s stretch, names []string) (Columns, error) {
-	some := t.stretch(&s.text, s.text.left)
+	reopen := func() (nextRow, pieces) {
+		text := s.text
+		return t.stretch(&text, text.left).open()
+	}
+	text := s.text
+	some := t.stretch(&text, text.left)
 	some.above, some.gaps = s.above, make([]gap, len(t.gaps))
 	for k, name := range t.names {
 		if names != nil && !slices.Contains(names, name) {
@@ -150,5 +155,5 @@ func (t *textTable) part(s stretch, names []string) (Columns, error) {
 		return nil, err
 	}
 	some.unnamed = some.unnamed && names == nil
-	return some.columns(), nil
+	return some.columns(reopen), nil
 }

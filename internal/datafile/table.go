@@ -335,6 +335,7 @@ func (t *Table) Part(i int, names []string) (Columns, error) {
 		cols[k].in(f.path)
 		c := cols[k].known()
 		if t.floats[c.Name] && c.I64 != nil {
+			c.spellIntegers()
 			c.F64, c.I64 = appendFloats(nil, c.I64), nil
 		}
 		if like := t.like[c.Name]; like != nil && c.void() {
@@ -349,7 +350,7 @@ func (t *Table) Part(i int, names []string) (Columns, error) {
 		if err := t.truth(c, f.text); err != nil {
 			return nil, err
 		}
-		c.toNumbers()
+		cols[k].parseTexts()
 	}
 	for _, name := range names {
 		if err := t.wrong[name]; err != nil {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 
 	"github.com/drey-sampler/drey/internal/dates"
@@ -48,6 +49,7 @@ func (c *column) where(i int) string {
 
 // table has the columns of a formula.
 type table struct {
+	guesses []string // notes on columns whose type is not evident
 	columns []*column
 	rows    int
 	omitted string // says which rows were left out, "" for none
@@ -79,7 +81,14 @@ func readTable(all uses, data model.Data, float tensor.DType) *table {
 		if !u.partial && markMissing(c.data, keep) {
 			gaps = append(gaps, u.name)
 		}
-		c.field = fieldOf(u, c.data)
+		if c.field = fieldOf(u, c.data); c.field.Kind != dataset.Groups {
+			c.data.Spelled = nil // which holds on to the file's text
+		} else if c.data.Spelled != nil {
+			c.data.Spelled = sync.OnceValues(c.data.Spelled)
+		}
+		if note := typeNote(u, c); note != "" {
+			t.guesses = append(t.guesses, note)
+		}
 		t.columns = append(t.columns, c)
 	}
 	var rows []int
@@ -180,6 +189,7 @@ func markMissing(a dataset.Array, keep []bool) (found bool) {
 // someRows returns some rows of a column.
 func someRows(a dataset.Array, rows []int) dataset.Array {
 	a.F64, a.I64, a.Bool, a.Text, a.Called = some(a.F64, rows), some(a.I64, rows), some(a.Bool, rows), some(a.Text, rows), some(a.Called, rows)
+	a.Spelled = spelledRows(a.Spelled, rows)
 	place := a.Place
 	a.Shape, a.Place = []int{len(rows)}, func(i int) string {
 		if place == nil {
@@ -216,7 +226,7 @@ func fieldOf(u *use, a dataset.Array) dataset.Field {
 		fail(u.at, "the dates in %s are numbers in one term and names in another: give the table a second column of them", u.name)
 	case date:
 		f.Scaling.Date = true
-	case a.Text != nil || a.Groups != nil || a.Bool != nil || a.Words[1] != "" || a.Called != nil && !areNumbers(a.Called):
+	case a.Text != nil || a.Groups != nil || a.Bool != nil || a.Words[1] != "" || declaredCategorical(a):
 		refuseSlips(u, a)
 		f.Kind = dataset.Groups
 	case u.partial:
@@ -246,7 +256,9 @@ func areNumbers(texts []string) bool {
 
 // refuseSlips fails for a column of many numbers and a few words: it would have a coefficient for each number.
 func refuseSlips(u *use, a dataset.Array) {
-	const many = 10 // more than a scale of answers has
+	if a.Categories != nil {
+		return
+	}
 	numbers, words, first := map[string]bool{}, map[string]bool{}, 0
 	for i, text := range a.Text {
 		switch {
@@ -259,7 +271,7 @@ func refuseSlips(u *use, a dataset.Array) {
 			}
 		}
 	}
-	if len(words) > 0 && len(numbers) > max(many, len(words)) {
+	if len(words) > 0 && len(numbers) > max(manyValues, len(words)) {
 		c := column{data: a}
 		fail(u.at, "%s has numbers, but %q in %s: correct that or leave it empty; factor(%[1]s) takes all as names", u.name, a.Text[first], c.where(first))
 	}

@@ -91,10 +91,10 @@ func taken(data model.Data, field dataset.Field) (dataset.Array, bool) {
 }
 
 // joined returns the function that makes a column of names from those of some others: Graz:1a.
-func joined(names []string) func(model.Data) (dataset.Array, bool) {
+func (t *table) joined(names []string) func(model.Data) (dataset.Array, bool) {
 	return func(data model.Data) (out dataset.Array, ok bool) {
 		for k, name := range names {
-			a, ok := taken(data, dataset.Field{Name: name, Kind: dataset.Groups})
+			a, ok := t.column(name).groupsIn(data)
 			if !ok || k > 0 && len(a.I64) != len(out.Text) {
 				return out, false
 			}

@@ -117,7 +117,7 @@ func (b *builder) groups(by ...*node) *column {
 	} else if len(by) == 1 {
 		name = "factor(" + name + ")"
 	}
-	return b.named(b.derived(dataset.Field{Name: name, Kind: dataset.Groups}, joined(names)))
+	return b.named(b.derived(dataset.Field{Name: name, Kind: dataset.Groups}, b.joined(names)))
 }
 
 // names is groups for a column whose levels are compared: other rows can't have new ones.
@@ -138,7 +138,7 @@ func (b *builder) level(c *column, n *node) int {
 
 // inOrder fails for names that stand in the order of their letters, where the order means something.
 func inOrder(c *column, at int, what string) {
-	if !c.ordered && !areNumbers(c.levels) && len(c.levels) > 2 {
+	if !c.ordinal() && !c.arranged() && !increasing(c.levels) && len(c.levels) > 2 {
 		fail(at, "%s needs the order of the names in %s, the lowest first: say it as in --levels '%[2]s=%s'", what, c.field.Name, strings.Join(c.levels[:min(len(c.levels), 7)], "|"))
 	}
 }

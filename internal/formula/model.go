@@ -167,6 +167,7 @@ func (b *builder) bound() *model.Bound {
 		out.Dropped = b.dropped
 	}
 	out.Notes = append(out.Notes, b.emptyCells...)
+	out.Notes = append(out.Notes, b.guesses...)
 	return out
 }
 

@@ -81,6 +81,9 @@ func (b *builder) columnNumber(n *node) string {
 		fail(n.at, "%s has values that are inferred: write mi(%[1]s), as a term of its own or in a product with :", n.name)
 	case c.levels == nil:
 		return c.code()
+	case len(c.levels) == 2 && slices.Contains(affirmations, strings.ToLower(c.levels[0])): // as Stata's 1 Yes, 2 No
+		c.field.Levels = c.levels
+		return c.code() + ".Eq(0).Float()"
 	case len(c.levels) != 2 || !slices.Contains(affirmations, strings.ToLower(c.levels[1])):
 		fail(n.at, "%s has names, as %q, and no numbers; %[1]s == '%[2]s' is 1 where it has that one", n.name, c.levels[0])
 	}

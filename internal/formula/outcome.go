@@ -90,7 +90,7 @@ func (o *outcome) suggested() string {
 		return "poisson"
 	case o.said["dec"] != nil:
 		return "wiener"
-	case len(c.levels) > 2 && c.ordered:
+	case len(c.levels) > 2 && c.ordinal():
 		return "cumulative"
 	case !slices.ContainsFunc(c.numbers, func(x float64) bool { return !binary.has(x) }):
 		return "bernoulli"

@@ -45,6 +45,12 @@ func (f *Formula) Source(data model.Data, file string, table bool) (Source, erro
 		out.Why, table = ": "+out.Why, true
 	}
 	if table {
+		for _, c := range b.columns {
+			c.ordered = c.ordered || c.arranged() && c.field.Levels != nil // a CSV file doesn't carry their order
+			if _, err := c.tag(); err != nil {
+				return Source{}, err
+			}
+		}
 		out.Table, out.File = b.csv(), "rows.csv"
 	}
 	body, options := strings.Join(b.lines, "\n"), ""

@@ -121,6 +121,8 @@ func (all *uses) find(n *node, o *outcome) {
 				u.levels = append(u.levels, level.word())
 			}
 		}
+	case comparisons[n.op] != "" && n.args[0].op == "column" && n.args[1].op == "text" && !isNumber(n.args[1].word()):
+		all.of(n.args[0]).asNames++ // dose == '5 mg'
 	case n.is("ar"):
 		a := n.arguments(1, "time", "gr", "p")
 		if all.find(a["time"], o); a["gr"] != nil {

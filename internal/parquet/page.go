@@ -18,6 +18,8 @@ type Page struct {
 	Fixed []byte
 	// Texts are the values of ByteArray.
 	Texts [][]byte
+	// Dictionary has the values of the dictionary page before it, in their order; nil if its group has none.
+	Dictionary *Page
 }
 
 // header is a PageHeader.
@@ -118,7 +120,7 @@ func (l *Leaf) dictionary(h *header, codec int64, body []byte) (*Page, error) {
 
 // page reads the levels and values of a page.
 func (l *Leaf) page(h *header, codec int64, body []byte, dictionary *Page) (p *Page, err error) {
-	p = &Page{N: int(h.values)}
+	p = &Page{N: int(h.values), Dictionary: dictionary}
 	if h.kind == pageDataV2 { // levels come before what is compressed
 		if h.repBytes < 0 || h.defBytes < 0 || h.repBytes+h.defBytes > int64(len(body)) {
 			return nil, errShort

@@ -113,7 +113,9 @@ func groupsOf(a dataset.Array) []string {
 	if a.Groups != nil {
 		return a.Groups
 	}
-	return slices.Compact(slices.Sorted(slices.Values(a.Text)))
+	names := slices.Compact(slices.Sorted(slices.Values(a.Text)))
+	dataset.SortGroups(names, a.Categories)
+	return names
 }
 
 // elements returns numbers. Names of groups are ints from 1, in their order.

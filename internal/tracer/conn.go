@@ -17,6 +17,8 @@ const (
 	askTask  = "task"  // likewise: a model.Task
 	askPlace = "place" // of either: where element Index of an Array is that was sent as Key
 	askFile  = "file"  // of drey: a file of data, or Content as one called Path
+
+	askSpelled = "spelled" // of either: what Spelled returns of an Array that was sent as Key
 )
 
 // message is a question or an answer. Large parts travel beside the JSON, as blobs.
@@ -32,6 +34,7 @@ type message struct {
 	Key     int          `json:"key,omitempty"`
 	Index   int          `json:"index,omitempty"`
 	Text    string       `json:"text,omitempty"`
+	Texts   []string     `json:"texts,omitempty"`
 	Sizes   []int        `json:"sizes,omitempty"` // of the blobs
 
 	blobs [][]byte
@@ -59,6 +62,8 @@ type conn struct {
 	w      *bufio.Writer
 	serve  func(*message) (*message, error)
 	places []func(int) string // of the Arrays that were sent
+
+	spellers []func() ([]string, error) // likewise
 }
 
 func newConn(r io.Reader, w io.Writer) *conn {
@@ -94,9 +99,12 @@ func (c *conn) ask(question *message) (*message, error) {
 func (c *conn) answer(question *message) error {
 	var m *message
 	var err error
-	if question.Ask == askPlace {
+	switch question.Ask {
+	case askPlace:
 		m, err = c.place(question)
-	} else {
+	case askSpelled:
+		m, err = c.spelled(question)
+	default:
 		m, err = c.serve(question)
 	}
 	if err != nil {
@@ -112,6 +120,15 @@ func (c *conn) place(question *message) (*message, error) {
 		return nil, fmt.Errorf("an array %d that was never sent", question.Key)
 	}
 	return &message{Text: c.places[question.Key](question.Index)}, nil
+}
+
+// spelled says how the file spells the numbers of an Array that was sent.
+func (c *conn) spelled(question *message) (*message, error) {
+	if question.Key < 0 || question.Key >= len(c.spellers) {
+		return nil, fmt.Errorf("an array %d that was never sent", question.Key)
+	}
+	texts, err := c.spellers[question.Key]()
+	return &message{Texts: texts}, err
 }
 
 func (c *conn) send(m *message) error {

@@ -28,6 +28,11 @@ type column struct {
 	Note    string    `json:"note,omitempty"`
 	About   string    `json:"about,omitempty"`
 	NaN     *string   `json:"nan,omitempty"` // model.Array.NotNumber
+
+	Categories []string `json:"categories,omitzero"`
+	Ordinal    bool     `json:"ordinal,omitempty"`
+	Bytewise   bool     `json:"bytewise,omitempty"`
+	Spelled    *int     `json:"spelled,omitempty"` // for askSpelled
 }
 
 // addData adds data to a message.
@@ -47,13 +52,11 @@ func (c *conn) addData(m *message, data model.Data) {
 			a = plain[name].(model.Array)
 		}
 		out := column{Name: name, Problem: textOf(err), Missing: missing, Shape: a.Shape, Text: a.Text, Called: a.Called, Groups: a.Groups, Words: a.Words, Note: a.Note, About: a.About, NaN: textOf(a.NotNumber)}
+		out.Categories, out.Ordinal, out.Bytewise = a.Categories, a.Ordinal, a.Bytewise
 		if a.Done != nil {
 			out.Done = a.Done.String()
 		}
-		if a.Place != nil {
-			key := len(c.places)
-			c.places, out.Place = append(c.places, a.Place), &key
-		}
+		c.offer(&out, a)
 		switch {
 		case a.F64 != nil:
 			b := make([]byte, 0, 8*len(a.F64))
@@ -77,6 +80,18 @@ func (c *conn) addData(m *message, data model.Data) {
 			out.Kind, out.Blob = "bool", m.add(b)
 		}
 		m.Data = append(m.Data, out)
+	}
+}
+
+// offer keeps the functions of an array that is sent, which the other process calls by their keys.
+func (c *conn) offer(out *column, a model.Array) {
+	if a.Place != nil {
+		key := len(c.places)
+		c.places, out.Place = append(c.places, a.Place), &key
+	}
+	if a.Spelled != nil {
+		key := len(c.spellers)
+		c.spellers, out.Spelled = append(c.spellers, a.Spelled), &key
 	}
 }
 
@@ -111,6 +126,9 @@ func (c *conn) data(m *message) (model.Data, error) {
 		}
 		if x.Place != nil {
 			a.Place = c.placeThere(*x.Place)
+		}
+		if a.Categories, a.Ordinal, a.Bytewise = x.Categories, x.Ordinal, x.Bytewise; x.Spelled != nil {
+			a.Spelled = c.spelledThere(*x.Spelled)
 		}
 		if err := x.elements(m, &a); err != nil {
 			return nil, err
@@ -151,6 +169,17 @@ func (x *column) elements(m *message, a *model.Array) error {
 		return fmt.Errorf("a column %q of %s", x.Name, x.Kind)
 	}
 	return nil
+}
+
+// spelledThere asks the other process how a file spells the numbers of a column.
+func (c *conn) spelledThere(key int) func() ([]string, error) {
+	return func() ([]string, error) {
+		m, err := c.ask(&message{Ask: askSpelled, Key: key})
+		if err != nil {
+			return nil, err
+		}
+		return m.Texts, nil
+	}
 }
 
 // placeThere asks the other process where elements are.

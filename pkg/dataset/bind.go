@@ -92,6 +92,11 @@ func (b *Bound) number(raws map[string]*raw) error {
 		if note := alikeNote(set.columns[0].name, names); note != "" && set.levels == nil {
 			b.Notes = append(b.Notes, note)
 		}
+		for _, note := range []string{equalNumbersNote(set.columns[0].name, names), orderNote(set, names, b.Fields, raws)} {
+			if note != "" {
+				b.Notes = append(b.Notes, note)
+			}
+		}
 		for _, c := range set.columns {
 			b.Groups[c.name] = names
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -59,6 +60,7 @@ func groupSets(fields []Field, raws map[string]*raw, statics map[string]int) []g
 
 // number gives the columns of the set numbers in the place of names, and returns the names in their order.
 func (s groupSet) number() ([]string, error) {
+	s.nameBySpelling()
 	names, err := s.names()
 	if err == nil && s.size >= 0 && s.size != len(names) {
 		err = fmt.Errorf("model: data %q has %d different names (%s), want %d of them", s.columns[0].name, len(names), phrase.Names(names), s.size)
@@ -74,7 +76,45 @@ func (s groupSet) number() ([]string, error) {
 	return names, nil
 }
 
-// names returns the names of the groups in their order: as the data have them, or else those in the columns, sorted, as numbers where all are.
+// nameBySpelling has the numbers of the set's columns named as their file spells them, where that matters.
+func (s groupSet) nameBySpelling() {
+	var raws []*raw
+	for _, c := range s.columns {
+		raws = append(raws, c.raw)
+	}
+	matters := spellingMatters(raws...)
+	for _, r := range raws {
+		r.nameBySpelling(slices.Concat(s.levels, r.categories), matters, false)
+	}
+}
+
+// sorted returns the labels of the groups: in the order of the files' categories, or else sorted, as numbers where all are.
+func (s groupSet) sorted(labels map[groupKey]string) []string {
+	var categories []string
+	text, bytewise := false, false
+	for _, c := range s.columns {
+		text, bytewise = text || c.raw.texts != nil, bytewise || c.raw.bytewise
+		categories = append(categories, c.raw.categories...)
+	}
+	keys := slices.Collect(maps.Keys(labels))
+	if !text {
+		slices.SortFunc(keys, func(a, b groupKey) int {
+			return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.integer, b.integer))
+		})
+	}
+	names := make([]string, len(keys))
+	for i, key := range keys {
+		names[i] = labels[key]
+	}
+	if text && bytewise {
+		slices.Sort(names)
+	} else if text || len(categories) > 0 {
+		SortGroups(names, categories)
+	}
+	return slices.Compact(names) // the text "1" and the number are one
+}
+
+// names returns the names of the groups in their order: as the model or a run has them, or else those in the columns.
 func (s groupSet) names() ([]string, error) {
 	if s.levels != nil {
 		return s.levels, nil
@@ -93,9 +133,7 @@ func (s groupSet) names() ([]string, error) {
 		known[name] = true
 	}
 	labels := map[groupKey]string{}
-	text := false
 	for _, c := range s.columns {
-		text = text || c.raw.texts != nil
 		for i := range c.raw.size() {
 			key := c.raw.key(i)
 			if key.number != key.number {
@@ -106,21 +144,7 @@ func (s groupSet) names() ([]string, error) {
 			}
 		}
 	}
-	keys := make([]groupKey, 0, len(labels))
-	for key := range labels {
-		keys = append(keys, key)
-	}
-	slices.SortFunc(keys, func(a, b groupKey) int {
-		if text {
-			return strings.Compare(labels[a], labels[b])
-		}
-		return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.integer, b.integer))
-	})
-	names := make([]string, len(keys))
-	for i, key := range keys {
-		names[i] = labels[key]
-	}
-	others := slices.DeleteFunc(slices.Compact(names), func(name string) bool { return known[name] }) // the text "1" and the number are one
+	others := slices.DeleteFunc(s.sorted(labels), func(name string) bool { return known[name] })
 	return slices.Concat(first, others), nil
 }
 
@@ -187,6 +211,8 @@ func (r *raw) key(i int) groupKey {
 	switch {
 	case r.texts != nil:
 		return groupKey{text: r.texts[i]}
+	case r.spelled != nil:
+		return groupKey{text: r.spelled[i], number: r.at(i)}
 	case r.ints != nil:
 		return groupKey{number: float64(r.ints[i]), integer: r.ints[i]}
 	}

@@ -43,7 +43,7 @@ func withAbout(err error, data Data) error {
 // the field's tag has for them.
 func (f *Field) read(x any) (r *raw, note string, err error) {
 	if gaps, ok := x.(*MissingError); ok {
-		if x = gaps.Known; f.Kind != Partial && f.Missing == "" {
+		if x = gaps.Known; f.Kind != Partial && f.Missing == "" && !f.namesAll(gaps.Known) {
 			return nil, "", f.refused(gaps)
 		}
 	}
@@ -52,6 +52,14 @@ func (f *Field) read(x any) (r *raw, note string, err error) {
 	}
 	if r, err = readRaw(f.Name, x); err != nil {
 		return nil, "", err
+	}
+	if a, ok := x.(Array); ok && a.Spelled != nil && f.IndexOf() != "" && r.texts == nil {
+		if r.spelled, err = a.Spelled(); err != nil {
+			return nil, "", err
+		}
+		if len(r.spelled) != r.size() {
+			return nil, "", fmt.Errorf("model: data %q has %d spellings for %d numbers", f.Name, len(r.spelled), r.size())
+		}
 	}
 	if f.Scaling.Date && r.done == nil {
 		if note, err = f.days(r); err != nil {
@@ -65,6 +73,12 @@ func (f *Field) read(x any) (r *raw, note string, err error) {
 		err = f.noNumbers(r.texts, r.noNumbers(f.Name))
 	}
 	return r, note, err
+}
+
+// namesAll reports whether the field takes a column as names, and each row has one: a code such as "." is a missing
+// number, but a name like any other.
+func (f *Field) namesAll(a Array) bool {
+	return f.IndexOf() != "" && a.Called != nil && !slices.Contains(a.Called, "")
 }
 
 // noNumbers adds to the error of texts that are no numbers which field in Go would take them.
@@ -93,7 +107,7 @@ func (f *Field) called(a Array) (out Array, note string) {
 		}
 	}
 	if f.Scaling.Date && areDates(a.Called) || f.IndexOf() != "" && indices < len(a.Called) {
-		return Array{Shape: a.Shape, Text: a.Called, Place: a.Place}, ""
+		return Array{Shape: a.Shape, Text: a.Called, Place: a.Place, Categories: a.Categories, Bytewise: a.Bytewise}, ""
 	}
 	if f.Tagged && a.Note != "" && areDates(a.Called) {
 		return a, a.Note + " (the option date of the field's tag makes days of them)"
@@ -137,10 +151,13 @@ func (f *Field) filled(r *raw) (*raw, error) {
 	}
 	x, err := f.missingNumber()
 	if err == nil {
-		out.floats, out.own = slices.Clone(r.floats), true
+		out.floats, out.spelled, out.own = slices.Clone(r.floats), slices.Clone(r.spelled), true
 		for i, known := range r.floats {
 			if known != known {
 				out.floats[i] = x
+			}
+			if known != known && out.spelled != nil {
+				out.spelled[i] = ""
 			}
 		}
 		return &out, nil
@@ -148,10 +165,14 @@ func (f *Field) filled(r *raw) (*raw, error) {
 	if f.Kind != Groups && f.IndexOf() == "" {
 		return nil, err
 	}
-	out.floats, out.texts = nil, make([]string, r.size())
+	out.floats, out.spelled, out.texts = nil, nil, make([]string, r.size())
+	name := r.label
+	if spellingMatters(r) {
+		name = r.spelling
+	}
 	for i, known := range r.floats {
 		if out.texts[i] = f.Missing; known == known {
-			out.texts[i] = r.label(i)
+			out.texts[i] = name(i)
 		}
 	}
 	return &out, nil

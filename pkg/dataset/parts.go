@@ -244,6 +244,7 @@ type measured struct {
 	seen    map[groupKey]bool
 	groups  *raw // the names of groups, or indices, each once
 	places  []string
+	spelled []string // of groups
 	missing []string // indices of missing elements
 }
 
@@ -274,8 +275,11 @@ func (c *measured) add(r *raw, from int) error {
 // name takes the names of groups that are new.
 func (c *measured) name(r *raw) {
 	if c.groups == nil {
-		c.groups = &raw{words: r.words, own: true, nan: r.nan}
+		c.groups = &raw{words: r.words, own: true, nan: r.nan, bytewise: r.bytewise}
 		c.groups.place = func(i int) string { return c.places[i] }
+	}
+	if known := c.groups.categories; len(known) < len(r.categories) || !slices.Equal(known[len(known)-len(r.categories):], r.categories) {
+		c.groups.categories = append(known, r.categories...)
 	}
 	for i := range r.size() {
 		key := r.key(i)
@@ -293,5 +297,11 @@ func (c *measured) name(r *raw) {
 		}
 		c.places = append(c.places, r.where(c.field.Name, i))
 		c.groups.shape = []int{len(c.places)}
+		c.spelled = append(c.spelled, r.spelling(i))
+	}
+	if g := c.groups; g.texts != nil && len(g.texts) < len(c.spelled) { // only some parts have codes such as 007
+		g.texts, g.ints, g.floats, g.spelled = slices.Clone(c.spelled), nil, nil, nil
+	} else if g.texts == nil && (r.spelled != nil || g.spelled != nil) {
+		g.spelled = c.spelled
 	}
 }

@@ -25,6 +25,10 @@ type raw struct {
 	as     *Transform // what is to be done with them, where other rows say it
 	place  func(i int) string
 	nan    error // why texts are no numbers, nil for a common reason
+
+	spelled    []string // the numbers as the file spells them, where they name groups; else nil
+	categories []string // as Array has them
+	bytewise   bool     // likewise
 }
 
 // Array is a data value as a file gives it: elements in row-major order, in one of the slices, which must not change any more: a model
@@ -48,11 +52,22 @@ type Array struct {
 	Note      string             // is for Model.Notes of a model that has the column, if it is not empty
 	About     string             // likewise, of the table that the column is in
 	NotNumber error              // why Text can't be taken for numbers, for a model that wants some
+
+	// Categories is not nil for a column that its file declares categorical. Groups are numbered in this order, and
+	// those that it doesn't list follow, sorted. Unlike Groups it adds none that no row has.
+	Categories []string
+	Ordinal    bool // the file declares the categories ordered
+	// Bytewise sorts names by their bytes, V10 before V2, as runs did that were made before natural sorting.
+	Bytewise bool
+	// Spelled returns each number as the file spells it. Fields of groups call it, to keep 1.1 and 1.10 apart. nil: the
+	// values say it all.
+	Spelled func() ([]string, error)
 }
 
 // elements returns the elements of a, sharing them where it can.
 func (a Array) elements() *raw {
 	r := &raw{shape: a.Shape, floats: a.F64, ints: a.I64, texts: a.Text, groups: a.Groups, grows: a.grows, own: true, done: a.Done, as: a.As, place: a.Place, nan: a.NotNumber}
+	r.categories, r.bytewise = a.Categories, a.Bytewise
 	if a.Words[1] != "" { // truth values with gaps are numbers
 		r.words = a.Words[:]
 	}

@@ -95,6 +95,7 @@ func (b *Bound) completed(data Data, newGroups bool) (all Data, rows map[int]boo
 		if err != nil {
 			problems = append(problems, err)
 		} else if c.Groups != nil {
+			r.nameBySpelling(c.Groups, spellingMatters(r), newGroups)
 			all[name] = Array{Shape: r.shape, Text: r.labels(), Groups: c.Groups, grows: newGroups, Place: r.place, Note: note}
 		} else {
 			all[name] = Array{Shape: r.shape, F64: r.floats, I64: r.ints, Text: r.texts, As: c.Transform, Place: r.place, Note: note, NotNumber: r.nan}

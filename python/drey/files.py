@@ -13,7 +13,10 @@ from drey.errors import InputError
 
 def write(name: str, value: Any, directory: str) -> str | None:
     """Writes a dict, a list of dicts or a table as a file in the directory, and returns its path; None for what needs no file."""
+    categories = _categories(value) if name == "data" else {}
     value = _columns(value)
+    if categories:
+        value = {**value, "_categories": categories}
     if isinstance(value, Mapping):
         if name == "data" and value and all(_numbers(x) for x in value.values()) and not _TAKEN & set(value):
             import numpy as np
@@ -39,7 +42,40 @@ def _columns(value: Any) -> Any:
     names = getattr(value, "column_names", None)  # of PyArrow, whose columns are a list of arrays
     if names is None:
         names = getattr(value, "columns", None)
-    return value if names is None else {str(name): value[name].to_numpy() for name in names}
+    return value if names is None else {str(name): _array(value[name]) for name in names}
+
+
+def _array(column: Any) -> Any:
+    """Returns a column of a table as an array. Integers with missing ones stay exact, where floats would merge long identifiers."""
+    import numpy as np
+
+    array = column.to_numpy()
+    if array.dtype.kind != "f" or not np.any(np.abs(array) >= 2**53):
+        return array
+    return np.array(column.to_pylist() if hasattr(column, "to_pylist") else column.to_list(), dtype=object)
+
+
+def _categories(table: Any) -> dict[str, dict[str, Any]]:
+    """Returns the categories of the categorical columns of a table or dict, in their order, as the program reads them from JSON."""
+    names = table if isinstance(table, Mapping) else getattr(table, "column_names", getattr(table, "columns", ()))
+    found = {}
+    for name in names:
+        column = table[name]
+        dtype = getattr(column, "dtype", None)
+        if type(dtype).__name__ == "CategoricalDtype":  # pandas
+            values, ordered = list(column.dtype.categories), column.dtype.ordered
+        elif type(dtype).__name__ == "Enum":  # polars
+            values, ordered = list(column.dtype.categories), True
+        elif type(dtype).__name__ == "Categorical":  # polars, where it has no order of its own
+            values, ordered = [], False
+        elif hasattr(getattr(column, "type", None), "index_type"):  # PyArrow
+            values = [x for chunk in getattr(column, "chunks", [column]) for x in chunk.dictionary.to_pylist()]
+            ordered = column.type.ordered
+        else:
+            continue
+        labels = [str(int(x) if isinstance(x, float) and x.is_integer() else x) for x in values]
+        found[str(name)] = {"names": labels, "ordered": bool(ordered)}
+    return found
 
 
 _TAKEN = {"file", "allow_pickle"}

@@ -26,7 +26,7 @@ def formula(
     """Draws from the posterior of a formula: drey.formula("orders ~ price + (1 | shop)", df, family="poisson").
 
     data are a table of pandas, polars or PyArrow, a dict of arrays, or the path of a file. priors are like {"price": "Normal(0, 1)"}. levels
-    give the names of a column their order; the categories of pandas have theirs by themselves. Other options are those of sample.
+    give the names of a column their order; the categories of pandas, polars and PyArrow have theirs by themselves. Other options are those of sample.
     """
     if "~" not in text:
         raise InputError("a formula has a ~ between the outcome and what it depends on: y ~ x")
@@ -38,17 +38,15 @@ def formula(
 
 
 def _orders(text: str, data: Any) -> dict[str, Sequence[Any]]:
-    """Returns the categories that occur in the columns of a pandas table, where the formula has them and their order says something."""
+    """Returns the ordered categories of the formula's columns in a pandas table, also those that no row has."""
     import re
 
     found = {}
     words = {a or b for a, b in re.findall(r"`([^`]*)`|([\w.]+)\b(?!\s*\()", text)}
     for name in words & {str(c) for c in getattr(data, "columns", []) if isinstance(c, str)}:
         categories = getattr(data[name], "cat", None)
-        if categories is not None and hasattr(categories, "remove_unused_categories"):
-            names = list(categories.categories if categories.ordered else categories.remove_unused_categories().cat.categories)
-            if categories.ordered or names != sorted(names, key=str):
-                found[name] = names
+        if categories is not None and hasattr(categories, "remove_unused_categories") and categories.ordered:
+            found[name] = list(categories.categories)
     return dict(sorted(found.items()))
 
 

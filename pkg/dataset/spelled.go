@@ -1,0 +1,96 @@
+package dataset
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+)
+
+// Identifiers that look like numbers: as numbers the plots 1.1 and 1.10 are equal, and so are two long serial numbers.
+// As groups they are told apart by how the file spells them.
+
+// exactIntegers is the magnitude from which a float64 no longer has every integer.
+const exactIntegers = 1 << 53
+
+// spelling returns element i as the file has it, if that is known, and else its label.
+func (r *raw) spelling(i int) string {
+	if r.spelled != nil && r.spelled[i] != "" {
+		return printable(r.spelled[i])
+	}
+	return r.label(i)
+}
+
+// spellingMatters reports whether the numbers of some columns are identifiers that their values don't stand for: two
+// spellings have one value, a value has lost digits, or a number ends in a zero that others are not padded to (1.10
+// beside 1.2). A column of a fixed format, 1.0 and 2.0, is not: its groups are called 1 and 2.
+func spellingMatters(columns ...*raw) bool {
+	first := map[float64]string{}
+	fewest, padded := math.MaxInt, 0 // decimals of any number, and of one that ends in a zero
+	for _, r := range columns {
+		for i, text := range r.spelled {
+			x := r.at(i)
+			other, seen := first[x]
+			if text == "" || x != x || other == text {
+				continue
+			}
+			if seen || math.Abs(x) >= exactIntegers && digitsOf(text) == text {
+				return true
+			}
+			first[x] = text
+			_, decimals, _ := strings.Cut(strings.Replace(text, ",", ".", 1), ".")
+			if fewest = min(fewest, len(decimals)); strings.HasSuffix(decimals, "0") && digitsOf(decimals) == decimals {
+				padded = max(padded, len(decimals))
+			}
+		}
+	}
+	return padded > max(1, fewest)
+}
+
+// nameBySpelling turns a column of numbers into one of texts if any group is called as the file spells it. known are
+// the groups that exist already. A spelling that is not among them belongs to the group of its value, unless new groups
+// are wanted and spelling matters.
+func (r *raw) nameBySpelling(known []string, matters, grows bool) {
+	if r.spelled == nil {
+		return
+	}
+	exists := make(map[string]bool, len(known))
+	for _, name := range known {
+		exists[name] = true
+	}
+	names, texts, differs := map[groupKey]string{}, make([]string, r.size()), false
+	for i := range texts {
+		if x := r.at(i); x != x {
+			return // an error that names the row follows
+		}
+		name, ok := names[r.key(i)]
+		if !ok {
+			spelled, label := r.spelling(i), r.label(i)
+			if name = label; exists[spelled] || matters && (grows || !exists[label]) {
+				name = spelled
+			}
+			names[r.key(i)], differs = name, differs || name != label
+		}
+		texts[i] = name
+	}
+	if r.spelled = nil; differs {
+		r.texts, r.floats, r.ints = texts, nil, nil
+	}
+}
+
+// equalNumbersNote says that two groups of a column are one number, as 01 and 1 are; "" if none are.
+func equalNumbersNote(column string, names []string) string {
+	first := map[float64]string{}
+	for _, name := range names {
+		x, err := strconv.ParseFloat(strings.Replace(name, ",", ".", 1), 64)
+		if err != nil || math.Abs(x) >= exactIntegers {
+			continue
+		}
+		if other, ok := first[x]; ok {
+			return fmt.Sprintf("%q and %q are two groups of %s, though equal as numbers: if they are one, write them alike in the data",
+				other, name, column)
+		}
+		first[x] = name
+	}
+	return ""
+}
