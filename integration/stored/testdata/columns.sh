@@ -22,7 +22,7 @@ generated quantities {
 }
 END
 store() { # NAME DATA MODEL
-  "$drey" run "$3" --data "$2" --quiet --seed 1 --chains 1 --warmup 100 --draws 10 --out "$1" >/dev/null
+  "$drey" run "$3" --data "$2" --quiet --seed 1 --chains 2 --warmup 100 --draws 10 --out "$1" >/dev/null
   rm -rf ../copy && cp -r "$1" ../copy
   "$drey" export ../copy --format csv >"$1.draws.csv"
   "$drey" export ../copy --data >"$1.data.json"

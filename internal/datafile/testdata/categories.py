@@ -13,7 +13,10 @@ frame = pd.DataFrame({
 })
 frame.to_parquet("categories.parquet", row_group_size=2, write_statistics=False)
 frame.to_feather("categories.feather", chunksize=2)
-polars = pl.DataFrame({"size": pl.Series(size, dtype=pl.Enum(sizes)), "seen": pl.Series(list("zamz"), dtype=pl.Categorical)})
+polars = pl.DataFrame({
+    "size": pl.Series(size, dtype=pl.Enum(sizes)),
+    "seen": pl.Series(list("zamz"), dtype=pl.Categorical),
+})
 polars.write_parquet("categories-polars.parquet", statistics=False)
 polars.write_ipc("categories-polars.feather")
 pd.DataFrame({"died": [1, 0, 0, 1], "x": [0.5, 1, 2, 4]}).to_stata(
