@@ -43,10 +43,9 @@ func CompleteCases(m *model.Model, data model.Data) (model.Data, Complete, error
 			if keep == nil {
 				keep = slices.Repeat([]bool{true}, a.Shape[0])
 			}
-			for row := range keep {
-				keep[row] = keep[row] && !(a.F64 != nil && math.IsNaN(a.F64[row]) || a.Text != nil && a.Text[row] == "")
+			if data[name] = a; dropMissing(a, m.Columns[i].Groups, keep) {
+				c.Lacking = append(c.Lacking, name)
 			}
-			data[name], c.Lacking = a, append(c.Lacking, name)
 		}
 	}
 	if c.Lacking == nil {
@@ -70,6 +69,18 @@ func CompleteCases(m *model.Model, data model.Data) (model.Data, Complete, error
 	return data, c, nil
 }
 
+// dropMissing clears the rows in which a column has no value, and reports whether there are any. A code for missing
+// values, such as ".", is a value if the run has a level of that name.
+func dropMissing(a dataset.Array, levels []string, keep []bool) (found bool) {
+	for row := range keep {
+		missing := a.F64 != nil && math.IsNaN(a.F64[row]) || a.Text != nil && a.Text[row] == ""
+		if missing && (a.Called == nil || !slices.Contains(levels, a.Called[row])) {
+			keep[row], found = false, true
+		}
+	}
+	return found
+}
+
 // letters returns a column's name as formulas compare it.
 func letters(name string) string {
 	return strings.Map(func(r rune) rune {
@@ -87,6 +98,12 @@ func (c Complete) take(a dataset.Array) dataset.Array {
 	}
 	a.F64, a.I64, a.Bool = pick(a.F64, c.Rows), pick(a.I64, c.Rows), pick(a.Bool, c.Rows)
 	a.Text, a.Called, a.Shape = pick(a.Text, c.Rows), pick(a.Called, c.Rows), []int{len(c.Rows)}
+	if spelled := a.Spelled; spelled != nil {
+		a.Spelled = func() ([]string, error) {
+			all, err := spelled()
+			return pick(all, c.Rows), err
+		}
+	}
 	if place := a.Place; place != nil {
 		a.Place = func(i int) string { return place(c.Rows[i]) }
 	}
