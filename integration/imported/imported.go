@@ -1,5 +1,5 @@
 // Package imported compares models that were written in NumPyro and JAX, and exported, with what NumPyro and JAX compute of
-// them. python/fixtures/write.py writes testdata.
+// them. python/fixtures/write.py writes testdata, and python/fixtures/distributions.py its folder distributions.
 package imported
 
 import (

@@ -3,7 +3,7 @@
 import jax.numpy as jnp
 from numpyro.distributions.util import sum_rightmost
 
-from drey_export import constraint, file
+from drey_export import constraint, file, indices
 from drey_export import layout as _layout  # log_density has a parameter of that name
 from drey_export.arguments import Arguments
 from drey_export.errors import ExportError, tracing
@@ -39,12 +39,14 @@ def log_density(
     with tracing():
         programs, outputs = export.trace_programs(forward_mode_differentiation)
     sites = export.sites(outputs)
+    notes = indices.notes(indices.of_programs(programs))
     manifest = {
         "model": name,
         "float": precision,
         "dimension": export.layout.dimension,
         **_layout.apply_dims(sites, dims, coords),
         "sites": sites,
+        **({"notes": notes} if notes else {}),
     }
     file.write(path, manifest, programs.lower()[0], programs.data, programs.given)
 

@@ -1,5 +1,6 @@
 """From functions of JAX arrays to StableHLO text whose parameters are what the file stores as data."""
 
+import inspect
 import itertools
 import re
 
@@ -7,7 +8,8 @@ import jax
 import jax.extend
 import jax.numpy as jnp
 import numpy as np
-from jax.interpreters import partial_eval
+from jax.extend.mlir.dialects import chlo
+from jax.interpreters import mlir, partial_eval
 
 from drey_export.errors import ExportError, located
 from drey_export.operations import OPERATIONS, TYPES
@@ -84,6 +86,11 @@ class Programs:
         self._traced[name] = (closed, constants, arguments, outputs)
         return dict(zip(outputs, closed.out_avals))
 
+    def applied(self, name):
+        """A program's closed jaxpr and its arguments: None for its own, then the columns that it is given."""
+        closed, _, arguments, _ = self._traced[name]
+        return closed, [None] * len(arguments) + [self.data[column] for column in sorted(self.given)]
+
     def _hoist(self, constant):
         """The column of a closed-over array, or a function that makes the array where it is small or of one number."""
         if constant.size < HOISTED_ELEMENTS or widened(constant.dtype).name not in DTYPES:
@@ -134,7 +141,7 @@ class Programs:
         columns = [spec(x.shape, x.dtype) for x in self.data.values()]
         traced = jax.jit(program, keep_unused=True).trace(*arguments, *columns)
         try:
-            text = traced.lower(lowering_platforms=(PLATFORM,)).as_text()
+            text = traced.lower(lowering_platforms=(PLATFORM,), **_special_functions(traced)).as_text()
         except (NotImplementedError, ValueError) as e:  # how JAX says that a platform lacks an operation
             missing = re.findall(r"primitive '(\w+)'", str(e))
             raise _foreign(name, missing or [str(e)]) from e
@@ -148,6 +155,18 @@ class Programs:
         """The sites whose densities have one of these operations."""
         closed, _, _, sites = self._traced.get("site_log_density", (None, None, None, ()))
         return [site for i, site in enumerate(sites) if line(needed_by(closed.jaxpr, i)[0], names) is not None]
+
+
+def _special_functions(traced):
+    """Keywords of traced.lower that keep special functions single operations, which drey has; JAX 0.12 expands each into hundreds.
+
+    The keyword is private: a JAX without it writes a slower program with the same values.
+    """
+    if "_private_parameters" not in inspect.signature(traced.lower).parameters:
+        return {}
+    names = ("lgamma", "digamma", "erfc", "erf_inv")
+    rules = tuple((getattr(jax.lax, f"{name}_p"), lambda ctx, x, op=getattr(chlo, name), **_: [op(x)]) for name in names)
+    return {"_private_parameters": mlir.LoweringParameters(override_lowering_rules=rules)}
 
 
 class _Lacking(Exception):
@@ -193,10 +212,15 @@ def line(jaxpr, names):
         types = {_SHORT.get(str(getattr(v.aval, "dtype", ""))) for v in eqn.outvars}
         inside = [found for inner in within(eqn) if (found := line(inner, names)) is not None]
         if inside or _NAMES.get(eqn.primitive.name, eqn.primitive.name) in names or types & names:
-            frames = getattr(eqn.source_info.traceback, "frames", [])
-            called = itertools.takewhile(lambda frame: not _outside(frame), frames)
-            return inside and inside[0] or located([(frame.file_name, frame.line_num) for frame in called])
+            return inside and inside[0] or user_line(eqn)
     return None
+
+
+def user_line(eqn):
+    """FILE:LINE of the model's code that made an operation, or ''."""
+    frames = getattr(eqn.source_info.traceback, "frames", [])
+    called = itertools.takewhile(lambda frame: not _outside(frame), frames)
+    return located([(frame.file_name, frame.line_num) for frame in called])
 
 
 def _outside(frame):

@@ -50,7 +50,10 @@ class Draws:
             if isinstance(fn, dist.MaskedDistribution):
                 continue  # what is masked may be anything
             batch = value.shape[: value.ndim - fn.event_dim]
-            out[k] = (jnp.broadcast_to(fn.support(value), batch), value)
+            inside = fn.support(value)
+            if jnp.ndim(inside) > len(batch):  # an interval-censored value has an element for each of its bounds
+                inside = jnp.all(inside, tuple(range(len(batch), jnp.ndim(inside))))
+            out[k] = (jnp.broadcast_to(inside, batch), value)
         return out
 
     def checked(self, values_of, lead, data):

@@ -1,12 +1,13 @@
 """pymc_model: a PyMC model with its data as a program file."""
 
+from dataclasses import replace
 from functools import partial
 
 import jax
 import jax.numpy as jnp
 import numpy as np
 
-from drey_export import file, layout, observations, samplers, special, whole
+from drey_export import checks, file, indices, initvals, layout, observations, samplers, special, whole
 from drey_export.errors import ExportError, located, tracing
 from drey_export.lowering import Programs, spec
 from drey_export.predict import WHICH, key_of
@@ -38,8 +39,10 @@ def pymc_model(model, path="model.drey", *, name=None, precision="f64", shifts=N
     export = _Model(model, file.check_precision(precision), shifts or {}, without)
     asked = whole.asked(drawn, export.whole)
     unasked = [k for k in export.whole if k not in asked]
-    with tracing():
+    with tracing(), checks.enforced(model.check_bounds):
         programs, outputs = export.trace_programs()
+    for bad in indices.of_programs(programs):  # PyMC raises for updates, too
+        raise replace(bad, line=line_of_index(model, bad.index) or bad.line).error()
     optional = ("unconstrain", "site_log_density", "predictive", "prior", "start")
     lowered, refused = programs.lower(optional=optional, elsewhere=export.place_of)
     export.unavailable.update({k: why for k, why in refused.items() if k in ("predictive", "prior")})
@@ -94,15 +97,15 @@ class _Model:
         model, inputs, position = self.model, list(self.values.values()), self.layout.spec()
         programs = Programs({})
         programs.data |= observations.columns_of_pymc(model)
-        density = _jaxified(inputs, [model.logp(vars=[*model.free_RVs, *self.observed, *model.potentials])])
+        scored = [*model.free_RVs, *self.observed, *model.potentials]
+        density = _jaxified(inputs, [checks.total_log_density(model, scored)])
         programs.add("log_density", layout.with_gradient(partial(self._log_density, density), self.layout, False), [position])
         stored = [*model.free_RVs, *self.deterministics]
         outputs = programs.add("constrain", self._named(stored, _jaxified(inputs, model.replace_rvs_by_values(self._stored(stored)))), [position])
-        scored = [*model.free_RVs, *self.observed]
         pointwise = _jaxified(inputs, model.logp(vars=scored, jacobian=False, sum=False))
         programs.add("site_log_density", self._named(scored, pointwise, self.layout.float), [position])
         self._add_unconstrain(programs, outputs)
-        if self.whole:
+        if self.whole or initvals.variables(model):
             self._add_start(programs, self._named(scored, pointwise, self.layout.float))
         for which, drawn, arguments in (
             ("predictive", [*self.deterministics, *self.observed], [position, *WHICH]),
@@ -135,28 +138,35 @@ class _Model:
 
     def _log_density(self, density, position, _):
         parts = self.layout.split(position)
-        return sum((whole.barrier(parts[k]) for k in self.whole), density(*self._parts(position))[0])
+        return sum((whole.barrier(parts[k]) for k in self.whole), jnp.asarray(density(*self._parts(position))[0]))
 
     def _add_start(self, programs, densities):
-        """The program that gives the discrete sites of a position other values: draws given the continuous sites, or else PyMC's own starts."""
+        """The program that moves a position to PyMC's initial point, if the model has an initval, and gives the other discrete sites
+        values: draws given the rest, or else PyMC's own starts.
+        """
+        given = initvals.variables(self.model)
+        points = initvals.initial_points(self.model, _place) if given else {}
+        drawn = {k: rv for k, rv in self.whole.items() if rv not in given}
 
         def program(first, position, *which):
             parts = self.layout.split(position)
+            parts |= initvals.jittered(points, parts, self.whole, which[:3])
 
             def inside(more):
                 found = densities(self.layout.join(parts | more), None)
                 return {k: jnp.isfinite(found[k]).reshape(found[k].shape + (1,) * (x.ndim - found[k].ndim)) for k, x in more.items()}
 
-            return {"position": self.layout.join(parts | whole.raised(first(position, *which), which[2], inside))}
+            counts = whole.raised(first(self.layout.join(parts), *which), which[2], inside) if drawn else {}
+            return {"position": self.layout.join(parts | counts)}
 
         arguments = [self.layout.spec(), *WHICH]
         try:
             with samplers.in_use():
-                reals = [rv for rv in self.model.free_RVs if rv.name not in self.whole]
-                programs.add("start", partial(program, self._drawing(list(self.whole.values()), reals)), arguments)
+                rest = [rv for rv in self.model.free_RVs if rv.name not in drawn]
+                programs.add("start", partial(program, self._drawing(list(drawn.values()), rest) if drawn else None), arguments)
         except Exception:  # whatever has no sampler in JAX
             start = self.model.initial_point(random_seed=0)
-            programs.add("start", partial(program, lambda *_: {k: start[self.values[k].name] for k in self.whole}), arguments)
+            programs.add("start", partial(program, lambda *_: {k: start[self.values[k].name] for k in drawn}), arguments)
 
     def _stored(self, variables):
         """The variables whose values are stored under the names of some."""
@@ -263,6 +273,19 @@ class _Model:
         return layout.coordinates({str(dim): labels for dim, labels in self.model.coords.items() if dim in used and labels is not None})
 
 
+def line_of_index(model, index):
+    """FILE:LINE of the model's first indexing with this value among indices that are not random, or ''."""
+    from pytensor.graph.traversal import ancestors
+
+    for v in ancestors([*model.basic_RVs, *model.potentials, *model.deterministics]):
+        name = type(v.owner.op).__name__ if v.owner else ""
+        if "Subtensor" in name and _place(v):
+            known = [_fixed(x) for x in v.owner.inputs[2 if "Inc" in name else 1 :] if hasattr(x, "dtype")]
+            if any(x is not None and np.any(x == index) for x in known):
+                return _place(v)[2:-1]
+    return ""
+
+
 def _bounds(rv):
     """The least and the largest values of a discrete variable; None for what it hasn't, what is not known, and what other variables decide."""
     inputs = rv.owner.inputs
@@ -288,7 +311,7 @@ def _fixed(variable):
     (value,) = constant_fold([variable], raise_not_constant=False)
     if not hasattr(value, "owner"):
         return value
-    return None if _drawn([value]) else value.eval()
+    return None if _drawn([value]) else value.eval(mode="FAST_COMPILE")
 
 
 def _drawn(outputs):

@@ -1,6 +1,7 @@
 """What the programs compute, when JAX runs them again, is what NumPyro computes."""
 
 
+import jax
 import jax.numpy as jnp
 import numpy as np
 
@@ -24,6 +25,14 @@ def test_a_column_that_only_one_program_closes_over_is_a_parameter_of_all():
     programs.add("g", lambda q, data: {"y": q * big}, [spec((), "float64")])
     for text, _ in programs.lower()[0].values():
         assert "%arg1: tensor<20xf64>" in text
+
+
+def test_special_functions_are_single_operations():
+    programs = Programs({})
+    names = ("lgamma", "digamma", "erfc", "erf_inv")
+    programs.add("f", lambda q, data: {name: getattr(jax.lax, name)(q) for name in names}, [spec((3,), "float64")])
+    text = programs.lower()[0]["f"][0]
+    assert all(f"chlo.{name} " in text for name in names)
 
 
 def test_what_no_result_needs_is_left_out():

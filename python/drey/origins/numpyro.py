@@ -26,6 +26,8 @@ class NumPyro(Origin):
         """Returns deterministic values and observations for other data, for each draw of the posterior one."""
         import jax
         import numpy as np
+        from drey_export import indices
+        from drey_export.arguments import names_of
         from drey_export.messengers import Unconditioned
         from numpyro import handlers
         from numpyro.infer import Predictive
@@ -42,8 +44,18 @@ class NumPyro(Origin):
             known = {name: posterior[name] for name in (*latent, *fitted) if name not in new}
             wanted = [name for name in sites if name not in latent]
             shape = next(iter(posterior.values())).shape[:2]
-            draws = {"posterior_samples": known} if known else {"num_samples": shape[0] * shape[1]}
-            found = Predictive(model, **draws, batch_ndims=2, return_sites=wanted)(jax.random.key(seed), *args, **kwargs)
+
+            def predicted(inputs: tuple[Any, Mapping[str, Any]]) -> Any:
+                key, known = inputs
+                draws = {"posterior_samples": known} if known else {"num_samples": shape[0] * shape[1]}
+                return Predictive(model, **draws, batch_ndims=2, return_sites=wanted)(key, *args, **kwargs)
+
+            inputs = jax.random.key(seed), known
+            named = dict(zip(names_of(self._model, len(args)), args, strict=True)) | dict(kwargs)
+            for bad in indices.of_function(predicted, inputs, named):
+                if not bad.is_update:
+                    raise InputError(f"data: {bad}: predict only for groups that the model has")
+            found = predicted(inputs)
             return _group({name: np.asarray(found[name]).reshape(*shape, *found[name].shape[2:]) for name in wanted}, drawn)
 
     def _arguments(self, data: Any) -> Arguments:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import re
 import threading
 import warnings
 from collections.abc import Iterator, Mapping
@@ -58,7 +59,22 @@ class PyMC(Origin):
             new = [rv.name for rv in self._model.free_RVs if shapes[rv.name] != drawn["posterior"].arrays[rv.name].shape[2:]]
             if new and not new_groups:
                 raise InputError(f"{', '.join(new)}: {WITHOUT_VALUES}")
+            self._check_indices(drawn, new, given)
             return self._predicted(drawn, seed, new, labels)
+
+    def _check_indices(self, drawn: Groups, new: list[str], given: Mapping[str, npt.NDArray[Any]]) -> None:
+        """Refuses data with an index out of range, by predicting one draw with NumPy: PyTensor's Numba code doesn't check all."""
+        from drey_export.indices import BadIndex, element_with
+        from drey_export.pymc import line_of_index
+
+        try:
+            self._predicted(drawn, 0, new, trial=True)
+        except InputError as e:  # any other error is left to the prediction itself
+            if found := re.search(r"index (-?\d+) is out of bounds for axis \d+ with size (\d+)", str(e)):
+                index, size = map(int, found.groups())
+                integers = {name: x for name, x in given.items() if x.dtype.kind in "iu"}
+                bad = BadIndex(index, size, element_with(index, integers), line_of_index(self._model, index))
+                raise InputError(f"data: {bad}: predict only for groups that the model has") from None
 
     def predictive(self, drawn: Groups, seed: int) -> tuple[Group, Group]:
         """Returns deterministic values and observations for the run's own data, for each draw of the posterior one."""
@@ -74,8 +90,10 @@ class PyMC(Origin):
             drawn = self._group({name: x.reshape(*shape, *x.shape[1:]) for name, x in found.items()})
             return drawn.divided(rv.name for rv in self._model.observed_RVs)
 
-    def _predicted(self, drawn: Groups, seed: int, without: list[str] | None = None, labels: Mapping[str, Any] | None = None) -> Group:
-        """Returns what the model makes of the draws, but for those of some sites, which it draws anew."""
+    def _predicted(
+        self, drawn: Groups, seed: int, without: list[str] | None = None, labels: Mapping[str, Any] | None = None, trial: bool = False
+    ) -> Group:
+        """Returns what the model makes of the draws, but for those of some sites, which it draws anew. A trial runs the first draw in NumPy."""
         import pymc as pm
 
         from drey.results import labelled
@@ -87,7 +105,9 @@ class PyMC(Origin):
         groups = {"posterior": posterior, "constant_data": drawn["constant_data"]}  # from which PyMC sees what has changed
         trace = labelled.tree({name: labelled.dataset(group, {}) for name, group in groups.items()})
         wanted = [v.name for v in (*model.deterministics, *model.observed_RVs)]
-        options = {"random_seed": seed, "progressbar": False, "return_inferencedata": False}
+        options: dict[str, Any] = {"random_seed": seed, "progressbar": False, "return_inferencedata": False}
+        if trial:
+            trace, options["compile_kwargs"] = trace.isel(chain=[0], draw=[0]), {"mode": "FAST_COMPILE"}
         with _said("predict from these data", _SHAPES):
             return self._group(pm.sample_posterior_predictive(trace, model, var_names=wanted, **options), labels)
 
