@@ -74,7 +74,8 @@ def notes(found: Sequence[BadIndex]) -> list[str]:
 def of_programs(programs: Programs) -> list[BadIndex]:
     """Returns the bad indices of a model's log density and deterministic values."""
     named = {name: x for name, x in programs.data.items() if not re.fullmatch(r"constant_\d+", name)}
-    return [bad for name in ("log_density", "constrain") for bad in out_of_range(*programs.applied(name), named)]
+    applied = [programs.applied(name) for name in ("log_density", "constrain")]
+    return [bad for closed, arguments in applied for bad in out_of_range(closed, arguments, named)]
 
 
 def of_function(function: Callable[[Any], Any], unknown: Any, named: Mapping[str, Any]) -> list[BadIndex]:
@@ -89,7 +90,8 @@ def out_of_range(closed: Any, arguments: Sequence[Any], named: Mapping[str, Any]
     """
     if not _has_indexing(closed.jaxpr):
         return []
-    inputs, sites = [*closed.consts, *arguments], []
+    inputs = [*closed.consts, *arguments]
+    sites: list[tuple[Any, int]] = []
 
     def extremes(*known: Any) -> list[Any]:
         values = iter(known)
