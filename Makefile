@@ -11,7 +11,7 @@ BENCH    = .
 GOBENCH  = go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 
 .PHONY: help run build test test-short test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
-.PHONY: samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel test-browser check-page
+.PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel test-browser check-page
 .PHONY: formulas traps kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan lint-python
 
 help: ## what the targets do
@@ -98,6 +98,9 @@ accuracy: ## posteriors against reference values
 
 formulas: ## default priors of 100 random formulas against maximum likelihood, about 3 minutes
 	go run ./internal/gotest $(TIMEOUT) ./internal/formula -run TestInvariance -formulas 100
+
+evidence: ## the log evidence of tempering and smc against exact values, 20 seeds each: about 10 minutes
+	go test -count=1 -v -timeout 1h -run TestCoverage ./integration/evidence -seeds 20
 
 samplers: ## a million draws at each reference parameter of each distribution, about 20 minutes
 	go test -count=1 -v -timeout 2h -run 'TestSamplersOf|TestFunctionShapes' ./pkg/dist -every

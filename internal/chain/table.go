@@ -100,33 +100,41 @@ func mixing() row {
 	return r
 }
 
-// tempering returns the row of Tempering, which is told the model's sites.
+// tempering returns the row of Tempering, which is told the model's sites and modes.
 func tempering() row {
-	over := func(sites []int, spread bool) row {
+	over := func(sites []int, modes []bundle.Mode, spread bool) row {
 		with := func(s settings.Kernels) kernels.Tempering {
-			return kernels.Tempering{NUTS: kernels.NUTS{MaxTreeDepth: s.MaxTreeDepth}, Replicas: s.Replicas, Reach: s.Reach, Sites: sites}
+			return kernels.Tempering{NUTS: kernels.NUTS{MaxTreeDepth: s.MaxTreeDepth}, Replicas: s.Replicas, Reach: s.Reach, Sites: sites, Jumps: jumpsBetween(modes)}
 		}
 		if spread {
 			return of(Tempering, stepAndMetric(), func(s settings.Kernels) kernels.Spread { return kernels.Spread{Tempering: with(s)} })
 		}
 		return of(Tempering, stepAndMetric(), with)
 	}
-	r := over(nil, false)
+	r := over(nil, nil, false)
 	r.trace = func(t *tracer) (*traced, error) {
-		return over(siteLengths(&t.bundle.Manifest), t.cfg.SpreadReplicas).trace(t)
+		return over(siteLengths(&t.bundle.Manifest), t.bundle.Manifest.Modes, t.cfg.SpreadReplicas).trace(t)
 	}
 	return r
 }
 
-// particles returns the row of SMC, which is told the model's reference.
+// jumpsBetween returns the jumps between modes, nil without any.
+func jumpsBetween(modes []bundle.Mode) *kernels.ModeJumps {
+	if len(modes) == 0 {
+		return nil
+	}
+	return &kernels.ModeJumps{Modes: modes}
+}
+
+// particles returns the row of SMC, which is told the model's reference and modes.
 func particles() row {
-	from := func(reference *bundle.Reference) row {
+	from := func(m *bundle.Manifest) row {
 		return of(SMC, stepAndMetric(), func(s settings.Kernels) kernels.SMC {
-			return kernels.SMC{NUTS: kernels.NUTS{MaxTreeDepth: s.MaxTreeDepth}, Particles: s.Population, Reference: reference, Reach: s.Reach}
+			return kernels.SMC{NUTS: kernels.NUTS{MaxTreeDepth: s.MaxTreeDepth}, Particles: s.Population, Reference: m.Reference, Reach: s.Reach, Jumps: jumpsBetween(m.Modes)}
 		})
 	}
-	r := from(nil)
-	r.trace = func(t *tracer) (*traced, error) { return from(t.bundle.Manifest.Reference).trace(t) }
+	r := from(&bundle.Manifest{})
+	r.trace = func(t *tracer) (*traced, error) { return from(&t.bundle.Manifest).trace(t) }
 	return r
 }
 

@@ -112,6 +112,7 @@ func (c *command) modelOfReport(at place) (*plan.Model, error) {
 // documentOf puts the page together.
 func (c *command) documentOf(ctx context.Context, d results.Draws, m *plan.Model, at place, how documented) (*document.Document, error) {
 	c.ensurePriorCheck(ctx, d, at)
+	c.addEvidence(d, at)
 	s, err := summarised(d, at.dir, how.prob)
 	if err != nil {
 		return nil, err

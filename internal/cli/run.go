@@ -190,6 +190,7 @@ func (c *command) sampleThere(ctx context.Context, cluster *clusterFlags, o ther
 		if err := recordPriorCheck(ctx, planned, d, at); err != nil {
 			return err
 		}
+		c.addEvidence(d, here(at))
 		return c.report(d, place, how)
 	})
 }

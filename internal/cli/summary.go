@@ -39,6 +39,7 @@ func (c *command) summary() *cobra.Command {
 				defer func() { err = errors.Join(err, d.Close()) }()
 				how.run = at.run
 				c.ensurePriorCheck(cmd.Context(), d, at)
+				c.addEvidence(d, at)
 				return errors.Join(c.report(d, at.where, how), d.Damage())
 			})
 		},

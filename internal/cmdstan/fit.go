@@ -31,6 +31,7 @@ func (r *run) fit(c chain, draws int, choose func(*plan.Config)) (all []fitted, 
 	}
 	cfg.Settings = cfg.Fitting()
 	cfg.Chains, cfg.Draws, cfg.Importance = 1, draws, 1
+	cfg.DropConstants = true
 	choose(&cfg)
 	m, err := r.bind()
 	if err != nil {

@@ -140,6 +140,7 @@ func sample(ctx context.Context, p plan.Member, program *chain.Program, starts [
 		warmup := int(chains[0].Totals().Transitions) - p.Config.Draws*p.Config.Thin
 		run.Warmup = &store.Warmed{Transitions: warmup, Suspects: d.Suspects}
 	}
+	run.Evidence = estimateEvidence(p.Plan, mem)
 	return mem, nil
 }
 

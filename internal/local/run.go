@@ -58,6 +58,7 @@ func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progres
 		if err == nil {
 			mem.Run().PriorCheck = loo.CheckPriors(ctx, p.Model, p.Bundle, mem)
 			tellOfSolvers(p, result)
+			mem.Run().Evidence = estimateEvidence(p, mem)
 		}
 		return result, err
 	}
@@ -160,7 +161,7 @@ func write(ctx context.Context, p *plan.Plan, f files, events func(Progress)) (*
 		cause = errors.Join(cause, r.outcome.close())
 	}
 	if cause == nil {
-		cause = recordPriorCheck(ctx, p, w, &run)
+		cause = errors.Join(recordPriorCheck(ctx, p, w, &run), storeEvidence(p, w, &run))
 	}
 	if err := errors.Join(f.journal.Close(), f.disk.settle(), w.Close()); err != nil {
 		return nil, errors.Join(cause, err)

@@ -57,6 +57,9 @@ type Config struct {
 
 	Predictions bool // the plan's Bundle has the programs of predictive draws, too
 
+	// DropConstants keeps lp as CmdStan has it, also where the run reports an evidence or an ELBO.
+	DropConstants bool
+
 	Began time.Time // when the program began, from which the run's total time counts; default: now
 	// Stage is told a few times a second what is being done before the chains begin, if that takes more than a second, and for how long;
 	// text may have a second line. It is empty once that has ended. nil: nobody is.
@@ -73,6 +76,8 @@ type Config struct {
 	begun bool // the settings are those of a run that exists: none is chosen anew
 
 	like string // the ID of the run that Like was given
+	// series says that the plan serves many data sets, so that its programs can't depend on the modes of one.
+	series bool
 }
 
 // Document is a JSON text and where it came from.
@@ -307,7 +312,7 @@ func (c Config) recorded(engineName, precision string, batch int) settings.Setti
 // ConfigOf returns the configuration that a run records.
 func ConfigOf(r *store.Run) Config {
 	seed := r.Seed
-	c := Config{Run: settings.Run{Settings: r.Settings, Seed: &seed}, begun: true}
+	c := Config{Run: settings.Run{Settings: r.Settings, Seed: &seed}, begun: true, DropConstants: !r.Normalised}
 	if c.Adapt == "" { // of a run before there was a choice
 		c.Adapt = AdaptPerChain
 	}

@@ -106,6 +106,7 @@ func (c Config) ModelOptions(given []string) model.Options {
 	if c.Fits() {
 		o.Points, o.Guided = svi.Config(c.Fit).FitsParams(), c.Guide == svi.GuideOwn
 	}
+	o.Normalised = c.keepsConstants()
 	if o.Init == model.InitValue && len(given) == 0 {
 		o.Init = model.InitUniform
 	}

@@ -134,6 +134,7 @@ func OptionsOf(run *store.Run) model.Options {
 	var c Config
 	if run != nil {
 		c.Gibbs, c.Kernel, c.Fit = run.Settings.Gibbs, run.Settings.Kernel, ConfigOf(run).Fit
+		c.DropConstants = !run.Normalised
 	}
 	return c.ModelOptions(nil)
 }

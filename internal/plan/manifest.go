@@ -86,7 +86,7 @@ func (p *Plan) Manifest(run *store.Run) (*transport.Manifest, error) {
 	p.Job().Describe(m)
 	about := *run
 	about.Files, about.State, about.Error, about.Warmup = nil, store.Running, "", nil // a run whose log is lost is submitted as it was
-	about.Seconds, about.Counts = store.Seconds{}, store.RunCounts{}
+	about.Seconds, about.Counts, about.Evidence = store.Seconds{}, store.RunCounts{}, nil
 	about.Schema.Sites = nil // the store's own description has them
 	var err error
 	if m.About, err = json.Marshal(about); err != nil {

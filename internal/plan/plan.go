@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/chain"
 	"github.com/drey-sampler/drey/internal/engines"
 	"github.com/drey-sampler/drey/internal/version"
+	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/scalar"
@@ -29,6 +30,8 @@ type Plan struct {
 	Batch  int // chains of a pack
 	Began  time.Time
 	Trace  store.Float // seconds that tracing has taken
+
+	modes []bundle.Mode // what findModes found
 }
 
 // New traces the model and checks data and configuration against it.
@@ -74,14 +77,10 @@ func New(cfg Config, m Model) (*Plan, error) {
 	if err := p.fitKernel(); err != nil {
 		return nil, err
 	}
-	if err := p.chooseReference(); err != nil {
-		return nil, err
-	}
-	if err := p.reduce(); err != nil {
-		return nil, err
-	}
-	if err := p.chooseBlockSums(); err != nil {
-		return nil, err
+	for _, step := range []func() error{p.chooseReference, p.reduce, p.chooseBlockSums, p.findModes} {
+		if err := step(); err != nil {
+			return nil, err
+		}
 	}
 	if !cfg.begun {
 		p.Config.OwnElements = p.takesTurns()
@@ -197,6 +196,7 @@ func (p *Plan) Outline() (store.Run, error) {
 		Schema: schema, State: store.Running, Created: p.Began.UTC().Format(time.RFC3339), SubsampleOf: p.subsampleOf(),
 		Events: p.Model.Events, ReferenceLevels: p.Model.References,
 		ColumnNames: store.ByCoords, DroppedRows: (*store.DroppedRows)(p.Model.Dropped),
+		Normalised: p.Config.keepsConstants() && p.Model.DropsConstants(),
 	}, err
 }
 

@@ -51,10 +51,12 @@ func NewSeries(cfg Config) *Series {
 	if cfg.Kernel == string(chain.SMC) && cfg.Reference == "" { // priors may depend on the data, and the reference is part of the program
 		cfg.Reference = FromWide
 	}
+	cfg.series = true
 	return &Series{cfg: cfg, traced: map[string]*traced{}, general: map[string]*general{}}
 }
 
-// Plan checks a model's data and returns their plan. Its draws are those of New's, but for rounding where the data are small and Reduce is set.
+// Plan checks a model's data and returns their plan. Its draws are those of New's, but for rounding where the data are small and Reduce is set,
+// and but for jumps between modes, which it has none of.
 func (s *Series) Plan(m Model) (Member, error) {
 	t, err := s.trace(m)
 	if err != nil {

@@ -276,6 +276,7 @@ func (s *Summary) statistics(d Draws) (diverged, error) {
 		if s.Tempered, err = temperedOf(element, s.Run.Schema.Stats, s.Draws); err != nil {
 			return nil, err
 		}
+		s.Tempered.useBridge(s.Run.Evidence, s.Draws)
 	}
 	if s.Run.Settings.Kernel == string(chain.HMCECS) {
 		if s.Subsampled, err = subsampledOf(element); err != nil {
@@ -341,7 +342,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 	}
 	var tempered, superchains any
 	if c := s.Tempered; c != nil {
-		tempered = map[string]any{"arrivals": c.Arrivals, "log_evidence": store.Float(c.LogEvidence), "log_evidence_se": store.Float(c.Error)}
+		tempered = c.object()
 	}
 	var halving any
 	if s.Halving != nil {

@@ -11,10 +11,35 @@ import (
 type Tempered struct {
 	// Arrivals counts the draws that came down the whole ladder from its reference. Each may be in any mode, so they say how well the modes' weights are known.
 	Arrivals int
-	// Lagged says that particles were far behind the density of a stage. All chains' are then, so that Error doesn't show it.
+	// Lagged says that particles were far behind the density of a stage. All chains' are then, so that comparing them doesn't show it.
 	Lagged bool
-	// LogEvidence is the mean of the chains' estimates, and Error its standard error: NaN of one chain.
+	// LogEvidence and its standard error are those of Bridge if Bridged. Else they are the mean of the sampler's own estimates,
+	// and what the chains differ by: NaN of one chain. LogEvidence is NaN where kernels take turns.
 	LogEvidence, Error float64
+	// Bridge is the result of bridge sampling for these draws; nil where it has not been tried.
+	Bridge *store.Evidence
+}
+
+// Bridged reports whether the log evidence is from bridge sampling.
+func (t *Tempered) Bridged() bool { return t.Bridge != nil && t.Bridge.Unavailable == "" }
+
+// useBridge prefers the bridge sampling estimate, if it is of chains with so many draws.
+func (t *Tempered) useBridge(e *store.Evidence, draws int) {
+	if t == nil || e == nil || e.Draws != draws {
+		return
+	}
+	if t.Bridge = e; t.Bridged() {
+		t.LogEvidence, t.Error = float64(e.LogEvidence), float64(e.Error)
+	}
+}
+
+// object returns what the summary's JSON has of it.
+func (t *Tempered) object() map[string]any {
+	out := map[string]any{"arrivals": t.Arrivals, "log_evidence": store.Float(t.LogEvidence), "log_evidence_se": store.Float(t.Error), "bridge_sampling": t.Bridged()}
+	if t.Bridged() && len(t.Bridge.Modes) > 0 {
+		out["modes"] = t.Bridge.Modes
+	}
+	return out
 }
 
 // temperedOf reads it from the kernel's own statistics, of the first so many draws of each chain.

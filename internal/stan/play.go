@@ -24,7 +24,7 @@ type host interface {
 
 // play runs all blocks but those of the data.
 func (b *bound) play(m *machine, h host) error {
-	m.keys, m.typing = h.key, typing{locals: true, drops: true}
+	m.keys, m.typing = h.key, typing{locals: true, drops: !b.keepsConstants}
 	return m.guarded(func() {
 		m.parameters(b, h)
 		if len(m.jacobians) == 0 {

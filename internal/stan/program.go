@@ -57,6 +57,8 @@ type bound struct {
 	random    map[string]bool // generated quantities that are random
 	notes     []string
 	groups    map[string][]string // the names that ints of the data have, from 1
+
+	keepsConstants bool // ~ and _lupdf drop nothing
 }
 
 // with reads the data and transforms them.
@@ -83,6 +85,7 @@ func (p *Program) bind(data model.Data) (*model.Bound, error) {
 	return &model.Bound{
 		Fields: fields, Data: columns, Notes: b.notes, Function: b.run, Anew: true, Complete: b.complete, Likelihood: b.likelihood(),
 		Language: model.Stan, NonCentred: p.nonCentred(),
+		Normalised: b.normalised().run, Unnormalised: unnormalisedPriors(p.tree),
 	}, nil
 }
 

@@ -16,6 +16,17 @@ type Manifest struct {
 	Unavailable map[string]string `json:"unavailable,omitempty"`
 	// Reference is where the particles of a run under smc begin; nil: at a wide normal distribution about 0.
 	Reference *Reference `json:"reference,omitempty"`
+	// Modes are those that chains jump between under tempering and smc; nil unless several are known.
+	Modes []Mode `json:"modes,omitempty"`
+}
+
+// Mode is a local maximum of the log density on unconstrained space, with its Laplace approximation.
+type Mode struct {
+	Position []float64 `json:"position"`
+	// Factor is the lower Cholesky factor of minus the Hessian: D² numbers, row by row.
+	Factor []float64 `json:"factor"`
+	// LogDensity is the height of the approximation: that of the mode, or less where the approximation is far too wide.
+	LogDensity float64 `json:"log_density"`
 }
 
 // Reference is a normal distribution of the position, whose elements are independent.

@@ -23,6 +23,8 @@ type SMC struct {
 	// Reference is of the whole target; nil: each element has the mean 0 and the standard deviation Reach, > 0.
 	Reference *bundle.Reference
 	Reach     float64
+	// Jumps are made before each draw; nil: none.
+	Jumps *ModeJumps
 }
 
 // Validate returns an error that joins all problems of the configuration.
@@ -118,6 +120,10 @@ func (c SMC) take(k rng.Key, t Target, e bundle.Env, p Params, s SMCState) SMCSt
 	at := rowOf(s.Cloud, s.Particle)
 	s.Arrived, s.Unused = at.Ancestor.Ne(before), s.Unused.Sub(e.Warming.Not().Convert(tensor.I32))
 	s.Cold.Proposal = Point{at.Position, at.Gradient, at.LogDensity, s.Current().Energy}
+	if c.Jumps != nil {
+		at, steps := c.Jumps.move(k, t, e, s.Cold.Proposal)
+		s.Cold.Proposal, s.Steps = at, s.Steps.Add(steps)
+	}
 	s.Cold = c.NUTS.Begin(k, t, e, p, s.Cold)
 	return s
 }
@@ -138,6 +144,7 @@ func (c SMC) Tick(k rng.Key, t Target, e bundle.Env, p Params, s SMCState) (SMCS
 // advance moves the next particles, and has NUTS begin once all are ready.
 func (c SMC) advance(k rng.Key, t Target, e bundle.Env, p Params, s SMCState) SMCState {
 	f := flockOf(t, e, c.Particles, c.referenceOf(s.Current().Position))
+	s.Stage.Factor = c.crossFitted(s, f.size)
 	first := s.Particle.Min(c.Particles - f.size) // the last flock may have some that have moved
 	old, r := f.of(s.Cloud, first), k.FoldAt(s.Stage.Sweeps).At(s.Particle).With(rng.PurposeMomentum).Series()
 	number := tensor.Iota(tensor.I32, 0, f.size).Add(first)

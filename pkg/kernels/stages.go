@@ -67,9 +67,28 @@ func (c SMC) colder(cloud Cloud, x Stage, u tensor.Value) (Cloud, Stage) {
 	x.LogEvidence = x.LogEvidence.Add(weights.Mean().Log()).Add(top.Mul(rise))
 	chosen := systematic(weights, u)
 	cloud = each(cloud, func(_ int, v tensor.Value) tensor.Value { return v.Take(chosen, 0) })
-	gradients := cloud.Gradient.Mul(x.Beta).Sub(r.pull(cloud.Position).Mul(x.Beta.Neg().Add(1.0)))
-	x.Factor, x.Began, x.Jumped = factorOf(cloud.Position, gradients, x.Factor), x.Sweeps, tensor.ZerosLike(x.Jumped)
+	x.Began, x.Jumped = x.Sweeps, tensor.ZerosLike(x.Jumped)
 	return cloud, x
+}
+
+// crossFitted returns the metric for the particles that move next, in batches of some size: each half of them has the metric
+// of the other half. One fitted to the particles that it moves doesn't leave their distribution invariant, which biases the
+// log evidence by about D²/N a stage. Relatives are neighbours, so the halves share one family at most.
+// Source: Foreman-Mackey, Hogg, Lang & Goodman (2013), "emcee", algorithm 3, for the split.
+func (c SMC) crossFitted(s SMCState, batch int) tensor.Value {
+	x, half := s.Stage, c.Particles/2/batch*batch
+	if half == 0 { // one batch has most of the particles
+		half = c.Particles
+	}
+	first := tensor.Select(s.Particle.Eq(0), c.Particles-half, tensor.ZerosLike(s.Particle))
+	return tensor.Cond(x.Sweeps.Gt(0).And(s.Particle.Eq(0).Or(s.Particle.Eq(half))),
+		func() tensor.Value {
+			others := func(v tensor.Value) tensor.Value { return v.DynamicSlice([]any{first, 0}, half, v.Dim(1)) }
+			positions := others(s.Cloud.Position)
+			pull := c.referenceOf(positions).pull(positions)
+			return factorOf(positions, others(s.Cloud.Gradient).Mul(x.Beta).Sub(pull.Mul(x.Beta.Neg().Add(1.0))), x.Factor)
+		},
+		func() tensor.Value { return x.Factor })
 }
 
 // riseOf returns the largest rise of β, at most rest, whose weights leave enough of the particles that have any. ratios, f[N], are at most 0.

@@ -24,6 +24,8 @@ type Tempering struct {
 	Reach float64
 	// Sites are the lengths of the parts of the position whose elements may change places; nil: each element is one.
 	Sites []int
+	// Jumps are made before each draw; nil: none.
+	Jumps *ModeJumps
 }
 
 // Validate returns an error that joins all problems of the configuration.
@@ -219,6 +221,10 @@ func (c Tempering) exchange(k rng.Key, t Target, e bundle.Env, p Params, o offer
 			s := s
 			s.Arrived, s.Ladder = next.Fresh, c.swept(s.Ladder, e.Warming, next.Position)
 			s.Cold.Proposal = Point{next.Position, next.Gradient, next.LogDensity, cold.Energy}
+			if c.Jumps != nil {
+				at, steps := c.Jumps.move(k, t, e, s.Cold.Proposal)
+				s.Cold.Proposal, s.Steps = at, s.Steps.Add(steps)
+			}
 			s.Cold = c.NUTS.Begin(k, t, e, p, s.Cold)
 			return s
 		},

@@ -47,6 +47,8 @@ type Options struct {
 	Drawn []string `json:",omitempty"`
 	// Own names latent sites that chains are to draw from their Conditional.
 	Own []string `json:",omitempty"`
+	// Normalised keeps the normalising constants that the model's language drops, as Stan's ~ does: the evidence needs them.
+	Normalised bool `json:",omitempty"`
 }
 
 // Validate returns an error for an unknown strategy, or for InitValue without Given.
@@ -98,7 +100,7 @@ func Compile(m *Model, opts Options) (_ *Bundle, err error) {
 		}
 		opts.Drawn = slices.Concat(opts.Drawn, names)
 	}
-	k := &compiler{m: m.drawing(opts.Drawn).withPoints(opts.Points), opts: opts}
+	k := &compiler{m: m.withConstants(opts.Normalised).drawing(opts.Drawn).withPoints(opts.Points), opts: opts}
 	if err := k.lay(false); err != nil {
 		return nil, err
 	}

@@ -11,6 +11,10 @@ type Bound struct {
 	Data     Data
 	Notes    []string // for Model.Notes
 	Function func(*Context, Inputs)
+	// Normalised is Function with the normalising constants that it drops; nil if it drops none. See Options.Normalised.
+	Normalised func(*Context, Inputs)
+	// Unnormalised is for the field of Model.
+	Unnormalised UnnormalisedPriors
 	// Anew says that other rows need another function; else the same one takes them, which then is that of a model that predicts.
 	Anew bool
 	// Complete returns all data for predictions, given other values of some; nil: these are other rows, as Model.WithRows has them.
@@ -57,6 +61,9 @@ func (f Function) made(name string, float tensor.DType, data Data) (*Model, erro
 	m.Events, m.References = b.Events, b.References
 	m.Dropped = b.Dropped
 	m.Language, m.NonCentred = b.Language, b.NonCentred
+	if m.Unnormalised = b.Unnormalised; b.Normalised != nil {
+		m.normalised = FunctionOn(b.Fields, b.Normalised).bound(name, float, &m.data).program
+	}
 	if b.Anew {
 		m.again = func(data Data) (*Model, error) { return f.made(name, float, data) }
 	}

@@ -28,6 +28,8 @@ type Model struct {
 	Events, References map[string]string
 	// Dropped says which rows of its data such a model left out; nil for none.
 	Dropped *DroppedRows
+	// Unnormalised names priors that the model's text shows not to integrate to 1.
+	Unnormalised UnnormalisedPriors
 
 	Language Language
 	// NonCentred says how to non-centre each latent site that is centred, for languages whose sites have no distributions.
@@ -52,6 +54,8 @@ type Model struct {
 
 	complete   func(other Data) (Data, error) // see Bound
 	likelihood string                         // see Bound
+
+	normalised func(columns []tensor.Value, statics map[string]int) Program // program of Bound.Normalised, or nil
 }
 
 // New binds data to the model function fn: D is a struct whose fields name the columns (see Bind); struct{} for a model
@@ -156,6 +160,9 @@ func (m *Model) bind(columns []tensor.Value) Program {
 func (m *Model) With(handlers ...Handler) *Model {
 	out := *m
 	out.imported = nil
+	if m.normalised != nil {
+		out.normalised = m.withConstants(true).With(handlers...).program
+	}
 	out.program = func(columns []tensor.Value, statics map[string]int) Program {
 		return m.program(columns, statics).With(handlers...)
 	}

@@ -94,6 +94,10 @@ type Run struct {
 	Language string `json:"language,omitempty"`
 	// Like is the ID of the earlier run whose draws gave this one its starts and its metric.
 	Like string `json:"like,omitempty"`
+	// Normalised says that lp has the normalising constants that the model's language would drop, as Stan's ~ does.
+	Normalised bool `json:"normalised,omitempty"`
+	// Evidence is what bridge sampling made of the draws of tempering or smc; nil where it has not been tried.
+	Evidence *Evidence `json:"evidence,omitempty"`
 
 	changed bool // its file is not what was written
 }

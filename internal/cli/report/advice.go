@@ -67,6 +67,7 @@ func Advice(s *results.Summary) []string {
 		all = append(all, timing(s))
 	}
 	all = append(all, priorConflict(s))
+	all = append(all, evidenceAdvice(s)...)
 	return slices.DeleteFunc(all, func(sentence string) bool { return sentence == "" })
 }
 

@@ -100,10 +100,10 @@ func modes(s *results.Summary) string {
 // crossing says how chains come from one mode to another.
 func crossing(s *results.Summary) string {
 	if sites := fewWithModes(s); s.Tempered == nil && sites != nil {
-		return fmt.Sprintf("use --kernel 'gibbs(tempering: %s)', which gives each mode its weight", strings.Join(sites, " "))
+		return fmt.Sprintf("use --kernel 'gibbs(tempering: %s)', which moves between modes", strings.Join(sites, " "))
 	}
 	if s.Tempered == nil {
-		return "use --kernel tempering or smc, which give each mode its weight"
+		return "use --kernel tempering or smc, which weight the modes that they find"
 	}
 	if s.Run.Settings.Kernel == string(chain.SMC) {
 		return fmt.Sprintf("look further and closer (--reference wide --reach %g, and a larger --population)", 10*s.Run.Settings.Reach)
@@ -155,7 +155,7 @@ func lagged(s *results.Summary) string {
 	if s.Tempered == nil || !s.Tempered.Lagged {
 		return ""
 	}
-	return "The particles fell behind on their way, so the log evidence may be far too low, and the weights of modes wrong: narrower priors help most; the ELBO of drey fit is a lower bound to compare with."
+	return "The particles fell behind on their way, so the draws may miss a part of the posterior, and the log evidence be too low: narrower priors help most, then a larger --population."
 }
 
 // lost names chains that never came near the others, and says how to start elsewhere.

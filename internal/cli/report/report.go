@@ -121,7 +121,7 @@ func about(s *results.Summary, v *View) []string {
 			}
 		}
 		if t := s.Tempered; t != nil && t.Error >= 0 {
-			parts = append(parts, fmt.Sprintf("log evidence %.2f ± %.2f", t.LogEvidence, t.Error))
+			parts = append(parts, logEvidence(t))
 		}
 		if s.Superchains > 0 {
 			parts = append(parts, fmt.Sprintf("nested R-hat of %d superchains", s.Superchains))

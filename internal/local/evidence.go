@@ -1,0 +1,182 @@
+package local
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/chain"
+	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/version"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// bridgeDraws is about how many draws bridge sampling reads of a long run, whose chains are thinned to it.
+const bridgeDraws = 20_000
+
+// storeEvidence adds the bridge sampling estimate to the description of a run that has ended. before is the run as this
+// process found it: one that was complete already stays untouched.
+func storeEvidence(p *plan.Plan, w *store.BlockWriter, before *store.Run) error {
+	if !p.HasEvidence() || before.State == store.Done && before.Settings.Draws >= w.Run().Settings.Draws {
+		return nil
+	}
+	d, err := results.OpenOwn(w.Dir())
+	if err != nil {
+		return err
+	}
+	e := estimateEvidence(p, d)
+	return errors.Join(d.Close(), w.Update(func(run *store.Run) { run.Evidence = e }))
+}
+
+// EvidenceOf returns the bridge sampling estimate for the draws of the run in dir, which a cluster or an earlier version of
+// drey has made from the model m.
+func EvidenceOf(dir string, d results.Draws, m plan.Model) (*store.Evidence, error) {
+	cfg := plan.ConfigOf(d.Run())
+	cfg.Engine, m.Notice = "wasm", nil
+	if err := cfg.ReadDocuments(dir, d.Run()); err != nil {
+		return nil, err
+	}
+	p, err := plan.New(cfg, m)
+	if err != nil {
+		return nil, err
+	}
+	if err := m.CheckAgainst(d.Run(), p.Bundle, version.Of(p.Engine)); err != nil {
+		return nil, err
+	}
+	return estimateEvidence(p, d), nil
+}
+
+// estimateEvidence returns the bridge sampling estimate, or why there is none; nil if the kernel has no evidence.
+func estimateEvidence(p *plan.Plan, d results.Draws) *store.Evidence {
+	if !p.HasEvidence() {
+		return nil
+	}
+	e := &store.Evidence{Draws: d.Len(store.Sampling), Improper: slices.Clone(p.Model.Unnormalised.Improper), Bounded: p.Model.Unnormalised.Bounded}
+	for _, s := range p.Bundle.Manifest.Sites {
+		if s.IsLatent() && slices.Contains([]string{"ImproperUniform", "Flat", "HalfFlat"}, s.Distribution) {
+			e.Improper = append(e.Improper, s.Name)
+		}
+	}
+	if err := chain.Guard(func() error { return bridge(p, d, e) }); err != nil {
+		e.Unavailable, e.LogEvidence, e.Error = err.Error(), store.Float(math.NaN()), store.Float(math.NaN())
+	}
+	return e
+}
+
+// bridge sets the estimate and the modes of e.
+func bridge(p *plan.Plan, d results.Draws, e *store.Evidence) (err error) {
+	if p.Bundle.Manifest.Dimension > plan.MaxBridgeDim {
+		return fmt.Errorf("the model has more than %d parameters", plan.MaxBridgeDim)
+	}
+	for _, s := range p.Bundle.Manifest.Sites {
+		if s.IsLatent() && s.UnconstrainedSize > 0 && !slices.ContainsFunc(d.Run().Schema.Sites, func(t store.Site) bool { return t.Name == s.Name }) {
+			return fmt.Errorf("--save or --exclude left out the draws of %s", s.Name)
+		}
+	}
+	density, err := p.OpenDensity()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, density.Close()) }()
+	chains, err := unconstrainedDraws(p, d, density)
+	if err != nil {
+		return err
+	}
+	estimate, err := plan.Bridge(density, chains, p.Modes(density), d.Run().Seed)
+	if err != nil {
+		return err
+	}
+	e.LogEvidence, e.Error = store.Float(estimate.LogEvidence), store.Float(estimate.Error)
+	e.Inconsistent = estimate.Inconsistent
+	e.Modes, err = describeModes(p, estimate.Modes)
+	return err
+}
+
+// unconstrainedDraws returns the positions of the stored draws, by chain.
+func unconstrainedDraws(p *plan.Plan, d results.Draws, density *plan.Density) (_ [][]plan.Draw, err error) {
+	if p.Bundle.Unconstrain == nil {
+		return nil, errors.New("the program file can't map draws to unconstrained space")
+	}
+	var columns [][]byte
+	for _, c := range p.Model.Columns {
+		columns = append(columns, c.Bytes)
+	}
+	lp, err := d.Stat("lp", store.Sampling)
+	if err != nil {
+		return nil, err
+	}
+	at, err := newPositions(p, d, columns)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, at.unconstrain.Close()) }()
+	chains, draws := make([][]plan.Draw, d.Run().Settings.Chains), d.Len(store.Sampling)
+	thin := max(1, min(len(chains)*draws/bridgeDraws, draws/2))
+	var offsets []float64
+	for c := range chains {
+		for i := 0; i < draws; i += thin {
+			x, err := at.of([2]int{c, i})
+			if err != nil {
+				return nil, err
+			}
+			there := density.Maximise(x, 1)
+			if math.IsInf(there.LogDensity, 0) {
+				return nil, errors.New("some draws lie on a bound of their parameter, or where the density is 0")
+			}
+			chains[c] = append(chains[c], plan.Draw{Position: x, Gradient: there.Gradient, LogDensity: there.LogDensity})
+			offsets = append(offsets, there.LogDensity-lp.At(c, i))
+		}
+	}
+	if len(p.Config.Transport.Text) == 0 && !nearlyConstant(offsets) { // under a transport lp is in other coordinates
+		return nil, errors.New("the stored draws do not reproduce the sampler's log density, as with a unit vector")
+	}
+	return chains, nil
+}
+
+// nearlyConstant reports whether 98 % of differences in log density lie within 0.1. Runs without normalising constants have
+// an offset, and draws near a bound lose digits.
+func nearlyConstant(offsets []float64) bool {
+	slices.Sort(offsets)
+	n := len(offsets)
+	return n == 0 || offsets[n-1-n/100]-offsets[n/100] < 0.1
+}
+
+// describeModes names each mode by the constrained values of the first parameters.
+func describeModes(p *plan.Plan, modes []plan.ModeShare) (out []store.ModeMass, err error) {
+	const named = 3
+	if len(modes) == 0 {
+		return nil, nil
+	}
+	constrain, err := chain.NewEvaluator(p.Engine, p.Bundle.Constrain)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, constrain.Close()) }()
+	for i, c := range p.Model.Columns {
+		err = errors.Join(err, constrain.Put(1+i, c.Bytes))
+	}
+	manifest, in := &p.Bundle.Manifest, p.Bundle.Constrain.In[0]
+	for _, m := range modes {
+		if err = errors.Join(err, constrain.Put(0, engine.Bytes(tensor.ArrayOf(in.DType, in.Shape, m.Position))), constrain.Run()); err != nil {
+			return nil, err
+		}
+		var near []string
+		results := constrain.Results()
+		for i, site := range manifest.Kept() {
+			if !site.IsLatent() || len(near) == named {
+				continue
+			}
+			values, labels := results[i].Float64s(), store.Labels(plan.SiteOf(manifest, site, store.Latent))
+			for k := range min(len(values), named-len(near)) {
+				near = append(near, fmt.Sprintf("%s = %.3g", labels[k], values[k]))
+			}
+		}
+		out = append(out, store.ModeMass{Near: strings.Join(near, ", "), Mass: store.Float(m.Mass), Draws: store.Float(m.Draws), Error: store.Float(m.Error)})
+	}
+	return out, nil
+}

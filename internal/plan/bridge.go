@@ -1,0 +1,332 @@
+package plan
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/rng"
+)
+
+// Draw is a posterior draw.
+type Draw struct {
+	Position, Gradient []float64
+	LogDensity         float64
+}
+
+// Evidence is the result of Bridge.
+type Evidence struct {
+	LogEvidence, Error float64     // Error is the Monte Carlo standard error
+	Modes              []ModeShare // empty unless there are several
+	// Inconsistent says that the draws don't follow the density, which bridge sampling relies on: see meanGradientIsOff.
+	Inconsistent bool
+}
+
+// ModeShare compares the posterior mass of a mode with its share of the draws.
+type ModeShare struct {
+	Position    []float64
+	Mass, Draws float64
+	Error       float64 // standard error of their difference
+}
+
+// Limits of Bridge: the covariance of a proposal costs the square of the dimension for each draw.
+const (
+	MaxBridgeDim   = 500
+	minBridgeDraws = 100 // in all chains together
+)
+
+const (
+	// startsFromDraws optimisations find the modes that the sampler visited and the search missed.
+	startsFromDraws = 64
+	// A proposal is fitted to fewestToFit draws or more, and is dense with drawsPerDim more for each dimension.
+	fewestToFit, drawsPerDim = 20, 4
+	// fewestProposals measure the mass of a nearly normal mode without draws to a few per cent.
+	fewestProposals = 1000
+)
+
+// Bridge estimates the log of the integral of a density from chains of equal length. The space is divided into a region
+// for each mode, and each region has a bridge sampling estimate of its own: so the result doesn't depend on how the chains
+// weight the modes, and includes those of modes that they never visited. The first half of each chain fits a normal
+// proposal, and the second half enters the estimate.
+//
+// Sources: Meng & Wong (1996), "Simulating ratios of normalizing constants via a simple identity"; Meng & Schilling (2002),
+// "Warp bridge sampling", for Warp-III; Frühwirth-Schnatter (2004), "Estimating marginal likelihoods for mixture and Markov
+// switching models using bridge sampling techniques", for the error.
+func Bridge(d *Density, chains [][]Draw, modes []bundle.Mode, seed uint64) (Evidence, error) {
+	if len(chains) == 0 || len(chains[0]) < 2 || len(chains)*len(chains[0]) < minBridgeDraws {
+		return Evidence{}, errors.New("the run has too few draws")
+	}
+	b := &bridge{density: d, chains: chains, half: len(chains[0]) / 2, random: rng.NewStream(seed, 0, 0, rng.PurposeSimulate, 2)}
+	b.modes = b.withVisited(modes)
+	for _, chain := range chains {
+		labels := make([]int, len(chain))
+		for i, x := range chain {
+			labels[i] = b.regionOf(x.Position)
+		}
+		b.labels = append(b.labels, labels)
+	}
+	regions := make([]region, max(1, len(b.modes)))
+	for k := range regions {
+		q, ok := b.proposal(k)
+		if !ok {
+			return Evidence{}, errors.New("the draws do not vary")
+		}
+		regions[k] = b.estimate(k, q)
+	}
+	return b.combine(regions), nil
+}
+
+type bridge struct {
+	density *Density
+	chains  [][]Draw
+	half    int // draws of each chain that fit proposals
+	modes   []bundle.Mode
+	labels  [][]int // the region of each draw
+	random  *rng.Stream
+}
+
+// region is the estimate for one region.
+type region struct {
+	logMass  float64
+	variance float64 // of logMass, from the proposal's draws
+	// influence, in the order of the chains, is what each posterior draw in the region adds to the error of logMass.
+	influence []float64
+}
+
+// withVisited adds the modes that optimisation from draws finds.
+func (b *bridge) withVisited(modes []bundle.Mode) []bundle.Mode {
+	if len(b.chains[0][0].Position) > maxSearchDim {
+		return nil
+	}
+	f := &modeFinder{density: b.density, modes: slices.Clone(modes)}
+	for i := range startsFromDraws {
+		f.optimise(b.chains[i%len(b.chains)][i*b.half/startsFromDraws].Position)
+	}
+	return f.heaviest()
+}
+
+// regionOf returns the mode whose Laplace approximation is highest at x.
+func (b *bridge) regionOf(x []float64) (k int) {
+	if len(b.modes) < 2 {
+		return 0
+	}
+	best := math.Inf(-1)
+	for i, m := range b.modes {
+		if height := m.LogDensity - laplace(m).squaredDistance(x)/2; height > best {
+			k, best = i, height
+		}
+	}
+	return k
+}
+
+// drawsIn returns those of a region among the draws from … to of each chain.
+func (b *bridge) drawsIn(k, from, to int) (out []Draw) {
+	for c, chain := range b.chains {
+		for i := from; i < to; i++ {
+			if b.labels[c][i] == k {
+				out = append(out, chain[i])
+			}
+		}
+	}
+	return out
+}
+
+// proposal returns a normal approximation of a region: from its draws if they are enough, else from its mode.
+func (b *bridge) proposal(k int) (normal, bool) {
+	var points [][]float64
+	for _, x := range b.drawsIn(k, 0, b.half) {
+		points = append(points, x.Position)
+	}
+	if len(points) >= fewestToFit+drawsPerDim*len(b.chains[0][0].Position) {
+		if q, ok := fitTrimmed(points); ok {
+			return q, true
+		}
+	}
+	if len(b.modes) > 0 {
+		return laplace(b.modes[k]), true
+	}
+	return fitNormal(points, false)
+}
+
+// logDensityIn returns the log density restricted to a region.
+func (b *bridge) logDensityIn(k int, x []float64) float64 {
+	if b.regionOf(x) != k {
+		return math.Inf(-1)
+	}
+	return b.density.Maximise(x, 1).LogDensity
+}
+
+// estimate bridges a region and its proposal. Warp-III averages the density with its mirror image in the proposal's mean,
+// which keeps its integral and removes its skewness.
+func (b *bridge) estimate(k int, q normal) region {
+	logVolume := q.logVolume()
+	logRatio := func(x Draw) float64 {
+		both := logSumExp([]float64{x.LogDensity, b.logDensityIn(k, mirror(x.Position, q.mean))})
+		return both - math.Ln2 + q.squaredDistance(x.Position)/2 + logVolume
+	}
+	var atDraws []float64
+	for _, x := range b.drawsIn(k, b.half, len(b.chains[0])) {
+		atDraws = append(atDraws, logRatio(x))
+	}
+	// Twice as many as there are draws: they are independent and cost two evaluations each.
+	atProposals, z := make([]float64, max(fewestProposals, 2*len(atDraws))), make([]float64, len(q.mean))
+	for i := range atProposals {
+		for j := range z {
+			z[j] = math.Sqrt2 * math.Erfinv(2*b.random.Float64()-1)
+		}
+		x := q.transform(z)
+		atProposals[i] = logRatio(Draw{Position: x, LogDensity: b.logDensityIn(k, x)})
+	}
+	return solveBridge(atDraws, atProposals)
+}
+
+// solveBridge returns the estimate of the optimal bridge, given the log ratios of density to proposal at the draws of each.
+// Without posterior draws that is importance sampling.
+func solveBridge(atDraws, atProposals []float64) region {
+	n1, n2 := float64(len(atDraws)), float64(len(atProposals))
+	s1, s2 := n1/(n1+n2), n2/(n1+n2)
+	f1, f2 := make([]float64, len(atDraws)), make([]float64, len(atProposals))
+	terms := func(logMass float64) {
+		for i, l := range atDraws {
+			f1[i] = 1 / (s1*math.Exp(l-logMass) + s2)
+		}
+		for i, l := range atProposals {
+			f2[i] = 1 / (s1 + s2*math.Exp(logMass-l))
+		}
+	}
+	r := region{logMass: logSumExp(atProposals) - math.Log(n2)}
+	if n1 > 0 { // bisection: the usual fixed-point iteration oscillates where the two overlap little
+		const margin, bisections = 50, 64
+		low, high := slices.Min(atDraws)-margin, max(slices.Max(atDraws), slices.Max(atProposals))+margin
+		for range bisections {
+			r.logMass = (low + high) / 2
+			if terms(r.logMass); mean(f2) > mean(f1) {
+				low = r.logMass
+			} else {
+				high = r.logMass
+			}
+		}
+	}
+	terms(r.logMass)
+	mean1, mean2 := mean(f1), mean(f2)
+	for _, f := range f1 {
+		r.influence = append(r.influence, (f/mean1-1)/n1)
+	}
+	for _, f := range f2 {
+		r.variance += (f/mean2 - 1) * (f/mean2 - 1) / (n2 * n2)
+	}
+	if math.IsNaN(r.variance) { // the density is 0 at all proposals: no better than a single one that isn't
+		r.variance = 1
+	}
+	return r
+}
+
+// combine adds the regions' masses up.
+func (b *bridge) combine(regions []region) (e Evidence) {
+	var logMasses []float64
+	for _, r := range regions {
+		logMasses = append(logMasses, r.logMass)
+	}
+	e.LogEvidence = logSumExp(logMasses)
+	rounding := 4 * b.density.epsilon() * max(1, math.Abs(e.LogEvidence)) // of a sum of many terms
+	variance := rounding * rounding
+	for k, r := range regions {
+		mass := math.Exp(r.logMass - e.LogEvidence)
+		variance += mass * mass * r.variance
+		if len(regions) > 1 {
+			e.Modes = append(e.Modes, b.share(k, mass, r))
+		}
+	}
+	next, n := make([]int, len(regions)), float64(len(b.chains)*(len(b.chains[0])-b.half))
+	_, fromDraws := b.average(b.half, func(k int) float64 {
+		next[k]++
+		return n * math.Exp(logMasses[k]-e.LogEvidence) * regions[k].influence[next[k]-1]
+	})
+	e.Error = math.Sqrt(variance + fromDraws*fromDraws)
+	e.Inconsistent = meanGradientIsOff(b.chains)
+	return e
+}
+
+// meanGradientIsOff tests the score identity: under a continuous density the gradient of its log has mean 0. Chains that
+// agree with each other but all miss the neck of a funnel fail it. An element is off beyond 5 standard errors, which chance
+// gives once in 3,000 runs of MaxBridgeDim parameters, and a twentieth of its standard deviation, which spares long runs.
+func meanGradientIsOff(chains [][]Draw) bool {
+	series := make([][]float64, len(chains))
+	for i := range chains[0][0].Gradient {
+		for c, chain := range chains {
+			series[c] = series[c][:0]
+			for _, x := range chain {
+				series[c] = append(series[c], x.Gradient[i])
+			}
+		}
+		all := slices.Concat(series...)
+		off, iid := math.Abs(mean(all)), errorOfMean(all)
+		if off > 5*max(iid, diag.MCSEMean(series)) && off > 0.05*iid*math.Sqrt(float64(len(all))) {
+			return true
+		}
+	}
+	return false
+}
+
+// share compares the mass of a region with its draws.
+func (b *bridge) share(k int, mass float64, r region) ModeShare {
+	draws, mcse := b.average(0, func(region int) float64 {
+		if region == k {
+			return 1
+		}
+		return 0
+	})
+	binomial, variance := mass*(1-mass)/float64(len(b.chains)*len(b.chains[0])), r.variance
+	for _, x := range r.influence {
+		variance += x * x
+	}
+	ofMass := 2 * variance * math.Pow(mass*(1-mass), 2) // the other regions are about as uncertain
+	return ModeShare{b.modes[k].Position, mass, draws, math.Sqrt(max(mcse*mcse, binomial) + ofMass)}
+}
+
+// average returns the mean of a function of the draws' regions, from a draw of each chain on, and its standard error: at
+// least that of independent draws, and that of the chains' means.
+func (b *bridge) average(from int, f func(region int) float64) (average, standardError float64) {
+	series, means := make([][]float64, len(b.labels)), make([]float64, len(b.labels))
+	for c, labels := range b.labels {
+		for _, k := range labels[from:] {
+			series[c] = append(series[c], f(k))
+		}
+		means[c] = mean(series[c])
+	}
+	for _, x := range []float64{diag.MCSEMean(series), errorOfMean(slices.Concat(series...)), errorOfMean(means)} {
+		if x > standardError { // not NaN
+			standardError = x
+		}
+	}
+	return mean(means), standardError
+}
+
+func mean(x []float64) (sum float64) {
+	for _, v := range x {
+		sum += v
+	}
+	return sum / float64(len(x))
+}
+
+// errorOfMean returns the standard error of the mean of independent numbers, NaN of one.
+func errorOfMean(x []float64) float64 {
+	centre, squares, n := mean(x), 0.0, float64(len(x))
+	for _, v := range x {
+		squares += (v - centre) * (v - centre)
+	}
+	return math.Sqrt(squares / (n - 1) / n)
+}
+
+func logSumExp(x []float64) float64 {
+	top, sum := slices.Max(x), 0.0
+	if math.IsInf(top, 0) {
+		return top
+	}
+	for _, v := range x {
+		sum += math.Exp(v - top)
+	}
+	return top + math.Log(sum)
+}

@@ -1,0 +1,187 @@
+package plan
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/lanes"
+	"github.com/drey-sampler/drey/pkg/rng"
+)
+
+// Optimum is the last iterate of an optimiser.
+type Optimum struct {
+	Position, Gradient []float64
+	LogDensity         float64 // -Inf if it or the gradient is not finite at the start
+	Evaluations        int
+	Converged          bool
+}
+
+// modeSearch configures searchModes.
+type modeSearch struct {
+	Centre, Scale []float64 // of the region that starting points come from
+	Evaluations   int       // of the gradient, after which no further optimisation begins
+	Seed          uint64
+}
+
+const (
+	// maxSearchDim bounds the dimension of a search: each mode costs a Hessian, and random starts find little beyond it.
+	maxSearchDim = 100
+	// maxModes holds the 24 labellings of a mixture with four components; maxCandidates bounds memory during a search.
+	maxModes, maxCandidates = 32, 256
+	// negligible is the log ratio of Laplace masses beyond which a mode is dropped: a thousandth, with a margin of e⁵ for
+	// the error of the approximation.
+	negligible = 12
+	// sameMode bounds the squared distance, in standard deviations, and the difference in log density between two runs of
+	// the optimiser to one mode. It is ten times the tolerance of package lbfgs.
+	sameMode = 0.1
+)
+
+// searchModes returns the modes that multi-start optimisation finds, by decreasing Laplace mass. It misses a mode whose
+// basin of attraction no start falls into. The result is a function of the arguments, bit for bit.
+func searchModes(d *Density, s modeSearch) []bundle.Mode {
+	if len(s.Centre) > maxSearchDim {
+		return nil
+	}
+	f, random := &modeFinder{density: d}, rng.NewStream(s.Seed, 0, 0, rng.PurposeSimulate, 0)
+	f.optimise(s.Centre)
+	for i := 0; f.evaluations < s.Evaluations; i++ {
+		z := make([]float64, len(s.Centre))
+		for j := range z {
+			z[j] = nearlyNormal(random)
+		}
+		var start []float64
+		switch n := len(f.mirrors); {
+		case n > 0:
+			start, f.mirrors = f.mirrors[n-1], f.mirrors[:n-1]
+		case i%4 == 3 && len(f.modes) > 0: // within or beside a known mode, whose width the search's scale may dwarf
+			start = laplace(f.modes[random.Intn(len(f.modes))]).transform(scaled(z, math.Ldexp(1, random.Intn(5)-1)))
+		default: // from 1/16 to twice the scale: in many dimensions each scale covers only a thin shell
+			start = scaled(z, math.Ldexp(1+random.Float64(), -random.Intn(5)))
+			for j := range start {
+				start[j] = s.Centre[j] + float64(s.Scale[j]*start[j])
+			}
+		}
+		f.optimise(start)
+	}
+	return f.heaviest()
+}
+
+// nearlyNormal returns a number with mean 0 and variance 1. An exact one needs math.Log, whose bits differ between CPUs.
+func nearlyNormal(r *rng.Stream) float64 {
+	return float64(r.Uint32()>>12+r.Uint32()>>12+r.Uint32()>>12)/(1<<19) - 3
+}
+
+func scaled(x []float64, by float64) []float64 {
+	out := make([]float64, len(x))
+	for i := range x {
+		out[i] = x[i] * by
+	}
+	return out
+}
+
+// laplaceMass returns the log of the Laplace approximation of the integral over a mode.
+func laplaceMass(m bundle.Mode) float64 { return m.LogDensity + laplace(m).logVolume() }
+
+// modeFinder collects distinct modes.
+type modeFinder struct {
+	density     *Density
+	modes       []bundle.Mode
+	mirrors     [][]float64 // starts to try next: many models are nearly symmetric under a change of sign
+	evaluations int
+}
+
+func (f *modeFinder) at(x []float64) Optimum {
+	f.evaluations++
+	return f.density.Maximise(x, 1)
+}
+
+// optimise adds the mode that a start leads to, if it is new.
+func (f *modeFinder) optimise(start []float64) {
+	// L-BFGS takes a few iterations a dimension on ill-conditioned targets; in a funnel it would never stop.
+	end := f.density.Maximise(start, 200+20*len(start))
+	f.evaluations += max(1, end.Evaluations)
+	known := func(m bundle.Mode) bool { // a spike on top of a known mode is another one
+		return laplace(m).squaredDistance(end.Position) < sameMode && end.LogDensity < f.at(m.Position).LogDensity+sameMode
+	}
+	if !end.Converged || slices.ContainsFunc(f.modes, known) {
+		return
+	}
+	m := bundle.Mode{Position: end.Position, Factor: f.hessian(end)}
+	if !lanes.Factor(m.Factor, len(start)) {
+		return
+	}
+	if m.LogDensity = min(end.LogDensity, f.probe(m)); math.IsInf(m.LogDensity, 0) {
+		return
+	}
+	f.modes, f.mirrors = append(f.modes, m), append(f.mirrors, scaled(m.Position, -1))
+	if len(f.modes) > maxCandidates {
+		f.modes = f.heaviest()
+	}
+}
+
+// hessian returns the lower triangle of minus the Hessian at an optimum, by central differences of the gradient. Steps are
+// a fixed share of the conditional standard deviations, which it finds by iteration.
+func (f *modeFinder) hessian(at Optimum) []float64 {
+	dim, share := len(at.Position), 0.01
+	if f.density.epsilon() > 1e-10 {
+		share = 0.1
+	}
+	h, x := make([]float64, dim*dim), slices.Clone(at.Position)
+	for i, centre := range at.Position {
+		step, row := share, make([]float64, dim)
+		for range 8 {
+			x[i] = centre + step
+			above := f.at(x)
+			x[i] = centre - step
+			below := f.at(x)
+			if math.IsInf(above.LogDensity+below.LogDensity, 0) {
+				step /= 64
+				continue
+			}
+			for j := range row {
+				row[j] = (below.Gradient[j] - above.Gradient[j]) / (2 * step)
+			}
+			wanted := share / math.Sqrt(math.Abs(row[i]))
+			if wanted > step/4 && wanted < step*4 {
+				break
+			}
+			step = min(wanted, step*64)
+		}
+		x[i] = centre
+		for j, v := range row {
+			h[max(i, j)*dim+min(i, j)] += float64(v / 2)
+		}
+		h[i*dim+i] = row[i]
+	}
+	return h
+}
+
+// probe returns an upper bound for the height of a mode's Laplace approximation, from the density at a few of its draws.
+// On a curved ridge the Hessian is nearly singular, and the Laplace mass would otherwise outweigh all real modes.
+func (f *modeFinder) probe(m bundle.Mode) float64 {
+	const draws, margin = 8, 2
+	random, best := rng.NewStream(0, 0, 0, rng.PurposeSimulate, 1), math.Inf(-1) // the same for all modes, so that like ones are treated alike
+	z := make([]float64, len(m.Position))
+	for range draws {
+		for j := range z {
+			z[j] = nearlyNormal(random)
+		}
+		best = max(best, f.at(laplace(m).transform(z)).LogDensity+float64(lanes.Dot(z, z)/2))
+	}
+	return best + margin
+}
+
+// heaviest returns the modes that matter, by decreasing Laplace mass.
+func (f *modeFinder) heaviest() []bundle.Mode {
+	// Masses are rounded so that the last bits of math.Log don't order the modes of a symmetric posterior.
+	rank := func(m bundle.Mode) float64 { return math.Round(laplaceMass(m) * 64) }
+	modes := slices.Clone(f.modes)
+	slices.SortStableFunc(modes, func(a, b bundle.Mode) int { return cmp.Compare(rank(b), rank(a)) })
+	n := min(len(modes), maxModes)
+	for n > 1 && laplaceMass(modes[n-1]) < laplaceMass(modes[0])-negligible {
+		n--
+	}
+	return modes[:n]
+}
