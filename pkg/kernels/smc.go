@@ -25,6 +25,9 @@ type SMC struct {
 	Reach     float64
 	// Jumps are made before each draw; nil: none.
 	Jumps *ModeJumps
+
+	// inGibbs fits one metric a stage to all particles: a block reports no evidence, which is what that biases.
+	inGibbs bool
 }
 
 // Validate returns an error that joins all problems of the configuration.
@@ -144,7 +147,9 @@ func (c SMC) Tick(k rng.Key, t Target, e bundle.Env, p Params, s SMCState) (SMCS
 // advance moves the next particles, and has NUTS begin once all are ready.
 func (c SMC) advance(k rng.Key, t Target, e bundle.Env, p Params, s SMCState) SMCState {
 	f := flockOf(t, e, c.Particles, c.referenceOf(s.Current().Position))
-	s.Stage.Factor = c.crossFitted(s, f.size)
+	if !c.inGibbs {
+		s.Stage.Factor = c.crossFitted(s, f.size)
+	}
 	first := s.Particle.Min(c.Particles - f.size) // the last flock may have some that have moved
 	old, r := f.of(s.Cloud, first), k.FoldAt(s.Stage.Sweeps).At(s.Particle).With(rng.PurposeMomentum).Series()
 	number := tensor.Iota(tensor.I32, 0, f.size).Add(first)

@@ -67,6 +67,9 @@ func (c SMC) colder(cloud Cloud, x Stage, u tensor.Value) (Cloud, Stage) {
 	x.LogEvidence = x.LogEvidence.Add(weights.Mean().Log()).Add(top.Mul(rise))
 	chosen := systematic(weights, u)
 	cloud = each(cloud, func(_ int, v tensor.Value) tensor.Value { return v.Take(chosen, 0) })
+	if c.inGibbs {
+		x.Factor = c.fitted(cloud.Position, cloud.Gradient, x)
+	}
 	x.Began, x.Jumped = x.Sweeps, tensor.ZerosLike(x.Jumped)
 	return cloud, x
 }
@@ -84,11 +87,14 @@ func (c SMC) crossFitted(s SMCState, batch int) tensor.Value {
 	return tensor.Cond(x.Sweeps.Gt(0).And(s.Particle.Eq(0).Or(s.Particle.Eq(half))),
 		func() tensor.Value {
 			others := func(v tensor.Value) tensor.Value { return v.DynamicSlice([]any{first, 0}, half, v.Dim(1)) }
-			positions := others(s.Cloud.Position)
-			pull := c.referenceOf(positions).pull(positions)
-			return factorOf(positions, others(s.Cloud.Gradient).Mul(x.Beta).Sub(pull.Mul(x.Beta.Neg().Add(1.0))), x.Factor)
+			return c.fitted(others(s.Cloud.Position), others(s.Cloud.Gradient), x)
 		},
 		func() tensor.Value { return x.Factor })
+}
+
+// fitted returns the metric of a stage for some particles, given the target's gradients at them.
+func (c SMC) fitted(positions, gradients tensor.Value, x Stage) tensor.Value {
+	return factorOf(positions, gradients.Mul(x.Beta).Sub(c.referenceOf(positions).pull(positions).Mul(x.Beta.Neg().Add(1.0))), x.Factor)
 }
 
 // riseOf returns the largest rise of β, at most rest, whose weights leave enough of the particles that have any. ratios, f[N], are at most 0.

@@ -19,6 +19,7 @@ func (c Tempering) InTurns(spans []Span) Part {
 
 // InTurns implements Populous. The next particle is any: one of the same descent would be no independent proposal.
 func (c SMC) InTurns(spans []Span) Part {
+	c.inGibbs = true
 	return PartOf(trading[SMCState]{c, c.NUTS, spans, func(k rng.Key, s SMCState, _ Point) SMCState {
 		s.Particle = below(uniforms(k, s.Clouds)[0], c.Particles)
 		return s

@@ -51,8 +51,8 @@ func misweighted(t *results.Tempered) string {
 	}
 	m := slices.MaxFunc(wrong, func(a, b store.ModeMass) int { return cmp.Compare(a.Mass-a.Draws, b.Mass-b.Draws) })
 	return fmt.Sprintf("The mode near %s has %.0f %% of the posterior mass but %.0f %% of the draws, so means and intervals are off "+
-		"(the log evidence counts its mass): run again with more --replicas (tempering) or a larger --population (smc), "+
-		"or fit each mode on its own by bounding a parameter.", m.Near, 100*m.Mass, 100*m.Draws)
+		"(the log evidence counts its mass). Chains jump only between modes that the search before the run found: "+
+		"run again without --transport or --each, or with a longer --warmup.", m.Near, 100*m.Mass, 100*m.Draws)
 }
 
 // unreliableEvidence says why the log evidence may be further off than its error.
