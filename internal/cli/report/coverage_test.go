@@ -20,6 +20,8 @@ const pythonCases = "../../../python/tests/run/test_advice.py"
 var notFollowedHere = map[string]string{
 	"--warmup-deadline had a say":    "a fact, no remedy",
 	"check its predictions":          "asks for a judgement of the user's",
+	"compare with a run ten times":   "asks for a judgement of the user's",
+	" (--prior)":                     "names the flag for the remedy before it",
 	"take more rows (--subsample)":   "only for runs of versions that didn't record the subsample",
 	"Try another --init, or another": noTrigger,
 	"arrived too late":               noTrigger,
@@ -33,7 +35,7 @@ const noTrigger = "no small model is known that triggers it"
 
 var (
 	// remedy finds where a message begins to say what to do: at an imperative, or at a flag.
-	remedy = regexp.MustCompile(`(?i)(^|[:;,.] |\belse )(add|bring|check|compare|declare|draw more|give|have|leave|look|raise|run|sample|set|subtract|take|try|use|write)\b|--[a-z]`)
+	remedy = regexp.MustCompile(`(?i)(^|[:;,.] |\belse )(add|bring|check|compare|declare|draw more|give|have|leave|look|raise|run|sample|set|subtract|take|truncate|try|use|widen|write)\b|--[a-z]`)
 	verb   = regexp.MustCompile(`%(\[\d\])?[.\d]*[a-z]`)
 )
 
