@@ -89,9 +89,11 @@ func TestFollowed(t *testing.T) {
 		bad    func(*model.Context, visits)
 		advice string
 		good   func(*model.Context, visits)
+		// conflict says that one warning must remain: separated data pull against any prior that limits the effect.
+		conflict bool
 	}{
 		{name: "correlated slopes", bad: slopes, advice: `sample ab non-centred: model.With(f, model.NonCentred("ab")) in the place of the model f`, good: model.With(slopes, model.NonCentred("ab"))},
-		{name: "a predictor that decides", bad: logistic(wide), advice: "year decides bought late, which is 0 up to 2009 and 1 from 2010 on", good: logistic(narrow)},
+		{name: "a predictor that decides", bad: logistic(wide), advice: "year decides bought late, which is 0 up to 2009 and 1 from 2010 on", good: logistic(narrow), conflict: true},
 		{name: "a shop where nobody buys", bad: byShop(wide), advice: "the data set no limit to a[C]", good: byShop(narrow)},
 		{name: "a level beside a level for each shop", bad: func(c *model.Context, d visits) {
 			line(c, d, number(c, "a", wide).Add(c.Plate("shop", d.Shop.Len()).Sample("b", wide).At(d.Shop)))
@@ -116,7 +118,12 @@ func TestFollowed(t *testing.T) {
 			if all := strings.Join(advised(t, plan.MetricDefault, 4, c.bad), "\n"); !strings.Contains(all, c.advice) {
 				t.Errorf("%q does not say %q", all, c.advice)
 			}
-			if all := advised(t, plan.MetricAuto, 4, c.good); len(all) > 0 {
+			all := advised(t, plan.MetricAuto, 4, c.good)
+			if c.conflict {
+				if len(all) != 1 || !strings.HasPrefix(all[0], "Prior-data conflict: the prior of b") {
+					t.Errorf("the advice was followed, and %q is not the one warning about the prior", all)
+				}
+			} else if len(all) > 0 {
 				t.Errorf("the advice was followed, and there is more: %q", all)
 			}
 		})
