@@ -31,6 +31,9 @@ const (
 	mostConfirming   = 4000
 	gradientsPerDraw = 50
 
+	// With fewer effective draws a covariance is that between chains in different modes, and says nothing of a prior.
+	fewestEffective = 20
+
 	falseAlarms = 0.05 // for each prior, at most, in a normal model whose parameters were drawn from the prior
 	widestShift = 0.5  // the largest standard deviation that a shift has in such a model
 	certainPart = 0.75 // of the threshold, which a shift must exceed beyond its Monte Carlo error
@@ -176,14 +179,13 @@ func (k *priorChecker) screen(ctx context.Context, priors *terms) (all []suspect
 // confirm examines suspects in more draws, and with the likelihood. A prior that shifts a parameter about which the data
 // say nothing, as any skewed prior does, is in no conflict with them.
 func (k *priorChecker) confirm(ctx context.Context, priors *terms, suspects []suspect) ([]store.PriorConflict, error) {
-	counts := k.draws.Run().Counts
-	affordable := min((counts.Leapfrogs+counts.WarmupLeapfrogs)/gradientsPerDraw, mostConfirming)
-	n := min(k.total, max(fewestConfirming, int(affordable)))
+	n := k.confirmingDraws()
 	logs, err := priors.evaluate(ctx, n)
 	if err != nil {
 		return nil, err
 	}
 	var likelihood []float64
+	var unmixed error
 	conflicts := []store.PriorConflict{}
 	for _, s := range suspects {
 		site := *k.draws.Run().Schema.Site(s.site)
@@ -198,6 +200,10 @@ func (k *priorChecker) confirm(ctx context.Context, priors *terms, suspects []su
 		}
 		at := found.largest()
 		x, shift := found.values[at], found.shifts[at]
+		if !(diag.ESSMean([][]float64{x}) >= fewestEffective) {
+			unmixed = fmt.Errorf("the chains have not mixed for %s", site.Name)
+			continue
+		}
 		// The largest of many shifts is the one with most noise, so its margin has Bonferroni's correction too.
 		margin := s.threshold / widestShift * diag.PowerShiftMCSE(x, prior)
 		if size := math.Abs(shift); !(size >= s.threshold && size-margin >= certainPart*s.threshold) {
@@ -213,14 +219,27 @@ func (k *priorChecker) confirm(ctx context.Context, priors *terms, suspects []su
 		}
 		conflicts = append(conflicts, store.PriorConflict{
 			Site: site.Name, Parameter: store.Labels(site)[found.elements[at]], Shift: store.Float(shift),
-			Prior:      store.Float(diag.NewPowerScaling(prior, 1).Sensitivity(x)),
-			Likelihood: store.Float(diag.NewPowerScaling(likelihood, 1).Sensitivity(x)),
+			Prior: sensitivity(x, prior), Likelihood: sensitivity(x, likelihood),
 		})
+	}
+	if len(conflicts) == 0 && unmixed != nil {
+		return nil, unmixed
 	}
 	slices.SortStableFunc(conflicts, func(a, b store.PriorConflict) int {
 		return cmp.Compare(math.Abs(float64(b.Shift)), math.Abs(float64(a.Shift)))
 	})
 	return conflicts, nil
+}
+
+func (k *priorChecker) confirmingDraws() int {
+	counts := k.draws.Run().Counts
+	affordable := min((counts.Leapfrogs+counts.WarmupLeapfrogs)/gradientsPerDraw, mostConfirming)
+	return min(k.total, max(fewestConfirming, int(affordable)))
+}
+
+// sensitivity is that of Sensitivities, for thinned draws x and a part of the log density in each.
+func sensitivity(x, logs []float64) store.Float {
+	return store.Float(diag.NewPowerScaling(logs, 1).Sensitivity(x))
 }
 
 // likelihood returns the sum of likelihoodTerms in n draws.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/engines"
 	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/loo"
 	"github.com/drey-sampler/drey/internal/plan"
 	"github.com/drey-sampler/drey/internal/program"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -131,6 +132,41 @@ func TestWhichPriorsAreChecked(t *testing.T) {
 	}
 }
 
+// TestUnmixedChainsAreNoConflict: between two modes the prior prefers one and the likelihood the other, which says
+// nothing about the posterior unless chains move between them.
+func TestUnmixedChainsAreNoConflict(t *testing.T) {
+	cfg := checkConfig()
+	cfg.Chains = 8
+	got := priorCheck(t, cfg, modelOf(t, func(c *model.Context, d outcomes) {
+		mu := c.Sample("mu", dist.Normal(1, 0.5))
+		c.Observe("y", dist.Normal(mu.Square(), 0.02), d.Y)
+		c.Factor("tilt", mu.Mul(-3))
+	}, []float64{1}))
+	if got.Checked || !strings.Contains(got.Reason, "not mixed for mu") {
+		t.Errorf("%+v", got)
+	}
+}
+
+// BenchmarkCheckPriors: the cost that every run has, here for eight schools.
+func BenchmarkCheckPriors(b *testing.B) {
+	m, cfg := plan.Model{Model: readProgram(b, "../../integration/imported/testdata/eight_schools.drey")}, checkConfig()
+	cfg.Dir = filepath.Join(b.TempDir(), "run")
+	r, err := local.Run(b.Context(), cfg, m, nil)
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer r.Draws.Close()
+	bundle, err := model.Compile(m.Model, plan.OptionsOf(r.Draws.Run()))
+	if err != nil {
+		b.Fatal(err)
+	}
+	for b.Loop() {
+		if check := loo.CheckPriors(b.Context(), m, bundle, r.Draws); !check.Checked {
+			b.Fatal(check.Reason)
+		}
+	}
+}
+
 // TestPriorsOfNumPyro: the effects that LocScaleReparam has decentred have no top-level prior.
 func TestPriorsOfNumPyro(t *testing.T) {
 	m := readProgram(t, "../../integration/imported/testdata/eight_schools.drey")
@@ -164,7 +200,7 @@ func TestCheckFollowsTheDraws(t *testing.T) {
 	}
 }
 
-func readProgram(t *testing.T, path string) *model.Model {
+func readProgram(t testing.TB, path string) *model.Model {
 	t.Helper()
 	content, err := os.ReadFile(path)
 	if err != nil {
