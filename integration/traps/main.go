@@ -37,7 +37,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("traps", flag.ContinueOnError)
 	pattern := flags.String("models", "", "regular expression of the names of targets; all where empty")
 	count := flags.Int("seeds", 20, "runs of each target with each of the two settings")
-	first := flags.Int("first", 1, "the first seed")
+	first := flags.Int("first", 101, "the first seed; the warning about necks was tuned on 1 to 20")
 	workers := flags.Int("workers", runtime.GOMAXPROCS(0), "targets at a time")
 	if err := flags.Parse(args); err != nil {
 		return err

@@ -49,6 +49,7 @@ func necks() []target {
 		hierarchical("hidden-neck-4-groups", centred, spread(4, 3), gamma(0.05, 0.05)),
 		hierarchical("hidden-neck-20-groups", centred, spread(20, 1.65), gamma(0.05, 0.05)),
 		hierarchical("hidden-neck-lognormal", centred, spread(8, 2.1), lognormal(5)),
+		hierarchical("hidden-neck-non-centred", nonCentred, hiddenNeckData, gamma(0.05, 0.05)),
 		hierarchical("centred-half-cauchy", centred, spread(8, 1.7), halfCauchy(1)),
 		hierarchical("centred-half-normal-30-groups", centred, spread(30, 1.35), halfNormal(2)),
 		hierarchical("centred-weak-data", centred, spread(8, 0.8), halfCauchy(1)),

@@ -65,5 +65,8 @@ func samplerChecks(s *results.Summary) (names, findings []string) {
 	if k := chain.Kernel(s.Run.Settings.Kernel); !k.Lacks("metric") && k != chain.Barker { // others have no trajectories
 		add("divergences", "No trajectory diverged.")
 	}
+	if h := s.Halving; h != nil {
+		add("step halving", "%s needed halved steps, which mark no narrow region.", report.Count(h.Transitions, "transition"))
+	}
 	return names, findings
 }

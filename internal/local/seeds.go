@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/loo"
 	"github.com/drey-sampler/drey/internal/plan"
 	"github.com/drey-sampler/drey/internal/results"
 )
 
 // RunSeeds samples a model once for each seed, in memory and on the calling thread, and hands each run's draws to use.
-// The model is traced and compiled once. The draws are those of Run with the same seed, for kernels whose plan does not
-// depend on the seed and that keep all rows in their program, such as nuts.
+// The model is traced and compiled once. The draws and checks are those of Run with the same seed, for kernels whose plan
+// does not depend on the seed and that keep all rows in their program, such as nuts.
 func RunSeeds(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64, use func(results.Draws) error) (err error) {
 	p, err := plan.New(cfg, m)
 	if err != nil {
@@ -29,6 +30,7 @@ func RunSeeds(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64
 		program := compiled.Seeded(run.Seed)
 		d, err := sample(ctx, plan.Member{Plan: p, Outlined: run}, program, p.Starts)
 		if err == nil {
+			d.Run().PriorCheck = loo.CheckPriors(ctx, p.Model, p.Bundle, d)
 			err = errors.Join(use(d), d.Close())
 		}
 		if err = errors.Join(err, program.Close()); err != nil {

@@ -28,7 +28,7 @@ func widen(s *results.Summary) string {
 		return do
 	}
 	if n.Scale {
-		return fmt.Sprintf("write what %s scales non-centred, or give %[1]s a prior that keeps it away from 0", n.Label)
+		return fmt.Sprintf("give %s a prior that keeps it away from 0, or non-centre the parameters that it scales", n.Label)
 	}
 	return fmt.Sprintf("reparameterise the model so that its scales depend less on %s, or give %[1]s a narrower prior", n.Label)
 }
