@@ -22,7 +22,6 @@ var notFollowedHere = map[string]string{
 	"check its predictions":          "asks for a judgement of the user's",
 	"compare with a run ten times":   "asks for a judgement of the user's",
 	" (--prior)":                     "names the flag for the remedy before it",
-	"a run ten times as long":        "asks for a judgement of the user's",
 	"take more rows (--subsample)":   "only for runs of versions that didn't record the subsample",
 	"Try another --init, or another": noTrigger,
 	"arrived too late":               noTrigger,

@@ -44,7 +44,8 @@ def features(path, value):
         for name in names:
             if not name.startswith("_") or name in PROTOCOLS:
                 member = getattr(value, name, None)
-                yield from features(f"{path}.{name}", member if inspect.isroutine(member) and callable(member) else None)
+                is_method = inspect.isroutine(member) and callable(member)
+                yield from features(f"{path}.{name}", member if is_method else None)
     elif inspect.isroutine(value):
         yield from signature_features(path, value)
 
