@@ -50,7 +50,7 @@ def _array(column: Any) -> Any:
     import numpy as np
 
     array = column.to_numpy()
-    if array.dtype.kind != "f" or not np.any(np.abs(array) >= 2**53):
+    if not isinstance(array, np.ndarray) or array.dtype.kind != "f" or not np.any(np.abs(array) >= 2**53):
         return array
     return np.array(column.to_pylist() if hasattr(column, "to_pylist") else column.to_list(), dtype=object)
 
