@@ -42,7 +42,7 @@ func TestCompiling(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p := &plan.Plan{Run: &model.Reduced{Bundle: &model.Bundle{LogDensity: f}}}
+		p := &plan.Plan{Model: plan.Model{Model: &model.Model{}}, Run: &model.Reduced{Bundle: &model.Bundle{LogDensity: f}}}
 		if text := compiling(p); !strings.HasPrefix(text, "compiling ") || strings.Contains(text, "tensor.Scan") != (turns == longProgram) {
 			t.Errorf("%d turns: %s", turns, text)
 		}

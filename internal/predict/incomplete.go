@@ -25,10 +25,10 @@ type Complete struct {
 // CompleteCases returns the rows of a table that a formula's model can predict: as in the run, those without a value in
 // one of its predictors are left out. Empty cells in columns that only say how rows were observed, such as weights, don't
 // matter, and such columns are left out.
-func CompleteCases(m *model.Model, data model.Data) (model.Data, Complete, error) {
+func CompleteCases(m *model.Model, table model.Data) (model.Data, Complete, error) {
 	var c Complete
 	var keep []bool
-	data = maps.Clone(data.Plain())
+	data := maps.Clone(table.Plain())
 	for _, name := range slices.Sorted(maps.Keys(data)) {
 		gaps := new(dataset.MissingError)
 		if err, _ := data[name].(error); !errors.As(err, &gaps) || len(gaps.Known.Shape) != 1 {
@@ -57,7 +57,11 @@ func CompleteCases(m *model.Model, data model.Data) (model.Data, Complete, error
 		}
 	}
 	if c.Of = len(keep); c.Rows == nil {
-		return nil, c, fmt.Errorf("no row to predict has a value in %s, which the formula needs", strings.Join(c.Lacking, " and "))
+		err := fmt.Errorf("no row to predict has a value in %s, which the formula needs", strings.Join(c.Lacking, " and "))
+		if _, why := m.WithRows(table, true); why != nil { // the formula knows what it needs the column for
+			err = fmt.Errorf("%w: %w", err, why)
+		}
+		return nil, c, err
 	}
 	for name, x := range data {
 		if a, ok := x.(dataset.Array); ok {
