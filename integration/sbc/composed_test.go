@@ -89,6 +89,7 @@ type unweighedSMC struct{ kernels.SMC }
 func (c unweighedSMC) Tick(k rng.Key, t kernels.Target, e model.Env, p kernels.Params, s kernels.SMCState) (kernels.SMCState, tensor.Value) {
 	s.Stage.Beta = tensor.Select(s.Stage.Beta.Gt(0.0), 1.0, s.Stage.Beta)
 	s.Stage.Jumped = s.Stage.Jumped.Add(math.MaxInt32)
+	s.Stage.Step = s.Stage.Step.Min(1e-3) // else the moves, whose metric follows the particles, would make up for the weights
 	return c.SMC.Tick(k, t, e, p, s)
 }
 

@@ -49,6 +49,6 @@ func TestOneWay(t *testing.T) {
 	c := whitened(t, chain.NUTS, 1.9)
 	c.Chain.HalveSteps = settings.Yes
 	k := kernels.DefaultHalving()
-	k.MaxEnergyChange = 0.3
+	k.MaxEnergyChange, k.Record = 0.3, true
 	requireBlame(t, plant(t, c, k), plant(t, c, oneWay{k}))
 }
