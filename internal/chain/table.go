@@ -100,7 +100,7 @@ func mixing() row {
 	return r
 }
 
-// tempering returns the row of Tempering, which is told the model's sites and modes.
+// tempering returns the row of Tempering, configured with the model's sites and modes.
 func tempering() row {
 	over := func(sites []int, modes []bundle.Mode, spread bool) row {
 		with := func(s settings.Kernels) kernels.Tempering {
@@ -126,7 +126,7 @@ func jumpsBetween(modes []bundle.Mode) *kernels.ModeJumps {
 	return &kernels.ModeJumps{Modes: modes}
 }
 
-// particles returns the row of SMC, which is told the model's reference and modes.
+// particles returns the row of SMC, configured with the model's reference distribution and modes.
 func particles() row {
 	from := func(m *bundle.Manifest) row {
 		return of(SMC, stepAndMetric(), func(s settings.Kernels) kernels.SMC {

@@ -23,7 +23,7 @@ type Tempered struct {
 // Bridged reports whether the log evidence is from bridge sampling.
 func (t *Tempered) Bridged() bool { return t.Bridge != nil && t.Bridge.Unavailable == "" }
 
-// useBridge prefers the bridge sampling estimate, if it is of chains with so many draws.
+// useBridge prefers the bridge sampling estimate, if it was computed from the given number of draws per chain.
 func (t *Tempered) useBridge(e *store.Evidence, draws int) {
 	if t == nil || e == nil || e.Draws != draws {
 		return

@@ -81,7 +81,7 @@ func (s *Site) expect() (means []tensor.Value, categorical bool) {
 //
 //   - the mean of each row, [rows], or the probabilities of its categories, [categories, rows];
 //   - a predictive draw;
-//   - the observed values, with the imputed ones in the place of those that are missing;
+//   - the observed values, with missing ones replaced by their imputations;
 //   - the rows' weights.
 //
 // The model's function has to be in this process.

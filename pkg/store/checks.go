@@ -15,7 +15,7 @@ type PriorCheck struct {
 	Conflicts []PriorConflict `json:"conflicts"`        // at most one for each site, the strongest first
 }
 
-// UncheckedPriors returns the record of a check that was not made, of a run with so many draws in each chain.
+// UncheckedPriors returns the record of a check that was not made, for a run with the given number of draws per chain.
 func UncheckedPriors(draws int, reason string) *PriorCheck {
 	return &PriorCheck{Reason: reason, Draws: draws, Priors: []string{}, Conflicts: []PriorConflict{}}
 }
