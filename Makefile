@@ -24,22 +24,22 @@ build: ## bin/drey
 	go build -o bin/ ./cmd/drey
 
 test: ## everything that must hold for a change to land, at most 15 minutes on 2 cores
-	go run ./internal/gotest $(TIMEOUT) ./...
+	go run ./internal/dev/gotest $(TIMEOUT) ./...
 
 test-short: ## the inner loop: less than a minute once compiled
-	go run ./internal/gotest $(TIMEOUT) -short ./...
+	go run ./internal/dev/gotest $(TIMEOUT) -short ./...
 
 test-cmdstan: ## has CmdStan, that of the variable CMDSTAN, compute the numbers anew that Stan programs are compared with: about 35 minutes
-	go run ./internal/gotest -timeout 2h -run AskCmdStan ./internal/stan -cmdstan "$${TMPDIR:-/tmp}/drey-cmdstan"
-	go run ./internal/gotest $(TIMEOUT) -run 'AsCmdStan|CasesInLoops' ./internal/stan -all
+	go run ./internal/dev/gotest -timeout 2h -run AskCmdStan ./internal/frontend/stan -cmdstan "$${TMPDIR:-/tmp}/drey-cmdstan"
+	go run ./internal/dev/gotest $(TIMEOUT) -run 'AsCmdStan|CasesInLoops' ./internal/frontend/stan -all
 
 test-clients: ## brms, cmdstanr and cmdstanpy of conda-forge sample with drey: half an hour, and as long again the first time, for the real CmdStan
 	sh integration/clients/run.sh
 
 test-xla: ## XLA's tests, which make test skips where there is no plugin: it fetches that for CPUs
 	go run ./cmd/drey xla install cpu --yes
-	DREY_REQUIRE=xla go run ./internal/gotest $(TIMEOUT) ./pkg/engine/xla/... ./integration/xla
-	DREY_REQUIRE=xla go run ./internal/gotest $(TIMEOUT) -run XLA ./internal/local
+	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) ./pkg/engine/xla/... ./integration/xla
+	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./internal/local
 
 test-python: ## the tests of python/, in a Python that has JAX, NumPyro and pytest
 	sh python/test.sh
@@ -49,26 +49,26 @@ image: ## dist/image and dist/image.tar: the image of coordinators and workers, 
 	go run ./deploy/image -tag $(or $(TAG),1) dist/image
 
 test-kubernetes: ## a cluster on a real Kubernetes, which loses nodes and is upgraded: as root, about five minutes
-	go run ./internal/gotest $(TIMEOUT) ./integration/kubernetes -kubernetes
+	go run ./internal/dev/gotest $(TIMEOUT) ./integration/kubernetes -kubernetes
 
 wheel: ## dist/: the Python package with drey in it, for Linux, macOS and Windows, or with HERE=1 for this machine alone
 	PYTHONPATH=python/backend python3 -m drey_build dist $(if $(HERE),here)
 
 test-browser: ## the page that shows runs, in Chromium
-	DREY_REQUIRE=browser go run ./internal/gotest $(TIMEOUT) ./integration/browser
+	DREY_REQUIRE=browser go run ./internal/dev/gotest $(TIMEOUT) ./integration/browser
 
 lint-python: ## ruff and mypy
 	sh python/lint.sh
 
 check-page: ## lints JavaScript, checks the dashboard's types, and that its uPlot is the one of package.json: with npm
-	mkdir -p bin/page && cp internal/page/package*.json bin/page && npm ci --silent --prefix bin/page
-	bin/page/node_modules/.bin/tsc -p internal/page && .ci/linted '*.js' '*.mjs' | xargs -r bin/page/node_modules/.bin/oxlint --deny-warnings
-	cmp bin/page/node_modules/uplot/dist/uPlot.iife.min.js internal/page/files/uplot/uPlot.iife.min.js
+	mkdir -p bin/page && cp internal/dashboard/package*.json bin/page && npm ci --silent --prefix bin/page
+	bin/page/node_modules/.bin/tsc -p internal/dashboard && .ci/linted '*.js' '*.mjs' | xargs -r bin/page/node_modules/.bin/oxlint --deny-warnings
+	cmp bin/page/node_modules/uplot/dist/uPlot.iife.min.js internal/dashboard/files/uplot/uPlot.iife.min.js
 
 race: ## the short tests under the race detector
-	CGO_ENABLED=1 go run ./internal/gotest $(TIMEOUT) -short -race ./...
+	CGO_ENABLED=1 go run ./internal/dev/gotest $(TIMEOUT) -short -race ./...
 
-lint: cross ## gofmt, go vet, staticcheck; imports, comments and sizes are tests in internal/lint
+lint: cross ## gofmt, go vet, staticcheck; imports, comments and sizes are tests in internal/dev/lint
 	@! gofmt -l . | grep .
 	go vet ./...
 	go tool staticcheck ./...
@@ -91,13 +91,13 @@ fuzz: ## each fuzz test for FUZZTIME
 		go test "$$(dirname "$$file")" -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) || exit 1; done
 
 sbc: ## simulation-based calibration and its planted bugs
-	go run ./internal/gotest $(TIMEOUT) ./integration/sbc/... -simulations 1000
+	go run ./internal/dev/gotest $(TIMEOUT) ./integration/sbc/... -simulations 1000
 
 accuracy: ## posteriors against reference values
-	go run ./internal/gotest $(TIMEOUT) ./integration/posteriors ./integration/exact -every
+	go run ./internal/dev/gotest $(TIMEOUT) ./integration/posteriors ./integration/exact -every
 
 formulas: ## default priors of 100 random formulas against maximum likelihood, about 3 minutes
-	go run ./internal/gotest $(TIMEOUT) ./internal/formula -run TestInvariance -formulas 100
+	go run ./internal/dev/gotest $(TIMEOUT) ./internal/frontend/formula -run TestInvariance -formulas 100
 
 evidence: ## the log evidence of tempering and smc against exact values, 20 seeds each: about 10 minutes
 	go test -count=1 -v -timeout 1h -run TestCoverage ./integration/evidence -seeds 20
@@ -106,7 +106,7 @@ samplers: ## a million draws at each reference parameter of each distribution, a
 	go test -count=1 -v -timeout 2h -run 'TestSamplersOf|TestFunctionShapes' ./pkg/dist -every
 
 integration: ## everything under integration/
-	go run ./internal/gotest $(TIMEOUT) ./integration/...
+	go run ./internal/dev/gotest $(TIMEOUT) ./integration/...
 
 soak: ## a cluster of processes whose workers are killed every 20 s, for SOAK
 	go test -count=1 -v -timeout 2h -run '^TestSoak$$' ./integration/cluster -soak $(SOAK)
@@ -128,7 +128,7 @@ bench-peers: ## drey beside NumPyro, nutpie and CmdStan, about two hours
 	go run ./bench/cmd/peers
 
 bench-cluster: ## what a coordinator takes from 1,000 workers, also for long, and what a second worker adds: half an hour, 25 GB of disk
-	go test -count=1 -v -run '^TestSnapshotOfAMillionBlocks$$' ./internal/coordinator
+	go test -count=1 -v -run '^TestSnapshotOfAMillionBlocks$$' ./internal/cluster/coordinator
 	go run ./bench/cmd/cluster -commit 2m
 	go run ./bench/cmd/cluster -pace 2s -scaling 0 -passes 0
 

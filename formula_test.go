@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 
-// TestFormulasOfBambi compares posteriors with those that Bambi drew with its own priors: internal/formula/testdata/bambi_numbers.py wrote them.
+// TestFormulasOfBambi compares posteriors with those that Bambi drew with its own priors: internal/frontend/formula/testdata/bambi_numbers.py wrote them.
 func TestFormulasOfBambi(t *testing.T) {
 	var r struct {
 		Data  drey.Data
@@ -20,7 +20,7 @@ func TestFormulasOfBambi(t *testing.T) {
 			Posterior map[string][][4]float64 // mean and standard deviation, each with its error
 		}
 	}
-	text, err := os.ReadFile("internal/formula/testdata/bambi.json")
+	text, err := os.ReadFile("internal/frontend/formula/testdata/bambi.json")
 	if err == nil {
 		err = json.Unmarshal(text, &r)
 	}

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/cli"
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/loo"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 
@@ -78,7 +78,7 @@ func (p *Posterior) LOO(ctx context.Context, site string) (*LOO, error) {
 // String returns the table.
 func (l *LOO) String() string {
 	var b strings.Builder
-	_ = report.Estimate(&b, l.estimate, "") // a strings.Builder takes everything
+	_ = summary.Estimate(&b, l.estimate, "") // a strings.Builder takes everything
 	return b.String()
 }
 
@@ -120,6 +120,6 @@ func Compare(models map[string]*LOO) (*Comparison, error) {
 // String returns the table.
 func (c *Comparison) String() string {
 	var b strings.Builder
-	_ = report.Comparison(&b, c.names, c.estimates, c.compared) // a strings.Builder takes everything
+	_ = summary.Comparison(&b, c.names, c.estimates, c.compared) // a strings.Builder takes everything
 	return b.String()
 }

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/loo"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/predict"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/analysis/predict"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -185,7 +185,7 @@ func (p *Posterior) SummaryWith(prob float64) *Summary {
 	}
 	s, err := results.Summarise(p.draws, prob)
 	if err == nil {
-		err = report.Explain(s, p.draws, p.given)
+		err = summary.Explain(s, p.draws, p.given)
 	}
 	if err != nil {
 		p.note(err)
@@ -195,7 +195,7 @@ func (p *Posterior) SummaryWith(prob float64) *Summary {
 }
 
 // given returns the data that the draws were made with, where they are known, and what was observed.
-func (p *Posterior) given() (out report.Data) {
+func (p *Posterior) given() (out summary.Data) {
 	if p.model.Model == nil || p.model.Rows != nil {
 		return out
 	}
@@ -253,7 +253,7 @@ type Parameter struct {
 }
 
 func newSummary(s *results.Summary) *Summary {
-	out := &Summary{Draws: s.Draws, Divergences: int(s.Divergences), EBFMI: s.EBFMI, Advice: report.Advice(s), source: s}
+	out := &Summary{Draws: s.Draws, Divergences: int(s.Divergences), EBFMI: s.EBFMI, Advice: summary.Advice(s), source: s}
 	out.PriorCheck, out.DroppedRows = s.PriorCheck(), s.Run.DroppedRows
 	if f := s.Fit; f != nil {
 		out.Fit = &Fitted{f.Guide, f.Steps, f.Settled, -float64(f.Loss), float64(f.LossError), float64(f.ParetoK)}
@@ -283,7 +283,7 @@ func (s *Summary) Parameter(name string) *Parameter {
 // String returns the table: at most a screen of parameters.
 func (s *Summary) String() string {
 	var b strings.Builder
-	_ = report.Table(&b, s.source, report.View{More: "Parameters has all"}) // a strings.Builder takes everything
+	_ = summary.Table(&b, s.source, summary.View{More: "Parameters has all"}) // a strings.Builder takes everything
 	return b.String()
 }
 

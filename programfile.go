@@ -7,20 +7,20 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/program"
+	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // ProgramFile is a model with its data that was written elsewhere, in NumPyro or JAX for example (docs/numpyro.md), and exported.
 type ProgramFile struct {
-	file   *program.File
+	file   *dreyfile.File
 	source string // its base name
 }
 
 // Load reads a program file, NAME.drey. The error names the file and what is wrong with it.
 func Load(path string) (*ProgramFile, error) {
-	f, err := program.Read(path)
+	f, err := dreyfile.Read(path)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}

@@ -8,11 +8,11 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/cli"
-	"github.com/drey-sampler/drey/internal/cli/progress"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/predict"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 

@@ -7,7 +7,7 @@ import (
 	"os"
 	"runtime/debug"
 
-	"github.com/drey-sampler/drey/internal/tracer"
+	"github.com/drey-sampler/drey/internal/frontend/golang/tracer"
 	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/model"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/cli"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/bench"
-	"github.com/drey-sampler/drey/internal/chain"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/chain"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"

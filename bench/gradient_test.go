@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/chain"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"

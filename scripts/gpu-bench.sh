@@ -47,7 +47,7 @@ else
 fi
 $out/bin/drey doctor || exit
 status=0
-DREY_XLA_PLATFORM=cuda DREY_REQUIRE=xla go run ./internal/gotest -timeout 60m ./pkg/engine/xla/... ./integration/xla || status=1
+DREY_XLA_PLATFORM=cuda DREY_REQUIRE=xla go run ./internal/dev/gotest -timeout 60m ./pkg/engine/xla/... ./integration/xla || status=1
 
 peers=yes
 python || {

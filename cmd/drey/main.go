@@ -4,7 +4,7 @@ package main
 import (
 	"os"
 
-	"github.com/drey-sampler/drey/internal/languages"
+	"github.com/drey-sampler/drey/internal/cli/languages"
 )
 
 func main() { os.Exit(languages.Main(program(), os.Args)) }

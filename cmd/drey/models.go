@@ -33,8 +33,8 @@ import (
 	toymixture "github.com/drey-sampler/drey/examples/toy-mixture"
 	"github.com/drey-sampler/drey/examples/var2"
 	"github.com/drey-sampler/drey/internal/cli"
+	"github.com/drey-sampler/drey/internal/cli/languages"
 	"github.com/drey-sampler/drey/internal/daemon"
-	"github.com/drey-sampler/drey/internal/languages"
 )
 
 // program returns the command line of drey with its models.

@@ -14,7 +14,7 @@ var suffixes = regexp.MustCompile(`_(bucket|sum|count)$`)
 
 // TestMetrics: the board and the rules ask for metrics that there are, and the rules are those of the Helm chart.
 func TestMetrics(t *testing.T) {
-	sources, err := filepath.Glob("../../internal/observe/*.go")
+	sources, err := filepath.Glob("../../internal/cluster/metrics/*.go")
 	if err != nil || len(sources) == 0 {
 		t.Fatalf("no metrics: %v", err)
 	}

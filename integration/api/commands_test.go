@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/drey-sampler/drey/internal/cli"
-	"github.com/drey-sampler/drey/internal/languages"
+	"github.com/drey-sampler/drey/internal/cli/languages"
 )
 
 // TestCommands: drey still has every command and flag of the released versions, hidden ones included, and each flag

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/require"
+	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
 // TestSameBits runs this command, built for linux/arm64, under qemu-user, and compares what it prints with what it prints

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/require"
+	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
 // TestLibraries: a program for linux/arm64 without cgo loads libraries of C.

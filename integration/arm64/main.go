@@ -10,9 +10,9 @@ import (
 
 	eightschools "github.com/drey-sampler/drey/examples/eight-schools"
 	"github.com/drey-sampler/drey/examples/radon"
-	"github.com/drey-sampler/drey/internal/chain"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/require"
+	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
 // browserVariable names the browser, where it has another name than those below.

@@ -50,7 +50,7 @@ func TestCost(t *testing.T) {
 	p.eval(`window.jerks = []; new PerformanceObserver((all) => jerks.push(...all.getEntries().map((e) => [Math.round(e.duration), ...e.scripts.map((s) => s.invoker + " " + Math.round(s.duration))].join(" ")))).observe({type: 'long-animation-frame'})`)
 	far := `document.querySelector('.far').innerText`
 	before := p.eval(far)
-	profile, err := exec.Command("go", "tool", "pprof", "-top", "-nodefraction=0", "-unit=s", `-focus=drey/internal/page\.|net/http\.\(\*conn\)`, "-ignore=pprof",
+	profile, err := exec.Command("go", "tool", "pprof", "-top", "-nodefraction=0", "-unit=s", `-focus=drey/internal/dashboard\.|net/http\.\(\*conn\)`, "-ignore=pprof",
 		fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", observed, watched)).CombinedOutput()
 	spent := regexp.MustCompile(`accounting for ([\d.]+)s?, .* of ([\d.]+)s total`).FindSubmatch(profile)
 	if err != nil || spent == nil {

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/page"
+	"github.com/drey-sampler/drey/internal/dashboard"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -21,17 +21,17 @@ import (
 type stage struct {
 	chains, parameters int
 	name               string
-	history            page.History
+	history            dashboard.History
 	asked              atomic.Int64 // how often the page asked for the run
 }
 
-func (s *stage) Overview(context.Context) (*page.Overview, error) {
-	w := page.Worker{Name: transport.PartyID(s.name), Host: s.name, Silent: 9, Packs: 2}
-	r := page.Run{ID: "run", Name: s.name, Model: s.name, State: "sampling", Chains: uint32(s.chains), Committed: 1, Target: 10}
-	return &page.Overview{Runs: []page.Run{r}, Workers: []page.Worker{w}}, nil
+func (s *stage) Overview(context.Context) (*dashboard.Overview, error) {
+	w := dashboard.Worker{Name: transport.PartyID(s.name), Host: s.name, Silent: 9, Packs: 2}
+	r := dashboard.Run{ID: "run", Name: s.name, Model: s.name, State: "sampling", Chains: uint32(s.chains), Committed: 1, Target: 10}
+	return &dashboard.Overview{Runs: []dashboard.Run{r}, Workers: []dashboard.Worker{w}}, nil
 }
 
-func (s *stage) Standing(_ context.Context, id transport.RunID) (*page.Standing, error) {
+func (s *stage) Standing(_ context.Context, id transport.RunID) (*dashboard.Standing, error) {
 	n := s.asked.Add(1)
 	out := &transport.RunStatus{
 		Run: id, Name: s.name, State: transport.Sampling, Notice: s.name, Committed: uint64(n) * uint64(s.chains), Target: uint64(s.chains) * 1000,
@@ -47,22 +47,22 @@ func (s *stage) Standing(_ context.Context, id transport.RunID) (*page.Standing,
 		out.Chains = append(out.Chains, transport.ChainStatus{Chain: uint32(i), Worker: s.name + fmt.Sprint(i%7), StepSize: 0.1, Acceptance: 0.8 + 0.1*wave, EBFMI: 1 + 0.1*wave, Leapfrogs: uint64(1000 + 100*wave)})
 	}
 	s.history.Take(out, s.chains)
-	events := []page.Event{{At: n, Text: s.name, Detail: s.name, Party: transport.PartyID(s.name)}}
-	return &page.Standing{Status: out, Chains: s.chains, Part: 0.5, Orders: []string{page.Stop}, History: &s.history, Events: events, Advice: []string{s.name}}, nil
+	events := []dashboard.Event{{At: n, Text: s.name, Detail: s.name, Party: transport.PartyID(s.name)}}
+	return &dashboard.Standing{Status: out, Chains: s.chains, Part: 0.5, Orders: []string{dashboard.Stop}, History: &s.history, Events: events, Advice: []string{s.name}}, nil
 }
 
 func (s *stage) Draws(transport.RunID) (*store.Reader, error) {
 	return nil, transport.Errorf(transport.Unavailable, "page", "%s", s.name)
 }
 
-func (s *stage) Order(context.Context, transport.RunID, page.Order) error {
+func (s *stage) Order(context.Context, transport.RunID, dashboard.Order) error {
 	return transport.Errorf(transport.Invalid, "page", "%s", s.name)
 }
 
 // play serves the page of a stage.
-func play(t *testing.T, s *stage) *page.Server {
+func play(t *testing.T, s *stage) *dashboard.Server {
 	t.Helper()
-	out, err := page.Serve(page.Config{Listen: "127.0.0.1:0", Source: s, Place: s.name, Log: slog.New(slog.DiscardHandler)})
+	out, err := dashboard.Serve(dashboard.Config{Listen: "127.0.0.1:0", Source: s, Place: s.name, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

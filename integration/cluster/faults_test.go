@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/client"
+	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

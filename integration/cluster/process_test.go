@@ -18,8 +18,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/client"
-	"github.com/drey-sampler/drey/internal/trust"
+	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -213,10 +213,10 @@ func (u user) must(t *testing.T, args ...string) string {
 // connected calls f with a connection to the cluster, as soon as there is one.
 func (u user) connected(t *testing.T, f func(context.Context, *client.Client)) {
 	t.Helper()
-	var credentials *trust.Credentials
+	var credentials *auth.Credentials
 	if u.certs != "" {
 		var err error
-		if credentials, err = trust.Load(u.certs); err != nil {
+		if credentials, err = auth.Load(u.certs); err != nil {
 			t.Fatal(err)
 		}
 	}

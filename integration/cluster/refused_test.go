@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/trust"
+	"github.com/drey-sampler/drey/internal/cluster/auth"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/nats"
 )
@@ -46,7 +46,7 @@ func TestRefused(t *testing.T) {
 		coordinator.says(t, logged)
 	}
 	refuse("unsigned", user{url, with(t, certs, map[string]string{})}, "is not signed", "the run is not signed")
-	refuse("signed by others", user{url, with(t, certs, map[string]string{trust.SigningFile: filepath.Join(others, "client", trust.SigningFile)})},
+	refuse("signed by others", user{url, with(t, certs, map[string]string{auth.SigningFile: filepath.Join(others, "client", auth.SigningFile)})},
 		"not in the trust root", "signed by a key that is not in the trust root")
 	refuse("without certificates", user{cluster: url}, "certificate", "TLS handshake error")
 	if _, said, err := (user{url, filepath.Join(certs, "worker")}).run(t, "ls"); err == nil || !strings.Contains(said, "the credentials are those of a worker") {
@@ -71,7 +71,7 @@ func with(t *testing.T, certs string, files map[string]string) string {
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join(certs, "client"))); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Remove(filepath.Join(dir, trust.SigningFile)); err != nil {
+	if err := os.Remove(filepath.Join(dir, auth.SigningFile)); err != nil {
 		t.Fatal(err)
 	}
 	for name, from := range files {
@@ -91,7 +91,7 @@ func forge(t *testing.T, url, certs, run string, coordinator *process) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	c, err := trust.Load(certs)
+	c, err := auth.Load(certs)
 	if err != nil {
 		t.Fatal(err)
 	}

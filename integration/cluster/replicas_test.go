@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/client"
+	"github.com/drey-sampler/drey/internal/cluster/client"
 )
 
 // TestReplicasOfKilledWorker: the replicas of one chain move on two workers. The one without the chain is killed, and later the one with it; the draws are those of

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/client"
+	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

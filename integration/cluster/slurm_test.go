@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/require"
-	"github.com/drey-sampler/drey/internal/up"
+	"github.com/drey-sampler/drey/internal/cluster/provision"
+	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
 // TestSlurmScript: what sbatch is given starts a worker with the task's cores, which hands over and ends well when its time is up.
@@ -104,7 +104,7 @@ func TestUpSlurm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv(up.HomeVariable, t.TempDir())
+	t.Setenv(provision.HomeVariable, t.TempDir())
 	n := newcomer{t, drey}
 	t.Cleanup(func() { _, _, _ = n.tries("down", "--yes") })
 	if _, said, err := n.tries("up", "slurm", "--", "--partition=nowhere"); err == nil || !strings.Contains(said, "partition") {

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/require"
-	"github.com/drey-sampler/drey/internal/up"
+	"github.com/drey-sampler/drey/internal/cluster/provision"
+	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
 // servers has machines that ssh reaches, all of them this one: each has a key, and a home of its own.
@@ -106,10 +106,10 @@ func TestUpSSH(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv(up.HomeVariable, t.TempDir())
+	t.Setenv(provision.HomeVariable, t.TempDir())
 	n := newcomer{t, drey}
 	t.Cleanup(func() { _, _, _ = n.tries("down", "--yes") })
-	if _, said, err := n.tries("up", "ssh", "left", "nowhere.invalid"); err == nil || !strings.Contains(said, "nowhere.invalid: ") || len(up.List()) > 0 {
+	if _, said, err := n.tries("up", "ssh", "left", "nowhere.invalid"); err == nil || !strings.Contains(said, "nowhere.invalid: ") || len(provision.List()) > 0 {
 		t.Errorf("a machine that is not there: %v\n%s", err, said)
 	}
 	if out := n.must("up", "ssh", "left", "right"); !strings.Contains(out, "2 workers on 2 machines") {
@@ -118,7 +118,7 @@ func TestUpSSH(t *testing.T) {
 	draws := schools{seed: 1, draws: 3000, chains: 8}
 	run := strings.TrimSpace(n.must(append([]string{"submit", "--lease", "3s"}, draws.args()...)...))
 	s.disconnect(t)
-	there, err := up.At(folder(t, s.home("left")))
+	there, err := provision.At(folder(t, s.home("left")))
 	if err != nil || there.Working() != 1 {
 		t.Fatalf("%d workers, want 1 (%v)", there.Working(), err)
 	}
@@ -145,7 +145,7 @@ func TestUpSSH(t *testing.T) {
 	if entries, err := os.ReadDir(left); err != nil || len(entries) > 0 {
 		t.Errorf("a machine that the cluster has no more has %v (%v)", entries, err)
 	}
-	there, err = up.At(folder(t, right))
+	there, err = provision.At(folder(t, right))
 	if err != nil || there.Working() != 1 {
 		t.Errorf("%d workers on the machine that stays, want 1 (%v)", there.Working(), err)
 	}
@@ -172,7 +172,7 @@ func TestCoordinatorElsewhere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv(up.HomeVariable, t.TempDir())
+	t.Setenv(provision.HomeVariable, t.TempDir())
 	n := newcomer{t, drey}
 	t.Cleanup(func() { _, _, _ = n.tries("down", "--yes") })
 	n.must("up", "ssh", "right", "--coordinator", "left")
@@ -190,7 +190,7 @@ func TestCoordinatorElsewhere(t *testing.T) {
 	if export(t, dir) != draws.alone(t) {
 		t.Error("other draws than those of a run of one process")
 	}
-	there, err := up.At(folder(t, s.home("left")))
+	there, err := provision.At(folder(t, s.home("left")))
 	if err != nil || syscall.Kill(there.Coordinator.PID, syscall.SIGKILL) != nil {
 		t.Fatalf("no coordinator there: %+v, %v", there, err)
 	}

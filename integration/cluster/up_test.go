@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/up"
+	"github.com/drey-sampler/drey/internal/cluster/provision"
 )
 
 // newcomer types commands and no flag that names a cluster.
@@ -35,9 +35,9 @@ func (n newcomer) must(args ...string) string {
 }
 
 // cluster returns what is known of the one cluster that there is.
-func (n newcomer) cluster() *up.Cluster {
+func (n newcomer) cluster() *provision.Cluster {
 	n.t.Helper()
-	all := up.List()
+	all := provision.List()
 	if len(all) != 1 {
 		n.t.Fatalf("%d clusters, want 1", len(all))
 	}
@@ -49,7 +49,7 @@ func TestUp(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv(up.HomeVariable, t.TempDir())
+	t.Setenv(provision.HomeVariable, t.TempDir())
 	n := newcomer{t, drey}
 	t.Cleanup(func() { _, _, _ = n.tries("down", "--yes") })
 	n.must("up", "local", "--workers", "2")

@@ -16,8 +16,8 @@ import (
 
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/integration/internal/survey"
-	"github.com/drey-sampler/drey/internal/chain"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/diag"
 )

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/results"
-	"github.com/drey-sampler/drey/internal/stan"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -58,7 +58,7 @@ func sample(t *testing.T, m *model.Model, kernel string, seed uint64, change ...
 func short(c *plan.Config) { c.Warmup, c.Draws, c.Population = 150, 200, 200 }
 
 func says(s *results.Summary, words string) bool {
-	return slices.ContainsFunc(report.Advice(s), func(sentence string) bool { return strings.Contains(sentence, words) })
+	return slices.ContainsFunc(summary.Advice(s), func(sentence string) bool { return strings.Contains(sentence, words) })
 }
 
 // TestCoverage: in 95 % of runs the log evidence is within 3 of its reported errors, or the summary warns about it. So that
@@ -125,7 +125,7 @@ func TestNarrowMode(t *testing.T) {
 	for i, kernel := range []string{"smc", "tempering", "tempering"} {
 		s, _ := sample(t, m, kernel, uint64(1+i), short, func(c *plan.Config) { c.SpreadReplicas = i == 2 })
 		if x := s.Parameters[0]; math.Abs(x.Mean-0.6) > 4*x.MCSEMean || says(s, "The mode near") {
-			t.Errorf("%s: mean %.2f ± %.2f, want 0.6; %q", kernel, x.Mean, x.MCSEMean, report.Advice(s))
+			t.Errorf("%s: mean %.2f ± %.2f, want 0.6; %q", kernel, x.Mean, x.MCSEMean, summary.Advice(s))
 		}
 	}
 }
@@ -149,7 +149,7 @@ func TestModeWithoutDraws(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !says(s, "x[1] = 1.5, x[2] = 1.5, x[3] = 1.5 has 70 % of the posterior mass but 0 % of the draws") || math.Abs(s.Tempered.LogEvidence) > 4*s.Tempered.Error {
-		t.Errorf("%+v, %q", s.Tempered, report.Advice(s))
+		t.Errorf("%+v, %q", s.Tempered, summary.Advice(s))
 	}
 }
 
@@ -202,7 +202,7 @@ func TestWarnings(t *testing.T) {
 		{compile(t, `parameters { unit_vector[3] u; } model { u[1] ~ normal(0, 1); }`, nil), short, "as with a unit vector"},
 	} {
 		if s, _ := sample(t, x.m, "smc", 1, short, x.change); !says(s, x.want) {
-			t.Errorf("no %q in %q", x.want, report.Advice(s))
+			t.Errorf("no %q in %q", x.want, summary.Advice(s))
 		}
 	}
 }

@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/check"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/program"
+	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
+	"github.com/drey-sampler/drey/internal/sampler/check"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
 // TestCheckOfSolvedGradients: gradients that odeint solves for with loose tolerances are no mistake of the model.
 func TestCheckOfSolvedGradients(t *testing.T) {
-	f, err := program.Read("testdata/checked/hares.drey")
+	f, err := dreyfile.Read("testdata/checked/hares.drey")
 	if err != nil {
 		t.Fatal(err)
 	}

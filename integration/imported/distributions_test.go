@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/chain"
-	"github.com/drey-sampler/drey/internal/program"
+	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -42,12 +42,12 @@ func (c distributionCase) want(t *testing.T, point int) float64 {
 // TestDistributions: the log densities of NumPyro's and PyMC's distributions are those of their libraries, also where
 // a parameter is invalid or the value is outside the support.
 func TestDistributions(t *testing.T) {
-	paths, err := filepath.Glob(filepath.Join(*distributionsDir, "*"+program.Extension))
+	paths, err := filepath.Glob(filepath.Join(*distributionsDir, "*"+dreyfile.Extension))
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("no program files in %s: %v", *distributionsDir, err)
 	}
 	for _, path := range paths {
-		stem := strings.TrimSuffix(path, program.Extension)
+		stem := strings.TrimSuffix(path, dreyfile.Extension)
 		t.Run("file="+filepath.Base(stem), func(t *testing.T) {
 			m := loadDistributions(t, stem)
 			offset := 0
@@ -71,7 +71,7 @@ type distributionModel struct {
 
 func loadDistributions(t *testing.T, stem string) *distributionModel {
 	t.Helper()
-	f, err := program.Read(stem + program.Extension)
+	f, err := dreyfile.Read(stem + dreyfile.Extension)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/program"
+	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -62,7 +62,7 @@ func Names() ([]string, error) {
 	}
 	var out []string
 	for _, e := range entries {
-		if name, ok := strings.CutSuffix(e.Name(), program.Extension); ok {
+		if name, ok := strings.CutSuffix(e.Name(), dreyfile.Extension); ok {
 			out = append(out, name)
 		}
 	}
@@ -79,10 +79,10 @@ func Load(name string) (*Fixture, error) {
 	if err := json.Unmarshal(text, f); err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	content, err := files.ReadFile("testdata/" + name + program.Extension)
+	content, err := files.ReadFile("testdata/" + name + dreyfile.Extension)
 	if err != nil {
 		return nil, err
 	}
-	f.Model, err = program.Parse(content)
+	f.Model, err = dreyfile.Parse(content)
 	return f, err
 }

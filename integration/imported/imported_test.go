@@ -7,7 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/integration/internal/compare"
 	"github.com/drey-sampler/drey/integration/internal/sampling"
-	"github.com/drey-sampler/drey/internal/chain"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/reference"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"

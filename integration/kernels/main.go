@@ -17,7 +17,7 @@ import (
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/integration/internal/survey"
 	"github.com/drey-sampler/drey/integration/posteriors"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 

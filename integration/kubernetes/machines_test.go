@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/require"
+	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
 // The tests need root and some minutes: make test-kubernetes asks for them.

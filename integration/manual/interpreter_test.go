@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/require"
+	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
 // interpreter runs the code of a language.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/drey-sampler/drey/integration/internal/compare"
 	"github.com/drey-sampler/drey/integration/internal/sampling"
-	"github.com/drey-sampler/drey/internal/chain"
-	"github.com/drey-sampler/drey/internal/pass"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -54,7 +54,7 @@ func TestOutsideGradient(t *testing.T) {
 			}
 			want := evaluate(t, b.LogDensity, m.Columns, at)
 			values := evaluate(t, r.Surrogate.Values, r.Columns, at)[0]
-			sums, err := rows.Sums(t.Context(), pass.Gradient, [][]float64{values})
+			sums, err := rows.Sums(t.Context(), mapreduce.Gradient, [][]float64{values})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/engines"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
 // TestFewPriorDataConflicts: at most 5 % of these published models get a warning of prior-data conflict. It takes one

@@ -2,7 +2,7 @@ package sbc
 
 import (
 	"github.com/drey-sampler/drey/integration/internal/sampling"
-	"github.com/drey-sampler/drey/internal/chain"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/kernels"

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/chain"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/kernels"
 	"github.com/drey-sampler/drey/pkg/model"

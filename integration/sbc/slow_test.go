@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/engines"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
 // slowFunnel is the funnel for a cluster of two workers: a case with the same draws, and the fleet. Of 16 packs of a chain one worker can run

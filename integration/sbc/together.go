@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/integration/internal/sampling"
-	"github.com/drey-sampler/drey/internal/chain"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/adapt"
 )
 

@@ -16,8 +16,8 @@ import (
 
 	eightschools "github.com/drey-sampler/drey/examples/eight-schools"
 	"github.com/drey-sampler/drey/internal/cli"
+	"github.com/drey-sampler/drey/internal/cli/languages"
 	"github.com/drey-sampler/drey/internal/daemon"
-	"github.com/drey-sampler/drey/internal/languages"
 )
 
 // role is the variable that has this test's program be one of the two that made the runs: wards, the command of this package, or

@@ -17,9 +17,9 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/integration/internal/survey"
+	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
 func main() {

@@ -9,10 +9,10 @@ import (
 
 	"gonum.org/v1/gonum/stat/distuv"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
+	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/view/summary"
 )
 
 // TestQuickTraps is the quick part of make traps. Without the warning about necks both traps fail it.
@@ -138,7 +138,7 @@ func TestFewDraws(t *testing.T) {
 	cfg.Seed, cfg.Chains = &seed, 1
 	for _, cfg.Draws = range []int{1, 2} {
 		if _, s := sampled(t, necks()[0], cfg); s.Halving == nil || s.Halving.Warns() {
-			t.Errorf("%d draws: %+v, %q", cfg.Draws, s.Halving, report.Advice(s))
+			t.Errorf("%d draws: %+v, %q", cfg.Draws, s.Halving, summary.Advice(s))
 		}
 	}
 	cfg.HalveSteps = plan.No

@@ -7,8 +7,8 @@ import (
 
 	"github.com/drey-sampler/drey/integration/exact"
 	"github.com/drey-sampler/drey/integration/internal/sampling"
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -99,10 +99,10 @@ func judge(d results.Draws, truths []truth) (v verdict, err error) {
 	if err != nil {
 		return v, err
 	}
-	if err := report.Explain(s, d, func() report.Data { return report.Data{} }); err != nil {
+	if err := summary.Explain(s, d, func() summary.Data { return summary.Data{} }); err != nil {
 		return v, err
 	}
-	v.warnings = report.Advice(s)
+	v.warnings = summary.Advice(s)
 	for _, t := range truths {
 		site, err := d.Site(t.Site, store.Sampling)
 		if err != nil {

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
+	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -56,7 +56,7 @@ func expect(t *testing.T, s *results.Summary, i int, mean, sd float64) {
 
 func advises(t *testing.T, s *results.Summary, want string) {
 	t.Helper()
-	if got := strings.Join(report.Advice(s), " "); !strings.Contains(got, want) {
+	if got := strings.Join(summary.Advice(s), " "); !strings.Contains(got, want) {
 		t.Errorf("the advice is %q, want %q in it", got, want)
 	}
 }
@@ -207,7 +207,7 @@ func TestWideFlow(t *testing.T) {
 		t.Errorf("the loss is %.3g after %d steps were left out, want less than 0.1 a coordinate", f.Loss, f.Skipped)
 	}
 	cfg.LearningRate, cfg.Steps = 5, 200
-	if got := report.Advice(run(t, cfg, m)); len(got) != 1 || !strings.Contains(got[0], "has diverged") || !strings.Contains(got[0], "--learning-rate 1.") {
+	if got := summary.Advice(run(t, cfg, m)); len(got) != 1 || !strings.Contains(got[0], "has diverged") || !strings.Contains(got[0], "--learning-rate 1.") {
 		t.Errorf("the advice is %q", got)
 	}
 }

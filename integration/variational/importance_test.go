@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -24,7 +24,7 @@ func TestImportanceVerdict(t *testing.T) {
 			cfg := fitting(settings.Fit{Importance: 58})
 			*cfg.Seed = seed + 1
 			s := run(t, cfg, m)
-			advice := strings.Join(report.Advice(s), " ")
+			advice := strings.Join(summary.Advice(s), " ")
 			t.Logf("ρ %g, seed %d: sd %.2f, %d repeats: %s", rho, *cfg.Seed, s.Parameters[0].SD, s.Fit.Repeats, advice)
 			if trusted := strings.Contains(advice, "can be trusted"); trusted != (rho < 0.5) {
 				t.Errorf("ρ %g, seed %d: the sd is %.2f for 1, and the advice is %q", rho, *cfg.Seed, s.Parameters[0].SD, advice)

@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/examples/gp"
 	logisticregression "github.com/drey-sampler/drey/examples/logistic-regression"
 	"github.com/drey-sampler/drey/examples/radon"
-	"github.com/drey-sampler/drey/internal/require"
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine"
 	xlaengine "github.com/drey-sampler/drey/pkg/engine/xla"

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/datafile"
-	"github.com/drey-sampler/drey/internal/dates"
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/text/dates"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/datafile"
-	"github.com/drey-sampler/drey/internal/dates"
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/text/dates"
 )
 
 // daysOf returns dates as days since 1970.

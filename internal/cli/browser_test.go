@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/cli/document"
+	"github.com/drey-sampler/drey/internal/view/report"
 )
 
 // TestPDF: a browser prints the page, and what is folded on it.
@@ -22,7 +22,7 @@ func TestPDF(t *testing.T) {
 	defer func() { _ = c.clear() }()
 	to := filepath.Join(t.TempDir(), "page.pdf")
 	for _, n := range []int{1, 200} {
-		d := document.Document{Title: "A page", Open: true, Parts: []document.Part{{Heading: "Part", Blocks: []document.Block{{Fold: "more", Folded: []document.Block{{Code: strings.Repeat("line\n", n)}}}}}}}
+		d := report.Document{Title: "A page", Open: true, Parts: []report.Part{{Heading: "Part", Blocks: []report.Block{{Fold: "more", Folded: []report.Block{{Code: strings.Repeat("line\n", n)}}}}}}}
 		if err := c.writePDF(context.Background(), to, d.HTML()); err != nil {
 			t.Fatal(err)
 		}

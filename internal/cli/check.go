@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/check"
+	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 

@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/drey-sampler/drey/internal/cli/progress"
-	"github.com/drey-sampler/drey/internal/client"
-	"github.com/drey-sampler/drey/internal/trust"
-	"github.com/drey-sampler/drey/internal/up"
+	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/cluster/provision"
+	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
@@ -53,12 +53,12 @@ func (c *clusterFlags) addCerts(f *pflag.FlagSet) {
 }
 
 // credentials returns those of --certs, or else of a directory; nil where neither is given.
-func (c *clusterFlags) credentials(otherwise string) (*trust.Credentials, error) {
+func (c *clusterFlags) credentials(otherwise string) (*auth.Credentials, error) {
 	dir := cmp.Or(c.certs, otherwise)
 	if dir == "" {
 		return nil, nil
 	}
-	out, err := trust.Load(dir)
+	out, err := auth.Load(dir)
 	if err != nil {
 		return nil, usage("--certs %s: %s (drey certs makes such directories)", dir, plain(err.Error()))
 	}
@@ -66,7 +66,7 @@ func (c *clusterFlags) credentials(otherwise string) (*trust.Credentials, error)
 }
 
 // made returns the cluster of drey up that is meant: by its name or its URL, or where nothing is said the latest. Nil: another one is meant, or none.
-func (c *clusterFlags) made() *up.Cluster {
+func (c *clusterFlags) made() *provision.Cluster {
 	word, said := os.LookupEnv(clusterVariable)
 	if c.url != "" {
 		word, said = c.url, true
@@ -74,7 +74,7 @@ func (c *clusterFlags) made() *up.Cluster {
 	if said && word == "" {
 		return nil
 	}
-	for _, m := range up.List() {
+	for _, m := range provision.List() {
 		if !said || word == m.Name() || word == m.URL {
 			return m
 		}
@@ -121,7 +121,7 @@ func (c *clusterFlags) with(ctx context.Context, f func(*client.Client) error) e
 }
 
 // through calls f with a connection to a cluster that is elsewhere, which is open for the time of the call.
-func (c *clusterFlags) through(ctx context.Context, m *up.Cluster, f func(*client.Client) error) error {
+func (c *clusterFlags) through(ctx context.Context, m *provision.Cluster, f func(*client.Client) error) error {
 	credentials, err := c.credentials(m.Credentials())
 	if err != nil {
 		return err

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/client"
-	"github.com/drey-sampler/drey/internal/trust"
+	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -37,7 +37,7 @@ func (c *command) stop() *cobra.Command {
 
 // stopped says what became of a run that was just stopped.
 func (c *command) stopped(s *transport.RunStatus, chains uint64) string {
-	draws := report.Count(int(s.Target/max(chains, 1)), "draw")
+	draws := summary.Count(int(s.Target/max(chains, 1)), "draw")
 	switch {
 	case s.State == transport.Stopping:
 		return fmt.Sprintf("%s is stopping: it ends once each chain has %s (%s stop %s ends it at once)", s.Run, draws, c.Name, s.Run)
@@ -143,17 +143,17 @@ func (c *command) certs() *cobra.Command {
 			if secrets != "" {
 				return c.keepCerts(cmd.Context(), secrets, all)
 			}
-			if len(people) > 0 && trust.HasAuthority(args[0]) {
+			if len(people) > 0 && auth.HasAuthority(args[0]) {
 				return c.personalCerts(args[0], people)
 			}
-			if err := trust.WriteTrial(args[0], all, time.Now()); err != nil {
+			if err := auth.WriteTrial(args[0], all, time.Now()); err != nil {
 				return asUsage(err)
 			}
 			if err := c.personalCerts(args[0], people); err != nil {
 				return err
 			}
 			return say(c.Out, fmt.Sprintf("%s: directories for --certs: %s, %s, %s, %s, %s; %s has the key that made them: keep it to yourself\n",
-				args[0], trust.Coordinator, trust.Worker, trust.Client, trust.Viewer, trust.Server, trust.AuthorityDir))
+				args[0], auth.Coordinator, auth.Worker, auth.Client, auth.Viewer, auth.Server, auth.AuthorityDir))
 		},
 	}
 	cmd.Flags().StringSliceVar(&hosts, "hosts", nil, "`names` and addresses where coordinators are reached, besides this computer's own, separated by commas")
@@ -165,7 +165,7 @@ func (c *command) certs() *cobra.Command {
 // personalCerts makes certificates for people beside those of a cluster.
 func (c *command) personalCerts(dir string, people []string) error {
 	for _, name := range people {
-		if err := trust.WritePerson(dir, name, time.Now()); err != nil {
+		if err := auth.WritePerson(dir, name, time.Now()); err != nil {
 			return asUsage(err)
 		}
 		if err := say(c.Out, fmt.Sprintf("%s: for --certs of %s, whose runs drey ls then names\n", filepath.Join(dir, name), name)); err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/drey-sampler/drey/internal/daemon/config"
-	"github.com/drey-sampler/drey/internal/engines"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/version/build"
 )
 

@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/drey-sampler/drey/internal/datafile"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/program"
-	"github.com/drey-sampler/drey/internal/shards"
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -74,7 +74,7 @@ func (p *Program) find(name string) (*Model, error) {
 	if len(names) > 10 {
 		known = p.Name + " models lists those that are built in"
 	}
-	return nil, usage("unknown model %q%s (%s; a program file ends in %s; a model of your own is named by its directory, and begins with %s init DIR)", name, suggestion(name, names), known, program.Extension, p.Name)
+	return nil, usage("unknown model %q%s (%s; a program file ends in %s; a model of your own is named by its directory, and begins with %s init DIR)", name, suggestion(name, names), known, dreyfile.Extension, p.Name)
 }
 
 // inputs are what a command was told of a model besides its name.

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/cli/document"
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/view/report"
+	"github.com/drey-sampler/drey/internal/view/summary"
 )
 
 // documented is what report was told.
@@ -110,14 +110,14 @@ func (c *command) modelOfReport(at place) (*plan.Model, error) {
 }
 
 // documentOf puts the page together.
-func (c *command) documentOf(ctx context.Context, d results.Draws, m *plan.Model, at place, how documented) (*document.Document, error) {
+func (c *command) documentOf(ctx context.Context, d results.Draws, m *plan.Model, at place, how documented) (*report.Document, error) {
 	c.ensurePriorCheck(ctx, d, at)
 	c.addEvidence(d, at)
 	s, err := summarised(d, at.dir, how.prob)
 	if err != nil {
 		return nil, err
 	}
-	if err := report.Explain(s, d, func() report.Data { return c.given(here(at.dir), d.Run()) }); err != nil {
+	if err := summary.Explain(s, d, func() summary.Data { return c.given(here(at.dir), d.Run()) }); err != nil {
 		return nil, err
 	}
 	t, err := c.tableOf(here(at.dir))
@@ -126,7 +126,7 @@ func (c *command) documentOf(ctx context.Context, d results.Draws, m *plan.Model
 	}
 	p := &reportPage{command: c, at: at, how: how, draws: d, summary: s, table: t, model: m}
 	run := d.Run()
-	out := &document.Document{Title: run.Model, Below: fmt.Sprintf("%s, %s", report.About(s), strings.TrimSuffix(run.Created[:min(10, len(run.Created))], "T"))}
+	out := &report.Document{Title: run.Model, Below: fmt.Sprintf("%s, %s", summary.About(s), strings.TrimSuffix(run.Created[:min(10, len(run.Created))], "T"))}
 	if how.title != "" {
 		out.Title = how.title
 	}
@@ -134,16 +134,16 @@ func (c *command) documentOf(ctx context.Context, d results.Draws, m *plan.Model
 	if err != nil {
 		return nil, err
 	}
-	out.Parts = append(out.Parts, document.Part{Heading: "The question", Blocks: p.question()},
-		document.Part{Heading: "The data", Blocks: []document.Block{{Text: strings.TrimSpace(t.sentence() + " " + report.DroppedRows(s))}}},
-		document.Part{Heading: "The answer", Blocks: answer})
+	out.Parts = append(out.Parts, report.Part{Heading: "The question", Blocks: p.question()},
+		report.Part{Heading: "The data", Blocks: []report.Block{{Text: strings.TrimSpace(t.sentence() + " " + summary.DroppedRows(s))}}},
+		report.Part{Heading: "The answer", Blocks: answer})
 	if fit := p.fit(ctx); len(fit) > 0 {
-		out.Parts = append(out.Parts, document.Part{Heading: "Does the model fit?", Blocks: fit})
+		out.Parts = append(out.Parts, report.Part{Heading: "Does the model fit?", Blocks: fit})
 	}
 	chains, err := p.chains(ctx)
 	if err != nil {
 		return nil, err
 	}
-	out.Parts = append(out.Parts, document.Part{Heading: "Can the answer be trusted?", Blocks: chains}, document.Part{Heading: "How to repeat it", Blocks: p.repeat()})
+	out.Parts = append(out.Parts, report.Part{Heading: "Can the answer be trusted?", Blocks: chains}, report.Part{Heading: "How to repeat it", Blocks: p.repeat()})
 	return out, nil
 }

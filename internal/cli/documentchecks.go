@@ -6,21 +6,21 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/chain"
-	"github.com/drey-sampler/drey/internal/cli/document"
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/view/report"
+	"github.com/drey-sampler/drey/internal/view/summary"
 )
 
 // trustBlocks returns the warnings about a run. Where there are none it names the checks that were made, and those that
 // were not, since only the former speak for the run.
-func trustBlocks(s *results.Summary) []document.Block {
-	priors := report.PriorCheck(s)
-	dropped := "Note: " + report.DroppedRows(s) // the part on the data has it
-	if notes := slices.DeleteFunc(report.Notes(s), func(note string) bool { return note == dropped }); len(notes) > 0 {
-		out := []document.Block{{Text: "Not without reserve:"}, {Warnings: notes}}
+func trustBlocks(s *results.Summary) []report.Block {
+	priors := summary.PriorCheck(s)
+	dropped := "Note: " + summary.DroppedRows(s) // the part on the data has it
+	if notes := slices.DeleteFunc(summary.Notes(s), func(note string) bool { return note == dropped }); len(notes) > 0 {
+		out := []report.Block{{Text: "Not without reserve:"}, {Warnings: notes}}
 		if priors != "" {
-			out = append(out, document.Block{Text: priors})
+			out = append(out, report.Block{Text: priors})
 		}
 		return out
 	}
@@ -32,7 +32,7 @@ func trustBlocks(s *results.Summary) []document.Block {
 	if len(names) > 0 {
 		text = fmt.Sprintf("Nothing speaks against it in the checks that were made: %s.", join(names))
 	}
-	return []document.Block{
+	return []report.Block{
 		{Text: strings.Join(slices.Concat([]string{text}, findings, []string{priors}), " ")},
 		{Text: "These checks don't tell whether the model suits the data."},
 	}
@@ -57,7 +57,7 @@ func samplerChecks(s *results.Summary) (names, findings []string) {
 		}
 	}
 	if !math.IsNaN(worst) {
-		add("R-hat", "%s agree (R-hat is at most %.3f).", report.Count(s.Run.Settings.Chains, "chain"), max(1, worst))
+		add("R-hat", "%s agree (R-hat is at most %.3f).", summary.Count(s.Run.Settings.Chains, "chain"), max(1, worst))
 	}
 	if ess := s.MinESS(); !math.IsNaN(ess) {
 		add("effective sample size", "The least certain quantity has as much as %.0f independent draws.", ess)
@@ -66,7 +66,7 @@ func samplerChecks(s *results.Summary) (names, findings []string) {
 		add("divergences", "No trajectory diverged.")
 	}
 	if h := s.Halving; h != nil {
-		add("step halving", "%s needed halved steps, which mark no narrow region.", report.Count(h.Transitions, "transition"))
+		add("step halving", "%s needed halved steps, which mark no narrow region.", summary.Count(h.Transitions, "transition"))
 	}
 	return names, findings
 }

@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/cli/document"
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/datafile"
-	"github.com/drey-sampler/drey/internal/dates"
+	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/dates"
+	"github.com/drey-sampler/drey/internal/view/report"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -36,7 +36,7 @@ func (t table) sentence() string {
 	if rows == 0 {
 		return "The model has no data."
 	}
-	text := report.Count(rows, "row")
+	text := summary.Count(rows, "row")
 	if i := slices.IndexFunc(t.run.Files, func(f store.Input) bool { return f.Name == store.DataFile && f.Source != "" }); i >= 0 {
 		text += " of " + t.run.Files[i].Source
 	}
@@ -47,7 +47,7 @@ func (t table) sentence() string {
 		}
 	}
 	if n := len(parts); n > mostColumns {
-		parts = append(parts[:mostColumns], report.Count(n-mostColumns, "more column"))
+		parts = append(parts[:mostColumns], summary.Count(n-mostColumns, "more column"))
 	}
 	return text + ": " + join(parts) + "."
 }
@@ -56,14 +56,14 @@ func (t table) sentence() string {
 func (t table) describe(col *datafile.Column, rows int) string {
 	name := col.Name
 	if col.Shape[0] != rows {
-		name = fmt.Sprintf("%s with %s", name, report.Count(col.Shape[0], "element"))
+		name = fmt.Sprintf("%s with %s", name, summary.Count(col.Shape[0], "element"))
 	}
 	if len(col.Shape) > 1 {
-		return fmt.Sprintf("%s with %s", name, report.Count(col.Len()/max(1, col.Shape[0]), "column"))
+		return fmt.Sprintf("%s with %s", name, summary.Count(col.Len()/max(1, col.Shape[0]), "column"))
 	}
 	if col.Groups != nil {
 		if len(col.Groups) > 5 {
-			return fmt.Sprintf("%s with %s", name, report.Count(len(col.Groups), "group"))
+			return fmt.Sprintf("%s with %s", name, summary.Count(len(col.Groups), "group"))
 		}
 		return fmt.Sprintf("%s (%s)", name, strings.Join(col.Groups, ", "))
 	}
@@ -93,7 +93,7 @@ func (t table) describe(col *datafile.Column, rows int) string {
 }
 
 // repeat says how to get the same draws again.
-func (p *reportPage) repeat() []document.Block {
+func (p *reportPage) repeat() []report.Block {
 	run := p.draws.Run()
 	line, place := p.again(run, p.at.dir), "These commands make the same draws again, and the page:"
 	if !run.Program.BuiltIn && run.Program.ImportPath != "" {
@@ -114,6 +114,6 @@ func (p *reportPage) repeat() []document.Block {
 			rows = append(rows, []string{"SHA-256 of the data", f.SHA256})
 		}
 	}
-	return []document.Block{{Text: place}, {Code: line + "\n" + "drey report result"},
-		{Fold: "All settings", Folded: []document.Block{{Table: &document.Table{Header: []string{"setting", "value"}, Rows: rows}}}}}
+	return []report.Block{{Text: place}, {Code: line + "\n" + "drey report result"},
+		{Fold: "All settings", Folded: []report.Block{{Table: &report.Table{Header: []string{"setting", "value"}, Rows: rows}}}}}
 }

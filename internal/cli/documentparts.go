@@ -9,14 +9,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/cli/diagram"
-	"github.com/drey-sampler/drey/internal/cli/document"
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/picture"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/plot"
-	"github.com/drey-sampler/drey/internal/predict"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/predict"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/view/canvas"
+	"github.com/drey-sampler/drey/internal/view/modelgraph"
+	"github.com/drey-sampler/drey/internal/view/plot"
+	"github.com/drey-sampler/drey/internal/view/report"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -32,10 +32,10 @@ type reportPage struct {
 	model   *plan.Model // nil where it isn't here
 }
 
-func drawing(p picture.Picture) document.Block { return document.Block{Picture: &p} }
+func drawing(p canvas.Picture) report.Block { return report.Block{Picture: &p} }
 
 // question says what the model wants to know, and draws it.
-func (p *reportPage) question() (out []document.Block) {
+func (p *reportPage) question() (out []report.Block) {
 	var unknown, observed []string
 	for _, s := range p.draws.Run().Schema.Sites {
 		if s.Kind == store.Latent || s.Kind == store.Discrete {
@@ -49,12 +49,12 @@ func (p *reportPage) question() (out []document.Block) {
 	if len(observed) > 0 {
 		text = fmt.Sprintf("The model %s explains %s by %s. What do the data say about %s?", p.draws.Run().Model, join(observed), join(unknown), map[bool]string{true: "it", false: "these"}[len(unknown) == 1])
 	}
-	out = append(out, document.Block{Text: text})
+	out = append(out, report.Block{Text: text})
 	if p.model == nil {
 		return out
 	}
 	if g, err := model.StructureOf(p.model.Model); err == nil {
-		out = append(out, drawing(diagram.Picture(g)), document.Block{Text: "An arrow leads from a quantity to what depends on it. What was observed is grey; a frame stands around what there is once for each of its things."})
+		out = append(out, drawing(modelgraph.Picture(g)), report.Block{Text: "An arrow leads from a quantity to what depends on it. What was observed is grey; a frame stands around what there is once for each of its things."})
 	}
 	return out
 }
@@ -68,14 +68,14 @@ const (
 )
 
 // answer has pictures of the parameters, and their table.
-func (p *reportPage) answer(ctx context.Context) (out []document.Block, err error) {
+func (p *reportPage) answer(ctx context.Context) (out []report.Block, err error) {
 	// Other rows are a forecast only along a column of the data: row numbers put them in no order.
 	if along, _ := p.table.time(""); along != rowNumber && store.Exists(filepath.Join(p.at.dir, store.Predictions)) {
 		if picture, err := p.forecast(ctx, p.at, plotting{prob: p.how.prob}); err == nil { // predictions may be of anything
-			out = append(out, document.Block{Text: "What is to be expected:"}, drawing(picture))
+			out = append(out, report.Block{Text: "What is to be expected:"}, drawing(picture))
 		}
 	}
-	all, err := report.Named(p.summary, p.how.sites)
+	all, err := summary.Named(p.summary, p.how.sites)
 	if err != nil {
 		return nil, asUsage(err)
 	}
@@ -114,19 +114,19 @@ func (p *reportPage) answer(ctx context.Context) (out []document.Block, err erro
 		}
 		out = append(out, drawing(plot.Density(parameters, p.how.prob)))
 	}
-	out = append(out, document.Block{Text: fmt.Sprintf("Dots are medians. With a probability of %g %% a quantity lies within its line.", 100*p.how.prob)})
+	out = append(out, report.Block{Text: fmt.Sprintf("Dots are medians. With a probability of %g %% a quantity lies within its line.", 100*p.how.prob)})
 	if len(left) > 0 {
-		out = append(out, document.Block{Text: "Without a picture, for they have many elements: " + strings.Join(left, ", ") + "."})
+		out = append(out, report.Block{Text: "Without a picture, for they have many elements: " + strings.Join(left, ", ") + "."})
 	}
-	if coding := report.Coding(p.draws.Run()); coding != "" {
-		out = append(out, document.Block{Text: coding})
+	if coding := summary.Coding(p.draws.Run()); coding != "" {
+		out = append(out, report.Block{Text: coding})
 	}
-	header, cells := report.Cells(p.summary, all[:min(mostListed, len(all))])
-	out = append(out, document.Block{Table: &document.Table{Header: header, Rows: cells[:min(shownFirst, len(cells))]}})
+	header, cells := summary.Cells(p.summary, all[:min(mostListed, len(all))])
+	out = append(out, report.Block{Table: &report.Table{Header: header, Rows: cells[:min(shownFirst, len(cells))]}})
 	if len(cells) > shownFirst {
-		rest := document.Block{Fold: fmt.Sprintf("%d more", len(all)-shownFirst), Folded: []document.Block{{Table: &document.Table{Header: header, Rows: cells[shownFirst:]}}}}
+		rest := report.Block{Fold: fmt.Sprintf("%d more", len(all)-shownFirst), Folded: []report.Block{{Table: &report.Table{Header: header, Rows: cells[shownFirst:]}}}}
 		if len(all) > mostListed {
-			rest.Folded = append(rest.Folded, document.Block{Text: fmt.Sprintf("The table has %d of %d: %s summary %s --to summary.xlsx writes all.", mostListed, len(all), p.call(), p.at.run)})
+			rest.Folded = append(rest.Folded, report.Block{Text: fmt.Sprintf("The table has %d of %d: %s summary %s --to summary.xlsx writes all.", mostListed, len(all), p.call(), p.at.run)})
 		}
 		out = append(out, rest)
 	}
@@ -144,7 +144,7 @@ func btoi(b bool) int {
 const mostPredicted = 20e6
 
 // fit draws the data over predictions of them. Where there are none yet they are made for the page alone; nil: there can't be any.
-func (p *reportPage) fit(ctx context.Context) []document.Block {
+func (p *reportPage) fit(ctx context.Context) []report.Block {
 	dir := filepath.Join(p.at.dir, store.PosteriorPredictive)
 	if !store.Exists(dir) {
 		n := 0
@@ -166,23 +166,23 @@ func (p *reportPage) fit(ctx context.Context) []document.Block {
 		}
 		_ = made.Close() // it is opened again
 	}
-	var out []document.Block
+	var out []report.Block
 	for _, o := range p.table.observed {
 		if drawn, err := p.checkedIn(here(p.at.dir), dir, plotting{prob: p.how.prob, sites: []string{o.Site.Name}}); err == nil {
 			out = append(out, drawing(drawn))
 		}
 	}
 	if len(out) > 0 {
-		out = append([]document.Block{{Text: "The model should be able to make data like those that there are. These are the data, and what it predicts in their place:"}}, out...)
+		out = append([]report.Block{{Text: "The model should be able to make data like those that there are. These are the data, and what it predicts in their place:"}}, out...)
 	}
 	return out
 }
 
 // chains says what is wrong with the run and what to do, or that nothing is, and draws the chains for those who want to see for themselves.
-func (p *reportPage) chains(ctx context.Context) (out []document.Block, err error) {
+func (p *reportPage) chains(ctx context.Context) (out []report.Block, err error) {
 	out = trustBlocks(p.summary)
 	how := plotting{prob: p.how.prob, quiet: true}
-	var folded []document.Block
+	var folded []report.Block
 	for _, kind := range []struct{ name, text string }{
 		{traceKind, "The draws of each chain in their order. Chains that agree look alike:"},
 		{rankKind, "How the draws of each chain rank among those of all. Where chains agree, bars reach the line:"},
@@ -194,8 +194,8 @@ func (p *reportPage) chains(ctx context.Context) (out []document.Block, err erro
 		}
 		how.kind = kind.name
 		if drawn, err := p.ofChains(ctx, p.draws, p.at.dir, how); err == nil { // a model of one parameter has no pairs
-			folded = append(folded, document.Block{Text: kind.text}, drawing(drawn))
+			folded = append(folded, report.Block{Text: kind.text}, drawing(drawn))
 		}
 	}
-	return append(out, document.Block{Fold: "Pictures of the chains", Folded: folded}), nil
+	return append(out, report.Block{Fold: "Pictures of the chains", Folded: folded}), nil
 }

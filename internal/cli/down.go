@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/client"
-	"github.com/drey-sampler/drey/internal/phrase"
-	"github.com/drey-sampler/drey/internal/up"
+	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/cluster/provision"
+	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -24,7 +24,7 @@ func (c *command) down() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "down [NAME] [flags]", Short: "End and remove a cluster that drey up has started", Args: optional("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			all := up.List()
+			all := provision.List()
 			for _, m := range all {
 				if len(args) == 0 || m.Name() == args[0] {
 					return c.endCluster(cmd.Context(), m, yes)
@@ -41,7 +41,7 @@ func (c *command) down() *cobra.Command {
 }
 
 // endCluster ends and removes a cluster, after a question if it has what nobody has fetched: draws, or a run that is on its way to some.
-func (c *command) endCluster(ctx context.Context, m *up.Cluster, yes bool) error {
+func (c *command) endCluster(ctx context.Context, m *provision.Cluster, yes bool) error {
 	runs, err := c.runsOf(ctx, m)
 	if err != nil && !yes {
 		return err
@@ -50,7 +50,7 @@ func (c *command) endCluster(ctx context.Context, m *up.Cluster, yes bool) error
 	for _, r := range runs {
 		if run := filepath.Base(r.Run); r.Committed > m.Fetched(run) || r.Committed == 0 && r.State != transport.Failed.String() {
 			names = append(names, run)
-			lost = append(lost, fmt.Sprintf("%s: %s, %s of each chain", run, r.status(), report.Count(int(r.Committed/uint64(max(r.Chains, 1))), "draw")))
+			lost = append(lost, fmt.Sprintf("%s: %s, %s of each chain", run, r.status(), summary.Count(int(r.Committed/uint64(max(r.Chains, 1))), "draw")))
 		}
 	}
 	if len(lost) > 0 && !yes {
@@ -79,7 +79,7 @@ func (c *command) endCluster(ctx context.Context, m *up.Cluster, yes bool) error
 }
 
 // runsOf returns the runs that end with a cluster: none of one that others keep.
-func (c *command) runsOf(ctx context.Context, m *up.Cluster) ([]runLine, error) {
+func (c *command) runsOf(ctx context.Context, m *provision.Cluster) ([]runLine, error) {
 	switch {
 	case !m.Elsewhere():
 		return c.runsHere(ctx, m)
@@ -90,7 +90,7 @@ func (c *command) runsOf(ctx context.Context, m *up.Cluster) ([]runLine, error) 
 }
 
 // runsHere returns the runs of a cluster of this machine: those with a directory, and those that were submitted a moment ago.
-func (c *command) runsHere(ctx context.Context, m *up.Cluster) ([]runLine, error) {
+func (c *command) runsHere(ctx context.Context, m *provision.Cluster) ([]runLine, error) {
 	runs, err := localRuns(m.Runs(), false)
 	if err != nil || !m.Coordinator.Alive() {
 		return runs, err

@@ -12,11 +12,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/chain"
-	"github.com/drey-sampler/drey/internal/cli/report"
+	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/view/summary"
 )
 
 // eachFlag is the name of the flag that fits a model to each of many files.
@@ -84,7 +84,7 @@ func (c *command) sampleEach(ctx context.Context, m *Model, flags *runFlags, clu
 		return usage("run: --each: %w", err)
 	}
 	defer func() { err = errors.Join(err, fitter.Close()) }()
-	all := report.Each{Model: m.Name, Seed: *cfg.Seed, Fits: make([]report.Fit, len(files)), Place: to}
+	all := summary.Each{Model: m.Name, Seed: *cfg.Seed, Fits: make([]summary.Fit, len(files)), Place: to}
 	counted := c.counter(flags.output, len(files))
 	fitAll := func(one fitting, atOnce int) error {
 		return chain.ParallelOn(atOnce, len(files), func(_, i int) error {
@@ -137,8 +137,8 @@ func (c *command) configOfEach(m *Model, flags *runFlags, first func() (plan.Mod
 }
 
 // fit returns what came of one file; nothing if it was interrupted.
-func fit(ctx context.Context, one fitting, file string, bind func(string) (plan.Model, error)) report.Fit {
-	out := report.Fit{File: file}
+func fit(ctx context.Context, one fitting, file string, bind func(string) (plan.Model, error)) summary.Fit {
+	out := summary.Fit{File: file}
 	out.Err = chain.Guard(func() error {
 		d, err := one(ctx, func() (plan.Model, error) { return bind(file) })
 		if err != nil {
@@ -151,7 +151,7 @@ func fit(ctx context.Context, one fitting, file string, bind func(string) (plan.
 		return errors.Join(err, d.Close())
 	})
 	if out.Err != nil && ctx.Err() != nil {
-		return report.Fit{}
+		return summary.Fit{}
 	}
 	return out
 }
@@ -172,7 +172,7 @@ func (c *command) counter(o outputFlags, files int) func() {
 }
 
 // reportEach writes the table, and says what is in it. The error says why it lacks files.
-func (c *command) reportEach(ctx context.Context, all *report.Each) error {
+func (c *command) reportEach(ctx context.Context, all *summary.Each) error {
 	if err := writeFile(all.Place, func(w io.Writer) error { return all.WriteCSV(w) }); err != nil {
 		return err
 	}
@@ -183,7 +183,7 @@ func (c *command) reportEach(ctx context.Context, all *report.Each) error {
 		return fmt.Errorf("%w: %s has the files that were done", errInterrupted, all.Place)
 	}
 	if n := all.Failed(); n > 0 {
-		return fmt.Errorf("%d of %s could not be fitted: the column problem of %s says why", n, report.Count(len(all.Fits), "file"), all.Place)
+		return fmt.Errorf("%d of %s could not be fitted: the column problem of %s says why", n, summary.Count(len(all.Fits), "file"), all.Place)
 	}
 	return nil
 }

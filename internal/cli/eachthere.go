@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/client"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

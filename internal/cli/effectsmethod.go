@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/plot"
-	"github.com/drey-sampler/drey/internal/predict"
+	"github.com/drey-sampler/drey/internal/analysis/predict"
+	"github.com/drey-sampler/drey/internal/view/plot"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/cli/screen"
-	"github.com/drey-sampler/drey/internal/picture"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/plot"
-	"github.com/drey-sampler/drey/internal/predict"
+	"github.com/drey-sampler/drey/internal/analysis/predict"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/text/screen"
+	"github.com/drey-sampler/drey/internal/view/canvas"
+	"github.com/drey-sampler/drey/internal/view/plot"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -150,7 +150,7 @@ func (e *effects) text(w *strings.Builder, o predict.Outcome) error {
 }
 
 // picture has a curve, or intervals, for each outcome and each value of by.
-func (e *effects) picture() picture.Picture {
+func (e *effects) picture() canvas.Picture {
 	places, first := e.of.values, 0
 	across := plot.Across{Name: e.of.Name, Dates: e.of.isDate()}
 	if e.curve != nil {

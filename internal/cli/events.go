@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/cli/progress"
+	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

@@ -1,9 +1,9 @@
 package cli
 
 import (
-	"github.com/drey-sampler/drey/internal/chain"
+	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

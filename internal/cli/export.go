@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/workbook"
+	"github.com/drey-sampler/drey/internal/format/xlsx"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/store/parquetfile"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -147,7 +147,7 @@ func writeDraws(w io.Writer, r *store.Reader, sel store.Selection) error {
 	if err != nil {
 		return err
 	}
-	return workbook.Write(w, []workbook.Sheet{{Name: "draws", Header: names, Rows: rows}})
+	return xlsx.Write(w, []xlsx.Sheet{{Name: "draws", Header: names, Rows: rows}})
 }
 
 // writeFile writes a file whole or not at all.

@@ -12,7 +12,7 @@ import (
 
 // TestExportData: what the sites observed comes apart from the other data, with the names of its dimensions, and without the model's program.
 func TestExportData(t *testing.T) {
-	const run = "../loo/testdata/counts"
+	const run = "../analysis/loo/testdata/counts"
 	out := filepath.Join(t.TempDir(), "likelihood")
 	for _, c := range []struct {
 		args   string

@@ -11,11 +11,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/arviz"
-	"github.com/drey-sampler/drey/internal/datafile"
-	"github.com/drey-sampler/drey/internal/dates"
-	"github.com/drey-sampler/drey/internal/loo"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/format/arviz"
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/text/dates"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

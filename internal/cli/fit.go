@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/picture"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/plot"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/view/canvas"
+	"github.com/drey-sampler/drey/internal/view/plot"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/svi"
 )
 
@@ -39,22 +39,22 @@ func title(name string, cfg *plan.Config) string {
 	if !cfg.WarmupGiven {
 		most = "at most "
 	}
-	return fmt.Sprintf("%s: %s of %s%d warmup and %s, seed %d", name, report.Count(cfg.Chains, "chain"), most, cfg.Warmup, report.Count(cfg.Draws, "kept draw"), *cfg.Seed)
+	return fmt.Sprintf("%s: %s of %s%d warmup and %s, seed %d", name, summary.Count(cfg.Chains, "chain"), most, cfg.Warmup, summary.Count(cfg.Draws, "kept draw"), *cfg.Seed)
 }
 
 const lossKind = "loss"
 
 // losses draws how the loss of a fit fell. The first tenth of the steps is left out where its losses would flatten the rest.
-func losses(d results.Draws) (picture.Picture, error) {
+func losses(d results.Draws) (canvas.Picture, error) {
 	if d.Run().Settings.Guide == "" {
-		return picture.Picture{}, usage("--kind %s is for what drey fit has made: --kind %s shows chains", lossKind, traceKind)
+		return canvas.Picture{}, usage("--kind %s is for what drey fit has made: --kind %s shows chains", lossKind, traceKind)
 	}
 	f, err := results.FitOf(d)
 	if err != nil {
-		return picture.Picture{}, err
+		return canvas.Picture{}, err
 	}
 	if len(f.Losses) == 0 {
-		return picture.Picture{}, usage("--kind %s: the fit has no loss that is finite", lossKind)
+		return canvas.Picture{}, usage("--kind %s: the fit has no loss that is finite", lossKind)
 	}
 	last, early := len(f.Losses)-1, 0
 	for f.Ends[early] < f.Ends[last]/10 {

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/drey-sampler/drey/internal/cli/screen"
+	"github.com/drey-sampler/drey/internal/text/screen"
 )
 
 // Groups of commands in help, by cobra's GroupID.

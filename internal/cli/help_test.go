@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/cli/screen"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 

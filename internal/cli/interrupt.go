@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/cli/progress"
 	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/view/progress"
 )
 
 // errInterrupted is the cause of a context that a signal cancelled.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/loo"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -33,7 +33,7 @@ func (c *command) loo() *cobra.Command {
 				if asJSON {
 					return jsonLine(c.Out, e)
 				}
-				return report.Estimate(c.Out, e, at.run)
+				return summary.Estimate(c.Out, e, at.run)
 			})
 		},
 	}
@@ -78,7 +78,7 @@ func (c *command) compare() *cobra.Command {
 			if asJSON {
 				return jsonLine(c.Out, loo.Table(args, estimates, compared))
 			}
-			return report.Comparison(c.Out, args, estimates, compared)
+			return summary.Comparison(c.Out, args, estimates, compared)
 		},
 	}
 	cmd.Flags().SortFlags = false
@@ -129,7 +129,7 @@ func (c *command) keepLikelihood(ctx context.Context, at place, out string) erro
 		}
 		run := kept.Run()
 		err = say(c.Out, fmt.Sprintf("%s × %s of the log likelihood of %s, in %s (%s export reads it)\n",
-			report.Count(run.Settings.Chains, "chain"), report.Count(run.Settings.Draws, "draw"), join(s.Sites()), path, c.call()))
+			summary.Count(run.Settings.Chains, "chain"), summary.Count(run.Settings.Draws, "draw"), join(s.Sites()), path, c.call()))
 		return errors.Join(err, kept.Close())
 	})
 }

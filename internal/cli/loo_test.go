@@ -12,7 +12,7 @@ import (
 
 // TestLoo: runs are compared by their directories, whatever program has their models; tables fit a terminal, and what is asked wrongly is said.
 func TestLoo(t *testing.T) {
-	const runs = "../loo/testdata/"
+	const runs = "../analysis/loo/testdata/"
 	for _, c := range []struct {
 		args   string
 		status int

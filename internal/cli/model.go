@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/cli/diagram"
+	"github.com/drey-sampler/drey/internal/view/modelgraph"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -59,7 +59,7 @@ func (c *command) drawModel(m *Model, in inputs, format string, file pictureFile
 	if format == "dot" {
 		return c.writeText(file.to, s.DOT(bound.Name))
 	}
-	return c.writePicture(diagram.Picture(s), file)
+	return c.writePicture(modelgraph.Picture(s), file)
 }
 
 // writeText writes a text to a file, or prints it where none is named.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/cli/screen"
+	"github.com/drey-sampler/drey/internal/text/screen"
 )
 
 func (c *command) models() *cobra.Command {

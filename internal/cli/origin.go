@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/program"
+	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -35,7 +35,7 @@ type textKind struct {
 
 // textKinds returns a row for each.
 func (p *Program) textKinds() []textKind {
-	kinds := []textKind{{named: program.Named, kept: store.ProgramFile, open: openProgram, reopen: openProgram}}
+	kinds := []textKind{{named: dreyfile.Named, kept: store.ProgramFile, open: openProgram, reopen: openProgram}}
 	for _, l := range p.Languages {
 		kinds = append(kinds, l.kind())
 	}

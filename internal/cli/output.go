@@ -14,13 +14,13 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/drey-sampler/drey/internal/chain"
-	"github.com/drey-sampler/drey/internal/cli/progress"
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/cli/screen"
+	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/loo"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/text/screen"
+	"github.com/drey-sampler/drey/internal/view/progress"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -142,7 +142,7 @@ type reporting struct {
 	run  string // what it was called, where that is not its directory
 	to   string // a file for spreadsheets; "": a table for people is printed
 	more int    // lines that follow the summary on the screen
-	view report.View
+	view summary.View
 }
 
 // report prints the summary of a run.
@@ -150,15 +150,15 @@ func (c *command) report(d results.Draws, dir string, how reporting) error {
 	end := c.busy(how.outputFlags, "summarising the draws")
 	s, err := summarised(d, dir, how.prob)
 	if err == nil {
-		err = report.Explain(s, d, func() report.Data { return c.given(here(dir), d.Run()) })
+		err = summary.Explain(s, d, func() summary.Data { return c.given(here(dir), d.Run()) })
 	}
 	end()
 	if err != nil {
 		return err
 	}
-	c.summed = strings.Join(append([]string{report.About(s) + ", in " + cmp.Or(how.run, dir)}, report.Notes(s)...), "\n")
+	c.summed = strings.Join(append([]string{summary.About(s) + ", in " + cmp.Or(how.run, dir)}, summary.Notes(s)...), "\n")
 	if how.json {
-		s.HPDI, s.Advice = how.hpdi, report.Notes(s)
+		s.HPDI, s.Advice = how.hpdi, summary.Notes(s)
 		text, err := json.Marshal(s)
 		if err == nil {
 			_, err = fmt.Fprintf(c.Out, "%s\n", text)
@@ -188,31 +188,31 @@ func (c *command) report(d results.Draws, dir string, how reporting) error {
 		return asUsage(err)
 	}
 	if how.to == "" {
-		return report.Table(c.Out, s, how.view)
+		return summary.Table(c.Out, s, how.view)
 	}
-	for _, sentence := range report.Notes(s) {
+	for _, sentence := range summary.Notes(s) {
 		c.note(sentence)
 	}
-	return writeFile(how.to, func(w io.Writer) error { return report.WriteFile(w, how.fileFormat(), s, how.view) })
+	return writeFile(how.to, func(w io.Writer) error { return summary.WriteFile(w, how.fileFormat(), s, how.view) })
 }
 
 // mostExplained is the size of data, in bytes, up to which they are searched for what is behind a run that has gone badly.
 const mostExplained = 100 << 20
 
 // given returns the data of a run and what its sites observed, or nothing where its directory has not both: a summary needs neither.
-func (c *command) given(at place, run *store.Run) report.Data {
+func (c *command) given(at place, run *store.Run) summary.Data {
 	if info, err := os.Stat(filepath.Join(at.dir, store.DataFile)); err == nil && info.Size() > mostExplained {
-		return report.Data{}
+		return summary.Data{}
 	}
 	if _, _, ok := c.textOf(run); !ok && !loo.Kept(run) {
-		return report.Data{}
+		return summary.Data{}
 	}
 	note := ""
 	observed, columns, err := c.dataOf(at, run, &note)
 	if err != nil {
-		return report.Data{}
+		return summary.Data{}
 	}
-	return report.Data{Columns: columns, Observed: observed}
+	return summary.Data{Columns: columns, Observed: observed}
 }
 
 // summarised returns the summary of draws, with what was observed beside predictions.

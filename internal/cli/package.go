@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/drey-sampler/drey/internal/gomodel"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/tracer"
+	"github.com/drey-sampler/drey/internal/frontend/golang"
+	"github.com/drey-sampler/drey/internal/frontend/golang/tracer"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -62,7 +62,7 @@ func (c *command) packageOf(root *cobra.Command, args []string) (p userPackage, 
 		return p, false, nil
 	}
 	p.word, p.args = rest[i], slices.Concat(strings.Fields(cmd.CommandPath())[1:], rest[:i], rest[i+1:])
-	p.Package, ok, err = gomodel.Open(p.word)
+	p.Package, ok, err = golang.Open(p.word)
 	return p, ok, err
 }
 
@@ -74,7 +74,7 @@ func takesRun(args []string, word string) bool {
 
 // userPackage is a package with a model, and the command line that its program would have.
 type userPackage struct {
-	gomodel.Package
+	golang.Package
 	word string // that names it, "" where a run does
 	args []string
 }
@@ -109,7 +109,7 @@ func (o *otherProgram) Unwrap() error { return o.error }
 // packageOfRun returns the package whose program made a run: in the module that the user is in, or that the run's directory is in.
 func packageOfRun(o *otherProgram, args []string) (userPackage, bool) {
 	for _, dir := range []string{".", o.dir} {
-		if p, ok := gomodel.Find(o.run.Program.ImportPath, dir); ok {
+		if p, ok := golang.Find(o.run.Program.ImportPath, dir); ok {
 			return userPackage{Package: p, args: args}, true
 		}
 	}
@@ -130,7 +130,7 @@ func (c *command) ofPackage(ctx context.Context, p userPackage) error {
 		built, err := p.Build(ctx, whole, &told)
 		end()
 		_, _ = c.Err.Write(told.Bytes())
-		if errors.Is(err, gomodel.ErrGo) {
+		if errors.Is(err, golang.ErrGo) {
 			return &ended{ExitFailed}
 		}
 		if err != nil {
@@ -174,7 +174,7 @@ func asEnded(err error) error {
 }
 
 // sampleOf does a command line with the model of a program that runs.
-func (c *command) sampleOf(ctx context.Context, r *gomodel.Running, p userPackage) error {
+func (c *command) sampleOf(ctx context.Context, r *golang.Running, p userPackage) error {
 	if r.Problem != "" {
 		return usage("%s", r.Problem)
 	}

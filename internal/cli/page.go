@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/client"
-	"github.com/drey-sampler/drey/internal/up"
+	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/cluster/provision"
 )
 
 // linkTime is how long a cluster may take to make a link: coordinators of an earlier version don't answer.
@@ -50,7 +50,7 @@ func (c *command) page() *cobra.Command {
 
 // showPage prints the link of a cluster's page, and opens it if that is wanted. That of a cluster on Kubernetes which no ingress serves is there for as long
 // as the command goes on.
-func (c *command) showPage(ctx context.Context, m *up.Cluster, link string, browse bool) error {
+func (c *command) showPage(ctx context.Context, m *provision.Cluster, link string, browse bool) error {
 	show := func(link string) error {
 		if browse {
 			c.browse(link)

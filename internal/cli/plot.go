@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/picture"
-	"github.com/drey-sampler/drey/internal/plot"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/view/canvas"
+	"github.com/drey-sampler/drey/internal/view/plot"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -46,7 +46,7 @@ const (
 )
 
 func (c *command) plot() *cobra.Command {
-	how, cluster := plotting{kind: intervalKind, sort: report.Model, prob: defaultProb}, c.cluster()
+	how, cluster := plotting{kind: intervalKind, sort: summary.Model, prob: defaultProb}, c.cluster()
 	cmd := &cobra.Command{
 		Use: "plot [DIR] [flags]", Short: "Draw the parameters of a run, its chains or its predictions", Args: optional("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -70,7 +70,7 @@ func (c *command) plot() *cobra.Command {
 	cmd.Flags().Var(&choice{&how.kind, []string{intervalKind, traceKind, rankKind, pairKind, energyKind, densityKind, forecastKind, checkKind, lossKind}}, "kind", "what to draw")
 	cmd.Flags().StringSliceVar(&how.sites, "sites", nil, "`sites` to draw, or elements of them (default: all)")
 	cmd.Flags().StringVar(&how.x, "x", "", "`name` of what goes from left to right: a column of the data, or row, for predictions; or a parameter, for a dot a draw")
-	cmd.Flags().Var(&choice{&how.sort, report.Orders()}, "sort", "which intervals come first: of mean and sd the largest")
+	cmd.Flags().Var(&choice{&how.sort, summary.Orders()}, "sort", "which intervals come first: of mean and sd the largest")
 	cmd.Flags().Float64Var(&how.prob, "prob", how.prob, "probability of the intervals")
 	how.file.add(cmd.Flags())
 	cluster.add(cmd.Flags())
@@ -85,7 +85,7 @@ func (how *plotting) check() error {
 	if how.x != "" && !slices.Contains([]string{intervalKind, forecastKind, checkKind}, how.kind) {
 		return usage("--kind %s has no --x: leave one of them out", how.kind)
 	}
-	if how.sort != report.Model && (how.kind != intervalKind || how.x != "") {
+	if how.sort != summary.Model && (how.kind != intervalKind || how.x != "") {
 		return usage("--sort %s is for intervals below one another: leave --kind and --x out", how.sort)
 	}
 	if how.kind == energyKind && len(how.sites) > 0 {
@@ -94,7 +94,7 @@ func (how *plotting) check() error {
 	return how.file.check()
 }
 
-func (c *command) picture(ctx context.Context, at place, how plotting) (picture.Picture, error) {
+func (c *command) picture(ctx context.Context, at place, how plotting) (canvas.Picture, error) {
 	if how.kind == forecastKind {
 		return c.forecast(ctx, at, how)
 	}
@@ -104,14 +104,14 @@ func (c *command) picture(ctx context.Context, at place, how plotting) (picture.
 	dir := at.dir
 	d, err := results.Open(dir)
 	if err != nil {
-		return picture.Picture{}, asUsage(err)
+		return canvas.Picture{}, asUsage(err)
 	}
 	defer func() { _ = d.Close() }() // of a run that is only read
 	if how.kind == lossKind {
 		return losses(d)
 	}
 	if err := c.drawn(d, at); err != nil {
-		return picture.Picture{}, err
+		return canvas.Picture{}, err
 	}
 	if how.kind != intervalKind {
 		return c.ofChains(ctx, d, dir, how)
@@ -127,11 +127,11 @@ func (c *command) picture(ctx context.Context, at place, how plotting) (picture.
 	if within(dir) {
 		base = here(around(dir))
 		if run, err = store.ReadRun(base.dir); err != nil {
-			return picture.Picture{}, asUsage(err)
+			return canvas.Picture{}, asUsage(err)
 		}
 	}
 	if how.data, err = c.tableOf(base); err != nil {
-		return picture.Picture{}, err
+		return canvas.Picture{}, err
 	}
 	columns := how.data.columns
 	if site := run.Schema.Site(how.x); site != nil && columns.Get(how.x) == nil {
@@ -139,15 +139,15 @@ func (c *command) picture(ctx context.Context, at place, how plotting) (picture.
 	}
 	x, err := placesOf(columns, how.x, run)
 	if err != nil {
-		return picture.Picture{}, err
+		return canvas.Picture{}, err
 	}
 	if !slices.ContainsFunc(how.sites, func(name string) bool { _, ok := siteOf(d.Run(), name); return ok }) && d.Run().Schema.SampleStats {
 		dir = filepath.Join(dir, store.PosteriorPredictive)
 		if _, err := os.Stat(dir); err != nil {
 			if at.run != at.dir {
-				return picture.Picture{}, usage("plot: a run of a cluster has no predictions there: %s predict %s --out DIR makes some, for %[1]s plot DIR", c.call(), at.run)
+				return canvas.Picture{}, usage("plot: a run of a cluster has no predictions there: %s predict %s --out DIR makes some, for %[1]s plot DIR", c.call(), at.run)
 			}
-			return picture.Picture{}, usage("plot: the run has no predictions yet: %s predict %s makes them", c.call(), base.run)
+			return canvas.Picture{}, usage("plot: the run has no predictions yet: %s predict %s makes them", c.call(), base.run)
 		}
 	}
 	if col, _, err := placeColumn(columns, how.x, run); err == nil {
@@ -165,17 +165,17 @@ func (c *command) picture(ctx context.Context, at place, how plotting) (picture.
 // mostRows is how many parameters a picture has at most: a screen or two.
 const mostRows = 100
 
-func (c *command) intervals(d results.Draws, dir string, how plotting) (picture.Picture, error) {
+func (c *command) intervals(d results.Draws, dir string, how plotting) (canvas.Picture, error) {
 	chosen, err := chosen(d, dir, how)
 	if err != nil {
-		return picture.Picture{}, err
+		return canvas.Picture{}, err
 	}
-	if how.sort != report.Model {
+	if how.sort != summary.Model {
 		s, err := summarised(d, dir, how.prob)
 		if err != nil {
-			return picture.Picture{}, err
+			return canvas.Picture{}, err
 		}
-		report.Sort(s, chosen, how.sort)
+		summary.Sort(s, chosen, how.sort)
 	}
 	if len(chosen) > mostRows {
 		c.note(fmt.Sprintf("The picture has the first %d of %d parameters: name others with --sites.", mostRows, len(chosen)))
@@ -189,7 +189,7 @@ func (c *command) intervals(d results.Draws, dir string, how plotting) (picture.
 }
 
 // crosses draws the elements of one site by those of another, such as the slopes of cities by their levels.
-func crosses(d results.Draws, dir string, how plotting) (p picture.Picture, err error) {
+func crosses(d results.Draws, dir string, how plotting) (p canvas.Picture, err error) {
 	if len(how.sites) != 1 || how.sites[0] == how.x {
 		return p, usage("--x %s is a site of the run: name the other one with --sites", how.x)
 	}
@@ -210,7 +210,7 @@ func crosses(d results.Draws, dir string, how plotting) (p picture.Picture, err 
 		}
 	}
 	if len(sides[0]) != len(sides[1]) {
-		return p, usage("--x: %s has %s, and %s has %s: want as many", how.x, report.Count(len(sides[0]), "element"), how.sites[0], report.Count(len(sides[1]), "element"))
+		return p, usage("--x: %s has %s, and %s has %s: want as many", how.x, summary.Count(len(sides[0]), "element"), how.sites[0], summary.Count(len(sides[1]), "element"))
 	}
 	return plot.Crosses(how.x, how.sites[0], sides[0], sides[1]), nil
 }
@@ -221,7 +221,7 @@ func chosen(d results.Draws, dir string, how plotting) ([]*results.Parameter, er
 	if err != nil {
 		return nil, err
 	}
-	out, err := report.Named(s, how.sites)
+	out, err := summary.Named(s, how.sites)
 	for _, p := range out {
 		if !s.HasObserved {
 			p.Observed = math.NaN()
@@ -239,15 +239,15 @@ func interval(p *results.Parameter) plot.Interval {
 }
 
 // curves draws sites that have an element, or some, for each row of the data.
-func (c *command) curves(ctx context.Context, dir string, x []float64, how plotting) (picture.Picture, error) {
+func (c *command) curves(ctx context.Context, dir string, x []float64, how plotting) (canvas.Picture, error) {
 	d, err := results.Open(dir)
 	if err != nil {
-		return picture.Picture{}, asUsage(err)
+		return canvas.Picture{}, asUsage(err)
 	}
 	defer func() { _ = d.Close() }() // of a run that is only read
 	chosen, err := chosen(d, dir, how)
 	if err != nil {
-		return picture.Picture{}, err
+		return canvas.Picture{}, err
 	}
 	how.data.inUnits(chosen)
 	every := (len(x) + mostDots - 1) / mostDots
@@ -265,24 +265,24 @@ func (c *command) curves(ctx context.Context, dir string, x []float64, how plott
 		first = end
 		if site[0].Kind == store.Discrete { // it has a row for each value
 			if len(how.sites) > 0 {
-				return picture.Picture{}, usage("--x: %s is discrete, and a picture has the probabilities of its values: leave --x out", site[0].Site)
+				return canvas.Picture{}, usage("--x: %s is discrete, and a picture has the probabilities of its values: leave --x out", site[0].Site)
 			}
 			continue
 		}
 		if len(site)%len(x) != 0 {
 			if len(how.sites) > 0 {
-				return picture.Picture{}, usage("--x: %s has %s, and %s has %s: want one for each, or several", site[0].Site, report.Count(len(site), "element"), how.x, report.Count(len(x), "row"))
+				return canvas.Picture{}, usage("--x: %s has %s, and %s has %s: want one for each, or several", site[0].Site, summary.Count(len(site), "element"), how.x, summary.Count(len(x), "row"))
 			}
 			continue
 		}
 		name, series, err := along(ctx, dir, site, x, every, how)
 		if err != nil {
-			return picture.Picture{}, err
+			return canvas.Picture{}, err
 		}
 		names, all = append(names, name), append(all, series...)
 	}
 	if len(all) == 0 {
-		return picture.Picture{}, usage("--x: no site of the run has an element for each of the %d rows of %s", len(x), how.x)
+		return canvas.Picture{}, usage("--x: no site of the run has an element for each of the %d rows of %s", len(x), how.x)
 	}
 	how.across.Name = how.x
 	return plot.Curves(how.across, strings.Join(names, ", "), all), nil
@@ -308,22 +308,22 @@ func seriesOf(site []*results.Parameter, x []float64, every int) []plot.Series {
 const mostDots = 2000
 
 // scatter draws one parameter by another, a dot for each draw.
-func scatter(ctx context.Context, d results.Draws, x store.Element, how plotting) (picture.Picture, error) {
+func scatter(ctx context.Context, d results.Draws, x store.Element, how plotting) (canvas.Picture, error) {
 	if len(how.sites) != 1 {
-		return picture.Picture{}, usage("--x %s is a parameter: name the other one with --sites", how.x)
+		return canvas.Picture{}, usage("--x %s is a parameter: name the other one with --sites", how.x)
 	}
 	y, ok := elementOf(d.Run(), how.sites[0])
 	if !ok {
-		return picture.Picture{}, usage("--sites: the run has no single parameter %q (sites: %s)", how.sites[0], strings.Join(siteNames(d.Run()), ", "))
+		return canvas.Picture{}, usage("--sites: the run has no single parameter %q (sites: %s)", how.sites[0], strings.Join(siteNames(d.Run()), ", "))
 	}
 	draws, err := d.Elements(ctx, store.Sampling, d.Len(store.Sampling), []store.Element{x, y})
 	if err != nil {
-		return picture.Picture{}, err
+		return canvas.Picture{}, err
 	}
 	var diverging [][]float64
 	if d.Run().Schema.SampleStats {
 		if diverging, err = statOf(d, "diverging"); err != nil {
-			return picture.Picture{}, err
+			return canvas.Picture{}, err
 		}
 	}
 	return plot.Pairs([]plot.Parameter{{Name: how.x, Draws: draws[0]}, {Name: how.sites[0], Draws: draws[1]}}, diverging), nil

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/picture"
-	"github.com/drey-sampler/drey/internal/plot"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/view/canvas"
+	"github.com/drey-sampler/drey/internal/view/plot"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -18,7 +18,7 @@ var mostDrawn = map[string]int{traceKind: 6, rankKind: 8, pairKind: 4, densityKi
 const mostPairs = 8
 
 // ofChains returns a picture of draws by chain.
-func (c *command) ofChains(ctx context.Context, d results.Draws, dir string, how plotting) (p picture.Picture, err error) {
+func (c *command) ofChains(ctx context.Context, d results.Draws, dir string, how plotting) (p canvas.Picture, err error) {
 	var diverging [][]float64
 	if d.Run().Schema.SampleStats {
 		if diverging, err = statOf(d, "diverging"); err != nil {
@@ -38,12 +38,12 @@ func (c *command) ofChains(ctx context.Context, d results.Draws, dir string, how
 	if err != nil {
 		return p, err
 	}
-	some, err := report.Named(s, how.sites)
+	some, err := summary.Named(s, how.sites)
 	if err != nil {
 		return p, asUsage(err)
 	}
 	if len(how.sites) == 0 {
-		some = report.Telling(s, how.kind == pairKind)
+		some = summary.Telling(s, how.kind == pairKind)
 	}
 	if len(how.sites) == 0 && len(some) > mostDrawn[how.kind] {
 		how.note(c, fmt.Sprintf("The picture has %d of %d parameters, the least certain ones: name others with --sites.", mostDrawn[how.kind], len(some)))

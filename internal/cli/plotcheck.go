@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/picture"
-	"github.com/drey-sampler/drey/internal/plot"
-	"github.com/drey-sampler/drey/internal/predict"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/predict"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/view/canvas"
+	"github.com/drey-sampler/drey/internal/view/plot"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -24,7 +24,7 @@ const (
 )
 
 // checked draws what a site observed over what is predicted in its place.
-func (c *command) checked(at place, how plotting) (p picture.Picture, err error) {
+func (c *command) checked(at place, how plotting) (p canvas.Picture, err error) {
 	base, dir := here(at.dir), filepath.Join(at.dir, store.PosteriorPredictive)
 	if within(at.dir) {
 		base, dir = here(around(at.dir)), at.dir
@@ -36,7 +36,7 @@ func (c *command) checked(at place, how plotting) (p picture.Picture, err error)
 }
 
 // checkedIn is checked with the predictions in a directory.
-func (c *command) checkedIn(base place, dir string, how plotting) (p picture.Picture, err error) {
+func (c *command) checkedIn(base place, dir string, how plotting) (p canvas.Picture, err error) {
 	t, err := c.tableOf(base)
 	if err != nil {
 		return p, err

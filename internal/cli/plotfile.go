@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/drey-sampler/drey/internal/cli/screen"
-	"github.com/drey-sampler/drey/internal/picture"
+	"github.com/drey-sampler/drey/internal/text/screen"
+	"github.com/drey-sampler/drey/internal/view/canvas"
 )
 
 // The looks of pictures.
@@ -48,18 +48,18 @@ func (f *pictureFile) check() error {
 }
 
 // writePicture writes a picture to the file that was named, else as letters on a terminal, else as SVG.
-func (c *command) writePicture(p picture.Picture, f pictureFile) error {
-	look := picture.Light
+func (c *command) writePicture(p canvas.Picture, f pictureFile) error {
+	look := canvas.Light
 	if f.look == darkLook {
-		look = picture.Dark
+		look = canvas.Dark
 	}
 	svg := func(w io.Writer) error {
-		_, err := io.WriteString(w, p.Framed(margin).SVG(picture.Width+2*margin, look))
+		_, err := io.WriteString(w, p.Framed(margin).SVG(canvas.Width+2*margin, look))
 		return err
 	}
 	if f.to != "" {
 		if strings.EqualFold(filepath.Ext(f.to), ".png") {
-			return writeFile(f.to, func(w io.Writer) error { return p.Framed(margin).PNG(w, picture.Width+2*margin, magnified, look) })
+			return writeFile(f.to, func(w io.Writer) error { return p.Framed(margin).PNG(w, canvas.Width+2*margin, magnified, look) })
 		}
 		return writeFile(f.to, svg)
 	}

@@ -10,11 +10,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/datafile"
-	"github.com/drey-sampler/drey/internal/loo"
-	"github.com/drey-sampler/drey/internal/picture"
-	"github.com/drey-sampler/drey/internal/plot"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/view/canvas"
+	"github.com/drey-sampler/drey/internal/view/plot"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -23,7 +23,7 @@ import (
 const mostSeries = 30
 
 // forecast draws what is predicted for later rows beside the rows of the run.
-func (c *command) forecast(ctx context.Context, at place, how plotting) (p picture.Picture, err error) {
+func (c *command) forecast(ctx context.Context, at place, how plotting) (p canvas.Picture, err error) {
 	base, dir := here(at.dir), filepath.Join(at.dir, store.Predictions)
 	if name, _ := filepath.Abs(at.dir); filepath.Base(name) == store.Predictions && store.Exists(around(at.dir)) {
 		base, dir = here(around(at.dir)), at.dir

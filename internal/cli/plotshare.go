@@ -7,8 +7,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/plot"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/view/plot"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )

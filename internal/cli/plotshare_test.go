@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/datafile"
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -71,7 +71,7 @@ func placeColumn(columns datafile.Columns, name string, run *store.Run) (col *da
 		return nil, 0, usage("--x: the data have no column %q (columns: %s)", name, strings.Join(columns.Names(), ", "))
 	}
 	if k < 0 || k >= col.Shape[1] {
-		return nil, 0, usage("--x: %s has %s, counted from 0", before, report.Count(col.Shape[1], "column"))
+		return nil, 0, usage("--x: %s has %s, counted from 0", before, summary.Count(col.Shape[1], "column"))
 	}
 	return col, k, nil
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/datafile"
+	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/predict"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/predict"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -270,7 +270,7 @@ func (c *command) predictRun(ctx context.Context, at place, f predictFlags) (err
 		in = "summarised in " + f.to
 	}
 	return say(c.Out, fmt.Sprintf("%s × %s of %s, %s\n",
-		report.Count(run.Settings.Chains, "chain"), report.Count(run.Settings.Draws, kind+" predictive draw"), join(names), in))
+		summary.Count(run.Settings.Chains, "chain"), summary.Count(run.Settings.Draws, kind+" predictive draw"), join(names), in))
 }
 
 // free reports a directory for draws that were made from a run where it has a run already.

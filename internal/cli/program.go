@@ -3,15 +3,15 @@ package cli
 import (
 	"path/filepath"
 
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/program"
+	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // programFile is a program file that was read.
 type programFile struct {
-	*program.File
+	*dreyfile.File
 	source string // its base name
 }
 
@@ -19,7 +19,7 @@ var _ origin = &programFile{}
 
 // openProgram returns the model of a program file.
 func openProgram(path, source string) (*Model, error) {
-	f, err := program.Read(path)
+	f, err := dreyfile.Read(path)
 	if err != nil {
 		return nil, asUsage(err)
 	}

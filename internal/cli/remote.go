@@ -3,9 +3,9 @@ package cli
 import (
 	"context"
 
-	"github.com/drey-sampler/drey/internal/cli/progress"
-	"github.com/drey-sampler/drey/internal/client"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/view/progress"
 )
 
 // SampleOn samples a model on the cluster of an address or a name, with the credentials of a directory or the usual ones, and moves the run into cfg.Dir. It

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/drey-sampler/drey/internal/cli/progress"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/internal/spelling"
+	"github.com/drey-sampler/drey/internal/text/spelling"
+	"github.com/drey-sampler/drey/internal/view/progress"
 )
 
 // command is what all commands share.

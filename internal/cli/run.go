@@ -10,13 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/cli/progress"
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/client"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/phrase"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/internal/view/progress"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
@@ -284,7 +284,7 @@ func (c *command) finish(r *local.Result, cause error, dir string, o outputFlags
 	defer func() { err = errors.Join(err, r.Draws.Close()) }()
 	if cause != nil {
 		if errors.Is(cause, errInterrupted) {
-			return fmt.Errorf("%w: %s of each chain kept in %s%s; to go on: %s resume %s", errInterrupted, report.Count(r.Draws.Len(store.Sampling), "draw"), dir, drawless(r.Draws), c.call(), dir)
+			return fmt.Errorf("%w: %s of each chain kept in %s%s; to go on: %s resume %s", errInterrupted, summary.Count(r.Draws.Len(store.Sampling), "draw"), dir, drawless(r.Draws), c.call(), dir)
 		}
 		return cause
 	}

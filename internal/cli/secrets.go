@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/kube"
-	"github.com/drey-sampler/drey/internal/trust"
+	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/internal/cluster/kube"
 )
 
 // certsLeast is how long certificates must hold that are left as they are.
@@ -20,7 +20,7 @@ func (c *command) keepCerts(ctx context.Context, name string, hosts []string) er
 	if err != nil {
 		return err
 	}
-	written, err := trust.Keep(&secrets{ctx, own, name}, hosts, time.Now(), certsLeast)
+	written, err := auth.Keep(&secrets{ctx, own, name}, hosts, time.Now(), certsLeast)
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cli"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 

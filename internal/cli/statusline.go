@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"github.com/drey-sampler/drey/internal/cli/progress"
+	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -48,8 +48,8 @@ func (c *command) summary() *cobra.Command {
 	cmd.Flags().BoolVar(&how.json, "json", false, "print one JSON object")
 	cmd.Flags().Float64Var(&how.prob, "prob", how.prob, "probability of the intervals")
 	cmd.Flags().StringSliceVar(&how.view.Sites, "sites", nil, "`sites` to show, or elements of them (default: all)")
-	how.view.Sort = report.Worst
-	cmd.Flags().Var(&choice{&how.view.Sort, report.Orders()}, "sort", "which rows come first")
+	how.view.Sort = summary.Worst
+	cmd.Flags().Var(&choice{&how.view.Sort, summary.Orders()}, "sort", "which rows come first")
 	cmd.Flags().BoolVar(&how.view.All, "all", false, "show all rows, not a screen of them")
 	cmd.Flags().StringVar(&how.to, "to", "", "`file` for a spreadsheet: a table with all digits, .xlsx or .csv")
 	cluster.add(cmd.Flags())
@@ -63,7 +63,7 @@ func (how *reporting) checkFile() error {
 		return nil
 	case how.json:
 		return usage("summary: --json prints an object, --to writes a table: leave one out")
-	case !slices.Contains(report.FileFormats, how.fileFormat()):
+	case !slices.Contains(summary.FileFormats, how.fileFormat()):
 		return usage("summary: --to %s: the name has to end in .xlsx or .csv", how.to)
 	}
 	return nil

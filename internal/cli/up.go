@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/engines"
-	"github.com/drey-sampler/drey/internal/up"
+	"github.com/drey-sampler/drey/internal/cluster/provision"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/version/build"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -24,9 +24,9 @@ const mostWorkers = 256
 func (c *command) up() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "up", Short: "Start a cluster, here, by ssh or on Kubernetes; alone, list them", Args: c.unknownCommand,
-		RunE: func(cmd *cobra.Command, _ []string) error { return c.listClusters(cmd.Context(), up.List()) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return c.listClusters(cmd.Context(), provision.List()) },
 	}
-	name, want := localName, up.Crew{}
+	name, want := localName, provision.Crew{}
 	local := &cobra.Command{
 		Use: "local [flags]", Short: "Start a cluster on this machine, or what has died of it", Args: arguments(),
 		Long: "Start a coordinator and workers on this machine, or what has died of them. They go on when the command has ended. " +
@@ -49,19 +49,19 @@ func (c *command) up() *cobra.Command {
 }
 
 // addCrew defines the flags that say which workers a machine is to have.
-func addCrew(f *pflag.FlagSet, want *up.Crew, workers string) {
+func addCrew(f *pflag.FlagSet, want *provision.Crew, workers string) {
 	f.IntVar(&want.Workers, "workers", 0, workers+" (default: as many as there were, or 1)")
 	f.Var(&choice{&want.Engine, engines.Names()}, "engine", "what runs the models (default: as before, or auto)")
 }
 
-func checkCrew(cmd *cobra.Command, want up.Crew) error {
+func checkCrew(cmd *cobra.Command, want provision.Crew) error {
 	if cmd.Flags().Changed("workers") && (want.Workers < 1 || want.Workers > mostWorkers) {
 		return usage("up: --workers %d: want 1 to %d", want.Workers, mostWorkers)
 	}
 	return nil
 }
 
-func (c *command) upLocal(ctx context.Context, name string, want up.Crew) error {
+func (c *command) upLocal(ctx context.Context, name string, want provision.Crew) error {
 	if err := c.needEngine(ctx, want.Engine); err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func (c *command) upLocal(ctx context.Context, name string, want up.Crew) error 
 	if err != nil {
 		return err
 	}
-	m, err := up.Open(name)
+	m, err := provision.Open(name)
 	if err != nil {
 		return err
 	}
@@ -90,11 +90,11 @@ func (c *command) upLocal(ctx context.Context, name string, want up.Crew) error 
 	case before == len(m.Workers) && started.Workers == 0:
 		how = "runs already"
 	}
-	return say(c.Out, fmt.Sprintf("%s %s at %s, with %s\n", name, how, m.URL, report.Count(len(m.Workers), "worker")))
+	return say(c.Out, fmt.Sprintf("%s %s at %s, with %s\n", name, how, m.URL, summary.Count(len(m.Workers), "worker")))
 }
 
 // upAgain is the command that starts a cluster again.
-func upAgain(m *up.Cluster) string {
+func upAgain(m *provision.Cluster) string {
 	command, usual := "drey up local", localName
 	if m.Kubernetes != nil {
 		command, usual = "drey up k8s", kubernetesName
@@ -110,7 +110,7 @@ func upAgain(m *up.Cluster) string {
 }
 
 // listClusters writes a line for each cluster of this machine.
-func (c *command) listClusters(ctx context.Context, all []*up.Cluster) error {
+func (c *command) listClusters(ctx context.Context, all []*provision.Cluster) error {
 	if len(all) == 0 {
 		return say(c.Out, "there is no cluster on this machine: drey up local starts one, drey up local --help says more\n")
 	}

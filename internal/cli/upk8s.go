@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/client"
-	"github.com/drey-sampler/drey/internal/up"
+	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/cluster/provision"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -21,14 +21,14 @@ const kubernetesName = "drey"
 const mostPods = 10000
 
 func (c *command) upKubernetes() *cobra.Command {
-	name, where, want := kubernetesName, up.Where{}, up.Options{}
+	name, where, want := kubernetesName, provision.Where{}, provision.Options{}
 	cmd := &cobra.Command{
 		Use: "k8s [flags]", Short: "Make a cluster on Kubernetes, or join the one there is", Args: arguments(),
 		Long: "Make a cluster where kubectl leads, and wait until it is ready. Workers come when there is a run, and go when nobody has needed them for five minutes. " +
 			"Commands use this cluster from then on; drey down removes it. One that others have made is joined, and left as it is.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if !up.IsLabel(name) {
-				return usage("up: --name %q: want 1 to %d small letters, digits and -, a letter first", name, up.MostLabel)
+			if !provision.IsLabel(name) {
+				return usage("up: --name %q: want 1 to %d small letters, digits and -, a letter first", name, provision.MostLabel)
 			}
 			if cmd.Flags().Changed("workers") && (want.Workers < 1 || want.Workers > mostPods) {
 				return usage("up: --workers %d: want 1 to %d", want.Workers, mostPods)
@@ -53,8 +53,8 @@ func (c *command) upKubernetes() *cobra.Command {
 	return cmd
 }
 
-func (c *command) startKubernetes(ctx context.Context, name string, where up.Where, want up.Options) error {
-	m, err := up.Open(name)
+func (c *command) startKubernetes(ctx context.Context, name string, where provision.Where, want provision.Options) error {
+	m, err := provision.Open(name)
 	if err != nil {
 		return err
 	}
@@ -81,11 +81,11 @@ func (c *command) startKubernetes(ctx context.Context, name string, where up.Whe
 		how = "was there already, and is joined"
 	}
 	return say(c.Out, fmt.Sprintf("%s %s in namespace %s of %s, with %s; workers come with the first run\n",
-		name, how, k.Namespace, k.Context, report.Count(k.Coordinators, "coordinator")))
+		name, how, k.Namespace, k.Context, summary.Count(k.Coordinators, "coordinator")))
 }
 
 // kubernetesLine returns what drey up lists of a cluster on Kubernetes.
-func kubernetesLine(m *up.Cluster) []string {
+func kubernetesLine(m *provision.Cluster) []string {
 	coordinators, workers, err := m.Count()
 	status := "runs"
 	switch {
@@ -94,13 +94,13 @@ func kubernetesLine(m *up.Cluster) []string {
 	case coordinators == 0:
 		status = "ended"
 	case coordinators < m.Kubernetes.Coordinators:
-		status = fmt.Sprintf("lacks %s", report.Count(m.Kubernetes.Coordinators-coordinators, "coordinator"))
+		status = fmt.Sprintf("lacks %s", summary.Count(m.Kubernetes.Coordinators-coordinators, "coordinator"))
 	}
 	return []string{m.Name(), status, fmt.Sprint(workers), m.URL, m.Dir()}
 }
 
 // runsElsewhere returns the runs of a cluster whose coordinators are not on this machine.
-func (c *command) runsElsewhere(ctx context.Context, m *up.Cluster) (out []runLine, err error) {
+func (c *command) runsElsewhere(ctx context.Context, m *provision.Cluster) (out []runLine, err error) {
 	err = c.cluster().through(ctx, m, func(conn *client.Client) error {
 		runs, err := conn.Runs(ctx)
 		out = clusterRuns(&transport.RunList{Runs: runs})

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/up"
+	"github.com/drey-sampler/drey/internal/cluster/provision"
 	"github.com/drey-sampler/drey/internal/version/build"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -16,7 +16,7 @@ import (
 const slurmName = "slurm"
 
 func (c *command) upSlurm() *cobra.Command {
-	name, want := slurmName, up.Tasks{}
+	name, want := slurmName, provision.Tasks{}
 	cmd := &cobra.Command{
 		Use: "slurm [flags] [-- FLAGS of sbatch]", Short: "Start a cluster whose workers are tasks of Slurm, or more of them",
 		Long: "Start a coordinator on this machine, and have Slurm find nodes for workers. Flags of sbatch follow --, for example -- --partition=gpu --gres=gpu:1 --time=4:00:00. " +
@@ -44,7 +44,7 @@ func (c *command) upSlurm() *cobra.Command {
 	return cmd
 }
 
-func (c *command) startSlurm(ctx context.Context, name string, want up.Tasks) error {
+func (c *command) startSlurm(ctx context.Context, name string, want provision.Tasks) error {
 	if err := c.needEngine(ctx, want.Crew.Engine); err != nil { // nodes see what is installed here
 		return err
 	}
@@ -52,7 +52,7 @@ func (c *command) startSlurm(ctx context.Context, name string, want up.Tasks) er
 	if err != nil {
 		return err
 	}
-	m, err := up.Open(name)
+	m, err := provision.Open(name)
 	if err != nil {
 		return err
 	}
@@ -70,9 +70,9 @@ func (c *command) startSlurm(ctx context.Context, name string, want up.Tasks) er
 	if err != nil {
 		return err
 	}
-	text := fmt.Sprintf("%s runs at %s, with %s", name, m.URL, report.Count(working, "worker"))
+	text := fmt.Sprintf("%s runs at %s, with %s", name, m.URL, summary.Count(working, "worker"))
 	if waiting > 0 {
-		text += fmt.Sprintf("; for %s Slurm looks for nodes", report.Count(waiting, "worker"))
+		text += fmt.Sprintf("; for %s Slurm looks for nodes", summary.Count(waiting, "worker"))
 	}
 	return say(c.Out, text+"\n")
 }

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/cli/report"
-	"github.com/drey-sampler/drey/internal/up"
+	"github.com/drey-sampler/drey/internal/cluster/provision"
 	"github.com/drey-sampler/drey/internal/version/build"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -22,7 +22,7 @@ import (
 const sshName = "ssh"
 
 func (c *command) upSSH() *cobra.Command {
-	name, want := sshName, up.SSH{}
+	name, want := sshName, provision.SSH{}
 	cmd := &cobra.Command{
 		Use: "ssh [HOST…] [flags]", Short: "Start a cluster on machines that ssh reaches, or what has died of it",
 		Long: "Start workers on other machines, and their coordinator on this one, which then has to stay on, or on one of them. drey copies itself there; ssh HOST has to work without a password. " +
@@ -71,12 +71,12 @@ func dreyItself() (program string, daemon func(args ...string) *exec.Cmd, err er
 	}, nil
 }
 
-func (c *command) startSSH(ctx context.Context, name string, want up.SSH) error {
+func (c *command) startSSH(ctx context.Context, name string, want provision.SSH) error {
 	program, daemon, err := dreyItself()
 	if err != nil {
 		return err
 	}
-	m, err := up.Open(name)
+	m, err := provision.Open(name)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (c *command) startSSH(ctx context.Context, name string, want up.SSH) error 
 	for _, h := range m.Hosts {
 		n += h.Workers
 	}
-	return say(c.Out, fmt.Sprintf("%s runs at %s, with %s on %s\n", name, m.URL, report.Count(n, "worker"), report.Count(len(m.Hosts), "machine")))
+	return say(c.Out, fmt.Sprintf("%s runs at %s, with %s on %s\n", name, m.URL, summary.Count(n, "worker"), summary.Count(len(m.Hosts), "machine")))
 }
 
 // tunnel is the process that keeps the tunnel of a machine.
@@ -107,7 +107,7 @@ func (c *command) tunnel() *cobra.Command {
 	return &cobra.Command{
 		Use: "tunnel HOST ADDRESS PORT…", Short: "Have ports of a machine lead to an address here", Hidden: true, Args: cobra.MinimumNArgs(3),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return up.Tunnel(cmd.Context(), args[0], args[2:], args[1], slog.New(slog.NewTextHandler(c.Err, nil)), func() { _, _ = fmt.Fprintln(c.Out, args[1]) })
+			return provision.Tunnel(cmd.Context(), args[0], args[2:], args[1], slog.New(slog.NewTextHandler(c.Err, nil)), func() { _, _ = fmt.Fprintln(c.Out, args[1]) })
 		},
 	}
 }
@@ -115,9 +115,9 @@ func (c *command) tunnel() *cobra.Command {
 // crew is what drey up ssh calls on other machines.
 func (c *command) crew() *cobra.Command {
 	cmd := &cobra.Command{Use: "crew", Short: "The workers that this machine has for a cluster elsewhere", Hidden: true, Args: c.unknownCommand}
-	on := func(name string, do func(context.Context, *up.Cluster) error) *cobra.Command {
+	on := func(name string, do func(context.Context, *provision.Cluster) error) *cobra.Command {
 		sub := &cobra.Command{Use: name + " FOLDER", Short: name + " the workers", Args: arguments("FOLDER"), RunE: func(cmd *cobra.Command, args []string) error {
-			m, err := up.At(args[0])
+			m, err := provision.At(args[0])
 			if err != nil {
 				return err
 			}
@@ -126,8 +126,8 @@ func (c *command) crew() *cobra.Command {
 		cmd.AddCommand(sub)
 		return sub
 	}
-	want, url, release, address := up.Crew{}, "", "", ""
-	lead := on("lead", func(ctx context.Context, m *up.Cluster) error {
+	want, url, release, address := provision.Crew{}, "", "", ""
+	lead := on("lead", func(ctx context.Context, m *provision.Cluster) error {
 		_, daemon, err := dreyItself()
 		if err != nil {
 			return err
@@ -140,7 +140,7 @@ func (c *command) crew() *cobra.Command {
 	})
 	lead.Flags().StringVar(&address, "address", "", "`name` by which others reach this machine")
 	lead.Flags().StringVar(&release, "release", "", "`mark` of the program and its credentials")
-	start := on("up", func(ctx context.Context, m *up.Cluster) error {
+	start := on("up", func(ctx context.Context, m *provision.Cluster) error {
 		_, daemon, err := dreyItself()
 		if err != nil {
 			return err
@@ -150,8 +150,8 @@ func (c *command) crew() *cobra.Command {
 	addCrew(start.Flags(), &want, "processes")
 	start.Flags().StringVar(&url, "cluster", "", "`URL` of the cluster")
 	start.Flags().StringVar(&release, "release", "", "`mark` of the program and its credentials")
-	on("down", func(_ context.Context, m *up.Cluster) error { return m.Leave() })
-	on("count", func(_ context.Context, m *up.Cluster) error {
+	on("down", func(_ context.Context, m *provision.Cluster) error { return m.Leave() })
+	on("count", func(_ context.Context, m *provision.Cluster) error {
 		text := fmt.Sprint(m.Working())
 		if m.Coordinator.Alive() {
 			text += " and the coordinator"

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/stan"
+	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/stan"
+	"github.com/drey-sampler/drey/internal/frontend/stan"
 )
 
 // sheetOf returns a chain's file and what computes its rows. end closes both.

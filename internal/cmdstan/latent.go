@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/stan"
+	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/stan"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/drey-sampler/drey/internal/stan"
+	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/pkg/lbfgs"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

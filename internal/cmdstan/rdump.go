@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/stan"
+	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

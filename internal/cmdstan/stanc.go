@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/stan"
-	"github.com/drey-sampler/drey/internal/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan"
+	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 )
 
 // valueOf returns that of the last of some flags that has a name: --name=value.

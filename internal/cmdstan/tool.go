@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
 // Options are those of a folder, which its models keep.

@@ -12,12 +12,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/coordinator/replica"
-	"github.com/drey-sampler/drey/internal/coordinator/shell"
+	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/internal/cluster/autoscale"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/replica"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
+	"github.com/drey-sampler/drey/internal/cluster/metrics"
 	"github.com/drey-sampler/drey/internal/daemon/config"
-	"github.com/drey-sampler/drey/internal/observe"
-	"github.com/drey-sampler/drey/internal/scale"
-	"github.com/drey-sampler/drey/internal/trust"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/nats"
 )
@@ -41,8 +41,8 @@ func (p parts) close() error {
 // process is a coordinator that runs.
 type process struct {
 	config.Coordinator
-	scaler *scale.Scaler // nil: others say how many workers there are
-	limits *limits       // nil: there are none
+	scaler *autoscale.Scaler // nil: others say how many workers there are
+	limits *limits           // nil: there are none
 }
 
 // RunCoordinator runs a coordinator until ctx ends, which is no error.
@@ -53,16 +53,16 @@ func RunCoordinator(ctx context.Context, told config.Coordinator) (err error) {
 	cfg := &process{Coordinator: told}
 	var open parts
 	defer func() { err = errors.Join(err, open.close()) }()
-	metrics := observe.NewMetrics("coordinator", cfg.Version)
-	events := observe.NewEvents(transport.PartyID(cfg.ID))
-	log := slog.New(events.Handler(metrics.Handler(cfg.Log.Handler()))).With("coordinator", cfg.ID)
+	registry := metrics.NewMetrics("coordinator", cfg.Version)
+	events := metrics.NewEvents(transport.PartyID(cfg.ID))
+	log := slog.New(events.Handler(registry.Handler(cfg.Log.Handler()))).With("coordinator", cfg.ID)
 	if cfg.Limits != "" {
 		if cfg.limits, err = openLimits(cfg.Limits, log); err != nil {
 			return err
 		}
 	}
 	state := &readiness{grouped: len(cfg.Peers) > 1}
-	if err := serveMetrics(&cfg.Common, &open, metrics, state.check, log); err != nil {
+	if err := serveMetrics(&cfg.Common, &open, registry, state.check, log); err != nil {
 		return err
 	}
 	r, err := cfg.replicate(&open, log)
@@ -90,7 +90,7 @@ func RunCoordinator(ctx context.Context, told config.Coordinator) (err error) {
 	}
 	state.server = server
 	state.replica.Store(r)
-	link := metrics.Transport(t)
+	link := registry.Transport(t)
 	pages := &pages{}
 	sh, err := cfg.shell(r, link, log, func() {
 		state.leads.Store(true)
@@ -99,7 +99,7 @@ func RunCoordinator(ctx context.Context, told config.Coordinator) (err error) {
 	if err != nil {
 		return err
 	}
-	metrics.Watch(func() observe.Cluster { return census(sh, cfg.Dir) })
+	registry.Watch(func() metrics.Cluster { return census(sh, cfg.Dir) })
 	if err := pages.serve(cfg, &open, t, sh, url, log); err != nil {
 		return err
 	}
@@ -118,21 +118,21 @@ func RunCoordinator(ctx context.Context, told config.Coordinator) (err error) {
 }
 
 // census returns how a coordinator's cluster is, for its metrics.
-func census(sh *shell.Shell, dir string) observe.Cluster {
+func census(sh *shell.Shell, dir string) metrics.Cluster {
 	now := sh.Census()
-	out := observe.Cluster{Leads: now.Leads, Term: now.Term, Workers: now.Workers, Free: room(dir)}
+	out := metrics.Cluster{Leads: now.Leads, Term: now.Term, Workers: now.Workers, Free: room(dir)}
 	for _, r := range now.Runs {
-		out.Runs = append(out.Runs, observe.Run(r))
+		out.Runs = append(out.Runs, metrics.Run(r))
 	}
 	return out
 }
 
 // serveMetrics begins to serve metrics and health, if they are wanted.
-func serveMetrics(c *config.Common, open *parts, m *observe.Metrics, ready func() error, log *slog.Logger) error {
+func serveMetrics(c *config.Common, open *parts, m *metrics.Metrics, ready func() error, log *slog.Logger) error {
 	if c.Observe == "" {
 		return nil
 	}
-	s, err := observe.Serve(observe.Config{Listen: c.Observe, Metrics: m, Ready: ready, Profiles: c.Profiles, Log: log})
+	s, err := metrics.Serve(metrics.Config{Listen: c.Observe, Metrics: m, Ready: ready, Profiles: c.Profiles, Log: log})
 	if err != nil {
 		return err
 	}
@@ -301,6 +301,6 @@ func at(p config.Peer, next int) string { return net.JoinHostPort(p.Host, strcon
 
 // admit decides about connections to the coordinator's NATS server.
 func admit(c nats.Claim) (*nats.Permissions, error) {
-	s, err := trust.Admit(c.User, c.TLS)
+	s, err := auth.Admit(c.User, c.TLS)
 	return (*nats.Permissions)(s), err
 }

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/client"
+	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/daemon"
 	"github.com/drey-sampler/drey/internal/daemon/config"
 )

@@ -10,11 +10,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/coordinator/replica"
-	"github.com/drey-sampler/drey/internal/coordinator/shell"
-	"github.com/drey-sampler/drey/internal/coordinator/warmup"
-	"github.com/drey-sampler/drey/internal/job"
-	"github.com/drey-sampler/drey/internal/sink"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/replica"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/warmup"
+	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

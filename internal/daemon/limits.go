@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 )
 
 // limits are those of a file, which is read again when it has changed.

@@ -8,15 +8,15 @@ import (
 	"path/filepath"
 
 	"github.com/drey-sampler/drey/internal/daemon/config"
-	"github.com/drey-sampler/drey/internal/page"
+	"github.com/drey-sampler/drey/internal/dashboard"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
 // ownPage is a page of this machine's runs.
 type ownPage struct {
-	*page.Folder
-	server *page.Server
+	*dashboard.Folder
+	server *dashboard.Server
 	bus    transport.Transport
 	link   string
 }
@@ -35,19 +35,19 @@ func ServePage(cfg config.OwnPage) (config.Pages, error) {
 	if host, err := os.Hostname(); err == nil {
 		place = fmt.Sprintf("%s on %s", place, host)
 	}
-	out := &ownPage{Folder: page.NewFolder(cfg.Folder), bus: conn}
+	out := &ownPage{Folder: dashboard.NewFolder(cfg.Folder), bus: conn}
 	listen := cfg.Listen
 	if listen == "" {
 		listen = config.DefaultPage
 	}
-	c := page.Config{Listen: listen, Source: out.Folder, Place: place, Doors: page.NewDoors(conn.Objects(transport.Outcome), true), Log: cfg.Log}
-	out.server, err = page.Serve(c)
+	c := dashboard.Config{Listen: listen, Source: out.Folder, Place: place, Doors: dashboard.NewDoors(conn.Objects(transport.Outcome), true), Log: cfg.Log}
+	out.server, err = dashboard.Serve(c)
 	if err != nil && cfg.Listen == "" {
 		c.Listen = anyPort
-		out.server, err = page.Serve(c)
+		out.server, err = dashboard.Serve(c)
 	}
 	if err == nil {
-		out.link, err = out.server.Link(context.Background(), page.Visitor{Change: true})
+		out.link, err = out.server.Link(context.Background(), dashboard.Visitor{Change: true})
 	}
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())

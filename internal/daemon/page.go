@@ -6,9 +6,9 @@ import (
 	"net"
 	"sync/atomic"
 
-	"github.com/drey-sampler/drey/internal/coordinator/shell"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
 	"github.com/drey-sampler/drey/internal/daemon/config"
-	"github.com/drey-sampler/drey/internal/page"
+	"github.com/drey-sampler/drey/internal/dashboard"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -18,7 +18,7 @@ const anyPort = "127.0.0.1:0"
 // pages is the coordinator's page, which is served once the shell is there.
 type pages struct {
 	none   atomic.Bool
-	server atomic.Pointer[page.Server]
+	server atomic.Pointer[dashboard.Server]
 }
 
 // link returns a link to the page, as shell.Config.Page wants it.
@@ -30,7 +30,7 @@ func (p *pages) link(ctx context.Context, who transport.PartyID, change bool) (s
 	case s == nil:
 		return "", transport.Errorf(transport.Unavailable, "page", "the page is not served yet")
 	}
-	return s.Link(ctx, page.Visitor{Name: who.Name(), Change: change})
+	return s.Link(ctx, dashboard.Visitor{Name: who.Name(), Change: change})
 }
 
 // serve begins to serve the page of the cluster at a URL, if the coordinator is to have one.
@@ -39,25 +39,25 @@ func (p *pages) serve(c *process, open *parts, t transport.Transport, sh *shell.
 		p.none.Store(true)
 		return nil
 	}
-	cluster, err := page.NewCluster(t, transport.PartyID(c.ID), sh, c.run)
+	cluster, err := dashboard.NewCluster(t, transport.PartyID(c.ID), sh, c.run)
 	if err != nil {
 		return err
 	}
 	open.add(cluster.Close)
-	cfg := page.Config{Listen: c.Page, URL: c.PageURL, Source: cluster, Place: url, Log: log}
+	cfg := dashboard.Config{Listen: c.Page, URL: c.PageURL, Source: cluster, Place: url, Log: log}
 	host, _, _ := net.SplitHostPort(c.Page)
 	if c.Credentials != nil {
-		cfg.Doors = page.NewDoors(t.Objects(transport.Outcome), false)
+		cfg.Doors = dashboard.NewDoors(t.Objects(transport.Outcome), false)
 		if c.PageURL == "" && !loopback(host) { // else a proxy speaks to browsers
 			cfg.TLS = c.Credentials.PageTLS()
 		}
 	} else if !loopback(host) {
 		log.Warn("whoever reaches the page may do everything there: give --certs", "page", c.Page)
 	}
-	s, err := page.Serve(cfg)
+	s, err := dashboard.Serve(cfg)
 	if err != nil && c.Page == config.DefaultPage { // by another coordinator of this machine
 		cfg.Listen = anyPort
-		s, err = page.Serve(cfg)
+		s, err = dashboard.Serve(cfg)
 	}
 	if err != nil {
 		return err

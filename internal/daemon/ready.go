@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/coordinator/replica"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/replica"
 	"github.com/drey-sampler/drey/internal/daemon/config"
 	"github.com/drey-sampler/drey/pkg/transport/nats"
 )

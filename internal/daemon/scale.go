@@ -3,13 +3,13 @@ package daemon
 import (
 	"log/slog"
 
-	"github.com/drey-sampler/drey/internal/coordinator/shell"
-	"github.com/drey-sampler/drey/internal/kube"
-	"github.com/drey-sampler/drey/internal/scale"
+	"github.com/drey-sampler/drey/internal/cluster/autoscale"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
+	"github.com/drey-sampler/drey/internal/cluster/kube"
 )
 
 // scales returns what has as many workers as there is work for, nil where that is not wanted.
-func (c *process) scales(log *slog.Logger) (*scale.Scaler, error) {
+func (c *process) scales(log *slog.Logger) (*autoscale.Scaler, error) {
 	if c.Scale == "" {
 		return nil, nil
 	}
@@ -17,15 +17,15 @@ func (c *process) scales(log *slog.Logger) (*scale.Scaler, error) {
 	if err != nil {
 		return nil, err
 	}
-	return scale.New(c.Scale, api, log), nil
+	return autoscale.New(c.Scale, api, log), nil
 }
 
 // demand returns what says how much work a shell's runs have.
-func demand(sh *shell.Shell) func() ([]scale.Work, bool) {
-	return func() (out []scale.Work, leads bool) {
+func demand(sh *shell.Shell) func() ([]autoscale.Work, bool) {
+	return func() (out []autoscale.Work, leads bool) {
 		runs, leads := sh.Demand()
 		for _, r := range runs {
-			out = append(out, scale.Work(r))
+			out = append(out, autoscale.Work(r))
 		}
 		return out, leads
 	}

@@ -9,11 +9,11 @@ import (
 	"runtime"
 	"sync/atomic"
 
+	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/internal/cluster/metrics"
+	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/daemon/config"
-	"github.com/drey-sampler/drey/internal/engines"
-	"github.com/drey-sampler/drey/internal/observe"
-	"github.com/drey-sampler/drey/internal/trust"
-	"github.com/drey-sampler/drey/internal/worker"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
@@ -26,13 +26,13 @@ func RunWorker(ctx context.Context, cfg config.Worker) (err error) {
 	}
 	var open parts
 	defer func() { err = errors.Join(err, open.close()) }()
-	name, err := trust.NewParty(cfg.Credentials, "worker")
+	name, err := auth.NewParty(cfg.Credentials, "worker")
 	if err != nil {
 		return err
 	}
-	metrics := observe.NewMetrics("worker", cfg.Version)
-	events := observe.NewEvents(name, "program compiled")
-	log := slog.New(events.Handler(metrics.Handler(cfg.Log.Handler()))).With("worker", string(name))
+	registry := metrics.NewMetrics("worker", cfg.Version)
+	events := metrics.NewEvents(name, "program compiled")
+	log := slog.New(events.Handler(registry.Handler(cfg.Log.Handler()))).With("worker", string(name))
 	var connected atomic.Bool
 	ready := func() error {
 		if !connected.Load() {
@@ -40,7 +40,7 @@ func RunWorker(ctx context.Context, cfg config.Worker) (err error) {
 		}
 		return nil
 	}
-	if err := serveMetrics(&cfg.Common, &open, metrics, ready, log); err != nil {
+	if err := serveMetrics(&cfg.Common, &open, registry, ready, log); err != nil {
 		return err
 	}
 	engine, err := engines.Open(cfg.Engine, cfg.GPUMemory)
@@ -88,7 +88,7 @@ func RunWorker(ctx context.Context, cfg config.Worker) (err error) {
 	if !lanes { // chains that take turns come forward together, and whoever comes later takes some over
 		w.Packs, w.Backlog = max(slots, turningPacks), pendingBlocks*slots
 	}
-	return worker.Run(ctx, metrics.Transport(t), w)
+	return worker.Run(ctx, registry.Transport(t), w)
 }
 
 // What a worker holds that runs chains one by one: packs, and blocks for each slot that are not in the ledger. Others hold a pack of some other runs,
@@ -100,7 +100,7 @@ const (
 )
 
 // publish publishes events until the function that it returns is called.
-func publish(events *observe.Events, t transport.Transport) (end func() error) {
+func publish(events *metrics.Events, t transport.Transport) (end func() error) {
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() {

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/sink"
+	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/worker"
+	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/chain"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
 // A run of nuts that reads many rows in each step, and takes long, has a quicker sister.

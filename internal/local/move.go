@@ -5,11 +5,11 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/coordinator"
-	"github.com/drey-sampler/drey/internal/coordinator/shell"
-	"github.com/drey-sampler/drey/internal/sink"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
+	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/version/build"
-	"github.com/drey-sampler/drey/internal/worker"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )

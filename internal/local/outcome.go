@@ -12,7 +12,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 	bus "github.com/drey-sampler/drey/pkg/transport/memory"

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/freemem"
-	"github.com/drey-sampler/drey/internal/phrase"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

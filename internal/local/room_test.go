@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/engines"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
 // TestRoom: chains and draws that can't fit in memory are refused before any is made.

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/coordinator"
-	"github.com/drey-sampler/drey/internal/loo"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/store"
 )

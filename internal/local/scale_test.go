@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
-	"github.com/drey-sampler/drey/internal/require"
-	"github.com/drey-sampler/drey/internal/results"
 )
 
 const (

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"github.com/drey-sampler/drey/internal/loo"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/results"
+	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
 // RunSeeds samples a model once for each seed, in memory and on the calling thread, and hands each run's draws to use.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/chain"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 )
 
 // at returns a chain of 1000 transitions of warmup and 1000 of sampling that has made so many, with so many steps each in its phase.

@@ -5,12 +5,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/chain"
-	"github.com/drey-sampler/drey/internal/coordinator"
-	"github.com/drey-sampler/drey/internal/coordinator/shell"
-	"github.com/drey-sampler/drey/internal/plan"
-	"github.com/drey-sampler/drey/internal/sink"
-	"github.com/drey-sampler/drey/internal/worker"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
+	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/internal/cluster/worker"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

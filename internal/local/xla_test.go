@@ -4,9 +4,9 @@ import (
 	"context"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
-	"github.com/drey-sampler/drey/internal/require"
 	"github.com/drey-sampler/drey/pkg/engine/xla"
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
 	"github.com/drey-sampler/drey/pkg/store"

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/dates"
+	"github.com/drey-sampler/drey/internal/text/dates"
 )
 
 // days replaces dates by days since 1970, and returns what who gave them should know of how they were read. Numbers are such days, but for those as

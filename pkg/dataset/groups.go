@@ -11,8 +11,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/drey-sampler/drey/internal/phrase"
-	"github.com/drey-sampler/drey/internal/spelling"
+	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/phrase"
-	"github.com/drey-sampler/drey/internal/spelling"
+	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/internal/text/spelling"
 )
 
 // plainName returns a name in lower case without what separates words: Home Team, HomeTeam and home_team are one.

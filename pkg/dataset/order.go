@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/phrase"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
 // SortGroups sorts the names of groups. Those in categories, which may be nil, come first and in that order. The others

@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/phrase"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
 // Field returns the field that takes a column of data, whose name may be written otherwise; an empty one where there is none.

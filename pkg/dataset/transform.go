@@ -6,7 +6,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/drey-sampler/drey/internal/dates"
+	"github.com/drey-sampler/drey/internal/text/dates"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )

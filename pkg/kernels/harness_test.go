@@ -203,7 +203,7 @@ func near(a, b, tol float64) bool {
 	return a == b || math.Abs(a-b) <= tol*math.Max(1, math.Max(math.Abs(a), math.Abs(b)))
 }
 
-// adapter joins adapt to kernels as internal/chain does.
+// adapter joins adapt to kernels as internal/sampler/chain does.
 type adapter struct {
 	adapt.Adaptation
 	dim   int

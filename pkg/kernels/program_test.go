@@ -25,7 +25,7 @@ func nutsSpec(d density, capacity int, a adapt.Adaptation) kernels.Spec[kernels.
 	}
 }
 
-// host drives a Run program as internal/chain does.
+// host drives a Run program as internal/sampler/chain does.
 type host struct {
 	t       testing.TB
 	run     *tensor.Func

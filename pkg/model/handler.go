@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/spelling"
+	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

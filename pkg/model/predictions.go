@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/phrase"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/drey-sampler/drey/internal/dates"
+	"github.com/drey-sampler/drey/internal/text/dates"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

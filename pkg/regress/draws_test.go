@@ -36,7 +36,7 @@ func compiled(t *testing.T, x []float64, fn func(x tensor.Value) tensor.Value) [
 	return engine.ArrayOf(tensor.F64, f.Out[0].Shape, out).Float64s()
 }
 
-// TestDraws: draws fall where the density says, and have the mean that is told. Densities are compared with the literature's in internal/formula.
+// TestDraws: draws fall where the density says, and have the mean that is told. Densities are compared with the literature's in internal/frontend/formula.
 func TestDraws(t *testing.T) {
 	const draws, steps = 5000, 20_000
 	type of func(x float64) tensor.Value

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// The bases that R has, and the contrasts, are compared with its in internal/formula, as the sites are with their densities.
+// The bases that R has, and the contrasts, are compared with its in internal/frontend/formula, as the sites are with their densities.
 
 func computed(x []float64, f func(x tensor.Value) tensor.Value) []float64 {
 	out, _ := tensor.Static(eval.Constant(func(trace tensor.Value) tensor.Value { return f(tensor.In(trace, x)) }))

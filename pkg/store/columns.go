@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/arrow"
+	"github.com/drey-sampler/drey/internal/format/arrow"
 	"github.com/drey-sampler/drey/pkg/scalar"
 )
 

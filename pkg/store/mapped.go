@@ -9,7 +9,7 @@ import (
 	"io"
 	"sort"
 
-	"github.com/drey-sampler/drey/internal/arrow"
+	"github.com/drey-sampler/drey/internal/format/arrow"
 	"github.com/drey-sampler/drey/pkg/scalar"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/drey-sampler/drey/internal/arrow"
+	"github.com/drey-sampler/drey/internal/format/arrow"
 	"github.com/drey-sampler/drey/pkg/scalar"
 )
 

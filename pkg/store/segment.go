@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"io"
 
-	"github.com/drey-sampler/drey/internal/arrow"
+	"github.com/drey-sampler/drey/internal/format/arrow"
 	"github.com/drey-sampler/drey/pkg/scalar"
 )
 

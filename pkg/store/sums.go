@@ -7,7 +7,7 @@ import (
 	"hash/crc32"
 	"io"
 
-	"github.com/drey-sampler/drey/internal/arrow"
+	"github.com/drey-sampler/drey/internal/format/arrow"
 	"github.com/drey-sampler/drey/pkg/scalar"
 )
 

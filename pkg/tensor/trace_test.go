@@ -83,7 +83,7 @@ func TestTraceErrorsNameOperandsAndPlace(t *testing.T) {
 
 func TestOwnFiles(t *testing.T) {
 	for name, want := range map[string]bool{
-		"main.go": true, "pkg/model/handler.go": true, "internal/plan/plan.go": true, "cmd/drey/main.go": true,
+		"main.go": true, "pkg/model/handler.go": true, "internal/sampler/plan/plan.go": true, "cmd/drey/main.go": true,
 		"pkg/model/error_test.go": false, "examples/gp/gp.go": false,
 	} {
 		if own(root+name) != want {

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/bench"
-	"github.com/drey-sampler/drey/internal/coordinator/shell/shelltest"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell/shelltest"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/nats"

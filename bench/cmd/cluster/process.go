@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/client"
+	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

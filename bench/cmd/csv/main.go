@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/datafile"
+	"github.com/drey-sampler/drey/internal/format/datafile"
 )
 
 const columns = 20

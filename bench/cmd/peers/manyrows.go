@@ -3,7 +3,7 @@ package main
 import (
 	"fmt"
 
-	"github.com/drey-sampler/drey/internal/chain"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 )
 
 // groupManyRows is the name by which -models selects all cases with many rows.

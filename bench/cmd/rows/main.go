@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/phrase"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
 func main() {

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 
 	"github.com/drey-sampler/drey/bench/recipe"
-	"github.com/drey-sampler/drey/internal/parquet"
+	"github.com/drey-sampler/drey/internal/format/parquet"
 )
 
 // Layout of the files.

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/chain"
-	"github.com/drey-sampler/drey/internal/plan"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/engine"

@@ -11,7 +11,7 @@ awk 'BEGIN {
   for (i = 0; i < 12; i++) printf "%.2f,%s,%s,%s,%s,%.1f\n", i + sin(i), v[1 + i % 3], i % 5 < 2 ? "$4.50" : "$12.00", score[1 + int(i / 4)], plot[1 + i % 4], 1 + i / 10
 }' >formula.csv
 cp formula.csv stan.csv
-cp "$here/../../../internal/datafile/testdata/categories.dta" labels.dta
+cp "$here/../../../internal/format/datafile/testdata/categories.dta" labels.dta
 cat >../m.stan <<'END'
 data { int N; array[N] int<lower=1, upper=3> v; vector[N] y; vector[N] s; }
 parameters { vector[3] a; }

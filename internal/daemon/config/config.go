@@ -13,19 +13,19 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/coordinator"
-	"github.com/drey-sampler/drey/internal/trust"
-	"github.com/drey-sampler/drey/internal/worker"
+	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
 
 // Common is what every daemon is told.
 type Common struct {
-	Credentials *trust.Credentials // nil: no TLS, everyone is let in, nothing needs a signature
-	Observe     string             // HOST:PORT of metrics and health; "" for none
-	Profiles    bool               // profiles too, there
-	Version     string             // of drey
+	Credentials *auth.Credentials // nil: no TLS, everyone is let in, nothing needs a signature
+	Observe     string            // HOST:PORT of metrics and health; "" for none
+	Profiles    bool              // profiles too, there
+	Version     string            // of drey
 	Log         *slog.Logger
 	// Ready is called once the daemon can do its work; url is where a coordinator is reached.
 	Ready func(url string)
@@ -131,7 +131,7 @@ func (c *Coordinator) Validate() error {
 	if u, err := url.Parse(c.PageURL); c.PageURL != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
 		problems = append(problems, fmt.Errorf("daemon: --page-url %q: want https://HOST", c.PageURL))
 	}
-	if c.Credentials != nil && c.Credentials.Identity.Role != trust.Coordinator {
+	if c.Credentials != nil && c.Credentials.Identity.Role != auth.Coordinator {
 		problems = append(problems, fmt.Errorf("daemon: the credentials are those of a %s, not of a coordinator", c.Credentials.Identity.Role))
 	}
 	return errors.Join(problems...)
@@ -186,7 +186,7 @@ func (c *Worker) Validate() error {
 	if c.Batch < 0 || c.Batch > math.MaxInt32 {
 		problems = append(problems, fmt.Errorf("daemon: --batch %d: want 1 or more", c.Batch))
 	}
-	if c.Credentials != nil && c.Credentials.Identity.Role != trust.Worker {
+	if c.Credentials != nil && c.Credentials.Identity.Role != auth.Worker {
 		problems = append(problems, fmt.Errorf("daemon: the credentials are those of a %s, not of a worker", c.Credentials.Identity.Role))
 	}
 	return errors.Join(problems...)

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/cluster/auth"
 	"github.com/drey-sampler/drey/internal/daemon/config"
-	"github.com/drey-sampler/drey/internal/trust"
 )
 
 func TestParsePeers(t *testing.T) {
@@ -40,8 +40,8 @@ func TestValidate(t *testing.T) {
 		`--peers has no "x"`:      func(c *config.Coordinator) { c.ID, c.Peers = "x", three },
 		"--leader-timeout 1ms":    func(c *config.Coordinator) { c.LeaderTimeout = time.Millisecond },
 		"want 1 to 55 letters":    func(c *config.Coordinator) { c.ID = strings.Repeat("x", 56) },
-		"not of a coordinator":    func(c *config.Coordinator) { c.Credentials = credentials(t, trust.Worker) },
-		"those of a client, not ": func(c *config.Coordinator) { c.Credentials = credentials(t, trust.Client) },
+		"not of a coordinator":    func(c *config.Coordinator) { c.Credentials = credentials(t, auth.Worker) },
+		"those of a client, not ": func(c *config.Coordinator) { c.Credentials = credentials(t, auth.Client) },
 	} {
 		bad := good
 		change(&bad)
@@ -49,7 +49,7 @@ func TestValidate(t *testing.T) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
-	worker := config.Worker{Slots: -1, Common: config.Common{Credentials: credentials(t, trust.Coordinator)}}
+	worker := config.Worker{Slots: -1, Common: config.Common{Credentials: credentials(t, auth.Coordinator)}}
 	for _, want := range []string{"--cluster is missing", "--slots -1", "not of a worker"} {
 		if err := worker.Validate(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
@@ -57,13 +57,13 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-func credentials(t *testing.T, role trust.Role) *trust.Credentials {
+func credentials(t *testing.T, role auth.Role) *auth.Credentials {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "certs")
-	if err := trust.WriteTrial(dir, nil, time.Now()); err != nil {
+	if err := auth.WriteTrial(dir, nil, time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	c, err := trust.Load(filepath.Join(dir, string(role)))
+	c, err := auth.Load(filepath.Join(dir, string(role)))
 	if err != nil {
 		t.Fatal(err)
 	}

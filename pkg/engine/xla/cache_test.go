@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/require"
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/xla/internal/pjrt"
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"

@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/require"
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/enginetest"
 	"github.com/drey-sampler/drey/pkg/engine/xla"

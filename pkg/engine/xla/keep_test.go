@@ -9,7 +9,7 @@ import (
 	"time"
 
 	eightschools "github.com/drey-sampler/drey/examples/eight-schools"
-	"github.com/drey-sampler/drey/internal/chain"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/scalar"

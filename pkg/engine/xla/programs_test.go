@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/examples/gp"
 	"github.com/drey-sampler/drey/examples/mixture"
 	"github.com/drey-sampler/drey/examples/radon"
-	"github.com/drey-sampler/drey/internal/chain"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/enginetest"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"

@@ -37,7 +37,7 @@ func expect(t *testing.T, name string, got []float64, want ...float64) {
 	}
 }
 
-// TestByHand has matrices for which there are formulas. internal/stan compares others with CmdStan.
+// TestByHand has matrices for which there are formulas. internal/frontend/stan compares others with CmdStan.
 func TestByHand(t *testing.T) {
 	const x = 0.7
 	matrix := func(a, b, c, d any) tensor.Value { return tensor.Stack(0, a, b, c, d).Reshape(2, 2) }

@@ -6,7 +6,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/parquet"
+	"github.com/drey-sampler/drey/internal/format/parquet"
 )
 
 // Table is an open table. Its methods are for one goroutine at a time.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/drey-sampler/drey/internal/parquet"
+	"github.com/drey-sampler/drey/internal/format/parquet"
 )
 
 // Type is the type of a column's values.

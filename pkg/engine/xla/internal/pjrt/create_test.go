@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/require"
+	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
 // TestClientOptions: a client of a GPU takes memory as it is needed, at most a part, of the first device alone; others are given no options,

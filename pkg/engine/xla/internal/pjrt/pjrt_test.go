@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/require"
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
 	"github.com/drey-sampler/drey/pkg/tensor"

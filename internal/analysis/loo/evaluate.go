@@ -1,0 +1,252 @@
+package loo
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"runtime"
+	"slices"
+	"sync"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// drawsAtOnce is how many draws a thread takes at a time.
+const drawsAtOnce = 64
+
+// evaluation computes the log densities of sites for the draws of a run.
+type evaluation struct {
+	source  *Source
+	engine  engine.Engine
+	latent  []results.Array
+	chains  int
+	draws   int // of each chain
+	density *tensor.Func
+	threads []*thread
+}
+
+func (s *Source) evaluation(d results.Draws, sites ...int) (*evaluation, error) {
+	places := make([]int, len(sites))
+	for i, site := range sites {
+		places[i] = resultsOfSite * site
+	}
+	return s.evaluate(d, places)
+}
+
+// evaluate returns the evaluation of some results of the program.
+func (s *Source) evaluate(d results.Draws, places []int) (*evaluation, error) {
+	f, err := s.results(places...)
+	if err != nil {
+		return nil, err
+	}
+	return s.start(d, f, runtime.GOMAXPROCS(0))
+}
+
+// start returns the evaluation of a program that takes what the source's does, on at most so many threads.
+func (s *Source) start(d results.Draws, f *tensor.Func, threads int) (*evaluation, error) {
+	e := &evaluation{source: s, chains: d.Run().Settings.Chains, draws: d.Len(store.Sampling), density: f}
+	if e.draws == 0 {
+		return nil, errNoDraws
+	}
+	var err error
+	if e.latent, err = s.latent(d); err != nil {
+		return nil, err
+	}
+	if e.engine, err = engines.Open(engines.Wasm, 0); err != nil {
+		return nil, err
+	}
+	n := min(threads, (e.chains*e.draws+drawsAtOnce-1)/drawsAtOnce)
+	for range n {
+		t, err := e.newThread()
+		if err != nil {
+			return nil, errors.Join(err, e.close())
+		}
+		e.threads = append(e.threads, t)
+	}
+	return e, nil
+}
+
+func (e *evaluation) close() error {
+	var err error
+	for _, t := range e.threads {
+		err = errors.Join(err, t.program.Close())
+	}
+	return err
+}
+
+// each calls take with the log densities of each draw, a result a site. Several threads do so at once, each with some consecutive draws of a chain.
+// It is a share of all that there is to do.
+func (e *evaluation) each(ctx context.Context, consecutive int, share float64, take func(chain, draw int, densities *chain.Evaluator) error) error {
+	parts := (e.draws + consecutive - 1) / consecutive
+	return parallel(len(e.threads), e.chains*parts, func(worker, i int) error {
+		c, from := i/parts, i%parts*consecutive
+		t := e.threads[worker]
+		for d := from; d < min(from+consecutive, e.draws); d++ {
+			if err := ctx.Err(); err != nil {
+				return context.Cause(ctx)
+			}
+			err := t.run(c, d)
+			if err == nil {
+				err = take(c, d, t.program)
+			}
+			if err != nil {
+				return err
+			}
+			chain.Advance(ctx, share/float64(e.chains*e.draws))
+		}
+		return nil
+	})
+}
+
+// parallel calls f for 0 … n-1 on some threads, with the number of the one that does, and returns the first error.
+func parallel(threads, n int, f func(worker, i int) error) error {
+	var mu sync.Mutex // guards what follows
+	var first error
+	at := 0
+	next := func(err error) (int, bool) {
+		mu.Lock()
+		defer mu.Unlock()
+		if first == nil {
+			first = err
+		}
+		at++
+		return at - 1, first == nil && at <= n
+	}
+	var wg sync.WaitGroup
+	for worker := range threads {
+		wg.Go(func() {
+			for i, ok := next(nil); ok; {
+				i, ok = next(chain.Guard(func() error { return f(worker, i) }))
+			}
+		})
+	}
+	wg.Wait()
+	return first
+}
+
+// thread has a compiled program.
+type thread struct {
+	e       *evaluation
+	program *chain.Evaluator
+	values  []float64 // of all latent sites
+	bytes   []byte
+}
+
+func (e *evaluation) newThread() (*thread, error) {
+	program, err := chain.NewEvaluator(e.engine, e.density)
+	if err != nil {
+		return nil, err
+	}
+	for i, c := range e.source.columns {
+		err = errors.Join(err, program.Put(1+i, c.Bytes))
+	}
+	if err != nil {
+		return nil, errors.Join(err, program.Close())
+	}
+	in := e.density.In[0]
+	return &thread{e, program, make([]float64, tensor.NumElements(in.Shape)), make([]byte, engine.SizeOf(in))}, nil
+}
+
+// run evaluates the program for a draw.
+func (t *thread) run(c, d int) error {
+	if err := t.put(c, d); err != nil {
+		return err
+	}
+	return t.program.Run()
+}
+
+// put gives the program the values of the latent sites.
+func (t *thread) put(c, d int) error {
+	at := 0
+	for _, a := range t.e.latent {
+		site := a.Site()
+		n := site.Size()
+		if err := a.Draw(t.values[at:at+n], c, d); err != nil {
+			return err
+		}
+		at += n
+	}
+	if t.e.density.In[0].DType == tensor.F32 {
+		for i, x := range t.values {
+			binary.LittleEndian.PutUint32(t.bytes[4*i:], math.Float32bits(float32(x)))
+		}
+	} else {
+		for i, x := range t.values {
+			binary.LittleEndian.PutUint64(t.bytes[8*i:], math.Float64bits(x))
+		}
+	}
+	return t.program.Put(0, t.bytes)
+}
+
+// floatAt returns an element of a result, whose type is f32 or f64.
+func floatAt(raw []byte, dtype tensor.DType, i int) float64 {
+	if dtype == tensor.F32 {
+		return float64(math.Float32frombits(binary.LittleEndian.Uint32(raw[4*i:])))
+	}
+	return math.Float64frombits(binary.LittleEndian.Uint64(raw[8*i:]))
+}
+
+// fixed returns results that no draw changes.
+func (s *Source) fixed(eng engine.Engine, places ...int) ([]*tensor.Array, error) {
+	f, err := s.results(places...)
+	if err != nil {
+		return nil, err
+	}
+	in := [][]byte{make([]byte, engine.SizeOf(f.In[0]))} // any draw
+	for _, c := range s.columns {
+		in = append(in, c.Bytes)
+	}
+	return chain.Evaluate(eng, f, in)
+}
+
+// observed returns which elements of a site count, by their flat places, and what was observed, row-major: NaN where it is not known.
+func (e *evaluation) observed(site int) (elements []int, values []float64, err error) {
+	out, err := e.source.fixed(e.engine, resultsOfSite*site+1, resultsOfSite*site+2)
+	if err != nil {
+		return nil, nil, err
+	}
+	counts := out[0].Bits
+	if e.source.masked {
+		if err := e.unmask(counts, site); err != nil {
+			return nil, nil, err
+		}
+	}
+	for i, ok := range counts {
+		if ok != 0 {
+			elements = append(elements, i)
+		}
+	}
+	if len(elements) == 0 {
+		return nil, nil, fmt.Errorf("site %q: a mask leaves out all its observations", e.source.Sites()[site])
+	}
+	return elements, out[1].Float64s(), nil
+}
+
+// unmask leaves the elements of a site out of counts whose density is 1 in the first and in the last draw: a mask makes it so.
+func (e *evaluation) unmask(counts []uint64, site int) error {
+	at := slices.IndexFunc(e.density.Out, func(p tensor.Param) bool { return p.Name == e.source.Sites()[site] })
+	matters := make([]bool, len(counts))
+	for _, draw := range []int{0, e.draws - 1} {
+		if err := e.threads[0].run(0, draw); err != nil {
+			return err
+		}
+		for i, x := range e.threads[0].program.Results()[at].Float64s() {
+			if x != 0 {
+				matters[i] = true
+			}
+		}
+	}
+	for i, ok := range matters {
+		if !ok {
+			counts[i] = 0
+		}
+	}
+	return nil
+}

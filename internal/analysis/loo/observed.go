@@ -1,0 +1,97 @@
+package loo
+
+import (
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Observation is what a site observed.
+type Observation struct {
+	Site   store.Site
+	Values []float64 // row-major, NaN where it is not known
+}
+
+// Observed returns what each site of the model observed.
+func (s *Source) Observed() ([]Observation, error) {
+	eng, err := engines.Open(engines.Wasm, 0)
+	if err != nil {
+		return nil, err
+	}
+	out := []Observation{}
+	for i := range s.Sites() {
+		if s.given(i) {
+			continue
+		}
+		at := resultsOfSite*i + 2
+		values, err := s.fixed(eng, at)
+		if err != nil {
+			return nil, err
+		}
+		info := *s.manifest.Site(s.Sites()[i])
+		info.Shape = s.program.Out[at].Shape // of all rows, where the model takes a subsample
+		out = append(out, Observation{plan.SiteOf(s.manifest, info, store.Deterministic), values[0].Float64s()})
+	}
+	return out, nil
+}
+
+// Checked returns what the sites of a model observed whose data its program file checks: of one that has no log likelihood by observation,
+// because it sums over a discrete site, say.
+func Checked(m plan.Model) ([]Observation, error) {
+	b, err := model.Compile(m.Model, plan.Config{}.ModelOptions(nil))
+	if err != nil || b.DataCheck == nil || len(b.DataCheck.Out) == 0 {
+		return nil, err
+	}
+	eng, err := engines.Open(engines.Wasm, 0)
+	if err != nil {
+		return nil, err
+	}
+	in := [][]byte{make([]byte, engine.SizeOf(b.DataCheck.In[0]))} // any position
+	for _, c := range m.Columns {
+		in = append(in, c.Bytes)
+	}
+	values, err := chain.Evaluate(eng, b.DataCheck, in)
+	if err != nil {
+		return nil, err
+	}
+	var out []Observation
+	for i := 0; i < len(values); i += 2 { // whether it is in the support, and the value
+		info := b.Manifest.Site(b.DataCheck.Out[i].Name)
+		out = append(out, Observation{plan.SiteOf(&b.Manifest, *info, store.Deterministic), values[i+1].Float64s()})
+	}
+	return out, nil
+}
+
+// Data returns the data of the model where the run has no file of them: those that are in a program file.
+func (s *Source) Data() datafile.Columns {
+	if s.data == nil {
+		return nil
+	}
+	return s.data()
+}
+
+// Observed returns what the run in dir observed, row-major by site: NaN where it is not known. A run that doesn't keep its likelihood has
+// none.
+func Observed(dir string) (map[string][]float64, error) {
+	run, err := store.ReadRun(dir)
+	if err != nil || !Kept(run) {
+		return nil, err
+	}
+	s, err := FromRun(dir, run)
+	if err != nil {
+		return nil, err
+	}
+	sites, err := s.Observed()
+	if err != nil {
+		return nil, err
+	}
+	out := map[string][]float64{}
+	for _, o := range sites {
+		out[o.Site.Name] = o.Values
+	}
+	return out, nil
+}

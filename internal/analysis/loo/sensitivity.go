@@ -1,0 +1,80 @@
+package loo
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/version"
+	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Sensitivity says how a parameter's posterior changes with the weight of the prior, and of the likelihood.
+type Sensitivity struct {
+	Name       string  `json:"name"`
+	Prior      float64 `json:"prior"`
+	Likelihood float64 `json:"likelihood"`
+}
+
+// Sensitivities returns those of all parameters of a run, which m made. priors are the sites whose priors are scaled; none: all latent ones.
+func Sensitivities(ctx context.Context, m plan.Model, d results.Draws, priors []string) ([]Sensitivity, error) {
+	b, err := model.Compile(m.Model, plan.OptionsOf(d.Run()))
+	if err != nil {
+		return nil, err
+	}
+	if err := m.CheckAgainst(d.Run(), b, version.Of(wasm.Engine{})); err != nil {
+		return nil, err
+	}
+	f, err := b.PriorAndLikelihood(m.Model, priors)
+	if err != nil {
+		return nil, err
+	}
+	e, err := (&Source{manifest: &b.Manifest, program: f, columns: m.Columns}).evaluate(d, []int{0, 1})
+	if err != nil {
+		return nil, err
+	}
+	defer e.close()
+	n := e.chains * e.draws
+	parts := [2][]float64{make([]float64, n), make([]float64, n)}
+	if err := e.each(ctx, drawsAtOnce, 1, func(c, draw int, densities *chain.Evaluator) error {
+		for i, x := range densities.Results() {
+			parts[i][c*e.draws+draw] = x.Float64s()[0]
+		}
+		return nil
+	}); err != nil {
+		return nil, err
+	}
+	ess, err := relativeESS(ctx, d)
+	if err != nil {
+		return nil, err
+	}
+	prior, likelihood := diag.NewPowerScaling(parts[0], ess), diag.NewPowerScaling(parts[1], ess)
+	var out []Sensitivity
+	for _, site := range d.Run().Schema.Sites {
+		if site.Kind != store.Latent && site.Kind != store.Deterministic {
+			continue
+		}
+		a, err := d.Site(site.Name, store.Sampling)
+		if err != nil {
+			return nil, err
+		}
+		values, row := make([][]float64, site.Size()), make([]float64, site.Size())
+		for i := range n {
+			if err := a.Draw(row, i/e.draws, i%e.draws); err != nil {
+				return nil, fmt.Errorf("site %q: %w", site.Name, err)
+			}
+			for k, x := range row {
+				values[k] = append(values[k], x)
+			}
+		}
+		for k, name := range store.Labels(site) {
+			out = append(out, Sensitivity{name, prior.Sensitivity(values[k]), likelihood.Sensitivity(values[k])})
+		}
+	}
+	return out, nil
+}

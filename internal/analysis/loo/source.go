@@ -1,0 +1,209 @@
+// Package loo computes the log likelihood of a run observation by observation, and what it says of models: PSIS-LOO, WAIC, comparisons.
+package loo
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
+	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/version"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// Source is the log likelihood of a model with its data, by observation.
+type Source struct {
+	manifest *model.Manifest
+	program  *tensor.Func // of model.Bundle.LogLikelihood
+	columns  []model.Column
+	data     func() datafile.Columns // of a model that was opened; nil where the run keeps them in a file
+	masked   bool                    // masks are not known but by densities of 0: programs of models that were written elsewhere don't tell
+}
+
+// resultsOfSite is how many results that program has for a site.
+const resultsOfSite = 3
+
+// FromModel returns the log likelihood of a model: of the one that made a run, unless that is nil.
+func FromModel(m plan.Model, run *store.Run) (*Source, error) { return fromModel(m, run, run != nil) }
+
+// FromSampled is FromModel of the model that has just made a run, so that it needs no check.
+func FromSampled(m plan.Model, run *store.Run) (*Source, error) { return fromModel(m, run, false) }
+
+func fromModel(m plan.Model, run *store.Run, check bool) (*Source, error) {
+	b, err := model.Compile(m.Model, plan.OptionsOf(run))
+	if err != nil {
+		return nil, err
+	}
+	if check {
+		if err := m.CheckAgainst(run, b, version.Of(wasm.Engine{})); err != nil {
+			return nil, err
+		}
+	}
+	f, err := b.LogLikelihood(m.Model)
+	if err != nil {
+		return nil, fmt.Errorf("the model has no log likelihood by observation: %w", err)
+	}
+	return &Source{&b.Manifest, f, m.Columns, m.AllColumns, m.File.Whole}, nil
+}
+
+// Kept reports whether the directory of a run has what FromRun reads.
+func Kept(run *store.Run) bool {
+	return slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == store.LikelihoodFile })
+}
+
+// FromRun returns the log likelihood that the directory of a run keeps, with its data.
+func FromRun(dir string, run *store.Run) (*Source, error) {
+	text, err := os.ReadFile(filepath.Join(dir, store.LikelihoodFile))
+	if err != nil {
+		return nil, err
+	}
+	sum := sha256.Sum256(text)
+	if !slices.ContainsFunc(run.Files, func(f store.Input) bool {
+		return f.Name == store.LikelihoodFile && f.SHA256 == hex.EncodeToString(sum[:])
+	}) {
+		return nil, damaged(dir, store.LikelihoodFile)
+	}
+	s := &Source{}
+	if s.manifest, s.program, err = job.DecodeLikelihood(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", filepath.Join(dir, store.LikelihoodFile), err)
+	}
+	if s.columns, err = readColumns(filepath.Join(dir, store.DataFile), s.manifest.Columns); err != nil {
+		return nil, err
+	}
+	m := plan.Model{Model: &model.Model{Columns: s.columns, Statics: s.manifest.Statics}}
+	if err := m.SameData(run); err != nil {
+		return nil, damaged(dir, store.DataFile)
+	}
+	return s, nil
+}
+
+func damaged(dir, name string) error {
+	return fmt.Errorf("%s was changed or is damaged: restore it from a copy", filepath.Join(dir, name))
+}
+
+// readColumns returns the columns that a run keeps, as a program takes them.
+func readColumns(path string, infos []model.ColumnInfo) ([]model.Column, error) {
+	if len(infos) == 0 {
+		return nil, nil
+	}
+	all, err := datafile.Read(path)
+	if err != nil {
+		return nil, err
+	}
+	out := make([]model.Column, len(infos))
+	for i, info := range infos {
+		at := slices.IndexFunc(all, func(c datafile.Column) bool { return c.Name == info.Name })
+		if at < 0 {
+			return nil, fmt.Errorf("%s has no column %q", path, info.Name)
+		}
+		if out[i], err = dreyfile.Encode(info, &all[at]); err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+	}
+	return out, nil
+}
+
+// Sites returns the names of the observed sites.
+func (s *Source) Sites() []string {
+	var out []string
+	for i := 0; i < len(s.program.Out); i += resultsOfSite {
+		out = append(out, s.program.Out[i].Name)
+	}
+	return out
+}
+
+// find returns the place of an observed site; "" means the only one.
+func (s *Source) find(name string) (int, error) {
+	sites := s.Sites()
+	i := slices.Index(sites, name)
+	switch {
+	case i >= 0:
+		return i, nil
+	case name == "" && (len(sites) == 1 || s.given(0)):
+		return 0, nil
+	case name == "":
+		return 0, &SiteError{fmt.Sprintf("the model observes %s: choose one", strings.Join(sites, ", "))}
+	}
+	return 0, &SiteError{fmt.Sprintf("the model does not observe %q: it has %s", name, strings.Join(sites, ", "))}
+}
+
+// given reports whether the i-th site is a log likelihood that the model computes itself, as log_lik of a Stan program is: it has no observed values.
+func (s *Source) given(i int) bool {
+	info := s.manifest.Site(s.Sites()[i])
+	return info != nil && info.Kind == model.Deterministic
+}
+
+// SiteError says that a site has to be named, or another one.
+type SiteError struct{ msg string }
+
+func (e *SiteError) Error() string { return e.msg }
+
+// describe returns the i-th observed site as a site whose elements are its observations.
+func (s *Source) describe(i int) store.Site {
+	out := s.program.Out[resultsOfSite*i]
+	site := store.Site{Name: out.Name, Shape: out.Shape, DType: store.DType(out.DType.String()), Kind: store.Deterministic}
+	if info := s.manifest.Site(out.Name); info != nil && len(info.Dims) >= len(out.Shape) {
+		site.Dims = info.Dims[:len(out.Shape)]
+	}
+	for _, dim := range site.Dims {
+		if names, ok := s.manifest.Coords[dim]; ok {
+			if site.Coords == nil {
+				site.Coords = map[string][]string{}
+			}
+			site.Coords[dim] = names
+		}
+	}
+	return site
+}
+
+// results returns the program of some of the results, which is as long as they need.
+func (s *Source) results(places ...int) (*tensor.Func, error) {
+	f, err := tensor.TraceLike(s.program, func(args []tensor.Value) []tensor.Value {
+		in := make([]any, len(args))
+		for i, x := range args {
+			in[i] = x
+		}
+		all, some := s.program.Apply(in...), make([]tensor.Value, len(places))
+		for i, at := range places {
+			some[i] = all[at]
+		}
+		return some
+	})
+	if err != nil {
+		return nil, fmt.Errorf("loo: %w", err)
+	}
+	for i, at := range places {
+		f.Out[i].Name = s.program.Out[at].Name
+	}
+	return f, nil
+}
+
+// latent returns the draws of the sites that the program takes.
+func (s *Source) latent(d results.Draws) ([]results.Array, error) {
+	var out []results.Array
+	for _, site := range s.manifest.Sites {
+		if site.Kind != model.Latent && site.Kind != model.Auxiliary {
+			continue
+		}
+		a, err := d.Site(site.Name, store.Sampling)
+		if err != nil {
+			return nil, fmt.Errorf("the log likelihood needs the latent site %q, which the run did not store", site.Name)
+		}
+		out = append(out, a)
+	}
+	return out, nil
+}
+
+var errNoDraws = errors.New("the run has no draws yet")

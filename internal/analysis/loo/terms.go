@@ -1,0 +1,138 @@
+package loo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/reduce"
+	"github.com/drey-sampler/drey/pkg/tensor/simplify"
+)
+
+// terms evaluates sums of terms of a log density in some draws of a run, on one thread.
+type terms struct{ *evaluation }
+
+// largeColumns is the size of data, in bytes, from which on sufficient statistics may save more time than they take.
+const largeColumns = 64 << 10
+
+// openTerms compiles the sums of groups of results of b.SiteLogDensity.
+func openTerms(m plan.Model, b *model.Bundle, groups [][]string, d results.Draws) (*terms, error) {
+	f, err := m.SumsOfTerms(b, groups)
+	if err != nil {
+		return nil, err
+	}
+	s := &Source{manifest: &b.Manifest, program: f, columns: m.Columns}
+	if err := s.dropUnreadColumns(); err != nil {
+		return nil, err
+	}
+	if err := s.useSufficientStatistics(); err != nil {
+		return nil, err
+	}
+	e, err := s.start(d, s.program, 1)
+	return &terms{e}, err
+}
+
+// dropUnreadColumns removes the columns that the program does not read, which an engine would copy all the same.
+func (s *Source) dropUnreadColumns() error {
+	f := simplify.Run(s.program)
+	read := map[*tensor.Node]bool{f.Body.Params[0].Node(): true}
+	markRead(f.Body, read)
+	params, columns := f.In[:1:1], []model.Column{}
+	for i, c := range s.columns {
+		if read[f.Body.Params[1+i].Node()] {
+			params, columns = append(params, f.In[1+i]), append(columns, c)
+		}
+	}
+	g, err := tensor.Trace(f.Name, f.Float, params, func(args []tensor.Value) []tensor.Value {
+		all := make([]any, len(f.In))
+		anchor := args[0]
+		for i, p := range f.In {
+			if read[f.Body.Params[i].Node()] {
+				all[i], args = args[0], args[1:]
+			} else {
+				all[i] = tensor.In(anchor, tensor.Zeros(p.DType, p.Shape...))
+			}
+		}
+		return f.Apply(all...)
+	})
+	s.program, s.columns = g, columns
+	return err
+}
+
+func markRead(r *tensor.Region, read map[*tensor.Node]bool) {
+	for _, v := range r.Results {
+		read[v.Node()] = true
+	}
+	for _, n := range r.Nodes {
+		for _, v := range n.In {
+			read[v.Node()] = true
+		}
+		for _, inner := range n.Regions {
+			markRead(inner, read)
+		}
+	}
+}
+
+// useSufficientStatistics replaces many rows by sufficient statistics where there are any. The chains do so too, and
+// reading all rows in each draw would take longer than they did.
+func (s *Source) useSufficientStatistics() error {
+	if !slices.ContainsFunc(s.columns, func(c model.Column) bool { return len(c.Bytes) >= largeColumns }) {
+		return nil
+	}
+	r, err := reduce.Run(s.program, func(param int) *tensor.Array { return s.columns[param-1].Shared() })
+	if r == nil || err != nil {
+		return err
+	}
+	s.program = r.Func
+	for i, a := range r.Data {
+		s.columns = append(s.columns, dataset.ColumnOf(fmt.Sprint("sums:", i), a))
+	}
+	return s.dropUnreadColumns()
+}
+
+// evaluate returns each sum in n evenly spaced draws, chain after chain: [sum][draw].
+func (t *terms) evaluate(ctx context.Context, n int) ([][]float64, error) {
+	out, thread := make([][]float64, len(t.density.Out)), t.threads[0]
+	for _, draw := range evenly(t.chains*t.draws, n) {
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+		if err := thread.run(draw/t.draws, draw%t.draws); err != nil {
+			return nil, err
+		}
+		for i, p := range t.density.Out {
+			out[i] = append(out[i], floatAt(thread.program.Raw(i), p.DType, 0))
+		}
+	}
+	for _, logs := range out {
+		if !imputeNonFinite(logs) {
+			return nil, errors.New("the log density is not finite in many of the stored draws")
+		}
+	}
+	return out, nil
+}
+
+// imputeNonFinite replaces log densities that are not finite by the mean of the others, so that they add nothing to a
+// covariance. They come from draws that were rounded onto a bound of their support. It fails for more than a tenth.
+func imputeNonFinite(logs []float64) bool {
+	finite := func(x float64) bool { return !math.IsNaN(x) && !math.IsInf(x, 0) }
+	sum, n := 0.0, 0
+	for _, x := range logs {
+		if finite(x) {
+			sum, n = sum+x, n+1
+		}
+	}
+	for i, x := range logs {
+		if !finite(x) {
+			logs[i] = sum / float64(n)
+		}
+	}
+	return 10*n >= 9*len(logs)
+}

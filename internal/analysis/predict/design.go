@@ -1,0 +1,45 @@
+package predict
+
+import (
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+// Design says how the elements of a site were observed, in the model's units. What doesn't apply is nil.
+type Design struct {
+	Weights      []float64
+	Lower, Upper []float64 // of the intervals that censored values stand for; equal for the others
+}
+
+// DesignOf returns the weights and the censoring of an observed site.
+func DesignOf(m *model.Model, site string) (d Design, err error) {
+	f, err := m.Design()
+	if f == nil {
+		return d, err
+	}
+	eng, err := engines.Open(engines.Wasm, 0)
+	if err != nil {
+		return d, err
+	}
+	var in [][]byte
+	for _, p := range f.In[:len(f.In)-len(m.Columns)] {
+		in = append(in, make([]byte, engine.SizeOf(p)))
+	}
+	for _, c := range m.Columns {
+		in = append(in, c.Bytes)
+	}
+	out, err := chain.Evaluate(eng, f, in)
+	for i, values := range out {
+		switch f.Out[i].Name {
+		case "weight:" + site:
+			d.Weights = values.Float64s()
+		case "lower:" + site:
+			d.Lower = values.Float64s()
+		case "upper:" + site:
+			d.Upper = values.Float64s()
+		}
+	}
+	return d, err
+}

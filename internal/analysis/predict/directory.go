@@ -1,0 +1,150 @@
+package predict
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Run draws from the posterior predictive distribution, a draw for each draw of the run in dir, or from the prior
+// predictive one, as many, and stores them in the run directory to, "" for one inside dir, in the place of earlier ones. The draws
+// are the same whenever they are made, and those of a run that was extended begin with those of the run before.
+func Run(ctx context.Context, dir, to string, m plan.Model, prior bool) (results.Draws, error) {
+	if prior {
+		return inDirectory(ctx, dir, cmp.Or(to, filepath.Join(dir, store.PriorPredictive)), m, nil, fromPrior)
+	}
+	return inDirectory(ctx, dir, cmp.Or(to, filepath.Join(dir, store.PosteriorPredictive)), m, nil, fromPosterior)
+}
+
+// MostLikely is Run with the most probable values of discrete sites that were summed out, given each draw of the run, in the place of draws.
+func MostLikely(ctx context.Context, dir, to string, m plan.Model) (results.Draws, error) {
+	return inDirectory(ctx, dir, cmp.Or(to, filepath.Join(dir, store.PosteriorPredictive)), m, nil, mostLikely)
+}
+
+// source says what predictions are made from.
+type source int
+
+const (
+	fromPosterior source = iota
+	fromPrior
+	mostLikely
+)
+
+// Rows draws predictions for other rows of data than the run in dir had. m is the run's model, and rows the same with the others. With newRows
+// what belongs to a row or a group that the run hadn't is drawn from the model.
+func Rows(ctx context.Context, dir, to string, m plan.Model, rows NewRows) (results.Draws, error) {
+	return inDirectory(ctx, dir, cmp.Or(to, filepath.Join(dir, store.Predictions)), m, &rows, fromPosterior)
+}
+
+// NewRows are a run's model with other rows of data.
+type NewRows struct {
+	plan.Model
+	Draw     bool     // latent values of rows that the run hadn't from the model
+	Complete Complete // which rows of a table they are
+}
+
+func inDirectory(ctx context.Context, dir, to string, m plan.Model, rows *NewRows, from source) (results.Draws, error) {
+	posterior, err := results.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer posterior.Close()
+	if err := posterior.Damage(); err != nil && from != fromPrior {
+		return nil, fmt.Errorf("predictive draws can't be made: %w", err)
+	}
+	p, of := (*predictor)(nil), m
+	if rows != nil {
+		of = rows.Model
+	}
+	if from == fromPrior {
+		s := &posterior.Run().Settings
+		p, err = newPrior(m, s.Engine, s.Chains, s.Draws, posterior.Run().Seed)
+	} else {
+		p, err = newPosterior(posterior, m, rows, from == mostLikely)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", dir, err)
+	}
+	d := directory{path: to, run: p.describe(of)}
+	d.run.Program, d.run.Files = posterior.Run().Program, nil
+	apart := filepath.Dir(filepath.Clean(to)) != filepath.Clean(dir) // from the run, which has its data
+	if rows != nil || apart {
+		if err := d.keep(of, p); err != nil {
+			return nil, err
+		}
+	}
+	return p.store(ctx, d, m.Notice)
+}
+
+// PriorIn stores as many draws of all sites of a model from its prior in the run directory to. It needs no run.
+func PriorIn(ctx context.Context, to string, m plan.Model, chains, draws int, seed uint64) (results.Draws, error) {
+	p, err := newPrior(m, engines.Auto, chains, draws, seed)
+	if err != nil {
+		return nil, err
+	}
+	d := directory{path: to, run: p.describe(m)}
+	d.run.Files = nil
+	if err := d.keep(m, p); err != nil {
+		return nil, err
+	}
+	return p.store(ctx, d, m.Notice)
+}
+
+// directory is a run directory for predictive draws.
+type directory struct {
+	path   string
+	run    store.Run
+	copies []store.Copy
+}
+
+// keep adds copies of the data, for pictures of what is predicted by what is known, and of what tells which of them were observed.
+func (d *directory) keep(m plan.Model, p *predictor) error {
+	if len(m.DataColumns()) == 0 {
+		return nil
+	}
+	data, written, err := m.DataCopy()
+	if err != nil {
+		return err
+	}
+	d.run.Files, d.copies = []store.Input{data}, []store.Copy{written}
+	p.nameColumns(m.Columns)
+	b := p.bundle
+	if b.LogDensity == nil { // of the prior, or of other rows
+		if b, err = model.Compile(m.Model, plan.Config{}.ModelOptions(nil)); err != nil {
+			return nil // what is to be predicted isn't there yet
+		}
+	}
+	d.run.Files, d.copies = m.KeepLikelihood(b, d.run.Files, d.copies)
+	return nil
+}
+
+// store makes the draws and writes them, in the place of earlier ones.
+func (p *predictor) store(ctx context.Context, to directory, notice func(line string)) (results.Draws, error) {
+	w, err := store.Create(to.path, to.run, to.copies, true, store.Options{})
+	if err != nil {
+		return nil, err
+	}
+	begin := time.Now()
+	cause := p.run(ctx, func() chain.Sink { return results.NewRowWriter(w) })
+	state := store.Done
+	if cause != nil {
+		state = store.Failed
+	} else {
+		p.tell(notice)
+	}
+	finished := w.Finish(state, cause, func(r *store.Run) { r.Seconds.Total = store.Float(time.Since(begin).Seconds()) })
+	if err := errors.Join(cause, finished, w.Close()); err != nil {
+		return nil, err
+	}
+	return results.Open(w.Dir())
+}

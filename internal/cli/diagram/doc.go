@@ -1,2 +1,0 @@
-// Package diagram draws the graph of a model, and lays it out itself.
-package diagram

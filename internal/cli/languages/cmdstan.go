@@ -1,0 +1,79 @@
+package languages
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drey-sampler/drey/internal/cli"
+	"github.com/drey-sampler/drey/internal/cmdstan"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+)
+
+// Main is cli.Main of all of a process' arguments, but where the process is a tool or a model of a folder that drey stan install has made.
+func Main(p *cli.Program, args []string) int {
+	path, rest := cmdstan.Called(args)
+	if path == "" {
+		return cli.Main(p, args[1:])
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	context.AfterFunc(ctx, stop) // the next signal has its usual effect
+	return cmdstan.Main(ctx, path, rest, os.Stdout, os.Stderr, func(ctx context.Context, cluster, certs string, cfg plan.Config, m plan.Model, done func(float64)) error {
+		return p.SampleOn(ctx, cli.Streams{Out: os.Stdout, Err: os.Stderr}, cluster, certs, cfg, m, done)
+	})
+}
+
+// stanCommand is drey stan.
+func stanCommand() *cobra.Command {
+	var o cmdstan.Options
+	install := &cobra.Command{
+		Use: "install DIR [flags]", Short: "Make a folder that brms, cmdstanr and cmdstanpy take for CmdStan", Args: cli.Arguments("DIR"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			dir, err := installed(args[0], o)
+			if err == nil {
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), installedText, filepath.ToSlash(dir))
+			}
+			return err
+		},
+	}
+	install.Flags().StringVar(&o.Cluster, "cluster", "", "draw chains on the cluster at `URL`, nats://HOST:PORT or a name")
+	install.Flags().StringVar(&o.Certs, "certs", "", "`directory` with the credentials for that cluster")
+	install.Flags().StringVar(&o.Defaults, "defaults", cmdstan.Stans, "whose settings hold where a client passes none: the `WORD` stan, or drey")
+	cmd := &cobra.Command{Use: "stan", Short: "Have brms, cmdstanr and cmdstanpy sample with drey", Args: cli.Arguments(), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
+	cmd.AddCommand(install)
+	return cmd
+}
+
+const installedText = `In R:
+  cmdstanr::set_cmdstan_path(%q)
+  options(brms.backend = "cmdstanr")
+In Python:
+  cmdstanpy.set_cmdstan_path(%[1]q)
+`
+
+// installed makes the folder, and returns its whole path.
+func installed(dir string, o cmdstan.Options) (string, error) {
+	if o.Defaults != cmdstan.Stans && o.Defaults != cmdstan.Dreys {
+		return "", cli.Usage("stan install: --defaults %s: want %s or %s", o.Defaults, cmdstan.Stans, cmdstan.Dreys)
+	}
+	drey, err := os.Executable()
+	if err == nil && o.Certs != "" {
+		o.Certs, err = filepath.Abs(o.Certs)
+	}
+	if err == nil {
+		dir, err = filepath.Abs(dir)
+	}
+	if err == nil {
+		err = cmdstan.Install(dir, drey, o)
+	}
+	if err != nil {
+		return "", cli.Usage("stan install: %w", err)
+	}
+	return dir, nil
+}

@@ -1,0 +1,102 @@
+// Package languages has the languages other than Go that drey runs models in.
+package languages
+
+import (
+	"go/format"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/cli"
+	"github.com/drey-sampler/drey/internal/frontend/formula"
+	"github.com/drey-sampler/drey/internal/frontend/stan"
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+// All returns them.
+func All() []cli.Language {
+	return []cli.Language{
+		{Extension: ".stan", Read: readStan, Convert: convertStan, Command: stanCommand},
+		{Extension: ".formula", Read: readFormula, ReadStored: readStoredFormula, Parse: parseFormula, Written: isFormula},
+	}
+}
+
+// isFormula reports whether a word is a formula: it has a ~ that doesn't stand for the user's folder.
+func isFormula(word string) bool {
+	left, _, ok := strings.Cut(word, "~")
+	_, missing := os.Stat(word) // Windows has a ~ in the short names of folders
+	return ok && strings.TrimSpace(left) != "" && missing != nil
+}
+
+func readFormula(path string) (*cli.Text, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	return parseFormula(string(text))
+}
+
+func readStoredFormula(path string) (*cli.Text, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	f, err := formula.ReadStored(string(text))
+	if err != nil {
+		return nil, err
+	}
+	return textOf(f), nil
+}
+
+func parseFormula(text string) (*cli.Text, error) {
+	f, err := formula.Read(text)
+	if err != nil {
+		return nil, err
+	}
+	return textOf(f), nil
+}
+
+func textOf(f *formula.Formula) *cli.Text {
+	out := &cli.Text{Whole: f.Stored(), Name: f.Name(), New: f.New, TargetAccept: f.TargetAccept(), Source: func(data model.Data, file string, table bool) (cli.Source, error) {
+		source, err := f.Source(data, file, table)
+		if err == nil {
+			source.Main, err = format.Source(source.Main)
+		}
+		return cli.Source(source), err
+	}}
+	if f.Unversioned() {
+		out.Flags = []string{"--prior", "bambi"}
+	}
+	return out
+}
+
+// stanProgram reads a program in Stan's language. What it includes is looked for beside it.
+func stanProgram(path string) (*stan.Program, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	return stan.Read(string(text), func(name string) (string, error) {
+		if !filepath.IsAbs(name) {
+			name = filepath.Join(filepath.Dir(path), name)
+		}
+		included, err := os.ReadFile(name)
+		return string(included), err
+	})
+}
+
+func readStan(path string) (*cli.Text, error) {
+	p, err := stanProgram(path)
+	if err != nil {
+		return nil, err
+	}
+	return &cli.Text{Whole: p.Text(), New: p.Function().New}, nil
+}
+
+func convertStan(path string) ([]byte, error) {
+	p, err := stanProgram(path)
+	if err != nil {
+		return nil, err
+	}
+	return p.Go(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)))
+}

@@ -1,0 +1,26 @@
+package auth
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// Admit decides about a connection to a server that listens with ServerTLS: by its certificate, which TLS has verified. user is whom
+// it says it is. It returns the subjects that it may use, nil for all.
+func Admit(user string, state *tls.ConnectionState) (*Subjects, error) {
+	if state == nil || len(state.PeerCertificates) == 0 {
+		return nil, errors.New("trust: the connection shows no certificate")
+	}
+	id, err := IdentityOf(state.PeerCertificates[0])
+	if err != nil {
+		return nil, err
+	}
+	party := transport.PartyID(user)
+	if !id.Covers(party) {
+		return nil, fmt.Errorf("trust: the certificate of %s %s does not cover party %.80s: it covers %s and %s-…", id.Role, id.Name, party, id.Name, id.Name)
+	}
+	return SubjectsOf(id.Role, party)
+}

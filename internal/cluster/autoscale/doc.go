@@ -1,0 +1,2 @@
+// Package autoscale has as many workers on Kubernetes as there is work for.
+package autoscale

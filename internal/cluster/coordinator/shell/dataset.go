@@ -1,0 +1,107 @@
+package shell
+
+import (
+	"context"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// putData keeps a data set whose objects are there.
+func (d *fileDesk) putData(ctx context.Context, m *transport.PutData) (transport.Message, error) {
+	d.naming.RLock() // nobody removes what it shares with others
+	defer d.naming.RUnlock()
+	inputs := d.bus.Objects(transport.Inputs)
+	for _, f := range m.Files {
+		if err := transport.There(ctx, inputs, f.Object); err != nil {
+			return nil, err
+		}
+	}
+	sets, err := d.book.dataSets()
+	if err != nil || slices.ContainsFunc(sets, func(s *transport.PutData) bool { return s.Name == m.Name && slices.Equal(s.Files, m.Files) }) {
+		return &transport.Done{}, err
+	}
+	text, err := transport.Encode(m)
+	if err != nil {
+		return nil, err
+	}
+	out, err := d.term.propose(ctx, &coordinator.KeepData{Name: coordinator.RunID(m.Name), Content: text})
+	if err == nil && out.Code == coordinator.OK {
+		d.out.event(transport.NoRun, "data set put", "data", string(m.Name), "by", string(m.Command.Party))
+	}
+	return done(out, err, transport.NoRun)
+}
+
+// dropData removes the objects of a data set that nobody else needs, and then its name: who finds them gone removes it again.
+func (d *fileDesk) dropData(ctx context.Context, m *transport.DropData) (transport.Message, error) {
+	d.naming.Lock()
+	defer d.naming.Unlock()
+	sets, err := d.book.dataSets()
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(sets, func(s *transport.PutData) bool { return s.Name == m.Name })
+	if i < 0 {
+		return nil, transport.Errorf(transport.NotFound, "data", "the cluster has no data set %s", m.Name)
+	}
+	needed, err := d.needed(ctx, m.Name)
+	if err != nil {
+		return nil, err
+	}
+	for _, x := range objectsOfData(sets[i]) {
+		if !needed[x] {
+			if err := d.bus.Objects(x.bucket).Delete(ctx, x.digest); err != nil {
+				return nil, err
+			}
+		}
+	}
+	out, err := d.term.propose(ctx, &coordinator.DropData{Name: coordinator.RunID(m.Name)})
+	if err == nil && out.Code == coordinator.OK {
+		d.out.event(transport.NoRun, "data set removed", "data", string(m.Name), "by", string(m.Command.Party))
+	}
+	return done(out, err, transport.NoRun)
+}
+
+// dataSets returns what the data sets were put by.
+func (b *book) dataSets() (out []*transport.PutData, err error) {
+	var all []coordinator.DataSet
+	b.view(func(m *coordinator.Machine) { all = m.Data() })
+	for _, s := range all {
+		put, err := read[*transport.PutData](s.Content)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, put)
+	}
+	return out, nil
+}
+
+func (b *book) listData() (transport.Message, error) {
+	sets, err := b.dataSets()
+	out := &transport.DataSetList{}
+	for _, s := range sets {
+		out.Sets = append(out.Sets, s.Describe())
+	}
+	return out, err
+}
+
+func (b *book) getData(name transport.RunID) (transport.Message, error) {
+	sets, err := b.dataSets()
+	for _, s := range sets {
+		if s.Name == name {
+			return &transport.Pulled{Files: s.Files}, nil
+		}
+	}
+	if err == nil {
+		err = transport.Errorf(transport.NotFound, "data", "the cluster has no data set %s (drey data ls lists them)", name)
+	}
+	return nil, err
+}
+
+func objectsOfData(s *transport.PutData) (out []object) {
+	for _, f := range s.Files {
+		out = append(out, object{transport.Inputs, f.Object.Digest})
+	}
+	return out
+}

@@ -1,0 +1,39 @@
+package shell
+
+import (
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+)
+
+// Demand is what a run has for workers.
+type Demand struct {
+	Engine string // that they must have; "": any
+	Packs  int    // that lack blocks
+}
+
+// Demand returns what the runs that go on have for workers, in the order of their submission, and whether this coordinator leads.
+func (s *Shell) Demand() (out []Demand, leads bool) {
+	if !s.leads.Load() {
+		return nil, false
+	}
+	s.cfg.Machine.View(func(m *coordinator.Machine) {
+		for _, id := range m.Runs() {
+			if p, _ := m.Progress(id); p.Status != coordinator.Running {
+				continue
+			}
+			r, _ := m.Run(id)
+			d, blocks := Demand{Engine: r.Spec.Engine}, m.Blocks(id)
+			if r.Class != "" { // it has begun
+				d.Engine, _, _ = strings.Cut(r.Class, " ")
+			}
+			for _, p := range r.Packs {
+				if p.Blocks < blocks {
+					d.Packs++
+				}
+			}
+			out = append(out, d)
+		}
+	})
+	return out, true
+}

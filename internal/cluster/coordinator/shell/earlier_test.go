@@ -1,0 +1,16 @@
+package shell
+
+import (
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// TestEarlierOfRemovedRun: a run that is removed while one of its packs is being leased has neither a state nor blocks before that.
+func TestEarlierOfRemovedRun(t *testing.T) {
+	d := &leaseDesk{book: &book{view: func(f func(*coordinator.Machine)) { f(&coordinator.Machine{}) }}}
+	if _, err := d.earlier(t.Context(), &transport.Grant{Lease: transport.LeaseRef{Run: "gone"}, Next: 4}); transport.KindOf(err) != transport.NotFound {
+		t.Errorf("%v, want that the run is not found", err)
+	}
+}

@@ -1,0 +1,143 @@
+package shell
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// perform does what came of a command. Nothing here waits: messages go to the outbox, decisions and ends of runs to goroutines.
+func (r *reign) perform(ctx context.Context, actions []coordinator.Action) {
+	committed := map[coordinator.Tenure]bool{} // packs, without an epoch
+	for _, a := range actions {
+		switch a := a.(type) {
+		case coordinator.LeaseGranted:
+			r.out.event(transport.RunID(a.Run), "lease granted", "pack", number(a.Pack), "worker", string(a.Worker), "epoch", number(a.Epoch))
+		case coordinator.LeaseEnded:
+			r.leases.leaseEnded(a)
+		case coordinator.BlockCommitted:
+			at := coordinator.Tenure{Run: a.Run, Pack: a.Pack}
+			committed[at] = true
+			r.passing.spendStates(at)
+		case coordinator.DecisionDue:
+			r.warmup.decide(ctx, a)
+		case coordinator.Decided:
+			r.warmup.decided(a)
+			if len(a.Payload) == 0 { // of sampling: packs may go further
+				r.leases.addPacks(committed, a.Run)
+			}
+		case coordinator.RunChanged:
+			r.changed(ctx, a)
+		case coordinator.Moved:
+			r.out.event(transport.RunID(a.Run), "run goes over to workers of another version: repeated, it need not have the same bits", "from", a.From, "to", a.To)
+		case coordinator.RunRemoved:
+			r.warmup.abandon(a.Run)
+			r.passing.spendRun(a.Run)
+			r.files.removed(ctx, a.Run)
+		case coordinator.DrainAsked:
+			r.out.put(&transport.Drain{Worker: transport.PartyID(a.Worker), Reason: "drained"})
+		}
+	}
+	r.leases.tellHolders(committed)
+}
+
+func number[T ~uint32 | ~uint64](n T) string { return strconv.FormatUint(uint64(n), 10) }
+
+func (d *leaseDesk) leaseEnded(a coordinator.LeaseEnded) {
+	run := transport.RunID(a.Run)
+	text := "lease " + a.Why.String()
+	if a.Why == coordinator.RunEnded {
+		text = "lease ended"
+	}
+	d.out.event(run, text, "pack", number(a.Pack), "worker", string(a.Worker), "epoch", number(a.Epoch))
+	d.out.put(&transport.LeaseExpired{
+		Worker: transport.PartyID(a.Worker), Reason: a.Why.String(),
+		Lease: transport.LeaseRef{Run: run, Pack: transport.PackID(a.Pack), Epoch: transport.Epoch(a.Epoch)},
+	})
+}
+
+// addPacks adds all packs of a run to a set.
+func (d *leaseDesk) addPacks(packs map[coordinator.Tenure]bool, run coordinator.RunID) {
+	d.term.View(func(m *coordinator.Machine) {
+		p, _ := m.Progress(run)
+		for i := range p.Packs {
+			packs[coordinator.Tenure{Run: run, Pack: i}] = true
+		}
+	})
+}
+
+// tellHolders tells who holds leases of packs how far the ledger is.
+func (d *leaseDesk) tellHolders(packs map[coordinator.Tenure]bool) {
+	if len(packs) == 0 {
+		return
+	}
+	d.term.View(func(m *coordinator.Machine) {
+		for t := range packs {
+			for _, l := range m.Leases(t.Run, t.Pack) {
+				s, _ := m.Standing(t)
+				d.out.put(&transport.Committed{
+					Worker: transport.PartyID(l.Worker), Committed: uint64(s.Blocks), Head: transport.Digest(s.Prev), Target: s.Draws,
+					Lease: transport.LeaseRef{Run: transport.RunID(t.Run), Pack: transport.PackID(t.Pack), Epoch: transport.Epoch(l.Epoch)},
+				})
+			}
+		}
+	})
+}
+
+// decided broadcasts a decision of warmup.
+func (w *warmupDesk) decided(a coordinator.Decided) {
+	if len(a.Payload) == 0 {
+		return
+	}
+	d, err := read[*transport.Decision](a.Payload)
+	if err != nil {
+		w.out.log.Error("a decision can't be read", "run", string(a.Run), "block", a.K, "reason", err.Error())
+		return
+	}
+	w.out.event(d.Run, "warmup decided", "version", number(d.Version), "step_size", strconv.FormatFloat(d.StepSize, 'g', -1, 64), "next", number(d.Next),
+		"included", included(d), "excluded", excluded(d))
+	w.out.put(d)
+}
+
+// changed announces how a run is now. Its directory is brought up to date before anybody hears of an end.
+func (r *reign) changed(ctx context.Context, a coordinator.RunChanged) {
+	run := transport.RunID(a.Run)
+	if a.Status == coordinator.Running {
+		r.out.event(run, "draws are wanted", "draws", number(a.Draws))
+		return
+	}
+	var p coordinator.Progress
+	r.term.View(func(m *coordinator.Machine) { p, _ = m.Progress(a.Run) })
+	r.out.event(run, "run is "+a.Status.String(), "draws", number(a.Draws), "reason", a.Reason, "after", allowed(p.Over))
+	r.warmup.abandon(a.Run)
+	r.passing.spendRun(a.Run)
+	end := &transport.RunEnd{Run: run, State: stateOf(a.Status), Reason: a.Reason}
+	r.term.work.Go(func() {
+		for {
+			err := r.cfg.Sink.Note(ctx, r, run)
+			if err == nil || ctx.Err() != nil {
+				break
+			}
+			r.cfg.Log.Error("how a run ended can't be written down yet", "run", string(run), "reason", err.Error())
+			if !pause(ctx, faultTime) {
+				return
+			}
+		}
+		r.out.put(end)
+		if status, err := r.status.of(ctx, run); err == nil {
+			r.out.put(status.(*transport.RunStatus))
+		}
+	})
+}
+
+func stateOf(s coordinator.Status) transport.RunState {
+	switch s {
+	case coordinator.Done:
+		return transport.Complete
+	case coordinator.Stopped:
+		return transport.Stopped
+	}
+	return transport.Failed
+}

@@ -1,0 +1,124 @@
+package shell
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// maxManifest bounds an encoded manifest in bytes: starting values of very many chains.
+const maxManifest = 64 << 20
+
+// submit begins a run. What the machine keeps of it is the message itself: name, manifest and signature.
+func (r *reign) submit(ctx context.Context, m *transport.Submit) (transport.Message, error) {
+	s, err := r.book.open(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	r.files.naming.RLock()
+	defer r.files.naming.RUnlock()
+	if err := r.check(ctx, s.manifest); err != nil {
+		return nil, err
+	}
+	text, err := transport.Encode(m)
+	if err != nil {
+		return nil, err
+	}
+	id := runID(m)
+	out, err := r.term.apply(ctx, &coordinator.Submit{Run: coordinator.RunID(id), Spec: specOf(s.manifest, text), Allowed: m.AllowedMillis})
+	if err == nil {
+		err = refusal(out, id)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if out.Code == coordinator.OK {
+		r.out.event(id, "run submitted", "name", m.Name, "by", string(m.Command.Party))
+	}
+	r.perform(ctx, out.Actions)
+	return &transport.Submitted{Run: id}, nil
+}
+
+// check refuses a run that this coordinator can't bring to its end.
+func (r *reign) check(ctx context.Context, m *transport.Manifest) error {
+	if m.Pooled && r.cfg.Decide == nil {
+		return transport.Errorf(transport.Invalid, "submit", "this coordinator does not pool warmup: submit the run with --adapt per-chain")
+	}
+	if err := sink.Check(m); err != nil || r.cfg.Check == nil {
+		return err
+	}
+	err := r.cfg.Check(ctx, r.cfg.Transport.Objects(transport.Inputs), m)
+	if kind := transport.KindOf(err); err != nil && kind != transport.Unavailable && kind != transport.NotFound {
+		err = transport.Errorf(transport.Refused, "submit", "%w", err)
+	}
+	return err
+}
+
+// specOf returns what the machine knows of a run.
+func specOf(m *transport.Manifest, submit []byte) coordinator.Spec {
+	return coordinator.Spec{
+		Packs: m.Packs(), Warmup: steps(m, 0), BlockDraws: m.Block, Draws: m.Draws, CheckEvery: m.Stop.Every,
+		LeaseMillis: m.Lease, LateMillis: m.Late, Classes: m.Classes, Engine: m.Engine, Width: m.Width, Manifest: submit,
+	}
+}
+
+// steps returns the blocks of warmup from one on.
+func steps(m *transport.Manifest, from uint32) []coordinator.Step {
+	var out []coordinator.Step
+	for _, s := range m.Warmup[from:] {
+		out = append(out, coordinator.Step{Draws: s.Draws, Barrier: s.Barrier, Open: m.IsOpen(s)})
+	}
+	return out
+}
+
+// maxLabel is how much of a run's name is in its id.
+const maxLabel = 40
+
+// runID returns the id of a run: what its name has of a token's letters, and a digest of the command and the manifest, so that a
+// submission that comes twice is one run.
+func runID(m *transport.Submit) transport.RunID {
+	label := strings.Map(func(c rune) rune {
+		if c < 0x80 && transport.IsToken(string(c)) {
+			return c
+		}
+		return '-'
+	}, m.Name)
+	label = strings.Trim(label[:min(len(label), maxLabel)], "-")
+	if label == "" {
+		label = "run"
+	}
+	id := commandID(m.Command)
+	sum := sha256.Sum256(append(id[:], m.Manifest.Digest[:]...))
+	return transport.RunID(label + "-" + hex.EncodeToString(sum[:5]))
+}
+
+// control carries a user's command about a run out.
+func (r *reign) control(ctx context.Context, run transport.RunID, reason string, by transport.Command, cmd coordinator.Command) (transport.Message, error) {
+	out, err := r.term.apply(ctx, cmd)
+	if err == nil && out.Code == coordinator.OK {
+		if _, stopped := cmd.(*coordinator.Stop); stopped {
+			r.warmup.abandon(coordinator.RunID(run))
+		}
+		r.out.event(run, "run "+verbOf(cmd), "by", string(by.Party), "reason", reason)
+	}
+	r.perform(ctx, out.Actions)
+	return done(out, err, run)
+}
+
+func verbOf(cmd coordinator.Command) string {
+	switch cmd := cmd.(type) {
+	case *coordinator.Stop:
+		if cmd.At == coordinator.Following {
+			return "stopping"
+		}
+		return "stopped"
+	case *coordinator.Resume:
+		return "resumed"
+	}
+	return "extended"
+}

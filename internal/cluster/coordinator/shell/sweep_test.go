@@ -1,0 +1,91 @@
+package shell_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell/shelltest"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// TestSweep: objects that nobody came to need are gone after a day, and so are the copies for clients of a coordinator that started again. Those that a
+// run or a data set needs stay, however long it stands still: also in the middle of warmup, where decisions wait for what some packs have reported.
+func TestSweep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.start()
+		defer c.stop()
+		put := func(text string) transport.Object {
+			t.Helper()
+			digest, err := c.client.Objects(transport.Inputs).Put(t.Context(), []byte(text))
+			if err != nil {
+				t.Fatal(err)
+			}
+			return transport.Object{Digest: digest, Size: uint64(len(text))}
+		}
+		has := func(b transport.Bucket, x transport.Object) bool {
+			return transport.There(t.Context(), c.client.Objects(b), x) == nil
+		}
+		left, ofSet, ofRun := put("of a submission that was broken off"), put("of a data set"), put("of a run")
+		m := smallRun()
+		m.Columns = []transport.Object{ofRun}
+		run := c.submit(m)
+		data := &transport.PutData{Command: c.next(), Name: "set", Time: 1, Files: []transport.File{{Name: "rows.csv", Object: ofSet}}}
+		if _, err := ask[*transport.Done](c, data); err != nil {
+			t.Fatal(err)
+		}
+		_, kill := c.work(shelltest.WorkerConfig{Slots: 1})
+		for reported := false; !reported; time.Sleep(100 * time.Millisecond) {
+			c.journal.View(func(machine *coordinator.Machine) { reported = machine.Reports(coordinator.RunID(run))[0] != nil })
+		}
+		kill()
+		pulled, err := ask[*transport.Pulled](c, &transport.Pull{Command: c.next(), Run: run})
+		if err != nil || !has(transport.Outcome, pulled.Files[0].Object) {
+			t.Fatal(err)
+		}
+		c.end()
+		c.start()
+		time.Sleep(7 * time.Hour)
+		if has(transport.Outcome, pulled.Files[0].Object) {
+			t.Error("the copies that a client fetched are there after seven hours")
+		}
+		if !has(transport.Inputs, left) {
+			t.Error("data are gone after seven hours whose run may still be submitted")
+		}
+		time.Sleep(18 * time.Hour)
+		if has(transport.Inputs, left) || !has(transport.Inputs, ofSet) || !has(transport.Inputs, ofRun) {
+			t.Errorf("left are %v of a broken submission, %v of a data set, %v of a run", has(transport.Inputs, left), has(transport.Inputs, ofSet), has(transport.Inputs, ofRun))
+		}
+		c.work(shelltest.WorkerConfig{})
+		c.ended(run)
+		c.check(run, m, 95)
+	})
+}
+
+// TestReportsGo: what packs report at the end of a window of warmup is gone soon after the decision, and not when the run is removed.
+func TestReportsGo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.start()
+		defer c.stop()
+		run := c.submit(smallRun())
+		c.work(shelltest.WorkerConfig{})
+		objects := func() int {
+			list, err := transport.Idle(t.Context(), c.client, transport.Outcome, time.Now().Add(time.Hour))
+			if err != nil {
+				t.Fatal(err)
+			}
+			return len(list)
+		}
+		c.ended(run)
+		if n := objects(); n < 6 {
+			t.Errorf("%d objects, want the reports of three packs at two barriers", n)
+		}
+		time.Sleep(3 * time.Minute)
+		if n := objects(); n > 0 {
+			t.Errorf("%d objects are left of a run's warmup", n)
+		}
+	})
+}

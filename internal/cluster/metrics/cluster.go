@@ -1,0 +1,140 @@
+package metrics
+
+import (
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// Cluster is how a cluster is, as a coordinator knows it.
+type Cluster struct {
+	Leads   bool   // this coordinator does
+	Term    uint64 // rises with each coordinator that comes to lead
+	Runs    []Run
+	Workers []transport.WorkerSummary
+	Free    uint64 // bytes on this coordinator's disk; 0: unknown
+}
+
+// Run is how far a run is.
+type Run struct {
+	Run    transport.RunID
+	State  transport.RunState
+	Blocks uint64 // committed
+}
+
+// cluster collects what a coordinator knows when its metrics are asked for. Of runs and workers only the one that leads tells: what others knew last
+// would stand beside it for ever.
+type cluster struct {
+	told []*prometheus.GaugeVec // of runs, which are set as their figures are published
+
+	mu     sync.Mutex // guards the fields below
+	now    func() Cluster
+	blocks map[transport.RunID]counted
+}
+
+// counted is when a run was first seen to have so many blocks. All coordinators note it, so that it outlasts the one that leads.
+type counted struct {
+	blocks uint64
+	since  time.Time
+}
+
+// Watch has the metrics of a coordinator tell how its cluster is, which now returns.
+func (m *Metrics) Watch(now func() Cluster) {
+	m.cluster.mu.Lock()
+	defer m.cluster.mu.Unlock()
+	m.cluster.now = now
+}
+
+// Describe implements prometheus.Collector. What there is depends on who leads.
+func (c *cluster) Describe(chan<- *prometheus.Desc) {}
+
+// Collect implements prometheus.Collector.
+func (c *cluster) Collect(out chan<- prometheus.Metric) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	leads := true
+	if c.now != nil {
+		now := c.now()
+		leads = now.Leads
+		c.collect(out, &now)
+	}
+	for _, g := range c.told {
+		if leads {
+			g.Collect(out)
+		} else {
+			g.Reset()
+		}
+	}
+}
+
+var (
+	leadsDesc = desc("drey_leads", "1 at the coordinator that leads, 0 at others.")
+	termDesc  = desc("drey_leader_term", "Rises with each coordinator that comes to lead.")
+	freeDesc  = desc("drey_disk_free_bytes", "Room on the disk of this coordinator's directory.")
+	runsDesc  = desc("drey_runs", "Runs, by state: of those that are waiting no worker has chains.", "state")
+	stateDesc = desc("drey_run_state", "1, with the state of a run that goes on.", "run", "state")
+	sinceDesc = desc("drey_run_seconds_since_block", "Time since a run that goes on was seen to have its last block.", "run")
+	fleetDesc = desc("drey_workers", "Workers that are there, and those that are lost: they are silent, and did not say that they end.", "state")
+)
+
+func desc(name, help string, labels ...string) *prometheus.Desc {
+	return prometheus.NewDesc(name, help, labels, nil)
+}
+
+// collect sends what is told of a cluster. mu is held.
+func (c *cluster) collect(out chan<- prometheus.Metric, now *Cluster) {
+	set := func(d *prometheus.Desc, value float64, labels ...string) {
+		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
+	}
+	leads := 0.0
+	if now.Leads {
+		leads = 1
+	}
+	set(leadsDesc, leads)
+	set(termDesc, float64(now.Term))
+	if now.Free > 0 {
+		set(freeDesc, float64(now.Free))
+	}
+	c.count(now.Runs)
+	if !now.Leads {
+		return
+	}
+	states := map[transport.RunState]int{transport.Waiting: 0}
+	for _, r := range now.Runs {
+		states[r.State]++
+		if !r.State.Ended() {
+			set(stateDesc, 1, string(r.Run), r.State.String())
+			set(sinceDesc, time.Since(c.blocks[r.Run].since).Seconds(), string(r.Run))
+		}
+	}
+	for state, n := range states {
+		set(runsDesc, float64(n), state.String())
+	}
+	lost := 0
+	for i := range now.Workers {
+		if now.Workers[i].Lost() {
+			lost++
+		}
+	}
+	set(fleetDesc, float64(len(now.Workers)-lost), "there")
+	set(fleetDesc, float64(lost), "lost")
+}
+
+// count notes which runs have had a block since the last time. mu is held.
+func (c *cluster) count(runs []Run) {
+	last := c.blocks
+	c.blocks = map[transport.RunID]counted{}
+	for _, r := range runs {
+		if r.State.Ended() {
+			continue
+		}
+		x, known := last[r.Run]
+		if !known || x.blocks != r.Blocks {
+			x = counted{r.Blocks, time.Now()}
+		}
+		c.blocks[r.Run] = x
+	}
+}

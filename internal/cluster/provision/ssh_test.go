@@ -1,0 +1,60 @@
+//go:build unix
+
+package provision
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// script makes a command of a name for the time of the test.
+func script(t *testing.T, dir, name, text string) {
+	t.Helper()
+	if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+text+"\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestOtherMachines: a machine of another kind needs a drey of its own, of the same version, and gets credentials alone.
+func TestOtherMachines(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	script(t, dir, "ssh", "for last; do :; done; echo Welcome; cd "+dir+" && eval \"$last\"")
+	script(t, dir, "uname", "echo Plan9 mips")
+	script(t, dir, "tls.key", "secret")
+	l := &luggage{mark: "m1", program: "/no/such/program", version: "v1.2.0", certs: map[string]string{"certs/worker/tls.key": filepath.Join(dir, "tls.key")}}
+	for _, has := range []string{"", "echo drey v1.1.0, go1.26 plan9/mips", "echo drey v1.2.0, go1.26 plan9/mips"} {
+		if has != "" {
+			script(t, dir, "drey", has)
+		}
+		program, err := l.copyTo(context.Background(), "pi", "folder")
+		if strings.Contains(has, l.version) {
+			if err != nil || program != filepath.Join(dir, "drey") {
+				t.Errorf("%q: program %q, %v", has, program, err)
+			}
+		} else if err == nil || !strings.Contains(err.Error(), "install drey v1.2.0 there") {
+			t.Errorf("%q: %v, want advice to install drey", has, err)
+		}
+	}
+	for name, there := range map[string]bool{"folder/certs/worker/tls.key": true, "folder/complete": true, "folder/drey": false} {
+		if _, err := os.Stat(filepath.Join(dir, name)); (err == nil) != there {
+			t.Errorf("%s is there: %v, want %v", name, err == nil, there)
+		}
+	}
+}
+
+func TestSSHError(t *testing.T) {
+	for said, want := range map[string]string{
+		"ann@lab: Permission denied (publickey).\n":                       "ann@lab: Permission denied (publickey): ssh lab has to work without a password (ssh-copy-id lab sees to that)",
+		"No ED25519 host key is known\nHost key verification failed.\r\n": "Host key verification failed: call ssh lab once, and accept its key",
+		"": "exit status 1",
+	} {
+		if got := sshError("lab", said, errors.New("exit status 1")).Error(); got != want {
+			t.Errorf("%q gives %q, want %q", said, got, want)
+		}
+	}
+}

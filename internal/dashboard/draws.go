@@ -1,0 +1,67 @@
+package dashboard
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// Bounds of what a page shows of a run, however many chains and parameters it has.
+const (
+	mostChains = 32  // whose draws are read
+	mostNames  = 200 // of parameters that a search finds
+)
+
+// elementOf finds a parameter by its label or flat name.
+func elementOf(schema *store.Schema, name string) (store.Element, error) {
+	for _, site := range schema.Sites {
+		if !strings.HasPrefix(name, site.Name) {
+			continue
+		}
+		for _, all := range [][]string{store.Labels(site), store.FlatNames(site)} {
+			if k := slices.Index(all, name); k >= 0 {
+				return store.Element{Site: site.Name, Index: k}, nil
+			}
+		}
+	}
+	return store.Element{}, transport.Errorf(transport.NotFound, "page", "the run stores no parameter %q", name)
+}
+
+// search returns the labels of parameters that contain a text, in the run's order, at most so many, and how many there are in all.
+func search(schema *store.Schema, text string, most int) (names []string, all int) {
+	names, text = []string{}, strings.ToLower(text)
+	for _, site := range schema.Sites {
+		if site.Kind == store.Auxiliary {
+			continue
+		}
+		for _, label := range store.Labels(site) {
+			if strings.Contains(strings.ToLower(label), text) {
+				if all++; len(names) < most {
+					names = append(names, label)
+				}
+			}
+		}
+	}
+	return names, all
+}
+
+// chosen returns the chains that are read: those asked for, or so many spread over all.
+func chosen(wanted []int, chains, most int) []int {
+	var out []int
+	for _, c := range wanted {
+		if c >= 0 && c < chains && !slices.Contains(out, c) && len(out) < mostChains {
+			out = append(out, c)
+		}
+	}
+	if len(out) > 0 {
+		slices.Sort(out)
+		return out
+	}
+	n := min(chains, most)
+	for i := range n {
+		out = append(out, i*chains/n)
+	}
+	return out
+}

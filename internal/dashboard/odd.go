@@ -1,0 +1,163 @@
+package dashboard
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// Odd is a chain or a worker that is unlike the others, and why.
+type Odd struct {
+	Chain  *uint32           `json:"chain,omitempty"`
+	Worker transport.PartyID `json:"worker,omitempty"`
+	Why    []string          `json:"why"`
+}
+
+// quantity is something that chains have, by which one may be unlike the others.
+type quantity struct {
+	name  string
+	of    func(c *transport.ChainStatus) float64
+	log   bool    // it is compared by its ratio to the others'
+	least float64 // difference, or logarithm of the ratio, that is worth a word
+}
+
+var quantities = []quantity{
+	{"acceptance rate", func(c *transport.ChainStatus) float64 { return c.Acceptance }, false, 0.2},
+	{"step size", func(c *transport.ChainStatus) float64 { return c.StepSize }, true, math.Ln2 * 1.5},
+	{"leapfrog steps", func(c *transport.ChainStatus) float64 { return float64(c.Leapfrogs) }, true, math.Ln2 * 1.5},
+	{"divergences", func(c *transport.ChainStatus) float64 { return float64(c.Divergences) }, false, 10},
+}
+
+const (
+	fewestAlike = 4   // chains that there have to be for one to be unlike the others
+	far         = 6.0 // robust standard deviations from the median: of a million normal numbers none is so far
+	madNormal   = 1.4826
+	mostOdd     = 50
+)
+
+// oddChains returns chains that are unlike the others, the one with most reasons first.
+func oddChains(s *transport.RunStatus) []Odd {
+	reasons := map[uint32][]string{}
+	for _, q := range quantities {
+		q.compare(s.Chains, reasons)
+	}
+	var fractions []float64
+	for i := range s.Chains {
+		if x := s.Chains[i].EBFMI; !math.IsNaN(x) {
+			fractions = append(fractions, x)
+		}
+	}
+	most := len(fractions) > 0 && median(fractions) < diag.MinEBFMI // then none of them is odd
+	for i := range s.Chains {
+		if c := &s.Chains[i]; c.EBFMI < diag.MinEBFMI && !most {
+			reasons[c.Chain] = append(reasons[c.Chain], fmt.Sprintf("its E-BFMI is %.2f, below %g: the momentum can't reach the energies of the tails", c.EBFMI, diag.MinEBFMI))
+		}
+	}
+	for _, chain := range s.Suspects {
+		reasons[chain] = append(reasons[chain], "it ended warmup unlike the others, perhaps in a mode of its own")
+	}
+	out := []Odd{}
+	for chain, why := range reasons {
+		out = append(out, Odd{Chain: &chain, Why: why})
+	}
+	slices.SortFunc(out, func(a, b Odd) int {
+		return cmp.Or(cmp.Compare(len(b.Why), len(a.Why)), cmp.Compare(*a.Chain, *b.Chain))
+	})
+	return out[:min(len(out), mostOdd)]
+}
+
+// compare adds a reason for each chain that is far from the median of all, by their median distance from it.
+func (q *quantity) compare(chains []transport.ChainStatus, reasons map[uint32][]string) {
+	scale := func(x float64) float64 {
+		if q.log {
+			return math.Log(x)
+		}
+		return x
+	}
+	var all []float64
+	for i := range chains {
+		if x := scale(q.of(&chains[i])); !math.IsNaN(x) && !math.IsInf(x, 0) {
+			all = append(all, x)
+		}
+	}
+	if len(all) < fewestAlike {
+		return
+	}
+	middle := median(all)
+	apart := make([]float64, len(all))
+	for i, x := range all {
+		apart[i] = math.Abs(x - middle)
+	}
+	bound := math.Max(q.least, far*madNormal*median(apart))
+	for i := range chains {
+		x := q.of(&chains[i])
+		if math.Abs(scale(x)-middle) <= bound || math.IsNaN(x) {
+			continue
+		}
+		others := middle
+		if q.log {
+			others = math.Exp(middle)
+		}
+		reasons[chains[i].Chain] = append(reasons[chains[i].Chain], fmt.Sprintf("its %s: %s, of others %s", q.name, number(x), number(others)))
+	}
+}
+
+// median returns the median of some numbers, which it sorts.
+func median(x []float64) float64 {
+	slices.Sort(x)
+	return (x[(len(x)-1)/2] + x[len(x)/2]) / 2
+}
+
+// number writes a number in three digits.
+func number(x float64) string {
+	if x == math.Trunc(x) && math.Abs(x) < 1e6 {
+		return strconv.FormatFloat(x, 'f', -1, 64)
+	}
+	return strconv.FormatFloat(x, 'g', 3, 64)
+}
+
+const (
+	silentTime = 4.0     // seconds: several heartbeats
+	slow       = 1.0 / 3 // of the median speed of a slot
+)
+
+// oddWorkers returns workers that are unlike the others.
+func oddWorkers(all []Worker) []Odd {
+	speed := func(w *Worker) float64 { return float64(w.Rate) / float64(max(1, min(w.Slots, w.Packs))) }
+	var speeds []float64
+	for i := range all {
+		if w := &all[i]; w.Packs > 0 && w.Silent <= silentTime && w.Rate > 0 {
+			speeds = append(speeds, speed(w))
+		}
+	}
+	usual := 0.0
+	if len(speeds) > 2 {
+		usual = median(speeds)
+	}
+	out := []Odd{}
+	for i := range all {
+		w := &all[i]
+		var why []string
+		if w.Silent > silentTime && !w.Draining {
+			text := fmt.Sprintf("nothing is heard of it for %.0f s", w.Silent)
+			if w.Packs > 0 {
+				text += ": other workers take its packs over once its leases have expired"
+			}
+			why = append(why, text)
+		} else if w.Packs > 0 && w.Rate > 0 && speed(w) < slow*usual {
+			why = append(why, fmt.Sprintf("it makes %s leapfrog steps a second and core, others %s", number(math.Round(speed(w))), number(math.Round(usual))))
+		}
+		if w.Lost > 0 {
+			why = append(why, fmt.Sprintf("packs that others took over from it: %d", w.Lost))
+		}
+		if len(why) > 0 {
+			out = append(out, Odd{Worker: w.Name, Why: why})
+		}
+	}
+	return out
+}

@@ -1,0 +1,199 @@
+package datafile
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/text/dates"
+)
+
+// toNumbers makes numbers of texts that stand for some, as 01010 does, which may as well be a name: who wants names or dates has the texts.
+func (c *Column) toNumbers() {
+	if !slices.ContainsFunc(c.Strings, func(s string) bool { return s != "" }) {
+		return
+	}
+	if x, note, err := c.numbers(); err == nil {
+		c.F64, c.Called, c.Note, c.Strings = x, c.Strings, note, nil
+	}
+}
+
+// isMissingCode reports whether a cell among numbers is a missing value as Stata, SAS and SPSS export it: . or .a to .z.
+func isMissingCode(s string) bool {
+	return s == "." || len(s) == 2 && s[0] == '.' && s[1]|0x20 >= 'a' && s[1]|0x20 <= 'z'
+}
+
+// parseTexts makes numbers of a column of texts that stand for some. Codes for missing values among them become gaps,
+// which Called still spells: a model that takes the column as names has a group for each code.
+func (c *Column) parseTexts() {
+	known := c.known()
+	first := slices.IndexFunc(known.Strings, isMissingCode)
+	if first < 0 || known.Categories != nil {
+		known.toNumbers()
+		return
+	}
+	numbers, count := *known, 0
+	numbers.Strings, numbers.partly = slices.Clone(known.Strings), true
+	for i, s := range numbers.Strings {
+		if s == "" || isMissingCode(s) {
+			numbers.Strings[i] = ""
+			count++
+		}
+	}
+	if numbers.toNumbers(); numbers.Strings != nil {
+		return
+	}
+	code := quote(known.Strings[first])
+	numbers.Called = known.Strings
+	numbers.Note = cmp.Or(numbers.Note, fmt.Sprintf("column %s of the data: %s is taken for a missing value", c.Name, code))
+	file, about := c.File, c.About
+	c.unusable(cmp.Or(c.Err, fmt.Errorf("%s: the cell is missing (%s), %s", known.Place(first), code, missingOf(count, known.Len()))))
+	c.File, c.About, c.Partial = file, about, &numbers
+}
+
+// toText is for columns whose elements are texts elsewhere.
+func (c *Column) toText() {
+	texts, err := c.spellings()
+	if c.Spelled = nil; err != nil {
+		c.unusable(err)
+		return
+	}
+	c.Strings, c.F64, c.I64, c.Bool, c.Called, c.Words, c.Note = texts, nil, nil, nil, nil, [2]string{}, ""
+}
+
+// numbers returns the numbers that a column of texts stands for, with NaN for missing ones, and what who gave them should know of how they were read: units are
+// left out, 12 % is 0.12, and marks are what the column as a whole shows them to be. What isn't certain is an error that names the cell.
+func (c *Column) numbers() (x []float64, note string, err error) {
+	plain := !c.workbook && !c.comma && c.decimal == ""
+	for _, s := range c.Strings {
+		number := math.NaN()
+		if s != "" || !c.partly {
+			number, err = parseFloat(s)
+		}
+		if err != nil || !plain {
+			plain = false
+			break
+		}
+		x = append(x, number)
+	}
+	if plain {
+		return x, "", nil
+	}
+	var all []amount // as far as they are some: most texts are names
+	for i, s := range c.Strings {
+		a, ok := amount{}, s == "" && c.partly
+		if !ok {
+			if a, ok = amountIn(s); ok {
+				_, _, ok = a.decimalMark()
+			}
+		}
+		if !ok {
+			return nil, "", c.notNumeric(i)
+		}
+		all = append(all, a)
+	}
+	x = make([]float64, len(all))
+	mark, err := c.decimalMark(all)
+	if err == nil {
+		err = c.oneUnit(all)
+	}
+	if err != nil {
+		return nil, "", err
+	}
+	for i, s := range c.Strings {
+		if all[i].digits == "" {
+			x[i] = math.NaN()
+			continue
+		}
+		if x[i], err = all[i].value(mark); err != nil {
+			return nil, "", c.notNumeric(i)
+		}
+		if as, err := parseFloat(strings.Replace(s, ",", ".", 1)); note == "" && x[i] != 0 && (err != nil || as != x[i]) {
+			note = fmt.Sprintf("column %s of the data: %s is taken for %s", c.Name, quote(s), strconv.FormatFloat(x[i], 'f', -1, 64))
+		}
+	}
+	return x, note, nil
+}
+
+// decimalMark returns the mark that the numbers of a column have before their decimals: the one that was said, or that some of them tell.
+func (c *Column) decimalMark(all []amount) (byte, error) {
+	known := map[string]byte{Comma: ',', Point: '.'}[c.decimal]
+	if c.comma {
+		known = ','
+	}
+	first, open := -1, -1 // the one that tells, and the first that has either mark
+	for i, a := range all {
+		mark, either, _ := a.decimalMark()
+		switch {
+		case either && open < 0:
+			open = i
+		case mark == 0:
+		case mark == known:
+			first = max(first, i)
+		case c.decimal != "":
+			return 0, fmt.Errorf("%s: %s is not a number with a decimal %s, as --decimal says: say the other, or correct it", c.Place(i), quote(c.Strings[i]), c.decimal)
+		case first >= 0:
+			return 0, fmt.Errorf("%s: %s and %s have other decimal marks: write them alike", c.Place(i), quote(c.Strings[i]), quote(c.Strings[first]))
+		default:
+			known, first = mark, i
+		}
+	}
+	if known == 0 && open >= 0 {
+		s := c.Strings[open]
+		return 0, fmt.Errorf("%s: the mark in %s may stand for decimals or for thousands: %s", c.Place(open), quote(s), c.sayMark())
+	}
+	return cmp.Or(known, '.'), nil
+}
+
+// sayMark says how to tell which mark the decimals have.
+func (c *Column) sayMark() string {
+	switch ending := strings.TrimSuffix(strings.ToLower(c.File), ".gz"); {
+	case strings.HasPrefix(filepath.Ext(ending), ".xls"):
+		return "it is text in the workbook: convert it to a number there"
+	case slices.Contains(textEndings, filepath.Ext(ending)):
+		return "--decimal comma or --decimal point says which it is"
+	}
+	return "write it without marks for thousands, and with a decimal point"
+}
+
+// oneUnit returns an error unless all numbers have the same unit. Those of money may leave it out.
+func (c *Column) oneUnit(all []amount) error {
+	with := slices.IndexFunc(all, func(a amount) bool { return a.unit != "" })
+	for i, a := range all {
+		unit := ""
+		if with >= 0 {
+			unit = all[with].unit
+		}
+		switch {
+		case a.digits == "":
+		case slices.Contains(scales, a.unit):
+			return fmt.Errorf("%s: %s is not written in full, and %s has to hold numbers: write all its digits", c.Place(i), quote(c.Strings[i]), c.Name)
+		case a.account && !money(unit):
+			return fmt.Errorf("%s: %s may be negative, as in accounts: write it with a minus, or without parentheses", c.Place(i), quote(c.Strings[i]))
+		case a.unit != unit && (a.unit != "" || !money(unit)):
+			return fmt.Errorf("%s: %s has another unit than %s: write the numbers of %s in one unit, or without any", c.Place(i), quote(c.Strings[i]), quote(c.Strings[with]), c.Name)
+		}
+	}
+	return nil
+}
+
+// notNumeric says why element i can't be taken for a number, and what to do about it.
+func (c *Column) notNumeric(i int) error {
+	s := c.Strings[i]
+	if _, err := dates.Days(s, dates.MonthDay); err == nil || errors.Is(err, dates.ErrOrder) {
+		return fmt.Errorf("%s: %s is a date, and %s has to hold numbers: write days, such as those since the first one", c.Place(i), quote(s), c.Name)
+	}
+	if dates.IsClock(s) {
+		return fmt.Errorf("%s: %s is a time of the day, and %s has to hold numbers: write hours, such as 14.5", c.Place(i), quote(s), c.Name)
+	}
+	remedy := "correct it, or leave the column out"
+	if slices.Contains([]string{"n/a", "na", "none", "-", "--", "–", "—", ".", "?", "<na>", "#na"}, strings.ToLower(s)) {
+		remedy = "if it stands for a missing value, leave the cell empty"
+	}
+	return fmt.Errorf("%s: %s is not a number, and %s has to hold numbers: %s", c.Place(i), quote(s), c.Name, remedy)
+}

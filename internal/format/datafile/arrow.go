@@ -1,0 +1,314 @@
+package datafile
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/format/arrow"
+)
+
+// parseArrow reads an Arrow IPC file or stream, or what Encode wrote.
+func parseArrow(path string, data []byte) (Columns, error) {
+	room := &budget{path: path, free: freeMemory()}
+	r, err := arrow.Open(data, room.take)
+	if over := (overrun{}); errors.As(err, &over) {
+		return nil, over.error
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: not an Arrow file: %w", path, err)
+	}
+	t := newTable(r.Schema)
+	t.room = room.take
+	for {
+		b, err := r.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if over := (overrun{}); errors.As(err, &over) {
+			return nil, over.error
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: damaged Arrow file: %w", path, err)
+		}
+		t.add(b)
+	}
+	cols, err := t.columns()
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	cols.errorsIn(path)
+	return cols, nil
+}
+
+// errorsIn names the file in the errors of columns.
+func (cs Columns) errorsIn(path string) {
+	for i := range cs {
+		if cs[i].Err != nil {
+			cs[i].Err = fmt.Errorf("%s: %w", path, cs[i].Err)
+		}
+	}
+}
+
+// table collects Arrow batches into columns.
+type table struct {
+	schema *arrow.Schema
+	room   func(int64) error // asked before nulls are made of nothing
+	copied bool              // the file is what Encode writes: one row, shapes in the metadata
+	before int               // rows of the file, which count in messages
+	rows   int
+	fields []int // the positions in schema of cols
+	cols   Columns
+	dims   [][]int // of each column: the lengths of its lists, outermost first; -1 before the first
+}
+
+func newTable(schema *arrow.Schema) *table {
+	t := &table{schema: schema}
+	_, t.copied = schema.Meta.Get(copyKey)
+	seen := map[string]bool{}
+	for i := range schema.Fields {
+		f := &schema.Fields[i]
+		if pandasIndex(f.Name) {
+			continue
+		}
+		if seen[f.Name] {
+			first := slices.IndexFunc(t.cols, func(c Column) bool { return c.Name == f.Name })
+			t.cols[first].unusable(fmt.Errorf("two columns have the same name %s: rename one", quote(f.Name)))
+			continue
+		}
+		seen[f.Name] = true
+		c := Column{Name: f.Name}
+		dims, err := c.arrowType(&f.Type, nil)
+		if c.noteTimes(&f.Type); err != nil {
+			c.unusable(fmt.Errorf("column %s: %w", f.Name, err))
+		}
+		t.fields, t.cols, t.dims = append(t.fields, i), append(t.cols, c), append(t.dims, dims)
+	}
+	return t
+}
+
+// pandasIndex reports whether pandas made a column of that name for a table's index.
+func pandasIndex(name string) bool {
+	return strings.HasPrefix(name, "__index_level_") && strings.HasSuffix(name, "__")
+}
+
+// arrowType makes the empty slice that elements of a type go to and returns its axes' lengths after those given.
+func (c *Column) arrowType(t *arrow.Type, dims []int) ([]int, error) {
+	switch t.Kind {
+	case arrow.FixedList, arrow.List, arrow.LargeList:
+		if t.Indices != nil {
+			break
+		}
+		if t.Kind == arrow.FixedList {
+			return c.arrowType(t.Elem(), append(dims, t.Size))
+		}
+		return c.arrowType(t.Elem(), append(dims, -1))
+	case arrow.Null:
+		if len(dims) > 0 {
+			break
+		}
+		c.F64 = []float64{}
+		return dims, nil
+	case arrow.Float:
+		c.F64 = []float64{}
+		return dims, nil
+	case arrow.Decimal:
+		if t.Scale == 0 {
+			c.I64 = []int64{}
+		} else {
+			c.F64 = []float64{}
+		}
+		return dims, nil
+	case arrow.Int, arrow.Duration:
+		c.I64 = []int64{}
+		return dims, nil
+	case arrow.Bool:
+		c.Bool = []bool{}
+		return dims, nil
+	case arrow.Text, arrow.LargeText, arrow.TextView, arrow.Date, arrow.Timestamp, arrow.Time:
+		c.Strings = []string{}
+		return dims, nil
+	}
+	return nil, fmt.Errorf("the type %s can't be read: make it numbers, booleans or text, or leave the column out", t)
+}
+
+// noteTimes says what the numbers of times are that nothing in them tells. Of time zones each computer has another list, and data are the same on all.
+func (c *Column) noteTimes(t *arrow.Type) {
+	switch {
+	case t == nil:
+	case t.Kind == arrow.Duration:
+		c.Note = fmt.Sprintf("column %s of the data: durations are numbers of %s", c.Name, map[int64]string{1: "seconds", 1e3: "milliseconds", 1e6: "microseconds", 1e9: "nanoseconds"}[t.Second])
+	case t.Zone != "" && !slices.Contains([]string{"UTC", "Etc/UTC", "+00:00", "Z"}, t.Zone):
+		c.Note = fmt.Sprintf("column %s of the data: times are those of UTC, not of %s", c.Name, t.Zone)
+	}
+}
+
+func (t *table) add(b *arrow.Batch) {
+	for k, i := range t.fields {
+		if t.cols[k].Err != nil {
+			continue
+		}
+		if b.Columns[i].Type.Kind == arrow.Null { // takes no place in the file, and may have any length
+			if err := t.room(16 * int64(b.Rows)); err != nil {
+				t.cols[k].unusable(err)
+				continue
+			}
+		}
+		row := func(at, per int) int { return t.before + t.rows + at/max(1, per) + 1 }
+		if err := t.cols[k].appendArrow(&b.Columns[i], span{0, b.Rows}, t.dims[k], 1, row); err != nil {
+			t.cols[k].unusable(fmt.Errorf("column %s: %w", t.cols[k].Name, err))
+			continue
+		}
+		t.cols[k].addDictionary(&t.schema.Fields[i], &b.Columns[i])
+	}
+	t.rows += b.Rows
+}
+
+// nullsOf says what to do about missing elements of lists, which no model infers.
+const nullsOf = "lists have to be whole; leave the row out, or write what is missing"
+
+// span is some elements of an array, from the first on, up to the one before end.
+type span struct{ from, end int }
+
+// appendArrow appends elements of an array; dims are the lengths of the lists below it, per the number of its
+// elements in a row of the table, and row names the row of an element.
+func (c *Column) appendArrow(a *arrow.Array, of span, dims []int, per int, row func(at, per int) int) error {
+	for i := of.from; a.Nulls > 0 && i < of.end; i++ {
+		if !a.IsNull(i) {
+			continue
+		}
+		if len(dims) > 0 {
+			return fmt.Errorf("row %d is null: %s", row(i-of.from, per), nullsOf)
+		}
+		c.gaps = append(c.gaps, c.Len()+i-of.from)
+	}
+	if len(dims) == 0 {
+		return c.appendLeaf(a, of, func(i int) int { return row(i-of.from, per) })
+	}
+	below := span{}
+	for i := of.from; i < of.end; i++ {
+		start, end, err := a.List(i)
+		if err != nil {
+			return err
+		}
+		if dims[0] < 0 {
+			dims[0] = end - start
+		}
+		if end-start != dims[0] {
+			return fmt.Errorf("row %d has a list of %d elements where those before it have %d: the lists of a column must be of one length",
+				row(i-of.from, per), end-start, dims[0])
+		}
+		if i == of.from {
+			below.from = start
+		}
+		below.end = end
+	}
+	return c.appendArrow(&a.Children[0], below, dims[1:], per*dims[0], row)
+}
+
+func (c *Column) appendLeaf(a *arrow.Array, of span, row func(int) int) error {
+	for i := of.from; i < of.end; i++ {
+		if a.Nulls > 0 && a.IsNull(i) { // what the file has in its place may be anything
+			c.nothing()
+			continue
+		}
+		in, at, err := a.Entry(i)
+		if err == nil {
+			err = c.appendValue(in, at)
+		}
+		if err != nil {
+			return fmt.Errorf("row %d %w", row(i), err)
+		}
+	}
+	return nil
+}
+
+// appendValue appends an element that is there. An error goes on after the name of its row.
+func (c *Column) appendValue(a *arrow.Array, i int) error {
+	switch t := a.Type; t.Kind {
+	case arrow.Text, arrow.LargeText, arrow.TextView:
+		s, err := a.Text(i)
+		if err != nil {
+			return fmt.Errorf("can't be read: %w", err)
+		}
+		c.Strings = append(c.Strings, s)
+	case arrow.Float:
+		c.F64 = append(c.F64, a.Float(i))
+	case arrow.Bool:
+		c.Bool = append(c.Bool, a.Bool(i))
+	case arrow.Decimal:
+		return c.addDecimal(a.Fixed(i), t.Scale)
+	case arrow.Time:
+		c.Strings = append(c.Strings, inSeconds(a.Integer(i), t.Second, clockText))
+	case arrow.Date, arrow.Timestamp:
+		if t.Second == 0 {
+			c.Strings = append(c.Strings, dateText(a.Integer(i)*86400, 0))
+		} else {
+			c.Strings = append(c.Strings, inSeconds(a.Integer(i), t.Second, dateText))
+		}
+	default:
+		v := a.Integer(i)
+		if t.Unsigned && v < 0 {
+			return fmt.Errorf("holds %d: integers beyond 2^63-1 can't be read", uint64(v))
+		}
+		c.I64 = append(c.I64, v)
+	}
+	return nil
+}
+
+// columns returns the columns with their shapes.
+func (t *table) columns() (Columns, error) {
+	for k := range t.cols {
+		c := &t.cols[k]
+		if c.Err != nil {
+			continue
+		}
+		c.Shape = []int{t.rows}
+		for _, d := range t.dims[k] {
+			c.Shape = append(c.Shape, max(0, d))
+		}
+		if !t.copied {
+			c.place = rowPlace(c.Name, c.Shape, t.before)
+			c.nulls(t.before)
+			continue
+		}
+		shape, _ := t.schema.Fields[t.fields[k]].Meta.Get(shapeKey)
+		c.Shape = nil
+		if err := json.Unmarshal([]byte(shape), &c.Shape); err != nil || !sizeIs(c.Shape, c.Len()) {
+			return nil, fmt.Errorf("damaged copy of data: column %s has %d elements for the shape %s", c.Name, c.Len(), quote(shape))
+		}
+		c.Done, _ = t.schema.Fields[t.fields[k]].Meta.Get(doneKey)
+		if names, ok := t.schema.Fields[t.fields[k]].Meta.Get(groupsKey); ok {
+			if err := json.Unmarshal([]byte(names), &c.Groups); err != nil {
+				return nil, fmt.Errorf("damaged copy of data: names of groups of column %s: %w", c.Name, err)
+			}
+		}
+	}
+	return t.cols, nil
+}
+
+// sizeIs reports whether an array of that shape has n elements.
+func sizeIs(shape []int, n int) bool {
+	size := 1
+	for _, d := range shape {
+		if d < 0 || d > 0 && size > (1<<50)/d {
+			return false
+		}
+		size *= d
+	}
+	return size == n
+}
+
+// rowPlace names the elements of a table's column, rows counted from 1; so many come before it.
+func rowPlace(name string, shape []int, before int) func(int) string {
+	per := 1
+	for _, d := range shape[1:] {
+		per *= d
+	}
+	return func(i int) string {
+		return fmt.Sprintf("column %s, row %d%s", name, before+i/per+1, Index(shape[1:], i%per))
+	}
+}

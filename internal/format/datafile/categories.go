@@ -1,0 +1,102 @@
+package datafile
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/format/arrow"
+)
+
+// The categories that files carry, in their order: Arrow's dictionaries, which pandas and R write to Feather and
+// Parquet, Stata's value labels, and the member "_categories" of a JSON object.
+
+// addCategories makes the column a categorical one, and appends the categories that it doesn't have yet.
+func (c *Column) addCategories(names []string) {
+	if c.Categories == nil {
+		c.Categories = []string{}
+	}
+	if len(names) <= len(c.Categories) && slices.Equal(names, c.Categories[:len(names)]) {
+		return // most batches repeat the dictionary
+	}
+	seen := make(map[string]bool, len(c.Categories))
+	for _, name := range c.Categories {
+		seen[name] = true
+	}
+	for _, name := range names {
+		if !seen[name] {
+			c.Categories, seen[name] = append(c.Categories, name), true
+		}
+	}
+}
+
+// hasOrder reports whether the order of a field's dictionary is one of categories. That of polars' Categorical, unlike
+// its Enum, is the order in which the values happened to be seen.
+func hasOrder(f *arrow.Field) bool {
+	return !slices.ContainsFunc(f.Meta, func(pair [2]string) bool { return strings.HasPrefix(pair[0], "_PL_CATEGORICAL") })
+}
+
+// addDictionary adds the categories of a batch's column, if it has a dictionary.
+func (c *Column) addDictionary(f *arrow.Field, a *arrow.Array) {
+	if f.Type.Indices == nil {
+		return
+	}
+	c.Ordinal = f.Type.Ordered
+	if !hasOrder(f) {
+		c.addCategories(nil)
+		return
+	}
+	names := slices.Clip(a.Words)
+	for _, values := range a.Entries() {
+		for i := range values.Len {
+			if one := (Column{}); !values.IsNull(i) && one.appendValue(&values, i) == nil {
+				one.toText()
+				names = append(names, one.Strings[0])
+			}
+		}
+	}
+	c.addCategories(names)
+}
+
+// addValueLabels makes a Stata variable a categorical one, in the order of its codes, if any value has a label.
+// names are those of the values that occur, and get the other labels too.
+func (c *Column) addValueLabels(labels map[int]string, names map[float64]string) {
+	labelled := false
+	for x, name := range names {
+		labelled = labelled || labels[int(x)] == name
+	}
+	if !labelled {
+		return
+	}
+	for code, label := range labels { // other files of the table may have them
+		names[float64(code)] = label
+	}
+	var categories []string
+	for _, x := range slices.Sorted(maps.Keys(names)) {
+		categories = append(categories, names[x])
+	}
+	c.addCategories(categories)
+}
+
+// categoriesKey names the member of a JSON object that declares categorical columns, as drey's Python package writes
+// it: {"size": {"names": ["small", "large"], "ordered": true}}.
+const categoriesKey = "_categories"
+
+// declareCategories gives columns the categories that the value of categoriesKey has. Like any member that begins
+// with _, one of another form is a comment.
+func (cs Columns) declareCategories(text []byte) {
+	var declared map[string]struct {
+		Names   []string `json:"names"`
+		Ordered bool     `json:"ordered"`
+	}
+	if json.Unmarshal(text, &declared) != nil {
+		return
+	}
+	for name, d := range declared {
+		if c := cs.Get(name); c != nil && d.Names != nil {
+			c.known().addCategories(d.Names)
+			c.known().Ordinal = d.Ordered
+		}
+	}
+}

@@ -1,0 +1,108 @@
+package datafile
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"github.com/drey-sampler/drey/internal/format/arrow"
+)
+
+// Metadata of a copy: the schema has copyKey with the version of this layout, a field shapeKey with its column's shape, groupsKey with
+// the names of groups, and doneKey with Column.Done.
+const (
+	copyKey     = "drey-data"
+	copyVersion = "1"
+	shapeKey    = "shape"
+	groupsKey   = "groups"
+	doneKey     = "done"
+)
+
+// Encode writes columns as an Arrow IPC file of one row, a LargeList with all elements of a column, so that columns of
+// any shapes stand side by side. NaNs are made canonical. Read and Decode give the same columns back.
+func Encode(w io.Writer, cols Columns) error {
+	schema := &arrow.Schema{Meta: arrow.Metadata{{copyKey, copyVersion}}, Fields: make([]arrow.Field, len(cols))}
+	batch := &arrow.Batch{Rows: 1, Columns: make([]arrow.Array, len(cols))}
+	for i := range cols {
+		c := &cols[i]
+		if !sizeIs(c.Shape, c.Len()) {
+			return fmt.Errorf("datafile: %s has %d elements for the shape %v", c.Name, c.Len(), c.Shape)
+		}
+		shape, err := json.Marshal(append([]int{}, c.Shape...))
+		if err != nil {
+			return fmt.Errorf("datafile: %s: %w", c.Name, err)
+		}
+		f := &schema.Fields[i]
+		if c.Done != "" {
+			f.Meta = append(f.Meta, [2]string{doneKey, c.Done})
+		}
+		if c.Groups != nil {
+			names, err := json.Marshal(c.Groups)
+			if err != nil {
+				return fmt.Errorf("datafile: %s: %w", c.Name, err)
+			}
+			f.Meta = append(f.Meta, [2]string{groupsKey, string(names)})
+		}
+		f.Meta = append(f.Meta, [2]string{shapeKey, string(shape)})
+		values := c.arrow()
+		f.Name, f.Type = c.Name, arrow.LargeListOf(*values.Type)
+		ends := binary.LittleEndian.AppendUint64(make([]byte, 8, 16), uint64(c.Len()))
+		batch.Columns[i] = arrow.Array{Type: &f.Type, Len: 1, Offsets: ends, Children: []arrow.Array{values}}
+	}
+	f, err := arrow.NewWriter(w, schema)
+	if err != nil {
+		return err
+	}
+	if err := f.Write(batch); err != nil {
+		return err
+	}
+	return f.Close()
+}
+
+// arrow returns the elements as an Arrow array.
+func (c *Column) arrow() arrow.Array {
+	a := arrow.Array{Len: c.Len()}
+	switch {
+	case c.I64 != nil:
+		a.Type, a.Values = &arrow.Type{Kind: arrow.Int, Bits: 64}, make([]byte, 0, 8*a.Len)
+		for _, x := range c.I64 {
+			a.Values = binary.LittleEndian.AppendUint64(a.Values, uint64(x))
+		}
+	case c.Bool != nil:
+		a.Type, a.Values = &arrow.Type{Kind: arrow.Bool, Bits: 1}, make([]byte, (a.Len+7)/8)
+		for i, x := range c.Bool {
+			if x {
+				a.Values[i>>3] |= 1 << (i & 7)
+			}
+		}
+	case c.Strings != nil:
+		a.Type, a.Offsets = &arrow.Type{Kind: arrow.LargeText}, make([]byte, 8, 8+8*a.Len)
+		for _, x := range c.Strings {
+			a.Values = append(a.Values, x...)
+			a.Offsets = binary.LittleEndian.AppendUint64(a.Offsets, uint64(len(a.Values)))
+		}
+	default:
+		a.Type, a.Values = &arrow.Type{Kind: arrow.Float, Bits: 64}, make([]byte, 0, 8*a.Len)
+		for _, x := range c.F64 {
+			a.Values = binary.LittleEndian.AppendUint64(a.Values, canonicalBits(x))
+		}
+	}
+	return a
+}
+
+// Decode reads what Encode wrote. name is the file's, for messages.
+func Decode(r io.Reader, name string) (Columns, error) {
+	data, err := io.ReadAll(r)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	cols, err := parseArrow(name, data)
+	if err != nil {
+		return nil, err
+	}
+	for i := range cols {
+		cols[i].File = name
+	}
+	return cols, nil
+}

@@ -1,0 +1,82 @@
+package shards
+
+import (
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/pkg/dataset"
+)
+
+// DataOf returns columns of a file as a model takes them. One that can't be used is its error: it counts where the model has the column.
+func DataOf(columns datafile.Columns) dataset.Data {
+	data := dataset.Data{}
+	for i := range columns {
+		c := &columns[i]
+		if p := c.Partial; p != nil {
+			known := arrayOf(p)
+			known.About = c.About
+			data[c.Name] = &dataset.MissingError{Err: c.Err, Known: known}
+			continue
+		}
+		if c.Err != nil {
+			data[c.Name] = c.Err
+			continue
+		}
+		a := arrayOf(c)
+		var err error
+		if a.Done, err = dataset.ParseTransform(c.Done); err != nil {
+			data[c.Name] = err
+			continue
+		}
+		data[c.Name] = a
+	}
+	return data
+}
+
+func arrayOf(c *datafile.Column) dataset.Array {
+	a := dataset.Array{
+		Shape: c.Shape, F64: c.F64, I64: c.I64, Bool: c.Bool, Text: c.Strings, Called: c.Called, Words: c.Words,
+		Groups: c.Groups, Categories: c.Categories, Ordinal: c.Ordinal, Spelled: c.Spelled,
+		Place: c.Place, Note: c.Note, About: c.About,
+	}
+	if c.Strings != nil {
+		_, a.NotNumber = c.Float64s()
+	}
+	return a
+}
+
+// PartsOf returns a table of files as a model takes it whose data come in parts.
+func PartsOf(t *datafile.Table) dataset.Parts { return fileParts{t} }
+
+type fileParts struct{ table *datafile.Table }
+
+func (p fileParts) Rows() []int { return p.table.Rows() }
+
+func (p fileParts) Part(i int, names []string) (dataset.Data, error) {
+	columns, err := p.table.Part(i, names)
+	if err != nil {
+		return nil, err
+	}
+	return DataOf(columns), nil
+}
+
+// Bytewise returns parts whose groups are numbered as they were before natural sorting: texts by their bytes, whatever
+// order the file has, and numbers by their values. Runs of that time without a copy of their data need it.
+func Bytewise(parts dataset.Parts) dataset.Parts { return bytewiseParts{parts} }
+
+type bytewiseParts struct{ dataset.Parts }
+
+func (p bytewiseParts) Part(i int, names []string) (dataset.Data, error) {
+	data, err := p.Parts.Part(i, names)
+	bytewise := func(a dataset.Array) dataset.Array {
+		a.Categories, a.Spelled, a.Bytewise = nil, nil, true
+		return a
+	}
+	for name, x := range data {
+		switch x := x.(type) {
+		case dataset.Array:
+			data[name] = bytewise(x)
+		case *dataset.MissingError:
+			x.Known = bytewise(x.Known)
+		}
+	}
+	return data, err
+}

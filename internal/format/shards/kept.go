@@ -1,0 +1,182 @@
+package shards
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// Kept is a table in a file of its own, from which shards are read as fast as the disk, or the system's cache of it, gives them.
+type Kept struct {
+	columns []dataset.Column
+	rows    int
+	shard   int64    // bytes of one
+	sums    []uint32 // of the shards, CRC-32C
+	file    *os.File
+	remove  string        // the file's name, where the system keeps it until it is closed and removed
+	free    sync.Pool     // of *[]byte, each with room for a shard
+	room    int           // shards that readers may keep
+	sizes   []int         // bytes of a row in each column
+	checked []atomic.Bool // shards of which single rows may be read
+}
+
+// damaged says that a shard isn't what was written.
+type damaged struct{ error }
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// Keep writes the shards of a table to a file in a directory, which is gone when the table is closed or the process ends. change makes other
+// columns of each shard's; they have its rows. nil leaves them as they are.
+func Keep(ctx context.Context, t Table, dir string, change func(*Shard) ([]dataset.Column, error)) (*Kept, error) {
+	if Rows(t) == 0 {
+		return nil, errors.New("shards: a table without rows or columns")
+	}
+	if change == nil {
+		change = func(s *Shard) ([]dataset.Column, error) { return s.Columns, nil }
+	}
+	k, err := newKept(Rows(t), dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := k.fill(ctx, t, change); err != nil {
+		return nil, errors.Join(err, k.Close())
+	}
+	return k, nil
+}
+
+func newKept(rows int, dir string) (*Kept, error) {
+	file, err := os.CreateTemp(dir, ".drey-rows-*")
+	if err != nil {
+		return nil, err
+	}
+	k := &Kept{rows: rows, sums: make([]uint32, (rows+Size-1)/Size), checked: make([]atomic.Bool, (rows+Size-1)/Size), file: file}
+	if os.Remove(file.Name()) != nil { // Windows keeps a file that is open
+		k.remove = file.Name()
+	}
+	return k, nil
+}
+
+// Scratch returns the directory for files that are gone when drey ends. That of the system is often in memory, and is taken where nobody has a
+// home, as in containers: there it may be /, which can't be written to.
+func Scratch() (string, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return os.TempDir(), nil
+	}
+	dir := filepath.Join(cache, "drey", "rows")
+	if err = os.MkdirAll(dir, 0o700); err != nil && os.Getenv("XDG_CACHE_HOME") == "" {
+		return os.TempDir(), nil
+	}
+	return dir, err
+}
+
+// fill writes all shards, several at a time.
+func (k *Kept) fill(ctx context.Context, t Table, change func(*Shard) ([]dataset.Column, error)) error {
+	if err := k.write(ctx, t, 0, change); err != nil { // it tells the columns
+		return err
+	}
+	var next atomic.Int64
+	var all sync.WaitGroup
+	errs := make([]error, min(runtime.GOMAXPROCS(0), len(k.sums)))
+	for w := range errs {
+		all.Go(func() {
+			for i := int(next.Add(1)); i < len(k.sums) && errs[w] == nil; i = int(next.Add(1)) {
+				errs[w] = k.write(ctx, t, i, change)
+			}
+			if errs[w] != nil {
+				next.Add(int64(len(k.sums))) // nobody needs the others
+			}
+		})
+	}
+	all.Wait()
+	return errors.Join(errs...)
+}
+
+// write writes a shard.
+func (k *Kept) write(ctx context.Context, t Table, i int, change func(*Shard) ([]dataset.Column, error)) error {
+	s, err := t.Read(ctx, i)
+	if err != nil {
+		return err
+	}
+	defer s.Release()
+	columns, err := change(s)
+	if err != nil {
+		return err
+	}
+	var all []byte
+	for _, c := range columns {
+		if len(c.Shape) == 0 || c.Shape[0] != s.Rows {
+			return fmt.Errorf("shards: column %q has the shape %v for %d rows", c.Name, c.Shape, s.Rows)
+		}
+		all = append(all, c.Bytes...)
+	}
+	if i == 0 {
+		k.columns, k.shard = outlines(columns, k.rows), int64(len(all))
+		k.sizes = rowSizes(k)
+	} else if want := k.shard / int64(min(Size, k.rows)) * int64(s.Rows); int64(len(all)) != want {
+		return fmt.Errorf("shards: shard %d has %d bytes, want %d", i, len(all), want)
+	}
+	k.sums[i] = crc32.Checksum(all, castagnoli)
+	if _, err := k.file.WriteAt(all, int64(i)*k.shard); err != nil {
+		return fmt.Errorf("the rows of the data take %s on disk, and can't be written: %w", phrase.Bytes(k.shard*int64(len(k.sums))), err)
+	}
+	return nil
+}
+
+// Hold says how many bytes of the rows readers may keep, so that they need not read them again.
+func (k *Kept) Hold(bytes int64) { k.room = int(bytes / max(1, k.shard)) }
+
+// Room returns how many shards that are.
+func (k *Kept) Room() int { return min(k.room, len(k.sums)) }
+
+// Columns implements Table.
+func (k *Kept) Columns() []dataset.Column { return slices.Clone(k.columns) }
+
+// Read implements Table.
+func (k *Kept) Read(ctx context.Context, i int) (*Shard, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, context.Cause(ctx)
+	}
+	first, rows, err := span(k, i)
+	if err != nil {
+		return nil, err
+	}
+	room, _ := k.free.Get().(*[]byte)
+	if room == nil {
+		b := make([]byte, k.shard)
+		room = &b
+	}
+	all := (*room)[:k.shard/int64(min(Size, k.rows))*int64(rows)]
+	if _, err := k.file.ReadAt(all, int64(i)*k.shard); err != nil {
+		return nil, fmt.Errorf("rows %d to %d of the data can't be read again: %w", first, first+rows-1, err)
+	}
+	if crc32.Checksum(all, castagnoli) != k.sums[i] {
+		return nil, damaged{fmt.Errorf("rows %d to %d of the data were damaged on disk, in %s: begin again, on another disk if it happens again", first, first+rows-1, k.file.Name())}
+	}
+	s := &Shard{First: first, Rows: rows, Columns: outlines(k.columns, rows), release: func() { k.free.Put(room) }}
+	for c := range s.Columns {
+		row := s.Columns[c].DType.Size() * tensor.NumElements(s.Columns[c].Shape[1:])
+		s.Columns[c].Bytes, all = all[:rows*row:rows*row], all[rows*row:]
+	}
+	return s, nil
+}
+
+// Close removes the file; all shards are released before.
+func (k *Kept) Close() error {
+	err := k.file.Close()
+	if k.remove != "" {
+		err = errors.Join(err, os.Remove(k.remove))
+	}
+	return err
+}

@@ -1,0 +1,314 @@
+package formula
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"unicode"
+
+	"github.com/drey-sampler/drey/internal/text/dates"
+	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/internal/text/spelling"
+	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// column is a column of the model's data.
+type column struct {
+	field   dataset.Field
+	data    dataset.Array // as it was given, without the rows that are left out
+	ident   string        // of its field in Go
+	needed  bool          // for predictions of other rows
+	ordered bool          // the order of its levels was asked for
+	trials  string        // the sum that is the number of trials, if the column is part of it and of the outcome too
+
+	levels  []string  // of names; nil for numbers
+	numbers []float64 // as the model gets them; of names their places among the levels
+
+	derive func(model.Data) (dataset.Array, bool) // makes it of other columns, if the data have them; nil for one of the data
+}
+
+// code returns the column in Go.
+func (c *column) code() string { return "d." + c.ident }
+
+func (c *column) partial() bool { return c.field.Kind == dataset.Partial }
+
+// where names a row for messages.
+func (c *column) where(i int) string {
+	if c.data.Place != nil {
+		return c.data.Place(i)
+	}
+	return fmt.Sprintf("row %d", i+1)
+}
+
+// table has the columns of a formula.
+type table struct {
+	guesses []string // notes on columns whose type is not evident
+	columns []*column
+	rows    int
+	omitted string // says which rows were left out, "" for none
+	// stored are the data of an unversioned run, else nil. They have its derived factors too, whose levels may since be sorted in another way.
+	stored  model.Data
+	dropped *model.DroppedRows
+}
+
+func (t *table) column(name string) *column {
+	if i := slices.IndexFunc(t.columns, func(c *column) bool { return c.field.Name == name }); i >= 0 {
+		return t.columns[i]
+	}
+	return nil
+}
+
+// readTable finds the formula's columns in the data. Rows in which one of them has no value are left out, as in R.
+func readTable(all uses, data model.Data, float tensor.DType) *table {
+	t := &table{}
+	var gaps []string
+	var keep []bool
+	for _, u := range all {
+		c := &column{data: arrayOf(u, data), ordered: u.levels != nil, needed: u.needed}
+		if keep == nil {
+			keep = slices.Repeat([]bool{true}, c.data.Shape[0])
+		}
+		if c.data.Shape[0] != len(keep) {
+			fail(u.at, "column %q has %d rows, and %q has %d", u.name, c.data.Shape[0], all[0].name, len(keep))
+		}
+		if !u.partial && markMissing(c.data, keep) {
+			gaps = append(gaps, u.name)
+		}
+		if c.field = fieldOf(u, c.data); c.field.Kind != dataset.Groups {
+			c.data.Spelled = nil // which holds on to the file's text
+		} else if c.data.Spelled != nil {
+			c.data.Spelled = sync.OnceValues(c.data.Spelled)
+		}
+		if note := typeNote(u, c); note != "" {
+			t.guesses = append(t.guesses, note)
+		}
+		t.columns = append(t.columns, c)
+	}
+	var rows []int
+	for i, k := range keep {
+		if k {
+			rows = append(rows, i)
+		}
+	}
+	if t.rows = len(rows); t.rows == 0 && gaps != nil {
+		fail(-1, "no row has a value in each of the columns %s", phrase.Names(gaps))
+	} else if t.rows == 0 {
+		fail(-1, "the data have no rows")
+	}
+	if gaps != nil {
+		t.omitted = fmt.Sprintf("%s without a value in %s left out", count(len(keep)-t.rows, "row"), strings.Join(gaps, " or "))
+		t.dropped = &model.DroppedRows{Count: len(keep) - t.rows, Of: len(keep), Columns: gaps}
+		for _, c := range t.columns {
+			c.data = someRows(c.data, rows)
+		}
+	}
+	bind(t.columns, float)
+	return t
+}
+
+// arrayOf returns a column of the data, with NaN or an empty text where a value is missing.
+func arrayOf(u *use, data model.Data) dataset.Array {
+	x, ok := lookUp(data, u.name)
+	if !ok {
+		fail(u.at, "the data have no column %q%s", u.name, meant(u.name, data))
+	}
+	a, err := plain(u.name, x)
+	if err != nil {
+		fail(u.at, "%v", err)
+	}
+	if len(a.Shape) != 1 {
+		fail(u.at, "%s has %d dimensions, and a formula takes columns of a table", u.name, len(a.Shape))
+	}
+	return a
+}
+
+func plain(name string, x any) (dataset.Array, error) {
+	x = model.Data{name: x}.Plain()[name]
+	err, failed := x.(error)
+	if gaps := new(dataset.MissingError); errors.As(err, &gaps) {
+		return gaps.Known, nil
+	} else if failed {
+		return dataset.Array{}, err
+	}
+	return x.(dataset.Array), nil
+}
+
+// lookUp returns the column of a name, or the one that has it in other capitals, or with blanks in the place of _ and dots.
+func lookUp(data model.Data, name string) (any, bool) {
+	if x, ok := data[name]; ok {
+		return x, true
+	}
+	letters := func(s string) string {
+		return strings.Map(func(r rune) rune {
+			if strings.ContainsRune(" _.-", r) {
+				return -1
+			}
+			return unicode.ToLower(r)
+		}, s)
+	}
+	var found []any
+	for n, x := range data {
+		if letters(n) == letters(name) {
+			found = append(found, x)
+		}
+	}
+	if len(found) != 1 {
+		return nil, false
+	}
+	return found[0], true
+}
+
+func meant(name string, data model.Data) string {
+	names := slices.Sorted(maps.Keys(data))
+	if near := spelling.Nearest(name, names); near != "" && len(name) > 2 {
+		return fmt.Sprintf(": is %q meant?", near)
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return ": they have " + strings.Join(names[:min(len(names), 12)], ", ")
+}
+
+// markMissing clears the rows in which a column has no value, and reports whether there are any.
+func markMissing(a dataset.Array, keep []bool) (found bool) {
+	for i := range keep {
+		if a.F64 != nil && math.IsNaN(a.F64[i]) || a.Text != nil && a.Text[i] == "" {
+			keep[i], found = false, true
+		}
+	}
+	return found
+}
+
+// someRows returns some rows of a column.
+func someRows(a dataset.Array, rows []int) dataset.Array {
+	a.F64, a.I64, a.Bool, a.Text, a.Called = some(a.F64, rows), some(a.I64, rows), some(a.Bool, rows), some(a.Text, rows), some(a.Called, rows)
+	a.Spelled = spelledRows(a.Spelled, rows)
+	place := a.Place
+	a.Shape, a.Place = []int{len(rows)}, func(i int) string {
+		if place == nil {
+			return fmt.Sprintf("row %d", rows[i]+1)
+		}
+		return place(rows[i])
+	}
+	return a
+}
+
+func some[T any](x []T, rows []int) []T {
+	if x == nil {
+		return nil
+	}
+	out := make([]T, len(rows))
+	for i, row := range rows {
+		out[i] = x[row]
+	}
+	return out
+}
+
+// fieldOf says what the model gets of a column: names, days or numbers. A run's copy of its data has the field that the data had.
+func fieldOf(u *use, a dataset.Array) dataset.Field {
+	f := dataset.Field{Name: u.name, Optional: u.outcome && !u.needed, Levels: u.levels, Index: u.shares}
+	texts := a.Text
+	if texts == nil {
+		texts = a.Called
+	}
+	date := a.Done != nil && a.Done.Date || areDates(texts)
+	switch {
+	case u.asNames == u.times || u.levels != nil || u.shares != "":
+		f.Kind = dataset.Groups
+	case date && u.asNames > 0:
+		fail(u.at, "the dates in %s are numbers in one term and names in another: give the table a second column of them", u.name)
+	case date:
+		f.Scaling.Date = true
+	case a.Text != nil || a.Groups != nil || a.Bool != nil || a.Words[1] != "" || declaredCategorical(a):
+		refuseSlips(u, a)
+		f.Kind = dataset.Groups
+	case u.partial:
+		f.Kind = dataset.Partial
+	default:
+		f.Scaling.Log = u.logged
+	}
+	return f
+}
+
+func areDates(texts []string) bool {
+	i := slices.IndexFunc(texts, func(text string) bool { return text != "" })
+	if i < 0 || areNumbers(texts[i:i+1]) {
+		return false
+	}
+	_, err := dates.Days(texts[i], dates.DayMonth)
+	_, other := dates.Days(texts[i], dates.MonthDay)
+	return err == nil || other == nil
+}
+
+func areNumbers(texts []string) bool {
+	return !slices.ContainsFunc(texts, func(text string) bool {
+		_, err := strconv.ParseFloat(text, 64)
+		return err != nil && text != ""
+	})
+}
+
+// refuseSlips fails for a column of many numbers and a few words: it would have a coefficient for each number.
+func refuseSlips(u *use, a dataset.Array) {
+	if a.Categories != nil {
+		return
+	}
+	numbers, words, first := map[string]bool{}, map[string]bool{}, 0
+	for i, text := range a.Text {
+		switch {
+		case numbers[text] || words[text]:
+		case areNumbers(a.Text[i : i+1]):
+			numbers[text] = true
+		default:
+			if words[text] = true; len(words) == 1 {
+				first = i
+			}
+		}
+	}
+	if len(words) > 0 && len(numbers) > max(manyValues, len(words)) {
+		c := column{data: a}
+		fail(u.at, "%s has numbers, but %q in %s: correct that or leave it empty; factor(%[1]s) takes all as names", u.name, a.Text[first], c.where(first))
+	}
+}
+
+// bind gives columns their levels and numbers, as the model will get them.
+func bind(columns []*column, float tensor.DType) {
+	var fields []dataset.Field
+	data := model.Data{}
+	for _, c := range columns {
+		fields, data[c.field.Name] = append(fields, c.field), c.data
+	}
+	bound, err := dataset.Bind(fields, data, float)
+	if err != nil {
+		fail(-1, "%s", strings.ReplaceAll(err.Error(), "levels= of the model's field has them all", "--levels has to name them all"))
+	}
+	for i, c := range columns {
+		values := bound.Columns[i].Values()
+		c.levels, c.numbers = values.Groups, floats(values)
+	}
+}
+
+// floats returns the numbers of a column that is bound.
+func floats(a dataset.Array) []float64 {
+	if a.F64 != nil {
+		return a.F64
+	}
+	out := make([]float64, len(a.I64))
+	for i, n := range a.I64 {
+		out[i] = float64(n)
+	}
+	return out
+}
+
+func count(n int, of string) string {
+	if n == 1 {
+		return "1 " + of
+	}
+	return fmt.Sprintf("%d %ss", n, of)
+}

@@ -1,0 +1,118 @@
+package library
+
+import (
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
+	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/rng"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+const chainTakes = "matrix, matrix, vector -> "
+
+// markov are the functions of hidden Markov models. They take log densities [states, steps], the transitions and the probabilities of the first state.
+var markov = []function{
+	{"hmm_marginal", chainTakes + "real", func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+		return s.Together(chainOf(a), syntax.Of(syntax.Real), nil, func(x []tensor.Value) tensor.Value {
+			_, logs := filtered(s, x)
+			return logs.Sum(0)
+		})
+	}},
+	{"hmm_hidden_state_prob", chainTakes + "matrix", func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+		return s.Together(chainOf(a), syntax.Of(syntax.Matrix), a[0].Shape, func(x []tensor.Value) tensor.Value {
+			return backwards(s, x, func(p, _ tensor.Value) tensor.Value { return p })
+		})
+	}},
+}
+
+func chainOf(a []*lanes.Value) []*lanes.Value {
+	for _, n := range slices.Concat(a[1].Shape, a[2].Shape) {
+		fits(a[0].Shape[0], n)
+	}
+	return a
+}
+
+// lastFirst moves the last axis before all others, firstLast the first behind them.
+func lastFirst(x tensor.Value) tensor.Value {
+	for axis := x.Rank() - 1; axis > 0; axis-- {
+		x = x.SwapAxes(axis, axis-1)
+	}
+	return x
+}
+
+func firstLast(x tensor.Value) tensor.Value {
+	for axis := range x.Rank() - 1 {
+		x = x.SwapAxes(axis, axis+1)
+	}
+	return x
+}
+
+// ahead returns the probabilities of states a step later.
+func ahead(p, transition tensor.Value) tensor.Value { return p.ExpandDims(-1).Mul(transition).Sum(-2) }
+
+// filtered is the forward algorithm. It returns along a first axis the probabilities of each step's states given what was seen up to it, and the log density
+// of what it sees given what was seen before.
+func filtered(s *lanes.Space, x []tensor.Value) (probabilities, logs tensor.Value) {
+	seen := lastFirst(x[0])
+	top := seen.MaxOver(-1).StopGradient()
+	_, out := tensor.ScanN([]tensor.Value{tensor.In(s.Trace, x[2])}, []tensor.Value{seen.Sub(top.ExpandDims(-1)).Exp()}, seen.Dim(0), false, func(before, seen []tensor.Value) (_, _ []tensor.Value) {
+		p := before[0].Mul(seen[0])
+		sum := p.Sum(-1)
+		p = p.Div(sum.ExpandDims(-1))
+		return []tensor.Value{ahead(p, x[1])}, []tensor.Value{p, sum}
+	})
+	return out[0], out[1].Log().Add(top)
+}
+
+// backwards returns [states, steps] of what choose makes of the probabilities of a step's states, given its number and what it made of the step after.
+func backwards(s *lanes.Space, x []tensor.Value, choose func(p, step tensor.Value) tensor.Value) tensor.Value {
+	p, _ := filtered(s, x)
+	n := p.Dim(0)
+	_, out := tensor.ScanN([]tensor.Value{ahead(p.At(n-1), x[1])}, []tensor.Value{p, tensor.Iota(tensor.I32, 0, n)}, n, true, func(after, now []tensor.Value) (_, _ []tensor.Value) {
+		expected := ahead(now[0], x[1])
+		gain := tensor.Select(expected.Eq(0.0), 0.0, after[0].Div(expected))
+		made := []tensor.Value{choose(now[0].Mul(gain.ExpandDims(-2).Mul(x[1]).Sum(-1)), now[1])}
+		return made, made
+	})
+	return firstLast(out[0])
+}
+
+// drawings returns the functions with random numbers that belong to no family.
+func drawings() []*Function {
+	states := func(s *lanes.Space, a []*lanes.Value, k rng.Key) *lanes.Value {
+		var x []tensor.Value
+		for _, v := range chainOf(a) {
+			x = append(x, s.Tensor(s.Each(v, s.Lanes)))
+		}
+		n := a[0].Shape[0]
+		chosen := backwards(s, x, func(p, step tensor.Value) tensor.Value {
+			return dist.Categorical(p).Sample(k.FoldAt(step)).ExpandDims(-1).Eq(tensor.Iota(tensor.I32, 0, n)).Float()
+		})
+		return s.Made(syntax.ArrayOf(syntax.Of(syntax.Int), 1), a[0].Shape[1:], s.Lanes, chosen.Mul(tensor.Iota(tensor.I32, 0, n, 1).Float().Add(1.0)).Sum(-2))
+	}
+	bits := func(s *lanes.Space, a []*lanes.Value, k rng.Key) *lanes.Value {
+		return FindFamily("bernoulli_logit").Draw(s, syntax.ArrayOf(syntax.Of(syntax.Int), 1), []*lanes.Value{s.Binary("+", s.Product(a[0], a[2]), a[1])}, k)
+	}
+	return []*Function{
+		{Name: "hmm_latent_rng", signatures: signatures(chainTakes + "[]int"), Random: states},
+		{Name: "bernoulli_logit_glm_rng", signatures: signatures("matrix, vector, vector -> []int; row_vector, vector, vector -> []int"), Random: bits},
+	}
+}
+
+// kalman returns the log density of y [r, steps] under a dynamic linear model with F, G, V, W, m0 and C0: West & Harrison (1997), theorem 4.1.
+func kalman(y tensor.Value, p []tensor.Value) tensor.Value {
+	t := func(x tensor.Value) tensor.Value { return x.SwapAxes(-1, -2) }
+	f, g, v, w := p[0], p[1], p[2], p[3]
+	_, logs := tensor.ScanN([]tensor.Value{p[4].ExpandDims(-1), p[5]}, []tensor.Value{lastFirst(y)}, y.Dim(-1), false, func(state, y []tensor.Value) (_, _ []tensor.Value) {
+		mean, covariance := g.MatMul(state[0]), g.MatMul(state[1]).MatMul(t(g)).Add(w)
+		covariance = covariance.Add(t(covariance)).Mul(0.5)
+		cross := t(f).MatMul(covariance)
+		l := cross.MatMul(f).Add(v).Cholesky()
+		z, gain := l.TriangularSolve(y[0].ExpandDims(-1).Sub(t(f).MatMul(mean)), true, false), l.TriangularSolve(cross, true, false)
+		log := z.Square().Sum(-2, -1).Mul(-0.5).Sub(l.Diagonal().Log().Sum(-1))
+		return []tensor.Value{mean.Add(t(gain).MatMul(z)), covariance.Sub(t(gain).MatMul(gain))}, []tensor.Value{log}
+	})
+	return logs[0].Sum(0).Sub(float64(y.Dim(-1)*y.Dim(-2)) * logRoot2Pi)
+}

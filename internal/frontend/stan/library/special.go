@@ -1,0 +1,183 @@
+package library
+
+import (
+	"math"
+
+	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
+	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/solve"
+	"github.com/drey-sampler/drey/pkg/tensor/special"
+)
+
+// specials are functions that take more than a formula.
+var specials = []function{
+	{"generate_laplace_options", "int -> tuple vector real int int int int; vector -> tuple vector real int int int int", laplaceOptions},
+	{"trigamma", one, each(trigamma)},
+	{"lmgamma", two, func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+		k := size(a[0])
+		return each(func(x tensor.Value) tensor.Value { return lmgamma(k, x) })(s, a[1:])
+	}},
+	{"inv_inc_beta", "real, real, real -> real", func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+		return s.Map(syntax.Real, a, func(x []tensor.Value) tensor.Value { return dist.Beta(x[0], x[1]).ICDF(x[2]) })
+	}},
+	{"std_normal_log_qf", one, each(logQuantile)},
+	{"lambert_w0", one, each(func(x tensor.Value) tensor.Value { return lambert(x, 1) })},
+	{"lambert_wm1", one, each(func(x tensor.Value) tensor.Value { return lambert(x, -1) })},
+	{"hypergeometric_1F0", "real, real -> real", both(func(a, z tensor.Value) tensor.Value { return log1m(z).Mul(a).Neg().Exp() })},
+	{"log_modified_bessel_first_kind", two, both(logBesselI)},
+	{"modified_bessel_first_kind", two, both(func(n, z tensor.Value) tensor.Value {
+		odd := n.Rem(2.0).Ne(0.0)
+		return tensor.Select(odd.And(z.Lt(0.0)), -1.0, 1.0).Mul(logBesselI(n.Abs(), z.Abs()).Exp())
+	})},
+	{"bessel_first_kind", two, bessel(func(b besselAt) tensor.Value { // DLMF 10.9.2
+		return b.integral(true, func(t tensor.Value) tensor.Value { return b.z.Mul(t.Sin()).Sub(b.n.Mul(t)).Cos() }).Div(math.Pi)
+	})},
+	{"bessel_second_kind", two, bessel(func(b besselAt) tensor.Value { // DLMF 10.9.7
+		waves := b.integral(true, func(t tensor.Value) tensor.Value { return b.z.Mul(t.Sin()).Sub(b.n.Mul(t)).Sin() })
+		return waves.Sub(b.integral(false, func(t tensor.Value) tensor.Value {
+			fall := b.z.Mul(t.Exp().Sub(t.Neg().Exp())).Mul(0.5)
+			return b.n.Mul(t).Sub(fall).Exp().Add(b.n.Mul(math.Pi).Cos().Mul(b.n.Mul(t).Add(fall).Neg().Exp()))
+		})).Div(math.Pi)
+	})},
+	{"modified_bessel_second_kind", two, bessel(func(b besselAt) tensor.Value { // DLMF 10.32.9
+		return b.integral(false, func(t tensor.Value) tensor.Value {
+			fall := b.z.Mul(t.Exp().Add(t.Neg().Exp())).Mul(0.5)
+			return b.n.Mul(t).Sub(fall).Exp().Add(b.n.Mul(t).Add(fall).Neg().Exp()).Mul(0.5)
+		})
+	})},
+}
+
+var hypergeometrics = []function{
+	{"hypergeometric_2F1", "real, real, real, real -> real", func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+		return s.Apply(a, func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+			return s.Map(syntax.Real, a, func(x []tensor.Value) tensor.Value {
+				return special.Hypergeometric2F1(x[0], x[1], x[2], tensor.In(s.Trace, x[3]))
+			})
+		})
+	}},
+	{"hypergeometric_3F2", "list, list, real -> real", func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+		fits(a[0].Size(), 3)
+		fits(a[1].Size(), 2)
+		return hypergeometric(s, a)
+	}},
+	{"hypergeometric_pFq", "list, list, real -> real", hypergeometric},
+}
+
+func hypergeometric(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+	return s.Apply(a, func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+		return s.Together(a, syntax.Of(syntax.Real), nil, func(x []tensor.Value) tensor.Value {
+			var lists [2][]tensor.Value
+			for k := range lists {
+				for i := range a[k].Size() {
+					lists[k] = append(lists[k], x[k].Take(i, -1))
+				}
+			}
+			return special.Hypergeometric(lists[0], lists[1], tensor.In(s.Trace, x[2]))
+		})
+	})
+}
+
+// trigamma is ψ′ with a derivative: twelve steps of its recurrence, DLMF 5.15.5, and its series from there, 5.15.8.
+func trigamma(x tensor.Value) tensor.Value {
+	const steps = 12
+	reflected := x.Lt(0.0)
+	y := tensor.Select(reflected, tensor.Sub(1.0, x), x)
+	r := y.Add(float64(steps)).Reciprocal()
+	sum := tensor.Lift(0.0)
+	for _, bernoulli := range []float64{7.0 / 6, -691.0 / 2730, 5.0 / 66, -1.0 / 30, 1.0 / 42, -1.0 / 30, 1.0 / 6} {
+		sum = r.Square().Mul(sum.Add(bernoulli))
+	}
+	sum = r.Mul(sum.Add(r.Mul(0.5)).Add(1.0))
+	for k := steps - 1; k >= 0; k-- {
+		sum = sum.Add(y.Add(float64(k)).Square().Reciprocal())
+	}
+	return tensor.Select(reflected, tensor.Div(math.Pi, x.Mul(math.Pi).Sin()).Square().Sub(sum), sum)
+}
+
+// lmgamma returns the logarithm of the multivariate gamma function of k dimensions.
+func lmgamma(k int, x tensor.Value) tensor.Value {
+	sum := x.Mul(0.0).Add(float64(k*(k-1)) / 4 * logPi)
+	for j := range k {
+		sum = sum.Add(x.Sub(float64(j) / 2).Lgamma())
+	}
+	return sum
+}
+
+// logQuantile returns the standard normal quantile of exp(log). Where that is 0 in floats, Newton's method finds it.
+func logQuantile(log tensor.Value) tensor.Value {
+	const least = -700.0
+	x := log.Min(least).Mul(-2.0).Sqrt().Neg()
+	for range 4 {
+		below := standard.LogCDF(x)
+		x = x.Sub(below.Sub(log).Mul(below.Sub(standard.LogProb(x)).Exp()))
+	}
+	near := tensor.Select(log.Lt(-math.Ln2), standard.ICDF(log.Exp()), standard.ICDF(log.Expm1().Neg()).Neg())
+	return tensor.Select(log.Lt(least).And(log.IsFinite()), x, near)
+}
+
+// lambert returns w with w·exp(w) = x, above -1 for the branch 1 and below for -1: Halley's method from the starts of Corless et al. (1996), 4.22 and 4.19.
+func lambert(x tensor.Value, branch float64) tensor.Value {
+	p := x.Mul(math.E).Add(1.0).Mul(2.0).Sqrt().Mul(branch)
+	log := x.Mul(branch).Log()
+	far := log.Sub(log.Mul(branch).Log())
+	if branch > 0 {
+		far = tensor.Select(x.Lt(3.0), x.Log1p(), far)
+	}
+	w := tensor.Select(x.Lt(-0.25), p.Sub(p.Square().Div(3.0)).Sub(1.0), far).StopGradient()
+	for range 6 {
+		miss := w.Sub(x.Mul(w.Neg().Exp()))
+		w = tensor.Select(p.Eq(0.0), -1.0, w.Sub(miss.Div(w.Add(1.0).Sub(w.Add(2.0).Mul(miss).Div(w.Add(1.0).Mul(2.0))))))
+	}
+	return w
+}
+
+// logBesselI returns the logarithm of the modified Bessel function of the first kind.
+func logBesselI(n, z tensor.Value) tensor.Value {
+	return tensor.Select(z.Eq(0.0), n.Eq(0.0).Float().Log(), special.LogBesselIe(n, z).Add(z).Add(n.Mul(z.Mul(0.5).Log())))
+}
+
+// besselAt are the order and the argument of a Bessel function, with a last axis for the nodes of integrals.
+type besselAt struct{ trace, n, z tensor.Value }
+
+// integral returns that of f from 0 to π, or else to infinity. It is NaN where f has more waves than the nodes can follow, from some 60 on.
+func (b besselAt) integral(finite bool, f func(t tensor.Value) tensor.Value) tensor.Value {
+	var high tensor.Value
+	if finite {
+		high = tensor.In(b.trace, math.Pi)
+	}
+	return solve.Integral(b.trace, func(t, _ tensor.Value) tensor.Value { return f(t) }, tensor.In(b.trace, 0.0), high, 1e-7)
+}
+
+func bessel(f func(b besselAt) tensor.Value) compute {
+	return func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+		return s.Apply(a, func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+			return both(func(n, z tensor.Value) tensor.Value {
+				return f(besselAt{s.Trace, n.ExpandDims(n.Rank()), z.ExpandDims(z.Rank())})
+			})(s, a)
+		})
+	}
+}
+
+// operators returns the functions that are other names of operators.
+func operators() []function {
+	const elements = "each, each -> same"
+	const products = "matrix, matrix -> matrix; matrix, vector -> vector; row_vector, matrix -> row_vector; row_vector, vector -> real; vector, row_vector -> matrix; "
+	const scaled = "int, int -> int; real, real -> real; vector, real -> vector; row_vector, real -> row_vector; matrix, real -> matrix"
+	const spread = "; real, vector -> vector; real, row_vector -> row_vector; real, matrix -> matrix"
+	const compares = "real, real -> int"
+	out := []function{
+		{"minus", "each -> same", func(s *lanes.Space, a []*lanes.Value) *lanes.Value { return s.Unary("-", a[0]) }},
+		{"plus", "each -> same", func(s *lanes.Space, a []*lanes.Value) *lanes.Value { return s.Unary("+", a[0]) }},
+	}
+	for _, f := range [][3]string{
+		{"add", "+", elements}, {"subtract", "-", elements}, {"elt_multiply", ".*", elements}, {"elt_divide", "./", "int, int -> int; " + two}, {"modulus", "%", "int, int -> int"},
+		{"multiply", "*", products + scaled + spread}, {"divide", "./", scaled + spread},
+		{"logical_eq", "==", compares}, {"logical_neq", "!=", compares}, {"logical_lt", "<", compares}, {"logical_lte", "<=", compares},
+		{"logical_gt", ">", compares}, {"logical_gte", ">=", compares}, {"logical_and", "&&", compares}, {"logical_or", "||", compares},
+	} {
+		out = append(out, function{f[0], f[2], func(s *lanes.Space, a []*lanes.Value) *lanes.Value { return s.Binary(f[1], a[0], a[1]) }})
+	}
+	return out
+}

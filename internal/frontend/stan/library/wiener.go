@@ -1,0 +1,114 @@
+package library
+
+import (
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
+	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/solve"
+	"github.com/drey-sampler/drey/pkg/tensor/special"
+)
+
+const (
+	fourParameters  = "some, some, some, some"
+	sevenParameters = fourParameters + ", some, some, some"
+	// wienerTakes may end with a precision, for which there is no use.
+	wienerTakes = fourParameters + "; " + fourParameters + ", some; " + fourParameters + ", some, real; " + sevenParameters + "; " + sevenParameters + ", real"
+)
+
+// wiener is the time at which a diffusion first passes its upper boundary, given that boundary, the time without decision, the bias and the drift. There may
+// follow how much the drift differs between trials, and over what widths the bias and that time do (Ratcliff 1978).
+func wiener(p []tensor.Value) dist.Distribution {
+	return formula{func(y tensor.Value) tensor.Value {
+		if len(p) < 7 {
+			return passage(y.Sub(p[1]), p[1], p[0], p[2], p[3], p[4:min(5, len(p))]...)
+		}
+		taken := y.Sub(p[1]).Add(zeros(p))
+		part := tensor.Select(p[6].Gt(taken), taken.Div(p[6]), 1.0) // of the waits, which are over by then
+		sum, from := tensor.Lift(0.0), 0.0
+		for _, to := range []float64{1.0 / 512, 1.0 / 64, 1.0 / 8, 1} { // short where little time is left, and the density is steep
+			sum = special.Integral(tensor.ZerosLike(taken).Add(to-from), func(u tensor.Value) tensor.Value {
+				return overBiases(taken.Sub(tensor.Sub(1-from, u).Mul(part).Mul(p[6])), p).Max(math.SmallestNonzeroFloat64).Log()
+			}).Add(sum)
+			from = to
+		}
+		inside := taken.Gt(0.0).And(p[5].Ge(0.0)).And(p[6].Ge(0.0)).And(p[5].Mul(0.5).Lt(p[2].Min(tensor.Sub(1.0, p[2]))))
+		return tensor.Select(inside, sum.Mul(part).Log(), math.Inf(-1))
+	}}
+}
+
+// zeros returns zeros of the shape that values have together.
+func zeros(all []tensor.Value) tensor.Value {
+	zero := tensor.Lift(0.0)
+	for _, x := range all {
+		zero = zero.Add(tensor.ZerosLike(x))
+	}
+	return zero
+}
+
+// overBiases returns the density of the time that a diffusion takes, on average over the biases if they differ. taken has the shape of the result.
+func overBiases(taken tensor.Value, p []tensor.Value) tensor.Value {
+	if len(p) < 7 {
+		return passage(taken, p[1], p[0], p[2], p[3], tensor.Lift(0.0)).Exp()
+	}
+	return special.Integral(tensor.ZerosLike(taken).Add(1.0), func(u tensor.Value) tensor.Value {
+		return passage(taken, p[1], p[0], u.Sub(0.5).Mul(p[5]).Add(p[2]), p[3], p[4])
+	})
+}
+
+// passage returns the log density of the time that a diffusion takes. A drift that is normal has a formula (Blurton et al. 2017, equation 1).
+func passage(taken, wait, apart, bias, drift tensor.Value, spread ...tensor.Value) tensor.Value {
+	w := tensor.Sub(1.0, bias)
+	inside := taken.Gt(0.0).And(w.Gt(0.0)).And(w.Lt(1.0))
+	if len(spread) == 0 {
+		return tensor.Select(inside.And(wait.Gt(0.0)), special.LogFirstPassage(taken, apart, w, drift), math.Inf(-1))
+	}
+	way, variance := apart.Mul(w), spread[0].Square()
+	wider := variance.Mul(taken).Add(1.0)
+	tilt := variance.Mul(way.Square()).Add(way.Mul(drift).Mul(2.0)).Sub(drift.Square().Mul(taken)).Div(wider).Sub(wider.Log()).Mul(0.5)
+	return tensor.Select(inside.And(wait.Ge(0.0)).And(spread[0].Ge(0.0)), special.LogFirstPassage(taken, apart, w, tensor.ZerosLike(drift)).Add(tilt), math.Inf(-1))
+}
+
+const passagesTake = "some, " + fourParameters + " -> real; some, " + fourParameters + ", real -> real; some, " + sevenParameters + " -> real; some, " + sevenParameters + ", real -> real"
+
+// passages are the logarithms of the probabilities that the upper boundary is passed until a time, and after it.
+var passages = []function{{"wiener_lcdf_unnorm", passagesTake, passed(true)}, {"wiener_lccdf_unnorm", passagesTake, passed(false)}}
+
+func passed(until bool) compute {
+	return func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+		if len(a)%3 == 0 { // a precision
+			a = a[:len(a)-1]
+		}
+		return s.Sum(s.Apply(listed(a), func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+			return s.Map(syntax.Real, a, func(x []tensor.Value) tensor.Value {
+				p, zero := slices.Clone(x[1:]), tensor.In(s.Trace, zeros(x))
+				for i := range p {
+					p[i] = p[i].ExpandDims(p[i].Rank())
+				}
+				between := func(low, high tensor.Value, weight func(t tensor.Value) tensor.Value) tensor.Value {
+					return solve.Integral(s.Trace, func(t, _ tensor.Value) tensor.Value { return overBiases(t, p).Mul(weight(t)) }, low, high, 1e-7)
+				}
+				// A diffusion that takes less than sure has ended by then, one that takes more than latest has not. Between them that depends on the wait.
+				latest := x[0].Sub(x[2]).Add(zero)
+				sure, sum, all := latest, zero, func(tensor.Value) tensor.Value { return tensor.Lift(1.0) }
+				if len(p) == 7 {
+					sure = latest.Sub(x[7]).Max(0.0)
+					sum = between(sure, latest, func(t tensor.Value) tensor.Value {
+						ended := latest.ExpandDims(latest.Rank()).Sub(t).Div(p[6].Max(math.SmallestNonzeroFloat32))
+						if until {
+							return ended
+						}
+						return tensor.Sub(1.0, ended)
+					})
+				}
+				if until {
+					return between(zero, sure, all).Add(sum).Log()
+				}
+				return between(latest, tensor.Value{}, all).Add(sum).Log()
+			})
+		}))
+	}
+}

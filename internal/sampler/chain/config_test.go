@@ -1,0 +1,29 @@
+package chain_test
+
+import (
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+)
+
+// TestTrajectoryHasItsLength: a step size in which hmc can't make a trajectory of the length that is set is refused, and told.
+func TestTrajectoryHasItsLength(t *testing.T) {
+	for _, c := range []struct {
+		kernel       chain.Kernel
+		step, jitter float64
+		length       float64
+		refused      bool
+	}{
+		{chain.HMC, 1e-6, 0, 6.28, true},
+		{chain.HMC, 0, 0, 1e9, false}, // warmup finds one, and the summary says what came of it
+		{chain.HMC, 1, 0, 65536, false},
+		{chain.HMC, 1, 0.1, 65536, true},
+		{chain.NUTS, 1e-6, 0, 6.28, false},
+	} {
+		cfg := chain.DefaultConfig()
+		cfg.Kernel, cfg.StepSize, cfg.TrajectoryLength, cfg.TrajectoryJitter = c.kernel, c.step, c.length, c.jitter
+		if err := cfg.CheckTrajectory(); (err != nil) != c.refused {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}

@@ -1,0 +1,113 @@
+package job
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// folder is where rows are that all workers can read, in a file for each bundle that is called by its digest.
+type folder struct {
+	Path    string   `json:"path"`
+	Bundles []string `json:"bundles"` // SHA-256 of each, in hexadecimal
+}
+
+// ErrFolder says that this machine can't read the rows of a run, which others may.
+var ErrFolder = errors.New("this worker can't read the rows of the data, which are in a shared folder: mount that here, or submit the run without --shared-folder")
+
+// within is the folder that has the files in the one that a user names: nothing else is removed there.
+const within = "drey-rows"
+
+// SharedRows returns the files with the rows of a run's data that all workers read, none where the cluster has them or they stand in a folder of an earlier version.
+func SharedRows(ctx context.Context, inputs transport.Objects, m *transport.Manifest) ([]string, error) {
+	text, err := get(ctx, inputs, m.Program, maxProgram)
+	if err != nil {
+		return nil, err
+	}
+	_, f, err := tableIn(text)
+	if err != nil || f == nil || filepath.Base(f.Path) != within || f.check() != nil {
+		return nil, nil // no worker can have read any
+	}
+	out := make([]string, len(f.Bundles))
+	for i, name := range f.Bundles {
+		out[i] = filepath.Join(f.Path, name)
+	}
+	return out, nil
+}
+
+// check returns an error unless the folder has files that are called by digests.
+func (f *folder) check() error {
+	for _, name := range f.Bundles {
+		if digest, err := hex.DecodeString(name); err != nil || len(digest) != sha256.Size || !filepath.IsAbs(f.Path) {
+			return fmt.Errorf("job: rows of the data: %q in %q is no file of rows", name, f.Path)
+		}
+	}
+	return nil
+}
+
+func folderOf(path string, bundles []transport.Object) *folder {
+	if path == "" || bundles == nil {
+		return nil
+	}
+	f := &folder{Path: path}
+	for _, o := range bundles {
+		f.Bundles = append(f.Bundles, o.Digest.String())
+	}
+	return f
+}
+
+// writeBundle writes a bundle into a folder, unless it is there.
+func writeBundle(dir string, data []byte) (transport.Object, error) {
+	o := transport.Object{Digest: sha256.Sum256(data), Size: uint64(len(data))}
+	path := filepath.Join(dir, o.Digest.String())
+	if was, err := os.ReadFile(path); err == nil && bytes.Equal(was, data) {
+		return o, nil
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return o, err
+	}
+	f, err := os.CreateTemp(dir, ".writing-*")
+	if err != nil {
+		return o, err
+	}
+	_, err = f.Write(data)
+	if err = errors.Join(err, f.Chmod(0o644), f.Close()); err == nil {
+		err = os.Rename(f.Name(), path)
+	}
+	if err != nil {
+		return o, errors.Join(err, os.Remove(f.Name()))
+	}
+	return o, nil
+}
+
+// rows returns the table of a folder.
+func (f *folder) rows(info []bundle.ColumnInfo) (shards.Table, error) {
+	if err := f.check(); err != nil {
+		return nil, err
+	}
+	if len(f.Bundles) > 0 {
+		if _, err := os.Stat(filepath.Join(f.Path, f.Bundles[0])); err != nil {
+			return nil, fmt.Errorf("job: %w: %w", ErrFolder, err)
+		}
+	}
+	return fetched(info, len(f.Bundles), func(_ context.Context, i int) ([]byte, error) {
+		path := filepath.Join(f.Path, f.Bundles[i])
+		data, err := os.ReadFile(path)
+		if err != nil {
+			return nil, err
+		}
+		if sum := sha256.Sum256(data); hex.EncodeToString(sum[:]) != f.Bundles[i] {
+			return nil, fmt.Errorf("%s is damaged: submit the same run again, which mends it", path)
+		}
+		return data, nil
+	})
+}

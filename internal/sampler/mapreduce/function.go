@@ -1,0 +1,118 @@
+package mapreduce
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/grad"
+	"github.com/drey-sampler/drey/pkg/tensor/simplify"
+)
+
+// Function is the sums of an order over a shard's rows, compiled. It is safe for concurrent use.
+type Function struct {
+	program *Program
+	order   Order
+	exe     engine.Executable
+}
+
+// Parameters of Program.Density.
+const (
+	paramValues = iota
+	paramRows
+	paramData
+)
+
+// Compile makes the sums of an order executable.
+func Compile(eng engine.Engine, p *Program, order Order) (*Function, error) {
+	f, err := p.Density, error(nil)
+	switch order {
+	case Gradient:
+		f, err = grad.ValueAndGrad(f, paramValues)
+	case Hessian:
+		f, err = grad.Hessian(f, paramValues)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("pass: %w", err)
+	}
+	exe, err := eng.Compile(simplify.Run(f), engine.Options{Seldom: order != p.Often})
+	if err != nil {
+		return nil, fmt.Errorf("pass: %w", err)
+	}
+	return &Function{p, order, exe}, nil
+}
+
+// Close frees the function; its sessions are closed before.
+func (f *Function) Close() error { return f.exe.Close() }
+
+// Session holds a shard. One goroutine at a time may use it.
+type Session struct {
+	f       *Function
+	session engine.Session
+	values  []byte
+	raw     [3][]byte
+}
+
+// NewSession returns a session without rows.
+func (f *Function) NewSession() (*Session, error) {
+	s, err := f.exe.NewSession()
+	if err != nil {
+		return nil, err
+	}
+	for i, c := range f.program.Shared {
+		if err := s.Put(paramData+i, c.Bytes); err != nil {
+			return nil, errors.Join(err, s.Close())
+		}
+	}
+	p := f.program.Width()
+	size := f.program.Density.Float.Size()
+	out := &Session{f: f, session: s, values: make([]byte, p*size)}
+	for i, n := range [...]int{1, p, p * p} {
+		if Order(i) <= f.order {
+			out.raw[i] = make([]byte, n*size)
+		}
+	}
+	return out, nil
+}
+
+// Close frees the session.
+func (s *Session) Close() error { return s.session.Close() }
+
+// Hold makes the rows of a shard those that Sum sums: the elements of Program.Columns for so many rows.
+func (s *Session) Hold(rows int, columns [][]byte) error {
+	p := s.f.program
+	height := p.Height()
+	if rows < 0 || rows > height || len(columns) != len(p.Columns) {
+		return fmt.Errorf("pass: a shard of %d rows in %d columns for a program of at most %d in %d", rows, len(columns), height, len(p.Columns))
+	}
+	err := s.session.Put(paramRows, engine.Bytes(&tensor.Array{DType: tensor.I32, Bits: []uint64{uint64(rows)}}))
+	for i, b := range columns {
+		param := paramData + len(p.Shared) + i
+		if size := engine.SizeOf(p.Density.In[param]); len(b) < size { // the last shard of a table
+			b = append(make([]byte, 0, size), b...)[:size]
+		}
+		err = errors.Join(err, s.session.Put(param, b))
+	}
+	return err
+}
+
+// Sum returns the sums over the shard's rows at a position.
+func (s *Session) Sum(position []float64) (Sum, error) {
+	float := s.f.program.Density.Float
+	engine.Encode(s.values, tensor.ArrayOf(float, []int{len(position)}, position))
+	if err := errors.Join(s.session.Put(paramValues, s.values), s.session.Run()); err != nil {
+		return Sum{}, err
+	}
+	var out [3][]float64
+	for i, b := range s.raw {
+		if b == nil {
+			continue
+		}
+		if err := s.session.Get(i, b); err != nil {
+			return Sum{}, err
+		}
+		out[i] = engine.ArrayOf(float, []int{len(b) / float.Size()}, b).Float64s()
+	}
+	return Sum{out[0][0], out[1], out[2]}, nil
+}

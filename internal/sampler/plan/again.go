@@ -1,0 +1,37 @@
+package plan
+
+import (
+	"fmt"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+)
+
+// Kind returns a text that two configurations of one chain have in common if they differ only in the seed and in the numbers that sites begin at.
+// The plan of one then serves the other.
+func (c Config) Kind() (string, error) {
+	values, err := parseStarts(c.Init, 1)
+	if err != nil {
+		return "", &InputError{err}
+	}
+	var given []string
+	if len(values) > 0 {
+		given = values.given(0)
+	}
+	c.Seed, c.Init, c.InverseMassMatrix.Source = nil, Document{}, ""
+	return fmt.Sprintf("%#v %q", c.Run, given), nil
+}
+
+// StartOf returns where the chain of another configuration of the same Kind begins, given its Init.
+func (p *Plan) StartOf(init Document) (chain.Start, error) {
+	cfg := p.Config
+	cfg.Init = init
+	values, err := parseStarts(init, 1)
+	if err != nil {
+		return chain.Start{}, &InputError{err}
+	}
+	starts, err := chainStarts(p.Model, p.Bundle, cfg, values)
+	if err != nil {
+		return chain.Start{}, &InputError{err}
+	}
+	return chain.Start{Init: p.Starts[0].Init, Given: starts[0].Given}, nil
+}

@@ -1,0 +1,174 @@
+package plan
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/pkg/adapt"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// Earlier is a run whose draws tell another where to begin.
+type Earlier struct {
+	Run   *store.Run
+	Draws int // of each chain
+	// Read writes a draw of a site to dst.
+	Read func(site string, chain, draw int, dst []float64) error
+}
+
+const (
+	// likeDraws is how many draws of an earlier run make the metric, and fewestLike how many it must have.
+	likeDraws, fewestLike = 1000, 100
+	// drawsForFull is how many of them there are for each parameter, at least, where covariances are taken too.
+	drawsForFull = 20
+	// likeWarmup is the shortest pooled warmup that has 40 transitions to come to the new posterior before two rounds for the step size.
+	likeWarmup = 60
+)
+
+// Like returns the configuration with chains that begin at draws of an earlier run of the model, and with the covariances of its draws as the metric.
+// Unless a metric is asked for that one stays, and warmup, unless its length is given, is short: it has only the step size to find.
+func (c Config) Like(m Model, e Earlier) (Config, error) {
+	b, err := model.Compile(m.Model, c.ModelOptions(nil))
+	if err != nil {
+		return c, err
+	}
+	if b.Unconstrain == nil {
+		return c, errors.New("the model's program file has no way from values of sites to a position")
+	}
+	all := e.Run.Settings.Chains * e.Draws
+	if all < fewestLike {
+		return c, fmt.Errorf("it has %d draws, want at least %d", all, fewestLike)
+	}
+	sites, err := e.sites(&b.Manifest)
+	if err != nil {
+		return c, err
+	}
+	n := min(all, likeDraws)
+	unconstrain, positions, starts := newOnData(b.Unconstrain, len(sites)), make([][]float64, n), make([]map[string]any, n)
+	for i := range n {
+		var values []*tensor.Array
+		if values, starts[i], err = e.draw(sites, i*all/n); err != nil {
+			return c, err
+		}
+		out, err := unconstrain.run(values, m.Columns)
+		if err != nil {
+			return c, err
+		}
+		positions[i] = out[0].Float64s()
+	}
+	own := make([]map[string]any, c.Chains)
+	for i := range own { // far apart, and so of different chains
+		own[i] = starts[(2*i+1)*n/(2*c.Chains)]
+	}
+	if c.Init.Text, err = json.Marshal(own); err != nil {
+		return c, fmt.Errorf("its draws are no places to begin at: %w", err)
+	}
+	c.like = e.Run.ID
+	return c.withMetricOf(sites, positions)
+}
+
+// withMetricOf returns the configuration with the metric of some positions.
+func (c Config) withMetricOf(sites []model.SiteInfo, positions [][]float64) (Config, error) {
+	if k := chain.Kernel(c.Kernel); k.Lacks("metric") || k.Tempers() {
+		return c, nil // walkers, replicas and particles need their warmup
+	}
+	stays := c.Metric == MetricAuto
+	if stays {
+		c.Metric = string(adapt.MetricUnit)
+		if !c.WarmupGiven && c.Adapt != AdaptPerChain {
+			c.Warmup, c.Adapt = likeWarmup, AdaptPooled
+		}
+	}
+	var names []string
+	var elements []int
+	doc := map[string]any{}
+	for _, s := range sites {
+		if s.Drawn { // in its place the kernel has standard normal numbers
+			continue
+		}
+		variances := make([]float64, s.UnconstrainedSize)
+		for i := range variances {
+			elements = append(elements, s.Offset+i)
+			if variances[i] = covariance(positions, s.Offset+i, s.Offset+i); !(variances[i] > 0) || math.IsInf(variances[i], 0) {
+				return c, fmt.Errorf("its draws of %s don't vary, or lie outside of the support that the site has with these data", s.Name)
+			}
+		}
+		names, doc[s.Name] = append(names, s.Name), variances
+	}
+	if d := len(elements); stays && d > 1 && drawsForFull*d <= len(positions) {
+		dense := make([][]float64, d)
+		for i, a := range elements {
+			for _, b := range elements {
+				dense[i] = append(dense[i], covariance(positions, a, b))
+			}
+		}
+		doc = map[string]any{"sites": names, "dense": dense}
+	}
+	var err error
+	c.InverseMassMatrix.Text, err = json.Marshal(doc)
+	return c, err
+}
+
+// covariance returns that of two elements of some positions.
+func covariance(positions [][]float64, a, b int) float64 {
+	var x, y, sum float64
+	n := float64(len(positions))
+	for _, p := range positions {
+		x, y = x+p[a], y+p[b]
+	}
+	for _, p := range positions {
+		sum += float64((p[a] - x/n) * (p[b] - y/n))
+	}
+	return sum / (n - 1)
+}
+
+// sites returns the latent sites of a model, all of which the run must have.
+func (e Earlier) sites(m *model.Manifest) (sites []model.SiteInfo, err error) {
+	for _, s := range m.Sites {
+		if !s.IsLatent() {
+			continue
+		}
+		switch was := e.Run.Schema.Site(s.Name); {
+		case was == nil:
+			return nil, fmt.Errorf("it has no draws of %s: want a run of the same model, with all latent sites stored", s.Name)
+		case !slices.Equal(was.Shape, s.Shape):
+			return nil, fmt.Errorf("%s has the shape %v there, and %v with these data: want data with the same groups", s.Name, was.Shape, s.Shape)
+		}
+		sites = append(sites, s)
+	}
+	return sites, nil
+}
+
+// draw returns the values of sites in the i-th of all draws: as arrays, and as a start.
+func (e Earlier) draw(sites []model.SiteInfo, i int) (values []*tensor.Array, start map[string]any, err error) {
+	start = map[string]any{}
+	for _, s := range sites {
+		x := make([]float64, tensor.NumElements(s.Shape))
+		if err := e.Read(s.Name, i/e.Draws, i%e.Draws, x); err != nil {
+			return nil, nil, err
+		}
+		values = append(values, tensor.ArrayOf(tensor.ParseDType(s.DType), s.Shape, x))
+		if len(x) > 0 {
+			start[s.Name] = Nested(x, s.Shape)
+		}
+	}
+	return values, start, nil
+}
+
+// Nested returns numbers as lists of a shape.
+func Nested(x []float64, shape []int) any {
+	if len(shape) == 0 {
+		return x[0]
+	}
+	var rows []any
+	for row := range slices.Chunk(x, len(x)/shape[0]) {
+		rows = append(rows, Nested(row, shape[1:]))
+	}
+	return rows
+}

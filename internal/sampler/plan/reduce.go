@@ -1,0 +1,121 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/reduce"
+)
+
+// gains reports whether a reduction helps where rows are summed in shards too: each shard computes anew what rows of all kinds look up.
+func gains(s reduce.Sum) bool { return !s.Left || s.Kinds <= chain.ShardRows/16 }
+
+// reduce sets what the chains run: the model's bundle, or one that reads fewer rows of its data.
+func (p *Plan) reduce() (err error) {
+	b, err := p.climbed()
+	if err != nil {
+		return err
+	}
+	if p.Run = p.Model.Whole(b); len(chain.Subsampled(b)) > 0 {
+		p.Config.ShareRows = No
+		return nil
+	}
+	if p.Config.Reduce && p.Model.Rows == nil && p.Config.Kernel != string(chain.HMCECS) { // which takes rows, not kinds of them
+		if err := chain.Guard(func() (err error) {
+			p.Run, err = p.Model.Reduce(b)
+			return err
+		}); err != nil {
+			return fmt.Errorf("%w; --no-reduce does without sums of rows", err)
+		}
+	}
+	if p.Config.Kernel == string(chain.Surrogate) && !slices.ContainsFunc(p.Run.Sums, gains) {
+		p.Run = p.Model.Whole(p.Bundle)
+	}
+	switch kernel := p.Config.Kernel; {
+	case len(p.Config.Transport.Text) > 0:
+		err = p.transport()
+	case p.fetches():
+		err = p.fetch()
+	case kernel == string(chain.Surrogate):
+		err = p.expand()
+	case kernel == string(chain.HMCECS):
+		err = p.estimate()
+	default:
+		err = p.share()
+	}
+	if err != nil {
+		return err
+	}
+	if p.Run.Bundle == p.Bundle {
+		return nil
+	}
+	inits := map[*tensor.Func]*tensor.Func{p.Bundle.Init: p.Run.Init}
+	for i := range p.Starts {
+		init := p.Starts[i].Init
+		if inits[init] == nil {
+			if inits[init], err = p.Run.Take(init); err != nil {
+				return err
+			}
+		}
+		p.Starts[i].Init = inits[init]
+	}
+	return nil
+}
+
+// chooseBlockSums settles BlockSums for a new run. The sums are made in the model's floats, so that they are as good as others in f64 alone.
+func (p *Plan) chooseBlockSums() error {
+	c := &p.Config
+	if c.begun || c.BlockSums != "" || !c.Reduce || c.Fits() || !p.takesTurns() || p.Model.Precision() != model.F64 {
+		return nil
+	}
+	err := chain.Guard(func() error {
+		has, err := c.chain(0).HasBlockSums(p.Run)
+		if has {
+			c.BlockSums = Yes
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("%w; --block-sums no does without sums of rows for each turn", err)
+	}
+	return nil
+}
+
+// Reductions says what chains read instead of the rows of the data, a line for each set of rows.
+func (p *Plan) Reductions() (lines []string) {
+	for _, s := range p.Run.Sums { // two outcomes of the same rows are one line
+		if line := p.reduction(s); !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+func (p *Plan) reduction(s reduce.Sum) string {
+	rows := fmt.Sprintf("%d rows", s.Rows)
+	for _, site := range p.Bundle.Manifest.Sites {
+		if site.Kind == model.Observed && len(site.Shape) > 0 && (site.Shape[0] == s.Rows || tensor.NumElements(site.Shape) == s.Rows) {
+			rows = fmt.Sprintf("%s: %s", site.Dims[0], rows)
+			break
+		}
+	}
+	var by []string
+	for _, param := range s.By {
+		by = append(by, p.Model.Columns[param-1].Name)
+	}
+	switch {
+	case s.Left:
+		return fmt.Sprintf("%s, costly functions for %d kinds of them", rows, s.Kinds)
+	case s.Kinds > 0:
+		return fmt.Sprintf("%s → %d, one of each kind", rows, s.Kinds)
+	case len(by) > 0 && s.Groups == 1:
+		return fmt.Sprintf("%s → sums for 1 group by %s", rows, strings.Join(by, " and "))
+	case len(by) > 0:
+		return fmt.Sprintf("%s → sums for %d groups by %s", rows, s.Groups, strings.Join(by, " and "))
+	}
+	return rows + " → sums"
+}

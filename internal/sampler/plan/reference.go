@@ -1,0 +1,114 @@
+package plan
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// Words of the setting Reference.
+const (
+	FromPrior = "prior"
+	FromWide  = "wide"
+)
+
+const (
+	// priorDraws tell where a prior lies: a part of it with less weight than one of them may be out of the reference's reach.
+	priorDraws = 1000
+	// Of a normal prior the farthest of them is seldom beyond normalReach standard deviations. Where one is, the reference is so wide that this is
+	// farthestDraw of its own: it reaches heavy tails and light modes.
+	normalReach, farthestDraw = 4, 3
+)
+
+// chooseReference settles where the particles of smc begin. A run from before there was the choice has the wide distribution.
+func (p *Plan) chooseReference() error {
+	c := &p.Config
+	if c.Kernel != string(chain.SMC) || c.Reference == FromWide || c.Reference == "" && c.begun {
+		return nil
+	}
+	var err error
+	switch {
+	case p.takesTurns():
+		err = errors.New("kernels take turns")
+	case len(c.Transport.Text) > 0:
+		err = errors.New("chains move in the coordinates of --transport")
+	default:
+		p.Bundle.Manifest.Reference, err = ReferenceOf(p.Model.Model, p.Bundle, c.Reach)
+	}
+	switch {
+	case err == nil:
+		c.Reference = FromPrior
+	case c.Reference == "":
+		c.Reference = FromWide
+	default:
+		return &InputError{fmt.Errorf("--reference %s is not to be had: leave it out, and say by --reach how wide the priors are: %w", FromPrior, err)}
+	}
+	return nil
+}
+
+// ReferenceOf returns a normal distribution that covers a model's prior on unconstrained space. An element whose prior is wider than reach has that
+// about 0. The error says why the prior can't be drawn from. b is the model's bundle.
+func ReferenceOf(m *model.Model, b *model.Bundle, reach float64) (*bundle.Reference, error) {
+	prior, err := model.CompilePrior(m)
+	if err != nil {
+		return nil, err
+	}
+	f, err := drawsOf(prior.Prior, b)
+	if err != nil {
+		return nil, err
+	}
+	used, in := newOnData(f, 1), [][]byte{make([]byte, tensor.U64.Size())} // the seed is 0 in each run
+	for _, i := range used.columns {
+		in = append(in, m.Columns[i].Bytes)
+	}
+	out, err := chain.Evaluate(wasm.Engine{}, used.f, in)
+	if err != nil {
+		return nil, err
+	}
+	r := &bundle.Reference{Mean: out[0].Float64s(), SD: out[1].Float64s()}
+	for i, sd := range r.SD {
+		if !(sd > 0 && sd <= reach) || math.IsNaN(r.Mean[i]) {
+			r.Mean[i], r.SD[i] = 0, reach
+		}
+	}
+	return r, nil
+}
+
+// drawsOf returns the program of the means of draws of the prior, and of how wide these are. It takes a seed and the columns.
+func drawsOf(prior *tensor.Func, b *model.Bundle) (*tensor.Func, error) {
+	if b.Unconstrain == nil {
+		return nil, errors.New("the program file has no program unconstrain")
+	}
+	const keys = 3 // seed, chain and draw
+	var results []int
+	for _, s := range b.Manifest.Sites {
+		if s.IsLatent() {
+			i := slices.IndexFunc(prior.Out, func(out tensor.Param) bool { return out.Name == s.Name && slices.Equal(out.Shape, s.Shape) })
+			if results = append(results, i); i < 0 {
+				return nil, fmt.Errorf("the prior has no draws of site %q", s.Name)
+			}
+		}
+	}
+	return tensor.Trace("reference", prior.Float, append([]tensor.Param{{Name: "seed", DType: tensor.U64}}, prior.In[keys:]...), func(v []tensor.Value) []tensor.Value {
+		seed, columns := v[0], v[1:]
+		_, x := tensor.Scan(seed, tensor.In(seed, tensor.Iota(tensor.U32, 0, priorDraws)), func(seed, draw tensor.Value) (tensor.Value, tensor.Value) {
+			sites := prior.ApplyWith(nil, append([]tensor.Value{seed, tensor.ZerosLike(draw), draw}, columns...)...)
+			var latent []tensor.Value
+			for _, i := range results {
+				latent = append(latent, sites[i])
+			}
+			return seed, b.Unconstrain.ApplyWith(nil, append(latent, columns...)...)[0]
+		})
+		mean := x.Mean(0)
+		off := x.Sub(mean)
+		sd, farthest := off.Square().Mean(0).Sqrt(), off.Abs().MaxOver(0)
+		return []tensor.Value{mean, tensor.Select(farthest.Le(sd.Mul(normalReach)), sd, farthest.Div(farthestDraw))}
+	})
+}

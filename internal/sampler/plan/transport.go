@@ -1,0 +1,135 @@
+package plan
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/svi"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// fitted is a guide as a run keeps it that samples in its coordinates.
+type fitted struct {
+	Model  string       `json:"model"`
+	Sites  []string     `json:"sites"` // the latent ones that the fit stored
+	Fit    settings.Fit `json:"fit"`
+	Params []float64    `json:"params"`
+}
+
+// Learn stands in the place of a fit's directory where a run is to learn a flow before its chains begin.
+const Learn = "learn"
+
+// Learns reports whether that is still to be done.
+func (c Config) Learns() bool { return string(c.Transport.Text) == Learn }
+
+// ReadTransport returns the guide that the first chain of the fit in a directory found, for Config.Transport.
+func ReadTransport(dir string) (_ Document, err error) {
+	if _, missing := os.Stat(dir); dir == Learn && missing != nil {
+		return Document{Text: []byte(Learn)}, nil
+	}
+	r, err := store.Open(dir)
+	if err != nil {
+		return Document{}, err
+	}
+	defer func() { err = errors.Join(err, r.Close()) }()
+	run := r.Run()
+	switch {
+	case run.Settings.Kernel != string(chain.SVI):
+		return Document{}, fmt.Errorf("%s is no fit: drey fit makes one", dir)
+	case !svi.Config(run.Settings.Fit).Transports():
+		return Document{}, fmt.Errorf("%s has the guide %s, which is no change of coordinates: fit another, such as iaf", dir, run.Settings.Guide)
+	case run.Cluster != "":
+		return Document{}, fmt.Errorf("%s was fitted on a cluster, which has kept the guide: fit it here", dir)
+	case r.Packs() == 0 || r.Blocks(0) == 0:
+		return Document{}, fmt.Errorf("%s: the fit has not ended", dir)
+	}
+	out := fitted{Model: run.Model, Fit: run.Settings.Fit}
+	if out.Params, err = fittedParams(r); err != nil {
+		return Document{}, fmt.Errorf("%s: %w", dir, err)
+	}
+	for _, s := range run.Schema.Sites {
+		if s.Kind == store.Latent || s.Kind == store.Auxiliary {
+			out.Sites = append(out.Sites, s.Name)
+		}
+	}
+	text, err := json.Marshal(out)
+	if err != nil { // of numbers that aren't finite
+		return Document{}, fmt.Errorf("%s: the fit has failed: drey summary %[1]s says why", dir)
+	}
+	return Document{Text: text, Source: filepath.Base(dir)}, nil
+}
+
+// fittedParams returns what the last checkpoint of the first chain has of the guide.
+func fittedParams(r *store.Reader) ([]float64, error) {
+	block, err := r.Block(0, r.Blocks(0)-1)
+	if err != nil {
+		return nil, err
+	}
+	m, err := transport.Decode(block.State)
+	end, ok := m.(*transport.Content)
+	if err != nil || !ok || len(end.States) == 0 {
+		return nil, errors.Join(errors.New("the fit's last state can't be read"), err)
+	}
+	raw, err := chain.Fitted(end.StateVersion, end.States[0].Bytes)
+	if err != nil {
+		return nil, err
+	}
+	float := tensor.F64
+	if r.Run().Settings.Precision == string(model.F32) {
+		float = tensor.F32
+	}
+	params := engine.ArrayOf(float, []int{len(raw) / float.Size()}, raw).Float64s()
+	for i := range min(r.Run().Settings.Paths, len(params)) { // the ELBO of a path without a guide is −Inf, which JSON has not
+		params[i] = max(params[i], -math.MaxFloat32)
+	}
+	return params, nil
+}
+
+// checkTransport returns an error where a run can't be made in the coordinates of a guide.
+func (c Config) checkTransport() error {
+	switch {
+	case len(c.Transport.Text) == 0:
+		return nil
+	case c.Fits() || c.Kernel == string(chain.Surrogate) || c.Kernel == string(chain.HMCECS):
+		return fmt.Errorf("--transport: the kernel %s has coordinates of its own: leave one of them out", c.Kernel)
+	case len(c.Init.Text) > 0 || len(c.InverseMassMatrix.Text) > 0:
+		return errors.New("--transport: chains move in the guide's coordinates, where the values of --init and --inverse-mass-matrix mean nothing: leave them out")
+	case c.ShareRows == Yes:
+		return errors.New("--transport: rows are not shared in a guide's coordinates: leave --share-rows out")
+	}
+	return nil
+}
+
+// transport has chains move in the coordinates of the guide.
+func (p *Plan) transport() error {
+	if p.Model.Rows != nil {
+		return &InputError{errors.New("--transport: the rows don't fit in memory: leave it out")}
+	}
+	var f fitted
+	if err := json.Unmarshal(p.Config.Transport.Text, &f); err != nil {
+		return &InputError{fmt.Errorf("--transport: %w", err)}
+	}
+	m := &p.Bundle.Manifest
+	c, err := svi.Config(f.Fit).Recorded().Complete(m, false)
+	foreign := func(name string) bool { s := m.Site(name); return s == nil || !s.IsLatent() }
+	if err != nil || c.Validate() != nil || !c.Transports() || c.Map(m).Size() != len(f.Params) || slices.ContainsFunc(f.Sites, foreign) {
+		return &InputError{fmt.Errorf("--transport %s: it is a fit of %s with other parameters than the %d that %s has here: fit this model with these data", p.Config.Transport.Source, f.Model, m.Dimension, m.Model)}
+	}
+	run := *p.Run
+	if run.Bundle, err = svi.Transport(run.Bundle, c.Map(m), f.Params); err != nil {
+		return err
+	}
+	p.Run, p.Config.ShareRows = &run, No
+	return nil
+}

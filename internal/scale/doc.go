@@ -1,2 +1,0 @@
-// Package scale has as many workers on Kubernetes as there is work for.
-package scale

@@ -1,2 +1,0 @@
-// Package up keeps the clusters that drey up makes on this machine: their processes, addresses, credentials and draws.
-package up

@@ -1,0 +1,2 @@
+// Package modelgraph draws the graph of a model, and lays it out itself.
+package modelgraph

@@ -1,0 +1,64 @@
+package plot
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/view/canvas"
+)
+
+// Density returns a picture of the distribution of each parameter, with its median and the interval of a probability below.
+func Density(all []Parameter, prob float64) canvas.Picture {
+	return canvas.Picture{Name: "Densities of " + namesOf(all), Draw: func(c *canvas.Canvas) {
+		grid(c, len(all), 3, gap(c, 4), func(i int, left, right, y float64) float64 {
+			y = title(c, left+4, y, right-left-4, all[i].Name)
+			return density(c, pooled(all[i].Draws), prob, left+4, right-4, y, lower(c, 92))
+		})
+	}}
+}
+
+// density draws one in a panel of a height, and returns where it ends.
+func density(c *canvas.Canvas, sorted []float64, prob, left, right, top, height float64) float64 {
+	low, high := bulk(sorted, 0.5)
+	p := panel{x: axisOf(left, right, []float64{low, high}), y: share(c, top, top+height)}
+	bottom := top + height + canvas.Line + gap(c, apart)
+	if len(sorted) == 0 {
+		c.Text((left+right)/2, top+height/2, "no numbers", canvas.Font{Ink: canvas.Muted, Anchor: canvas.Middle})
+		return bottom
+	}
+	p.below(c)
+	p.shape(c, sorted, low, high, canvas.First)
+	y := p.bottom() - gap(c, 4) - 1
+	q1, q2 := quantile(sorted, (1-prob)/2), quantile(sorted, (1+prob)/2)
+	c.Path(canvas.Style{Ink: canvas.Text, Width: 2.5}, []canvas.Point{{X: p.x.at(q1), Y: y}, {X: p.x.at(q2), Y: y}})
+	c.Dots(canvas.Style{Ink: canvas.Text}, 3.5, canvas.Point{X: p.x.at(quantile(sorted, 0.5)), Y: y})
+	return bottom
+}
+
+// shape draws the distribution of numbers in order: an area, bars of few whole numbers, or a line where all are the same.
+func (p panel) shape(c *canvas.Canvas, sorted []float64, low, high float64, ink canvas.Ink) {
+	if counts := countsOf(sorted); counts != nil {
+		most := slices.Max(slices.Collect(maps.Values(counts)))
+		p.y.high = 1.05 * float64(most)
+		for _, x := range slices.Sorted(maps.Keys(counts)) {
+			from, to := p.x.at(x-0.4), p.x.at(x+0.4)
+			c.Rect(canvas.Style{Ink: ink, Alpha: 0.7}, from, p.y.at(float64(counts[x])), max(to, from+1), p.bottom())
+		}
+		return
+	}
+	if sorted[0] == sorted[len(sorted)-1] {
+		c.Path(canvas.Style{Ink: ink, Width: 3}, []canvas.Point{p.point(sorted[0], 0), p.point(sorted[0], 0.7)})
+		c.Text(p.x.at(sorted[0]), p.y.at(0.75)-2, fmt.Sprintf("always %.4g", sorted[0]), canvas.Font{Ink: canvas.Muted, Size: small, Anchor: canvas.Middle})
+		return
+	}
+	d := densityOf(sorted, low, high)
+	_, most := ends(d.y)
+	p.y.high = 1.05 * most
+	line := make([]canvas.Point, len(d.x))
+	for i := range d.x {
+		line[i] = p.point(d.x[i], d.y[i])
+	}
+	c.Path(canvas.Style{Ink: ink, Alpha: 0.25}, slices.Concat([]canvas.Point{{X: line[0].X, Y: p.bottom()}}, line, []canvas.Point{{X: line[len(line)-1].X, Y: p.bottom()}}))
+	c.Path(canvas.Style{Ink: ink, Width: 1.5}, line)
+}

@@ -1,0 +1,81 @@
+package plot
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/view/canvas"
+	"github.com/drey-sampler/drey/pkg/diag"
+)
+
+// Energy returns a picture of the energies of draws, chains × draws, about their mean, and of how they change from one draw to the next (Betancourt 2016). Where
+// changes are much smaller, chains reach the tails slowly: their E-BFMI is low.
+func Energy(energies [][]float64) canvas.Picture {
+	return canvas.Picture{Name: "Energies and their changes", Draw: func(c *canvas.Canvas) {
+		var levels, changes [][]float64
+		for _, chain := range energies {
+			mean := 0.0
+			for _, e := range chain {
+				mean += e / float64(len(chain))
+			}
+			var level, change []float64
+			for t, e := range chain {
+				level = append(level, e-mean)
+				if t > 0 {
+					change = append(change, e-chain[t-1])
+				}
+			}
+			levels, changes = append(levels, level), append(changes, change)
+		}
+		a, b := pooled(levels), pooled(changes)
+		low, high := bulk(a, 1)
+		low2, high2 := bulk(b, 1)
+		low, high = min(low, low2), max(high, high2)
+		top := canvas.Line + gap(c, 10)
+		p := panel{x: axisOf(4, c.Width-rightEdge, []float64{low, high}), y: share(c, top, top+lower(c, 200))}
+		p.below(c)
+		var curves []curve
+		most := 0.0
+		for _, sorted := range [][]float64{a, b} {
+			d := densityOf(sorted, low, high)
+			_, peak := ends(d.y)
+			curves, most = append(curves, d), max(most, peak)
+		}
+		if most > 0 {
+			p.y.high = 1.05 * most
+		}
+		for i, d := range curves {
+			line := make([]canvas.Point, 0, len(d.x)+2)
+			for k := range d.x {
+				line = append(line, p.point(d.x[k], d.y[k]))
+			}
+			c.Path(canvas.Style{Ink: colourOf(i), Width: 1.8}, line)
+			c.Path(canvas.Style{Ink: colourOf(i), Alpha: 0.18}, slices.Concat([]canvas.Point{{X: line[0].X, Y: p.bottom()}}, line, []canvas.Point{{X: line[len(line)-1].X, Y: p.bottom()}}))
+		}
+		x := 4.0
+		for i, text := range []string{"energy of draws", "change from draw to draw"} {
+			c.Text(x, canvas.Line-2, text, canvas.Font{Ink: colourOf(i), Bold: true})
+			x += c.Measure(text, canvas.Letter) + 20
+		}
+		if text := fractions(diag.EBFMI(energies)); text != "" {
+			y := canvas.Line - 2
+			if c.Width-rightEdge-c.Measure(text, small) < x { // beside the curves there is room
+				y += canvas.Line + 4
+			}
+			c.Text(c.Width-rightEdge, y, text, canvas.Font{Ink: canvas.Muted, Size: small, Anchor: canvas.End})
+		}
+	}}
+}
+
+// fractions writes the E-BFMI of chains.
+func fractions(all []float64) string {
+	all = slices.DeleteFunc(slices.Clone(all), func(x float64) bool { return !finite(x) })
+	if len(all) == 0 {
+		return ""
+	}
+	low, high := ends(all)
+	if len(all) == 1 {
+		return fmt.Sprintf("E-BFMI %.2f", low)
+	}
+	return fmt.Sprintf("E-BFMI of chains %.2f to %.2f", low, high)
+}

@@ -1,0 +1,112 @@
+package progress_test
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/view/progress"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// ownRun is a run of this machine after so many seconds, whose i-th chain is i%10+1 tenths of its way.
+func ownRun(chains int, seconds float64) progress.Run {
+	r := clusterRun(chains)
+	s := r.Status
+	s.Seconds, s.NestedRHat, s.Leases, s.Late, s.Places, s.Points, s.Suspects, s.TimingDependent = seconds, math.NaN(), nil, nil, nil, nil, nil, false
+	r.Workers, r.Rows = nil, nil
+	for i := range chains {
+		r.Shares = append(r.Shares, float64(i%10+1)/10)
+	}
+	return r
+}
+
+// TestOwnRun: a run of this machine has one line in its first second and at its end, and what one of a cluster has between, without workers.
+func TestOwnRun(t *testing.T) {
+	text := strings.Join(progress.Render(ownRun(4, 9), 80, 24), "\n")
+	for _, want := range []string{
+		"sampling: 25 % of 4 chains, 3 divergences, 9.00 s, 36.0 s left\nR-hat 1.013  ESS 210  ESS/s 40  draws 500/2000  draws/s 50\nworst parameters",
+		"r_hat\ntau ", "\nchain  done ", "\n    3  ████               0.5         0.8 ",
+	} {
+		if !strings.Contains(text, want) {
+			t.Errorf("no %q in\n%s", want, text)
+		}
+	}
+	if strings.Contains(text, "worker") || strings.Contains(text, "…") || strings.Count(text, "\n") != 9 {
+		t.Errorf("80 columns:\n%s", text)
+	}
+	short, over := ownRun(4, 0.9), ownRun(4, 9)
+	over.Status.State = transport.Complete
+	for _, r := range []progress.Run{short, over} {
+		if lines := progress.Render(r, 80, 24); len(lines) != 1 || lines[0] != progress.Line(r) {
+			t.Errorf("more than a line: %q", lines)
+		}
+	}
+}
+
+// TestManyChains: where not all chains fit, those are shown that others wait for.
+func TestManyChains(t *testing.T) {
+	for rows, want := range map[int]string{40: "0 10 11 20 30 40 50 60 … and 56 more", 10: "10 20 50 … and 61 more"} {
+		lines := progress.Render(ownRun(64, 9), 100, rows)
+		var got []string
+		for i, shown := 0, false; i < len(lines); i++ {
+			if fields := strings.Fields(lines[i]); shown && fields[0] != "…" {
+				got = append(got, fields[0])
+			} else if shown {
+				got = append(got, lines[i])
+			}
+			shown = shown || strings.HasPrefix(lines[i], "chain")
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%d rows: %s, want %s", rows, got, want)
+		}
+	}
+}
+
+// TestLiveRedrawsInPlace: each event moves up as many lines as the last one wrote.
+func TestLiveRedrawsInPlace(t *testing.T) {
+	var b strings.Builder
+	rows := 24
+	l := progress.NewLive(&b, func() (int, int) { return 80, rows })
+	l.Update(ownRun(4, 9))
+	if strings.Contains(b.String(), "A") || strings.Count(b.String(), "\n") != 10 {
+		t.Errorf("the first table: %q", b.String())
+	}
+	b.Reset()
+	rows = 6 // the terminal was made smaller
+	l.Update(ownRun(4, 9))
+	if !strings.HasPrefix(b.String(), "\x1b[10A") || strings.Count(b.String(), "\n") != 5 || !strings.HasSuffix(b.String(), "\x1b[J") {
+		t.Errorf("the second table: %q", b.String())
+	}
+	b.Reset()
+	l.Update(ownRun(4, 9))
+	if !strings.HasPrefix(b.String(), "\x1b[5A") {
+		t.Errorf("the third table: %q", b.String())
+	}
+}
+
+// TestOwnLines: a log has a line from the first second on, every five seconds, when the state changes, and at the end.
+func TestOwnLines(t *testing.T) {
+	var b strings.Builder
+	l := progress.NewLines(&b)
+	for _, at := range []float64{0.1, 0.9, 1, 1.1, 2, 5.9, 6, 6.1, 11} {
+		l.Update(ownRun(2, at))
+	}
+	last := ownRun(2, 11.1)
+	last.Status.State = transport.Stopping
+	l.Update(last)
+	last.Status.State = transport.Complete
+	l.Update(last)
+	var at []string
+	for _, line := range strings.Split(strings.TrimSpace(b.String()), "\n") {
+		phase, _, _ := strings.Cut(line, ":")
+		at = append(at, phase, strings.Fields(strings.Split(line, ", ")[2])[0])
+	}
+	if got, want := fmt.Sprint(at), "[sampling 1.00 sampling 6.00 sampling 11.0 stopping 11.1 done 11.1]"; got != want {
+		t.Errorf("lines %s, want %s", got, want)
+	}
+	if strings.Contains(b.String(), "\x1b") {
+		t.Errorf("plain lines with escapes: %q", b.String())
+	}
+}

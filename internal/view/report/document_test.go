@@ -1,0 +1,33 @@
+package report
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/view/canvas"
+)
+
+// TestHTML: whatever stands in a page is text, and what is folded is there.
+func TestHTML(t *testing.T) {
+	const evil = `<img src=x onerror="alert(1)">&`
+	drawn := canvas.Picture{Name: evil, Draw: func(c *canvas.Canvas) { c.Text(0, 20, evil, canvas.Font{Whole: evil + "…"}) }}
+	d := Document{Title: evil, Below: evil, Parts: []Part{{Heading: evil, Blocks: []Block{
+		{Text: evil}, {Warnings: []string{evil}}, {Picture: &drawn}, {Code: evil + "\nb"}, {},
+		{Fold: evil, Folded: []Block{{Table: &Table{Header: []string{evil}, Rows: [][]string{{evil}}}}}},
+	}}}}
+	page := d.HTML()
+	if strings.Contains(page, "<img") || strings.Count(page, "&lt;img") < 13 {
+		t.Errorf("%d texts are text in %s", strings.Count(page, "&lt;img"), page)
+	}
+	for _, tag := range []string{"section", "details", "table", "ul", "pre", "svg", "div", "p"} {
+		if open, closed := strings.Count(page, "<"+tag+">")+strings.Count(page, "<"+tag+" "), strings.Count(page, "</"+tag+">"); open == 0 || open != closed {
+			t.Errorf("%s is opened %d times and closed %d", tag, open, closed)
+		}
+	}
+	if strings.Contains(page, "<details open") {
+		t.Error("what is folded is open")
+	}
+	if d.Open = true; !strings.Contains(d.HTML(), "<details open") {
+		t.Error("on paper nobody can open what is folded")
+	}
+}

@@ -1,0 +1,139 @@
+package summary_test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// pythonCases follows the advice for NumPyro, PyMC and JAX.
+const pythonCases = "../../../python/tests/run/test_advice.py"
+
+// notFollowedHere has the remedies without a case in this package, each by a part of its text, with the reason.
+var notFollowedHere = map[string]string{
+	"--warmup-deadline had a say":    "a fact, no remedy",
+	"check its predictions":          "asks for a judgement of the user's",
+	"compare with a run ten times":   "asks for a judgement of the user's",
+	" (--prior)":                     "names the flag for the remedy before it",
+	"take more rows (--subsample)":   "only for runs of versions that didn't record the subsample",
+	"Try another --init, or another": noTrigger,
+	"arrived too late":               noTrigger,
+	"whose draws are exact":          noTrigger,
+	"ended warmup unlike the others": noTrigger,
+	"leave one of the two terms out": noTrigger,
+	"look further and":               noTrigger,
+}
+
+const noTrigger = "no small model is known that triggers it"
+
+var (
+	// remedy finds where a message begins to say what to do: at an imperative, or at a flag.
+	remedy = regexp.MustCompile(`(?i)(^|[:;,.] |\belse )(add|bring|check|compare|declare|draw more|give|have|leave|look|raise|run|sample|set|subtract|take|truncate|try|use|widen|write)\b|--[a-z]`)
+	verb   = regexp.MustCompile(`%(\[\d\])?[.\d]*[a-z]`)
+)
+
+// TestEveryRemedyIsFollowed fails if the source has a remedy that no case quotes. It samples nothing. To fix a failure
+// add a case to testdata/remedies.txtar, or for a model in Go to TestFollowed.
+func TestEveryRemedyIsFollowed(t *testing.T) {
+	quotes := quotedByCases(t)
+	count := 0
+	for _, m := range messages(t, "Advice", "Explain") {
+		at := remedy.FindStringIndex(m.text)
+		if at == nil {
+			continue
+		}
+		count++
+		text := strings.Trim(m.text[at[0]:], ":;,. ")
+		parts := verb.Split(text, -1)
+		for i := range parts {
+			parts[i] = regexp.QuoteMeta(parts[i])
+		}
+		followed := slices.ContainsFunc(quotes, regexp.MustCompile(strings.Join(parts, ".*")).MatchString)
+		for part := range notFollowedHere {
+			followed = followed || strings.Contains(m.text, part)
+		}
+		if !followed {
+			t.Errorf("%s: no case follows the advice %q", m.at, text)
+		}
+	}
+	if count < 50 {
+		t.Errorf("only %d remedies were found in the source", count)
+	}
+}
+
+// quotedByCases returns the advice that cases expect and then follow.
+func quotedByCases(t *testing.T) (quotes []string) {
+	cases, _ := readRemedies(t)
+	for _, c := range cases {
+		for _, step := range c.steps {
+			if text, ok := strings.CutPrefix(step, "says "); ok {
+				quotes = append(quotes, text)
+			}
+		}
+	}
+	for path, key := range map[string]string{"followed_test.go": "advice: ", pythonCases: "advice="} {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		quotes = append(quotes, regexp.MustCompile(key+".*").FindAllString(string(text), -1)...)
+	}
+	return quotes
+}
+
+// message is a string literal of this package.
+type message struct {
+	at   token.Position
+	text string
+}
+
+// messages returns the string literals of some functions, and of all that they can reach by name.
+func messages(t *testing.T, roots ...string) (all []message) {
+	paths, err := filepath.Glob("*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	set, declared := token.NewFileSet(), map[string][]ast.Node{}
+	for _, path := range paths {
+		if strings.HasSuffix(path, "_test.go") {
+			continue
+		}
+		file, err := parser.ParseFile(set, path, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ast.Inspect(file, func(n ast.Node) bool {
+			switch n := n.(type) {
+			case *ast.FuncDecl:
+				declared[n.Name.Name] = append(declared[n.Name.Name], n.Body)
+				return false
+			case *ast.ValueSpec:
+				declared[n.Names[0].Name] = append(declared[n.Names[0].Name], n)
+			}
+			return true
+		})
+	}
+	for len(roots) > 0 {
+		name := roots[0]
+		roots = roots[1:]
+		for _, body := range declared[name] {
+			for n := range ast.Preorder(body) {
+				if id, ok := n.(*ast.Ident); ok {
+					roots = append(roots, id.Name)
+				} else if literal, ok := n.(*ast.BasicLit); ok && literal.Kind == token.STRING {
+					text, _ := strconv.Unquote(literal.Value) // the parser has checked it
+					all = append(all, message{set.Position(n.Pos()), text})
+				}
+			}
+		}
+		delete(declared, name)
+	}
+	return all
+}

@@ -1,0 +1,147 @@
+package summary
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/text/screen"
+)
+
+// Each is what came of fitting a model to each of many files.
+type Each struct {
+	Model string
+	Seed  uint64
+	Fits  []Fit
+	Took  time.Duration
+	Place string // of the table
+}
+
+// Fit is what came of one file: a summary, or an error. The zero Fit is of a file that wasn't tried.
+type Fit struct {
+	File    string
+	Summary *results.Summary
+	Err     error
+}
+
+// problem says what is wrong with a fit, "" if nothing is.
+func (f *Fit) problem() string {
+	if f.Err != nil {
+		return strings.Join(strings.Fields(f.Err.Error()), " ")
+	}
+	if f.Summary == nil {
+		return ""
+	}
+	return strings.Join(Advice(f.Summary), " ")
+}
+
+// Failed returns how many files could not be fitted.
+func (e *Each) Failed() (n int) {
+	for _, f := range e.Fits {
+		if f.Err != nil {
+			n++
+		}
+	}
+	return n
+}
+
+// WriteCSV writes a row for each file and parameter, and one without figures for each file that failed.
+func (e *Each) WriteCSV(w io.Writer) error {
+	var columns []column
+	if i := slices.IndexFunc(e.Fits, func(f Fit) bool { return f.Summary != nil }); i >= 0 {
+		columns = columnsOf(e.Fits[i].Summary)
+	}
+	header := []string{"file", "parameter"}
+	for _, col := range columns {
+		header = append(header, col.name)
+	}
+	header = append(header, "divergences", "problem")
+	var table [][]any
+	for _, f := range e.Fits {
+		problem := f.problem()
+		if f.Err != nil {
+			table = append(table, slices.Concat([]any{f.File}, make([]any, len(header)-2), []any{problem}))
+		}
+		if f.Summary == nil {
+			continue
+		}
+		for i := range f.Summary.Parameters {
+			p := &f.Summary.Parameters[i]
+			row := []any{f.File, p.Label}
+			for _, col := range columns {
+				row = append(row, value(&col, p))
+			}
+			table = append(table, append(row, float64(f.Summary.Divergences), problem))
+		}
+	}
+	return writeCSV(w, header, table)
+}
+
+// Of so many parameters and problems the screen shows something.
+const eachRows, eachProblems = 10, 3
+
+// Table writes what fits a screen: how the parameters' means vary from file to file, the first problems, and where all of it is.
+func (e *Each) Table(w io.Writer) error {
+	lines := append([]string{""}, e.across()...)
+	var troubled []string
+	fitted := 0
+	for _, f := range e.Fits {
+		if f.Summary != nil {
+			fitted++
+		}
+		if problem := f.problem(); problem != "" {
+			troubled = append(troubled, screen.Printable(f.File+": "+problem))
+		}
+	}
+	for _, line := range troubled[:min(len(troubled), eachProblems)] {
+		lines = append(append(lines, ""), screen.Wrap(line, screen.Columns)...)
+	}
+	about := []string{fmt.Sprintf("%s: %s fitted,", e.Model, Count(fitted, "file")), "none with a problem,", fmt.Sprintf("seed %d,", e.Seed), fmt.Sprintf("%.2f s,", e.Took.Seconds()), "in " + e.Place}
+	if len(troubled) > 0 {
+		about[1] = fmt.Sprintf("%d of all %d with a problem,", len(troubled), len(e.Fits))
+	}
+	_, err := fmt.Fprintln(w, strings.Join(slices.Concat(lines, []string{""}, screen.Fill(about, screen.Columns)), "\n"))
+	return err
+}
+
+// across returns a table of the least, the median and the largest mean of the first parameters, with the worst figures of any file.
+func (e *Each) across() []string {
+	type seen struct {
+		means     []float64
+		ess, rhat float64
+	}
+	var labels []string
+	all := map[string]*seen{}
+	for _, f := range e.Fits {
+		for i := 0; f.Summary != nil && i < len(f.Summary.Parameters); i++ {
+			p := &f.Summary.Parameters[i]
+			if !(p.SD > 0) {
+				continue
+			}
+			if all[p.Label] == nil {
+				labels, all[p.Label] = append(labels, p.Label), &seen{ess: math.Inf(1)}
+			}
+			s := all[p.Label]
+			s.means, s.ess, s.rhat = append(s.means, p.Mean), min(s.ess, p.ESSBulk), max(s.rhat, p.RHat)
+		}
+	}
+	if len(labels) == 0 {
+		return nil
+	}
+	lines := []string{fmt.Sprintf("%-22s %5s %9s %9s %9s %10s %10s", "means of", "files", "least", "median", "largest", "least ess", "most r_hat")}
+	for _, label := range labels[:min(len(labels), eachRows)] {
+		s := all[label]
+		slices.Sort(s.means)
+		n := len(s.means)
+		lines = append(lines, fmt.Sprintf("%-22.22s %5d %9.3g %9.3g %9.3g %10.0f %10.3f",
+			screen.Printable(label), n, s.means[0], (s.means[(n-1)/2]+s.means[n/2])/2, s.means[n-1], s.ess, s.rhat))
+	}
+	if more := len(labels) - eachRows; more > 0 {
+		lines = append(lines, "and "+Count(more, "more parameter"))
+	}
+	return lines
+}

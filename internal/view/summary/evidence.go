@@ -1,0 +1,101 @@
+package summary
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+const (
+	// The error of bridge sampling is a first-order one. It levels off near 1 however little the proposal overlaps the
+	// posterior, and is not trusted beyond maxBridgeError.
+	maxBridgeError = 0.2
+	// A mode has the wrong weight if its share of the draws is off by leastModeGap, and by modeGapErrors standard errors:
+	// there may be 32 modes to compare.
+	leastModeGap, modeGapErrors = 0.01, 4
+)
+
+// logEvidence formats the log evidence. The error is no smaller than the last digit.
+func logEvidence(t *results.Tempered) string {
+	text := fmt.Sprintf("log evidence %.2f ± %.2f", t.LogEvidence, max(t.Error, 0.01))
+	return strings.Replace(text, " -0.00 ", " 0.00 ", 1)
+}
+
+// evidenceAdvice returns the warnings about the log evidence and the weights of modes; some may be "".
+func evidenceAdvice(s *results.Summary) []string {
+	t := s.Tempered
+	if t == nil || math.IsNaN(t.LogEvidence) {
+		return nil
+	}
+	if s.Alone { // tables of many data sets have no evidence
+		return []string{misweighted(t)}
+	}
+	return append([]string{misweighted(t), unreliableEvidence(s)}, unnormalisedPriors(t.Bridge)...)
+}
+
+// misweighted names the mode that the draws represent worst.
+func misweighted(t *results.Tempered) string {
+	if !t.Bridged() {
+		return ""
+	}
+	wrong := slices.DeleteFunc(slices.Clone(t.Bridge.Modes), func(m store.ModeMass) bool {
+		return !(math.Abs(float64(m.Mass-m.Draws)) > max(leastModeGap, modeGapErrors*float64(m.Error)))
+	})
+	if len(wrong) == 0 {
+		return ""
+	}
+	m := slices.MaxFunc(wrong, func(a, b store.ModeMass) int { return cmp.Compare(a.Mass-a.Draws, b.Mass-b.Draws) })
+	return fmt.Sprintf("The mode near %s has %.0f %% of the posterior mass but %.0f %% of the draws, so means and intervals are off "+
+		"(the log evidence counts its mass). Chains jump only between modes that the search before the run found: "+
+		"run again without --transport or --each, or with a longer --warmup.", m.Near, 100*m.Mass, 100*m.Draws)
+}
+
+// unreliableEvidence says why the log evidence may be further off than its error.
+func unreliableEvidence(s *results.Summary) string {
+	t := s.Tempered
+	switch {
+	case !t.Bridged():
+		why := "the model is needed for it: drey summary does it where it has the model"
+		if t.Bridge != nil {
+			why = t.Bridge.Unavailable
+		}
+		constants := ""
+		stan := func(f store.Input) bool { return f.Name == store.ModelText+"stan" }
+		if !s.Run.Normalised && slices.ContainsFunc(s.Run.Files, stan) {
+			constants = ", and it lacks the constants that ~ drops"
+		}
+		return fmt.Sprintf("The log evidence is the sampler's own estimate, which can be off by far more than its error%s; "+
+			"bridge sampling was not possible (%s).", constants, why)
+	case t.Bridge.Inconsistent:
+		return "The mean gradient of the log density over the draws is not 0: unless the density has jumps, the draws miss a part of the " +
+			"posterior, such as the neck of a funnel, and the log evidence is off. Non-centre hierarchical parameters, or compare tempering with smc."
+	case !(t.Error <= maxBridgeError):
+		return "The log evidence may be off by more than its error, because the posterior is too far from normal for bridge " +
+			"sampling with so few draws: run again with ten times the --draws, or non-centre hierarchical parameters."
+	case s.Divergences > 0 || slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.RHat > maxRHat }):
+		return "The log evidence is estimated from these draws: while they have divergences or a high R-hat, it may be off by more than its error."
+	}
+	return ""
+}
+
+// unnormalisedPriors warns of priors that don't integrate to 1.
+func unnormalisedPriors(e *store.Evidence) (out []string) {
+	if e == nil {
+		return nil
+	}
+	if len(e.Improper) > 0 {
+		out = append(out, fmt.Sprintf("The log evidence is undefined with the improper flat prior of %s, unless terms added by hand "+
+			"are a normalised prior: give every parameter a proper prior before comparing models by it.", list(e.Improper)))
+	}
+	if len(e.Bounded) > 0 {
+		out = append(out, fmt.Sprintf("The log evidence is off by a constant, unless the program corrects for it: the prior of %s does "+
+			"not integrate to 1 within the declared constraints. Truncate it, as in sigma ~ normal(0, 1) T[0, ], or add the missing "+
+			"constant to target.", list(e.Bounded)))
+	}
+	return out
+}

@@ -1,0 +1,86 @@
+package summary
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/format/xlsx"
+	"github.com/drey-sampler/drey/internal/text/screen"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// FileFormats are the endings of files that a summary is written to.
+var FileFormats = []string{"csv", "xlsx"}
+
+// WriteFile writes the parameters as a table with whole numbers, in the model's order unless the view has another one: as CSV, or as a workbook, which
+// has a sheet with what is to be known of the run, too. What is not known is an empty cell.
+func WriteFile(w io.Writer, format string, s *results.Summary, v View) error {
+	if v.Sort == Worst || v.Sort == "" {
+		v.Sort = Model
+	}
+	v.File = true
+	rows, err := choose(s, &v, 0)
+	if err != nil {
+		return err
+	}
+	header, table := []string{"parameter"}, [][]any{}
+	columns := columnsOf(s)
+	for _, col := range columns {
+		header = append(header, col.name)
+	}
+	for _, p := range rows.rows {
+		row := []any{p.Label}
+		for _, col := range columns {
+			row = append(row, value(&col, p))
+		}
+		table = append(table, row)
+	}
+	if format == "csv" {
+		return writeCSV(w, header, table)
+	}
+	run := [][]any{{strings.Join(about(s, &v), " ")}}
+	for _, sentence := range Notes(s) {
+		run = append(run, []any{sentence})
+	}
+	return xlsx.Write(w, []xlsx.Sheet{{Name: "summary", Header: header, Names: true, Rows: xlsx.Table(table)}, {Name: "run", Rows: xlsx.Table(run)}})
+}
+
+// value returns a number as a file has it: a float64, a text where that is infinite, or nil where it isn't known.
+func value(col *column, p *results.Parameter) any {
+	x, has := col.of(p)
+	switch {
+	case !has || math.IsNaN(x):
+		return nil
+	case math.IsInf(x, 0):
+		return format{}.text(x)
+	}
+	return x
+}
+
+func writeCSV(w io.Writer, header []string, table [][]any) error {
+	b := bufio.NewWriter(w)
+	b.WriteString(strings.Join(header, ",") + "\n")
+	for _, row := range table {
+		for i, cell := range row {
+			if i > 0 {
+				b.WriteByte(',')
+			}
+			switch x := cell.(type) {
+			case string:
+				b.WriteString(store.CSVCell(screen.Printable(x)))
+			case float64:
+				b.WriteString(strconv.FormatFloat(x, 'g', -1, 64))
+			}
+		}
+		b.WriteByte('\n')
+	}
+	if err := b.Flush(); err != nil { // the first that writing had
+		return fmt.Errorf("summary: %w", err)
+	}
+	return nil
+}

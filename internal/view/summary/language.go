@@ -1,0 +1,128 @@
+package summary
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// This file has the advice that changes the model, in each language that models are written in.
+
+// languageOf returns that of a run's model. Runs that don't record it show it by the model text that they keep.
+func languageOf(s *results.Summary) model.Language {
+	if s.Run.Language != "" {
+		return model.Language(s.Run.Language)
+	}
+	for _, f := range s.Run.Files {
+		if extension, ok := strings.CutPrefix(f.Name, store.ModelText); ok {
+			return model.Language(extension)
+		}
+		if f.Role == "program" {
+			return model.Python
+		}
+	}
+	return model.Go
+}
+
+// nonCentre says how to sample some sites in the non-centred parameterisation.
+func nonCentre(s *results.Summary, sites []*store.Site) string {
+	var names, quoted, own []string
+	value, correlated := "mu + tau * z", ""
+	for _, site := range sites {
+		names, quoted = append(names, site.Name), append(quoted, strconv.Quote(site.Name))
+		if len(own) < namesShown {
+			own = append(own, site.NonCentred)
+		}
+		if len(site.Shape) > 1 {
+			correlated = " (of correlated effects mu + L @ z, with their Cholesky factor L)"
+		}
+	}
+	switch languageOf(s) {
+	case model.Go:
+		return fmt.Sprintf("sample %s non-centred: model.With(f, model.NonCentred(%s)) in the place of the model f", list(names), strings.Join(quoted, ", "))
+	case model.Formula:
+		return `sample the groups non-centred: add "; noncentred" to the formula`
+	case model.Stan:
+		return fmt.Sprintf("write %s non-centred: %s", list(names), strings.Join(own, "; "))
+	case model.NumPyro:
+		value = fmt.Sprintf("numpyro.deterministic(%s, %s)", quoted[0], value)
+	case model.PyMC:
+		value = fmt.Sprintf("pm.Deterministic(%s, %s)", quoted[0], value)
+	}
+	return fmt.Sprintf("write %s non-centred, with a standard normal z: %s%s", list(names), value, correlated)
+}
+
+// constrain says how to keep parameters inside the region where the density is finite.
+func constrain(s *results.Summary) string {
+	switch languageOf(s) {
+	case model.Go:
+		return "give variables distributions that end there (HalfNormal, Truncated)"
+	case model.Formula:
+		return "use a link that keeps the mean within its range (log, logit)"
+	case model.Stan:
+		return "declare the bounds of the parameters (<lower=…, upper=…>)"
+	case model.NumPyro:
+		return "give variables distributions that end there (dist.HalfNormal, dist.TruncatedNormal)"
+	case model.PyMC:
+		return "give variables distributions that end there (pm.HalfNormal, pm.Truncated)"
+	}
+	return "give variables priors or constraints that end there"
+}
+
+// priorOf writes a prior, given as Go names it, in the model's language. A formula's names its parameter.
+func priorOf(s *results.Summary, site, family, args string) string {
+	switch languageOf(s) {
+	case model.Formula:
+		if group, ok := strings.CutPrefix(site, "r_"); ok && s.Run.Schema.Site("sd_"+group) != nil {
+			site = "sd_" + group // group effects have no prior but that of their standard deviation
+		}
+		return fmt.Sprintf(`"; prior %s ~ %s(%s)"`, site, family, args)
+	case model.Stan:
+		family = map[string]string{"Normal": "normal", "StudentT": "student_t"}[family]
+	case model.NumPyro:
+		family = "dist." + family
+	case model.PyMC: // whose second positional argument is not always the location
+		if args == lightTails {
+			args = "nu=4, …"
+		}
+		return fmt.Sprintf("pm.%s(%q, %s)", family, site, args)
+	}
+	return family + "(" + args + ")"
+}
+
+// Arguments of the priors that advice suggests: a Student t with a variance, and a normal for logits (as rstanarm's).
+const (
+	lightTails = "4, …"
+	weakPrior  = "0, 2.5"
+)
+
+// centre says how to centre a predictor.
+func centre(s *results.Summary, column string) string {
+	switch languageOf(s) {
+	case model.Go:
+		return "subtract its mean (centre in the tag of its field)"
+	case model.Formula:
+		return fmt.Sprintf("subtract its mean, with center(%s) in the formula", column)
+	}
+	return "subtract its mean"
+}
+
+// identify says what to do about an intercept that is added to a free effect for each group.
+func identify(s *results.Summary, intercept, effects string) string {
+	how := "ZeroSumNormal"
+	switch languageOf(s) {
+	case model.Formula:
+		return "leave one of the two terms out"
+	case model.Stan:
+		how = "sum_to_zero_vector"
+	case model.NumPyro:
+		how = "dist.ZeroSumNormal"
+	case model.PyMC:
+		how = "pm.ZeroSumNormal"
+	}
+	return fmt.Sprintf("leave %s out, or have %s sum to 0 (%s)", intercept, effects, how)
+}

@@ -1,0 +1,290 @@
+package summary
+
+import (
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// predictor is a column of numbers that no site observed.
+type predictor struct {
+	name      string
+	values    []float64
+	mean, sd  float64
+	low, high int // where the smallest and the largest number are
+	done      *model.Transform
+}
+
+// text writes a number as the data have it.
+func (x *predictor) text(i int) string {
+	if x.done != nil {
+		return x.done.Original(i, x.values[i])
+	}
+	return strconv.FormatFloat(x.values[i], 'g', 6, 64)
+}
+
+// mostPredictors bounds what is computed of each pair of columns.
+const mostPredictors = 100
+
+// generatedName matches the columns that drey makes of arrays which a Stan or Python model computes from its data.
+var generatedName = regexp.MustCompile(`^constant_\d+$`)
+
+// predictorsOf returns the columns of numbers that vary, those of a matrix one by one.
+func predictorsOf(d *Data) (out []predictor) {
+	// Columns with names of the user's come first, so that they are the ones that advice names.
+	var named, unnamed []int
+	for i := range d.Columns {
+		if generatedName.MatchString(d.Columns[i].Name) {
+			unnamed = append(unnamed, i)
+		} else {
+			named = append(named, i)
+		}
+	}
+	for at, i := range slices.Concat(named, unnamed) {
+		c := &d.Columns[i]
+		values, err := c.Float64s()
+		if err != nil || c.Err != nil || c.Groups != nil || len(c.Shape) == 0 || len(c.Shape) > 2 || observed(d, values) {
+			continue
+		}
+		done, err := model.ParseTransform(c.Done)
+		if err != nil {
+			continue
+		}
+		width := 1
+		if len(c.Shape) == 2 {
+			width = c.Shape[1]
+		}
+		for k := range width {
+			x := predictor{name: c.Name, done: done}
+			if width > 1 {
+				x.name, x.done = fmt.Sprintf("%s[%d]", c.Name, k), nil
+			}
+			if at >= len(named) {
+				x.name = "an unnamed predictor"
+			}
+			for row := k; row < len(values); row += width {
+				x.values = append(x.values, values[row])
+			}
+			if x.measure(); x.sd > 0 && len(out) < mostPredictors { // NaN is not
+				out = append(out, x)
+			}
+		}
+	}
+	return out
+}
+
+func observed(d *Data, values []float64) bool {
+	return slices.ContainsFunc(d.Observed, func(o loo.Observation) bool { return slices.Equal(o.Values, values) })
+}
+
+func (x *predictor) measure() {
+	for i, v := range x.values {
+		x.mean += v / float64(len(x.values))
+		if v < x.values[x.low] {
+			x.low = i
+		}
+		if v > x.values[x.high] {
+			x.high = i
+		}
+	}
+	for _, v := range x.values {
+		x.sd += (v - x.mean) * (v - x.mean) / float64(len(x.values))
+	}
+	x.sd = math.Sqrt(x.sd)
+}
+
+// dependence is that of a column on others: it is a sum of multiples of them, and of a constant.
+type dependence struct {
+	name  string
+	from  []string
+	times []float64
+}
+
+// ties reports whether a tie is what the dependence makes of effects: what one has more, the others have less by the multiples.
+func (d *dependence) ties(t *results.Tie) bool {
+	return slices.ContainsFunc(d.times, func(c float64) bool { return near(t.Slope, -c) || near(t.Slope, -1/c) })
+}
+
+func near(x, y float64) bool { return math.Abs(x-y) <= 0.02*math.Abs(y) }
+
+// dependent finds the columns that depend on others before them, by taking from each what these have (Gram and Schmidt).
+func dependent(all []predictor) (out []dependence) {
+	const nothing = 1e-6        // of a column's length: what is left of one that depends on others, but for rounding
+	var basis, made [][]float64 // made says how each vector of the basis is a sum of the columns
+	for i := range all {
+		x := &all[i]
+		if len(x.values) != len(all[0].values) {
+			continue
+		}
+		rest, parts := make([]float64, len(x.values)), make([]float64, len(all))
+		for k, v := range x.values {
+			rest[k] = (v - x.mean) / x.sd
+		}
+		for b, v := range basis {
+			along := product(v, rest)
+			add(rest, v, -along)
+			add(parts, made[b], along)
+		}
+		left := math.Sqrt(product(rest, rest))
+		if left < nothing*math.Sqrt(float64(len(rest))) {
+			d := dependence{name: x.name}
+			for k, part := range parts {
+				if math.Abs(part) > 1e-3 {
+					d.from, d.times = append(d.from, all[k].name), append(d.times, part*x.sd/all[k].sd)
+				}
+			}
+			out = append(out, d)
+			continue
+		}
+		parts[i]--
+		for k := range rest {
+			rest[k] /= left
+		}
+		for k := range parts {
+			parts[k] /= -left
+		}
+		basis, made = append(basis, rest), append(made, parts)
+	}
+	return out
+}
+
+func product(x, y []float64) (sum float64) {
+	for i := range x {
+		sum += x[i] * y[i]
+	}
+	return sum
+}
+
+// add adds so many times y to x.
+func add(x, y []float64, times float64) {
+	for i := range x {
+		x[i] += times * y[i]
+	}
+}
+
+// farFrom0 returns the column whose mean ties a level to its effect: the level is what is expected at 0, and as the effect is larger by 1 it is smaller by the mean.
+func farFrom0(all []predictor, t *results.Tie) *predictor {
+	for i := range all {
+		x := &all[i]
+		for _, slope := range []float64{t.Slope, t.Correlation * t.Correlation / t.Slope} {
+			if math.Abs(x.mean) > 5*x.sd && math.Abs(slope+x.mean) < x.sd/2 {
+				return x
+			}
+		}
+	}
+	return nil
+}
+
+// runaway is the standard deviation of what an effect makes between the ends of a column from which on data may set it no limit: on the scale of logits and
+// logarithms 3 is a factor of 20, and what data tell anything of is known better.
+const runaway = 3
+
+// decided says that a predictor decides an outcome, so that its effect has no end but its prior's (Albert and Anderson 1984, Biometrika 71, 1).
+func decided(s *results.Summary, d *Data) string {
+	var widest *results.Parameter
+	for i := range s.Parameters {
+		if p := &s.Parameters[i]; (widest == nil || p.SD > widest.SD) && sampled(s, p) {
+			widest = p
+		}
+	}
+	if widest == nil {
+		return ""
+	}
+	for i := range d.Observed {
+		o := &d.Observed[i]
+		if text := decidedGroups(s, d, o); text != "" {
+			return text
+		}
+		for _, x := range predictorsOf(d) {
+			widest := widest
+			if k := slices.IndexFunc(s.Parameters, func(p results.Parameter) bool { return p.Site == x.name }); k >= 0 {
+				widest = &s.Parameters[k] // a formula's coefficient has the name of its column
+			}
+			if len(x.values) != len(o.Values) || !(widest.SD*(x.values[x.high]-x.values[x.low]) > runaway) {
+				continue
+			}
+			if how := x.decides(o); how != "" {
+				return fmt.Sprintf("%s, so that the data set no limit to the effect of %s: %s is as far from 0 as its prior lets it be (%s). Give it a narrower one: %s is wide for a standardised column.",
+					how, x.name, widest.Label, spreadOf(widest), priorOf(s, widest.Site, "Normal", weakPrior))
+			}
+		}
+	}
+	return ""
+}
+
+func spreadOf(p *results.Parameter) string { return fmt.Sprintf("%.3g ± %.3g", p.Mean, p.SD) }
+
+// decides says how an outcome of 0 and 1 follows from x, if it does beyond some value: no row above it has a 0, and none below it a 1, or the other way round.
+func (x *predictor) decides(o *loo.Observation) string {
+	low, high := [2]int{-1, -1}, [2]int{-1, -1} // the rows with the smallest and largest x, by the outcome
+	for i, y := range o.Values {
+		if y != 0 && y != 1 {
+			return ""
+		}
+		k := int(y)
+		if low[k] < 0 || x.values[i] < x.values[low[k]] {
+			low[k] = i
+		}
+		if high[k] < 0 || x.values[i] > x.values[high[k]] {
+			high[k] = i
+		}
+	}
+	if low[0] < 0 || low[1] < 0 {
+		return ""
+	}
+	for above := range 2 { // the outcome of large x
+		under, over := high[1-above], low[above]
+		switch a, b := x.values[under], x.values[over]; {
+		case a > b:
+		case a < b:
+			return fmt.Sprintf("%s decides %s, which is %d up to %s and %d from %s on", x.name, o.Site.Name, 1-above, x.text(under), above, x.text(over))
+		case x.values[x.high] > a:
+			return fmt.Sprintf("%s is always %d where %s is above %s", o.Site.Name, above, x.name, x.text(under))
+		default:
+			return fmt.Sprintf("%s is always %d where %s is below %s", o.Site.Name, 1-above, x.name, x.text(over))
+		}
+	}
+	return ""
+}
+
+// decidedGroups is decided for groups all of whose outcomes are 0, or 1 where there is no more.
+func decidedGroups(s *results.Summary, d *Data, o *loo.Observation) string {
+	if len(o.Values) == 0 {
+		return ""
+	}
+	most := slices.Max(o.Values)
+	for i := range d.Columns {
+		c := &d.Columns[i]
+		if c.Groups == nil || c.Len() != len(o.Values) {
+			continue
+		}
+		all := map[string]float64{} // the outcome that all rows of a group have; NaN where they differ
+		for k, y := range o.Values {
+			if first, ok := all[c.Text(k)]; ok && first != y {
+				y = math.NaN()
+			}
+			all[c.Text(k)] = y
+		}
+		var those []*results.Parameter
+		for k := range s.Parameters {
+			p := &s.Parameters[k]
+			_, group, _ := strings.Cut(strings.TrimSuffix(p.Label, "]"), "[")
+			if y, known := all[group]; known && p.Kind == store.Latent && p.SD > runaway && (y == 0 || y == 1 && most == 1) {
+				those = append(those, p)
+			}
+		}
+		if len(those) > 0 {
+			return fmt.Sprintf("In some groups %s is the same in all rows, so that the data set no limit to %s (%s): give %s a narrower prior, such as %s, or one around a mean that is a variable.",
+				o.Site.Name, elements(those), spreadOf(those[0]), those[0].Site, priorOf(s, those[0].Site, "Normal", weakPrior))
+		}
+	}
+	return ""
+}

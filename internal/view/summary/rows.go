@@ -1,0 +1,361 @@
+package summary
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/text/screen"
+	"github.com/drey-sampler/drey/internal/text/spelling"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/svi"
+)
+
+// column is a column of the table. Its name is ArviZ's, and that of JSON.
+type column struct {
+	name   string
+	number func(p *results.Parameter) float64
+	text   func(x float64, f format) string // f is that of the parameter
+	spare  int                              // the columns with the largest go first where names need the room; 0: it stays
+	error  bool                             // it is about the error of the draws, of which a constant has none
+}
+
+// of returns the number of a parameter, and whether it has one.
+func (c *column) of(p *results.Parameter) (x float64, has bool) {
+	return c.number(p), !c.error || !constant(p)
+}
+
+// cell returns what a table has of a parameter.
+func (c *column) cell(p *results.Parameter) string {
+	if x, has := c.of(p); has {
+		return c.text(x, formatOf(p))
+	}
+	return ""
+}
+
+// columnsOf returns the columns of a summary; predictive draws are no chain, and have no diagnostics.
+func columnsOf(s *results.Summary) []column {
+	low, high := results.QuantileNames(s.Prob)
+	like := func(x float64, f format) string { return f.text(x) }
+	places := func(more int) func(float64, format) string { // without an exponent where the others have one
+		return func(x float64, f format) string { return format{decimals: f.decimals + more}.text(x) }
+	}
+	out := []column{
+		{name: "mean", number: func(p *results.Parameter) float64 { return p.Mean }, text: like},
+		{name: "sd", number: func(p *results.Parameter) float64 { return p.SD }, text: places(0)},
+		{name: "median", number: func(p *results.Parameter) float64 { return p.Median }, text: like, spare: 2},
+		{name: low, number: func(p *results.Parameter) float64 { return p.QLow }, text: like},
+		{name: high, number: func(p *results.Parameter) float64 { return p.QHigh }, text: like},
+	}
+	if s.HasObserved {
+		out = slices.Insert(out, 0, column{name: "observed", number: func(p *results.Parameter) float64 { return p.Observed }, text: func(x float64, _ format) string {
+			if math.IsNaN(x) {
+				return ""
+			}
+			return strconv.FormatFloat(x, 'g', 6, 64)
+		}})
+	}
+	if s.Fit != nil && s.Fit.Guide == svi.GuideDelta {
+		out[0].name = "mode"
+		return out[:1]
+	}
+	if chained(s) {
+		count := func(x float64, _ format) string { return whole.text(x) }
+		three := func(x float64, _ format) string { return format{decimals: 3}.text(x) }
+		out = append(out,
+			column{name: "ess_bulk", number: func(p *results.Parameter) float64 { return p.ESSBulk }, text: count, error: true},
+			column{name: "ess_tail", number: func(p *results.Parameter) float64 { return p.ESSTail }, text: count, spare: 3, error: true},
+			column{name: "r_hat", number: func(p *results.Parameter) float64 { return p.RHat }, text: three, error: true},
+			column{name: "mcse_mean", number: func(p *results.Parameter) float64 { return p.MCSEMean }, text: places(1), spare: 1, error: true},
+		)
+	}
+	if s.Fit != nil && s.Run.Settings.Chains == 1 {
+		out = slices.DeleteFunc(out, func(c column) bool { return c.name == "r_hat" })
+	}
+	return out
+}
+
+// chosen are the parameters that a table shows.
+type chosen struct {
+	rows     []*results.Parameter
+	left     int // out, that take rows of their own
+	constant int // left out, for their sites fix them
+}
+
+// sorting is a way to sort the table.
+type sorting struct {
+	name string
+	by   func(a, b *results.Parameter) int
+}
+
+// sortings returns the ways besides the usual one, the worst first: the model's order, by name, and by columns, the largest first or the
+// least effective sample size. What is NaN is last.
+func sortings() []sorting {
+	largest := func(of func(p *results.Parameter) float64) func(a, b *results.Parameter) int {
+		return func(a, b *results.Parameter) int { return cmp.Compare(of(b), of(a)) }
+	}
+	return []sorting{
+		{Model, func(_, _ *results.Parameter) int { return 0 }},
+		{"name", func(a, b *results.Parameter) int { return cmp.Compare(a.Label, b.Label) }},
+		{"mean", largest(func(p *results.Parameter) float64 { return p.Mean })},
+		{"sd", largest(func(p *results.Parameter) float64 { return p.SD })},
+		{"ess_bulk", largest(func(p *results.Parameter) float64 { return -p.ESSBulk })},
+		{"ess_tail", largest(func(p *results.Parameter) float64 { return -p.ESSTail })},
+		{"r_hat", largest(func(p *results.Parameter) float64 { return p.RHat })},
+	}
+}
+
+// Worst is the usual order, Model that of the sites.
+const (
+	Worst = "worst"
+	Model = "model"
+)
+
+// Orders names the ways to sort the table.
+func Orders() []string {
+	names := []string{Worst}
+	for _, o := range sortings() {
+		names = append(names, o.name)
+	}
+	return names
+}
+
+// choose returns the parameters to show: those that are named, or at most so many, unless all are asked for or there is room for all.
+func choose(s *results.Summary, v *View, most int) (out chosen, err error) {
+	if out.rows, err = Named(s, v.Sites); err != nil {
+		return out, err
+	}
+	if !v.All && len(v.Sites) == 0 {
+		all := len(out.rows)
+		out.rows = slices.DeleteFunc(out.rows, func(p *results.Parameter) bool { return p.Fixed })
+		out.constant = all - len(out.rows)
+	}
+	bad := most // how many are first whatever there is no room for
+	if !Sort(s, out.rows, v.Sort) {
+		bad = len(out.rows)
+		if i := slices.IndexFunc(out.rows, func(p *results.Parameter) bool { return badness(s, p) == 0 }); i >= 0 {
+			bad = i
+		}
+	}
+	if len(out.rows) <= most || v.All || v.File || len(v.Sites) > 0 {
+		return out, nil
+	}
+	out.left = len(out.rows) - most
+	if bad < most {
+		out.rows = append(out.rows[:bad:bad], spread(out.rows[bad:], most-bad)...)
+	}
+	out.rows = out.rows[:most]
+	return out, nil
+}
+
+// Sort puts parameters in the order of a word of Orders, the worst first without one; named is false for that.
+func Sort(s *results.Summary, all []*results.Parameter, word string) (named bool) {
+	if i := slices.IndexFunc(sortings(), func(o sorting) bool { return o.name == word }); i >= 0 {
+		slices.SortStableFunc(all, sortings()[i].by)
+		return true
+	}
+	slices.SortStableFunc(all, func(a, b *results.Parameter) int { return cmp.Compare(badness(s, b), badness(s, a)) })
+	return false
+}
+
+// Named returns the parameters of some sites, or single ones, in the model's order; all where none is named.
+func Named(s *results.Summary, names []string) ([]*results.Parameter, error) {
+	var out []*results.Parameter
+	found := map[string]bool{}
+	var known []string
+	for i := range s.Parameters {
+		p := &s.Parameters[i]
+		if len(known) == 0 || known[len(known)-1] != p.Site {
+			known = append(known, p.Site)
+		}
+		take := len(names) == 0
+		for _, name := range names {
+			if name == p.Site || name == p.Name || name == p.Label {
+				take, found[name] = true, true
+			}
+		}
+		if take {
+			out = append(out, p)
+		}
+	}
+	for _, name := range names {
+		if !found[name] {
+			hint := ""
+			if near := spelling.Nearest(name, known); near != "" {
+				hint = fmt.Sprintf("; did you mean %q?", near)
+			}
+			return nil, fmt.Errorf("--sites: the run has no draws of %q%s (sites: %s)", name, hint, strings.Join(known, ", "))
+		}
+	}
+	return out, nil
+}
+
+// constant reports whether all draws of a parameter are equal.
+func constant(p *results.Parameter) bool { return p.SD == 0 && p.NaNs == 0 && p.Kind != store.Discrete }
+
+// badness says how far a parameter is from what Advice asks for: more than 1 where it is, else 0.
+func badness(s *results.Summary, p *results.Parameter) float64 {
+	if !s.Run.Schema.SampleStats || s.Fit != nil || few(s) || p.Kind == store.Auxiliary || p.NaNs > 0 || constant(p) {
+		return 0
+	}
+	worst := math.Max(1, wanted(s)/math.Max(math.Min(p.ESSBulk, p.ESSTail), 1))
+	if p.RHat > maxRHat {
+		worst = math.Max(worst, 1+(p.RHat-1)/(maxRHat-1))
+	}
+	if worst > 1 {
+		return worst
+	}
+	return 0
+}
+
+// spread returns so many of some parameters in their order: of small sites all, of larger ones the first, equally many of each.
+func spread(all []*results.Parameter, most int) []*results.Parameter {
+	var sites [][]*results.Parameter
+	for i, p := range all {
+		if i == 0 || p.Site != all[i-1].Site {
+			sites = append(sites, nil)
+		}
+		sites[len(sites)-1] = append(sites[len(sites)-1], p)
+	}
+	shown := make([]int, len(sites))
+	for more := true; more && most > 0; {
+		more = false
+		for i := range sites {
+			if shown[i] < len(sites[i]) && most > 0 {
+				shown[i]++
+				most--
+				more = true
+			}
+		}
+	}
+	var out []*results.Parameter
+	for i, site := range sites {
+		out = append(out, site[:shown[i]]...)
+	}
+	return out
+}
+
+// gaps are the spaces before a column: the first that the table fits with.
+var gaps = []int{2, 1}
+
+// lines returns the header and a line a parameter, at most so wide: where names are long columns are left out, then names are shortened, if they may
+// be.
+func (c *chosen) lines(s *results.Summary, most int, wholeNames bool) []string {
+	columns := columnsOf(s)
+	cells := make([][]string, len(columns))
+	widths := make([]int, len(columns))
+	for i, col := range columns {
+		cells[i] = []string{col.name}
+		for _, p := range c.rows {
+			cells[i] = append(cells[i], col.cell(p))
+		}
+		for _, cell := range cells[i] {
+			widths[i] = max(widths[i], screen.Width(cell))
+		}
+	}
+	names := []string{""}
+	longest := 0
+	for _, p := range c.rows {
+		names = append(names, p.Label)
+		longest = max(longest, screen.Width(screen.Printable(p.Label)))
+	}
+	room := func(gap int) int {
+		room := most
+		for _, w := range widths {
+			room -= gap + w
+		}
+		return room
+	}
+	gap := gaps[len(gaps)-1]
+	for room(gap) < longest {
+		first := -1
+		for i, col := range columns {
+			if col.spare > 0 && (first < 0 || col.spare > columns[first].spare) {
+				first = i
+			}
+		}
+		if first < 0 {
+			break
+		}
+		columns, cells, widths = slices.Delete(columns, first, first+1), slices.Delete(cells, first, first+1), slices.Delete(widths, first, first+1)
+	}
+	if room(gaps[0]) >= longest {
+		gap = gaps[0]
+	}
+	if !wholeNames {
+		longest = min(longest, room(gap))
+	}
+	names = screen.Names(names, longest)
+	width := 0
+	for _, name := range names {
+		width = max(width, screen.Width(name))
+	}
+	lines := make([]string, len(names))
+	for row := range lines {
+		lines[row] = screen.Pad(names[row], width)
+		for i := range cells {
+			cell := cells[i][row]
+			lines[row] += strings.Repeat(" ", gap+widths[i]-screen.Width(cell)) + cell
+		}
+		lines[row] = strings.TrimRight(lines[row], " ")
+	}
+	return lines
+}
+
+// more says what is left out, and how to see it; "" where nothing is.
+func (c *chosen) more(how string) string {
+	var parts []string
+	if c.left > 0 {
+		parts = append(parts, strconv.Itoa(c.left)+" more")
+	}
+	if c.constant > 0 {
+		parts = append(parts, strconv.Itoa(c.constant)+" constant")
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("… %s: %s", strings.Join(parts, " and "), how)
+}
+
+// Telling returns the parameters that vary, first those that say most about how the chains went: where trajectories diverge, if that is asked for, then those
+// furthest from what Advice asks for, then those with the least effective draws.
+func Telling(s *results.Summary, diverging bool) []*results.Parameter {
+	var out []*results.Parameter
+	if diverging {
+		out = s.Gathered()
+	}
+	first := len(out)
+	for i := range s.Parameters {
+		if p := &s.Parameters[i]; !p.Fixed && !constant(p) && p.Kind != store.Discrete && !slices.Contains(out[:first], p) {
+			out = append(out, p)
+		}
+	}
+	if !s.Run.Schema.SampleStats {
+		return out
+	}
+	slices.SortStableFunc(out[first:], func(a, b *results.Parameter) int {
+		return cmp.Or(cmp.Compare(badness(s, b), badness(s, a)), cmp.Compare(math.Min(a.ESSBulk, a.ESSTail), math.Min(b.ESSBulk, b.ESSTail)))
+	})
+	return out
+}
+
+// Cells returns the table of some parameters as texts, without the columns that may be spared: its header, and a row for each.
+func Cells(s *results.Summary, all []*results.Parameter) (header []string, rows [][]string) {
+	header = []string{""}
+	columns := slices.DeleteFunc(columnsOf(s), func(c column) bool { return c.spare > 0 })
+	for _, col := range columns {
+		header = append(header, col.name)
+	}
+	for _, p := range all {
+		row := []string{p.Label}
+		for _, col := range columns {
+			row = append(row, col.cell(p))
+		}
+		rows = append(rows, row)
+	}
+	return header, rows
+}

@@ -1,0 +1,43 @@
+package summary
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/pkg/adapt"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// shortWarmup is the number of transitions that Stan's warmup takes for its first estimate of the metric: 75 + 25.
+const shortWarmup = 100
+
+// unadapted says that chains did badly with a metric that warmup had no chance to adapt; "" if they did well, or if it
+// did adapt. Tree depth, tails and more draws are then the wrong things to change.
+func unadapted(s *results.Summary) string {
+	set := &s.Run.Settings
+	if few(s) || !struggling(s) {
+		return ""
+	}
+	given := slices.ContainsFunc(s.Run.Files, func(f store.Input) bool { return f.Name == store.InverseMassMatrixFile })
+	var remedy string
+	switch fixed := set.Metric == string(adapt.MetricUnit); {
+	case set.Warmup > 0 && modes(s) != "": // without warmup, chains that don't move look like modes
+		return ""
+	case s.Run.Like != "":
+		remedy = "the metric and the starts of the earlier run may not suit these data; leave --like out"
+	case set.Warmup < shortWarmup && set.StepSize == 0:
+		remedy = "warmup was too short to find the posterior and adapt the sampler; leave --warmup out"
+	case fixed && given:
+		remedy = "the metric that was given may not suit these data; leave --inverse-mass-matrix and --metric out"
+	default:
+		return ""
+	}
+	return fmt.Sprintf("The chains move badly (%s): %s.", symptomList(s), remedy)
+}
+
+// struggling reports whether a run has more wrong with it than being short.
+func struggling(s *results.Summary) bool {
+	_, least := short(s)
+	return divergenceRate(s) >= manyDivergences || part(s, s.Saturated) >= manySaturated || slow(s, least)
+}
