@@ -62,7 +62,8 @@ var below = map[string][]string{
 	// Workers run a model's programs without the modelling language, so they have rows of their own, as has what they use.
 	"internal/sampler":           {"internal/sampler/job", "internal/sampler/engines", "internal/version", "pkg/model"},
 	"internal/sampler/engines":   {"pkg/engine"},
-	"internal/sampler/mapreduce": {"internal/format", "pkg/engine"},
+	"internal/sampler/compiled":  {"pkg/engine"},
+	"internal/sampler/mapreduce": {"internal/format", "internal/sampler/compiled"},
 	"internal/sampler/chain":     {"internal/sampler/mapreduce", "pkg/adapt", "pkg/svi"},
 	"internal/sampler/job":       {"internal/sampler/chain", "pkg/transport"},
 

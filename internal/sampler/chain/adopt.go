@@ -6,9 +6,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // refresher computes anew what chains' states hold of the density. It is traced and compiled for the first chain that needs it.
@@ -16,7 +16,7 @@ type refresher struct {
 	trace func() (*tensor.Func, error) // of kernels.Spec.Refresh
 
 	mu  sync.Mutex // guards the field below
-	exe *compiled
+	exe *compiled.Func
 }
 
 // Adopt has chains go on whose states another version of drey has left, in which the model's program was another. They keep their
@@ -28,7 +28,7 @@ func (p *Program) Adopt(chains []*Chain) (err error) {
 	if err != nil {
 		return err
 	}
-	s, err := exe.session()
+	s, err := exe.NewSession()
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (p *Program) Adopt(chains []*Chain) (err error) {
 	return nil
 }
 
-func (r *refresher) compile(p *Program) (*compiled, error) {
+func (r *refresher) compile(p *Program) (*compiled.Func, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.exe != nil {
@@ -57,23 +57,15 @@ func (r *refresher) compile(p *Program) (*compiled, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &compiled{first: len(traced.In) - len(p.columns)}
-	f, kept := simplify.Used(traced, c.first)
-	for _, i := range kept {
-		c.columns = append(c.columns, p.columns[i-c.first])
-	}
-	if c.exe, err = p.engine.Compile(f, engine.Options{Seldom: true}); err != nil {
-		return nil, err
-	}
-	r.exe = c
-	return c, nil
+	r.exe, err = compiled.Compile(p.engine, traced, p.columns, engine.Options{Seldom: true}, nil)
+	return r.exe, err
 }
 
 // close frees the program, where it was compiled.
 func (r *refresher) close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.exe.close()
+	return r.exe.Close()
 }
 
 // adopt gives a chain the results of the refresher's program for its state.

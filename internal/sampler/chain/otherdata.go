@@ -33,22 +33,10 @@ func (p *Program) with(columns [][]byte) *Program {
 		cfg: p.cfg, bundle: p.bundle, engine: p.engine, sites: p.sites, statistics: p.statistics, windows: p.windows,
 		layout: p.layout, starters: map[*tensor.Func]*starter{}, first: p.first, capacity: p.capacity, columns: columns,
 	}
-	q.refresher.trace, q.run, q.transform = p.refresher.trace, p.run.on(q), p.transform.on(q)
-	q.tuner = newTuner(q, nil, p.tuner.exe.on(q))
+	q.refresher.trace, q.run, q.transform = p.refresher.trace, p.run.WithData(columns), p.transform.WithData(columns)
+	q.tuner = newTuner(q, nil, p.tuner.exe.WithData(columns))
 	for init, s := range p.starters {
-		q.starters[init] = newStarter(s.program, q, len(s.given), s.exe.on(q))
+		q.starters[init] = newStarter(s.program, q, len(s.given), s.exe.WithData(columns))
 	}
 	return q
-}
-
-// on returns the same executable with the data of another program.
-func (c *compiled) on(p *Program) *compiled {
-	if c == nil {
-		return nil
-	}
-	out := &compiled{exe: c.exe, first: c.first, borrowed: true}
-	for _, i := range c.taken {
-		out.columns = append(out.columns, p.columns[i])
-	}
-	return out
 }

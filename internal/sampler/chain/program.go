@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -31,7 +32,7 @@ type Program struct {
 	statistics []scalar.Statistic
 	windows    []adapt.Window // of warmup, as planned
 
-	run, transform *compiled
+	run, transform *compiled.Func
 	refresher      refresher
 	layout         *layout
 	starters       map[*tensor.Func]*starter // by Start.Init
@@ -132,9 +133,15 @@ func (p *Program) compile(t *tracer, keep []int, starts []Start) error {
 		}
 	}
 	var jobs []func() error
-	job := func(f *tensor.Func, apart func(param int) bool, opt engine.Options) *compiled {
-		c := &compiled{}
-		jobs = append(jobs, func() error { return c.compile(p, f, apart, opt) })
+	job := func(f *tensor.Func, apart func(param int) bool, opt engine.Options) *compiled.Func {
+		c := new(compiled.Func) // filled in when the job runs
+		jobs = append(jobs, func() error {
+			done, err := p.compileFunc(f, apart, opt)
+			if err == nil {
+				*c = *done
+			}
+			return err
+		})
 		return c
 	}
 	p.run = job(k.run, func(i int) bool { return i >= controlChain }, engine.Options{Donate: p.layout.donations()})
@@ -206,5 +213,5 @@ func (p *Program) Close() error {
 	if p.runner != nil {
 		errs = append(errs, p.runner.Close())
 	}
-	return errors.Join(append(errs, p.tuner.close(), p.refresher.close(), p.run.close(), p.transform.close())...)
+	return errors.Join(append(errs, p.tuner.close(), p.refresher.close(), p.run.Close(), p.transform.Close())...)
 }

@@ -12,10 +12,10 @@ type sessions struct{ run, transform engine.Session }
 // open makes the sessions of a thread; after an error there are none.
 func (s *sessions) open(p *Program) error {
 	var err error
-	if s.run, err = p.run.session(); err != nil {
+	if s.run, err = p.run.NewSession(); err != nil {
 		return err
 	}
-	if s.transform, err = p.transform.session(); err != nil {
+	if s.transform, err = p.transform.NewSession(); err != nil {
 		return errors.Join(err, s.run.Close())
 	}
 	return nil

@@ -7,10 +7,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // A measurement of speed is the best of the trials that fit into its time: what else runs on the machine only ever makes them
@@ -32,7 +33,7 @@ func GradientSeconds(eng engine.Engine, b *bundle.Bundle, columns []dataset.Colu
 	if err != nil {
 		return 0, err
 	}
-	defer func() { err = errors.Join(err, c.close()) }()
+	defer func() { err = errors.Join(err, c.Close()) }()
 	sessions := make([]engine.Session, threads)
 	defer func() {
 		for _, s := range sessions {
@@ -42,7 +43,7 @@ func GradientSeconds(eng engine.Engine, b *bundle.Bundle, columns []dataset.Colu
 		}
 	}()
 	for i := range sessions {
-		if sessions[i], err = c.session(); err != nil {
+		if sessions[i], err = c.NewSession(); err != nil {
 			return 0, err
 		}
 		begin := time.Now()
@@ -62,26 +63,22 @@ func GradientSeconds(eng engine.Engine, b *bundle.Bundle, columns []dataset.Colu
 }
 
 // newGradient compiles the log density and gradient for packs of lanes, alone for one.
-func newGradient(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, lanes int) (*compiled, error) {
-	f, kept := simplify.Used(b.LogDensity, 1)
+func newGradient(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, lanes int) (*compiled.Func, error) {
 	if len(b.LogDensity.In) != 1+len(columns) {
 		return nil, fmt.Errorf("chain: model %s: %d data columns for a program that takes %d", b.Manifest.Model, len(columns), len(b.LogDensity.In)-1)
 	}
-	c := &compiled{first: 1}
-	for _, i := range kept {
-		c.columns = append(c.columns, columns[i-1].Bytes)
+	var data [][]byte
+	for _, c := range columns {
+		data = append(data, c.Bytes)
 	}
-	if lanes > 1 {
+	return compiled.Compile(eng, b.LogDensity, data, engine.Options{}, func(f *tensor.Func) (*tensor.Func, error) {
+		if lanes <= 1 {
+			return f, nil
+		}
 		batched := make([]bool, len(f.In))
 		batched[0] = true
-		var err error
-		if f, err = overLanes(eng, f, lanes, batched); err != nil {
-			return nil, err
-		}
-	}
-	var err error
-	c.exe, err = eng.Compile(f, engine.Options{})
-	return c, err
+		return overLanes(eng, f, lanes, batched)
+	})
 }
 
 // timeCalls returns the time of a call of a session divided by their number, while all run: a quantile of its trials.

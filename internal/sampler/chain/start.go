@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -28,7 +29,7 @@ const (
 type starter struct {
 	p       *Program
 	program *tensor.Func
-	exe     *compiled
+	exe     *compiled.Func
 	given   []tensor.Param // sites
 	float   tensor.DType
 	dim     int
@@ -41,7 +42,7 @@ type starter struct {
 	at      [2][]byte // this attempt's positions and the last one's
 }
 
-func newStarter(f *tensor.Func, p *Program, given int, exe *compiled) *starter {
+func newStarter(f *tensor.Func, p *Program, given int, exe *compiled.Func) *starter {
 	position, n := f.Out[startPosition], p.lanes()
 	size := n * engine.SizeOf(position)
 	s := &starter{
@@ -58,7 +59,7 @@ func newStarter(f *tensor.Func, p *Program, given int, exe *compiled) *starter {
 func (s *starter) close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return errors.Join(s.free(), s.exe.close())
+	return errors.Join(s.free(), s.exe.Close())
 }
 
 // free closes the session, whose data can be large; the next start makes another.
@@ -83,7 +84,7 @@ const (
 func (s *starter) start(chains []*Chain) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.exe.dataBytes() >= cached { // to copy them takes less than a start, and the chains' own session needs the room
+	if s.exe.DataBytes() >= cached { // to copy them takes less than a start, and the chains' own session needs the room
 		defer func() { err = errors.Join(err, s.free()) }()
 	}
 	if err := s.prepare(chains); err != nil {
@@ -151,7 +152,7 @@ func (s *starter) prepare(chains []*Chain) error {
 	}
 	if s.session == nil {
 		var err error
-		if s.session, err = s.exe.session(); err != nil {
+		if s.session, err = s.exe.NewSession(); err != nil {
 			return err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -12,7 +13,7 @@ import (
 // tuner adapts chains between windows of warmup. Chains take turns at its one session, which holds the data.
 type tuner struct {
 	p   *Program
-	exe *compiled // nil where there is nothing to do between windows
+	exe *compiled.Func // nil where there is nothing to do between windows
 
 	mu      sync.Mutex // guards what follows
 	session engine.Session
@@ -21,7 +22,7 @@ type tuner struct {
 	search  *searcher // nil where the program makes a whole search at once
 }
 
-func newTuner(p *Program, f *tensor.Func, exe *compiled) *tuner {
+func newTuner(p *Program, f *tensor.Func, exe *compiled.Func) *tuner {
 	t := &tuner{p: p, exe: exe, lanes: interleaver{width: p.lanes()}}
 	if p.layout.asksAlways() {
 		t.search = newSearcher(p, f)
@@ -55,7 +56,7 @@ func (t *tuner) tune(chains []*Chain, occasion int32) error {
 	defer t.mu.Unlock()
 	if t.session == nil {
 		var err error
-		if t.session, err = t.exe.session(); err != nil {
+		if t.session, err = t.exe.NewSession(); err != nil {
 			return err
 		}
 	}
@@ -109,4 +110,4 @@ func (t *tuner) free() error {
 	return err
 }
 
-func (t *tuner) close() error { return errors.Join(t.free(), t.exe.close()) }
+func (t *tuner) close() error { return errors.Join(t.free(), t.exe.Close()) }

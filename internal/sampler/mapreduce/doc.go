@@ -1,7 +1,11 @@
-// Package mapreduce sums over all rows of a plate what they add to a log density: its value, gradient and Hessian.
+// Package mapreduce evaluates a log likelihood, its gradient and its Hessian over a large table in parallel, like
+// Stan's reduce_sum and map_rect.
 //
-// What a shard adds is a pure function of a Program, the shard and some positions. So cores, or the workers of a cluster, can share the shards,
-// and whoever has one may answer, twice too. Sums are added in the order of shards: how many share them changes no bit.
+// The rows of a plate are split into shards. The map step computes each shard's contribution, a pure function of a
+// Program, the shard and a position, so any thread or cluster worker may compute it, even twice. The reduce step adds
+// the contributions in shard order, so the result is bit-identical however the work was divided. Shards are assigned to
+// machines by rendezvous hashing (Thaler & Ravishankar 1998).
 //
-// Errands are shared in the same way: pure functions of all data, such as the trajectories of tempered replicas.
+// A ParallelMap distributes calls of a pure function of the whole data set in the same way. Parallel tempering uses it
+// for the trajectories of its replicas.
 package mapreduce

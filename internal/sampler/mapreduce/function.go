@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// Function is the sums of an order over a shard's rows, compiled. It is safe for concurrent use.
+// Function is the compiled sum over a shard's rows for one derivative order. It is safe for concurrent use.
 type Function struct {
 	program *Program
 	order   Order
@@ -24,7 +24,7 @@ const (
 	paramData
 )
 
-// Compile makes the sums of an order executable.
+// Compile differentiates p up to the given order and compiles the result.
 func Compile(eng engine.Engine, p *Program, order Order) (*Function, error) {
 	f, err := p.Density, error(nil)
 	switch order {
@@ -43,10 +43,10 @@ func Compile(eng engine.Engine, p *Program, order Order) (*Function, error) {
 	return &Function{p, order, exe}, nil
 }
 
-// Close frees the function; its sessions are closed before.
+// Close frees the function. Its sessions must be closed first.
 func (f *Function) Close() error { return f.exe.Close() }
 
-// Session holds a shard. One goroutine at a time may use it.
+// Session holds one shard. It is not safe for concurrent use.
 type Session struct {
 	f       *Function
 	session engine.Session
@@ -79,8 +79,8 @@ func (f *Function) NewSession() (*Session, error) {
 // Close frees the session.
 func (s *Session) Close() error { return s.session.Close() }
 
-// Hold makes the rows of a shard those that Sum sums: the elements of Program.Columns for so many rows.
-func (s *Session) Hold(rows int, columns [][]byte) error {
+// Load loads a shard for later calls of Sum. columns holds the elements of Program.Columns for that many rows.
+func (s *Session) Load(rows int, columns [][]byte) error {
 	p := s.f.program
 	height := p.Height()
 	if rows < 0 || rows > height || len(columns) != len(p.Columns) {

@@ -15,30 +15,30 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Holder is a Pass over a table, whose shards the cores of this machine share.
+// Holder is a Pass that divides the shards of a table among this machine's cores.
 type Holder struct {
 	engine  engine.Engine
 	program *Program
 	table   shards.Table
-	columns []int // of the table, in the program's order
+	columns []int // indices into the table's columns, in the program's order
 	threads int
 
 	mu        sync.Mutex // guards functions
 	functions [Hessian + 1]*Function
 
-	turn sync.Mutex   // of the pass that is under way; guards held
-	held []*Session   // of Program.Often, by shard: each keeps its rows; nil: they are read in each pass
-	room atomic.Int64 // for how many more there is memory
+	passMu   sync.Mutex   // serializes passes; guards held
+	cached   []*Session   // by shard: a session of the usual order that caches its rows, or nil
+	capacity atomic.Int64 // number of further shards that fit in memory
 }
 
-// Local returns the pass of a program over a table, of which it takes the columns that the program names. So many threads share the shards; 0 is
-// one a core.
+// Local returns a pass of p over the table columns that p names. It uses the given number of threads; 0 means one per
+// core.
 func Local(eng engine.Engine, p *Program, table shards.Table, threads int) (*Holder, error) {
 	if threads < 1 {
 		threads = runtime.GOMAXPROCS(0)
 	}
-	l := &Holder{engine: eng, program: p, table: table, threads: threads, held: make([]*Session, shards.Count(table))}
-	l.room.Store(int64(shards.Room(table)))
+	l := &Holder{engine: eng, program: p, table: table, threads: threads, cached: make([]*Session, shards.Count(table))}
+	l.capacity.Store(int64(shards.Room(table)))
 	all := table.Columns()
 	for i, name := range p.Columns {
 		at := slices.IndexFunc(all, func(c dataset.Column) bool { return c.Name == name })
@@ -57,7 +57,7 @@ func Local(eng engine.Engine, p *Program, table shards.Table, threads int) (*Hol
 	return l, nil
 }
 
-// function returns the function of an order, which is compiled when it is first asked for.
+// function returns the function for an order, compiling it on first use.
 func (l *Holder) function(order Order) (*Function, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -71,8 +71,8 @@ func (l *Holder) function(order Order) (*Function, error) {
 	return l.functions[order], nil
 }
 
-// hold has a session hold a shard.
-func (l *Holder) hold(ctx context.Context, s *Session, shard int) error {
+// load reads a shard into a session.
+func (l *Holder) load(ctx context.Context, s *Session, shard int) error {
 	x, err := l.table.Read(ctx, shard)
 	if err != nil {
 		return err
@@ -82,11 +82,11 @@ func (l *Holder) hold(ctx context.Context, s *Session, shard int) error {
 	for i, at := range l.columns {
 		parts[i] = x.Columns[at].Bytes
 	}
-	return s.Hold(x.Rows, parts)
+	return s.Load(x.Rows, parts)
 }
 
 // Count returns the number of shards.
-func (l *Holder) Count() int { return len(l.held) }
+func (l *Holder) Count() int { return len(l.cached) }
 
 // Sums implements Pass.
 func (l *Holder) Sums(ctx context.Context, order Order, positions [][]float64) ([]Sum, error) {
@@ -95,19 +95,19 @@ func (l *Holder) Sums(ctx context.Context, order Order, positions [][]float64) (
 	for i := range list {
 		list[i] = i
 	}
-	if err := l.some(ctx, order, positions, list, all); err != nil {
+	if err := l.sumShards(ctx, order, positions, list, all); err != nil {
 		return nil, err
 	}
 	return l.total(order, all, len(positions)), nil
 }
 
-// Prepare has the shards of a list ready for passes.
+// Prepare loads the listed shards ahead of the first pass.
 func (l *Holder) Prepare(ctx context.Context, list []int) error {
 	_, err := l.Some(ctx, l.program.Often, nil, list)
 	return err
 }
 
-// Some returns what each shard of a list adds at each position.
+// Some returns the contribution of each listed shard at each position.
 func (l *Holder) Some(ctx context.Context, order Order, positions [][]float64, list []int) ([][]Sum, error) {
 	for _, i := range list {
 		if i < 0 || i >= l.Count() {
@@ -115,7 +115,7 @@ func (l *Holder) Some(ctx context.Context, order Order, positions [][]float64, l
 		}
 	}
 	all := make([][]Sum, l.Count())
-	if err := l.some(ctx, order, positions, list, all); err != nil {
+	if err := l.sumShards(ctx, order, positions, list, all); err != nil {
 		return nil, err
 	}
 	out := make([][]Sum, len(list))
@@ -125,8 +125,8 @@ func (l *Holder) Some(ctx context.Context, order Order, positions [][]float64, l
 	return out, nil
 }
 
-// some puts the sums of the shards of a list into all, by shard.
-func (l *Holder) some(ctx context.Context, order Order, positions [][]float64, list []int, all [][]Sum) error {
+// sumShards stores the sums of the listed shards in all, which is indexed by shard.
+func (l *Holder) sumShards(ctx context.Context, order Order, positions [][]float64, list []int, all [][]Sum) error {
 	for _, at := range positions {
 		if len(at) != l.program.Width() {
 			return fmt.Errorf("pass: a position of %d numbers for a program of %d", len(at), l.program.Width())
@@ -136,36 +136,26 @@ func (l *Holder) some(ctx context.Context, order Order, positions [][]float64, l
 	if err != nil {
 		return err
 	}
-	l.turn.Lock() // each pass has all threads
-	defer l.turn.Unlock()
-	workers := make([]worker, min(l.threads, len(list)))
-	var next atomic.Int64
-	var wg sync.WaitGroup
-	for i := range workers {
-		w := &workers[i]
-		wg.Go(func() {
-			for k := int(next.Add(1)) - 1; k < len(list) && w.err == nil; k = int(next.Add(1)) - 1 {
-				if w.err = context.Cause(ctx); w.err == nil {
-					all[list[k]], w.err = l.shard(ctx, f, w, list[k], positions)
-				}
-			}
-			w.err = errors.Join(w.err, w.close())
-		})
-	}
-	wg.Wait()
-	for i := range workers {
-		if workers[i].err != nil {
-			return workers[i].err
+	l.passMu.Lock() // each pass uses all threads
+	defer l.passMu.Unlock()
+	scratch := make([]*Session, l.threads)
+	err = parallelFor(ctx, l.threads, len(list), func(thread, i int) (err error) {
+		all[list[i]], err = l.sumShard(ctx, f, &scratch[thread], list[i], positions)
+		return err
+	})
+	for _, s := range scratch {
+		if s != nil {
+			err = errors.Join(err, s.Close())
 		}
 	}
-	return nil
+	return err
 }
 
 // Held returns how many shards are in memory.
 func (l *Holder) Held() (n int) {
-	l.turn.Lock()
-	defer l.turn.Unlock()
-	for _, s := range l.held {
+	l.passMu.Lock()
+	defer l.passMu.Unlock()
+	for _, s := range l.cached {
 		if s != nil {
 			n++
 		}
@@ -173,43 +163,31 @@ func (l *Holder) Held() (n int) {
 	return n
 }
 
-// Keep frees the memory of shards that are not in a list.
+// Keep evicts all shards that are not listed.
 func (l *Holder) Keep(list []int) error {
-	l.turn.Lock()
-	defer l.turn.Unlock()
+	l.passMu.Lock()
+	defer l.passMu.Unlock()
 	keep := make([]bool, l.Count())
 	for _, i := range list {
 		keep[i] = true
 	}
 	var errs []error
-	for i, s := range l.held {
+	for i, s := range l.cached {
 		if s != nil && !keep[i] {
 			errs = append(errs, s.Close())
-			l.held[i] = nil
-			l.room.Add(1)
+			l.cached[i] = nil
+			l.capacity.Add(1)
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// worker is a goroutine of a pass.
-type worker struct {
-	session *Session // for orders of which few passes ask: their shards are not kept
-	err     error
-}
-
-func (w *worker) close() error {
-	if w.session == nil {
-		return nil
-	}
-	return w.session.Close()
-}
-
-// shard returns the sums of a shard at each position. Between passes its session keeps the rows where most are of that order.
-func (l *Holder) shard(ctx context.Context, f *Function, w *worker, shard int, positions [][]float64) ([]Sum, error) {
-	s, keeps := &w.session, f.order == l.program.Often && (l.held[shard] != nil || l.take())
+// sumShard returns the sums of a shard at each position. For the usual order it caches the shard in a session of its own
+// while memory lasts. Otherwise it loads the shard into the thread's scratch session.
+func (l *Holder) sumShard(ctx context.Context, f *Function, scratch **Session, shard int, positions [][]float64) ([]Sum, error) {
+	s, keeps := scratch, f.order == l.program.Often && (l.cached[shard] != nil || l.reserve())
 	if keeps {
-		s = &l.held[shard]
+		s = &l.cached[shard]
 	}
 	fresh := *s == nil
 	if fresh {
@@ -219,7 +197,7 @@ func (l *Holder) shard(ctx context.Context, f *Function, w *worker, shard int, p
 		}
 	}
 	if fresh || !keeps {
-		if err := l.hold(ctx, *s, shard); err != nil {
+		if err := l.load(ctx, *s, shard); err != nil {
 			return nil, err
 		}
 	}
@@ -233,16 +211,16 @@ func (l *Holder) shard(ctx context.Context, f *Function, w *worker, shard int, p
 	return sums, nil
 }
 
-// take reports whether there is memory for another shard, which it then has.
-func (l *Holder) take() bool {
-	if l.room.Add(-1) >= 0 {
+// reserve reserves memory for one more shard and reports whether it succeeded.
+func (l *Holder) reserve() bool {
+	if l.capacity.Add(-1) >= 0 {
 		return true
 	}
-	l.room.Add(1)
+	l.capacity.Add(1)
 	return false
 }
 
-// total adds the sums of all shards at n positions, in the order of shards.
+// total adds the sums of all shards at n positions, in shard order.
 func (l *Holder) total(order Order, all [][]Sum, n int) []Sum {
 	out, p := make([]Sum, n), l.program.Width()
 	for i := range out {
@@ -261,14 +239,15 @@ func (l *Holder) total(order Order, all [][]Sum, n int) []Sum {
 	return out
 }
 
+// Close implements Pass.
 func (l *Holder) Close() error {
-	l.turn.Lock()
-	defer l.turn.Unlock()
+	l.passMu.Lock()
+	defer l.passMu.Unlock()
 	var errs []error
-	for i, s := range l.held {
+	for i, s := range l.cached {
 		if s != nil {
 			errs = append(errs, s.Close())
-			l.held[i] = nil
+			l.cached[i] = nil
 		}
 	}
 	l.mu.Lock()

@@ -15,7 +15,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// regression is the program of y ~ Normal(x·b, 1) without its constant, for shards of so many rows.
+// regression returns the program of y ~ Normal(x·b, 1), up to a constant, for shards of the given height.
 func regression(t *testing.T, height int) *mapreduce.Program {
 	t.Helper()
 	f, err := tensor.Trace("rows", tensor.F64, []tensor.Param{
@@ -31,7 +31,7 @@ func regression(t *testing.T, height int) *mapreduce.Program {
 	return &mapreduce.Program{Density: f, Columns: []string{"x", "y"}}
 }
 
-// data returns so many rows, and the sums at b: value, gradient, Hessian.
+// data returns a table and its exact value, gradient and Hessian at b.
 func data(rows int, b []float64) ([]dataset.Column, mapreduce.Sum) {
 	x, y := make([]float64, 2*rows), make([]float64, rows)
 	want := mapreduce.Sum{Gradient: make([]float64, 2), Hessian: make([]float64, 4)}
@@ -62,7 +62,7 @@ func near(x, y []float64) bool {
 	return slices.EqualFunc(x, y, func(a, b float64) bool { return math.Abs(a-b) <= 1e-9*(1+math.Abs(b)) })
 }
 
-// TestLocal: sums are those of all rows, whatever the number of shards, also where the last one has few rows.
+// TestLocal checks the sums for various numbers of shards, including a short last shard.
 func TestLocal(t *testing.T) {
 	b := []float64{0.3, -0.7}
 	for _, eng := range []engine.Engine{wasm.Engine{}, reference.New()} {
@@ -89,7 +89,7 @@ func TestLocal(t *testing.T) {
 	}
 }
 
-// TestSameBits: neither threads nor the other positions change a bit.
+// TestSameBits checks that a sum depends neither on the thread count nor on the other positions.
 func TestSameBits(t *testing.T) {
 	b := []float64{0.3, -0.7}
 	columns, _ := data(4*shards.Size+5, b)
@@ -118,16 +118,16 @@ func TestSameBits(t *testing.T) {
 	}
 }
 
-// TestMisfits: what doesn't belong to the program is an error.
-func TestMisfits(t *testing.T) {
+// TestMismatchedInputs checks that inputs that do not match the program are rejected.
+func TestMismatchedInputs(t *testing.T) {
 	columns, _ := data(10, []float64{0, 0})
 	program := regression(t, 10)
 	if _, err := mapreduce.Local(wasm.Engine{}, program, table(t, columns[:1]), 1); err == nil {
-		t.Error("a missing column is no error")
+		t.Error("a missing column: got no error")
 	}
 	longer, _ := data(11, []float64{0, 0})
 	if _, err := mapreduce.Local(wasm.Engine{}, program, table(t, longer), 1); err == nil {
-		t.Error("shards of more rows than the program takes are no error")
+		t.Error("shards of more rows than the program takes: got no error")
 	}
 	p, err := mapreduce.Local(wasm.Engine{}, program, table(t, columns), 1)
 	if err != nil {
@@ -135,7 +135,7 @@ func TestMisfits(t *testing.T) {
 	}
 	defer p.Close()
 	if _, err := p.Sums(context.Background(), mapreduce.Value, [][]float64{{1}}); err == nil {
-		t.Error("a position of one number for two is no error")
+		t.Error("a position of one number for two: got no error")
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()

@@ -5,32 +5,34 @@ import (
 	"fmt"
 )
 
-// Shared is a Pass whose shards other machines sum too. Sums come by shard and are added in their order, so that who answers changes no bit.
+// Shared is a Pass that sends some of its shards to peers. Peers return one sum per shard, and the sums are added in
+// shard order, so the assignment does not affect the result.
 type Shared struct {
-	team
+	dispatcher
 	own *Holder
 }
 
-// Share returns a pass of this machine alone, until Use. lost is told of peers that have not answered, and are asked no more.
+// Share returns a pass that runs locally until Use assigns shards to peers. lost is called for a peer that fails to
+// answer; that peer gets no further shards.
 func Share(own *Holder, lost func(Peer, error)) *Shared {
-	return &Shared{team{count: own.Count(), lost: lost}, own}
+	return &Shared{dispatcher{count: own.Count(), lost: lost}, own}
 }
 
-// Own returns the pass of this machine.
+// Own returns the pass that runs on this machine.
 func (s *Shared) Own() *Holder { return s.own }
 
-// Use has peers sum parts of the shards, no two the same one, and frees the memory that those take here.
+// Use assigns disjoint sets of shards to peers and evicts those shards from local memory.
 func (s *Shared) Use(parts []Part) error {
-	if err := s.team.Use(parts); err != nil || len(parts) == 0 {
+	if err := s.dispatcher.Use(parts); err != nil || len(parts) == 0 {
 		return err
 	}
-	return s.own.Keep(others(s.count, parts))
+	return s.own.Keep(unassigned(s.count, parts))
 }
 
 // Sums implements Pass.
 func (s *Shared) Sums(ctx context.Context, order Order, positions [][]float64) ([]Sum, error) {
 	all := make([][]Sum, s.count)
-	err := s.do(ctx,
+	err := s.dispatch(ctx,
 		func(ctx context.Context, p Part) (func(), error) {
 			sums, err := p.Peer.Some(ctx, order, positions, p.Shards)
 			if err != nil {
@@ -42,14 +44,14 @@ func (s *Shared) Sums(ctx context.Context, order Order, positions [][]float64) (
 				}
 			}, s.check(order, len(positions), len(p.Shards), sums)
 		},
-		func(list []int) error { return s.own.some(ctx, order, positions, list, all) })
+		func(list []int) error { return s.own.sumShards(ctx, order, positions, list, all) })
 	if err != nil {
 		return nil, err
 	}
 	return s.own.total(order, all, len(positions)), nil
 }
 
-// check returns an error unless a peer's sums are of so many shards and positions.
+// check returns an error unless a peer's sums have the expected dimensions.
 func (s *Shared) check(order Order, positions, shards int, sums [][]Sum) error {
 	p := s.own.program.Width()
 	bad := len(sums) != shards

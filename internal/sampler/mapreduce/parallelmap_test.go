@@ -12,15 +12,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// errands is what a peer does in the place of running them.
-type errands func(arguments [][]float64) ([][]float64, error)
+// mapFunc adapts a function to ParallelMap.
+type mapFunc func(arguments [][]float64) ([][]float64, error)
 
-func (f errands) Run(_ context.Context, arguments [][]float64) ([][]float64, error) {
+func (f mapFunc) Run(_ context.Context, arguments [][]float64) ([][]float64, error) {
 	return f(arguments)
 }
 
-// TestRounds: each errand has its result, and a peer the same places in every round, also where others die or answer something else.
-func TestRounds(t *testing.T) {
+// TestDistributedMap checks that every task gets its result and that a peer gets the same indices in every round, even when
+// other peers die or send malformed results.
+func TestDistributedMap(t *testing.T) {
 	in := []tensor.Param{{Name: "x", DType: tensor.F64, Shape: []int{2}}, {Name: "unused", DType: tensor.F64}, {Name: "by", DType: tensor.F64}}
 	f, err := tensor.Trace("times", tensor.F64, in, func(v []tensor.Value) []tensor.Value { return []tensor.Value{v[0].Mul(v[2])} })
 	if err != nil {
@@ -31,14 +32,14 @@ func TestRounds(t *testing.T) {
 		t.Fatal(err)
 	}
 	var seen []float64
-	good := &peer{Errands: errands(func(x [][]float64) ([][]float64, error) {
+	good := &peer{Errands: mapFunc(func(x [][]float64) ([][]float64, error) {
 		for _, one := range x {
 			seen = append(seen, one[0])
 		}
 		return own.Run(t.Context(), x)
 	})}
-	dead := &peer{Errands: errands(func([][]float64) ([][]float64, error) { return nil, errors.New("it was killed") })}
-	short := &peer{Errands: errands(func(x [][]float64) ([][]float64, error) { return slices.Repeat([][]float64{{1}}, len(x)), nil })}
+	dead := &peer{Errands: mapFunc(func([][]float64) ([][]float64, error) { return nil, errors.New("it was killed") })}
+	short := &peer{Errands: mapFunc(func(x [][]float64) ([][]float64, error) { return slices.Repeat([][]float64{{1}}, len(x)), nil })}
 	lost := 0
 	rounds := mapreduce.ShareRounds(own, 5, func(mapreduce.Peer, error) { lost++ })
 	defer rounds.Close()

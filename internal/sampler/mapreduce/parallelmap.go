@@ -6,90 +6,64 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
-	"sync"
-	"sync/atomic"
 
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// Errands computes a function of the data for many arguments, on this machine or on several.
+// Errands evaluates a function of the data at many arguments, on one machine or on several.
 type Errands interface {
-	// Run returns the result for each argument. It depends on the program, the data and that argument alone, to the bit. Any number of goroutines may
-	// call it at once.
+	// Run returns the result for each argument. Its bits depend only on the program, the data and that argument. Run is
+	// safe for concurrent use.
 	Run(ctx context.Context, arguments [][]float64) ([][]float64, error)
 }
 
-// Runner is Errands that the cores of this machine share.
+// Runner is a ParallelMap that runs on this machine's cores.
 type Runner struct {
-	exe     engine.Executable
+	exe     *compiled.Func
 	in, out tensor.Param
-	data    [][]byte
-	free    chan engine.Session // one for each thread; nil where it is not made yet
+	free    chan engine.Session // session pool, one per thread; nil until first used
 }
 
-// NewRunner compiles (argument f[W], data…) → f[R] for so many threads; 0 is one a core. data has the elements of the other parameters.
+// NewRunner compiles f, (argument f[W], data…) → f[R], for the given number of threads; 0 means one per core. data
+// holds the elements of all parameters but the first.
 func NewRunner(eng engine.Engine, f *tensor.Func, data [][]byte, threads int) (*Runner, error) {
 	if threads < 1 {
 		threads = runtime.GOMAXPROCS(0)
 	}
-	f, kept := simplify.Used(f, 1)
-	exe, err := eng.Compile(f, engine.Options{})
+	exe, err := compiled.Compile(eng, f, data, engine.Options{}, nil)
 	if err != nil {
 		return nil, fmt.Errorf("pass: %w", err)
 	}
 	r := &Runner{exe: exe, in: f.In[0], out: f.Out[0], free: make(chan engine.Session, threads)}
-	for _, i := range kept {
-		r.data = append(r.data, data[i-1])
-	}
 	for range threads {
 		r.free <- nil
 	}
 	return r, nil
 }
 
-// Run implements Errands.
+// Run implements ParallelMap.
 func (r *Runner) Run(ctx context.Context, arguments [][]float64) ([][]float64, error) {
-	out, errs := make([][]float64, len(arguments)), make([]error, min(cap(r.free), len(arguments)))
-	var next atomic.Int64
-	var wg sync.WaitGroup
-	for i := range errs {
-		wg.Go(func() {
-			s := <-r.free
-			defer func() { r.free <- s }()
-			for k := int(next.Add(1)) - 1; k < len(arguments) && errs[i] == nil; k = int(next.Add(1)) - 1 {
-				if errs[i] = context.Cause(ctx); errs[i] == nil && s == nil {
-					s, errs[i] = r.session()
-				}
-				if errs[i] == nil {
-					out[k], errs[i] = r.one(s, arguments[k])
-				}
+	out := make([][]float64, len(arguments))
+	err := parallelFor(ctx, cap(r.free), len(arguments), func(_, i int) (err error) {
+		s := <-r.free
+		defer func() { r.free <- s }()
+		if s == nil {
+			if s, err = r.exe.NewSession(); err != nil {
+				return err
 			}
-		})
-	}
-	wg.Wait()
-	if i := slices.IndexFunc(errs, func(err error) bool { return err != nil }); i >= 0 {
-		return nil, errs[i]
+		}
+		out[i], err = r.evaluate(s, arguments[i])
+		return err
+	})
+	if err != nil {
+		return nil, err
 	}
 	return out, nil
 }
 
-// session returns one that has the data.
-func (r *Runner) session() (engine.Session, error) {
-	s, err := r.exe.NewSession()
-	if err != nil {
-		return nil, err
-	}
-	for i, b := range r.data {
-		if err := s.Put(1+i, b); err != nil {
-			return nil, errors.Join(err, s.Close())
-		}
-	}
-	return s, nil
-}
-
-func (r *Runner) one(s engine.Session, argument []float64) ([]float64, error) {
+func (r *Runner) evaluate(s engine.Session, argument []float64) ([]float64, error) {
 	if len(argument) != r.in.Shape[0] {
 		return nil, fmt.Errorf("pass: an argument of %d numbers for a program of %d", len(argument), r.in.Shape[0])
 	}
@@ -100,7 +74,7 @@ func (r *Runner) one(s engine.Session, argument []float64) ([]float64, error) {
 	return engine.ArrayOf(r.out.DType, r.out.Shape, raw).Float64s(), nil
 }
 
-// Close frees the program; nobody calls Run any more.
+// Close frees the program. Run must not be called afterwards.
 func (r *Runner) Close() error {
 	var errs []error
 	for range len(r.free) {
@@ -111,24 +85,26 @@ func (r *Runner) Close() error {
 	return errors.Join(append(errs, r.exe.Close())...)
 }
 
-// Rounds is Errands that come in rounds of one length, and of which other machines run some: each has the same places in every round.
+// Rounds is a ParallelMap that sends some of its tasks to peers. Tasks come in rounds of a fixed length, and a peer
+// gets the same indices in every round.
 type Rounds struct {
-	team
+	dispatcher
 	own *Runner
 }
 
-// ShareRounds returns errands of this machine alone, until Use. lost is told of peers that have not answered, and are asked no more.
+// ShareRounds returns a map that runs locally until Use assigns tasks to peers. lost is called for a peer that fails to
+// answer; that peer gets no further tasks.
 func ShareRounds(own *Runner, length int, lost func(Peer, error)) *Rounds {
-	return &Rounds{team{count: length, lost: lost}, own}
+	return &Rounds{dispatcher{count: length, lost: lost}, own}
 }
 
-// Own returns the errands of this machine.
+// Own returns the map that runs on this machine.
 func (r *Rounds) Own() *Runner { return r.own }
 
-// Run implements Errands for whole rounds.
+// Run implements ParallelMap. The arguments must make up whole rounds.
 func (r *Rounds) Run(ctx context.Context, arguments [][]float64) ([][]float64, error) {
 	out := make([][]float64, len(arguments))
-	some := func(ctx context.Context, who Errands, places []int) (keep func(), err error) {
+	some := func(ctx context.Context, who Errands, places []int) (commit func(), err error) {
 		var which []int
 		var asked [][]float64
 		for round := 0; round < len(arguments); round += r.count {
@@ -149,16 +125,16 @@ func (r *Rounds) Run(ctx context.Context, arguments [][]float64) ([][]float64, e
 			}
 		}, nil
 	}
-	return out, r.do(ctx,
+	return out, r.dispatch(ctx,
 		func(ctx context.Context, p Part) (func(), error) { return some(ctx, p.Peer, p.Shards) },
 		func(list []int) error {
-			keep, err := some(ctx, r.own, list)
+			commit, err := some(ctx, r.own, list)
 			if err == nil {
-				keep()
+				commit()
 			}
 			return err
 		})
 }
 
-// Close frees the program; nobody calls Run any more.
+// Close frees the program. Run must not be called afterwards.
 func (r *Rounds) Close() error { return r.own.Close() }

@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
 
-// peer is a machine that answers, but for the passes that fail says.
+// peer is a fake machine. fail, if set, can replace its nth response.
 type peer struct {
 	*mapreduce.Holder
 	mapreduce.Errands
@@ -29,8 +29,9 @@ func (p *peer) Some(ctx context.Context, order mapreduce.Order, positions [][]fl
 	return sums, err
 }
 
-// TestShared: machines that share the shards have the sums of one to the bit, also where one dies, or answers something else.
-func TestShared(t *testing.T) {
+// TestDistributedPass checks that a distributed pass is bit-identical to a local one, even when a peer dies or sends malformed
+// sums.
+func TestDistributedPass(t *testing.T) {
 	columns, _ := data(6*shards.Size+5, []float64{0, 0})
 	holder := func() *mapreduce.Holder {
 		t.Helper()
@@ -91,8 +92,9 @@ func TestShared(t *testing.T) {
 	}
 }
 
-// TestDivide: each shard has one holder, all have as many as their size says, and few move when one leaves.
-func TestDivide(t *testing.T) {
+// TestAssignShards checks that each shard has one node, that shares follow the weights, and that few shards move when a node
+// leaves.
+func TestAssignShards(t *testing.T) {
 	holders := []mapreduce.Holding{{"w1", 2}, {"w2", 2}, {"w3", 4}, {"w4", 1}, {"w5", 2}}
 	for _, count := range []int{1, 7, 62, 1000, 3052} {
 		of := func(holders []mapreduce.Holding) map[int]string {
@@ -128,7 +130,7 @@ func TestDivide(t *testing.T) {
 	}
 }
 
-// silent is a machine that sleeps.
+// silent is a peer that never answers.
 type silent struct{ mapreduce.Errands }
 
 func (*silent) Some(ctx context.Context, _ mapreduce.Order, _ [][]float64, _ []int) ([][]mapreduce.Sum, error) {
@@ -136,8 +138,8 @@ func (*silent) Some(ctx context.Context, _ mapreduce.Order, _ [][]float64, _ []i
 	return nil, context.Cause(ctx)
 }
 
-// TestSilent: what a machine doesn't answer in time is summed by who asked, and it is asked no more.
-func TestSilent(t *testing.T) {
+// TestPeerTimeout checks that the shards of a peer that times out are summed locally and that the peer is dropped.
+func TestPeerTimeout(t *testing.T) {
 	columns, _ := data(2*shards.Size, []float64{0, 0})
 	synctest.Test(t, func(t *testing.T) {
 		own, err := mapreduce.Local(wasm.Engine{}, regression(t, shards.Size), table(t, columns), 0)

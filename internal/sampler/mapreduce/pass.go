@@ -1,0 +1,66 @@
+package mapreduce
+
+import (
+	"context"
+
+	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// Program is the log likelihood of a plate's rows as a function of the P values through which they depend on the
+// parameters.
+type Program struct {
+	// Density is (values f[P], rows i32[], shared…, columns…) → f[], the log likelihood of the first rows rows of a
+	// shard. All columns have the height of the largest shard; the padding is ignored, whatever it holds.
+	Density *tensor.Func
+	// Shared holds the data that are the same for all rows.
+	Shared []dataset.Column
+	// Columns names the table columns that are the last parameters of Density.
+	Columns []string
+	// Often is the derivative order that most passes request.
+	Often Order
+}
+
+// Width returns P.
+func (p *Program) Width() int { return p.Density.In[0].Shape[0] }
+
+// Height returns the maximum number of rows in a shard.
+func (p *Program) Height() int { return p.Density.In[len(p.Density.In)-1].Shape[0] }
+
+// Order is the highest order of derivative that a pass computes.
+type Order int
+
+// The orders.
+const (
+	Value Order = iota
+	Gradient
+	Hessian
+)
+
+// Sum is the contribution of some rows at one position.
+type Sum struct {
+	Value    float64
+	Gradient []float64 // P; nil for Value
+	Hessian  []float64 // P·P, row-major; nil unless the order is Hessian
+}
+
+// Add adds t to s. Rounding depends on the order of the additions, so callers must add in shard order.
+func (s *Sum) Add(t *Sum) {
+	s.Value += t.Value
+	for i, x := range t.Gradient {
+		s.Gradient[i] += x
+	}
+	for i, x := range t.Hessian {
+		s.Hessian[i] += x
+	}
+}
+
+// Pass sums over all rows of a table, on one machine or on many.
+type Pass interface {
+	// Sums returns the sums over all rows at each position, a vector of length Width. Their bits depend only on the
+	// program, the rows and that position. An infinite or NaN density is a result, not an error. Sums is safe for
+	// concurrent use.
+	Sums(ctx context.Context, order Order, positions [][]float64) ([]Sum, error)
+	// Close releases the resources of the pass. Sums must not be called afterwards.
+	Close() error
+}
