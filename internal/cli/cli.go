@@ -21,7 +21,6 @@ import (
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
-	"github.com/drey-sampler/drey/pkg/transport"
 )
 
 // Exit statuses.
@@ -239,7 +238,7 @@ const (
 	longProblem  = 1000 // runes
 )
 
-// explain writes an error: a line for each of the problems that it joins, without the names of drey's packages.
+// explain writes an error: a line for each of the problems that it joins.
 func (p *Program) explain(w io.Writer, err error) {
 	if file, ok := w.(*os.File); ok && terminal(file) {
 		if columns, _ := terminalSize(file)(); columns > 0 {
@@ -255,7 +254,7 @@ func (p *Program) explain(w io.Writer, err error) {
 			_, _ = fmt.Fprintf(w, "%s: … and %d more like these\n", p.Name, len(lines)-i)
 			return
 		}
-		_, _ = fmt.Fprintf(w, "%s: %s\n", p.Name, shorten(withoutKind(plain(line))))
+		_, _ = fmt.Fprintf(w, "%s: %s\n", p.Name, shorten(line))
 		if source := sourceLine(line); source != "" {
 			_, _ = fmt.Fprintf(w, "%s: %s\n", p.Name, shorten(source))
 		}
@@ -272,22 +271,4 @@ func shorten(message string) string {
 		return message
 	}
 	return string(r[:longProblem/2]) + " … " + string(r[len(r)-longProblem/2:])
-}
-
-// withoutKind removes the kind of a transport's error, which programs ask for, from the end of a message.
-func withoutKind(message string) string {
-	for k := transport.Internal; k <= transport.Refused; k++ {
-		message = strings.TrimSuffix(message, " ("+k.String()+")")
-	}
-	return message
-}
-
-// plain removes the package that a message begins with.
-func plain(message string) string {
-	for _, name := range []string{"store", "model", "chain", "plan", "results", "local", "datafile", "tensor", "engine", "adapt", "kernels", "parquetfile", "program", "xla", "pjrt", "trust", "client", "transport", "daemon", "job", "observe", "coordinator", "worker", "up", "kube", "scale"} {
-		if rest, ok := strings.CutPrefix(message, name+": "); ok {
-			return plain(rest)
-		}
-	}
-	return message
 }

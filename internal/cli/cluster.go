@@ -60,7 +60,7 @@ func (c *clusterFlags) credentials(otherwise string) (*auth.Credentials, error) 
 	}
 	out, err := auth.Load(dir)
 	if err != nil {
-		return nil, usage("--certs %s: %s (drey certs makes such directories)", dir, plain(err.Error()))
+		return nil, usage("--certs %s: %s (drey certs makes such directories)", dir, err.Error())
 	}
 	return out, nil
 }
@@ -131,7 +131,7 @@ func (c *clusterFlags) through(ctx context.Context, m *provision.Cluster, f func
 	return c.call(func() (*client.Client, error) {
 		conn, err := client.DialThrough(ctx, way.Dial, "nats://127.0.0.1:4222", credentials) // a name that coordinators' certificates have
 		if why := way.Err(); why != nil {
-			return nil, fmt.Errorf("the cluster %s is not to be reached: %s (drey up says what it has; %s mends it)", m.Name(), plain(why.Error()), upAgain(m))
+			return nil, fmt.Errorf("the cluster %s is not to be reached: %s (drey up says what it has; %s mends it)", m.Name(), why.Error(), upAgain(m))
 		}
 		return conn, err
 	}, m.URL, f)
@@ -183,7 +183,7 @@ func silence(reason error) string {
 	if errors.Is(reason, context.DeadlineExceeded) || strings.Contains(reason.Error(), context.DeadlineExceeded.Error()) {
 		return "no coordinator answers"
 	}
-	return fmt.Sprintf("no coordinator leads it yet (%s); where that lasts their logs say why, a full disk for example", plain(reason.Error()))
+	return fmt.Sprintf("no coordinator leads it yet (%s); where that lasts their logs say why, a full disk for example", reason.Error())
 }
 
 // withRun calls f with a connection and the run that a command was given, or else the latest.

@@ -153,7 +153,7 @@ func (c *command) worker() *cobra.Command {
 				return err
 			}
 			if cmd.Flags().Changed("cluster") && cmd.Flags().Changed("nats") {
-				return usage("worker: --nats is an older name of --cluster: leave it out")
+				return usage("--nats is an older name of --cluster: leave it out")
 			}
 			if cfg.NATS == "" {
 				cfg.NATS = os.Getenv(clusterVariable)

@@ -128,7 +128,7 @@ const inspectTime = time.Minute
 func examine(ctx context.Context, platform string) engineReport {
 	r := engineReport{Name: xla.Prefix + platform}
 	if err := xla.Built(); err != nil {
-		r.Problem = plain(err.Error())
+		r.Problem = err.Error()
 		return r
 	}
 	path, err := plugin.Find(platform)
@@ -173,7 +173,7 @@ func inspect(platform string) engineReport {
 }
 
 func unavailable(platform string, err error) engineReport {
-	r := engineReport{Name: xla.Prefix + platform, Problem: plain(err.Error())}
+	r := engineReport{Name: xla.Prefix + platform, Problem: err.Error()}
 	var missing *plugin.MissingError
 	if errors.As(err, &missing) {
 		r.Problem = "no plugin is installed"

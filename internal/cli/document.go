@@ -105,7 +105,7 @@ func (c *command) modelOfReport(at place) (*plan.Model, error) {
 			return nil, err
 		}
 	}
-	c.note("Note: the page has no graph of the model, which isn't here: " + plain(err.Error()))
+	c.note("Note: the page has no graph of the model, which isn't here: " + err.Error())
 	return nil, nil
 }
 

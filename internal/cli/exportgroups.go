@@ -211,7 +211,7 @@ func (e *collector) likelihood(ctx context.Context) error {
 			return ctx.Err()
 		}
 		if err != nil {
-			e.note("Note: the file has no log likelihood: " + plain(err.Error()))
+			e.note("Note: the file has no log likelihood: " + err.Error())
 			return nil
 		}
 	}

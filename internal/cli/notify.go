@@ -46,7 +46,7 @@ func (n *notifyFlag) during(ctx context.Context, c *command, model string, run f
 	case errors.Is(err, errInterrupted):
 		text = model + " was interrupted: " + err.Error()
 	case err != nil:
-		text = model + " went wrong: " + plain(err.Error())
+		text = model + " went wrong: " + err.Error()
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), mostNotifying)
 	defer cancel()

@@ -24,7 +24,7 @@ func TestNotify(t *testing.T) {
 		w.WriteHeader(status)
 	}))
 	defer hook.Close()
-	wrong := errors.New("model: data \"y\" is missing")
+	wrong := errors.New("data \"y\" is missing")
 	for _, c := range []struct {
 		err    error
 		status int

@@ -76,7 +76,7 @@ func (c *command) designOf(at place, site string) (d predict.Design, err error) 
 		d, err = predict.DesignOf(m.Model, site)
 	}
 	if err != nil {
-		c.note(fmt.Sprintf("Note: if %s has weights or is censored, the check ignores that: %s", site, plain(err.Error())))
+		c.note(fmt.Sprintf("Note: if %s has weights or is censored, the check ignores that: %s", site, err.Error()))
 	}
 	return d, nil
 }

@@ -35,7 +35,7 @@ func (c *command) ensurePriorCheck(ctx context.Context, d results.Draws, at plac
 		err = m.CheckAgainst(run, b, version.Of(wasm.Engine{}))
 	}
 	if err != nil {
-		run.PriorCheck = loo.NotChecked(d, plain(err.Error()))
+		run.PriorCheck = loo.NotChecked(d, err.Error())
 		return
 	}
 	run.PriorCheck = loo.CheckPriors(ctx, m, b, d)

@@ -33,7 +33,7 @@ func (c *command) up() *cobra.Command {
 			"After a restart of the machine the next drey up local goes on with their runs. Commands use this cluster from then on; drey down ends and removes it.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !transport.IsToken(name) {
-				return usage("up: --name %q: want 1 to %d letters, digits, - and _", name, transport.MaxToken)
+				return usage("--name %q: want 1 to %d letters, digits, - and _", name, transport.MaxToken)
 			}
 			if err := checkCrew(cmd, want); err != nil {
 				return err
@@ -56,7 +56,7 @@ func addCrew(f *pflag.FlagSet, want *provision.Crew, workers string) {
 
 func checkCrew(cmd *cobra.Command, want provision.Crew) error {
 	if cmd.Flags().Changed("workers") && (want.Workers < 1 || want.Workers > mostWorkers) {
-		return usage("up: --workers %d: want 1 to %d", want.Workers, mostWorkers)
+		return usage("--workers %d: want 1 to %d", want.Workers, mostWorkers)
 	}
 	return nil
 }
@@ -74,7 +74,7 @@ func (c *command) upLocal(ctx context.Context, name string, want provision.Crew)
 		return err
 	}
 	if m.Elsewhere() {
-		return usage("up: the coordinator of %s is not on this machine: choose another --name", name)
+		return usage("the coordinator of %s is not on this machine: choose another --name", name)
 	}
 	before := len(m.Workers)
 	end := c.busy(outputFlags{}, "starting the cluster")

@@ -28,13 +28,13 @@ func (c *command) upKubernetes() *cobra.Command {
 			"Commands use this cluster from then on; drey down removes it. One that others have made is joined, and left as it is.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !provision.IsLabel(name) {
-				return usage("up: --name %q: want 1 to %d small letters, digits and -, a letter first", name, provision.MostLabel)
+				return usage("--name %q: want 1 to %d small letters, digits and -, a letter first", name, provision.MostLabel)
 			}
 			if cmd.Flags().Changed("workers") && (want.Workers < 1 || want.Workers > mostPods) {
-				return usage("up: --workers %d: want 1 to %d", want.Workers, mostPods)
+				return usage("--workers %d: want 1 to %d", want.Workers, mostPods)
 			}
 			if want.Image != "" && strings.LastIndexByte(want.Image, ':') <= strings.LastIndexByte(want.Image, '/') {
-				return usage("up: --image %q: want NAME:TAG, with another tag for each image", want.Image)
+				return usage("--image %q: want NAME:TAG, with another tag for each image", want.Image)
 			}
 			if want.GPU && want.Workers == 0 {
 				want.Workers = 1
@@ -59,7 +59,7 @@ func (c *command) startKubernetes(ctx context.Context, name string, where provis
 		return err
 	}
 	if m.Kubernetes == nil && !m.Called.IsZero() {
-		return usage("up: there is a cluster %s already, which is not on Kubernetes: choose another --name", name)
+		return usage("there is a cluster %s already, which is not on Kubernetes: choose another --name", name)
 	}
 	var doing atomic.Value
 	doing.Store("")

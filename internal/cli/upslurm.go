@@ -23,13 +23,13 @@ func (c *command) upSlurm() *cobra.Command {
 			"Workers that have had nothing to do for 15 minutes leave their nodes; call this again to have new ones.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if dash := cmd.ArgsLenAtDash(); dash > 0 || dash < 0 && len(args) > 0 {
-				return usage("up: unexpected argument %q: flags of sbatch follow --", args[0])
+				return usage("unexpected argument %q: flags of sbatch follow --", args[0])
 			}
 			if !transport.IsToken(name) {
-				return usage("up: --name %q: want 1 to %d letters, digits, - and _", name, transport.MaxToken)
+				return usage("--name %q: want 1 to %d letters, digits, - and _", name, transport.MaxToken)
 			}
 			if cmd.Flags().Changed("workers") && (want.Crew.Workers < 1 || want.Crew.Workers > mostPods) {
-				return usage("up: --workers %d: want 1 to %d", want.Crew.Workers, mostPods)
+				return usage("--workers %d: want 1 to %d", want.Crew.Workers, mostPods)
 			}
 			if len(args) > 0 {
 				want.Flags = args
@@ -57,7 +57,7 @@ func (c *command) startSlurm(ctx context.Context, name string, want provision.Ta
 		return err
 	}
 	if m.Elsewhere() {
-		return usage("up: the coordinator of %s is not on this machine: choose another --name", name)
+		return usage("the coordinator of %s is not on this machine: choose another --name", name)
 	}
 	want.Program, want.Version = program, build.Drey()
 	end := c.busy(outputFlags{}, "starting the cluster")

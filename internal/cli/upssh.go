@@ -29,18 +29,18 @@ func (c *command) upSSH() *cobra.Command {
 			"The machines named are those that the cluster has from then on; without any, what has died is started again.",
 		RunE: func(cmd *cobra.Command, hosts []string) error {
 			if !transport.IsToken(name) {
-				return usage("up: --name %q: want 1 to %d letters, digits, - and _", name, transport.MaxToken)
+				return usage("--name %q: want 1 to %d letters, digits, - and _", name, transport.MaxToken)
 			}
 			for i, h := range append(hosts, want.Coordinator) {
 				if i == len(hosts) && (h == "" || slices.Contains(hosts, h)) {
 					break
 				}
 				if strings.HasPrefix(h, "-") || strings.ContainsAny(h, " \t\n") || h == "" {
-					return usage("up: %q is no machine that ssh knows", h)
+					return usage("%q is no machine that ssh knows", h)
 				}
 				for _, other := range hosts[:i] {
 					if h == other {
-						return usage("up: %s is there twice: --workers 2 starts two workers on each machine", h)
+						return usage("%s is there twice: --workers 2 starts two workers on each machine", h)
 					}
 				}
 			}
@@ -82,9 +82,9 @@ func (c *command) startSSH(ctx context.Context, name string, want provision.SSH)
 	}
 	switch {
 	case m.Kubernetes != nil:
-		return usage("up: the cluster %s is on Kubernetes: choose another --name", name)
+		return usage("the cluster %s is on Kubernetes: choose another --name", name)
 	case len(want.Hosts)+len(m.Hosts) == 0 && want.Coordinator == "":
-		return usage("up: on which machines? drey up ssh HOST… names them as ssh does")
+		return usage("on which machines? drey up ssh HOST… names them as ssh does")
 	}
 	var doing atomic.Value
 	doing.Store("starting the cluster")

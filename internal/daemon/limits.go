@@ -35,7 +35,7 @@ func (l *limits) renew() error {
 	l.read = time.Now()
 	text, err := os.ReadFile(l.path)
 	if err != nil {
-		return fmt.Errorf("daemon: --limits: %w", err)
+		return fmt.Errorf("--limits: %w", err)
 	}
 	if l.parsed != nil && string(text) == l.text {
 		return nil
@@ -43,7 +43,7 @@ func (l *limits) renew() error {
 	l.text = string(text)
 	parsed, err := coordinator.ParseLimits(l.text)
 	if err != nil {
-		return fmt.Errorf("daemon: --limits %s: %w", l.path, err)
+		return fmt.Errorf("--limits %s: %w", l.path, err)
 	}
 	l.parsed = parsed
 	return nil

@@ -65,10 +65,10 @@ func RunWorker(ctx context.Context, cfg config.Worker) (err error) {
 		return natsclient.Connect(ctx, c)
 	})
 	if e := (*transport.Error)(nil); errors.As(err, &e) && e.Kind == transport.Refused {
-		return fmt.Errorf("daemon: the cluster at %s %w", natsclient.Redacted(cfg.NATS), cfg.Credentials.Refused(e.Err))
+		return fmt.Errorf("the cluster at %s %w", natsclient.Redacted(cfg.NATS), cfg.Credentials.Refused(e.Err))
 	}
 	if err != nil {
-		return fmt.Errorf("daemon: the cluster at %s: %w", natsclient.Redacted(cfg.NATS), err)
+		return fmt.Errorf("the cluster at %s: %w", natsclient.Redacted(cfg.NATS), err)
 	}
 	if t == nil {
 		return nil

@@ -6,7 +6,6 @@ import (
 	"math"
 	"net/http"
 	"strconv"
-	"strings"
 
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -39,8 +38,7 @@ func fail(w http.ResponseWriter, err error) {
 	if !ok {
 		status = http.StatusInternalServerError
 	}
-	text := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "transport: "), "page: ")
-	answer(w, status, problem{strings.TrimSuffix(text, " ("+transport.KindOf(err).String()+")")})
+	answer(w, status, problem{err.Error()})
 }
 
 func answer(w http.ResponseWriter, status int, v any) {

@@ -28,11 +28,11 @@ func hostname() string {
 func (s *Server) allow(listen string) error {
 	host, _, err := net.SplitHostPort(listen)
 	if err != nil {
-		return fmt.Errorf("page: %w", err)
+		return err
 	}
 	u, err := url.Parse(s.url)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return fmt.Errorf("page: %q is no address of a page: want https://HOST", s.url)
+		return fmt.Errorf("%q is no address of a page: want https://HOST", s.url)
 	}
 	s.url = strings.TrimSuffix(s.url, "/")
 	s.hosts = map[string]bool{"localhost": true, strings.ToLower(host): true, strings.ToLower(hostname()): true, strings.ToLower(u.Hostname()): true}

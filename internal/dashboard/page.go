@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"embed"
 	"errors"
-	"fmt"
 	"io/fs"
 	"log/slog"
 	"net"
@@ -55,7 +54,7 @@ var files embed.FS
 func Serve(cfg Config) (*Server, error) {
 	l, err := net.Listen("tcp", cfg.Listen)
 	if err != nil {
-		return nil, fmt.Errorf("page: %w", err)
+		return nil, err
 	}
 	if cfg.TLS != nil {
 		l = tls.NewListener(l, cfg.TLS)
@@ -118,7 +117,7 @@ func (s *Server) Link(ctx context.Context, who Visitor) (string, error) {
 	}
 	key, err := s.cfg.Doors.Link(ctx, who)
 	if err != nil {
-		return "", fmt.Errorf("page: %w", err)
+		return "", err
 	}
 	return s.url + "/#key=" + url.PathEscape(key), nil
 }
@@ -133,7 +132,7 @@ func (s *Server) Close() error {
 		return err
 	}
 	if err := <-s.done; !errors.Is(err, http.ErrServerClosed) {
-		return fmt.Errorf("page: %w", err)
+		return err
 	}
 	return nil
 }

@@ -111,7 +111,7 @@ func (s *strand) extend(ctx context.Context, r *store.Reader, name string, chain
 		part.First, part.End = s.read, min(end, s.read+max(1, readAtOnce/len(chains)))
 		x, err := r.Part(ctx, part)
 		if err != nil {
-			return fmt.Errorf("page: %w", err)
+			return err
 		}
 		s.take(x)
 	}

@@ -102,7 +102,7 @@ const sideBySide = 64
 func (d *disk) syncAll() error {
 	entries, err := os.ReadDir(d.dir)
 	if err != nil {
-		return fmt.Errorf("local: %w", err)
+		return err
 	}
 	errs := make([]error, sideBySide)
 	for some := range slices.Chunk(entries, sideBySide) {
@@ -120,7 +120,7 @@ func (d *disk) syncAll() error {
 		}
 	}
 	if err := errors.Join(errs...); err != nil {
-		return fmt.Errorf("local: it is not certain that %s outlives a power failure: %w", d.dir, err)
+		return fmt.Errorf("it is not certain that %s outlives a power failure: %w", d.dir, err)
 	}
 	return nil
 }

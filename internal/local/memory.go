@@ -68,7 +68,7 @@ func (k *memoryBlocks) Write(blocks []store.Block) error {
 			k.heads[b.Pack] = h
 		}
 		if b.Index != h.blocks {
-			return fmt.Errorf("local: block %d of pack %d comes after %d blocks", b.Index, b.Pack, h.blocks)
+			return fmt.Errorf("block %d of pack %d comes after %d blocks", b.Index, b.Pack, h.blocks)
 		}
 		*h = head{b.Index + 1, b.Digest, b.State}
 		if b.Phase == store.Warmup {
@@ -92,7 +92,7 @@ func (k *memoryBlocks) State(pack uint32, digest [sha256.Size]byte) ([]byte, err
 	if h := k.heads[pack]; h != nil && h.digest == digest {
 		return h.state, nil
 	}
-	return nil, fmt.Errorf("local: pack %d has no block %x", pack, digest[:8])
+	return nil, fmt.Errorf("pack %d has no block %x", pack, digest[:8])
 }
 
 // Lose does nothing: what is in memory can be read.

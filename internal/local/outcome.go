@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -38,7 +37,7 @@ const outcomeHead = len(transport.Digest{}) + 4
 func openOutcome(dir string, durable func(*os.File) error) (*outcome, error) {
 	f, err := os.OpenFile(filepath.Join(dir, store.OutcomeFile), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
-		return nil, fmt.Errorf("local: %w", err)
+		return nil, err
 	}
 	o := &outcome{file: f, durable: durable}
 	b, err := io.ReadAll(f)
@@ -57,7 +56,7 @@ func openOutcome(dir string, durable func(*os.File) error) (*outcome, error) {
 		err = o.cut()
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("local: %w", err), f.Close())
+		return nil, errors.Join(err, f.Close())
 	}
 	return o, nil
 }
@@ -130,7 +129,7 @@ func (o *outcome) sync() error {
 		return nil
 	}
 	if err := o.durable(o.file); err != nil {
-		return fmt.Errorf("local: %w", err)
+		return err
 	}
 	o.dirty = false
 	return nil

@@ -43,7 +43,7 @@ func barrier(windows []Window, from int) (int, error) {
 			return k, nil
 		}
 	}
-	return 0, fmt.Errorf("adapt: no decision is due after window %d of %d", from-1, len(windows))
+	return 0, fmt.Errorf("no decision is due after window %d of %d", from-1, len(windows))
 }
 
 const (
@@ -73,11 +73,11 @@ func ParseDecision(b []byte) (*Decision, error) {
 	c := fields.Reader(b)
 	var version uint32
 	if c.U32(&version); version&^sharedBit != decisionVersion && version&^sharedBit != directionsVersion {
-		return nil, fmt.Errorf("adapt: a decision has version %d, this program reads %d and %d", version, decisionVersion, directionsVersion)
+		return nil, fmt.Errorf("a decision has version %d, this program reads %d and %d", version, decisionVersion, directionsVersion)
 	}
 	d := &Decision{}
 	d.code(c, version)
-	if err := c.End("adapt: a decision"); err != nil {
+	if err := c.End("a decision"); err != nil {
 		return nil, err
 	}
 	return d, d.check()
@@ -129,24 +129,24 @@ func (d *Decision) check() error {
 	next := 0
 	for i, w := range d.Windows {
 		if w.First != next || w.Last < w.First || w.Last >= math.MaxInt32 || w.Kind < WindowFast || w.Kind > WindowProbation {
-			return fmt.Errorf("adapt: window %d of a decision, draws %d to %d of kind %d, can't be", i, w.First, w.Last, w.Kind)
+			return fmt.Errorf("window %d of a decision, draws %d to %d of kind %d, can't be", i, w.First, w.Last, w.Kind)
 		}
 		next = w.Last + 1
 	}
 	if d.Window < 0 || d.Window >= len(d.Windows) || !d.Windows[d.Window].Kind.Barrier() {
-		return fmt.Errorf("adapt: a decision is about window %d of %d, which has none", d.Window, len(d.Windows))
+		return fmt.Errorf("a decision is about window %d of %d, which has none", d.Window, len(d.Windows))
 	}
 	if !(d.StepSize > 0) || math.IsInf(d.StepSize, 0) || !isNumber(d.LogStepSize) {
-		return fmt.Errorf("adapt: a decision has step size %v, logarithm %v", d.StepSize, d.LogStepSize)
+		return fmt.Errorf("a decision has step size %v, logarithm %v", d.StepSize, d.LogStepSize)
 	}
 	for i, v := range d.InverseMass {
 		if !isNumber(v) {
-			return fmt.Errorf("adapt: element %d of a decision's inverse mass matrix is %v", i, v)
+			return fmt.Errorf("element %d of a decision's inverse mass matrix is %v", i, v)
 		}
 	}
 	for k, u := range d.Directions {
 		if !(u.Variance > 0) || !isNumber(u.Variance) || !(math.Abs(dot(u.Vector, u.Vector)-1) < 1e-6) {
-			return fmt.Errorf("adapt: direction %d of a decision has variance %v, and a squared length of %v", k, u.Variance, dot(u.Vector, u.Vector))
+			return fmt.Errorf("direction %d of a decision has variance %v, and a squared length of %v", k, u.Variance, dot(u.Vector, u.Vector))
 		}
 	}
 	return nil

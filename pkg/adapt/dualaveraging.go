@@ -29,19 +29,19 @@ func DefaultDualAveraging() DualAveraging {
 func (d DualAveraging) Validate() error {
 	var problems []error
 	if !(d.TargetAcceptanceRate > 0 && d.TargetAcceptanceRate < 1) {
-		problems = append(problems, fmt.Errorf("adapt: target acceptance rate %v is not in (0, 1)", d.TargetAcceptanceRate))
+		problems = append(problems, fmt.Errorf("target acceptance rate %v is not in (0, 1)", d.TargetAcceptanceRate))
 	}
 	if !(d.Gamma > 0) {
-		problems = append(problems, fmt.Errorf("adapt: gamma %v is not positive", d.Gamma))
+		problems = append(problems, fmt.Errorf("gamma %v is not positive", d.Gamma))
 	}
 	if !(d.FinalGamma > 0) {
-		problems = append(problems, fmt.Errorf("adapt: final gamma %v is not positive", d.FinalGamma))
+		problems = append(problems, fmt.Errorf("final gamma %v is not positive", d.FinalGamma))
 	}
 	if !(d.T0 >= 0) {
-		problems = append(problems, fmt.Errorf("adapt: t0 %v is negative", d.T0))
+		problems = append(problems, fmt.Errorf("t0 %v is negative", d.T0))
 	}
 	if !(d.Kappa > 0.5 && d.Kappa <= 1) {
-		problems = append(problems, fmt.Errorf("adapt: kappa %v is not in (0.5, 1]", d.Kappa))
+		problems = append(problems, fmt.Errorf("kappa %v is not in (0.5, 1]", d.Kappa))
 	}
 	return errors.Join(problems...)
 }

@@ -116,7 +116,7 @@ func (m MetricKind) Validate() error {
 	if slices.Contains(Metrics(), string(m)) {
 		return nil
 	}
-	return fmt.Errorf("adapt: unknown metric %q (want one of %s)", m, strings.Join(Metrics(), ", "))
+	return fmt.Errorf("unknown metric %q (want one of %s)", m, strings.Join(Metrics(), ", "))
 }
 
 // find returns the metric of a kind that is known.

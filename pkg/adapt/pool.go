@@ -14,13 +14,13 @@ type Moments struct {
 // equations 1.5a and 1.5b.
 func Pool(parts []Moments) (Moments, error) {
 	if len(parts) == 0 {
-		return Moments{}, fmt.Errorf("adapt: no moments to pool")
+		return Moments{}, fmt.Errorf("no moments to pool")
 	}
 	d, e := len(parts[0].Mean), len(parts[0].M2)
 	out := Moments{Mean: make([]float64, d), M2: make([]float64, e)}
 	for i, p := range parts {
 		if len(p.Mean) != d || len(p.M2) != e || e != d && e != d*d {
-			return Moments{}, fmt.Errorf("adapt: part %d of the moments has lengths %d and %d, want %d and %d", i, len(p.Mean), len(p.M2), d, e)
+			return Moments{}, fmt.Errorf("part %d of the moments has lengths %d and %d, want %d and %d", i, len(p.Mean), len(p.M2), d, e)
 		}
 		out.add(p)
 	}

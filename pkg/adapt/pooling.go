@@ -33,7 +33,7 @@ const (
 // first OpenWindows it takes those of half of the chains or more; warmup then does not end early, whatever they say.
 func (p Pooling) Decide(last *Decision, reports []Report) (*Decision, error) {
 	if p.Chains < 1 || p.Superchain < 1 || p.Chains%p.Superchain != 0 {
-		return nil, fmt.Errorf("adapt: %d chains do not make superchains of %d", p.Chains, p.Superchain)
+		return nil, fmt.Errorf("%d chains do not make superchains of %d", p.Chains, p.Superchain)
 	}
 	d := &Decision{Windows: p.PooledSchedule(p.Warmup), Window: -1}
 	if last != nil {
@@ -239,12 +239,12 @@ var stepProgram, errStepProgram = func() (*eval.Program, error) {
 // stepSize returns the logarithm of a step size times √scale, and that step size: computed by a traced program, the same on every machine.
 func stepSize(logStepSize, scale float64) (log, size float64, err error) {
 	if errStepProgram != nil {
-		return 0, 0, fmt.Errorf("adapt: %w", errStepProgram)
+		return 0, 0, errStepProgram
 	}
 	one := func(x float64) *tensor.Array { return tensor.ArrayOf(tensor.F64, nil, []float64{x}) }
 	out, err := stepProgram.Run([]*tensor.Array{one(logStepSize), one(scale)})
 	if err != nil {
-		return 0, 0, fmt.Errorf("adapt: the step size of a decision: %w", err)
+		return 0, 0, fmt.Errorf("the step size of a decision: %w", err)
 	}
 	return out[0].Float64s()[0], out[1].Float64s()[0], nil
 }

@@ -31,7 +31,7 @@ func (r *Report) dimension() int { return len(r.Positions.Mean) }
 // least half are there.
 func (p Pooling) checkReports(reports []Report, late bool) error {
 	if n := len(reports); n > p.Chains || n < p.Chains && (!late || 2*n < p.Chains) {
-		return fmt.Errorf("adapt: %d reports of %d chains", n, p.Chains)
+		return fmt.Errorf("%d reports of %d chains", n, p.Chains)
 	}
 	first := &reports[0]
 	chain := -1
@@ -41,12 +41,12 @@ func (p Pooling) checkReports(reports []Report, late bool) error {
 		m2, gradients := p.Metric.find().products(d)
 		switch {
 		case r.Chain <= chain || r.Chain >= p.Chains || len(reports) == p.Chains && r.Chain != i:
-			return fmt.Errorf("adapt: report %d is of chain %d", i, r.Chain)
+			return fmt.Errorf("report %d is of chain %d", i, r.Chain)
 		case d != first.dimension() || len(r.Positions.M2) != m2 || len(r.Gradients.Mean) != min(gradients, d) || len(r.Gradients.M2) != gradients ||
 			len(r.LogDensity.Mean) != 1 || len(r.LogDensity.M2) != 1 || len(r.Shared) != len(first.Shared):
-			return fmt.Errorf("adapt: the report of chain %d has moments of another dimension or metric", r.Chain)
+			return fmt.Errorf("the report of chain %d has moments of another dimension or metric", r.Chain)
 		case r.Positions.Count != first.Positions.Count || r.LogDensity.Count != r.Positions.Count || gradients > 0 && r.Gradients.Count != r.Positions.Count:
-			return fmt.Errorf("adapt: the report of chain %d is of %v draws, that of chain %d of %v", r.Chain, r.Positions.Count, first.Chain, first.Positions.Count)
+			return fmt.Errorf("the report of chain %d is of %v draws, that of chain %d of %v", r.Chain, r.Positions.Count, first.Chain, first.Positions.Count)
 		}
 		chain = r.Chain
 	}
@@ -103,11 +103,11 @@ func ParseReports(b []byte) ([]Report, error) {
 	c.U32(&whole)
 	version := whole &^ sharedBit
 	if version < reportVersion || version > recentVersion {
-		return nil, fmt.Errorf("adapt: reports have version %d, this program reads %d to %d", version, reportVersion, recentVersion)
+		return nil, fmt.Errorf("reports have version %d, this program reads %d to %d", version, reportVersion, recentVersion)
 	}
 	n := 0
 	if c.Int(&n); n == 0 {
-		return nil, c.End("adapt: reports")
+		return nil, c.End("reports")
 	}
 	var l lengths
 	l.code(c, version)
@@ -116,7 +116,7 @@ func ParseReports(b []byte) ([]Report, error) {
 		numbers += 2
 	}
 	if each := 4 + 8*(numbers+float64(l.positions)+float64(l.m2)+float64(l.gradients)+float64(l.products)); float64(n)*each > float64(len(c.In)) {
-		return nil, fmt.Errorf("adapt: reports of %d chains and %d dimensions have %d bytes: they are damaged", n, l.positions, len(b))
+		return nil, fmt.Errorf("reports of %d chains and %d dimensions have %d bytes: they are damaged", n, l.positions, len(b))
 	}
 	reports := make([]Report, n)
 	for i := range reports {
@@ -124,7 +124,7 @@ func ParseReports(b []byte) ([]Report, error) {
 	}
 	codeRecent(c, reports, version)
 	codeShared(c, whole, n, func(i int) *[]float64 { return &reports[i].Shared })
-	return reports, c.End("adapt: reports")
+	return reports, c.End("reports")
 }
 
 func codeRecent(c *fields.Coder, reports []Report, version uint32) {

@@ -27,7 +27,7 @@ func Precisions() []string { return []string{string(F64), string(F32), string(Mi
 // Validate returns an error for an unknown precision.
 func (p Precision) Validate() error {
 	if !slices.Contains(Precisions(), string(p)) {
-		return fmt.Errorf("model: unknown precision %q (want %s)", p, strings.Join(Precisions(), ", "))
+		return fmt.Errorf("unknown precision %q (want %s)", p, strings.Join(Precisions(), ", "))
 	}
 	return nil
 }

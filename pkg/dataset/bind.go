@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -30,7 +31,7 @@ func Bind(fields []Field, data Data, float tensor.DType) (*Bound, error) {
 	problems := append(checkMissing(fields, data, lacking), misspelt...)
 	if len(problems) > 0 {
 		for _, note := range notes { // one of the unused may be what is missing
-			problems = append(problems, errors.New("model: "+note))
+			problems = append(problems, errors.New(note))
 		}
 	}
 	b := &Bound{Fields: fields, Notes: notes, Statics: map[string]int{}, Groups: map[string][]string{}}
@@ -147,7 +148,7 @@ func (b *Bound) checkIndex(f Field, r *raw) error {
 	if lowest == 1 && highest == float64(n) {
 		hint = "; the indices seem to count from 1: subtract 1"
 	}
-	return fmt.Errorf("model: data %q: %s = %v is outside 0 … %d (index=%s)%s",
+	return fmt.Errorf("data %q: %s = %v is outside 0 … %d (index=%s)%s",
 		f.Name, r.where(f.Name, bad), r.at(bad), n-1, f.IndexOf(), hint)
 }
 
@@ -157,11 +158,11 @@ func readStatic(name string, x any) (int, error) {
 		return 0, err
 	}
 	if r.size() != 1 { // R writes a single number as an array of one
-		return 0, fmt.Errorf("model: data %q has shape %v, want one integer", name, r.shape)
+		return 0, fmt.Errorf("data %q has shape %v, want one integer", name, r.shape)
 	}
 	bits, problem := encoder{name: name, dtype: tensor.I32}.element(r, 0)
 	if problem != "" {
-		return 0, fmt.Errorf("model: data %q: %s %s", name, r.where(name, 0), problem)
+		return 0, fmt.Errorf("data %q: %s %s", name, r.where(name, 0), problem)
 	}
 	return int(int32(uint32(bits))), nil
 }
@@ -177,7 +178,7 @@ func checkMissing(fields []Field, data Data, lacking map[string]bool) (problems 
 			continue
 		}
 		for _, name := range missing {
-			problems = append(problems, fmt.Errorf("model: data %q is missing", name))
+			problems = append(problems, &message.Error{Kind: message.MissingColumn, Err: fmt.Errorf("data %q is missing", name)})
 		}
 	}
 	return problems

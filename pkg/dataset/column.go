@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -63,7 +64,7 @@ func (c Column) Rounded() (Column, error) {
 	for i := 0; i < len(c.Bytes); i += 8 {
 		x := tensor.DecodeFloat(tensor.F64, readElement(c.Bytes[i:], 8))
 		if math.Abs(x) > math.MaxFloat32 && !math.IsInf(x, 0) {
-			return c, fmt.Errorf("model: data %q: %s = %v is too large for f32, in which mixed precision has it", c.Name, ElementName(c.Name, c.Shape, i/8), x)
+			return c, fmt.Errorf("data %q: %s = %v is too large for f32, in which mixed precision has it", c.Name, ElementName(c.Name, c.Shape, i/8), x)
 		}
 		out.Bytes = appendElement(out.Bytes, 4, tensor.EncodeFloat(tensor.F32, x))
 	}
@@ -187,7 +188,8 @@ func (e encoder) column(r *raw) (Column, error) {
 	for i := range r.size() {
 		bits, problem := e.element(r, i)
 		if problem != "" {
-			return Column{}, fmt.Errorf("model: data %q: %s %s", e.name, r.where(e.name, i), problem)
+			err := fmt.Errorf("data %q: %s %s", e.name, r.where(e.name, i), problem)
+			return Column{}, &message.Error{Kind: message.InvalidValue, Err: err, GoRemedy: e.goRemedy(r, i)}
 		}
 		if !shared {
 			c.Bytes = appendElement(c.Bytes, size, bits)
@@ -213,7 +215,7 @@ func (e encoder) element(r *raw, i int) (bits uint64, problem string) {
 		x := r.floats[i]
 		switch {
 		case math.IsNaN(x) && !(e.missing && e.dtype.IsFloat()):
-			return 0, "is NaN (a missing value?)" + e.inGo("; those of a field of type model.Partial are inferred")
+			return 0, "is NaN (a missing value?)"
 		case e.dtype.IsFloat():
 			return e.float(x)
 		case x != math.Trunc(x) || math.Abs(x) >= 1<<63:
@@ -227,10 +229,14 @@ func (e encoder) element(r *raw, i int) (bits uint64, problem string) {
 	return e.integer(r.ints[i])
 }
 
-// inGo returns advice for those whose model is in Go.
-func (e encoder) inGo(advice string) string {
-	if e.tagged {
-		return advice
+// goRemedy returns how the field of a Go model could accept element i, which was rejected, or "".
+func (e encoder) goRemedy(r *raw, i int) string {
+	switch {
+	case !e.tagged || r.ints != nil:
+	case math.IsNaN(r.floats[i]):
+		return "; those of a field of type model.Partial are inferred"
+	case math.IsInf(r.floats[i], 0) && e.dtype.IsFloat():
+		return `; the tag option "infinite" allows it`
 	}
 	return ""
 }
@@ -240,7 +246,7 @@ func (e encoder) float(x float64) (uint64, string) {
 	y := tensor.DecodeFloat(e.dtype, bits)
 	switch {
 	case math.IsInf(x, 0) && !e.infinite:
-		return 0, fmt.Sprintf("is %v%s", x, e.inGo(`; the tag option "infinite" allows it`))
+		return 0, fmt.Sprintf("is %v", x)
 	case math.IsInf(y, 0) && !math.IsInf(x, 0):
 		return 0, fmt.Sprintf("= %v is too large for %s", x, e.dtype)
 	}

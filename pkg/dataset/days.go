@@ -41,9 +41,9 @@ func (f *Field) days(r *raw) (note string, err error) {
 			if f.Tagged {
 				remedy = fmt.Sprintf("let the field's tag say date=%s or date=%s", dates.DayMonth, dates.MonthDay)
 			}
-			return "", fmt.Errorf("model: data %q: %s is %q, and either number can be the month: %s", name, r.where(name, i), text, remedy)
+			return "", fmt.Errorf("data %q: %s is %q, and either number can be the month: %s", name, r.where(name, i), text, remedy)
 		} else if err != nil {
-			return "", fmt.Errorf("model: data %q: %s is %q, want a date such as 2024-03-31", name, r.where(name, i), text)
+			return "", fmt.Errorf("data %q: %s is %q, want a date such as 2024-03-31", name, r.where(name, i), text)
 		}
 	}
 	r.floats, r.ints, r.texts, r.own = x, nil, nil, true

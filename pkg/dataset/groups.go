@@ -63,7 +63,7 @@ func (s groupSet) number() ([]string, error) {
 	s.nameBySpelling()
 	names, err := s.names()
 	if err == nil && s.size >= 0 && s.size != len(names) {
-		err = fmt.Errorf("model: data %q has %d different names (%s), want %d of them", s.columns[0].name, len(names), phrase.Names(names), s.size)
+		err = fmt.Errorf("data %q has %d different names (%s), want %d of them", s.columns[0].name, len(names), phrase.Names(names), s.size)
 	}
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func (s groupSet) names() ([]string, error) {
 		for i := range c.raw.size() {
 			key := c.raw.key(i)
 			if key.number != key.number {
-				return nil, fmt.Errorf("model: data %q: %s is NaN (a missing value?), which is no group", c.name, c.raw.where(c.name, i))
+				return nil, fmt.Errorf("data %q: %s is NaN (a missing value?), which is no group", c.name, c.raw.where(c.name, i))
 			}
 			if _, ok := labels[key]; !ok {
 				labels[key] = c.raw.label(i)
@@ -193,7 +193,7 @@ func (c groupColumn) lookUp(places map[string]int64, names []string) error {
 				near = fmt.Sprintf("; did you mean %q?", near)
 			}
 		}
-		return fmt.Errorf("model: data %q: %s: no group is called %s%s (groups: %s)",
+		return fmt.Errorf("data %q: %s: no group is called %s%s (groups: %s)",
 			c.name, c.raw.where(c.name, first), phrase.Names(others), near, phrase.Names(names))
 	}
 	c.raw.ints, c.raw.floats, c.raw.texts = codes, nil, nil
@@ -270,11 +270,11 @@ func (r *raw) checkPlaces(column string) error {
 		return nil
 	}
 	if r.ints == nil {
-		return fmt.Errorf("model: data %q: places among names of groups are no integers", column)
+		return fmt.Errorf("data %q: places among names of groups are no integers", column)
 	}
 	for i, k := range r.ints {
 		if k < 0 || k >= int64(len(r.groups)) {
-			return fmt.Errorf("model: data %q: %s is %d, and there are names of %d groups", column, r.where(column, i), k, len(r.groups))
+			return fmt.Errorf("data %q: %s is %d, and there are names of %d groups", column, r.where(column, i), k, len(r.groups))
 		}
 	}
 	return nil

@@ -106,7 +106,7 @@ func (f *Field) of(columns []any) any {
 	for i, x := range columns {
 		r, _, err := f.each(f.Columns[i]).read(x)
 		if err == nil && (len(r.shape) != 1 || r.shape[0] != parts[0].rows(r)) {
-			err = fmt.Errorf("model: data %q have the shape %v, want a number a row, as many as %q", f.Columns[i], r.shape, f.Columns[0])
+			err = fmt.Errorf("data %q have the shape %v, want a number a row, as many as %q", f.Columns[i], r.shape, f.Columns[0])
 		}
 		if err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -33,7 +34,7 @@ func withAbout(err error, data Data) error {
 			a = gaps.Known
 		}
 		if a.About != "" && !strings.Contains(err.Error(), a.About) {
-			err = fmt.Errorf("%w\nmodel: %s", err, a.About)
+			err = fmt.Errorf("%w\n%s", err, a.About)
 		}
 	}
 	return err
@@ -58,7 +59,7 @@ func (f *Field) read(x any) (r *raw, note string, err error) {
 			return nil, "", err
 		}
 		if len(r.spelled) != r.size() {
-			return nil, "", fmt.Errorf("model: data %q has %d spellings for %d numbers", f.Name, len(r.spelled), r.size())
+			return nil, "", fmt.Errorf("data %q has %d spellings for %d numbers", f.Name, len(r.spelled), r.size())
 		}
 	}
 	if f.Scaling.Date && r.done == nil {
@@ -84,15 +85,18 @@ func (f *Field) namesAll(a Array) bool {
 // noNumbers adds to the error of texts that are no numbers which field in Go would take them.
 func (f *Field) noNumbers(texts []string, err error) error {
 	digit := func(text string) bool { return strings.ContainsAny(text, "0123456789") }
+	notNumeric := func(goRemedy string) error {
+		return &message.Error{Kind: message.NotNumeric, Err: err, GoRemedy: goRemedy}
+	}
 	switch {
 	case !f.Tagged:
-		return err
+		return notNumeric("")
 	case areDates(texts):
-		return fmt.Errorf("%w; a field with the tag option date takes dates", err)
+		return notNumeric("; a field with the tag option date takes dates")
 	case !slices.ContainsFunc(texts, digit):
-		return fmt.Errorf("%w; a field of the type model.Groups takes names", err)
+		return notNumeric("; a field of the type model.Groups takes names")
 	}
-	return err
+	return notNumeric("")
 }
 
 // called returns numbers that stand for names or dates as the field takes them: as these, or as the numbers, with what is to be known of them.
@@ -119,19 +123,23 @@ func (f *Field) called(a Array) (out Array, note string) {
 func (f *Field) refused(gaps *MissingError) error {
 	names := f.Kind == Groups || f.IndexOf() != ""
 	noNumbers := gaps.Known.Text != nil && gaps.Known.NotNumber != nil
+	e := &message.Error{Kind: message.MissingValues, Err: fmt.Errorf("%w: leave the rows out", gaps)}
 	switch {
 	case noNumbers && !names && !f.Scaling.Date:
 		return f.noNumbers(gaps.Known.Text, gaps.Known.NotNumber)
 	case !f.Tagged && names:
-		return fmt.Errorf("%w: leave the rows out, or write a name for them, such as unknown", gaps)
+		e.Err = fmt.Errorf("%w, or write a name for them, such as unknown", e.Err)
 	case !f.Tagged:
-		return fmt.Errorf("%w: leave the rows out", gaps)
 	case names:
-		return fmt.Errorf("%w: leave the rows out, or let the tag of the model's field name them, missing=unknown; an outcome whose levels are numbers from 0 may have gaps as a model.Partial", gaps)
+		e.GoRemedy = ", or let the tag of the model's field name them, missing=unknown; " +
+			"an outcome whose levels are numbers from 0 may have gaps as a model.Partial"
 	case f.Scaling.Date:
-		return fmt.Errorf("%w: leave the rows out, or let the model's field be a model.Partial, which tells what is known", gaps)
+		e.GoRemedy = ", or let the model's field be a model.Partial, which tells what is known"
+	default:
+		e.GoRemedy = ", or have the model infer them (its field is a model.Partial), " +
+			"or let the field's tag say what they stand for, missing=0"
 	}
-	return fmt.Errorf("%w: leave the rows out, or have the model infer them (its field is a model.Partial), or let the field's tag say what they stand for, missing=0", gaps)
+	return e
 }
 
 // filled returns r with what the field's tag has for missing elements.
@@ -189,7 +197,7 @@ func (f *Field) missingNumber() (float64, error) {
 	}
 	x, err := strconv.ParseFloat(f.Missing, 64)
 	if err != nil {
-		return 0, fmt.Errorf("model: data %q: missing=%s is not a number, as the others are", f.Name, f.Missing)
+		return 0, fmt.Errorf("data %q: missing=%s is not a number, as the others are", f.Name, f.Missing)
 	}
 	return x, nil
 }

@@ -76,11 +76,11 @@ func matchNames(columns []string, data Data) (matched Data, notes []string, prob
 		}
 		switch {
 		case near != "":
-			problems = append(problems, fmt.Errorf("model: data %q is not a column of the model; did you mean %q?", name, near))
+			problems = append(problems, fmt.Errorf("data %q is not a column of the model; did you mean %q?", name, near))
 		case len(matched) == 0 && len(columns) == 0:
-			problems = append(problems, fmt.Errorf("model: data %q is not a column of the model, which takes none", name))
+			problems = append(problems, fmt.Errorf("data %q is not a column of the model, which takes none", name))
 		case len(matched) == 0:
-			problems = append(problems, fmt.Errorf("model: data %q is not a column of the model (columns: %s)", name, strings.Join(columns, ", ")))
+			problems = append(problems, fmt.Errorf("data %q is not a column of the model (columns: %s)", name, strings.Join(columns, ", ")))
 		case name == "":
 			unused = append(unused, "one without a name")
 		default:

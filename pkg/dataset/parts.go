@@ -111,7 +111,7 @@ func surveyed(fields []Field, parts Parts) (*survey, error) {
 		s.rows += n
 	}
 	if s.rows == 0 {
-		return nil, errors.New("model: the data have no rows")
+		return nil, errors.New("the data have no rows")
 	}
 	first, err := parts.Part(slices.IndexFunc(parts.Rows(), func(n int) bool { return n > 0 }), nil)
 	if err != nil {
@@ -266,7 +266,7 @@ func (c *measured) add(r *raw, from int) error {
 	if c.field.Kind == Partial && c.spread.turn == 0 && r.floats != nil {
 		c.missing = append(c.missing, missingFrom(r, from)...)
 		if len(c.missing) > mostMissing {
-			return fmt.Errorf("model: data %q: more than %d elements are missing, too many for data that don't fit in memory: leave the rows out", c.field.Name, mostMissing)
+			return fmt.Errorf("data %q: more than %d elements are missing, too many for data that don't fit in memory: leave the rows out", c.field.Name, mostMissing)
 		}
 	}
 	return nil

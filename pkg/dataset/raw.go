@@ -89,7 +89,7 @@ func (a Array) raw(name string) (*raw, error) {
 		return nil, err
 	}
 	if n := len(r.floats) + len(r.ints) + len(r.texts); n != r.size() {
-		return nil, fmt.Errorf("model: data %q has %d elements for shape %v", name, n, a.Shape)
+		return nil, fmt.Errorf("data %q has %d elements for shape %v", name, n, a.Shape)
 	}
 	return r, r.checkPlaces(name)
 }
@@ -107,7 +107,7 @@ func (r *raw) noNumbers(name string) error {
 	if r.nan != nil {
 		return r.nan
 	}
-	return fmt.Errorf("model: data %q: %s is %s, which is not a number", name, r.where(name, 0), phrase.Names([]string{strconv.Quote(r.texts[0])}))
+	return fmt.Errorf("data %q: %s is %s, which is not a number", name, r.where(name, 0), phrase.Names([]string{strconv.Quote(r.texts[0])}))
 }
 
 func (r *raw) size() int { return tensor.NumElements(r.shape) }
@@ -125,7 +125,7 @@ func (r *raw) at(i int) float64 {
 func readRaw(name string, x any) (*raw, error) {
 	switch x := x.(type) {
 	case nil:
-		return nil, fmt.Errorf("model: data %q is null", name)
+		return nil, fmt.Errorf("data %q is null", name)
 	case error:
 		return nil, x
 	case *raw: // of NewOfParts
@@ -153,14 +153,14 @@ func readRaw(name string, x any) (*raw, error) {
 	texts, err := textsOf(x, r.shape)
 	if texts != nil || err != nil {
 		if err != nil {
-			return nil, fmt.Errorf("model: data %q: %s: %w", name, ElementName(name, r.shape, len(texts)), err)
+			return nil, fmt.Errorf("data %q: %s: %w", name, ElementName(name, r.shape, len(texts)), err)
 		}
 		r.texts = texts
 		return r, nil
 	}
 	c := collector{raw: r, room: elementsIn(v, len(r.shape))}
 	if err := c.collect(v, 0); err != nil {
-		return nil, fmt.Errorf("model: data %q: %s: %w", name, ElementName(name, r.shape, max(len(r.floats), len(r.ints))), err)
+		return nil, fmt.Errorf("data %q: %s: %w", name, ElementName(name, r.shape, max(len(r.floats), len(r.ints))), err)
 	}
 	return r, nil
 }
@@ -185,7 +185,7 @@ func elementsIn(v reflect.Value, depth int) int {
 
 func nonEmpty(name string, r *raw) (*raw, error) {
 	if r.size() == 0 {
-		return nil, fmt.Errorf("model: data %q is empty (shape %v)", name, r.shape)
+		return nil, fmt.Errorf("data %q is empty (shape %v)", name, r.shape)
 	}
 	return r, nil
 }

@@ -36,7 +36,7 @@ func (c Column) with(x any, indexes func() bool) (Column, error) {
 		return Column{}, err
 	}
 	if !slices.Equal(r.shape, c.Shape) {
-		return Column{}, fmt.Errorf("model: data %q has shape %v, want %v: the programs are made for it; export the model anew for other shapes", c.Name, r.shape, c.Shape)
+		return Column{}, fmt.Errorf("data %q has shape %v, want %v: the programs are made for it; export the model anew for other shapes", c.Name, r.shape, c.Shape)
 	}
 	had := c.Array().Float64s()
 	out, err := encoder{name: c.Name, dtype: c.DType, infinite: true, missing: slices.ContainsFunc(had, math.IsNaN)}.column(r)
@@ -46,7 +46,7 @@ func (c Column) with(x any, indexes func() bool) (Column, error) {
 	low, high := slices.Min(had), slices.Max(had)
 	for e := range r.size() {
 		if x := r.at(e); x < low || x > high {
-			return out, fmt.Errorf("model: data %q: %s = %v is outside %v … %v, the range of the data that the model was exported with, and indices depend on it", c.Name, r.where(c.Name, e), x, low, high)
+			return out, fmt.Errorf("data %q: %s = %v is outside %v … %v, the range of the data that the model was exported with, and indices depend on it", c.Name, r.where(c.Name, e), x, low, high)
 		}
 	}
 	return out, nil

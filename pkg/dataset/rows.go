@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
@@ -116,7 +117,8 @@ func (b *Bound) completed(data Data, newGroups bool) (all Data, rows map[int]boo
 			continue // names say how many groups there are
 		}
 		if rows[n] && !b.Indexed(name) {
-			problems = append(problems, fmt.Errorf("model: data %q is missing: in the run it is %d, the number of rows", name, n))
+			err := fmt.Errorf("data %q is missing: in the run it is %d, the number of rows", name, n)
+			problems = append(problems, &message.Error{Kind: message.MissingColumn, Err: err})
 		}
 		all[name] = n
 	}
@@ -158,7 +160,7 @@ func (b *Bound) unrelated(data Data) error {
 	if len(data) == 0 || len(names) == 0 {
 		return nil
 	}
-	return fmt.Errorf("model: the data have no column of the model (%s), so that there are no other rows to predict", phrase.Names(names))
+	return fmt.Errorf("the data have no column of the model (%s), so that there are no other rows to predict", phrase.Names(names))
 }
 
 // partOf reports whether data have a part of the columns of a matrix.

@@ -51,7 +51,7 @@ func (w Scaling) apply(name string, r *raw, firstDay float64) (*raw, *Transform,
 		return nil, nil, err
 	}
 	if n := max(len(t.Shift), len(t.Scale)); n > 0 && n != columns {
-		return nil, nil, fmt.Errorf("model: data %q has rows of %d elements, and had %d in the run", name, columns, n)
+		return nil, nil, fmt.Errorf("data %q has rows of %d elements, and had %d in the run", name, columns, n)
 	}
 	for i := range x {
 		if t.Shift != nil {
@@ -72,10 +72,10 @@ func (w Scaling) numbers(name string, r *raw) ([]float64, error) {
 	x := make([]float64, r.size())
 	for i := range x {
 		if x[i] = r.at(i); w.Log && x[i] <= 0 {
-			return nil, fmt.Errorf("model: data %q: %s is %v, which has no logarithm", name, r.where(name, i), x[i])
+			return nil, fmt.Errorf("data %q: %s is %v, which has no logarithm", name, r.where(name, i), x[i])
 		}
 		if w.Centre && r.as == nil && math.IsInf(x[i], 0) {
-			return nil, fmt.Errorf("model: data %q: %s is %v, and with it the data have no mean: correct it, or leave the row out", name, r.where(name, i), x[i])
+			return nil, fmt.Errorf("data %q: %s is %v, and with it the data have no mean: correct it, or leave the row out", name, r.where(name, i), x[i])
 		}
 	}
 	if !w.Log {
@@ -156,13 +156,13 @@ func (w Scaling) fit(t *Transform, name string, s *spread, firstDay float64) err
 		}
 		sd := math.Sqrt(s.squares[k] / float64(known-1))
 		if known < 2 {
-			return fmt.Errorf("model: data %q can't be standardised: it has %s, and that takes two that differ", name, [...]string{"no number", "one number"}[known])
+			return fmt.Errorf("data %q can't be standardised: it has %s, and that takes two that differ", name, [...]string{"no number", "one number"}[known])
 		}
 		if math.IsNaN(sd) || math.IsInf(sd, 0) {
-			return fmt.Errorf("model: data %q can't be standardised: it has numbers that are infinite, or nearly so", name)
+			return fmt.Errorf("data %q can't be standardised: it has numbers that are infinite, or nearly so", name)
 		}
 		if sd == 0 {
-			return fmt.Errorf("model: data %q can't be standardised: its standard deviation is 0", name)
+			return fmt.Errorf("data %q can't be standardised: its standard deviation is 0", name)
 		}
 		t.Scale = append(t.Scale, sd)
 	}
@@ -208,7 +208,7 @@ func ParseTransform(text string) (*Transform, error) {
 	}
 	t := new(Transform)
 	if err := json.Unmarshal([]byte(text), t); err != nil {
-		return nil, fmt.Errorf("model: what was done with a column: %w", err)
+		return nil, fmt.Errorf("what was done with a column: %w", err)
 	}
 	return t, nil
 }

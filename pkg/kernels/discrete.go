@@ -39,7 +39,7 @@ func Proposals() []string {
 // Validate returns an error for an unknown proposal.
 func (c Discrete) Validate() error {
 	if c.Proposal != "" && !slices.Contains(Proposals(), c.Proposal) {
-		return fmt.Errorf("kernels: unknown proposal of discrete sites %q (want one of %s)", c.Proposal, strings.Join(Proposals(), ", "))
+		return fmt.Errorf("unknown proposal of discrete sites %q (want one of %s)", c.Proposal, strings.Join(Proposals(), ", "))
 	}
 	return nil
 }

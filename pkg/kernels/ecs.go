@@ -56,7 +56,7 @@ type ECS[S Placed[S]] struct {
 // Validate returns an error where a setting is out of range.
 func (c ECS[S]) Validate() error {
 	if c.Blocks < 1 || c.Weigh < 1 || c.Weigh&(c.Weigh-1) != 0 {
-		return fmt.Errorf("kernels: %d blocks, one draw of %d weighed: want at least 1, and a power of two", c.Blocks, c.Weigh)
+		return fmt.Errorf("%d blocks, one draw of %d weighed: want at least 1, and a power of two", c.Blocks, c.Weigh)
 	}
 	if v, ok := c.Inner.(interface{ Validate() error }); ok {
 		return v.Validate()

@@ -19,7 +19,7 @@ const mostWalkers = 4096
 
 func (w Walkers) validate() error {
 	if w != 0 && (w < 4 || w > mostWalkers) {
-		return fmt.Errorf("kernels: %d walkers, want 4 … %d", w, mostWalkers)
+		return fmt.Errorf("%d walkers, want 4 … %d", w, mostWalkers)
 	}
 	return nil
 }

@@ -42,10 +42,10 @@ func DefaultHalving() Halving {
 func (h Halving) Validate() error {
 	problems := []error{h.NUTS.Validate()}
 	if !(h.MaxEnergyChange > 0) {
-		problems = append(problems, fmt.Errorf("kernels: the energy may change by %v over a step, want more than 0", h.MaxEnergyChange))
+		problems = append(problems, fmt.Errorf("the energy may change by %v over a step, want more than 0", h.MaxEnergyChange))
 	}
 	if h.MaxHalvings < 1 || h.MaxHalvings > largestHalvings {
-		problems = append(problems, fmt.Errorf("kernels: %d halvings of a step are not in 1 … %d", h.MaxHalvings, largestHalvings))
+		problems = append(problems, fmt.Errorf("%d halvings of a step are not in 1 … %d", h.MaxHalvings, largestHalvings))
 	}
 	return errors.Join(problems...)
 }

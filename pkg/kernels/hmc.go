@@ -32,13 +32,13 @@ func DefaultHMC() HMC { return HMC{TrajectoryLength: 2 * math.Pi, MaxSteps: 1 <<
 func (h HMC) Validate() error {
 	var problems []error
 	if !(h.TrajectoryLength > 0) || math.IsInf(h.TrajectoryLength, 1) {
-		problems = append(problems, fmt.Errorf("kernels: trajectory length %v is not a positive number", h.TrajectoryLength))
+		problems = append(problems, fmt.Errorf("trajectory length %v is not a positive number", h.TrajectoryLength))
 	}
 	if !(h.Jitter >= 0 && h.Jitter < 1) {
-		problems = append(problems, fmt.Errorf("kernels: trajectory jitter %v is not in [0, 1)", h.Jitter))
+		problems = append(problems, fmt.Errorf("trajectory jitter %v is not in [0, 1)", h.Jitter))
 	}
 	if h.MaxSteps < 1 || h.MaxSteps >= 1<<24 {
-		problems = append(problems, fmt.Errorf("kernels: at most %d leapfrog steps, want 1 … 2^24 - 1", h.MaxSteps))
+		problems = append(problems, fmt.Errorf("at most %d leapfrog steps, want 1 … 2^24 - 1", h.MaxSteps))
 	}
 	return errors.Join(problems...)
 }

@@ -53,11 +53,11 @@ func (m Move) has(kind Move) bool {
 func (m Move) validate(kernel string, legal ...string) error {
 	kinds, _, err := m.parse()
 	if err != nil {
-		return fmt.Errorf("kernels: the moves of %s: %w", kernel, err)
+		return fmt.Errorf("the moves of %s: %w", kernel, err)
 	}
 	for _, kind := range kinds {
 		if !slices.Contains(legal, string(kind)) {
-			return fmt.Errorf("kernels: %s has no move %q (want %s, or several with commas between them)", kernel, kind, strings.Join(legal, ", "))
+			return fmt.Errorf("%s has no move %q (want %s, or several with commas between them)", kernel, kind, strings.Join(legal, ", "))
 		}
 	}
 	return nil

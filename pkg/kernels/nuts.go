@@ -43,10 +43,10 @@ func DefaultNUTS() NUTS { return NUTS{MaxTreeDepth: defaultMaxTreeDepth} }
 func (n NUTS) Validate() error {
 	var problems []error
 	if n.MaxTreeDepth < 1 || n.MaxTreeDepth > largestTreeDepth {
-		problems = append(problems, fmt.Errorf("kernels: max tree depth %d is not in 1 … %d", n.MaxTreeDepth, largestTreeDepth))
+		problems = append(problems, fmt.Errorf("max tree depth %d is not in 1 … %d", n.MaxTreeDepth, largestTreeDepth))
 	}
 	if n.Rule > NumPyroRule {
-		problems = append(problems, fmt.Errorf("kernels: unknown U-turn rule %d", n.Rule))
+		problems = append(problems, fmt.Errorf("unknown U-turn rule %d", n.Rule))
 	}
 	return errors.Join(problems...)
 }

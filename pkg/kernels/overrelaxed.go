@@ -23,7 +23,7 @@ type Overrelaxed struct {
 // Validate returns an error that joins all problems of the configuration.
 func (c Overrelaxed) Validate() error {
 	if c.Transitions < 1 {
-		return errors.Join(fmt.Errorf("kernels: %d transitions, want at least 1", c.Transitions), c.NUTS.Validate())
+		return errors.Join(fmt.Errorf("%d transitions, want at least 1", c.Transitions), c.NUTS.Validate())
 	}
 	return c.NUTS.Validate()
 }

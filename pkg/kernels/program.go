@@ -100,7 +100,7 @@ const ControlInputs = 6
 // Build traces the programs.
 func (c Spec[P, S, A]) Build() (*Programs[S, A], error) {
 	if c.Capacity < 1 {
-		return nil, fmt.Errorf("kernels: %s: buffers of %d rows, want at least 1", c.Name, c.Capacity)
+		return nil, fmt.Errorf("%s: buffers of %d rows, want at least 1", c.Name, c.Capacity)
 	}
 	p := &Programs[S, A]{}
 	var err error

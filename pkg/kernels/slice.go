@@ -23,7 +23,7 @@ func DefaultSlice() Slice { return Slice{MaxExpansions: 100} }
 // Validate returns an error where a setting is out of range.
 func (s Slice) Validate() error {
 	if s.MaxExpansions < 1 || s.MaxExpansions > 10_000 {
-		return fmt.Errorf("kernels: max expansions %d is not in 1 … 10000", s.MaxExpansions)
+		return fmt.Errorf("max expansions %d is not in 1 … 10000", s.MaxExpansions)
 	}
 	return nil
 }

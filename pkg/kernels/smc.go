@@ -34,7 +34,7 @@ type SMC struct {
 func (c SMC) Validate() error {
 	problems := []error{c.NUTS.Validate(), validReach(c.Reach)}
 	if c.Particles < 16 || c.Particles > 1<<20 {
-		problems = append(problems, fmt.Errorf("kernels: %d particles, want 16 … 2^20", c.Particles))
+		problems = append(problems, fmt.Errorf("%d particles, want 16 … 2^20", c.Particles))
 	}
 	return errors.Join(problems...)
 }

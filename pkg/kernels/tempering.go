@@ -32,14 +32,14 @@ type Tempering struct {
 func (c Tempering) Validate() error {
 	problems := []error{c.NUTS.Validate(), validReach(c.Reach)}
 	if c.Replicas != 0 && (c.Replicas < 3 || c.Replicas > 1024) {
-		problems = append(problems, fmt.Errorf("kernels: %d replicas, want 3 … 1024", c.Replicas))
+		problems = append(problems, fmt.Errorf("%d replicas, want 3 … 1024", c.Replicas))
 	}
 	return errors.Join(problems...)
 }
 
 func validReach(reach float64) error {
 	if !(reach > 0) || math.IsInf(reach, 1) {
-		return fmt.Errorf("kernels: reach %v is not a positive number", reach)
+		return fmt.Errorf("reach %v is not a positive number", reach)
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ type Options struct {
 // Validate returns an error for an unknown strategy, or for InitValue without Given.
 func (o Options) Validate() error {
 	if o.Init == InitValue && len(o.Given) == 0 {
-		return fmt.Errorf("model: start strategy %q needs the names of the sites that have values", o.Init)
+		return fmt.Errorf("start strategy %q needs the names of the sites that have values", o.Init)
 	}
 	return o.Init.Validate()
 }

@@ -3,8 +3,8 @@ package model
 import (
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
@@ -32,8 +32,8 @@ func (m *Model) WithRows(data Data, newGroups bool) (*Model, error) {
 		return nil, err
 	}
 	out, err := m.again(all)
-	if err != nil && strings.Contains(err.Error(), "is missing") {
-		err = fmt.Errorf("%w\nmodel: predictions need all columns but what is predicted; one that says how the run's rows were observed, as whether a time is censored, may have any value", err)
+	if message.Is(err, message.MissingColumn) {
+		err = fmt.Errorf("%w\npredictions need all columns but what is predicted; one that says how the run's rows were observed, as whether a time is censored, may have any value", err)
 	}
 	if err != nil {
 		return nil, err

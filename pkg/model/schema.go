@@ -16,7 +16,7 @@ import (
 // SchemaError is a mistake in a model's data struct: no data can be bound to it.
 type SchemaError struct{ msg string }
 
-func (e *SchemaError) Error() string { return "model: " + e.msg }
+func (e *SchemaError) Error() string { return e.msg }
 
 func schemaError(format string, args ...any) error {
 	return &SchemaError{fmt.Sprintf(format, args...)}

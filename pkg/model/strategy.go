@@ -42,14 +42,14 @@ func InitWithin(radius float64) InitStrategy {
 func (s InitStrategy) Validate() error {
 	if text, ok := strings.CutPrefix(string(s), radiusPrefix); ok {
 		if r, err := strconv.ParseFloat(text, 64); err != nil || !(r > 0) || math.IsInf(r, 0) {
-			return fmt.Errorf("model: start strategy %q: the radius %q is no positive number", s, text)
+			return fmt.Errorf("start strategy %q: the radius %q is no positive number", s, text)
 		}
 		return nil
 	}
 	if s == "" || slices.Contains(InitStrategies(), s) {
 		return nil
 	}
-	return fmt.Errorf("model: unknown start strategy %q (want uniform, uniform:RADIUS, median, mean, prior, feasible or value)", s)
+	return fmt.Errorf("unknown start strategy %q (want uniform, uniform:RADIUS, median, mean, prior, feasible or value)", s)
 }
 
 // radius returns the half width of uniform starts: that of the strategy, or else of InitUniform.

@@ -33,20 +33,20 @@ func (r *Reader) Draws(site string, phase Phase) (*Array, error) {
 	for _, s := range r.run.Schema.Sites {
 		names = append(names, s.Name)
 	}
-	return nil, fmt.Errorf("store: %s has no site %q; it has %v", r.dir, site, names)
+	return nil, fmt.Errorf("%s has no site %q; it has %v", r.dir, site, names)
 }
 
 // Stat returns the draws of a sample statistic, by its name in a segment (Schema.StatSites).
 func (r *Reader) Stat(name string, phase Phase) (*Array, error) {
 	if !r.run.Schema.SampleStats {
-		return nil, fmt.Errorf("store: %s has no sample statistics", r.dir)
+		return nil, fmt.Errorf("%s has no sample statistics", r.dir)
 	}
 	for i, s := range r.run.Schema.StatSites() {
 		if s.Name == name {
 			return r.array(s, i, phase), nil
 		}
 	}
-	return nil, fmt.Errorf("store: there is no sample statistic %q", name)
+	return nil, fmt.Errorf("there is no sample statistic %q", name)
 }
 
 func (r *Reader) array(site Site, col int, phase Phase) *Array {

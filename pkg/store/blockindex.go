@@ -220,11 +220,11 @@ func readIndexBy(parse func(b []byte, runID string, file int) ([]blockRecord, er
 	path := filepath.Join(dir, indexName(n))
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, err
 	}
 	records, err := parse(b, run.ID, n)
 	if err != nil {
-		return nil, fmt.Errorf("store: %s: %w", path, err)
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return records, nil
 }
@@ -241,15 +241,15 @@ func (r *blockRecord) readState(dir string) ([]byte, error) {
 func (r *blockRecord) stateIn(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, err
 	}
 	defer f.Close()
 	b := make([]byte, r.stateLen)
 	if _, err := f.ReadAt(b, r.state); err != nil {
-		return nil, fmt.Errorf("store: %s: %w", path, err)
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if crc32.Checksum(b, castagnoli) != r.stateSum {
-		return nil, fmt.Errorf("store: %s is damaged: the state after block %d of pack %d does not match its sum", path, r.index, r.pack)
+		return nil, fmt.Errorf("%s is damaged: the state after block %d of pack %d does not match its sum", path, r.index, r.pack)
 	}
 	return b, nil
 }

@@ -133,7 +133,7 @@ func openBlocks(dir string, run *Run, packs int, opts Options) (*BlockWriter, er
 	case err != nil:
 		return nil, err
 	case ledger != nil && len(ledger.Heads) != packs:
-		return nil, fmt.Errorf("store: %s has %d packs, the run has %d", dir, len(ledger.Heads), packs)
+		return nil, fmt.Errorf("%s has %d packs, the run has %d", dir, len(ledger.Heads), packs)
 	case ledger != nil:
 		b.ledger, b.durable = *ledger, true
 	}
@@ -150,7 +150,7 @@ func openBlocks(dir string, run *Run, packs int, opts Options) (*BlockWriter, er
 		return nil, err
 	}
 	if ledger == nil && len(segs) > 0 && len(indexes) == 0 {
-		return nil, fmt.Errorf("store: %s can't go on: it is the run of an earlier drey, or was fetched from a cluster; its draws can be read, and more of them take a new run", dir)
+		return nil, fmt.Errorf("%s can't go on: it is the run of an earlier drey, or was fetched from a cluster; its draws can be read, and more of them take a new run", dir)
 	}
 	for _, n := range slices.Concat(segs, indexes) {
 		b.next = max(b.next, n+1)
@@ -207,11 +207,11 @@ func (b *BlockWriter) Write(blocks []Block) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
-		return fmt.Errorf("store: %s was closed: open it again", b.w.dir)
+		return fmt.Errorf("%s was closed: open it again", b.w.dir)
 	}
 	index, records, err := encodeIndex(b.w.run.ID, b.next, blocks)
 	if err != nil {
-		return fmt.Errorf("store: %w", err)
+		return err
 	}
 	var files []content
 	if len(batches) > 0 {
@@ -237,7 +237,7 @@ func (b *BlockWriter) Write(blocks []Block) error {
 // check refuses a block that does not fit the run.
 func (b *BlockWriter) check(k *Block) error {
 	bad := func(format string, args ...any) error {
-		return fmt.Errorf("store: block %d of pack %d: %s", k.Index, k.Pack, fmt.Sprintf(format, args...))
+		return fmt.Errorf("block %d of pack %d: %s", k.Index, k.Pack, fmt.Sprintf(format, args...))
 	}
 	switch {
 	case int(k.Pack) >= len(b.packs):
@@ -292,7 +292,7 @@ func (b *BlockWriter) State(pack uint32, digest [sha256.Size]byte) ([]byte, erro
 		r := b.record(pack, digest)
 		if r == nil {
 			b.mu.Unlock()
-			return nil, fmt.Errorf("store: %s has no block %x of pack %d: the store has lost what the ledger has; restore it from a copy", b.w.dir, digest[:8], pack)
+			return nil, fmt.Errorf("%s has no block %x of pack %d: the store has lost what the ledger has; restore it from a copy", b.w.dir, digest[:8], pack)
 		}
 		own := *r
 		b.mu.Unlock()

@@ -69,11 +69,11 @@ var catalogHeaderBytes = binary.Size(catalogHeader{})
 func (c *catalog) encode(runID string) ([]byte, error) {
 	out, err := catalogFrame.begin(runID)
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, err
 	}
 	head, err := json.Marshal(c)
 	if err != nil {
-		return nil, fmt.Errorf("store: catalog: %w", err)
+		return nil, fmt.Errorf("catalog: %w", err)
 	}
 	out = append(binary.LittleEndian.AppendUint32(out, uint32(len(head))), head...)
 	out = binary.LittleEndian.AppendUint32(out, uint32(len(c.blocks)))
@@ -81,7 +81,7 @@ func (c *catalog) encode(runID string) ([]byte, error) {
 	for i := range c.blocks {
 		b := &c.blocks[i]
 		if out, err = binary.Append(out, binary.LittleEndian, &catalogHeader{b.header(), uint32(b.file), uint64(b.state)}); err != nil {
-			return nil, fmt.Errorf("store: catalog: %w", err)
+			return nil, fmt.Errorf("catalog: %w", err)
 		}
 	}
 	return seal(out), nil
@@ -125,11 +125,11 @@ func readCatalog(dir string, run *Run) (*catalog, error) {
 		return new(catalog), nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, err
 	}
 	c, err := parseCatalog(b, run.ID)
 	if err != nil {
-		return nil, fmt.Errorf("store: %s: %w", path, err)
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return c, nil
 }

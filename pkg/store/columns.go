@@ -62,7 +62,7 @@ func arrowType(t scalar.Type) arrow.Type {
 func (s *Schema) arrowSchema() (*arrow.Schema, error) {
 	whole, err := json.Marshal(s)
 	if err != nil {
-		return nil, fmt.Errorf("store: schema: %w", err)
+		return nil, fmt.Errorf("schema: %w", err)
 	}
 	fields := []arrow.Field{
 		{Name: "chain", Type: arrowType(scalar.I32)},
@@ -79,7 +79,7 @@ func (s *Schema) arrowSchema() (*arrow.Schema, error) {
 		shape, err1 := json.Marshal(append([]int{}, s.Sites[i].Shape...))
 		dims, err2 := json.Marshal(append([]string{}, s.Sites[i].Dims...))
 		if err1 != nil || err2 != nil {
-			return nil, fmt.Errorf("store: site %s: shape and dims can't be written", c.name)
+			return nil, fmt.Errorf("site %s: shape and dims can't be written", c.name)
 		}
 		fields = append(fields, arrow.Field{
 			Name: c.name,

@@ -153,7 +153,7 @@ func (c *compaction) flush() error {
 	path := filepath.Join(c.w.dir, segmentName(c.w.segment))
 	err := atomicFile(c.w.fsys, path, func(out io.Writer) error { return writeSegment(out, c.w.schema, c.w.cols, joined) })
 	if err != nil {
-		return fmt.Errorf("store: compact %s: %w", c.r.dir, err)
+		return fmt.Errorf("compact %s: %w", c.r.dir, err)
 	}
 	c.w.segment++
 	c.batches, c.held = nil, 0

@@ -97,7 +97,7 @@ func segments(dir string) ([]int, error) { return numbers(dir, segmentName) }
 func numbers(dir string, form func(int) string) ([]int, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, err
 	}
 	var out []int
 	for _, e := range entries {
@@ -114,7 +114,7 @@ func numbers(dir string, form func(int) string) ([]int, error) {
 func removal(dir, instead string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, err
 	}
 	ours := false
 	var paths, foreign []string
@@ -143,11 +143,11 @@ func removal(dir, instead string) ([]string, error) {
 		}
 	}
 	if len(foreign) > 0 {
-		return nil, fmt.Errorf("store: %s holds files that are not a run's (%s): nothing was removed; %smove them away",
+		return nil, fmt.Errorf("%s holds files that are not a run's (%s): nothing was removed; %smove them away",
 			dir, phrase.Some(foreign, 3), instead)
 	}
 	if len(paths) > 0 && !ours {
-		return nil, fmt.Errorf("store: %s holds %s but is not a run directory: nothing was removed; %smove it away",
+		return nil, fmt.Errorf("%s holds %s but is not a run directory: nothing was removed; %smove it away",
 			dir, filepath.Base(paths[0]), instead)
 	}
 	return paths, nil
@@ -194,7 +194,7 @@ func vacant(entries []os.DirEntry) bool {
 func occupied(dir string, overwrite bool) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, err
 	}
 	if vacant(entries) {
 		return nil, nil
@@ -203,9 +203,9 @@ func occupied(dir string, overwrite bool) ([]string, error) {
 		return removal(dir, "choose another --out, or ")
 	}
 	if _, err := os.Stat(filepath.Join(dir, runFile)); err == nil {
-		return nil, fmt.Errorf("store: %s already holds a run: go on with it by drey resume %s, replace it with --overwrite, or choose another --out", dir, dir)
+		return nil, fmt.Errorf("%s already holds a run: go on with it by drey resume %s, replace it with --overwrite, or choose another --out", dir, dir)
 	}
-	return nil, fmt.Errorf("store: %s is not empty: choose another --out; drey resume goes on with a run, and --overwrite replaces one", dir)
+	return nil, fmt.Errorf("%s is not empty: choose another --out; drey resume goes on with a run, and --overwrite replaces one", dir)
 }
 
 func clear(fsys FS, dir string, paths []string) error {

@@ -26,7 +26,7 @@ func (r *Reader) Elements(ctx context.Context, phase Phase, draws int, wanted []
 	for i, e := range wanted {
 		col, ok := columns[e.Site]
 		if !ok {
-			return nil, fmt.Errorf("store: %s has no site %q", r.dir, e.Site)
+			return nil, fmt.Errorf("%s has no site %q", r.dir, e.Site)
 		}
 		if e.Index < 0 || e.Index >= r.cols[col].width {
 			panic(fmt.Sprintf("store: element %d of %s, which has %d", e.Index, e.Site, r.cols[col].width))
@@ -80,7 +80,7 @@ func (r *Reader) copyExtents(ctx context.Context, extents []*extent, wanted []pl
 			continue
 		}
 		if err := ctx.Err(); err != nil {
-			return fmt.Errorf("store: %w", err)
+			return err
 		}
 		for i, w := range wanted {
 			if i > 0 && b.table == nil && w.col == wanted[i-1].col { // in a segment the elements of a row are together

@@ -45,7 +45,7 @@ func (r *Reader) Selected(sel Selection) ([]*Array, error) {
 	}
 	for i, name := range names {
 		if slices.Contains(names[:i], name) {
-			return nil, fmt.Errorf("store: site %q is selected twice", name)
+			return nil, fmt.Errorf("site %q is selected twice", name)
 		}
 		a, err := r.Draws(name, sel.Phase)
 		if err != nil {
@@ -94,7 +94,7 @@ func (r *Reader) WriteCSV(w io.Writer, sel Selection) error {
 	}
 	b := bufio.NewWriterSize(w, writeBuffer)
 	if _, err := b.Write(append(line, '\n')); err != nil {
-		return fmt.Errorf("store: export: %w", err)
+		return fmt.Errorf("export: %w", err)
 	}
 	err = r.eachRow(arrays, sel.Phase, func(chain, draw int, views []view, row int) error {
 		line = strconv.AppendInt(line[:0], int64(chain), 10)
@@ -123,7 +123,7 @@ func (r *Reader) WriteJSON(w io.Writer, sel Selection) error {
 		for _, name := range a.ColumnNames() {
 			key, err := json.Marshal(name)
 			if err != nil {
-				return fmt.Errorf("store: export: %w", err)
+				return fmt.Errorf("export: %w", err)
 			}
 			keys = append(keys, ","+string(key)+":")
 		}
@@ -162,7 +162,7 @@ func finish(b *bufio.Writer, err error) error {
 		err = b.Flush()
 	}
 	if err != nil {
-		return fmt.Errorf("store: export: %w", err)
+		return fmt.Errorf("export: %w", err)
 	}
 	return nil
 }

@@ -125,13 +125,13 @@ func writeTemp(fsys FS, path string, write func(*syncWriter) error) error {
 func diskError(path string, err error) error {
 	if isDiskFull(err) {
 		if _, missing := os.Stat(filepath.Join(filepath.Dir(path), runFile)); missing != nil {
-			return fmt.Errorf("store: %s: the disk is full: free some space and run again: %w", path, err)
+			return fmt.Errorf("%s: the disk is full: free some space and run again: %w", path, err)
 		}
-		return fmt.Errorf("store: %s: the disk is full; what was stored before is kept: free some space, then go on with drey resume %s: %w",
+		return fmt.Errorf("%s: the disk is full; what was stored before is kept: free some space, then go on with drey resume %s: %w",
 			path, filepath.Dir(path), err)
 	}
 	if errors.Is(err, os.ErrPermission) {
-		return fmt.Errorf("store: %s: can't be written; choose another --out: %w", path, err)
+		return fmt.Errorf("%s: can't be written; choose another --out: %w", path, err)
 	}
-	return fmt.Errorf("store: %s: %w", path, err)
+	return fmt.Errorf("%s: %w", path, err)
 }

@@ -82,7 +82,7 @@ func (b *BlockWriter) plan(ctx context.Context, sizes gatherSizes) (*gathering, 
 	b.mu.Lock()
 	if b.closed {
 		b.mu.Unlock()
-		return nil, fmt.Errorf("store: %s was closed: open it again", b.w.dir)
+		return nil, fmt.Errorf("%s was closed: open it again", b.w.dir)
 	}
 	var err error
 	if !b.durable {
@@ -288,7 +288,7 @@ func (b *BlockWriter) replace(c *catalog) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
-		return fmt.Errorf("store: %s was closed: open it again", b.w.dir)
+		return fmt.Errorf("%s was closed: open it again", b.w.dir)
 	}
 	c.Segments = b.next
 	run := b.w.Run()
@@ -333,5 +333,5 @@ func same(path string, group int, wrote, read [sha256.Size]byte) error {
 	if wrote == read {
 		return nil
 	}
-	return fmt.Errorf("store: %s: what was read of row group %d is not what was written: the disk or the memory is faulty", path, group)
+	return fmt.Errorf("%s: what was read of row group %d is not what was written: the disk or the memory is faulty", path, group)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
-	"fmt"
 
 	"github.com/drey-sampler/drey/pkg/store/internal/table"
 )
@@ -91,7 +90,7 @@ func (g *gathering) writeTable(all [][]rowRun, into *partTable, name func(int) s
 	look := func(temp string) error {
 		t, err := table.Open(temp, columns)
 		if err != nil {
-			return fmt.Errorf("store: %w", err)
+			return err
 		}
 		defer t.Close()
 		for i := range all {
@@ -206,7 +205,7 @@ func readGroup(ctx context.Context, t *table.Table, columns []table.Column, grou
 	for leaf := range columns {
 		b, err := t.Read(group, leaf, rows)
 		if err != nil {
-			return out, fmt.Errorf("store: %w", err)
+			return out, err
 		}
 		if err := ctx.Err(); err != nil {
 			return out, err

@@ -100,7 +100,7 @@ func (r *Reader) follow(c *catalog) (*layout, error) {
 		for i := int(head.Blocks) - 1; i >= 0; i-- {
 			rec, ok := stored[digest]
 			if !ok || int(rec.pack) != pack || rec.index != uint64(i) {
-				return nil, fmt.Errorf("store: %s: block %d of pack %d, %x, is in the ledger and not in the store: restore it from a copy", r.dir, i, pack, digest[:8])
+				return nil, fmt.Errorf("%s: block %d of pack %d, %x, is in the ledger and not in the store: restore it from a copy", r.dir, i, pack, digest[:8])
 			}
 			lineage[i], digest = rec, rec.previous
 		}
@@ -123,7 +123,7 @@ func (l *layout) addTables(dir string, c *catalog) error {
 			order++
 		}
 		if !l.addPart(p, tables) {
-			return fmt.Errorf("store: %s: %w", filepath.Join(dir, catalogFile), catalogFrame.damaged)
+			return fmt.Errorf("%s: %w", filepath.Join(dir, catalogFile), catalogFrame.damaged)
 		}
 		return nil
 	}
@@ -198,7 +198,7 @@ func (l *layout) lay(dir string, lineage []blockRecord, draws int64) error {
 	for i := range lineage {
 		rec := &lineage[i]
 		if rec.chain != lineage[0].chain || rec.chains != lineage[0].chains || rec.chain+rec.chains > len(l.extents[0]) {
-			return fmt.Errorf("store: %s: block %d of pack %d is of chains %d to %d", dir, i, rec.pack, rec.chain, rec.chain+rec.chains-1)
+			return fmt.Errorf("%s: block %d of pack %d is of chains %d to %d", dir, i, rec.pack, rec.chain, rec.chain+rec.chains-1)
 		}
 		n := int64(rec.draws)
 		if rec.phase == Sampling {
@@ -208,7 +208,7 @@ func (l *layout) lay(dir string, lineage []blockRecord, draws int64) error {
 			continue
 		}
 		if rec.first != have[rec.phase] || rec.gathered && len(common[rec.phase]) > 0 {
-			return fmt.Errorf("store: %s: block %d of pack %d begins with %s draw %d after %d draws", dir, i, rec.pack, rec.phase, rec.first, have[rec.phase])
+			return fmt.Errorf("%s: block %d of pack %d begins with %s draw %d after %d draws", dir, i, rec.pack, rec.phase, rec.first, have[rec.phase])
 		}
 		have[rec.phase] += n
 		if rec.gathered {
@@ -230,7 +230,7 @@ func (l *layout) lay(dir string, lineage []blockRecord, draws int64) error {
 			}
 			rows := first(l.rows[p][chain], inTables[p])
 			if end(rows) != inTables[p] {
-				return fmt.Errorf("store: %s: the catalog has blocks of %d %s draws of chain %d, and tables of %d", dir, inTables[p], Phase(p), chain, end(l.rows[p][chain]))
+				return fmt.Errorf("%s: the catalog has blocks of %d %s draws of chain %d, and tables of %d", dir, inTables[p], Phase(p), chain, end(l.rows[p][chain]))
 			}
 			l.extents[p][chain] = append(rows, common[p]...)
 		}

@@ -36,12 +36,12 @@ var headBytes = binary.Size(Head{})
 func (l *Ledger) encode(runID string) ([]byte, error) {
 	out, err := ledgerFrame.begin(runID)
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, err
 	}
 	out = binary.LittleEndian.AppendUint64(out, l.Draws)
 	out = binary.LittleEndian.AppendUint32(out, uint32(len(l.Heads)))
 	if out, err = binary.Append(out, binary.LittleEndian, l.Heads); err != nil {
-		return nil, fmt.Errorf("store: ledger: %w", err)
+		return nil, fmt.Errorf("ledger: %w", err)
 	}
 	return seal(out), nil
 }
@@ -77,11 +77,11 @@ func readLedger(dir string, run *Run) (*Ledger, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, err
 	}
 	l, err := parseLedger(b, run.ID)
 	if err != nil {
-		return nil, fmt.Errorf("store: %s: %w", path, err)
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return l, nil
 }
@@ -197,7 +197,7 @@ func (r *Reader) column(l *layout, rec *blockRecord, col int) ([]byte, error) {
 		rows := l.rows[rec.phase][chain]
 		for draw, last := rec.first, rec.first+int64(rec.draws); draw < last; {
 			if end(rows) < last {
-				return nil, fmt.Errorf("store: %s: %s draw %d of chain %d is in no table", r.dir, rec.phase, end(rows), chain)
+				return nil, fmt.Errorf("%s: %s draw %d of chain %d is in no table", r.dir, rec.phase, end(rows), chain)
 			}
 			b := *holding(rows, draw)
 			skip := int(draw - b.first)

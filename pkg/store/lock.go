@@ -37,7 +37,7 @@ func acquire(dir string) (*lock, error) {
 	holder := holderName(f)
 	_ = f.Close()
 	if err != nil {
-		return nil, fmt.Errorf("store: lock %s: %w", path, err)
+		return nil, fmt.Errorf("lock %s: %w", path, err)
 	}
 	return nil, inUseError(dir, holder)
 }
@@ -45,7 +45,7 @@ func acquire(dir string) (*lock, error) {
 // release gives the lock up. The file stays: removing it would let two processes lock two files of one name.
 func (l *lock) release() error {
 	if err := l.f.Close(); err != nil {
-		return fmt.Errorf("store: unlock: %w", err)
+		return fmt.Errorf("unlock: %w", err)
 	}
 	return nil
 }
@@ -82,5 +82,5 @@ func holderName(f *os.File) string {
 var ErrInUse = errors.New("in use")
 
 func inUseError(dir, holder string) error {
-	return fmt.Errorf("store: %s is %w by %s: wait for it, stop it, or choose another --out", dir, ErrInUse, holder)
+	return fmt.Errorf("%s is %w by %s: wait for it, stop it, or choose another --out", dir, ErrInUse, holder)
 }

@@ -29,11 +29,11 @@ type mapped struct {
 func openSegment(path string, schema *arrow.Schema, salvage bool) (m *mapped, err error) {
 	data, release, err := mapFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, err
 	}
 	m = &mapped{path: path, schema: schema, bytes: len(data), release: release}
 	if err := m.load(data); err != nil {
-		err = fmt.Errorf("store: %s is damaged, or not a segment of this run: %w", path, err)
+		err = fmt.Errorf("%s is damaged, or not a segment of this run: %w", path, err)
 		if salvage {
 			return m, err
 		}
@@ -146,7 +146,7 @@ func (m *mapped) values(i, col int, c *column) (vals view, err error) {
 	}
 	raw := rawValues(&rec.Columns[col])
 	if len(raw) < need {
-		return view{}, fmt.Errorf("store: %s is damaged: batch %d, column %s", m.path, i, m.schema.Fields[col].Name)
+		return view{}, fmt.Errorf("%s is damaged: batch %d, column %s", m.path, i, m.schema.Fields[col].Name)
 	}
 	return view{dtype: c.dtype, raw: raw[:need]}, nil
 }
@@ -155,7 +155,7 @@ func (m *mapped) values(i, col int, c *column) (vals view, err error) {
 func (m *mapped) part(row, n, col int, c *column) (view, error) {
 	i := sort.SearchInts(m.starts, row+1) - 1
 	if i < 0 || row+n-m.starts[i] > m.recs[i].Rows {
-		return view{}, fmt.Errorf("store: %s is damaged: no batch of it has the rows %d to %d", m.path, row, row+n-1)
+		return view{}, fmt.Errorf("%s is damaged: no batch of it has the rows %d to %d", m.path, row, row+n-1)
 	}
 	v, err := m.values(i, col, c)
 	if err != nil {

@@ -33,7 +33,7 @@ func Mend(dir string, opts Options) error {
 
 func mend(fsys FS, dir string, run *Run) error {
 	if _, err := os.Stat(filepath.Join(dir, catalogFile)); err == nil {
-		return fmt.Errorf("store: %s has tables, which only a coordinator mends", dir)
+		return fmt.Errorf("%s has tables, which only a coordinator mends", dir)
 	}
 	r, err := newReader(dir, run)
 	if err != nil {
@@ -62,11 +62,11 @@ func (r *Reader) mendIndex(fsys FS, n int) error {
 	path := filepath.Join(r.dir, indexName(n))
 	old, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("store: %w", err)
+		return err
 	}
 	text, err := indexFrame.begin(r.run.ID)
 	if err != nil {
-		return fmt.Errorf("store: %w", err)
+		return err
 	}
 	records, err := parseIndex(old, r.run.ID, n)
 	struck := err != nil
@@ -85,7 +85,7 @@ func (r *Reader) mendIndex(fsys FS, n int) error {
 			rec.digest, struck = [sha256.Size]byte{}, true // nobody finds it
 		}
 		if text, err = rec.appendTo(text, old[rec.state:rec.state+int64(rec.stateLen)]); err != nil {
-			return fmt.Errorf("store: %w", err)
+			return err
 		}
 	}
 	if !struck {

@@ -21,11 +21,11 @@ func (r *Reader) WriteNPZ(w io.Writer, sel Selection) error {
 	out.zip = zip.NewWriter(out)
 	for _, a := range arrays {
 		if err := out.add(a, sel.Phase); err != nil {
-			return fmt.Errorf("store: export: %w", err)
+			return fmt.Errorf("export: %w", err)
 		}
 	}
 	if err := out.zip.Close(); err != nil {
-		return fmt.Errorf("store: export: %w", err)
+		return fmt.Errorf("export: %w", err)
 	}
 	return nil
 }
@@ -104,7 +104,7 @@ func (a *Array) pieces(phase Phase, chain, first, end int, f func(v view, row, n
 // AppendRaw appends the elements of the draws first … end−1 of a chain to dst: little-endian, row by row, a Bool a byte.
 func (a *Array) AppendRaw(dst []byte, chain, first, end int) ([]byte, error) {
 	if chain < 0 || chain >= a.shape[0] || first < 0 || first > end || end > a.shape[1] {
-		return dst, fmt.Errorf("store: draws %d to %d of chain %d of %s, which has shape %v", first, end, chain, a.site.Name, a.shape)
+		return dst, fmt.Errorf("draws %d to %d of chain %d of %s, which has shape %v", first, end, chain, a.site.Name, a.shape)
 	}
 	a.r.mu.Lock()
 	defer a.r.mu.Unlock()

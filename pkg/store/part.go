@@ -55,7 +55,7 @@ func (r *Reader) Part(ctx context.Context, p Part) ([][][]float64, error) {
 				continue
 			}
 			if err := ctx.Err(); err != nil {
-				return fmt.Errorf("store: %w", err)
+				return err
 			}
 			for i, w := range wanted {
 				s, err := r.strip(b, w.col, w.element, true)

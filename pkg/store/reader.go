@@ -71,7 +71,7 @@ func unledgered(dir string) error {
 	if _, gathered := os.Stat(filepath.Join(dir, catalogFile)); err != nil || len(files) == 0 && gathered != nil {
 		return err
 	}
-	return fmt.Errorf("store: %s is missing", filepath.Join(dir, ledgerFile))
+	return fmt.Errorf("%s is missing", filepath.Join(dir, ledgerFile))
 }
 
 // newReader returns a reader of a run that knows of no draws yet.
@@ -109,7 +109,7 @@ func openAt(dir string, run *Run, ledger *Ledger, known *Indexes) (*Reader, erro
 		}
 	}
 	if run.Segments > len(r.numbers) {
-		return nil, errors.Join(fmt.Errorf("store: %s has %d of the run's %d segments: the others are missing", dir, len(r.numbers), run.Segments), r.Close())
+		return nil, errors.Join(fmt.Errorf("%s has %d of the run's %d segments: the others are missing", dir, len(r.numbers), run.Segments), r.Close())
 	}
 	l.order()
 	return r, nil
@@ -137,7 +137,7 @@ func (r *Reader) indexBatch(l *layout, m *mapped, segment, batch int) error {
 	draws, err2 := m.values(batch, colDraw, &column{dtype: scalar.I64, width: 1})
 	phase := rec.Columns[colPhase].Values
 	if err := errors.Join(err1, err2); err != nil || n == 0 || len(phase) < n {
-		return errors.Join(fmt.Errorf("store: %s is damaged: batch %d has no draws", m.path, batch), err)
+		return errors.Join(fmt.Errorf("%s is damaged: batch %d has no draws", m.path, batch), err)
 	}
 	for from, to := 0, 1; from < n; from, to = to, to+1 {
 		for to < n && chains.bits(to) == chains.bits(from) && phase[to] == phase[from] && draws.bits(to) == draws.bits(to-1)+1 {
@@ -146,7 +146,7 @@ func (r *Reader) indexBatch(l *layout, m *mapped, segment, batch int) error {
 		chain := int(int32(chains.bits(from)))
 		b := extent{segment: segment, row: m.starts[batch] + from, chain: chain, chains: 1, first: int64(draws.bits(from)), n: to - from}
 		if chain < 0 || chain >= len(l.extents[0]) || phase[from] >= phases || b.first < 0 || b.first > math.MaxInt64-int64(n) {
-			return fmt.Errorf("store: %s is damaged: row %d of batch %d is draw %d of chain %d, of %d", m.path, from, batch, b.first, chain, len(l.extents[0]))
+			return fmt.Errorf("%s is damaged: row %d of batch %d is draw %d of chain %d, of %d", m.path, from, batch, b.first, chain, len(l.extents[0]))
 		}
 		if err := r.add(l, Phase(phase[from]), b); err != nil {
 			return err
@@ -160,7 +160,7 @@ func (r *Reader) add(l *layout, phase Phase, b extent) error {
 	extents := l.extents[phase][b.chain]
 	have := end(extents)
 	if b.first > have {
-		return fmt.Errorf("store: %s: %s draws %d to %d of chain %d are missing before %s",
+		return fmt.Errorf("%s: %s draws %d to %d of chain %d are missing before %s",
 			r.dir, phase, have, b.first-1, b.chain, segmentName(b.segment))
 	}
 	if known := have - b.first; known > 0 { // never written; harmless if it were

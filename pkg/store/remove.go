@@ -2,7 +2,6 @@ package store
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -35,7 +34,7 @@ func Remove(dir string, opts Options) error {
 	}
 	for _, path := range []string{filepath.Join(dir, lockFile), dir} {
 		if err := fsys.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("store: %w", err)
+			return err
 		}
 	}
 	return nil

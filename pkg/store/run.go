@@ -191,20 +191,20 @@ type RunCounts struct {
 func (r *Run) Validate() error {
 	var errs []error
 	if r.Settings.Chains <= 0 {
-		errs = append(errs, fmt.Errorf("store: a run needs at least one chain, not %d", r.Settings.Chains))
+		errs = append(errs, fmt.Errorf("a run needs at least one chain, not %d", r.Settings.Chains))
 	}
 	if r.Settings.Draws < 0 {
-		errs = append(errs, fmt.Errorf("store: %d draws", r.Settings.Draws))
+		errs = append(errs, fmt.Errorf("%d draws", r.Settings.Draws))
 	}
 	for _, f := range r.Files {
 		if !inputName(f.Name) {
-			errs = append(errs, fmt.Errorf("store: %q is no name of an input's copy: use one of %v", f.Name, inputNames))
+			errs = append(errs, fmt.Errorf("%q is no name of an input's copy: use one of %v", f.Name, inputNames))
 		}
 	}
 	switch r.State {
 	case Running, Done, Interrupted, Failed:
 	default:
-		errs = append(errs, fmt.Errorf("store: unknown state %q", r.State))
+		errs = append(errs, fmt.Errorf("unknown state %q", r.State))
 	}
 	return errors.Join(append(errs, r.Schema.Validate())...)
 }
@@ -215,31 +215,31 @@ func ReadRun(dir string) (*Run, error) {
 	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, e := os.Stat(dir); e != nil {
-			return nil, fmt.Errorf("store: %s: no such directory", dir)
+			return nil, fmt.Errorf("%s: no such directory", dir)
 		}
 		if files, err := segments(dir); err == nil && len(files) > 0 {
-			return nil, fmt.Errorf("store: %s is missing: restore it from a copy, or begin the run anew; any Arrow library reads the draws in %s", path, filepath.Join(dir, segmentPrefix+"*"+segmentSuffix))
+			return nil, fmt.Errorf("%s is missing: restore it from a copy, or begin the run anew; any Arrow library reads the draws in %s", path, filepath.Join(dir, segmentPrefix+"*"+segmentSuffix))
 		}
-		return nil, fmt.Errorf("store: %s is not a run directory: it has no %s", dir, runFile)
+		return nil, fmt.Errorf("%s is not a run directory: it has no %s", dir, runFile)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, err
 	}
 	var version struct {
 		Format int `json:"format"`
 	}
 	r := new(Run)
 	if err := json.Unmarshal(b, &version); err != nil { // a power failure in the run's first second leaves it empty, or cut
-		return nil, fmt.Errorf("store: %s is not whole (%w): restore it from a copy, or begin the run anew", path, err)
+		return nil, fmt.Errorf("%s is not whole (%w): restore it from a copy, or begin the run anew", path, err)
 	}
 	if version.Format < 1 || version.Format > formatMadeBy {
-		return nil, fmt.Errorf("store: %s has format %d, this drey reads up to %d: use a newer drey", path, version.Format, formatMadeBy)
+		return nil, fmt.Errorf("%s has format %d, this drey reads up to %d: use a newer drey", path, version.Format, formatMadeBy)
 	}
 	if err := json.Unmarshal(b, r); err != nil {
-		return nil, fmt.Errorf("store: %s: %w", path, err)
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if err := r.Validate(); err != nil {
-		return nil, fmt.Errorf("store: %s: %w", path, err)
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	i := bytes.LastIndex(b, []byte(runDigest))
 	if i >= 0 {
@@ -267,7 +267,7 @@ func (r *Run) Changed(dir string) error {
 	if !r.changed {
 		return nil
 	}
-	return fmt.Errorf("store: %s was changed since drey wrote it, or is damaged: restore it from a copy", filepath.Join(dir, runFile))
+	return fmt.Errorf("%s was changed since drey wrote it, or is damaged: restore it from a copy", filepath.Join(dir, runFile))
 }
 
 // encode returns the text of run.json.
@@ -280,7 +280,7 @@ func (r *Run) encode() ([]byte, error) {
 		r.Format = formatMadeBy
 	}
 	if err := e.Encode(r); err != nil {
-		return nil, fmt.Errorf("store: %s: %w", runFile, err)
+		return nil, fmt.Errorf("%s: %w", runFile, err)
 	}
 	return signRun(b.Bytes()), nil
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"math"
 	"path/filepath"
 	"slices"
@@ -228,7 +227,7 @@ func (r *Reader) findTables(l *layout, d *Damage) error {
 func (r *Reader) findGroups(l *layout, file *tableFile) error {
 	t, err := table.Open(file.path, r.leaves().columns)
 	if err != nil {
-		return fmt.Errorf("store: %w", err)
+		return err
 	}
 	defer t.Close()
 	var problems []error

@@ -130,7 +130,7 @@ func (s *Schema) Validate() error {
 	for i := range s.Sites {
 		site := &s.Sites[i]
 		if seen[site.Name] {
-			errs = append(errs, fmt.Errorf("store: site %q is listed twice", site.Name))
+			errs = append(errs, fmt.Errorf("site %q is listed twice", site.Name))
 		}
 		seen[site.Name] = true
 		if err := site.validate(); err != nil {
@@ -144,26 +144,26 @@ func (s *Site) validate() error {
 	size := 1
 	for _, d := range s.Shape {
 		if d <= 0 {
-			return fmt.Errorf("store: site %q has shape %v: a stored site needs at least one element", s.Name, s.Shape)
+			return fmt.Errorf("site %q has shape %v: a stored site needs at least one element", s.Name, s.Shape)
 		}
 		if size > (1<<31-1)/d { // the size of a FixedSizeList is an int32
-			return fmt.Errorf("store: site %q has shape %v: more than 2^31-1 elements can't be stored", s.Name, s.Shape)
+			return fmt.Errorf("site %q has shape %v: more than 2^31-1 elements can't be stored", s.Name, s.Shape)
 		}
 		size *= d
 	}
 	switch {
 	case s.Name == "":
-		return errors.New("store: a site has no name")
+		return errors.New("a site has no name")
 	case s.DType.Size() == 0:
-		return fmt.Errorf("store: site %q has the unknown dtype %q", s.Name, s.DType)
+		return fmt.Errorf("site %q has the unknown dtype %q", s.Name, s.DType)
 	case s.Kind != Latent && s.Kind != Deterministic && s.Kind != Auxiliary && s.Kind != Predictive && s.Kind != Discrete:
-		return fmt.Errorf("store: site %q has the unknown kind %q", s.Name, s.Kind)
+		return fmt.Errorf("site %q has the unknown kind %q", s.Name, s.Kind)
 	case len(s.Dims) != 0 && len(s.Dims) != len(s.Shape):
-		return fmt.Errorf("store: site %q has %d axes and %d dims", s.Name, len(s.Shape), len(s.Dims))
+		return fmt.Errorf("site %q has %d axes and %d dims", s.Name, len(s.Shape), len(s.Dims))
 	}
 	for i, dim := range s.Dims {
 		if c, ok := s.Coords[dim]; ok && len(c) != s.Shape[i] {
-			return fmt.Errorf("store: site %q: dim %q has %d positions and %d coords", s.Name, dim, s.Shape[i], len(c))
+			return fmt.Errorf("site %q: dim %q has %d positions and %d coords", s.Name, dim, s.Shape[i], len(c))
 		}
 	}
 	return nil

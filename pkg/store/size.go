@@ -2,7 +2,6 @@ package store
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"path/filepath"
 )
@@ -22,7 +21,7 @@ func Size(dir string) (bytes int64, err error) {
 		return err
 	})
 	if err != nil {
-		return 0, fmt.Errorf("store: %w", err)
+		return 0, err
 	}
 	return bytes, nil
 }

@@ -21,7 +21,7 @@ func (b *BlockWriter) dropStates(least int) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
-		return fmt.Errorf("store: %s was closed: open it again", b.w.dir)
+		return fmt.Errorf("%s was closed: open it again", b.w.dir)
 	}
 	files, err := numbers(b.w.dir, indexName)
 	if err != nil {
@@ -49,11 +49,11 @@ func (b *BlockWriter) shorten(n, least int) error {
 	path := filepath.Join(b.w.dir, indexName(n))
 	old, err := os.ReadFile(path)
 	if err != nil {
-		return fmt.Errorf("store: %w", err)
+		return err
 	}
 	records, err := parseIndex(old, b.w.run.ID, n)
 	if err != nil {
-		return fmt.Errorf("store: %s: %w", path, err)
+		return fmt.Errorf("%s: %w", path, err)
 	}
 	bytes := 0
 	for i := range records {
@@ -66,7 +66,7 @@ func (b *BlockWriter) shorten(n, least int) error {
 	}
 	text, err := indexFrame.begin(b.w.run.ID)
 	if err != nil {
-		return fmt.Errorf("store: %w", err)
+		return err
 	}
 	text = binary.LittleEndian.AppendUint32(text, uint32(len(records)))
 	for i := range records {
@@ -76,11 +76,11 @@ func (b *BlockWriter) shorten(n, least int) error {
 			state, r.stateLen, r.stateSum = nil, 0, 0 // the CRC of nothing is 0
 		}
 		if text, err = r.appendTo(text, state); err != nil {
-			return fmt.Errorf("store: %w", err)
+			return err
 		}
 	}
 	if records, err = indexRecords(text, n); err != nil {
-		return fmt.Errorf("store: %s: %w", path, err)
+		return fmt.Errorf("%s: %w", path, err)
 	}
 	text = seal(text)
 	err = atomicFile(b.w.fsys, path, func(out io.Writer) error {

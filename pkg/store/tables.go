@@ -2,7 +2,6 @@ package store
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/drey-sampler/drey/pkg/scalar"
 	"github.com/drey-sampler/drey/pkg/store/internal/table"
@@ -140,7 +139,7 @@ func (r *Reader) chunk(key chunkKey, once bool) ([]byte, error) {
 	}
 	raw, err := f.Read(key.group, key.leaf, key.table.groups[key.group])
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, err
 	}
 	if r.leaves().columns[key.leaf].Type == table.Bool {
 		raw = pack(raw)
@@ -187,7 +186,7 @@ func (r *Reader) table(file *tableFile) (*openTable, error) {
 	}
 	f, err := table.Open(file.path, r.leaves().columns)
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, err
 	}
 	if t.open == nil {
 		t.open = map[*tableFile]*openTable{}

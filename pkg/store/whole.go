@@ -198,12 +198,12 @@ func (r *Reader) checkTable(t *tableFile) []flaw {
 func sumFile(path string) (uint32, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return 0, fmt.Errorf("store: %w", err)
+		return 0, err
 	}
 	defer f.Close()
 	sum := crc32.New(castagnoli)
 	if _, err := io.Copy(sum, f); err != nil {
-		return 0, fmt.Errorf("store: %s: %w", path, err)
+		return 0, fmt.Errorf("%s: %w", path, err)
 	}
 	return sum.Sum32(), nil
 }

@@ -66,7 +66,7 @@ func Create(dir string, run Run, copies []Copy, overwrite bool, opts Options) (*
 	if run.ID == "" {
 		var id [runIDBytes]byte
 		if _, err := rand.Read(id[:]); err != nil {
-			return nil, fmt.Errorf("store: run ID: %w", err)
+			return nil, fmt.Errorf("run ID: %w", err)
 		}
 		run.ID = hex.EncodeToString(id[:])
 	}
@@ -87,7 +87,7 @@ func Create(dir string, run Run, copies []Copy, overwrite bool, opts Options) (*
 func (w *Writer) begin(copies []Copy) error {
 	for _, c := range copies {
 		if !inputName(c.Name) {
-			return fmt.Errorf("store: %q is no name of an input's copy: use one of %v", c.Name, inputNames)
+			return fmt.Errorf("%q is no name of an input's copy: use one of %v", c.Name, inputNames)
 		}
 		if err := atomicFile(w.fsys, filepath.Join(w.dir, c.Name), c.Write); err != nil {
 			return err
@@ -179,9 +179,9 @@ func (w *Writer) Append(r *Row) error {
 	next := b.next[r.Phase]
 	switch {
 	case r.Draw != next:
-		return fmt.Errorf("store: chain %d: %s draw %d was appended after %d draws", r.Chain, r.Phase, r.Draw, next)
+		return fmt.Errorf("chain %d: %s draw %d was appended after %d draws", r.Chain, r.Phase, r.Draw, next)
 	case r.Phase == Warmup && b.next[Sampling] > 0:
-		return fmt.Errorf("store: chain %d: warmup draw %d was appended after sampling draws", r.Chain, r.Draw)
+		return fmt.Errorf("chain %d: warmup draw %d was appended after sampling draws", r.Chain, r.Draw)
 	}
 	switch {
 	case b.cols == nil || b.n < b.capacity:
@@ -217,18 +217,18 @@ func (w *Writer) rowsFor(b *buffer) int {
 // fill points w.row at the columns of r and checks their lengths.
 func (w *Writer) fill(r *Row) error {
 	if r.Chain < 0 || r.Chain >= len(w.chains) {
-		return fmt.Errorf("store: chain %d of a run of %d chains", r.Chain, len(w.chains))
+		return fmt.Errorf("chain %d of a run of %d chains", r.Chain, len(w.chains))
 	}
 	if r.Phase != Sampling && r.Phase != Warmup {
-		return fmt.Errorf("store: unknown phase %d", r.Phase)
+		return fmt.Errorf("unknown phase %d", r.Phase)
 	}
 	if len(r.Values) != len(w.run.Schema.Sites) {
-		return fmt.Errorf("store: %d values for %d sites", len(r.Values), len(w.run.Schema.Sites))
+		return fmt.Errorf("%d values for %d sites", len(r.Values), len(w.run.Schema.Sites))
 	}
 	sites := w.row[len(w.row)-len(r.Values):]
 	for i, v := range r.Values {
 		if c := &w.cols[len(w.cols)-len(r.Values)+i]; len(v) != c.bytes {
-			return fmt.Errorf("store: site %s: %d bytes for %d %s elements", c.name, len(v), c.width, c.dtype)
+			return fmt.Errorf("site %s: %d bytes for %d %s elements", c.name, len(v), c.width, c.dtype)
 		}
 		sites[i] = v
 	}

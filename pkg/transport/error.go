@@ -43,17 +43,16 @@ func Errorf(kind Kind, op, format string, args ...any) *Error {
 	return &Error{Kind: kind, Op: op, Err: fmt.Errorf(format, args...)}
 }
 
+// Error returns the operation, the run and the cause. The kind is for programs, which call KindOf.
 func (e *Error) Error() string {
 	var b strings.Builder
-	b.WriteString("transport: ")
 	if e.Op != "" {
 		b.WriteString(e.Op + ": ")
 	}
 	if e.Run != "" {
 		b.WriteString("run " + string(e.Run) + ": ")
 	}
-	text, kind := strings.TrimPrefix(fmt.Sprint(e.Err), "transport: "), " ("+e.Kind.String()+")"
-	b.WriteString(strings.TrimSuffix(text, kind) + kind) // said once, where it wraps another of its kind or repeats what came over the wire
+	fmt.Fprint(&b, e.Err)
 	return b.String()
 }
 

@@ -331,18 +331,15 @@ func TestLimitsOfFields(t *testing.T) {
 	}
 }
 
-// TestErrorsSayTheirKindOnce: however often an error is wrapped, or comes over the wire.
-func TestErrorsSayTheirKindOnce(t *testing.T) {
+// TestErrorKindIsAField: the kind survives wrapping and the wire, and is no part of the text.
+func TestErrorKindIsAField(t *testing.T) {
 	inner := Errorf(Refused, "check", "no key that is trusted")
-	outer := Errorf(Refused, "submit", "%w", inner)
-	far := Errorf(Refused, "ask", "%s", Fail(outer).Text)
-	for _, err := range []error{inner, outer, far} {
-		if n := strings.Count(err.Error(), "(refused)"); n != 1 || !strings.HasSuffix(err.Error(), " (refused)") {
-			t.Errorf("%q says its kind %d times", err, n)
-		}
+	outer := Errorf(Unavailable, "submit", "%w", inner)
+	if got, want := outer.Error(), "submit: check: no key that is trusted"; got != want {
+		t.Errorf("the text is %q, want %q", got, want)
 	}
-	if got := Errorf(Unavailable, "ask", "%w", inner).Error(); !strings.HasSuffix(got, "(refused) (unavailable)") {
-		t.Errorf("%q lacks a kind", got)
+	if f := Fail(outer); KindOf(outer) != Unavailable || f.Kind != Unavailable || f.Text != inner.Error() {
+		t.Errorf("the kind is %v, and %+v is sent", KindOf(outer), f)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 // it says it is. It returns the subjects that it may use, nil for all.
 func Admit(user string, state *tls.ConnectionState) (*Subjects, error) {
 	if state == nil || len(state.PeerCertificates) == 0 {
-		return nil, errors.New("trust: the connection shows no certificate")
+		return nil, errors.New("the connection shows no certificate")
 	}
 	id, err := IdentityOf(state.PeerCertificates[0])
 	if err != nil {
@@ -20,7 +20,7 @@ func Admit(user string, state *tls.ConnectionState) (*Subjects, error) {
 	}
 	party := transport.PartyID(user)
 	if !id.Covers(party) {
-		return nil, fmt.Errorf("trust: the certificate of %s %s does not cover party %.80s: it covers %s and %s-…", id.Role, id.Name, party, id.Name, id.Name)
+		return nil, fmt.Errorf("the certificate of %s %s does not cover party %.80s: it covers %s and %s-…", id.Role, id.Name, party, id.Name, id.Name)
 	}
 	return SubjectsOf(id.Role, party)
 }

@@ -61,7 +61,7 @@ func TestTrialSet(t *testing.T) {
 	must(t, err)
 	for name, bad := range map[string]string{auth.AuthorityFile: "nothing", auth.RootFile: "nothing", auth.SigningFile: "nothing", auth.KeyFile: "nothing"} {
 		must(t, os.WriteFile(filepath.Join(dir, "worker", name), []byte(bad), 0o600))
-		if _, err := auth.Load(filepath.Join(dir, "worker")); err == nil || !strings.HasPrefix(err.Error(), "trust: ") {
+		if _, err := auth.Load(filepath.Join(dir, "worker")); err == nil || !strings.Contains(err.Error(), filepath.Join(dir, "worker")) {
 			t.Errorf("%s of nonsense: %v", name, err)
 		}
 		must(t, os.RemoveAll(filepath.Join(dir, "worker")))

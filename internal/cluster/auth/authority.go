@@ -31,7 +31,7 @@ const early = 10 * time.Minute
 func NewAuthority(now time.Time, holds time.Duration) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("trust: %w", err)
+		return nil, err
 	}
 	template, err := blank(now, holds, pkix.Name{CommonName: "drey trial authority"})
 	if err != nil {
@@ -44,7 +44,7 @@ func NewAuthority(now time.Time, holds time.Duration) (*Authority, error) {
 		a.cert, err = x509.ParseCertificate(a.der)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("trust: make an authority: %w", err)
+		return nil, fmt.Errorf("make an authority: %w", err)
 	}
 	return a, nil
 }
@@ -53,11 +53,11 @@ func NewAuthority(now time.Time, holds time.Duration) (*Authority, error) {
 func ReadAuthority(p Pair) (*Authority, error) {
 	pair, err := tls.X509KeyPair(p.Cert, p.Key)
 	if err != nil {
-		return nil, fmt.Errorf("trust: the authority: %w", err)
+		return nil, fmt.Errorf("the authority: %w", err)
 	}
 	key, ok := pair.PrivateKey.(*ecdsa.PrivateKey)
 	if !ok || !pair.Leaf.IsCA {
-		return nil, fmt.Errorf("trust: %s is no authority as drey certs makes them", pair.Leaf.Subject)
+		return nil, fmt.Errorf("%s is no authority as drey certs makes them", pair.Leaf.Subject)
 	}
 	return &Authority{cert: pair.Leaf, der: pair.Leaf.Raw, key: key}, nil
 }
@@ -89,11 +89,11 @@ func (a *Authority) Issue(now time.Time, id Identity, hosts []string) (Pair, err
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return Pair{}, fmt.Errorf("trust: %w", err)
+		return Pair{}, err
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, &key.PublicKey, a.key)
 	if err != nil {
-		return Pair{}, fmt.Errorf("trust: make a certificate for %s: %w", id.Name, err)
+		return Pair{}, fmt.Errorf("make a certificate for %s: %w", id.Name, err)
 	}
 	return encode(der, key)
 }
@@ -102,7 +102,7 @@ func (a *Authority) Issue(now time.Time, id Identity, hosts []string) (Pair, err
 func blank(now time.Time, holds time.Duration, subject pkix.Name) (*x509.Certificate, error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
-		return nil, fmt.Errorf("trust: %w", err)
+		return nil, err
 	}
 	return &x509.Certificate{SerialNumber: serial, Subject: subject, NotBefore: now.Add(-early), NotAfter: now.Add(holds)}, nil
 }
@@ -110,7 +110,7 @@ func blank(now time.Time, holds time.Duration, subject pkix.Name) (*x509.Certifi
 func encode(der []byte, key *ecdsa.PrivateKey) (Pair, error) {
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		return Pair{}, fmt.Errorf("trust: %w", err)
+		return Pair{}, err
 	}
 	return Pair{
 		Cert: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),

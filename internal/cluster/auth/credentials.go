@@ -34,17 +34,17 @@ func Load(dir string) (*Credentials, error) {
 	c := &Credentials{authority: x509.NewCertPool()}
 	ca, err := os.ReadFile(filepath.Join(dir, AuthorityFile))
 	if err != nil {
-		return nil, fmt.Errorf("trust: %w", err)
+		return nil, err
 	}
 	if !c.authority.AppendCertsFromPEM(ca) {
-		return nil, fmt.Errorf("trust: %s has no certificate in PEM form", filepath.Join(dir, AuthorityFile))
+		return nil, fmt.Errorf("%s has no certificate in PEM form", filepath.Join(dir, AuthorityFile))
 	}
 	if c.cert, err = newRenewed(dir); err != nil {
-		return nil, fmt.Errorf("trust: the certificate in %s: %w", dir, err)
+		return nil, fmt.Errorf("the certificate in %s: %w", dir, err)
 	}
 	leaf := c.cert.latest().Leaf
 	if now := time.Now(); now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
-		return nil, fmt.Errorf("trust: the certificate in %s holds from %s to %s: make a new one", dir, leaf.NotBefore.Format(time.DateTime), leaf.NotAfter.Format(time.DateTime))
+		return nil, fmt.Errorf("the certificate in %s holds from %s to %s: make a new one", dir, leaf.NotBefore.Format(time.DateTime), leaf.NotAfter.Format(time.DateTime))
 	}
 	if c.Identity, err = IdentityOf(leaf); err != nil {
 		return nil, fmt.Errorf("%w (in %s)", err, dir)
@@ -76,7 +76,7 @@ func optional(path string) ([]byte, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("trust: %w", err)
+		return nil, err
 	}
 	return text, nil
 }
@@ -129,7 +129,7 @@ func (c *Credentials) asks(roles ...Role) func(tls.ConnectionState) error {
 				return nil
 			}
 		}
-		return fmt.Errorf("trust: the other side, %s, is a %s: want a %s", id.Name, id.Role, roles[0])
+		return fmt.Errorf("the other side, %s, is a %s: want a %s", id.Name, id.Role, roles[0])
 	}
 }
 

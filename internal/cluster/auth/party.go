@@ -15,7 +15,7 @@ func NewParty(c *Credentials, otherwise string) (transport.PartyID, error) {
 	}
 	party := transport.NewPartyID(name)
 	if !transport.IsToken(string(party)) {
-		return "", fmt.Errorf("trust: %q can't begin the name of a process: want at most %d letters, digits, - and _", name, transport.MaxToken-9)
+		return "", fmt.Errorf("%q can't begin the name of a process: want at most %d letters, digits, - and _", name, transport.MaxToken-9)
 	}
 	return party, nil
 }

@@ -19,11 +19,11 @@ func HasAuthority(dir string) bool {
 // WritePerson adds a directory of credentials for a person to those of a cluster: of a client that has the person's name, and that signs as the others do.
 func WritePerson(dir, name string, now time.Time) error {
 	if name == "" || !transport.IsToken(string(transport.NewPartyID(name))) {
-		return fmt.Errorf("trust: %q is no name for a certificate: want 1 to %d letters, digits, - and _", name, transport.MaxToken-9)
+		return fmt.Errorf("%q is no name for a certificate: want 1 to %d letters, digits, - and _", name, transport.MaxToken-9)
 	}
 	at := filepath.Join(dir, name)
 	if _, err := os.Stat(at); err == nil {
-		return fmt.Errorf("trust: %s is there already: remove it first, or choose another name", at)
+		return fmt.Errorf("%s is there already: remove it first, or choose another name", at)
 	}
 	var own Pair
 	var err error
@@ -31,7 +31,7 @@ func WritePerson(dir, name string, now time.Time) error {
 		own.Key, err = os.ReadFile(filepath.Join(dir, AuthorityDir, KeyFile))
 	}
 	if err != nil {
-		return fmt.Errorf("trust: the authority that made these certificates: %w", err)
+		return fmt.Errorf("the authority that made these certificates: %w", err)
 	}
 	authority, err := ReadAuthority(own)
 	if err != nil {

@@ -34,7 +34,7 @@ type Identity struct {
 func IdentityOf(cert *x509.Certificate) (Identity, error) {
 	id := Identity{Name: cert.Subject.CommonName}
 	if !transport.IsToken(id.Name) {
-		return id, fmt.Errorf("trust: the certificate's common name %q is no name: want 1 to %d letters, digits, - and _", id.Name, transport.MaxToken)
+		return id, fmt.Errorf("the certificate's common name %q is no name: want 1 to %d letters, digits, - and _", id.Name, transport.MaxToken)
 	}
 	if units := cert.Subject.OrganizationalUnit; len(units) == 1 {
 		for _, r := range Roles() {
@@ -44,7 +44,7 @@ func IdentityOf(cert *x509.Certificate) (Identity, error) {
 			}
 		}
 	}
-	return id, fmt.Errorf("trust: the certificate of %s has organizational unit %q: want one role of %q", id.Name, cert.Subject.OrganizationalUnit, Roles())
+	return id, fmt.Errorf("the certificate of %s has organizational unit %q: want one role of %q", id.Name, cert.Subject.OrganizationalUnit, Roles())
 }
 
 // Covers reports whether a party may use the credential.
@@ -71,7 +71,7 @@ func SubjectsOf(role Role, party transport.PartyID) (*Subjects, error) {
 	case Viewer:
 		return viewerSubjects(party), nil
 	}
-	return nil, fmt.Errorf("trust: a %s connects to nobody", role)
+	return nil, fmt.Errorf("a %s connects to nobody", role)
 }
 
 // workerVerbs are the requests of workers.

@@ -17,7 +17,7 @@ type SigningKey struct{ key ed25519.PrivateKey }
 func NewSigningKey() (*SigningKey, error) {
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("trust: %w", err)
+		return nil, err
 	}
 	return &SigningKey{key}, nil
 }
@@ -26,27 +26,27 @@ func NewSigningKey() (*SigningKey, error) {
 func ParseSigningKey(text []byte) (*SigningKey, error) {
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != "PRIVATE KEY" {
-		return nil, fmt.Errorf("trust: no PRIVATE KEY in PEM form: want an Ed25519 key as drey certs and openssl genpkey make them")
+		return nil, fmt.Errorf("no PRIVATE KEY in PEM form: want an Ed25519 key as drey certs and openssl genpkey make them")
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
-		return nil, fmt.Errorf("trust: the signing key: %w", err)
+		return nil, fmt.Errorf("the signing key: %w", err)
 	}
 	if k, ok := key.(ed25519.PrivateKey); ok {
 		return &SigningKey{k}, nil
 	}
-	return nil, fmt.Errorf("trust: the signing key is a %T: want an Ed25519 key", key)
+	return nil, fmt.Errorf("the signing key is a %T: want an Ed25519 key", key)
 }
 
 // PEM returns the key as ParseSigningKey reads it, and its public part for a Root.
 func (k *SigningKey) PEM() (private, public []byte, err error) {
 	secret, err := x509.MarshalPKCS8PrivateKey(k.key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("trust: %w", err)
+		return nil, nil, err
 	}
 	open, err := x509.MarshalPKIXPublicKey(k.key.Public())
 	if err != nil {
-		return nil, nil, fmt.Errorf("trust: %w", err)
+		return nil, nil, err
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: secret}), pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: open}), nil
 }
@@ -69,16 +69,16 @@ func ParseRoot(text []byte) (*Root, error) {
 		}
 		key, err := x509.ParsePKIXPublicKey(block.Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("trust: key %d of the trust root: %w", len(r.keys), err)
+			return nil, fmt.Errorf("key %d of the trust root: %w", len(r.keys), err)
 		}
 		k, ok := key.(ed25519.PublicKey)
 		if !ok {
-			return nil, fmt.Errorf("trust: key %d of the trust root is a %T: want Ed25519 keys", len(r.keys), key)
+			return nil, fmt.Errorf("key %d of the trust root is a %T: want Ed25519 keys", len(r.keys), key)
 		}
 		r.keys, text = append(r.keys, k), rest
 	}
 	if len(r.keys) == 0 {
-		return nil, fmt.Errorf("trust: the trust root has no PUBLIC KEY in PEM form")
+		return nil, fmt.Errorf("the trust root has no PUBLIC KEY in PEM form")
 	}
 	return r, nil
 }

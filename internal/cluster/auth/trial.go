@@ -39,7 +39,7 @@ func WriteTrial(dir string, hosts []string, now time.Time) error {
 // where coordinators and servers are reached. The directory must be empty or not there.
 func WriteCertificates(dir string, hosts []string, now time.Time) error {
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
-		return fmt.Errorf("trust: %s is not empty: choose another directory", dir)
+		return fmt.Errorf("%s is not empty: choose another directory", dir)
 	}
 	authority, err := NewAuthority(now, trialHolds)
 	if err != nil {
@@ -72,10 +72,10 @@ func writePair(dir string, p Pair) error {
 // write writes a file that only its owner reads: it may be a key.
 func write(dir, name string, text []byte) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("trust: %w", err)
+		return err
 	}
 	if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
-		return fmt.Errorf("trust: %w", err)
+		return err
 	}
 	return nil
 }

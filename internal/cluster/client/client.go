@@ -38,7 +38,7 @@ type Client struct {
 func New(t transport.Transport, party transport.PartyID, signing *auth.SigningKey) (*Client, error) {
 	var b [8]byte
 	if _, err := rand.Read(b[:]); err != nil {
-		return nil, fmt.Errorf("client: %w", err)
+		return nil, err
 	}
 	return &Client{transport: t, party: party, incarnation: binary.LittleEndian.Uint64(b[:]), signing: signing}, nil
 }
@@ -75,11 +75,11 @@ func DialThrough(ctx context.Context, through natsclient.Dialer, at string, cred
 	switch kind := transport.KindOf(err); {
 	case err == nil:
 	case kind == transport.Unavailable:
-		return nil, fmt.Errorf("client: nobody answers at %s: is a coordinator running there (drey coordinator), and is its port open? (%w)", at, inner(err))
+		return nil, fmt.Errorf("nobody answers at %s: is a coordinator running there (drey coordinator), and is its port open? (%w)", at, inner(err))
 	case kind == transport.Refused:
-		return nil, fmt.Errorf("client: the cluster at %s %w", at, credentials.Refused(inner(err)))
+		return nil, fmt.Errorf("the cluster at %s %w", at, credentials.Refused(inner(err)))
 	default:
-		return nil, fmt.Errorf("client: connect to the cluster at %s: %w", at, inner(err))
+		return nil, fmt.Errorf("connect to the cluster at %s: %w", at, inner(err))
 	}
 	c, err := New(t, party, signing)
 	if err != nil {
@@ -145,7 +145,7 @@ func askLonger[R transport.Message](ctx context.Context, c *Client, request tran
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
-			return reply, fmt.Errorf("client: the cluster does not answer: %w; the last attempt: %w", context.Cause(ctx), err)
+			return reply, fmt.Errorf("the cluster does not answer: %w; the last attempt: %w", context.Cause(ctx), err)
 		}
 	}
 }

@@ -128,7 +128,7 @@ func (c *Client) GetData(ctx context.Context, name, dir string) (string, error) 
 	}
 	for _, parts := range transport.Parts(files.Files) {
 		if err := c.fetchFrom(ctx, transport.Inputs, begun, parts); err != nil {
-			return "", errors.Join(fmt.Errorf("client: %s: %w", parts[0].Name, err), os.RemoveAll(begun))
+			return "", errors.Join(fmt.Errorf("%s: %w", parts[0].Name, err), os.RemoveAll(begun))
 		}
 	}
 	if err := os.Rename(begun, out); err != nil {

@@ -36,7 +36,7 @@ func (c *Client) far(f Fetching) {
 // directory must be empty or not there.
 func (c *Client) Pull(ctx context.Context, run transport.RunID, only *transport.Excerpt, dir string) error {
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
-		return fmt.Errorf("client: %s is not empty: choose another directory", dir)
+		return fmt.Errorf("%s is not empty: choose another directory", dir)
 	}
 	return c.pull(ctx, run, only, dir, pullsAgain)
 }
@@ -53,7 +53,7 @@ func (c *Client) pull(ctx context.Context, run transport.RunID, only *transport.
 		return err
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("client: %w", err)
+		return err
 	}
 	far := Fetching{}
 	for _, f := range files.Files {
@@ -66,7 +66,7 @@ func (c *Client) pull(ctx context.Context, run transport.RunID, only *transport.
 		case again > 0 && transport.KindOf(err) == transport.NotFound:
 			return c.pull(ctx, run, only, dir, again-1)
 		default:
-			return fmt.Errorf("client: %s: %w", part[0].Name, err)
+			return fmt.Errorf("%s: %w", part[0].Name, err)
 		}
 		for _, f := range part {
 			far.Come += f.Object.Size

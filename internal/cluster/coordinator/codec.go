@@ -55,4 +55,4 @@ func (c *coder) digests(v *[]Digest, limit int) {
 }
 
 // finish returns the error of reading a whole value.
-func (c *coder) finish(what string) error { return c.End("coordinator: " + what) }
+func (c *coder) finish(what string) error { return c.End(what) }

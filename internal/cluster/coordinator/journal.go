@@ -61,7 +61,7 @@ func openJournal(dir string, durable func(*os.File) error, compact int64) (*Jour
 	}
 	f, err := os.OpenFile(filepath.Join(dir, journalFile), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
-		return nil, fmt.Errorf("coordinator: %w", err)
+		return nil, err
 	}
 	j.file = f
 	if err := j.replay(); err != nil {
@@ -79,10 +79,10 @@ func (j *Journal) readSnapshot() error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("coordinator: %w", err)
+		return err
 	}
 	if len(b) < 8 {
-		return fmt.Errorf("coordinator: %s is damaged: restore it from a copy", path)
+		return fmt.Errorf("%s is damaged: restore it from a copy", path)
 	}
 	j.index = binary.LittleEndian.Uint64(b)
 	if j.machine, err = Decode(b[8:]); err != nil {
@@ -95,13 +95,13 @@ func (j *Journal) readSnapshot() error {
 func (j *Journal) replay() error {
 	b, err := io.ReadAll(j.file)
 	if err != nil {
-		return fmt.Errorf("coordinator: read the log: %w", err)
+		return fmt.Errorf("read the log: %w", err)
 	}
 	if len(b) < len(journalMagic) || len(bytes.Trim(b, "\x00")) == 0 { // zeros are what some file systems leave of it
 		return j.begin()
 	}
 	if string(b[:len(journalMagic)]) != journalMagic {
-		return fmt.Errorf("coordinator: %s is no log of a coordinator, or of another version", j.file.Name())
+		return fmt.Errorf("%s is no log of a coordinator, or of another version", j.file.Name())
 	}
 	at := len(journalMagic)
 	for at < len(b) {
@@ -113,7 +113,7 @@ func (j *Journal) replay() error {
 			err = fmt.Errorf("command %d follows command %d", index, j.index)
 		}
 		if err != nil {
-			return fmt.Errorf("coordinator: %s is damaged at byte %d: %w: restore it from a copy", j.file.Name(), at, err)
+			return fmt.Errorf("%s is damaged at byte %d: %w: restore it from a copy", j.file.Name(), at, err)
 		}
 		if index == j.index+1 { // older ones are in the snapshot
 			j.machine.Apply(cmd)
@@ -130,7 +130,7 @@ func (j *Journal) begin() error {
 		return err
 	}
 	if _, err := j.file.Write([]byte(journalMagic)); err != nil {
-		return fmt.Errorf("coordinator: write the log: %w", err)
+		return fmt.Errorf("write the log: %w", err)
 	}
 	j.size = int64(len(journalMagic))
 	return syncDir(j.dir, j.durable) // the first command that has to last takes what is written here to disk
@@ -139,10 +139,10 @@ func (j *Journal) begin() error {
 // cut makes the log so long, and has the next record follow there.
 func (j *Journal) cut(size int64) error {
 	if err := j.file.Truncate(size); err != nil {
-		return fmt.Errorf("coordinator: cut the log: %w", err)
+		return fmt.Errorf("cut the log: %w", err)
 	}
 	if _, err := j.file.Seek(size, io.SeekStart); err != nil {
-		return fmt.Errorf("coordinator: cut the log: %w", err)
+		return fmt.Errorf("cut the log: %w", err)
 	}
 	j.size = size
 	return nil
@@ -234,7 +234,7 @@ func lasting(cmd Command) bool {
 // write appends a record, whole or not at all.
 func (j *Journal) write(record []byte, sync bool) error {
 	if _, err := j.file.Write(record); err != nil {
-		err = fmt.Errorf("coordinator: write the log: %w", err)
+		err = fmt.Errorf("write the log: %w", err)
 		if cut := j.cut(j.size); cut != nil {
 			j.broken = errors.Join(err, cut)
 		}
@@ -243,7 +243,7 @@ func (j *Journal) write(record []byte, sync bool) error {
 	if sync {
 		if err := j.durable(j.file); err != nil {
 			// The kernel may have dropped the pages: what is on disk is known only after opening it again.
-			j.broken = fmt.Errorf("coordinator: write the log: %w: open the run again", err)
+			j.broken = fmt.Errorf("write the log: %w: open the run again", err)
 			return j.broken
 		}
 	}
@@ -283,10 +283,10 @@ func syncDir(dir string, durable func(*os.File) error) error {
 	}
 	d, err := os.Open(dir)
 	if err != nil {
-		return fmt.Errorf("coordinator: %w", err)
+		return err
 	}
 	if err := errors.Join(durable(d), d.Close()); err != nil {
-		return fmt.Errorf("coordinator: %w", err)
+		return err
 	}
 	return nil
 }
@@ -303,10 +303,10 @@ func (j *Journal) Close() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.broken == nil {
-		j.broken = errors.New("coordinator: the log is closed")
+		j.broken = errors.New("the log is closed")
 	}
 	if err := j.file.Close(); err != nil { // what has to last is on disk
-		return fmt.Errorf("coordinator: close the log: %w", err)
+		return fmt.Errorf("close the log: %w", err)
 	}
 	return nil
 }

@@ -150,7 +150,7 @@ func TestDamagedJournal(t *testing.T) {
 		if err := os.WriteFile(path, bad, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := openJournal(dir, (*os.File).Sync, journalCompact); err == nil || !strings.Contains(err.Error(), "coordinator: ") {
+		if _, err := openJournal(dir, (*os.File).Sync, journalCompact); err == nil || !strings.Contains(err.Error(), path) {
 			t.Fatalf("byte %d: %v", i, err)
 		}
 	}

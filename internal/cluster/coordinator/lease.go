@@ -263,7 +263,7 @@ func (m *Machine) renew(x *Renew) Result {
 }
 
 func (m *Machine) release(x *Release) Result {
-	out := Result{Code: Duplicate, Reason: "coordinator: none of these leases is held"}
+	out := Result{Code: Duplicate, Reason: "none of these leases is held"}
 	w := m.findWorker(x.Worker)
 	if w == nil {
 		return out

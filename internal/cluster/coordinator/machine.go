@@ -74,7 +74,7 @@ func (m *Machine) Apply(cmd Command) Result {
 
 // refuse returns the result of a command that changed nothing.
 func refuse(code Code, format string, args ...any) Result {
-	return Result{Code: code, Reason: fmt.Sprintf("coordinator: "+format, args...)}
+	return Result{Code: code, Reason: fmt.Sprintf(format, args...)}
 }
 
 func (m *Machine) findRun(id RunID) *run {

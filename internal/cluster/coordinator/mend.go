@@ -16,7 +16,7 @@ func MendJournal(dir string, whole func(*Machine) bool) error {
 	path := filepath.Join(dir, journalFile)
 	log, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("coordinator: %w", err)
+		return err
 	}
 	if err := j.readSnapshot(); err != nil {
 		j.machine, j.index = new(Machine), 0
@@ -45,7 +45,7 @@ func MendJournal(dir string, whole func(*Machine) bool) error {
 	if good < 0 {
 		for _, name := range []string{path, filepath.Join(dir, snapshotFile)} {
 			if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return fmt.Errorf("coordinator: %w", err)
+				return err
 			}
 		}
 		return syncDir(dir, (*os.File).Sync)
@@ -54,7 +54,7 @@ func MendJournal(dir string, whole func(*Machine) bool) error {
 		return nil // the snapshot is all there is
 	}
 	if err := os.Truncate(path, int64(good)); err != nil {
-		return fmt.Errorf("coordinator: cut the log: %w", err)
+		return fmt.Errorf("cut the log: %w", err)
 	}
 	return nil
 }

@@ -79,7 +79,7 @@ func (s *Spec) Validate() error {
 	var problems []error
 	within := func(what string, n, low, high uint64) {
 		if n < low || n > high {
-			problems = append(problems, fmt.Errorf("coordinator: %s is %d, want %d … %d", what, n, low, high))
+			problems = append(problems, fmt.Errorf("%s is %d, want %d … %d", what, n, low, high))
 		}
 	}
 	within("the number of packs", uint64(s.Packs), 1, MaxPacks)
@@ -106,10 +106,10 @@ func blocksOf(draws uint64, blockDraws uint32) uint64 {
 func validateSteps(steps []Step) error {
 	for i, s := range steps {
 		if s.Draws < 1 || s.Draws > MaxBlockDraws {
-			return fmt.Errorf("coordinator: block %d of warmup has %d draws, want 1 … %d", i, s.Draws, MaxBlockDraws)
+			return fmt.Errorf("block %d of warmup has %d draws, want 1 … %d", i, s.Draws, MaxBlockDraws)
 		}
 		if s.Open && !s.Barrier {
-			return fmt.Errorf("coordinator: block %d of warmup is an open barrier, and none", i)
+			return fmt.Errorf("block %d of warmup is an open barrier, and none", i)
 		}
 	}
 	return nil

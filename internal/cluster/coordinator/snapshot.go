@@ -41,17 +41,17 @@ func (m *Machine) encoded() int {
 // Decode returns the machine of a snapshot.
 func Decode(b []byte) (*Machine, error) {
 	if len(b) < len(snapshotMagic)+4+sha256.Size || string(b[:len(snapshotMagic)]) != snapshotMagic {
-		return nil, errors.New("coordinator: this is no snapshot of a coordinator")
+		return nil, errors.New("this is no snapshot of a coordinator")
 	}
 	body, digest := b[:len(b)-sha256.Size], b[len(b)-sha256.Size:]
 	if sum := sha256.Sum256(body); string(sum[:]) != string(digest) {
-		return nil, errors.New("coordinator: the snapshot is damaged (its digest does not match): restore it from another coordinator")
+		return nil, errors.New("the snapshot is damaged (its digest does not match): restore it from another coordinator")
 	}
 	c := coder{fields.Coder{In: body[len(snapshotMagic):], Reading: true}}
 	var version uint32
 	c.U32(&version)
 	if version != SnapshotVersion {
-		return nil, fmt.Errorf("coordinator: the snapshot has version %d, this program reads %d: run the version that wrote it", version, SnapshotVersion)
+		return nil, fmt.Errorf("the snapshot has version %d, this program reads %d: run the version that wrote it", version, SnapshotVersion)
 	}
 	m := new(Machine)
 	m.code(&c)

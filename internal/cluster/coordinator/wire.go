@@ -24,7 +24,7 @@ func DecodeCommand(b []byte) (Command, error) {
 	c.U8(&version)
 	c.U8(&k)
 	if c.Err == nil && version != CommandVersion {
-		return nil, fmt.Errorf("coordinator: a command has version %d, this program reads %d: run the same version everywhere", version, CommandVersion)
+		return nil, fmt.Errorf("a command has version %d, this program reads %d: run the same version everywhere", version, CommandVersion)
 	}
 	cmd := newCommand(kind(k))
 	if cmd == nil {

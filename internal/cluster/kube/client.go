@@ -34,7 +34,7 @@ type Client struct {
 func Own() (*Client, error) {
 	host, port := os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
-		return nil, errors.New("kube: this is no pod of a Kubernetes cluster: KUBERNETES_SERVICE_HOST is not set")
+		return nil, errors.New("this is no pod of a Kubernetes cluster: KUBERNETES_SERVICE_HOST is not set")
 	}
 	return New("https://"+net.JoinHostPort(host, port), accountDir)
 }
@@ -43,11 +43,11 @@ func Own() (*Client, error) {
 func New(url, account string) (*Client, error) {
 	authority, err := os.ReadFile(filepath.Join(account, "ca.crt"))
 	if err != nil {
-		return nil, fmt.Errorf("kube: the pod has no service account: %w", err)
+		return nil, fmt.Errorf("the pod has no service account: %w", err)
 	}
 	namespace, err := os.ReadFile(filepath.Join(account, "namespace"))
 	if err != nil {
-		return nil, fmt.Errorf("kube: %w", err)
+		return nil, err
 	}
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(authority)
@@ -87,7 +87,7 @@ func (c *Client) Merge(ctx context.Context, group, path string, fields any) erro
 }
 
 func (c *Client) do(ctx context.Context, method, group, path, kind string, body, into any) error {
-	failed := func(err error) error { return fmt.Errorf("kube: %s %s: %w", strings.ToLower(method), path, err) }
+	failed := func(err error) error { return fmt.Errorf("%s %s: %w", strings.ToLower(method), path, err) }
 	token, err := os.ReadFile(filepath.Join(c.account, "token"))
 	if err != nil {
 		return failed(err)

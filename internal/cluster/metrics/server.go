@@ -34,7 +34,7 @@ const headerTimeout = 5 * time.Second
 func Serve(cfg Config) (*Server, error) {
 	l, err := net.Listen("tcp", cfg.Listen)
 	if err != nil {
-		return nil, fmt.Errorf("observe: listen for metrics and health: %w", err)
+		return nil, fmt.Errorf("listen for metrics and health: %w", err)
 	}
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", cfg.Metrics)
@@ -78,7 +78,7 @@ func (s *Server) Close() error {
 		return err
 	}
 	if err := <-s.done; !errors.Is(err, http.ErrServerClosed) {
-		return fmt.Errorf("observe: %w", err)
+		return err
 	}
 	return nil
 }

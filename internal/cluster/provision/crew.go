@@ -15,7 +15,7 @@ import (
 func At(dir string) (*Cluster, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
-		return nil, fmt.Errorf("up: %w", err)
+		return nil, err
 	}
 	return open(dir)
 }

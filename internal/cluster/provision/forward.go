@@ -97,7 +97,7 @@ func (f *Forward) connect() (net.Conn, error) {
 	_ = conn.SetReadDeadline(time.Now().Add(greetTime))
 	if _, err := greeted.in.Peek(1); err != nil {
 		_ = conn.Close()
-		return nil, fmt.Errorf("up: %s does not answer: %w", f.pod(), err)
+		return nil, fmt.Errorf("%s does not answer: %w", f.pod(), err)
 	}
 	return greeted, conn.SetReadDeadline(time.Time{})
 }
@@ -127,10 +127,10 @@ func (f *Forward) listen(ports string) (*exec.Cmd, string, error) {
 	cmd.Stderr = &said
 	out, err := cmd.StdoutPipe()
 	if err != nil {
-		return nil, "", fmt.Errorf("up: %w", err)
+		return nil, "", err
 	}
 	if err := cmd.Start(); err != nil {
-		return nil, "", fmt.Errorf("up: %w", err)
+		return nil, "", err
 	}
 	soon, cancel := context.WithTimeout(f.ctx, openTime)
 	defer cancel()
@@ -142,7 +142,7 @@ func (f *Forward) listen(ports string) (*exec.Cmd, string, error) {
 		return cmd, m[1], nil
 	}
 	_ = cmd.Process.Kill()
-	return nil, "", fmt.Errorf("up: kubectl port-forward: %s", lastLine(said.String(), errors.Join(err, cmd.Wait())))
+	return nil, "", fmt.Errorf("kubectl port-forward: %s", lastLine(said.String(), errors.Join(err, cmd.Wait())))
 }
 
 // greeted is a connection of which the first bytes have been read.

@@ -37,7 +37,7 @@ func home() (string, error) {
 		}
 	}
 	if err != nil {
-		return "", fmt.Errorf("up: a place for clusters: %w; %s names one", err, HomeVariable)
+		return "", fmt.Errorf("a place for clusters: %w; %s names one", err, HomeVariable)
 	}
 	return filepath.Join(dir, "drey"), nil
 }
@@ -87,7 +87,7 @@ func open(dir string) (*Cluster, error) {
 		err = json.Unmarshal(text, c)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("up: the cluster %s: %s: %w", c.Name(), c.path(clusterFile), err)
+		return nil, fmt.Errorf("the cluster %s: %s: %w", c.Name(), c.path(clusterFile), err)
 	}
 	return c, nil
 }
@@ -146,7 +146,7 @@ func (c *Cluster) save() error {
 		err = os.Rename(c.path(clusterFile+".tmp"), c.path(clusterFile))
 	}
 	if err != nil {
-		return fmt.Errorf("up: %w", err)
+		return err
 	}
 	return nil
 }
@@ -155,7 +155,7 @@ func (c *Cluster) save() error {
 func (c *Cluster) Keep(run string, draws uint64) error {
 	f, err := os.OpenFile(c.path(fetchedFile), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("up: %w", err)
+		return err
 	}
 	_, err = fmt.Fprintln(f, run, draws)
 	return errors.Join(err, f.Close())

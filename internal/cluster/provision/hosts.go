@@ -58,7 +58,7 @@ type SSH struct {
 // be reached that the cluster did not have; others that can't be had are named in the error, and the rest works.
 func (c *Cluster) UpSSH(ctx context.Context, want SSH, daemon func(args ...string) *exec.Cmd, told func(string)) error {
 	if want.Coordinator != "" && want.Coordinator != c.Leader && !c.Called.IsZero() {
-		return fmt.Errorf("up: the coordinator of %s is on %s, and stays there: choose another --name for another cluster", c.Name(), cmp.Or(c.Leader, "this machine"))
+		return fmt.Errorf("the coordinator of %s is on %s, and stays there: choose another --name for another cluster", c.Name(), cmp.Or(c.Leader, "this machine"))
 	}
 	leader := cmp.Or(want.Coordinator, c.Leader)
 	if leader != "" && (len(want.Hosts) > 0 || len(c.Hosts) == 0) && !slices.Contains(want.Hosts, leader) {
@@ -96,7 +96,7 @@ func (c *Cluster) UpSSH(ctx context.Context, want SSH, daemon func(args ...strin
 	}
 	l, err := c.pack(want.Program, want.Version, auth.Worker)
 	if err != nil {
-		return fmt.Errorf("up: %w", err)
+		return err
 	}
 	told("starting workers on " + strings.Join(c.hostNames(), ", "))
 	err = each(c.Hosts, func(h *Host) error { return c.engage(ctx, h, l, daemon) })
@@ -197,7 +197,7 @@ func (c *Cluster) engage(ctx context.Context, h *Host, l *luggage, daemon func(.
 func (c *Cluster) reachedBy(ctx context.Context, h *Host, daemon func(...string) *exec.Cmd) (string, error) {
 	at, err := url.Parse(c.URL)
 	if err != nil {
-		return "", fmt.Errorf("up: %w", err)
+		return "", err
 	}
 	if h.To != at.Host {
 		if err := end(h.Tunnel); err != nil {
@@ -253,13 +253,13 @@ func (c *Cluster) Crews(ctx context.Context) (working []int, led bool, problems 
 		}
 		n, leads, _ := strings.Cut(out, " ")
 		if working[slices.Index(c.Hosts, h)], err = strconv.Atoi(n); err != nil {
-			return fmt.Errorf("up: %s: %w", h.Name, err)
+			return fmt.Errorf("%s: %w", h.Name, err)
 		}
 		if h == leader {
 			led = leads != ""
 		}
 		if leader == nil && !h.Tunnel.Alive() {
-			return fmt.Errorf("up: %s: its tunnel has ended", h.Name)
+			return fmt.Errorf("%s: its tunnel has ended", h.Name)
 		}
 		return nil
 	})

@@ -28,7 +28,7 @@ func (c *Cluster) UpKubernetes(ctx context.Context, where Where, want Options, t
 	}
 	if known := c.Kubernetes; known != nil {
 		if (where.Context != "" || where.Namespace != "") && (known.Context != k.Context || known.Namespace != k.Namespace) {
-			return fmt.Errorf("up: the cluster %s is in namespace %s of %s: choose another --name for one in namespace %s of %s", c.Name(), known.Namespace, known.Context, k.Namespace, k.Context)
+			return fmt.Errorf("the cluster %s is in namespace %s of %s: choose another --name for one in namespace %s of %s", c.Name(), known.Namespace, known.Context, k.Namespace, k.Context)
 		}
 		k = known
 	}
@@ -36,7 +36,7 @@ func (c *Cluster) UpKubernetes(ctx context.Context, where Where, want Options, t
 		return err
 	}
 	if err := os.MkdirAll(c.dir, 0o700); err != nil {
-		return fmt.Errorf("up: %w", err)
+		return err
 	}
 	unlock, err := c.alone()
 	if err != nil {
@@ -90,7 +90,7 @@ func (k *Kubernetes) plan(ctx context.Context, c *Cluster, want Options) error {
 	}
 	if k.Joined {
 		if want != (Options{}) {
-			return fmt.Errorf("up: others have made the cluster %s in namespace %s, and change it (docs/kubernetes.md): to join it, leave out --workers, --gpu and --image", c.Name(), k.Namespace)
+			return fmt.Errorf("others have made the cluster %s in namespace %s, and change it (docs/kubernetes.md): to join it, leave out --workers, --gpu and --image", c.Name(), k.Namespace)
 		}
 		return nil
 	}
@@ -209,7 +209,7 @@ func (k *Kubernetes) certified(ctx context.Context, name string, told func(strin
 		for _, c := range job.Status.Conditions {
 			if c.Type == "Failed" {
 				logs, _ := k.do(ctx, nil, "logs", "job/"+name+"-certificates", "--tail=1")
-				return false, fmt.Errorf("up: the job that makes the certificates has failed: %s (%s)", strings.TrimSpace(string(logs)), c.Message)
+				return false, fmt.Errorf("the job that makes the certificates has failed: %s (%s)", strings.TrimSpace(string(logs)), c.Message)
 			}
 		}
 		return job.Status.Succeeded > 0, nil
@@ -242,13 +242,13 @@ func (k *Kubernetes) until(ctx context.Context, app, text string, told func(stri
 		if why = pods.Waiting(); !strings.Contains(why, "Image") {
 			image = time.Now()
 		} else if time.Since(image) > imageTime {
-			return fmt.Errorf("up: the nodes can't get the image: %s. --image names one that they can pull (docs/kubernetes.md says how to make it)", why)
+			return fmt.Errorf("the nodes can't get the image: %s. --image names one that they can pull (docs/kubernetes.md says how to make it)", why)
 		}
 		select {
 		case <-time.After(askTime):
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return fmt.Errorf("up: the cluster is not ready after %v: %s", startTime, why)
+				return fmt.Errorf("the cluster is not ready after %v: %s", startTime, why)
 			}
 			return context.Cause(ctx)
 		}
@@ -265,14 +265,14 @@ func (c *Cluster) fetchCredentials(ctx context.Context) error {
 		return err
 	}
 	if secret.Data == nil {
-		return fmt.Errorf("up: there is no Secret %s with the credentials of a client in namespace %s: give --cluster and --certs to commands", name, c.Kubernetes.Namespace)
+		return fmt.Errorf("there is no Secret %s with the credentials of a client in namespace %s: give --cluster and --certs to commands", name, c.Kubernetes.Namespace)
 	}
 	if err := os.MkdirAll(c.Credentials(), 0o700); err != nil {
-		return fmt.Errorf("up: %w", err)
+		return err
 	}
 	for file, text := range secret.Data {
 		if err := os.WriteFile(filepath.Join(c.Credentials(), filepath.Base(file)), text, 0o600); err != nil {
-			return fmt.Errorf("up: %w", err)
+			return err
 		}
 	}
 	return c.save()

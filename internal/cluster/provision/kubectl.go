@@ -29,7 +29,7 @@ type Options struct {
 }
 
 // errNoKubectl says what is missing.
-var errNoKubectl = errors.New("up: there is no kubectl on this computer: install it, and see that kubectl get pods works (https://kubernetes.io/docs/tasks/tools)")
+var errNoKubectl = errors.New("there is no kubectl on this computer: install it, and see that kubectl get pods works (https://kubernetes.io/docs/tasks/tools)")
 
 // here returns where the user's kubeconfig leads, unless a context or namespace is given.
 func here(ctx context.Context, context, namespace string) (*Kubernetes, error) {
@@ -64,7 +64,7 @@ func (k *Kubernetes) get(ctx context.Context, into any, args ...string) error {
 		return err
 	}
 	if err := json.Unmarshal(out, into); err != nil {
-		return fmt.Errorf("up: kubectl get %s: %w", strings.Join(args, " "), err)
+		return fmt.Errorf("kubectl get %s: %w", strings.Join(args, " "), err)
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func kubectl(ctx context.Context, input []byte, args ...string) ([]byte, error) 
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	return nil, fmt.Errorf("up: kubectl: %s", lastLine(said.String(), err))
+	return nil, fmt.Errorf("kubectl: %s", lastLine(said.String(), err))
 }
 
 // lastLine returns the last line that a program has written of an error.

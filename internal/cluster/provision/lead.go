@@ -30,7 +30,7 @@ func (c *Cluster) leadThere(ctx context.Context, want SSH) error {
 	}
 	if address != c.Address {
 		if err := os.RemoveAll(c.path(certsDir)); err != nil {
-			return fmt.Errorf("up: %w", err)
+			return err
 		}
 	}
 	c.Called, c.Version, c.Address, c.URL = time.Now(), want.Version, address, "ssh://"+h.Name
@@ -42,7 +42,7 @@ func (c *Cluster) leadThere(ctx context.Context, want SSH) error {
 	}
 	l, err := c.pack(want.Program, want.Version, auth.Coordinator, auth.Worker)
 	if err != nil {
-		return fmt.Errorf("up: %w", err)
+		return err
 	}
 	if h.Program, err = l.copyTo(ctx, h.Name, h.Folder); err != nil {
 		return err
@@ -72,7 +72,7 @@ func nameOf(ctx context.Context, host string) (string, error) {
 			return name, nil
 		}
 	}
-	return "", errors.Join(err, fmt.Errorf("up: ssh -G %s has no name of the machine", host))
+	return "", errors.Join(err, fmt.Errorf("ssh -G %s has no name of the machine", host))
 }
 
 // Lead has a coordinator run, on the machine where it is called, and returns its URL. Others reach it by an address, "" where none is to.
@@ -149,11 +149,11 @@ func (w *sshWay) Dial() (net.Conn, error) {
 
 func (w *sshWay) dial() (net.Conn, error) {
 	if w.host == nil {
-		return nil, errors.New("up: the machine of the coordinator is not among the cluster's")
+		return nil, errors.New("the machine of the coordinator is not among the cluster's")
 	}
 	to, err := url.Parse(w.host.To)
 	if err != nil || to.Port() == "" {
-		return nil, fmt.Errorf("up: %s has no coordinator yet", w.host.Name)
+		return nil, fmt.Errorf("%s has no coordinator yet", w.host.Name)
 	}
 	ctx, cancel := context.WithCancel(w.ctx)
 	cmd := exec.CommandContext(ctx, "ssh", append(slices.Clone(sshOptions), "-W", "127.0.0.1:"+to.Port(), w.host.Name)...)
@@ -167,14 +167,14 @@ func (w *sshWay) dial() (net.Conn, error) {
 	}
 	if err != nil {
 		cancel()
-		return nil, fmt.Errorf("up: %w", err)
+		return nil, err
 	}
 	first := make([]byte, 1)
 	if _, err := io.ReadFull(out, first); err != nil { // NATS's servers speak first
 		_ = there.Close()
 		err = cmd.Wait()
 		cancel()
-		return nil, fmt.Errorf("up: %s: %w", w.host.Name, sshError(w.host.Name, said.String(), errors.Join(err, errors.New("no coordinator answers"))))
+		return nil, fmt.Errorf("%s: %w", w.host.Name, sshError(w.host.Name, said.String(), errors.Join(err, errors.New("no coordinator answers"))))
 	}
 	w.mu.Lock()
 	w.end = append(w.end, cancel)

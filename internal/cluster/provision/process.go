@@ -57,7 +57,7 @@ func end(all ...Process) error {
 			continue
 		}
 		if err := p.signal(os.Kill); err != nil || !p.ended(time.Now().Add(killed)) {
-			errs = append(errs, fmt.Errorf("up: process %d does not end: %w", p.PID, errors.Join(err, os.ErrDeadlineExceeded)))
+			errs = append(errs, fmt.Errorf("process %d does not end: %w", p.PID, errors.Join(err, os.ErrDeadlineExceeded)))
 		}
 	}
 	return errors.Join(errs...)

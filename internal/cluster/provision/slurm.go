@@ -45,7 +45,7 @@ type Tasks struct {
 // others.
 func (c *Cluster) UpSlurm(ctx context.Context, want Tasks, daemon func(args ...string) *exec.Cmd) error {
 	if _, err := exec.LookPath("sbatch"); err != nil {
-		return errors.New("up: there is no sbatch on this computer: call this where you submit Slurm's jobs")
+		return errors.New("there is no sbatch on this computer: call this where you submit Slurm's jobs")
 	}
 	if err := c.makeFolder(); err != nil {
 		return err
@@ -91,7 +91,7 @@ func (c *Cluster) beReached(want Tasks) error {
 	if address == "" {
 		var err error
 		if address, err = os.Hostname(); err != nil {
-			return fmt.Errorf("up: the name of this machine: %w; --address gives it", err)
+			return fmt.Errorf("the name of this machine: %w; --address gives it", err)
 		}
 	}
 	if c.Version != want.Version || address != c.Address {
@@ -101,7 +101,7 @@ func (c *Cluster) beReached(want Tasks) error {
 	}
 	if address != c.Address {
 		if err := os.RemoveAll(c.path(certsDir)); err != nil {
-			return fmt.Errorf("up: %w", err)
+			return err
 		}
 	}
 	c.Called, c.Version, c.Address = time.Now(), want.Version, address
@@ -118,12 +118,12 @@ func (c *Cluster) queue(ctx context.Context, program string, daemon func(args ..
 	}
 	own, err := c.keepProgram(program)
 	if err != nil {
-		return fmt.Errorf("up: %w", err)
+		return err
 	}
 	script := c.path("task.sh")
 	text := "#!/bin/sh\nexport GOMAXPROCS=\"${SLURM_CPUS_PER_TASK:-1}\"\nexec \"$@\"\n"
 	if err := os.WriteFile(script, []byte(text), 0o700); err != nil {
-		return fmt.Errorf("up: %w", err)
+		return err
 	}
 	worker := daemon("worker", "--cluster", c.URL, "--certs", c.credentials(auth.Worker), "--engine", cmp.Or(s.Engine, "auto"), "--idle", idleTime.String())
 	args := []string{
@@ -174,7 +174,7 @@ func output(cmd *exec.Cmd) (string, error) {
 	out, err := cmd.Output()
 	if err != nil {
 		name := filepath.Base(cmd.Path)
-		return "", fmt.Errorf("up: %s: %s", name, strings.TrimPrefix(lastLine(said.String(), err), name+": "))
+		return "", fmt.Errorf("%s: %s", name, strings.TrimPrefix(lastLine(said.String(), err), name+": "))
 	}
 	return strings.TrimSpace(string(out)), nil
 }

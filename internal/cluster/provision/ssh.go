@@ -50,9 +50,9 @@ func ssh(ctx context.Context, host string, input io.Reader, script string) (stri
 		return "", context.Cause(ctx)
 	}
 	if errors.Is(err, exec.ErrNotFound) {
-		return "", errors.New("up: there is no ssh on this computer")
+		return "", errors.New("there is no ssh on this computer")
 	}
-	return "", fmt.Errorf("up: %s: %w", host, sshError(host, said.String(), err))
+	return "", fmt.Errorf("%s: %w", host, sshError(host, said.String(), err))
 }
 
 // sshError says what went wrong, and what helps where ssh would have asked.
@@ -163,7 +163,7 @@ func (l *luggage) copyTo(ctx context.Context, host, folder string) (program stri
 	program, own := folder+"/"+programFile, false
 	if systems[system] != runtime.GOOS || processors[processor] != runtime.GOARCH {
 		if !strings.HasPrefix(lines[3], "drey "+l.version+",") {
-			return "", fmt.Errorf("up: %s is a machine of another kind (%s; this is %s/%s), so it needs a drey of its own: install drey %s there, in the PATH that ssh %[1]s has", host, lines[0], runtime.GOOS, runtime.GOARCH, l.version)
+			return "", fmt.Errorf("%s is a machine of another kind (%s; this is %s/%s), so it needs a drey of its own: install drey %s there, in the PATH that ssh %[1]s has", host, lines[0], runtime.GOOS, runtime.GOARCH, l.version)
 		}
 		program, own = lines[2], true
 	}
@@ -172,7 +172,7 @@ func (l *luggage) copyTo(ctx context.Context, host, folder string) (program stri
 	}
 	packed, err := l.packed(own)
 	if err != nil {
-		return "", fmt.Errorf("up: %w", err)
+		return "", err
 	}
 	_, err = ssh(ctx, host, packed, fmt.Sprintf("umask 077 && mkdir -p %s && cd %[1]s && rm -f %s && tar -xzf -", folder, markFile))
 	return program, err

@@ -68,7 +68,7 @@ func (c *Cluster) Up(ctx context.Context, want Crew, version string, daemon func
 
 func (c *Cluster) makeFolder() error {
 	if err := os.MkdirAll(c.dir, 0o700); err != nil {
-		return fmt.Errorf("up: %w", err)
+		return err
 	}
 	return nil
 }
@@ -94,11 +94,11 @@ func (c *Cluster) Down() error {
 func (c *Cluster) alone() (unlock func(), err error) {
 	f, err := os.OpenFile(c.path(lockFile), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("up: %w", err)
+		return nil, err
 	}
 	if err := lock(f); err != nil {
 		_ = f.Close()
-		return nil, fmt.Errorf("up: another drey starts or ends the cluster %s just now: try again when it has finished (%w)", c.Name(), err)
+		return nil, fmt.Errorf("another drey starts or ends the cluster %s just now: try again when it has finished (%w)", c.Name(), err)
 	}
 	return func() { _ = f.Close() }, nil
 }
@@ -223,17 +223,17 @@ func workerName(i int) string { return "worker-" + strconv.Itoa(i+1) }
 func (c *Cluster) start(name string, cmd *exec.Cmd) (Process, error) {
 	said, err := os.OpenFile(c.path(name+".url"), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
-		return Process{}, fmt.Errorf("up: %w", err)
+		return Process{}, err
 	}
 	defer said.Close()
 	log, err := os.OpenFile(c.log(name), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
-		return Process{}, fmt.Errorf("up: %w", err)
+		return Process{}, err
 	}
 	defer log.Close()
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = c.dir, said, log, apart()
 	if err := cmd.Start(); err != nil {
-		return Process{}, fmt.Errorf("up: %s: %w", name, err)
+		return Process{}, fmt.Errorf("%s: %w", name, err)
 	}
 	p := Process{cmd.Process.Pid, began(cmd.Process.Pid)}
 	return p, cmd.Process.Release()
@@ -247,13 +247,13 @@ func (c *Cluster) ready(ctx context.Context, name string, p Process) (url string
 		alive := p.Alive()
 		text, err := os.ReadFile(c.path(name + ".url"))
 		if err != nil {
-			return "", fmt.Errorf("up: %w", err)
+			return "", err
 		}
 		if url, _, ok := strings.Cut(string(text), "\n"); ok {
 			return url, nil
 		}
 		if !alive {
-			return "", fmt.Errorf("up: the %s has ended: %s (%s has more)", name, c.last(name), c.log(name))
+			return "", fmt.Errorf("the %s has ended: %s (%s has more)", name, c.last(name), c.log(name))
 		}
 		select {
 		case <-ctx.Done():

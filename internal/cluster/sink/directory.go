@@ -25,7 +25,7 @@ type directory struct {
 }
 
 // errLetGo says that a directory has to be opened again.
-var errLetGo = errors.New("sink: the directory was let go")
+var errLetGo = errors.New("the directory was let go")
 
 // note writes the ledger down; once the run has ended, over, with how it went, and lets the directory go. In a group that is the part of
 // the ledger that is here, and a run has ended when all of it is.

@@ -35,12 +35,12 @@ func (s *Sink) files(ctx context.Context, l View, m *transport.Pull, objects tra
 	}
 	if s.cfg.Scratch != "" {
 		if err := os.MkdirAll(s.cfg.Scratch, 0o755); err != nil {
-			return nil, fmt.Errorf("sink: %w", err)
+			return nil, err
 		}
 	}
 	temp, err := os.MkdirTemp(s.cfg.Scratch, "drey-pull-")
 	if err != nil {
-		return nil, fmt.Errorf("sink: %w", err)
+		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(temp)) }()
 	dir := filepath.Join(temp, "run")
@@ -56,7 +56,7 @@ func (s *Sink) files(ctx context.Context, l View, m *transport.Pull, objects tra
 	for _, name := range names {
 		parts, err := transport.PutFile(ctx, objects, name, func(w io.Writer) error { return copyFile(io.MultiWriter(w, far), filepath.Join(dir, name)) })
 		if err != nil {
-			return nil, fmt.Errorf("sink: %s: %w", name, err)
+			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		files = append(files, parts...)
 	}

@@ -3,7 +3,6 @@ package sink
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -24,7 +23,7 @@ const (
 func (s *Sink) Keep(ctx context.Context, l View) error {
 	sub, err := s.cfg.Group.Transport.Subscribe(ctx, transport.Filter{Channel: transport.Copies, Party: s.cfg.Group.Name})
 	if err != nil {
-		return fmt.Errorf("sink: %w", err)
+		return err
 	}
 	ctx, stop := context.WithCancel(ctx)
 	k := &member{sink: s, view: l, requests: make(chan *request), seen: map[transport.RunID][]store.Head{}}
@@ -64,7 +63,7 @@ func (k *member) serve(ctx context.Context, sub transport.Subscription) error {
 			if ctx.Err() != nil {
 				return nil
 			}
-			return fmt.Errorf("sink: %w", err)
+			return err
 		}
 		m, err := transport.Open(q.Envelope())
 		room := copying

@@ -37,7 +37,7 @@ func (s *Sink) Holds(ctx context.Context, l View, run transport.RunID, draws uin
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
 	if n := r.Len(store.Sampling); uint64(n) < draws {
-		return false, "", fmt.Errorf("sink: run %s has %d draws of each chain in the store, its rule is about %d", run, n, draws)
+		return false, "", fmt.Errorf("run %s has %d draws of each chain in the store, its rule is about %d", run, n, draws)
 	}
 	all := judged(&r.Run().Schema)
 	if i := slices.Index(all, last.doubtful()); i > 0 {

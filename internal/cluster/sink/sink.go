@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -107,13 +106,13 @@ type Sink struct {
 // New returns a sink that has opened nothing yet.
 func New(cfg Config) (*Sink, error) {
 	if cfg.Path == nil || cfg.Log == nil {
-		return nil, errors.New("sink: no directory for runs, or no log")
+		return nil, errors.New("no directory for runs, or no log")
 	}
 	if cfg.Inputs != nil && cfg.Open != nil {
-		return nil, errors.New("sink: copies of inputs are kept in directories alone")
+		return nil, errors.New("copies of inputs are kept in directories alone")
 	}
 	if cfg.Linger > 0 && cfg.Busy == nil {
-		return nil, errors.New("sink: blocks are to be gathered, and nobody says whether others are being made")
+		return nil, errors.New("blocks are to be gathered, and nobody says whether others are being made")
 	}
 	s := &Sink{
 		cfg: cfg, opening: make(chan struct{}, 1), collecting: make(chan struct{}, 1), runs: map[transport.RunID]*directory{},
@@ -185,7 +184,7 @@ const (
 func (s *Sink) Serve(ctx context.Context, t transport.Transport, l Ledger) (err error) {
 	sub, err := t.Subscribe(ctx, transport.Filter{Channel: transport.Draws})
 	if err != nil {
-		return fmt.Errorf("sink: %w", err)
+		return err
 	}
 	s.doubt()
 	reading, stop := context.WithCancel(ctx)
@@ -199,7 +198,7 @@ func (s *Sink) Serve(ctx context.Context, t transport.Transport, l Ledger) (err 
 			r, err := sub.Next(reading)
 			if err != nil {
 				if reading.Err() == nil {
-					broken = fmt.Errorf("sink: %w", err)
+					broken = err
 				}
 				return
 			}

@@ -10,7 +10,7 @@ import (
 )
 
 // errReturned ends a lease that was given back.
-var errReturned = errors.New("worker: given back")
+var errReturned = errors.New("given back")
 
 // Bounds on the pause between requests for packs, whatever the coordinator says, and the pause where it says nothing.
 const (
@@ -122,7 +122,7 @@ func (w *worker) request(ctx context.Context, want uint32) time.Duration {
 func (w *worker) supersede(ref transport.LeaseRef) {
 	for _, l := range w.held() {
 		if l.Run == ref.Run && l.Pack == ref.Pack && l.Epoch < ref.Epoch {
-			l.end(errors.New("worker: the pack was leased anew"))
+			l.end(errors.New("the pack was leased anew"))
 		}
 	}
 }

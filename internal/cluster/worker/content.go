@@ -59,7 +59,7 @@ func collect(c *transport.Content, columns []transport.Column) *collector {
 func (s *collector) Append(b *chain.Batch) error {
 	lane := uint32(b.Chain) - s.Chain
 	if lane >= s.Chains || b.Warmup != s.Warmup || uint64(b.First) != s.First+uint64(s.have[lane]) || uint32(b.Len) > s.Draws-s.have[lane] {
-		return fmt.Errorf("worker: chain %d made %d draws from %d on, where its block has %d from %d on", b.Chain, b.Len, b.First, s.Draws, s.First)
+		return fmt.Errorf("chain %d made %d draws from %d on, where its block has %d from %d on", b.Chain, b.Len, b.First, s.Draws, s.First)
 	}
 	row := int(lane)*int(s.Draws) + int(s.have[lane])
 	for i, v := range slices.Concat(b.Stats, b.Values) {

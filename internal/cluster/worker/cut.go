@@ -54,7 +54,7 @@ func (c *Cut) code(w *fields.Coder) {
 
 // DecodeCut returns the cut that Encode has written.
 func DecodeCut(b []byte) (*Cut, error) {
-	bad := errors.New("worker: an unfinished block is damaged, or was written by another version")
+	bad := errors.New("an unfinished block is damaged, or was written by another version")
 	c, r := &Cut{}, fields.Reader(b)
 	if c.code(r); r.Err != nil {
 		return nil, bad
@@ -91,11 +91,11 @@ func (m *making) cut(l *lease, previous transport.Digest) *Cut {
 func (s *collector) resume(c *Cut) error {
 	if c.Content.Chain != s.Chain || c.Content.Chains != s.Chains || c.Content.Warmup != s.Warmup || c.Content.First != s.First ||
 		c.Content.Draws != s.Draws || len(c.Content.Columns) != len(s.Columns) {
-		return fmt.Errorf("worker: the unfinished block %d of pack %d is not one of this run", c.Index, c.Pack)
+		return fmt.Errorf("the unfinished block %d of pack %d is not one of this run", c.Index, c.Pack)
 	}
 	for i := range s.Columns {
 		if copy(s.Columns[i].Data, c.Content.Columns[i].Data) != len(s.Columns[i].Data) {
-			return fmt.Errorf("worker: the unfinished block %d of pack %d has another column %s", c.Index, c.Pack, s.Columns[i].Name)
+			return fmt.Errorf("the unfinished block %d of pack %d has another column %s", c.Index, c.Pack, s.Columns[i].Name)
 		}
 	}
 	copy(s.have, c.Have)

@@ -142,7 +142,7 @@ func (g *guests) hold(ctx context.Context, m *transport.HoldRows) (transport.Mes
 func (g *guests) keep(ctx context.Context, key guestKey, x *guest) {
 	r, err := g.w.runs.open(ctx, x.grant)
 	if err == nil && r.sharing == nil {
-		err = errors.Join(errors.New("worker: the run has no work to share"), g.w.runs.close(r))
+		err = errors.Join(errors.New("the run has no work to share"), g.w.runs.close(r))
 	}
 	if err != nil {
 		r = nil

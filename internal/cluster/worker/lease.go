@@ -59,7 +59,7 @@ func newLease(ctx context.Context, g *transport.Grant, asked time.Time, duration
 }
 
 // errUnrenewed ends a lease that might be another's by now.
-var errUnrenewed = fmt.Errorf("worker: not renewed within three quarters of its time")
+var errUnrenewed = fmt.Errorf("not renewed within three quarters of its time")
 
 // notify tells whoever waits that something has changed. mu is held.
 func (l *lease) notify() {
@@ -127,11 +127,11 @@ func (l *lease) entered() uint64 {
 // renewed takes what the coordinator says of the lease, in a reply to what was asked at a time, when the ledger had so many blocks.
 func (l *lease) renewed(s *transport.LeaseState, asked time.Time, duration time.Duration, had uint64) {
 	if !s.Held {
-		l.end(fmt.Errorf("worker: the coordinator has given it to another"))
+		l.end(fmt.Errorf("the coordinator has given it to another"))
 		return
 	}
 	if s.Committed < had { // its disk was restored from a copy: the pack goes on from there, with another lease
-		l.end(fmt.Errorf("worker: the ledger had %d blocks, and has %d", had, s.Committed))
+		l.end(fmt.Errorf("the ledger had %d blocks, and has %d", had, s.Committed))
 		return
 	}
 	l.mu.Lock()
@@ -186,7 +186,7 @@ func (l *lease) shift() (gone int) {
 		p := l.pending[0]
 		if b := p.block; b.Index == l.ledger-1 {
 			if b.Digest != l.head {
-				l.end(fmt.Errorf("worker: the ledger has another block %d, %s, than was made here, %s", b.Index, l.head, b.Digest))
+				l.end(fmt.Errorf("the ledger has another block %d, %s, than was made here, %s", b.Index, l.head, b.Digest))
 				break
 			}
 			if !p.sent && !p.again { // it was made again: the coordinator needs the state after it

@@ -381,7 +381,7 @@ func TestFailures(t *testing.T) {
 	}{
 		"start": {sampleOf(t, nowhere, nil), nil, nil, "at any of 100 starting points"},
 		"trust": {newSample(t, nil), func(cfg *worker.Config) {
-			cfg.Verify = func(manifest, key, signature []byte) error { return errors.New("trust: nobody has signed it") }
+			cfg.Verify = func(manifest, key, signature []byte) error { return errors.New("nobody has signed it") }
 		}, nil, "nobody has signed it"},
 		"no program": {newSample(t, nil), nil, func(c *cluster) {
 			if err := c.bus.Connect().Objects(transport.Inputs).Delete(context.Background(), c.info.Program.Digest); err != nil {

@@ -59,7 +59,7 @@ func (w *worker) hear(m transport.Sealed) {
 		}
 	case *transport.LeaseExpired:
 		if l := w.find(m.Lease); l != nil {
-			l.end(fmt.Errorf("worker: the coordinator has taken it back: %s", m.Reason))
+			l.end(fmt.Errorf("the coordinator has taken it back: %s", m.Reason))
 		}
 	case *transport.Drain:
 		w.drain("drained")
@@ -73,7 +73,7 @@ func (w *worker) hear(m transport.Sealed) {
 	case *transport.RunEnd:
 		for _, l := range w.held() {
 			if l.Run == m.Run {
-				l.end(fmt.Errorf("worker: the run is %s", m.State))
+				l.end(fmt.Errorf("the run is %s", m.State))
 			}
 		}
 	}

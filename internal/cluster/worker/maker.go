@@ -236,7 +236,7 @@ func (w *worker) endState(l *lease) (*transport.Content, error) {
 	}
 	c, ok := m.(*transport.Content)
 	if !ok || c.Chain != g.Chain || c.Chains != g.Chains {
-		return nil, fmt.Errorf("worker: the end state of block %d is not one of its chains", g.Next-1)
+		return nil, fmt.Errorf("the end state of block %d is not one of its chains", g.Next-1)
 	}
 	return c, nil
 }

@@ -23,7 +23,7 @@ type pack struct {
 }
 
 // errStopped says that a block was left unfinished; its pack is of no use any more.
-var errStopped = errors.New("worker: stopped within a block")
+var errStopped = errors.New("stopped within a block")
 
 // newPack returns the chains of a grant, in the state that the block before the first has left, or before their start, or in which the
 // first was left unfinished.
@@ -31,7 +31,7 @@ func newPack(r *run, g *transport.Grant, end *transport.Content, cut *Cut) (*pac
 	m := r.manifest
 	first, chains := m.Pack(g.Lease.Pack)
 	if uint32(g.Lease.Pack) >= m.Packs() || g.Chain != first || g.Chains != chains {
-		return nil, fmt.Errorf("worker: a grant of chains %d … of pack %d, which has others", g.Chain, g.Lease.Pack)
+		return nil, fmt.Errorf("a grant of chains %d … of pack %d, which has others", g.Chain, g.Lease.Pack)
 	}
 	p := &pack{run: r, first: first, unfinished: cut}
 	for i := range chains {
@@ -146,7 +146,7 @@ func (m *making) advance(s *slot, stop func() bool) (done bool, err error) {
 // end adds the chains' states to a block that is made, and what they report.
 func (m *making) end() error {
 	if !m.draws.whole() {
-		return fmt.Errorf("worker: block %d of chains %d … lacks draws", m.at.index, m.first)
+		return fmt.Errorf("block %d of chains %d … lacks draws", m.at.index, m.first)
 	}
 	content := m.block.content
 	for _, c := range m.chains {
@@ -155,7 +155,7 @@ func (m *making) end() error {
 	if content.Warmup && m.run.manifest.Warmup[m.at.step].Barrier {
 		for _, c := range m.chains {
 			if !c.Waiting() {
-				return fmt.Errorf("worker: chain %d does not wait for a decision after block %d, where the manifest has one", c.Index(), m.at.index)
+				return fmt.Errorf("chain %d does not wait for a decision after block %d, where the manifest has one", c.Index(), m.at.index)
 			}
 			m.block.report = append(m.block.report, m.run.program.Report(c))
 		}

@@ -87,7 +87,7 @@ func flat(all [][]mapreduce.Sum) (out []float64) {
 // sumsOf is the inverse of flat.
 func sumsOf(all []float64, order mapreduce.Order, width, positions, shards int) ([][]mapreduce.Sum, error) {
 	if want := shards * positions * numbers(order, width); len(all) != want {
-		return nil, fmt.Errorf("worker: sums of %d numbers, want %d", len(all), want)
+		return nil, fmt.Errorf("sums of %d numbers, want %d", len(all), want)
 	}
 	take := func(n int) []float64 {
 		out := all[:n:n]

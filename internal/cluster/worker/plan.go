@@ -51,7 +51,7 @@ func (c *cursor) turn(step int) {
 // decide takes the decision that a barrier waits for.
 func (c *cursor) decide(d *transport.Decision) error {
 	if d.Version != c.decision+1 || !d.Sampling && uint64(d.Next) >= uint64(len(c.m.Warmup)) {
-		return fmt.Errorf("worker: decision %d, with block %d of warmup to follow, after decision %d in a warmup of %d blocks", d.Version, d.Next, c.decision, len(c.m.Warmup))
+		return fmt.Errorf("decision %d, with block %d of warmup to follow, after decision %d in a warmup of %d blocks", d.Version, d.Next, c.decision, len(c.m.Warmup))
 	}
 	c.decision, c.barrier = d.Version, false
 	if d.Sampling {

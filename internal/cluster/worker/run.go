@@ -52,24 +52,24 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 	})
 	if err != nil {
 		r.abandoned = ctx.Err() != nil
-		return fmt.Errorf("worker: the manifest: %w", err)
+		return fmt.Errorf("the manifest: %w", err)
 	}
 	if w.cfg.Verify != nil {
 		if err := w.cfg.Verify(text, g.Key, g.Signature); err != nil {
-			return fmt.Errorf("worker: the manifest: %w", err)
+			return fmt.Errorf("the manifest: %w", err)
 		}
 	}
 	m, err := transport.Decode(text)
 	if err != nil {
-		return fmt.Errorf("worker: the manifest: %w", err)
+		return fmt.Errorf("the manifest: %w", err)
 	}
 	manifest, ok := m.(*transport.Manifest)
 	if !ok {
-		return fmt.Errorf("worker: the manifest is a message of type %s", transport.NameOf(m))
+		return fmt.Errorf("the manifest is a message of type %s", transport.NameOf(m))
 	}
 	r.manifest = manifest
 	if !w.suits(manifest.Engine) {
-		return unfit{fmt.Errorf("worker: the run wants the engine %s, this worker has %s", manifest.Engine, w.cfg.Engine.Name()), mostPause}
+		return unfit{fmt.Errorf("the run wants the engine %s, this worker has %s", manifest.Engine, w.cfg.Engine.Name()), mostPause}
 	}
 	if w.cfg.Local != nil {
 		r.job = w.cfg.Local(r.digest)
@@ -200,7 +200,7 @@ func passed[T any](ctx context.Context, what string, get func(context.Context) (
 		return out, nil
 	}
 	kind := transport.KindOf(err)
-	if err = fmt.Errorf("worker: %s: %w", what, err); kind == transport.Corrupt || kind == transport.NotFound {
+	if err = fmt.Errorf("%s: %w", what, err); kind == transport.Corrupt || kind == transport.NotFound {
 		err = unfit{err, lastRetry}
 	}
 	return out, err

@@ -67,15 +67,15 @@ func ParsePeers(text string) ([]Peer, error) {
 		if h, port, err := net.SplitHostPort(host); err == nil {
 			n, err := strconv.ParseUint(port, 10, 16)
 			if err != nil || n == 0 || n == 1<<16-1 {
-				return nil, fmt.Errorf("daemon: peer %q: the port is not one from 1 to 65534", word)
+				return nil, fmt.Errorf("peer %q: the port is not one from 1 to 65534", word)
 			}
 			p.Host, p.Port = h, int(n)
 		}
 		if !ok || !transport.IsToken(id) || len(id) > coordinator.MaxCoordinator || p.Host == "" {
-			return nil, fmt.Errorf("daemon: peer %q: want ID=HOST or ID=HOST:PORT", word)
+			return nil, fmt.Errorf("peer %q: want ID=HOST or ID=HOST:PORT", word)
 		}
 		if slices.ContainsFunc(out, func(q Peer) bool { return q.ID == p.ID }) {
-			return nil, fmt.Errorf("daemon: peer %s is there twice", p.ID)
+			return nil, fmt.Errorf("peer %s is there twice", p.ID)
 		}
 		out = append(out, p)
 	}
@@ -105,34 +105,34 @@ type Coordinator struct {
 func (c *Coordinator) Validate() error {
 	var problems []error
 	if c.Dir == "" {
-		problems = append(problems, errors.New("daemon: --dir is missing: a directory for what the coordinator keeps"))
+		problems = append(problems, errors.New("--dir is missing: a directory for what the coordinator keeps"))
 	}
 	if !transport.IsToken(c.ID) || len(c.ID) > coordinator.MaxCoordinator {
-		problems = append(problems, fmt.Errorf("daemon: --id %q: want 1 to %d letters, digits, - and _", c.ID, coordinator.MaxCoordinator))
+		problems = append(problems, fmt.Errorf("--id %q: want 1 to %d letters, digits, - and _", c.ID, coordinator.MaxCoordinator))
 	}
 	if len(c.Peers) > 0 && !slices.ContainsFunc(c.Peers, func(p Peer) bool { return p.ID == c.ID }) {
-		problems = append(problems, fmt.Errorf("daemon: --peers has no %q, which is this one's --id", c.ID))
+		problems = append(problems, fmt.Errorf("--peers has no %q, which is this one's --id", c.ID))
 	}
 	if c.LeaderTimeout != 0 && c.LeaderTimeout < leastLeaderTimeout {
-		problems = append(problems, fmt.Errorf("daemon: --leader-timeout %v: want at least %v", c.LeaderTimeout, leastLeaderTimeout))
+		problems = append(problems, fmt.Errorf("--leader-timeout %v: want at least %v", c.LeaderTimeout, leastLeaderTimeout))
 	}
 	if c.Keep != 0 && c.Keep < leastKeep {
-		problems = append(problems, fmt.Errorf("daemon: --keep %v: want at least %v", c.Keep, leastKeep))
+		problems = append(problems, fmt.Errorf("--keep %v: want at least %v", c.Keep, leastKeep))
 	}
 	if c.NATS == "" && !isAddress(c.Listen) {
-		problems = append(problems, fmt.Errorf("daemon: --listen %q: want HOST:PORT", c.Listen))
+		problems = append(problems, fmt.Errorf("--listen %q: want HOST:PORT", c.Listen))
 	}
 	if c.NATS != "" {
 		problems = append(problems, checkURL("nats", c.NATS))
 	}
 	if c.Page != "" && !isAddress(c.Page) {
-		problems = append(problems, fmt.Errorf("daemon: --page %q: want HOST:PORT, or none", c.Page))
+		problems = append(problems, fmt.Errorf("--page %q: want HOST:PORT, or none", c.Page))
 	}
 	if u, err := url.Parse(c.PageURL); c.PageURL != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
-		problems = append(problems, fmt.Errorf("daemon: --page-url %q: want https://HOST", c.PageURL))
+		problems = append(problems, fmt.Errorf("--page-url %q: want https://HOST", c.PageURL))
 	}
 	if c.Credentials != nil && c.Credentials.Identity.Role != auth.Coordinator {
-		problems = append(problems, fmt.Errorf("daemon: the credentials are those of a %s, not of a coordinator", c.Credentials.Identity.Role))
+		problems = append(problems, fmt.Errorf("the credentials are those of a %s, not of a coordinator", c.Credentials.Identity.Role))
 	}
 	return errors.Join(problems...)
 }
@@ -140,7 +140,7 @@ func (c *Coordinator) Validate() error {
 // checkURL returns an error unless the text of a flag is URLs of NATS servers.
 func checkURL(flag, list string) error {
 	if err := natsclient.CheckURL(list); err != nil {
-		return fmt.Errorf("daemon: --%s: %w", flag, errors.Unwrap(err))
+		return fmt.Errorf("--%s: %w", flag, errors.Unwrap(err))
 	}
 	return nil
 }
@@ -173,21 +173,21 @@ type Worker struct {
 func (c *Worker) Validate() error {
 	var problems []error
 	if c.NATS == "" {
-		problems = append(problems, errors.New("daemon: --cluster is missing: the URL of the cluster, nats://HOST:PORT"))
+		problems = append(problems, errors.New("--cluster is missing: the URL of the cluster, nats://HOST:PORT"))
 	} else {
 		problems = append(problems, checkURL("cluster", c.NATS))
 	}
 	if c.Idle < 0 {
-		problems = append(problems, fmt.Errorf("daemon: --idle %v: want a time, such as 15m", c.Idle))
+		problems = append(problems, fmt.Errorf("--idle %v: want a time, such as 15m", c.Idle))
 	}
 	if c.Slots < 0 || c.Slots > worker.MaxSlots {
-		problems = append(problems, fmt.Errorf("daemon: --slots %d: want 1 to %d", c.Slots, worker.MaxSlots))
+		problems = append(problems, fmt.Errorf("--slots %d: want 1 to %d", c.Slots, worker.MaxSlots))
 	}
 	if c.Batch < 0 || c.Batch > math.MaxInt32 {
-		problems = append(problems, fmt.Errorf("daemon: --batch %d: want 1 or more", c.Batch))
+		problems = append(problems, fmt.Errorf("--batch %d: want 1 or more", c.Batch))
 	}
 	if c.Credentials != nil && c.Credentials.Identity.Role != auth.Worker {
-		problems = append(problems, fmt.Errorf("daemon: the credentials are those of a %s, not of a worker", c.Credentials.Identity.Role))
+		problems = append(problems, fmt.Errorf("the credentials are those of a %s, not of a worker", c.Credentials.Identity.Role))
 	}
 	return errors.Join(problems...)
 }

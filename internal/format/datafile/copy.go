@@ -27,11 +27,11 @@ func Encode(w io.Writer, cols Columns) error {
 	for i := range cols {
 		c := &cols[i]
 		if !sizeIs(c.Shape, c.Len()) {
-			return fmt.Errorf("datafile: %s has %d elements for the shape %v", c.Name, c.Len(), c.Shape)
+			return fmt.Errorf("%s has %d elements for the shape %v", c.Name, c.Len(), c.Shape)
 		}
 		shape, err := json.Marshal(append([]int{}, c.Shape...))
 		if err != nil {
-			return fmt.Errorf("datafile: %s: %w", c.Name, err)
+			return fmt.Errorf("%s: %w", c.Name, err)
 		}
 		f := &schema.Fields[i]
 		if c.Done != "" {
@@ -40,7 +40,7 @@ func Encode(w io.Writer, cols Columns) error {
 		if c.Groups != nil {
 			names, err := json.Marshal(c.Groups)
 			if err != nil {
-				return fmt.Errorf("datafile: %s: %w", c.Name, err)
+				return fmt.Errorf("%s: %w", c.Name, err)
 			}
 			f.Meta = append(f.Meta, [2]string{groupsKey, string(names)})
 		}

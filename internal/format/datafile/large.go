@@ -17,7 +17,7 @@ var (
 )
 
 // errUnusual says that a file has to be in memory as a whole: how it is written can't be told from its head.
-var errUnusual = errors.New("datafile: not written as the head says")
+var errUnusual = errors.New("not written as the head says")
 
 // readLarge reads a large table of text.
 func (o Options) readLarge(path string) (Columns, error) {

@@ -46,7 +46,7 @@ type tableFile struct {
 type tablePart struct{ file, part int }
 
 // ErrWhole says that data are no table that could be read part by part.
-var ErrWhole = errors.New("datafile: no table with a row for each element")
+var ErrWhole = errors.New("no table with a row for each element")
 
 // Open opens the table that Read reads: a file, a folder, or a pattern such as part-*.parquet. The error wraps ErrWhole if it is none.
 func (o Options) Open(path string) (*Table, error) {

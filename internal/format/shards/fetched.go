@@ -51,13 +51,13 @@ func Pack(ctx context.Context, t Table, i int) ([]byte, error) {
 // until it is closed.
 func Fetch(columns []dataset.Column, dir string, fetch func(ctx context.Context, bundle int) ([]byte, error)) (*Fetched, error) {
 	if len(columns) == 0 || len(columns[0].Shape) == 0 || columns[0].Shape[0] == 0 {
-		return nil, errors.New("shards: a table without rows or columns")
+		return nil, errors.New("a table without rows or columns")
 	}
 	rows := columns[0].Shape[0]
 	row := 0
 	for _, c := range columns {
 		if len(c.Shape) == 0 || c.Shape[0] != rows {
-			return nil, fmt.Errorf("shards: column %q has the shape %v for %d rows", c.Name, c.Shape, rows)
+			return nil, fmt.Errorf("column %q has the shape %v for %d rows", c.Name, c.Shape, rows)
 		}
 		row += c.DType.Size() * tensor.NumElements(c.Shape[1:])
 	}
@@ -106,7 +106,7 @@ func (f *Fetched) have(ctx context.Context, i int, again bool) error {
 	row := f.shard / int64(min(Size, f.rows))
 	first := i * Bundle
 	if want := row * int64(min(f.rows-first*Size, Bundle*Size)); int64(len(all)) != want {
-		return fmt.Errorf("shards: bundle %d has %d bytes, want %d", i, len(all), want)
+		return fmt.Errorf("bundle %d has %d bytes, want %d", i, len(all), want)
 	}
 	if _, err := f.file.WriteAt(all, int64(first)*f.shard); err != nil {
 		return fmt.Errorf("the rows of the data take %s on disk, and can't be written: %w", phrase.Bytes(f.shard*int64(len(f.sums))), err)

@@ -40,7 +40,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // columns of each shard's; they have its rows. nil leaves them as they are.
 func Keep(ctx context.Context, t Table, dir string, change func(*Shard) ([]dataset.Column, error)) (*Kept, error) {
 	if Rows(t) == 0 {
-		return nil, errors.New("shards: a table without rows or columns")
+		return nil, errors.New("a table without rows or columns")
 	}
 	if change == nil {
 		change = func(s *Shard) ([]dataset.Column, error) { return s.Columns, nil }
@@ -117,7 +117,7 @@ func (k *Kept) write(ctx context.Context, t Table, i int, change func(*Shard) ([
 	var all []byte
 	for _, c := range columns {
 		if len(c.Shape) == 0 || c.Shape[0] != s.Rows {
-			return fmt.Errorf("shards: column %q has the shape %v for %d rows", c.Name, c.Shape, s.Rows)
+			return fmt.Errorf("column %q has the shape %v for %d rows", c.Name, c.Shape, s.Rows)
 		}
 		all = append(all, c.Bytes...)
 	}
@@ -125,7 +125,7 @@ func (k *Kept) write(ctx context.Context, t Table, i int, change func(*Shard) ([
 		k.columns, k.shard = outlines(columns, k.rows), int64(len(all))
 		k.sizes = rowSizes(k)
 	} else if want := k.shard / int64(min(Size, k.rows)) * int64(s.Rows); int64(len(all)) != want {
-		return fmt.Errorf("shards: shard %d has %d bytes, want %d", i, len(all), want)
+		return fmt.Errorf("shard %d has %d bytes, want %d", i, len(all), want)
 	}
 	k.sums[i] = crc32.Checksum(all, castagnoli)
 	if _, err := k.file.WriteAt(all, int64(i)*k.shard); err != nil {

@@ -33,7 +33,7 @@ func OfParts(columns []dataset.Column, rows []int, read func(part int) ([]datase
 	}
 	for _, c := range columns {
 		if len(c.Shape) == 0 || c.Shape[0] != t.rows {
-			return nil, fmt.Errorf("shards: column %q has the shape %v, where the data have %d rows", c.Name, c.Shape, t.rows)
+			return nil, fmt.Errorf("column %q has the shape %v, where the data have %d rows", c.Name, c.Shape, t.rows)
 		}
 	}
 	return t, nil

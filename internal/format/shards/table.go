@@ -78,11 +78,11 @@ func DigestOf(columns []dataset.Column) Digest {
 func Of(columns []dataset.Column) (Table, error) {
 	for _, c := range columns {
 		if len(c.Shape) == 0 || c.Shape[0] != columns[0].Shape[0] {
-			return nil, fmt.Errorf("shards: column %q of shape %v beside %q of shape %v: the columns of a table have a row each for the same things",
+			return nil, fmt.Errorf("column %q of shape %v beside %q of shape %v: the columns of a table have a row each for the same things",
 				c.Name, c.Shape, columns[0].Name, columns[0].Shape)
 		}
 		if want := c.DType.Size() * tensor.NumElements(c.Shape); len(c.Bytes) != want {
-			return nil, fmt.Errorf("shards: column %q has %d bytes, want %d", c.Name, len(c.Bytes), want)
+			return nil, fmt.Errorf("column %q has %d bytes, want %d", c.Name, len(c.Bytes), want)
 		}
 	}
 	return whole(columns), nil
@@ -112,7 +112,7 @@ func (w whole) Read(ctx context.Context, i int) (*Shard, error) {
 // span returns the rows of shard i of a table.
 func span(t Table, i int) (first, rows int, err error) {
 	if i < 0 || i >= Count(t) {
-		return 0, 0, fmt.Errorf("shards: shard %d of %d", i, Count(t))
+		return 0, 0, fmt.Errorf("shard %d of %d", i, Count(t))
 	}
 	return i * Size, min(Size, Rows(t)-i*Size), nil
 }

@@ -37,19 +37,19 @@ func Read(path string) (*File, error) {
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("program: %s: no such file", path)
+		return nil, fmt.Errorf("%s: no such file", path)
 	case err == nil && info.IsDir():
-		return nil, fmt.Errorf("program: %s is a directory, want a program file", path)
+		return nil, fmt.Errorf("%s is a directory, want a program file", path)
 	case err == nil && info.Size() > maxFile:
-		return nil, fmt.Errorf("program: %s has %d bytes: a program file has at most %d", path, info.Size(), int64(maxFile))
+		return nil, fmt.Errorf("%s has %d bytes: a program file has at most %d", path, info.Size(), int64(maxFile))
 	}
 	content, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("program: %s can't be read: %w", path, errors.Unwrap(err))
+		return nil, fmt.Errorf("%s can't be read: %w", path, errors.Unwrap(err))
 	}
 	m, err := Parse(content)
 	if err != nil {
-		return nil, fmt.Errorf("program: %s: %w", path, err)
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return &File{m, content}, nil
 }

@@ -1,7 +1,6 @@
 package chain
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -52,7 +51,7 @@ func overLanes(eng engine.Engine, f *tensor.Func, width int, batched []bool) (*t
 		f, err = vmap.ByLane(f, width, batched, largeArray)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("chain: %w", err)
+		return nil, err
 	}
 	return simplify.Exact(f), nil
 }

@@ -25,7 +25,7 @@ func NewPass(eng engine.Engine, s *bundle.Surrogate, columns []dataset.Column, t
 		for _, name := range names {
 			i := slices.IndexFunc(columns, func(c dataset.Column) bool { return c.Name == name })
 			if i < 0 {
-				return nil, fmt.Errorf("chain: the rows take a column %q, and there is none", name)
+				return nil, fmt.Errorf("the rows take a column %q, and there is none", name)
 			}
 			out = append(out, columns[i])
 		}

@@ -63,29 +63,29 @@ func (c Config) Validate() error {
 	var problems []error
 	problem := func(format string, args ...any) { problems = append(problems, fmt.Errorf(format, args...)) }
 	if c.Warmup < 0 {
-		problem("chain: %d warmup draws", c.Warmup)
+		problem("%d warmup draws", c.Warmup)
 	}
 	if c.Batch < 0 {
-		problem("chain: batches of %d chains", c.Batch)
+		problem("batches of %d chains", c.Batch)
 	}
 	if c.Superchain < 0 {
-		problem("chain: superchains of %d chains", c.Superchain)
+		problem("superchains of %d chains", c.Superchain)
 	}
 	if c.Thin < 1 {
-		problem("chain: thinning by %d, want at least 1", c.Thin)
+		problem("thinning by %d, want at least 1", c.Thin)
 	}
 	if c.StepSize < 0 || math.IsInf(c.StepSize, 0) || math.IsNaN(c.StepSize) {
-		problem("chain: step size %v is not positive", c.StepSize)
+		problem("step size %v is not positive", c.StepSize)
 	}
 	if i := firstBad(c.InverseMass); i >= 0 {
-		problem("chain: element %d of the inverse mass matrix, %v, is not finite", i, c.InverseMass[i])
+		problem("element %d of the inverse mass matrix, %v, is not finite", i, c.InverseMass[i])
 	}
 	k, err := c.Kernel.find()
 	if err != nil {
 		return errors.Join(append(problems, err)...)
 	}
 	if c.Pooled && !k.warmup.pools {
-		problem("chain: chains of %s have nothing to adapt together", c.Kernel)
+		problem("chains of %s have nothing to adapt together", c.Kernel)
 	}
 	problems = append(problems, k.warmup.check(c), k.check(c.Kernels), c.checkBlocks())
 	return errors.Join(problems...)
@@ -144,7 +144,7 @@ func (c Config) inverseMass(float tensor.DType, shape []int) (*tensor.Array, err
 	dim := shape[0]
 	if c.full(dim) {
 		if err := c.Metric.CheckFull("metric "); err != nil {
-			return nil, fmt.Errorf("chain: the inverse mass matrix: %w", err)
+			return nil, fmt.Errorf("the inverse mass matrix: %w", err)
 		}
 	}
 	switch {
@@ -165,7 +165,7 @@ func (c Config) inverseMass(float tensor.DType, shape []int) (*tensor.Array, err
 			a.Bits[i*dim+i] = tensor.EncodeFloat(float, x)
 		}
 	default:
-		return nil, fmt.Errorf("chain: the inverse mass matrix has %d elements for %d dimensions and metric %s", len(c.InverseMass), dim, c.Metric)
+		return nil, fmt.Errorf("the inverse mass matrix has %d elements for %d dimensions and metric %s", len(c.InverseMass), dim, c.Metric)
 	}
 	return a, nil
 }

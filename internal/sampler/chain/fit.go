@@ -61,7 +61,7 @@ func traceMethod[S svi.Searching](t *tracer, c svi.Config, m svi.Method[S], alon
 		Point: c.Guide == svi.GuideDelta, Atoms: c.Atoms(), Alone: alone, Asks: t.outside(),
 	}
 	if t.fetches() && len(k.Plates) == 0 {
-		return nil, errors.New("chain: the rows that are to be fetched are those of no plate")
+		return nil, errors.New("the rows that are to be fetched are those of no plate")
 	}
 	if t.fetches() {
 		return traceWith(t, svi.Fetching[S]{Fit: k}, rounds())
@@ -117,7 +117,7 @@ func curvature(t *tracer) func(e bundle.Env, position, v tensor.Value) tensor.Va
 func rounds() warmupOf[struct{}] {
 	check := func(c Config) error {
 		if c.Warmup < 1 {
-			return errors.New("chain: a fit is made in warmup, and there is none")
+			return errors.New("a fit is made in warmup, and there is none")
 		}
 		return nil
 	}
@@ -154,7 +154,7 @@ func Fitted(version uint32, state []byte) ([]byte, error) {
 	fitted := d.Next(length)
 	switch {
 	case version != CheckpointVersion || d.Err != nil:
-		return nil, fmt.Errorf("chain: a checkpoint of version %d can't be read: this program reads %d", version, CheckpointVersion)
+		return nil, fmt.Errorf("a checkpoint of version %d can't be read: this program reads %d", version, CheckpointVersion)
 	case window == 0:
 		return nil, errors.New("the fit has not ended")
 	}

@@ -62,7 +62,7 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 		p.pass = own
 	}
 	if _, ok := cfg.Rows.(shards.Picker); cfg.Rows != nil && !ok {
-		return nil, fmt.Errorf("chain: %T has no single rows to read", cfg.Rows)
+		return nil, fmt.Errorf("%T has no single rows to read", cfg.Rows)
 	}
 	var keep []int
 	width := b.Manifest.Dimension

@@ -65,7 +65,7 @@ func GradientSeconds(eng engine.Engine, b *bundle.Bundle, columns []dataset.Colu
 // newGradient compiles the log density and gradient for packs of lanes, alone for one.
 func newGradient(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, lanes int) (*compiled.Func, error) {
 	if len(b.LogDensity.In) != 1+len(columns) {
-		return nil, fmt.Errorf("chain: model %s: %d data columns for a program that takes %d", b.Manifest.Model, len(columns), len(b.LogDensity.In)-1)
+		return nil, fmt.Errorf("model %s: %d data columns for a program that takes %d", b.Manifest.Model, len(columns), len(b.LogDensity.In)-1)
 	}
 	var data [][]byte
 	for _, c := range columns {

@@ -287,7 +287,7 @@ func (k Kernel) find() (*row, error) {
 			return &r, nil
 		}
 	}
-	return nil, fmt.Errorf("chain: unknown kernel %q (want one of %s)", k, strings.Join(Kernels(), ", "))
+	return nil, fmt.Errorf("unknown kernel %q (want one of %s)", k, strings.Join(Kernels(), ", "))
 }
 
 // TargetAcceptanceRate returns the acceptance rate that the step size is adapted to where nothing else is said.

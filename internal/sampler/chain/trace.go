@@ -44,10 +44,10 @@ func newTracer(b *bundle.Bundle, cfg Config, columns, capacity int, rolled bool)
 		in = in[:len(in)-len(Subsampled(b))]
 	}
 	if len(in) > columns {
-		return nil, fmt.Errorf("chain: model %s: the kernel %s needs all rows of a plate, and %s takes a subsample", b.Manifest.Model, cfg.Kernel, strings.TrimPrefix(in[columns].Name, "index:"))
+		return nil, fmt.Errorf("model %s: the kernel %s needs all rows of a plate, and %s takes a subsample", b.Manifest.Model, cfg.Kernel, strings.TrimPrefix(in[columns].Name, "index:"))
 	}
 	if len(in) < columns {
-		return nil, fmt.Errorf("chain: model %s: %d data columns for a program that takes %d", b.Manifest.Model, columns, len(in))
+		return nil, fmt.Errorf("model %s: %d data columns for a program that takes %d", b.Manifest.Model, columns, len(in))
 	}
 	return &tracer{bundle: b, cfg: cfg, capacity: capacity, columns: in, rolled: rolled}, nil
 }

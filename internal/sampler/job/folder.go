@@ -48,7 +48,7 @@ func SharedRows(ctx context.Context, inputs transport.Objects, m *transport.Mani
 func (f *folder) check() error {
 	for _, name := range f.Bundles {
 		if digest, err := hex.DecodeString(name); err != nil || len(digest) != sha256.Size || !filepath.IsAbs(f.Path) {
-			return fmt.Errorf("job: rows of the data: %q in %q is no file of rows", name, f.Path)
+			return fmt.Errorf("rows of the data: %q in %q is no file of rows", name, f.Path)
 		}
 	}
 	return nil
@@ -96,7 +96,7 @@ func (f *folder) rows(info []bundle.ColumnInfo) (shards.Table, error) {
 	}
 	if len(f.Bundles) > 0 {
 		if _, err := os.Stat(filepath.Join(f.Path, f.Bundles[0])); err != nil {
-			return nil, fmt.Errorf("job: %w: %w", ErrFolder, err)
+			return nil, fmt.Errorf("%w: %w", ErrFolder, err)
 		}
 	}
 	return fetched(info, len(f.Bundles), func(_ context.Context, i int) ([]byte, error) {

@@ -90,7 +90,7 @@ func (j *Job) Put(ctx context.Context, inputs transport.Objects, m *transport.Ma
 	for _, c := range j.Columns {
 		o, err := put(ctx, inputs, c.Bytes)
 		if err != nil {
-			return fmt.Errorf("job: data %q: %w", c.Name, err)
+			return fmt.Errorf("data %q: %w", c.Name, err)
 		}
 		m.Columns = append(m.Columns, o)
 	}
@@ -101,7 +101,7 @@ func (j *Job) Put(ctx context.Context, inputs transport.Objects, m *transport.Ma
 	for _, f := range j.Files {
 		parts, err := transport.PutFile(ctx, inputs, f.Name, f.Write)
 		if err != nil {
-			return fmt.Errorf("job: %s: %w", f.Name, err)
+			return fmt.Errorf("%s: %w", f.Name, err)
 		}
 		m.Files = append(m.Files, parts...)
 	}
@@ -182,19 +182,19 @@ func configOf(m *transport.Manifest) chain.Config {
 func Get(ctx context.Context, inputs transport.Objects, m *transport.Manifest) (*Job, error) {
 	text, err := get(ctx, inputs, m.Program, maxProgram)
 	if err != nil {
-		return nil, fmt.Errorf("job: the program: %w", err)
+		return nil, fmt.Errorf("the program: %w", err)
 	}
 	b, inits, err := decoded(text, m.Inits)
 	if err != nil {
-		return nil, fmt.Errorf("job: the program: %w", err)
+		return nil, fmt.Errorf("the program: %w", err)
 	}
 	table, files, err := tableIn(text)
 	if err != nil {
-		return nil, fmt.Errorf("job: the program: %w", err)
+		return nil, fmt.Errorf("the program: %w", err)
 	}
 	j := &Job{Bundle: b, Precision: bundle.Precision(m.Precision), Config: configOf(m)}
 	if float := b.Manifest.Float; m.Precision != float && (j.Precision != bundle.Mixed || float != string(bundle.F64)) {
-		return nil, fmt.Errorf("job: the manifest has precision %q, the program %q", m.Precision, b.Manifest.Float)
+		return nil, fmt.Errorf("the manifest has precision %q, the program %q", m.Precision, b.Manifest.Float)
 	}
 	info := b.Manifest.Columns
 	own := m.Columns[:min(len(info), len(m.Columns))]
@@ -226,16 +226,16 @@ func Check(ctx context.Context, inputs transport.Objects, m *transport.Manifest)
 		_, _, err = decoded(text, m.Inits)
 	}
 	if err != nil {
-		return fmt.Errorf("job: the program: %w", err)
+		return fmt.Errorf("the program: %w", err)
 	}
 	for i, c := range m.Columns {
 		if err := transport.There(ctx, inputs, c); err != nil {
-			return fmt.Errorf("job: data column %d: %w", i, err)
+			return fmt.Errorf("data column %d: %w", i, err)
 		}
 	}
 	for _, f := range m.Files {
 		if err := transport.There(ctx, inputs, f.Object); err != nil {
-			return fmt.Errorf("job: %s: %w", f.Name, err)
+			return fmt.Errorf("%s: %w", f.Name, err)
 		}
 	}
 	return nil
@@ -255,7 +255,7 @@ func get(ctx context.Context, o transport.Objects, at transport.Object, limit in
 // columns fetches the data that a program takes. Where there is a table of rows, columns of them may have no elements.
 func columns(ctx context.Context, inputs transport.Objects, at []transport.Object, info []bundle.ColumnInfo, rows bool) ([]dataset.Column, error) {
 	if len(at) != len(info) {
-		return nil, fmt.Errorf("job: %d data columns for a program that takes %d", len(at), len(info))
+		return nil, fmt.Errorf("%d data columns for a program that takes %d", len(at), len(info))
 	}
 	var out []dataset.Column
 	for i, c := range info {
@@ -273,11 +273,11 @@ func columns(ctx context.Context, inputs transport.Objects, at []transport.Objec
 			continue
 		}
 		if dtype == tensor.Invalid || size < 0 || uint64(size) != at[i].Size {
-			return nil, fmt.Errorf("job: data %q: %d bytes for %s of shape %v", c.Name, at[i].Size, c.DType, c.Shape)
+			return nil, fmt.Errorf("data %q: %d bytes for %s of shape %v", c.Name, at[i].Size, c.DType, c.Shape)
 		}
 		raw, err := get(ctx, inputs, at[i], maxColumn)
 		if err != nil {
-			return nil, fmt.Errorf("job: data %q: %w", c.Name, err)
+			return nil, fmt.Errorf("data %q: %w", c.Name, err)
 		}
 		out = append(out, dataset.Column{Name: c.Name, DType: dtype, Shape: c.Shape, Bytes: raw})
 	}
@@ -289,7 +289,7 @@ func (j *Job) check() error {
 	b := j.Bundle
 	float, dim := tensor.ParseDType(b.Manifest.Float), b.Manifest.Dimension
 	if float != tensor.F64 && float != tensor.F32 || dim < 1 {
-		return fmt.Errorf("job: a program of precision %q and %d dimensions", b.Manifest.Float, dim)
+		return fmt.Errorf("a program of precision %q and %d dimensions", b.Manifest.Float, dim)
 	}
 	position := tensor.Param{Name: "position", DType: float, Shape: []int{dim}}
 	data := make([]tensor.Param, len(j.Columns))
@@ -331,7 +331,7 @@ func fits(name string, f *tensor.Func, in, out []tensor.Param) error {
 	}{{"parameter", f.In, in}, {"result", f.Out, out}} {
 		same := slices.EqualFunc(c.got, c.want, func(a, b tensor.Param) bool { return a.DType == b.DType && slices.Equal(a.Shape, b.Shape) })
 		if !same {
-			return fmt.Errorf("job: program %s: its %ss are of other types than the manifest's sites and columns want", name, c.what)
+			return fmt.Errorf("program %s: its %ss are of other types than the manifest's sites and columns want", name, c.what)
 		}
 	}
 	return nil

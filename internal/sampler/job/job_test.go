@@ -273,7 +273,7 @@ func TestGetRefuses(t *testing.T) {
 		want   string
 		kind   transport.Kind
 	}{
-		"missing":    {func(m *transport.Manifest) { m.Program.Digest[0]++ }, "job: the program", transport.NotFound},
+		"missing":    {func(m *transport.Manifest) { m.Program.Digest[0]++ }, "the program", transport.NotFound},
 		"longer":     {func(m *transport.Manifest) { m.Program.Size++ }, "its manifest says", transport.Corrupt},
 		"too large":  {func(m *transport.Manifest) { m.Program.Size = 1 << 40 }, "at most 268435456 are read", transport.Invalid},
 		"no program": {func(m *transport.Manifest) { m.Program = store("module {}") }, "not a program object", transport.Internal},
@@ -327,7 +327,7 @@ func TestFiles(t *testing.T) {
 	if err := o.Delete(ctx, m.Files[1].Object.Digest); err != nil {
 		t.Fatal(err)
 	}
-	if err := job.Check(ctx, o, m); transport.KindOf(err) != transport.NotFound || err == nil || !strings.Contains(err.Error(), "job: init.json") {
+	if err := job.Check(ctx, o, m); transport.KindOf(err) != transport.NotFound || err == nil || !strings.Contains(err.Error(), "init.json") {
 		t.Errorf("a copy that is not there: %v", err)
 	}
 	broken := errors.New("the disk is gone")

@@ -23,7 +23,7 @@ const (
 func EncodeLikelihood(manifest *bundle.Manifest, f *tensor.Func) ([]byte, error) {
 	text, err := stablehlo.Print(f)
 	if err != nil {
-		return nil, fmt.Errorf("job: program %s: %w", likelihoodName, err)
+		return nil, fmt.Errorf("program %s: %w", likelihoodName, err)
 	}
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
@@ -36,14 +36,14 @@ func EncodeLikelihood(manifest *bundle.Manifest, f *tensor.Func) ([]byte, error)
 func DecodeLikelihood(text []byte) (*bundle.Manifest, *tensor.Func, error) {
 	var o object
 	if err := json.Unmarshal(text, &o); err != nil {
-		return nil, nil, fmt.Errorf("job: not a log likelihood: %w", err)
+		return nil, nil, fmt.Errorf("not a log likelihood: %w", err)
 	}
 	if o.Format != likelihoodFormat || o.Version != likelihoodVersion {
-		return nil, nil, fmt.Errorf("job: format %q, version %d; this drey reads %q, version %d: use a newer drey", o.Format, o.Version, likelihoodFormat, likelihoodVersion)
+		return nil, nil, fmt.Errorf("format %q, version %d; this drey reads %q, version %d: use a newer drey", o.Format, o.Version, likelihoodFormat, likelihoodVersion)
 	}
 	f, err := stablehlo.Parse(o.Programs[likelihoodName])
 	if err != nil {
-		return nil, nil, fmt.Errorf("job: program %s: %w", likelihoodName, err)
+		return nil, nil, fmt.Errorf("program %s: %w", likelihoodName, err)
 	}
 	values := 0
 	for _, s := range o.Manifest.Sites {
@@ -67,7 +67,7 @@ func DecodeLikelihood(text []byte) (*bundle.Manifest, *tensor.Func, error) {
 		}
 	}
 	if len(f.Out)%3 != 0 {
-		return nil, nil, errors.New("job: program " + likelihoodName + ": not three results a site")
+		return nil, nil, errors.New("program " + likelihoodName + ": not three results a site")
 	}
 	return &o.Manifest, f, fits(likelihoodName, f, in, out)
 }

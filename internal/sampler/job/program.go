@@ -64,7 +64,7 @@ func encode(b *bundle.Bundle, table []bundle.ColumnInfo, files *folder, specs []
 	o := object{Format: formatName, Version: formatVersion, Manifest: b.Manifest, Programs: map[string]string{}, Table: table, Folder: files}
 	print := func(name string, f *tensor.Func) (err error) {
 		if o.Programs[name], err = stablehlo.Print(f); err != nil {
-			err = fmt.Errorf("job: program %s: %w", name, err)
+			err = fmt.Errorf("program %s: %w", name, err)
 		}
 		return err
 	}

@@ -48,7 +48,7 @@ func putRows(ctx context.Context, t shards.Table, store func(data []byte) (trans
 		}
 		o, err := store(data)
 		if err != nil {
-			return nil, fmt.Errorf("job: rows of the data: %w", err)
+			return nil, fmt.Errorf("rows of the data: %w", err)
 		}
 		out = append(out, o)
 	}
@@ -75,7 +75,7 @@ func fetched(info []bundle.ColumnInfo, bundles int, fetch func(ctx context.Conte
 	for i, c := range info {
 		columns[i] = dataset.Column{Name: c.Name, DType: tensor.ParseDType(c.DType), Shape: c.Shape}
 		if columns[i].DType == tensor.Invalid {
-			return nil, fmt.Errorf("job: rows of the data: column %q has the type %q", c.Name, c.DType)
+			return nil, fmt.Errorf("rows of the data: column %q has the type %q", c.Name, c.DType)
 		}
 	}
 	dir, err := shards.Scratch()
@@ -84,10 +84,10 @@ func fetched(info []bundle.ColumnInfo, bundles int, fetch func(ctx context.Conte
 	}
 	t, err := shards.Fetch(columns, dir, func(ctx context.Context, i int) ([]byte, error) { return patient(ctx, i, fetch) })
 	if err != nil {
-		return nil, fmt.Errorf("job: %w", err)
+		return nil, err
 	}
 	if want := shards.Bundles(t); want != bundles {
-		return nil, errors.Join(fmt.Errorf("job: rows of the data in %d parts, want %d", bundles, want), t.Close())
+		return nil, errors.Join(fmt.Errorf("rows of the data in %d parts, want %d", bundles, want), t.Close())
 	}
 	t.Hold(datafile.Room(0) / 2)
 	return t, nil

@@ -50,12 +50,12 @@ func OpenWindows(c chain.Config) int {
 // follows, its length for sampling. The same arguments give the same decision, bit for bit, on every machine.
 func Decide(m *transport.Manifest, reports [][]byte, last []byte) (d *adapt.Decision, next int, err error) {
 	if !m.Pooled {
-		return nil, 0, fmt.Errorf("job: a decision of a run that does not pool")
+		return nil, 0, fmt.Errorf("a decision of a run that does not pool")
 	}
 	var before *adapt.Decision
 	if last != nil {
 		if before, err = adapt.ParseDecision(last); err != nil {
-			return nil, 0, fmt.Errorf("job: the last decision: %w", err)
+			return nil, 0, fmt.Errorf("the last decision: %w", err)
 		}
 	}
 	var all []adapt.Report
@@ -65,7 +65,7 @@ func Decide(m *transport.Manifest, reports [][]byte, last []byte) (d *adapt.Deci
 		}
 		pack, err := adapt.ParseReports(b)
 		if err != nil {
-			return nil, 0, fmt.Errorf("job: the report of pack %d: %w", p, err)
+			return nil, 0, fmt.Errorf("the report of pack %d: %w", p, err)
 		}
 		all = append(all, pack...)
 	}
@@ -88,13 +88,13 @@ func follow(m *transport.Manifest, plan []adapt.Window, d *adapt.Decision) (int,
 	first := len(plan) - len(left)
 	for k, w := range left {
 		if first < 0 || plan[first+k].Kind != w.Kind || plan[first+k].Last-plan[first+k].First != w.Last-w.First {
-			return 0, fmt.Errorf("job: a decision turns to a window of %d draws that the manifest's warmup does not have", w.Last+1-w.First)
+			return 0, fmt.Errorf("a decision turns to a window of %d draws that the manifest's warmup does not have", w.Last+1-w.First)
 		}
 	}
 	barrier := first + slices.IndexFunc(left, func(w adapt.Window) bool { return w.Kind.Barrier() })
 	at := slices.IndexFunc(m.Warmup, func(s transport.Step) bool { return s.Window == uint32(barrier) })
 	if at < 0 {
-		return 0, fmt.Errorf("job: the manifest's warmup has no block of window %d", barrier)
+		return 0, fmt.Errorf("the manifest's warmup has no block of window %d", barrier)
 	}
 	return at, nil
 }

@@ -62,7 +62,7 @@ func (s *Shared) check(order Order, positions, shards int, sums [][]Sum) error {
 		}
 	}
 	if bad {
-		return fmt.Errorf("pass: the answer is not of %d shards at %d positions", shards, positions)
+		return fmt.Errorf("the answer is not of %d shards at %d positions", shards, positions)
 	}
 	return nil
 }

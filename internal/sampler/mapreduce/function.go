@@ -34,11 +34,11 @@ func Compile(eng engine.Engine, p *Program, order Order) (*Function, error) {
 		f, err = grad.Hessian(f, paramValues)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("pass: %w", err)
+		return nil, err
 	}
 	exe, err := eng.Compile(simplify.Run(f), engine.Options{Seldom: order != p.Often})
 	if err != nil {
-		return nil, fmt.Errorf("pass: %w", err)
+		return nil, err
 	}
 	return &Function{p, order, exe}, nil
 }
@@ -84,7 +84,7 @@ func (s *Session) Load(rows int, columns [][]byte) error {
 	p := s.f.program
 	height := p.Height()
 	if rows < 0 || rows > height || len(columns) != len(p.Columns) {
-		return fmt.Errorf("pass: a shard of %d rows in %d columns for a program of at most %d in %d", rows, len(columns), height, len(p.Columns))
+		return fmt.Errorf("a shard of %d rows in %d columns for a program of at most %d in %d", rows, len(columns), height, len(p.Columns))
 	}
 	err := s.session.Put(paramRows, engine.Bytes(&tensor.Array{DType: tensor.I32, Bits: []uint64{uint64(rows)}}))
 	for i, b := range columns {

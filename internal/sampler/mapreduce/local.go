@@ -43,16 +43,16 @@ func Local(eng engine.Engine, p *Program, table shards.Table, threads int) (*Hol
 	for i, name := range p.Columns {
 		at := slices.IndexFunc(all, func(c dataset.Column) bool { return c.Name == name })
 		if at < 0 {
-			return nil, fmt.Errorf("pass: there is no column %q", name)
+			return nil, fmt.Errorf("there is no column %q", name)
 		}
 		c, param := all[at], p.Density.In[paramData+len(p.Shared)+i]
 		if c.DType != param.DType || !slices.Equal(c.Shape[1:], param.Shape[1:]) {
-			return nil, fmt.Errorf("pass: column %q is %s, the program wants rows as those of %s", name, tensor.FormatShape(c.DType, c.Shape), tensor.FormatShape(param.DType, param.Shape))
+			return nil, fmt.Errorf("column %q is %s, the program wants rows as those of %s", name, tensor.FormatShape(c.DType, c.Shape), tensor.FormatShape(param.DType, param.Shape))
 		}
 		l.columns = append(l.columns, at)
 	}
 	if rows := min(shards.Rows(table), shards.Size); rows > p.Height() {
-		return nil, fmt.Errorf("pass: shards of %d rows for a program of at most %d", rows, p.Height())
+		return nil, fmt.Errorf("shards of %d rows for a program of at most %d", rows, p.Height())
 	}
 	return l, nil
 }
@@ -111,7 +111,7 @@ func (l *Holder) Prepare(ctx context.Context, list []int) error {
 func (l *Holder) Some(ctx context.Context, order Order, positions [][]float64, list []int) ([][]Sum, error) {
 	for _, i := range list {
 		if i < 0 || i >= l.Count() {
-			return nil, fmt.Errorf("pass: shard %d of %d", i, l.Count())
+			return nil, fmt.Errorf("shard %d of %d", i, l.Count())
 		}
 	}
 	all := make([][]Sum, l.Count())
@@ -129,7 +129,7 @@ func (l *Holder) Some(ctx context.Context, order Order, positions [][]float64, l
 func (l *Holder) sumShards(ctx context.Context, order Order, positions [][]float64, list []int, all [][]Sum) error {
 	for _, at := range positions {
 		if len(at) != l.program.Width() {
-			return fmt.Errorf("pass: a position of %d numbers for a program of %d", len(at), l.program.Width())
+			return fmt.Errorf("a position of %d numbers for a program of %d", len(at), l.program.Width())
 		}
 	}
 	f, err := l.function(order)

@@ -34,7 +34,7 @@ func NewRunner(eng engine.Engine, f *tensor.Func, data [][]byte, threads int) (*
 	}
 	exe, err := compiled.Compile(eng, f, data, engine.Options{}, nil)
 	if err != nil {
-		return nil, fmt.Errorf("pass: %w", err)
+		return nil, err
 	}
 	r := &Runner{exe: exe, in: f.In[0], out: f.Out[0], free: make(chan engine.Session, threads)}
 	for range threads {
@@ -65,7 +65,7 @@ func (r *Runner) Run(ctx context.Context, arguments [][]float64) ([][]float64, e
 
 func (r *Runner) evaluate(s engine.Session, argument []float64) ([]float64, error) {
 	if len(argument) != r.in.Shape[0] {
-		return nil, fmt.Errorf("pass: an argument of %d numbers for a program of %d", len(argument), r.in.Shape[0])
+		return nil, fmt.Errorf("an argument of %d numbers for a program of %d", len(argument), r.in.Shape[0])
 	}
 	raw := make([]byte, engine.SizeOf(r.out))
 	if err := errors.Join(s.Put(0, engine.Bytes(tensor.ArrayOf(r.in.DType, r.in.Shape, argument))), s.Run(), s.Get(0, raw)); err != nil {
@@ -117,7 +117,7 @@ func (r *Rounds) Run(ctx context.Context, arguments [][]float64) ([][]float64, e
 			return nil, err
 		}
 		if width := r.own.out.Shape[0]; len(results) != len(asked) || slices.ContainsFunc(results, func(x []float64) bool { return len(x) != width }) {
-			return nil, fmt.Errorf("pass: the answer is not %d results of %d numbers", len(asked), width)
+			return nil, fmt.Errorf("the answer is not %d results of %d numbers", len(asked), width)
 		}
 		return func() {
 			for k, i := range which {

@@ -90,7 +90,7 @@ func (p *Plan) Manifest(run *store.Run) (*transport.Manifest, error) {
 	about.Schema.Sites = nil // the store's own description has them
 	var err error
 	if m.About, err = json.Marshal(about); err != nil {
-		return nil, fmt.Errorf("plan: describe the run: %w", err)
+		return nil, fmt.Errorf("describe the run: %w", err)
 	}
 	return m, nil
 }

@@ -125,7 +125,7 @@ func (p *Plan) submission(run store.Run, wanted string, c cutting, terms Terms) 
 	}
 	about, err := run.Description()
 	if err != nil {
-		return nil, nil, fmt.Errorf("plan: describe the run: %w", err)
+		return nil, nil, fmt.Errorf("describe the run: %w", err)
 	}
 	if most := transport.MaxMessage / 10 * 9; len(about) > most {
 		return nil, nil, fmt.Errorf("the names of groups take %s, packed, and a cluster has room for %s: give the groups numbers from 0, with index=", phrase.Bytes(len(about)), phrase.Bytes(most))

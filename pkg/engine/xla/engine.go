@@ -91,12 +91,12 @@ func connect(platform string, cfg Config) (*connection, error) {
 	c := connections[path]
 	if c == nil {
 		if c, err = dial(path, expected, cfg.GPUMemory); err != nil {
-			return nil, fmt.Errorf("xla: %s: %w", path, err)
+			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 		connections[path] = c
 	}
 	if platform != "" && platform != c.platform {
-		return nil, fmt.Errorf("xla: %s is a plugin for %s, not for %s", path, c.platform, platform)
+		return nil, fmt.Errorf("%s is a plugin for %s, not for %s", path, c.platform, platform)
 	}
 	return c, nil
 }
@@ -228,7 +228,7 @@ func (e *Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable,
 	}
 	lowered, changed, err := lower.For(e.platform, f)
 	if err != nil {
-		return nil, fmt.Errorf("xla: %s: %w", f.Name, err)
+		return nil, fmt.Errorf("%s: %w", f.Name, err)
 	}
 	if changed {
 		lowered = simplify.Exact(lowered)
@@ -237,7 +237,7 @@ func (e *Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable,
 	whole := false
 	if e.platform == lower.CPU {
 		if lowered, err = withLoops(lowered); err != nil {
-			return nil, fmt.Errorf("xla: %s: %w", f.Name, err)
+			return nil, fmt.Errorf("%s: %w", f.Name, err)
 		}
 		whole = isWhole(lowered)
 		if isOrdered(lowered.Body) {
@@ -250,11 +250,11 @@ func (e *Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable,
 	options := pjrt.CompileOptions(append(compilerOptions(e.platform, e.info.Plugin), special...)...)
 	module, err := module(lowered, opt, whole)
 	if err != nil {
-		return nil, fmt.Errorf("xla: %s: %w", f.Name, err)
+		return nil, fmt.Errorf("%s: %w", f.Name, err)
 	}
 	x := &executable{f: f, donate: slices.Clone(opt.Donate)}
 	if x.program, err = e.program(module, options); err != nil {
-		return nil, fmt.Errorf("xla: %s: %w", f.Name, locate(err, module))
+		return nil, fmt.Errorf("%s: %w", f.Name, locate(err, module))
 	}
 	return x, nil
 }
@@ -288,7 +288,7 @@ type executable struct {
 func (x *executable) NewSession() (engine.Session, error) {
 	c, err := x.program.NewCall(x.f.In, x.f.Out, x.donate)
 	if err != nil {
-		return nil, fmt.Errorf("xla: %s: session: %w", x.f.Name, err)
+		return nil, fmt.Errorf("%s: session: %w", x.f.Name, err)
 	}
 	return &session{x.f, c}, nil
 }
@@ -326,7 +326,7 @@ func (s *session) Get(result int, dst []byte) error {
 func (s *session) Keep(results []int) error {
 	for _, i := range results {
 		if i < 0 || i >= len(s.f.Out) || !s.call.Donates(i) {
-			return fmt.Errorf("xla: %s: keep: result %d is not donated to a parameter", s.f.Name, i)
+			return fmt.Errorf("%s: keep: result %d is not donated to a parameter", s.f.Name, i)
 		}
 		if err := s.explain("keep", s.call.Keep(i, engine.SizeOf(s.f.Out[i]))); err != nil {
 			return err
@@ -341,7 +341,7 @@ func (s *session) Kept(result int, dst []byte) error {
 		return err
 	}
 	if !s.call.IsKept(result) {
-		return fmt.Errorf("xla: %s: result %d was not kept", s.f.Name, result)
+		return fmt.Errorf("%s: result %d was not kept", s.f.Name, result)
 	}
 	return s.explain("kept", s.call.Kept(result, dst))
 }
@@ -353,5 +353,5 @@ func (s *session) explain(what string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("xla: %s: %s: %w", s.f.Name, what, err)
+	return fmt.Errorf("%s: %s: %w", s.f.Name, what, err)
 }

@@ -10,11 +10,11 @@ import (
 )
 
 // errLeftOut says why there is no XLA here.
-var errLeftOut = errors.New("xla: this build has no XLA: drey has it on Linux and macOS, on amd64 and arm64")
+var errLeftOut = errors.New("this build has no XLA: drey has it on Linux and macOS, on amd64 and arm64")
 
 func init() {
 	if runtime.GOOS == "darwin" {
-		errLeftOut = errors.New("xla: this build has no XLA: on macOS build drey with CGO_ENABLED=1 and a C compiler")
+		errLeftOut = errors.New("this build has no XLA: on macOS build drey with CGO_ENABLED=1 and a C compiler")
 	}
 }
 

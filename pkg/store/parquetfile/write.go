@@ -3,7 +3,6 @@ package parquetfile
 
 import (
 	"encoding/binary"
-	"fmt"
 	"io"
 
 	"github.com/drey-sampler/drey/pkg/store"
@@ -28,18 +27,18 @@ func Write(w io.Writer, r *store.Reader, sel store.Selection) error {
 	}
 	out, err := table.NewWriter(w, columns, "")
 	if err != nil {
-		return fmt.Errorf("parquetfile: %w", err)
+		return err
 	}
 	chains, draws := len(r.Lengths(sel.Phase)), r.Len(sel.Phase)
 	step := max(1, groupRows/max(1, draws))
 	for c := 0; c < chains && draws > 0; c += step {
 		g := group{c, min(c+step, chains), draws, leaves, func(draw int) int { return r.Number(sel.Phase, draw) }}
 		if err := out.Group(func(i int) ([]byte, error) { return g.column(i, columns[i].Type.Size()) }); err != nil {
-			return fmt.Errorf("parquetfile: %w", err)
+			return err
 		}
 	}
 	if err := out.Close(); err != nil {
-		return fmt.Errorf("parquetfile: %w", err)
+		return err
 	}
 	return nil
 }

@@ -67,7 +67,7 @@ func (r *Replica) Assemble(ctx context.Context) error {
 	for pause := firstAsk; ; pause = min(2*pause, lastAsk) {
 		own, err := r.account()
 		if err != nil {
-			return fmt.Errorf("coordinator: %w", err)
+			return err
 		}
 		v := judge(own, r.survey(ctx, seen))
 		switch {
@@ -78,10 +78,10 @@ func (r *Replica) Assemble(ctx context.Context) error {
 			case <-time.After(2 * lastAsk):
 			case <-ctx.Done():
 			}
-			return fmt.Errorf("coordinator: %w", v.err)
+			return v.err
 		case v.found != nil:
 			if err := r.found(v.found...); err != nil {
-				return fmt.Errorf("coordinator: found a group in %s: %w", r.cfg.Dir, err)
+				return fmt.Errorf("found a group in %s: %w", r.cfg.Dir, err)
 			}
 			r.cfg.Log.Info("founded a group", "id", r.id)
 			return nil

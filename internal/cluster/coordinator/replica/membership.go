@@ -50,7 +50,7 @@ func (r *Replica) Admit(ctx context.Context, id, addr string) error {
 	}
 	if !has(group, id) {
 		if len(lost) == 0 {
-			return fmt.Errorf("coordinator: %s: %w of %s", NameOf(id), coordinator.ErrNoPlace, names(group))
+			return fmt.Errorf("%s: %w of %s", NameOf(id), coordinator.ErrNoPlace, names(group))
 		}
 		if err := r.raft.AddNonvoter(raft.ServerID(id), at(id, addr), 0, 0).Error(); err != nil {
 			return r.explain(err)
@@ -87,7 +87,7 @@ func (r *Replica) gone(ctx context.Context, lost []Member) error {
 	for _, m := range lost {
 		s, err := r.network.ask(ctx, m.Addr)
 		if m.ID == r.id || err == nil && s.ID == m.ID {
-			return fmt.Errorf("coordinator: %w: coordinator %s is there, at %s, with its disk: two can't have one --id", coordinator.ErrNoPlace, NameOf(m.ID), m.Addr)
+			return fmt.Errorf("%w: coordinator %s is there, at %s, with its disk: two can't have one --id", coordinator.ErrNoPlace, NameOf(m.ID), m.Addr)
 		}
 	}
 	return nil
@@ -103,7 +103,7 @@ func (r *Replica) caughtUp(ctx context.Context, id, addr string) error {
 		return err
 	}
 	if decided := r.raft.CommitIndex(); s.Last+fewCommands < decided {
-		return fmt.Errorf("coordinator: %s has %d of %d commands", NameOf(id), s.Last, decided)
+		return fmt.Errorf("%s has %d of %d commands", NameOf(id), s.Last, decided)
 	}
 	return nil
 }
@@ -112,10 +112,10 @@ func (r *Replica) caughtUp(ctx context.Context, id, addr string) error {
 func (r *Replica) reach(ctx context.Context, id, addr string) (Account, error) {
 	s, err := r.network.ask(ctx, addr)
 	if err != nil {
-		return s, fmt.Errorf("coordinator: %s does not answer at %s: %w", NameOf(id), addr, err)
+		return s, fmt.Errorf("%s does not answer at %s: %w", NameOf(id), addr, err)
 	}
 	if s.ID != id {
-		return s, fmt.Errorf("coordinator: at %s is %s, not %s", addr, s.ID, id)
+		return s, fmt.Errorf("at %s is %s, not %s", addr, s.ID, id)
 	}
 	return s, nil
 }

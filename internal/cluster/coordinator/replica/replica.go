@@ -77,23 +77,23 @@ const aloneAt = "alone"
 // Open opens a coordinator's disk, which it has for itself then, and tells others who it is. It takes part after Assemble and Start.
 func Open(cfg Config) (*Replica, error) {
 	if cfg.Name == "" || len(cfg.Name) > coordinator.MaxCoordinator {
-		return nil, fmt.Errorf("coordinator: a coordinator of a group needs a name of 1 to %d letters", coordinator.MaxCoordinator)
+		return nil, fmt.Errorf("a coordinator of a group needs a name of 1 to %d letters", coordinator.MaxCoordinator)
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o755); err != nil {
-		return nil, fmt.Errorf("coordinator: %w", err)
+		return nil, err
 	}
 	store, err := raftboltdb.New(raftboltdb.Options{
 		Path: filepath.Join(cfg.Dir, logFile), BoltOptions: &bbolt.Options{Timeout: lockTimeout},
 	})
 	if errors.Is(err, berrors.ErrTimeout) {
-		return nil, fmt.Errorf("coordinator: %s is in use by another coordinator: stop it, or choose another directory", cfg.Dir)
+		return nil, fmt.Errorf("%s is in use by another coordinator: stop it, or choose another directory", cfg.Dir)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("coordinator: open %s in %s: %w", logFile, cfg.Dir, err)
+		return nil, fmt.Errorf("open %s in %s: %w", logFile, cfg.Dir, err)
 	}
 	r := &Replica{cfg: cfg, store: store, fsm: &replicated{machine: new(coordinator.Machine)}, started: make(chan struct{})}
 	if err := r.open(); err != nil {
-		return nil, errors.Join(fmt.Errorf("coordinator: %w", err), store.Close())
+		return nil, errors.Join(err, store.Close())
 	}
 	return r, nil
 }
@@ -146,11 +146,11 @@ func (r *Replica) Start() (err error) {
 			err = r.found(raft.Server{ID: raft.ServerID(r.id), Address: aloneAt})
 		}
 		if err != nil {
-			return fmt.Errorf("coordinator: start in %s: %w", r.cfg.Dir, err)
+			return fmt.Errorf("start in %s: %w", r.cfg.Dir, err)
 		}
 	}
 	if r.raft, err = raft.NewRaft(conf, r.fsm, r.store, r.store, r.snapshots, r.transport); err != nil {
-		return fmt.Errorf("coordinator: start in %s: %w", r.cfg.Dir, err)
+		return fmt.Errorf("start in %s: %w", r.cfg.Dir, err)
 	}
 	close(r.started)
 	if r.network != nil {
@@ -208,11 +208,11 @@ func (r *Replica) Propose(ctx context.Context, cmd coordinator.Command) (coordin
 func (r *Replica) explain(err error) error {
 	if errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrLeadershipTransferInProgress) {
 		if addr := r.Leader(); addr != "" {
-			return fmt.Errorf("coordinator: %w: %s does", coordinator.ErrNotLeader, addr)
+			return fmt.Errorf("%w: %s does", coordinator.ErrNotLeader, addr)
 		}
-		return fmt.Errorf("coordinator: %w, nor is another known to: try again", coordinator.ErrNotLeader)
+		return fmt.Errorf("%w, nor is another known to: try again", coordinator.ErrNotLeader)
 	}
-	return fmt.Errorf("coordinator: %w: %w", coordinator.ErrUnknown, err)
+	return fmt.Errorf("%w: %w", coordinator.ErrUnknown, err)
 }
 
 // View calls f with the machine as far as this coordinator knows: that of a leader after Lead has returned is what was decided,
@@ -252,7 +252,7 @@ func (r *Replica) Close() error {
 		errs = append(errs, n.Close())
 	}
 	if err := errors.Join(append(errs, r.store.Close())...); err != nil {
-		return fmt.Errorf("coordinator: close: %w", err)
+		return fmt.Errorf("close: %w", err)
 	}
 	return nil
 }
@@ -300,7 +300,7 @@ func (f *replicated) Restore(from io.ReadCloser) error {
 	defer from.Close()
 	b, err := io.ReadAll(from)
 	if err != nil {
-		return fmt.Errorf("coordinator: read a snapshot: %w", err)
+		return fmt.Errorf("read a snapshot: %w", err)
 	}
 	m, err := coordinator.Decode(b)
 	if err != nil {

@@ -26,7 +26,7 @@ func findPip() []string {
 }
 
 // errNoPip is returned by byPip where there is no pip.
-var errNoPip = errors.New("xla: there is no pip")
+var errNoPip = errors.New("there is no pip")
 
 // python is the version that wheels of compiled Python modules are pinned for; the plugin is the same in all of them.
 const python = "3.12"
@@ -44,7 +44,7 @@ func (in *Installer) byPip(ctx context.Context, w Wheel, path string) error {
 	}
 	cmd := exec.CommandContext(ctx, in.pip[0], append(args, w.Project+"=="+w.Version)...)
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("xla: pip did not fetch %s: %w: %s", w.File, err, lastLine(out))
+		return fmt.Errorf("pip did not fetch %s: %w: %s", w.File, err, lastLine(out))
 	}
 	return nil
 }
@@ -58,17 +58,17 @@ func lastLine(text []byte) string {
 func (in *Installer) byHTTPS(ctx context.Context, w Wheel, path string) error {
 	from, err := in.locate(ctx, w)
 	if err != nil {
-		return fmt.Errorf("xla: %s is not fetched: %w", w.File, err)
+		return fmt.Errorf("%s is not fetched: %w", w.File, err)
 	}
 	body, err := get(ctx, from)
 	if err != nil {
-		return fmt.Errorf("xla: %s is not fetched: %w", w.File, err)
+		return fmt.Errorf("%s is not fetched: %w", w.File, err)
 	}
 	defer body.Close()
 	_ = os.Remove(path) // what pip may have left
 	// A file of another size is refused by its digest; the limit keeps a wrong one from filling the disk.
 	if err := write(path, io.LimitReader(body, w.Size+1)); err != nil {
-		return fmt.Errorf("xla: %s is not fetched: %w", w.File, err)
+		return fmt.Errorf("%s is not fetched: %w", w.File, err)
 	}
 	return nil
 }

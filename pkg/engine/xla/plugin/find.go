@@ -27,14 +27,14 @@ const DirVariable = "PJRT_PLUGIN_LIBRARY_PATH"
 type MissingError struct{ Platform string }
 
 func (e *MissingError) Error() string {
-	return fmt.Sprintf("xla: no plugin for %s is installed: drey xla install %s fetches it, and %s=PATH names one that is there already", e.Platform, e.Platform, Variable)
+	return fmt.Sprintf("no plugin for %s is installed: drey xla install %s fetches it, and %s=PATH names one that is there already", e.Platform, e.Platform, Variable)
 }
 
 // Dir is the directory that plugins are installed in: drey/xla in the user's cache directory.
 func Dir() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
-		return "", fmt.Errorf("xla: there is no place for plugins: %w; %s=PATH names a plugin", err, Variable)
+		return "", fmt.Errorf("there is no place for plugins: %w; %s=PATH names a plugin", err, Variable)
 	}
 	return filepath.Join(dir, "drey", "xla"), nil
 }
@@ -43,11 +43,11 @@ func Dir() (string, error) {
 // installed one. Otherwise the error is a *MissingError, or says what is wrong with the variable.
 func Find(platform string) (string, error) {
 	if !slices.Contains(Platforms, platform) {
-		return "", fmt.Errorf("xla: unknown platform %q (want %s)", platform, strings.Join(Platforms, ", "))
+		return "", fmt.Errorf("unknown platform %q (want %s)", platform, strings.Join(Platforms, ", "))
 	}
 	if path := os.Getenv(Variable); path != "" {
 		if _, err := os.Stat(path); err != nil {
-			return "", fmt.Errorf("xla: %s: %w", Variable, err)
+			return "", fmt.Errorf("%s: %w", Variable, err)
 		}
 		return path, nil
 	}
@@ -65,7 +65,7 @@ func Find(platform string) (string, error) {
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return "", &MissingError{platform}
 	} else if err != nil {
-		return "", fmt.Errorf("xla: %w", err)
+		return "", err
 	}
 	return path, nil
 }

@@ -61,11 +61,11 @@ func (in *Installer) Install(ctx context.Context, r Release) (string, error) {
 		return installed(in.Dir, r.Platform), nil
 	}
 	if err := os.MkdirAll(in.Dir, 0o755); err != nil {
-		return "", fmt.Errorf("xla: %w", err)
+		return "", err
 	}
 	work, err := os.MkdirTemp(in.Dir, "install-*") // beside the plugins, so that a rename puts them in place
 	if err != nil {
-		return "", fmt.Errorf("xla: %w", err)
+		return "", err
 	}
 	defer os.RemoveAll(work)
 	tree := filepath.Join(work, "tree")
@@ -73,17 +73,17 @@ func (in *Installer) Install(ctx context.Context, r Release) (string, error) {
 		return "", err
 	}
 	if _, err := os.Stat(filepath.Join(tree, filepath.FromSlash(libraries[r.Platform]))); err != nil {
-		return "", fmt.Errorf("xla: the wheel %s has no %s", r.Wheels[0].File, libraries[r.Platform])
+		return "", fmt.Errorf("the wheel %s has no %s", r.Wheels[0].File, libraries[r.Platform])
 	}
 	if err := write(filepath.Join(tree, contents), strings.NewReader(r.list())); err != nil {
-		return "", fmt.Errorf("xla: %w", err)
+		return "", err
 	}
 	place := filepath.Join(in.Dir, r.Platform)
 	if err := os.Rename(place, filepath.Join(work, "old")); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("xla: %w", err)
+		return "", err
 	}
 	if err := os.Rename(tree, place); err != nil {
-		return "", fmt.Errorf("xla: %w", err)
+		return "", err
 	}
 	return installed(in.Dir, r.Platform), nil
 }
@@ -93,7 +93,7 @@ func (in *Installer) fill(ctx context.Context, r Release, work, tree string) err
 	if in.From != "" {
 		info, err := os.Stat(in.From)
 		if err != nil {
-			return fmt.Errorf("xla: --from: %w", err)
+			return fmt.Errorf("--from: %w", err)
 		}
 		if !info.IsDir() {
 			return in.ownPlugin(r, tree)
@@ -103,17 +103,17 @@ func (in *Installer) fill(ctx context.Context, r Release, work, tree string) err
 		in.Log(fmt.Sprintf("%s %s, %d MB", w.Project, w.Version, megabytes(w.Size)))
 		path, err := in.wheel(ctx, w, work)
 		if err != nil && in.From == "" && ctx.Err() == nil {
-			return fmt.Errorf("%w\nxla: fetch it elsewhere, %s, and name the directory: drey xla install %s --from DIRECTORY", err, r.download(), r.Platform)
+			return fmt.Errorf("%w\nfetch it elsewhere, %s, and name the directory: drey xla install %s --from DIRECTORY", err, r.download(), r.Platform)
 		}
 		if err != nil {
 			return err
 		}
 		if err := unpack(path, tree); err != nil {
-			return fmt.Errorf("xla: %s: %w", w.File, err)
+			return fmt.Errorf("%s: %w", w.File, err)
 		}
 		if in.From == "" {
 			if err := os.Remove(path); err != nil {
-				return fmt.Errorf("xla: %w", err)
+				return err
 			}
 		}
 	}
@@ -134,16 +134,16 @@ func megabytes(n int64) int64 { return (n + 500_000) / 1_000_000 }
 // ownPlugin takes the file From as the plugin.
 func (in *Installer) ownPlugin(r Release, tree string) error {
 	if strings.HasSuffix(in.From, ".whl") {
-		return errors.New("xla: --from takes a shared library, or the directory that the wheels are in")
+		return errors.New("--from takes a shared library, or the directory that the wheels are in")
 	}
 	src, err := os.Open(in.From)
 	if err != nil {
-		return fmt.Errorf("xla: --from: %w", err)
+		return fmt.Errorf("--from: %w", err)
 	}
 	defer src.Close()
 	in.Log("a plugin of your own: " + in.From)
 	if err := write(filepath.Join(tree, filepath.FromSlash(libraries[r.Platform])), src); err != nil {
-		return fmt.Errorf("xla: --from %s: %w", in.From, err)
+		return fmt.Errorf("--from %s: %w", in.From, err)
 	}
 	return nil
 }
@@ -176,15 +176,15 @@ func (in *Installer) wheel(ctx context.Context, w Wheel, work string) (string, e
 func (w Wheel) check(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
-		return fmt.Errorf("xla: %w", err)
+		return err
 	}
 	defer f.Close()
 	h := sha256.New()
 	if _, err := io.Copy(h, f); err != nil {
-		return fmt.Errorf("xla: %w", err)
+		return err
 	}
 	if got := hex.EncodeToString(h.Sum(nil)); got != w.SHA256 {
-		return fmt.Errorf("xla: %s is not the file that was published: its SHA-256 is %s, want %s", w.File, got, w.SHA256)
+		return fmt.Errorf("%s is not the file that was published: its SHA-256 is %s, want %s", w.File, got, w.SHA256)
 	}
 	return nil
 }

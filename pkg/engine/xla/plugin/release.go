@@ -50,8 +50,8 @@ func ReleaseOf(platform string) (Release, error) {
 		machines = append(machines, r.System+"/"+r.Machine)
 	}
 	if machines == nil {
-		return Release{}, fmt.Errorf("xla: unknown platform %q (want %s)", platform, strings.Join(Platforms, ", "))
+		return Release{}, fmt.Errorf("unknown platform %q (want %s)", platform, strings.Join(Platforms, ", "))
 	}
-	return Release{}, fmt.Errorf("xla: the plugin for %s is published for %s, not for %s/%s: install one of your own by --from FILE",
+	return Release{}, fmt.Errorf("the plugin for %s is published for %s, not for %s/%s: install one of your own by --from FILE",
 		platform, strings.Join(machines, " and "), runtime.GOOS, runtime.GOARCH)
 }

@@ -34,14 +34,14 @@ func Load(path string) (Plugin, error) {
 	}
 	get, err := dl.Open(path, "GetPjrtApi")
 	if err != nil {
-		return Plugin{}, fmt.Errorf("pjrt: the plugin is not loaded: %w", err)
+		return Plugin{}, fmt.Errorf("the plugin is not loaded: %w", err)
 	}
 	p := Plugin{(*api)(dl.Pointer(dl.Call(get, nil, 0)))}
 	if major, minor := p.Version(); major != 0 || minor < oldestMinor {
-		return Plugin{}, fmt.Errorf("pjrt: the plugin has version %d.%d of the PJRT API, drey needs 0.%d or a later 0.N", major, minor, oldestMinor)
+		return Plugin{}, fmt.Errorf("the plugin has version %d.%d of the PJRT API, drey needs 0.%d or a later 0.N", major, minor, oldestMinor)
 	}
 	if _, err := p.of(p.api.pluginInitialize, 0); err != nil {
-		return Plugin{}, fmt.Errorf("pjrt: the plugin is not initialised: %w", err)
+		return Plugin{}, fmt.Errorf("the plugin is not initialised: %w", err)
 	}
 	loaded[path] = p
 	return p, nil
@@ -153,7 +153,7 @@ func (p Plugin) NewClient(gpuMemory float64) (*Client, error) {
 		return nil, err
 	}
 	if len(devices) == 0 {
-		return nil, errors.New("pjrt: the plugin finds no device")
+		return nil, errors.New("the plugin finds no device")
 	}
 	c.device = devices[0]
 	return c, nil
