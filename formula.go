@@ -8,7 +8,6 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/frontend/formula"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -37,7 +36,7 @@ func prepareFormula(text string, data Data, options []Option) (s *settings, m pl
 	if data, err = s.data(data); err != nil {
 		return nil, m, err
 	}
-	if s.config.Kernel == string(chain.NUTS) {
+	if s.config.Traits().UsesModelTarget {
 		s.config.TargetAccept = cmp.Or(s.config.TargetAccept, f.TargetAccept())
 	}
 	m.DataSource, m.File = s.source(), plan.File{Document: plan.Document{Text: []byte(f.Stored()), Source: f.Name()}, Name: store.ModelText + "formula"}

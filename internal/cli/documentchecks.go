@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/view/report"
 	"github.com/drey-sampler/drey/internal/view/summary"
 )
@@ -62,7 +61,7 @@ func samplerChecks(s *results.Summary) (names, findings []string) {
 	if ess := s.MinESS(); !math.IsNaN(ess) {
 		add("effective sample size", "The least certain quantity has as much as %.0f independent draws.", ess)
 	}
-	if k := chain.Kernel(s.Run.Settings.Kernel); !k.Lacks("metric") && k != chain.Barker { // others have no trajectories
+	if !s.Run.Settings.Traits().NoDivergenceCheck {
 		add("divergences", "No trajectory diverged.")
 	}
 	if h := s.Halving; h != nil {

@@ -3,7 +3,6 @@ package cli
 import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -11,7 +10,7 @@ import (
 // earlier version, or one that was interrupted. Without the model the summary has the sampler's own estimate, and says so.
 func (c *command) addEvidence(d results.Draws, at place) {
 	run := d.Run()
-	if !run.Schema.SampleStats || !chain.Kernel(run.Settings.Kernel).Tempers() || run.Settings.Gibbs != "" {
+	if !run.Schema.SampleStats || !run.Settings.Traits().Tempers() || run.Settings.Gibbs != "" {
 		return
 	}
 	if run.Evidence != nil && run.Evidence.Draws == d.Len(store.Sampling) {

@@ -194,7 +194,7 @@ var words = withFitWords(map[string][]string{
 	"adapt":             {plan.AdaptAuto, plan.AdaptPooled, plan.AdaptPerChain},
 	"init-strategy":     initWords(),
 	"proxy":             {string(model.Taylor1), string(model.Taylor2), string(model.NoProxy)},
-	"inner":             {string(chain.NUTS), string(chain.HMC)},
+	"inner":             chain.InnerKernels(),
 	"discrete-proposal": chain.Proposals(),
 	"share-rows":        {plan.Yes, plan.No},
 	"halve-steps":       {plan.Yes, plan.No},
@@ -303,7 +303,7 @@ func (r *runFlags) finish() error {
 // of returns the configuration of a run of a model.
 func (r *runFlags) of(m *Model) plan.Config {
 	c := r.config
-	if c.TargetAccept == 0 && c.Kernel == string(chain.NUTS) {
+	if c.TargetAccept == 0 && c.Traits().UsesModelTarget {
 		c.TargetAccept = m.TargetAccept
 	}
 	return c
@@ -321,7 +321,7 @@ func (r *runFlags) ranges() error {
 		switch value := r.flags.Lookup(d.Flag).Value; {
 		case given && !c.Has(&d):
 			problems = append(problems, usage("%s: --%s %v: want --kernel %s with it: %s has no such setting", r.command, d.Name, value, strings.Join(d.Of, " or "), c.Kernel))
-		case given && chain.Kernel(c.Kernel).Lacks(d.Name):
+		case given && c.Traits().Lacks(d.Name):
 			problems = append(problems, usage("%s: --%s %v: leave it out: %s has no such setting", r.command, d.Name, value, c.Kernel))
 		case want != "" && c.Has(&d) && (given || !d.Unset(&c.Settings)):
 			problems = append(problems, usage("%s: --%s %v: want %s", r.command, d.Name, value, want))
@@ -333,7 +333,7 @@ func (r *runFlags) ranges() error {
 		value      any
 	}{
 		{c.StopRHat > 1 || !r.flags.Changed("stop-rhat"), "stop-rhat", "more than 1", c.StopRHat},
-		{r.inverseMass == "" || !chain.Kernel(c.Kernel).Lacks("inverse-mass-matrix"), "inverse-mass-matrix", "a kernel that has a metric", r.inverseMass},
+		{r.inverseMass == "" || !c.Traits().Lacks("inverse-mass-matrix"), "inverse-mass-matrix", "a kernel that has a metric", r.inverseMass},
 		{c.StopESS > 0 || !r.flags.Changed("stop-ess"), "stop-ess", "more than 0", c.StopESS},
 		{c.InitStrategy != string(model.InitValue) || r.init != "" || len(c.Init.Text) > 0, "init-strategy", "another one, or --init FILE with the values", c.InitStrategy},
 	} {

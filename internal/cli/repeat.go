@@ -16,7 +16,7 @@ import (
 
 // again returns the command line that makes a run's draws again: flags for what drey would choose otherwise, or might.
 func (c *command) again(run *store.Run, dir string) string {
-	verb, defaults, fit := "run", settings.Default(), run.Settings.Kernel == settings.FitKernel
+	verb, defaults, fit := "run", settings.Default(), run.Settings.Traits().Variational
 	if fit {
 		verb, defaults = fitCommand, defaults.Fitting()
 	}
@@ -64,7 +64,7 @@ func saidAgain(d *settings.Definition, s *settings.Settings, differs bool) bool 
 		from = 2
 	}
 	pooled := s.Chains >= from && chain.Kernel(s.Kernel).Pools()
-	if chain.Kernel(s.Kernel).Lacks(d.Name) {
+	if s.Traits().Lacks(d.Name) {
 		return false
 	}
 	switch d.Name {
@@ -77,10 +77,10 @@ func saidAgain(d *settings.Definition, s *settings.Settings, differs bool) bool 
 	case "block-sums":
 		return s.BlockSums == plan.No
 	case "halve-steps":
-		return s.Kernel == string(chain.NUTS) && s.HalveSteps == plan.No
+		return s.Traits().Has(d.Name) && s.HalveSteps == plan.No
 	case "target-accept":
-		if !slices.Contains(settings.KernelsWith("shorten-steps"), s.Kernel) {
-			return s.TargetAccept > 0 && s.TargetAccept != chain.Kernel(s.Kernel).TargetAcceptanceRate()
+		if !s.Traits().Has("shorten-steps") {
+			return s.TargetAccept > 0 && s.TargetAccept != s.Traits().TargetAcceptance
 		}
 		return s.TargetAccept > 0 && !s.ShortenSteps
 	case "adapt":

@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -34,8 +35,8 @@ type shared struct {
 
 // NewFitter returns a Fitter of runs with a configuration, which has a seed. Their draws are as plan.Series says.
 func NewFitter(cfg plan.Config) (*Fitter, error) {
-	if k := chain.Kernel(cfg.Kernel); k == chain.Surrogate || k == chain.HMCECS {
-		return nil, fmt.Errorf("--kernel %s is for one data set of many rows", k)
+	if cfg.Traits().Likelihood != settings.FullLikelihood {
+		return nil, fmt.Errorf("--kernel %s is for one data set of many rows", cfg.Kernel)
 	}
 	if cfg.Kernel == plan.KernelAuto {
 		cfg.Kernel = string(chain.NUTS)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
@@ -23,7 +22,7 @@ func slow(p *Progress) bool {
 
 // manyRowsNote says how to draw the same with fewer passes over the rows; "" where no kernel does.
 func manyRowsNote(p *plan.Plan) string {
-	if p.Config.Kernel != string(chain.NUTS) || p.Model.Rows != nil {
+	if !p.Config.Traits().SuggestsSurrogate || p.Model.Rows != nil {
 		return ""
 	}
 	rows := p.ExpandableRows()

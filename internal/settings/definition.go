@@ -39,9 +39,7 @@ func define(t reflect.Type, at []int) (out []Definition) {
 		}
 		key, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		d := Definition{Name: strings.ReplaceAll(key, "_", "-"), Key: key, Help: f.Tag.Get("help"), Arg: f.Tag.Get("arg"), index: index, standard: f.Tag.Get("default")}
-		if of := f.Tag.Get("of"); of != "" {
-			d.Of = strings.Split(of, ",")
-		}
+		d.Of = kernelsOf(t, d.Name)
 		if d.Flag = d.Name; d.standard == "true" {
 			d.Flag = "no-" + d.Name
 		}

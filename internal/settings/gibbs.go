@@ -96,8 +96,3 @@ func (k Kernels) sitesOf(kernels ...string) (sites []string) {
 	}
 	return sites
 }
-
-// KernelsWith returns the kernels that have a setting, by its name.
-func KernelsWith(name string) []string {
-	return definitions[slices.IndexFunc(definitions, func(d Definition) bool { return d.Name == name })].Of
-}

@@ -2,8 +2,8 @@
 // Flags, run.json and what travels to workers are made from these definitions.
 //
 // A field's tags: json is its name, with dashes for underscores that of its flag; default and in, an interval in mathematicians'
-// notation, hold where a user says nothing and for what a user says; help is a line for people, without which nobody can choose it; of names the kernels that have it,
-// and blocks says that they have it in a block of Gibbs too.
+// notation, hold where a user says nothing and for what a user says; help is a line for people, without which nobody can choose it;
+// blocks says that a kernel has it in a Gibbs block too. The kernel table in kernels.go says which kernels have it.
 package settings
 
 // Settings are the choices of a run.
@@ -38,45 +38,45 @@ type Settings struct {
 type Kernels struct {
 	Fit
 
-	MaxTreeDepth     int     `json:"max_tree_depth" blocks:"too" of:"nuts,surrogate,hmcecs,tempering,smc" default:"10" in:"[1,20]" help:"of nuts and those that use it: doublings of a trajectory at most"`
-	TrajectoryLength float64 `json:"trajectory_length" blocks:"too" of:"hmc,hmcecs,mixedhmc" default:"6.283185307179586" in:"(0,)" help:"of hmc, in units of time"`
-	TrajectoryJitter float64 `json:"trajectory_jitter" blocks:"too" of:"hmc,hmcecs,mixedhmc" in:"[0,1)" help:"of hmc: relative half width of a random factor"`
+	MaxTreeDepth     int     `json:"max_tree_depth" blocks:"too" default:"10" in:"[1,20]" help:"of nuts and those that use it: doublings of a trajectory at most"`
+	TrajectoryLength float64 `json:"trajectory_length" blocks:"too" default:"6.283185307179586" in:"(0,)" help:"of hmc, in units of time"`
+	TrajectoryJitter float64 `json:"trajectory_jitter" blocks:"too" in:"[0,1)" help:"of hmc: relative half width of a random factor"`
 	// ShortenSteps is on in new runs whose target is the kernel's own; those of earlier versions have none.
-	ShortenSteps bool `json:"shorten_steps" of:"nuts,hmc,surrogate,hmcecs" help:"of nuts and those that use it: shorter steps if warmup goes on to diverge (default: unless --target-accept is given)"`
+	ShortenSteps bool `json:"shorten_steps" help:"of nuts and those that use it: shorter steps if warmup goes on to diverge (default: unless --target-accept is given)"`
 	// HalveSteps says whether steps that would go wrong are made in shorter ones: Yes or No. "" leaves it to drey; a run from before there was the choice has
 	// steps of one size.
-	HalveSteps string `json:"halve_steps" of:"nuts" help:"of nuts: where a step would go wrong make it in shorter ones, as in the neck of a funnel (default: but on xla)"`
+	HalveSteps string `json:"halve_steps" help:"of nuts: where a step would go wrong make it in shorter ones, as in the neck of a funnel (default: but on xla)"`
 	// WholeWarmup is off in runs from before there was the choice: chains that adapt together ended warmup when they had converged.
-	WholeWarmup bool `json:"whole_warmup" of:"nuts,hmc,mala,slice,surrogate,hmcecs,barker,mams,tempering,smc,elliptical,sa,aies,ess,mixedhmc,chees,laps" help:"make all transitions of --warmup, also where chains that adapt together are ready before (default: where --warmup is given, with fewer than 16 chains)"`
+	WholeWarmup bool `json:"whole_warmup" help:"make all transitions of --warmup, also where chains that adapt together are ready before (default: where --warmup is given, with fewer than 16 chains)"`
 	// Transitions is 0 in runs from before there was the setting, whose chains move on the expansion themselves.
-	Transitions int `json:"transitions" of:"surrogate" in:"[1,)" help:"of surrogate: transitions on the expansion between two passes over the rows (default: 5, fewer where more than 200 numbers reach them)"`
+	Transitions int `json:"transitions" in:"[1,)" help:"of surrogate: transitions on the expansion between two passes over the rows (default: 5, fewer where more than 200 numbers reach them)"`
 	// ShareRows says whether rows of the data are summed outside of the chains, by all cores or workers together: yes or no. "" leaves it to drey; a run
 	// from before there was the choice has its rows in the chains.
-	ShareRows string `json:"share_rows" of:"nuts,hmc,mala,slice,barker,mams,svi" help:"of nuts and other plain kernels: cores, or workers, share each pass over the rows, for several chains at once (default: where rows are many)"`
+	ShareRows string `json:"share_rows" help:"of nuts and other plain kernels: cores, or workers, share each pass over the rows, for several chains at once (default: where rows are many)"`
 	// Subsample is a plate and how many of its rows estimate the likelihood of all; "" is what model.Subsample says in the model, or a choice.
-	Subsample     string `json:"subsample,omitempty" of:"hmcecs" help:"of hmcecs, PLATE=M: so many rows of a plate estimate the likelihood of all (default: 1,000 of the largest)"`
-	Blocks        int    `json:"blocks" of:"hmcecs" default:"20" in:"[1,)" help:"of hmcecs: parts of the subsample, of which a draw replaces one"`
-	Proxy         string `json:"proxy" of:"hmcecs" default:"taylor2" help:"of hmcecs: what stands in for each row"`
-	Inner         string `json:"inner" of:"hmcecs" default:"nuts" help:"of hmcecs: how chains move under an estimate"`
-	MaxExpansions int    `json:"max_expansions" blocks:"too" of:"slice,ess" default:"100" in:"[1,10000]" help:"of slice and ess: widths that an interval grows by at most"`
+	Subsample     string `json:"subsample,omitempty" help:"of hmcecs, PLATE=M: so many rows of a plate estimate the likelihood of all (default: 1,000 of the largest)"`
+	Blocks        int    `json:"blocks" default:"20" in:"[1,)" help:"of hmcecs: parts of the subsample, of which a draw replaces one"`
+	Proxy         string `json:"proxy" default:"taylor2" help:"of hmcecs: what stands in for each row"`
+	Inner         string `json:"inner" default:"nuts" help:"of hmcecs: how chains move under an estimate"`
+	MaxExpansions int    `json:"max_expansions" blocks:"too" default:"100" in:"[1,10000]" help:"of slice and ess: widths that an interval grows by at most"`
 	// Gibbs is blocks as ParseBlocks reads them. The kernels that have the setting are those that can take turns with others.
-	Gibbs string `json:"gibbs,omitempty" of:"nuts,hmc,mala,slice,barker,mams,tempering,smc,elliptical,sa,aies,ess,mixedhmc,chees,laps" arg:"sites" help:"other kernels for some sites, as in 'discrete: z, slice: a b'"`
+	Gibbs string `json:"gibbs,omitempty" arg:"sites" help:"other kernels for some sites, as in 'discrete: z, slice: a b'"`
 	// BlockSums says whether kernels that take turns have sums of rows that hold while the others stand still: Yes or No. "" leaves it to drey, which makes it
 	// Yes where there are such; a run that has "" has none.
-	BlockSums string `json:"block_sums,omitempty" of:"nuts,hmc,mala,slice,barker,mams,tempering,smc,elliptical,sa,aies,ess,chees,laps" help:"of gibbs: a kernel begins its turn with sums of the rows that hold while the others stand still (default: where there are such)"`
+	BlockSums string `json:"block_sums,omitempty" help:"of gibbs: a kernel begins its turn with sums of the rows that hold while the others stand still (default: where there are such)"`
 	// OwnElements is on in new runs whose kernels take turns: the one with the * may move its sites alone. Before, it always moved a spare number for each other element too.
-	OwnElements      bool    `json:"own_elements,omitempty" of:"nuts,hmc,mala,slice,barker,mams,elliptical,chees,laps"`
-	DiscreteProposal string  `json:"discrete_proposal,omitempty" of:"nuts,hmc,mala,slice,barker,mams,tempering,smc,elliptical,sa,aies,ess,mixedhmc,chees,laps" help:"what is proposed to a discrete site that chains draw; the first unless another is given"`
-	DiscreteUpdates  int     `json:"discrete_updates" of:"mixedhmc" in:"[1,1048576]" help:"of mixedhmc: updates of single discrete elements in a trajectory (default: one of each)"`
-	Replicas         int     `json:"replicas" blocks:"too" of:"tempering" in:"[3,1024]" help:"of tempering: densities from a wide one to the posterior (default: 6 + 5√parameters, 64 at most)"`
-	SpreadReplicas   bool    `json:"spread_replicas" of:"tempering" help:"of tempering: the replicas of a chain move on all cores or workers at once, which pays where a gradient takes 0.1 ms or more"`
-	Reach            float64 `json:"reach" blocks:"too" of:"tempering,smc" default:"10" in:"(0,)" help:"of tempering and smc: how far from 0 modes are looked for at least, on unconstrained space"`
+	OwnElements      bool    `json:"own_elements,omitempty"`
+	DiscreteProposal string  `json:"discrete_proposal,omitempty" help:"what is proposed to a discrete site that chains draw; the first unless another is given"`
+	DiscreteUpdates  int     `json:"discrete_updates" in:"[1,1048576]" help:"of mixedhmc: updates of single discrete elements in a trajectory (default: one of each)"`
+	Replicas         int     `json:"replicas" blocks:"too" in:"[3,1024]" help:"of tempering: densities from a wide one to the posterior (default: 6 + 5√parameters, 64 at most)"`
+	SpreadReplicas   bool    `json:"spread_replicas" help:"of tempering: the replicas of a chain move on all cores or workers at once, which pays where a gradient takes 0.1 ms or more"`
+	Reach            float64 `json:"reach" blocks:"too" default:"10" in:"(0,)" help:"of tempering and smc: how far from 0 modes are looked for at least, on unconstrained space"`
 	// Reference is "" where it is left to drey, and in runs from before there was the choice, whose particles begin wide.
-	Reference  string `json:"reference" of:"smc" help:"of smc: particles begin where the prior lies, or as wide as --reach says (default: prior, if it can be drawn from)"`
-	Population int    `json:"population" blocks:"too" of:"smc" default:"1000" in:"[16,1048576]" help:"of smc: particles of each chain"`
-	Walkers    int    `json:"walkers" blocks:"too" of:"sa,aies,ess" in:"[4,4096]" help:"of sa, aies and ess: size of each chain's ensemble (default: 4 a parameter, 16 at least)"`
-	Move       string `json:"move" blocks:"too" of:"aies" default:"conjugate" help:"of aies: how a walker proposes: conjugate, differential, stretch, or several with weights, as in differential=3,stretch=1"`
-	Direction  string `json:"direction" blocks:"too" of:"ess" default:"conjugate" help:"of ess: along what a walker moves: conjugate, differential, gaussian, kde, random, or several, as with --move"`
+	Reference  string `json:"reference" help:"of smc: particles begin where the prior lies, or as wide as --reach says (default: prior, if it can be drawn from)"`
+	Population int    `json:"population" blocks:"too" default:"1000" in:"[16,1048576]" help:"of smc: particles of each chain"`
+	Walkers    int    `json:"walkers" blocks:"too" in:"[4,4096]" help:"of sa, aies and ess: size of each chain's ensemble (default: 4 a parameter, 16 at least)"`
+	Move       string `json:"move" blocks:"too" default:"conjugate" help:"of aies: how a walker proposes: conjugate, differential, stretch, or several with weights, as in differential=3,stretch=1"`
+	Direction  string `json:"direction" blocks:"too" default:"conjugate" help:"of ess: along what a walker moves: conjugate, differential, gaussian, kde, random, or several, as with --move"`
 }
 
 // Words of settings that say whether drey does something, where it is left to drey unless one is given.

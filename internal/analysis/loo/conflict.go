@@ -113,7 +113,7 @@ func (k *priorChecker) possible() error {
 		hasPrior = hasPrior || site != nil && site.IsLatent()
 	}
 	switch {
-	case run.Settings.Kernel == string(chain.SVI):
+	case run.Settings.Traits().Variational:
 		return errors.New("the draws are from an approximation of the posterior")
 	case k.total < fewestChecked:
 		return fmt.Errorf("the run has fewer than %d draws", fewestChecked)

@@ -50,7 +50,7 @@ func (s *Source) Estimate(ctx context.Context, d results.Draws, site string) (*E
 	}
 	defer e.close()
 	out := &Estimate{Site: s.describe(at), Draws: e.chains * e.draws}
-	if s := d.Run().Settings; s.Kernel == string(chain.SVI) {
+	if s := d.Run().Settings; s.Traits().Variational {
 		out.Guide = s.Guide
 	}
 	if info := s.manifest.Site(out.Site.Name); info != nil {

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -73,7 +73,7 @@ func (s *Summary) places() []placeLine {
 // ESSRate returns the smallest bulk ESS per second of sampling; NaN where either is not known.
 func (s *Summary) ESSRate() float64 {
 	seconds := float64(s.Run.Seconds.Sampling)
-	if s.Run.Settings.Kernel == string(chain.SMC) { // whose first particles are made in warmup
+	if s.Run.Settings.Traits().Tempering == settings.SequentialTempering { // whose first particles are made in warmup
 		seconds += float64(s.Run.Seconds.Warmup)
 	}
 	if !(seconds > 0) {

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -111,7 +112,7 @@ func summarise(d Draws, prob float64, brief bool) (*Summary, error) {
 	s.Superchains = superchainsOf(run, s.Draws)
 	var diverged diverged
 	var err error
-	if run.Schema.SampleStats && run.Settings.Kernel == string(chain.SVI) {
+	if run.Schema.SampleStats && run.Settings.Traits().Variational {
 		if s.Fit, err = FitOf(d); err != nil {
 			return nil, err
 		}
@@ -253,37 +254,36 @@ func (s *Summary) statistics(d Draws) (diverged, error) {
 	}
 	// Else it was killed, and run.json has no counts, or those that it has are of more draws.
 	counted := s.Run.State != store.Running && s.Run.State != store.Failed && d.Damage() == nil
-	if hmc := s.Run.Settings.Kernel == string(chain.HMC); hmc || !counted {
+	traits := s.Run.Settings.Traits()
+	if fixed := traits.Trajectory == settings.FixedTrajectory; fixed || !counted {
 		steps, err := element("n_steps")
 		if err != nil {
 			return nil, err
 		}
-		if hmc {
+		if fixed {
 			s.Cut = reaching(steps, float64(chain.MaxSteps()))
 		}
 		if !counted {
 			s.Divergences, s.Leapfrogs = total(diverging), total(steps)
 		}
 	}
-	surrogate := s.Run.Settings.Kernel == string(chain.Surrogate)
-	if surrogate {
+	if traits.Likelihood == settings.SurrogateLikelihood {
 		if s.Corrected, err = correctedOf(element); err != nil {
 			return nil, err
 		}
 	}
-	tempering := chain.Kernel(s.Run.Settings.Kernel).Tempers()
-	if tempering {
+	if traits.Tempers() {
 		if s.Tempered, err = temperedOf(element, s.Run.Schema.Stats, s.Draws); err != nil {
 			return nil, err
 		}
 		s.Tempered.useBridge(s.Run.Evidence, s.Draws)
 	}
-	if s.Run.Settings.Kernel == string(chain.HMCECS) {
+	if traits.Likelihood == settings.SubsampledLikelihood {
 		if s.Subsampled, err = subsampledOf(element); err != nil {
 			return nil, err
 		}
 	}
-	if surrogate || tempering || s.Run.Settings.Kernel == string(chain.NUTS) {
+	if traits.Trajectory == settings.TreeTrajectory {
 		s.Saturated = reaching(depths, float64(s.Run.Settings.MaxTreeDepth))
 	}
 	s.Halving, err = HalvingOf(d)

@@ -12,10 +12,7 @@ import (
 
 // stepAndMetric is the warmup that finds a step size and a metric.
 func stepAndMetric() warmupOf[adapt.State] {
-	w := warmup{
-		target: adapt.DefaultDualAveraging().TargetAcceptanceRate, pools: true,
-		check: func(c Config) error { return c.adaptation().Validate() },
-	}
+	w := warmup{pools: true, check: func(c Config) error { return c.adaptation().Validate() }}
 	return warmupOf[adapt.State]{w, func(t *tracer, target bundle.Target) (*steering[adapt.State], error) {
 		a := adapter{t.cfg.adaptation(), t.cfg, target}
 		first, err := a.first()

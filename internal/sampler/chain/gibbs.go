@@ -14,7 +14,9 @@ import (
 )
 
 // composing are the kernels that can take turns with others.
-func composing() []string { return settings.KernelsWith("gibbs") }
+func composing() []string {
+	return settings.KernelsWhere(func(k settings.KernelTraits) bool { return k.Gibbs })
+}
 
 // checkBlocks returns an error for what is wrong with the setting Gibbs whatever the model is.
 func (c Config) checkBlocks() error {
@@ -22,12 +24,13 @@ func (c Config) checkBlocks() error {
 	if err != nil {
 		return fmt.Errorf("gibbs: %w", err)
 	}
-	if len(blocks) > 0 && !slices.Contains(composing(), string(c.Kernel)) {
+	if len(blocks) > 0 && !c.Kernel.Traits().Gibbs {
 		return fmt.Errorf("gibbs: %s takes no turns with other kernels (want one of %s)", c.Kernel, strings.Join(composing(), ", "))
 	}
-	legal := append(slices.DeleteFunc(slices.Clone(composing()), func(k string) bool { return k == string(MixedHMC) }), settings.Discrete, settings.Own)
+	legal := settings.KernelsWhere(func(k settings.KernelTraits) bool { return k.Gibbs && !k.MovesDiscrete })
+	legal = append(legal, settings.Discrete, settings.Own)
 	for _, b := range blocks {
-		if b.Kernel == string(MixedHMC) {
+		if settings.TraitsOf(b.Kernel).MovesDiscrete {
 			return fmt.Errorf("gibbs: %s moves the discrete sites together with those of the *: write 'gibbs(%[1]s: *, …)', and name the kernels of the others", b.Kernel)
 		}
 		if !slices.Contains(legal, b.Kernel) {
@@ -74,7 +77,7 @@ func (c Config) Fits(b *bundle.Bundle) error {
 		return errors.New("--spread-replicas: kernels that take turns (Gibbs) have their replicas in the chains: leave it out")
 	}
 	rest := kernels.Block{Spans: kernels.Unmoved(b.Manifest.Dimension, blocks...)}
-	if r, err := c.Kernel.find(); err == nil && r.populous && len(blocks) > 0 && rest.Size() == 0 {
+	if c.Kernel.Traits().Population && len(blocks) > 0 && rest.Size() == 0 {
 		return fmt.Errorf("gibbs: other kernels have all sites, and none is left for %s: leave it out", c.Kernel)
 	}
 	return c.enough(c.Kernel, rest)
@@ -82,14 +85,11 @@ func (c Config) Fits(b *bundle.Bundle) error {
 
 // enough returns an error where a kernel has too few walkers for what it moves.
 func (c Config) enough(k Kernel, moves kernels.Block) error {
-	if !slices.Contains(settings.KernelsWith("walkers"), string(k)) {
+	if !k.Traits().Has("walkers") {
 		return nil
 	}
 	return kernels.Walkers(c.Walkers).Check(moves.Size())
 }
-
-// fewSpare elements cost NUTS little, and keep its trajectories from ending early, as those of one or two elements do. The states of stored runs depend on it.
-const fewSpare = 16
 
 // inTurns returns the Gibbs of a main kernel and its blocks.
 func inTurns[S kernels.Located](t *tracer, k kernels.Kernel[kernels.Params, S, kernels.Info], blocks []kernels.Block) (kernels.Gibbs, error) {
@@ -97,7 +97,7 @@ func inTurns[S kernels.Located](t *tracer, k kernels.Kernel[kernels.Params, S, k
 	for _, b := range blocks {
 		spare += b.Size()
 	}
-	if t.cfg.OwnElements && t.cfg.Kernel != MixedHMC && (t.cfg.Kernel != NUTS || spare > fewSpare) {
+	if traits := t.cfg.Kernel.Traits(); t.cfg.OwnElements && !traits.MovesDiscrete && spare > traits.GibbsPadding {
 		main = kernels.Within
 	}
 	return GibbsOf(main(k, kernels.Unmoved(t.bundle.Manifest.Dimension, blocks...)), blocks, t.bundle)
@@ -109,7 +109,7 @@ func (c Config) GibbsBlocks(b *bundle.Bundle) ([]kernels.Block, error) {
 	var out []kernels.Block
 	m := &b.Manifest
 	if k, spans, names := c.discrete(m); len(names) > 0 {
-		if !slices.Contains(composing(), string(c.Kernel)) {
+		if !c.Kernel.Traits().Gibbs {
 			return nil, fmt.Errorf("--kernel %s can't draw discrete sites (%s), and these aren't summed out: want one of %s", c.Kernel, phrase.Names(names), strings.Join(composing(), ", "))
 		}
 		out = append(out, kernels.Block{Kernel: kernels.PartOf(k), Spans: spans, TargetAcceptanceRate: 1})
@@ -139,8 +139,8 @@ func (c Config) GibbsBlocks(b *bundle.Bundle) ([]kernels.Block, error) {
 		if err != nil {
 			return nil, err
 		}
-		target := cmp.Or(r.warmup.target, 1)
-		if target >= NUTS.TargetAcceptanceRate() { // who asks for shorter steps means all trajectories
+		target := cmp.Or(r.name.TargetAcceptanceRate(), 1)
+		if target >= settings.StandardTargetAcceptance { // who asks for shorter steps means all trajectories
 			target = max(target, c.TargetAcceptanceRate)
 		}
 		out = append(out, kernels.Block{Kernel: r.part(c.Kernels), Spans: spans, TargetAcceptanceRate: target})

@@ -10,10 +10,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// onRows are the kernels that have no such sums. The turn of the first three is two evaluations: sums would take longer. The populations of the others
-// see the other sites as they were in warmup, so that the sums of a turn would be wrong for them.
-var onRows = []string{settings.Own, string(MALA), string(Barker), string(Tempering), string(SMC), string(SA)}
-
 // withSums gives the kernels that take turns the sums that hold while the others stand still, where the setting BlockSums says so. each, unless it is
 // nil, is told of them, with the terms that they were made of.
 func (c Config) withSums(g *kernels.Gibbs, m *bundle.Manifest, each func(s *bundle.Still, own *tensor.Func)) error {
@@ -25,7 +21,8 @@ func (c Config) withSums(g *kernels.Gibbs, m *bundle.Manifest, each func(s *bund
 		return err
 	}
 	give := func(to **bundle.Still, kernel string, reached kernels.Target, moves []bool) {
-		if err != nil || slices.Contains(onRows, kernel) || !slices.Contains(moves, true) {
+		// A draw from a conditional distribution takes too few evaluations to pay for the sums.
+		if err != nil || kernel == settings.Own || settings.TraitsOf(kernel).NoBlockSums || !slices.Contains(moves, true) {
 			return
 		}
 		own := reached.(bundle.Target).LogDensity
@@ -59,7 +56,7 @@ func kernelAt(blocks []settings.Block, m *bundle.Manifest, part kernels.Span) st
 // HasBlockSums reports whether the setting BlockSums would change anything for a model, and leaves its gradients as they are.
 func (c Config) HasBlockSums(r *bundle.Reduced) (bool, error) {
 	blocks, err := c.GibbsBlocks(r.Bundle)
-	if err != nil || len(blocks) == 0 || c.Kernel == MixedHMC {
+	if err != nil || len(blocks) == 0 || c.Kernel.Traits().MovesDiscrete {
 		return false, err
 	}
 	g, err := GibbsOf(nil, blocks, r.Bundle)

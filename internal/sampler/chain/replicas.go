@@ -14,7 +14,7 @@ import (
 
 // SpreadOver returns how many replicas of each chain move outside of its program, for a position of some length; 0 where none do.
 func (c Config) SpreadOver(dim int) int {
-	if c.Kernel != Tempering || !c.SpreadReplicas {
+	if !c.Kernel.Traits().Has("spread-replicas") || !c.SpreadReplicas {
 		return 0
 	}
 	return kernels.Tempering{Replicas: c.Replicas}.Hot(dim)

@@ -55,8 +55,8 @@ func table() []row {
 		of(MAMS, stepAndMetric(), func(settings.Kernels) kernels.MAMS { return kernels.MAMS{} }),
 		tempering(),
 		particles(),
-		of(Elliptical, stepAlone("step-size", "target-accept"), func(settings.Kernels) kernels.Elliptical { return kernels.Elliptical{} }),
-		of(SA, stepAlone("step-size", "target-accept"), func(s settings.Kernels) kernels.SA { return kernels.SA{Walkers: kernels.Walkers(s.Walkers)} }),
+		of(Elliptical, stepAlone(), func(settings.Kernels) kernels.Elliptical { return kernels.Elliptical{} }),
+		of(SA, stepAlone(), func(s settings.Kernels) kernels.SA { return kernels.SA{Walkers: kernels.Walkers(s.Walkers)} }),
 		of(AIES, stepAlone(), func(s settings.Kernels) kernels.AIES {
 			return kernels.AIES{Walkers: kernels.Walkers(s.Walkers), Move: kernels.Move(s.Move)}
 		}),
@@ -214,16 +214,12 @@ type row struct {
 	check  func(settings.Kernels) error
 	trace  func(*tracer) (*traced, error)
 	part   func(settings.Kernels) kernels.Part // makes it for a block of Gibbs
-	// populous says that it is a kernels.Populous.
-	populous bool
 }
 
 // warmup is what the table has of what warms a kernel up.
 type warmup struct {
-	target float64            // acceptance rate that the step size is adapted to where nothing is said; 0: none is
-	pools  bool               // the chains of a run can adapt together, by adapt.Pooling
-	check  func(Config) error // returns an error where the configuration asks for what there is not
-	lacks  []string           // settings of all kernels that mean nothing to it, by their flags
+	pools bool               // the chains of a run can adapt together, by adapt.Pooling
+	check func(Config) error // returns an error where the configuration asks for what there is not
 }
 
 // warmupOf is a warmup with its traced side. A is its state in a chain, a struct of Values.
@@ -253,13 +249,9 @@ func of[A any, S kernels.Located, K interface {
 }](name Kernel, w warmupOf[A], with func(settings.Kernels) K) row {
 	r := row{name: name, warmup: w.warmup}
 	var kernel any = with(settings.Kernels{}) // what these methods return depends on no setting
-	if k, ok := kernel.(interface{ TargetAcceptanceRate() float64 }); ok {
-		r.warmup.target = k.TargetAcceptanceRate()
-	}
 	if k, ok := kernel.(interface{ Statistics() []tensor.Param }); ok {
 		r.own = k.Statistics()
 	}
-	_, r.populous = kernel.(kernels.Populous)
 	r.check = func(s settings.Kernels) error { return with(s).Validate() }
 	r.part = func(s settings.Kernels) kernels.Part { return kernels.InTurns(with(s), nil) }
 	r.trace = func(t *tracer) (*traced, error) {
@@ -291,12 +283,10 @@ func (k Kernel) find() (*row, error) {
 }
 
 // TargetAcceptanceRate returns the acceptance rate that the step size is adapted to where nothing else is said.
-func (k Kernel) TargetAcceptanceRate() float64 {
-	if r, err := k.find(); err == nil {
-		return r.warmup.target
-	}
-	return 0
-}
+func (k Kernel) TargetAcceptanceRate() float64 { return k.Traits().TargetAcceptance }
+
+// Traits returns the kernel's row of the kernel table.
+func (k Kernel) Traits() settings.KernelTraits { return settings.TraitsOf(string(k)) }
 
 // Pools reports whether the chains of a run can adapt together.
 func (k Kernel) Pools() bool {
@@ -304,14 +294,11 @@ func (k Kernel) Pools() bool {
 	return err == nil && r.warmup.pools
 }
 
-// Tempers reports whether draws come from a wide distribution, by way of densities in between: they find all modes, and the evidence.
-func (k Kernel) Tempers() bool { return k == Tempering || k == SMC }
+// InnerKernels returns the kernels that HMCECS can run on its estimate of the likelihood.
+func InnerKernels() []string { return []string{string(NUTS), string(HMC)} }
 
 // Lacks reports whether a flag that is no one kernel's means nothing to this one.
-func (k Kernel) Lacks(flag string) bool {
-	r, err := k.find()
-	return err == nil && slices.Contains(r.warmup.lacks, flag)
-}
+func (k Kernel) Lacks(flag string) bool { return k.Traits().Lacks(flag) }
 
 // Statistics describes what the kernel tells of a draw: what all kernels do, then its own.
 func (k Kernel) Statistics() []scalar.Statistic {
@@ -327,7 +314,7 @@ func (k Kernel) Statistics() []scalar.Statistic {
 // Statistics describes what a new run records of a draw: the kernel's statistics, then those of step halving.
 func (c Config) Statistics() []scalar.Statistic {
 	out := c.Kernel.Statistics()
-	if c.Kernel == NUTS && c.HalveSteps == settings.Yes {
+	if c.Kernel.Traits().Has("halve-steps") && c.HalveSteps == settings.Yes {
 		for _, own := range (kernels.Halving{}).Statistics() {
 			out = append(out, scalar.Named(own.Name))
 		}

@@ -40,7 +40,7 @@ type tracer struct {
 
 func newTracer(b *bundle.Bundle, cfg Config, columns, capacity int, rolled bool) (*tracer, error) {
 	in := b.LogDensity.In[1:]
-	if cfg.Kernel == SVI { // which chooses rows itself
+	if cfg.Kernel.Traits().Variational { // which chooses rows itself
 		in = in[:len(in)-len(Subsampled(b))]
 	}
 	if len(in) > columns {

@@ -9,11 +9,10 @@ import (
 )
 
 // stepAlone is the warmup of kernels without gradients whose step size, if they have one, is a factor near 1: no leapfrog step could tell it, so
-// there is no search. They have no metric, and lack the settings that are named.
-func stepAlone(lacks ...string) warmupOf[adapt.State] {
+// there is no search. They have no metric.
+func stepAlone() warmupOf[adapt.State] {
 	w := stepAndMetric()
 	steer := w.steer
-	w.lacks = append(lacks, "metric", "inverse-mass-matrix")
 	w.steer = func(t *tracer, target bundle.Target) (*steering[adapt.State], error) {
 		s, err := steer(t, target)
 		a := s.Adapter.(adapter)

@@ -185,13 +185,12 @@ func (c Config) metric() adapt.MetricKind {
 // shortensSteps reports whether steps are shorter where warmup goes on to diverge: unless the user has said which acceptance rate or
 // step size there is to be. A run that exists has its target in run.json, and goes on as it began.
 func (c Config) shortensSteps() bool {
-	adapts := c.Kernel == string(chain.NUTS) || c.Kernel == string(chain.HMC) || c.Kernel == string(chain.Surrogate)
-	return c.ShortenSteps || adapts && c.TargetAccept == 0 && c.StepSize == 0
+	return c.ShortenSteps || c.Traits().ShortensSteps && c.TargetAccept == 0 && c.StepSize == 0
 }
 
 // halvesSteps returns what HalveSteps comes to.
 func (c Config) halvesSteps() string {
-	if c.Kernel != string(chain.NUTS) {
+	if !c.Traits().Has("halve-steps") {
 		return ""
 	}
 	return cmp.Or(c.HalveSteps, Yes)
@@ -289,7 +288,9 @@ func (c Config) batch(engineName string, columns []model.Column) int {
 }
 
 // asks reports whether chains have passes over rows that are outside of their programs. ShareRows is known once there is a plan.
-func (c Config) asks() bool { return c.Kernel == string(chain.Surrogate) || c.ShareRows == Yes }
+func (c Config) asks() bool {
+	return c.Traits().Likelihood == settings.SurrogateLikelihood || c.ShareRows == Yes
+}
 
 // Threads returns the number of threads that run chains.
 func (c Config) Threads() int {
@@ -305,7 +306,7 @@ func (c Config) recorded(engineName, precision string, batch int) settings.Setti
 	s.Engine, s.Precision, s.Batch = engineName, precision, batch
 	s.Metric, s.Adapt, s.WholeWarmup = string(c.chain(0).Metric), c.adaptation(), c.wholeWarmup()
 	s.HalveSteps = c.halvesSteps()
-	s.TargetAccept, s.ShortenSteps = cmp.Or(s.TargetAccept, chain.Kernel(s.Kernel).TargetAcceptanceRate()), c.shortensSteps()
+	s.TargetAccept, s.ShortenSteps = cmp.Or(s.TargetAccept, s.Traits().TargetAcceptance), c.shortensSteps()
 	return s
 }
 

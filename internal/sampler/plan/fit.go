@@ -20,7 +20,7 @@ import (
 const fitRounds = 5
 
 // Fits reports whether the run is a fit.
-func (c Config) Fits() bool { return c.Kernel == string(chain.SVI) }
+func (c Config) Fits() bool { return c.Traits().Variational }
 
 // subsamples reports whether the run takes the subsamples that a model's plates ask for.
 func (p *Plan) subsamples() bool {

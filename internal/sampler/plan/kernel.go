@@ -31,7 +31,7 @@ func chooseKernel(cfg Config, m Model) (*Plan, error) {
 		return nil, err
 	}
 	kernel, why := p.suitedKernel()
-	if kernel != chain.NUTS {
+	if string(kernel) != cfg.Kernel {
 		other, quiet := cfg, m
 		other.Kernel, quiet.Notice = string(kernel), nil
 		if q, err := New(other, quiet); err == nil {
@@ -92,25 +92,16 @@ func (p *Plan) fitKernel() error {
 	if err := c.chain(0).Fits(p.Bundle); err != nil {
 		return &InputError{err}
 	}
-	if c.Kernel == string(chain.MixedHMC) && !p.takesTurns() && p.Model.Notice != nil {
+	if c.Traits().MovesDiscrete && !p.takesTurns() && p.Model.Notice != nil {
 		p.Model.Notice("chains draw no discrete site, so mixedhmc is hmc: --gibbs 'discrete: NAME' has them draw one that would be summed out")
 	}
-	switch k := chain.Kernel(c.Kernel); {
-	case k.Lacks("metric"):
+	switch metric := c.Traits().Metric; {
+	case metric == settings.NoMetric:
 		c.Metric = string(adapt.MetricUnit)
-	case k.Tempers() && c.Metric == MetricAuto: // the variance of draws is that between the modes
+	case metric == settings.GradientMetric && c.Metric == MetricAuto:
 		c.Metric = string(adapt.MetricGradients)
 	}
 	return nil
-}
-
-// metricAsOfNUTS settles MetricAuto for kernels that follow the gradient as NUTS does, and have no runs from before it knew correlations.
-func (p *Plan) metricAsOfNUTS() {
-	if k := p.Config.Kernel; slices.Contains([]chain.Kernel{chain.MAMS, chain.LAPS, chain.ChEES, chain.Barker}, chain.Kernel(k)) {
-		p.Config.Kernel = string(chain.NUTS)
-		p.chooseMetric()
-		p.Config.Kernel = k
-	}
 }
 
 // takesTurns reports whether several kernels do.
@@ -121,7 +112,7 @@ func (p *Plan) takesTurns() bool {
 // unshared says why the rows can't be summed outside of the chains under the run's kernels; "" where they can.
 func (p *Plan) unshared() string {
 	switch {
-	case !slices.Contains(settings.KernelsWith("share-rows"), p.Config.Kernel):
+	case !p.Config.Traits().Has("share-rows"):
 		return fmt.Sprintf("--kernel %s has its rows in the chains", p.Config.Kernel)
 	case p.takesTurns():
 		return "kernels that take turns (Gibbs) have their rows in the chains"

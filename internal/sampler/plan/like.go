@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -75,7 +74,7 @@ func (c Config) Like(m Model, e Earlier) (Config, error) {
 
 // withMetricOf returns the configuration with the metric of some positions.
 func (c Config) withMetricOf(sites []model.SiteInfo, positions [][]float64) (Config, error) {
-	if k := chain.Kernel(c.Kernel); k.Lacks("metric") || k.Tempers() {
+	if k := c.Traits(); k.Lacks("metric") || k.Tempers() {
 		return c, nil // walkers, replicas and particles need their warmup
 	}
 	stays := c.Metric == MetricAuto

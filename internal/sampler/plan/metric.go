@@ -1,7 +1,7 @@
 package plan
 
 import (
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/adapt"
 )
 
@@ -31,7 +31,7 @@ func (p *Plan) chooseMetric() {
 	}
 	c.Metric = MetricDefault
 	switch {
-	case c.Kernel == string(chain.NUTS):
+	case c.Traits().Metric == settings.CorrelatedMetric:
 		c.Metric = string(adapt.MetricWindows)
 		pairs := n <= mostDense && c.Chains*n*n <= mostReported
 		if pairs && p.carries(n) {

@@ -28,11 +28,11 @@ const (
 
 // keepsConstants reports whether the log density is to have all normalising constants: the run reports an evidence or an ELBO.
 func (c Config) keepsConstants() bool {
-	return !c.DropConstants && (chain.Kernel(c.Kernel).Tempers() && c.Gibbs == "" || c.Fits() && c.Guide != svi.GuideDelta)
+	return !c.DropConstants && (c.Traits().Tempers() && c.Gibbs == "" || c.Fits() && c.Guide != svi.GuideDelta)
 }
 
 // HasEvidence reports whether the run estimates the log evidence.
-func (p *Plan) HasEvidence() bool { return chain.Kernel(p.Config.Kernel).Tempers() && !p.takesTurns() }
+func (p *Plan) HasEvidence() bool { return p.Config.Traits().Tempers() && !p.takesTurns() }
 
 // findModes searches for the modes of the posterior, and has the chains jump between them if there are several.
 func (p *Plan) findModes() error {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -85,7 +86,6 @@ func New(cfg Config, m Model) (*Plan, error) {
 	if !cfg.begun {
 		p.Config.OwnElements = p.takesTurns()
 	}
-	p.metricAsOfNUTS()
 	p.chooseMetric()
 	p.chooseTarget()
 	p.Chain = p.Config.chain(*p.Config.Seed)
@@ -111,7 +111,7 @@ func New(cfg Config, m Model) (*Plan, error) {
 // WholePlates says of each subsampled plate that the kernel uses all of it.
 func WholePlates(kernel string, m *model.Manifest) (lines []string) {
 	for _, plate := range m.Plates {
-		if plate.Rows < plate.Size && kernel != string(chain.HMCECS) {
+		if plate.Rows < plate.Size && settings.TraitsOf(kernel).Likelihood != settings.SubsampledLikelihood {
 			lines = append(lines, fmt.Sprintf("plate %q: %s uses all %d elements, not a subsample of %d", plate.Name, kernel, plate.Size, plate.Rows))
 		}
 	}

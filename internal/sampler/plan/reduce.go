@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
@@ -24,7 +25,8 @@ func (p *Plan) reduce() (err error) {
 		p.Config.ShareRows = No
 		return nil
 	}
-	if p.Config.Reduce && p.Model.Rows == nil && p.Config.Kernel != string(chain.HMCECS) { // which takes rows, not kinds of them
+	likelihood := p.Config.Traits().Likelihood
+	if p.Config.Reduce && p.Model.Rows == nil && likelihood != settings.SubsampledLikelihood { // which takes rows, not kinds of them
 		if err := chain.Guard(func() (err error) {
 			p.Run, err = p.Model.Reduce(b)
 			return err
@@ -32,17 +34,17 @@ func (p *Plan) reduce() (err error) {
 			return fmt.Errorf("%w; --no-reduce does without sums of rows", err)
 		}
 	}
-	if p.Config.Kernel == string(chain.Surrogate) && !slices.ContainsFunc(p.Run.Sums, gains) {
+	if likelihood == settings.SurrogateLikelihood && !slices.ContainsFunc(p.Run.Sums, gains) {
 		p.Run = p.Model.Whole(p.Bundle)
 	}
-	switch kernel := p.Config.Kernel; {
+	switch {
 	case len(p.Config.Transport.Text) > 0:
 		err = p.transport()
 	case p.fetches():
 		err = p.fetch()
-	case kernel == string(chain.Surrogate):
+	case likelihood == settings.SurrogateLikelihood:
 		err = p.expand()
-	case kernel == string(chain.HMCECS):
+	case likelihood == settings.SubsampledLikelihood:
 		err = p.estimate()
 	default:
 		err = p.share()

@@ -30,7 +30,7 @@ const (
 // chooseReference settles where the particles of smc begin. A run from before there was the choice has the wide distribution.
 func (p *Plan) chooseReference() error {
 	c := &p.Config
-	if c.Kernel != string(chain.SMC) || c.Reference == FromWide || c.Reference == "" && c.begun {
+	if !c.Traits().Has("reference") || c.Reference == FromWide || c.Reference == "" && c.begun {
 		return nil
 	}
 	var err error

@@ -48,7 +48,7 @@ const (
 
 // NewSeries returns the Series of a configuration, which has a seed and names a kernel.
 func NewSeries(cfg Config) *Series {
-	if cfg.Kernel == string(chain.SMC) && cfg.Reference == "" { // priors may depend on the data, and the reference is part of the program
+	if cfg.Traits().Has("reference") && cfg.Reference == "" { // priors may depend on the data, and the reference is part of the program
 		cfg.Reference = FromWide
 	}
 	cfg.series = true

@@ -1,24 +1,15 @@
 package plan
 
-import "github.com/drey-sampler/drey/internal/sampler/chain"
+// With this many rows per parameter the posterior is nearly Gaussian, and longer steps do not diverge.
+const rowsGaussian = 1000
 
-// The posterior of so many rows for each parameter is nearly Gaussian, and longer steps don't diverge there. In regressions with 2 to 54 columns acceptance
-// rates of 0.55 to 0.65 gave the most effective draws a gradient, 1.4 times as many as 0.9.
-const (
-	rowsGaussian   = 1000
-	targetGaussian = 0.6
-)
-
-// targetDecided is the acceptance rate of chains whose metric knows correlations.
-const targetDecided = 0.8
-
-// chooseTarget settles the acceptance rate of hmcecs where nothing is said.
+// chooseTarget sets the target acceptance rate if the user gave none and the kernel has a special one for this run.
 func (p *Plan) chooseTarget() {
-	c := &p.Config
-	if c.Kernel == string(chain.HMCECS) && c.TargetAccept == 0 && p.subsampleOf() >= rowsGaussian*p.Bundle.Manifest.Dimension {
-		c.TargetAccept = targetGaussian
+	c, k := &p.Config, p.Config.Traits()
+	if c.TargetAccept == 0 && k.LargeSubsampleTarget > 0 && p.subsampleOf() >= rowsGaussian*p.Bundle.Manifest.Dimension {
+		c.TargetAccept = k.LargeSubsampleTarget
 	}
-	if c.TargetAccept == 0 && c.Kernel == string(chain.NUTS) && c.metric().Decided() {
-		c.ShortenSteps, c.TargetAccept = c.shortensSteps(), targetDecided
+	if c.TargetAccept == 0 && k.PooledMetricTarget > 0 && c.metric().Decided() {
+		c.ShortenSteps, c.TargetAccept = c.shortensSteps(), k.PooledMetricTarget
 	}
 }

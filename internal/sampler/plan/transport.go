@@ -45,7 +45,7 @@ func ReadTransport(dir string) (_ Document, err error) {
 	defer func() { err = errors.Join(err, r.Close()) }()
 	run := r.Run()
 	switch {
-	case run.Settings.Kernel != string(chain.SVI):
+	case !run.Settings.Traits().Variational:
 		return Document{}, fmt.Errorf("%s is no fit: drey fit makes one", dir)
 	case !svi.Config(run.Settings.Fit).Transports():
 		return Document{}, fmt.Errorf("%s has the guide %s, which is no change of coordinates: fit another, such as iaf", dir, run.Settings.Guide)
@@ -101,7 +101,7 @@ func (c Config) checkTransport() error {
 	switch {
 	case len(c.Transport.Text) == 0:
 		return nil
-	case c.Fits() || c.Kernel == string(chain.Surrogate) || c.Kernel == string(chain.HMCECS):
+	case c.Fits() || c.Traits().Likelihood != settings.FullLikelihood:
 		return fmt.Errorf("--transport: the kernel %s has coordinates of its own: leave one of them out", c.Kernel)
 	case len(c.Init.Text) > 0 || len(c.InverseMassMatrix.Text) > 0:
 		return errors.New("--transport: chains move in the guide's coordinates, where the values of --init and --inverse-mass-matrix mean nothing: leave them out")

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/adapt"
@@ -141,7 +140,7 @@ func divergences(s *results.Summary) string {
 	set := &s.Run.Settings
 	var do []string
 	switch most := 0.99; {
-	case set.Gibbs != "" && (chain.Kernel(set.Kernel).Lacks("metric") || set.Kernel == string(chain.Slice)): // the settings are not of the kernel that diverged
+	case set.Gibbs != "" && set.Traits().GradientFree: // the settings are not of the kernel that diverged
 		do = append(do, fmt.Sprintf("give the * to a kernel with gradients and run again with --target-accept %v", most))
 	case set.StepSize > 0: // which no target changes
 		do = append(do, fmt.Sprintf("run again with --step-size %.2g", set.StepSize/2))
@@ -170,9 +169,7 @@ func divergences(s *results.Summary) string {
 
 // longSteps reports whether trajectories aim at so low an acceptance rate that many diverge on smooth densities too.
 func longSteps(set *store.Settings) bool {
-	const usual = 0.8 // Stan's default
-	kernel := chain.Kernel(set.Kernel)
-	return kernel == chain.HMCECS || (kernel == chain.NUTS || kernel == chain.HMC) && set.TargetAccept < usual
+	return set.TargetAccept < set.Traits().DivergesBelow
 }
 
 // latents returns how many elements of latent sites the summary has.

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -105,7 +104,7 @@ func crossing(s *results.Summary) string {
 	if s.Tempered == nil {
 		return "use --kernel tempering or smc, which weight the modes that they find"
 	}
-	if s.Run.Settings.Kernel == string(chain.SMC) {
+	if s.Run.Settings.Traits().Tempering == settings.SequentialTempering {
 		return fmt.Sprintf("look further and closer (--reference wide --reach %g, and a larger --population)", 10*s.Run.Settings.Reach)
 	}
 	return fmt.Sprintf("look further and on a finer ladder (--reach %g, and more --replicas)", 10*s.Run.Settings.Reach)
@@ -142,7 +141,7 @@ func ladder(s *results.Summary) string {
 	if s.Tempered == nil || few(s) || s.Tempered.Arrivals >= fewestArrivals {
 		return ""
 	}
-	if s.Run.Settings.Kernel == string(chain.SMC) {
+	if s.Run.Settings.Traits().Tempering == settings.SequentialTempering {
 		return fmt.Sprintf("The draws descend from %s, too few to find all modes and their weights: run again with a larger --population and as many --draws, or with a --reach nearer to the priors'.",
 			Count(s.Tempered.Arrivals, "first particle"))
 	}
