@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/analysis/export"
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/text/dates"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -29,7 +31,7 @@ func (c *command) continued(at place, steps int) (path string, remove func() err
 		return "", nil, fmt.Errorf("a directory for the rows ahead: %w", err)
 	}
 	path = filepath.Join(dir, "ahead.csv")
-	return path, remove, writeFile(path, func(w io.Writer) error { _, err := io.WriteString(w, csvOf(columns, rows)); return err })
+	return path, remove, export.WriteFile(path, func(w io.Writer) error { _, err := io.WriteString(w, csvOf(columns, rows)); return err })
 }
 
 // after returns the rows that follow those of the table.
@@ -53,7 +55,7 @@ func (t table) after(steps int) (out []column, rows int, err error) {
 	ordered := names(series)
 	for i := range t.columns {
 		col := &t.columns[i]
-		if len(col.Shape) == 0 || col.Shape[0] != len(places) || col.Partial != nil || isObserved(col, t.observed) {
+		if len(col.Shape) == 0 || col.Shape[0] != len(places) || col.Partial != nil || fitted.IsObserved(col, t.observed) {
 			continue // what stays as it is, and what is to be predicted
 		}
 		c := column{name: store.CSVCell(col.Name)}
@@ -61,7 +63,7 @@ func (t table) after(steps int) (out []column, rows int, err error) {
 			var cells []string
 			switch {
 			case col.Name == x:
-				cells = texts(steps, func(i int) string { return placeText(later[i], t.dates(x)) })
+				cells = fitted.Texts(steps, func(i int) string { return placeText(later[i], t.dates(x)) })
 			case len(col.Shape) == 1:
 				cells = goesOn(col, series[name], t.dates(col.Name), steps)
 			}
@@ -157,16 +159,16 @@ func goesOn(col *datafile.Column, rows []int, date bool, steps int) []string {
 	if len(all) == 0 {
 		return nil
 	}
-	words := texts(len(rows), func(i int) string { return all[0].cells[rows[i]] })
+	words := fitted.Texts(len(rows), func(i int) string { return all[0].cells[rows[i]] })
 	for period := 1; 2*period <= len(words) || period == 1; period++ {
 		if again(words, period) {
-			return texts(steps, func(i int) string { return words[len(words)-period+i%period] })
+			return fitted.Texts(steps, func(i int) string { return words[len(words)-period+i%period] })
 		}
 	}
 	if col.Groups != nil || len(rows) < 3 {
 		return nil
 	}
-	x := inData(col)
+	x := fitted.Original(col)
 	last := x[rows[len(rows)-1]]
 	step := last - x[rows[len(rows)-2]]
 	for i := 1; i < len(rows); i++ {
@@ -174,7 +176,7 @@ func goesOn(col *datafile.Column, rows []int, date bool, steps int) []string {
 			return nil
 		}
 	}
-	return texts(steps, func(i int) string { return placeText(last+step*float64(i+1), date) })
+	return fitted.Texts(steps, func(i int) string { return placeText(last+step*float64(i+1), date) })
 }
 
 // again reports whether words repeat after so many.

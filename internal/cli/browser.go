@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"time"
+
+	"github.com/drey-sampler/drey/internal/analysis/export"
 )
 
 // browsers print pages as PDF without a window: Chrome and those that are made from it.
@@ -65,6 +67,6 @@ func (c *command) writePDF(ctx context.Context, to, page string) error {
 	if openErr != nil {
 		return errors.Join(fmt.Errorf("%s wrote no PDF (%w): write .html, and print it in a browser\n%.500s", path, errors.Join(err, ctx.Err()), told), remove())
 	}
-	err = writeFile(to, func(w io.Writer) error { _, err := io.Copy(w, file); return err })
+	err = export.WriteFile(to, func(w io.Writer) error { _, err := io.Copy(w, file); return err })
 	return errors.Join(err, file.Close(), remove())
 }

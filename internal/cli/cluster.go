@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/cluster/auth"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/cluster/provision"
@@ -35,11 +36,12 @@ type clusterFlags struct {
 	only       *transport.Excerpt // what the command reads of a run; nil: all
 	shown      outputFlags        // of the command, where it has them
 	busy       func(o outputFlags, text func() string) (end func())
+	open       func(command string, at place, f func(*fitted.Run) error) error
 }
 
 // cluster returns flags that are not set.
 func (c *command) cluster() *clusterFlags {
-	return &clusterFlags{out: c.Err, scratch: &c.scratch, busy: c.busyOf}
+	return &clusterFlags{out: c.Err, scratch: &c.scratch, busy: c.busyOf, open: c.withRun}
 }
 
 // add defines the flags. Of a command that works on a run directory too, the cluster is only one of the places.

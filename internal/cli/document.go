@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/view/report"
@@ -83,7 +84,7 @@ func (c *command) writeDocument(ctx context.Context, at place, how documented) (
 		if page.Open {
 			err = c.writePDF(ctx, how.to, page.HTML())
 		} else {
-			err = writeFile(how.to, func(w io.Writer) error { _, err := io.WriteString(w, page.HTML()); return err })
+			err = export.WriteFile(how.to, func(w io.Writer) error { _, err := io.WriteString(w, page.HTML()); return err })
 		}
 	}
 	end()

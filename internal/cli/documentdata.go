@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/dates"
@@ -67,7 +68,7 @@ func (t table) describe(col *datafile.Column, rows int) string {
 		}
 		return fmt.Sprintf("%s (%s)", name, strings.Join(col.Groups, ", "))
 	}
-	x := inData(col)
+	x := fitted.Original(col)
 	known := slices.DeleteFunc(slices.Clone(x), math.IsNaN)
 	if len(known) == 0 {
 		return name

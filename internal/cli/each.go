@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -173,7 +174,7 @@ func (c *command) counter(o outputFlags, files int) func() {
 
 // reportEach writes the table, and says what is in it. The error says why it lacks files.
 func (c *command) reportEach(ctx context.Context, all *summary.Each) error {
-	if err := writeFile(all.Place, func(w io.Writer) error { return all.WriteCSV(w) }); err != nil {
+	if err := export.WriteFile(all.Place, func(w io.Writer) error { return all.WriteCSV(w) }); err != nil {
 		return err
 	}
 	if err := all.Table(c.Out); err != nil {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/screen"
@@ -219,7 +220,7 @@ func (c *command) showEffects(e effects, f effectFlags, table bool) error {
 	}
 	switch {
 	case table:
-		return writeFile(f.file.to, e.csv)
+		return export.WriteFile(f.file.to, e.csv)
 	case f.file.to != "" || !f.json && lineLength(c.Out) > 0:
 		return c.writePicture(e.picture(), f.file)
 	}

@@ -11,8 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -134,59 +137,32 @@ func (c *command) keepLikelihood(ctx context.Context, at place, out string) erro
 	})
 }
 
-// withLikelihood calls f with the draws of a run and the log likelihood of its model. Errors of f get the run's name. command is what was called,
-// but for the run.
-func (c *command) withLikelihood(ctx context.Context, command string, at place, f func(context.Context, *loo.Source, results.Draws) error) (err error) {
-	d, err := results.Open(at.dir)
-	if err != nil {
-		return asUsage(err)
-	}
-	defer func() { err = errors.Join(err, d.Close()) }()
-	if err := d.Damage(); err != nil {
-		return err
-	}
-	source, err := c.likelihood(command, at, d.Run())
-	if err != nil {
-		return err
-	}
-	if err := c.drawn(d, at); err != nil {
-		return err
-	}
-	if notice := d.Notice(store.Sampling); notice != "" {
-		c.note("Note: " + notice + ".")
-	}
-	ctx, end := c.busyWith(ctx, "computing the log likelihood of "+at.run)
-	err = f(ctx, source, d)
-	end()
-	if err != nil {
-		return fmt.Errorf("%s: %w", at.run, err)
-	}
-	return nil
+// withLikelihood calls f with the draws of a run and the log likelihood of its model. command is what was called, but for the run.
+func (c *command) withLikelihood(ctx context.Context, command string, at place, f func(context.Context, *loo.Source, results.Draws) error) error {
+	return c.withRun(command, at, func(r *fitted.Run) error {
+		return r.WithLikelihood(ctx, func(ctx context.Context, s *loo.Source) error { return f(ctx, s, r.Draws) })
+	})
 }
 
 // Likelihood returns the log likelihood of the model of a run that has a directory, as far as that tells it.
 func Likelihood(dir string, run *store.Run) (*loo.Source, error) {
-	return (&Program{}).likelihood("loo", here(dir), run)
+	return (&fitted.Inputs{Host: (&command{Program: &Program{}}).host("loo"), Info: run, Dir: dir, Name: dir}).Likelihood()
 }
 
-// likelihood returns the log likelihood of a run's model: as the run keeps it, or else from the model.
-func (p *Program) likelihood(command string, at place, run *store.Run) (*loo.Source, error) {
-	if err := sampled(run, at); err != nil {
-		return nil, err
-	}
-	if loo.Kept(run) {
-		return loo.FromRun(at.dir, run)
-	}
-	if manyRows(run) {
-		return nil, usage("%s: %s is a run of more rows than fit in memory, each of which has a log likelihood in each draw", command, at.run)
-	}
-	m, err := p.modelOf(command, at, run)
+func sampled(run *store.Run, at place) error {
+	return (&fitted.Inputs{Info: run, Dir: at.dir, Name: at.run}).RequireSampled()
+}
+
+func (c *command) drawn(d results.Draws, at place) error {
+	r := c.host("").Wrap(d, plan.Model{})
+	r.Dir, r.Name = at.dir, at.run
+	return r.RequireDraws()
+}
+
+func (c *command) dataOf(at place, run *store.Run, _ *string) ([]loo.Observation, datafile.Columns, error) {
+	t, err := (&fitted.Inputs{Host: c.host("export"), Info: run, Dir: at.dir, Name: at.run}).Table()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	s, err := loo.FromModel(m, run)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", at.run, err)
-	}
-	return s, nil
+	return t.Observed, t.Columns, nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/text/phrase"
@@ -151,7 +152,7 @@ func localRun(dir string) runLine {
 		return out
 	}
 	run := at.Run
-	out.Name, out.Model, out.Submitted, out.made = run.Model, run.Model, run.Created, made(run)
+	out.Name, out.Model, out.Submitted, out.made = run.Model, run.Model, run.Created, string(fitted.KindOf(run))
 	out.Chains, out.Target = uint32(run.Settings.Chains), at.Target
 	if err == nil {
 		out.State, out.Committed, out.Progress = at.State.String(), at.Committed, store.Float(at.Progress)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -124,9 +123,4 @@ func (m *Model) reopenMany(precision model.Precision, dir string) (plan.Model, e
 		return out, fmt.Errorf("the data of the run are needed where they were: %w", err)
 	}
 	return out, nil
-}
-
-// manyRows reports whether a run is one of data that don't fit in memory.
-func manyRows(run *store.Run) bool {
-	return slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == store.DataFilesFile })
 }

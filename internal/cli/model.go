@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/view/modelgraph"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -68,5 +69,5 @@ func (c *command) writeText(to, text string) error {
 	if to == "" {
 		return write(c.Out)
 	}
-	return writeFile(to, write)
+	return export.WriteFile(to, write)
 }

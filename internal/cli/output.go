@@ -14,6 +14,8 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/drey-sampler/drey/internal/analysis/export"
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
@@ -193,7 +195,7 @@ func (c *command) report(d results.Draws, dir string, how reporting) error {
 	for _, sentence := range summary.Notes(s) {
 		c.note(sentence)
 	}
-	return writeFile(how.to, func(w io.Writer) error { return summary.WriteFile(w, how.fileFormat(), s, how.view) })
+	return export.WriteFile(how.to, func(w io.Writer) error { return summary.WriteFile(w, how.fileFormat(), s, how.view) })
 }
 
 // mostExplained is the size of data, in bytes, up to which they are searched for what is behind a run that has gone badly.
@@ -221,8 +223,8 @@ func summarised(d results.Draws, dir string, prob float64) (*results.Summary, er
 	if err != nil || d.Run().Schema.SampleStats {
 		return s, err
 	}
-	if within(dir) {
-		dir = around(dir)
+	if fitted.Replicates(dir) {
+		dir = fitted.ParentDir(dir)
 	}
 	observed, err := loo.Observed(dir)
 	if err != nil {
@@ -246,5 +248,5 @@ func state(d results.Draws) string {
 	case run.State != store.Done:
 		return string(run.State)
 	}
-	return made(run)
+	return string(fitted.KindOf(run))
 }

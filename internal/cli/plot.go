@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/view/canvas"
 	"github.com/drey-sampler/drey/internal/view/plot"
@@ -124,8 +125,8 @@ func (c *command) picture(ctx context.Context, at place, how plotting) (canvas.P
 		return scatter(ctx, d, x, how)
 	}
 	base := at
-	if within(dir) {
-		base = here(around(dir))
+	if fitted.Replicates(dir) {
+		base = here(fitted.ParentDir(dir))
 		if run, err = store.ReadRun(base.dir); err != nil {
 			return canvas.Picture{}, asUsage(err)
 		}

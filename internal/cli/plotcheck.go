@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/view/canvas"
@@ -26,8 +27,8 @@ const (
 // checked draws what a site observed over what is predicted in its place.
 func (c *command) checked(at place, how plotting) (p canvas.Picture, err error) {
 	base, dir := here(at.dir), filepath.Join(at.dir, store.PosteriorPredictive)
-	if within(at.dir) {
-		base, dir = here(around(at.dir)), at.dir
+	if fitted.Replicates(at.dir) {
+		base, dir = here(fitted.ParentDir(at.dir)), at.dir
 	}
 	if !store.Exists(dir) {
 		return p, usage("plot: %s has no predictions of its own data yet: %s predict %[1]s makes them", at.run, c.call())

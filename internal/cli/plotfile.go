@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
@@ -59,9 +60,9 @@ func (c *command) writePicture(p canvas.Picture, f pictureFile) error {
 	}
 	if f.to != "" {
 		if strings.EqualFold(filepath.Ext(f.to), ".png") {
-			return writeFile(f.to, func(w io.Writer) error { return p.Framed(margin).PNG(w, canvas.Width+2*margin, magnified, look) })
+			return export.WriteFile(f.to, func(w io.Writer) error { return p.Framed(margin).PNG(w, canvas.Width+2*margin, magnified, look) })
 		}
-		return writeFile(f.to, svg)
+		return export.WriteFile(f.to, svg)
 	}
 	if file, ok := c.Out.(*os.File); ok && terminal(file) {
 		columns, _ := terminalSize(file)()

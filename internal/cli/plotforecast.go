@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/datafile"
@@ -25,8 +26,8 @@ const mostSeries = 30
 // forecast draws what is predicted for later rows beside the rows of the run.
 func (c *command) forecast(ctx context.Context, at place, how plotting) (p canvas.Picture, err error) {
 	base, dir := here(at.dir), filepath.Join(at.dir, store.Predictions)
-	if name, _ := filepath.Abs(at.dir); filepath.Base(name) == store.Predictions && store.Exists(around(at.dir)) {
-		base, dir = here(around(at.dir)), at.dir
+	if name, _ := filepath.Abs(at.dir); filepath.Base(name) == store.Predictions && store.Exists(fitted.ParentDir(at.dir)) {
+		base, dir = here(fitted.ParentDir(at.dir)), at.dir
 	}
 	if !store.Exists(dir) {
 		return p, usage("plot: %s has no predictions for later rows: %s predict %[1]s --ahead 28 makes those of 28 steps, --data FILE others", at.run, c.call())
@@ -136,7 +137,7 @@ func (t table) time(named string) (string, error) {
 	growing, inGroups := rowNumber, ""
 	for i := range t.columns {
 		col := &t.columns[i]
-		if len(col.Shape) != 1 || col.Groups != nil || col.Err != nil || isObserved(col, t.observed) {
+		if len(col.Shape) != 1 || col.Groups != nil || col.Err != nil || fitted.IsObserved(col, t.observed) {
 			continue
 		}
 		if t.dates(col.Name) {
@@ -220,14 +221,14 @@ func (f *forecasting) outcome() (*datafile.Column, []float64) {
 			continue
 		}
 		for i := range f.history.columns {
-			if col := &f.history.columns[i]; isObserved(col, []loo.Observation{o}) {
-				return col, inData(col)
+			if col := &f.history.columns[i]; fitted.IsObserved(col, []loo.Observation{o}) {
+				return col, fitted.Original(col)
 			}
 		}
 		return nil, o.Values
 	}
 	if col := f.history.columns.Get(f.site.Name); col != nil { // what is imputed observes nothing
-		return col, inData(col)
+		return col, fitted.Original(col)
 	}
 	return nil, nil
 }
@@ -256,24 +257,6 @@ func (t table) inUnits(all []*results.Parameter) {
 	}
 }
 
-// inData returns the numbers of a column as the data had them.
-func inData(col *datafile.Column) []float64 {
-	if col.Partial != nil {
-		col = col.Partial
-	}
-	x, err := col.Float64s()
-	if err != nil {
-		return nil
-	}
-	if done, err := model.ParseTransform(col.Done); err == nil && done != nil {
-		x = slices.Clone(x)
-		for i := range x {
-			x[i] = done.Back(i, x[i])
-		}
-	}
-	return x
-}
-
 // series returns a forecast for each series.
 func (f *forecasting) series(ctx context.Context, draws results.Draws) ([]plot.Forecast, error) {
 	times, err := f.later.places(f.x)
@@ -299,7 +282,7 @@ func (f *forecasting) series(ctx context.Context, draws results.Draws) ([]plot.F
 	var actual []float64
 	if col != nil {
 		if came := f.later.columns.Get(col.Name); came != nil {
-			actual = inData(came)
+			actual = fitted.Original(came)
 		}
 	}
 	each := f.site.Shape[1:] // of a row
@@ -386,7 +369,7 @@ func (t table) groups(x []float64) []string {
 	out := make([]string, rows)
 	for i := range t.columns {
 		col := &t.columns[i]
-		if col.Groups == nil || len(col.Shape) != 1 || col.Shape[0] != rows || isObserved(col, t.observed) {
+		if col.Groups == nil || len(col.Shape) != 1 || col.Shape[0] != rows || fitted.IsObserved(col, t.observed) {
 			continue
 		}
 		at, apart := map[float64]string{}, false

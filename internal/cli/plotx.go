@@ -5,8 +5,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/view/summary"
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -30,12 +32,9 @@ func placesOf(columns datafile.Columns, name string, run *store.Run) ([]float64,
 	if err != nil {
 		return nil, usage("--x: %w", err)
 	}
-	if a, err := arrayOf(col); err == nil {
-		if original, ok := a.Values.([]store.Float); ok { // without what the model did to them
-			values = make([]float64, len(original))
-			for i, v := range original {
-				values[i] = float64(v)
-			}
+	if done, err := model.ParseTransform(col.Done); err == nil && done != nil {
+		if original, _ := fitted.Untransformed(col, done); original != nil {
+			values = original
 		}
 	}
 	if len(values) == 0 {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -135,7 +136,7 @@ func (c *command) predictPrior(ctx context.Context, args []string, f predictFlag
 
 // predictive makes predictive draws of a run, and returns its model too.
 func (c *command) predictive(ctx context.Context, at place, f *predictFlags) (draws results.Draws, m plan.Model, err error) {
-	if run, err := store.ReadRun(at.dir); err == nil && manyRows(run) && f.data.path == "" {
+	if run, err := store.ReadRun(at.dir); err == nil && fitted.OutOfCore(run) && f.data.path == "" {
 		return nil, m, usage("predict: %s is a run of more rows than fit in memory: name those to predict with --data FILE", at.run)
 	}
 	ctx, end := c.busyWith(ctx, "drawing predictions")

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/analysis/results"
@@ -116,7 +117,7 @@ func given(columns datafile.Columns, rows int) (table []column) {
 			continue
 		}
 		done, err := model.ParseTransform(col.Done)
-		table = append(table, column{name: col.Name, cells: texts(rows, func(i int) string {
+		table = append(table, column{name: col.Name, cells: fitted.Texts(rows, func(i int) string {
 			cell := col.Text(i)
 			if done != nil && err == nil {
 				cell = done.Original(i, col.F64[i])
@@ -156,7 +157,7 @@ func outcomesOf(m plan.Model) (map[string]outcome, error) {
 	}
 	for _, site := range observed {
 		for i := range columns {
-			if !isObserved(&columns[i], []loo.Observation{site}) {
+			if !fitted.IsObserved(&columns[i], []loo.Observation{site}) {
 				continue
 			}
 			done, err := model.ParseTransform(columns[i].Done)
@@ -223,7 +224,7 @@ func momentsOfEach(s *results.Summary, site store.Site) []column {
 	for i, label := range store.Labels(each) {
 		for _, c := range all {
 			c.name = label + strings.TrimPrefix(c.name, site.Name)
-			c.cells = texts(site.Shape[0], func(row int) string { return c.cells[row*site.Shape[1]+i] })
+			c.cells = fitted.Texts(site.Shape[0], func(row int) string { return c.cells[row*site.Shape[1]+i] })
 			out = append(out, c)
 		}
 	}
@@ -274,7 +275,7 @@ func probabilities(ctx context.Context, draws results.Draws, site store.Site, na
 		if int(value) < len(names) {
 			name = names[int(value)]
 		}
-		out = append(out, column{name: site.Name + "=" + name, cells: texts(rows, func(i int) string {
+		out = append(out, column{name: site.Name + "=" + name, cells: fitted.Texts(rows, func(i int) string {
 			return strconv.FormatFloat(float64(counts[value][i])/total, 'g', 6, 64)
 		})})
 	}

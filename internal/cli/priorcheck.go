@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -19,7 +20,7 @@ func (c *command) ensurePriorCheck(ctx context.Context, d results.Draws, at plac
 	if !run.Schema.SampleStats || draws == 0 || run.CurrentPriorCheck(draws) != nil {
 		return
 	}
-	if manyRows(run) {
+	if fitted.OutOfCore(run) {
 		run.PriorCheck = loo.NotChecked(d, "the data have more rows than fit in memory")
 		return
 	}

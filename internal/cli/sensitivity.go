@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 )
@@ -51,7 +52,7 @@ func (c *command) sensitivities(ctx context.Context, at place, priors []string) 
 	if err := errors.Join(sampled(d.Run(), at), c.drawn(d, at)); err != nil {
 		return nil, err
 	}
-	if manyRows(d.Run()) {
+	if fitted.OutOfCore(d.Run()) {
 		return nil, usage("sensitivity: %s is a run of more rows than fit in memory, all of which each of its draws would need", at.run)
 	}
 	m, err := c.modelOf("sensitivity", at, d.Run())

@@ -65,3 +65,9 @@ func (d onDisk) Site(name string, phase store.Phase) (Array, error) { return d.D
 func (d onDisk) Stat(name string, phase store.Phase) (Array, error) {
 	return d.Reader.Stat(name, phase)
 }
+
+// ReaderOf returns the directory that draws are read from, nil for draws in memory.
+func ReaderOf(d Draws) *store.Reader {
+	stored, _ := d.(onDisk)
+	return stored.Reader
+}

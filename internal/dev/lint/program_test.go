@@ -51,7 +51,7 @@ func TestUserProgram(t *testing.T) {
 }
 
 // mostPackages are those of a user's program and some more.
-const mostPackages = 405
+const mostPackages = 425
 
 // TestDeadCode: nothing in a user's program calls methods by names that are made while it runs, as text/template does. With one such call the linker
 // keeps each method of each type.

@@ -1,0 +1,85 @@
+package export
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// runData is what export --data prints, with ArviZ's names.
+type runData struct {
+	Observed map[string]array `json:"observed_data"`
+	Constant map[string]array `json:"constant_data"`
+	Note     string           `json:"note,omitempty"` // why it isn't known what the sites observed
+}
+
+// array is an array of data in JSON.
+type array struct {
+	Shape  []int               `json:"shape"`
+	DType  store.DType         `json:"dtype,omitempty"` // none for text
+	Dims   []string            `json:"dims,omitempty"`
+	Coords map[string][]string `json:"coords,omitempty"`
+	Values any                 `json:"values"` // row-major
+}
+
+// arrayOf returns a column as it was given: groups by their names, numbers without what the model did to them.
+func arrayOf(col *datafile.Column) (array, error) {
+	done, err := model.ParseTransform(col.Done)
+	switch {
+	case err != nil:
+		return array{}, err
+	case done != nil:
+		values, words := fitted.Untransformed(col, done)
+		if values == nil {
+			return array{Shape: dimensions(col.Shape), Values: words}, nil
+		}
+		return array{Shape: dimensions(col.Shape), DType: store.F64, Values: floats(values)}, nil
+	case col.Groups != nil || col.Strings != nil:
+		return array{Shape: dimensions(col.Shape), Values: fitted.Texts(col.Len(), col.Text)}, nil
+	case col.F64 != nil:
+		return array{Shape: dimensions(col.Shape), DType: store.F64, Values: floats(col.F64)}, nil
+	case col.I64 != nil:
+		return array{Shape: dimensions(col.Shape), DType: store.I64, Values: col.I64}, nil
+	}
+	return array{Shape: dimensions(col.Shape), DType: store.Bool, Values: col.Bool}, nil
+}
+
+// dimensions returns a shape that is [] in JSON where it has no dimensions.
+func dimensions(shape []int) []int { return append([]int{}, shape...) }
+
+// floats returns numbers as JSON has them.
+func floats(x []float64) []store.Float {
+	out := make([]store.Float, len(x))
+	for i := range x {
+		out[i] = store.Float(x[i])
+	}
+	return out
+}
+
+// WriteData writes the data of a run as one line of JSON.
+func WriteData(w io.Writer, in *fitted.Inputs) error {
+	t, err := in.Table()
+	if err != nil {
+		return fmt.Errorf("%s: %w", in.Name, err)
+	}
+	out := runData{Observed: map[string]array{}, Constant: map[string]array{}}
+	if t.Unknown != nil {
+		out.Note = t.Unknown.Error()
+	}
+	for _, o := range t.Observed {
+		out.Observed[o.Site.Name] = array{dimensions(o.Site.Shape), o.Site.DType, o.Site.Dims, o.Site.Coords, floats(o.Values)}
+	}
+	for i := range t.Columns {
+		if col := &t.Columns[i]; col.Err == nil && !fitted.IsObserved(col, t.Observed) {
+			if out.Constant[col.Name], err = arrayOf(col); err != nil {
+				return err
+			}
+		}
+	}
+	return json.NewEncoder(w).Encode(out)
+}

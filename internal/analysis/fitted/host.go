@@ -1,0 +1,62 @@
+package fitted
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+)
+
+// Host is the front end on whose behalf a run is analysed. Command and Load are required.
+type Host struct {
+	Command string // how messages say to call the program, such as "drey"
+	// Load rebuilds the model of a run from its directory.
+	Load func(*Inputs) (plan.Model, error)
+	// Delegates reports whether an error of Load means that the front end will hand the whole task to the program
+	// that has the model. Such an error is returned even by tasks that could do without the model.
+	Delegates func(error) bool
+	// Notes receives lines that are neither results nor errors.
+	Notes func(line string)
+	// Progress shows a long task until end is called. The task reports to the context with chain.Advance.
+	Progress func(ctx context.Context, task string) (_ context.Context, end func())
+	// Scratch makes a temporary directory, for front ends that remove those when they are interrupted.
+	Scratch func(pattern string) (dir string, remove func() error, err error)
+}
+
+// Notef passes a note to the front end.
+func (h *Host) Notef(format string, args ...any) {
+	if h.Notes != nil {
+		h.Notes(fmt.Sprintf(format, args...))
+	}
+}
+
+// Busy announces a task that may take long; end ends it.
+func (h *Host) Busy(ctx context.Context, task string) (_ context.Context, end func()) {
+	if h.Progress == nil {
+		return ctx, func() {}
+	}
+	return h.Progress(ctx, task)
+}
+
+// Delegated reports whether err has to reach the front end: see Delegates.
+func (h *Host) Delegated(err error) bool { return err != nil && h.Delegates != nil && h.Delegates(err) }
+
+func (h *Host) makeTemp(pattern string) (dir string, remove func() error, err error) {
+	if h.Scratch != nil {
+		return h.Scratch(pattern)
+	}
+	dir, err = os.MkdirTemp("", pattern)
+	return dir, func() error { return os.RemoveAll(dir) }, err
+}
+
+// Invalidf returns an error in what the user asked for.
+func Invalidf(format string, args ...any) error { return Invalid(fmt.Errorf(format, args...)) }
+
+// Invalid marks err, unless it is nil, as an error in what the user asked for.
+func Invalid(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &plan.InputError{Err: err}
+}

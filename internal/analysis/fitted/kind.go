@@ -1,0 +1,58 @@
+package fitted
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Kind says how the draws of a run came about, in the words that summaries and lists show.
+type Kind string
+
+// The kinds of draws.
+const (
+	Sampled     Kind = ""
+	FromPrior   Kind = "from the prior"
+	Predictions Kind = "predictions"
+	Pointwise   Kind = "made from a run" // the log likelihood of each observation
+)
+
+// KindOf returns the kind of a run's draws.
+func KindOf(run *store.Run) Kind {
+	has := func(kinds ...store.Kind) bool {
+		return slices.ContainsFunc(run.Schema.Sites, func(s store.Site) bool { return slices.Contains(kinds, s.Kind) })
+	}
+	switch {
+	case run.Schema.SampleStats:
+		return Sampled
+	case has(store.Latent, store.Auxiliary):
+		return FromPrior
+	case has(store.Predictive):
+		return Predictions
+	}
+	return Pointwise
+}
+
+// Replicates reports whether a directory holds predictive draws of the rows of the run around it, which has the data.
+func Replicates(dir string) bool {
+	at, err := filepath.Abs(dir)
+	name := filepath.Base(at)
+	return err == nil && (name == store.PosteriorPredictive || name == store.PriorPredictive) && store.Exists(ParentDir(dir))
+}
+
+// ParentDir returns the directory that dir is in.
+func ParentDir(dir string) string {
+	if at, err := filepath.Abs(dir); err == nil {
+		dir = at
+	}
+	return filepath.Dir(dir)
+}
+
+// Keeps reports whether a run's directory has a copy of an input, such as store.DataFile.
+func Keeps(run *store.Run, name string) bool {
+	return slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == name })
+}
+
+// OutOfCore reports whether a run's data have more rows than fit in memory.
+func OutOfCore(run *store.Run) bool { return Keeps(run, store.DataFilesFile) }

@@ -1,0 +1,57 @@
+package fitted
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Likelihood returns the pointwise log likelihood of the run's model: as the run keeps it, or else from the model.
+func (in *Inputs) Likelihood() (*loo.Source, error) {
+	if in.Dir == "" {
+		return loo.FromSampled(*in.model, in.Info)
+	}
+	if err := in.RequireSampled(); err != nil {
+		return nil, err
+	}
+	if loo.Kept(in.Info) {
+		return loo.FromRun(in.Dir, in.Info)
+	}
+	if OutOfCore(in.Info) {
+		return nil, Invalidf("%s is a run of more rows than fit in memory, each of which has a log likelihood in each draw", in.Name)
+	}
+	m, err := in.Model()
+	if err != nil {
+		return nil, err
+	}
+	s, err := loo.FromModel(m, in.Info)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", in.Name, err)
+	}
+	return s, nil
+}
+
+// WithLikelihood calls f with the log likelihood of a run that has draws. Errors of f get the run's name.
+func (r *Run) WithLikelihood(ctx context.Context, f func(context.Context, *loo.Source) error) error {
+	if err := r.Draws.Damage(); err != nil {
+		return err
+	}
+	source, err := r.Likelihood()
+	if err != nil {
+		return err
+	}
+	if err := r.RequireDraws(); err != nil {
+		return err
+	}
+	if notice := r.Draws.Notice(store.Sampling); notice != "" {
+		r.Notef("Note: %s.", notice)
+	}
+	ctx, end := r.Busy(ctx, "computing the log likelihood of "+r.Name)
+	defer end()
+	if err := f(ctx, source); err != nil {
+		return fmt.Errorf("%s: %w", r.Name, err)
+	}
+	return nil
+}
