@@ -167,7 +167,7 @@ func TestPartsAlone(t *testing.T) {
 		{"places", "surrogate", 1, func(c *model.Context, d visits) {
 			d.Price = d.Price.Add(tensor.Iota(tensor.I32, 0, d.Price.Dim(0)).Float())
 			buying(c, d)
-		}, "a number of its own for each row"},
+		}, "a separate constant for each row"},
 		{"a parameter a row", "surrogate", 1, func(c *model.Context, d visits) {
 			d.Price = c.Plate("visitor", d.Price.Dim(0)).Sample("e", dist.Normal(0, 1))
 			buying(c, d)

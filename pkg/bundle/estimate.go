@@ -31,7 +31,7 @@ func (r *Reduced) Estimate(c *reduce.Cut, size int, proxy Proxy) error {
 	}
 	s := r.Surrogate
 	first := len(s.Estimate.In) - len(s.Columns)
-	before, rest, err := reduce.Beforehand(s.Estimate, len(s.Columns))
+	before, rest, err := reduce.HoistRows(s.Estimate, len(s.Columns))
 	if err != nil || before == nil || reduce.Resize(before, first, 1) == nil {
 		return err
 	}

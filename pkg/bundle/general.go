@@ -69,7 +69,7 @@ func (b *Bundle) General(columns []dataset.Column) (*General, error) {
 
 // partOf returns the part that computes whole, which finish makes of f.
 func partOf(f, whole *tensor.Func, finish func(*tensor.Func) (*tensor.Func, error)) (p generalPart, err error) {
-	if p.before, p.rest, err = reduce.Ahead(f); err != nil {
+	if p.before, p.rest, err = reduce.HoistSums(f); err != nil {
 		return p, err
 	}
 	if p.before != nil && !slices.ContainsFunc(p.before.Out, func(o tensor.Param) bool { return o.DType != tensor.F64 && o.DType != tensor.Bool }) {
@@ -82,7 +82,7 @@ func partOf(f, whole *tensor.Func, finish func(*tensor.Func) (*tensor.Func, erro
 	} else {
 		p.before = nil
 	}
-	p.rest, p.constants, err = reduce.Constants(simplify.Run(whole))
+	p.rest, p.constants, err = reduce.LiftConstants(simplify.Run(whole))
 	return p, err
 }
 

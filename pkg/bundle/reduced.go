@@ -63,7 +63,7 @@ func (b *Bundle) Reduce(columns []dataset.Column, mixed bool) (*Reduced, error) 
 
 // once returns f with what data alone decide in columns, which it adds.
 func (r *Reduced) once(f *tensor.Func) (*tensor.Func, error) {
-	f, data, err := reduce.Once(f, r.array)
+	f, data, err := reduce.HoistData(f, r.array)
 	if err == nil {
 		r.add(f, data)
 	}

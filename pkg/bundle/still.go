@@ -29,7 +29,7 @@ func StillOf(own *tensor.Func, moves []bool) (*Still, error) {
 	if err != nil {
 		return nil, err
 	}
-	before, rest, err := reduce.Still(f, moves)
+	before, rest, err := reduce.HoistFixed(f, moves)
 	if before == nil || err != nil {
 		return nil, err
 	}

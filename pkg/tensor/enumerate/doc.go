@@ -1,14 +1,17 @@
-// Package enumerate sums discrete variables out of a program that computes factors of a density.
+// Package enumerate marginalizes discrete latent variables by parallel enumeration and variable elimination, as NumPyro
+// and Pyro do.
 //
-// The program is written for one value of each variable. Its enumerated form computes each instruction that depends on
-// variables once for each combination of their values: such a Value gets an axis for each variable that it depends on, before its own
-// axes, and has length 1 along those of its own along which it does not change. So the program itself need not know about these axes.
+// The input program computes the factors of a density for one value of each variable. Its enumerated form evaluates
+// every operation that depends on the variables for all combinations of their values. Such a Value gets one leading
+// enumeration axis per variable that it depends on, and has length 1 along those of its own axes on which it is
+// constant. The program itself need not know about these axes.
 //
-// A variable with several elements has one axis all the same: all elements take the same value at a time. That is right as long as
-// an element of a factor depends on one element of the variable. So the pass follows which one it is, through shapes, slices and indices,
-// and fails where two elements meet.
+// A variable with several elements (a plate) also gets a single axis: all its elements take the same value at once.
+// This is valid as long as each element of a factor depends on only one element of the variable. The pass tracks which
+// one through reshapes, slices and indexing, and fails if two elements interact.
 //
-// Variables leave one after another, as in Obermeyer et al. (2019), "Tensor variable elimination for plated factor graphs": the factors that depend
-// on a variable are added up for each of its elements, and its values are summed. Only a variable whose elements are at least as many as those of the
-// others that it meets can go.
+// Variables are then eliminated one at a time, following Obermeyer et al. (2019), "Tensor variable elimination for
+// plated factor graphs": the log factors that depend on a variable are summed for each of its elements, and log-sum-exp
+// is taken over its values. A variable can be eliminated only if it has at least as many elements as each variable that
+// it shares a factor with. Package markov marginalizes along a series.
 package enumerate

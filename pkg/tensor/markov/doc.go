@@ -1,6 +1,11 @@
-// Package markov sums over the paths of a Markov chain with few states, and finds what a path's states are.
+// Package markov marginalizes the discrete states of a hidden Markov model (HMM) with the forward algorithm, and
+// recovers state paths.
 //
-// A sum has its derivatives beside it. The forward algorithm goes through the steps, the backward algorithm back, and what each state and each move
-// has of the whole is what both say of it. Weights are multiplied as they are, scaled at each step: adding their logarithms up takes ten times as long. That is exact as long as no
-// move is next to impossible. Then a state that is lost because it was too unlikely comes back from others in any case. Where one is, logarithms are added.
+// The derivatives of the marginal likelihood come from the forward-backward algorithm, which gives the posterior
+// probability of each state and each transition (Rabiner 1989, "A tutorial on hidden Markov models and selected
+// applications in speech recognition").
+//
+// The recursions multiply probabilities and rescale them at each step, because working in log space takes ten times as
+// long. This is accurate as long as no transition is nearly impossible: a state whose probability underflows is then
+// replenished from the others. Otherwise the recursions fall back to log space.
 package markov

@@ -6,8 +6,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// addend is a part of what is summed over rows: factor, times the square of the sum of linear where there is one, or times element `at` of
-// what rest has for each row where there is that.
+// addend is one summand of a sum over rows. Its value is factor, times the square of the sum of linear if that is set,
+// or times element at of each row of rest if that is set.
 type addend struct {
 	factor term
 	linear []term
@@ -15,13 +15,13 @@ type addend struct {
 	at     int
 }
 
-// addends cuts factor times element `at` of what v has for each row into addends.
+// addends decomposes factor times element at of each row of v into addends.
 func (r *rowwise) addends(v tensor.Value, at int, factor term) []addend {
 	if r.isFixed(v) {
 		return []addend{{factor: r.weigh(factor, one.times(r.rows, r.column(v, at)))}}
 	}
 	if r.groupingOf(v).grouped {
-		return []addend{{factor: factor.times(r.rows, every(1), leaf{v: v, at: at})}}
+		return []addend{{factor: factor.times(r.rows, constant(1), leaf{v: v, at: at})}}
 	}
 	if _, ok := byRow(v.Node(), r.rows); ok && r.step() {
 		if all := r.split(v, at, factor); all != nil {
@@ -38,33 +38,33 @@ func (r *rowwise) addends(v tensor.Value, at int, factor term) []addend {
 	return []addend{{factor: factor, rest: v, at: at}}
 }
 
-// inside cuts an operand of v into addends, and remembers that v is what they are in.
-func (r *rowwise) inside(v tensor.Value, operand, at int, factor term) []addend {
+// descend decomposes an operand of v into addends, and records that they occur in v.
+func (r *rowwise) descend(v tensor.Value, operand, at int, factor term) []addend {
 	if !slices.Contains(r.within[v], operand) {
 		r.within[v] = append(r.within[v], operand)
 	}
 	return r.addends(v.Node().In[operand], at, factor)
 }
 
-// split takes the last operation off; nil where it is none that leaves addends.
+// split decomposes v by its outermost operation. It returns nil if that operation does not distribute over addends.
 func (r *rowwise) split(v tensor.Value, at int, factor term) []addend {
 	n := v.Node()
 	switch n.Op {
 	case tensor.OpNeg:
-		return r.inside(v, 0, at, factor.with(r.rows, number(-1)))
+		return r.descend(v, 0, at, factor.with(r.rows, number(-1)))
 	case tensor.OpAdd:
-		return append(r.inside(v, 0, at, factor), r.inside(v, 1, at, factor)...)
+		return append(r.descend(v, 0, at, factor), r.descend(v, 1, at, factor)...)
 	case tensor.OpSub:
-		return append(r.inside(v, 0, at, factor), r.inside(v, 1, at, factor.with(r.rows, number(-1)))...)
+		return append(r.descend(v, 0, at, factor), r.descend(v, 1, at, factor.with(r.rows, number(-1)))...)
 	case tensor.OpReshape:
-		return r.inside(v, 0, at, factor)
+		return r.descend(v, 0, at, factor)
 	case tensor.OpConvert:
 		if n.In[0].DType().IsFloat() {
-			return r.inside(v, 0, at, factor)
+			return r.descend(v, 0, at, factor)
 		}
 	case tensor.OpSelect:
 		if r.isFixed(n.In[0]) {
-			return r.chosen(v, at, factor)
+			return r.splitSelect(v, at, factor)
 		}
 	case tensor.OpPow:
 		if r.isFixed(n.In[1]) {
@@ -78,34 +78,34 @@ func (r *rowwise) split(v tensor.Value, at int, factor term) []addend {
 		}
 		for i, x := range n.In {
 			if f, ok := r.factor(x, at, false); ok {
-				return r.inside(v, 1-i, at, r.weigh(factor, f))
+				return r.descend(v, 1-i, at, r.weigh(factor, f))
 			}
 		}
 	case tensor.OpDiv:
 		if f, ok := r.factor(n.In[1], at, true); ok {
-			return r.inside(v, 0, at, r.weigh(factor, f))
+			return r.descend(v, 0, at, r.weigh(factor, f))
 		}
 	}
 	return nil
 }
 
-// weigh is term.with for factors that may leave rows out: 0 does, whatever the other has there, a missing value or the -Inf of what is outside of a
-// support. That may be one number for all rows.
+// weigh is like term.with for factors that may mask rows: 0 times anything is 0, even a missing value or the -Inf of an
+// observation outside its support. That value may be a scalar shared by all rows.
 func (r *rowwise) weigh(t, f term) term {
 	if t.coef.step != 0 && (f.coef.step != 0 || f.by-f.by != 0) {
 		if f.by-f.by != 0 {
-			f.coef, f.by = join(r.rows, f.coef, every(f.by), times), 1
+			f.coef, f.by = join(r.rows, f.coef, constant(f.by), times), 1
 		}
-		t.coef = join(r.rows, t.coef, f.coef, weighing)
-		f.coef = every(1)
+		t.coef = join(r.rows, t.coef, f.coef, maskedTimes)
+		f.coef = constant(1)
 	}
 	return t.with(r.rows, f)
 }
 
-// chosen is split for a choice that data make.
-func (r *rowwise) chosen(v tensor.Value, at int, factor term) []addend {
+// splitSelect is split for a select whose condition is fixed.
+func (r *rowwise) splitSelect(v tensor.Value, at int, factor term) []addend {
 	if r.position.IsValid() {
-		return r.stillChoice(v, at, factor)
+		return r.symbolicSelect(v, at, factor)
 	}
 	n := v.Node()
 	which, chosen := r.column(n.In[0], at), 0
@@ -120,20 +120,20 @@ func (r *rowwise) chosen(v tensor.Value, at int, factor term) []addend {
 	}
 	switch chosen {
 	case 0:
-		return r.inside(v, 2, at, factor)
+		return r.descend(v, 2, at, factor)
 	case r.rows:
-		return r.inside(v, 1, at, factor)
+		return r.descend(v, 1, at, factor)
 	}
 	var all []addend
 	for i, mask := range masks {
-		all = append(all, r.inside(v, 1+i, at, r.weigh(factor, one.times(r.rows, column{x: mask, step: 1})))...)
+		all = append(all, r.descend(v, 1+i, at, r.weigh(factor, one.times(r.rows, column{x: mask, step: 1})))...)
 	}
 	return all
 }
 
-// squared returns factor·z² for a linear z, else nil. What groups share of z is taken out of it.
+// squared returns factor·z² if z is linear, and nil otherwise. Group-level scale factors are pulled out of z.
 func (r *rowwise) squared(z tensor.Value, at int, factor term) []addend {
-	scale := one // what data decide of what is taken out
+	scale := one // the fixed part of the factors that were pulled out
 	for {
 		n := z.Node()
 		var s term
@@ -154,11 +154,11 @@ func (r *rowwise) squared(z tensor.Value, at int, factor term) []addend {
 		if !ok {
 			break
 		}
-		factor = factor.times(r.rows, every(1), append(s.of, s.of...)...)
+		factor = factor.times(r.rows, constant(1), append(s.of, s.of...)...)
 		s.of = nil
 		scale = scale.with(r.rows, s)
 	}
-	if r.position.IsValid() { // as a weight it rounds nothing before the difference is taken
+	if r.position.IsValid() { // as a weight, it causes no rounding before the subtraction
 		factor, scale = r.weigh(factor, scale.with(r.rows, scale)), one
 	}
 	terms, ok := r.scaled(z, at, scale)

@@ -6,11 +6,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// shared says of an operand that all places along an axis have it alike.
+// shared marks an operand that is the same for all indices along an axis.
 const shared = -1
 
-// axesOf returns, for each operand of n, its axis whose places are those along an axis of n, or shared. ok is false where a place of n isn't made
-// of one place of each operand.
+// axesOf returns, for each operand of n, the axis that corresponds to the given axis of n, or shared. ok is false if a
+// slice of n along that axis depends on more than one slice of an operand.
 func axesOf(n *tensor.Node, axis int) (of []int, ok bool) {
 	switch {
 	case n.Op.IsElementwise():
@@ -58,7 +58,7 @@ func axesOf(n *tensor.Node, axis int) (of []int, ok bool) {
 	return nil, false
 }
 
-// axesOfDot is axesOf for a product: its result has the batch axes, then the free ones of each operand.
+// axesOfDot is axesOf for a dot product, whose result has the batch axes followed by each operand's free axes.
 func axesOfDot(n *tensor.Node, axis int) (of []int, ok bool) {
 	d := n.Attr.Dot
 	if axis < len(d.BatchA) {
@@ -80,8 +80,9 @@ func axesOfDot(n *tensor.Node, axis int) (of []int, ok bool) {
 	return []int{shared, free(n.In[1], d.BatchB, d.ContractB)[axis-len(a)]}, true
 }
 
-// reshaped returns the axis of a reshape's operand that begins where an axis of the result does, and how many elements the operand's further axes
-// have that the result's axis takes in: place p is element p%inner of place p/inner. The axis is negative where there is none.
+// reshaped returns the axis of a reshape's operand that starts where the given result axis starts, and the number of
+// elements in the following operand axes that are merged into it: index p is element p%inner of index p/inner. from is
+// negative if there is no such axis.
 func reshaped(n *tensor.Node, axis int) (from, inner int) {
 	in, size := n.In[0].Shape(), n.Shape[axis]
 	before := tensor.NumElements(n.Shape[:axis])

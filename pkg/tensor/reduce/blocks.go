@@ -7,12 +7,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// blocks is an upper triangular matrix over the parameters of all groups and those that all rows share. Between parameters of different
-// groups it is zero.
+// blocks is an upper triangular matrix over the parameters of all groups, followed by the shared parameters. Entries
+// that connect different groups are zero.
 type blocks struct {
-	own    [][][]float64 // [r][k][group]: row r and column k of a group's own; nil for k < r
-	cross  [][]float64   // [r][group·K+k]: row r of a group, and parameter k of the K that all share
-	square []float64     // [r·K+k]: of those alone
+	own    [][][]float64 // [r][k][group]: row r, column k of a group's diagonal block; nil for k < r
+	cross  [][]float64   // [r][group·K+k]: row r of a group, shared parameter k of K
+	square []float64     // [r·K+k]: the block of the shared parameters
 }
 
 func newBlocks(q, n, groups int) blocks {
@@ -26,16 +26,16 @@ func newBlocks(q, n, groups int) blocks {
 	return b
 }
 
-// lengths are the squared lengths of the columns that a triangular factor is of, a group's own apart for each.
-type lengths struct {
+// norms holds the squared column norms of the matrix behind a triangular factor, per group for group-level columns.
+type norms struct {
 	groups int
 	own    [][]float64 // [k][group]
 	shared []float64
 }
 
-func (b *blocks) lengths(groups int) lengths {
+func (b *blocks) norms(groups int) norms {
 	q, n := len(b.own), int(math.Sqrt(float64(len(b.square))))
-	l := lengths{groups: groups, own: make([][]float64, q), shared: make([]float64, n)}
+	l := norms{groups: groups, own: make([][]float64, q), shared: make([]float64, n)}
 	for k := range l.own {
 		l.own[k] = make([]float64, groups)
 		for r := range k + 1 {
@@ -52,18 +52,20 @@ func (b *blocks) lengths(groups int) lengths {
 	return l
 }
 
-// vanishes reports whether a pivot is what rounding leaves of 0, for a column of that squared length. That is the column as it was measured: what is
-// left of it beside others may be rounding as a whole.
-func vanishes(pivot, length float64) bool { return math.Abs(pivot) <= leastPivot*math.Sqrt(length) }
+// vanishes reports whether a pivot is zero up to rounding, for a column of the given squared norm. The norm must be
+// that of the original column: its remainder after orthogonalization may consist entirely of rounding error.
+func vanishes(pivot, length float64) bool { return math.Abs(pivot) <= minPivot*math.Sqrt(length) }
 
-// Columns that are nearly made of those before them, as one is that lies far from zero and hardly varies, lose digits where the parameters
-// cancel. So they are replaced by what they have beside the others, from this part of their length on.
-const alike = 1.0 / 16
+// collinearity is the threshold for orthogonalizing a column. Nearly collinear columns, such as one with a large mean
+// and a small variance, lose precision when parameters cancel. A column is replaced by its component orthogonal to the
+// earlier columns if that component is below this fraction of the rest.
+const collinearity = 1.0 / 16
 
-// recentred returns C, for which the columns of d are better written as x' + x'·C: the other columns, times C, are taken out of each
-// that is nearly made of them. ok is false where none is. b is the triangular factor of a design, whose columns have the lengths whole.
-func (b *blocks) recentred(whole lengths, float tensor.DType) (c blocks, ok bool) {
-	k := recentring{left: *b, whole: whole, groups: whole.groups, n: len(whole.shared), float: float}
+// orthogonalized returns the matrix C that writes the design's columns as x' + x'·C, where x' has the nearly collinear
+// columns orthogonalized. ok is false if there are none. b is the design's triangular factor, and whole holds its
+// column norms.
+func (b *blocks) orthogonalized(whole norms, float tensor.DType) (c blocks, ok bool) {
+	k := orthogonalizer{left: *b, whole: whole, groups: whole.groups, n: len(whole.shared), float: float}
 	k.c = newBlocks(len(b.own), k.n, whole.groups)
 	for j := range b.own {
 		ok = k.own(j) || ok
@@ -74,10 +76,11 @@ func (b *blocks) recentred(whole lengths, float tensor.DType) (c blocks, ok bool
 	return k.c, ok
 }
 
-// recentring is the making of C. left is the triangular factor, which becomes that of the columns x'; whole has their lengths before.
-type recentring struct {
+// orthogonalizer builds C. left starts as the triangular factor and becomes that of x'; whole holds the original column
+// norms.
+type orthogonalizer struct {
 	left, c   blocks
-	whole     lengths
+	whole     norms
 	groups, n int
 	float     tensor.DType
 }
@@ -85,8 +88,8 @@ type recentring struct {
 // square returns x².
 func square(x float64) float64 { return float64(x * x) }
 
-// own takes those before it out of the groups' column j, if that is worth it.
-func (k *recentring) own(j int) bool {
+// own orthogonalizes group-level column j against the earlier ones if it is nearly collinear with them.
+func (k *orthogonalizer) own(j int) bool {
 	rest, others := 0.0, 0.0
 	for g := range k.groups {
 		rest += square(k.left.own[j][j][g])
@@ -94,20 +97,21 @@ func (k *recentring) own(j int) bool {
 			others += square(k.left.own[r][j][g])
 		}
 	}
-	if rest >= square(alike)*others {
+	if rest >= square(collinearity)*others {
 		return false
 	}
 	k.fromOwn(j, func(r, g int) *float64 { return &k.left.own[r][j][g] }, func(r, g int) *float64 { return &k.c.own[r][j][g] })
 	return true
 }
 
-// shared takes those before it out of the shared column j, and then the groups' own, if that is worth it.
-func (k *recentring) shared(j int) bool {
+// shared orthogonalizes shared column j against the earlier shared columns and then against the group-level ones, in
+// each case only if it is nearly collinear with them.
+func (k *orthogonalizer) shared(j int) bool {
 	rest, others := square(k.left.square[j*k.n+j]), 0.0
 	for r := range j {
 		others += square(k.left.square[r*k.n+j])
 	}
-	found := rest < square(alike)*others
+	found := rest < square(collinearity)*others
 	if found {
 		k.fromShared(j)
 	}
@@ -120,22 +124,22 @@ func (k *recentring) shared(j int) bool {
 			others += square(row[g*k.n+j])
 		}
 	}
-	if rest >= square(alike)*others {
+	if rest >= square(collinearity)*others {
 		return found
 	}
 	k.fromOwn(len(k.left.own), func(r, g int) *float64 { return &k.left.cross[r][g*k.n+j] }, func(r, g int) *float64 { return &k.c.cross[r][g*k.n+j] })
 	return true
 }
 
-// fromOwn takes what the first count of each group's columns have of another out of it, and sets how many times that is.
-func (k *recentring) fromOwn(count int, column, c func(r, g int) *float64) {
+// fromOwn projects each group's first count columns out of column, and stores the coefficients in c.
+func (k *orthogonalizer) fromOwn(count int, column, c func(r, g int) *float64) {
 	for g := range k.groups {
 		for i := count - 1; i >= 0; i-- {
 			pivot := k.left.own[i][i][g]
 			if vanishes(pivot, k.whole.own[i][g]) {
 				continue
 			}
-			x := short(*column(i, g)/pivot, k.float)
+			x := halfPrecision(*column(i, g)/pivot, k.float)
 			*c(i, g) = x
 			for r := range i + 1 {
 				*column(r, g) -= float64(x * k.left.own[r][i][g])
@@ -145,13 +149,13 @@ func (k *recentring) fromOwn(count int, column, c func(r, g int) *float64) {
 }
 
 // fromShared is fromOwn for shared columns.
-func (k *recentring) fromShared(j int) {
+func (k *orthogonalizer) fromShared(j int) {
 	n, m := k.n, k.left.square
 	for i := j - 1; i >= 0; i-- {
 		if vanishes(m[i*n+i], k.whole.shared[i]) {
 			continue
 		}
-		x := short(m[i*n+j]/m[i*n+i], k.float)
+		x := halfPrecision(m[i*n+j]/m[i*n+i], k.float)
 		k.c.square[i*n+j] = x
 		for r := range i + 1 {
 			m[r*n+j] -= float64(x * m[r*n+i])
@@ -164,8 +168,8 @@ func (k *recentring) fromShared(j int) {
 	}
 }
 
-// short rounds x to half the digits of a float type, so that its product with as short a number is exact.
-func short(x float64, float tensor.DType) float64 {
+// halfPrecision rounds x to half the significand of a float type, so that the product of two such numbers is exact.
+func halfPrecision(x float64, float tensor.DType) float64 {
 	if float == tensor.F32 {
 		c := float64((1<<41 + 1) * x)
 		return c - (c - x)
@@ -174,25 +178,25 @@ func short(x float64, float tensor.DType) float64 {
 	return high
 }
 
-// without returns the design of the columns that C leaves.
+// without returns the design with the columns x' defined by c.
 func (d *design) without(c *blocks) *design {
 	out := *d
 	q, n := len(d.own), len(d.shared)
 	out.own, out.shared = slices.Clone(d.own), slices.Clone(d.shared)
 	for k := range out.own {
-		out.own[k] = d.less(d.own[k], func(r, g int) float64 { return c.own[r][k][g] }, out.own[:k], nil, nil)
+		out.own[k] = d.subtract(d.own[k], func(r, g int) float64 { return c.own[r][k][g] }, out.own[:k], nil, nil)
 	}
 	for k := range out.shared {
-		out.shared[k] = d.less(d.shared[k], func(r, g int) float64 { return c.cross[r][g*n+k] }, out.own[:q], func(r int) float64 { return c.square[r*n+k] }, out.shared[:k])
+		out.shared[k] = d.subtract(d.shared[k], func(r, g int) float64 { return c.cross[r][g*n+k] }, out.own[:q], func(r int) float64 { return c.square[r*n+k] }, out.shared[:k])
 	}
 	return &out
 }
 
-// less returns a column less multiples of others: some for each group, others for all rows.
-func (d *design) less(x column, byGroup func(r, g int) float64, own []column, byAll func(r int) float64, shared []column) column {
+// subtract returns column x minus multiples of other columns, with per-group and with shared coefficients.
+func (d *design) subtract(x column, byGroup func(r, g int) float64, own []column, byAll func(r int) float64, shared []column) column {
 	out, changed := make([]float64, d.rows), false
 	for i := range out {
-		var s exact
+		var s compensatedSum
 		s.add(x.at(i))
 		for r, from := range own {
 			if by := byGroup(r, d.groupOf(i)); by != 0 {

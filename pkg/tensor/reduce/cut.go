@@ -8,23 +8,23 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Cut is a log density that is cut in two: Rest, and a sum over rows of which each adds something of its own. The rows see the parameters through
-// Values alone: P numbers, as few as there can be.
+// Cut is a log density split into Rest and a sum of independent per-row terms. The rows depend on the parameters only
+// through Values, a vector of minimal length P.
 type Cut struct {
 	Rows int
 	// Values: (position, data…) → f[P].
 	Values *tensor.Func
-	// Rest: (position, data…) → f[], the log density less the sum over rows.
+	// Rest: (position, data…) → f[], the log density minus the sum over rows.
 	Rest *tensor.Func
-	// Own: (values f[P], data…) → f[], the terms of Rest that depend on those values alone.
+	// Own: (values f[P], data…) → f[], the terms of Rest that depend only on those values.
 	Own *tensor.Func
-	// Columns are what the rows take of the data, a first axis long each, and Shared what is the same for all of them.
+	// Columns holds the data with one entry per row along the first axis, and Shared the data common to all rows.
 	Columns, Shared []*tensor.Array
 
 	cut *cut
 }
 
-// ColumnParam returns which parameter Columns[i] is, 0 where it is computed from them.
+// ColumnParam returns the index of the parameter that Columns[i] is, or 0 if the column is computed.
 func (c *Cut) ColumnParam(i int) int { return paramOf(c.cut.leaves[i]) }
 
 // SharedParam is ColumnParam for Shared.
@@ -37,32 +37,33 @@ func paramOf(v tensor.Value) int {
 	return 0
 }
 
-// Obstacle says why the sum over rows can't be taken out of a log density.
+// Obstacle is the error that explains why a log density has no separable sum over rows.
 type Obstacle struct {
 	Reason string
-	Latent int // element of the position that belongs to a row: a row has parameters of its own; -1: that is not why
-	Rows   int // that there are; 0: none
+	Latent int // index in the position of a per-row latent variable, or -1 if that is not the reason
+	Rows   int // number of rows, or 0 if there are none
 }
 
 func (o *Obstacle) Error() string { return o.Reason }
 
-// cut is how a log density is taken apart.
+// cut holds the analysis behind a Cut.
 type cut struct {
 	*source
-	f      *tensor.Func
-	rows   int
-	sums   []*tensor.Node // over rows
-	holds  map[*tensor.Node]bool
-	inside map[*tensor.Node]bool    // is made row by row
-	leaves []tensor.Value           // columns: fixed Values with a number for each row
-	faces  []tensor.Value           // moving Values that something inside, or a factor of a sum, takes
-	edge   []tensor.Value           // the fewest numbers through which the position reaches them
-	shared []tensor.Value           // fixed Values between the edge and the rows
-	known  map[*tensor.Node]float64 // sums that data alone decide, where there are no data
+	f          *tensor.Func
+	rows       int
+	sums       []*tensor.Node // the sums over rows
+	holds      map[*tensor.Node]bool
+	inside     map[*tensor.Node]bool    // nodes computed row by row
+	leaves     []tensor.Value           // columns: fixed Values with one entry per row
+	boundary   []tensor.Value           // varying inputs of the per-row nodes, and varying factors of the sums
+	bottleneck []tensor.Value           // the minimum cut between the position and the boundary
+	shared     []tensor.Value           // fixed Values used between that cut and the rows
+	known      map[*tensor.Node]float64 // values of the fixed sums, when the data are not in memory
 }
 
-// CutRows takes the sum over so many rows out of f, a log density of a position; 0 takes the most rows that there are. data returns the elements
-// of a parameter after the first one. An *Obstacle says why f has none that can be taken out.
+// CutRows separates the sum over the given number of rows from the log density f. If rows is 0, it chooses the longest
+// separable sum. data returns the elements of each parameter after the first, which is the position. If there is no
+// such sum, the error is an *Obstacle.
 func CutRows(f *tensor.Func, data func(param int) *tensor.Array, rows int) (*Cut, error) {
 	c, err := newCut(f, data, rows)
 	if err != nil {
@@ -71,9 +72,9 @@ func CutRows(f *tensor.Func, data func(param int) *tensor.Array, rows int) (*Cut
 	return c.programs()
 }
 
-// newCut finds the sum and what is on either side of it.
+// newCut finds the sum over rows and its inputs.
 func newCut(f *tensor.Func, data func(param int) *tensor.Array, rows int) (*cut, error) {
-	f, err := ofOwnRow(f, newSource(f, data))
+	f, err := lowerTakeAlong(f, newSource(f, data))
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +83,7 @@ func newCut(f *tensor.Func, data func(param int) *tensor.Array, rows int) (*cut,
 	if rows == 0 {
 		lengths = c.lengths()
 	}
-	var obstacle error = &Obstacle{"no rows of the data are summed in the log density: there is nothing to take part of", -1, 0}
+	var obstacle error = &Obstacle{"the log density has no sum over rows of the data, so there is nothing to subsample", -1, 0}
 	for i, n := range lengths {
 		err := c.findSums(n)
 		if err == nil {
@@ -96,12 +97,12 @@ func newCut(f *tensor.Func, data func(param int) *tensor.Array, rows int) (*cut,
 	if obstacle != nil {
 		return nil, obstacle
 	}
-	c.edge = c.narrowest()
+	c.bottleneck = c.minCut()
 	c.findShared()
 	return c, nil
 }
 
-// programs traces the cut.
+// programs traces the programs of the Cut.
 func (c *cut) programs() (*Cut, error) {
 	out := &Cut{Rows: c.rows, cut: c}
 	for _, v := range c.leaves {
@@ -117,7 +118,7 @@ func (c *cut) programs() (*Cut, error) {
 	return out, errors.Join(errs[:]...)
 }
 
-// elements returns the elements of a fixed Value, where there are data.
+// elements returns the elements of a fixed Value, or only its type and shape if there are no data.
 func (c *cut) elements(v tensor.Value) *tensor.Array {
 	if c.data == nil {
 		return &tensor.Array{DType: v.DType(), Shape: v.Shape()}
@@ -125,12 +126,12 @@ func (c *cut) elements(v tensor.Value) *tensor.Array {
 	return c.array(v)
 }
 
-// isRowSum reports whether n adds up all elements of an array that moves, whose first axis may be rows.
+// isRowSum reports whether n sums all elements of a varying array, whose first axis may index rows.
 func (c *cut) isRowSum(n *tensor.Node) bool {
 	return n.Op == tensor.OpReduceSum && n.DType.IsFloat() && n.Attr.Axis == 0 && len(n.Shape) == 0 && !c.isFixed(n.In[0])
 }
 
-// lengths returns how many rows there may be: the lengths of sums whose rows have data, the longest first.
+// lengths returns the candidate row counts, largest first: the lengths of the sums that read per-row data.
 func (c *cut) lengths() (all []int) {
 	for _, n := range c.f.Body.Nodes {
 		if !c.isRowSum(n) {
@@ -146,7 +147,7 @@ func (c *cut) lengths() (all []int) {
 	return all
 }
 
-// touches reports whether v is made of fixed arrays of so many rows.
+// touches reports whether v depends on a fixed array with the given number of rows.
 func (c *cut) touches(v tensor.Value, rows int, seen map[*tensor.Node]bool) bool {
 	n := v.Node()
 	if seen[n] {
@@ -159,7 +160,7 @@ func (c *cut) touches(v tensor.Value, rows int, seen map[*tensor.Node]bool) bool
 	return slices.ContainsFunc(inputs(n), func(x tensor.Value) bool { return c.touches(x, rows, seen) })
 }
 
-// inputs returns what n is made of: its operands, and what its regions take from around them.
+// inputs returns the operands of n and the Values that its regions capture.
 func inputs(n *tensor.Node) []tensor.Value {
 	in := n.In
 	for _, r := range n.Regions {
@@ -168,7 +169,7 @@ func inputs(n *tensor.Node) []tensor.Value {
 	return in
 }
 
-// findSums finds the sums over so many rows, and what is inside them.
+// findSums finds the sums over the given number of rows and the nodes inside them.
 func (c *cut) findSums(rows int) error {
 	*c = cut{source: c.source, f: c.f, rows: rows, holds: map[*tensor.Node]bool{}, inside: map[*tensor.Node]bool{}}
 	var reason error
@@ -186,7 +187,7 @@ func (c *cut) findSums(rows int) error {
 		return reason
 	}
 	if len(c.sums) == 0 {
-		return &Obstacle{fmt.Sprintf("no sum over %d rows of the data is in the log density", c.rows), -1, 0}
+		return &Obstacle{fmt.Sprintf("the log density has no sum over %d rows of the data", c.rows), -1, 0}
 	}
 	for _, n := range c.f.Body.Nodes {
 		c.holds[n] = slices.Contains(c.sums, n) || slices.ContainsFunc(inputs(n), func(v tensor.Value) bool { return c.holds[v.Node()] })
@@ -194,7 +195,7 @@ func (c *cut) findSums(rows int) error {
 	return c.linear(c.f.Body.Results[0])
 }
 
-// byRow marks what v, which moves, is made of row by row.
+// byRow marks the per-row nodes that the varying Value v depends on.
 func (c *cut) byRow(v tensor.Value) error {
 	n := v.Node()
 	if c.inside[n] {
@@ -208,7 +209,7 @@ func (c *cut) byRow(v tensor.Value) error {
 	for i, x := range n.In {
 		switch {
 		case !by[i] && !c.isFixed(x):
-			c.faces = union(c.faces, x)
+			c.boundary = union(c.boundary, x)
 		case by[i] && c.isFixed(x):
 			c.leaf(x)
 		case by[i]:
@@ -220,7 +221,7 @@ func (c *cut) byRow(v tensor.Value) error {
 	return nil
 }
 
-// leaf notes a fixed Value with something for each row: a column, but for what is the same in all rows.
+// leaf records a fixed per-row Value as a column, unless it is the same for all rows.
 func (c *cut) leaf(v tensor.Value) {
 	n := v.Node()
 	if by, ok := byRow(n, c.rows); ok && n.Op == tensor.OpBroadcast && !by[0] {
@@ -229,7 +230,7 @@ func (c *cut) leaf(v tensor.Value) {
 	c.leaves = union(c.leaves, v)
 }
 
-// obstacle says why v, which has something for each row, isn't made row by row.
+// obstacle explains why v, which has one entry per row, is not computed row by row.
 func (c *cut) obstacle(v tensor.Value) error {
 	n := v.Node()
 	for x := v; ; x = x.Node().In[0] {
@@ -253,7 +254,7 @@ func (c *cut) dependent(n *tensor.Node) error {
 	return &Obstacle{fmt.Sprintf("rows depend on each other (%s)", n.Op), -1, c.rows}
 }
 
-// linear returns an error unless v is the sums over rows times something, and something that has none of them.
+// linear returns an error unless v is an affine function of the sums over rows.
 func (c *cut) linear(v tensor.Value) error {
 	n := v.Node()
 	if !c.holds[n] || slices.Contains(c.sums, n) {
@@ -267,7 +268,7 @@ func (c *cut) linear(v tensor.Value) error {
 		}
 		for _, x := range n.In {
 			if !c.holds[x.Node()] && !c.isFixed(x) {
-				c.faces = union(c.faces, x)
+				c.boundary = union(c.boundary, x)
 			}
 		}
 	default:

@@ -7,36 +7,38 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Rows of which memory has some at a time are cut out with two cuts. That of a log density of some of the rows says, by InParts, what each part of the
-// rows adds: Of. That of all rows has no data, and takes what the parts have added up to: CutMany.
+// Data that do not fit in memory need two cuts. The first is made for one part of the rows: InParts validates it, and
+// Of computes each part's contribution. The second, CutMany, covers all rows without reading data, and takes the totals
+// of those contributions.
 
-// Part is what some rows give a cut of all of them.
+// Part is the contribution of some rows to a cut of all rows.
 type Part struct {
-	Columns []*tensor.Array // of the cut, but nil for what is a parameter
-	Totals  []float64       // sums that data alone decide
+	Columns []*tensor.Array // the cut's columns; nil for those that are parameters
+	Totals  []float64       // sums that depend only on the data
 }
 
-// InParts returns an error where the rows that the cut was made with can't stand for others: something is made of several rows at once, or of a
-// row's place.
+// InParts returns an error if the cut cannot be applied to other rows, because some value depends on several rows at
+// once or on a row's index.
 func (c *Cut) InParts() error {
 	k := c.cut
 	for _, v := range k.leaves {
-		if err := k.alone(v); err != nil {
+		if err := k.checkRowwise(v); err != nil {
 			return err
 		}
 	}
 	for _, n := range k.totals() {
-		if err := k.alone(n.In[0]); err != nil {
+		if err := k.checkRowwise(n.In[0]); err != nil {
 			return err
 		}
 	}
 	for _, v := range k.shared {
-		return atOnce(v.Node())
+		return notRowwise(v.Node())
 	}
 	return nil
 }
 
-// Of returns what other rows give, as many as the cut was made with; data returns the elements of a parameter.
+// Of returns the contribution of another set of rows, of the size that the cut was made for. data returns the elements
+// of a parameter.
 func (c *Cut) Of(data func(param int) *tensor.Array) Part {
 	s := newSource(c.cut.f, data)
 	out := Part{Columns: make([]*tensor.Array, len(c.cut.leaves))}
@@ -51,8 +53,8 @@ func (c *Cut) Of(data func(param int) *tensor.Array) Part {
 	return out
 }
 
-// CutMany is CutRows for a log density of rows that aren't in memory. totals are the sums of Part.Totals over all of them. Columns and Shared have no
-// elements.
+// CutMany is CutRows for data that are not in memory. totals holds the sums of Part.Totals over all parts. The Columns
+// and Shared of the result have shapes but no elements.
 func CutMany(f *tensor.Func, totals []float64, rows int) (*Cut, error) {
 	c, err := newCut(f, nil, rows)
 	if err != nil {
@@ -60,7 +62,7 @@ func CutMany(f *tensor.Func, totals []float64, rows int) (*Cut, error) {
 	}
 	known := c.totals()
 	if len(known) != len(totals) {
-		return nil, fmt.Errorf("reduce: %d sums of the data where its parts have %d", len(known), len(totals))
+		return nil, fmt.Errorf("reduce: the log density has %d sums of the data, but its parts have %d", len(known), len(totals))
 	}
 	c.known = map[*tensor.Node]float64{}
 	for i, n := range known {
@@ -73,14 +75,15 @@ func CutMany(f *tensor.Func, totals []float64, rows int) (*Cut, error) {
 	for _, f := range []*tensor.Func{out.Values, out.Rest, out.Own} {
 		for _, p := range f.Body.Params[1:] {
 			if isUsed(f.Body, p) {
-				return nil, atOnce(p.Node())
+				return nil, notRowwise(p.Node())
 			}
 		}
 	}
 	return out, nil
 }
 
-// totals returns the sums over the rows that data alone decide: what observations outside their supports add, for one.
+// totals returns the sums over rows that depend only on the data, such as the penalty for observations outside their
+// support.
 func (c *cut) totals() (out []*tensor.Node) {
 	for _, n := range c.f.Body.Nodes {
 		if n.Op == tensor.OpReduceSum && n.DType.IsFloat() && n.Attr.Axis == 0 && len(n.Shape) == 0 && n.In[0].Dim(0) == c.rows && c.fixed[n] && len(c.paramsOf(n.In[0])) > 0 {
@@ -90,7 +93,7 @@ func (c *cut) totals() (out []*tensor.Node) {
 	return out
 }
 
-// isUsed reports whether instructions of a region take v.
+// isUsed reports whether any node of a region uses v.
 func isUsed(r *tensor.Region, v tensor.Value) bool {
 	for _, n := range r.Nodes {
 		for _, x := range inputs(n) {
@@ -102,22 +105,22 @@ func isUsed(r *tensor.Region, v tensor.Value) bool {
 	return false
 }
 
-// alone returns an error unless each row of v, which is fixed, is made of that row of the data alone.
-func (c *cut) alone(v tensor.Value) error {
+// checkRowwise returns an error unless each row of the fixed Value v depends only on that row of the data.
+func (c *cut) checkRowwise(v tensor.Value) error {
 	n := v.Node()
 	if n.Op == tensor.OpParam {
 		return nil
 	}
 	by, ok := byRow(n, c.rows)
 	if !ok {
-		return atOnce(n)
+		return notRowwise(n)
 	}
 	for i, x := range n.In {
 		if !by[i] && len(c.paramsOf(x)) > 0 {
-			return atOnce(n)
+			return notRowwise(n)
 		}
 		if by[i] && x.Rank() > 0 {
-			if err := c.alone(x); err != nil {
+			if err := c.checkRowwise(x); err != nil {
 				return err
 			}
 		}
@@ -125,11 +128,11 @@ func (c *cut) alone(v tensor.Value) error {
 	return nil
 }
 
-func atOnce(n *tensor.Node) error {
+func notRowwise(n *tensor.Node) error {
 	if n.Op == tensor.OpIota || n.Op == tensor.OpConst {
-		return errors.New("the model has a number of its own for each row, and the rows don't fit in memory: make it a column of the data")
+		return errors.New("the model has a separate constant for each row, but the rows don't fit in memory: make it a column of the data")
 	}
-	return fmt.Errorf("the model computes with all rows at once (%s), and they don't fit in memory: make a column of the data of it, or use the options standardise, centre or log of the data's fields", n.Op)
+	return fmt.Errorf("the model computes with all rows at once (%s), but they don't fit in memory: precompute the result as a data column, or use the field options standardise, centre or log", n.Op)
 }
 
 // isFinite reports whether all elements of Columns[i] are finite.

@@ -7,10 +7,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// isSumOverRows reports whether n is one of the sums that are taken out.
+// isSumOverRows reports whether n is one of the separated sums.
 func (c *cut) isSumOverRows(n *tensor.Node) bool { return slices.Contains(c.sums, n) }
 
-// copying returns the rule of a copy of f in which the sums over rows are 0; env gains the Values that instructions take.
+// copying returns a rule that copies f with the sums over rows replaced by 0. It records the copied operands in env.
 func (c *cut) copying(env tensor.Env, given map[*tensor.Node]tensor.Value) tensor.Rule {
 	return func(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 		for i, v := range n.In {
@@ -35,7 +35,7 @@ func (c *cut) values() (*tensor.Func, error) {
 		env := tensor.Env{c.f.Body.Params[0]: args[0]}
 		c.f.ApplyWith(c.copying(env, nil), args...)
 		var all []any
-		for _, v := range c.edge {
+		for _, v := range c.bottleneck {
 			all = append(all, env[v].Reshape(v.Size()))
 		}
 		return tensor.Concat(0, all...)
@@ -60,21 +60,22 @@ func (c *cut) like(name string, in []tensor.Param, fn func(args []tensor.Value) 
 	return simplify.Run(f), nil
 }
 
-// valuesParam is the parameter with the edge's numbers.
+// valuesParam returns the parameter that holds the Values of the minimum cut.
 func (c *cut) valuesParam() tensor.Param {
 	p := 0
-	for _, v := range c.edge {
+	for _, v := range c.bottleneck {
 		p += v.Size()
 	}
 	return tensor.Param{Name: "values", DType: c.f.Float, Shape: []int{p}, Finite: true}
 }
 
-// place returns the position, whose elements don't matter unless it is the edge itself, and the edge's Values made of their numbers.
-func (c *cut) place(values tensor.Value) (position tensor.Value, given map[*tensor.Node]tensor.Value) {
+// unpack splits the vector values into the Values of the minimum cut. It also returns a position, which is a
+// placeholder unless the position itself is in the cut.
+func (c *cut) unpack(values tensor.Value) (position tensor.Value, given map[*tensor.Node]tensor.Value) {
 	given = map[*tensor.Node]tensor.Value{}
 	position = tensor.In(values, tensor.Zeros(c.f.Float, c.f.In[0].Shape...))
 	at := 0
-	for _, v := range c.edge {
+	for _, v := range c.bottleneck {
 		x := values.Slice(0, at, at+v.Size()).Reshape(v.Shape()...).Convert(v.DType())
 		if at += v.Size(); v == c.f.Body.Params[0] {
 			position = x
@@ -90,7 +91,7 @@ func (c *cut) own() (*tensor.Func, error) {
 	in := append([]tensor.Param{c.valuesParam()}, c.f.In[1:]...)
 	return c.like("own", in, func(args []tensor.Value) tensor.Value {
 		env := tensor.Env{}
-		position, given := c.place(args[0])
+		position, given := c.unpack(args[0])
 		env[c.f.Body.Params[0]] = position
 		rest := slices.Concat([]tensor.Value{position}, args[1:])
 		out := c.f.Body.Results[0]
@@ -102,13 +103,13 @@ func (c *cut) own() (*tensor.Func, error) {
 	})
 }
 
-// terms returns the sum of the terms of v that depend on the edge alone; absent for none.
+// terms returns the sum of the terms of v that depend only on the minimum cut, or an invalid Value if there are none.
 func (c *cut) terms(v tensor.Value, env tensor.Env, behind map[*tensor.Node]bool) tensor.Value {
 	n := v.Node()
 	if c.isFixed(v) || c.isSumOverRows(n) {
 		return tensor.Value{}
 	}
-	if !c.holds[n] && c.isBehind(v, behind) {
+	if !c.holds[n] && c.isDownstream(v, behind) {
 		return env[v]
 	}
 	switch n.Op {
@@ -138,9 +139,9 @@ func (c *cut) terms(v tensor.Value, env tensor.Env, behind map[*tensor.Node]bool
 	return tensor.Value{}
 }
 
-// isBehind reports whether the position reaches v through the edge alone.
-func (c *cut) isBehind(v tensor.Value, known map[*tensor.Node]bool) bool {
-	if c.isFixed(v) || slices.Contains(c.edge, v) {
+// isDownstream reports whether v depends on the position only through the minimum cut.
+func (c *cut) isDownstream(v tensor.Value, known map[*tensor.Node]bool) bool {
+	if c.isFixed(v) || slices.Contains(c.bottleneck, v) {
 		return true
 	}
 	n := v.Node()
@@ -149,19 +150,19 @@ func (c *cut) isBehind(v tensor.Value, known map[*tensor.Node]bool) bool {
 	}
 	is, ok := known[n]
 	if !ok {
-		is = !slices.ContainsFunc(inputs(n), func(x tensor.Value) bool { return !c.isBehind(x, known) })
+		is = !slices.ContainsFunc(inputs(n), func(x tensor.Value) bool { return !c.isDownstream(x, known) })
 		known[n] = is
 	}
 	return is
 }
 
-// findShared finds the fixed Values of the data that rows, or what stands between the edge and them, take as a whole.
+// findShared finds the data that are used whole, either by the rows or between the minimum cut and the rows.
 func (c *cut) findShared() {
 	seen := map[*tensor.Node]bool{}
 	var look func(v tensor.Value)
 	look = func(v tensor.Value) {
 		n := v.Node()
-		if seen[n] || slices.Contains(c.edge, v) {
+		if seen[n] || slices.Contains(c.bottleneck, v) {
 			return
 		}
 		seen[n] = true
@@ -175,7 +176,7 @@ func (c *cut) findShared() {
 			look(x)
 		}
 	}
-	for _, v := range c.faces {
+	for _, v := range c.boundary {
 		look(v)
 	}
 	for _, n := range c.f.Body.Nodes {

@@ -9,11 +9,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// Sum returns the program of the sum over some rows, at most height of them: (values f[P], rows i32[], shared…, columns…) → f[]. The columns have height
-// rows, of which the first ones count, as many as rows says.
+// Sum returns a program that sums at most height rows: (values f[P], rows i32[], shared…, columns…) → f[]. The columns
+// are padded to height, and only the first rows rows count.
 func (c *Cut) Sum(height int) (*tensor.Func, error) { return c.trace("rows", height, false) }
 
-// Each returns Sum without the addition: what each of height rows adds, f[height].
+// Each is like Sum, but returns the contribution of each row, f[height].
 func (c *Cut) Each(height int) (*tensor.Func, error) { return c.trace("each_row", height, true) }
 
 func (c *Cut) trace(name string, height int, each bool) (*tensor.Func, error) {
@@ -36,21 +36,21 @@ func (c *Cut) trace(name string, height int, each bool) (*tensor.Func, error) {
 	return simplify.Run(f), nil
 }
 
-// rowEmission is the program of some rows while it is traced.
+// rowEmission is the state of tracing Sum or Each.
 type rowEmission struct {
 	*cut
 	height int
-	each   bool       // rows are not added up
-	env    tensor.Env // what all rows share
+	each   bool       // return the rows without summing them
+	env    tensor.Env // Values shared by all rows
 	made   map[tensor.Value]tensor.Value
-	counts tensor.Value // bool[height]: which rows count; absent: all
+	counts tensor.Value // bool[height], the mask of rows that count; invalid if all do
 }
 
 func (c *cut) sum(args []tensor.Value, height int, each bool) tensor.Value {
 	e := &rowEmission{cut: c, height: height, each: each, env: tensor.Env{}, made: map[tensor.Value]tensor.Value{}}
-	position, given := c.place(args[0])
+	position, given := c.unpack(args[0])
 	whole := []tensor.Value{position}
-	for _, p := range c.f.In[1:] { // what is used of them stands in given
+	for _, p := range c.f.In[1:] { // placeholders; the parts that are used are in given
 		whole = append(whole, tensor.In(args[0], tensor.Zeros(p.DType, p.Shape...)))
 	}
 	for i, v := range c.shared {
@@ -70,20 +70,20 @@ func (c *cut) sum(args []tensor.Value, height int, each bool) tensor.Value {
 	if each {
 		return e.part(c.f.Body.Results[0])
 	}
-	// To tell which rows count takes as long as they do, so where all do nobody asks.
+	// Masking costs as much as the rows themselves, so full shards skip it.
 	return tensor.Cond(args[1].Ge(int32(height)),
 		func() tensor.Value { return e.branch(tensor.Value{}) },
 		func() tensor.Value { return e.branch(tensor.Iota(tensor.I32, 0, height).Lt(args[1])) })
 }
 
-// branch returns the sum over those rows that count; absent: all.
+// branch returns the sum over the rows selected by the mask counts, or over all rows if the mask is invalid.
 func (e *rowEmission) branch(counts tensor.Value) tensor.Value {
 	b := *e
 	b.counts, b.made = counts, maps.Clone(e.made)
 	return b.part(e.f.Body.Results[0])
 }
 
-// part returns what the sums over rows add to v, which holds one.
+// part returns the contribution of the sums over rows to v, which must depend on one.
 func (e *rowEmission) part(v tensor.Value) tensor.Value {
 	n := v.Node()
 	if e.isSumOverRows(n) {

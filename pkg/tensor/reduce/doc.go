@@ -1,19 +1,39 @@
-// Package reduce rewrites log densities for data that are known, so that fewer rows of them are read.
+// Package reduce makes log densities cheaper to evaluate. It replaces sums over data rows by sufficient statistics, and
+// hoists invariant computations out of the sampler's inner loop.
 //
-// What a density sums over rows is cut into addends. Those of each kind are computed from less than the rows:
+// # Sufficient statistics
 //
-//   - The square of what is linear in the parameters, as the normal distribution has it, is |R(φ - φ̂) + k|² + ρ²: R is the
-//     triangular factor of the data, from orthogonal transformations, φ̂ near the least-squares fit, and k what is left of the data
-//     there. Parameters that rows take by group make a small block for each group.
-//   - What is linear takes a sum of the data for each parameter.
-//   - Anything else takes each kind of row once, with a weight.
+// Run decomposes each sum over rows into addends of three kinds:
 //
-// What is added up by an index before it is summed, as where a discrete variable is summed out, takes each kind of row once too, and then each kind of
-// what the rows were added to.
+//	quadratic  the square of a linear predictor, as in a normal likelihood
+//	linear     a data column times parameters
+//	other      any other function of one row
 //
-// Still does the first two for what is known only within a program: the elements of the position that stand still while others move. Ahead does them for
-// data that are not known yet.
+// A quadratic addend becomes |R(φ - φ̂) + k|² + ρ², where R is the triangular factor of a Householder QR decomposition
+// of the design matrix (Golub & Van Loan 2013, Matrix Computations), φ̂ is close to the least-squares solution, and k
+// is the rotated residual there. Unlike XᵀX, this does not square the condition number. Group-level parameters (random
+// effects) give R one small block per group. A linear addend needs one sum of the data per parameter. Any other addend
+// is evaluated once per distinct row and weighted by its frequency.
 //
-// A sum is rewritten as a whole, where that is cheaper by a clear margin, and else left alone with all its bits. What is computed here is made
-// of + - × ÷ √ in a fixed order, and of package eval's operations: it is the same on every machine.
+// Scatter-adds, which arise when a discrete variable is marginalized, are also evaluated once per distinct row, and
+// then once per distinct target.
+//
+// A sum is rewritten as a whole, and only if that is clearly cheaper; otherwise its bits do not change. Precomputation
+// uses only + - × ÷ √ in a fixed order and the operations of package eval, so it gives the same bits on every machine.
+//
+// # Hoisting
+//
+// The Hoist functions are forms of loop-invariant code motion. They differ in what is invariant:
+//
+//	HoistData   expensive functions of known data
+//	HoistRows   expensive per-row functions of data supplied later
+//	HoistSums   sufficient statistics of data supplied later
+//	HoistFixed  sufficient statistics of the data and of the parameters that a Gibbs update holds fixed
+//
+// # Separating the likelihood
+//
+// CutRows splits a log density into a sum over rows and a remainder, so that the rows can be sharded, subsampled or
+// approximated.
+//
+// In this package a Value is fixed if it does not depend on the position, and varying otherwise.
 package reduce

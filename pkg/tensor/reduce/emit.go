@@ -6,23 +6,23 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// piece makes a part of the new program.
-type piece func(e *emission) tensor.Value
+// emitter traces one part of the new program.
+type emitter func(e *emission) tensor.Value
 
-// emission is the new program while it is traced.
+// emission is the state of tracing the new program.
 type emission struct {
-	shared tensor.Env     // what the old program's Values are in the new one
-	data   []tensor.Value // of rewriting.data
+	shared tensor.Env     // maps Values of the old program to the new one
+	data   []tensor.Value // the parameters for rewriter.data
 }
 
-// rewriting gathers what the new program takes.
-type rewriting struct {
+// rewriter collects the precomputed arrays that the new program reads.
+type rewriter struct {
 	float tensor.DType
 	data  []*tensor.Array
 }
 
-// array returns the piece that is an array of data; nil where it has zeros only.
-func (w *rewriting) array(x []float64, shape ...int) piece {
+// array returns an emitter for a precomputed array, or nil if the array is all zeros.
+func (w *rewriter) array(x []float64, shape ...int) emitter {
 	if !slices.ContainsFunc(x, func(v float64) bool { return v != 0 }) {
 		return nil
 	}
@@ -32,13 +32,13 @@ func (w *rewriting) array(x []float64, shape ...int) piece {
 	return w.add(tensor.ArrayOf(w.float, shape, x))
 }
 
-func (w *rewriting) add(a *tensor.Array) piece {
+func (w *rewriter) add(a *tensor.Array) emitter {
 	i := len(w.data)
 	w.data = append(w.data, a)
 	return func(e *emission) tensor.Value { return e.data[i] }
 }
 
-// plus returns the sum of two Values, of which one may be absent.
+// plus returns a + b, treating an invalid Value as zero.
 func plus(a, b tensor.Value) tensor.Value {
 	switch {
 	case !a.IsValid():
@@ -49,24 +49,24 @@ func plus(a, b tensor.Value) tensor.Value {
 	return a.Add(b)
 }
 
-// less returns v less an array, which may be nil.
-func (e *emission) less(v tensor.Value, p piece) tensor.Value {
+// subtract returns v minus an array, treating nil as zero.
+func (e *emission) subtract(v tensor.Value, p emitter) tensor.Value {
 	if p == nil {
 		return v
 	}
 	return v.Sub(p(e))
 }
 
-// value returns an array, absent where it is nil.
-func (e *emission) value(p piece) tensor.Value {
+// value emits p, or returns an invalid Value if p is nil.
+func (e *emission) value(p emitter) tensor.Value {
 	if p == nil {
 		return tensor.Value{}
 	}
 	return p(e)
 }
 
-// leaf returns a leaf for the rows of p: f[p.size], or f[] where all rows share it.
-func (p *picked) leaf(l leaf) tensor.Value {
+// leaf evaluates l for the rows of p. The result is f[p.size], or f[] if all rows share it.
+func (p *rowSubset) leaf(l leaf) tensor.Value {
 	var x tensor.Value
 	if l.shared {
 		x = p.shared[l.v]
@@ -82,8 +82,8 @@ func (p *picked) leaf(l leaf) tensor.Value {
 	return x
 }
 
-// product returns the number and the leaves of t for the rows of p, not its column; absent for the number one.
-func (p *picked) product(t term) tensor.Value {
+// product evaluates t without its column for the rows of p. It returns an invalid Value for the constant 1.
+func (p *rowSubset) product(t term) tensor.Value {
 	var v tensor.Value
 	for _, l := range t.of {
 		if x := p.leaf(l); v.IsValid() {
@@ -104,18 +104,18 @@ func (p *picked) product(t term) tensor.Value {
 	return v
 }
 
-// parameter is what a column of data is multiplied by: the sum of the terms' numbers and leaves.
+// parameter is the coefficient of a data column: the sum of its terms' scalars times their leaves.
 type parameter struct {
 	coef  column
 	terms []term
 }
 
-// parameters joins terms of equal columns, and returns apart the sum of those that data decide.
+// parameters merges terms with equal columns. It returns the sum of the fixed terms separately, as the offset.
 func (r *rowwise) parameters(terms []term) (all []parameter, offset column) {
-	offset = every(0)
+	offset = constant(0)
 	for _, t := range terms {
 		if len(t.of) == 0 {
-			offset = join(r.rows, offset, join(r.rows, t.coef, every(t.by), times), adding)
+			offset = join(r.rows, offset, join(r.rows, t.coef, constant(t.by), times), adding)
 			continue
 		}
 		i := slices.IndexFunc(all, func(p parameter) bool { return p.coef.same(t.coef) })
@@ -127,7 +127,7 @@ func (r *rowwise) parameters(terms []term) (all []parameter, offset column) {
 	return all, offset
 }
 
-// positive returns a parameter of which all terms had a minus without it, and its column with it.
+// positive moves the sign from the terms to the column if all terms are negative.
 func (p parameter) positive() parameter {
 	if slices.ContainsFunc(p.terms, func(t term) bool { return t.by >= 0 }) {
 		return p
@@ -140,8 +140,8 @@ func (p parameter) positive() parameter {
 	return p
 }
 
-// value returns a parameter for the rows of p.
-func (p *picked) parameter(x parameter) tensor.Value {
+// parameter evaluates x for the rows of p.
+func (p *rowSubset) parameter(x parameter) tensor.Value {
 	var sum tensor.Value
 	for _, t := range x.terms {
 		sum = plus(sum, p.product(t))
@@ -149,8 +149,8 @@ func (p *picked) parameter(x parameter) tensor.Value {
 	return sum
 }
 
-// vector returns parameters that all rows share as one vector.
-func (p *picked) vector(all []parameter) tensor.Value {
+// vector concatenates shared parameters into one vector.
+func (p *rowSubset) vector(all []parameter) tensor.Value {
 	var parts []any
 	for len(all) > 0 {
 		if v, n := p.run(all); n > 0 {
@@ -165,8 +165,8 @@ func (p *picked) vector(all []parameter) tensor.Value {
 	return tensor.Concat(0, parts...)
 }
 
-// run returns the first n parameters where they are consecutive elements of one array.
-func (p *picked) run(all []parameter) (v tensor.Value, n int) {
+// run returns the longest prefix of all that consists of consecutive elements of one array, and its length.
+func (p *rowSubset) run(all []parameter) (v tensor.Value, n int) {
 	element := func(x parameter) (leaf, bool) {
 		t := x.terms[0]
 		return t.of[0], len(x.terms) == 1 && len(t.of) == 1 && t.by == 1 && t.of[0].shared && !t.of[0].inverse

@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// regression is y ~ Normal(mu + a[group] + c[year] + x·b, sigma), with weights: of one sigma, or one for each group. With slopes there is d[group]·x[0],
-// too.
+// regression is the weighted model y ~ Normal(mu + a[group] + c[year] + x·b, sigma), with a common or a per-group
+// sigma. With slopes, it also has the random slope d[group]·x[0].
 type regression struct {
 	rows, groups, covariates int
 	years                    int
@@ -76,7 +76,7 @@ func (m *regression) String() string {
 	return fmt.Sprintf("%d rows, %d groups, %d years, %d covariates, by group: scales %t, slopes %t, weighted %t", m.rows, m.groups, m.years, m.covariates, m.scales, m.slopes, m.weighted)
 }
 
-// sigmas is how many scales there are.
+// sigmas returns the number of scales.
 func (m *regression) sigmas() int {
 	if m.scales {
 		return m.groups
@@ -84,7 +84,7 @@ func (m *regression) sigmas() int {
 	return 1
 }
 
-// steep is how many slopes there are.
+// steep returns the number of random slopes.
 func (m *regression) steep() int {
 	if m.slopes {
 		return m.groups
@@ -95,7 +95,7 @@ func (m *regression) steep() int {
 // dim is the length of the position: mu, b, a, c, d, sigma.
 func (m *regression) dim() int { return 1 + m.covariates + m.groups + m.years + m.steep() + m.sigmas() }
 
-// position returns a random position, or one that a chain might have: near the fit, where what is far from zero cancels.
+// position returns either a random position or one near the least-squares solution, where large terms cancel.
 func (m *regression) position(rng *rand.Rand, near bool) []float64 {
 	out := make([]float64, m.dim())
 	for i := range out {
@@ -192,7 +192,7 @@ func (m *regression) density(t *testing.T) *tensor.Func {
 	return f
 }
 
-// precision of the sums that the programs are compared with, in bits: beside float64's 53 their rounding is nothing.
+// precision is that of the reference sums in bits; their rounding error is negligible compared with float64's.
 const precision = 300
 
 func number(x float64) *big.Float { return new(big.Float).SetPrec(precision).SetFloat64(x) }
@@ -205,7 +205,7 @@ func product(x ...*big.Float) *big.Float {
 	return p
 }
 
-// exact returns the log density and its gradient, and for each of them the sum of what the rows add, signs aside.
+// exact returns the log density and its gradient, and for each the sum of the rows' absolute contributions.
 func (m *regression) exact(position []float64) (out []*big.Float, size []float64) {
 	out, size = make([]*big.Float, 1+m.dim()), make([]float64, 1+m.dim())
 	for i := range out {
@@ -262,7 +262,7 @@ func (m *regression) exact(position []float64) (out []*big.Float, size []float64
 	return out, size
 }
 
-// errors returns how far results are from exact ones.
+// errors returns the deviations of results from the exact ones.
 func errors(got []*tensor.Array, exact []*big.Float) []float64 {
 	all := append(got[0].Float64s(), got[1].Float64s()...)
 	out := make([]float64, len(all))
@@ -295,7 +295,7 @@ func run(t *testing.T, f *tensor.Func, in ...*tensor.Array) []*tensor.Array {
 	return out
 }
 
-// bound returns what reduce.Run makes of f for data.
+// bound returns the result of reduce.Run on f and data.
 func bound(t *testing.T, f *tensor.Func, data []*tensor.Array) *reduce.Result {
 	t.Helper()
 	r, err := reduce.Run(f, func(param int) *tensor.Array { return data[param-1] })
@@ -305,8 +305,9 @@ func bound(t *testing.T, f *tensor.Func, data []*tensor.Array) *reduce.Result {
 	return r
 }
 
-// compare compares what becomes of a regression with sums in extended precision, at random positions; it returns false where nothing becomes of it.
-// Sums are off by at most twice what rows are, and 1e-14 of what the rows add up to, signs aside.
+// compare checks a rewritten regression against extended-precision sums at random positions, and returns false if it
+// was not rewritten. The error may be at most twice that of the original, plus 1e-14 of the rows' absolute
+// contributions.
 func (m *regression) compare(t *testing.T, rng *rand.Rand, near bool) bool {
 	t.Helper()
 	f, data := m.density(t), m.columns()
@@ -333,7 +334,7 @@ func (m *regression) compare(t *testing.T, rng *rand.Rand, near bool) bool {
 	return true
 }
 
-// TestExact takes random models and data.
+// TestExact checks random models and data.
 func TestExact(t *testing.T) {
 	rng := rand.New(rand.NewPCG(20, 1))
 	reduced := 0
@@ -347,7 +348,8 @@ func TestExact(t *testing.T) {
 	}
 }
 
-// TestHardColumns takes covariates that are hard on digits: far from zero, and nearly collinear, so that the fit lies where no parameter is.
+// TestHardColumns checks ill-conditioned covariates: far from zero and nearly collinear, so that the least-squares
+// solution is far from any plausible parameter.
 func TestHardColumns(t *testing.T) {
 	rng := rand.New(rand.NewPCG(20, 2))
 	for range 5 {
@@ -370,7 +372,8 @@ func TestHardColumns(t *testing.T) {
 	}
 }
 
-// TestRepeatedColumns takes a covariate in two units, of which each group has a slope of its own, too: nothing is left of its columns but rounding.
+// TestRepeatedColumns checks a covariate given in two units that also has a random slope, so that orthogonalization
+// leaves only rounding error.
 func TestRepeatedColumns(t *testing.T) {
 	rng := rand.New(rand.NewPCG(20, 4))
 	for trial := range 20 {

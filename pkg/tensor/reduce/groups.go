@@ -4,20 +4,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// groups are what rows belong to: those of one index, or the combinations of several that there are.
+// groups partitions rows by one index, or by the observed combinations of several.
 type groups struct {
 	count int
-	of    []int32 // of each row; nil: all are in the only one
+	of    []int32 // group of each row; nil if there is only one
 	by    []tensor.Value
-	// picks has, for each index, what it is in each group; whole says that this is 0, 1, … of all that there is to pick from.
+	// picks holds the value of each index in each group. whole reports that it is 0, 1, … and covers the indexed array.
 	picks map[tensor.Value][]int32
 	whole bool
-	data  map[tensor.Value]piece // picks in the new program
+	data  map[tensor.Value]emitter // picks in the new program
 }
 
-// keep makes data of what the indices are in each group.
-func (g *groups) keep(w *rewriting) {
-	g.data = map[tensor.Value]piece{}
+// store adds each group's index values to the new program's data.
+func (g *groups) store(w *rewriter) {
+	g.data = map[tensor.Value]emitter{}
 	for _, v := range g.by {
 		if g.whole {
 			g.data[v] = func(*emission) tensor.Value { return tensor.Iota(tensor.I32, 0, g.count) }
@@ -31,8 +31,8 @@ func (g *groups) keep(w *rewriting) {
 	}
 }
 
-// picked returns what computes Values for each group.
-func (g *groups) picked(r *rowwise, e *emission) *picked {
+// picked returns a rowSubset with one row per group.
+func (g *groups) picked(r *rowwise, e *emission) *rowSubset {
 	p := e.all(r)
 	p.size, p.whole = g.count, g.whole
 	for v, data := range g.data {
@@ -41,12 +41,13 @@ func (g *groups) picked(r *rowwise, e *emission) *picked {
 	return p
 }
 
-// all returns what computes Values that all rows share, as if there were one row.
-func (e *emission) all(r *rowwise) *picked {
-	return &picked{rows: r, size: 1, shared: e.shared, data: map[tensor.Value]tensor.Value{}, made: map[tensor.Value]tensor.Value{}}
+// all returns a rowSubset with a single row, for evaluating shared Values.
+func (e *emission) all(r *rowwise) *rowSubset {
+	return &rowSubset{rows: r, size: 1, shared: e.shared, data: map[tensor.Value]tensor.Value{}, made: map[tensor.Value]tensor.Value{}}
 }
 
-// groupsOf returns the groups by indices; ok is false where an index picks what is not there, or there are more than most.
+// groupsOf groups the rows by the indices in by. ok is false if an index is out of range or the number of groups
+// exceeds most.
 func (r *rowwise) groupsOf(by []tensor.Value, most int) (g groups, ok bool) {
 	g = groups{count: 1, by: by, picks: map[tensor.Value][]int32{}}
 	for _, v := range by {
@@ -67,7 +68,7 @@ func (r *rowwise) groupsOf(by []tensor.Value, most int) (g groups, ok bool) {
 		if !g.refine(r.rows, func(i int) uint64 { return uint64(index[i]) }, most) {
 			return g, false
 		}
-		g.picks[v] = index // by row, until all are known
+		g.picks[v] = index // by row, until the groups are final
 	}
 	first := g.first()
 	for v, index := range g.picks {
@@ -76,7 +77,8 @@ func (r *rowwise) groupsOf(by []tensor.Value, most int) (g groups, ok bool) {
 	return g, true
 }
 
-// refine tells rows apart that have different keys. It returns false where there are then more than most groups.
+// refine splits the groups so that rows with different keys are separated. It returns false if the number of groups
+// exceeds most.
 func (g *groups) refine(rows int, key func(row int) uint64, most int) bool {
 	type kind struct {
 		group int32
@@ -118,7 +120,7 @@ func (g *groups) first() []int32 {
 	}
 	out := make([]int32, 0, g.count)
 	for i, k := range g.of {
-		if int(k) == len(out) { // groups have numbers in the order of their first rows
+		if int(k) == len(out) { // groups are numbered in order of first appearance
 			out = append(out, int32(i))
 		}
 	}
@@ -133,7 +135,7 @@ func pick[T any](x []T, places []int32) []T {
 	return out
 }
 
-// indices returns those by which the leaves of terms are grouped.
+// indices returns the indices that the leaves of terms are grouped by.
 func (r *rowwise) indices(terms ...term) []tensor.Value {
 	var by []tensor.Value
 	for _, t := range terms {

@@ -4,27 +4,27 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// leaf is a number that moves with the parameters: element `at` of what v has for a row, or of v itself where all rows share it.
+// leaf is a varying number: element at of each row of v, or of v itself if all rows share it.
 type leaf struct {
 	v       tensor.Value
 	at      int
-	shared  bool // v has no axis for rows
-	inverse bool // one over it
+	shared  bool // v has no row axis
+	inverse bool // take the reciprocal
 }
 
-// term is a number for each row: the product of a number, a column and leaves.
+// term is the per-row product of a scalar, a data column and leaves.
 type term struct {
 	by   float64
 	coef column
 	of   []leaf
 }
 
-// times returns t with another column and more leaves in its product.
+// times returns t multiplied by a column and more leaves.
 func (t term) times(rows int, c column, more ...leaf) term {
 	switch {
 	case c.step == 0:
 		t.by = float64(t.by * c.at(0))
-	case t.coef.step == 0: // and 1
+	case t.coef.step == 0: // a constant column is always 1
 		t.coef = c
 	default:
 		t.coef = join(rows, t.coef, c, times)
@@ -40,19 +40,19 @@ func (t term) with(rows int, f term) term {
 	return t
 }
 
-// number returns the term that is one number.
-func number(x float64) term { return term{by: x, coef: every(1)} }
+// number returns a constant term.
+func number(x float64) term { return term{by: x, coef: constant(1)} }
 
-// one is the term without any factor.
-var one = term{by: 1, coef: every(1)}
+// one is the empty product.
+var one = term{by: 1, coef: constant(1)}
 
-// linear returns element `at` of what v has for each row as a sum of terms, where it is one.
+// linear expresses element at of each row of v as a sum of terms, if possible.
 func (r *rowwise) linear(v tensor.Value, at int) ([]term, bool) {
 	if r.isFixed(v) {
 		return []term{one.times(r.rows, r.column(v, at))}, true
 	}
 	if r.groupingOf(v).grouped {
-		return []term{one.times(r.rows, every(1), leaf{v: v, at: at})}, true
+		return []term{one.times(r.rows, constant(1), leaf{v: v, at: at})}, true
 	}
 	n := v.Node()
 	by, ok := byRow(n, r.rows)
@@ -100,7 +100,7 @@ func (r *rowwise) scaled(v tensor.Value, at int, f term) ([]term, bool) {
 	return terms, ok
 }
 
-// product is linear for a product or quotient with a factor that is one term.
+// product is linear for a product or quotient in which one factor is a single term.
 func (r *rowwise) product(n *tensor.Node, at int) ([]term, bool) {
 	if f, ok := r.factor(n.In[1], at, n.Op == tensor.OpDiv); ok {
 		return r.scaled(n.In[0], at, f)
@@ -111,18 +111,18 @@ func (r *rowwise) product(n *tensor.Node, at int) ([]term, bool) {
 	return nil, false
 }
 
-// factor returns element `at` of what v has for each row, or one over it, as one term, where it is one: products and quotients of what data
-// decide and what groups share.
+// factor expresses element at of each row of v, or its reciprocal, as a single term. That is possible for products and
+// quotients of data and group-level values.
 func (r *rowwise) factor(v tensor.Value, at int, inverse bool) (term, bool) {
 	if r.isFixed(v) {
 		c := r.column(v, at)
 		if inverse {
-			c = join(r.rows, every(1), c, over)
+			c = join(r.rows, constant(1), c, over)
 		}
 		return one.times(r.rows, c), true
 	}
 	if r.groupingOf(v).grouped {
-		return one.times(r.rows, every(1), leaf{v: v, at: at, inverse: inverse}), true
+		return one.times(r.rows, constant(1), leaf{v: v, at: at, inverse: inverse}), true
 	}
 	n := v.Node()
 	if n.Op != tensor.OpMul && n.Op != tensor.OpDiv || !r.step() {
@@ -139,7 +139,7 @@ func (r *rowwise) factor(v tensor.Value, at int, inverse bool) (term, bool) {
 	return a.with(r.rows, b), true
 }
 
-// sourceOf returns the element of a broadcast's operand, which has the rows' axis, that element `at` of a row is.
+// sourceOf maps element at of a row of a broadcast to the element of its operand, which must have the row axis.
 func sourceOf(n *tensor.Node, at int) int {
 	out, in := tensor.Strides(n.Shape), tensor.Strides(n.In[0].Shape())
 	from := 0
@@ -151,7 +151,7 @@ func sourceOf(n *tensor.Node, at int) int {
 	return from
 }
 
-// sumWithin is linear for a sum over axes of each row.
+// sumWithin is linear for a sum within each row.
 func (r *rowwise) sumWithin(n *tensor.Node, at int) ([]term, bool) {
 	shape := n.In[0].Shape()
 	inner := tensor.NumElements(shape[n.Attr.Axis2:])
@@ -167,7 +167,7 @@ func (r *rowwise) sumWithin(n *tensor.Node, at int) ([]term, bool) {
 	return all, true
 }
 
-// dot is linear for the product of a matrix of data, that has the rows, and a vector that all rows share.
+// dot is linear for the product of a data matrix and a shared vector.
 func (r *rowwise) dot(n *tensor.Node, first bool) ([]term, bool) {
 	x, b, along := n.In[0], n.In[1], n.Attr.Dot.ContractA
 	if !first {
@@ -183,15 +183,15 @@ func (r *rowwise) dot(n *tensor.Node, first bool) ([]term, bool) {
 	return all, true
 }
 
-// column returns element `at` of what a fixed Value has for each row.
+// column returns element at of each row of a fixed Value.
 func (r *rowwise) column(v tensor.Value, at int) column {
 	if r.position.IsValid() {
-		return r.stillColumn(v, at)
+		return r.symbolicColumn(v, at)
 	}
 	x, ok := r.numbers[v]
 	if !ok {
 		if n := v.Node(); n.Op == tensor.OpBroadcast && n.In[0].Size() == 1 {
-			return every(r.array(n.In[0]).Float64s()[0])
+			return constant(r.array(n.In[0]).Float64s()[0])
 		}
 		x = r.array(v).Float64s()
 		r.numbers[v] = x

@@ -6,16 +6,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// matrix is blocks in the new program; what is zero is nil.
+// matrix is the form of blocks in the new program. Zero blocks are nil.
 type matrix struct {
-	own    [][]piece
-	cross  []piece
-	square piece
+	own    [][]emitter
+	cross  []emitter
+	square emitter
 }
 
-func (w *rewriting) matrix(b blocks, groups, n int) (m matrix) {
+func (w *rewriter) matrix(b blocks, groups, n int) (m matrix) {
 	for r := range b.own {
-		row := make([]piece, len(b.own))
+		row := make([]emitter, len(b.own))
 		for k := r; k < len(row); k++ {
 			row[k] = w.array(b.own[r][k], groups)
 		}
@@ -25,13 +25,14 @@ func (w *rewriting) matrix(b blocks, groups, n int) (m matrix) {
 	return m
 }
 
-// point is a value of the parameters: f[groups] for each of a group's own, and f[K] for the shared ones, absent where there are none.
+// point is a value of the parameters: f[groups] for each group-level one, and f[K] for the shared ones, invalid if
+// there are none.
 type point struct {
 	own    []tensor.Value
 	shared tensor.Value
 }
 
-// times returns the product of m and x, in which what is zero is absent.
+// times returns the product of m and x. Zero components are invalid Values.
 func (m *matrix) times(e *emission, x point) point {
 	out := point{own: make([]tensor.Value, len(x.own))}
 	for r := range x.own {
@@ -40,14 +41,14 @@ func (m *matrix) times(e *emission, x point) point {
 				out.own[r] = plus(out.own[r], x.own[k].Mul(m.own[r][k](e)))
 			}
 		}
-		out.own[r] = plus(out.own[r], across(e, m.cross[r], x.shared))
+		out.own[r] = plus(out.own[r], matVec(e, m.cross[r], x.shared))
 	}
-	out.shared = across(e, m.square, x.shared)
+	out.shared = matVec(e, m.square, x.shared)
 	return out
 }
 
-// across returns the product of a matrix, which may be nil, and a vector.
-func across(e *emission, p piece, x tensor.Value) tensor.Value {
+// matVec returns the product of a matrix, which may be nil, and a vector.
+func matVec(e *emission, p emitter, x tensor.Value) tensor.Value {
 	if p == nil {
 		return tensor.Value{}
 	}
@@ -58,14 +59,15 @@ func across(e *emission, p piece, x tensor.Value) tensor.Value {
 	return m.Dot(x)
 }
 
-// mixing adds a multiple of one parameter to another. Both are counted through a group's own and then the shared ones.
+// mixing is an entry of C: it adds a multiple of one parameter to another. Parameters are numbered group-level first,
+// then shared.
 type mixing struct {
 	to, from int
-	by       piece // f[groups], or f[] among the shared ones
+	by       emitter // f[groups], or f[] between shared parameters
 }
 
-// mixture returns what C, whose diagonal is zero, adds.
-func (w *rewriting) mixture(c *blocks, groups, n int) (all []mixing) {
+// mixture returns the nonzero entries of C.
+func (w *rewriter) mixture(c *blocks, groups, n int) (all []mixing) {
 	q := len(c.own)
 	for r := range q {
 		for k := r + 1; k < q; k++ {
@@ -85,10 +87,10 @@ func (w *rewriting) mixture(c *blocks, groups, n int) (all []mixing) {
 	return slices.DeleteFunc(all, func(m mixing) bool { return m.by == nil })
 }
 
-// carried is a sum whose rounding is summed up too: what exact is in Go. Its terms may cancel.
-type carried struct{ high, low tensor.Value }
+// tracedSum is a compensated sum of Values, for terms that may cancel. It is the traced counterpart of compensatedSum.
+type tracedSum struct{ high, low tensor.Value }
 
-func (s *carried) add(x tensor.Value) {
+func (s *tracedSum) add(x tensor.Value) {
 	if !s.high.IsValid() {
 		s.high = x
 		return
@@ -99,17 +101,17 @@ func (s *carried) add(x tensor.Value) {
 	s.high = sum
 }
 
-// addProduct adds x times numbers of half the digits, as those of a mixture are.
-func (s *carried) addProduct(numbers, x tensor.Value) {
+// addProduct adds x times numbers, which must be rounded by halfPrecision, as the entries of C are.
+func (s *tracedSum) addProduct(numbers, x tensor.Value) {
 	high, low := halves(x)
 	s.add(high.Mul(numbers))
 	s.low = plus(s.low, low.Mul(numbers))
 }
 
-func (s *carried) value() tensor.Value { return plus(s.high, s.low) }
+func (s *tracedSum) value() tensor.Value { return plus(s.high, s.low) }
 
-// halves returns two numbers for each element, of half its digits each, whose sum it is: what exact.split does in Go. The first counts as
-// constant, so that the derivative of their sum is 1.
+// halves is the traced counterpart of split. The high part is treated as a constant, so that the derivative of high +
+// low is 1.
 func halves(v tensor.Value) (high, low tensor.Value) {
 	by := 0x8000001
 	if v.DType() == tensor.F32 {

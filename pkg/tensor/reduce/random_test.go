@@ -11,15 +11,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
-// TestOnceKeepsBits: in random programs of all operations, what data alone decide has the same bits when it is computed once.
-func TestOnceKeepsBits(t *testing.T) {
+// TestHoistDataKeepsBits checks on random programs that hoisting changes no bits.
+func TestHoistDataKeepsBits(t *testing.T) {
 	once := 0
 	for seed := range uint64(300) {
 		c, err := enginetest.RandomProgram(seed, 3+int(seed%12), seed%2 == 0)
 		if err != nil {
 			t.Fatal(err)
 		}
-		g, more, err := reduce.Once(c.Func, func(param int) *tensor.Array { return c.Args[param] })
+		g, more, err := reduce.HoistData(c.Func, func(param int) *tensor.Array { return c.Args[param] })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,8 +38,8 @@ func TestOnceKeepsBits(t *testing.T) {
 	}
 }
 
-// expression returns a number for each row, made at random of data, numbers that all rows share, and numbers that groups share: those of leaves,
-// to which it adds what it makes, so that some of it is used in several places.
+// expression returns a random per-row expression of the data, shared values and group-level values in leaves. It
+// appends its subexpressions to leaves, so that some are used more than once.
 func expression(rng *rand.Rand, leaves *[]tensor.Value, depth int) (made tensor.Value) {
 	if depth == 0 {
 		return (*leaves)[rng.IntN(len(*leaves))]
@@ -62,7 +62,7 @@ func expression(rng *rand.Rand, leaves *[]tensor.Value, depth int) (made tensor.
 		return next().Tanh()
 	case 10:
 		return tensor.Select(few.Gt(1.0), next(), next())
-	case 11: // masked where it is no number
+	case 11: // masked where it is NaN
 		return tensor.Select(few.Gt(0.0), few.Log().Mul(next()), 0.0)
 	case 12:
 		return tensor.Select(few.Gt(0.0), next().Div(few), next())
@@ -70,7 +70,7 @@ func expression(rng *rand.Rand, leaves *[]tensor.Value, depth int) (made tensor.
 	return next().Neg()
 }
 
-// TestExpressions compares sums over rows of random expressions, and their gradients, with what becomes of them.
+// TestExpressions compares random sums over rows, and their gradients, before and after Run.
 func TestExpressions(t *testing.T) {
 	const rows, groups = 300, 5
 	rng := rand.New(rand.NewPCG(20, 3))
@@ -124,7 +124,7 @@ func TestExpressions(t *testing.T) {
 	}
 }
 
-// TestDoubling: an expression that uses another twice, and that another one, is given up in time.
+// TestDoubling checks that decomposition gives up on exponentially nested shared subexpressions.
 func TestDoubling(t *testing.T) {
 	data := tensor.ArrayOf(tensor.F64, []int{300}, make([]float64, 300))
 	for i := range data.Bits {
@@ -154,7 +154,8 @@ func TestDoubling(t *testing.T) {
 	}
 }
 
-// TestCostlyTwice: a function of few kinds of rows that also stands where there are many of them is computed by row in both places.
+// TestCostlyTwice checks that a function with few distinct arguments is not taken out if it also occurs in an addend
+// with many.
 func TestCostlyTwice(t *testing.T) {
 	const rows, groups = 1000, 200
 	x, group := make([]float64, rows), make([]float64, rows)
@@ -195,7 +196,7 @@ func TestCostlyTwice(t *testing.T) {
 	}
 }
 
-// TestMaskedKinds: rows that data leave out count nothing, though what they would add is no number.
+// TestMaskedKinds checks that masked rows contribute nothing, even if their value is NaN.
 func TestMaskedKinds(t *testing.T) {
 	x := make([]float64, 300)
 	for i := range x {
@@ -222,7 +223,7 @@ func TestMaskedKinds(t *testing.T) {
 	}
 }
 
-// TestImpossibleRow: a row that can't be makes the sum -Inf, as it does by row, and not NaN.
+// TestImpossibleRow checks that an impossible row makes the sum -Inf, as in the original, and not NaN.
 func TestImpossibleRow(t *testing.T) {
 	x := make([]float64, 300)
 	for i := range x {

@@ -6,29 +6,30 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Result is a program that reads less, and what it reads.
+// Result is a rewritten program and the precomputed data that it reads.
 type Result struct {
-	// Func has the parameters of the program that it was made of, then Data.
+	// Func takes the parameters of the original program, followed by Data.
 	Func *tensor.Func
 	Data []*tensor.Array
 	Sums []Sum
 }
 
-// Sum says what became of a sum over rows.
+// Sum describes how a sum over rows was rewritten.
 type Sum struct {
 	Rows int
-	// Groups is the number of groups whose sums are taken, 1 where the rows are one group, and By the parameters of the program that tell them
-	// apart.
+	// Groups is the number of groups with their own sufficient statistics, 1 if the rows are not grouped. By lists the
+	// program parameters that hold the group indices.
 	Groups int
 	By     []int
-	// Kinds is the number of kinds of rows of which one is computed; 0 where sums are all that is left of the rows.
+	// Kinds is the number of distinct rows that are evaluated, or 0 if only sufficient statistics remain.
 	Kinds int
-	// Left says that the rows are read as before, but for functions that cost much and have few different arguments.
+	// Left reports that all rows are still read, and only expensive functions with few distinct arguments were taken
+	// out.
 	Left bool
 }
 
-// takes adds the groups of a part.
-func (s *Sum) takes(g *groups, f *source, by []tensor.Value) {
+// addGroups records the grouping of one part of the sum.
+func (s *Sum) addGroups(g *groups, f *source, by []tensor.Value) {
 	s.Groups = max(s.Groups, g.count)
 	for _, v := range by {
 		for _, p := range f.paramsOf(v) {
@@ -39,11 +40,12 @@ func (s *Sum) takes(g *groups, f *source, by []tensor.Value) {
 	}
 }
 
-// Run returns a program that has the results of f for data, rounding aside. data returns the elements of a parameter after the first one, the
-// position. The result is nil where no sum over rows is worth another program.
+// Run replaces the sums over rows in f by sufficient statistics. The new program has the same results as f, up to
+// rounding. data returns the elements of each parameter after the first, which is the position. Run returns nil if no
+// sum is worth rewriting.
 func Run(f *tensor.Func, data func(param int) *tensor.Array) (*Result, error) {
 	known := len(f.In)
-	f, once, sums, err := withAlike(f, data)
+	f, once, sums, err := deduplicateScatters(f, data)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +58,7 @@ func Run(f *tensor.Func, data func(param int) *tensor.Array) (*Result, error) {
 	if f, err = withFlatSums(f, all); err != nil {
 		return nil, err
 	}
-	s, w := newSource(f, all), &rewriting{float: f.Float}
+	s, w := newSource(f, all), &rewriter{float: f.Float}
 	out, made := &Result{Sums: sums}, map[*tensor.Node]func(*emission) tensor.Value{}
 	for _, n := range f.Body.Nodes {
 		if s.isSum(n) {
@@ -73,17 +75,18 @@ func Run(f *tensor.Func, data func(param int) *tensor.Array) (*Result, error) {
 	return out, err
 }
 
-// rewritten returns f with other instructions in the place of some, which take more data: parameters after those of f.
+// rewritten returns f with the nodes in made replaced. The replacements read data, which become additional parameters
+// after those of f.
 func rewritten(f *tensor.Func, data []*tensor.Array, made map[*tensor.Node]func(*emission) tensor.Value) (*tensor.Func, error) {
 	var more []tensor.Param
 	for _, a := range data {
 		more = append(more, tensor.Param{DType: a.DType, Shape: a.Shape, Finite: isFinite(a)})
 	}
-	return withMore(f, more, made)
+	return withParams(f, more, made)
 }
 
-// withMore is rewritten, given the further parameters.
-func withMore(f *tensor.Func, more []tensor.Param, made map[*tensor.Node]func(*emission) tensor.Value) (*tensor.Func, error) {
+// withParams is like rewritten, but takes the descriptions of the additional parameters.
+func withParams(f *tensor.Func, more []tensor.Param, made map[*tensor.Node]func(*emission) tensor.Value) (*tensor.Func, error) {
 	g, err := tensor.Trace(f.Name, f.Float, slices.Concat(f.In, more), func(args []tensor.Value) []tensor.Value {
 		e := &emission{shared: tensor.Env{}, data: args[len(f.In):]}
 		rule := func(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
@@ -114,24 +117,24 @@ func isFinite(a *tensor.Array) bool {
 	})
 }
 
-// isSum reports whether n is the sum of a whole array that moves with the parameters.
+// isSum reports whether n sums all elements of a varying array.
 func (s *source) isSum(n *tensor.Node) bool {
 	return n.Op == tensor.OpReduceSum && n.DType.IsFloat() && n.Attr.Axis == 0 && len(n.Shape) == 0 && !s.isFixed(n.In[0])
 }
 
-// addends are those of a sum, by what is left of them.
+// addends holds the addends of a sum by kind: quadratic, linear and other.
 type addends struct{ squared, plain, rest []addend }
 
-// muchLess is how many times fewer kinds there are than rows where something is computed apart from them.
-const muchLess = 8
+// minCompression is the minimum ratio of rows to distinct rows at which part of a sum is computed separately.
+const minCompression = 8
 
-// mostEach are the most numbers of a row that are looked at one by one.
-const mostEach = 16
+// maxRowWidth is the maximum number of elements per row that are analyzed individually.
+const maxRowWidth = 16
 
-// sum returns what makes the sum n in the new program, nil where the rows are to stay.
-func (w *rewriting) sum(s *source, n *tensor.Node) (func(*emission) tensor.Value, Sum) {
+// sum returns the emitter that replaces the sum n, or nil if n should be left alone.
+func (w *rewriter) sum(s *source, n *tensor.Node) (func(*emission) tensor.Value, Sum) {
 	rows := n.In[0].Dim(0)
-	if rows < 2 || n.In[0].Size() > mostEach*rows {
+	if rows < 2 || n.In[0].Size() > maxRowWidth*rows {
 		return nil, Sum{}
 	}
 	r := newRowwise(s, rows)
@@ -167,18 +170,18 @@ func (w *rewriting) sum(s *source, n *tensor.Node) (func(*emission) tensor.Value
 	}, about
 }
 
-// parts returns what makes each part of the sum n; nil where the rows are to stay. Where some of it has to be computed by row, only costly
-// functions are taken out, of few kinds of rows.
-func (w *rewriting) parts(r *rowwise, n *tensor.Node, all addends, about *Sum) (parts []func(*emission) tensor.Value) {
-	few, left := w.kindsOf(r, all.rest) // first, since it is soon known that there are too many kinds
+// parts returns an emitter for each part of the sum n, or nil if n should be left alone. If some addends must be
+// evaluated for every row, only expensive functions with few distinct arguments are taken out.
+func (w *rewriter) parts(r *rowwise, n *tensor.Node, all addends, about *Sum) (parts []func(*emission) tensor.Value) {
+	few, left := w.distinctRowsOf(r, all.rest) // first, because it fails quickly when there are too many distinct rows
 	if len(left) > 0 {
-		if few = r.apart(few, left); len(few) == 0 {
+		if few = r.separable(few, left); len(few) == 0 {
 			return nil
 		}
 	}
 	var taken []tensor.Value
 	for _, k := range few {
-		k.keep(w, r)
+		k.store(w, r)
 		for _, a := range k.of {
 			taken = append(taken, a.rest)
 		}
@@ -196,7 +199,7 @@ func (w *rewriting) parts(r *rowwise, n *tensor.Node, all addends, about *Sum) (
 		return nil
 	}
 	for _, t := range totals {
-		about.takes(&t.groups, r.source, t.groups.by)
+		about.addGroups(&t.groups, r.source, t.groups.by)
 		parts = append(parts, func(e *emission) tensor.Value { return t.emit(r, e) })
 	}
 	for _, a := range all.squared {
@@ -204,16 +207,16 @@ func (w *rewriting) parts(r *rowwise, n *tensor.Node, all addends, about *Sum) (
 		if q == nil {
 			return nil
 		}
-		about.takes(&q.groups, r.source, q.groups.by)
+		about.addGroups(&q.groups, r.source, q.groups.by)
 		parts = append(parts, q.emit)
 	}
 	return parts
 }
 
-// apart returns those of few kinds whose functions are worth taking out of a sum of which others are left. What is taken out of one place
-// is out of all, so nothing is that stands in another one too.
-func (r *rowwise) apart(few []*kinds, left []addend) []*kinds {
-	if r.steps > mostSteps { // a Value may have been taken apart in one place and not in another
+// separable returns the elements of few that are worth taking out of a sum whose other addends remain. Taking a Value
+// out removes all its occurrences, so Values that also occur in a remaining addend stay.
+func (r *rowwise) separable(few []*distinctRows, left []addend) []*distinctRows {
+	if r.steps > maxSteps { // a Value may have been decomposed at one use but not at another
 		return nil
 	}
 	stays := map[tensor.Value]bool{}
@@ -222,8 +225,8 @@ func (r *rowwise) apart(few []*kinds, left []addend) []*kinds {
 	}
 	for before := -1; before != len(few); {
 		before = len(few)
-		few = slices.DeleteFunc(few, func(k *kinds) bool {
-			worth := k.groups.count <= r.rows/muchLess && slices.ContainsFunc(k.of, func(a addend) bool { return r.costly(a.rest) })
+		few = slices.DeleteFunc(few, func(k *distinctRows) bool {
+			worth := k.groups.count <= r.rows/minCompression && slices.ContainsFunc(k.of, func(a addend) bool { return r.costly(a.rest) })
 			if worth && !slices.ContainsFunc(k.of, func(a addend) bool { return stays[a.rest] }) {
 				return false
 			}

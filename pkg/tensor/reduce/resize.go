@@ -6,13 +6,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Resize returns f for another number of rows, of which the parameters from first on have one each, as the results do. It is nil where f does more than to
-// compute each row of itself.
+// Resize returns f for a different number of rows. The results, and the parameters from first on, must have one entry
+// per row. Resize returns nil unless f computes each row independently.
 func Resize(f *tensor.Func, first, rows int) *tensor.Func {
 	was := f.In[first].Shape[0]
 	in := slices.Clone(f.In)
 	for i := range in {
-		if i < first && slices.Contains(in[i].Shape, was) { // it couldn't be told from rows
+		if i < first && slices.Contains(in[i].Shape, was) { // this axis would be mistaken for the rows
 			return nil
 		}
 		if i >= first {
@@ -34,7 +34,7 @@ func Resize(f *tensor.Func, first, rows int) *tensor.Func {
 	return out
 }
 
-// resized is the rule by which Resize copies an instruction. It panics with a *tensor.Error where that is not possible.
+// resized is the rule by which Resize copies a node. It panics with a *tensor.Error if the node mixes rows.
 func resized(n *tensor.Node, in []tensor.Value, was, rows int) ([]tensor.Value, bool) {
 	has := func(shape []int) bool { return len(shape) > 0 && shape[0] == was }
 	taken := slices.ContainsFunc(n.In, func(v tensor.Value) bool { return has(v.Shape()) })
@@ -56,7 +56,7 @@ func resized(n *tensor.Node, in []tensor.Value, was, rows int) ([]tensor.Value, 
 		ok = false
 	}
 	if !ok {
-		tensor.Fail("resize", "%s does not compute each row of itself", n.Op)
+		tensor.Fail("resize", "%s does not compute each row independently", n.Op)
 	}
 	return []tensor.Value{tensor.Emit(n.Op, at, in...)}, true
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// TestResize: a program of fewer rows gives what that of all gives for them; one whose rows are mixed has no such program.
+// TestResize checks that a resized program agrees with the original, and that programs that mix rows are rejected.
 func TestResize(t *testing.T) {
 	const rows = 7
 	in := []tensor.Param{{Name: "b", DType: tensor.F64, Shape: []int{3}}, {Name: "group", DType: tensor.I32, Shape: []int{rows}}, {Name: "x", DType: tensor.F64, Shape: []int{rows, 3}}}

@@ -7,30 +7,30 @@ import (
 )
 
 const (
-	// mostOwn are the most parameters of a group: its block has half their square.
-	mostOwn = 12
-	// overhead is what sums cost beside their numbers, in numbers of rows: on 62 rows with two parameters they take the time of the rows.
+	// maxGroupParams limits the parameters per group, because a group's block grows with their square.
+	maxGroupParams = 12
+	// overhead is the fixed cost of the rewritten sum, in row elements. With two parameters it breaks even at 62 rows.
 	overhead = 250
 )
 
-// squares is the sum over rows of the square of something linear, from the numbers of its fit.
+// squares evaluates the sum of squares of a linear predictor from its QR decomposition.
 type squares struct {
 	rows        *rowwise
 	factor      term
 	groups      groups
 	own, shared []parameter
-	weighted    bool // the factor is one for each group
+	weighted    bool // the factor differs between groups
 
-	matrix       matrix // R
-	mixture      []mixing
-	left, centre []piece
-	last, middle piece
-	rest         []float64
-	restOf       piece // where weighted
+	matrix             matrix // R
+	mixture            []mixing
+	left, centre       []emitter
+	last, sharedCentre emitter
+	rss                []float64
+	groupRSS           emitter // rss by group, if weighted
 }
 
-// sumOfSquares returns the sum of an addend that is a square; nil where the rows are cheaper.
-func (w *rewriting) sumOfSquares(r *rowwise, a addend) *squares {
+// sumOfSquares rewrites a quadratic addend. It returns nil if evaluating the rows is cheaper.
+func (w *rewriter) sumOfSquares(r *rowwise, a addend) *squares {
 	root, sign := rootOf(r.rows, a.factor.coef)
 	if sign == 0 {
 		return nil
@@ -49,8 +49,8 @@ func (w *rewriting) sumOfSquares(r *rowwise, a addend) *squares {
 	}
 	q, n := len(s.own), len(s.shared)
 	each, once := q*(q+1)/2+q*n+q, n*n
-	most := ((r.rows*(q+n+2)-overhead)/2 - once) / max(1, each) // so many groups take half the time
-	if q > mostOwn || most < 1 {
+	most := ((r.rows*(q+n+2)-overhead)/2 - once) / max(1, each) // with this many groups, the time is halved
+	if q > maxGroupParams || most < 1 {
 		return nil
 	}
 	var ok bool
@@ -66,19 +66,19 @@ func (w *rewriting) sumOfSquares(r *rowwise, a addend) *squares {
 		s.shared[i] = p.positive()
 		d.shared = append(d.shared, s.shared[i].coef)
 	}
-	f := newFit(d)
+	f := newLeastSquares(d)
 	if !f.finite() {
 		return nil
 	}
-	s.groups.keep(w)
-	s.take(w, f)
+	s.groups.store(w)
+	s.store(w, f)
 	return s
 }
 
-// rootOf returns the square roots of the absolute values of weights, and their common sign; 0 where they have none.
+// rootOf returns the square roots of the absolute weights and their common sign, or 0 if their signs differ.
 func rootOf(rows int, c column) (root column, sign float64) {
 	if c.step == 0 {
-		return c, 1 // a term's number is apart from its column
+		return c, 1 // a term keeps its scalar separate from its column
 	}
 	x := make([]float64, rows)
 	for i := range x {
@@ -96,8 +96,8 @@ func rootOf(rows int, c column) (root column, sign float64) {
 	return column{x: x, step: 1}, sign
 }
 
-// take makes data of the numbers of a fit.
-func (s *squares) take(w *rewriting, f *fit) {
+// store adds the decomposition to the new program's data.
+func (s *squares) store(w *rewriter, f *leastSquares) {
 	c, n := s.groups.count, len(s.shared)
 	s.matrix = w.matrix(f.factor, c, n)
 	if f.mixture != nil {
@@ -107,10 +107,10 @@ func (s *squares) take(w *rewriting, f *fit) {
 		s.left, s.centre = append(s.left, w.array(f.left[r], c)), append(s.centre, w.array(f.centre[r], c))
 	}
 	if n > 0 {
-		s.last, s.middle = w.array(f.last, n), w.array(f.middle, n)
+		s.last, s.sharedCentre = w.array(f.last, n), w.array(f.sharedCentre, n)
 	}
-	if s.rest = f.rest; s.weighted {
-		s.restOf = w.array(f.rest, c)
+	if s.rss = f.rss; s.weighted {
+		s.groupRSS = w.array(f.rss, c)
 	}
 }
 
@@ -118,14 +118,14 @@ func (s *squares) take(w *rewriting, f *fit) {
 func (s *squares) emit(e *emission) tensor.Value {
 	one, each := e.all(s.rows), s.groups.picked(s.rows, e)
 	t := s.matrix.times(e, s.point(e, one, each))
-	var squares, sum tensor.Value // of each group, and of all
+	var squares, sum tensor.Value // by group, and in total
 	for r, v := range t.own {
 		if v = plus(v, e.value(s.left[r])); v.IsValid() {
 			squares = plus(squares, v.Square())
 		}
 	}
 	if s.weighted {
-		if squares = plus(squares, e.value(s.restOf)); !squares.IsValid() {
+		if squares = plus(squares, e.value(s.groupRSS)); !squares.IsValid() {
 			return tensor.Lift(0.0)
 		}
 		return each.product(s.factor).Mul(squares).Sum()
@@ -136,8 +136,8 @@ func (s *squares) emit(e *emission) tensor.Value {
 	if v := plus(t.shared, e.value(s.last)); v.IsValid() {
 		sum = plus(sum, v.Square().Sum())
 	}
-	rest := exact{}
-	for _, x := range s.rest {
+	rest := compensatedSum{}
+	for _, x := range s.rss {
 		rest.add(x)
 	}
 	sum = plus(sum, tensor.Lift(rest.value()))
@@ -147,16 +147,16 @@ func (s *squares) emit(e *emission) tensor.Value {
 	return sum
 }
 
-// point returns the parameters less the centre, mixed.
-func (s *squares) point(e *emission, one, each *picked) point {
+// point returns φ: the parameters transformed by C, minus the centre.
+func (s *squares) point(e *emission, one, each *rowSubset) point {
 	plain, out := point{own: make([]tensor.Value, len(s.own))}, point{own: make([]tensor.Value, len(s.own))}
 	for k, p := range s.own {
 		plain.own[k] = each.parameter(p).BroadcastTo(s.groups.count)
-		out.own[k] = e.less(plain.own[k], s.centre[k])
+		out.own[k] = e.subtract(plain.own[k], s.centre[k])
 	}
 	if len(s.shared) > 0 {
 		plain.shared = one.vector(s.shared)
-		out.shared = e.less(plain.shared, s.middle)
+		out.shared = e.subtract(plain.shared, s.sharedCentre)
 	}
 	for all := s.mixture; len(all) > 0; {
 		n := 1
@@ -168,7 +168,7 @@ func (s *squares) point(e *emission, one, each *picked) point {
 			out.own[to] = v.BroadcastTo(s.groups.count)
 		} else {
 			k := to - len(s.own)
-			v := mixed(e, all[:n], one, s.shared[k], element(s.middle, k), plain)
+			v := mixed(e, all[:n], one, s.shared[k], element(s.sharedCentre, k), plain)
 			out.shared = tensor.Concat(0, out.shared.Slice(0, 0, k), v.Reshape(1), out.shared.Slice(0, k+1, len(s.shared)))
 		}
 		all = all[n:]
@@ -176,9 +176,9 @@ func (s *squares) point(e *emission, one, each *picked) point {
 	return out
 }
 
-// mixed returns a parameter, for the rows of p, with what is added to it and without its centre.
-func mixed(e *emission, add []mixing, p *picked, x parameter, centre piece, plain point) tensor.Value {
-	var sum carried
+// mixed evaluates one element of φ for the rows of p, with compensated summation.
+func mixed(e *emission, add []mixing, p *rowSubset, x parameter, centre emitter, plain point) tensor.Value {
+	var sum tracedSum
 	for _, t := range x.terms {
 		sum.add(p.product(t))
 	}
@@ -197,7 +197,7 @@ func mixed(e *emission, add []mixing, p *picked, x parameter, centre piece, plai
 }
 
 // element returns element k of an array, which may be nil.
-func element(p piece, k int) piece {
+func element(p emitter, k int) emitter {
 	if p == nil {
 		return nil
 	}

@@ -9,15 +9,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// has reports whether a program has an operation, inside of loops and branches too.
+// has reports whether a program contains an operation, including in loops and branches.
 func has(r *tensor.Region, op tensor.Op) bool {
 	return slices.ContainsFunc(r.Nodes, func(n *tensor.Node) bool {
 		return n.Op == op || slices.ContainsFunc(n.Regions, func(r *tensor.Region) bool { return has(r, op) })
 	})
 }
 
-// TestOnce: what data alone decide is computed once, also what a loop takes from around it, and no bit changes. Little of it stays.
-func TestOnce(t *testing.T) {
+// TestHoistData checks that fixed values are hoisted, including those captured by loops, without changing any bits, and
+// that cheap ones are left alone.
+func TestHoistData(t *testing.T) {
 	for _, n := range []int{3, 2000} {
 		params := []tensor.Param{{Name: "position", DType: tensor.F64}, {Name: "y", DType: tensor.F64, Shape: []int{n}}}
 		f, err := tensor.Trace("f", tensor.F64, params, func(v []tensor.Value) []tensor.Value {
@@ -36,7 +37,7 @@ func TestOnce(t *testing.T) {
 			y[i] = float64(i % 7)
 		}
 		data := tensor.ArrayOf(tensor.F64, []int{n}, y)
-		g, more, err := reduce.Once(f, func(int) *tensor.Array { return data })
+		g, more, err := reduce.HoistData(f, func(int) *tensor.Array { return data })
 		if err != nil {
 			t.Fatal(err)
 		}

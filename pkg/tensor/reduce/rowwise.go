@@ -6,8 +6,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// byRow says of each operand of n, whose first axis is that of the rows, whether its first axis is too. The others are the same for all
-// rows. ok is false where an element of the result isn't made of one row.
+// byRow reports for each operand of n, whose first axis indexes rows, whether the operand's first axis does too. The
+// other operands are shared by all rows. ok is false if an element of the result depends on several rows.
 func byRow(n *tensor.Node, rows int) (by []bool, ok bool) {
 	leads := func(v tensor.Value) bool { return v.Rank() > 0 && v.Shape()[0] == rows }
 	switch {
@@ -42,7 +42,7 @@ func byRow(n *tensor.Node, rows int) (by []bool, ok bool) {
 	return nil, false
 }
 
-// dotByRow is byRow for products without batch axes: the result's first axis is the first free one.
+// dotByRow is byRow for dot products without batch axes, where the result's first axis is the first free axis.
 func dotByRow(a, b tensor.Value, d *tensor.DotDims) ([]bool, bool) {
 	switch {
 	case len(d.BatchA) > 0:
@@ -53,39 +53,39 @@ func dotByRow(a, b tensor.Value, d *tensor.DotDims) ([]bool, bool) {
 	return []bool{false, true}, !slices.Contains(d.ContractB, 0)
 }
 
-// rowwise tells what the Values of a program are that have a number for each row of one set of rows.
+// rowwise analyzes the per-row Values of a program for one set of rows.
 type rowwise struct {
 	*source
 	rows     int
 	known    map[tensor.Value]grouping
 	numbers  map[tensor.Value][]float64 // elements of fixed Values
-	sizes    map[tensor.Value]int       // the most elements that indices pick from
-	within   map[tensor.Value][]int     // operands of Values that addends are inside of
-	costs    map[tensor.Value]bool      // see costly
-	formulas map[leaf]column            // of Still, in the place of numbers
-	steps    int                        // that expressions were taken apart in
+	sizes    map[tensor.Value]int       // for each index, the length of the longest array that it indexes
+	within   map[tensor.Value][]int     // for each Value, the operands that were decomposed into addends
+	costs    map[tensor.Value]bool      // cache of costly
+	formulas map[leaf]column            // replaces numbers when the data are symbolic
+	steps    int                        // decomposition steps so far
 }
 
-// mostSteps are the most steps in which the expressions of a sum are taken apart. What uses a Value twice, and that another one, would take no end of
-// them; models take some tens.
-const mostSteps = 2000
+// maxSteps limits the steps spent on decomposing a sum, which grow exponentially for nested shared subexpressions. Real
+// models need a few dozen.
+const maxSteps = 2000
 
-// step counts a step, and reports whether there was one left.
+// step counts a step and reports whether it is within the limit.
 func (r *rowwise) step() bool {
 	r.steps++
-	return r.steps <= mostSteps
+	return r.steps <= maxSteps
 }
 
 func newRowwise(s *source, rows int) *rowwise {
 	return &rowwise{source: s, rows: rows, known: map[tensor.Value]grouping{}, numbers: map[tensor.Value][]float64{}, sizes: map[tensor.Value]int{}, within: map[tensor.Value][]int{}, costs: map[tensor.Value]bool{}}
 }
 
-// grouping is what the elements of a Value depend on, but for Values that all rows share.
+// grouping describes what the elements of a Value depend on, apart from shared Values.
 type grouping struct {
-	rowwise bool           // each row's element is made of that row alone
-	grouped bool           // and the row's data are in it as indices only
+	rowwise bool           // each row depends only on that row of the data
+	grouped bool           // and only through indices
 	by      []tensor.Value // those indices, in order of first use
-	data    []tensor.Value // fixed Values that are in it, indices too, in order of first use
+	data    []tensor.Value // all fixed Values that it uses, including indices, in order of first use
 }
 
 func (r *rowwise) groupingOf(v tensor.Value) grouping {
@@ -139,18 +139,19 @@ func union(to []tensor.Value, more ...tensor.Value) []tensor.Value {
 	return to
 }
 
-// picked computes row by row Values for other rows than the program has: a selection of them, or groups.
-type picked struct {
+// rowSubset evaluates per-row Values for different rows than the original program: a selection of them, or one per
+// group.
+type rowSubset struct {
 	rows   *rowwise
 	size   int
-	data   map[tensor.Value]tensor.Value // of the fixed Values that are used, with these rows
-	whole  bool                          // the only index is 0, 1, … in them
+	data   map[tensor.Value]tensor.Value // the fixed Values that are used, restricted to these rows
+	whole  bool                          // the only index is 0, 1, … on these rows
 	shared tensor.Env                    // the Values that all rows share
 	made   map[tensor.Value]tensor.Value
 }
 
-// value returns v with the picked rows.
-func (p *picked) value(v tensor.Value) tensor.Value {
+// value evaluates v for the rows of p.
+func (p *rowSubset) value(v tensor.Value) tensor.Value {
 	if x, ok := p.data[v]; ok {
 		return x
 	}
@@ -162,7 +163,7 @@ func (p *picked) value(v tensor.Value) tensor.Value {
 	return x
 }
 
-func (p *picked) make(n *tensor.Node) tensor.Value {
+func (p *rowSubset) make(n *tensor.Node) tensor.Value {
 	by, _ := byRow(n, p.rows.rows)
 	if n.Op == tensor.OpTake && n.Attr.Axis == 0 && p.whole && n.In[0].Dim(0) == p.size {
 		return p.shared[n.In[0]]

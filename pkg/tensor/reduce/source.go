@@ -7,15 +7,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// source is a program whose parameters after the first one, the position, are data that are known.
+// source is the program being rewritten. Its first parameter is the position, and the others are data.
 type source struct {
 	data   func(param int) *tensor.Array
 	folder *eval.Folder
 	fixed  map[*tensor.Node]bool
 	arrays map[*tensor.Node]*tensor.Array
-	// position is that of a source of Still, of which no element is known; else it is absent.
+	// position is valid only for HoistFixed and HoistSums, where the data are symbolic.
 	position tensor.Value
-	stay     stay
+	policy   hoistPolicy
 }
 
 func newSource(f *tensor.Func, data func(param int) *tensor.Array) *source {
@@ -24,17 +24,17 @@ func newSource(f *tensor.Func, data func(param int) *tensor.Array) *source {
 		s.fixed[p.Node()] = true
 	}
 	for _, n := range f.Body.Nodes {
-		s.settle(n)
+		s.classify(n)
 	}
 	return s
 }
 
-// settle notes whether n is fixed, once that is known of its operands.
-func (s *source) settle(n *tensor.Node) {
+// classify records whether n is fixed. Its operands must already be classified.
+func (s *source) classify(n *tensor.Node) {
 	s.fixed[n] = n.Op != tensor.OpGet && !n.Op.HasRegions() && !slices.ContainsFunc(n.In, func(v tensor.Value) bool { return !s.fixed[v.Node()] })
 }
 
-// isFixed reports whether data alone decide v. What loops and branches return counts as moving.
+// isFixed reports whether v depends only on the data. The results of loops and branches count as varying.
 func (s *source) isFixed(v tensor.Value) bool { return s.fixed[v.Node()] }
 
 // array returns the elements of a fixed Value.
@@ -63,7 +63,7 @@ func (s *source) array(v tensor.Value) *tensor.Array {
 	return a
 }
 
-// paramsOf returns the parameters that a fixed Value is made of.
+// paramsOf returns the parameters that a fixed Value depends on.
 func (s *source) paramsOf(v tensor.Value) (out []int) {
 	seen := map[*tensor.Node]bool{}
 	var look func(n *tensor.Node)
@@ -83,16 +83,16 @@ func (s *source) paramsOf(v tensor.Value) (out []int) {
 	return out
 }
 
-// column is a number for each row: element i is x[first+i·step], or the negative.
+// column holds one number per row: element i is x[first+i·step], negated if negative is set.
 type column struct {
 	x           []float64
 	first, step int
 	negative    bool
-	formula     *formula // of Still, in the place of x
+	formula     *formula // replaces x when the data are symbolic
 }
 
-// every returns the column of one number.
-func every(x float64) column { return column{x: []float64{x}} }
+// constant returns a column with the same number in every row.
+func constant(x float64) column { return column{x: []float64{x}} }
 
 func (c column) at(i int) float64 {
 	if c.negative {
@@ -101,7 +101,7 @@ func (c column) at(i int) float64 {
 	return c.x[c.first+i*c.step]
 }
 
-// same reports whether two columns are the same memory, or the same number.
+// same reports whether two columns share their memory or are the same constant.
 func (c column) same(d column) bool {
 	if c.formula != nil || d.formula != nil {
 		return c.formula == d.formula
@@ -112,13 +112,13 @@ func (c column) same(d column) bool {
 	return &c.x[0] == &d.x[0] && c.first == d.first && c.step == d.step && c.negative == d.negative
 }
 
-// join returns the column of op for each row of two.
+// join applies op to two columns row by row.
 func join(rows int, c, d column, op operation) column {
 	if c.formula != nil || d.formula != nil {
 		return formulaOf(func(e *emission) tensor.Value { return op.traced(e.column(c), e.column(d)) })
 	}
 	if c.step == 0 && d.step == 0 {
-		return every(op.of(c.at(0), d.at(0)))
+		return constant(op.of(c.at(0), d.at(0)))
 	}
 	out := make([]float64, rows)
 	for i := range out {
@@ -127,7 +127,7 @@ func join(rows int, c, d column, op operation) column {
 	return column{x: out, step: 1}
 }
 
-// operation is one on two numbers, and the same in a program.
+// operation is a binary operation in two forms: on numbers and on traced Values.
 type operation struct {
 	of     func(x, y float64) float64
 	traced func(x, y tensor.Value) tensor.Value
@@ -137,8 +137,8 @@ var (
 	adding = operation{func(x, y float64) float64 { return x + y }, func(x, y tensor.Value) tensor.Value { return x.Add(y) }}
 	times  = operation{func(x, y float64) float64 { return float64(x * y) }, func(x, y tensor.Value) tensor.Value { return x.Mul(y) }}
 	over   = operation{func(x, y float64) float64 { return x / y }, func(x, y tensor.Value) tensor.Value { return x.Div(y) }}
-	// weighing is a product in which 0 wins over all, no number too.
-	weighing = operation{
+	// maskedTimes is a product in which 0 times anything, even NaN, is 0.
+	maskedTimes = operation{
 		func(x, y float64) float64 {
 			if x == 0 || y == 0 {
 				return 0

@@ -6,22 +6,22 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// table says how often each kind of row is added to each place.
-type table struct {
-	rows   []int32 // those that are added to a place
-	to     []int32 // the place of each
-	places int
-	kinds  *groups // of all rows
-	pairs  groups  // of rows: those of one kind that are added to one place
+// countTable counts how often a scatter-add sends each distinct row to each target.
+type countTable struct {
+	rows    []int32 // the rows that are sent to a listed target
+	to      []int32 // the target of each
+	targets int
+	kinds   *groups // classes of equal rows
+	pairs   groups  // classes of equal rows with the same target
 }
 
-// cellsEach is how many elements of a matrix take as long, in a product, as a pair of a row and a place.
-const cellsEach = 8
+// cellsPerPair is the number of elements of a dense matrix product that cost as much as one scattered row.
+const cellsPerPair = 8
 
-// added returns what makes n for the places that are listed along the axis on which it adds up, where many of the rows are alike; else nil.
-func (p *places) added(n *tensor.Node, list []int32) piece {
+// fromScatter returns an emitter for the listed targets of the scatter-add n, or nil unless many rows are equal.
+func (p *subsetter) fromScatter(n *tensor.Node, list []int32) emitter {
 	axis := n.Attr.Axis
-	t := table{places: len(list), kinds: p.groupsOf(n.In[2], axis)}
+	t := countTable{targets: len(list), kinds: p.groupsOf(n.In[2], axis)}
 	if t.kinds == nil || !p.isFixed(n.In[1]) {
 		return nil
 	}
@@ -39,21 +39,21 @@ func (p *places) added(n *tensor.Node, list []int32) piece {
 		}
 	}
 	kind := func(i int) uint64 { return uint64(t.kinds.groupOf(int(t.rows[i])))<<32 | uint64(t.to[i]) }
-	if len(t.rows) == 0 || !t.pairs.refine(len(t.rows), kind, int(mostAlike*float64(len(index)))) {
+	if len(t.rows) == 0 || !t.pairs.refine(len(t.rows), kind, int(maxDistinctFraction*float64(len(index)))) {
 		return nil
 	}
 	if about := (Sum{Rows: len(index), Kinds: t.kinds.count}); !slices.ContainsFunc(p.sums, func(s Sum) bool { return s.Rows == about.Rows && s.Kinds == about.Kinds }) {
 		p.sums = append(p.sums, about)
 	}
 	base := p.at(n.In[0], axis, list)
-	if t.kinds.count*t.places <= cellsEach*t.pairs.count {
-		return p.multiplied(n, &t, base)
+	if t.kinds.count*t.targets <= cellsPerPair*t.pairs.count {
+		return p.denseCounts(n, &t, base)
 	}
-	return p.weighted(n, &t, base)
+	return p.sparseCounts(n, &t, base)
 }
 
-// weighted returns what makes n from one row of each kind that is added to a place, times how many there are.
-func (p *places) weighted(n *tensor.Node, t *table, base piece) piece {
+// sparseCounts scatters each distinct row once per target, multiplied by its count.
+func (p *subsetter) sparseCounts(n *tensor.Node, t *countTable, base emitter) emitter {
 	first, axis := t.pairs.first(), n.Attr.Axis
 	updates, at := p.at(n.In[2], axis, pick(t.rows, first)), p.known(indices(pick(t.to, first)), true)
 	times := p.known(p.counts(&t.pairs, len(t.rows)), true)
@@ -63,17 +63,17 @@ func (p *places) weighted(n *tensor.Node, t *table, base piece) piece {
 	}
 }
 
-// multiplied returns what makes n from one row of each kind and the matrix of how often each place has it.
-func (p *places) multiplied(n *tensor.Node, t *table, base piece) piece {
-	counts, axis := make([]float64, t.kinds.count*t.places), n.Attr.Axis
+// denseCounts multiplies the distinct rows by the matrix of counts.
+func (p *subsetter) denseCounts(n *tensor.Node, t *countTable, base emitter) emitter {
+	counts, axis := make([]float64, t.kinds.count*t.targets), n.Attr.Axis
 	for i, row := range t.rows {
-		counts[t.kinds.groupOf(int(row))*t.places+int(t.to[i])]++
+		counts[t.kinds.groupOf(int(row))*t.targets+int(t.to[i])]++
 	}
 	kinds := p.at(n.In[2], axis, t.kinds.first())
-	times := p.known(tensor.ArrayOf(p.w.float, []int{t.kinds.count, t.places}, counts), true)
+	times := p.known(tensor.ArrayOf(p.w.float, []int{t.kinds.count, t.targets}, counts), true)
 	return func(e *emission) tensor.Value {
 		x := kinds(e)
-		order := make([]int, x.Rank()) // of the result, whose last axis is that of the places
+		order := make([]int, x.Rank()) // permutation of the product, whose last axis indexes the targets
 		for i := range order {
 			order[i] = i
 			if i == axis {
@@ -90,8 +90,8 @@ func (p *places) multiplied(n *tensor.Node, t *table, base piece) piece {
 	}
 }
 
-// notFinite returns what is missing in the sum of the finite elements of x: 0, or what isn't finite, where that is added and not elsewhere. A matrix has
-// 0 for what isn't added, and 0 times -Inf is no number.
+// notFinite returns the correction to the sum of the finite elements of x: the non-finite part at targets that receive
+// one, and 0 elsewhere. It is needed because the matrix of counts has zeros, and 0 times -Inf is NaN.
 func notFinite(x, sum tensor.Value, axis int, product func(tensor.Value) tensor.Value) tensor.Value {
 	return tensor.Cond(x.IsFinite().All(), func() tensor.Value { return tensor.ZerosLike(sum) }, func() tensor.Value {
 		found := product(tensor.Select(x.IsFinite(), tensor.ZerosLike(x), 1.0)).Gt(0)

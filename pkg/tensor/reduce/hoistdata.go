@@ -4,16 +4,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// worthOnce are the fewest functions such as log that are worth another program: an engine takes some microseconds for them.
-const worthOnce = 500
+// minSavings is the number of calls to functions such as log, a few microseconds' worth, below which hoisting does not
+// pay off.
+const minSavings = 500
 
-// Once returns f with what data alone decide as further parameters, and their elements: of that only what costs much, such as logarithms and
-// sums over the data. An engine computes it each time that it is called. data returns the elements of a parameter after the first one, the
-// position. f comes back as it is where there is little of that.
-func Once(f *tensor.Func, data func(param int) *tensor.Array) (*tensor.Func, []*tensor.Array, error) {
-	o := &once{source: newSource(f, data), costs: map[*tensor.Node]int{}, ofData: map[*tensor.Node]bool{}, chosen: map[*tensor.Node]int{}, seen: map[*tensor.Node]bool{}}
+// HoistData precomputes the expensive values of f that depend only on the data, such as logarithms and sums, which an
+// engine would otherwise recompute on every call. It returns f with those values as additional parameters, and their
+// elements. data returns the elements of each parameter after the first, which is the position. If there is little to
+// hoist, f is returned unchanged.
+func HoistData(f *tensor.Func, data func(param int) *tensor.Array) (*tensor.Func, []*tensor.Array, error) {
+	o := &hoister{source: newSource(f, data), costs: map[*tensor.Node]int{}, ofData: map[*tensor.Node]bool{}, chosen: map[*tensor.Node]int{}, seen: map[*tensor.Node]bool{}}
 	o.region(f.Body)
-	if o.saved < worthOnce {
+	if o.saved < minSavings {
 		return f, nil, nil
 	}
 	params := append([]tensor.Param(nil), f.In...)
@@ -39,28 +41,28 @@ func Once(f *tensor.Func, data func(param int) *tensor.Array) (*tensor.Func, []*
 	return g, arrays, nil
 }
 
-// once is the choice of what to compute once.
-type once struct {
+// hoister chooses the Values to hoist.
+type hoister struct {
 	*source
-	costs  map[*tensor.Node]int // of fixed Values, in functions such as log
+	costs  map[*tensor.Node]int // of fixed Values, in calls to functions such as log
 	ofData map[*tensor.Node]bool
 	seen   map[*tensor.Node]bool
-	chosen map[*tensor.Node]int // places in all
+	chosen map[*tensor.Node]int // indices into all
 	all    []tensor.Value
 	saved  int
-	// rows, where it isn't 0, leaves alone what doesn't have so many, and the bodies of loops and branches.
+	// rows, if nonzero, restricts hoisting to Values with that many rows outside loops and branches.
 	rows int
 }
 
-// region looks at what the results of a region are made of.
-func (o *once) region(r *tensor.Region) {
+// region visits the results of a region.
+func (o *hoister) region(r *tensor.Region) {
 	for _, v := range r.Results {
-		o.look(v)
+		o.visit(v)
 	}
 }
 
-// look chooses v, or what it is made of.
-func (o *once) look(v tensor.Value) {
+// visit either chooses v or visits its operands.
+func (o *hoister) visit(v tensor.Value) {
 	n := v.Node()
 	if o.seen[n] {
 		return
@@ -73,7 +75,7 @@ func (o *once) look(v tensor.Value) {
 		return
 	}
 	for _, in := range n.In {
-		o.look(in)
+		o.visit(in)
 	}
 	for _, r := range n.Regions {
 		if o.rows == 0 {
@@ -82,12 +84,12 @@ func (o *once) look(v tensor.Value) {
 	}
 }
 
-// sumsOfOne is how many additions take as long as a function such as log.
-const sumsOfOne = 32
+// addsPerCall is the number of additions that take as long as a function such as log.
+const addsPerCall = 32
 
-// cost returns what n costs if it is fixed. What several share counts several times, up to a limit.
-func (o *once) cost(n *tensor.Node) int {
-	if !o.fixed[n] || !o.isOfData(n) {
+// cost returns the cost of n if it is fixed. Shared subexpressions are counted once per use, up to a limit.
+func (o *hoister) cost(n *tensor.Node) int {
+	if !o.fixed[n] || !o.dependsOnData(n) {
 		return 0
 	}
 	if c, ok := o.costs[n]; ok {
@@ -100,7 +102,7 @@ func (o *once) cost(n *tensor.Node) int {
 	case isCostly(n.Op):
 		c = tensor.NumElements(n.Shape)
 	case !n.Op.IsElementwise() && n.Op != tensor.OpBroadcast && n.Op != tensor.OpReshape:
-		c = n.In[0].Size() / sumsOfOne
+		c = n.In[0].Size() / addsPerCall
 	}
 	for _, in := range n.In {
 		c = min(c+o.cost(in.Node()), 1<<40)
@@ -109,14 +111,15 @@ func (o *once) cost(n *tensor.Node) int {
 	return c
 }
 
-// isOfData reports whether n depends on a parameter: what is made of constants alone is folded later, and may decide what is left out.
-func (o *once) isOfData(n *tensor.Node) bool {
+// dependsOnData reports whether n depends on a parameter. Pure constants are left for constant folding, which may use
+// them to eliminate code.
+func (o *hoister) dependsOnData(n *tensor.Node) bool {
 	if known, ok := o.ofData[n]; ok {
 		return known
 	}
 	known := n.Op == tensor.OpParam || n.Op.HasRegions()
 	for _, in := range n.In {
-		known = known || o.isOfData(in.Node())
+		known = known || o.dependsOnData(in.Node())
 	}
 	o.ofData[n] = known
 	return known

@@ -5,12 +5,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// Beforehand cuts f in two where it is called many times with other first arguments alone: a program with f's parameters, whose first one it does without, returns
-// what costs much of the last few, which have a row each, and f takes that as further parameters before these. It is nil where there is little of that.
-func Beforehand(f *tensor.Func, last int) (before, rest *tensor.Func, err error) {
-	o := &once{source: newSource(f, nil), costs: map[*tensor.Node]int{}, ofData: map[*tensor.Node]bool{}, chosen: map[*tensor.Node]int{}, seen: map[*tensor.Node]bool{}, rows: f.In[len(f.In)-last].Shape[0]}
+// HoistRows splits a function that is called repeatedly with only its first argument changing. The final last
+// parameters of f have one entry per row. before has f's parameters, ignores the first, and returns the expensive
+// per-row values. rest is f with those values as additional parameters, placed before the per-row ones. If there is
+// little to hoist, before is nil and rest is f.
+func HoistRows(f *tensor.Func, last int) (before, rest *tensor.Func, err error) {
+	o := &hoister{source: newSource(f, nil), costs: map[*tensor.Node]int{}, ofData: map[*tensor.Node]bool{}, chosen: map[*tensor.Node]int{}, seen: map[*tensor.Node]bool{}, rows: f.In[len(f.In)-last].Shape[0]}
 	o.region(f.Body)
-	if o.saved < worthOnce {
+	if o.saved < minSavings {
 		return nil, f, nil
 	}
 	g, body := *f, *f.Body

@@ -7,18 +7,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// kinds is the sum over rows of what has to be computed by row, from one row of each kind: of those that have the same data.
-type kinds struct {
+// distinctRows evaluates addends once per distinct row of the data, weighted by frequency.
+type distinctRows struct {
 	data    []tensor.Value
 	of      []addend
 	groups  groups
-	weights []piece // of each addend
-	skips   []bool  // whether kinds don't count in an addend
+	weights []emitter // by addend
+	skips   []bool    // by addend: whether some weights are zero
 }
 
-// kindsOf returns the sums of addends by kinds of rows. Those of the same data are together, others apart: they have fewer kinds each. left are
-// addends that take more than half of the rows, or more than one.
-func (w *rewriting) kindsOf(r *rowwise, all []addend) (out []*kinds, left []addend) {
+// distinctRowsOf deduplicates the rows of addends. Addends that read the same data are handled together; handling the
+// others separately gives each fewer distinct rows. left holds the addends for which more than half of the rows are
+// distinct, or that mix rows.
+func (w *rewriter) distinctRowsOf(r *rowwise, all []addend) (out []*distinctRows, left []addend) {
 	for _, a := range all {
 		g := r.groupingOf(a.rest)
 		if !g.rowwise {
@@ -26,16 +27,16 @@ func (w *rewriting) kindsOf(r *rowwise, all []addend) (out []*kinds, left []adde
 			continue
 		}
 		data := union(r.indices(a.factor), g.data...)
-		same := func(k *kinds) bool {
+		same := func(k *distinctRows) bool {
 			return len(k.data) == len(data) && !slices.ContainsFunc(data, func(v tensor.Value) bool { return !slices.Contains(k.data, v) })
 		}
 		if i := slices.IndexFunc(out, same); i >= 0 {
 			out[i].of = append(out[i].of, a)
 		} else {
-			out = append(out, &kinds{data: data, of: []addend{a}})
+			out = append(out, &distinctRows{data: data, of: []addend{a}})
 		}
 	}
-	out = slices.DeleteFunc(out, func(k *kinds) bool {
+	out = slices.DeleteFunc(out, func(k *distinctRows) bool {
 		many := !k.count(r)
 		if many {
 			left = append(left, k.of...)
@@ -45,16 +46,16 @@ func (w *rewriting) kindsOf(r *rowwise, all []addend) (out []*kinds, left []adde
 	return out, left
 }
 
-// count finds the kinds; it returns false where they are more than half as many as rows.
-func (k *kinds) count(r *rowwise) bool {
+// count finds the distinct rows. It returns false if they are more than half of all rows.
+func (k *distinctRows) count(r *rowwise) bool {
 	data := make([][]uint64, len(k.data))
 	for i, v := range k.data {
 		data[i] = r.array(v).Bits
 	}
-	if differ(r.rows, data) {
+	if mostlyDistinct(r.rows, data) {
 		return false
 	}
-	k.groups = groups{count: 1, data: map[tensor.Value]piece{}}
+	k.groups = groups{count: 1, data: map[tensor.Value]emitter{}}
 	for _, bits := range data {
 		each := len(bits) / r.rows
 		for at := range each {
@@ -66,12 +67,14 @@ func (k *kinds) count(r *rowwise) bool {
 	return true
 }
 
-// twins is how many pairs of equal rows differ expects where there are half as many kinds as rows: to see none then has a probability of exp(-twins).
-const twins = 40
+// expectedCollisions is the number of equal pairs that mostlyDistinct expects to sample if half of the rows are
+// distinct. The probability of finding none is then exp(-expectedCollisions).
+const expectedCollisions = 40
 
-// differ reports whether no two of some rows, drawn at random, are equal: to tell all apart takes longer than anything else that is done before chains begin.
-func differ(rows int, data [][]uint64) bool {
-	some := int(math.Sqrt(2 * twins * float64(rows)))
+// mostlyDistinct reports whether a random sample of rows has no duplicates (a birthday test). It avoids a full
+// comparison, which would dominate the startup time.
+func mostlyDistinct(rows int, data [][]uint64) bool {
+	some := int(math.Sqrt(2 * expectedCollisions * float64(rows)))
 	if some >= rows/4 {
 		return false
 	}
@@ -101,14 +104,14 @@ func mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// keep makes data of a row of each kind, and of how often it counts.
-func (k *kinds) keep(w *rewriting, r *rowwise) {
+// store adds the distinct rows and their weights to the new program's data.
+func (k *distinctRows) store(w *rewriter, r *rowwise) {
 	first := k.groups.first()
 	for _, v := range k.data {
 		k.groups.data[v] = w.add(rowsOf(r.array(v), r.rows, first))
 	}
 	for _, a := range k.of {
-		sums, x := make([]exact, k.groups.count), make([]float64, k.groups.count)
+		sums, x := make([]compensatedSum, k.groups.count), make([]float64, k.groups.count)
 		for i := range r.rows {
 			sums[k.groups.groupOf(i)].addProduct(a.factor.coef.at(i), a.factor.by)
 		}
@@ -119,7 +122,7 @@ func (k *kinds) keep(w *rewriting, r *rowwise) {
 	}
 }
 
-// rowsOf returns some of the rows of an array.
+// rowsOf returns the listed rows of an array.
 func rowsOf(a *tensor.Array, rows int, which []int32) *tensor.Array {
 	each := len(a.Bits) / rows
 	out := &tensor.Array{DType: a.DType, Shape: append([]int{len(which)}, a.Shape[1:]...)}
@@ -129,7 +132,7 @@ func rowsOf(a *tensor.Array, rows int, which []int32) *tensor.Array {
 	return out
 }
 
-func (k *kinds) emit(r *rowwise, e *emission) tensor.Value {
+func (k *distinctRows) emit(r *rowwise, e *emission) tensor.Value {
 	var sum tensor.Value
 	p := k.groups.picked(r, e)
 	for i, a := range k.of {
@@ -138,7 +141,7 @@ func (k *kinds) emit(r *rowwise, e *emission) tensor.Value {
 		}
 		v, weights := p.leaf(leaf{v: a.rest, at: a.at}), k.weights[i](e)
 		if k.skips[i] {
-			v = tensor.Select(weights.Ne(0.0), v, 0.0) // it may be no number
+			v = tensor.Select(weights.Ne(0.0), v, 0.0) // v may be NaN
 		}
 		if f := p.product(term{by: 1, of: a.factor.of}); f.IsValid() {
 			v = v.Mul(f)
@@ -148,7 +151,7 @@ func (k *kinds) emit(r *rowwise, e *emission) tensor.Value {
 	return sum
 }
 
-// costly reports whether a row's element of v takes functions such as exp, which cost as much as tens of additions.
+// costly reports whether a row of v needs a function such as exp, which costs tens of additions.
 func (r *rowwise) costly(v tensor.Value) bool {
 	c, ok := r.costs[v]
 	if ok {
@@ -166,7 +169,7 @@ func (r *rowwise) costly(v tensor.Value) bool {
 	return c
 }
 
-// without returns v, of the old program, with zeros for what is taken out of its addends.
+// without rebuilds v, a Value of the old program, with the addends in taken replaced by zeros.
 func (r *rowwise) without(e *emission, v tensor.Value, taken []tensor.Value) tensor.Value {
 	if slices.Contains(taken, v) {
 		return tensor.In(e.shared[v], tensor.ZerosLike(e.shared[v]))

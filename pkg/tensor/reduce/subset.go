@@ -6,37 +6,37 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// places computes Values at some places along an axis, and what several of them have alike once.
-type places struct {
-	*sameness
-	w    *rewriting
-	made map[along][]placed
-	used []tensor.Value // as they are
+// subsetter evaluates Values at a subset of the indices along an axis, computing identical slices once.
+type subsetter struct {
+	*equivalence
+	w    *rewriter
+	made map[axisOf][]subset
+	used []tensor.Value // Values that are used whole
 	sums []Sum
-	adds map[*tensor.Node]bool // see addsUp
+	adds map[*tensor.Node]bool // cache of hasScatter
 }
 
-// placed is what makes a Value at some places.
-type placed struct {
+// subset is the emitter of a Value at a list of indices.
+type subset struct {
 	list []int32
-	make piece
+	make emitter
 }
 
-// at returns what makes v with the places that are listed along an axis.
-func (p *places) at(v tensor.Value, axis int, list []int32) piece {
-	key := along{v, axis}
+// at returns an emitter for v at the listed indices along an axis.
+func (p *subsetter) at(v tensor.Value, axis int, list []int32) emitter {
+	key := axisOf{v, axis}
 	for _, known := range p.made[key] {
 		if slices.Equal(known.list, list) {
 			return known.make
 		}
 	}
-	out := onceEach(p.make(v, axis, list))
-	p.made[key] = append(p.made[key], placed{list, out})
+	out := memoize(p.make(v, axis, list))
+	p.made[key] = append(p.made[key], subset{list, out})
 	return out
 }
 
-// onceEach returns a piece that is made once in a program.
-func onceEach(make piece) piece {
+// memoize returns an emitter that traces its Value only once per program.
+func memoize(make emitter) emitter {
 	var in *emission
 	var v tensor.Value
 	return func(e *emission) tensor.Value {
@@ -47,7 +47,7 @@ func onceEach(make piece) piece {
 	}
 }
 
-func (p *places) make(v tensor.Value, axis int, list []int32) piece {
+func (p *subsetter) make(v tensor.Value, axis int, list []int32) emitter {
 	n := v.Node()
 	if isWhole(list, v.Dim(axis)) {
 		return p.whole(v)
@@ -56,24 +56,24 @@ func (p *places) make(v tensor.Value, axis int, list []int32) piece {
 	if p.isFixed(v) && !(n.Op == tensor.OpBroadcast && of[0] == shared) {
 		return p.known(selected(p.array(v), axis, list), len(p.paramsOf(v)) > 0)
 	}
-	if first, to := p.fewer(v, axis, list); first != nil {
-		return p.picked(p.at(v, axis, first), axis, to)
+	if first, to := p.representatives(v, axis, list); first != nil {
+		return p.gather(p.at(v, axis, first), axis, to)
 	}
 	if len(list) < v.Dim(axis) {
-		if made := p.inside(n, axis, list, of, ok); made != nil {
+		if made := p.fromOperands(n, axis, list, of, ok); made != nil {
 			return made
 		}
 	}
-	return p.picked(p.whole(v), axis, list)
+	return p.gather(p.whole(v), axis, list)
 }
 
-// whole returns what v is in the new program.
-func (p *places) whole(v tensor.Value) piece {
+// whole returns an emitter for all of v.
+func (p *subsetter) whole(v tensor.Value) emitter {
 	p.used = append(p.used, v)
 	return func(e *emission) tensor.Value { return e.shared[v] }
 }
 
-// isWhole reports whether a list has all places in order.
+// isWhole reports whether list is 0, 1, … size-1.
 func isWhole(list []int32, size int) bool {
 	if len(list) != size {
 		return false
@@ -86,8 +86,9 @@ func isWhole(list []int32, size int) bool {
 	return true
 }
 
-// fewer returns a place of each kind of those in a list, and which of them each is; nil where that would spare little.
-func (p *places) fewer(v tensor.Value, axis int, list []int32) (first, to []int32) {
+// representatives returns one index for each distinct slice in list, and a map from list to those. It returns nil if
+// that would save little.
+func (p *subsetter) representatives(v tensor.Value, axis int, list []int32) (first, to []int32) {
 	if v.Node().Op == tensor.OpTake || v.Node().Op == tensor.OpReshape || v.Node().Op == tensor.OpBroadcast {
 		return nil, nil
 	}
@@ -115,8 +116,8 @@ func (p *places) fewer(v tensor.Value, axis int, list []int32) (first, to []int3
 	return first, to
 }
 
-// picked returns what picks places along an axis of what a piece makes.
-func (p *places) picked(of piece, axis int, list []int32) piece {
+// gather returns an emitter that takes the listed indices along an axis of another emitter's result.
+func (p *subsetter) gather(of emitter, axis int, list []int32) emitter {
 	index := p.known(indices(list), true)
 	return func(e *emission) tensor.Value { return of(e).Take(index(e), axis) }
 }
@@ -129,8 +130,9 @@ func indices(list []int32) *tensor.Array {
 	return a
 }
 
-// known returns an array: as data of the new program where it is made of data, else as a constant.
-func (p *places) known(a *tensor.Array, ofData bool) piece {
+// known returns an emitter for an array: a parameter of the new program if it derives from data, and otherwise a
+// constant.
+func (p *subsetter) known(a *tensor.Array, ofData bool) emitter {
 	if !ofData {
 		return func(e *emission) tensor.Value { return tensor.Lift(a) }
 	}
@@ -142,7 +144,7 @@ func (p *places) known(a *tensor.Array, ofData bool) piece {
 	return p.w.add(a)
 }
 
-// selected returns an array with the places that are listed along an axis.
+// selected returns the listed indices along an axis of an array.
 func selected(a *tensor.Array, axis int, list []int32) *tensor.Array {
 	shape := slices.Clone(a.Shape)
 	shape[axis] = len(list)
@@ -157,19 +159,20 @@ func selected(a *tensor.Array, axis int, list []int32) *tensor.Array {
 	return out
 }
 
-// inside returns what computes n for places along an axis from its operands at these places; nil where it can't be.
-func (p *places) inside(n *tensor.Node, axis int, list []int32, of []int, ok bool) piece {
+// fromOperands returns an emitter that computes a subset of n from subsets of its operands, or nil if that is not
+// possible.
+func (p *subsetter) fromOperands(n *tensor.Node, axis int, list []int32, of []int, ok bool) emitter {
 	switch {
 	case n.Op == tensor.OpReshape && !ok:
-		return p.merged(n, axis, list)
+		return p.fromReshape(n, axis, list)
 	case n.Op == tensor.OpTake && of[1] != shared:
-		return p.taken(n, of[1], list)
+		return p.fromGather(n, of[1], list)
 	case n.Op == tensor.OpScatterAdd && axis == n.Attr.Axis:
-		return p.added(n, list)
+		return p.fromScatter(n, list)
 	case !ok:
 		return nil
 	}
-	in := make([]piece, len(n.In))
+	in := make([]emitter, len(n.In))
 	for i, v := range n.In {
 		if of[i] == shared {
 			in[i] = p.whole(v)
@@ -195,8 +198,8 @@ func (p *places) inside(n *tensor.Node, axis int, list []int32, of []int, ok boo
 	}
 }
 
-// taken is inside for an axis of a lookup's indices.
-func (p *places) taken(n *tensor.Node, axis int, list []int32) piece {
+// fromGather is fromOperands for an axis of a gather's indices.
+func (p *subsetter) fromGather(n *tensor.Node, axis int, list []int32) emitter {
 	index := n.In[1]
 	if !p.isFixed(index) {
 		return nil
@@ -213,14 +216,14 @@ func (p *places) taken(n *tensor.Node, axis int, list []int32) piece {
 	return p.at(n.In[0], n.Attr.Axis, from)
 }
 
-// merged is inside for an axis that several of the operand became: of these, the places that are needed along the first.
-func (p *places) merged(n *tensor.Node, axis int, list []int32) piece {
+// fromReshape is fromOperands for an axis that merges several of the operand's. It subsets the first of them.
+func (p *subsetter) fromReshape(n *tensor.Node, axis int, list []int32) emitter {
 	from, inner := reshaped(n, axis)
 	if from < 0 {
 		return nil
 	}
 	g := p.groupsOf(n.In[0], from)
-	outer, number := []int32{}, map[int]int{} // the places, and which of them each group has
+	outer, number := []int32{}, map[int]int{} // the indices needed, and each group's position among them
 	to := make([]int32, len(list))
 	for i, at := range list {
 		place := int(at) / inner
@@ -243,5 +246,5 @@ func (p *places) merged(n *tensor.Node, axis int, list []int32) piece {
 	if isWhole(to, shape[axis]) {
 		return whole
 	}
-	return p.picked(whole, axis, to)
+	return p.gather(whole, axis, to)
 }

@@ -12,19 +12,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
-// answers is a density of items whose classes are summed out: rows say something of an item, and what they say depends on who says it.
+// answers is an annotator model whose items' true classes are marginalized. Each row is one annotator's label for one
+// item.
 type answers struct {
 	items, annotators, classes int
 	item, who, said            []int
-	never                      bool // of the first class nobody says the last thing
-	own                        bool // each item has a number of its own
+	never                      bool // the last label has probability 0 in the first class
+	own                        bool // each item has its own parameter
 }
 
 func randomAnswers(rng *rand.Rand, rows int) *answers {
 	a := &answers{items: 1 + rng.IntN(max(1, rows)), annotators: 1 + rng.IntN(4), classes: 1 + rng.IntN(4), own: rng.IntN(3) == 0}
 	a.never = a.classes > 1 && rng.IntN(2) == 0
 	for range rows {
-		a.item = append(a.item, rng.IntN(a.items+2)-1) // some are of no item
+		a.item = append(a.item, rng.IntN(a.items+2)-1) // some indices are out of range
 		a.who, a.said = append(a.who, rng.IntN(a.annotators)), append(a.said, rng.IntN(a.classes))
 	}
 	return a
@@ -46,12 +47,12 @@ func (a *answers) program() (*tensor.Func, []*tensor.Array) {
 		in, data = append(in, tensor.Param{Name: fmt.Sprint("x", len(data)), DType: tensor.I32, Shape: x.Shape}), append(data, x)
 	}
 	f, err := tensor.Trace("answers", tensor.F64, in, func(v []tensor.Value) []tensor.Value {
-		logits := v[0].Slice(0, 0, table).Reshape(a.classes, a.annotators, a.classes) // truth, who, said
+		logits := v[0].Slice(0, 0, table).Reshape(a.classes, a.annotators, a.classes) // class, annotator, label
 		if a.never {
 			last := tensor.Iota(tensor.I32, 2, logits.Shape()...).Eq(a.classes - 1).And(tensor.Iota(tensor.I32, 0, logits.Shape()...).Eq(0))
 			logits = tensor.Select(last, math.Inf(-1), logits)
 		}
-		each := logits.Take(v[2], 1) // truth, row, said
+		each := logits.Take(v[2], 1) // class, row, label
 		said := each.Sub(each.LogSumExp(2).ExpandDims(2)).Reshape(a.classes, len(a.item)*a.classes)
 		each = said.Take(tensor.Iota(tensor.I32, 0, len(a.item)).Mul(a.classes).Add(v[3]), 1)
 		items := tensor.In(v[0], tensor.Zeros(tensor.F64, a.classes, a.items)).ScatterAdd(1, v[1], each)
@@ -66,8 +67,8 @@ func (a *answers) program() (*tensor.Func, []*tensor.Array) {
 	return f, data
 }
 
-// TestRowsThatAreAlike compares densities that add rows up by an index with what Run makes of them, and their gradients.
-func TestRowsThatAreAlike(t *testing.T) {
+// TestDeduplicatedScatters compares densities with scatter-adds, and their gradients, before and after Run.
+func TestDeduplicatedScatters(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	fewer, infinite := 0, 0
 	for _, rows := range []int{1, 2, 3, 4, 5, 8, 13, 30, 80, 200, 200, 200} {

@@ -6,18 +6,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// stillSum is a sum over rows whose addends are all squares or linear.
-type stillSum struct {
+// symbolicSum is a sum over rows of symbolic data whose addends are all quadratic or linear.
+type symbolicSum struct {
 	n     *tensor.Node
-	parts []stillAddend
-	ends  []int // of what each part keeps
+	parts []symbolicAddend
+	ends  []int // end of each part's statistics
 }
 
-// stillAddend is a part of a stillSum: the sum over the rows of each group of weight, times the square of something linear where there is one, times
-// the leaves of factor.
-type stillAddend struct {
+// symbolicAddend is a part of a symbolicSum. For each group, it is the sum over its rows of weight, times the square of
+// the linear predictor if there is one, times the leaves of factor.
+type symbolicAddend struct {
 	rows   *rowwise
-	by     []tensor.Value // the indices, each combination of which is a group
+	by     []tensor.Value // the indices; each combination of their values is a group
 	groups int
 	weight column
 	factor term
@@ -27,16 +27,16 @@ type stillAddend struct {
 	offset column
 }
 
-// stillSum returns what the instruction n can be had from; nil where it is no sum over rows, or these are cheaper.
-func (s *source) stillSum(n *tensor.Node) *stillSum {
+// symbolicSum decomposes n. It returns nil if n is not a sum over rows, or if evaluating the rows is cheaper.
+func (s *source) symbolicSum(n *tensor.Node) *symbolicSum {
 	if !s.isSum(n) || n.DType != s.position.DType() {
 		return nil
 	}
 	rows := n.In[0].Dim(0)
-	if rows < s.stay.fewest || n.In[0].Size() > mostEach*rows {
+	if rows < s.policy.minRows || n.In[0].Size() > maxRowWidth*rows {
 		return nil
 	}
-	r, out := newRowwise(s, rows), &stillSum{n: n}
+	r, out := newRowwise(s, rows), &symbolicSum{n: n}
 	r.formulas = map[leaf]column{}
 	for at := range n.In[0].Size() / rows {
 		for _, a := range r.addends(n.In[0], at, one) {
@@ -48,14 +48,14 @@ func (s *source) stillSum(n *tensor.Node) *stillSum {
 	return out
 }
 
-// add adds an addend, and reports whether its sums are fewer than the rows by a clear margin.
-func (s *stillSum) add(r *rowwise, a addend) bool {
-	p := stillAddend{rows: r, by: r.indices(append([]term{a.factor}, a.linear...)...), groups: 1, weight: a.factor.coef, factor: a.factor, square: a.linear != nil}
+// add appends an addend and reports whether it has clearly fewer statistics than rows.
+func (s *symbolicSum) add(r *rowwise, a addend) bool {
+	p := symbolicAddend{rows: r, by: r.indices(append([]term{a.factor}, a.linear...)...), groups: 1, weight: a.factor.coef, factor: a.factor, square: a.linear != nil}
 	if p.square {
 		p.linear, p.offset = r.parameters(a.linear)
-	} else { // its number may be the -Inf of a guard
-		p.weight, p.factor.by = join(r.rows, p.weight, every(a.factor.by), weighing), 1
-		if i := slices.IndexFunc(s.parts, func(o stillAddend) bool { return !o.square && slices.Equal(o.factor.of, p.factor.of) }); i >= 0 {
+	} else { // its scalar may be the -Inf of a support check
+		p.weight, p.factor.by = join(r.rows, p.weight, constant(a.factor.by), maskedTimes), 1
+		if i := slices.IndexFunc(s.parts, func(o symbolicAddend) bool { return !o.square && slices.Equal(o.factor.of, p.factor.of) }); i >= 0 {
 			s.parts[i].weight = join(r.rows, s.parts[i].weight, p.weight, adding)
 			return true
 		}
@@ -64,21 +64,21 @@ func (s *stillSum) add(r *rowwise, a addend) bool {
 		p.groups = min(p.groups*r.sizes[v], r.rows)
 	}
 	s.parts = append(s.parts, p)
-	return len(p.linear) <= r.stay.most && p.groups*(len(p.linear)+1) <= r.rows/r.stay.margin
+	return len(p.linear) <= r.policy.maxParams && p.groups*(len(p.linear)+1) <= r.rows/r.policy.margin
 }
 
-func (s *stillSum) node() *tensor.Node { return s.n }
+func (s *symbolicSum) node() *tensor.Node { return s.n }
 
-func (s *stillSum) keep(e *emission) (kept []tensor.Value) {
+func (s *symbolicSum) statistics(e *emission) (kept []tensor.Value) {
 	s.ends = nil
 	for _, p := range s.parts {
-		kept = append(kept, p.keep(e)...)
+		kept = append(kept, p.statistics(e)...)
 		s.ends = append(s.ends, len(kept))
 	}
 	return kept
 }
 
-func (s *stillSum) emit(e *emission, kept []tensor.Value) (sum tensor.Value) {
+func (s *symbolicSum) emit(e *emission, kept []tensor.Value) (sum tensor.Value) {
 	first := 0
 	for i, p := range s.parts {
 		sum, first = plus(sum, p.emit(e, kept[first:s.ends[i]])), s.ends[i]
@@ -86,10 +86,10 @@ func (s *stillSum) emit(e *emission, kept []tensor.Value) (sum tensor.Value) {
 	return sum
 }
 
-// grouped are the rows of a stillAddend in a program.
+// grouped is the traced grouping of a symbolicAddend's rows.
 type grouped struct {
 	rows, groups int
-	of           tensor.Value // i32[rows]; absent where there is one group
+	of           tensor.Value // i32[rows]; invalid if there is one group
 }
 
 // sums returns the sum of f[rows] in each group.
@@ -100,7 +100,7 @@ func (g grouped) sums(x tensor.Value) tensor.Value {
 	return tensor.In(x, tensor.Zeros(x.DType(), g.groups)).ScatterAdd(0, g.of, x)
 }
 
-// spread returns for each row what its group has.
+// spread gives each row the value of its group.
 func (g grouped) spread(x tensor.Value) tensor.Value {
 	if !g.of.IsValid() {
 		return x.Reshape().BroadcastTo(g.rows)
@@ -108,8 +108,8 @@ func (g grouped) spread(x tensor.Value) tensor.Value {
 	return x.Take(g.of, 0)
 }
 
-// keep returns whether each group has rows that count, and then the sums.
-func (p stillAddend) keep(e *emission) []tensor.Value {
+// statistics returns a mask of the groups that have rows of nonzero weight, followed by the sufficient statistics.
+func (p symbolicAddend) statistics(e *emission) []tensor.Value {
 	g, anchor := grouped{rows: p.rows.rows, groups: p.groups}, e.shared[p.rows.position]
 	for _, v := range p.by {
 		index := e.shared[v].Clamp(0, p.rows.sizes[v]-1) // as Take does
@@ -127,7 +127,7 @@ func (p stillAddend) keep(e *emission) []tensor.Value {
 		return []tensor.Value{used, g.sums(weight)}
 	}
 	var centre []tensor.Value
-	if p.rows.stay.centred {
+	if p.rows.policy.centred {
 		centre = p.point(p.picked(e, used))
 	}
 	columns, left := make([]tensor.Value, len(p.linear)), column(p.offset)
@@ -139,14 +139,15 @@ func (p stillAddend) keep(e *emission) []tensor.Value {
 	columns = append(columns, left)
 	kept := append([]tensor.Value{used}, centre...)
 	if p.weight.formula == nil {
-		return append(kept, g.orthogonal(weight, columns)...)
+		return append(kept, g.gramSchmidt(weight, columns)...)
 	}
-	// Weights of both signs could cancel in a pivot. Nearly always they have one, and the other's sums are never made.
-	return slices.Concat(kept, g.ofSome(weight.Max(0.0), columns), g.ofSome(weight.Min(0.0), columns))
+	// Weights of opposite signs could cancel in a pivot, so each sign is handled separately. Usually only one occurs,
+	// and the other branch is skipped.
+	return slices.Concat(kept, g.maskedGramSchmidt(weight.Max(0.0), columns), g.maskedGramSchmidt(weight.Min(0.0), columns))
 }
 
-// ofSome is orthogonal where weights may be 0, all of them too. What such rows have may be no number.
-func (g grouped) ofSome(weight tensor.Value, columns []tensor.Value) []tensor.Value {
+// maskedGramSchmidt is gramSchmidt for weights of which some or all may be 0. Those rows may hold NaN.
+func (g grouped) maskedGramSchmidt(weight tensor.Value, columns []tensor.Value) []tensor.Value {
 	counts := weight.Ne(0.0)
 	return tensor.CondN(counts.Any(),
 		func() []tensor.Value {
@@ -154,19 +155,20 @@ func (g grouped) ofSome(weight tensor.Value, columns []tensor.Value) []tensor.Va
 			for k, x := range columns {
 				counted[k] = tensor.Select(counts, x, 0.0)
 			}
-			return g.orthogonal(weight, counted)
+			return g.gramSchmidt(weight, counted)
 		},
 		func() []tensor.Value {
 			return slices.Repeat([]tensor.Value{tensor.In(weight, tensor.Zeros(weight.DType(), g.groups))}, len(columns)*(len(columns)+1)/2)
 		})
 }
 
-// orthogonal returns, f[groups] each, the numbers d[j] and then u[j][k] for k > j of each column a[j], with which the weighted sum over a group's rows
-// of (Σ a[j]·x[j])² is Σ d[j]·(x[j] + Σ u[j][k]·x[k])². Weights have one sign.
+// gramSchmidt returns d[j] followed by u[j][k] for k > j, for each column a[j], such that the weighted sum of (Σ
+// a[j]·x[j])² over a group's rows is Σ d[j]·(x[j] + Σ u[j][k]·x[k])². Each result is f[groups]. All weights must have
+// the same sign.
 //
-// It is the modified method of Gram and Schmidt without square roots, whose triangle is as good as that of Householder's reflections, also of columns
-// that are made of others: Björck & Paige (1992), SIAM Journal on Matrix Analysis and Applications 13.
-func (g grouped) orthogonal(weight tensor.Value, columns []tensor.Value) (out []tensor.Value) {
+// This is modified Gram-Schmidt without square roots. Its triangular factor is as accurate as Householder's, even for
+// collinear columns: Björck & Paige (1992), SIAM Journal on Matrix Analysis and Applications 13.
+func (g grouped) gramSchmidt(weight tensor.Value, columns []tensor.Value) (out []tensor.Value) {
 	a := slices.Clone(columns)
 	for j := range a {
 		weighted := weight.Mul(a[j])
@@ -180,8 +182,9 @@ func (g grouped) orthogonal(weight tensor.Value, columns []tensor.Value) (out []
 	return out
 }
 
-// picked returns what computes Values for each group. One without rows gets those of another, since its own may be no numbers.
-func (p stillAddend) picked(e *emission, used tensor.Value) *picked {
+// picked returns a rowSubset with one row per group. An empty group borrows another group's values, because its own may
+// be NaN.
+func (p symbolicAddend) picked(e *emission, used tensor.Value) *rowSubset {
 	each := e.all(p.rows)
 	if each.size = p.groups; len(p.by) == 0 {
 		return each
@@ -194,7 +197,7 @@ func (p stillAddend) picked(e *emission, used tensor.Value) *picked {
 }
 
 // point returns the parameters of the square, f[groups] each.
-func (p stillAddend) point(each *picked) []tensor.Value {
+func (p symbolicAddend) point(each *rowSubset) []tensor.Value {
 	out := make([]tensor.Value, len(p.linear))
 	for k, x := range p.linear {
 		out[k] = each.parameter(x).BroadcastTo(p.groups)
@@ -202,17 +205,18 @@ func (p stillAddend) point(each *picked) []tensor.Value {
 	return out
 }
 
-// emit returns the addend's sum over all rows. A centred square is one of how far the parameters are from where they were when its sums were made, with what
-// the rows left there as the last column: so what is rounded is small where a chain is, however far the data are from 0. Another one is off by as much as if
-// the data had been rounded a few times more.
-func (p stillAddend) emit(e *emission, kept []tensor.Value) tensor.Value {
+// emit returns the addend's sum over all rows. A centred square is a function of the parameters' displacement since the
+// statistics were computed, with the residuals at that point as the last column. Its rounding error is therefore small
+// near the chain, however far the data are from 0. The error of an uncentred square is equivalent to rounding the data
+// a few more times.
+func (p symbolicAddend) emit(e *emission, kept []tensor.Value) tensor.Value {
 	used, kept := kept[0], kept[1:]
 	each, sum := p.picked(e, used), tensor.Value{}
 	if !p.square {
 		sum, kept = kept[0], nil
 	}
 	x := p.point(each)
-	for k := 0; p.rows.stay.centred && k < len(x); k++ {
+	for k := 0; p.rows.policy.centred && k < len(x); k++ {
 		x[k], kept = x[k].Sub(kept[0]), kept[1:]
 	}
 	for len(kept) > 0 { // for each sign of the weights

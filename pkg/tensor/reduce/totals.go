@@ -6,16 +6,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// total is the sum over rows of a column times leaves that all rows of a group share.
+// total is a linear addend: the sum over rows of a column times group-level leaves.
 type total struct {
 	of     []leaf
 	groups groups
-	sums   []exact // of each group
-	data   piece
+	sums   []compensatedSum // by group
+	data   emitter
 }
 
-// totals sums up addends without squares and other functions of the rows; ok is false where the rows are cheaper.
-func (w *rewriting) totals(r *rowwise, all []addend) (out []*total, ok bool) {
+// totals computes the sufficient statistics of linear addends. ok is false if evaluating the rows is cheaper.
+func (w *rewriter) totals(r *rowwise, all []addend) (out []*total, ok bool) {
 	for _, a := range all {
 		t := &total{of: a.factor.of}
 		if i := slices.IndexFunc(out, func(t *total) bool { return slices.Equal(t.of, a.factor.of) }); i >= 0 {
@@ -23,8 +23,8 @@ func (w *rewriting) totals(r *rowwise, all []addend) (out []*total, ok bool) {
 		} else if t.groups, ok = r.groupsOf(r.indices(a.factor), r.rows/2); !ok {
 			return nil, false
 		} else {
-			t.groups.keep(w)
-			t.sums = make([]exact, t.groups.count)
+			t.groups.store(w)
+			t.sums = make([]compensatedSum, t.groups.count)
 			out = append(out, t)
 		}
 		for i := range r.rows {

@@ -2,8 +2,9 @@ package reduce
 
 import "testing"
 
-// TestDiffer: of many rows some tell that all differ, and never where half of them have a twin, wherever that is.
-func TestDiffer(t *testing.T) {
+// TestMostlyDistinct checks that sampling detects all-distinct rows, and never does so if half of the rows are
+// duplicates, wherever those are.
+func TestMostlyDistinct(t *testing.T) {
 	const rows = 20_000
 	for name, c := range map[string]struct {
 		kind func(i int) int
@@ -19,7 +20,7 @@ func TestDiffer(t *testing.T) {
 		for i := range rows {
 			kinds[2*i+1] = uint64(c.kind(i))
 		}
-		got := differ(rows, [][]uint64{same, kinds})
+		got := mostlyDistinct(rows, [][]uint64{same, kinds})
 		if got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}

@@ -5,9 +5,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// ofOwnRow returns f with what Value.TakeAlong picks of moving rows, as the probability of each row's category, computed of that row alone. As a look-up it goes
-// through all elements of all rows, so that each shard of the rows would need all of them.
-func ofOwnRow(f *tensor.Func, s *source) (*tensor.Func, error) {
+// lowerTakeAlong rewrites Value.TakeAlong on varying rows, such as the probability of each row's category, as a masked
+// sum within each row. As a gather it would index into all rows, so every shard would need all of them.
+func lowerTakeAlong(f *tensor.Func, s *source) (*tensor.Func, error) {
 	found := false
 	out, err := tensor.TraceLike(f, func(args []tensor.Value) []tensor.Value {
 		return f.ApplyWith(func(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {

@@ -13,13 +13,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// turn is a sum over rows of which the first elements of the position move, and what Still makes of it, or Ahead where all do.
+// turn is a sum over rows in which the first elements of the position move, with the result of HoistFixed, or of
+// HoistSums if all move.
 type turn struct {
 	plain, before, rest *tensor.Func // the first and the last with gradients
 	moving              int
 }
 
-// turnOf traces a sum of a position and data. Its before is nil where the rows stay.
+// turnOf traces a sum of a position and data. Its before is nil if nothing was hoisted.
 func turnOf(t *testing.T, moving, dim int, data []*tensor.Array, sum func(v []tensor.Value) tensor.Value) turn {
 	t.Helper()
 	params := []tensor.Param{{Name: "position", DType: tensor.F64, Shape: []int{dim}}}
@@ -32,9 +33,9 @@ func turnOf(t *testing.T, moving, dim int, data []*tensor.Array, sum func(v []te
 	}
 	out := turn{moving: moving}
 	if moving == dim {
-		out.before, out.rest, err = reduce.Ahead(f)
+		out.before, out.rest, err = reduce.HoistSums(f)
 	} else {
-		out.before, out.rest, err = reduce.Still(f, slices.Concat(slices.Repeat([]bool{true}, moving), make([]bool, dim-moving)))
+		out.before, out.rest, err = reduce.HoistFixed(f, slices.Concat(slices.Repeat([]bool{true}, moving), make([]bool, dim-moving)))
 	}
 	if err != nil {
 		t.Fatalf("%v\n%s", err, f)
@@ -51,7 +52,8 @@ func turnOf(t *testing.T, moving, dim int, data []*tensor.Array, sum func(v []te
 	return out
 }
 
-// at returns the sum and its gradient at a position: from the sums that were made at another, and from the rows.
+// at returns the sum and its gradient at a position, both from statistics computed at another position and from the
+// rows.
 func (u turn) at(t *testing.T, from, to []float64, data []*tensor.Array) (got, want []float64) {
 	t.Helper()
 	with := func(x []float64) []*tensor.Array {
@@ -61,15 +63,15 @@ func (u turn) at(t *testing.T, from, to []float64, data []*tensor.Array) (got, w
 	return flat(run(t, u.rest, append(with(to), run(t, u.before, with(from)...)...)...)), flat(run(t, u.plain, with(to)...))
 }
 
-// readsRows reports whether the gradient computes anything for each of so many rows, but for its own zeros.
+// readsRows reports whether the gradient computes any per-row value other than zeros.
 func (u turn) readsRows(rows int) bool {
 	f, _ := tensor.TraceLike(u.rest, func(v []tensor.Value) []tensor.Value { return u.rest.ApplyWith(nil, v...)[:1] })
 	return slices.ContainsFunc(simplify.Run(f).Body.Nodes, func(n *tensor.Node) bool { return n.Op != tensor.OpParam && tensor.NumElements(n.Shape) >= rows })
 }
 
-// TestStillExpressions compares sums over rows of random expressions, and their gradients, with what becomes of them while labels, a number for each row
-// and one for all stand still. One label has no row, and some rows have labels that there aren't.
-func TestStillExpressions(t *testing.T) {
+// TestHoistFixedExpressions compares random sums over rows, and their gradients, before and after HoistFixed, with
+// labels, a per-row value and a shared value held fixed. One label has no rows, and some labels are out of range.
+func TestHoistFixedExpressions(t *testing.T) {
 	const rows, groups, moving = 256, 3, 4 + 3
 	rng := rand.New(rand.NewPCG(40, 3))
 	summed := 0
@@ -110,7 +112,7 @@ func TestStillExpressions(t *testing.T) {
 				size = max(size, math.Abs(x))
 			}
 		}
-		for i := range want { // the gradient of what is masked may be no number by the rows
+		for i := range want { // the original's gradient may be NaN in masked rows
 			if !(math.Abs(got[i]-want[i]) <= 1e-10*size) && !(i > 0 && math.IsNaN(want[i])) {
 				t.Fatalf("trial %d: %v, from rows %v\n%s", trial, got, want, u.plain)
 			}
@@ -121,9 +123,9 @@ func TestStillExpressions(t *testing.T) {
 	}
 }
 
-// TestStillKeepsDigits: a weighted regression whose outcome is 10⁹ standard deviations from 0, on a year and on a column that is there twice. Near the fit
-// the sums are at most a few times as far from the exact figures as the rows are; XᵀX would have no digit.
-func TestStillKeepsDigits(t *testing.T) {
+// TestHoistFixedPrecision checks a weighted regression on a year and a duplicated column, whose outcome is 10⁹ standard
+// deviations from 0. Near the solution, the error is at most a few times the original's; XᵀX would lose all precision.
+func TestHoistFixedPrecision(t *testing.T) {
 	const rows, moving = 1000, 4
 	rng := rand.New(rand.NewPCG(40, 4))
 	fit := []float64{1e9, 3, 1, 1}
@@ -158,9 +160,9 @@ func TestStillKeepsDigits(t *testing.T) {
 	}
 }
 
-// TestAheadKeepsDigits is TestStillKeepsDigits for sums that know no position near the fit. They are off by as much as if each outcome had been rounded a
-// few times more, and all in one direction.
-func TestAheadKeepsDigits(t *testing.T) {
+// TestHoistSumsPrecision is TestHoistFixedPrecision for uncentred statistics. Their error is equivalent to rounding
+// each outcome a few more times in the same direction.
+func TestHoistSumsPrecision(t *testing.T) {
 	const rows, moving, level = 100, 4, 1e9
 	rng := rand.New(rand.NewPCG(49, 4))
 	x, y := make([]float64, rows*moving), make([]float64, rows)
@@ -187,8 +189,9 @@ func TestAheadKeepsDigits(t *testing.T) {
 	}
 }
 
-// TestAheadOfFewRows: no rows or a few stay as they are, and from there on masked ones may be no numbers, also all of them.
-func TestAheadOfFewRows(t *testing.T) {
+// TestHoistSumsFewRows checks that small sums are left alone, and that in larger ones some or all masked rows may be
+// NaN.
+func TestHoistSumsFewRows(t *testing.T) {
 	for _, rows := range []int{0, 1, 2, 3, 8, 9} {
 		for _, seen := range []int{0, 1, 2, 3, rows} {
 			y := make([]float64, rows)
@@ -238,8 +241,8 @@ func exactSquares(x, y, position []float64) []float64 {
 	return out
 }
 
-// TestStillWithoutRows: what only a label without rows has may be no number, and so may masked data.
-func TestStillWithoutRows(t *testing.T) {
+// TestHoistFixedEmptyGroups checks that the values of empty groups, and masked data, may be NaN.
+func TestHoistFixedEmptyGroups(t *testing.T) {
 	const rows, moving = 300, 3
 	y, position := make([]float64, rows), append([]float64{2, -1, 0.5}, make([]float64, rows)...)
 	for i := range y {

@@ -8,8 +8,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// TestBeforehand: the two programs compute what the one did, and the second has no function of the rows alone left.
-func TestBeforehand(t *testing.T) {
+// TestHoistRows checks that the two programs compute the original result, and that no invariant per-row function
+// remains in the second.
+func TestHoistRows(t *testing.T) {
 	const rows = 600
 	x := make([]float64, rows)
 	for i := range x {
@@ -22,7 +23,7 @@ func TestBeforehand(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	before, rest, err := Beforehand(f, 1)
+	before, rest, err := HoistRows(f, 1)
 	if err != nil || before == nil {
 		t.Fatal(before, err)
 	}

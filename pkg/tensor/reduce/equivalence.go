@@ -7,21 +7,21 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// along is an axis of a Value.
-type along struct {
+// axisOf identifies an axis of a Value.
+type axisOf struct {
 	v    tensor.Value
 	axis int
 }
 
-// sameness tells which places along axes have the same elements, whatever the parameters are.
-type sameness struct {
+// equivalence finds the slices along an axis that are equal for all values of the parameters.
+type equivalence struct {
 	*source
-	known map[along]*groups
+	known map[axisOf]*groups
 }
 
-// groupsOf returns the groups of places along an axis that are the same; nil where each may be another.
-func (s *sameness) groupsOf(v tensor.Value, axis int) *groups {
-	key := along{v, axis}
+// groupsOf returns the classes of equal slices along an axis, or nil if all may differ.
+func (s *equivalence) groupsOf(v tensor.Value, axis int) *groups {
+	key := axisOf{v, axis}
 	g, ok := s.known[key]
 	if !ok {
 		g = s.find(v, axis)
@@ -30,7 +30,7 @@ func (s *sameness) groupsOf(v tensor.Value, axis int) *groups {
 	return g
 }
 
-func (s *sameness) find(v tensor.Value, axis int) *groups {
+func (s *equivalence) find(v tensor.Value, axis int) *groups {
 	n, size := v.Node(), v.Dim(axis)
 	if size < 2 {
 		return nil
@@ -57,9 +57,9 @@ func (s *sameness) find(v tensor.Value, axis int) *groups {
 		if !s.isFixed(n.In[1]) {
 			return nil
 		}
-		return s.picks(n, of[1])
+		return s.ofGather(n, of[1])
 	case n.Op == tensor.OpScatterAdd && !ok:
-		return s.sums(n)
+		return s.ofScatter(n)
 	case !ok:
 		return nil
 	}
@@ -75,8 +75,8 @@ func (s *sameness) find(v tensor.Value, axis int) *groups {
 	return g
 }
 
-// picks returns the groups of what n picks along an axis of its indices.
-func (s *sameness) picks(n *tensor.Node, axis int) *groups {
+// ofGather returns the classes of the gather n along an axis of its indices.
+func (s *equivalence) ofGather(n *tensor.Node, axis int) *groups {
 	from := s.groupsOf(n.In[0], n.Attr.Axis)
 	index := s.array(n.In[1])
 	size, inner := index.Shape[axis], tensor.NumElements(index.Shape[axis+1:])
@@ -96,11 +96,11 @@ func (s *sameness) picks(n *tensor.Node, axis int) *groups {
 	return g
 }
 
-// clamped returns the place that an index picks of n.
+// clamped returns an index clamped to [0, n).
 func clamped(bits uint64, n int) int { return min(max(int(int32(uint32(bits))), 0), n-1) }
 
-// ofData returns the groups of places along an axis at which a fixed Value has the same elements.
-func (s *sameness) ofData(v tensor.Value, axis int) *groups {
+// ofData returns the classes of equal slices of a fixed Value along an axis.
+func (s *equivalence) ofData(v tensor.Value, axis int) *groups {
 	a := s.array(v)
 	size, inner := a.Shape[axis], tensor.NumElements(a.Shape[axis+1:])
 	g := &groups{count: 1}
@@ -113,8 +113,8 @@ func (s *sameness) ofData(v tensor.Value, axis int) *groups {
 	return g
 }
 
-// sums returns the groups of places to which n adds the same.
-func (s *sameness) sums(n *tensor.Node) *groups {
+// ofScatter returns the classes of targets that receive the same updates from the scatter-add n.
+func (s *equivalence) ofScatter(n *tensor.Node) *groups {
 	axis := n.Attr.Axis
 	base, kinds := s.groupsOf(n.In[0], axis), s.groupsOf(n.In[2], axis)
 	if base == nil || kinds == nil || !s.isFixed(n.In[1]) {

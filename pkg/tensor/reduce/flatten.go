@@ -4,10 +4,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// withFlatSums returns f with sums over arrays of several axes as sums over one, where that lets them be had from less than the rows: what
-// varies along some of the axes is picked by an index then, as groups are.
+// withFlatSums flattens multidimensional sums to one axis wherever that allows them to be rewritten. Values that are
+// broadcast along some axes become gathers, which are then treated like group indices.
 func withFlatSums(f *tensor.Func, data func(param int) *tensor.Array) (*tensor.Func, error) {
-	s, w := newSource(f, data), &rewriting{float: f.Float}
+	s, w := newSource(f, data), &rewriter{float: f.Float}
 	deep := map[*tensor.Node]bool{}
 	for _, n := range f.Body.Nodes {
 		if s.isSum(n) && n.In[0].Rank() > 1 {
@@ -23,7 +23,7 @@ func withFlatSums(f *tensor.Func, data func(param int) *tensor.Array) (*tensor.F
 	if err != nil {
 		return nil, err
 	}
-	s, w = newSource(g, data), &rewriting{float: f.Float}
+	s, w = newSource(g, data), &rewriter{float: f.Float}
 	for _, n := range g.Body.Nodes {
 		if old := from[n]; old != nil {
 			if emit, _ := w.sum(s, n); emit == nil {
@@ -38,7 +38,7 @@ func withFlatSums(f *tensor.Func, data func(param int) *tensor.Array) (*tensor.F
 	return g, err
 }
 
-// flattened returns f with some of its sums over one axis, and which sum each of them was.
+// flattened returns f with the given sums flattened, and a map from each new sum to the original.
 func flattened(f *tensor.Func, sums map[*tensor.Node]bool) (g *tensor.Func, from map[*tensor.Node]*tensor.Node, err error) {
 	from = map[*tensor.Node]*tensor.Node{}
 	g, err = tensor.TraceLike(f, func(args []tensor.Value) []tensor.Value {
@@ -60,10 +60,10 @@ func flattened(f *tensor.Func, sums map[*tensor.Node]bool) (g *tensor.Func, from
 	return g, from, err
 }
 
-// flattening makes the Values of one sum anew, with one axis.
+// flattening rebuilds the Values of one sum with a single axis.
 type flattening struct {
 	rows   int
-	shared tensor.Env // the others in the new program
+	shared tensor.Env // maps the other Values to the new program
 	made   map[tensor.Value]tensor.Value
 }
 
@@ -90,7 +90,7 @@ func (k *flattening) make(v tensor.Value) tensor.Value {
 	case n.Op == tensor.OpBroadcast:
 		index := tensor.NewArray(tensor.I32, []int{k.rows})
 		for i := range index.Bits {
-			index.Bits[i] = uint64(uint32(pickedBy(n, i)))
+			index.Bits[i] = uint64(uint32(broadcastIndex(n, i)))
 		}
 		return k.shared[n.In[0]].Reshape(n.In[0].Size()).Take(index, 0)
 	case n.Op == tensor.OpTake && n.In[0].Rank() == 1:
@@ -99,8 +99,8 @@ func (k *flattening) make(v tensor.Value) tensor.Value {
 	return k.shared[v].Reshape(k.rows)
 }
 
-// pickedBy returns the element of a broadcast's operand that element i of its result is.
-func pickedBy(n *tensor.Node, i int) int {
+// broadcastIndex returns the index in a broadcast's operand of element i of its result.
+func broadcastIndex(n *tensor.Node, i int) int {
 	out, in := tensor.Strides(n.Shape), tensor.Strides(n.In[0].Shape())
 	from := 0
 	for k, axis := range n.Attr.Axes {
