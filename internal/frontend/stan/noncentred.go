@@ -12,12 +12,6 @@ import (
 // This file finds the parameters that a program samples in a centred parameterisation, and writes the non-centred one
 // (Stan User's Guide, "Reparameterization"). A parameter's site has a flat density, so only the text can tell.
 
-// locationAt is the index of the location among the arguments of location-scale families. The scale follows it.
-var locationAt = map[string]int{
-	"normal": 0, "cauchy": 0, "double_exponential": 0, "logistic": 0, "gumbel": 0, "skew_normal": 0, "student_t": 1,
-	"lognormal": 0, "multi_normal": 0, "multi_normal_cholesky": 0,
-}
-
 // prior is a statement that gives a parameter, or some of its elements, a location-scale distribution.
 type prior struct {
 	family     string
@@ -84,7 +78,11 @@ func (p *Program) priors() map[string][]prior {
 			y = c.Args[0]
 		}
 		name, _ := root(y)
-		if at, ok := locationAt[family]; ok && name != "" && len(args) >= at+2 {
+		d := library.FindFamily(family)
+		if d == nil || name == "" {
+			return
+		}
+		if at := d.LocationIndex(); at >= 0 && len(args) >= at+2 {
 			out[name] = append(out[name], prior{family, y, args, args[at], args[at+1]})
 		}
 	}
@@ -186,7 +184,7 @@ func rawParameter(d *syntax.Declaration, own []prior) string {
 		t.Format(), raw, x.standard(), strings.Join(steps, `" and "`), each)
 }
 
-func (x prior) multivariate() bool { return strings.HasPrefix(x.family, "multi_") }
+func (x prior) multivariate() bool { return library.FindFamily(x.family).EventDim > 0 }
 
 // standard returns the distribution with location 0 and scale 1.
 func (x prior) standard() string {
@@ -197,7 +195,7 @@ func (x prior) standard() string {
 	for i, e := range x.args {
 		args[i] = syntax.Format(e)
 	}
-	at := locationAt[x.family]
+	at := library.FindFamily(x.family).LocationIndex()
 	args[at], args[at+1] = "0", "1"
 	return x.family + "(" + strings.Join(args, ", ") + ")"
 }

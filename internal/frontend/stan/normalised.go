@@ -82,7 +82,7 @@ func (u priorUses) density(y syntax.Expr, family string, plain bool) {
 	if c, ok := y.(*syntax.Call); ok && strings.HasPrefix(c.Name, "to_") && len(c.Args) == 1 {
 		y = c.Args[0]
 	}
-	if name, _ := root(y); plain {
+	if name, _ := root(y); plain && library.FindFamily(family) != nil {
 		u.families[name] = append(u.families[name], family)
 	}
 }
@@ -99,19 +99,17 @@ func (u priorUses) mark(e syntax.Expr) {
 // restricts reports whether a declaration excludes a part of a family's support.
 func restricts(t *syntax.Declared, family string) bool {
 	is := func(e syntax.Expr, x float64) bool { return e == nil || literal(e) != nil && *literal(e) == x }
+	support := library.FindFamily(family).Support
 	switch {
 	case t.Set == "ordered" || t.Set == "positive_ordered" || t.Set == "sum_to_zero_vector":
 		return true
 	case t.Set == "simplex":
-		return family != "dirichlet"
-	}
-	switch family {
-	case "uniform", "pareto", "pareto_type_2", "von_mises": // their bounds are declared to match their arguments
+		return support != "simplex"
+	case support == library.SetByArguments: // programs declare bounds that match the arguments
 		return false
-	case "beta", "beta_proportion":
+	case support == library.Probability:
 		return !is(t.Low, 0) || !is(t.High, 1)
-	case "lognormal", "chi_square", "inv_chi_square", "scaled_inv_chi_square", "exponential", "gamma", "inv_gamma", "weibull",
-		"frechet", "rayleigh", "loglogistic":
+	case support == library.Positive:
 		return !is(t.Low, 0) || t.High != nil
 	}
 	return t.Low != nil || t.High != nil

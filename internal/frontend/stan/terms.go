@@ -27,7 +27,7 @@ type term struct {
 // observation is data with their distribution.
 type observation struct {
 	name      string // of the data
-	family    *library.Family
+	family    *library.Distribution
 	args      []*lanes.Value // the data first, then parameters
 	low, high *lanes.Value   // where it is truncated
 }
@@ -120,7 +120,7 @@ func (m *machine) density(o *observation, list []syntax.Expr, drops bool) {
 	}
 	m.require(o.family, list, o.args, true)
 	all := slices.Concat(o.args, []*lanes.Value{orInfinite(o.low, -1), orInfinite(o.high, 1)})
-	if o.args[0].Known() && !lanes.AllKnown(all) && len(m.when) == 0 && o.family.Draws() {
+	if o.args[0].Known() && !lanes.AllKnown(all) && len(m.when) == 0 && o.family.Observable() {
 		o.name, _ = root(list[0])
 		o.args[0] = m.space.Each(o.args[0], m.space.Lanes) // it counts in each iteration, also where it is the same in all
 		m.terms = append(m.terms, &term{at: at, seen: o})
@@ -162,7 +162,7 @@ func (o *observation) logDensity(s *lanes.Space, a []*lanes.Value) *lanes.Value 
 }
 
 // require makes the density 0 where arguments of a distribution are not what Stan wants them to be, and drey's formulas wouldn't see it.
-func (m *machine) require(f *library.Family, list []syntax.Expr, args []*lanes.Value, density bool) {
+func (m *machine) require(f *library.Distribution, list []syntax.Expr, args []*lanes.Value, density bool) {
 	for i, set := range f.Sets(args, density) {
 		if set == "" || m.surely(list[i], set) {
 			continue

@@ -86,7 +86,7 @@ func (w *writer) uses(name string) (all, indices, observed int) {
 	}
 	for _, b := range []*syntax.Block{w.TransformedData, w.Parameters, w.TransformedParameters, w.Model, w.GeneratedQuantities} {
 		syntax.Walk(&syntax.Block{Statements: statementsOf(b)}, func(s syntax.Statement) bool {
-			if t := asTilde(s); t != nil && rowsOf(t.Y) == name && !families[t.Name].fromOne {
+			if t := asTilde(s); t != nil && rowsOf(t.Y) == name && !builtin(t.Name).Categorical {
 				observed++
 			}
 			for _, e := range syntax.Expressions(s) {

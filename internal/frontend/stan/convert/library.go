@@ -56,7 +56,7 @@ func (w *writer) call(e *syntax.Call) code {
 	if library.Higher(e.Name) || library.Laplace(e.Name) {
 		refuse(e.Place, "this call of %s", e.Name)
 	}
-	if name, suffix := library.Split(e.Name); e.User == nil && families[name].code != "" && suffix != "" {
+	if name, suffix := library.Split(e.Name); e.User == nil && builtin(name).Go != "" && suffix != "" {
 		return w.ofFamily(e, name, suffix)
 	}
 	if by, ok := indexing(e); ok {

@@ -10,37 +10,9 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 )
 
-// family is a distribution as Go has it: $1 stands for its first argument.
-type family struct {
-	code    string
-	support string // "" for all numbers, "positive", "unit", the name of a type, or "other"
-	event   int
-	fromOne bool // its values are categories
-}
-
-var families = map[string]family{
-	"normal": {code: "Normal($1, $2)"}, "std_normal": {code: "Normal(0, 1)"}, "student_t": {code: "StudentT($1, $2, $3)"}, "cauchy": {code: "Cauchy($1, $2)"},
-	"double_exponential": {code: "Laplace($1, $2)"}, "logistic": {code: "Logistic($1, $2)"}, "gumbel": {code: "Gumbel($1, $2)"}, "skew_normal": {code: "SkewNormal($1, $2, $3)"},
-	"lognormal": {code: "LogNormal($1, $2)", support: "positive"}, "exponential": {code: "Exponential($1)", support: "positive"},
-	"gamma": {code: "Gamma($1, $2)", support: "positive"}, "inv_gamma": {code: "InverseGamma($1, $2)", support: "positive"},
-	"weibull": {code: "Weibull($2, $1)", support: "positive"}, "chi_square": {code: "Chi2($1)", support: "positive"},
-	"beta": {code: "Beta($1, $2)", support: "unit"}, "beta_proportion": {code: "BetaProportion($1, $2)", support: "unit"},
-	"multinomial": {code: "Multinomial($Y, $1)", event: 1}, "multi_normal_prec": {code: "MultivariateNormal($1, linalg.Inverse($2))", event: 1},
-	"multi_student_t": {code: "MultivariateStudentT($1, $2, @3.Cholesky())", event: 1}, "von_mises": {code: "VonMises($1, $2)", support: "other"},
-	"exp_mod_normal": {code: "ExGaussian($1, $2, $3)"}, "ordered_probit": {code: "OrderedProbit($1, $2)", fromOne: true},
-	"wishart": {code: "Wishart($1, $2)", support: "cov_matrix", event: 2}, "inv_wishart": {code: "InverseWishart($1, $2)", support: "cov_matrix", event: 2},
-	"uniform": {code: "Uniform($1, $2)", support: "other"}, "pareto": {code: "Pareto($1, $2)", support: "other"},
-	"bernoulli": {code: "Bernoulli($1)"}, "bernoulli_logit": {code: "BernoulliLogits($1)"}, "binomial": {code: "Binomial($1, $2)"},
-	"binomial_logit": {code: "BinomialLogits($1, $2)"}, "beta_binomial": {code: "BetaBinomial($2, $3, $1)"}, "poisson": {code: "Poisson($1)"},
-	"poisson_log": {code: "Poisson(@1.Exp())"}, "neg_binomial": {code: "GammaPoisson($1, $2)"}, "neg_binomial_2": {code: "NegativeBinomial2($1, $2)"},
-	"neg_binomial_2_log": {code: "NegativeBinomial2(@1.Exp(), $2)"},
-	"normal_id_glm":      {code: "Normal(@1.Dot($3).Add($2), $4)"}, "bernoulli_logit_glm": {code: "BernoulliLogits(@1.Dot($3).Add($2))"},
-	"poisson_log_glm": {code: "Poisson(@1.Dot($3).Add($2).Exp())"}, "neg_binomial_2_log_glm": {code: "NegativeBinomial2(@1.Dot($3).Add($2).Exp(), $4)"},
-	"categorical": {code: "Categorical($1)", fromOne: true}, "categorical_logit": {code: "CategoricalLogits($1)", fromOne: true},
-	"ordered_logistic": {code: "OrderedLogistic($1, $2)", fromOne: true},
-	"multi_normal":     {code: "MultivariateNormal($1, $2)", event: 1}, "multi_normal_cholesky": {code: "MultivariateNormalTril($1, $2)", event: 1},
-	"dirichlet":         {code: "Dirichlet($1)", support: "simplex", event: 1},
-	"lkj_corr_cholesky": {code: "LKJCholesky($0, $1)", support: "cholesky_factor_corr", event: 2}, "lkj_corr": {code: "LKJ($0, $1)", support: "corr_matrix", event: 2},
+// builtin returns the library's row for a distribution, or an empty row if there is none.
+func builtin(name string) *library.Distribution {
+	return cmp.Or(library.FindFamily(name), &library.Distribution{})
 }
 
 var constraints = map[string]string{
@@ -80,7 +52,7 @@ func (w *writer) findPriors() {
 		if t == nil || t.User != nil || t.Truncated || w.loop != nil && (!fromOne(w.loop) || !w.isRow(t.Y)) {
 			continue
 		}
-		if v := w.whole(t.Y); v != nil && v.block == w.Parameters && v.prior == nil && families[t.Name].code != "" && !repeats(t) {
+		if v := w.whole(t.Y); v != nil && v.block == w.Parameters && v.prior == nil && builtin(t.Name).Go != "" && !repeats(t) {
 			v.prior, v.loop, v.statement = t, w.loop, s
 		}
 	}
@@ -89,7 +61,7 @@ func (w *writer) findPriors() {
 
 // repeats reports whether one value stands before ~, and many distributions after it.
 func repeats(t *syntax.Tilde) bool {
-	event := families[t.Name].event
+	event := builtin(t.Name).EventDim
 	return t.Y.Type().Axes() == event && slices.ContainsFunc(t.Args, func(e syntax.Expr) bool { return e.Type().Depth > 0 || event == 0 && !e.Type().Scalar() })
 }
 
@@ -129,7 +101,7 @@ func (w *writer) sample(v *variable) {
 	v.open, w.loop = true, v.loop
 	d, event := "", 0
 	if v.prior != nil && w.ready(v.prior, false) {
-		d, event = w.prior(v), families[v.prior.Name].event
+		d, event = w.prior(v), builtin(v.prior.Name).EventDim
 	}
 	w.loop = nil
 	sizes := w.shape(v)
@@ -177,13 +149,14 @@ func (w *writer) bounds(v *variable) (low, high string) {
 
 // prior returns the distribution of a parameter, "" where none is that of the program up to a constant.
 func (w *writer) prior(v *variable) string {
-	f := families[v.prior.Name]
+	f := builtin(v.prior.Name)
 	low, high := w.bounds(v)
-	support := cmp.Or(v.Type.Set, map[string]string{"nil nil": "all", "0 nil": "positive", "0 1": "unit"}[low+" "+high], "bounded")
-	if support == cmp.Or(f.support, "all") {
+	byBounds := map[string]string{"nil nil": "all", "0 nil": library.Positive, "0 1": library.Probability}
+	support := cmp.Or(v.Type.Set, byBounds[low+" "+high], "bounded")
+	if support == cmp.Or(f.Support, "all") {
 		return w.distribution(v.prior).text
 	}
-	if v.Type.Set != "" || f.event > 0 || support == "all" {
+	if v.Type.Set != "" || f.EventDim > 0 || support == "all" {
 		return ""
 	}
 	d := w.distribution(v.prior).text
@@ -191,11 +164,11 @@ func (w *writer) prior(v *variable) string {
 		return d
 	}
 	for _, half := range []string{"Normal", "Cauchy"} {
-		if scale, ok := strings.CutPrefix(d, "dist."+half+"(0, "); ok && support == "positive" {
+		if scale, ok := strings.CutPrefix(d, "dist."+half+"(0, "); ok && support == library.Positive {
 			return "dist.Half" + half + "(" + scale
 		}
 	}
-	if f.support != "" || slices.ContainsFunc(append([]syntax.Expr{v.Type.Low, v.Type.High}, v.prior.Args...), w.varies) {
+	if f.Support != "" || slices.ContainsFunc(append([]syntax.Expr{v.Type.Low, v.Type.High}, v.prior.Args...), w.varies) {
 		return "" // what lies within the bounds would depend on parameters
 	}
 	return fmt.Sprintf("dist.Truncated(%s, %s, %s)", d, low, high)
@@ -235,18 +208,18 @@ func (w *writer) flat(v *variable, sizes []string) (string, int) {
 
 // distribution returns what stands after ~.
 func (w *writer) distribution(t *syntax.Tilde) code {
-	f := families[t.Name]
-	if f.code == "" || t.User != nil {
+	f := builtin(t.Name)
+	if f.Go == "" || t.User != nil {
 		refuse(t.Place, "the distribution %s", t.Name)
 	}
 	var args []code
 	for _, e := range t.Args {
 		args = append(args, w.expr(e))
-		if w.loop != nil && (!e.Type().Scalar() && f.event == 0 && !f.fromOne || e.Type().Depth > 0) {
+		if w.loop != nil && (!e.Type().Scalar() && f.EventDim == 0 && !f.Categorical || e.Type().Depth > 0) {
 			refuse(e.At(), "a vector in each step of a loop")
 		}
 	}
-	d := "dist." + filled(f.code, args)
+	d := "dist." + filled(f.Go, args)
 	if before, after, found := strings.Cut(d, "$Y"); found {
 		d = before + w.expr(t.Y).tensor() + ".Sum(-1)" + after
 	}
@@ -272,7 +245,7 @@ func (w *writer) distribution(t *syntax.Tilde) code {
 // outcomeOf returns what stands before ~, as its distribution counts it.
 func (w *writer) outcomeOf(t *syntax.Tilde) code {
 	y := w.expr(t.Y)
-	if families[t.Name].fromOne {
+	if builtin(t.Name).Categorical {
 		return made("@1.Sub(1)", y)
 	}
 	return y
@@ -284,9 +257,9 @@ func (w *writer) density(t *syntax.Tilde) {
 		w.factor(t.Place, w.callUser(t.Place, t.User, w.all(append([]syntax.Expr{t.Y}, t.Args...))))
 		return
 	}
-	distribution, y, f := w.distribution(t), w.outcomeOf(t), families[t.Name]
+	distribution, y, f := w.distribution(t), w.outcomeOf(t), builtin(t.Name)
 	d := distribution.text
-	if w.loop != nil && (!y.rows && !distribution.rows || t.Y.Type().Axes() != f.event) {
+	if w.loop != nil && (!y.rows && !distribution.rows || t.Y.Type().Axes() != f.EventDim) {
 		refuse(t.Place, "a statement of a loop that has not one value of each row before ~")
 	}
 	v := w.whole(t.Y)
@@ -295,7 +268,7 @@ func (w *writer) density(t *syntax.Tilde) {
 		return
 	}
 	on := "c"
-	if sizes := sizesOf(v.Declaration); len(sizes)-f.event == 1 {
+	if sizes := sizesOf(v.Declaration); len(sizes)-f.EventDim == 1 {
 		on = w.plate(sizes[0])
 	}
 	if w.sites[v.Name]++; w.when.text != "" {

@@ -30,6 +30,7 @@ type Function struct {
 	variant    *variant // nil: complex numbers only where its signatures name them
 	// Random is what a function that draws random numbers computes, in the place of Call; nil for others.
 	Random Drawing
+	params []param // of Random, for RNGChecks
 	// Jacobian returns what a call adds to the log density, nil for functions that add nothing.
 	Jacobian compute
 }
@@ -45,8 +46,13 @@ var functions = sync.OnceValue(func() map[string]*Function {
 			out[f.name] = &Function{Name: f.name, signatures: signatures(f.takes), compute: f.compute}
 		}
 	}
-	for _, f := range slices.Concat(transforms(), drawings()) {
+	for _, f := range append(transforms(), hmmLatentRNG()) {
 		out[f.Name] = f
+	}
+	for name, d := range distributions() {
+		if d.glm != nil && d.glm.rng != nil {
+			out[name+"_rng"] = &Function{Name: name + "_rng", signatures: d.rngSignatures, Random: d.glm.rng, params: d.params}
+		}
 	}
 	addVariants(out)
 	addSpectra(out)
@@ -65,7 +71,7 @@ func Similar(name string, more []string) string {
 
 // SimilarFamily returns the distribution that was probably meant, "" for none.
 func SimilarFamily(name string) string {
-	return spelling.Nearest(name, slices.Sorted(maps.Keys(families())))
+	return spelling.Nearest(name, slices.Sorted(maps.Keys(distributions())))
 }
 
 // Result returns the type of a call, if the arguments fit.

@@ -79,8 +79,8 @@ func backwards(s *lanes.Space, x []tensor.Value, choose func(p, step tensor.Valu
 	return firstLast(out[0])
 }
 
-// drawings returns the functions with random numbers that belong to no family.
-func drawings() []*Function {
+// hmmLatentRNG returns hmm_latent_rng, which samples the hidden states by forward filtering and backward sampling.
+func hmmLatentRNG() *Function {
 	states := func(s *lanes.Space, a []*lanes.Value, k rng.Key) *lanes.Value {
 		var x []tensor.Value
 		for _, v := range chainOf(a) {
@@ -92,12 +92,9 @@ func drawings() []*Function {
 		})
 		return s.Made(syntax.ArrayOf(syntax.Of(syntax.Int), 1), a[0].Shape[1:], s.Lanes, chosen.Mul(tensor.Iota(tensor.I32, 0, n, 1).Float().Add(1.0)).Sum(-2))
 	}
-	bits := func(s *lanes.Space, a []*lanes.Value, k rng.Key) *lanes.Value {
-		return FindFamily("bernoulli_logit").Draw(s, syntax.ArrayOf(syntax.Of(syntax.Int), 1), []*lanes.Value{s.Binary("+", s.Product(a[0], a[2]), a[1])}, k)
-	}
-	return []*Function{
-		{Name: "hmm_latent_rng", signatures: signatures(chainTakes + "[]int"), Random: states},
-		{Name: "bernoulli_logit_glm_rng", signatures: signatures("matrix, vector, vector -> []int; row_vector, vector, vector -> []int"), Random: bits},
+	return &Function{
+		Name: "hmm_latent_rng", signatures: signatures(chainTakes + "[]int"), Random: states,
+		params: []param{{}, transitionMatrix, simplexVector},
 	}
 }
 

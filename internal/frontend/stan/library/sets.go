@@ -275,7 +275,7 @@ func anyBounds(low, high tensor.Value) dist.Constraint {
 		}, func(x tensor.Value) tensor.Value { return x.Ge(low).And(x.Le(high)) }}
 }
 
-// Inside returns whether a value, or all of an array of them, is in a set: that of a type, or one that Family.Sets returns.
+// Inside returns whether a value, or all of an array of them, is in a set: that of a type, or one that Distribution.Sets returns.
 func Inside(s *lanes.Space, set string, v *lanes.Value) *lanes.Value {
 	if v.Size() == 0 {
 		return lanes.Truth(true)

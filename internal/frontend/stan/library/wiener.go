@@ -15,14 +15,17 @@ import (
 const (
 	fourParameters  = "some, some, some, some"
 	sevenParameters = fourParameters + ", some, some, some"
-	// wienerTakes may end with a precision, for which there is no use.
-	wienerTakes = fourParameters + "; " + fourParameters + ", some; " + fourParameters + ", some, real; " + sevenParameters + "; " + sevenParameters + ", real"
 )
+
+// wienerOverloads are the parameter lists of wiener. A trailing real is a precision, which is ignored.
+var wienerOverloads = []string{
+	fourParameters, fourParameters + ", some", fourParameters + ", some, real", sevenParameters, sevenParameters + ", real",
+}
 
 // wiener is the time at which a diffusion first passes its upper boundary, given that boundary, the time without decision, the bias and the drift. There may
 // follow how much the drift differs between trials, and over what widths the bias and that time do (Ratcliff 1978).
 func wiener(p []tensor.Value) dist.Distribution {
-	return formula{func(y tensor.Value) tensor.Value {
+	return densityOnly{func(y tensor.Value) tensor.Value {
 		if len(p) < 7 {
 			return passage(y.Sub(p[1]), p[1], p[0], p[2], p[3], p[4:min(5, len(p))]...)
 		}
@@ -82,7 +85,7 @@ func passed(until bool) compute {
 		if len(a)%3 == 0 { // a precision
 			a = a[:len(a)-1]
 		}
-		return s.Sum(s.Apply(listed(a), func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+		return s.Sum(s.Apply(asVectors(a), func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
 			return s.Map(syntax.Real, a, func(x []tensor.Value) tensor.Value {
 				p, zero := slices.Clone(x[1:]), tensor.In(s.Trace, zeros(x))
 				for i := range p {
