@@ -22,15 +22,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/nats"
 )
 
-// part is something that is open, to be closed before what was opened earlier.
-type part func() error
+// closer closes one open component.
+type closer func() error
 
-// parts closes in the opposite order of opening.
-type parts []part
+// closers closes components in reverse order of opening.
+type closers []closer
 
-func (p *parts) add(f part) { *p = append(*p, f) }
+func (p *closers) add(f closer) { *p = append(*p, f) }
 
-func (p parts) close() error {
+func (p closers) close() error {
 	var errs []error
 	for i := len(p) - 1; i >= 0; i-- {
 		errs = append(errs, p[i]())
@@ -38,20 +38,20 @@ func (p parts) close() error {
 	return errors.Join(errs...)
 }
 
-// process is a coordinator that runs.
+// process is a running coordinator.
 type process struct {
 	config.Coordinator
-	scaler *autoscale.Scaler // nil: others say how many workers there are
-	limits *limits           // nil: there are none
+	scaler *autoscale.Scaler // nil without autoscaling
+	limits *limitsFile       // nil without quotas
 }
 
-// RunCoordinator runs a coordinator until ctx ends, which is no error.
+// RunCoordinator runs a coordinator until ctx ends, which is not an error.
 func RunCoordinator(ctx context.Context, told config.Coordinator) (err error) {
 	if err := told.Validate(); err != nil {
 		return err
 	}
 	cfg := &process{Coordinator: told}
-	var open parts
+	var open closers
 	defer func() { err = errors.Join(err, open.close()) }()
 	registry := metrics.NewMetrics("coordinator", cfg.Version)
 	events := metrics.NewEvents(transport.PartyID(cfg.ID))
@@ -65,17 +65,17 @@ func RunCoordinator(ctx context.Context, told config.Coordinator) (err error) {
 	if err := serveMetrics(&cfg.Common, &open, registry, state.check, log); err != nil {
 		return err
 	}
-	r, err := cfg.replicate(&open, log)
+	r, err := cfg.openReplica(&open, log)
 	if err != nil {
 		return err
 	}
-	if err := r.Assemble(ctx); err != nil {
+	if err := r.Bootstrap(ctx); err != nil {
 		if ctx.Err() != nil {
 			return nil
 		}
 		return err
 	}
-	server, url, err := cfg.serve(&open, log)
+	server, url, err := cfg.startNATS(&open, log)
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func RunCoordinator(ctx context.Context, told config.Coordinator) (err error) {
 	state.server = server
 	state.replica.Store(r)
 	link := registry.Transport(t)
-	pages := &pages{}
+	pages := &clusterDashboard{}
 	sh, err := cfg.shell(r, link, log, func() {
 		state.leads.Store(true)
 		log.Info("this coordinator leads", "url", url)
@@ -99,7 +99,7 @@ func RunCoordinator(ctx context.Context, told config.Coordinator) (err error) {
 	if err != nil {
 		return err
 	}
-	registry.Watch(func() metrics.Cluster { return census(sh, cfg.Dir) })
+	registry.Watch(func() metrics.Cluster { return clusterMetrics(sh, cfg.Dir) })
 	if err := pages.serve(cfg, &open, t, sh, url, log); err != nil {
 		return err
 	}
@@ -117,18 +117,18 @@ func RunCoordinator(ctx context.Context, told config.Coordinator) (err error) {
 	return cfg.follow(ctx, sh, r, link, log)
 }
 
-// census returns how a coordinator's cluster is, for its metrics.
-func census(sh *shell.Shell, dir string) metrics.Cluster {
-	now := sh.Census()
-	out := metrics.Cluster{Leads: now.Leads, Term: now.Term, Workers: now.Workers, Free: room(dir)}
+// clusterMetrics returns a coordinator's view of its cluster, for its metrics.
+func clusterMetrics(sh *shell.Shell, dir string) metrics.Cluster {
+	now := sh.Stats()
+	out := metrics.Cluster{Leads: now.Leads, Term: now.Term, Workers: now.Workers, Free: freeDiskBytes(dir)}
 	for _, r := range now.Runs {
 		out.Runs = append(out.Runs, metrics.Run(r))
 	}
 	return out
 }
 
-// serveMetrics begins to serve metrics and health, if they are wanted.
-func serveMetrics(c *config.Common, open *parts, m *metrics.Metrics, ready func() error, log *slog.Logger) error {
+// serveMetrics starts the metrics and health server, if one is configured.
+func serveMetrics(c *config.Common, open *closers, m *metrics.Metrics, ready func() error, log *slog.Logger) error {
 	if c.Observe == "" {
 		return nil
 	}
@@ -141,7 +141,7 @@ func serveMetrics(c *config.Common, open *parts, m *metrics.Metrics, ready func(
 	return nil
 }
 
-// verify returns the check of signatures, nil where none is wanted.
+// verify returns the signature check, or nil if signatures are not required.
 func verify(c *config.Common) func(manifest, key, signature []byte) error {
 	if c.Credentials == nil || c.Credentials.Root == nil {
 		return nil
@@ -149,8 +149,8 @@ func verify(c *config.Common) func(manifest, key, signature []byte) error {
 	return c.Credentials.Root.Verify
 }
 
-// serve starts the NATS server, unless there is another; url is where it is reached.
-func (c *process) serve(open *parts, log *slog.Logger) (server *nats.Server, url string, err error) {
+// startNATS starts the embedded NATS server, unless an external one is configured, and returns the URL to use.
+func (c *process) startNATS(open *closers, log *slog.Logger) (server *nats.Server, url string, err error) {
 	if c.NATS != "" {
 		return nil, nats.Redacted(c.NATS), nil
 	}
@@ -161,11 +161,12 @@ func (c *process) serve(open *parts, log *slog.Logger) (server *nats.Server, url
 		log.Warn("whoever reaches this address may do everything: give --certs", "listen", c.Listen)
 	}
 	if self := c.self(); self != nil && len(c.Peers) > 1 {
-		// Of what NATS's servers keep, a server takes the part of the one that had its name: that of a coordinator whose disk is lost goes on.
+		// A NATS server takes over the streams of its predecessor with the same name, so a coordinator that lost its
+		// disk resumes its place.
 		cfg.Name = "drey-" + self.ID
 		cfg.Cluster = &nats.Cluster{Listen: c.bind(self.Port + 1)}
 		for _, p := range c.Peers {
-			cfg.Cluster.Peers = append(cfg.Cluster.Peers, at(p, 1))
+			cfg.Cluster.Peers = append(cfg.Cluster.Peers, peerAddress(p, 1))
 		}
 		if c.Credentials != nil {
 			cfg.Cluster.TLS = c.Credentials.PeerTLS()
@@ -178,13 +179,13 @@ func (c *process) serve(open *parts, log *slog.Logger) (server *nats.Server, url
 	return server, server.URL(), nil
 }
 
-// loopback reports whether a host is this computer's own for itself.
+// loopback reports whether host is a loopback address.
 func loopback(host string) bool {
 	ip := net.ParseIP(host)
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// bind returns where to listen for the other coordinators: at the host of Listen.
+// bind returns the address on which to listen for peers: the host of Listen, with the given port.
 func (c *process) bind(port int) string {
 	host, _, err := net.SplitHostPort(c.Listen)
 	if err != nil {
@@ -193,34 +194,35 @@ func (c *process) bind(port int) string {
 	return net.JoinHostPort(host, strconv.Itoa(port))
 }
 
-// prepareTime is how long an attempt to make the streams may take: servers of a cluster first elect one of them.
-const prepareTime = 20 * time.Second
+// prepareTimeout bounds one attempt to create the streams. Clustered NATS servers must first elect a leader.
+const prepareTimeout = 20 * time.Second
 
-// connect makes the streams and connects. Until NATS is there it waits; nil without an error if ctx ended before.
+// connect creates the streams and connects, waiting for NATS if necessary. It returns nil and no error if ctx ends
+// first.
 func (c *process) connect(ctx context.Context, server *nats.Server, as transport.PartyID, log *slog.Logger) (transport.Transport, error) {
 	cfg := nats.Config{URL: c.NATS, Server: server, Party: as}
 	if c.Credentials != nil {
 		cfg.TLS = c.Credentials.ClientTLS()
 	}
-	return insist(ctx, log, func(ctx context.Context) (transport.Transport, error) {
-		if err := nats.Prepare(ctx, cfg, transport.DefaultLimits(), c.copies()); err != nil {
+	return retryConnect(ctx, log, func(ctx context.Context) (transport.Transport, error) {
+		if err := nats.Prepare(ctx, cfg, transport.DefaultLimits(), c.replicationFactor()); err != nil {
 			return nil, err
 		}
 		return nats.Connect(ctx, cfg)
 	})
 }
 
-// Pauses between attempts to reach NATS.
+// Backoff between attempts to reach NATS.
 const (
-	firstPause = 100 * time.Millisecond
-	lastPause  = 2 * time.Second
+	minBackoff = 100 * time.Millisecond
+	maxBackoff = 2 * time.Second
 )
 
-// insist repeats f while what it needs is not there. The result is nil without an error if ctx ended before.
-func insist(ctx context.Context, log *slog.Logger, f func(context.Context) (transport.Transport, error)) (transport.Transport, error) {
-	var reasons shell.Reasons
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
-		once, cancel := context.WithTimeout(ctx, prepareTime)
+// retryConnect calls f until it stops failing with Unavailable. It returns nil and no error if ctx ends first.
+func retryConnect(ctx context.Context, log *slog.Logger, f func(context.Context) (transport.Transport, error)) (transport.Transport, error) {
+	var reasons shell.LogThrottle
+	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
+		once, cancel := context.WithTimeout(ctx, prepareTimeout)
 		t, err := f(once)
 		cancel()
 		switch {
@@ -231,7 +233,7 @@ func insist(ctx context.Context, log *slog.Logger, f func(context.Context) (tran
 		case transport.KindOf(err) != transport.Unavailable:
 			return nil, err
 		}
-		if reason := err.Error(); reasons.Due(reason) {
+		if reason := err.Error(); reasons.Allow(reason) {
 			log.Warn("waiting for NATS", "reason", reason)
 		}
 		select {
@@ -242,13 +244,13 @@ func insist(ctx context.Context, log *slog.Logger, f func(context.Context) (tran
 	}
 }
 
-// replicate opens the coordinator's copy of the machine.
-func (c *process) replicate(open *parts, log *slog.Logger) (*replica.Replica, error) {
+// openReplica opens the coordinator's Raft replica.
+func (c *process) openReplica(open *closers, log *slog.Logger) (*replica.Replica, error) {
 	cfg := replica.Config{
 		Name: c.ID, Dir: filepath.Join(c.Dir, "raft"), TLS: c.peerTLS(), Timeout: cmp.Or(c.LeaderTimeout, config.DefaultLeaderTimeout), Log: log,
 	}
 	for _, p := range c.Peers {
-		cfg.Peers = append(cfg.Peers, replica.Peer{Name: p.ID, Addr: at(p, 0)})
+		cfg.Peers = append(cfg.Peers, replica.Peer{Name: p.ID, Addr: peerAddress(p, 0)})
 	}
 	if len(c.Peers) > 1 {
 		cfg.Listen = c.bind(c.self().Port)
@@ -261,7 +263,7 @@ func (c *process) replicate(open *parts, log *slog.Logger) (*replica.Replica, er
 	return r, nil
 }
 
-// peerTLS returns what coordinators connect to one another with, nil for none.
+// peerTLS returns the TLS configuration between coordinators, or nil.
 func (c *process) peerTLS() *tls.Config {
 	if c.Credentials == nil {
 		return nil
@@ -269,12 +271,12 @@ func (c *process) peerTLS() *tls.Config {
 	return c.Credentials.PeerTLS()
 }
 
-// run returns the directory of a run.
-func (c *process) run(id transport.RunID) string {
+// runDir returns a run's directory.
+func (c *process) runDir(id transport.RunID) string {
 	return filepath.Join(c.Dir, "runs", string(id))
 }
 
-// self returns the coordinator's own entry of Peers, nil if there is none.
+// self returns the coordinator's own entry in Peers, or nil.
 func (c *process) self() *config.Peer {
 	for i := range c.Peers {
 		if c.Peers[i].ID == c.ID {
@@ -284,8 +286,8 @@ func (c *process) self() *config.Peer {
 	return nil
 }
 
-// copies is how many servers keep each stream.
-func (c *process) copies() int {
+// replicationFactor returns the number of servers that store each stream.
+func (c *process) replicationFactor() int {
 	servers := len(c.Peers)
 	if c.NATS != "" {
 		servers = strings.Count(c.NATS, ",") + 1
@@ -296,10 +298,12 @@ func (c *process) copies() int {
 	return 1
 }
 
-// at returns where the others reach a peer: Raft at its port, NATS's servers at the next.
-func at(p config.Peer, next int) string { return net.JoinHostPort(p.Host, strconv.Itoa(p.Port+next)) }
+// peerAddress returns a peer's address: next is 0 for Raft and 1 for NATS, which uses the following port.
+func peerAddress(p config.Peer, next int) string {
+	return net.JoinHostPort(p.Host, strconv.Itoa(p.Port+next))
+}
 
-// admit decides about connections to the coordinator's NATS server.
+// admit authorises connections to the coordinator's NATS server.
 func admit(c nats.Claim) (*nats.Permissions, error) {
 	s, err := auth.Admit(c.User, c.TLS)
 	return (*nats.Permissions)(s), err

@@ -1,2 +1,4 @@
-// Package daemon puts the parts of a cluster's processes together: a coordinator of machine, sink and NATS server, a worker.
+// Package daemon assembles a cluster's long-running processes from their components. A coordinator is a Raft replica, a
+// shell, a sink, an embedded NATS server and the dashboard (coordinator.go); a worker is an engine and a connection
+// (worker.go).
 package daemon

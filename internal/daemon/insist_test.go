@@ -17,7 +17,7 @@ func TestInsist(t *testing.T) {
 		var said strings.Builder
 		ctx, cancel := context.WithTimeout(t.Context(), 150*time.Second)
 		defer cancel()
-		got, err := insist(ctx, slog.New(slog.NewTextHandler(&said, nil)), func(context.Context) (transport.Transport, error) {
+		got, err := retryConnect(ctx, slog.New(slog.NewTextHandler(&said, nil)), func(context.Context) (transport.Transport, error) {
 			return nil, transport.Errorf(transport.Unavailable, "connect", "no servers")
 		})
 		if n := strings.Count(said.String(), "no servers"); got != nil || err != nil || n != 3 {

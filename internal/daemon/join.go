@@ -18,17 +18,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// linker is shell.Config.Page.
+// linker is the type of shell.Config.Page.
 type linker = func(ctx context.Context, who transport.PartyID, change bool) (string, error)
 
-// shell returns what does the machine's decisions, and keeps draws by itself. led is called when this coordinator begins to lead.
+// shell creates the coordinator's shell and sink. led is called when this coordinator becomes the leader.
 func (c *process) shell(r *replica.Replica, t transport.Transport, log *slog.Logger, led func(), link linker) (*shell.Shell, error) {
-	// On the disk that has room for runs; what is there now is of a process that was killed.
+	// Use the disk that has room for runs. Anything already there was left by a killed process.
 	scratch := filepath.Join(c.Dir, "fetching")
 	if err := os.RemoveAll(scratch); err != nil {
 		return nil, err
 	}
-	keeps := sink.Config{Path: c.run, Scratch: scratch, Inputs: t.Objects(transport.Inputs), Figures: true, Log: log}
+	keeps := sink.Config{Path: c.runDir, Scratch: scratch, Inputs: t.Objects(transport.Inputs), Figures: true, Log: log}
 	cfg := shell.Config{
 		Name: transport.PartyID(r.ID()), Version: c.Version, Machine: r, Transport: t, Decide: warmup.Decide, Verify: verify(&c.Common),
 		Check: job.Check, SharedRows: job.SharedRows, OnLead: led, Keep: c.Keep, Page: link, Log: log,
@@ -38,10 +38,10 @@ func (c *process) shell(r *replica.Replica, t transport.Transport, log *slog.Log
 		cfg.Membership = r
 	}
 	if c.limits != nil {
-		cfg.Limits = c.limits.now
+		cfg.Limits = c.limits.current
 	}
 	var err error
-	if c.scaler, err = c.scales(log); err != nil {
+	if c.scaler, err = c.newScaler(log); err != nil {
 		return nil, err
 	}
 	if c.scaler != nil {
@@ -53,7 +53,7 @@ func (c *process) shell(r *replica.Replica, t transport.Transport, log *slog.Log
 	return shell.New(cfg)
 }
 
-// follow takes part in the group until ctx ends. A coordinator that has no place in it ends with the reason.
+// follow takes part in the group until ctx ends. It returns an error if the group does not admit this coordinator.
 func (c *process) follow(ctx context.Context, sh *shell.Shell, r *replica.Replica, t transport.Transport, log *slog.Logger) error {
 	following, end := context.WithCancel(ctx)
 	var joining sync.WaitGroup
@@ -74,15 +74,15 @@ func (c *process) follow(ctx context.Context, sh *shell.Shell, r *replica.Replic
 	return errors.Join(refused, err)
 }
 
-// joinTime is how long a request to join may take: the group agrees three times on who is in it.
-const joinTime = 10 * time.Second
+// joinTimeout bounds one request to join, which takes three configuration changes.
+const joinTimeout = 10 * time.Second
 
-// join asks the coordinator that leads for this one's place in the group, again and again until somebody who leads has given it. One that
-// has it already asks too: another may have got it while this one was away. An error says why it was refused.
+// join asks the leader to admit this coordinator, retrying until it does. An existing member asks too, because it may
+// have been replaced while it was away. An error means that the request was rejected.
 func (c *process) join(ctx context.Context, r *replica.Replica, t transport.Transport, log *slog.Logger) error {
-	request := &transport.Join{Command: transport.Command{Party: transport.PartyID(r.ID())}, Address: at(*c.self(), 0)}
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
-		once, cancel := context.WithTimeout(ctx, joinTime)
+	request := &transport.Join{Command: transport.Command{Party: transport.PartyID(r.ID())}, Address: peerAddress(*c.self(), 0)}
+	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
+		once, cancel := context.WithTimeout(ctx, joinTimeout)
 		_, err := transport.Ask[*transport.Done](once, t, request)
 		cancel()
 		switch {

@@ -10,8 +10,8 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 )
 
-// limits are those of a file, which is read again when it has changed.
-type limits struct {
+// limitsFile holds the quotas from a file, which is reloaded when it changes.
+type limitsFile struct {
 	path string
 	log  *slog.Logger
 
@@ -21,17 +21,17 @@ type limits struct {
 	read   time.Time
 }
 
-// limitsTime is how long limits hold until the file is looked at again.
-const limitsTime = 5 * time.Second
+// reloadInterval is the minimum interval between reads of the file.
+const reloadInterval = 5 * time.Second
 
-// openLimits reads limits for the first time.
-func openLimits(path string, log *slog.Logger) (*limits, error) {
-	l := &limits{path: path, log: log}
-	return l, l.renew()
+// openLimits loads the quotas for the first time.
+func openLimits(path string, log *slog.Logger) (*limitsFile, error) {
+	l := &limitsFile{path: path, log: log}
+	return l, l.reload()
 }
 
-// renew reads the file. What can't be read changes nothing.
-func (l *limits) renew() error {
+// reload reads the file. On error the quotas are unchanged.
+func (l *limitsFile) reload() error {
 	l.read = time.Now()
 	text, err := os.ReadFile(l.path)
 	if err != nil {
@@ -49,13 +49,13 @@ func (l *limits) renew() error {
 	return nil
 }
 
-// now returns the limits that hold now.
-func (l *limits) now() *coordinator.Limits {
+// current returns the quotas now in force.
+func (l *limitsFile) current() *coordinator.Limits {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if time.Since(l.read) >= limitsTime {
+	if time.Since(l.read) >= reloadInterval {
 		was := l.text
-		if err := l.renew(); err != nil && l.text != was {
+		if err := l.reload(); err != nil && l.text != was {
 			l.log.Warn("the limits stay as they were", "reason", err.Error())
 		}
 	}

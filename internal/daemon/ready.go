@@ -12,16 +12,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/nats"
 )
 
-// readiness is whether a coordinator can do its work, and whether its group can do without another one.
+// readiness tracks whether a coordinator can serve, and thus whether its group can afford to lose another.
 type readiness struct {
-	grouped bool
-	server  *nats.Server                    // nil for one that is not its own; set before replica
-	replica atomic.Pointer[replica.Replica] // nil until it takes part
-	leads   atomic.Bool                     // it has begun to
-	whole   atomic.Bool                     // its server has had all that the others keep
+	grouped  bool
+	server   *nats.Server                    // nil for an external server; set before replica
+	replica  atomic.Pointer[replica.Replica] // nil until Raft has started
+	leads    atomic.Bool                     // it has been the leader
+	caughtUp atomic.Bool                     // its NATS server has caught up with the others
 }
 
-// check returns what it is not ready for.
+// check returns the reason the coordinator is not ready, or nil.
 func (s *readiness) check() error {
 	r := s.replica.Load()
 	switch {
@@ -35,25 +35,25 @@ func (s *readiness) check() error {
 	if err := s.server.Full(); err != nil {
 		return err
 	}
-	if s.grouped && !s.whole.Load() {
+	if s.grouped && !s.caughtUp.Load() {
 		if err := s.server.Current(); err != nil {
 			return err
 		}
-		s.whole.Store(true)
+		s.caughtUp.Store(true)
 	}
 	return nil
 }
 
-// readyEvery is how often it is looked whether a daemon has become ready.
-const readyEvery = 5 * time.Millisecond
+// readyPollInterval is the interval between readiness checks at startup.
+const readyPollInterval = 5 * time.Millisecond
 
-// announce calls Ready once the daemon is.
+// announce calls Ready once the daemon is ready.
 func announce(ctx context.Context, c *config.Common, ready func() error, url string) {
 	for ready() != nil {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(readyEvery):
+		case <-time.After(readyPollInterval):
 		}
 	}
 	c.Log.Info("ready", "url", url)

@@ -8,8 +8,8 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/kube"
 )
 
-// scales returns what has as many workers as there is work for, nil where that is not wanted.
-func (c *process) scales(log *slog.Logger) (*autoscale.Scaler, error) {
+// newScaler returns the autoscaler, or nil if autoscaling is disabled.
+func (c *process) newScaler(log *slog.Logger) (*autoscale.Scaler, error) {
 	if c.Scale == "" {
 		return nil, nil
 	}
@@ -20,7 +20,7 @@ func (c *process) scales(log *slog.Logger) (*autoscale.Scaler, error) {
 	return autoscale.New(c.Scale, api, log), nil
 }
 
-// demand returns what says how much work a shell's runs have.
+// demand returns a function that reports the work pending in a shell's runs.
 func demand(sh *shell.Shell) func() ([]autoscale.Work, bool) {
 	return func() (out []autoscale.Work, leads bool) {
 		runs, leads := sh.Demand()

@@ -18,13 +18,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
 
-// RunWorker runs a worker until ctx ends or the cluster drains it, neither of which is an error; it has then handed over what it
-// held.
+// RunWorker runs a worker until ctx ends or the cluster drains it. Neither is an error, and the worker releases its
+// leases first.
 func RunWorker(ctx context.Context, cfg config.Worker) (err error) {
 	if err := cfg.Validate(); err != nil {
 		return err
 	}
-	var open parts
+	var open closers
 	defer func() { err = errors.Join(err, open.close()) }()
 	name, err := auth.NewParty(cfg.Credentials, "worker")
 	if err != nil {
@@ -57,7 +57,7 @@ func RunWorker(ctx context.Context, cfg config.Worker) (err error) {
 			slots = 1
 		}
 	}
-	t, err := insist(ctx, log.With("url", natsclient.Redacted(cfg.NATS)), func(ctx context.Context) (transport.Transport, error) {
+	t, err := retryConnect(ctx, log.With("url", natsclient.Redacted(cfg.NATS)), func(ctx context.Context) (transport.Transport, error) {
 		c := natsclient.Config{URL: cfg.NATS, Party: name}
 		if cfg.Credentials != nil {
 			c.TLS = cfg.Credentials.ClientTLS()
@@ -79,27 +79,27 @@ func RunWorker(ctx context.Context, cfg config.Worker) (err error) {
 	announce(ctx, &cfg.Common, ready, natsclient.Redacted(cfg.NATS))
 	host, err := os.Hostname()
 	if err != nil {
-		host = "" // only people read it
+		host = "" // only used for display
 	}
 	w := worker.Config{
 		Name: name, Host: host, Version: cfg.Version, Slots: slots, Width: cfg.Batch, Engine: engine, Lanes: lanes, Share: true, Memory: cfg.Memory, Idle: cfg.Idle, Verify: verify(&cfg.Common), Log: log,
 	}
-	w.Packs = slots + turningRuns
-	if !lanes { // chains that take turns come forward together, and whoever comes later takes some over
-		w.Packs, w.Backlog = max(slots, turningPacks), pendingBlocks*slots
+	w.Packs = slots + timeSlicedRuns
+	if !lanes { // time-sliced chains advance together, and a worker that joins later takes some over
+		w.Packs, w.Backlog = max(slots, timeSlicedPacks), pendingBlocks*slots
 	}
 	return worker.Run(ctx, registry.Transport(t), w)
 }
 
-// What a worker holds that runs chains one by one: packs, and blocks for each slot that are not in the ledger. Others hold a pack of some other runs,
-// which take turns.
+// A worker that runs chains one by one holds up to timeSlicedPacks packs, with pendingBlocks uncommitted blocks per
+// slot. A vectorised worker holds one pack each of up to timeSlicedRuns extra runs.
 const (
-	turningPacks  = 256
-	pendingBlocks = 4
-	turningRuns   = 7
+	timeSlicedPacks = 256
+	pendingBlocks   = 4
+	timeSlicedRuns  = 7
 )
 
-// publish publishes events until the function that it returns is called.
+// publish publishes events until end is called.
 func publish(events *metrics.Events, t transport.Transport) (end func() error) {
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan struct{})

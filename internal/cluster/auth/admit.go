@@ -8,8 +8,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Admit decides about a connection to a server that listens with ServerTLS: by its certificate, which TLS has verified. user is whom
-// it says it is. It returns the subjects that it may use, nil for all.
+// Admit authorises a connection to a server that listens with ServerTLS, based on the certificate that TLS has
+// verified. user is the party that the connection claims to be. Admit returns the subjects it may use, or nil for all.
 func Admit(user string, state *tls.ConnectionState) (*Subjects, error) {
 	if state == nil || len(state.PeerCertificates) == 0 {
 		return nil, errors.New("the connection shows no certificate")

@@ -14,26 +14,26 @@ import (
 	"time"
 )
 
-// Authority signs the certificates of a cluster.
+// Authority is the certificate authority (CA) of a cluster.
 type Authority struct {
 	cert *x509.Certificate
 	der  []byte
 	key  *ecdsa.PrivateKey
 }
 
-// Pair is a certificate and its key, both as PEM.
+// Pair is a certificate and its private key, both PEM-encoded.
 type Pair struct{ Cert, Key []byte }
 
-// early is how much before now a certificate begins to hold, for clocks that are behind.
-const early = 10 * time.Minute
+// clockSkew is how far a certificate's validity is backdated, to allow for slow clocks.
+const clockSkew = 10 * time.Minute
 
-// NewAuthority makes an authority that holds for a time from now on.
+// NewAuthority creates a CA that is valid from now for the given duration.
 func NewAuthority(now time.Time, holds time.Duration) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
 	}
-	template, err := blank(now, holds, pkix.Name{CommonName: "drey trial authority"})
+	template, err := newTemplate(now, holds, pkix.Name{CommonName: "drey trial authority"})
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func NewAuthority(now time.Time, holds time.Duration) (*Authority, error) {
 	return a, nil
 }
 
-// ReadAuthority returns the authority whose Pair this is.
+// ReadAuthority loads a CA from its certificate and key.
 func ReadAuthority(p Pair) (*Authority, error) {
 	pair, err := tls.X509KeyPair(p.Cert, p.Key)
 	if err != nil {
@@ -62,13 +62,13 @@ func ReadAuthority(p Pair) (*Authority, error) {
 	return &Authority{cert: pair.Leaf, der: pair.Leaf.Raw, key: key}, nil
 }
 
-// Pair returns the authority's own certificate, which everybody needs, and its key, which nobody else does.
+// Pair returns the CA's certificate, which every process needs, and its key, which none does.
 func (a *Authority) Pair() (Pair, error) { return encode(a.der, a.key) }
 
-// Issue makes a certificate for an identity, as long as the authority's. Hosts are the names and addresses where others
-// reach its owner, if they do.
+// Issue creates a certificate for an identity that expires together with the CA. hosts are the names and addresses at
+// which its owner accepts connections, if it does.
 func (a *Authority) Issue(now time.Time, id Identity, hosts []string) (Pair, error) {
-	template, err := blank(now, a.cert.NotAfter.Sub(now), pkix.Name{CommonName: id.Name, OrganizationalUnit: []string{string(id.Role)}})
+	template, err := newTemplate(now, a.cert.NotAfter.Sub(now), pkix.Name{CommonName: id.Name, OrganizationalUnit: []string{string(id.Role)}})
 	if err != nil {
 		return Pair{}, err
 	}
@@ -98,13 +98,13 @@ func (a *Authority) Issue(now time.Time, id Identity, hosts []string) (Pair, err
 	return encode(der, key)
 }
 
-// blank returns what all certificates begin with.
-func blank(now time.Time, holds time.Duration, subject pkix.Name) (*x509.Certificate, error) {
+// newTemplate returns the fields common to all certificates.
+func newTemplate(now time.Time, holds time.Duration, subject pkix.Name) (*x509.Certificate, error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
 		return nil, err
 	}
-	return &x509.Certificate{SerialNumber: serial, Subject: subject, NotBefore: now.Add(-early), NotAfter: now.Add(holds)}, nil
+	return &x509.Certificate{SerialNumber: serial, Subject: subject, NotBefore: now.Add(-clockSkew), NotAfter: now.Add(holds)}, nil
 }
 
 func encode(der []byte, key *ecdsa.PrivateKey) (Pair, error) {

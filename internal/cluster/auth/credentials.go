@@ -10,26 +10,27 @@ import (
 	"time"
 )
 
-// Files of a directory of credentials; the first three have the names that Kubernetes and cert-manager give them.
+// Files in a credentials directory. The first three follow the naming of Kubernetes and cert-manager.
 const (
 	AuthorityFile = "ca.crt"
 	CertFile      = "tls.crt"
 	KeyFile       = "tls.key"
-	RootFile      = "trust.pem"   // public keys whose signatures count; not there: runs need none
-	SigningFile   = "signing.pem" // of who submits
+	RootFile      = "trust.pem"   // trusted public keys; if absent, runs need no signature
+	SigningFile   = "signing.pem" // the submitter's signing key
 )
 
-// Credentials are what a process shows, and what it wants to be shown.
+// Credentials are a process's own certificate and keys, and what it trusts.
 type Credentials struct {
 	Identity Identity
 	Root     *Root       // nil without RootFile
 	Signing  *SigningKey // nil without SigningFile
 
-	cert      *renewed
+	cert      *certReloader
 	authority *x509.CertPool
 }
 
-// Load reads a directory of credentials. A certificate that does not hold now is an error: the other sides would refuse it.
+// Load reads a credentials directory. A certificate that is not currently valid is an error, since peers would reject
+// it.
 func Load(dir string) (*Credentials, error) {
 	c := &Credentials{authority: x509.NewCertPool()}
 	ca, err := os.ReadFile(filepath.Join(dir, AuthorityFile))
@@ -39,7 +40,7 @@ func Load(dir string) (*Credentials, error) {
 	if !c.authority.AppendCertsFromPEM(ca) {
 		return nil, fmt.Errorf("%s has no certificate in PEM form", filepath.Join(dir, AuthorityFile))
 	}
-	if c.cert, err = newRenewed(dir); err != nil {
+	if c.cert, err = newCertReloader(dir); err != nil {
 		return nil, fmt.Errorf("the certificate in %s: %w", dir, err)
 	}
 	leaf := c.cert.latest().Leaf
@@ -66,10 +67,10 @@ func Load(dir string) (*Credentials, error) {
 	return c, nil
 }
 
-// Until returns when the certificate ceases to hold.
+// Until returns the certificate's expiry time.
 func (c *Credentials) Until() time.Time { return c.cert.latest().Leaf.NotAfter }
 
-// optional returns the text of a file, nil if there is none.
+// optional returns a file's contents, or nil if it does not exist.
 func optional(path string) ([]byte, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -81,31 +82,33 @@ func optional(path string) ([]byte, error) {
 	return text, nil
 }
 
-// ClientTLS returns what connects to the NATS servers of the cluster.
+// ClientTLS returns the configuration for connecting to the cluster's NATS servers.
 func (c *Credentials) ClientTLS() *tls.Config {
 	t := c.base()
-	t.VerifyConnection = c.asks(Coordinator, Server)
+	t.VerifyConnection = c.requireRole(Coordinator, Server)
 	return t
 }
 
-// ServerTLS returns what listens for parties of all roles.
+// ServerTLS returns the configuration for accepting parties of any role.
 func (c *Credentials) ServerTLS() *tls.Config {
 	t := c.base()
 	t.ClientAuth, t.ClientCAs = tls.RequireAndVerifyClientCert, c.authority
 	return t
 }
 
-// PageTLS returns what a page is served with: browsers have no certificates, and are let in by links.
+// PageTLS returns the configuration for serving the dashboard. Browsers have no certificates; they authenticate through
+// links.
 func (c *Credentials) PageTLS() *tls.Config {
 	t := c.base()
 	t.MinVersion, t.NextProtos = tls.VersionTLS12, []string{"http/1.1"}
 	return t
 }
 
-// PeerTLS returns what coordinators listen and dial with among themselves: nobody else's certificate is taken on either side.
+// PeerTLS returns the configuration for connections between coordinators. Both sides accept only coordinator
+// certificates.
 func (c *Credentials) PeerTLS() *tls.Config {
 	t := c.ServerTLS()
-	t.VerifyConnection = c.asks(Coordinator)
+	t.VerifyConnection = c.requireRole(Coordinator)
 	return t
 }
 
@@ -117,8 +120,8 @@ func (c *Credentials) base() *tls.Config {
 	}
 }
 
-// asks returns a check that the other side, whose certificate has been verified, has one of some roles.
-func (c *Credentials) asks(roles ...Role) func(tls.ConnectionState) error {
+// requireRole returns a check that the peer's verified certificate has one of the given roles.
+func (c *Credentials) requireRole(roles ...Role) func(tls.ConnectionState) error {
 	return func(s tls.ConnectionState) error {
 		id, err := IdentityOf(s.PeerCertificates[0])
 		if err != nil {
@@ -133,7 +136,7 @@ func (c *Credentials) asks(roles ...Role) func(tls.ConnectionState) error {
 	}
 }
 
-// Refused returns what to say of a cluster that did not let in who has these credentials, nil for none: what it wants, and the cause.
+// Refused explains why a cluster rejected these credentials, which may be nil, and wraps the cause.
 func (c *Credentials) Refused(cause error) error {
 	if c == nil {
 		return fmt.Errorf("wants credentials: --certs DIR, or DREY_CERTS in the environment (%w)", cause)

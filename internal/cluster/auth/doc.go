@@ -1,7 +1,7 @@
-// Package auth says who may do what in a cluster: certificates that name a role, the subjects that each role may use, and
-// signatures of what is run.
+// Package auth implements authentication and authorisation in a cluster: mutual TLS with certificates that name a role,
+// role-based access control on NATS subjects (role.go), and Ed25519 signatures on submitted runs (sign.go).
 //
-// A certificate of the cluster's authority is the credential of a process. Its organizational unit is the role, its common
-// name NAME covers the parties NAME and NAME-…: processes name themselves anew each time they start, and may share a
-// credential, but nobody speaks for a party of another one.
+// A process's credential is a certificate issued by the cluster's CA. Its organisational unit is the role, and its
+// common name NAME covers the parties NAME and NAME-…. Processes choose a new party name at each start and may share a
+// credential, but none can act as a party of another credential.
 package auth

@@ -6,8 +6,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// NewParty returns a name that no other process has: that of the credentials, or the default where there are none, with random
-// letters behind it.
+// NewParty returns a unique party name: the credentials' name, or otherwise if c is nil, with a random suffix.
 func NewParty(c *Credentials, otherwise string) (transport.PartyID, error) {
 	name := otherwise
 	if c != nil {

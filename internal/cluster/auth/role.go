@@ -9,28 +9,28 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Role is what a certificate lets its owner be: its organizational unit. The list is closed.
+// Role determines what a certificate's owner may do. It is stored as the organisational unit. The list is closed.
 type Role string
 
 // The roles.
 const (
-	Coordinator Role = "coordinator" // may do everything, and take part in Raft
-	Server      Role = "server"      // of NATS, where it is not the coordinator's own
+	Coordinator Role = "coordinator" // may do everything, including taking part in Raft
+	Server      Role = "server"      // an external NATS server
 	Worker      Role = "worker"
-	Client      Role = "client" // submits, watches, stops
-	Viewer      Role = "viewer" // watches and reads results, and changes nothing
+	Client      Role = "client" // submits, watches and stops runs
+	Viewer      Role = "viewer" // watches runs and reads results; read-only
 )
 
 // Roles returns all roles.
 func Roles() []Role { return []Role{Coordinator, Server, Worker, Client, Viewer} }
 
-// Identity is what a certificate says of its owner.
+// Identity is the role and name in a certificate.
 type Identity struct {
 	Role Role
 	Name string
 }
 
-// IdentityOf returns the identity in a certificate. An error says what the certificate lacks.
+// IdentityOf returns the identity in a certificate, or an error that says what is missing.
 func IdentityOf(cert *x509.Certificate) (Identity, error) {
 	id := Identity{Name: cert.Subject.CommonName}
 	if !transport.IsToken(id.Name) {
@@ -53,13 +53,14 @@ func (id Identity) Covers(party transport.PartyID) bool {
 	return ok && transport.IsToken(string(party)) && (rest == "" || rest[0] == '-')
 }
 
-// Subjects are what a party may publish on and subscribe to, NATS's wildcards allowed.
+// Subjects lists what a party may publish and subscribe to. NATS wildcards are allowed.
 type Subjects struct {
 	Publish, Subscribe []string
-	Reply              bool // to requests that it gets, where it may not publish otherwise
+	Reply              bool // may reply to requests on subjects it could not otherwise publish to
 }
 
-// SubjectsOf returns the subjects of a party of a role; nil stands for all. No other party's subject is among them.
+// SubjectsOf returns the subjects allowed to a party with a role, or nil for all. They never include another party's
+// subjects.
 func SubjectsOf(role Role, party transport.PartyID) (*Subjects, error) {
 	switch role {
 	case Coordinator:
@@ -74,19 +75,19 @@ func SubjectsOf(role Role, party transport.PartyID) (*Subjects, error) {
 	return nil, fmt.Errorf("a %s connects to nobody", role)
 }
 
-// workerVerbs are the requests of workers.
+// workerVerbs are the requests that workers may make.
 var workerVerbs = []transport.Sealed{&transport.Register{}, &transport.Lease{}, &transport.Renew{}, &transport.Release{}, &transport.Catchup{}, &transport.Sharers{}}
 
-// viewerVerbs are the requests that change nothing.
+// viewerVerbs are the read-only requests.
 var viewerVerbs = []transport.Sealed{&transport.Status{}, &transport.Runs{}, &transport.Workers{}, &transport.Pull{}, &transport.DataSets{}, &transport.GetData{}, &transport.Holdings{}, &transport.LookPage{}}
 
-// clientVerbs are the requests of clients alone.
+// clientVerbs are the requests that only clients may make.
 var clientVerbs = []transport.Sealed{
 	&transport.Submit{}, &transport.Stop{}, &transport.Extend{}, &transport.Resume{}, &transport.Remove{}, &transport.DrainWorker{},
 	&transport.PutData{}, &transport.DropData{}, &transport.OpenPage{},
 }
 
-// Changes reports whether a person's request changes something, which a viewer may not.
+// Changes reports whether a user's request modifies state, which a viewer may not do.
 func Changes(request transport.Sealed) bool {
 	return slices.ContainsFunc(clientVerbs, func(v transport.Sealed) bool { return v.Subject().Verb == request.Subject().Verb })
 }
@@ -99,7 +100,7 @@ func workerSubjects(party transport.PartyID) *Subjects {
 	for _, f := range []transport.Filter{{Channel: transport.Decisions}, {Channel: transport.Notices, Party: party}, {Channel: transport.Rows, Party: party}} {
 		s.Subscribe = append(s.Subscribe, f.String())
 	}
-	s.Publish = append(s.Publish, transport.Filter{Channel: transport.Rows}.String()) // of any other worker
+	s.Publish = append(s.Publish, transport.Filter{Channel: transport.Rows}.String()) // to any other worker
 	s.Publish = append(s.Publish, reading(transport.Buckets()...)...)
 	s.Publish = append(s.Publish, writing(transport.Results)...)
 	return s
@@ -132,11 +133,11 @@ func requests(verbs []transport.Sealed, party transport.PartyID) []string {
 	return out
 }
 
-// inbox is where replies to a party come.
+// inbox returns the subject on which a party receives replies.
 func inbox(party transport.PartyID) []string { return []string{"drey.inbox." + string(party) + ".>"} }
 
-// reading returns what JetStream wants published by who reads objects. Consumers are not among it: who may make one chooses
-// where the server delivers, other parties' subjects too.
+// reading returns the JetStream subjects needed to read objects. They exclude consumers: whoever may create one chooses
+// where the server delivers, including other parties' subjects.
 func reading(buckets ...transport.Bucket) []string {
 	var out []string
 	for _, b := range buckets {
@@ -146,13 +147,13 @@ func reading(buckets ...transport.Bucket) []string {
 	return out
 }
 
-// writing returns what JetStream wants published by who puts objects. The right to purge is not among it, which would be one to
-// purge all of them: parts of an object that was not written to its end stay.
+// writing returns the JetStream subjects needed to store objects. They exclude purging, which would allow purging every
+// object, so the chunks of an interrupted upload remain.
 func writing(b transport.Bucket) []string {
 	return []string{"$O." + b.String() + ".C.>", "$O." + b.String() + ".M.>"}
 }
 
-// history returns what JetStream wants published by who reads a history.
+// history returns the JetStream subjects needed to read a channel's history.
 func history(c transport.Channel) []string {
 	stream := "drey-" + c.String()
 	return []string{

@@ -10,10 +10,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// SigningKey signs the manifests of runs, which name programs and data by digest.
+// SigningKey signs run manifests, which identify their programs and data by digest.
 type SigningKey struct{ key ed25519.PrivateKey }
 
-// NewSigningKey makes a key.
+// NewSigningKey generates a key.
 func NewSigningKey() (*SigningKey, error) {
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -22,7 +22,7 @@ func NewSigningKey() (*SigningKey, error) {
 	return &SigningKey{key}, nil
 }
 
-// ParseSigningKey reads a key as PEM has it, PKCS #8.
+// ParseSigningKey parses a PEM-encoded PKCS #8 key.
 func ParseSigningKey(text []byte) (*SigningKey, error) {
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != "PRIVATE KEY" {
@@ -38,7 +38,7 @@ func ParseSigningKey(text []byte) (*SigningKey, error) {
 	return nil, fmt.Errorf("the signing key is a %T: want an Ed25519 key", key)
 }
 
-// PEM returns the key as ParseSigningKey reads it, and its public part for a Root.
+// PEM returns the private key in the form that ParseSigningKey reads, and the public key for a Root.
 func (k *SigningKey) PEM() (private, public []byte, err error) {
 	secret, err := x509.MarshalPKCS8PrivateKey(k.key)
 	if err != nil {
@@ -51,15 +51,15 @@ func (k *SigningKey) PEM() (private, public []byte, err error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: secret}), pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: open}), nil
 }
 
-// Sign returns the public key and the signature of a manifest, as transport.Submit carries them.
+// Sign returns the public key and a manifest's signature, as carried in transport.Submit.
 func (k *SigningKey) Sign(manifest []byte) (key, signature []byte) {
 	return k.key.Public().(ed25519.PublicKey), ed25519.Sign(k.key, manifest)
 }
 
-// Root is the public keys whose signatures count. A nil Root lets everything pass, a Root without keys nothing.
+// Root is a set of trusted public keys. A nil Root accepts everything, and an empty one accepts nothing.
 type Root struct{ keys []ed25519.PublicKey }
 
-// ParseRoot reads public keys as PEM has them, one after another.
+// ParseRoot parses a sequence of PEM-encoded public keys.
 func ParseRoot(text []byte) (*Root, error) {
 	r := &Root{}
 	for {
@@ -83,7 +83,7 @@ func ParseRoot(text []byte) (*Root, error) {
 	return r, nil
 }
 
-// Verify returns an error of kind Refused unless a key of the root has signed the manifest.
+// Verify returns an error of kind Refused unless the manifest is signed by a trusted key.
 func (r *Root) Verify(manifest, key, signature []byte) error {
 	if r == nil {
 		return nil

@@ -1,2 +1,3 @@
-// Package autoscale has as many workers on Kubernetes as there is work for.
+// Package autoscale scales worker Deployments on Kubernetes to match the pending work. Like the Horizontal Pod
+// Autoscaler, it is a control loop that scales up at once and scales down only after a stabilisation window.
 package autoscale

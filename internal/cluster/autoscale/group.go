@@ -7,36 +7,38 @@ import (
 	"time"
 )
 
-// Work is what a run has for workers.
+// Work is a run's demand for workers.
 type Work struct {
-	Engine string // that they must have; "": any
-	Packs  int    // that can use a worker
+	Engine string // required engine, or "" for any
+	Packs  int    // packs that could use a worker
 }
 
 // group is a Deployment of workers.
 type group struct {
 	name     string
 	engine   string
-	slots    int // packs that a worker runs at once
+	slots    int // packs per worker
 	min, max int
-	idle     time.Duration // how long workers stay that nobody needs any more
-	now      int           // workers that it is told to have
-	ready    int           // that are there
+	idle     time.Duration // scale-down delay
+	replicas int           // replicas in the spec
+	ready    int           // ready replicas
 }
 
-// suits reports whether the group's workers can do some work. An engine is that of a word or a family: xla is any of xla:cuda, xla:tpu, ….
-func (g *group) suits(w Work) bool {
+// canRun reports whether the group's workers can do some work. The engine may be named exactly or by family: xla
+// matches xla:cuda, xla:tpu and so on.
+func (g *group) canRun(w Work) bool {
 	family, _, _ := strings.Cut(g.engine, ":")
 	return w.Engine == "" || w.Engine == g.engine || w.Engine == family
 }
 
-// needs returns how many workers of each group the work needs. What suits several groups goes to the first that has room.
-func needs(groups []group, work []Work) []int {
+// desiredReplicas returns how many workers each group needs. Work that several groups can do goes to the first with
+// capacity.
+func desiredReplicas(groups []group, work []Work) []int {
 	packs := make([]int, len(groups))
 	for _, w := range work {
 		left := w.Packs
 		for i := range groups {
-			if g := &groups[i]; g.suits(w) {
+			if g := &groups[i]; g.canRun(w) {
 				n := min(left, max(0, g.max*g.slots-packs[i]))
 				packs[i], left = packs[i]+n, left-n
 			}
@@ -50,18 +52,18 @@ func needs(groups []group, work []Work) []int {
 	return out
 }
 
-// need is how many workers were needed at a time.
-type need struct {
+// recommendation is the number of workers needed at one time.
+type recommendation struct {
 	at      time.Time
 	workers int
 }
 
-// memory is what groups needed lately, by name: workers stay for as long as they may be needed again soon.
-type memory map[string][]need
+// history holds each group's recent recommendations, by name, so that workers stay while they may soon be needed again.
+type history map[string][]recommendation
 
-// recent notes what a group needs, and returns the most that it needed within its idle time.
-func (m memory) recent(g *group, workers int, now time.Time) int {
-	past := slices.DeleteFunc(m[g.name], func(n need) bool { return n.workers <= workers || now.Sub(n.at) >= g.idle })
-	m[g.name] = append(past, need{now, workers})
-	return slices.MaxFunc(m[g.name], func(a, b need) int { return cmp.Compare(a.workers, b.workers) }).workers
+// stabilise records a recommendation and returns the highest one within the group's scale-down delay.
+func (m history) stabilise(g *group, workers int, now time.Time) int {
+	past := slices.DeleteFunc(m[g.name], func(n recommendation) bool { return n.workers <= workers || now.Sub(n.at) >= g.idle })
+	m[g.name] = append(past, recommendation{now, workers})
+	return slices.MaxFunc(m[g.name], func(a, b recommendation) int { return cmp.Compare(a.workers, b.workers) }).workers
 }

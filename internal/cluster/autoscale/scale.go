@@ -11,50 +11,51 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/kube"
 )
 
-// Times between two looks.
+// Polling intervals.
 const (
-	lookTime = time.Second      // at the work
-	idleTime = 15 * time.Second // at Deployments that have no work and nothing to do: somebody may have changed them
+	pollInterval     = time.Second      // between checks of the demand
+	idlePollInterval = 15 * time.Second // between checks of idle Deployments, which may have been edited
 )
 
-// Scaler sets how many workers the Deployments of a namespace have.
+// Scaler sets the replica counts of a namespace's worker Deployments.
 type Scaler struct {
-	selector string // of labels
+	selector string // label selector
 	api      *kube.Client
 	log      *slog.Logger
 
-	memory memory
-	looked time.Time
-	idle   bool // nothing was to do when it last looked
+	history  history
+	lastPass time.Time
+	idle     bool // the last pass found nothing to do
 
 	mu     sync.Mutex // guards coming
 	coming string
 }
 
-// New returns a scaler for the Deployments that a selector of labels chooses, of those with an annotation drey/max.
+// New returns a scaler for the Deployments that match a label selector and have a drey/max annotation.
 func New(selector string, api *kube.Client, log *slog.Logger) *Scaler {
-	return &Scaler{selector: selector, api: api, log: log, coming: soon}
+	return &Scaler{selector: selector, api: api, log: log, coming: initialStatus}
 }
 
-// soon is what a run is told that has just come.
-const soon = "Kubernetes is asked for workers"
+// initialStatus is reported for a run that has just arrived.
+const initialStatus = "Kubernetes is asked for workers"
 
-// Coming says what workers are on their way to runs that wait, and what those wait for that don't start; "" where none are.
+// Coming describes the workers being started for waiting runs, and what any stuck ones are waiting for. It returns ""
+// if there are none.
 func (s *Scaler) Coming() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.coming
 }
 
-// Run scales until ctx ends, while this coordinator leads. What Kubernetes refuses is logged once.
+// Run scales the Deployments while this coordinator leads, until ctx ends. A repeated error is logged once.
 func (s *Scaler) Run(ctx context.Context, work func() (work []Work, leads bool)) {
 	said := ""
 	for {
 		var err error
 		if now, leads := work(); leads {
-			err = s.look(ctx, now, time.Now())
+			err = s.reconcile(ctx, now, time.Now())
 		} else {
-			s.memory = nil // another one decides, and may see more
+			s.history = nil // another coordinator is scaling, and may see higher demand
 		}
 		switch {
 		case err == nil:
@@ -66,21 +67,21 @@ func (s *Scaler) Run(ctx context.Context, work func() (work []Work, leads bool))
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(lookTime):
+		case <-time.After(pollInterval):
 		}
 	}
 }
 
-// look sets how many workers there are to be now.
-func (s *Scaler) look(ctx context.Context, work []Work, now time.Time) error {
+// reconcile sets each Deployment to the number of workers it needs now.
+func (s *Scaler) reconcile(ctx context.Context, work []Work, now time.Time) error {
 	if len(work) == 0 {
-		s.tell(soon)
+		s.setStatus(initialStatus)
 	}
-	if len(work) == 0 && s.idle && now.Sub(s.looked) < idleTime {
+	if len(work) == 0 && s.idle && now.Sub(s.lastPass) < idlePollInterval {
 		return nil
 	}
-	if s.memory == nil {
-		s.memory = memory{}
+	if s.history == nil {
+		s.history = history{}
 	}
 	var list deployments
 	if err := s.api.Get(ctx, kube.Apps, "deployments?labelSelector="+url.QueryEscape(s.selector), &list); err != nil {
@@ -96,35 +97,37 @@ func (s *Scaler) look(ctx context.Context, work []Work, now time.Time) error {
 			groups = append(groups, g)
 		}
 	}
-	s.looked, s.idle = now, true
+	s.lastPass, s.idle = now, true
 	missing, wanted := 0, 0
-	for i, n := range needs(groups, work) {
+	for i, n := range desiredReplicas(groups, work) {
 		g := &groups[i]
-		want := min(g.max, s.memory.recent(g, n, now))
+		want := min(g.max, s.history.stabilise(g, n, now))
 		wanted, missing = wanted+want, missing+max(0, want-g.ready)
 		s.idle = s.idle && want == g.min
-		if want == g.now {
+		if want == g.replicas {
 			continue
 		}
-		if err := s.api.Merge(ctx, kube.Apps, "deployments/"+g.name+"/scale", scaled(want)); err != nil {
+		if err := s.api.Merge(ctx, kube.Apps, "deployments/"+g.name+"/scale", scalePatch(want)); err != nil {
 			return err
 		}
-		s.log.Info("scaled workers", "deployment", g.name, "from", g.now, "to", want, "needed", n)
+		s.log.Info("scaled workers", "deployment", g.name, "from", g.replicas, "to", want, "needed", n)
 	}
 	if len(work) == 0 {
 		return nil
 	}
 	if missing == 0 {
-		s.tell("")
+		s.setStatus("")
 		return nil
 	}
 	return s.explain(ctx, missing, wanted)
 }
 
-// scaled is what changes in a Deployment's scale.
-func scaled(replicas int) any { return map[string]any{"spec": map[string]any{"replicas": replicas}} }
+// scalePatch returns the patch for a Deployment's scale subresource.
+func scalePatch(replicas int) any {
+	return map[string]any{"spec": map[string]any{"replicas": replicas}}
+}
 
-// explain notes why workers that are wanted are not there.
+// explain records why the requested workers are not ready.
 func (s *Scaler) explain(ctx context.Context, missing, wanted int) error {
 	var list kube.Pods
 	if err := s.api.Get(ctx, kube.Core, "pods?fieldSelector=status.phase%3DPending&labelSelector="+url.QueryEscape(s.selector), &list); err != nil {
@@ -134,11 +137,11 @@ func (s *Scaler) explain(ctx context.Context, missing, wanted int) error {
 	if why := list.Waiting(); why != "" {
 		text += "; " + why
 	}
-	s.tell(text)
+	s.setStatus(text)
 	return nil
 }
 
-func (s *Scaler) tell(text string) {
+func (s *Scaler) setStatus(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.coming = text

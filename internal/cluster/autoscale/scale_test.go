@@ -40,7 +40,7 @@ func TestNeeds(t *testing.T) {
 		{[]group{cpu, spot, gpu}, []Work{{"xla:cuda", 9}}, "[0 1 5]"},
 		{[]group{cpu, spot, gpu}, []Work{{"xla:tpu", 9}}, "[0 1 0]"},
 	} {
-		if got := fmt.Sprint(needs(c.groups, c.work)); got != c.want {
+		if got := fmt.Sprint(desiredReplicas(c.groups, c.work)); got != c.want {
 			t.Errorf("%v: %s, want %s", c.work, got, c.want)
 		}
 	}
@@ -48,11 +48,11 @@ func TestNeeds(t *testing.T) {
 
 // TestRecent: workers come at once, and go once nobody has needed them for the idle time.
 func TestRecent(t *testing.T) {
-	m, g, began := memory{}, &group{name: "g", idle: time.Minute}, time.Now()
+	m, g, began := history{}, &group{name: "g", idle: time.Minute}, time.Now()
 	for _, c := range []struct{ second, need, want int }{
 		{0, 0, 0}, {1, 5, 5}, {30, 2, 5}, {60, 1, 5}, {61, 1, 2}, {89, 0, 2}, {90, 0, 1}, {121, 0, 0}, {122, 7, 7}, {122, 7, 7},
 	} {
-		if got := m.recent(g, c.need, began.Add(time.Duration(c.second)*time.Second)); got != c.want {
+		if got := m.stabilise(g, c.need, began.Add(time.Duration(c.second)*time.Second)); got != c.want {
 			t.Errorf("after %d s, with %d needed: %d workers, want %d", c.second, c.need, got, c.want)
 		}
 	}
@@ -116,7 +116,7 @@ func TestScaler(t *testing.T) {
 	look := func(work []Work, at time.Duration, want, coming string) {
 		t.Helper()
 		c.patched = nil
-		if err := s.look(context.Background(), work, now.Add(at)); err != nil {
+		if err := s.reconcile(context.Background(), work, now.Add(at)); err != nil {
 			t.Fatal(err)
 		}
 		if got := strings.Join(c.patched, ", "); got != want || s.Coming() != coming {
@@ -127,20 +127,20 @@ func TestScaler(t *testing.T) {
 		"Kubernetes starts workers: 0 of 3 are there; one waits for a node: 0/3 nodes are available: 3 Insufficient cpu; one waits in ErrImagePull: no such image")
 	c.deployments = fmt.Sprintf(workers, "3", 3, 3)
 	look([]Work{{"", 9}}, time.Second, "", "")
-	look(nil, 2*time.Second, "", soon)
-	look(nil, 62*time.Second, "workers/scale 0", soon)
+	look(nil, 2*time.Second, "", initialStatus)
+	look(nil, 62*time.Second, "workers/scale 0", initialStatus)
 	c.deployments, c.asked = fmt.Sprintf(workers, "3", 0, 0), 0
 	for i := range 10 {
-		look(nil, 63*time.Second+time.Duration(i)*time.Second, "", soon)
+		look(nil, 63*time.Second+time.Duration(i)*time.Second, "", initialStatus)
 	}
 	if c.asked != 0 {
 		t.Errorf("asked %d times in ten seconds without work", c.asked)
 	}
 	c.deployments = fmt.Sprintf(workers, "many", 0, 0)
-	if err := s.look(context.Background(), []Work{{"", 1}}, now); err == nil || !strings.Contains(err.Error(), `drey/max: "many"`) {
+	if err := s.reconcile(context.Background(), []Work{{"", 1}}, now); err == nil || !strings.Contains(err.Error(), `drey/max: "many"`) {
 		t.Errorf("a number that is none: %v", err)
 	}
-	if err := c.scaler(t, "forged").look(context.Background(), nil, now); err == nil || !strings.Contains(err.Error(), "who is this?") {
+	if err := c.scaler(t, "forged").reconcile(context.Background(), nil, now); err == nil || !strings.Contains(err.Error(), "who is this?") {
 		t.Errorf("without rights: %v", err)
 	}
 }

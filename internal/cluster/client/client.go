@@ -1,4 +1,6 @@
-// Package client is a person's side of a cluster: it submits runs, watches them, and fetches what they made.
+// Package client is the user's side of a cluster: it submits runs, watches them and downloads their results. Every
+// request carries an idempotency key, so the client retries it with exponential backoff through leader elections and
+// outages.
 package client
 
 import (
@@ -17,24 +19,25 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
 
-// Client is a connection of a person to a cluster. Its methods may be called from several goroutines; they repeat what a
-// cluster without a leader does not answer, until ctx ends.
+// Client is a user's connection to a cluster. It is safe for concurrent use. While the cluster has no leader, its
+// methods retry until ctx ends.
 type Client struct {
 	transport   transport.Transport
 	party       transport.PartyID
 	incarnation uint64
 	sequence    atomic.Uint64
-	signing     *auth.SigningKey // nil: runs are not signed
-	viewer      bool             // its credentials let it look, no more
+	signing     *auth.SigningKey // nil if runs are not signed
+	viewer      bool             // its credentials are read-only
 
-	// Waiting is told, once for each request, that the cluster has not answered it for a while, and why; nil is told nothing. It is
-	// set before the client is used.
+	// Waiting, if not nil, is called once per request that has gone unanswered for a while, with the reason. Set it
+	// before using the client.
 	Waiting func(reason error)
-	// Fetching is told again and again how far Pull is; nil is told nothing. It is set before Pull is called.
+	// Fetching, if not nil, is called repeatedly with the progress of Pull. Set it before calling Pull.
 	Fetching func(Fetching)
 }
 
-// New returns a client over a transport, as a party that no other process is. With a signing key it signs what it submits.
+// New returns a client that uses a transport under a party name unique to this process. With a signing key, it signs
+// the runs it submits.
 func New(t transport.Transport, party transport.PartyID, signing *auth.SigningKey) (*Client, error) {
 	var b [8]byte
 	if _, err := rand.Read(b[:]); err != nil {
@@ -43,17 +46,18 @@ func New(t transport.Transport, party transport.PartyID, signing *auth.SigningKe
 	return &Client{transport: t, party: party, incarnation: binary.LittleEndian.Uint64(b[:]), signing: signing}, nil
 }
 
-// dialTime is how long a cluster may take to let a client in.
-const dialTime = 10 * time.Second
+// dialTimeout bounds the time to connect to a cluster.
+const dialTimeout = 10 * time.Second
 
-// Dial connects to the cluster at a URL, or several with commas between. Credentials are nil where it wants none.
+// Dial connects to the cluster at a URL or a comma-separated list of URLs. credentials is nil if the cluster needs
+// none.
 func Dial(ctx context.Context, at string, credentials *auth.Credentials) (*Client, error) {
 	return DialThrough(ctx, nil, at, credentials)
 }
 
-// DialThrough is Dial with what makes the connections, where the cluster is not to be reached from here.
+// DialThrough is Dial with a custom dialer, for a cluster that is not directly reachable.
 func DialThrough(ctx context.Context, through natsclient.Dialer, at string, credentials *auth.Credentials) (*Client, error) {
-	ctx, cancel := context.WithTimeout(ctx, dialTime)
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	party, err := auth.NewParty(credentials, "client")
 	if err != nil {
@@ -89,7 +93,7 @@ func DialThrough(ctx context.Context, through natsclient.Dialer, at string, cred
 	return c, nil
 }
 
-// inner returns what an error of a transport is about.
+// inner unwraps a transport error.
 func inner(err error) error {
 	if e := (*transport.Error)(nil); errors.As(err, &e) && e.Err != nil {
 		return e.Err
@@ -97,35 +101,35 @@ func inner(err error) error {
 	return err
 }
 
-// Close ends the connection.
+// Close closes the connection.
 func (c *Client) Close() error { return c.transport.Close() }
 
-// command returns the identity of a new request.
+// command returns the identifier for a new request.
 func (c *Client) command() transport.Command {
 	return transport.Command{Party: c.party, Incarnation: c.incarnation, Sequence: c.sequence.Add(1)}
 }
 
-// Times of requests.
+// Request timeouts and backoff.
 const (
-	replyTime  = 5 * time.Second // after which a request is taken for lost
-	silence    = 3 * time.Second // after which people should know that there is no answer
-	firstPause = 50 * time.Millisecond
-	lastPause  = time.Second
+	replyTimeout  = 5 * time.Second // after this a request is considered lost
+	slowReplyTime = 3 * time.Second // after this the user is told that there is no reply
+	minBackoff    = 50 * time.Millisecond
+	maxBackoff    = time.Second
 )
 
-// ask sends a request, again and again while nobody answers: a request that comes twice is carried out once.
+// ask sends a request and retries until it is answered. Duplicates are executed only once.
 func ask[R transport.Message](ctx context.Context, c *Client, request transport.Sealed, within time.Duration) (R, error) {
 	return askLonger[R](ctx, c, request, within, within)
 }
 
-// askLonger is ask, which gives each attempt twice the time of one that had no answer, up to a bound.
+// askLonger is like ask, but doubles the timeout after each attempt that times out, up to most.
 func askLonger[R transport.Message](ctx context.Context, c *Client, request transport.Sealed, within, most time.Duration) (R, error) {
 	if c.viewer && auth.Changes(request) {
 		var none R
-		return none, errLooks
+		return none, errReadOnly
 	}
 	begun, told := time.Now(), c.Waiting == nil
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
 		once, cancel := context.WithTimeout(ctx, within)
 		reply, err := transport.Ask[R](once, c.transport, request)
 		if once.Err() != nil {
@@ -136,9 +140,9 @@ func askLonger[R transport.Message](ctx context.Context, c *Client, request tran
 			return reply, err
 		}
 		if far, prepares := transport.Prepares(err); prepares {
-			within, most = preparingTime, preparingTime
-			c.far(Fetching{Prepared: far})
-		} else if !told && time.Since(begun) >= silence {
+			within, most = preparingTimeout, preparingTimeout
+			c.reportProgress(Fetching{Prepared: far})
+		} else if !told && time.Since(begun) >= slowReplyTime {
 			told = true
 			c.Waiting(inner(err))
 		}
@@ -150,18 +154,19 @@ func askLonger[R transport.Message](ctx context.Context, c *Client, request tran
 	}
 }
 
-// errLooks refuses what a viewer asks for; the cluster would, too, with less to say.
-var errLooks = transport.Errorf(transport.Invalid, "client", "these credentials (%s) may look at runs and fetch them, not change anything: use those of a %s", auth.Viewer, auth.Client)
+// errReadOnly rejects a viewer's attempt to make a change. The cluster would reject it too, with a less helpful
+// message.
+var errReadOnly = transport.Errorf(transport.Invalid, "client", "these credentials (%s) may look at runs and fetch them, not change anything: use those of a %s", auth.Viewer, auth.Client)
 
-// MayChange returns an error if the credentials let the client only look.
+// MayChange returns an error if the client's credentials are read-only.
 func (c *Client) MayChange() error {
 	if c.viewer {
-		return errLooks
+		return errReadOnly
 	}
 	return nil
 }
 
-// Ready waits until the cluster answers: what a run needs can be put then.
+// Ready waits until the cluster responds, so that a run's inputs can be uploaded.
 func (c *Client) Ready(ctx context.Context) error {
 	if err := c.MayChange(); err != nil {
 		return err
@@ -170,8 +175,8 @@ func (c *Client) Ready(ctx context.Context) error {
 	return err
 }
 
-// Submit begins the run of a manifest, whose programs and data have been put. The name is for people, and may be empty. The run stops once it
-// was worked on for as many ms as it is allowed, where that is not 0.
+// Submit starts a run whose programs and data have been uploaded. name is an optional label. If allowed is not 0, the
+// run stops after that many milliseconds of work.
 func (c *Client) Submit(ctx context.Context, m *transport.Manifest, name string, allowed uint64) (transport.RunID, error) {
 	text, err := transport.Encode(m)
 	if err != nil {
@@ -184,20 +189,21 @@ func (c *Client) Submit(ctx context.Context, m *transport.Manifest, name string,
 	if request.Manifest, err = transport.Pack(ctx, c.Put(), text); err != nil {
 		return "", err
 	}
-	reply, err := ask[*transport.Submitted](ctx, c, request, replyTime)
+	reply, err := ask[*transport.Submitted](ctx, c, request, replyTimeout)
 	if err != nil {
 		return "", err
 	}
 	return reply.Run, nil
 }
 
-// Find returns the run that a word means: an id, a name, of which the latest counts, or the beginning of one id alone.
+// Find resolves word to a run. It may be an ID, a name (the latest run with that name wins), or a unique prefix of an
+// ID.
 func (c *Client) Find(ctx context.Context, word string) (transport.RunSummary, error) {
 	runs, err := c.Runs(ctx)
 	if err != nil {
 		return transport.RunSummary{}, err
 	}
-	slices.Reverse(runs) // the latest first
+	slices.Reverse(runs) // newest first
 	var begins []transport.RunSummary
 	for _, r := range runs {
 		switch {
@@ -221,7 +227,7 @@ func (c *Client) Find(ctx context.Context, word string) (transport.RunSummary, e
 	return transport.RunSummary{}, none("the cluster has no run %q: it has %s", word, listOf(runs))
 }
 
-// Latest returns the run that was submitted last.
+// Latest returns the most recently submitted run.
 func (c *Client) Latest(ctx context.Context) (transport.RunSummary, error) {
 	runs, err := c.Runs(ctx)
 	if err != nil {
@@ -233,10 +239,10 @@ func (c *Client) Latest(ctx context.Context) (transport.RunSummary, error) {
 	return runs[len(runs)-1], nil
 }
 
-// listed is how many runs an error names.
+// listed is the number of runs that an error names.
 const listed = 5
 
-// listOf names the first of some runs.
+// listOf formats the first few runs.
 func listOf(runs []transport.RunSummary) string {
 	var names []string
 	for _, r := range runs {
@@ -249,33 +255,34 @@ func listOf(runs []transport.RunSummary) string {
 	return strings.Join(names, ", ")
 }
 
-// Runs returns all runs, the latest last.
+// Runs returns all runs, oldest first.
 func (c *Client) Runs(ctx context.Context) ([]transport.RunSummary, error) {
-	reply, err := ask[*transport.RunList](ctx, c, &transport.Runs{Command: c.command()}, replyTime)
+	reply, err := ask[*transport.RunList](ctx, c, &transport.Runs{Command: c.command()}, replyTimeout)
 	if err != nil {
 		return nil, err
 	}
 	return reply.Runs, nil
 }
 
-// List returns all runs, the latest last, with what the coordinators' version tells of them: those of earlier ones leave out Details, People or both.
+// List returns all runs, oldest first, with as much detail as the coordinators' version supports. Older versions omit
+// Details, People or both.
 func (c *Client) List(ctx context.Context) (*transport.RunList, error) {
 	var reply *transport.RunList
 	var err error
 	for _, m := range []*transport.Runs{{Details: true, People: true}, {Details: true}, {}} {
 		m.Command = c.command()
-		reply, err = ask[*transport.RunList](ctx, c, m, replyTime)
-		if err == nil || transport.KindOf(err) != transport.Corrupt { // to them the request is one that they can't read
+		reply, err = ask[*transport.RunList](ctx, c, m, replyTimeout)
+		if err == nil || transport.KindOf(err) != transport.Corrupt { // older coordinators cannot decode the request
 			break
 		}
 	}
 	return reply, err
 }
 
-// Fleet is Workers with those that ended lately, in good order.
+// Fleet is like Workers, but includes those that recently exited cleanly.
 func (c *Client) Fleet(ctx context.Context) ([]transport.WorkerSummary, error) {
-	reply, err := ask[*transport.WorkerList](ctx, c, &transport.Workers{Command: c.command(), Ended: true}, replyTime)
-	if err != nil && transport.KindOf(err) == transport.Corrupt { // coordinators of an earlier version can't read the request
+	reply, err := ask[*transport.WorkerList](ctx, c, &transport.Workers{Command: c.command(), Ended: true}, replyTimeout)
+	if err != nil && transport.KindOf(err) == transport.Corrupt { // older coordinators cannot decode the request
 		return c.Workers(ctx)
 	}
 	if err != nil {
@@ -284,68 +291,69 @@ func (c *Client) Fleet(ctx context.Context) ([]transport.WorkerSummary, error) {
 	return reply.Workers, nil
 }
 
-// Workers returns all workers, by name.
+// Workers returns all workers, sorted by name.
 func (c *Client) Workers(ctx context.Context) ([]transport.WorkerSummary, error) {
-	reply, err := ask[*transport.WorkerList](ctx, c, &transport.Workers{Command: c.command()}, replyTime)
+	reply, err := ask[*transport.WorkerList](ctx, c, &transport.Workers{Command: c.command()}, replyTimeout)
 	if err != nil {
 		return nil, err
 	}
 	return reply.Workers, nil
 }
 
-// Holdings returns what workers have of the rows of a run whose passes they share.
+// Holdings returns the rows that each worker holds for a run with shared passes.
 func (c *Client) Holdings(ctx context.Context, run transport.RunID) ([]transport.HeldRows, error) {
-	reply, err := ask[*transport.HoldingList](ctx, c, &transport.Holdings{Command: c.command(), Run: run}, replyTime)
+	reply, err := ask[*transport.HoldingList](ctx, c, &transport.Holdings{Command: c.command(), Run: run}, replyTimeout)
 	if err != nil {
 		return nil, err
 	}
 	return reply.Workers, nil
 }
 
-// Page returns a link to the page that shows runs: for somebody who may change them there, or only look.
+// Page returns a link to the dashboard, which is read-only unless change is true.
 func (c *Client) Page(ctx context.Context, change bool) (string, error) {
 	var request transport.Sealed = &transport.LookPage{Command: c.command()}
 	if change {
 		request = &transport.OpenPage{Command: c.command()}
 	}
-	reply, err := ask[*transport.PageLink](ctx, c, request, replyTime)
+	reply, err := ask[*transport.PageLink](ctx, c, request, replyTimeout)
 	if err != nil {
 		return "", err
 	}
 	return reply.URL, nil
 }
 
-// Status returns how a run is.
+// Status returns a run's status.
 func (c *Client) Status(ctx context.Context, run transport.RunID) (*transport.RunStatus, error) {
-	return ask[*transport.RunStatus](ctx, c, &transport.Status{Command: c.command(), Run: run}, replyTime)
+	return ask[*transport.RunStatus](ctx, c, &transport.Status{Command: c.command(), Run: run}, replyTimeout)
 }
 
-// Stop ends a run at once, with the draws that all chains have; with wait, once all have as many as the foremost, and some.
+// Stop ends a run immediately, keeping the draws that all chains have. With wait, it ends once every chain has caught
+// up with the leading one and has at least some draws.
 func (c *Client) Stop(ctx context.Context, run transport.RunID, reason string, wait bool) error {
 	return c.done(ctx, &transport.Stop{Command: c.command(), Run: run, Reason: reason, Wait: wait})
 }
 
-// Extend has a run go on until each chain has target draws, or the time is over that it is allowed from now on, as in Submit.
+// Extend continues a run until each chain has target draws. allowed is a time limit as in Submit, counted from now.
 func (c *Client) Extend(ctx context.Context, run transport.RunID, target, allowed uint64) error {
 	return c.done(ctx, &transport.Extend{Command: c.command(), Run: run, Target: target, AllowedMillis: allowed})
 }
 
-// Resume has a run go on that was stopped or failed, for as long as it is allowed from now on, as in Submit.
+// Resume continues a stopped or failed run. allowed is a time limit as in Submit, counted from now.
 func (c *Client) Resume(ctx context.Context, run transport.RunID, allowed uint64) error {
 	return c.done(ctx, &transport.Resume{Command: c.command(), Run: run, AllowedMillis: allowed})
 }
 
-// Remove takes a run out of the cluster for good; one that goes on only with force.
+// Remove deletes a run from the cluster permanently. An active run is removed only with force.
 func (c *Client) Remove(ctx context.Context, run transport.RunID, force bool) error {
 	return c.done(ctx, &transport.Remove{Command: c.command(), Run: run, Force: force})
 }
 
-// Drain asks a worker to hand its packs over and finish.
+// Drain asks a worker to release its packs and exit.
 func (c *Client) Drain(ctx context.Context, worker transport.PartyID) error {
 	return c.done(ctx, &transport.DrainWorker{Command: c.command(), Worker: worker})
 }
 
 func (c *Client) done(ctx context.Context, request transport.Sealed) error {
-	_, err := ask[*transport.Done](ctx, c, request, replyTime)
+	_, err := ask[*transport.Done](ctx, c, request, replyTimeout)
 	return err
 }

@@ -13,10 +13,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// partSize is how many bytes of a data file are one object.
+// partSize is the number of bytes of a data file stored per object.
 const partSize = 64 << 20
 
-// PutData stores files on the cluster as a data set. What is there already is not sent again.
+// PutData uploads files as a named data set. Parts that the cluster already has are not sent again.
 func (c *Client) PutData(ctx context.Context, name string, paths []string) error {
 	named := map[string]string{}
 	for _, path := range paths {
@@ -25,7 +25,7 @@ func (c *Client) PutData(ctx context.Context, name string, paths []string) error
 		}
 		named[filepath.Base(path)] = path
 	}
-	if err := inBounds(paths); err != nil {
+	if err := checkSizes(paths); err != nil {
 		return err
 	}
 	if err := c.Ready(ctx); err != nil {
@@ -43,12 +43,12 @@ func (c *Client) PutData(ctx context.Context, name string, paths []string) error
 		err := c.done(ctx, m)
 		if err == nil || again || transport.KindOf(err) != transport.NotFound {
 			return err
-		} // else some of it was there, and went just now with what had needed it
+		} // otherwise a part that existed was just deleted along with its last user: retry once
 	}
 }
 
-// inBounds refuses files that are too many or too large for a data set, before the first is sent.
-func inBounds(paths []string) error {
+// checkSizes rejects files that are too many or too large for a data set, before any is uploaded.
+func checkSizes(paths []string) error {
 	parts := int64(0)
 	for _, path := range paths {
 		info, err := os.Stat(path)
@@ -91,23 +91,23 @@ func (c *Client) putFile(ctx context.Context, path string) (out []transport.File
 	}
 }
 
-// DataSets returns the data sets of the cluster by name.
+// DataSets returns the cluster's data sets, sorted by name.
 func (c *Client) DataSets(ctx context.Context) ([]transport.DataSet, error) {
-	reply, err := ask[*transport.DataSetList](ctx, c, &transport.DataSets{Command: c.command()}, replyTime)
+	reply, err := ask[*transport.DataSetList](ctx, c, &transport.DataSets{Command: c.command()}, replyTimeout)
 	if err != nil {
 		return nil, err
 	}
 	return reply.Sets, nil
 }
 
-// DropData removes a data set. Runs that were made of it stay.
+// DropData removes a data set. Runs that used it are kept.
 func (c *Client) DropData(ctx context.Context, name string) error {
 	return c.done(ctx, &transport.DropData{Command: c.command(), Name: transport.RunID(name)})
 }
 
-// GetData returns the directory with the files of a data set, which it makes in dir where it isn't there yet.
+// GetData returns a directory with a data set's files, downloading them under dir unless they are already cached there.
 func (c *Client) GetData(ctx context.Context, name, dir string) (string, error) {
-	files, err := ask[*transport.Pulled](ctx, c, &transport.GetData{Command: c.command(), Name: transport.RunID(name)}, replyTime)
+	files, err := ask[*transport.Pulled](ctx, c, &transport.GetData{Command: c.command(), Name: transport.RunID(name)}, replyTimeout)
 	if err != nil {
 		return "", err
 	}

@@ -23,13 +23,13 @@ func TestInBounds(t *testing.T) {
 	if err := os.WriteFile(small, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := inBounds([]string{large, small}); err != nil {
+	if err := checkSizes([]string{large, small}); err != nil {
 		t.Error(err)
 	}
-	if err := inBounds([]string{large, small, small}); err == nil || !strings.Contains(err.Error(), "4097 parts of up to 64 MiB") {
+	if err := checkSizes([]string{large, small, small}); err == nil || !strings.Contains(err.Error(), "4097 parts of up to 64 MiB") {
 		t.Error(err)
 	}
-	if err := inBounds([]string{large + "r"}); err == nil {
+	if err := checkSizes([]string{large + "r"}); err == nil {
 		t.Error("a file that isn't there is in bounds")
 	}
 }

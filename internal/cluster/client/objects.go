@@ -8,12 +8,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Put is where Submit's caller stores programs and data.
+// Put returns the object store to which Submit's caller uploads programs and data.
 func (c *Client) Put() transport.Objects {
-	return inputs{patient{c.transport.Objects(transport.Inputs)}}
+	return inputs{retryingObjects{c.transport.Objects(transport.Inputs)}}
 }
 
-// inputs are objects whose errors say what people can do.
+// inputs wraps an object store to add advice to its errors.
 type inputs struct{ transport.Objects }
 
 func (i inputs) Put(ctx context.Context, data []byte) (transport.Digest, error) {
@@ -24,32 +24,33 @@ func (i inputs) Put(ctx context.Context, data []byte) (transport.Digest, error) 
 	return name, err
 }
 
-// outage is how long an object is put or fetched again: after the loss of a coordinator the others need some seconds.
-const outage = 30 * time.Second
+// outageTimeout is how long an upload or download is retried. After a coordinator fails, the others need a few seconds
+// to recover.
+const outageTimeout = 30 * time.Second
 
-// patient are objects that outlast the loss of a coordinator.
-type patient struct{ transport.Objects }
+// retryingObjects wraps an object store to survive the loss of a coordinator.
+type retryingObjects struct{ transport.Objects }
 
-func (p patient) Put(ctx context.Context, data []byte) (name transport.Digest, err error) {
-	err = insist(ctx, func() error {
+func (p retryingObjects) Put(ctx context.Context, data []byte) (name transport.Digest, err error) {
+	err = retry(ctx, func() error {
 		name, err = p.Objects.Put(ctx, data)
 		return err
 	})
 	return name, err
 }
 
-func (p patient) Get(ctx context.Context, name transport.Digest, limit int64) (data []byte, err error) {
-	err = insist(ctx, func() error {
+func (p retryingObjects) Get(ctx context.Context, name transport.Digest, limit int64) (data []byte, err error) {
+	err = retry(ctx, func() error {
 		data, err = p.Objects.Get(ctx, name, limit)
 		return err
 	})
 	return data, err
 }
 
-// insist calls f again while it fails for want of a server, for as long as an outage may take.
-func insist(ctx context.Context, f func() error) error {
-	var first time.Time // that it failed
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+// retry calls f again while it fails with Unavailable, for up to outageTimeout.
+func retry(ctx context.Context, f func() error) error {
+	var first time.Time // time of the first failure
+	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
 		err := f()
 		if err == nil || transport.KindOf(err) != transport.Unavailable {
 			return err
@@ -57,7 +58,7 @@ func insist(ctx context.Context, f func() error) error {
 		if first.IsZero() {
 			first = time.Now()
 		}
-		if time.Since(first) > outage {
+		if time.Since(first) > outageTimeout {
 			return err
 		}
 		select {

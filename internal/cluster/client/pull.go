@@ -11,42 +11,43 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// How long a coordinator may say nothing while it puts a run's files where they can be fetched. It says every few seconds that it does. Coordinators of an
-// earlier drey say nothing until they have done it, and begin anew when they are asked again: each time they are given twice as long. Once one has said that it is at it, silence
-// means that it has died.
+// Timeouts while a coordinator prepares a run's files for download. It reports progress every few seconds, so once it
+// has done so, silence means that it has died. Older coordinators stay silent until they finish and start over on every
+// retry, so each attempt gives them twice as long.
 const (
-	preparingTime = 7 * time.Second
-	pullTime      = 15 * time.Second
-	mostPullTime  = 20 * time.Minute
+	preparingTimeout = 7 * time.Second
+	pullTimeout      = 15 * time.Second
+	maxPullTimeout   = 20 * time.Minute
 )
 
-// Fetching is how far Pull is.
+// Fetching is the progress of Pull.
 type Fetching struct {
-	Prepared string // what the cluster says while it puts the run's files together; "" at other times
-	Come, Of uint64 // bytes that have come, and of all files; 0 before
+	Prepared string // the cluster's progress message while it prepares the files; otherwise ""
+	Come, Of uint64 // bytes received and bytes in total; 0 until the download starts
 }
 
-func (c *Client) far(f Fetching) {
+func (c *Client) reportProgress(f Fetching) {
 	if c.Fetching != nil {
 		c.Fetching(f)
 	}
 }
 
-// Pull writes the directory of a run, as far as its ledger is, which drey's other commands read: all of it, or at least what is wanted only. The
-// directory must be empty or not there.
+// Pull downloads a run, up to its current ledger, into a run directory that drey's other commands can read. If only is
+// not nil, the directory has at least the parts it names. dir must be empty or not exist.
 func (c *Client) Pull(ctx context.Context, run transport.RunID, only *transport.Excerpt, dir string) error {
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
 		return fmt.Errorf("%s is not empty: choose another directory", dir)
 	}
-	return c.pull(ctx, run, only, dir, pullsAgain)
+	return c.pull(ctx, run, only, dir, pullRetries)
 }
 
-// pullsAgain is how often the files of a run are asked for again if one is gone: another run that has the same one may have been removed just then.
-const pullsAgain = 3
+// pullRetries is how often a download restarts when a file has vanished, which happens if another run that shares it is
+// removed at that moment.
+const pullRetries = 3
 
 func (c *Client) pull(ctx context.Context, run transport.RunID, only *transport.Excerpt, dir string, again int) error {
-	files, err := askLonger[*transport.Pulled](ctx, c, &transport.Pull{Command: c.command(), Run: run, Only: only}, pullTime, mostPullTime)
-	if only != nil && err != nil && transport.KindOf(err) == transport.Corrupt { // coordinators of an earlier drey can't read the request
+	files, err := askLonger[*transport.Pulled](ctx, c, &transport.Pull{Command: c.command(), Run: run, Only: only}, pullTimeout, maxPullTimeout)
+	if only != nil && err != nil && transport.KindOf(err) == transport.Corrupt { // older coordinators cannot decode the request
 		return c.pull(ctx, run, nil, dir, again)
 	}
 	if err != nil {
@@ -59,7 +60,7 @@ func (c *Client) pull(ctx context.Context, run transport.RunID, only *transport.
 	for _, f := range files.Files {
 		far.Of += f.Object.Size
 	}
-	told := transport.WithArrivals(ctx, func(bytes int) { c.far(Fetching{Come: min(far.Come+uint64(bytes), far.Of), Of: far.Of}) })
+	told := transport.WithArrivals(ctx, func(bytes int) { c.reportProgress(Fetching{Come: min(far.Come+uint64(bytes), far.Of), Of: far.Of}) })
 	for _, part := range transport.Parts(files.Files) {
 		switch err := c.fetch(told, dir, part); {
 		case err == nil:
@@ -75,7 +76,7 @@ func (c *Client) pull(ctx context.Context, run transport.RunID, only *transport.
 	return nil
 }
 
-// fetch writes a file of a run whole, or not at all.
+// fetch downloads one of a run's files atomically.
 func (c *Client) fetch(ctx context.Context, dir string, parts []transport.File) error {
 	return c.fetchFrom(ctx, transport.Outcome, dir, parts)
 }
@@ -90,7 +91,7 @@ func (c *Client) fetchFrom(ctx context.Context, bucket transport.Bucket, dir str
 	if err != nil {
 		return err
 	}
-	err = transport.GetFile(ctx, patient{c.transport.Objects(bucket)}, parts, f)
+	err = transport.GetFile(ctx, retryingObjects{c.transport.Objects(bucket)}, parts, f)
 	if err = errors.Join(err, f.Close()); err != nil {
 		return errors.Join(err, os.Remove(path+".tmp"))
 	}

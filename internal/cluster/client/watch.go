@@ -7,10 +7,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// askEvery is how long nothing may be heard of a run before it is asked for: what is broadcast may be lost.
-const askEvery = 2 * time.Second
+// pollInterval is how long to wait for a broadcast before requesting the status, since broadcasts can be lost.
+const pollInterval = 2 * time.Second
 
-// Watch calls f with each status of a run, from one goroutine, until the run has ended; it returns the last one.
+// Watch calls f with each status of a run, from one goroutine, until the run ends. It returns the last status.
 func (c *Client) Watch(ctx context.Context, run transport.RunID, f func(*transport.RunStatus)) (*transport.RunStatus, error) {
 	live, err := c.transport.Subscribe(ctx, transport.Filter{Channel: transport.Progress, Run: run})
 	if err != nil {
@@ -32,9 +32,9 @@ func (c *Client) Watch(ctx context.Context, run transport.RunID, f func(*transpo
 	}
 }
 
-// next returns the next status that is broadcast, nil if none comes for a while.
+// next returns the next broadcast status, or nil if none arrives within pollInterval.
 func next(ctx context.Context, live transport.Subscription) (*transport.RunStatus, error) {
-	once, cancel := context.WithTimeout(ctx, askEvery)
+	once, cancel := context.WithTimeout(ctx, pollInterval)
 	defer cancel()
 	for {
 		r, err := live.Next(once)
@@ -53,7 +53,7 @@ func next(ctx context.Context, live transport.Subscription) (*transport.RunStatu
 	}
 }
 
-// Logs calls f with the lines of a run's log, the oldest first; with follow, until ctx ends.
+// Logs calls f with the lines of a run's log, oldest first. With follow, it continues until ctx ends.
 func (c *Client) Logs(ctx context.Context, run transport.RunID, follow bool, f func(*transport.LogRecord)) error {
 	lines, err := c.transport.Subscribe(ctx, transport.Filter{Channel: transport.Events, Run: run})
 	if err != nil {
@@ -73,7 +73,7 @@ func (c *Client) Logs(ctx context.Context, run transport.RunID, follow bool, f f
 			return err
 		}
 		m, err := transport.Open(r.Envelope())
-		if record, ok := m.(*transport.LogRecord); ok && err == nil { // a forged line is nobody's
+		if record, ok := m.(*transport.LogRecord); ok && err == nil { // skip forged lines
 			f(record)
 		}
 	}

@@ -2,20 +2,20 @@ package coordinator
 
 import "fmt"
 
-// Code says what became of a command or of a block of one. Only OK changes something.
+// Code is the outcome of a command, or of one block in a Commit. Only OK changes the state.
 type Code uint8
 
-// The codes: append only.
+// Result codes. The list is append-only.
 const (
 	OK         Code = iota
-	Duplicate       // it was applied before, and stands
-	Invalid         // it never can be applied: a limit, or something that contradicts the run's spec
+	Duplicate       // already applied; the earlier result stands
+	Invalid         // can never be applied: it exceeds a limit or contradicts the run's spec
 	NotFound        // the run, pack or worker is unknown
-	StaleEpoch      // the lease is not held, or not any more: give the pack up
-	Gap             // the pack's block before this one is not committed: send that first
-	Forked          // the block, or what it was made from, is not what the ledger has: begin again at the ledger's head
-	Early           // a decision comes first: wait for it
-	Ended           // the run does not go on there
+	StaleEpoch      // the lease is not held, or no longer: abandon the pack
+	Gap             // the pack's previous block is not committed: send that first
+	Forked          // the block or its inputs differ from the ledger: restart from the ledger's head
+	Early           // a decision must be made first: wait for it
+	Ended           // the run has ended, or ends before this block
 )
 
 func (c Code) String() string {
@@ -26,59 +26,59 @@ func (c Code) String() string {
 	return fmt.Sprintf("code %d", uint8(c))
 }
 
-// Result is what came of a command: the reply to whoever sent it, and the effects that are due. Effects may be lost or done
-// twice; Machine.Due has those that must not be lost.
+// Result is the outcome of a command: the reply to its sender and the side effects to perform. Side effects may be lost
+// or repeated; Machine.Due returns those that must not be lost.
 type Result struct {
 	Code    Code
-	Reason  string  // why it was not OK, for people
+	Reason  string  // human-readable explanation if Code is not OK
 	Grants  []Grant // Acquire: all leases of the worker
 	Blocks  []Code  // Commit: one for each block
 	Actions []Action
 }
 
-// Grant is a lease as its holder needs it.
+// Grant describes a lease to its holder.
 type Grant struct {
 	Tenure
-	K         uint32 // the next block
-	Prev      Digest // of the block before; its end state is where to go on
-	Millis    uint32 // the lease's time, counted from when the request was sent; a worker stops at ¾ of it
-	Decisions uint32 // number of decisions of warmup so far; the last one holds
+	K         uint32 // index of the next block
+	Prev      Digest // digest of the previous block, whose final state the pack resumes from
+	Millis    uint32 // lease TTL, counted from when the request was sent; a worker stops after ¾ of it
+	Decisions uint32 // number of warmup decisions so far; the last one is in force
 }
 
-// Action is an effect that is due. The types below are all there are.
+// Action is a side effect for the caller to perform. Only this package implements it.
 type Action interface{ action() }
 
-// LeaseGranted says that a worker holds a new lease.
+// LeaseGranted reports that a worker holds a new lease.
 type LeaseGranted struct {
 	Tenure
 	Worker WorkerID
-	Second bool // another worker holds one too: the pack is late
+	Second bool // the pack is a straggler, and another worker also holds a lease on it
 }
 
-// LeaseEnded says that a lease is not held any more.
+// LeaseEnded reports that a lease is no longer held.
 type LeaseEnded struct {
 	Tenure
 	Worker WorkerID
 	Why    LeaseEnd
 }
 
-// LeaseEnd says why a lease ended.
+// LeaseEnd is the reason a lease ended.
 type LeaseEnd uint8
 
-// The reasons.
+// Reasons for a lease to end.
 const (
-	Expired   LeaseEnd = iota // no renewal in time
-	Released                  // handed over by its worker
-	Overtaken                 // the other lease of a late pack committed a block first
+	Expired   LeaseEnd = iota // not renewed in time
+	Released                  // returned by its worker
+	Overtaken                 // the other lease on a straggler committed a block first
 	RunEnded                  // the run is done, stopped or failed
-	Replaced                  // another process has taken its worker's name
+	Replaced                  // a new process has registered under the worker's name
 )
 
 func (e LeaseEnd) String() string {
 	return [...]string{"expired", "released", "overtaken", "run ended", "replaced"}[e]
 }
 
-// BlockCommitted says that a block is in the ledger: its message may be acknowledged.
+// BlockCommitted reports that a block is in the ledger, so its message may be acknowledged.
 type BlockCommitted struct {
 	Run    RunID
 	Pack   uint32
@@ -86,32 +86,33 @@ type BlockCommitted struct {
 	Digest Digest
 }
 
-// DecisionDue says that all packs have committed block K, after which a decision stands: compute it from the reports in pack
-// order (in warmup) or the draws up to K (in sampling) and propose Decide. As an action nobody is excluded.
+// DecisionDue reports that all packs have committed block K, which is followed by a decision. The caller computes it
+// from the reports in pack order (in warmup) or from the draws up to K (in sampling) and proposes Decide. Excluded is
+// empty when DecisionDue is emitted as an action.
 type DecisionDue struct {
 	Run      RunID
 	K        uint32
 	Inputs   Digest
 	Warmup   bool
-	Excluded []uint32 // packs that are late, and that a decision now would do without
+	Excluded []uint32 // stragglers that a decision made now would leave out
 }
 
-// Decided says that the decision after block K was taken: packs go on.
+// Decided reports that the decision after block K has been made, so packs may continue.
 type Decided struct {
 	Run     RunID
 	K       uint32
 	Payload []byte
 }
 
-// RunChanged says that a run has another status, or other draws to make.
+// RunChanged reports a change in a run's status or target number of draws.
 type RunChanged struct {
 	Run    RunID
 	Status Status
-	Draws  uint64 // of each chain that it is on the way to
+	Draws  uint64 // target per chain
 	Reason string
 }
 
-// DrainAsked says that a worker should hand its leases over.
+// DrainAsked reports that a worker should release its leases.
 type DrainAsked struct{ Worker WorkerID }
 
 func (LeaseGranted) action()   {}

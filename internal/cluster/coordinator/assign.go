@@ -1,32 +1,33 @@
 package coordinator
 
-// Assign gives a worker packs that the coordinator which leads has chosen for it (Machine.Share), where Acquire has the machine choose: how runs
-// take turns may so change from version to version, and the log stays what it was. Number is as in Acquire.
+// Assign grants a worker the packs that the leader chose for it with Machine.Schedule. Unlike with Acquire, the choice
+// is made outside the state machine, so the scheduling policy can change between versions without changing how a log
+// replays. Number has the same meaning as in Acquire.
 type Assign struct {
 	Worker      WorkerID
 	Incarnation uint64
 	Number      uint64
-	Packs       []Place
+	Packs       []PackRef
 }
 
-// Place is a pack of a run.
-type Place struct {
+// PackRef identifies a pack of a run.
+type PackRef struct {
 	Run  RunID
 	Pack uint32
 }
 
-// assign gives a worker those of its packs that it may still have.
+// assign grants a worker those of the chosen packs that are still available to it.
 func (m *Machine) assign(x *Assign) Result {
-	w, out := m.asks(x.Worker, x.Incarnation)
+	w, out := m.requester(x.Worker, x.Incarnation)
 	if w == nil {
 		return out
 	}
-	m.assigns = true
+	m.usesAssign = true
 	if x.Number > w.number {
 		w.number = x.Number
-		m.revive(w)
+		m.keepAlive(w)
 		for _, p := range x.Packs {
-			if r := m.findRun(p.Run); !w.drained && len(w.held) < maxHeld && r != nil && r.gives(w, p.Pack, m.now) {
+			if r := m.findRun(p.Run); !w.drained && len(w.held) < maxHeld && r != nil && r.canGrant(w, p.Pack, m.now) {
 				out.Actions = append(out.Actions, m.grant(w, r, p.Pack))
 			}
 		}
@@ -35,39 +36,42 @@ func (m *Machine) assign(x *Assign) Result {
 	return out
 }
 
-// asks returns the worker whose process asks for packs, nil and the refusal if it is not known.
-func (m *Machine) asks(id WorkerID, incarnation uint64) (*worker, Result) {
+// requester returns the worker that is asking for packs, or nil and a rejection if this incarnation is not the
+// registered one.
+func (m *Machine) requester(id WorkerID, incarnation uint64) (*worker, Result) {
 	w := m.findWorker(id)
 	switch {
 	case w == nil:
-		return nil, refuse(NotFound, "no worker %s: register first", id)
+		return nil, reject(NotFound, "no worker %s: register first", id)
 	case incarnation < w.incarnation:
-		return nil, refuse(StaleEpoch, "a later process has taken the name of worker %s", id)
+		return nil, reject(StaleEpoch, "a later process has taken the name of worker %s", id)
 	case incarnation > w.incarnation:
-		return nil, refuse(NotFound, "this process of worker %s is not known: register first", id)
+		return nil, reject(NotFound, "this process of worker %s is not known: register first", id)
 	}
 	return w, Result{}
 }
 
-// gives reports whether a worker may have a pack now: one that can go on, and that nobody holds, or one other for too long.
-func (r *run) gives(w *worker, pack uint32, now uint64) bool {
+// canGrant reports whether w may lease a pack now. The pack must be runnable, and either unleased or a straggler with
+// one lease.
+func (r *run) canGrant(w *worker, pack uint32, now uint64) bool {
 	if r.status != Running || pack >= uint32(len(r.packs)) || !r.admits(w) || r.packs[pack].head() >= r.limit() {
 		return false
 	}
 	p := &r.packs[pack]
-	return len(p.leases) == 0 || len(p.leases) == 1 && r.late(p, w.id, now)
+	return len(p.leases) == 0 || len(p.leases) == 1 && r.isStraggler(p, w.id, now)
 }
 
-// late reports whether a pack that is leased may have a second lease, of another worker: it has had no block committed for too long.
-func (r *run) late(p *pack, w WorkerID, now uint64) bool {
-	return p.leases[0].worker != w && r.spec.LateMillis > 0 && now-p.progress >= uint64(r.spec.LateMillis)
+// isStraggler reports whether a leased pack has gone so long without a commit that w, if it is not the holder, may get
+// a second lease on it (speculative execution).
+func (r *run) isStraggler(p *pack, w WorkerID, now uint64) bool {
+	return p.leases[0].worker != w && r.spec.LateMillis > 0 && now-p.lastProgress >= uint64(r.spec.LateMillis)
 }
 
-// Assigns reports whether packs have been given by Assign: then all coordinators read it.
-func (m *Machine) Assigns() bool { return m.assigns }
+// UsesAssign reports whether an Assign has ever been applied, which implies that every coordinator can decode it.
+func (m *Machine) UsesAssign() bool { return m.usesAssign }
 
-// Grants returns the leases that the worker of an Acquire holds. Stale says that nothing was heard of it for long: a command has to come of the request, or
-// it is forgotten.
+// Grants returns the leases held by the worker that sent x. If stale is true, the worker has not been seen for a long
+// time and the request must be proposed, or the worker will be forgotten.
 func (m *Machine) Grants(x *Acquire) (held []Grant, stale bool) {
 	w := m.findWorker(x.Worker)
 	if w == nil || x.Incarnation != w.incarnation {
@@ -82,7 +86,7 @@ func (x *Assign) code(c *coder) {
 	c.worker(&x.Worker)
 	c.U64(&x.Incarnation)
 	c.U64(&x.Number)
-	list(c, &x.Packs, maxHeld, func(p *Place) {
+	list(c, &x.Packs, maxHeld, func(p *PackRef) {
 		c.run(&p.Run)
 		c.U32(&p.Pack)
 	})

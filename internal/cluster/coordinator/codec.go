@@ -7,11 +7,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/fields"
 )
 
-// coder writes and reads what a coordinator decides.
+// coder encodes and decodes commands and snapshots.
 type coder struct{ fields.Coder }
 
-// later is for a number that came to the end of a command later: it is absent where it is 0, so that what was written before is read.
-func (c *coder) later(v *uint64) {
+// optional codes a trailing field that was added to a command in a later version. It is omitted when zero, so older
+// encodings still decode.
+func (c *coder) optional(v *uint64) {
 	if c.Reading && len(c.In) == 0 || !c.Reading && *v == 0 {
 		return
 	}
@@ -25,12 +26,12 @@ func (c *coder) epoch(v *Epoch) { c.U64((*uint64)(v)) }
 func (c *coder) run(v *RunID)       { c.Text((*string)(v), MaxName) }
 func (c *coder) worker(v *WorkerID) { c.Text((*string)(v), MaxName) }
 
-// list is fields.List of a coder.
+// list is fields.List for a coder.
 func list[T any](c *coder, v *[]T, limit int, element func(*T)) {
 	fields.List(&c.Coder, v, limit, element)
 }
 
-// digests is for at most limit digests, of which a ledger has very many.
+// digests codes at most limit digests. It is a fast path: a ledger has very many.
 func (c *coder) digests(v *[]Digest, limit int) {
 	n := uint32(len(*v))
 	c.U32(&n)
@@ -54,5 +55,5 @@ func (c *coder) digests(v *[]Digest, limit int) {
 	}
 }
 
-// finish returns the error of reading a whole value.
+// finish returns any error from decoding a complete value.
 func (c *coder) finish(what string) error { return c.End(what) }

@@ -1,12 +1,12 @@
 package coordinator
 
-// Command is an event that the machine applies. The types below are all there are.
+// Command is a log entry that the state machine applies. Only this package implements it.
 type Command interface {
 	kind() kind
 	code(c *coder)
 }
 
-// kind is a command's type on disk and on the wire: append only.
+// kind tags a command's type on disk and on the wire. The list is append-only.
 type kind uint8
 
 const (
@@ -34,152 +34,153 @@ const (
 	kindFetched
 )
 
-// Submit begins a run.
+// Submit starts a run.
 type Submit struct {
 	Run     RunID
 	Spec    Spec
-	Allowed uint64 // ms of work on it, after which it stops; 0: as long as it takes
+	Allowed uint64 // time limit in ms of work, after which the run stops; 0 means no limit
 }
 
-// Stop ends a run before its last draw, with as many draws of each chain as StopAt says. Those beyond are there for who goes on with it.
+// Stop ends a run early. At determines how many draws per chain count; any further draws are kept in case the run is
+// resumed.
 type Stop struct {
 	ID  CommandID
 	Run RunID
 	At  StopAt
 }
 
-// StopAt says how many draws of each chain a run has that is stopped. It is a number of committed blocks, the same for all packs, and no
-// draw's value has a say in it.
+// StopAt selects how many draws per chain a stopped run keeps. The cutoff is a number of committed blocks, is the same
+// for all packs, and never depends on the values of the draws.
 type StopAt uint8
 
-// The places: append only.
+// Stopping points. The list is append-only.
 const (
-	// Foremost is that of the pack that has most, up to which the others follow; none in warmup, which ends at once. Only commands of
-	// earlier versions have it.
+	// Foremost stops at the leading pack's position, once the others have caught up. During warmup it stops
+	// immediately. Only commands written by earlier versions use it.
 	Foremost  StopAt = iota
-	AtOnce           // what all packs have: the run ends now
-	Following        // as Foremost, or the first block of sampling where no pack has one
+	AtOnce           // stop now, with the draws that all packs have
+	Following        // like Foremost, but wait for the first sampling block if no pack has one
 )
 
-// Resume has a run that was stopped or failed go on to the draws that it was given.
+// Resume continues a stopped or failed run up to its requested number of draws.
 type Resume struct {
 	ID      CommandID
 	Run     RunID
-	Allowed uint64 // as in Submit, from now on
+	Allowed uint64 // as in Submit, counted from now
 }
 
-// Extend gives every chain of a run Target draws, which are more than it has or is on the way to. A run that was done or stopped
-// goes on.
+// Extend raises a run's number of draws per chain to Target, which must exceed the current target. A finished or
+// stopped run starts again.
 type Extend struct {
 	ID      CommandID
 	Run     RunID
 	Target  uint64
-	Allowed uint64 // as in Submit, from now on; 0 leaves a run that goes on the time that it has
+	Allowed uint64 // as in Submit, counted from now; 0 leaves the limit of an active run unchanged
 }
 
-// Register makes a worker known, of a replay class: engine, precision and whatever else decides bits. A process that starts anew
-// under the name of another has a larger Incarnation: the leases of the one before end.
+// Register announces a worker and its replay class: the engine, the precision and everything else that determines the
+// bits of a draw. A new process that reuses a name has a higher Incarnation, which ends its predecessor's leases.
 type Register struct {
 	Worker      WorkerID
 	Incarnation uint64
 	Class       string
-	Width       uint32 // chains of the largest pack that it takes; 0: any
+	Width       uint32 // largest pack it accepts, in chains; 0 means any
 }
 
-// Acquire asks for packs: the worker gets leases until it holds Want. Number is larger in each request of an incarnation; one that is
-// not larger than the last is answered with what the worker holds.
+// Acquire requests packs: the worker is granted leases until it holds Want. Number increases with each request of an
+// incarnation; a request that does not increase it only returns the leases already held.
 type Acquire struct {
 	Worker      WorkerID
 	Incarnation uint64
 	Number      uint64
 	Want        uint32
-	// Slots is how many packs the worker runs at once; it gets more than these only of runs that it has packs of, and that nobody holds. They
-	// take turns with the others. 0: all that it wants are alike.
+	// Slots is the number of packs the worker runs concurrently. Beyond that it gets only unleased packs of runs it
+	// already works on, and time-slices them. 0 means no such restriction.
 	Slots uint64
 }
 
-// Renew prolongs all leases of workers from which a sign of life came.
+// Renew extends all leases of the given workers (a keep-alive).
 type Renew struct{ Workers []WorkerID }
 
-// Release gives leases back, before they expire: a worker that is drained, or was told that its pack is late.
+// Release returns leases before they expire, because the worker is draining or was told that its pack is a straggler.
 type Release struct {
 	Worker WorkerID
 	Leases []Tenure
 }
 
-// Tenure names a lease.
+// Tenure identifies a lease.
 type Tenure struct {
 	Run   RunID
 	Pack  uint32
 	Epoch Epoch
 }
 
-// Drain has a worker get no more leases, and asks it to give back those it holds.
+// Drain stops granting leases to a worker and asks it to release those it holds.
 type Drain struct{ Worker WorkerID }
 
-// Commit enters blocks whose bytes are durable into the ledger, each for itself.
+// Commit adds durably stored blocks to the ledger. Each is accepted or rejected independently.
 type Commit struct{ Entries []Entry }
 
-// Entry is what the ledger has of a block of a pack. Its identity is (Run, Pack, K); Epoch and Prev are fences.
+// Entry is the ledger's record of a block. Its key is (Run, Pack, K); Epoch and Prev are fencing tokens.
 type Entry struct {
 	Tenure
-	K      uint32 // 0, 1, … through warmup and sampling
-	Prev   Digest // of block K−1, Genesis for the first
-	Digest Digest // of the block's bytes, not zero
-	// Decisions is the number of decisions of warmup that it was made under: another fence.
+	K      uint32 // block index, counted across warmup and sampling
+	Prev   Digest // digest of block K−1, or Genesis for the first block
+	Digest Digest // digest of the block's bytes; never zero
+	// Decisions is the number of warmup decisions in force when the block was sampled: a third fencing token.
 	Decisions uint32
-	// Report is for the decision after this block, opaque; where Step.Barrier is set, and nowhere else.
+	// Report is opaque input to the decision after this block. It is present exactly when Step.Barrier is set.
 	Report []byte
 }
 
-// Decide answers the reports of all packs at block K, or those that are there. Inputs is the digest of what it was computed from, as DecisionDue has it;
-// the first decision after a block is final.
+// Decide records the decision after block K, based on the reports of all packs or of a quorum. Inputs is the digest of
+// its inputs, as given in DecisionDue. The first decision after a block is final.
 type Decide struct {
 	Run     RunID
 	K       uint32
 	Inputs  Digest
-	Payload []byte // for workers, opaque: a step size, a metric
-	// Replan has the rest of warmup become Rest: it ends early, or a part is done again. In warmup only.
+	Payload []byte // opaque, for workers: a step size and a metric
+	// Replan replaces the remaining warmup schedule with Rest, to end warmup early or repeat part of it. Warmup only.
 	Replan bool
 	Rest   []Step
-	// Stop ends sampling with block K. In sampling only.
+	// Stop makes block K the last block. Sampling only.
 	Stop bool
-	// Excluded are the packs that have not committed block K, in order, where the decision does without them. After an open
-	// barrier only, and at least half of the packs are there.
+	// Excluded lists, in order, the packs left out because they have not committed block K. It is allowed only at an
+	// open barrier that at least half of the packs have reached.
 	Excluded []uint32
 }
 
-// Fail ends a run whose pack can't go on, with the evidence.
+// Fail ends a run because one of its packs cannot continue, and records why.
 type Fail struct {
 	Tenure
 	Reason string
 }
 
-// Compiled says how long a worker took to compile the program of a run. Of several the longest counts.
+// Compiled records how long a worker took to compile a run's program. The maximum is kept.
 type Compiled struct {
 	Run    RunID
 	Millis uint32
 }
 
-// Move has a run that nobody works on go over to workers of another replay class, whose draws are others in their bits: those of its own
-// are gone, as after an upgrade.
+// Move migrates a run that has no leases to another replay class, whose draws differ in their bits. It is used when no
+// worker of the run's class remains, as after an upgrade.
 type Move struct {
 	Run      RunID
-	Number   uint32 // of moves before it
+	Number   uint32 // number of earlier moves
 	From, To string // replay classes
-	// Least and Most are the draws of sampling that there are of a chain, of that with fewest and of that with most.
+	// Least and Most are the minimum and maximum over chains of the number of post-warmup draws so far.
 	Least, Most uint64
 }
 
-// Tick moves time forward to what the leader of a term has counted, in milliseconds since it began to lead. The first of a term
-// gives every lease a full term of grace, for the leader can't know who was alive before.
+// Tick advances the logical clock to Total, the milliseconds since the leader of Term was elected. The first Tick of a
+// term resets every lease to its full TTL, because a new leader cannot know which workers were alive.
 type Tick struct {
 	Term  uint64
 	Total uint64
 }
 
-// Timed is a command and the time at which it was proposed, as Tick has it: so runs know how long they take more finely than ticks
-// come. It is never a command of a Timed.
+// Timed wraps a command with the time it was proposed, in the same form as Tick, so that run durations are measured
+// more finely than the tick interval. Timed commands do not nest.
 type Timed struct {
 	Term    uint64
 	Total   uint64

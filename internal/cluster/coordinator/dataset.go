@@ -6,22 +6,22 @@ import (
 	"strings"
 )
 
-// KeepData gives a data set a name. There is no other of that name before it is dropped.
+// KeepData registers a data set under a name, which cannot be reused until the data set is dropped.
 type KeepData struct {
-	Name    RunID // in the letters of a run's
+	Name    RunID // same syntax as a run's name
 	Content []byte
 }
 
-// DropData forgets a data set.
+// DropData unregisters a data set.
 type DropData struct{ Name RunID }
 
-// DataSet is a data set that a cluster keeps: Content says which objects it has, opaque.
+// DataSet is a data set stored on the cluster. Content is an opaque list of its objects.
 type DataSet struct {
 	Name    RunID
 	Content []byte
 }
 
-// MaxDataSets is how many data sets there are at most.
+// MaxDataSets is the maximum number of data sets.
 const MaxDataSets = 1 << 12
 
 func (m *Machine) dataIndex(name RunID) (int, bool) {
@@ -32,13 +32,13 @@ func (m *Machine) keepData(x *KeepData) Result {
 	i, ok := m.dataIndex(x.Name)
 	switch {
 	case !validName(string(x.Name)):
-		return refuse(Invalid, "%q is no name of a data set: want 1 to %d letters, digits, '-' and '_'", x.Name, MaxName)
+		return reject(Invalid, "%q is no name of a data set: want 1 to %d letters, digits, '-' and '_'", x.Name, MaxName)
 	case ok && bytes.Equal(m.data[i].Content, x.Content):
-		return refuse(Duplicate, "data set %s was put before", x.Name)
+		return reject(Duplicate, "data set %s was put before", x.Name)
 	case ok:
-		return refuse(Invalid, "there is another data set %s: remove it first, or choose another name", x.Name)
+		return reject(Invalid, "there is another data set %s: remove it first, or choose another name", x.Name)
 	case len(m.data) == MaxDataSets:
-		return refuse(Invalid, "there are %d data sets, which is the most: remove some", MaxDataSets)
+		return reject(Invalid, "there are %d data sets, which is the most: remove some", MaxDataSets)
 	}
 	m.data = slices.Insert(m.data, i, DataSet{x.Name, x.Content})
 	return Result{}
@@ -47,13 +47,13 @@ func (m *Machine) keepData(x *KeepData) Result {
 func (m *Machine) dropData(x *DropData) Result {
 	i, ok := m.dataIndex(x.Name)
 	if !ok {
-		return refuse(NotFound, "no data set %s", x.Name)
+		return reject(NotFound, "no data set %s", x.Name)
 	}
 	m.data = slices.Delete(m.data, i, i+1)
 	return Result{}
 }
 
-// Data returns the data sets by name.
+// Data returns the data sets, sorted by name.
 func (m *Machine) Data() []DataSet { return slices.Clone(m.data) }
 
 func (*KeepData) kind() kind { return kindKeepData }

@@ -15,7 +15,7 @@ func lateScript(t *testing.T) *script {
 	s.worker("a", "wasm", 4)
 	s.ok(s.commit(0, 1, "report 0"))
 	s.ok(s.tick(700))
-	if got := s.m.Gathering(); got != nil {
+	if got := s.m.OpenBarriers(); got != nil {
 		t.Errorf("one pack of four waits, and %v gather", got)
 	}
 	s.ok(s.commit(1, 1, "report 1"))
@@ -27,10 +27,10 @@ func lateScript(t *testing.T) *script {
 // follow the decision; what they report does not count; the next barriers wait for them.
 func TestLateDecision(t *testing.T) {
 	s := lateScript(t)
-	if got, want := s.m.Gathering(), []Gathering{{"r", 0, 900}}; !reflect.DeepEqual(got, want) {
+	if got, want := s.m.OpenBarriers(), []OpenBarrier{{"r", 0, 900}}; !reflect.DeepEqual(got, want) {
 		t.Fatalf("gathering: %v, want %v", got, want)
 	}
-	due, ok := s.m.Without("r", 0)
+	due, ok := s.m.PartialDecision("r", 0)
 	if !ok || !reflect.DeepEqual(due.Excluded, []uint32{2, 3}) {
 		t.Fatalf("due without late packs: %+v", due)
 	}
@@ -51,10 +51,10 @@ func TestLateDecision(t *testing.T) {
 	for _, pack := range []uint32{1, 2} {
 		s.ok(s.commitUnder(pack, 1, 1, "second"))
 	}
-	if got := s.m.Gathering(); got != nil {
+	if got := s.m.OpenBarriers(); got != nil {
 		t.Errorf("at a barrier that waits for all %v gather", got)
 	}
-	closed, _ := s.m.Without("r", 1)
+	closed, _ := s.m.PartialDecision("r", 1)
 	s.want(&Decide{Run: "r", K: 1, Inputs: closed.Inputs, Excluded: closed.Excluded}, "invalid")
 	s.want(s.commitUnder(3, 1, 1, "second 3"), "ok; ok; block 3/1; due 1 warmup=true")
 	if got := s.m.Reports("r"); string(got[3]) != "second 3" {
@@ -66,7 +66,7 @@ func TestLateDecision(t *testing.T) {
 // warmup, are refused, and change nothing.
 func TestLateDecisionRefused(t *testing.T) {
 	s := lateScript(t)
-	due, _ := s.m.Without("r", 0)
+	due, _ := s.m.PartialDecision("r", 0)
 	good := Decide{Run: "r", K: 0, Inputs: due.Inputs, Payload: []byte("ε"), Excluded: due.Excluded}
 	for _, c := range []struct {
 		what   string
@@ -91,7 +91,7 @@ func TestLateDecisionRefused(t *testing.T) {
 	}
 	s.ok(s.commit(2, 1, "report 2")) // it came after all: the decision is to hear it
 	s.want(&good, "forked")
-	due, _ = s.m.Without("r", 0)
+	due, _ = s.m.PartialDecision("r", 0)
 	s.want(&Decide{Run: "r", K: 0, Inputs: due.Inputs, Payload: []byte("ε"), Excluded: due.Excluded}, "ok; decided 0")
 
 	few := sampling(3, 20)
@@ -99,7 +99,7 @@ func TestLateDecisionRefused(t *testing.T) {
 	s = newScript(t, few)
 	s.worker("a", "wasm", 3)
 	s.ok(s.commit(0, 1, "report"))
-	due, _ = s.m.Without("r", 0)
+	due, _ = s.m.PartialDecision("r", 0)
 	s.want(&Decide{Run: "r", K: 0, Inputs: due.Inputs, Payload: []byte("ε"), Excluded: due.Excluded}, "early")
 }
 

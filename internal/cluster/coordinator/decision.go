@@ -5,55 +5,55 @@ import (
 	"slices"
 )
 
-// decide takes the decision after a block, once for each block that has one, when all packs have committed it.
+// decide records the decision after a block. Each is made once, after the packs have committed that block.
 func (m *Machine) decide(x *Decide) Result {
 	r := m.findRun(x.Run)
 	if r == nil {
-		return refuse(NotFound, "no run %s", x.Run)
+		return reject(NotFound, "no run %s", x.Run)
 	}
-	if x.K < r.judged {
-		return refuse(Duplicate, "the decision of run %s after block %d was taken", x.Run, x.K)
+	if x.K < r.decided {
+		return reject(Duplicate, "the decision of run %s after block %d was taken", x.Run, x.K)
 	}
 	if r.status != Running {
-		return refuse(Ended, "run %s is %s", r.id, r.status)
+		return reject(Ended, "run %s is %s", r.id, r.status)
 	}
 	if k, ok := r.due(); !ok || k != x.K {
-		return refuse(Early, "no decision of run %s is due after block %d", x.Run, x.K)
+		return reject(Early, "no decision of run %s is due after block %d", x.Run, x.K)
 	}
-	if out := r.quorate(x); out.Code != OK {
+	if out := r.checkQuorum(x); out.Code != OK {
 		return out
 	}
 	if x.Inputs != r.inputs(x.K) {
-		return refuse(Forked, "the decision of run %s after block %d was computed from other inputs", x.Run, x.K)
+		return reject(Forked, "the decision of run %s after block %d was computed from other inputs", x.Run, x.K)
 	}
 	if x.K >= uint32(len(r.steps)) {
-		return m.judge(r, x)
+		return m.decideStop(r, x)
 	}
-	return m.adapt(r, x)
+	return m.decideWarmup(r, x)
 }
 
-// quorate refuses a decision that leaves out who is there, or counts who is not: at an open barrier half of the packs may decide for
-// all, and whoever comes first enough is heard.
-func (r *run) quorate(x *Decide) Result {
+// checkQuorum rejects a decision that excludes a pack that has reached the barrier or includes one that has not. At an
+// open barrier half of the packs may decide for all, and every pack that arrives before the decision is included.
+func (r *run) checkQuorum(x *Decide) Result {
 	if len(x.Excluded) > 0 && (x.K >= uint32(len(r.steps)) || !r.steps[x.K].Open) {
-		return refuse(Invalid, "the decision of run %s after block %d waits for all packs", r.id, x.K)
+		return reject(Invalid, "the decision of run %s after block %d waits for all packs", r.id, x.K)
 	}
 	missing := r.missing(x.K)
 	switch {
 	case len(x.Excluded) == 0 && len(missing) > 0:
-		return refuse(Early, "no decision of run %s is due after block %d", r.id, x.K)
+		return reject(Early, "no decision of run %s is due after block %d", r.id, x.K)
 	case len(r.packs)-len(missing) < r.quorum():
-		return refuse(Early, "fewer than half of the packs of run %s have come to block %d", r.id, x.K)
+		return reject(Early, "fewer than half of the packs of run %s have come to block %d", r.id, x.K)
 	case !slices.Equal(missing, x.Excluded):
-		return refuse(Forked, "the decision of run %s after block %d excludes %d packs, and others are late, %d", r.id, x.K, len(x.Excluded), len(missing))
+		return reject(Forked, "the decision of run %s after block %d excludes %d packs, and others are late, %d", r.id, x.K, len(x.Excluded), len(missing))
 	}
 	return Result{}
 }
 
-// quorum returns how many packs may decide for all.
+// quorum returns the number of packs that may decide for all.
 func (r *run) quorum() int { return (len(r.packs) + 1) / 2 }
 
-// missing returns the packs that have not committed block k, in order; nil where all have.
+// missing returns, in order, the packs that have not committed block k, or nil if there are none.
 func (r *run) missing(k uint32) []uint32 {
 	var out []uint32
 	for i := range r.packs {
@@ -64,14 +64,14 @@ func (r *run) missing(k uint32) []uint32 {
 	return out
 }
 
-// adapt takes a decision of warmup.
-func (m *Machine) adapt(r *run, x *Decide) Result {
+// decideWarmup applies an adaptation decision.
+func (m *Machine) decideWarmup(r *run, x *Decide) Result {
 	done := x.K + 1
 	switch {
 	case x.Stop || x.Replan && len(x.Excluded) > 0:
-		return refuse(Invalid, "the decision of run %s after block %d stops it in warmup, or has another plan without all packs", r.id, x.K)
+		return reject(Invalid, "the decision of run %s after block %d stops it in warmup, or has another plan without all packs", r.id, x.K)
 	case len(x.Payload) > MaxPayload || x.Replan && int(done)+len(x.Rest) > MaxWarmup || !x.Replan && len(x.Rest) > 0:
-		return refuse(Invalid, "the decision of run %s after block %d is too large, or has a plan that it does not want", r.id, x.K)
+		return reject(Invalid, "the decision of run %s after block %d is too large, or has a plan that it does not want", r.id, x.K)
 	}
 	if err := validateSteps(x.Rest); err != nil {
 		return Result{Code: Invalid, Reason: err.Error()}
@@ -80,33 +80,34 @@ func (m *Machine) adapt(r *run, x *Decide) Result {
 		r.steps = append(slices.Clip(r.steps[:done]), x.Rest...)
 	}
 	r.decisions = append(r.decisions, decision{x.K, x.Inputs, x.Payload})
-	r.judged = done
+	r.decided = done
 	for i := range r.packs {
 		if p := &r.packs[i]; p.head() >= done {
-			p.report, p.progress = nil, m.now // nobody was late who waited
+			p.report, p.lastProgress = nil, m.now // waiting at a barrier does not make a pack a straggler
 		}
 	}
-	return Result{Actions: append([]Action{Decided{r.id, x.K, x.Payload}}, r.settle(m)...)}
+	return Result{Actions: append([]Action{Decided{r.id, x.K, x.Payload}}, r.reconcile(m)...)}
 }
 
-// judge takes a decision of the stop rule. Packs may have gone further: where it holds, the draws after block K do not count.
-func (m *Machine) judge(r *run, x *Decide) Result {
+// decideStop applies a verdict of the stop rule. Packs may have run ahead: if the rule is met, draws after block K do
+// not count.
+func (m *Machine) decideStop(r *run, x *Decide) Result {
 	if x.Replan || len(x.Rest) > 0 || len(x.Payload) > 0 {
-		return refuse(Invalid, "the decision of run %s after block %d adapts in sampling", r.id, x.K)
+		return reject(Invalid, "the decision of run %s after block %d adapts in sampling", r.id, x.K)
 	}
-	r.judged = x.K + 1
+	r.decided = x.K + 1
 	out := Result{Actions: []Action{Decided{Run: r.id, K: x.K}}}
 	if x.Stop {
-		r.target = min(r.target, uint64(r.judged-uint32(len(r.steps)))*uint64(r.spec.BlockDraws))
+		r.target = min(r.target, uint64(r.decided-uint32(len(r.steps)))*uint64(r.spec.BlockDraws))
 		r.planned, r.stopping = r.target, false
 		out.Actions = append(out.Actions, r.changed())
 	}
-	out.Actions = append(out.Actions, r.settle(m)...)
+	out.Actions = append(out.Actions, r.reconcile(m)...)
 	return out
 }
 
-// inputs returns the digest of what the decision after block k is computed from: the block of each pack that has it, with its
-// report, and which have not.
+// inputs returns the digest of the inputs to the decision after block k: each pack's block and report, and the list of
+// missing packs.
 func (r *run) inputs(k uint32) Digest {
 	c := coder{}
 	c.Fixed(r.digest[:])
@@ -127,17 +128,17 @@ func (r *run) decisionDue(k uint32) Action {
 	return DecisionDue{Run: r.id, K: k, Inputs: r.inputs(k), Warmup: k < uint32(len(r.steps))}
 }
 
-// Gathering is an open barrier at which at least half of the packs of a run wait for the others: a decision may be taken.
-type Gathering struct {
+// OpenBarrier is an open barrier at which a quorum of a run's packs is waiting for the rest, so a decision may be made.
+type OpenBarrier struct {
 	Run    RunID
 	K      uint32
-	Waited uint64 // ms since half of the packs were there
+	Waited uint64 // ms since the quorum was reached
 }
 
-// Gathering returns the open barriers where packs wait. Whether they have waited for long enough is for others to say: Apply knows
-// no clock.
-func (m *Machine) Gathering() []Gathering {
-	var out []Gathering
+// OpenBarriers returns the open barriers that have a quorum. The caller decides whether they have waited long enough,
+// because Apply reads no clock.
+func (m *Machine) OpenBarriers() []OpenBarrier {
+	var out []OpenBarrier
 	for _, r := range m.runs {
 		k, ok := r.due()
 		if !ok || r.status != Running || k >= uint32(len(r.steps)) || !r.steps[k].Open {
@@ -146,20 +147,21 @@ func (m *Machine) Gathering() []Gathering {
 		var came []uint64
 		for i := range r.packs {
 			if p := &r.packs[i]; p.head() > k {
-				came = append(came, p.progress)
+				came = append(came, p.lastProgress)
 			}
 		}
 		if len(came) < r.quorum() || len(came) == len(r.packs) {
 			continue
 		}
 		slices.Sort(came)
-		out = append(out, Gathering{r.id, k, m.now - came[r.quorum()-1]})
+		out = append(out, OpenBarrier{r.id, k, m.now - came[r.quorum()-1]})
 	}
 	return out
 }
 
-// Without returns the decision after block k that would do without the packs that are late now; false if none is due there.
-func (m *Machine) Without(id RunID, k uint32) (DecisionDue, bool) {
+// PartialDecision returns the decision due after block k, excluding the current stragglers. It returns false if none is
+// due there.
+func (m *Machine) PartialDecision(id RunID, k uint32) (DecisionDue, bool) {
 	r := m.findRun(id)
 	if r == nil || r.status != Running {
 		return DecisionDue{}, false
@@ -172,15 +174,15 @@ func (m *Machine) Without(id RunID, k uint32) (DecisionDue, bool) {
 	return out, true
 }
 
-// Due returns the actions that must not be lost and are due now, whatever was lost before: what a new leader, or a coordinator
-// that starts again, begins with.
+// Due returns the pending actions that must not be lost. A new or restarted leader performs them first, which recovers
+// from any that its predecessor dropped.
 func (m *Machine) Due() []Action {
 	var out []Action
 	for _, r := range m.runs {
 		if r.status != Running {
 			continue
 		}
-		if k, ok := r.due(); ok && r.all(k+1) {
+		if k, ok := r.due(); ok && r.allReached(k+1) {
 			out = append(out, r.decisionDue(k))
 		}
 	}
@@ -190,7 +192,7 @@ func (m *Machine) Due() []Action {
 		}
 	}
 	for i := range m.removed {
-		if r := &m.removed[i]; len(r.left) > 0 {
+		if r := &m.removed[i]; len(r.leftovers) > 0 {
 			out = append(out, RunRemoved{r.run})
 		}
 	}

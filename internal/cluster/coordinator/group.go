@@ -2,19 +2,19 @@ package coordinator
 
 import "errors"
 
-// IncarnationLetters are those of the id of a group's coordinator that follow its name and a hyphen: 40 random bits. Package replica says
-// what they are for.
+// IncarnationLetters is the length of the random suffix (40 bits) that follows the name and a hyphen in the ID of a
+// replicated coordinator. Package replica explains its purpose.
 const IncarnationLetters = 8
 
-// MaxCoordinator is the most letters that a coordinator's name has.
+// MaxCoordinator is the maximum length of a coordinator's name.
 const MaxCoordinator = MaxName - 1 - IncarnationLetters
 
-// Errors of a coordinator that is one of a group.
+// Errors returned by a replicated coordinator.
 var (
-	// ErrNotLeader is in the error of a command that another coordinator has to take.
+	// ErrNotLeader means that the command must be sent to another coordinator.
 	ErrNotLeader = errors.New("this coordinator does not lead")
-	// ErrUnknown is in the error of a command that may or may not have been applied: send it again, which is harmless.
+	// ErrUnknown means that the command may or may not have been applied. It is safe to retry.
 	ErrUnknown = errors.New("whether the command was applied is not known")
-	// ErrNoPlace is in the error of a coordinator that can't be taken in, however often it asks.
+	// ErrNoPlace means that a coordinator cannot join the group, and retrying will not help.
 	ErrNoPlace = errors.New("there is no place for it in the group")
 )

@@ -15,23 +15,23 @@ import (
 	"sync"
 )
 
-// Journal is a machine on one computer: a log file takes the place of Raft. A command is in the log before it is applied, and a
-// journal that is opened again is where it was; of a record that a crash cut off nothing was ever replied. Its methods may be
-// called from several goroutines.
+// Journal is a state machine backed by a write-ahead log, which replaces Raft on a single computer. Each command is
+// logged before it is applied, so reopening a journal restores its state. A record torn by a crash was never
+// acknowledged. A Journal is safe for concurrent use.
 type Journal struct {
-	dir     string
-	durable func(*os.File) error // makes the log durable, or its directory
-	compact int64                // the log's length at which a snapshot takes its place
+	dir       string
+	durable   func(*os.File) error // syncs the log or its directory
+	compactAt int64                // log size that triggers compaction into a snapshot
 
 	mu      sync.Mutex // guards the fields below
 	machine *Machine
 	file    *os.File
 	size    int64
-	index   uint64 // of the last command, counted from 1
-	broken  error  // what of the file is on disk is not known
+	index   uint64 // index of the last command, starting at 1
+	broken  error  // set once the contents on disk are unknown
 }
 
-// Files of a journal, the log's beginning, and the length at which a snapshot takes its place.
+// The journal's file names, the log's header, and the log size that triggers compaction.
 const (
 	journalFile    = "coordinator.log"
 	snapshotFile   = "coordinator.snapshot"
@@ -39,8 +39,8 @@ const (
 	journalCompact = 4 << 20
 )
 
-// A record is its length u32 and the CRC-32C of these four bytes u32, so that a length is not taken from damage; then the
-// CRC-32C of what follows u32, the command's index u64, and the command. All little-endian.
+// Record layout, little-endian: the length (u32) and the CRC-32C of those four bytes (u32), so that a corrupt length is
+// never trusted; then the CRC-32C of the rest (u32), the command's index (u64) and the command.
 const (
 	recordHead = 8
 	recordFix  = 12
@@ -48,14 +48,14 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// OpenJournal opens the journal in a directory, or begins one. The caller sees to it that nobody else has it open. durable makes a file or
-// directory durable: (*os.File).Sync, or what has that wait.
+// OpenJournal opens or creates the journal in dir. The caller must ensure exclusive access. durable syncs a file or
+// directory: it is (*os.File).Sync, or a function that defers the sync.
 func OpenJournal(dir string, durable func(*os.File) error) (*Journal, error) {
 	return openJournal(dir, durable, journalCompact)
 }
 
 func openJournal(dir string, durable func(*os.File) error, compact int64) (*Journal, error) {
-	j := &Journal{dir: dir, durable: durable, compact: compact, machine: new(Machine)}
+	j := &Journal{dir: dir, durable: durable, compactAt: compact, machine: new(Machine)}
 	if err := j.readSnapshot(); err != nil {
 		return nil, err
 	}
@@ -71,7 +71,7 @@ func openJournal(dir string, durable func(*os.File) error, compact int64) (*Jour
 	return j, nil
 }
 
-// readSnapshot reads the index and the snapshot, if there is one.
+// readSnapshot loads the snapshot and its index, if there is one.
 func (j *Journal) readSnapshot() error {
 	path := filepath.Join(j.dir, snapshotFile)
 	b, err := os.ReadFile(path)
@@ -91,14 +91,14 @@ func (j *Journal) readSnapshot() error {
 	return nil
 }
 
-// replay applies the log's commands after the snapshot, and cuts off a record that was not written to its end.
+// replay applies the commands logged after the snapshot and truncates a torn final record.
 func (j *Journal) replay() error {
 	b, err := io.ReadAll(j.file)
 	if err != nil {
 		return fmt.Errorf("read the log: %w", err)
 	}
-	if len(b) < len(journalMagic) || len(bytes.Trim(b, "\x00")) == 0 { // zeros are what some file systems leave of it
-		return j.begin()
+	if len(b) < len(journalMagic) || len(bytes.Trim(b, "\x00")) == 0 { // some file systems leave zeros after a crash
+		return j.writeHeader()
 	}
 	if string(b[:len(journalMagic)]) != journalMagic {
 		return fmt.Errorf("%s is no log of a coordinator, or of another version", j.file.Name())
@@ -115,29 +115,29 @@ func (j *Journal) replay() error {
 		if err != nil {
 			return fmt.Errorf("%s is damaged at byte %d: %w: restore it from a copy", j.file.Name(), at, err)
 		}
-		if index == j.index+1 { // older ones are in the snapshot
+		if index == j.index+1 { // earlier commands are in the snapshot
 			j.machine.Apply(cmd)
 			j.index = index
 		}
 		at += n
 	}
-	return j.cut(int64(at))
+	return j.truncate(int64(at))
 }
 
-// begin writes the beginning of an empty log.
-func (j *Journal) begin() error {
-	if err := j.cut(0); err != nil {
+// writeHeader initialises an empty log.
+func (j *Journal) writeHeader() error {
+	if err := j.truncate(0); err != nil {
 		return err
 	}
 	if _, err := j.file.Write([]byte(journalMagic)); err != nil {
 		return fmt.Errorf("write the log: %w", err)
 	}
 	j.size = int64(len(journalMagic))
-	return syncDir(j.dir, j.durable) // the first command that has to last takes what is written here to disk
+	return syncDir(j.dir, j.durable) // the header is synced with the first command that needs a sync
 }
 
-// cut makes the log so long, and has the next record follow there.
-func (j *Journal) cut(size int64) error {
+// truncate cuts the log to size bytes and appends from there.
+func (j *Journal) truncate(size int64) error {
 	if err := j.file.Truncate(size); err != nil {
 		return fmt.Errorf("cut the log: %w", err)
 	}
@@ -148,7 +148,7 @@ func (j *Journal) cut(size int64) error {
 	return nil
 }
 
-// errTorn says that a log ends in a record that a crash cut off.
+// errTorn means that the log ends in a record that a crash left incomplete.
 var errTorn = errors.New("the last record is not whole")
 
 func appendRecord(dst []byte, index uint64, command []byte) []byte {
@@ -162,8 +162,9 @@ func appendRecord(dst []byte, index uint64, command []byte) []byte {
 	return append(dst, body...)
 }
 
-// parseRecord returns the first record of b and its length in bytes. errTorn says that it is not whole, nothing else follows it,
-// and so nothing that was replied to is lost; zeros are what some file systems leave of a write that a crash cut off.
+// parseRecord returns the first record in b and its length in bytes. It returns errTorn if the record is incomplete and
+// nothing follows it, in which case no acknowledged command is lost. Some file systems leave zeros in place of an
+// interrupted write.
 func parseRecord(b []byte) (n int, cmd Command, index uint64, err error) {
 	if len(b) < recordHead {
 		return 0, nil, 0, errTorn
@@ -190,13 +191,13 @@ func parseRecord(b []byte) (n int, cmd Command, index uint64, err error) {
 	return n, cmd, binary.LittleEndian.Uint64(body), err
 }
 
-// Propose writes a command to the log and applies it. An error says that it was not applied: that the disk is full, say.
+// Propose logs a command and applies it. On error, such as a full disk, the command was not applied.
 func (j *Journal) Propose(ctx context.Context, cmd Command) (Result, error) {
 	if err := ctx.Err(); err != nil {
 		return Result{}, err
 	}
 	wire := EncodeCommand(cmd)
-	own, err := DecodeCommand(wire) // the machine keeps slices of what it applies
+	own, err := DecodeCommand(wire) // copy it: the machine retains slices of the command
 	if err != nil {
 		return Result{}, err
 	}
@@ -205,44 +206,44 @@ func (j *Journal) Propose(ctx context.Context, cmd Command) (Result, error) {
 	if j.broken != nil {
 		return Result{}, j.broken
 	}
-	if err := j.write(appendRecord(nil, j.index+1, wire), lasting(cmd)); err != nil {
+	if err := j.write(appendRecord(nil, j.index+1, wire), needsSync(cmd)); err != nil {
 		return Result{}, err
 	}
 	j.index++
 	out := j.machine.Apply(own)
-	if j.size >= j.compact {
-		// The log goes on where there is no room for a snapshot; the next command tries again.
+	if j.size >= j.compactAt {
+		// If there is no room for a snapshot the log keeps growing, and the next command retries.
 		if err := j.writeSnapshot(); err == nil {
-			j.broken = j.shorten()
+			j.broken = j.compactLog()
 		}
 	}
 	return out, nil
 }
 
-// lasting reports whether a crash of the computer may not lose a command once it is replied to. Time, and what is said of workers, may
-// be lost: they do not outlive it, and a block that was committed has what came before it on disk too.
-func lasting(cmd Command) bool {
+// needsSync reports whether a command must survive a power failure once acknowledged. Ticks and worker bookkeeping need
+// not: the workers do not survive it either, and syncing a commit also syncs everything before it.
+func needsSync(cmd Command) bool {
 	switch x := cmd.(type) {
 	case *Timed:
-		return lasting(x.Command)
+		return needsSync(x.Command)
 	case *Tick, *Renew, *Register, *Acquire, *Release, *Drain, *Compiled:
 		return false
 	}
 	return true
 }
 
-// write appends a record, whole or not at all.
+// write appends a record atomically.
 func (j *Journal) write(record []byte, sync bool) error {
 	if _, err := j.file.Write(record); err != nil {
 		err = fmt.Errorf("write the log: %w", err)
-		if cut := j.cut(j.size); cut != nil {
+		if cut := j.truncate(j.size); cut != nil {
 			j.broken = errors.Join(err, cut)
 		}
 		return err
 	}
 	if sync {
 		if err := j.durable(j.file); err != nil {
-			// The kernel may have dropped the pages: what is on disk is known only after opening it again.
+			// The kernel may have dropped the dirty pages, so only reopening reveals what is on disk.
 			j.broken = fmt.Errorf("write the log: %w: open the run again", err)
 			return j.broken
 		}
@@ -251,7 +252,7 @@ func (j *Journal) write(record []byte, sync bool) error {
 	return nil
 }
 
-// writeSnapshot writes the machine to a file that takes the place of the last snapshot once it is whole and durable.
+// writeSnapshot writes the state to a temporary file, syncs it and renames it over the previous snapshot.
 func (j *Journal) writeSnapshot() error {
 	path := filepath.Join(j.dir, snapshotFile)
 	f, err := os.Create(path + ".tmp")
@@ -268,15 +269,16 @@ func (j *Journal) writeSnapshot() error {
 	return syncDir(j.dir, (*os.File).Sync)
 }
 
-// shorten empties the log, all of which is in the snapshot. A crash before it is harmless: replay knows the snapshot's index.
-func (j *Journal) shorten() error {
-	if err := j.cut(int64(len(journalMagic))); err != nil {
+// compactLog empties the log once the snapshot covers all of it. A crash before this is harmless: replay skips commands
+// up to the snapshot's index.
+func (j *Journal) compactLog() error {
+	if err := j.truncate(int64(len(journalMagic))); err != nil {
 		return err
 	}
 	return j.file.Sync()
 }
 
-// syncDir makes the names in a directory durable, where the system can.
+// syncDir syncs a directory's entries on systems that support it.
 func syncDir(dir string, durable func(*os.File) error) error {
 	if runtime.GOOS == "windows" {
 		return nil
@@ -291,21 +293,21 @@ func syncDir(dir string, durable func(*os.File) error) error {
 	return nil
 }
 
-// View calls f with the machine, which f must neither change nor keep.
+// View calls f with the state machine, which f must not modify or retain.
 func (j *Journal) View(f func(*Machine)) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	f(j.machine)
 }
 
-// Close closes the log's file. The journal can't be used after it.
+// Close closes the log. The journal cannot be used afterwards.
 func (j *Journal) Close() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.broken == nil {
 		j.broken = errors.New("the log is closed")
 	}
-	if err := j.file.Close(); err != nil { // what has to last is on disk
+	if err := j.file.Close(); err != nil { // everything that needs a sync has been synced
 		return fmt.Errorf("close the log: %w", err)
 	}
 	return nil

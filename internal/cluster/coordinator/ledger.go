@@ -2,10 +2,10 @@ package coordinator
 
 import "slices"
 
-// commit enters durable blocks into the ledger, in the order of the command, each for itself.
+// commit adds durably stored blocks to the ledger in order, accepting or rejecting each independently.
 func (m *Machine) commit(x *Commit) Result {
 	var out Result
-	var touched []*run // that may have a decision due, or be done
+	var touched []*run // runs that may now be finished or have a decision due
 	for i := range x.Entries {
 		b := &x.Entries[i]
 		code := m.admit(b)
@@ -14,21 +14,21 @@ func (m *Machine) commit(x *Commit) Result {
 			continue
 		}
 		r := m.findRun(b.Run)
-		out.Actions = append(out.Actions, m.enter(r, b)...)
+		out.Actions = append(out.Actions, m.appendBlock(r, b)...)
 		if len(touched) == 0 || touched[len(touched)-1] != r {
 			touched = append(touched, r)
 		}
 	}
 	for i, r := range touched {
 		if !slices.Contains(touched[:i], r) {
-			out.Actions = append(out.Actions, r.settle(m)...)
+			out.Actions = append(out.Actions, r.reconcile(m)...)
 		}
 	}
 	return out
 }
 
-// admit returns OK if the ledger takes a block now, else why not. What the ledger has already comes first: a block that was
-// committed stays so, whoever sends it again and whatever became of the run.
+// admit returns OK if the ledger accepts a block now, or the reason it does not. Duplicates are checked first: a
+// committed block stays committed, whoever resends it and whatever has happened to the run.
 func (m *Machine) admit(b *Entry) Code {
 	r, p, out := m.findPack(b.Tenure)
 	switch {
@@ -52,7 +52,7 @@ func (m *Machine) admit(b *Entry) Code {
 		return Ended
 	case b.K >= r.limit():
 		return Early
-	case b.Decisions != r.decided(b.K):
+	case b.Decisions != r.decisionsBefore(b.K):
 		return Forked
 	case !r.reportFits(b):
 		return Invalid
@@ -60,8 +60,9 @@ func (m *Machine) admit(b *Entry) Code {
 	return OK
 }
 
-// decided returns how many decisions of warmup are about blocks before block k: fewer than there are where its pack is late.
-func (r *run) decided(k uint32) uint32 {
+// decisionsBefore returns the number of warmup decisions that precede block k. For a straggler this is less than the
+// total.
+func (r *run) decisionsBefore(k uint32) uint32 {
 	n := len(r.decisions)
 	for n > 0 && r.decisions[n-1].k >= k {
 		n--
@@ -69,25 +70,26 @@ func (r *run) decided(k uint32) uint32 {
 	return uint32(n)
 }
 
-// reportFits reports whether a block brings a report where a decision of warmup waits for one, and else none. Where the decision was
-// taken without its pack it may bring one, which does not count.
+// reportFits reports whether a block carries a report exactly when a warmup decision needs one. If the decision was
+// already made without this pack, a report is allowed and ignored.
 func (r *run) reportFits(b *Entry) bool {
 	barrier := b.K < uint32(len(r.steps)) && r.steps[b.K].Barrier
-	return (barrier == (len(b.Report) > 0) || barrier && b.K < r.judged) && len(b.Report) <= MaxReport
+	return (barrier == (len(b.Report) > 0) || barrier && b.K < r.decided) && len(b.Report) <= MaxReport
 }
 
-// enter puts an admitted block into the ledger. Where a late pack has two leases, the first block ends the race.
-func (m *Machine) enter(r *run, b *Entry) []Action {
+// appendBlock adds an admitted block to the ledger. If the pack is a straggler with two leases, the first to commit
+// wins and the other is revoked.
+func (m *Machine) appendBlock(r *run, b *Entry) []Action {
 	p := &r.packs[b.Pack]
 	p.digests = append(p.digests, b.Digest)
-	if p.report = b.Report; b.K < r.judged {
+	if p.report = b.Report; b.K < r.decided {
 		p.report = nil
 	}
-	p.progress = m.now
+	p.lastProgress = m.now
 	out := []Action{BlockCommitted{r.id, b.Pack, b.K, b.Digest}}
 	for i := 0; i < len(p.leases); {
 		if e := p.leases[i].epoch; e != b.Epoch {
-			out = append(out, m.end(r, b.Pack, e, Overtaken))
+			out = append(out, m.revoke(r, b.Pack, e, Overtaken))
 		} else {
 			i++
 		}

@@ -7,20 +7,20 @@ import (
 	"strings"
 )
 
-// Limits say how many cores people may use at once.
+// Limits holds the quotas on how many cores users may occupy at once.
 type Limits struct{ lines []limit }
 
-// limit is for some people together, or for each who stands in no other.
+// limit is one line: a quota shared by the named users, or the default quota for each user not named elsewhere.
 type limit struct {
-	most  uint64
+	cores uint64
 	names []string
 	each  bool
 }
 
-// everyone stands for each person whom no line names.
+// everyone matches each user who is not named on any line.
 const everyone = "*"
 
-// ParseLimits reads lines of a number of cores and the people who may use so many at once, together. What follows a # is for people.
+// ParseLimits parses lines that each give a number of cores followed by the users who share them. A # starts a comment.
 func ParseLimits(text string) (*Limits, error) {
 	out := &Limits{}
 	for i, line := range strings.Split(text, "\n") {
@@ -44,30 +44,30 @@ func ParseLimits(text string) (*Limits, error) {
 	return out, nil
 }
 
-// Bounds returns a function that returns the bounds of a person: the same ones for all runs that are under them.
-func (l *Limits) Bounds() func(by string) []*Bound {
-	together := make([]*Bound, len(l.lines))
+// Quotas returns a function that looks up a user's quotas. Runs under the same quota get the same pointer.
+func (l *Limits) Quotas() func(by string) []*Quota {
+	together := make([]*Quota, len(l.lines))
 	for i, line := range l.lines {
-		together[i] = &Bound{Name: strings.Join(line.names, " "), Most: line.most}
+		together[i] = &Quota{Name: strings.Join(line.names, " "), Max: line.cores}
 	}
-	alone := map[string]*Bound{}
-	return func(by string) (out []*Bound) {
+	alone := map[string]*Quota{}
+	return func(by string) (out []*Quota) {
 		for i, line := range l.lines {
-			if slices.ContainsFunc(line.names, func(name string) bool { return isPerson(name, by) }) {
+			if slices.ContainsFunc(line.names, func(name string) bool { return matchesUser(name, by) }) {
 				out = append(out, together[i])
 			}
 		}
 		for _, line := range l.lines {
 			if len(out) == 0 && line.each {
 				if alone[by] == nil {
-					alone[by] = &Bound{Name: by, Most: line.most}
+					alone[by] = &Quota{Name: by, Max: line.cores}
 				}
-				return []*Bound{alone[by]}
+				return []*Quota{alone[by]}
 			}
 		}
 		return out
 	}
 }
 
-// isPerson reports whether a name is that of who submitted a run: USER is that on all hosts.
-func isPerson(name, by string) bool { return name == by || strings.HasPrefix(by, name+"@") }
+// matchesUser reports whether name matches a run's submitter. USER matches USER@HOST for any host.
+func matchesUser(name, by string) bool { return name == by || strings.HasPrefix(by, name+"@") }

@@ -11,7 +11,7 @@ func TestLimits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	of := l.Bounds()
+	of := l.Quotas()
 	text := func(by string) string {
 		var out []string
 		for _, b := range of(by) {
@@ -27,7 +27,7 @@ func TestLimits(t *testing.T) {
 		}
 	}
 	dave := of("dave")[0]
-	if of("bob")[0] != of("ann")[1] || of("dave")[0] != dave || of("dave")[0] == of("erin")[0] || of("dave")[0].Most != 8 {
+	if of("bob")[0] != of("ann")[1] || of("dave")[0] != dave || of("dave")[0] == of("erin")[0] || of("dave")[0].Max != 8 {
 		t.Error("cores are shared by others than the lines say")
 	}
 	for text, want := range map[string]string{
@@ -37,7 +37,7 @@ func TestLimits(t *testing.T) {
 			t.Errorf("%q: %v, want %q", text, err, want)
 		}
 	}
-	if none, err := ParseLimits(""); err != nil || none.Bounds()("ann") != nil {
+	if none, err := ParseLimits(""); err != nil || none.Quotas()("ann") != nil {
 		t.Errorf("an empty file limits somebody, %v", err)
 	}
 }

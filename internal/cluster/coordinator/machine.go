@@ -6,21 +6,21 @@ import (
 	"strings"
 )
 
-// Machine is the state that coordinators agree on. The zero Machine is the state before the first command. It is not safe for
-// use from several goroutines.
+// Machine is the replicated state machine. The zero value is the state before the first command. It is not safe for
+// concurrent use.
 type Machine struct {
-	runs    []*run    // in the order of their names
-	workers []*worker // likewise
-	removed []removal // in the order of their removal
-	data    []DataSet // in the order of their names
-	order   uint64    // of the last submitted run
-	now     uint64    // ms, the sum of what leaders counted
-	term    uint64    // of the leader whose time counts
-	total   uint64    // ms that it counted
-	assigns bool      // Assign was applied
+	runs       []*run      // sorted by name
+	workers    []*worker   // sorted by name
+	removed    []tombstone // in order of removal
+	data       []DataSet   // sorted by name
+	order      uint64      // sequence number of the last submitted run
+	now        uint64      // logical clock in ms, summed over all leaders
+	term       uint64      // term of the leader that drives the clock
+	total      uint64      // ms elapsed in that term
+	usesAssign bool        // an Assign has been applied
 }
 
-// Apply carries a command out. The same commands in the same order make the same machines and the same results.
+// Apply executes a command. It is deterministic: the same sequence of commands gives the same state and results.
 func (m *Machine) Apply(cmd Command) Result {
 	switch x := cmd.(type) {
 	case *Submit:
@@ -72,8 +72,8 @@ func (m *Machine) Apply(cmd Command) Result {
 	panic(fmt.Sprintf("coordinator: command of type %T", cmd))
 }
 
-// refuse returns the result of a command that changed nothing.
-func refuse(code Code, format string, args ...any) Result {
+// reject returns the result of a command that changed nothing.
+func reject(code Code, format string, args ...any) Result {
 	return Result{Code: code, Reason: fmt.Sprintf(format, args...)}
 }
 
@@ -91,7 +91,7 @@ func (m *Machine) runIndex(id RunID) (int, bool) {
 
 func (m *Machine) submit(x *Submit) Result {
 	if !validName(string(x.Run)) {
-		return refuse(Invalid, "%q is no name of a run: want 1 to %d letters, digits, '-' and '_'", x.Run, MaxName)
+		return reject(Invalid, "%q is no name of a run: want 1 to %d letters, digits, '-' and '_'", x.Run, MaxName)
 	}
 	if err := x.Spec.Validate(); err != nil {
 		return Result{Code: Invalid, Reason: err.Error()}
@@ -99,49 +99,49 @@ func (m *Machine) submit(x *Submit) Result {
 	i, ok := m.runIndex(x.Run)
 	if ok {
 		if old := m.runs[i]; old.digest == x.Spec.digest(x.Run) {
-			return refuse(Duplicate, "run %s was submitted before", x.Run)
+			return reject(Duplicate, "run %s was submitted before", x.Run)
 		}
-		return refuse(Invalid, "there is another run %s: choose another name", x.Run)
+		return reject(Invalid, "there is another run %s: choose another name", x.Run)
 	}
-	if m.findRemoval(x.Run) != nil {
-		return refuse(Ended, "run %s was removed", x.Run)
+	if m.findTombstone(x.Run) != nil {
+		return reject(Ended, "run %s was removed", x.Run)
 	}
 	m.order++
 	r := newRun(x.Run, x.Spec, m.order)
-	r.times.since, r.allowed = m.now, allowance{millis: x.Allowed}
+	r.times.since, r.timeLimit = m.now, timeLimit{millis: x.Allowed}
 	m.runs = slices.Insert(m.runs, i, r)
-	return Result{Actions: append([]Action{r.changed()}, r.settle(m)...)}
+	return Result{Actions: append([]Action{r.changed()}, r.reconcile(m)...)}
 }
 
-// control applies a command of a user to a run, once for each id.
+// control applies a user's command to a run, at most once per command ID.
 func (m *Machine) control(id RunID, cmd CommandID, apply func(*run) Result) Result {
 	r := m.findRun(id)
 	if r == nil {
-		return refuse(NotFound, "no run %s", id)
+		return reject(NotFound, "no run %s", id)
 	}
 	if slices.Contains(r.control, cmd) {
-		return refuse(Duplicate, "this command was applied to run %s before", id)
+		return reject(Duplicate, "this command was applied to run %s before", id)
 	}
 	if len(r.control) == MaxControl {
-		return refuse(Invalid, "run %s has been stopped, resumed and extended %d times: submit another", id, MaxControl)
+		return reject(Invalid, "run %s has been stopped, resumed and extended %d times: submit another", id, MaxControl)
 	}
-	r.pass(m.now)
+	r.accrue(m.now)
 	out := apply(r)
 	if out.Code != OK {
 		return out
 	}
 	r.control = append(r.control, cmd)
-	out.Actions = append(out.Actions, m.turned(r)...)
+	out.Actions = append(out.Actions, m.retargeted(r)...)
 	return out
 }
 
-// turned returns the actions for a run that has other draws to make, or none.
-func (m *Machine) turned(r *run) []Action {
+// retargeted returns the actions for a run whose target or status has changed.
+func (m *Machine) retargeted(r *run) []Action {
 	out := []Action{r.changed()}
 	if r.status != Running {
-		out = append(out, m.endLeases(r, RunEnded)...)
+		out = append(out, m.revokeAll(r, RunEnded)...)
 	}
-	return append(out, r.settle(m)...)
+	return append(out, r.reconcile(m)...)
 }
 
 func (m *Machine) fail(x *Fail) Result {
@@ -150,27 +150,27 @@ func (m *Machine) fail(x *Fail) Result {
 		return out
 	}
 	if r.status != Running {
-		return refuse(Ended, "run %s is %s", r.id, r.status)
+		return reject(Ended, "run %s is %s", r.id, r.status)
 	}
 	if p.lease(x.Epoch) == nil {
-		return refuse(StaleEpoch, "epoch %d of pack %d of run %s is not held", x.Epoch, x.Pack, x.Run)
+		return reject(StaleEpoch, "epoch %d of pack %d of run %s is not held", x.Epoch, x.Pack, x.Run)
 	}
-	r.pass(m.now)
+	r.accrue(m.now)
 	if len(x.Reason) > MaxReason {
 		x.Reason = x.Reason[:MaxReason]
 	}
 	r.status, r.reason = Failed, x.Reason
-	return Result{Actions: append(m.endLeases(r, RunEnded), r.changed())}
+	return Result{Actions: append(m.revokeAll(r, RunEnded), r.changed())}
 }
 
-// findPack returns a run and a pack of it, or a nil pack and the refusal.
+// findPack returns a run and one of its packs, or a nil pack and a rejection.
 func (m *Machine) findPack(t Tenure) (*run, *pack, Result) {
 	r := m.findRun(t.Run)
 	if r == nil {
-		return nil, nil, refuse(NotFound, "no run %s", t.Run)
+		return nil, nil, reject(NotFound, "no run %s", t.Run)
 	}
 	if t.Pack >= uint32(len(r.packs)) {
-		return nil, nil, refuse(NotFound, "run %s has no pack %d", t.Run, t.Pack)
+		return nil, nil, reject(NotFound, "run %s has no pack %d", t.Run, t.Pack)
 	}
 	return r, &r.packs[t.Pack], Result{}
 }

@@ -11,7 +11,7 @@ import (
 
 // pure are the files of the machine: what applies commands and what encodes its state.
 var pure = []string{
-	"names.go", "command.go", "codec.go", "wire.go", "action.go", "machine.go", "run.go", "lease.go", "ledger.go", "decision.go",
+	"spec.go", "command.go", "codec.go", "wire.go", "action.go", "machine.go", "run.go", "lease.go", "expiry.go", "ledger.go", "decision.go",
 	"snapshot.go", "view.go",
 }
 

@@ -133,9 +133,9 @@ func TestInvariantsCatchBugs(t *testing.T) {
 		{"packs do not wait at barriers", "before the decision after block", func(m *Machine, cmd Command) Result {
 			if _, ok := cmd.(*Commit); ok {
 				r := lasting(m)
-				old := r.judged
-				r.judged = uint32(len(r.steps))
-				defer func() { r.judged = old }()
+				old := r.decided
+				r.decided = uint32(len(r.steps))
+				defer func() { r.decided = old }()
 			}
 			return m.Apply(cmd)
 		}},

@@ -2,32 +2,33 @@ package coordinator
 
 import "slices"
 
-// Remove takes a run out of the machine for good. Its name is not given again, so that a submission which comes late is no new run. One
-// that goes on is removed only where it is forced.
+// Remove deletes a run permanently. Its name is never reused, so a delayed Submit cannot recreate it. An active run is
+// removed only with Force.
 type Remove struct {
 	Run   RunID
 	Force bool
 }
 
-// Cleared says that nothing is left anywhere of what a removed run had outside of coordinators' directories.
+// Cleared records that everything a removed run stored outside the coordinators' directories has been deleted.
 type Cleared struct{ Run RunID }
 
-// RunRemoved says that what a run had is to be removed: Left has it until Cleared is applied.
+// RunRemoved reports that a run's data must be deleted. Machine.Leftovers describes it until Cleared is applied.
 type RunRemoved struct{ Run RunID }
 
 func (RunRemoved) action() {}
 
-// removal is a run that was removed. What of it is in the directories of coordinators each of them removes in its own time.
-type removal struct {
-	run  RunID
-	left [][]byte // the manifest, and the payloads of the decisions of warmup: they say which objects it had; none once it is cleared
+// tombstone records a removed run. Each coordinator deletes its own copy of the run's directory in its own time.
+type tombstone struct {
+	run       RunID
+	leftovers [][]byte // the manifest and the warmup decisions' payloads, which name the run's objects; nil once cleared
 }
 
-// maxRemoved is how many removed runs are remembered: a coordinator that was away while more than these were removed keeps directories.
+// maxRemoved is the number of tombstones kept. A coordinator that misses more removals than this keeps their
+// directories.
 const maxRemoved = 1 << 16
 
-func (m *Machine) findRemoval(id RunID) *removal {
-	if i := slices.IndexFunc(m.removed, func(x removal) bool { return x.run == id }); i >= 0 {
+func (m *Machine) findTombstone(id RunID) *tombstone {
+	if i := slices.IndexFunc(m.removed, func(x tombstone) bool { return x.run == id }); i >= 0 {
 		return &m.removed[i]
 	}
 	return nil
@@ -36,34 +37,34 @@ func (m *Machine) findRemoval(id RunID) *removal {
 func (m *Machine) remove(x *Remove) Result {
 	i, ok := m.runIndex(x.Run)
 	switch {
-	case !ok && m.findRemoval(x.Run) != nil:
-		return refuse(Duplicate, "run %s was removed before", x.Run)
+	case !ok && m.findTombstone(x.Run) != nil:
+		return reject(Duplicate, "run %s was removed before", x.Run)
 	case !ok:
-		return refuse(NotFound, "no run %s", x.Run)
+		return reject(NotFound, "no run %s", x.Run)
 	case m.runs[i].status == Running && !x.Force:
-		return refuse(Ended, "run %s goes on: stop it first, or force its removal", x.Run)
+		return reject(Ended, "run %s goes on: stop it first, or force its removal", x.Run)
 	}
 	r := m.runs[i]
-	out := Result{Actions: append(m.endLeases(r, RunEnded), RunRemoved{r.id})}
+	out := Result{Actions: append(m.revokeAll(r, RunEnded), RunRemoved{r.id})}
 	left := [][]byte{r.spec.Manifest}
 	for _, d := range r.decisions {
 		left = append(left, d.payload)
 	}
 	m.runs = slices.Delete(m.runs, i, i+1)
-	m.removed = append(m.removed[max(0, len(m.removed)+1-maxRemoved):], removal{r.id, left})
+	m.removed = append(m.removed[max(0, len(m.removed)+1-maxRemoved):], tombstone{r.id, left})
 	return out
 }
 
 func (m *Machine) cleared(x *Cleared) Result {
-	r := m.findRemoval(x.Run)
-	if r == nil || len(r.left) == 0 {
-		return refuse(Duplicate, "nothing is known to be left of a run %s", x.Run)
+	r := m.findTombstone(x.Run)
+	if r == nil || len(r.leftovers) == 0 {
+		return reject(Duplicate, "nothing is known to be left of a run %s", x.Run)
 	}
-	r.left = nil
+	r.leftovers = nil
 	return Result{}
 }
 
-// Removed returns the runs that were removed, in that order.
+// Removed returns the removed runs, in order of removal.
 func (m *Machine) Removed() []RunID {
 	out := make([]RunID, len(m.removed))
 	for i := range m.removed {
@@ -72,10 +73,11 @@ func (m *Machine) Removed() []RunID {
 	return out
 }
 
-// Left returns what says which objects a removed run had: its manifest, then the payloads of its decisions of warmup; nil once it is cleared.
-func (m *Machine) Left(id RunID) [][]byte {
-	if r := m.findRemoval(id); r != nil {
-		return r.left
+// Leftovers returns the messages that name a removed run's objects: its manifest, then the payloads of its warmup
+// decisions. It returns nil once the run is cleared.
+func (m *Machine) Leftovers(id RunID) [][]byte {
+	if r := m.findTombstone(id); r != nil {
+		return r.leftovers
 	}
 	return nil
 }
@@ -87,7 +89,7 @@ func (x *Remove) code(c *coder) {
 
 func (x *Cleared) code(c *coder) { c.run(&x.Run) }
 
-func (r *removal) code(c *coder) {
+func (r *tombstone) code(c *coder) {
 	c.run(&r.run)
-	list(c, &r.left, 1+MaxWarmup, func(b *[]byte) { c.Bytes(b, MaxManifest) })
+	list(c, &r.leftovers, 1+MaxWarmup, func(b *[]byte) { c.Bytes(b, MaxManifest) })
 }

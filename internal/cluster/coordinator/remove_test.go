@@ -32,7 +32,7 @@ func TestRemove(t *testing.T) {
 		}
 	}
 	same()
-	if left := s.m.Left("r"); len(left) != 1 || !slices.Contains(s.m.Due(), Action(RunRemoved{"r"})) {
+	if left := s.m.Leftovers("r"); len(left) != 1 || !slices.Contains(s.m.Due(), Action(RunRemoved{"r"})) {
 		t.Errorf("left of the run is %q, due %v", left, s.m.Due())
 	}
 	s.ok(&Remove{"other", false})
@@ -42,7 +42,7 @@ func TestRemove(t *testing.T) {
 		s.want(&Cleared{id}, "duplicate")
 		same()
 	}
-	if got := s.m.Removed(); !slices.Equal(got, []RunID{"r", "other"}) || s.m.Left("r") != nil || len(s.m.Due()) > 0 || len(s.m.Runs()) > 0 {
+	if got := s.m.Removed(); !slices.Equal(got, []RunID{"r", "other"}) || s.m.Leftovers("r") != nil || len(s.m.Due()) > 0 || len(s.m.Runs()) > 0 {
 		t.Errorf("removed are %v, runs %v, due %v", got, s.m.Runs(), s.m.Due())
 	}
 }

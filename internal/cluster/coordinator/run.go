@@ -2,15 +2,15 @@ package coordinator
 
 import "fmt"
 
-// Status is what a run is doing.
+// Status is the lifecycle state of a run.
 type Status uint8
 
-// The statuses: append only.
+// Run statuses. The list is append-only.
 const (
 	Running Status = iota
-	Done           // all its draws are committed, or those up to where its stop rule held
+	Done           // all draws are committed, or the stop rule was met
 	Stopped        // by a user
-	Failed         // a pack can't go on
+	Failed         // a pack cannot continue
 )
 
 func (s Status) String() string {
@@ -21,48 +21,49 @@ func (s Status) String() string {
 	return fmt.Sprintf("status %d", uint8(s))
 }
 
-// run is a run. Blocks are numbered through warmup and sampling: 0 … len(steps)−1 are warmup's.
+// run is the state of one run. Blocks are numbered across warmup and sampling: 0 to len(steps)−1 are warmup.
 type run struct {
-	id     RunID
-	order  uint64 // of submission
-	spec   Spec   // as submitted
-	digest Digest // of name and spec
-	class  string // replay class of the first lease, where the spec names none, or that to which the run went over
-	former []Former
-	status Status
-	reason string // of Failed
+	id          RunID
+	order       uint64 // submission sequence number
+	spec        Spec   // as submitted
+	digest      Digest // of the name and spec
+	class       string // replay class fixed by the first lease if the spec names none, or the one the run migrated to
+	pastClasses []PastClass
+	status      Status
+	reason      string // why the run failed
 
-	steps     []Step // warmup's blocks: those done and those planned now
-	planned   uint64 // sampling draws of each chain that users asked for
-	target    uint64 // those that count: fewer once a user or the stop rule ended sampling
-	stopping  bool   // a user set target
-	judged    uint32 // decisions after blocks before this one are taken, or not needed
+	steps     []Step // the warmup schedule: blocks done and currently planned
+	planned   uint64 // post-warmup draws per chain that were requested
+	target    uint64 // draws that count: fewer if a user or the stop rule ended sampling
+	stopping  bool   // target was set by a Stop command
+	decided   uint32 // decisions after all earlier blocks are made or not needed
 	decisions []decision
 	control   []CommandID
 	packs     []pack
-	held      int // leases of all packs
+	held      int // leases across all packs
 	times     times
-	allowed   allowance
-	fetched   uint64 // blocks of all packs that somebody has
+	timeLimit timeLimit
+	fetched   uint64 // blocks across all packs that a client has downloaded
 }
 
-// decision is one of warmup; those of sampling are the run's target.
+// decision is a warmup decision. Sampling decisions only change the run's target.
 type decision struct {
 	k       uint32
 	inputs  Digest
 	payload []byte
 }
 
-// pack is a pack of chains. 0 ≤ len(leases) ≤ 2, each of another worker and epoch, none after the epoch.
+// pack is a group of chains that one worker advances together. It has at most two leases, with distinct workers and
+// distinct epochs no greater than epoch.
 type pack struct {
-	epoch    Epoch // of the last lease given
-	digests  []Digest
-	report   []byte // of the last block, while a decision of warmup waits for other packs
-	progress uint64 // when it was leased, or had a block committed
-	leases   []lease
+	epoch        Epoch // of the most recent lease
+	digests      []Digest
+	report       []byte // of the last block, kept while a warmup decision waits for other packs
+	lastProgress uint64 // time of the last grant or commit
+	leases       []lease
 }
 
-// head returns the number of blocks committed: the next one's k.
+// head returns the number of committed blocks, which is also the next block's index.
 func (p *pack) head() uint32 { return uint32(len(p.digests)) }
 
 func newRun(id RunID, s Spec, order uint64) *run {
@@ -72,7 +73,7 @@ func newRun(id RunID, s Spec, order uint64) *run {
 	}
 }
 
-// prev returns the digest that stands before a pack's block k ≤ head.
+// prev returns the digest that precedes block k of pack i, for k ≤ head.
 func (r *run) prev(i, k uint32) Digest {
 	if k == 0 {
 		return genesis(r.digest, i)
@@ -80,44 +81,46 @@ func (r *run) prev(i, k uint32) Digest {
 	return r.packs[i].digests[k-1]
 }
 
-// blocks returns the number of blocks of each pack that count.
+// blocks returns the number of blocks per pack that count.
 func (r *run) blocks() uint32 {
 	return uint32(len(r.steps)) + uint32(blocksOf(r.target, r.spec.BlockDraws))
 }
 
-// due returns the block that the next decision follows. None is due after the last block of sampling, where it could change
-// nothing, or of a run that its user has stopped, which waits for no rule; of warmup the last is due, since it says how to sample.
+// due returns the block after which the next decision is made. There is none after the last sampling block, where it
+// could change nothing, and the stop rule is skipped once a user has stopped the run. There is one after the last
+// warmup block, because it sets the parameters for sampling.
 func (r *run) due() (k uint32, ok bool) {
 	w, n := uint32(len(r.steps)), r.blocks()
-	for k := r.judged; k < w; k++ {
+	for k := r.decided; k < w; k++ {
 		if r.steps[k].Barrier {
 			return k, true
 		}
 	}
 	if every := r.spec.CheckEvery; every > 0 && !r.stopping {
-		k := w + (max(r.judged, w)-w+every)/every*every - 1
+		k := w + (max(r.decided, w)-w+every)/every*every - 1
 		return k, k+1 < n
 	}
 	return 0, false
 }
 
-// aheadBlocks is how many blocks of sampling packs may make beyond the next evaluation of the stop rule: enough that a worker with more packs
-// than slots seldom turns from one to the next, few enough that little is made in vain.
+// aheadBlocks is how many sampling blocks a pack may run ahead of the next stop-rule check. It is large enough that a
+// worker with more packs than slots rarely switches between them, and small enough that little work is wasted.
 const aheadBlocks = 8
 
-// horizon returns how many draws of each chain packs make now. Where a rule may end sampling none goes far beyond the block that is judged
-// next, which all have to reach: a worker that holds a pack to its end would have the rule wait for the others, which nobody makes.
+// horizon returns the number of draws per chain that packs may currently sample up to. With a stop rule, packs stay
+// close to the next block to be checked, which all of them must reach. Otherwise a worker could run one pack to its end
+// while the rule waits for packs that nobody is sampling.
 func (r *run) horizon() uint64 {
 	every, w := r.spec.CheckEvery, uint32(len(r.steps))
 	if every == 0 {
 		return r.target
 	}
-	judged := (max(r.judged, w)-w)/every + 1
+	judged := (max(r.decided, w)-w)/every + 1
 	return min(r.target, (uint64(judged)*uint64(every)+aheadBlocks)*uint64(r.spec.BlockDraws))
 }
 
-// limit returns the number of blocks that packs may commit now: the next undecided barrier of warmup and those before it, or those up to
-// the horizon.
+// limit returns the number of blocks that packs may currently commit: up to and including the next undecided warmup
+// barrier, or up to the horizon.
 func (r *run) limit() uint32 {
 	w := uint32(len(r.steps))
 	if k, ok := r.due(); ok && k < w {
@@ -126,8 +129,8 @@ func (r *run) limit() uint32 {
 	return w + uint32(blocksOf(r.horizon(), r.spec.BlockDraws))
 }
 
-// all reports whether every pack has committed n blocks.
-func (r *run) all(n uint32) bool {
+// allReached reports whether every pack has committed n blocks.
+func (r *run) allReached(n uint32) bool {
 	for i := range r.packs {
 		if r.packs[i].head() < n {
 			return false
@@ -136,39 +139,40 @@ func (r *run) all(n uint32) bool {
 	return true
 }
 
-// settle returns the actions for a run after a change: a decision that is due now, or the run's end.
-func (r *run) settle(m *Machine) []Action {
+// reconcile returns the actions that follow from a change to a run: a decision that has become due, or the end of the
+// run.
+func (r *run) reconcile(m *Machine) []Action {
 	if r.status != Running {
 		return nil
 	}
-	r.pass(m.now)
-	r.times.warm = r.times.warm || r.all(uint32(len(r.steps))) && r.warmed()
+	r.accrue(m.now)
+	r.times.warm = r.times.warm || r.allReached(uint32(len(r.steps))) && r.warmupDecided()
 	if k, ok := r.due(); ok {
-		if !r.all(k + 1) {
+		if !r.allReached(k + 1) {
 			return nil
 		}
 		return []Action{r.decisionDue(k)}
 	}
-	if !r.all(r.blocks()) {
+	if !r.allReached(r.blocks()) {
 		return nil
 	}
 	r.status = Done
 	if r.stopping {
 		r.status = Stopped
 	}
-	return append(m.endLeases(r, RunEnded), r.changed())
+	return append(m.revokeAll(r, RunEnded), r.changed())
 }
 
-// warmed reports whether no decision of warmup is due any more.
-func (r *run) warmed() bool {
+// warmupDecided reports whether all warmup decisions have been made.
+func (r *run) warmupDecided() bool {
 	k, ok := r.due()
 	return !ok || k >= uint32(len(r.steps))
 }
 
 func (r *run) changed() Action { return RunChanged{r.id, r.status, r.target, r.reason} }
 
-// made returns the draws of sampling that packs have committed: those of the pack with fewest, and of that with most.
-func (r *run) made() (least, most uint64) {
+// drawRange returns the minimum and maximum over packs of the committed post-warmup draws.
+func (r *run) drawRange() (least, most uint64) {
 	least = MaxDraws
 	for i := range r.packs {
 		var n uint64
@@ -182,15 +186,15 @@ func (r *run) made() (least, most uint64) {
 
 func (r *run) stop(at StopAt) Result {
 	if r.status != Running {
-		return refuse(Ended, "run %s is %s: there is nothing to stop", r.id, r.status)
+		return reject(Ended, "run %s is %s: there is nothing to stop", r.id, r.status)
 	}
-	end, most := r.made()
+	end, most := r.drawRange()
 	if at != AtOnce {
 		if end = most; at == Following {
 			end = max(end, uint64(r.spec.BlockDraws))
 		}
 		if end >= r.target {
-			return Result{} // a pack has all draws, or is about to: the run ends as done
+			return Result{} // a pack has all of its draws, or is about to, so let the run finish
 		}
 	}
 	r.target, r.stopping = min(r.target, end), true
@@ -202,9 +206,9 @@ func (r *run) stop(at StopAt) Result {
 
 func (r *run) resume(allowed uint64) Result {
 	if r.status != Stopped && r.status != Failed && !r.stopping {
-		return refuse(Ended, "run %s is %s: there is nothing to resume; extend it for more draws", r.id, r.status)
+		return reject(Ended, "run %s is %s: there is nothing to resume; extend it for more draws", r.id, r.status)
 	}
-	r.status, r.reason, r.allowed = Running, "", allowance{allowed, r.times.worked()}
+	r.status, r.reason, r.timeLimit = Running, "", timeLimit{allowed, r.times.worked()}
 	if r.stopping {
 		r.target, r.stopping = r.planned, false
 	}
@@ -213,77 +217,77 @@ func (r *run) resume(allowed uint64) Result {
 
 func (r *run) extend(target, allowed uint64) Result {
 	if r.status == Failed {
-		return refuse(Ended, "run %s failed: resume it first", r.id)
+		return reject(Ended, "run %s failed: resume it first", r.id)
 	}
 	if target <= r.target {
-		return refuse(Duplicate, "run %s has %d draws of each chain, or is on the way to them", r.id, r.target)
+		return reject(Duplicate, "run %s has %d draws of each chain, or is on the way to them", r.id, r.target)
 	}
 	if target > MaxDraws || blocksOf(target, r.spec.BlockDraws) > MaxBlocks {
-		return refuse(Invalid, "run %s can't have %d draws of each chain", r.id, target)
+		return reject(Invalid, "run %s can't have %d draws of each chain", r.id, target)
 	}
-	// A decision about the draws there are would end the run again before it made another.
+	// A decision on the existing draws would end the run again before it produced any new ones.
 	if w := uint32(len(r.steps)); r.target > 0 && r.status != Running {
-		r.judged = max(r.judged, w+uint32(blocksOf(r.target, r.spec.BlockDraws)))
+		r.decided = max(r.decided, w+uint32(blocksOf(r.target, r.spec.BlockDraws)))
 	}
 	if allowed > 0 || r.status != Running {
-		r.allowed = allowance{allowed, r.times.worked()}
+		r.timeLimit = timeLimit{allowed, r.times.worked()}
 	}
 	r.target = target
 	r.planned, r.stopping, r.status = r.target, false, Running
 	return Result{}
 }
 
-// times are how long a run has taken while it was to go on, in ms.
+// times breaks down how long a run has been active, in ms.
 type times struct {
-	since    uint64 // when they were last added to
-	idle     uint64 // while nobody held a lease of it
+	since    uint64 // time of the last update
+	idle     uint64 // with no lease held
 	warmup   uint64
-	sampling uint64 // since all packs have ended warmup
-	warm     bool   // they have
-	compile  uint32 // of the worker that took longest to compile the program
+	sampling uint64 // after all packs finished warmup
+	warm     bool   // all packs have finished warmup
+	compile  uint32 // the longest compile time of any worker
 }
 
-// worked returns how long somebody has worked on the run.
+// worked returns the time during which the run had at least one lease.
 func (t *times) worked() uint64 { return t.warmup + t.sampling }
 
-// allowance is how long a run may go on.
-type allowance struct {
-	millis uint64 // of work; 0: as long as it takes
-	from   uint64 // the work before it
+// timeLimit bounds the working time of a run.
+type timeLimit struct {
+	millis uint64 // 0 means no limit
+	from   uint64 // working time already spent when the limit was set
 }
 
-// over reports whether a run has had the time that it was allowed.
-func (r *run) over() bool {
-	return r.allowed.millis > 0 && r.times.worked()-r.allowed.from >= r.allowed.millis
+// timedOut reports whether a run has used up its time limit.
+func (r *run) timedOut() bool {
+	return r.timeLimit.millis > 0 && r.times.worked()-r.timeLimit.from >= r.timeLimit.millis
 }
 
-// expire stops a run whose time is over, as a user does.
-func (m *Machine) expire(r *run) []Action {
-	if r.status != Running || r.allowed.millis == 0 {
+// enforceTimeLimit stops a run that has timed out, as if a user had stopped it.
+func (m *Machine) enforceTimeLimit(r *run) []Action {
+	if r.status != Running || r.timeLimit.millis == 0 {
 		return nil
 	}
-	r.pass(m.now)
-	if !r.over() {
+	r.accrue(m.now)
+	if !r.timedOut() {
 		return nil
 	}
 	r.stop(AtOnce)
-	return m.turned(r)
+	return m.retargeted(r)
 }
 
 func (m *Machine) compiled(x *Compiled) Result {
 	r := m.findRun(x.Run)
 	if r == nil {
-		return refuse(NotFound, "no run %s", x.Run)
+		return reject(NotFound, "no run %s", x.Run)
 	}
 	if x.Millis <= r.times.compile {
-		return refuse(Duplicate, "the program of run %s took somebody %d ms to compile", x.Run, r.times.compile)
+		return reject(Duplicate, "the program of run %s took somebody %d ms to compile", x.Run, r.times.compile)
 	}
 	r.times.compile = x.Millis
 	return Result{}
 }
 
-// pass adds the time until now to what the run was doing. It comes before what changes that.
-func (r *run) pass(now uint64) {
+// accrue charges the time up to now to the run's current phase. Call it before anything changes that phase.
+func (r *run) accrue(now uint64) {
 	t := &r.times
 	switch d := now - t.since; {
 	case r.status != Running:

@@ -333,7 +333,7 @@ func TestRuleKeepsPacksTogether(t *testing.T) {
 		t.Errorf("%d draws are wanted after the first evaluation, want %d", got, (first+3)*10)
 	}
 	s.ok(&Extend{CommandID{3}, "r", 2000, 0})
-	s.m.findRun("r").judged = 198 // of 200 blocks
+	s.m.findRun("r").decided = 198 // of 200 blocks
 	if got := wanted(); got != 2000 {
 		t.Errorf("%d draws are wanted at the end, want 2000", got)
 	}

@@ -113,8 +113,8 @@ func (s *simulation) step() {
 		for _, a := range s.m.Due() {
 			s.decide(a)
 		}
-		for _, g := range s.m.Gathering() {
-			if due, ok := s.m.Without(g.Run, g.K); s.deadline && ok && s.rng.Intn(4) == 0 {
+		for _, g := range s.m.OpenBarriers() {
+			if due, ok := s.m.PartialDecision(g.Run, g.K); s.deadline && ok && s.rng.Intn(4) == 0 {
 				s.decide(due)
 			}
 		}
@@ -245,7 +245,7 @@ func (s *simulation) forge() {
 	s.send(&Commit{[]Entry{b}})
 	d := &Decide{Run: simRun, K: uint32(s.rng.Intn(8)), Payload: []byte("forged")}
 	if s.deadline && s.rng.Intn(2) == 0 { // it has the right inputs, and says that others are late
-		due, _ := s.m.Without(simRun, d.K)
+		due, _ := s.m.PartialDecision(simRun, d.K)
 		d.Inputs, d.Excluded = due.Inputs, append(due.Excluded, s.spec.Packs-1)
 	}
 	s.send(d)
@@ -301,7 +301,7 @@ func (s *simulation) work(w *simWorker) {
 // share answers a worker as a coordinator does that chooses its packs.
 func (s *simulation) share(x *Acquire) {
 	slots := func(WorkerID) uint64 { return 1 }
-	take, end := s.m.Share(x, Terms{Slots: slots, Claims: map[RunID]Claim{simRun: {Share: 1}}})
+	take, end := s.m.Schedule(x, SchedulerInput{Slots: slots, Claims: map[RunID]Claim{simRun: {Weight: 1}}})
 	for from, leases := range end {
 		s.send(&Release{from, leases})
 	}

@@ -9,25 +9,25 @@ import (
 	"github.com/drey-sampler/drey/pkg/fields"
 )
 
-// SnapshotVersion is the version of snapshots. Encode writes it, Decode reads no other.
+// SnapshotVersion is the snapshot format that Encode writes and the only one that Decode accepts.
 const SnapshotVersion uint32 = 2
 
 const snapshotMagic = "drey-crd"
 
-// Encode returns a snapshot: magic, version, the state, and the SHA-256 of all before it. Equal machines have equal snapshots. A
-// committed block takes 32 bytes.
+// Encode returns a snapshot: magic, version, state, and the SHA-256 of all of these. Equal machines give equal
+// snapshots. Each committed block takes 32 bytes.
 func (m *Machine) Encode() []byte {
 	version := SnapshotVersion
-	c := coder{fields.Coder{Out: append(make([]byte, 0, m.encoded()), snapshotMagic...)}}
+	c := coder{fields.Coder{Out: append(make([]byte, 0, m.sizeHint()), snapshotMagic...)}}
 	c.U32(&version)
 	m.code(&c)
 	sum := sha256.Sum256(c.Out)
 	return append(c.Out, sum[:]...)
 }
 
-// encoded returns about how many bytes a snapshot has, so that a large one is written in one piece of memory.
-func (m *Machine) encoded() int {
-	const each, around = 128, 4096 // of a pack or a worker without blocks; of a run without packs
+// sizeHint estimates the size of a snapshot, so that a large one needs only one allocation.
+func (m *Machine) sizeHint() int {
+	const each, around = 128, 4096 // bytes per pack or worker, excluding blocks; bytes per run, excluding packs
 	n := around + each*len(m.workers)
 	for _, r := range m.runs {
 		n += around + len(r.spec.Manifest)
@@ -38,7 +38,7 @@ func (m *Machine) encoded() int {
 	return n
 }
 
-// Decode returns the machine of a snapshot.
+// Decode restores a machine from a snapshot.
 func Decode(b []byte) (*Machine, error) {
 	if len(b) < len(snapshotMagic)+4+sha256.Size || string(b[:len(snapshotMagic)]) != snapshotMagic {
 		return nil, errors.New("this is no snapshot of a coordinator")
@@ -64,7 +64,7 @@ func Decode(b []byte) (*Machine, error) {
 	return m, nil
 }
 
-const maxListed = 1 << 30 // of lists that only memory bounds
+const maxListed = 1 << 30 // for lists that are bounded only by memory
 
 func (m *Machine) code(c *coder) {
 	c.U64(&m.order)
@@ -73,50 +73,51 @@ func (m *Machine) code(c *coder) {
 	c.U64(&m.total)
 	list(c, &m.workers, maxListed, func(v **worker) { each(c, v, (*worker).code) })
 	list(c, &m.runs, maxListed, func(v **run) { each(c, v, (*run).code) })
-	m.codeLater(c)
+	m.codeExtensions(c)
 }
 
-// codeLater codes what came to snapshots later, at their end and only as far as it says something, so that those without it are read too.
-func (m *Machine) codeLater(c *coder) {
+// codeExtensions codes the fields that later versions appended to the format. Trailing empty sections are omitted, so
+// older snapshots still decode.
+func (m *Machine) codeExtensions(c *coder) {
 	of := func(says func(*run) bool, later func() bool) func() bool {
 		return func() bool { return later() || slices.ContainsFunc(m.runs, says) }
 	}
 	fetched := of(func(r *run) bool { return r.fetched > 0 }, func() bool { return false })
-	assigns := func() bool { return m.assigns || fetched() }
+	assigns := func() bool { return m.usesAssign || fetched() }
 	data := func() bool { return len(m.data) > 0 || assigns() }
 	removed := func() bool { return len(m.removed) > 0 || data() }
-	limited := of(func(r *run) bool { return r.allowed.millis > 0 }, removed)
-	moved := of(func(r *run) bool { return len(r.former) > 0 }, limited)
+	limited := of(func(r *run) bool { return r.timeLimit.millis > 0 }, removed)
+	moved := of(func(r *run) bool { return len(r.pastClasses) > 0 }, limited)
 	compiled := of(func(r *run) bool { return r.times.compile > 0 }, moved)
-	m.codeEnd(c, compiled, func(r *run) { c.U32(&r.times.compile) })
-	m.codeEnd(c, moved, func(r *run) {
-		list(c, &r.former, MaxMoves, func(f *Former) {
+	m.codeRunExtension(c, compiled, func(r *run) { c.U32(&r.times.compile) })
+	m.codeRunExtension(c, moved, func(r *run) {
+		list(c, &r.pastClasses, MaxMoves, func(f *PastClass) {
 			c.Text(&f.Class, MaxClass)
 			c.U64(&f.Least)
 			c.U64(&f.Most)
 		})
 	})
-	m.codeEnd(c, limited, func(r *run) {
-		c.U64(&r.allowed.millis)
-		c.U64(&r.allowed.from)
+	m.codeRunExtension(c, limited, func(r *run) {
+		c.U64(&r.timeLimit.millis)
+		c.U64(&r.timeLimit.from)
 	})
-	c.end(removed, func() { list(c, &m.removed, maxRemoved, func(r *removal) { r.code(c) }) })
-	c.end(data, func() { list(c, &m.data, MaxDataSets, func(s *DataSet) { s.code(c) }) })
-	c.end(assigns, func() { c.Bool(&m.assigns) })
-	m.codeEnd(c, fetched, func(r *run) { c.U64(&r.fetched) })
+	c.extension(removed, func() { list(c, &m.removed, maxRemoved, func(r *tombstone) { r.code(c) }) })
+	c.extension(data, func() { list(c, &m.data, MaxDataSets, func(s *DataSet) { s.code(c) }) })
+	c.extension(assigns, func() { c.Bool(&m.usesAssign) })
+	m.codeRunExtension(c, fetched, func(r *run) { c.U64(&r.fetched) })
 }
 
-// codeEnd codes something of all runs where it, or what follows it, says something.
-func (m *Machine) codeEnd(c *coder, says func() bool, code func(*run)) {
-	c.end(says, func() {
+// codeRunExtension codes a per-run section, unless it and all later sections are empty.
+func (m *Machine) codeRunExtension(c *coder, says func() bool, code func(*run)) {
+	c.extension(says, func() {
 		for _, r := range m.runs {
 			code(r)
 		}
 	})
 }
 
-// end codes a part of the end of a snapshot where it, or what follows it, says something.
-func (c *coder) end(says func() bool, code func()) {
+// extension codes a trailing section of a snapshot, unless it and all later sections are empty.
+func (c *coder) extension(says func() bool, code func()) {
 	if c.Err != nil || c.Reading && len(c.In) == 0 || !c.Reading && !says() {
 		return
 	}
@@ -125,7 +126,7 @@ func (c *coder) end(says func() bool, code func()) {
 	}
 }
 
-// each codes what a pointer points to.
+// each codes the value behind a pointer, allocating it when decoding.
 func each[T any](c *coder, v **T, code func(*T, *coder)) {
 	if c.Reading {
 		*v = new(T)
@@ -155,7 +156,7 @@ func (r *run) code(c *coder) {
 	c.U64(&r.planned)
 	c.U64(&r.target)
 	c.Bool(&r.stopping)
-	c.U32(&r.judged)
+	c.U32(&r.decided)
 	list(c, &r.decisions, MaxWarmup, func(d *decision) {
 		c.U32(&d.k)
 		c.Fixed(d.inputs[:])
@@ -183,7 +184,7 @@ func (t *times) code(c *coder) {
 func (p *pack) code(c *coder) {
 	c.epoch(&p.epoch)
 	c.Bytes(&p.report, MaxReport)
-	c.U64(&p.progress)
+	c.U64(&p.lastProgress)
 	list(c, &p.leases, 2, func(l *lease) {
 		c.worker(&l.worker)
 		c.epoch(&l.epoch)
@@ -192,7 +193,7 @@ func (p *pack) code(c *coder) {
 	c.digests(&p.digests, MaxWarmup+MaxBlocks)
 }
 
-// check returns an error if the state is none that commands lead to: Apply relies on what it checks.
+// check verifies the invariants that Apply relies on, and returns an error for a state that no commands could produce.
 func (m *Machine) check() error {
 	for i, r := range m.runs {
 		if i > 0 && r.id <= m.runs[i-1].id {
@@ -242,9 +243,9 @@ func (r *run) check(m *Machine) error {
 	switch {
 	case !validName(string(r.id)) || r.order > m.order || r.status > Failed || uint32(len(r.packs)) != r.spec.Packs:
 		return errors.New("its name, order, status or number of packs is wrong")
-	case r.times.since > m.now || r.allowed.from > r.times.worked():
+	case r.times.since > m.now || r.timeLimit.from > r.times.worked():
 		return errors.New("it went on in the future")
-	case r.target > r.planned || blocksOf(r.planned, r.spec.BlockDraws) > MaxBlocks || r.judged > w+MaxBlocks:
+	case r.target > r.planned || blocksOf(r.planned, r.spec.BlockDraws) > MaxBlocks || r.decided > w+MaxBlocks:
 		return errors.New("its draws are out of range")
 	}
 	for i := range r.packs {
@@ -255,14 +256,14 @@ func (r *run) check(m *Machine) error {
 	return nil
 }
 
-// passed returns how many blocks all packs have by the decisions that were taken.
+// passed returns the number of blocks that every pack must have, given the decisions made so far.
 func (r *run) passed() uint32 {
 	w := uint32(len(r.steps))
-	if r.judged > w {
+	if r.decided > w {
 		return w
 	}
-	n := r.judged
-	for n > 0 && (!r.steps[n-1].Barrier || r.steps[n-1].Open) { // some may be late
+	n := r.decided
+	for n > 0 && (!r.steps[n-1].Barrier || r.steps[n-1].Open) { // stragglers may not have reached an open barrier
 		n--
 	}
 	return n
@@ -270,7 +271,7 @@ func (r *run) passed() uint32 {
 
 func (r *run) checkPack(m *Machine, i uint32) error {
 	p := &r.packs[i]
-	if w := uint32(len(r.steps)); p.head() > w+MaxBlocks || p.head() < r.passed() || p.progress > m.now {
+	if w := uint32(len(r.steps)); p.head() > w+MaxBlocks || p.head() < r.passed() || p.lastProgress > m.now {
 		return errors.New("its blocks contradict the run's decisions, or its time is to come")
 	}
 	last := Epoch(0)

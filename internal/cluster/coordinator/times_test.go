@@ -79,7 +79,7 @@ func TestEngines(t *testing.T) {
 		for _, x := range classes {
 			s.ok(&Register{WorkerID(x.worker), 1, x.class, 0})
 		}
-		if got := s.m.Suits("r"); !slices.Equal(got, want) {
+		if got := s.m.EligibleWorkers("r"); !slices.Equal(got, want) {
 			t.Errorf("engine %q: %v suit, want %v", engine, got, want)
 		}
 		for _, x := range classes {
@@ -98,11 +98,11 @@ func TestEngines(t *testing.T) {
 	s := newScript(t, sampling(2, 20))
 	s.worker("a", "wasm 1", 1)
 	s.worker("b", "wasm 2", 1)
-	if got := s.m.Suits("r"); !slices.Equal(got, []WorkerID{"a"}) {
+	if got := s.m.EligibleWorkers("r"); !slices.Equal(got, []WorkerID{"a"}) {
 		t.Errorf("%v suit a run that one of them began", got)
 	}
 	s.ok(&Drain{"a"})
-	if got := s.m.Suits("r"); got != nil {
+	if got := s.m.EligibleWorkers("r"); got != nil {
 		t.Errorf("%v suit, and all are drained", got)
 	}
 }
@@ -115,7 +115,7 @@ func TestWidths(t *testing.T) {
 	s.ok(&Register{"any", 1, "wasm", 0})
 	s.ok(&Register{"same", 1, "wasm", 64})
 	s.ok(&Register{"fewer", 1, "wasm", 63})
-	if got := s.m.Suits("r"); !slices.Equal(got, []WorkerID{"any", "same"}) {
+	if got := s.m.EligibleWorkers("r"); !slices.Equal(got, []WorkerID{"any", "same"}) {
 		t.Errorf("%v suit", got)
 	}
 	for i, w := range []WorkerID{"fewer", "same", "any"} {

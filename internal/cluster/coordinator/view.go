@@ -2,73 +2,73 @@ package coordinator
 
 import "slices"
 
-// RunState is what a run is and how far it got, for those who watch.
+// RunState is a read-only view of a run and its progress.
 type RunState struct {
 	Run    RunID
 	Spec   Spec
-	Class  string // replay class that the first lease made the run's, or to which it went over; "" where the spec names classes
+	Class  string // replay class fixed by the first lease or by a migration; "" if the spec names classes
 	Status Status
 	Reason string
-	Warmup []Step // blocks of warmup done and planned
-	Draws  uint64 // of each chain, that count
+	Warmup []Step // warmup blocks, done and planned
+	Draws  uint64 // target per chain
 	Packs  []PackState
 }
 
-// Times are how long a run has taken while it was to go on, in ms.
+// Times breaks down how long a run has been active, in ms.
 type Times struct {
-	Idle     uint64 // while nobody held a lease of it
+	Idle     uint64 // with no lease held
 	Warmup   uint64
-	Sampling uint64 // since all packs had ended warmup
-	Compile  uint64 // of the worker that took longest to compile the program, within Warmup and Sampling
+	Sampling uint64 // after all packs finished warmup
+	Compile  uint64 // the longest compile time of any worker; included in Warmup and Sampling
 }
 
-// PackState is how far a pack is.
+// PackState is the progress of a pack.
 type PackState struct {
 	Blocks uint32 // committed
-	Epoch  Epoch  // of its last lease
+	Epoch  Epoch  // of its most recent lease
 	Leases []LeaseState
 }
 
-// LeaseState is a lease that is held.
+// LeaseState describes an active lease.
 type LeaseState struct {
 	Worker WorkerID
 	Epoch  Epoch
-	Millis uint64 // until it expires
+	Millis uint64 // remaining TTL
 }
 
-// WorkerState is a worker that is known.
+// WorkerState describes a registered worker.
 type WorkerState struct {
 	Worker      WorkerID
 	Incarnation uint64
 	Class       string
-	Width       uint32 // chains of the largest pack that it takes; 0: any
+	Width       uint32 // largest pack it accepts, in chains; 0 means any
 	Drained     bool
-	Silent      uint64 // ms since its last sign of life
+	Silent      uint64 // ms since its last keep-alive
 	Held        []Tenure
 }
 
-// Progress is how far a run is, in sums over its packs.
+// Progress summarises a run over its packs.
 type Progress struct {
 	Status  Status
-	Reason  string // of Failed
+	Reason  string // why the run failed
 	Packs   uint32
-	Leases  int    // that are held
-	Least   uint32 // blocks of the pack that has fewest
-	Most    uint32 // of the one that has most
-	Blocks  uint64 // of all packs
-	Warmup  uint32 // blocks of warmup, done and planned
-	Sampled uint64 // draws of a chain in sampling that count, added over packs: those committed up to Draws
-	Draws   uint64 // of each chain, that the run is on the way to
+	Leases  int    // currently held
+	Least   uint32 // minimum blocks of any pack
+	Most    uint32 // maximum blocks of any pack
+	Blocks  uint64 // total over all packs
+	Warmup  uint32 // warmup blocks, done and planned
+	Sampled uint64 // committed post-warmup draws per chain, capped at Draws and summed over packs
+	Draws   uint64 // target per chain
 
-	Stopping bool   // by a user, once all packs have Draws
-	Over     uint64 // ms of work that the run was allowed and has had, where that stopped it; else 0
+	Stopping bool   // a user has stopped the run, which ends once all packs reach Draws
+	Over     uint64 // the time limit in ms, if that is what stopped the run; otherwise 0
 
-	Transitions uint64 // of each chain in warmup, done and planned
-	Warm        bool   // all packs have ended it
+	Transitions uint64 // warmup transitions per chain, done and planned
+	Warm        bool   // all packs have finished warmup
 	Times       Times
 }
 
-// Runs returns the names of all runs, in the order of submission.
+// Runs returns the names of all runs, in order of submission.
 func (m *Machine) Runs() []RunID {
 	byOrder := slices.Clone(m.runs)
 	slices.SortFunc(byOrder, func(a, b *run) int {
@@ -84,7 +84,7 @@ func (m *Machine) Runs() []RunID {
 	return out
 }
 
-// Running returns the names of the runs that go on.
+// Running returns the names of the active runs.
 func (m *Machine) Running() (out []RunID) {
 	for _, r := range m.runs {
 		if r.status == Running {
@@ -94,7 +94,7 @@ func (m *Machine) Running() (out []RunID) {
 	return out
 }
 
-// Run returns the state of a run; false if there is none of that name. Spec's slices are the machine's: read them only.
+// Run returns the state of a run, or false if it does not exist. The caller must not modify the slices in Spec.
 func (m *Machine) Run(id RunID) (RunState, bool) {
 	r := m.findRun(id)
 	if r == nil {
@@ -111,16 +111,16 @@ func (m *Machine) Run(id RunID) (RunState, bool) {
 	return s, true
 }
 
-// times returns how long a run has taken until now.
+// times returns a run's durations up to now.
 func (m *Machine) times(r *run) Times {
 	now := run{status: r.status, held: r.held, times: r.times}
-	now.pass(m.now)
+	now.accrue(m.now)
 	return Times{now.times.idle, now.times.warmup, now.times.sampling, uint64(r.times.compile)}
 }
 
-// Suits returns the workers that may get leases of a run, by name: not those that are drained, have another engine, or are of
-// another replay class.
-func (m *Machine) Suits(id RunID) []WorkerID {
+// EligibleWorkers returns, sorted by name, the workers that may lease a run's packs: those that are not drained and
+// match its pack size, engine and replay class.
+func (m *Machine) EligibleWorkers(id RunID) []WorkerID {
 	r := m.findRun(id)
 	if r == nil {
 		return nil
@@ -134,8 +134,8 @@ func (m *Machine) Suits(id RunID) []WorkerID {
 	return out
 }
 
-// Blocks returns how many blocks of each pack count: warmup's and those that hold the run's draws. Of what a pack has committed
-// beyond them nothing counts. It is 0 where there is no such run.
+// Blocks returns the number of blocks per pack that count: warmup, plus those holding the run's draws. Blocks committed
+// beyond that are ignored. It returns 0 if the run does not exist.
 func (m *Machine) Blocks(id RunID) uint32 {
 	r := m.findRun(id)
 	if r == nil {
@@ -144,7 +144,7 @@ func (m *Machine) Blocks(id RunID) uint32 {
 	return r.blocks()
 }
 
-// Progress returns how far a run is; false if there is none of that name.
+// Progress returns a run's progress, or false if it does not exist.
 func (m *Machine) Progress(id RunID) (Progress, bool) {
 	r := m.findRun(id)
 	if r == nil {
@@ -153,8 +153,8 @@ func (m *Machine) Progress(id RunID) (Progress, bool) {
 	w := uint32(len(r.steps))
 	p := Progress{Status: r.status, Reason: r.reason, Packs: uint32(len(r.packs)), Least: r.packs[0].head(), Warmup: w, Draws: r.target, Warm: r.times.warm, Times: m.times(r)}
 	p.Stopping = r.stopping && r.status == Running
-	if r.status == Stopped && r.over() {
-		p.Over = r.allowed.millis
+	if r.status == Stopped && r.timedOut() {
+		p.Over = r.timeLimit.millis
 	}
 	for _, s := range r.steps {
 		p.Transitions += uint64(s.Draws)
@@ -170,16 +170,16 @@ func (m *Machine) Progress(id RunID) (Progress, bool) {
 	return p, true
 }
 
-// Standing is how a pack stands, for who has a lease of it or wants one.
+// Standing is the head of a pack's ledger, as a current or prospective leaseholder needs it.
 type Standing struct {
-	Holder    WorkerID // of the lease asked about; "" if nobody holds it
+	Holder    WorkerID // holder of the queried lease, or "" if it is not held
 	Blocks    uint32   // committed
-	Prev      Digest   // that stands before the next block
-	Decisions uint32   // of warmup
-	Draws     uint64   // of each chain, that are wanted now: those that the run is on the way to, or fewer while its stop rule is to be judged
+	Prev      Digest   // digest that precedes the next block
+	Decisions uint32   // warmup decisions so far
+	Draws     uint64   // draws per chain wanted now: the run's target, or fewer while a stop-rule check is pending
 }
 
-// Standing returns how a pack stands, and who holds the lease of an epoch; false if there is no such pack.
+// Standing returns the head of a pack and the holder of lease t, or false if the pack does not exist.
 func (m *Machine) Standing(t Tenure) (Standing, bool) {
 	r, p, _ := m.findPack(t)
 	if p == nil {
@@ -192,25 +192,27 @@ func (m *Machine) Standing(t Tenure) (Standing, bool) {
 	return s, true
 }
 
-// Alike reports whether all packs that there are may go to any worker in any number: there is one run, and no pack of it is late.
-func (m *Machine) Alike() bool { return len(m.runs) == 1 && m.runs[0].spec.LateMillis == 0 }
+// Interchangeable reports whether any worker may take any number of packs: there is only one run, and it has no
+// straggler timeout.
+func (m *Machine) Interchangeable() bool { return len(m.runs) == 1 && m.runs[0].spec.LateMillis == 0 }
 
-// Idle reports whether an Acquire would give its worker no lease, and if so returns those that it holds: then there is no need to
-// apply it, which costs a write of the log, but now and then: it is what an idle worker is remembered by.
+// Idle reports whether x would grant no new lease, and if so returns the leases that the worker holds. Such a request
+// need not be proposed, which saves a log write. Idle still returns false occasionally, because only a logged request
+// keeps an idle worker from being forgotten.
 func (m *Machine) Idle(x *Acquire) ([]Grant, bool) {
 	w := m.findWorker(x.Worker)
 	if w == nil || x.Incarnation != w.incarnation || m.now-w.seen >= forgetMillis/2 {
 		return nil, false
 	}
 	if !w.drained && len(w.held) < int(min(x.Want, maxHeld)) {
-		if r, pack, ok := m.choose(w); ok && m.turns(w, r, pack, x.Slots) {
+		if r, pack, ok := m.choose(w); ok && m.canTake(w, r, pack, x.Slots) {
 			return nil, false
 		}
 	}
 	return m.grants(w), true
 }
 
-// Leases returns the leases that are held of a pack.
+// Leases returns the active leases on a pack.
 func (m *Machine) Leases(id RunID, pack uint32) []LeaseState {
 	_, p, _ := m.findPack(Tenure{Run: id, Pack: pack})
 	if p == nil {
@@ -227,7 +229,7 @@ func (p *pack) held(m *Machine) []LeaseState {
 	return out
 }
 
-// Manifest returns what a run was submitted with, nil if there is no such run. The slice is the machine's: read it only.
+// Manifest returns the manifest a run was submitted with, or nil if it does not exist. The caller must not modify it.
 func (m *Machine) Manifest(id RunID) []byte {
 	r := m.findRun(id)
 	if r == nil {
@@ -236,7 +238,7 @@ func (m *Machine) Manifest(id RunID) []byte {
 	return r.spec.Manifest
 }
 
-// Genesis returns the digest that stands before a pack's first block.
+// Genesis returns the digest that precedes a pack's first block.
 func (m *Machine) Genesis(id RunID, pack uint32) Digest {
 	r := m.findRun(id)
 	if r == nil {
@@ -245,13 +247,14 @@ func (m *Machine) Genesis(id RunID, pack uint32) Digest {
 	return genesis(r.digest, pack)
 }
 
-// Barrier reports whether a decision of warmup follows a block of a run, and is not taken yet: the block comes with a report.
+// Barrier reports whether block k is followed by a warmup decision that is still pending, so that it must carry a
+// report.
 func (m *Machine) Barrier(id RunID, k uint32) bool {
 	r := m.findRun(id)
-	return r != nil && k >= r.judged && k < uint32(len(r.steps)) && r.steps[k].Barrier
+	return r != nil && k >= r.decided && k < uint32(len(r.steps)) && r.steps[k].Barrier
 }
 
-// Ledger returns the digests of a pack's committed blocks, in order. The slice is the machine's: read it only.
+// Ledger returns the digests of a pack's committed blocks, in order. The caller must not modify the slice.
 func (m *Machine) Ledger(id RunID, pack uint32) []Digest {
 	_, p, _ := m.findPack(Tenure{Run: id, Pack: pack})
 	if p == nil {
@@ -260,8 +263,8 @@ func (m *Machine) Ledger(id RunID, pack uint32) []Digest {
 	return p.digests
 }
 
-// Reports returns the reports that the next decision of warmup is computed from, in pack order; nil for packs that have not
-// come there.
+// Reports returns the inputs to the next warmup decision in pack order, with nil for packs that have not reached the
+// barrier.
 func (m *Machine) Reports(id RunID) [][]byte {
 	r := m.findRun(id)
 	if r == nil {
@@ -274,14 +277,14 @@ func (m *Machine) Reports(id RunID) [][]byte {
 	return out
 }
 
-// Decision is one of warmup: what holds after block K.
+// Decision is a warmup decision, in force after block K.
 type Decision struct {
 	K       uint32
 	Inputs  Digest
 	Payload []byte
 }
 
-// Decisions returns all decisions of a run's warmup, in order.
+// Decisions returns a run's warmup decisions, in order.
 func (m *Machine) Decisions(id RunID) []Decision {
 	r := m.findRun(id)
 	if r == nil {
@@ -294,7 +297,7 @@ func (m *Machine) Decisions(id RunID) []Decision {
 	return out
 }
 
-// Workers returns all workers that are known, in the order of their names.
+// Workers returns all registered workers, sorted by name.
 func (m *Machine) Workers() []WorkerState {
 	out := make([]WorkerState, len(m.workers))
 	for i, w := range m.workers {
@@ -303,7 +306,7 @@ func (m *Machine) Workers() []WorkerState {
 	return out
 }
 
-// Worker returns the state of a worker; false if none of that name is known.
+// Worker returns the state of a worker, or false if it is not registered.
 func (m *Machine) Worker(id WorkerID) (WorkerState, bool) {
 	w := m.findWorker(id)
 	if w == nil {
@@ -316,5 +319,6 @@ func (w *worker) state(m *Machine) WorkerState {
 	return WorkerState{w.id, w.incarnation, w.class, w.width, w.drained, m.now - w.seen, slices.Clone(w.held)}
 }
 
-// Term returns the term of the leader whose time counts: one that begins without an election takes the next.
+// Term returns the term of the leader that drives the clock. A coordinator that starts without an election uses the
+// next one.
 func (m *Machine) Term() uint64 { return m.term }

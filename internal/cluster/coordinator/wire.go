@@ -7,17 +7,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/fields"
 )
 
-// CommandVersion is the version of commands on disk and on the wire, their first byte.
+// CommandVersion is the command format on disk and on the wire, stored in the first byte.
 const CommandVersion uint8 = 2
 
-// EncodeCommand returns the bytes of a command: the version, its kind, its fields.
+// EncodeCommand encodes a command as its version, kind and fields.
 func EncodeCommand(cmd Command) []byte {
 	c := coder{fields.Coder{Out: []byte{CommandVersion, uint8(cmd.kind())}}}
 	cmd.code(&c)
 	return c.Out
 }
 
-// DecodeCommand returns the command that EncodeCommand wrote. Bytes that are decoded have no other form.
+// DecodeCommand is the inverse of EncodeCommand. It accepts only the canonical encoding.
 func DecodeCommand(b []byte) (Command, error) {
 	c := coder{fields.Coder{In: b, Reading: true}}
 	var version, k uint8
@@ -38,7 +38,7 @@ func DecodeCommand(b []byte) (Command, error) {
 	return cmd, nil
 }
 
-// newCommand returns an empty command of a kind, nil if there is none.
+// newCommand returns a zero command of kind k, or nil if k is unknown.
 func newCommand(k kind) Command {
 	all := []Command{
 		kindSubmit: new(Submit), kindStop: new(Stop), kindResume: new(Resume), kindExtend: new(Extend),
@@ -70,7 +70,7 @@ func (s *Step) code(c *coder) {
 	s.Barrier, s.Open = barrier != 0, barrier == openBarrier
 }
 
-// Kinds of barriers in bytes; 0 is none.
+// Encoded barrier kinds; 0 means no barrier.
 const (
 	closedBarrier = 1
 	openBarrier   = 2
@@ -110,14 +110,14 @@ func (b *Entry) code(c *coder) {
 func (x *Submit) code(c *coder) {
 	c.run(&x.Run)
 	x.Spec.code(c)
-	c.later(&x.Allowed)
+	c.optional(&x.Allowed)
 }
 
 func (x *Stop) code(c *coder) {
 	c.Fixed(x.ID[:])
 	c.run(&x.Run)
 	at := uint64(x.At)
-	if c.later(&at); at > uint64(Following) {
+	if c.optional(&at); at > uint64(Following) {
 		c.Fail(fmt.Errorf("a run stops at place %d", at))
 	}
 	x.At = StopAt(at)
@@ -126,14 +126,14 @@ func (x *Stop) code(c *coder) {
 func (x *Resume) code(c *coder) {
 	c.Fixed(x.ID[:])
 	c.run(&x.Run)
-	c.later(&x.Allowed)
+	c.optional(&x.Allowed)
 }
 
 func (x *Extend) code(c *coder) {
 	c.Fixed(x.ID[:])
 	c.run(&x.Run)
 	c.U64(&x.Target)
-	c.later(&x.Allowed)
+	c.optional(&x.Allowed)
 }
 
 func (x *Register) code(c *coder) {
@@ -148,7 +148,7 @@ func (x *Acquire) code(c *coder) {
 	c.U64(&x.Incarnation)
 	c.U64(&x.Number)
 	c.U32(&x.Want)
-	c.later(&x.Slots)
+	c.optional(&x.Slots)
 }
 
 func (x *Compiled) code(c *coder) {
@@ -203,7 +203,7 @@ func (x *Decide) code(c *coder) {
 	}
 }
 
-// Flags of a decision in bytes.
+// Encoded flags of a decision.
 const (
 	decideStops    = 1
 	decideExcludes = 2

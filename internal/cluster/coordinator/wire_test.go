@@ -31,7 +31,7 @@ func samples() []Command {
 		&Decide{"r1", 1, Digest{5}, []byte("metric"), true, []Step{{Draws: 50, Barrier: true}}, true, nil}, &Fail{tenure, "NaN"}, &Tick{3, 250}, &Timed{3, 260, &Drain{"w1"}},
 		&Submit{"r1", open, 0}, &Decide{Run: "r1", K: 1, Inputs: Digest{5}, Payload: []byte("metric"), Excluded: []uint32{1, 4}}, &Compiled{"r1", 1500}, &Move{"r1", 1, "wasm-1", "wasm-2", 40, 60},
 		&Remove{"r1", true}, &Cleared{"r1"}, &KeepData{"d1", []byte("files")}, &DropData{"d1"},
-		&Assign{"w1", 2, 8, []Place{{"r1", 3}, {"r2", 0}}}, &Fetched{"r1", 40},
+		&Assign{"w1", 2, 8, []PackRef{{"r1", 3}, {"r2", 0}}}, &Fetched{"r1", 40},
 	}
 }
 

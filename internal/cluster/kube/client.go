@@ -17,20 +17,20 @@ import (
 	"time"
 )
 
-// accountDir is where a pod finds what its service account has.
+// accountDir is where a pod's service account is mounted.
 const accountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 
-// patience is how long an answer may take. They are small.
-const patience = 10 * time.Second
+// requestTimeout bounds each request. The responses are small.
+const requestTimeout = 10 * time.Second
 
-// Client asks the API server about objects of the pod's own namespace.
+// Client queries the API server for objects in the pod's own namespace.
 type Client struct {
-	base    string // URL of the namespace's objects, but for their group
-	account string // directory of the token, which is written anew now and then
+	base    string // URL of the namespace, with a placeholder for the API group
+	account string // directory of the token, which is rotated periodically
 	http    *http.Client
 }
 
-// Own returns a client of the cluster that this process's pod is in.
+// Own returns a client for the cluster that this process's pod runs in.
 func Own() (*Client, error) {
 	host, port := os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
@@ -39,7 +39,7 @@ func Own() (*Client, error) {
 	return New("https://"+net.JoinHostPort(host, port), accountDir)
 }
 
-// New returns a client of the API server at a URL, with a directory that has the files token, ca.crt and namespace.
+// New returns a client for the API server at url. account is a directory with the files token, ca.crt and namespace.
 func New(url, account string) (*Client, error) {
 	authority, err := os.ReadFile(filepath.Join(account, "ca.crt"))
 	if err != nil {
@@ -53,35 +53,35 @@ func New(url, account string) (*Client, error) {
 	pool.AppendCertsFromPEM(authority)
 	return &Client{
 		base: url + "/%s/namespaces/" + strings.TrimSpace(string(namespace)) + "/", account: account,
-		http: &http.Client{Timeout: patience, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}}},
+		http: &http.Client{Timeout: requestTimeout, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}}},
 	}, nil
 }
 
-// Core and Apps are the groups of objects that there are.
+// Core and Apps are the API groups in use.
 const (
 	Core = "api/v1"
 	Apps = "apis/apps/v1"
 )
 
-// ErrNone says that there is no object of a name.
+// ErrNone means that the object does not exist.
 var ErrNone = errors.New("there is none")
 
-// Get reads an object, or a list of them: path is secrets/NAME, say, or pods?labelSelector=….
+// Get reads an object or a list. path is, for example, secrets/NAME or pods?labelSelector=….
 func (c *Client) Get(ctx context.Context, group, path string, into any) error {
 	return c.do(ctx, http.MethodGet, group, path, "", nil, into)
 }
 
-// Create makes an object.
+// Create creates an object.
 func (c *Client) Create(ctx context.Context, group, path string, object any) error {
 	return c.do(ctx, http.MethodPost, group, path, "application/json", object, nil)
 }
 
-// Replace puts an object in the place of one.
+// Replace replaces an object.
 func (c *Client) Replace(ctx context.Context, group, path string, object any) error {
 	return c.do(ctx, http.MethodPut, group, path, "application/json", object, nil)
 }
 
-// Merge changes those fields of an object that are given.
+// Merge applies a JSON merge patch to an object.
 func (c *Client) Merge(ctx context.Context, group, path string, fields any) error {
 	return c.do(ctx, http.MethodPatch, group, path, "application/merge-patch+json", fields, nil)
 }
@@ -114,7 +114,7 @@ func (c *Client) do(ctx context.Context, method, group, path, kind string, body,
 		return failed(ErrNone)
 	}
 	if answer.StatusCode/100 != 2 {
-		return failed(refusal(answer))
+		return failed(statusError(answer))
 	}
 	if into == nil {
 		return nil
@@ -125,8 +125,8 @@ func (c *Client) do(ctx context.Context, method, group, path, kind string, body,
 	return nil
 }
 
-// refusal returns what the API server says of a request that it has not carried out.
-func refusal(answer *http.Response) error {
+// statusError returns the API server's error for a failed request.
+func statusError(answer *http.Response) error {
 	var status struct {
 		Message string `json:"message"`
 	}

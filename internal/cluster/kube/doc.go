@@ -1,2 +1,2 @@
-// Package kube asks the Kubernetes cluster in which a process runs, with the rights of the process's pod.
+// Package kube is a minimal in-cluster client for the Kubernetes API. It authenticates with the pod's service account.
 package kube

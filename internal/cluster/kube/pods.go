@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Pods are a list of pods, as far as it matters why they do not start.
+// Pods is a pod list, reduced to the fields that explain why pods do not start.
 type Pods struct {
 	Items []pod `json:"items"`
 }
@@ -28,13 +28,14 @@ type condition struct {
 	Message string `json:"message"`
 }
 
-// Waiting says what pods wait for that take longer than others to start: a node, a volume, or an image. "" for none.
+// Waiting describes what slow-starting pods are waiting for: a node, a volume or an image. It returns "" if there are
+// none.
 func (all *Pods) Waiting() string {
 	reasons := map[string]int{}
 	for _, p := range all.Items {
 		for _, c := range p.Status.Conditions {
 			if c.Type == "PodScheduled" && c.Reason == "Unschedulable" {
-				why, _, _ := strings.Cut(c.Message, ". ") // what follows is about other pods, which need not end for this one
+				why, _, _ := strings.Cut(c.Message, ". ") // the rest is about preempting other pods
 				reasons["for a node: "+why]++
 			}
 		}

@@ -9,50 +9,51 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Cluster is how a cluster is, as a coordinator knows it.
+// Cluster is a coordinator's view of its cluster.
 type Cluster struct {
-	Leads   bool   // this coordinator does
-	Term    uint64 // rises with each coordinator that comes to lead
+	Leads   bool   // this coordinator is the leader
+	Term    uint64 // increases with each new leader
 	Runs    []Run
 	Workers []transport.WorkerSummary
-	Free    uint64 // bytes on this coordinator's disk; 0: unknown
+	Free    uint64 // free bytes on this coordinator's disk; 0 if unknown
 }
 
-// Run is how far a run is.
+// Run is the progress of a run.
 type Run struct {
 	Run    transport.RunID
 	State  transport.RunState
 	Blocks uint64 // committed
 }
 
-// cluster collects what a coordinator knows when its metrics are asked for. Of runs and workers only the one that leads tells: what others knew last
-// would stand beside it for ever.
-type cluster struct {
-	told []*prometheus.GaugeVec // of runs, which are set as their figures are published
+// clusterCollector gathers a coordinator's metrics at scrape time. Only the leader reports on runs and workers;
+// otherwise the followers' stale values would be exported beside its own forever.
+type clusterCollector struct {
+	runGauges []*prometheus.GaugeVec // set whenever a run's status is published
 
 	mu     sync.Mutex // guards the fields below
 	now    func() Cluster
-	blocks map[transport.RunID]counted
+	blocks map[transport.RunID]blockMark
 }
 
-// counted is when a run was first seen to have so many blocks. All coordinators note it, so that it outlasts the one that leads.
-type counted struct {
+// blockMark records when a run was first seen with a given number of blocks. All coordinators track it, so it survives
+// a change of leader.
+type blockMark struct {
 	blocks uint64
 	since  time.Time
 }
 
-// Watch has the metrics of a coordinator tell how its cluster is, which now returns.
+// Watch makes a coordinator's metrics include the cluster state that now returns.
 func (m *Metrics) Watch(now func() Cluster) {
 	m.cluster.mu.Lock()
 	defer m.cluster.mu.Unlock()
 	m.cluster.now = now
 }
 
-// Describe implements prometheus.Collector. What there is depends on who leads.
-func (c *cluster) Describe(chan<- *prometheus.Desc) {}
+// Describe implements prometheus.Collector. It describes nothing, because the set of metrics depends on leadership.
+func (c *clusterCollector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
-func (c *cluster) Collect(out chan<- prometheus.Metric) {
+func (c *clusterCollector) Collect(out chan<- prometheus.Metric) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	leads := true
@@ -61,7 +62,7 @@ func (c *cluster) Collect(out chan<- prometheus.Metric) {
 		leads = now.Leads
 		c.collect(out, &now)
 	}
-	for _, g := range c.told {
+	for _, g := range c.runGauges {
 		if leads {
 			g.Collect(out)
 		} else {
@@ -71,21 +72,21 @@ func (c *cluster) Collect(out chan<- prometheus.Metric) {
 }
 
 var (
-	leadsDesc = desc("drey_leads", "1 at the coordinator that leads, 0 at others.")
-	termDesc  = desc("drey_leader_term", "Rises with each coordinator that comes to lead.")
-	freeDesc  = desc("drey_disk_free_bytes", "Room on the disk of this coordinator's directory.")
-	runsDesc  = desc("drey_runs", "Runs, by state: of those that are waiting no worker has chains.", "state")
-	stateDesc = desc("drey_run_state", "1, with the state of a run that goes on.", "run", "state")
-	sinceDesc = desc("drey_run_seconds_since_block", "Time since a run that goes on was seen to have its last block.", "run")
-	fleetDesc = desc("drey_workers", "Workers that are there, and those that are lost: they are silent, and did not say that they end.", "state")
+	leadsDesc   = desc("drey_leads", "1 at the coordinator that leads, 0 at others.")
+	termDesc    = desc("drey_leader_term", "Rises with each coordinator that comes to lead.")
+	freeDesc    = desc("drey_disk_free_bytes", "Room on the disk of this coordinator's directory.")
+	runsDesc    = desc("drey_runs", "Runs, by state: of those that are waiting no worker has chains.", "state")
+	stateDesc   = desc("drey_run_state", "1, with the state of a run that goes on.", "run", "state")
+	sinceDesc   = desc("drey_run_seconds_since_block", "Time since a run that goes on was seen to have its last block.", "run")
+	workersDesc = desc("drey_workers", "Workers that are there, and those that are lost: they are silent, and did not say that they end.", "state")
 )
 
 func desc(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc(name, help, labels, nil)
 }
 
-// collect sends what is told of a cluster. mu is held.
-func (c *cluster) collect(out chan<- prometheus.Metric, now *Cluster) {
+// collect emits the cluster metrics. The caller holds mu.
+func (c *clusterCollector) collect(out chan<- prometheus.Metric, now *Cluster) {
 	set := func(d *prometheus.Desc, value float64, labels ...string) {
 		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 	}
@@ -119,21 +120,21 @@ func (c *cluster) collect(out chan<- prometheus.Metric, now *Cluster) {
 			lost++
 		}
 	}
-	set(fleetDesc, float64(len(now.Workers)-lost), "there")
-	set(fleetDesc, float64(lost), "lost")
+	set(workersDesc, float64(len(now.Workers)-lost), "there")
+	set(workersDesc, float64(lost), "lost")
 }
 
-// count notes which runs have had a block since the last time. mu is held.
-func (c *cluster) count(runs []Run) {
+// count records which runs have committed a block since the last scrape. The caller holds mu.
+func (c *clusterCollector) count(runs []Run) {
 	last := c.blocks
-	c.blocks = map[transport.RunID]counted{}
+	c.blocks = map[transport.RunID]blockMark{}
 	for _, r := range runs {
 		if r.State.Ended() {
 			continue
 		}
 		x, known := last[r.Run]
 		if !known || x.blocks != r.Blocks {
-			x = counted{r.Blocks, time.Now()}
+			x = blockMark{r.Blocks, time.Now()}
 		}
 		c.blocks[r.Run] = x
 	}

@@ -1,5 +1,6 @@
-// Package metrics shows what a daemon is doing: metrics for Prometheus, health for Kubernetes, profiles for who looks into it.
+// Package metrics makes a daemon observable: Prometheus metrics, Kubernetes liveness and readiness probes, and pprof
+// profiles.
 //
-// Metrics are taken where everything passes anyway: from the messages that a daemon exchanges (Metrics.Transport) and from the
-// lines that it logs (Metrics.Handler). So nothing that computes or decides knows of metrics.
+// Metrics are collected by middleware around the messages that a daemon exchanges (Metrics.Transport) and the lines
+// that it logs (Metrics.Handler), so the code that samples and schedules knows nothing about them.
 package metrics

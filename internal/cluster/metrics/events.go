@@ -11,11 +11,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Events publish lines that a daemon logs about a run, so that who reads the run's log has them, whichever machine they were logged on.
-// A daemon that logs more than can be published leaves lines out, and says how many.
+// Events forwards a daemon's log lines about a run to that run's log, whichever machine they come from. If the daemon
+// logs faster than they can be published, lines are dropped and counted.
 type Events struct {
 	party transport.PartyID
-	also  []string // texts of lines that are no warnings
+	also  []string // messages to forward even below warning level
 	queue chan *transport.LogRecord
 
 	mu       sync.Mutex // guards the fields below
@@ -23,19 +23,20 @@ type Events struct {
 	lost     int
 }
 
-// Bounds of events.
+// Limits on events.
 const (
-	queuedEvents = 64                    // lines that wait
-	eventPause   = 50 * time.Millisecond // between lines: twenty a second, from however many packs
-	longestText  = 1 << 10               // of a text or value, in bytes
+	queuedEvents = 64                    // lines waiting to be published
+	eventPause   = 50 * time.Millisecond // at most twenty lines per second, however many packs there are
+	maxText      = 1 << 10               // bytes per message or value
 )
 
-// NewEvents returns events in the name of a party: warnings and errors, and lines of lesser levels that have one of some texts.
+// NewEvents returns an Events for a party. It forwards warnings, errors, and lower-level lines whose message is in
+// also.
 func NewEvents(party transport.PartyID, also ...string) *Events {
 	return &Events{party: party, also: also, queue: make(chan *transport.LogRecord, queuedEvents)}
 }
 
-// Serve publishes lines until ctx ends. What can't be published is lost: it is in the daemon's own log.
+// Serve publishes lines until ctx ends. A line that cannot be published is dropped; it remains in the daemon's own log.
 func (e *Events) Serve(ctx context.Context, t transport.Transport) {
 	for {
 		var m *transport.LogRecord
@@ -57,7 +58,7 @@ func (e *Events) Serve(ctx context.Context, t transport.Transport) {
 	}
 }
 
-// Handler returns a handler that hands records on, and has those published that are events of a run, which their attribute run names.
+// Handler returns a handler that passes records to next and also publishes those that have a "run" attribute.
 func (e *Events) Handler(next slog.Handler) slog.Handler {
 	return &publishing{Handler: next, events: e}
 }
@@ -66,15 +67,15 @@ type publishing struct {
 	slog.Handler
 	events *Events
 	attrs  []slog.Attr
-	inner  bool // within a group, whose attributes are not the record's
+	inner  bool // inside a group, whose attributes are not top-level
 }
 
-// Enabled reports true: what is published need not be what the daemon's own log has.
+// Enabled always returns true: a line may be published even if the daemon's own log level excludes it.
 func (p *publishing) Enabled(context.Context, slog.Level) bool { return true }
 
 func (p *publishing) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelWarn || slices.Contains(p.events.also, r.Message) {
-		p.events.take(r, p.attrs, p.inner)
+		p.events.enqueue(r, p.attrs, p.inner)
 	}
 	if !p.Handler.Enabled(ctx, r.Level) {
 		return nil
@@ -97,8 +98,8 @@ func (p *publishing) WithGroup(name string) slog.Handler {
 	return &out
 }
 
-// take puts a record of a run into the queue; inner says that the record's own attributes are those of a group.
-func (e *Events) take(r slog.Record, more []slog.Attr, inner bool) {
+// enqueue queues a record if it belongs to a run. inner means that the record's own attributes are inside a group.
+func (e *Events) enqueue(r slog.Record, more []slog.Attr, inner bool) {
 	m := &transport.LogRecord{Party: e.party, Time: r.Time.UnixNano(), Level: int64(r.Level), Text: clip(r.Message)}
 	add := func(a slog.Attr) bool {
 		if value := a.Value.Resolve().String(); a.Key == "run" {
@@ -132,17 +133,17 @@ func (e *Events) take(r slog.Record, more []slog.Attr, inner bool) {
 	}
 }
 
-// drop notes that a line was lost.
+// drop counts a lost line.
 func (e *Events) drop() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.lost++
 }
 
-// clip returns the beginning of a text.
+// clip truncates a text to about maxText bytes.
 func clip(text string) string {
-	if len(text) <= longestText {
+	if len(text) <= maxText {
 		return text
 	}
-	return string([]rune(text)[:longestText/4]) + "…" // no rune has more than four bytes
+	return string([]rune(text)[:maxText/4]) + "…" // a rune has at most four bytes
 }

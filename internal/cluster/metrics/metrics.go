@@ -11,11 +11,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// Metrics are those of a process.
+// Metrics holds a process's metrics.
 type Metrics struct {
 	registry *prometheus.Registry
 
-	lines    *prometheus.CounterVec // of the log, by level and event
+	lines    *prometheus.CounterVec // log lines, by level and event
 	messages *prometheus.CounterVec // by channel, direction and outcome
 	bytes    *prometheus.CounterVec // by channel and direction
 	requests *prometheus.HistogramVec
@@ -27,13 +27,13 @@ type Metrics struct {
 
 	statistics *prometheus.GaugeVec // by run and name
 
-	cluster *cluster
+	cluster *clusterCollector
 }
 
-// requestBuckets are seconds: from a reply of a process on the same machine to one that waited for an election.
+// requestBuckets, in seconds, range from a reply on the same machine to one that waited for an election.
 var requestBuckets = []float64{0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10}
 
-// NewMetrics returns the metrics of a daemon ("coordinator", "worker") of a version of drey.
+// NewMetrics returns the metrics for a daemon, "coordinator" or "worker", of the given drey version.
 func NewMetrics(daemon, version string) *Metrics {
 	m := &Metrics{registry: prometheus.NewRegistry()}
 	m.lines = counters("drey_log_lines_total", "Lines logged, by level and event.", "level", "event")
@@ -64,13 +64,13 @@ func NewMetrics(daemon, version string) *Metrics {
 	if daemon == "worker" {
 		m.registry.MustRegister(m.leapfrogs, m.busy, m.packs, m.uncommitted)
 	} else {
-		m.cluster = &cluster{told: []*prometheus.GaugeVec{m.committed, m.target, m.divergences, m.nestedRHat, m.worstRHat, m.leastESS, m.essRate, m.statistics}}
+		m.cluster = &clusterCollector{runGauges: []*prometheus.GaugeVec{m.committed, m.target, m.divergences, m.nestedRHat, m.worstRHat, m.leastESS, m.essRate, m.statistics}}
 		m.registry.MustRegister(m.cluster)
 	}
 	return m
 }
 
-// ServeHTTP implements http.Handler, for Prometheus.
+// ServeHTTP serves the metrics in Prometheus format.
 func (m *Metrics) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 }
@@ -87,7 +87,7 @@ func gauges(name, help string, labels ...string) *prometheus.GaugeVec {
 	return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, append(labels, "run"))
 }
 
-// Handler returns a handler that counts what it hands on: events are the constant texts of log lines.
+// Handler returns a handler that counts records by level and message and passes them to next.
 func (m *Metrics) Handler(next slog.Handler) slog.Handler { return &counting{next, m.lines} }
 
 type counting struct {

@@ -11,26 +11,26 @@ import (
 	"time"
 )
 
-// Config says what is served, and where.
+// Config configures a Server.
 type Config struct {
-	Listen   string // HOST:PORT, of which port 0 is any free one
+	Listen   string // HOST:PORT; port 0 picks a free one
 	Metrics  *Metrics
-	Ready    func() error // why the daemon can't do its work now, nil if it can
-	Profiles bool         // also /debug/pprof/, which tells a lot: not for everyone's eyes
+	Ready    func() error // returns why the daemon is not ready, or nil
+	Profiles bool         // also serve /debug/pprof/, which exposes internals
 	Log      *slog.Logger
 }
 
-// Server serves /metrics, /healthz (the process answers) and /readyz (it can do its work) over HTTP.
+// Server serves /metrics, /healthz (liveness) and /readyz (readiness) over HTTP.
 type Server struct {
 	http http.Server
 	addr string
 	done chan error
 }
 
-// headerTimeout is what a client may take for the head of its request.
+// headerTimeout bounds the time to read a request's headers.
 const headerTimeout = 5 * time.Second
 
-// Serve begins to serve.
+// Serve starts a server.
 func Serve(cfg Config) (*Server, error) {
 	l, err := net.Listen("tcp", cfg.Listen)
 	if err != nil {
@@ -53,24 +53,24 @@ func Serve(cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// answer says ok, or why not.
+// answer writes "ok", or the error.
 func answer(w http.ResponseWriter, err error) {
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
-	_, _ = fmt.Fprintln(w, "ok") // a client that is gone needs no answer
+	_, _ = fmt.Fprintln(w, "ok") // ignore clients that have disconnected
 }
 
-// Addr returns where it listens.
+// Addr returns the address the server listens on.
 func (s *Server) Addr() string { return s.addr }
 
-// farewell is what requests under way may take until they are cut off.
-const farewell = time.Second
+// shutdownGrace is how long requests in progress may take before they are cut off.
+const shutdownGrace = time.Second
 
-// Close ends the server.
+// Close shuts the server down.
 func (s *Server) Close() error {
-	ctx, cancel := context.WithTimeout(context.Background(), farewell)
+	ctx, cancel := context.WithTimeout(context.Background(), shutdownGrace)
 	defer cancel()
 	if err := s.http.Shutdown(ctx); err != nil {
 		err = s.http.Close()

@@ -11,22 +11,22 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Transport returns a transport whose messages are counted, and read where they say how a worker or a run is.
-func (m *Metrics) Transport(t transport.Transport) transport.Transport { return &watched{t, m} }
+// Transport wraps t to count its messages and to update gauges from heartbeats and run statuses.
+func (m *Metrics) Transport(t transport.Transport) transport.Transport { return &instrumented{t, m} }
 
-type watched struct {
+type instrumented struct {
 	transport.Transport
 	m *Metrics
 }
 
-// Directions and outcomes of messages.
+// Label values for the direction and outcome of a message.
 const (
 	sent     = "sent"
 	received = "received"
 	ok       = "ok"
 )
 
-// outcome is a label for an error: its kind.
+// outcome returns the label for an error: its kind.
 func outcome(err error) string {
 	if err == nil {
 		return ok
@@ -40,10 +40,10 @@ func (m *Metrics) count(e transport.Envelope, direction string, err error) {
 	m.bytes.WithLabelValues(channel, direction).Add(float64(len(e.Payload)))
 }
 
-func (w *watched) Publish(ctx context.Context, e transport.Envelope) error {
+func (w *instrumented) Publish(ctx context.Context, e transport.Envelope) error {
 	if c := e.Subject.Channel; c == transport.Heartbeats || c == transport.Progress {
 		if message, err := transport.Open(e); err == nil {
-			w.m.read(message)
+			w.m.observe(message)
 		}
 	}
 	err := w.Transport.Publish(ctx, e)
@@ -51,7 +51,7 @@ func (w *watched) Publish(ctx context.Context, e transport.Envelope) error {
 	return err
 }
 
-func (w *watched) Request(ctx context.Context, e transport.Envelope) ([]byte, error) {
+func (w *instrumented) Request(ctx context.Context, e transport.Envelope) ([]byte, error) {
 	began := time.Now()
 	reply, err := w.Transport.Request(ctx, e)
 	w.m.count(e, sent, err)
@@ -59,44 +59,44 @@ func (w *watched) Request(ctx context.Context, e transport.Envelope) ([]byte, er
 	return reply, err
 }
 
-func (w *watched) Subscribe(ctx context.Context, f transport.Filter) (transport.Subscription, error) {
+func (w *instrumented) Subscribe(ctx context.Context, f transport.Filter) (transport.Subscription, error) {
 	s, err := w.Transport.Subscribe(ctx, f)
 	if err != nil {
 		return nil, err
 	}
-	return &watchedSubscription{s, w.m}, nil
+	return &instrumentedSubscription{s, w.m}, nil
 }
 
 // Purge implements transport.Purger.
-func (w *watched) Purge(ctx context.Context, run transport.RunID) error {
+func (w *instrumented) Purge(ctx context.Context, run transport.RunID) error {
 	return transport.Purge(ctx, w.Transport, run)
 }
 
 // Reclaim implements transport.Reclaimer.
-func (w *watched) Reclaim(ctx context.Context, c transport.Channel) error {
+func (w *instrumented) Reclaim(ctx context.Context, c transport.Channel) error {
 	return transport.Reclaim(ctx, w.Transport, c)
 }
 
 // Idle implements transport.Sweeper.
-func (w *watched) Idle(ctx context.Context, b transport.Bucket, before time.Time) ([]transport.Digest, error) {
+func (w *instrumented) Idle(ctx context.Context, b transport.Bucket, before time.Time) ([]transport.Digest, error) {
 	return transport.Idle(ctx, w.Transport, b, before)
 }
 
 // Drop implements transport.Sweeper.
-func (w *watched) Drop(ctx context.Context, b transport.Bucket, name transport.Digest, before time.Time) error {
+func (w *instrumented) Drop(ctx context.Context, b transport.Bucket, name transport.Digest, before time.Time) error {
 	return transport.Drop(ctx, w.Transport, b, name, before)
 }
 
-func (w *watched) Objects(b transport.Bucket) transport.Objects {
-	return &watchedObjects{w.Transport.Objects(b), b.String(), w.m.objects}
+func (w *instrumented) Objects(b transport.Bucket) transport.Objects {
+	return &instrumentedObjects{w.Transport.Objects(b), b.String(), w.m.objects}
 }
 
-type watchedSubscription struct {
+type instrumentedSubscription struct {
 	transport.Subscription
 	m *Metrics
 }
 
-func (s *watchedSubscription) Next(ctx context.Context) (transport.Received, error) {
+func (s *instrumentedSubscription) Next(ctx context.Context) (transport.Received, error) {
 	r, err := s.Subscription.Next(ctx)
 	if err == nil {
 		s.m.count(r.Envelope(), received, nil)
@@ -104,26 +104,26 @@ func (s *watchedSubscription) Next(ctx context.Context) (transport.Received, err
 	return r, err
 }
 
-type watchedObjects struct {
+type instrumentedObjects struct {
 	transport.Objects
 	bucket string
 	count  *prometheus.CounterVec
 }
 
-func (o *watchedObjects) Put(ctx context.Context, data []byte) (transport.Digest, error) {
+func (o *instrumentedObjects) Put(ctx context.Context, data []byte) (transport.Digest, error) {
 	d, err := o.Objects.Put(ctx, data)
 	o.count.WithLabelValues(o.bucket, sent, outcome(err)).Inc()
 	return d, err
 }
 
-func (o *watchedObjects) Get(ctx context.Context, name transport.Digest, limit int64) ([]byte, error) {
+func (o *instrumentedObjects) Get(ctx context.Context, name transport.Digest, limit int64) ([]byte, error) {
 	data, err := o.Objects.Get(ctx, name, limit)
 	o.count.WithLabelValues(o.bucket, received, outcome(err)).Inc()
 	return data, err
 }
 
-// read sets gauges by what a message says.
-func (m *Metrics) read(message transport.Sealed) {
+// observe updates gauges from a message.
+func (m *Metrics) observe(message transport.Sealed) {
 	switch x := message.(type) {
 	case *transport.Heartbeat:
 		var uncommitted uint64
@@ -135,12 +135,13 @@ func (m *Metrics) read(message transport.Sealed) {
 		m.packs.Set(float64(len(x.Packs)))
 		m.uncommitted.Set(float64(uncommitted))
 	case *transport.RunStatus:
-		m.readRun(x)
+		m.observeRun(x)
 	}
 }
 
-// readRun sets the gauges of a run; those of one that has ended are removed, or they would say for ever what they said last.
-func (m *Metrics) readRun(s *transport.RunStatus) {
+// observeRun updates a run's gauges. It deletes those of a finished run, which would otherwise export their last values
+// forever.
+func (m *Metrics) observeRun(s *transport.RunStatus) {
 	rhat, ess, run := math.NaN(), math.NaN(), string(s.Run)
 	for _, p := range s.Parameters {
 		rhat, ess = orMax(rhat, p.RHat), -orMax(-ess, -p.ESS)
@@ -166,7 +167,7 @@ func (m *Metrics) readRun(s *transport.RunStatus) {
 	}
 }
 
-// orMax returns the larger of two numbers, or the one that is not NaN.
+// orMax returns the larger of two numbers, ignoring NaN.
 func orMax(a, b float64) float64 {
 	if math.IsNaN(a) || b > a {
 		return b

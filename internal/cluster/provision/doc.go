@@ -1,2 +1,5 @@
-// Package provision keeps the clusters that drey up makes on this machine: their processes, addresses, credentials and draws.
+// Package provision creates and removes the clusters of drey up: on this machine (up.go), on hosts reached by ssh
+// (hosts.go), as Slurm array jobs (slurm.go), or on Kubernetes (kubernetes.go). Each operation is idempotent: it
+// compares the desired state with what is running and changes only the difference. A cluster's processes, addresses,
+// credentials and draws are recorded in a state directory (home.go).
 package provision

@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// gpuVariable names the GPUs that a process sees. XLA uses the first one alone.
+// gpuVariable lists the GPUs visible to a process. XLA uses only the first.
 const gpuVariable = "CUDA_VISIBLE_DEVICES"
 
-// visibleGPUs returns the machine's NVIDIA GPUs, by their numbers or as gpuVariable names them.
+// visibleGPUs returns the machine's NVIDIA GPUs, by index or as listed in gpuVariable.
 func visibleGPUs() []string {
 	if named, ok := os.LookupEnv(gpuVariable); ok {
 		return strings.FieldsFunc(named, func(r rune) bool { return r == ',' || r == ' ' })
@@ -23,10 +23,11 @@ func visibleGPUs() []string {
 	return out
 }
 
-// gpuMemory is the part of a GPU's memory that its workers take together, which is what one takes by itself.
+// gpuMemory is the fraction of a GPU's memory that its workers share, equal to what a single worker takes.
 const gpuMemory = 0.75
 
-// gpuShare returns what the i-th of n workers is told so that they share the GPUs: the GPU that it has, and the part of its memory where there are others.
+// gpuShare returns the flags and environment that assign worker i of n a GPU and, if it shares that GPU, a fraction of
+// its memory.
 func gpuShare(engine string, i, n int, gpus []string) (flags, env []string) {
 	if engine != "xla" && engine != "xla:cuda" || len(gpus) == 0 || n == 1 {
 		return nil, nil

@@ -16,10 +16,10 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/auth"
 )
 
-// HomeVariable names the folder that has the clusters, in the place of the system's for what programs keep of a user.
+// HomeVariable overrides the directory that holds the clusters, which defaults to the user's state directory.
 const HomeVariable = "DREY_HOME"
 
-// home returns that folder.
+// home returns that directory.
 func home() (string, error) {
 	if dir := os.Getenv(HomeVariable); dir != "" {
 		return filepath.Abs(dir)
@@ -27,11 +27,11 @@ func home() (string, error) {
 	dir, err := "", error(nil)
 	switch runtime.GOOS {
 	case "windows":
-		dir, err = os.UserCacheDir() // %LocalAppData%, which does not travel to other machines
+		dir, err = os.UserCacheDir() // %LocalAppData%, which does not roam
 	case "darwin":
 		dir, err = os.UserConfigDir()
 	default:
-		if dir = os.Getenv("XDG_STATE_HOME"); !filepath.IsAbs(dir) { // others are to be ignored: XDG Base Directory Specification 0.8
+		if dir = os.Getenv("XDG_STATE_HOME"); !filepath.IsAbs(dir) { // relative paths must be ignored: XDG Base Directory Specification 0.8
 			dir, err = os.UserHomeDir()
 			dir = filepath.Join(dir, ".local", "state")
 		}
@@ -42,32 +42,32 @@ func home() (string, error) {
 	return filepath.Join(dir, "drey"), nil
 }
 
-// Cluster is a cluster that drey up has made. What this machine keeps of it is in its folder, which has its name.
+// Cluster is a cluster created by drey up. Its local state is in a folder named after it.
 type Cluster struct {
 	URL         string    `json:"url"`
-	Called      time.Time `json:"called"`  // when drey up was last called for it
-	Version     string    `json:"version"` // of drey, which its processes have
+	Called      time.Time `json:"called"`  // when drey up last ran for it
+	Version     string    `json:"version"` // drey version of its processes
 	Coordinator Process   `json:"coordinator"`
-	Engine      string    `json:"engine,omitempty"` // what workers run models on; "": each what it finds best
+	Engine      string    `json:"engine,omitempty"` // the workers' engine; "" lets each choose
 	Workers     []Worker  `json:"workers"`
 
-	Address    string      `json:"address,omitempty"`    // by which other machines reach this one; "": none is to
-	Hosts      []*Host     `json:"hosts,omitempty"`      // other machines that have workers
-	Leader     string      `json:"leader,omitempty"`     // the one that has the coordinator; "": this machine has it
-	Slurm      *Slurm      `json:"slurm,omitempty"`      // workers that Slurm finds nodes for
-	Kubernetes *Kubernetes `json:"kubernetes,omitempty"` // where it is not on this machine
+	Address    string      `json:"address,omitempty"`    // how other machines reach this one; "" if none needs to
+	Hosts      []*Host     `json:"hosts,omitempty"`      // other machines with workers
+	Leader     string      `json:"leader,omitempty"`     // the host that runs the coordinator; "" for this machine
+	Slurm      *Slurm      `json:"slurm,omitempty"`      // workers scheduled by Slurm
+	Kubernetes *Kubernetes `json:"kubernetes,omitempty"` // set if it runs on Kubernetes
 
 	dir string
 }
 
-// Worker is a worker's process, which uses so many cores.
+// Worker is a worker process and the number of cores it uses.
 type Worker struct {
 	Process
 	Cores  int    `json:"cores"`
 	Engine string `json:"engine,omitempty"`
 }
 
-// Open returns the cluster of a name, which need not be there yet.
+// Open returns the named cluster, which need not exist yet.
 func Open(name string) (*Cluster, error) {
 	dir, err := home()
 	if err != nil {
@@ -76,7 +76,7 @@ func Open(name string) (*Cluster, error) {
 	return open(filepath.Join(dir, "clusters", name))
 }
 
-// open returns the cluster of a folder, which need not be there yet.
+// open returns the cluster in dir, which need not exist yet.
 func open(dir string) (*Cluster, error) {
 	c := &Cluster{dir: dir}
 	text, err := os.ReadFile(c.path(clusterFile))
@@ -92,7 +92,7 @@ func open(dir string) (*Cluster, error) {
 	return c, nil
 }
 
-// List returns the clusters that are there, that of the latest drey up first. It leaves out those that can't be read.
+// List returns the existing clusters, most recently started first. It skips any that cannot be read.
 func List() []*Cluster {
 	dir, err := home()
 	if err != nil {
@@ -109,7 +109,7 @@ func List() []*Cluster {
 	return out
 }
 
-// What is in a cluster's folder, beside a log of each process.
+// The contents of a cluster's folder, besides a log for each process.
 const (
 	clusterFile = "cluster.json"
 	lockFile    = "lock"
@@ -126,17 +126,17 @@ func (c *Cluster) Name() string { return filepath.Base(c.dir) }
 // Dir returns the cluster's folder.
 func (c *Cluster) Dir() string { return c.dir }
 
-// Credentials returns the directory of those that commands need.
+// Credentials returns the directory of the client credentials that commands use.
 func (c *Cluster) Credentials() string { return c.credentials(auth.Client) }
 
 func (c *Cluster) credentials(of auth.Role) string {
 	return filepath.Join(c.dir, certsDir, string(of))
 }
 
-// Runs returns the directory of its runs, each in a run directory that is called by its id.
+// Runs returns the directory that holds the cluster's run directories, named by run ID.
 func (c *Cluster) Runs() string { return filepath.Join(c.dir, dataDir, "runs") }
 
-// save writes what is known of the cluster. A reader finds the old file or the new one.
+// save writes the cluster's state atomically.
 func (c *Cluster) save() error {
 	text, err := json.MarshalIndent(c, "", "  ")
 	if err == nil {
@@ -151,7 +151,7 @@ func (c *Cluster) save() error {
 	return nil
 }
 
-// Keep notes that so many draws of a run have been fetched.
+// Keep records that the given number of a run's draws have been downloaded.
 func (c *Cluster) Keep(run string, draws uint64) error {
 	f, err := os.OpenFile(c.path(fetchedFile), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -161,7 +161,7 @@ func (c *Cluster) Keep(run string, draws uint64) error {
 	return errors.Join(err, f.Close())
 }
 
-// Fetched returns the most draws of a run that somebody has fetched at once.
+// Fetched returns the largest number of a run's draws downloaded at one time.
 func (c *Cluster) Fetched(run string) (most uint64) {
 	text, _ := os.ReadFile(c.path(fetchedFile))
 	for line := range strings.Lines(string(text)) {

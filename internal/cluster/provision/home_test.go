@@ -87,11 +87,11 @@ func TestRenewal(t *testing.T) {
 			t.Fatal(err)
 		}
 		until[i] = has.Until()
-		if err := c.certify(); err != nil {
+		if err := c.ensureCredentials(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if time.Until(until[1]) < renewal || until[2] != until[1] {
+	if time.Until(until[1]) < minValidity || until[2] != until[1] {
 		t.Errorf("credentials hold until %v, want new ones once", until)
 	}
 }

@@ -18,44 +18,45 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/auth"
 )
 
-// Host is a machine with workers of the cluster, which is reached by ssh.
+// Host is a machine, reached by ssh, that runs workers of the cluster.
 type Host struct {
-	Name    string   `json:"name"`   // as ssh has it
-	Folder  string   `json:"folder"` // there, in the user's home: all that the cluster has there
+	Name    string   `json:"name"`   // as given to ssh
+	Folder  string   `json:"folder"` // holds all of the cluster's files, relative to the user's home on the host
 	Program string   `json:"program"`
-	Ports   []string `json:"ports"` // there, one of which leads to the coordinator
-	To      string   `json:"to"`    // where the tunnel leads; of the host that has the coordinator, its URL there
+	Ports   []string `json:"ports"` // remote ports, one of which is forwarded to the coordinator
+	To      string   `json:"to"`    // the tunnel's target; on the coordinator's host, its URL there
 	Tunnel  Process  `json:"tunnel"`
-	Release string   `json:"release,omitempty"` // of the host that has the coordinator: the mark of what was copied there
+	Release string   `json:"release,omitempty"` // on the coordinator's host, the checksum of the installed payload
 
 	Crew
 }
 
-// newHost returns a host that has nothing yet.
+// newHost returns a host on which nothing is installed yet.
 func newHost(cluster, name string) *Host {
 	id := strings.ToLower(rand.Text())
 	h := &Host{Name: name, Folder: ".drey/" + cluster + "-" + id[:8]}
-	port := 20000 + int(id[8])<<6 + int(id[9]) // below those that systems give out by themselves, from 32768 on
+	port := 20000 + int(id[8])<<6 + int(id[9]) // below the ephemeral range, which starts at 32768
 	for i := range 3 {
 		h.Ports = append(h.Ports, strconv.Itoa(port+i))
 	}
 	return h
 }
 
-// tunnelName is that of the tunnel's files.
+// tunnelName returns the base name of the tunnel's files.
 func (h *Host) tunnelName() string { return "tunnel-" + path.Base(h.Folder) }
 
-// SSH says which machines a cluster has, and what each is to have. What is not said is as it was.
+// SSH is the desired state of a cluster on ssh hosts. Zero fields keep their previous values.
 type SSH struct {
 	Hosts       []string
-	Coordinator string // the host that has the coordinator; "": as before, or this machine
+	Coordinator string // the host to run the coordinator; "" means as before, or this machine
 	Crew        Crew
-	Program     string // drey on this machine
-	Version     string // as drey version says it
+	Program     string // path of drey on this machine
+	Version     string // as printed by drey version
 }
 
-// UpSSH has the cluster run: workers on the hosts, and its coordinator here or on one of them. What runs already is left as it is. Nothing is changed where a host can't
-// be reached that the cluster did not have; others that can't be had are named in the error, and the rest works.
+// UpSSH starts a cluster with workers on the hosts and its coordinator here or on one of them. Running processes are
+// left alone. If a new host is unreachable, nothing is changed. Other hosts that fail are named in the error, and the
+// rest of the cluster runs.
 func (c *Cluster) UpSSH(ctx context.Context, want SSH, daemon func(args ...string) *exec.Cmd, told func(string)) error {
 	if want.Coordinator != "" && want.Coordinator != c.Leader && !c.Called.IsZero() {
 		return fmt.Errorf("the coordinator of %s is on %s, and stays there: choose another --name for another cluster", c.Name(), cmp.Or(c.Leader, "this machine"))
@@ -77,60 +78,60 @@ func (c *Cluster) UpSSH(ctx context.Context, want SSH, daemon func(args ...strin
 	if err := c.makeFolder(); err != nil {
 		return err
 	}
-	unlock, err := c.alone()
+	unlock, err := c.lock()
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	if err := c.choose(ctx, want); err != nil {
+	if err := c.reconcileHosts(ctx, want); err != nil {
 		return err
 	}
 	if c.Leader = leader; leader == "" {
-		err = c.leadHere(ctx, want.Version, daemon)
+		err = c.startLocalCoordinator(ctx, want.Version, daemon)
 	} else {
 		told("starting the coordinator on " + leader)
-		err = c.leadThere(ctx, want)
+		err = c.startRemoteCoordinator(ctx, want)
 	}
 	if err != nil {
 		return err
 	}
-	l, err := c.pack(want.Program, want.Version, auth.Worker)
+	l, err := c.newPayload(want.Program, want.Version, auth.Worker)
 	if err != nil {
 		return err
 	}
 	told("starting workers on " + strings.Join(c.hostNames(), ", "))
-	err = each(c.Hosts, func(h *Host) error { return c.engage(ctx, h, l, daemon) })
+	err = each(c.Hosts, func(h *Host) error { return c.startHost(ctx, h, l, daemon) })
 	return errors.Join(err, c.save())
 }
 
-// leadHere has the coordinator run on this machine, and the workers that it has itself.
-func (c *Cluster) leadHere(ctx context.Context, version string, daemon func(args ...string) *exec.Cmd) error {
+// startLocalCoordinator starts the coordinator on this machine, along with any local workers.
+func (c *Cluster) startLocalCoordinator(ctx context.Context, version string, daemon func(args ...string) *exec.Cmd) error {
 	local := Crew{Workers: len(c.Workers)}
 	if c.Version != version {
-		if err := errors.Join(c.end(), c.closeTunnels()); err != nil {
+		if err := errors.Join(c.stopAll(), c.closeTunnels()); err != nil {
 			return err
 		}
 	}
 	c.Called, c.Version = time.Now(), version
-	if err := c.certify(); err != nil {
+	if err := c.ensureCredentials(); err != nil {
 		return err
 	}
-	if _, err := c.coordinate(ctx, daemon); err != nil {
+	if _, err := c.ensureCoordinator(ctx, daemon); err != nil {
 		return err
 	}
 	if local.Workers > 0 {
-		_, err := c.employ(ctx, local, daemon)
+		_, err := c.ensureWorkers(ctx, local, daemon)
 		return err
 	}
 	return nil
 }
 
-// choose has the cluster have the hosts that are wanted, and what each is to have. Those that it had and is not to have any more are left.
-func (c *Cluster) choose(ctx context.Context, want SSH) error {
+// reconcileHosts updates the list of hosts and their settings, and tears down those that are no longer wanted.
+func (c *Cluster) reconcileHosts(ctx context.Context, want SSH) error {
 	if len(want.Hosts) > 0 {
 		gone := slices.DeleteFunc(slices.Clone(c.Hosts), func(h *Host) bool { return slices.Contains(want.Hosts, h.Name) })
 		for _, h := range gone {
-			if err := c.part(ctx, h); err != nil {
+			if err := c.tearDownHost(ctx, h); err != nil {
 				return err
 			}
 		}
@@ -154,7 +155,7 @@ func (c *Cluster) hostNames() (out []string) {
 	return out
 }
 
-// each does something with all of several at the same time.
+// each calls do for all hosts concurrently.
 func each[T any](hosts []T, do func(T) error) error {
 	errs := make([]error, len(hosts))
 	var all sync.WaitGroup
@@ -165,15 +166,15 @@ func each[T any](hosts []T, do func(T) error) error {
 	return errors.Join(errs...)
 }
 
-// engage has a host's workers run.
-func (c *Cluster) engage(ctx context.Context, h *Host, l *luggage, daemon func(...string) *exec.Cmd) (err error) {
+// startHost starts a host's workers.
+func (c *Cluster) startHost(ctx context.Context, h *Host, l *payload, daemon func(...string) *exec.Cmd) (err error) {
 	at := ""
 	switch leader := c.leader(); leader {
 	case nil:
 		if h.Program, err = l.copyTo(ctx, h.Name, h.Folder); err == nil {
-			at, err = c.reachedBy(ctx, h, daemon)
+			at, err = c.openTunnel(ctx, h, daemon)
 		}
-	case h: // it has all already
+	case h: // already installed
 		at = h.To
 	default:
 		at = leader.To
@@ -186,21 +187,22 @@ func (c *Cluster) engage(ctx context.Context, h *Host, l *luggage, daemon func(.
 	if h.Engine != "" {
 		flags = " --engine " + h.Engine
 	}
-	_, err = ssh(ctx, h.Name, nil, fmt.Sprintf("%s crew up %s --cluster %s --release %s --workers %d%s", h.Program, h.Folder, at, cmp.Or(h.Release, l.mark), h.Workers, flags))
-	if err != nil { // it may advise to call drey, which is there
+	_, err = ssh(ctx, h.Name, nil, fmt.Sprintf("%s crew up %s --cluster %s --release %s --workers %d%s", h.Program, h.Folder, at, cmp.Or(h.Release, l.checksum), h.Workers, flags))
+	if err != nil { // the advice may be to run drey, which must happen on the host
 		err = errors.New(strings.ReplaceAll(err.Error(), ": drey ", fmt.Sprintf(": ssh -t %s %s ", h.Name, h.Program)))
 	}
 	return err
 }
 
-// reachedBy has a tunnel by which a host reaches the coordinator here, and returns the URLs that it may have there.
-func (c *Cluster) reachedBy(ctx context.Context, h *Host, daemon func(...string) *exec.Cmd) (string, error) {
+// openTunnel ensures that a reverse tunnel leads from a host to the local coordinator, and returns its candidate URLs
+// on the host.
+func (c *Cluster) openTunnel(ctx context.Context, h *Host, daemon func(...string) *exec.Cmd) (string, error) {
 	at, err := url.Parse(c.URL)
 	if err != nil {
 		return "", err
 	}
 	if h.To != at.Host {
-		if err := end(h.Tunnel); err != nil {
+		if err := terminate(h.Tunnel); err != nil {
 			return "", err
 		}
 		h.To = at.Host
@@ -218,15 +220,15 @@ func (c *Cluster) reachedBy(ctx context.Context, h *Host, daemon func(...string)
 	return strings.Join(urls, ","), err
 }
 
-// part ends a host's workers, and removes what the cluster has there.
-func (c *Cluster) part(ctx context.Context, h *Host) error {
-	if h.Program == "" { // it has never had anything
+// tearDownHost stops a host's workers and removes the cluster's files there.
+func (c *Cluster) tearDownHost(ctx context.Context, h *Host) error {
+	if h.Program == "" { // nothing was ever installed
 		return nil
 	}
 	if _, err := ssh(ctx, h.Name, nil, fmt.Sprintf("test ! -e %s || %s crew down %[1]s", h.Folder, h.Program)); err != nil {
 		return err
 	}
-	return end(h.Tunnel)
+	return terminate(h.Tunnel)
 }
 
 func (c *Cluster) closeTunnels() error {
@@ -234,15 +236,16 @@ func (c *Cluster) closeTunnels() error {
 	for _, h := range c.Hosts {
 		all = append(all, h.Tunnel)
 	}
-	return end(all...)
+	return terminate(all...)
 }
 
-// hostTime bounds how long a host may take to say what it has.
-const hostTime = 15 * time.Second
+// hostTimeout bounds the time for a host to report its status.
+const hostTimeout = 15 * time.Second
 
-// Crews returns how many workers run on each host, and whether the coordinator does. The error says where that can't be told, or what else is wrong.
+// Crews returns the number of workers running on each host, and whether the coordinator is running. The error names the
+// hosts that could not be queried, and any other problems.
 func (c *Cluster) Crews(ctx context.Context) (working []int, led bool, problems error) {
-	ctx, cancel := context.WithTimeout(ctx, hostTime)
+	ctx, cancel := context.WithTimeout(ctx, hostTimeout)
 	defer cancel()
 	working, led = make([]int, len(c.Hosts)), c.Coordinator.Alive()
 	leader := c.leader()
@@ -266,8 +269,8 @@ func (c *Cluster) Crews(ctx context.Context) (working []int, led bool, problems 
 	return working, led, problems
 }
 
-// Dissolve ends the workers on all hosts, and removes what the cluster has there. Where a host can't be reached nothing is done, unless the others are to go all the
-// same; the error then has the command that does it there later.
+// Dissolve stops the workers on all hosts and removes the cluster's files there. If a host is unreachable it does
+// nothing, unless allTheSame is set; the error then includes the command to clean up that host later.
 func (c *Cluster) Dissolve(ctx context.Context, allTheSame bool) error {
 	if !allTheSame {
 		if err := each(c.Hosts, func(h *Host) error {
@@ -281,7 +284,7 @@ func (c *Cluster) Dissolve(ctx context.Context, allTheSame bool) error {
 		}
 	}
 	return each(c.Hosts, func(h *Host) error {
-		err := c.part(ctx, h)
+		err := c.tearDownHost(ctx, h)
 		if err != nil {
 			err = fmt.Errorf("%w\nits workers are still there: once it answers, call ssh %s %s crew down %s", err, h.Name, h.Program, h.Folder)
 		}

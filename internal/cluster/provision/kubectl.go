@@ -11,28 +11,28 @@ import (
 	"time"
 )
 
-// Kubernetes says where a cluster is that runs on Kubernetes. All that it has there begins with the cluster's name.
+// Kubernetes locates a cluster on Kubernetes. The names of all its objects start with the cluster's name.
 type Kubernetes struct {
-	Context      string `json:"context"` // of the user's kubeconfig
+	Context      string `json:"context"` // from the user's kubeconfig
 	Namespace    string `json:"namespace"`
 	Coordinators int    `json:"coordinators"`
-	Joined       bool   `json:"joined,omitempty"` // it was there already: others have made it, and keep it
+	Joined       bool   `json:"joined,omitempty"` // created and managed by someone else
 
 	Options
 }
 
-// Options are what a user wants of a cluster on Kubernetes.
+// Options are the user's settings for a cluster on Kubernetes.
 type Options struct {
-	Image   string `json:"image,omitempty"`   // of coordinators and workers, NAME:TAG
-	Workers int    `json:"workers,omitempty"` // at most
-	GPU     bool   `json:"gpu,omitempty"`     // they have one each
+	Image   string `json:"image,omitempty"`   // for coordinators and workers, NAME:TAG
+	Workers int    `json:"workers,omitempty"` // maximum
+	GPU     bool   `json:"gpu,omitempty"`     // one per worker
 }
 
-// errNoKubectl says what is missing.
+// errNoKubectl means that kubectl is not installed.
 var errNoKubectl = errors.New("there is no kubectl on this computer: install it, and see that kubectl get pods works (https://kubernetes.io/docs/tasks/tools)")
 
-// here returns where the user's kubeconfig leads, unless a context or namespace is given.
-func here(ctx context.Context, context, namespace string) (*Kubernetes, error) {
+// resolveContext fills in a missing context or namespace from the user's kubeconfig.
+func resolveContext(ctx context.Context, context, namespace string) (*Kubernetes, error) {
 	if context == "" {
 		out, err := kubectl(ctx, nil, "config", "current-context")
 		if err != nil {
@@ -52,12 +52,12 @@ func here(ctx context.Context, context, namespace string) (*Kubernetes, error) {
 	return &Kubernetes{Context: context, Namespace: namespace}, nil
 }
 
-// do calls kubectl for the cluster's namespace.
+// do runs kubectl in the cluster's namespace.
 func (k *Kubernetes) do(ctx context.Context, input []byte, args ...string) ([]byte, error) {
 	return kubectl(ctx, input, append([]string{"--context=" + k.Context, "--namespace=" + k.Namespace}, args...)...)
 }
 
-// get reads objects as JSON. Where there is none of a name nothing is read.
+// get reads objects as JSON. If the object does not exist, into is unchanged.
 func (k *Kubernetes) get(ctx context.Context, into any, args ...string) error {
 	out, err := k.do(ctx, nil, append([]string{"get", "--ignore-not-found", "--output=json"}, args...)...)
 	if err != nil || len(bytes.TrimSpace(out)) == 0 {
@@ -69,14 +69,15 @@ func (k *Kubernetes) get(ctx context.Context, into any, args ...string) error {
 	return nil
 }
 
-// kubectl returns what a call prints. Its error is kubectl's own, which says what is wrong with the kubeconfig, the cluster or the user's rights.
+// kubectl runs kubectl and returns its output. The error is kubectl's own, which explains problems with the kubeconfig,
+// the cluster or the user's permissions.
 func kubectl(ctx context.Context, input []byte, args ...string) ([]byte, error) {
 	path, err := exec.LookPath("kubectl")
 	if err != nil {
 		return nil, errNoKubectl
 	}
 	cmd := exec.CommandContext(ctx, path, args...)
-	cmd.SysProcAttr = apart() // an interrupt at the terminal is for this process, which ends what it has begun
+	cmd.SysProcAttr = detached() // Ctrl-C goes to this process, which stops its children
 	var said bytes.Buffer
 	cmd.Stdin, cmd.Stderr = bytes.NewReader(input), &said
 	out, err := cmd.Output()
@@ -89,7 +90,7 @@ func kubectl(ctx context.Context, input []byte, args ...string) ([]byte, error) 
 	return nil, fmt.Errorf("kubectl: %s", lastLine(said.String(), err))
 }
 
-// lastLine returns the last line that a program has written of an error.
+// lastLine returns the last line of a program's error output.
 func lastLine(said string, err error) string {
 	lines := strings.Split(strings.TrimSpace(said), "\n")
 	if last := strings.TrimSpace(lines[len(lines)-1]); last != "" {
@@ -98,10 +99,10 @@ func lastLine(said string, err error) string {
 	return err.Error()
 }
 
-// MostLabel is how long the name of a cluster on Kubernetes may be, which its pods' names begin with.
+// MostLabel is the maximum length of a cluster's name on Kubernetes, where it prefixes the pod names.
 const MostLabel = 30
 
-// IsLabel reports whether a word can be the name of a cluster on Kubernetes.
+// IsLabel reports whether word is a valid cluster name on Kubernetes.
 func IsLabel(word string) bool {
 	for i, r := range word {
 		if letter := 'a' <= r && r <= 'z'; !letter && (i == 0 || (r < '0' || r > '9') && r != '-') {
@@ -111,15 +112,15 @@ func IsLabel(word string) bool {
 	return word != "" && len(word) <= MostLabel && word[len(word)-1] != '-'
 }
 
-// countTime is how long a cluster may take to say what it has.
-const countTime = 5 * time.Second
+// countTimeout bounds the time for a cluster to report its status.
+const countTimeout = 5 * time.Second
 
-// Count returns how many coordinators and workers of a cluster on Kubernetes are ready.
+// Count returns the numbers of ready coordinators and workers of a cluster on Kubernetes.
 func (c *Cluster) Count() (coordinators, workers int, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), countTime)
+	ctx, cancel := context.WithTimeout(context.Background(), countTimeout)
 	defer cancel()
 	var all struct {
-		Items []set `json:"items"`
+		Items []workload `json:"items"`
 	}
 	err = c.Kubernetes.get(ctx, &all, "statefulsets,deployments", "--selector=app.kubernetes.io/name="+c.Name())
 	for _, s := range all.Items {

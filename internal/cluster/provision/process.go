@@ -8,21 +8,21 @@ import (
 	"time"
 )
 
-// Process is a process that outlives the command which started it. Its number may later be that of another program: the two differ in when
-// they began.
+// Process identifies a process that outlives the command that started it. PIDs are reused, so it also records the start
+// time.
 type Process struct {
 	PID   int    `json:"pid"`
 	Began string `json:"began"`
 }
 
-// Alive reports whether the process still runs.
-func (p Process) Alive() bool { return p.Began != "" && began(p.PID) == p.Began }
+// Alive reports whether the process is still running.
+func (p Process) Alive() bool { return p.Began != "" && startTime(p.PID) == p.Began }
 
-// signal sends a signal to the process, if it still runs.
+// signal sends a signal to the process if it is still running.
 func (p Process) signal(s os.Signal) error {
-	handle, err := os.FindProcess(p.PID) // where the system can, of the process itself and not of its number: so it comes before the question
+	handle, err := os.FindProcess(p.PID) // take the handle before checking: on systems that support it, it is immune to PID reuse
 	if err != nil {
-		return nil // there is none of that number
+		return nil // no such process
 	}
 	defer handle.Release()
 	if !p.Alive() {
@@ -35,41 +35,42 @@ func (p Process) signal(s os.Signal) error {
 }
 
 const (
-	// orderly is how long a process may take to end by itself: twice what a worker needs to hand its packs over.
-	orderly = 10 * time.Second
-	// killed is how long one may take that was killed, while the system writes what it had to the disk, say.
-	killed = 10 * time.Second
-	// look is the pause between two looks at a process.
-	look = 10 * time.Millisecond
+	// gracePeriod is how long a process may take to exit after SIGTERM: twice what a worker needs to drain.
+	gracePeriod = 10 * time.Second
+	// killTimeout is how long a killed process may take to exit, for example while its writes are flushed.
+	killTimeout = 10 * time.Second
+	// pollInterval is the interval between checks of a process.
+	pollInterval = 10 * time.Millisecond
 )
 
-// end ends processes at the same time, in good order unless they take too long or the system knows no such way.
-func end(all ...Process) error {
+// terminate stops processes concurrently: gracefully, or by killing them if they take too long or the system has no
+// SIGTERM.
+func terminate(all ...Process) error {
 	for _, p := range all {
 		if p.signal(syscall.SIGTERM) != nil {
 			_ = p.signal(os.Kill)
 		}
 	}
-	until := time.Now().Add(orderly)
+	until := time.Now().Add(gracePeriod)
 	var errs []error
 	for _, p := range all {
-		if p.ended(until) {
+		if p.waitExit(until) {
 			continue
 		}
-		if err := p.signal(os.Kill); err != nil || !p.ended(time.Now().Add(killed)) {
+		if err := p.signal(os.Kill); err != nil || !p.waitExit(time.Now().Add(killTimeout)) {
 			errs = append(errs, fmt.Errorf("process %d does not end: %w", p.PID, errors.Join(err, os.ErrDeadlineExceeded)))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// ended waits for the end of the process, and reports whether it came in time.
-func (p Process) ended(until time.Time) bool {
+// waitExit waits for the process to exit and reports whether it did so before the deadline.
+func (p Process) waitExit(until time.Time) bool {
 	for p.Alive() {
 		if time.Now().After(until) {
 			return false
 		}
-		time.Sleep(look)
+		time.Sleep(pollInterval)
 	}
 	return true
 }

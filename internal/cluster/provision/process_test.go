@@ -18,7 +18,7 @@ func sleeper(t *testing.T) Process {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
-	return Process{cmd.Process.Pid, began(cmd.Process.Pid)}
+	return Process{cmd.Process.Pid, startTime(cmd.Process.Pid)}
 }
 
 func TestEnd(t *testing.T) {
@@ -26,7 +26,7 @@ func TestEnd(t *testing.T) {
 	if !one.Alive() || !two.Alive() {
 		t.Fatal("a process that runs does not")
 	}
-	if err := end(one); err != nil {
+	if err := terminate(one); err != nil {
 		t.Fatal(err)
 	}
 	if one.Alive() || !two.Alive() {
@@ -41,7 +41,7 @@ func TestNumberOfAnother(t *testing.T) {
 	if mine.Alive() {
 		t.Error("the process of another counts as one's own")
 	}
-	if err := end(mine, Process{}); err != nil {
+	if err := terminate(mine, Process{}); err != nil {
 		t.Fatal(err)
 	}
 	if !other.Alive() {

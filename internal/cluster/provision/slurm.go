@@ -18,31 +18,31 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/auth"
 )
 
-// Slurm is what a cluster has of workers that Slurm finds nodes for. They are tasks of arrays.
+// Slurm describes a cluster's workers that run as tasks of Slurm array jobs.
 type Slurm struct {
 	Jobs  []string `json:"jobs"`
-	Flags []string `json:"flags"` // of sbatch, which the user gives
+	Flags []string `json:"flags"` // the user's sbatch flags
 
 	Crew
 }
 
-// idleTime is how long Slurm's workers may have nothing to do until they leave their nodes to others.
-const idleTime = 15 * time.Minute
+// slurmIdleTime is how long a Slurm worker may be idle before it gives up its node.
+const slurmIdleTime = 15 * time.Minute
 
-// taskCores is how many cores a worker has where the user's flags say nothing.
+// taskCores is the number of cores per worker unless the user's flags say otherwise.
 const taskCores = 4
 
-// Tasks says what the user wants of Slurm's workers. What is not said is as it was.
+// Tasks is the desired state of a cluster's Slurm workers. Zero fields keep their previous values.
 type Tasks struct {
 	Crew    Crew
-	Flags   []string // of sbatch; nil: not said
-	Address string   // by which nodes reach this machine
-	Program string   // drey on this machine
-	Version string   // as drey version says it
+	Flags   []string // sbatch flags; nil keeps the previous ones
+	Address string   // how the nodes reach this machine
+	Program string   // path of drey on this machine
+	Version string   // as printed by drey version
 }
 
-// UpSlurm has the cluster run: its coordinator here, workers as tasks of Slurm. Those that are there or wait for a node are left as they are, unless they are to be
-// others.
+// UpSlurm starts a cluster with its coordinator here and its workers as Slurm tasks. Running and pending tasks are left
+// alone unless their settings have changed.
 func (c *Cluster) UpSlurm(ctx context.Context, want Tasks, daemon func(args ...string) *exec.Cmd) error {
 	if _, err := exec.LookPath("sbatch"); err != nil {
 		return errors.New("there is no sbatch on this computer: call this where you submit Slurm's jobs")
@@ -50,7 +50,7 @@ func (c *Cluster) UpSlurm(ctx context.Context, want Tasks, daemon func(args ...s
 	if err := c.makeFolder(); err != nil {
 		return err
 	}
-	unlock, err := c.alone()
+	unlock, err := c.lock()
 	if err != nil {
 		return err
 	}
@@ -59,14 +59,14 @@ func (c *Cluster) UpSlurm(ctx context.Context, want Tasks, daemon func(args ...s
 	if c.Slurm != nil {
 		was = *c.Slurm
 	}
-	if err := c.beReached(want); err != nil {
+	if err := c.ensureReachable(want); err != nil {
 		return err
 	}
-	if _, err := c.coordinate(ctx, daemon); err != nil {
+	if _, err := c.ensureCoordinator(ctx, daemon); err != nil {
 		return err
 	}
 	if local.Workers > 0 {
-		if _, err := c.employ(ctx, local, daemon); err != nil {
+		if _, err := c.ensureWorkers(ctx, local, daemon); err != nil {
 			return err
 		}
 	}
@@ -82,11 +82,12 @@ func (c *Cluster) UpSlurm(ctx context.Context, want Tasks, daemon func(args ...s
 		now.Jobs = nil
 	}
 	c.Slurm = &now
-	return errors.Join(c.queue(ctx, want.Program, daemon), c.save())
+	return errors.Join(c.submitTasks(ctx, want.Program, daemon), c.save())
 }
 
-// beReached sees to credentials with the machine's address, and ends processes that have others or are of another version.
-func (c *Cluster) beReached(want Tasks) error {
+// ensureReachable issues credentials for this machine's address, and stops processes with other credentials or another
+// version.
+func (c *Cluster) ensureReachable(want Tasks) error {
 	address := cmp.Or(want.Address, c.Address)
 	if address == "" {
 		var err error
@@ -95,7 +96,7 @@ func (c *Cluster) beReached(want Tasks) error {
 		}
 	}
 	if c.Version != want.Version || address != c.Address {
-		if err := c.end(); err != nil {
+		if err := c.stopAll(); err != nil {
 			return err
 		}
 	}
@@ -105,18 +106,18 @@ func (c *Cluster) beReached(want Tasks) error {
 		}
 	}
 	c.Called, c.Version, c.Address = time.Now(), want.Version, address
-	return c.certify()
+	return c.ensureCredentials()
 }
 
-// queue submits as many tasks as are missing.
-func (c *Cluster) queue(ctx context.Context, program string, daemon func(args ...string) *exec.Cmd) error {
+// submitTasks submits the missing tasks.
+func (c *Cluster) submitTasks(ctx context.Context, program string, daemon func(args ...string) *exec.Cmd) error {
 	s := c.Slurm
 	working, waiting, err := s.Count(ctx)
 	missing := s.Workers - working - waiting
 	if err != nil || missing <= 0 {
 		return err
 	}
-	own, err := c.keepProgram(program)
+	own, err := c.installProgram(program)
 	if err != nil {
 		return err
 	}
@@ -125,7 +126,7 @@ func (c *Cluster) queue(ctx context.Context, program string, daemon func(args ..
 	if err := os.WriteFile(script, []byte(text), 0o700); err != nil {
 		return err
 	}
-	worker := daemon("worker", "--cluster", c.URL, "--certs", c.credentials(auth.Worker), "--engine", cmp.Or(s.Engine, "auto"), "--idle", idleTime.String())
+	worker := daemon("worker", "--cluster", c.URL, "--certs", c.credentials(auth.Worker), "--engine", cmp.Or(s.Engine, "auto"), "--idle", slurmIdleTime.String())
 	args := []string{
 		"--parsable", "--job-name=drey-" + c.Name(), "--array=1-" + strconv.Itoa(missing), "--cpus-per-task=" + strconv.Itoa(taskCores),
 		"--signal=B:TERM@60", "--chdir=" + c.dir, "--output=" + c.path("task-%A_%a.log"),
@@ -137,13 +138,14 @@ func (c *Cluster) queue(ctx context.Context, program string, daemon func(args ..
 	if err != nil {
 		return err
 	}
-	job, _, _ := strings.Cut(out, ";") // the cluster's name may follow
+	job, _, _ := strings.Cut(out, ";") // the Slurm cluster's name may follow
 	s.Jobs = append(s.Jobs, job)
 	return nil
 }
 
-// keepProgram copies drey to the cluster's folder, which nodes see, unless it is there, and returns its place.
-func (c *Cluster) keepProgram(program string) (string, error) {
+// installProgram copies drey, if it has changed, to the cluster's folder, which the nodes can see, and returns its
+// path.
+func (c *Cluster) installProgram(program string) (string, error) {
 	own := c.path(programFile)
 	is, err := os.Stat(program)
 	if err != nil {
@@ -167,7 +169,7 @@ func (c *Cluster) keepProgram(program string) (string, error) {
 	return own, err
 }
 
-// output returns what a command of Slurm's prints. Its error is the command's own.
+// output runs a command and returns what it prints. The error is the command's own.
 func output(cmd *exec.Cmd) (string, error) {
 	var said bytes.Buffer
 	cmd.Stderr = &said
@@ -179,12 +181,13 @@ func output(cmd *exec.Cmd) (string, error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
-// Count returns how many workers have a node, and how many wait for one.
+// Count returns the numbers of running and pending workers.
 func (s *Slurm) Count(ctx context.Context) (working, waiting int, err error) {
 	if len(s.Jobs) == 0 {
 		return 0, 0, nil
 	}
-	// All of the user's, for Slurm doesn't know jobs any more that ended some minutes ago, and refuses to tell of others then.
+	// List all of the user's jobs: Slurm forgets jobs a few minutes after they end, and then rejects any query that
+	// names one.
 	out, err := output(exec.CommandContext(ctx, "squeue", "--user="+strconv.Itoa(os.Getuid()), "--noheader", "--array", "--format=%F %T"))
 	for line := range strings.Lines(out) {
 		job, state, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -201,7 +204,7 @@ func (s *Slurm) Count(ctx context.Context) (working, waiting int, err error) {
 	return working, waiting, err
 }
 
-// cancel ends all tasks. Workers hand over what they have.
+// cancel cancels all tasks. The workers drain first.
 func (s *Slurm) cancel(ctx context.Context) error {
 	working, waiting, err := s.Count(ctx)
 	if err != nil || working+waiting == 0 {
@@ -211,7 +214,7 @@ func (s *Slurm) cancel(ctx context.Context) error {
 	return err
 }
 
-// Cancel ends the workers that Slurm has, if there are any.
+// Cancel cancels the cluster's Slurm workers, if any.
 func (c *Cluster) Cancel(ctx context.Context) error {
 	if c.Slurm == nil {
 		return nil

@@ -24,26 +24,27 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/auth"
 )
 
-// sshOptions have the user's ssh ask nothing, for a cluster starts again by itself, and give up a machine that is away.
+// sshOptions disable prompts, because a cluster restarts unattended, and time out on an unreachable host.
 var sshOptions = []string{"-T", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10"}
 
-// sshCommand returns the user's own ssh, which has a script run on a machine. It must not contain a single quote: the user's shell there may be any.
+// sshCommand returns a command that runs a script on a host with the user's ssh. The script must not contain a single
+// quote, because the login shell could be any shell.
 func sshCommand(ctx context.Context, host, script string, options ...string) *exec.Cmd {
 	return exec.CommandContext(ctx, "ssh", append(append(options, sshOptions...), host, "sh -c '"+script+"'")...)
 }
 
-// begins is a line before what a script prints: a shell may greet whoever comes.
-const begins = "drey begins"
+// outputMarker is printed before a script's output, to separate it from any login banner.
+const outputMarker = "drey begins"
 
-// ssh runs a script on a machine, and returns what it prints.
+// ssh runs a script on a host and returns its output.
 func ssh(ctx context.Context, host string, input io.Reader, script string) (string, error) {
-	cmd := sshCommand(ctx, host, "echo "+begins+"; "+script)
-	cmd.SysProcAttr = apart() // an interrupt at the terminal is for this process, which ends what it has begun
+	cmd := sshCommand(ctx, host, "echo "+outputMarker+"; "+script)
+	cmd.SysProcAttr = detached() // Ctrl-C goes to this process, which stops its children
 	var said bytes.Buffer
 	cmd.Stdin, cmd.Stderr = input, &said
 	out, err := cmd.Output()
 	if err == nil {
-		_, answer, _ := strings.Cut(string(out), begins+"\n")
+		_, answer, _ := strings.Cut(string(out), outputMarker+"\n")
 		return strings.TrimSpace(answer), nil
 	}
 	if ctx.Err() != nil {
@@ -55,7 +56,7 @@ func ssh(ctx context.Context, host string, input io.Reader, script string) (stri
 	return "", fmt.Errorf("%s: %w", host, sshError(host, said.String(), err))
 }
 
-// sshError says what went wrong, and what helps where ssh would have asked.
+// sshError describes an ssh failure, with advice for the cases in which ssh would have prompted.
 func sshError(host, said string, err error) error {
 	text, advice := strings.Trim(strings.TrimPrefix(lastLine(said, err), "drey: "), "."), ""
 	switch {
@@ -67,27 +68,27 @@ func sshError(host, said string, err error) error {
 	return errors.New(text + advice)
 }
 
-// luggage is what a machine gets: drey, and credentials for what it is to run.
-type luggage struct {
-	mark    string            // of what it has
-	program string            // where drey is on this machine
-	version string            // as drey version says it
-	certs   map[string]string // files, by their names there
+// payload is what is installed on a host: drey and the credentials for the roles it runs.
+type payload struct {
+	checksum string            // of the program and the credentials
+	program  string            // path of drey on this machine
+	version  string            // as printed by drey version
+	certs    map[string]string // local paths, by remote name
 
 	once sync.Once
-	all  []byte // packed
+	all  []byte // the full archive
 	err  error
 }
 
-// Names in a cluster's folder on another machine.
+// File names in a cluster's folder on a host.
 const (
 	programFile = "drey"
-	markFile    = "complete" // is written last, and has the luggage's mark
+	markFile    = "complete" // written last; holds the payload's checksum
 )
 
-// pack returns the luggage for those who run some of the cluster elsewhere.
-func (c *Cluster) pack(program, version string, roles ...auth.Role) (l *luggage, err error) {
-	l = &luggage{program: program, version: version, certs: map[string]string{}}
+// newPayload returns the payload for hosts that run the given roles.
+func (c *Cluster) newPayload(program, version string, roles ...auth.Role) (l *payload, err error) {
+	l = &payload{program: program, version: version, certs: map[string]string{}}
 	for _, r := range roles {
 		files, _ := filepath.Glob(filepath.Join(c.credentials(r), "*"))
 		for _, name := range files {
@@ -105,12 +106,12 @@ func (c *Cluster) pack(program, version string, roles ...auth.Role) (l *luggage,
 			break
 		}
 	}
-	l.mark = hex.EncodeToString(h.Sum(nil))[:16]
+	l.checksum = hex.EncodeToString(h.Sum(nil))[:16]
 	return l, err
 }
 
-// packed returns it as a compressed tar file, without the program for a machine that has one.
-func (l *luggage) packed(own bool) (io.Reader, error) {
+// archive returns the payload as a gzipped tar file, without the program if the host has its own.
+func (l *payload) archive(own bool) (io.Reader, error) {
 	if own {
 		var b bytes.Buffer
 		return &b, l.write(&b, true)
@@ -123,7 +124,7 @@ func (l *luggage) packed(own bool) (io.Reader, error) {
 	return bytes.NewReader(l.all), l.err
 }
 
-func (l *luggage) write(to io.Writer, own bool) error {
+func (l *payload) write(to io.Writer, own bool) error {
 	z, _ := gzip.NewWriterLevel(to, gzip.BestSpeed)
 	t := tar.NewWriter(z)
 	add := func(name string, mode int64, data []byte) error {
@@ -142,18 +143,18 @@ func (l *luggage) write(to io.Writer, own bool) error {
 		text, e := os.ReadFile(l.program)
 		err = errors.Join(err, e, add(programFile, 0o700, text))
 	}
-	return errors.Join(err, add(markFile, 0o600, []byte(l.mark+"\n")), t.Close(), z.Close())
+	return errors.Join(err, add(markFile, 0o600, []byte(l.checksum+"\n")), t.Close(), z.Close())
 }
 
-// systems and processors are Go's names of what uname prints.
+// systems and processors map the output of uname to GOOS and GOARCH.
 var (
 	systems    = map[string]string{"Linux": "linux", "Darwin": "darwin"}
 	processors = map[string]string{"x86_64": "amd64", "amd64": "amd64", "aarch64": "arm64", "arm64": "arm64"}
 )
 
-// copyTo puts the luggage into a folder on a machine, unless it is there, and returns the program to call there: this one, or for another kind of machine
-// its own drey of the same version.
-func (l *luggage) copyTo(ctx context.Context, host, folder string) (program string, err error) {
+// copyTo installs the payload in a folder on a host, unless it is already there, and returns the program to run. That
+// is the copy of this one or, on another platform, the host's own drey of the same version.
+func (l *payload) copyTo(ctx context.Context, host, folder string) (program string, err error) {
 	out, err := ssh(ctx, host, nil, fmt.Sprintf("uname -sm; cat %s/%s 2>/dev/null || echo none; command -v drey && drey version || true", folder, markFile))
 	if err != nil {
 		return "", err
@@ -167,10 +168,10 @@ func (l *luggage) copyTo(ctx context.Context, host, folder string) (program stri
 		}
 		program, own = lines[2], true
 	}
-	if lines[1] == l.mark {
+	if lines[1] == l.checksum {
 		return program, nil
 	}
-	packed, err := l.packed(own)
+	packed, err := l.archive(own)
 	if err != nil {
 		return "", err
 	}

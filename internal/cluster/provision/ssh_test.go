@@ -26,7 +26,7 @@ func TestOtherMachines(t *testing.T) {
 	script(t, dir, "ssh", "for last; do :; done; echo Welcome; cd "+dir+" && eval \"$last\"")
 	script(t, dir, "uname", "echo Plan9 mips")
 	script(t, dir, "tls.key", "secret")
-	l := &luggage{mark: "m1", program: "/no/such/program", version: "v1.2.0", certs: map[string]string{"certs/worker/tls.key": filepath.Join(dir, "tls.key")}}
+	l := &payload{checksum: "m1", program: "/no/such/program", version: "v1.2.0", certs: map[string]string{"certs/worker/tls.key": filepath.Join(dir, "tls.key")}}
 	for _, has := range []string{"", "echo drey v1.1.0, go1.26 plan9/mips", "echo drey v1.2.0, go1.26 plan9/mips"} {
 		if has != "" {
 			script(t, dir, "drey", has)

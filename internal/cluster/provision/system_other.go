@@ -8,10 +8,10 @@ import (
 	"syscall"
 )
 
-// There are no clusters where processes can't be told apart.
+// Clusters are not supported on systems where processes cannot be identified.
 
-func apart() *syscall.SysProcAttr { return nil }
+func detached() *syscall.SysProcAttr { return nil }
 
 func lock(*os.File) error { return errors.ErrUnsupported }
 
-func began(int) string { return "" }
+func startTime(int) string { return "" }

@@ -8,24 +8,24 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// apart has a process go on without the console and the process group of the one that starts it.
-func apart() *syscall.SysProcAttr {
+// detached returns attributes that detach a process from its parent's console and process group.
+func detached() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: windows.DETACHED_PROCESS | windows.CREATE_NEW_PROCESS_GROUP}
 }
 
-// lock takes an exclusive lock on a file for as long as it is open. It is an error if another process has one.
+// lock takes an exclusive lock on a file until it is closed. It fails if another process holds the lock.
 func lock(f *os.File) error {
 	return windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_EXCLUSIVE_LOCK|windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, new(windows.Overlapped))
 }
 
-// began returns when a process began, in units of 100 ns; "" if none of that number runs.
-func began(pid int) string {
+// startTime returns a process's start time in units of 100 ns, or "" if it is not running.
+func startTime(pid int) string {
 	p, err := windows.OpenProcess(windows.PROCESS_QUERY_LIMITED_INFORMATION|windows.SYNCHRONIZE, false, uint32(pid))
 	if err != nil {
 		return ""
 	}
 	defer func() { _ = windows.CloseHandle(p) }()
-	if state, err := windows.WaitForSingleObject(p, 0); err != nil || state != uint32(windows.WAIT_TIMEOUT) { // it has ended, and another has it open
+	if state, err := windows.WaitForSingleObject(p, 0); err != nil || state != uint32(windows.WAIT_TIMEOUT) { // it has exited, but another process still has a handle to it
 		return ""
 	}
 	var creation, exit, kernel, user windows.Filetime

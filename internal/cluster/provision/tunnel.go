@@ -12,19 +12,21 @@ import (
 )
 
 const (
-	// beat is the pause between two signs of life through a tunnel, silent how long there may be none: a connection may be dead and nobody says so.
-	beat, silent = 15 * time.Second, 45 * time.Second
-	// leastPause and mostPause are those before a lost tunnel is made again.
-	leastPause, mostPause = time.Second, 30 * time.Second
+	// A tunnel sends a keep-alive every keepAliveInterval and is considered dead after keepAliveTimeout without one,
+	// because a connection can die silently.
+	keepAliveInterval, keepAliveTimeout = 15 * time.Second, 45 * time.Second
+	// minBackoff and maxBackoff bound the delay before a lost tunnel is reopened.
+	minBackoff, maxBackoff = time.Second, 30 * time.Second
 )
 
-// Tunnel has ports on a machine lead to an address here, one at a time, until the context ends. It calls up each time that there is a tunnel, makes a lost
-// one again, and fails if the first can't be made. The machine may think for long that a lost tunnel still has its port, so the next one takes another.
+// Tunnel keeps a reverse ssh tunnel open from one of the given ports on a host to a local address, until ctx ends. It
+// calls up whenever the tunnel comes up, reopens it when it is lost, and fails if it cannot be opened at all. A host
+// may keep a dead tunnel's port bound for a long time, so each attempt uses the next port.
 func Tunnel(ctx context.Context, host string, ports []string, to string, log *slog.Logger, up func()) error {
-	made, pause := false, leastPause
+	made, pause := false, minBackoff
 	for i := 0; ; i++ {
 		err := tunnel(ctx, host, ports[i%len(ports)], to, func() {
-			made, pause = true, leastPause
+			made, pause = true, minBackoff
 			up()
 		})
 		if ctx.Err() != nil {
@@ -40,12 +42,12 @@ func Tunnel(ctx context.Context, host string, ports []string, to string, log *sl
 		select {
 		case <-ctx.Done():
 		case <-time.After(pause):
-			pause = min(2*pause, mostPause)
+			pause = min(2*pause, maxBackoff)
 		}
 	}
 }
 
-// tunnel makes a tunnel, and returns when it is lost. The session that it needs sends back what it gets.
+// tunnel opens a tunnel and returns when it is lost. Its ssh session echoes the keep-alives.
 func tunnel(ctx context.Context, host, port, to string, up func()) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -57,12 +59,12 @@ func tunnel(ctx context.Context, host, port, to string, up func()) error {
 	if err := errors.Join(err1, err2, cmd.Start()); err != nil {
 		return err
 	}
-	last := time.AfterFunc(silent, func() { cancel(errors.New("nothing comes through it any more")) })
+	last := time.AfterFunc(keepAliveTimeout, func() { cancel(errors.New("nothing comes through it any more")) })
 	defer last.Stop()
-	go beats(ctx, in)
+	go sendKeepAlives(ctx, in)
 	for lines := bufio.NewScanner(out); lines.Scan(); {
-		if lines.Text() == begins {
-			last.Reset(silent)
+		if lines.Text() == outputMarker {
+			last.Reset(keepAliveTimeout)
 			up()
 			up = func() {}
 		}
@@ -74,17 +76,17 @@ func tunnel(ctx context.Context, host, port, to string, up func()) error {
 	return sshError(host, said.String(), errors.Join(err, errors.New("the connection has ended")))
 }
 
-// beats writes signs of life until the context ends, or nobody reads them.
-func beats(ctx context.Context, to io.WriteCloser) {
+// sendKeepAlives writes keep-alives until ctx ends or a write fails.
+func sendKeepAlives(ctx context.Context, to io.WriteCloser) {
 	defer to.Close()
 	for {
-		if _, err := fmt.Fprintln(to, begins); err != nil {
+		if _, err := fmt.Fprintln(to, outputMarker); err != nil {
 			return
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(beat):
+		case <-time.After(keepAliveInterval):
 		}
 	}
 }

@@ -16,51 +16,51 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/auth"
 )
 
-// Started is what Up had to start.
+// Started lists what Up had to start.
 type Started struct {
 	Coordinator bool
 	Workers     int
 }
 
-// renewal is how long credentials must hold at least for a cluster that may then run on unattended.
-const renewal = 60 * 24 * time.Hour
+// minValidity is how long credentials must remain valid, since the cluster may keep running unattended.
+const minValidity = 60 * 24 * time.Hour
 
-// Crew says which workers a machine is to have. What is not said is as it was.
+// Crew specifies a machine's workers. Zero fields keep their previous values.
 type Crew struct {
-	Workers int    `json:"workers,omitempty"` // 0: as many as there were, or one
-	Engine  string `json:"engine,omitempty"`  // what they run models on; "": what they did, or what each finds best
+	Workers int    `json:"workers,omitempty"` // 0 means as many as before, or one
+	Engine  string `json:"engine,omitempty"`  // "" means as before, or each worker's own choice
 }
 
-// or returns what is wanted, and of the rest what there was.
+// or returns want, with its zero fields filled in from c.
 func (c Crew) or(want Crew) Crew {
 	return Crew{cmp.Or(want.Workers, c.Workers, 1), cmp.Or(want.Engine, c.Engine)}
 }
 
-// Up has the cluster run with a crew. What runs already is left as it is, unless another version of drey has started it. A daemon is the command of this
-// version with these arguments.
+// Up starts a local cluster with the given workers. Running processes are left alone unless another version of drey
+// started them. daemon returns the command that runs this version with the given arguments.
 func (c *Cluster) Up(ctx context.Context, want Crew, version string, daemon func(args ...string) *exec.Cmd) (s Started, err error) {
-	want.Workers = cmp.Or(want.Workers, len(c.Workers), 1) // before some end
+	want.Workers = cmp.Or(want.Workers, len(c.Workers), 1) // count them before any are stopped
 	if err := c.makeFolder(); err != nil {
 		return s, err
 	}
-	unlock, err := c.alone()
+	unlock, err := c.lock()
 	if err != nil {
 		return s, err
 	}
 	defer unlock()
-	if c.Version != version { // the coordinator gives runs of before to workers of its own version alone
-		if err := c.end(); err != nil {
+	if c.Version != version { // a coordinator migrates existing runs only to workers of its own version
+		if err := c.stopAll(); err != nil {
 			return s, err
 		}
 	}
 	c.Called, c.Version = time.Now(), version
-	if err := c.certify(); err != nil {
+	if err := c.ensureCredentials(); err != nil {
 		return s, err
 	}
-	if s.Coordinator, err = c.coordinate(ctx, daemon); err != nil {
+	if s.Coordinator, err = c.ensureCoordinator(ctx, daemon); err != nil {
 		return s, err
 	}
-	if s.Workers, err = c.employ(ctx, want, daemon); err != nil {
+	if s.Workers, err = c.ensureWorkers(ctx, want, daemon); err != nil {
 		return s, err
 	}
 	return s, c.save()
@@ -73,14 +73,14 @@ func (c *Cluster) makeFolder() error {
 	return nil
 }
 
-// Down ends the cluster's processes and removes all that it has.
+// Down stops the cluster's processes and deletes all of its files.
 func (c *Cluster) Down() error {
-	unlock, err := c.alone()
+	unlock, err := c.lock()
 	if err != nil {
 		return err
 	}
-	err = errors.Join(c.end(), c.closeTunnels())
-	if err == nil { // what takes long, before another process may begin
+	err = errors.Join(c.stopAll(), c.closeTunnels())
+	if err == nil { // do the slow part while holding the lock
 		err = os.RemoveAll(c.path(dataDir))
 	}
 	unlock()
@@ -90,8 +90,8 @@ func (c *Cluster) Down() error {
 	return err
 }
 
-// alone keeps other processes from changing the cluster until the function that it returns is called.
-func (c *Cluster) alone() (unlock func(), err error) {
+// lock keeps other processes from changing the cluster until unlock is called.
+func (c *Cluster) lock() (unlock func(), err error) {
 	f, err := os.OpenFile(c.path(lockFile), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err
@@ -103,30 +103,31 @@ func (c *Cluster) alone() (unlock func(), err error) {
 	return func() { _ = f.Close() }, nil
 }
 
-// end ends all processes: the coordinator last, since workers hand over to it what they have.
-func (c *Cluster) end() error {
-	if err := c.dismiss(0); err != nil {
+// stopAll stops all processes, the coordinator last, because the workers drain to it.
+func (c *Cluster) stopAll() error {
+	if err := c.stopWorkers(0); err != nil {
 		return err
 	}
-	return end(c.Coordinator)
+	return terminate(c.Coordinator)
 }
 
-// dismiss ends the workers from the n-th on.
-func (c *Cluster) dismiss(n int) error {
+// stopWorkers stops the workers from index n on.
+func (c *Cluster) stopWorkers(n int) error {
 	var all []Process
 	for _, w := range c.Workers[n:] {
 		all = append(all, w.Process)
 	}
 	c.Workers = c.Workers[:n]
-	return end(all...)
+	return terminate(all...)
 }
 
-// certify makes credentials where there are none that hold for long. Processes with others know nobody who has these.
-func (c *Cluster) certify() error {
-	if has, err := auth.Load(c.Credentials()); err == nil && time.Until(has.Until()) > renewal {
+// ensureCredentials issues new credentials unless the current ones are valid for long enough. It first stops all
+// processes, which would not trust the new ones.
+func (c *Cluster) ensureCredentials() error {
+	if has, err := auth.Load(c.Credentials()); err == nil && time.Until(has.Until()) > minValidity {
 		return nil
 	}
-	if err := c.end(); err != nil {
+	if err := c.stopAll(); err != nil {
 		return err
 	}
 	made, names := c.path(certsDir+".tmp"), []string{"127.0.0.1"}
@@ -140,9 +141,9 @@ func (c *Cluster) certify() error {
 	return err
 }
 
-// coordinate has the coordinator run, and reports whether it had to start it: where it was, so that workers and commands find it again, unless another
-// program listens there now.
-func (c *Cluster) coordinate(ctx context.Context, daemon func(...string) *exec.Cmd) (started bool, err error) {
+// ensureCoordinator starts the coordinator if it is not running, and reports whether it did. It reuses the previous
+// port if that is free, so that workers and commands find it again.
+func (c *Cluster) ensureCoordinator(ctx context.Context, daemon func(...string) *exec.Cmd) (started bool, err error) {
 	const name = "coordinator"
 	if !c.Coordinator.Alive() {
 		host := "127.0.0.1"
@@ -171,24 +172,24 @@ func (c *Cluster) coordinate(ctx context.Context, daemon func(...string) *exec.C
 		return started, err
 	}
 	c.URL = url
-	return started, c.dismiss(0)
+	return started, c.stopWorkers(0)
 }
 
-// employ has a crew run, which shares the machine's cores and GPUs, and returns how many workers it started.
-func (c *Cluster) employ(ctx context.Context, want Crew, daemon func(...string) *exec.Cmd) (started int, err error) {
+// ensureWorkers runs the wanted workers, which share the machine's cores and GPUs, and returns how many it started.
+func (c *Cluster) ensureWorkers(ctx context.Context, want Crew, daemon func(...string) *exec.Cmd) (started int, err error) {
 	n, cores, gpus := want.Workers, runtime.GOMAXPROCS(0), visibleGPUs()
 	c.Engine = cmp.Or(want.Engine, c.Engine)
 	share := func(i int) int { return max(1, cores*(i+1)/n-cores*i/n) }
-	if err := c.dismiss(min(n, len(c.Workers))); err != nil {
+	if err := c.stopWorkers(min(n, len(c.Workers))); err != nil {
 		return 0, err
 	}
-	var others []Process // that have another part of the cores, or another engine
+	var others []Process // those with the wrong share of cores or the wrong engine
 	for i, w := range c.Workers {
 		if w.Cores != share(i) || w.Engine != c.Engine {
 			others = append(others, w.Process)
 		}
 	}
-	if err := end(others...); err != nil {
+	if err := terminate(others...); err != nil {
 		return 0, err
 	}
 	c.Workers = append(c.Workers, make([]Worker, n-len(c.Workers))...)
@@ -219,7 +220,7 @@ func (c *Cluster) employ(ctx context.Context, want Crew, daemon func(...string) 
 
 func workerName(i int) string { return "worker-" + strconv.Itoa(i+1) }
 
-// start starts a process that goes on when this one ends. It writes to two files: NAME.url, once it is ready, and NAME.log.
+// start starts a detached process, which writes NAME.log and, once it is ready, NAME.url.
 func (c *Cluster) start(name string, cmd *exec.Cmd) (Process, error) {
 	said, err := os.OpenFile(c.path(name+".url"), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -231,17 +232,17 @@ func (c *Cluster) start(name string, cmd *exec.Cmd) (Process, error) {
 		return Process{}, err
 	}
 	defer log.Close()
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = c.dir, said, log, apart()
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = c.dir, said, log, detached()
 	if err := cmd.Start(); err != nil {
 		return Process{}, fmt.Errorf("%s: %w", name, err)
 	}
-	p := Process{cmd.Process.Pid, began(cmd.Process.Pid)}
+	p := Process{cmd.Process.Pid, startTime(cmd.Process.Pid)}
 	return p, cmd.Process.Release()
 }
 
 func (c *Cluster) log(name string) string { return c.path(name + ".log") }
 
-// ready waits until a process that was just started says where its cluster is.
+// ready waits until a newly started process reports its cluster's URL.
 func (c *Cluster) ready(ctx context.Context, name string, p Process) (url string, err error) {
 	for {
 		alive := p.Alive()
@@ -253,18 +254,18 @@ func (c *Cluster) ready(ctx context.Context, name string, p Process) (url string
 			return url, nil
 		}
 		if !alive {
-			return "", fmt.Errorf("the %s has ended: %s (%s has more)", name, c.last(name), c.log(name))
+			return "", fmt.Errorf("the %s has ended: %s (%s has more)", name, c.lastLogLine(name), c.log(name))
 		}
 		select {
 		case <-ctx.Done():
 			return "", fmt.Errorf("%w while the %s starts: %s says what it does", context.Cause(ctx), name, c.log(name))
-		case <-time.After(look):
+		case <-time.After(pollInterval):
 		}
 	}
 }
 
-// last returns the last line that a process has logged.
-func (c *Cluster) last(name string) string {
+// lastLogLine returns the last line that a process logged.
+func (c *Cluster) lastLogLine(name string) string {
 	text, err := os.ReadFile(c.log(name))
 	if err != nil {
 		return err.Error()

@@ -11,52 +11,53 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// key is what tells blocks apart: one digest may stand in the place of another.
+// key identifies a block. It includes the digest because different blocks can compete for the same index.
 type key struct {
 	run    transport.RunID
 	pack   transport.PackID
 	digest transport.Digest
 }
 
-// entry is a block between its message and the acknowledgement.
+// entry tracks a block from the arrival of its message until the acknowledgement.
 type entry struct {
-	block    *transport.Block
-	content  *transport.Content // until it is durable
-	stored   *store.Block       // from then on, if it was written here
-	bytes    int
-	messages []transport.Received // the last copies of it
-	holders  []transport.PartyID  // other coordinators that have it
-	handed   time.Time            // when it was last handed on to those that have it not
-	order    uint64               // of arrival
+	block        *transport.Block
+	content      *transport.Content // nil once it is durable
+	stored       *store.Block       // set once it is durable, if it was written here
+	bytes        int
+	messages     []transport.Received // the most recent deliveries
+	holders      []transport.PartyID  // other coordinators that have stored it
+	replicatedAt time.Time            // when it was last sent to the others
+	order        uint64               // of arrival
 }
 
 func (e *entry) key() key { return keyOf(e.block) }
 
 func keyOf(b *transport.Block) key { return key{b.Lease.Run, b.Lease.Pack, b.Digest} }
 
-// batcher takes messages in batches through the steps: read, write, commit, acknowledge.
+// batcher moves batches of messages through the pipeline: read, write, commit, acknowledge.
 type batcher struct {
-	sink      *Sink
-	transport transport.Transport
-	ledger    Ledger
-	relay     *relay              // nil where this coordinator is alone
-	members   []transport.PartyID // coordinators that vote, where it is not
+	sink       *Sink
+	transport  transport.Transport
+	ledger     Ledger
+	replicator *replicator         // nil for a standalone coordinator
+	members    []transport.PartyID // the voting coordinators, in a group
 
-	held    map[key]*entry                // read and without a verdict that is final
-	faults  map[transport.RunID]time.Time // runs whose directory could not be written, and until when it is not tried again
-	fresh   []*entry                      // of these, those not durable yet
-	settled []transport.Received          // messages to be acknowledged
-	answers sync.WaitGroup                // acknowledgements under way
-	bytes   int                           // of their contents
+	held    map[key]*entry                // read, but without a final verdict
+	faults  map[transport.RunID]time.Time // runs whose directory could not be written, and when to retry
+	fresh   []*entry                      // the held blocks that are not durable yet
+	settled []transport.Received          // messages to acknowledge
+	acks    sync.WaitGroup                // acknowledgements in flight
+	bytes   int                           // total size of the fresh blocks
 	arrived uint64
-	retry   time.Time // when to try again what could not be done; zero: nothing is left
-	next    time.Time // before which no batch ends, unless it is full
+	retry   time.Time // when to retry failed work; zero if there is none
+	next    time.Time // no batch ends before this time unless it is full
 }
 
-// run works until ctx ends or no more messages come. A batch ends when nothing is left to read, but not before as much time has
-// passed since the last one as that took: what comes often is written in larger pieces, what comes seldom at once.
+// run processes batches until ctx ends or the channel closes (group commit). A batch ends when no more messages are
+// ready, but not before the time that the previous batch took has passed again. Frequent blocks are thus written in
+// larger batches, and rare ones immediately.
 func (b *batcher) run(ctx context.Context, messages <-chan transport.Received) {
-	defer b.answers.Wait()
+	defer b.acks.Wait()
 	for {
 		first, ok := b.wait(ctx, messages)
 		if !ok {
@@ -64,7 +65,7 @@ func (b *batcher) run(ctx context.Context, messages <-chan transport.Received) {
 		}
 		if first != nil {
 			b.take(ctx, first)
-			b.gather(ctx, messages)
+			b.fill(ctx, messages)
 			b.linger(ctx, messages)
 		}
 		begin := time.Now()
@@ -72,12 +73,12 @@ func (b *batcher) run(ctx context.Context, messages <-chan transport.Received) {
 		b.write(ctx)
 		b.commit(ctx)
 		b.acknowledge(ctx)
-		b.note(ctx)
-		b.next = time.Now().Add(min(time.Since(begin), mostRest))
+		b.flushLedgers(ctx)
+		b.next = time.Now().Add(min(time.Since(begin), maxBatchDelay))
 	}
 }
 
-// wait returns the next message, nil when something is to be tried again; false at the end.
+// wait returns the next message, or nil when it is time to retry. It returns false at the end.
 func (b *batcher) wait(ctx context.Context, messages <-chan transport.Received) (transport.Received, bool) {
 	var again <-chan time.Time
 	if !b.retry.IsZero() {
@@ -90,15 +91,15 @@ func (b *batcher) wait(ctx context.Context, messages <-chan transport.Received) 
 		return r, ok
 	case <-again:
 		return nil, true
-	case <-b.relay.receipts():
+	case <-b.replicator.receipts():
 		return nil, true
 	case <-ctx.Done():
 		return nil, false
 	}
 }
 
-// gather takes what else there is.
-func (b *batcher) gather(ctx context.Context, messages <-chan transport.Received) {
+// fill adds the other available messages to the batch.
+func (b *batcher) fill(ctx context.Context, messages <-chan transport.Received) {
 	rest := time.NewTimer(time.Until(b.next))
 	defer rest.Stop()
 	resting := rest.C
@@ -129,28 +130,29 @@ func (b *batcher) gather(ctx context.Context, messages <-chan transport.Received
 	}
 }
 
-// linger takes what else comes for as long as blocks may wait, unless nobody makes others: what comes next then waits for these.
+// linger keeps adding messages for up to Config.Linger. It stops early if no blocks are being sampled, because further
+// progress then depends on this batch.
 func (b *batcher) linger(ctx context.Context, messages <-chan transport.Received) {
 	if b.sink.cfg.Linger == 0 {
 		return
 	}
 	over := time.NewTimer(b.sink.cfg.Linger)
 	defer over.Stop()
-	lull := time.NewTimer(firstLull)
+	lull := time.NewTimer(minLingerPoll)
 	defer lull.Stop()
-	for pause := firstLull; len(b.fresh) < batchBlocks && b.bytes < gatherBytes; {
+	for pause := minLingerPoll; len(b.fresh) < batchBlocks && b.bytes < lingerBytes; {
 		select {
 		case r, ok := <-messages:
 			if !ok {
 				return
 			}
 			b.take(ctx, r)
-			pause = firstLull
+			pause = minLingerPoll
 		case <-lull.C:
 			if !b.sink.cfg.Busy() {
 				return
 			}
-			pause = min(2*pause, lastLull)
+			pause = min(2*pause, maxLingerPoll)
 		case <-over.C:
 			return
 		case <-ctx.Done():
@@ -160,7 +162,7 @@ func (b *batcher) linger(ctx context.Context, messages <-chan transport.Received
 	}
 }
 
-// take reads a message. One that is not a block of its run is refused for good: it is acknowledged, and the reason logged.
+// take reads a message. One that is not a valid block is rejected permanently: it is logged and acknowledged.
 func (b *batcher) take(ctx context.Context, r transport.Received) {
 	block, content, size, err := b.read(ctx, r.Envelope())
 	switch {
@@ -168,7 +170,7 @@ func (b *batcher) take(ctx context.Context, r transport.Received) {
 	case transport.KindOf(err) == transport.Unavailable:
 		b.log(r.Retry(ctx), "give a message back")
 		return
-	case errors.Is(err, errEntered):
+	case errors.Is(err, errAlreadyCommitted):
 		b.log(b.transport.Objects(transport.Results).Delete(ctx, block.Content.Digest), "remove an object")
 		b.log(r.Ack(ctx), "acknowledge")
 		return
@@ -179,7 +181,7 @@ func (b *batcher) take(ctx context.Context, r transport.Received) {
 	}
 	e := &entry{block: block, content: content, bytes: size}
 	if known := b.held[e.key()]; known != nil {
-		if known.messages = append(known.messages, r); len(known.messages) > heldCopies {
+		if known.messages = append(known.messages, r); len(known.messages) > maxDeliveries {
 			known.messages = known.messages[1:]
 		}
 		if block.Lease.Epoch > known.block.Lease.Epoch {
@@ -192,10 +194,10 @@ func (b *batcher) take(ctx context.Context, r transport.Received) {
 	b.held[e.key()] = e
 	b.fresh = append(b.fresh, e)
 	b.bytes += size
-	b.hand(e)
+	b.replicate(e)
 }
 
-// read opens a message and what it has elsewhere; all digests are checked by then.
+// read decodes a message, fetches its content if that is stored separately, and verifies all digests.
 func (b *batcher) read(ctx context.Context, e transport.Envelope) (*transport.Block, *transport.Content, int, error) {
 	m, err := transport.Open(e)
 	if err != nil {
@@ -206,17 +208,18 @@ func (b *batcher) read(ctx context.Context, e transport.Envelope) (*transport.Bl
 		return nil, nil, 0, transport.Errorf(transport.Refused, "sink", "%s is no block", transport.NameOf(m))
 	}
 	if block.Content.IsObject() && len(b.ledger.Lineage(block.Lease.Run, block.Lease.Pack, block.Index)) > 0 {
-		return block, nil, 0, errEntered
+		return block, nil, 0, errAlreadyCommitted
 	}
 	content, err := contentOf(ctx, b.transport.Objects(transport.Results), block)
 	return block, content, int(block.Content.Size), err
 }
 
-// errEntered says that the ledger has a block in the place of one whose content is an object, which went then. It would be looked for in vain for nearly a
-// second, and while a coordinator is slow workers send thousands of copies.
-var errEntered = errors.New("the ledger has a block there")
+// errAlreadyCommitted means that the ledger already has a block at this index, so the object with its content has been
+// deleted. Looking for it would take nearly a second, and workers send thousands of duplicates while a coordinator is
+// slow.
+var errAlreadyCommitted = errors.New("the ledger has a block there")
 
-// contentOf returns the content of a block, whose digest it has checked.
+// contentOf returns a block's content after verifying its digest.
 func contentOf(ctx context.Context, objects transport.Objects, block *transport.Block) (*transport.Content, error) {
 	inner, err := block.Content.Message(ctx, objects, transport.MaxContent)
 	if err != nil {
@@ -229,37 +232,37 @@ func contentOf(ctx context.Context, objects transport.Objects, block *transport.
 	return content, nil
 }
 
-// log logs an error of an answer to the transport: the message comes again.
+// log logs a failure to respond to the transport, which will redeliver the message.
 func (b *batcher) log(err error, what string) {
 	if err != nil {
 		b.sink.cfg.Log.Debug("sink: "+what, "error", err.Error())
 	}
 }
 
-// later has the batcher try again in so long, at the latest.
-func (b *batcher) later(d time.Duration) {
+// retryIn schedules a retry in at most d.
+func (b *batcher) retryIn(d time.Duration) {
 	if at := time.Now().Add(d); b.retry.IsZero() || at.Before(b.retry) {
 		b.retry = at
 	}
 }
 
-// settle has the messages of a block acknowledged.
+// settle queues a block's messages for acknowledgement.
 func (b *batcher) settle(e *entry) {
 	delete(b.held, e.key())
 	b.settled = append(b.settled, e.messages...)
 }
 
-// acknowledgements is how many are under way at once: each waits for the transport.
-const acknowledgements = 16
+// maxAcks is the number of concurrent acknowledgements, each of which waits for the transport.
+const maxAcks = 16
 
-// acknowledge begins to acknowledge the messages of settled blocks, once those of the batch before are: it takes a transport about as
-// long as the next batch takes the disk.
+// acknowledge starts acknowledging the settled messages once the previous batch's acknowledgements are done. This
+// overlaps with writing the next batch, which takes about as long.
 func (b *batcher) acknowledge(ctx context.Context) {
-	b.answers.Wait()
+	b.acks.Wait()
 	messages := b.settled
 	b.settled = nil
-	for some := range slices.Chunk(messages, len(messages)/acknowledgements+1) {
-		b.answers.Go(func() {
+	for some := range slices.Chunk(messages, len(messages)/maxAcks+1) {
+		b.acks.Go(func() {
 			for _, r := range some {
 				b.log(r.Ack(ctx), "acknowledge")
 			}
@@ -267,9 +270,9 @@ func (b *batcher) acknowledge(ctx context.Context) {
 	}
 }
 
-// clean removes the object that a block's content came as: its bytes are in the store. Copies of the message that still come find
-// none, and are refused.
-func (b *batcher) clean(ctx context.Context, e *entry) {
+// deleteContent deletes the object that carried a block's content, which is now in the store. Later duplicates of the
+// message find no object and are rejected.
+func (b *batcher) deleteContent(ctx context.Context, e *entry) {
 	if c := &e.block.Content; c.IsObject() {
 		b.log(b.transport.Objects(transport.Results).Delete(ctx, c.Digest), "remove an object")
 	}

@@ -9,10 +9,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// commitBlocks is how many blocks one request has.
+// commitBlocks is the maximum number of blocks per commit request.
 const commitBlocks = 1024
 
-// write makes the fresh blocks durable, a segment for each run. Those of a run whose directory can't be written stay fresh.
+// write makes the fresh blocks durable, in one segment per run. Blocks whose directory cannot be written stay fresh.
 func (b *batcher) write(ctx context.Context) {
 	fresh := b.fresh
 	b.fresh, b.bytes = nil, 0
@@ -36,25 +36,25 @@ func (b *batcher) write(ctx context.Context) {
 		switch {
 		case err == nil:
 		case transport.KindOf(err) == transport.NotFound:
-			b.refuse(byRun[run], err)
-			for _, e := range byRun[run] { // of a run that was removed nobody cleans up later
-				b.clean(ctx, e)
+			b.reject(byRun[run], err)
+			for _, e := range byRun[run] { // nothing cleans up after a removed run later
+				b.deleteContent(ctx, e)
 			}
 		default:
 			b.sink.cfg.Log.Error("blocks can't be stored: they wait until they can", "run", string(run), "reason", err.Error())
 			if b.sink.cfg.Faulty != nil {
 				b.sink.cfg.Faulty(run, err)
 			}
-			b.faults[run] = time.Now().Add(faultTime)
+			b.faults[run] = time.Now().Add(faultRetry)
 			b.postpone(run, byRun[run])
 		}
 	}
 }
 
-// postpone keeps blocks of a run that can't be written now. Those beyond what may wait are let go, so that other runs go on: their
-// workers send them again.
+// postpone keeps blocks that cannot be written now. Any excess is dropped so that other runs can proceed; its workers
+// will resend it.
 func (b *batcher) postpone(run transport.RunID, entries []*entry) {
-	b.later(time.Until(b.faults[run]))
+	b.retryIn(time.Until(b.faults[run]))
 	for _, e := range entries {
 		if len(b.fresh) >= batchBlocks/2 || b.bytes+e.bytes > batchBytes/2 {
 			b.settle(e)
@@ -75,11 +75,11 @@ func (b *batcher) writeRun(ctx context.Context, run transport.RunID, entries []*
 	var whole []*store.Block
 	for _, e := range entries {
 		if e.content == nil {
-			continue // durable, and the rest of its batch was not
+			continue // already durable, unlike the rest of its batch
 		}
 		block, err := d.block(e.block, e.content)
 		if err != nil {
-			b.refuse([]*entry{e}, err)
+			b.reject([]*entry{e}, err)
 			continue
 		}
 		if d.blocks.Needs(block.Pack, block.Index, block.Digest) {
@@ -96,8 +96,8 @@ func (b *batcher) writeRun(ctx context.Context, run transport.RunID, entries []*
 	return nil
 }
 
-// refuse drops blocks for good, with the reason.
-func (b *batcher) refuse(entries []*entry, reason error) {
+// reject drops blocks permanently and logs the reason.
+func (b *batcher) reject(entries []*entry, reason error) {
 	for _, e := range entries {
 		b.sink.cfg.Log.Warn("block refused", "run", string(e.block.Lease.Run), "pack", uint32(e.block.Lease.Pack), "block", e.block.Index,
 			"worker", string(e.block.Worker), "epoch", uint64(e.block.Lease.Epoch), "reason", reason.Error())
@@ -105,25 +105,25 @@ func (b *batcher) refuse(entries []*entry, reason error) {
 	}
 }
 
-// commit asks the ledger about all blocks that are held and durable, here and at most coordinators, those of a pack in their order,
-// and acknowledges those that it has decided about.
+// commit proposes all held blocks that are durable here and on a majority of coordinators, in order within each pack,
+// and settles those that get a final verdict.
 func (b *batcher) commit(ctx context.Context) {
-	b.heed()
+	b.applyReceipts()
 	var durable []*entry
 	for _, e := range b.held {
-		if e.content == nil && b.enough(e) {
+		if e.content == nil && b.hasQuorum(e) {
 			durable = append(durable, e)
 		}
 	}
 	for some := range slices.Chunk(inOrder(durable), commitBlocks) {
-		if !b.ask(ctx, some) {
+		if !b.propose(ctx, some) {
 			return
 		}
 	}
-	b.drop()
+	b.evict()
 }
 
-// inOrder returns entries with those of each pack one after another by index, packs by their first arrival.
+// inOrder groups entries by pack, in order of first arrival, and sorts each group by index.
 func inOrder(entries []*entry) []*entry {
 	type place struct {
 		run  transport.RunID
@@ -147,8 +147,8 @@ func inOrder(entries []*entry) []*entry {
 	return out
 }
 
-// ask asks the ledger about some blocks; false if it does not answer.
-func (b *batcher) ask(ctx context.Context, entries []*entry) bool {
+// propose submits blocks to the ledger. It returns false if the ledger does not respond.
+func (b *batcher) propose(ctx context.Context, entries []*entry) bool {
 	list := make([]transport.LedgerEntry, len(entries))
 	for i, e := range entries {
 		list[i] = transport.LedgerEntry{
@@ -164,16 +164,16 @@ func (b *batcher) ask(ctx context.Context, entries []*entry) bool {
 		if ctx.Err() == nil {
 			b.sink.cfg.Log.Warn("the ledger does not answer: blocks wait", "reason", err.Error())
 		}
-		b.later(faultTime)
+		b.retryIn(faultRetry)
 		return false
 	}
 	for i, v := range verdicts {
 		if v == transport.Wait {
-			b.later(waitTime)
+			b.retryIn(commitRetry)
 			continue
 		}
 		if v == transport.Entered {
-			b.entered(ctx, entries[i])
+			b.onCommitted(ctx, entries[i])
 		} else {
 			b.sink.cfg.Log.Debug("block not in the ledger", "run", string(list[i].Lease.Run), "pack", uint32(list[i].Lease.Pack),
 				"block", list[i].Index, "epoch", uint64(list[i].Lease.Epoch), "verdict", uint8(v))
@@ -183,15 +183,15 @@ func (b *batcher) ask(ctx context.Context, entries []*entry) bool {
 	return true
 }
 
-// entered does what follows from a block's entry into the ledger.
-func (b *batcher) entered(ctx context.Context, e *entry) {
-	b.clean(ctx, e)
+// onCommitted cleans up after a committed block and adds it to the running diagnostics.
+func (b *batcher) onCommitted(ctx context.Context, e *entry) {
+	b.deleteContent(ctx, e)
 	if e.stored == nil || !b.sink.cfg.Figures {
 		return
 	}
-	f, err := b.sink.figuresOf(ctx, b.ledger, e.block.Lease.Run)
+	f, err := b.sink.diagnosticsOf(ctx, b.ledger, e.block.Lease.Run)
 	if err == nil {
-		err = f.take(e.stored, string(e.block.Worker))
+		err = f.observe(e.stored, string(e.block.Worker))
 	}
 	if err != nil && ctx.Err() == nil {
 		b.sink.cfg.Log.Warn("a block does not fit the run's diagnostics", "run", string(e.block.Lease.Run), "pack", uint32(e.block.Lease.Pack),
@@ -199,10 +199,10 @@ func (b *batcher) entered(ctx context.Context, e *entry) {
 	}
 }
 
-// drop lets the oldest blocks go that wait for one before them, where there are too many: what they wait for may never come, and
-// a worker that still needs them sends them again.
-func (b *batcher) drop() {
-	if len(b.held) <= heldBlocks {
+// evict drops the oldest blocks that are waiting for a predecessor when there are too many. The predecessor may never
+// arrive, and a worker that still needs them committed will resend them.
+func (b *batcher) evict() {
+	if len(b.held) <= maxHeldBlocks {
 		return
 	}
 	var waiting []*entry
@@ -212,19 +212,19 @@ func (b *batcher) drop() {
 		}
 	}
 	slices.SortFunc(waiting, func(x, y *entry) int { return int(int64(x.order - y.order)) })
-	for _, e := range waiting[:max(0, len(waiting)-heldBlocks)] {
+	for _, e := range waiting[:max(0, len(waiting)-maxHeldBlocks)] {
 		b.sink.cfg.Log.Warn("block dropped: the one before it does not come", "run", string(e.block.Lease.Run), "pack", uint32(e.block.Lease.Pack), "block", e.block.Index)
 		b.settle(e)
 	}
 }
 
-// note writes the ledgers of runs down that have not been for a while.
-func (b *batcher) note(ctx context.Context) {
+// flushLedgers writes the ledger files that have not been written recently.
+func (b *batcher) flushLedgers(ctx context.Context) {
 	b.sink.mu.Lock()
 	var due []transport.RunID
 	for run, d := range b.sink.runs {
-		if time.Since(d.noted) >= noteTime {
-			d.noted = time.Now()
+		if time.Since(d.flushedAt) >= flushInterval {
+			d.flushedAt = time.Now()
 			due = append(due, run)
 		}
 	}

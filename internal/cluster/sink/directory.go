@@ -13,27 +13,28 @@ import (
 
 // directory is an open run directory.
 type directory struct {
-	blocks   Blocks
-	manifest *transport.Manifest
-	columns  []transport.Column // of blocks whose draws are kept, without data
-	noted    time.Time          // when the ledger was last written down; guarded by Sink.mu
+	blocks    Blocks
+	manifest  *transport.Manifest
+	columns   []transport.Column // the columns of blocks whose draws are stored, without data
+	flushedAt time.Time          // when the ledger file was last written; guarded by Sink.mu
 
-	mu    sync.Mutex  // held while the ledger is read and written down, so that no older one follows; guards the fields below
-	state store.State // that run.json has on disk
-	over  bool        // the run has ended: the directory was let go
-	held  int         // how many work in it who need it beyond the run's end: it is not let go
+	mu     sync.Mutex  // held from reading the ledger until it is written, so it never goes backwards; guards the fields below
+	state  store.State // as recorded in run.json
+	closed bool        // the run has ended and the directory is closed
+	pins   int         // pins that keep it open after the run ends
 }
 
-// errLetGo says that a directory has to be opened again.
-var errLetGo = errors.New("the directory was let go")
+// errClosed means that the directory must be reopened.
+var errClosed = errors.New("the directory was let go")
 
-// note writes the ledger down; once the run has ended, over, with how it went, and lets the directory go. In a group that is the part of
-// the ledger that is here, and a run has ended when all of it is.
-func (d *directory) note(l View, run transport.RunID, group bool) (over bool, err error) {
+// flushLedger writes the ledger file. Once the run has ended it also records the outcome, closes the directory and
+// returns true. In a group it writes only the locally stored prefix of the ledger, and a run ends only when all of it
+// is stored locally.
+func (d *directory) flushLedger(l View, run transport.RunID, group bool) (over bool, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.over {
-		return true, errLetGo
+	if d.closed {
+		return true, errClosed
 	}
 	ledger, ending, err := l.Ledger(run)
 	if err != nil {
@@ -41,7 +42,7 @@ func (d *directory) note(l View, run transport.RunID, group bool) (over bool, er
 	}
 	here := ledger
 	if group {
-		here = d.here(l, run, ledger)
+		here = d.localPrefix(l, run, ledger)
 	}
 	if err := d.blocks.SetLedger(here); err != nil {
 		return false, err
@@ -52,24 +53,24 @@ func (d *directory) note(l View, run transport.RunID, group bool) (over bool, er
 	if n := lag(here, ledger); n > 0 {
 		return false, transport.Errorf(transport.Unavailable, "sink", "run %s lacks blocks that are still to be fetched from the other coordinators: %d", run, n)
 	}
-	if err := d.end(ending, ledger.Draws); err != nil || d.held > 0 {
+	if err := d.end(ending, ledger.Draws); err != nil || d.pins > 0 {
 		return false, err
 	}
-	d.over = true
+	d.closed = true
 	return true, d.blocks.Close()
 }
 
-// hold opens the directory of a run and keeps it from being let go. Who has held it unholds it, and then notes how the run is.
-func (s *Sink) hold(ctx context.Context, l View, run transport.RunID) (*directory, error) {
+// pin opens a run's directory and keeps it open. The caller must unpin it and then flush the ledger.
+func (s *Sink) pin(ctx context.Context, l View, run transport.RunID) (*directory, error) {
 	for {
 		d, err := s.open(ctx, l, run)
 		if err != nil {
 			return nil, err
 		}
 		d.mu.Lock()
-		over := d.over
+		over := d.closed
 		if !over {
-			d.held++
+			d.pins++
 		}
 		d.mu.Unlock()
 		if !over {
@@ -79,13 +80,13 @@ func (s *Sink) hold(ctx context.Context, l View, run transport.RunID) (*director
 	}
 }
 
-func (d *directory) unhold() {
+func (d *directory) unpin() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.held--
+	d.pins--
 }
 
-// openDirectory opens the directory of a run, or makes it from what the manifest says about the run.
+// openDirectory opens a run's directory, or creates it from the manifest's description.
 func openDirectory(cfg Config, run transport.RunID, m *transport.Manifest) (*directory, error) {
 	open := cfg.Open
 	if open == nil {
@@ -96,14 +97,14 @@ func openDirectory(cfg Config, run transport.RunID, m *transport.Manifest) (*dir
 		return nil, err
 	}
 	r := w.Run()
-	d := &directory{blocks: w, manifest: m, state: r.State, noted: time.Now()}
+	d := &directory{blocks: w, manifest: m, state: r.State, flushedAt: time.Now()}
 	for _, c := range r.Schema.Columns() {
 		d.columns = append(d.columns, transport.Column{Name: c.Name, DType: c.DType.Type(), Elements: uint32(c.Elements)})
 	}
 	return d, nil
 }
 
-// openPath opens the directory of a run at its path, or makes it.
+// openPath opens or creates a run's directory at its path.
 func (cfg *Config) openPath(run transport.RunID, m *transport.Manifest) (Blocks, error) {
 	path, packs := cfg.Path(run), int(m.Packs())
 	if store.Exists(path) {
@@ -117,13 +118,13 @@ func (cfg *Config) openPath(run transport.RunID, m *transport.Manifest) (Blocks,
 	return store.CreateBlocks(path, about, nil, packs, false, cfg.Files)
 }
 
-// Check returns an error of kind Invalid unless a run directory can be made from a manifest.
+// Check returns an error of kind Invalid unless a run directory can be created from a manifest.
 func Check(m *transport.Manifest) error {
 	_, err := describe(m)
 	return err
 }
 
-// describe returns the description of a run.
+// describe returns the run description in a manifest.
 func describe(m *transport.Manifest) (store.Run, error) {
 	r, err := store.ParseDescription(m.About)
 	if err != nil {
@@ -132,7 +133,7 @@ func describe(m *transport.Manifest) (store.Run, error) {
 	if _, err := inputsOf(&r, m); err != nil {
 		return r, err
 	}
-	r.Files, r.State = nil, store.Running // copies of inputs are named once they are there
+	r.Files, r.State = nil, store.Running // input files are listed once they have been copied
 	if r.Settings.Chains != int(m.Chains) {
 		return r, transport.Errorf(transport.Invalid, "sink", "the run's description has %d chains, its manifest %d", r.Settings.Chains, m.Chains)
 	}
@@ -142,7 +143,7 @@ func describe(m *transport.Manifest) (store.Run, error) {
 	return r, nil
 }
 
-// block returns a block as the store has it. An error says that it does not fit the run, whatever its digest.
+// block converts a block to the store's format. An error means that it does not match the run, whatever its digest.
 func (d *directory) block(b *transport.Block, c *transport.Content) (store.Block, error) {
 	if uint32(b.Lease.Pack) >= d.manifest.Packs() {
 		return store.Block{}, fmt.Errorf("the run has %d packs", d.manifest.Packs())
@@ -178,9 +179,9 @@ func (d *directory) block(b *transport.Block, c *transport.Content) (store.Block
 	return out, err
 }
 
-// end records how a run ended that was to have so many draws of each chain. mu is held.
+// end records the outcome of a run with the given target of draws per chain. The caller holds mu.
 func (d *directory) end(e Ending, draws uint64) error {
-	if d.state == e.State && d.blocks.Run().Seconds == e.Seconds { // else it was extended, and has ended again
+	if d.state == e.State && d.blocks.Run().Seconds == e.Seconds { // otherwise it was extended and has ended again
 		return nil
 	}
 	counts, err := d.blocks.Counts()
@@ -198,12 +199,12 @@ func (d *directory) end(e Ending, draws uint64) error {
 	return err
 }
 
-// took records how long a run has taken that goes on.
-func (d *directory) took(e Ending) error {
+// recordTimes records the elapsed times of an active run.
+func (d *directory) recordTimes(e Ending) error {
 	return d.blocks.Update(func(run *store.Run) { run.Seconds, run.Warmup, run.MadeBy = e.Seconds, e.Warmup, e.MadeBy })
 }
 
-// resumed records that a run that had ended goes on. mu is held.
+// resumed records that a run that had ended is active again. The caller holds mu.
 func (d *directory) resumed(draws uint64) error {
 	if d.state == store.Running {
 		return nil

@@ -9,9 +9,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// DiscardAll removes the directories of runs that were removed, whoever leads and whenever that was, until ctx ends.
+// DiscardAll deletes the directories of removed runs until ctx ends, regardless of who leads or when they were removed.
 func (s *Sink) DiscardAll(ctx context.Context, removed func() []transport.RunID) {
-	ticker := time.NewTicker(keepTime)
+	ticker := time.NewTicker(syncInterval)
 	defer ticker.Stop()
 	gone := map[transport.RunID]bool{}
 	again := map[transport.RunID]time.Time{}
@@ -28,7 +28,7 @@ func (s *Sink) DiscardAll(ctx context.Context, removed func() []transport.RunID)
 				delete(again, run)
 				continue
 			}
-			again[run] = time.Now().Add(inputTime)
+			again[run] = time.Now().Add(inputRetry)
 			s.cfg.Log.Warn("a run that was removed still has its directory here", "run", string(run), "reason", err.Error())
 		}
 		select {
@@ -39,10 +39,10 @@ func (s *Sink) DiscardAll(ctx context.Context, removed func() []transport.RunID)
 	}
 }
 
-// discardTime is how long a directory that is to be removed may be held by who copies inputs into it or puts its files together.
-const discardTime = 10 * time.Second
+// discardTimeout is how long deletion waits for a directory that is pinned for copying inputs or for compaction.
+const discardTimeout = 10 * time.Second
 
-// Discard removes the directory of a run that the ledger does not know any more, so that nobody opens it again.
+// Discard deletes the directory of a run that is no longer in the ledger, so that it cannot be reopened.
 func (s *Sink) Discard(ctx context.Context, run transport.RunID) error {
 	select {
 	case s.opening <- struct{}{}:
@@ -60,10 +60,10 @@ func (s *Sink) Discard(ctx context.Context, run transport.RunID) error {
 	}
 	s.mu.Lock()
 	delete(s.runs, run)
-	delete(s.figures, run)
+	delete(s.diagnostics, run)
 	delete(s.settled, run)
-	delete(s.collected, run)
-	delete(s.judged, run)
+	delete(s.inputsCopied, run)
+	delete(s.ruleStates, run)
 	delete(s.faulty, run)
 	maps.DeleteFunc(s.warned, func(w warning, _ time.Time) bool { return w.run == run })
 	s.mu.Unlock()
@@ -73,21 +73,21 @@ func (s *Sink) Discard(ctx context.Context, run transport.RunID) error {
 	return store.Remove(s.cfg.Path(run), s.cfg.Files)
 }
 
-// close lets a directory go for good, once nobody holds it.
+// close closes a directory permanently, once it is unpinned.
 func (d *directory) close(ctx context.Context) error {
-	for end := time.Now().Add(discardTime); ; {
+	for end := time.Now().Add(discardTimeout); ; {
 		d.mu.Lock()
-		if d.held == 0 || time.Now().After(end) {
+		if d.pins == 0 || time.Now().After(end) {
 			defer d.mu.Unlock()
-			if d.over {
+			if d.closed {
 				return nil
 			}
-			d.over = true
+			d.closed = true
 			return d.blocks.Close()
 		}
 		d.mu.Unlock()
 		select {
-		case <-time.After(keepTime / 10):
+		case <-time.After(syncInterval / 10):
 		case <-ctx.Done():
 			return ctx.Err()
 		}

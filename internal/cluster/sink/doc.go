@@ -1,7 +1,13 @@
-// Package sink makes draws durable: it takes blocks from the transport, writes them to run directories, asks the ledger for them,
-// and only then acknowledges their messages.
+// Package sink makes draws durable. It reads blocks from the transport, writes them to run directories, commits them to
+// the ledger, and only then acknowledges their messages (batch.go, commit.go).
 //
-// So a block that is in the ledger is durable, and one whose message is gone is in the ledger or never will be. Whatever happens
-// between two of these steps, the message comes again: the block has the same digest, is written again at worst, and is committed
-// once. Who reads goes by the ledger: what else is stored is of no lineage.
+// That order turns at-least-once delivery into exactly-once storage. A committed block is always durable, and a block
+// whose message was acknowledged is committed or never will be. After a crash between two steps the message is
+// redelivered; the block has the same digest, so at worst it is written twice, and it is committed once. Readers follow
+// the ledger and ignore any other stored blocks.
+//
+// In a group of coordinators, the leader replicates each block to a majority before committing it (replicate.go), and
+// followers fetch the blocks they missed (member.go, fetch.go). The sink also maintains running convergence diagnostics
+// (diagnostics.go), evaluates the stop rule on R-hat and ESS (stoprule.go), compacts finished runs (compact.go) and
+// exports runs for download (export.go).
 package sink

@@ -9,15 +9,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Bounds of what is asked for at once, and times.
+// Limits on fetching blocks from other coordinators.
 const (
-	wants     = 1024             // ranges of blocks in one request
-	pieceSize = 8 << 20          // bytes of contents that are fetched before they are written
-	fetchTime = 10 * time.Second // after which a request for blocks is taken for lost
+	maxWants        = 1024             // block ranges per request
+	fetchBatchBytes = 8 << 20          // bytes of content fetched before they are written
+	fetchTimeout    = 10 * time.Second // after this a request is considered lost
 )
 
-// here returns what of a ledger is durable here: of each pack the blocks before the first that is lacking.
-func (d *directory) here(l View, run transport.RunID, ledger store.Ledger) store.Ledger {
+// localPrefix returns the part of a ledger that is durable here: for each pack, the blocks before the first missing
+// one.
+func (d *directory) localPrefix(l View, run transport.RunID, ledger store.Ledger) store.Ledger {
 	out := d.blocks.Ledger()
 	out.Draws = ledger.Draws
 	for p := range out.Heads {
@@ -35,7 +36,7 @@ func (d *directory) here(l View, run transport.RunID, ledger store.Ledger) store
 	return out
 }
 
-// lag returns by how many blocks one ledger is behind another.
+// lag returns how many blocks one ledger is behind another.
 func lag(here, ledger store.Ledger) uint64 {
 	var n uint64
 	for p := range ledger.Heads {
@@ -44,8 +45,8 @@ func lag(here, ledger store.Ledger) uint64 {
 	return n
 }
 
-// lacks returns which blocks of a ledger are not durable here, by pack.
-func (s *Sink) lacks(l View, run transport.RunID, d *directory, ledger store.Ledger) []transport.Want {
+// missingBlocks returns the ranges of a ledger's blocks that are not durable here, by pack.
+func (s *Sink) missingBlocks(l View, run transport.RunID, d *directory, ledger store.Ledger) []transport.Want {
 	var out []transport.Want
 	here := d.blocks.Ledger()
 	for p := range ledger.Heads {
@@ -56,7 +57,7 @@ func (s *Sink) lacks(l View, run transport.RunID, d *directory, ledger store.Led
 		pack := transport.PackID(p)
 		for i, digest := range l.Lineage(run, pack, from) {
 			at := from + uint64(i)
-			if at >= until || len(out) == wants {
+			if at >= until || len(out) == maxWants {
 				break
 			}
 			if d.blocks.Has(uint32(p), digest) {
@@ -72,9 +73,9 @@ func (s *Sink) lacks(l View, run transport.RunID, d *directory, ledger store.Led
 	return out
 }
 
-// whole has all that the ledger has of a run here, and writes the ledger down. An error of kind Unavailable says that nobody who
-// answers has some of it.
-func (s *Sink) whole(ctx context.Context, l View, run transport.RunID) error {
+// catchUp fetches all of a run's committed blocks and writes the ledger file. An error of kind Unavailable means that
+// no reachable coordinator has some of them.
+func (s *Sink) catchUp(ctx context.Context, l View, run transport.RunID) error {
 	if s.cfg.Group != nil {
 		ledger, _, err := l.Ledger(run)
 		if err != nil {
@@ -87,17 +88,17 @@ func (s *Sink) whole(ctx context.Context, l View, run transport.RunID) error {
 	return s.Note(ctx, l, run)
 }
 
-// fetchAll fetches what of a ledger is lacking here from the other coordinators.
+// fetchAll fetches a ledger's missing blocks from the other coordinators.
 func (s *Sink) fetchAll(ctx context.Context, l View, run transport.RunID, ledger store.Ledger) error {
 	d, err := s.open(ctx, l, run)
 	if err != nil {
 		return err
 	}
-	lacks := func() []transport.Want { return s.lacks(l, run, d, ledger) }
+	lacks := func() []transport.Want { return s.missingBlocks(l, run, d, ledger) }
 	return s.fetch(ctx, l, run, d, lacks)
 }
 
-// fetchHead fetches the last block of a pack, from which a worker goes on.
+// fetchHead fetches a pack's last block, from which a worker resumes.
 func (s *Sink) fetchHead(ctx context.Context, l View, run transport.RunID, pack transport.PackID, d *directory) error {
 	ledger, _, err := l.Ledger(run)
 	if err != nil {
@@ -112,13 +113,13 @@ func (s *Sink) fetchHead(ctx context.Context, l View, run transport.RunID, pack 
 	})
 }
 
-// fetch asks the other coordinators, one after another, for the blocks that are lacking, until none is.
+// fetch asks each other coordinator in turn for the missing blocks, until none are missing.
 func (s *Sink) fetch(ctx context.Context, l View, run transport.RunID, d *directory, lacks func() []transport.Want) error {
 	left := lacks()
 	var last error
 	for _, from := range s.cfg.Group.others() {
 		for len(left) > 0 {
-			n, err := s.fetchPiece(ctx, l, run, d, from, left)
+			n, err := s.fetchBatch(ctx, l, run, d, from, left)
 			if err != nil {
 				last = err
 			}
@@ -140,7 +141,7 @@ func (s *Sink) fetch(ctx context.Context, l View, run transport.RunID, d *direct
 	return transport.Errorf(transport.Unavailable, "sink", "block %d of pack %d of run %s is not here, and no other coordinator has it yet", left[0].From, left[0].Pack, run)
 }
 
-// advance writes down what of the ledger is here now.
+// advance writes the locally stored prefix of the ledger.
 func (d *directory) advance(l View, run transport.RunID) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -148,17 +149,17 @@ func (d *directory) advance(l View, run transport.RunID) error {
 	if err != nil {
 		return err
 	}
-	return d.blocks.SetLedger(d.here(l, run, ledger))
+	return d.blocks.SetLedger(d.localPrefix(l, run, ledger))
 }
 
-// fetchPiece fetches some of the blocks that are wanted from a coordinator and makes them durable; n says how many.
-func (s *Sink) fetchPiece(ctx context.Context, l View, run transport.RunID, d *directory, from transport.PartyID, left []transport.Want) (n int, err error) {
+// fetchBatch fetches some of the wanted blocks from one coordinator, makes them durable and returns their number.
+func (s *Sink) fetchBatch(ctx context.Context, l View, run transport.RunID, d *directory, from transport.PartyID, left []transport.Want) (n int, err error) {
 	left = slices.Clone(left)
 	var blocks []store.Block
-	for size := 0; size < pieceSize && len(left) > 0; {
+	for size := 0; size < fetchBatchBytes && len(left) > 0; {
 		var reply *transport.Fetched
 		if reply, err = s.ask(ctx, &transport.Fetch{To: from, Run: run, Wants: left}); err != nil || len(reply.Blocks) == 0 {
-			break // what came before is good
+			break // keep the blocks fetched so far
 		}
 		for i := range reply.Blocks {
 			b := &reply.Blocks[i]
@@ -167,7 +168,7 @@ func (s *Sink) fetchPiece(ctx context.Context, l View, run transport.RunID, d *d
 				return 0, err
 			}
 			blocks, size = append(blocks, block), size+int(b.Content.Size)
-			left = after(left, b.Lease.Pack, b.Index)
+			left = wantsAfter(left, b.Lease.Pack, b.Index)
 		}
 	}
 	if err := d.blocks.Write(blocks); err != nil {
@@ -177,12 +178,13 @@ func (s *Sink) fetchPiece(ctx context.Context, l View, run transport.RunID, d *d
 }
 
 func (s *Sink) ask(ctx context.Context, m *transport.Fetch) (*transport.Fetched, error) {
-	ctx, cancel := context.WithTimeout(ctx, fetchTime)
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	return transport.Ask[*transport.Fetched](ctx, s.cfg.Group.Transport, m)
 }
 
-// checked returns a block that was fetched as the store has it. An error of kind Corrupt says that it is not the ledger's.
+// checked converts a fetched block to the store's format. An error of kind Corrupt means that it does not match the
+// ledger.
 func (s *Sink) checked(ctx context.Context, l View, run transport.RunID, d *directory, b *transport.Block) (store.Block, error) {
 	lineage := l.Lineage(run, b.Lease.Pack, b.Index)
 	if b.Lease.Run != run || len(lineage) == 0 || lineage[0] != b.Digest {
@@ -197,8 +199,8 @@ func (s *Sink) checked(ctx context.Context, l View, run transport.RunID, d *dire
 	return block, err
 }
 
-// after returns the wants that come after a block, which is of the first of them that names its pack and index.
-func after(left []transport.Want, pack transport.PackID, index uint64) []transport.Want {
+// wantsAfter returns the ranges that follow a block, starting within the first range that contains it.
+func wantsAfter(left []transport.Want, pack transport.PackID, index uint64) []transport.Want {
 	for i, w := range left {
 		if w.Pack != pack || index < w.From || index >= w.Until {
 			continue

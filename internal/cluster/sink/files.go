@@ -12,22 +12,23 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// files puts what is asked for of a run, as far as its ledger is now, into objects, as the files of a directory that stands for itself, and notes how far
-// it is. Written in the order of the result they are no run until they are all there.
-func (s *Sink) files(ctx context.Context, l View, m *transport.Pull, objects transport.Objects, far *handout) (files []transport.File, err error) {
+// exportFiles stores the requested parts of a run, up to its current ledger, as objects that form a self-contained run
+// directory, and records its progress in far. If the files are written in the order returned, they do not form a valid
+// run until all are present.
+func (s *Sink) exportFiles(ctx context.Context, l View, m *transport.Pull, objects transport.Objects, far *export) (files []transport.File, err error) {
 	run := m.Run
-	if err := s.whole(ctx, l, run); err != nil {
+	if err := s.catchUp(ctx, l, run); err != nil {
 		return nil, err
 	}
-	if err := s.collect(ctx, l, run); transport.KindOf(err) == transport.Unavailable && err != nil {
+	if err := s.copyInputs(ctx, l, run); transport.KindOf(err) == transport.Unavailable && err != nil {
 		return nil, err
-	} else if err != nil { // the draws are worth having without them
+	} else if err != nil { // the draws are useful without the inputs
 		s.cfg.Log.Warn("a run is fetched without all copies of its inputs", "run", string(run), "reason", err.Error())
 	}
-	if d := s.known(run); d != nil { // it goes on
+	if d := s.known(run); d != nil { // the run is still active
 		_, ending, err := l.Ledger(run)
 		if err == nil {
-			err = d.took(ending)
+			err = d.recordTimes(ending)
 		}
 		if err != nil {
 			return nil, err
@@ -63,11 +64,11 @@ func (s *Sink) files(ctx context.Context, l View, m *transport.Pull, objects tra
 	return files, nil
 }
 
-// Size returns how many bytes the directory of a run takes here, 0 where there is none.
+// Size returns the size in bytes of a run's local directory, or 0 if there is none.
 func (s *Sink) Size(run transport.RunID) uint64 {
 	bytes, err := store.Size(s.cfg.Path(run))
 	if err != nil {
-		return 0 // only people read it
+		return 0 // only used for display
 	}
 	return uint64(bytes)
 }
@@ -82,7 +83,7 @@ func copyFile(w io.Writer, path string) error {
 	return err
 }
 
-// compact writes what is wanted of a run to a directory of its own, and returns the names of its files.
+// compact writes the requested parts of a run to a new directory and returns the file names.
 func compact(from, to string, only *transport.Excerpt) (names []string, err error) {
 	r, err := store.Open(from)
 	if err != nil {

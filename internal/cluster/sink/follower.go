@@ -9,23 +9,25 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Follower has the figures of a run from its directory alone, whoever writes that: those of the blocks that every chain has there.
+// Follower computes a run's diagnostics from its directory alone, while another process may be writing it. It uses the
+// blocks that every chain has.
 type Follower struct {
-	dir     string
-	super   int // superchains; 0: each chain is one
-	indexes store.Indexes
-	figures *figures // nil until there are blocks
-	read    int      // of each pack
-	told    int      // draws of each chain, when figures were told last
+	dir         string
+	super       int // number of superchains; 0 means one per chain
+	indexes     store.Indexes
+	diagnostics *diagnostics // nil until there are blocks
+	read        int          // blocks read per pack
+	reported    int          // draws per chain at the last report
 }
 
-// NewFollower returns a follower of the run in a directory, which has read nothing yet. Its chains are in so many superchains; 0: each by itself.
+// NewFollower returns a Follower for the run in dir, whose chains form the given number of superchains, or one each if
+// that is 0.
 func NewFollower(dir string, superchains int) *Follower {
 	return &Follower{dir: dir, super: superchains}
 }
 
-// Advance reads the blocks that have come since the last time, and tells f what the figures were on the way, about so many times and at the end, with more draws
-// each time. The statuses have what Describe fills in, and Committed.
+// Advance reads the blocks added since the last call. It calls f with the diagnostics about points times along the way
+// and at the end, each time with more draws. The statuses contain Committed and the fields that Describe fills in.
 func (w *Follower) Advance(ctx context.Context, points int, f func(*transport.RunStatus)) (err error) {
 	r, err := w.indexes.Open(w.dir)
 	if err != nil {
@@ -36,10 +38,10 @@ func (w *Follower) Advance(ctx context.Context, points int, f func(*transport.Ru
 	if r.Packs() == 0 || !run.Schema.SampleStats {
 		return nil
 	}
-	if w.figures == nil {
-		w.figures = newFigures(r.Packs(), run.Settings.Chains, cmp.Or(w.super, run.Settings.Chains), &run.Schema)
+	if w.diagnostics == nil {
+		w.diagnostics = newDiagnostics(r.Packs(), run.Settings.Chains, cmp.Or(w.super, run.Settings.Chains), &run.Schema)
 	}
-	if w.figures.stream == nil {
+	if w.diagnostics.stream == nil {
 		return nil
 	}
 	end := r.Blocks(0)
@@ -53,7 +55,7 @@ func (w *Follower) Advance(ctx context.Context, points int, f func(*transport.Ru
 			}
 			b, err := r.Block(p, i)
 			if err == nil {
-				err = w.figures.add(&b, "")
+				err = w.diagnostics.add(&b, "")
 			}
 			if err != nil {
 				return err
@@ -61,20 +63,20 @@ func (w *Follower) Advance(ctx context.Context, points int, f func(*transport.Ru
 		}
 		w.read = i + 1
 		if all := end - first; (i+1-first)*points/all > (i-first)*points/all || i == end-1 {
-			w.tell(f)
+			w.report(f)
 		}
 	}
 	return nil
 }
 
-// tell tells f the figures, if they are of more draws than the last time.
-func (w *Follower) tell(f func(*transport.RunStatus)) {
-	draws := w.figures.stream.Draws()
-	if draws <= w.told {
+// report calls f with the diagnostics if they cover more draws than last time.
+func (w *Follower) report(f func(*transport.RunStatus)) {
+	draws := w.diagnostics.stream.Draws()
+	if draws <= w.reported {
 		return
 	}
-	w.told = draws
-	out := &transport.RunStatus{State: transport.Complete, Committed: uint64(draws) * uint64(len(w.figures.chains))} // so that no figure waits for another time
-	w.figures.describe(out)
+	w.reported = draws
+	out := &transport.RunStatus{State: transport.Complete, Committed: uint64(draws) * uint64(len(w.diagnostics.chains))} // Complete bypasses the throttle
+	w.diagnostics.describe(out)
 	f(out)
 }

@@ -11,16 +11,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// inputTime is how long after something else than that nobody answers a copy of an input is asked for again.
-const inputTime = time.Minute
+// inputRetry is the delay before retrying an input file after any error other than Unavailable.
+const inputRetry = time.Minute
 
-// input is a copy of what a run was given, and the objects that have it.
+// input is one of a run's input files, and the objects that hold it.
 type input struct {
 	store.Input
 	parts []transport.File
 }
 
-// inputsOf returns the copies that a manifest names. Those of a manifest from before there were any in it are nobody's.
+// inputsOf returns the input files that a manifest names. Manifests of older versions name none.
 func inputsOf(about *store.Run, m *transport.Manifest) ([]input, error) {
 	var out []input
 	for _, parts := range transport.Parts(m.Files) {
@@ -34,12 +34,12 @@ func inputsOf(about *store.Run, m *transport.Manifest) ([]input, error) {
 	return out, nil
 }
 
-// Collect has the directories of all runs have copies of what they were given, until ctx ends. Draws do not wait for them.
-func (s *Sink) Collect(ctx context.Context, l View) {
+// CopyInputs copies every run's input files into its directory, until ctx ends. Storing draws does not wait for this.
+func (s *Sink) CopyInputs(ctx context.Context, l View) {
 	if s.cfg.Inputs == nil {
 		return
 	}
-	ticker := time.NewTicker(keepTime)
+	ticker := time.NewTicker(syncInterval)
 	defer ticker.Stop()
 	again := map[transport.RunID]time.Time{}
 	for {
@@ -47,7 +47,7 @@ func (s *Sink) Collect(ctx context.Context, l View) {
 			if time.Now().Before(again[run]) {
 				continue
 			}
-			err := s.collect(ctx, l, run)
+			err := s.copyInputs(ctx, l, run)
 			if ctx.Err() != nil {
 				return
 			}
@@ -56,7 +56,7 @@ func (s *Sink) Collect(ctx context.Context, l View) {
 				continue
 			}
 			if transport.KindOf(err) != transport.Unavailable {
-				again[run] = time.Now().Add(inputTime)
+				again[run] = time.Now().Add(inputRetry)
 			}
 			s.cfg.Log.Warn("a run's directory has not all copies of its inputs yet", "run", string(run), "reason", err.Error())
 		}
@@ -68,19 +68,19 @@ func (s *Sink) Collect(ctx context.Context, l View) {
 	}
 }
 
-// collect has the directory of a run have the copies that its manifest names.
-func (s *Sink) collect(ctx context.Context, l View, run transport.RunID) error {
+// copyInputs copies the input files named in a run's manifest into its directory.
+func (s *Sink) copyInputs(ctx context.Context, l View, run transport.RunID) error {
 	if s.cfg.Inputs == nil {
 		return nil
 	}
 	select {
-	case s.collecting <- struct{}{}:
-		defer func() { <-s.collecting }()
+	case s.copyingInputs <- struct{}{}:
+		defer func() { <-s.copyingInputs }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 	s.mu.Lock()
-	whole := s.collected[run]
+	whole := s.inputsCopied[run]
 	s.mu.Unlock()
 	if whole {
 		return nil
@@ -89,20 +89,20 @@ func (s *Sink) collect(ctx context.Context, l View, run transport.RunID) error {
 	if err != nil {
 		return err
 	}
-	lacking, err := s.lacking(run, m)
+	lacking, err := s.missingInputs(run, m)
 	if err == nil && len(lacking) > 0 {
-		err = s.add(ctx, l, run, lacking)
+		err = s.addInputs(ctx, l, run, lacking)
 	}
 	if err == nil {
 		s.mu.Lock()
-		s.collected[run] = true
+		s.inputsCopied[run] = true
 		s.mu.Unlock()
 	}
 	return err
 }
 
-// lacking returns the copies of a manifest that the run's directory does not have.
-func (s *Sink) lacking(run transport.RunID, m *transport.Manifest) ([]input, error) {
+// missingInputs returns the manifest's input files that are not in the run's directory.
+func (s *Sink) missingInputs(run transport.RunID, m *transport.Manifest) ([]input, error) {
 	if len(m.Files) == 0 {
 		return nil, nil
 	}
@@ -121,23 +121,23 @@ func (s *Sink) lacking(run transport.RunID, m *transport.Manifest) ([]input, err
 	return slices.DeleteFunc(all, func(in input) bool { return slices.Contains(here.Files, in.Input) }), nil
 }
 
-// add fetches copies into a run's directory. A run that has ended lets it go again.
-func (s *Sink) add(ctx context.Context, l View, run transport.RunID, lacking []input) error {
-	d, err := s.hold(ctx, l, run)
+// addInputs fetches input files into a run's directory, and closes it again if the run has ended.
+func (s *Sink) addInputs(ctx context.Context, l View, run transport.RunID, lacking []input) error {
+	d, err := s.pin(ctx, l, run)
 	if err != nil {
 		return err
 	}
-	blocks := d.blocks.(*store.BlockWriter) // New sees to it
+	blocks := d.blocks.(*store.BlockWriter) // guaranteed by New
 	for _, in := range lacking {
 		if err = blocks.Keep(in.Input, func(w io.Writer) error { return transport.GetFile(ctx, s.cfg.Inputs, in.parts, w) }); err != nil {
 			break
 		}
 	}
-	d.unhold()
+	d.unpin()
 	if _, ending, unknown := l.Ledger(run); unknown != nil || ending.State == "" {
 		return errors.Join(err, unknown)
 	}
-	if noted := s.Note(ctx, l, run); transport.KindOf(noted) != transport.Unavailable { // else it waits for blocks of others
+	if noted := s.Note(ctx, l, run); transport.KindOf(noted) != transport.Unavailable { // otherwise it is waiting for blocks from other coordinators
 		err = errors.Join(err, noted)
 	}
 	return err

@@ -52,7 +52,7 @@ func (g *trio) give() (put func()) {
 
 // collect has a coordinator collect copies; the function returned ends it.
 func (g *trio) collect(s *sink.Sink) func() {
-	return g.run(func(ctx context.Context) error { s.Collect(ctx, g); return nil })
+	return g.run(func(ctx context.Context) error { s.CopyInputs(ctx, g); return nil })
 }
 
 // has compares the copies that a directory has with those that it should have.
@@ -106,7 +106,7 @@ func TestInputs(t *testing.T) {
 		g.has(g.path("b"), store.DataFile, store.InitFile)
 		g.has(g.path("c"), store.DataFile, store.InitFile)
 		objects := g.bus.Connect().Objects(transport.Outcome)
-		files, err := c.Hand(t.Context(), g, &transport.Pull{Run: run}, objects)
+		files, err := c.Export(t.Context(), g, &transport.Pull{Run: run}, objects)
 		if err != nil {
 			t.Fatal(err)
 		}

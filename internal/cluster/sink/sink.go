@@ -14,64 +14,65 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// View is what a coordinator knows of what was decided, whether it leads or not. Its methods may be called from several goroutines.
+// View is read access to a coordinator's replicated state, on a leader or a follower. It is safe for concurrent use.
 type View interface {
 	// Runs returns all runs.
 	Runs() []transport.RunID
-	// Manifest returns what a run is; an error of kind NotFound if there is none of that name.
+	// Manifest returns a run's manifest, or an error of kind NotFound.
 	Manifest(ctx context.Context, run transport.RunID) (*transport.Manifest, error)
-	// Ledger returns what counts of a run's blocks now, and how the run is.
+	// Ledger returns a run's committed blocks and its status.
 	Ledger(run transport.RunID) (store.Ledger, Ending, error)
-	// Lineage returns the digests of a pack's committed blocks from an index on.
+	// Lineage returns the digests of a pack's committed blocks, starting at index from.
 	Lineage(run transport.RunID, pack transport.PackID, from uint64) []transport.Digest
 }
 
-// Ledger is the coordinator that leads as a sink needs it. Its methods may be called from several goroutines.
+// Ledger is the sink's interface to the leader. It is safe for concurrent use.
 type Ledger interface {
 	View
-	// Commit enters durable blocks into the ledger and returns a verdict for each. An error says that nothing is known: ask again.
+	// Commit adds durable blocks to the ledger and returns a verdict for each. After an error the outcome is unknown,
+	// and the caller should retry.
 	Commit(ctx context.Context, entries []transport.LedgerEntry) ([]transport.Verdict, error)
 }
 
-// Ending is how a run is: one without a State goes on.
+// Ending is a run's outcome. State is empty while the run is active.
 type Ending struct {
-	State store.State // Done, Interrupted for one that was stopped, or Failed
-	Error string      // of one that failed
-	// StoppedAfter is the time that it was allowed, where that stopped it.
+	State store.State // Done, Failed, or Interrupted if it was stopped
+	Error string      // why it failed
+	// StoppedAfter is the time limit, if that is what stopped the run.
 	StoppedAfter string
 
-	Seconds store.Seconds // that it has taken so far
-	Warmup  *store.Warmed // nil while it goes on
-	MadeBy  []store.Maker // the versions that made it, where there were several
+	Seconds store.Seconds // elapsed so far
+	Warmup  *store.Warmed // nil during warmup
+	MadeBy  []store.Maker // the versions that produced it, if there was more than one
 }
 
-// Config is what a sink is told.
+// Config configures a Sink.
 type Config struct {
 	// Path returns the directory of a run.
 	Path func(transport.RunID) string
-	// Files are the means of run directories.
+	// Files holds the options for run directories.
 	Files store.Options
-	// Scratch is the directory for the copy of a run that is being fetched, which is made if it isn't there; "" is the system's.
+	// Scratch is the directory for temporary copies of runs being exported, created if missing. "" means the system's.
 	Scratch string
-	// Inputs has the copies of what runs were given that manifests name; nil, as where Open is set: none are kept.
+	// Inputs holds the input files that manifests name. If it is nil, as it must be when Open is set, inputs are not
+	// copied.
 	Inputs transport.Objects
-	// Group is the coordinators of which each keeps all draws by itself; nil for one that is alone.
+	// Group is the set of coordinators that each keep a full copy of the draws. It is nil for a standalone coordinator.
 	Group *Group
-	// Open returns what keeps the blocks of a run; nil: directories at Path, which are made when they are needed.
+	// Open returns the block store for a run. If it is nil, directories are created on demand at Path.
 	Open func(run transport.RunID, m *transport.Manifest) (Blocks, error)
-	// Linger is how long blocks may wait for others, so that many are stored at once, while Busy reports that others are being made;
-	// 0, the default: they do not wait.
+	// Linger is how long blocks may wait to be batched with others while Busy reports that more are being sampled. The
+	// default, 0, means no waiting.
 	Linger time.Duration
 	Busy   func() bool
-	// Figures has the sink keep running diagnostics of each run, for whoever watches it.
+	// Figures enables running diagnostics for each run, for status displays.
 	Figures bool
-	// Faulty is told why blocks of a run can't be stored, or the ledger can't take them, each time that it is so; nil: nobody is.
+	// Faulty, if not nil, is called with the reason each time a run's blocks cannot be stored or committed.
 	Faulty func(run transport.RunID, err error)
 	Log    *slog.Logger
 }
 
-// Blocks keeps the blocks of a run: *store.BlockWriter, or what a run has whose draws do not outlive its process. Its methods are
-// those of store.BlockWriter, where they are described.
+// Blocks stores a run's blocks. It is a *store.BlockWriter, which documents the methods, or an in-memory equivalent.
 type Blocks interface {
 	Run() store.Run
 	Needs(pack uint32, index uint64, digest [sha256.Size]byte) bool
@@ -86,24 +87,24 @@ type Blocks interface {
 	Close() error
 }
 
-// Sink stores the blocks of all runs. Its methods may be called from several goroutines.
+// Sink stores the blocks of all runs. It is safe for concurrent use.
 type Sink struct {
-	cfg        Config
-	opening    chan struct{} // held by who opens a directory, which may wait for another process to let it go
-	collecting chan struct{} // held by who fetches copies of inputs
-	handouts   handouts
+	cfg           Config
+	opening       chan struct{} // held while opening a directory, which may wait for another process to release it
+	copyingInputs chan struct{} // held while fetching input files
+	exports       exports
 
-	mu        sync.Mutex // guards the fields below
-	runs      map[transport.RunID]*directory
-	figures   map[transport.RunID]*figures
-	settled   map[transport.RunID]bool       // runs that have ended, all of which is here; only in a group
-	collected map[transport.RunID]bool       // runs whose directory has the copies of their inputs
-	judged    map[transport.RunID]*judgement // of runs with a stop rule that go on
-	warned    map[warning]time.Time          // when it was logged
-	faulty    map[transport.RunID]error      // why the last blocks of a run could not be stored; only while that is so
+	mu           sync.Mutex // guards the fields below
+	runs         map[transport.RunID]*directory
+	diagnostics  map[transport.RunID]*diagnostics
+	settled      map[transport.RunID]bool       // finished runs that are complete here; only in a group
+	inputsCopied map[transport.RunID]bool       // runs whose input files have been copied
+	ruleStates   map[transport.RunID]*ruleState // for active runs with a stop rule
+	warned       map[warning]time.Time          // when each was last logged
+	faulty       map[transport.RunID]error      // why a run's blocks currently cannot be stored
 }
 
-// New returns a sink that has opened nothing yet.
+// New returns a sink. It opens directories on demand.
 func New(cfg Config) (*Sink, error) {
 	if cfg.Path == nil || cfg.Log == nil {
 		return nil, errors.New("no directory for runs, or no log")
@@ -115,12 +116,12 @@ func New(cfg Config) (*Sink, error) {
 		return nil, errors.New("blocks are to be gathered, and nobody says whether others are being made")
 	}
 	s := &Sink{
-		cfg: cfg, opening: make(chan struct{}, 1), collecting: make(chan struct{}, 1), runs: map[transport.RunID]*directory{},
-		figures: map[transport.RunID]*figures{}, settled: map[transport.RunID]bool{}, collected: map[transport.RunID]bool{},
-		judged: map[transport.RunID]*judgement{}, warned: map[warning]time.Time{}, faulty: map[transport.RunID]error{},
+		cfg: cfg, opening: make(chan struct{}, 1), copyingInputs: make(chan struct{}, 1), runs: map[transport.RunID]*directory{},
+		diagnostics: map[transport.RunID]*diagnostics{}, settled: map[transport.RunID]bool{}, inputsCopied: map[transport.RunID]bool{},
+		ruleStates: map[transport.RunID]*ruleState{}, warned: map[warning]time.Time{}, faulty: map[transport.RunID]error{},
 	}
-	s.handouts.pulls = map[transport.Command]*handout{}
-	s.handouts.life, s.handouts.end = context.WithCancel(context.Background())
+	s.exports.pulls = map[transport.Command]*export{}
+	s.exports.life, s.exports.end = context.WithCancel(context.Background())
 	return s, nil
 }
 
@@ -134,17 +135,18 @@ func (s *Sink) fault(run transport.RunID, err error) {
 	}
 }
 
-// Fault returns why blocks of a run wait that this sink was given, nil where none do: a full disk, say.
+// Fault returns the reason a run's blocks cannot be stored, such as a full disk, or nil.
 func (s *Sink) Fault(run transport.RunID) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.faulty[run]
 }
 
-// warnTime is how long the same isn't logged again of a run: what can't be done is tried every second, for as long as another coordinator is away.
-const warnTime = time.Minute
+// warnInterval is how long a repeated warning about a run is suppressed. Failed work is retried every second for as
+// long as another coordinator is away.
+const warnInterval = time.Minute
 
-// warning is what was logged of a run.
+// warning identifies a logged warning about a run.
 type warning struct {
 	text string
 	run  transport.RunID
@@ -153,7 +155,7 @@ type warning struct {
 func (s *Sink) warn(text string, run transport.RunID, reason error) {
 	s.mu.Lock()
 	key := warning{text, run}
-	due := time.Since(s.warned[key]) >= warnTime
+	due := time.Since(s.warned[key]) >= warnInterval
 	if due {
 		s.warned[key] = time.Now()
 	}
@@ -163,32 +165,32 @@ func (s *Sink) warn(text string, run transport.RunID, reason error) {
 	}
 }
 
-// Bounds of what a sink works on at once, and its times.
+// Batch limits and intervals.
 const (
-	batchBlocks = 512      // of one batch
-	batchBytes  = 32 << 20 // of contents, after which a batch is written
-	heldBlocks  = 512      // that wait for a block before them; half of what a transport delivers unacknowledged
-	heldCopies  = 8        // of a block's message; of others the acknowledgement waits until they come again
-	heldFigures = 64       // runs whose running diagnostics are kept
-	mostRest    = 250 * time.Millisecond
-	gatherBytes = 4 << 20 // of contents, after which none are waited for
-	firstLull   = time.Millisecond
-	lastLull    = 16 * time.Millisecond
-	waitTime    = 50 * time.Millisecond // until the ledger is asked again about blocks that wait
-	faultTime   = time.Second           // until it is tried again after a disk or a coordinator refused
-	noteTime    = time.Second           // between ledger files of a run that goes on
+	batchBlocks   = 512      // per batch
+	batchBytes    = 32 << 20 // content size at which a batch is written
+	maxHeldBlocks = 512      // waiting for a predecessor; half of the transport's limit on unacknowledged messages
+	maxDeliveries = 8        // per block; older deliveries are acknowledged when they are redelivered
+	maxCachedRuns = 64       // runs whose diagnostics are cached
+	maxBatchDelay = 250 * time.Millisecond
+	lingerBytes   = 4 << 20 // content size at which a batch stops lingering
+	minLingerPoll = time.Millisecond
+	maxLingerPoll = 16 * time.Millisecond
+	commitRetry   = 50 * time.Millisecond // before waiting blocks are proposed again
+	faultRetry    = time.Second           // before a retry after a disk or coordinator error
+	flushInterval = time.Second           // between writes of an active run's ledger file
 )
 
-// Serve stores blocks until ctx ends or the transport does. One sink serves a transport at a time, since one process at a time has a
-// directory; who uses the sink closes it once nobody else does.
+// Serve stores blocks until ctx or the transport ends. Only one sink may serve a transport at a time, because only one
+// process can have a directory open. The owner closes the sink once it is no longer in use.
 func (s *Sink) Serve(ctx context.Context, t transport.Transport, l Ledger) (err error) {
 	sub, err := t.Subscribe(ctx, transport.Filter{Channel: transport.Draws})
 	if err != nil {
 		return err
 	}
-	s.doubt()
+	s.markStale()
 	reading, stop := context.WithCancel(ctx)
-	b := &batcher{sink: s, transport: t, ledger: l, held: map[key]*entry{}, faults: map[transport.RunID]time.Time{}, relay: newRelay(reading, s)}
+	b := &batcher{sink: s, transport: t, ledger: l, held: map[key]*entry{}, faults: map[transport.RunID]time.Time{}, replicator: newReplicator(reading, s)}
 	messages := make(chan transport.Received)
 	var reader sync.WaitGroup
 	var broken error
@@ -213,15 +215,15 @@ func (s *Sink) Serve(ctx context.Context, t transport.Transport, l Ledger) (err 
 		stop()
 		closed := sub.Close()
 		reader.Wait()
-		b.relay.wait()
+		b.replicator.wait()
 		err = errors.Join(broken, closed)
 	}()
 	b.run(ctx, messages)
 	return nil
 }
 
-// State returns what a pack goes on from after a committed block: its Content, encoded, without columns. An error of kind Corrupt says that it is lost, here
-// and at the other coordinators.
+// State returns the checkpoint from which a pack resumes after a committed block: its encoded Content, without columns.
+// An error of kind Corrupt means that it is lost here and on the other coordinators.
 func (s *Sink) State(ctx context.Context, l View, run transport.RunID, pack transport.PackID, digest transport.Digest) ([]byte, error) {
 	d, err := s.open(ctx, l, run)
 	if err != nil {
@@ -247,49 +249,51 @@ func (s *Sink) State(ctx context.Context, l View, run transport.RunID, pack tran
 	return state, err
 }
 
-// Note writes the ledger of a run down for readers; once the run has ended, with how it went, and lets its directory go.
+// Note writes a run's ledger file for readers. Once the run has ended, it also records the outcome and closes the
+// directory.
 func (s *Sink) Note(ctx context.Context, l View, run transport.RunID) error {
 	for {
 		d, err := s.open(ctx, l, run)
 		if err != nil {
 			return err
 		}
-		over, err := d.note(l, run, s.cfg.Group != nil)
+		over, err := d.flushLedger(l, run, s.cfg.Group != nil)
 		if over {
 			s.drop(run, d)
 		}
-		if !errors.Is(err, errLetGo) {
+		if !errors.Is(err, errClosed) {
 			return err
 		}
 	}
 }
 
-// drop has the directory of a run that has ended, and that was let go, be opened again by whoever needs it.
+// drop forgets the closed directory of a finished run, so that it is reopened on demand.
 func (s *Sink) drop(run transport.RunID, d *directory) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.judged, run)
+	delete(s.ruleStates, run)
 	if s.runs[run] == d {
 		delete(s.runs, run)
 		s.settled[run] = s.cfg.Group != nil
 	}
 }
 
-// doubt has the running diagnostics read the store before they say anything: others may have stored blocks meanwhile.
-func (s *Sink) doubt() {
+// markStale makes the running diagnostics reread the store before their next report, because another process may have
+// stored blocks in the meantime.
+func (s *Sink) markStale() {
 	s.mu.Lock()
-	all := slices.Collect(maps.Values(s.figures))
+	all := slices.Collect(maps.Values(s.diagnostics))
 	s.mu.Unlock()
-	for _, f := range all { // without mu, which Describe takes while it has a run's figures
-		f.doubt()
+	for _, f := range all { // without holding mu, which Describe takes while it holds a run's diagnostics
+		f.markStale()
 	}
 }
 
-// Close lets all run directories go, and ends what clients are to fetch. The directories are opened again when they are needed; others may write to them
-// meanwhile.
+// Close closes all run directories and cancels exports. Directories are reopened on demand, and other processes may
+// write to them in between.
 func (s *Sink) Close() error {
-	s.handouts.end()
-	s.handouts.work.Wait()
+	s.exports.end()
+	s.exports.work.Wait()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var errs []error
@@ -300,7 +304,7 @@ func (s *Sink) Close() error {
 	return errors.Join(errs...)
 }
 
-// open returns the directory of a run, made or opened where that is needed.
+// open returns a run's directory, opening or creating it if necessary.
 func (s *Sink) open(ctx context.Context, l View, run transport.RunID) (*directory, error) {
 	if d := s.known(run); d != nil {
 		return d, nil
@@ -319,7 +323,7 @@ func (s *Sink) open(ctx context.Context, l View, run transport.RunID) (*director
 		return nil, err
 	}
 	if s.cfg.Group == nil {
-		if err := s.expected(l, run); err != nil {
+		if err := s.checkDirectoryExists(l, run); err != nil {
 			return nil, err
 		}
 	}
@@ -333,9 +337,9 @@ func (s *Sink) open(ctx context.Context, l View, run transport.RunID) (*director
 	return d, nil
 }
 
-// expected returns an error where a run's directory is gone, which no other coordinator has: a new one in its place would lack what
-// the ledger has.
-func (s *Sink) expected(l View, run transport.RunID) error {
+// checkDirectoryExists returns an error if a standalone coordinator has lost a run's directory: a new one would lack
+// the committed blocks.
+func (s *Sink) checkDirectoryExists(l View, run transport.RunID) error {
 	if s.cfg.Open != nil {
 		return nil
 	}
@@ -356,7 +360,7 @@ func (s *Sink) expected(l View, run transport.RunID) error {
 	return nil
 }
 
-// known returns the directory of a run if it is open, else nil.
+// known returns a run's directory if it is open, or nil.
 func (s *Sink) known(run transport.RunID) *directory {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,17 +9,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// errReturned ends a lease that was given back.
-var errReturned = errors.New("given back")
+// errReleased is the cause of a lease that the worker released.
+var errReleased = errors.New("given back")
 
-// Bounds on the pause between requests for packs, whatever the coordinator says, and the pause where it says nothing.
+// Bounds on the interval between lease requests, whatever the coordinator suggests, and the default interval.
 const (
-	leastPause = 10 * time.Millisecond
-	mostPause  = 30 * time.Second
-	usualPause = time.Second
+	minPause     = 10 * time.Millisecond
+	maxPause     = 30 * time.Second
+	defaultPause = time.Second
 )
 
-// acquire asks for packs while there is room: at once when a pack makes room, else as often as the coordinator wants.
+// acquire requests packs while the worker has capacity: immediately when a pack frees some, and otherwise at the
+// interval that the coordinator suggests.
 func (w *worker) acquire(ctx context.Context) error {
 	busy, next := w.cfg.Packs, time.Now()
 	for !w.draining() {
@@ -33,28 +34,28 @@ func (w *worker) acquire(ctx context.Context) error {
 		now := time.Now()
 		if busy < w.cfg.Packs && !now.Before(patience) && (busy < was || !now.Before(next)) {
 			next = now.Add(w.request(ctx, uint32(w.cfg.Packs+len(settled))))
-			w.giveBack(ctx)
+			w.releaseIdle(ctx)
 			busy, _ = w.load()
 		}
-		pause := mostPause
+		pause := maxPause
 		if busy < w.cfg.Packs {
 			pause = max(0, time.Until(next))
 		}
-		if !waitFor(ctx, w.asked.acquire, pause) {
+		if !waitFor(ctx, w.signals.acquire, pause) {
 			return nil
 		}
 	}
 	return nil
 }
 
-// notBefore returns when packs may be asked for again after one that this worker can't make.
+// notBefore returns the earliest time to request packs again after the worker rejected one.
 func (w *worker) notBefore() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.patience
+	return w.backoffUntil
 }
 
-// waitFor waits for a signal, at most a while; it reports whether ctx goes on.
+// waitFor waits for a signal for at most limit, and reports whether ctx is still live.
 func waitFor(ctx context.Context, signal <-chan struct{}, limit time.Duration) bool {
 	t := time.NewTimer(limit)
 	defer t.Stop()
@@ -66,7 +67,7 @@ func waitFor(ctx context.Context, signal <-chan struct{}, limit time.Duration) b
 	return ctx.Err() == nil
 }
 
-// load returns how many packs have something to make, or have blocks on their way, and the leases of the others.
+// load returns the number of packs that have blocks to sample or in flight, and the leases of the idle ones.
 func (w *worker) load() (busy int, settled []*lease) {
 	for _, l := range w.held() {
 		switch {
@@ -80,7 +81,7 @@ func (w *worker) load() (busy int, settled []*lease) {
 	return busy, settled
 }
 
-// request asks for packs, up to so many in all, begins those that are new, and returns the pause until the next request.
+// request asks for up to want packs in total, starts the new ones, and returns the delay until the next request.
 func (w *worker) request(ctx context.Context, want uint32) time.Duration {
 	now := time.Now()
 	m := &transport.Lease{Command: w.command(), Slots: want, Runs: w.runs.ids()}
@@ -91,12 +92,12 @@ func (w *worker) request(ctx context.Context, want uint32) time.Duration {
 	switch {
 	case ctx.Err() != nil:
 		return 0
-	case transport.KindOf(err) == transport.NotFound: // coordinators forget who has been away for long
-		w.note(nil, w.register(ctx))
-		return leastPause
+	case transport.KindOf(err) == transport.NotFound: // the coordinator forgets workers that have been away for a long time
+		w.logError(nil, w.register(ctx))
+		return minPause
 	case err != nil:
 		w.cfg.Log.Warn("no packs", "error", err)
-		return usualPause
+		return defaultPause
 	}
 	duration := time.Duration(reply.DurationMillis) * time.Millisecond
 	fresh := false
@@ -106,19 +107,19 @@ func (w *worker) request(ctx context.Context, want uint32) time.Duration {
 			continue
 		}
 		w.supersede(g.Lease)
-		w.begin(ctx, g, now, duration, slices.Contains(reply.Moved, g.Lease.Run))
+		w.startLease(ctx, g, now, duration, slices.Contains(reply.Moved, g.Lease.Run))
 		fresh = true
 	}
 	if fresh {
 		w.mu.Lock()
 		w.duration = duration
 		w.mu.Unlock()
-		w.urge()
+		w.requestRenewal()
 	}
-	return min(max(time.Duration(reply.RetryMillis)*time.Millisecond, leastPause), mostPause)
+	return min(max(time.Duration(reply.RetryMillis)*time.Millisecond, minPause), maxPause)
 }
 
-// supersede ends leases of the pack of a later one.
+// supersede ends older leases on the same pack as ref.
 func (w *worker) supersede(ref transport.LeaseRef) {
 	for _, l := range w.held() {
 		if l.Run == ref.Run && l.Pack == ref.Pack && l.Epoch < ref.Epoch {
@@ -127,25 +128,25 @@ func (w *worker) supersede(ref transport.LeaseRef) {
 	}
 }
 
-// giveBack gives leases back that have nothing to do, where others have come that have: a worker keeps no more packs than it
-// runs at once from others.
-func (w *worker) giveBack(ctx context.Context) {
+// releaseIdle releases idle leases while the worker holds more than Config.Packs, so that it does not keep packs from
+// other workers.
+func (w *worker) releaseIdle(ctx context.Context) {
 	busy, settled := w.load()
 	if more := busy + len(settled) - w.cfg.Packs; more > 0 {
 		w.release(ctx, settled[:min(more, len(settled))], "there is nothing to do")
 	}
 }
 
-// release gives leases back.
+// release returns leases to the coordinator.
 func (w *worker) release(ctx context.Context, leases []*lease, reason string) {
 	if len(leases) == 0 {
 		return
 	}
 	m := &transport.Release{Command: w.command(), Reason: reason}
 	for _, l := range leases {
-		l.end(errReturned)
+		l.end(errReleased)
 		m.Leases = append(m.Leases, l.LeaseRef)
 	}
 	_, err := ask[*transport.Done](ctx, w, m)
-	w.note(nil, err)
+	w.logError(nil, err)
 }

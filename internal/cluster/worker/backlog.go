@@ -5,17 +5,17 @@ import (
 	"sync"
 )
 
-// backlog bounds how many blocks of a run's packs are being made, or made and not in the ledger: each has the memory of its draws and
-// its chains' states. Packs get places in the order in which they asked. So none is many blocks ahead of another, and figures of all chains,
-// which wait for the last one, come early.
+// backlog is a FIFO semaphore that bounds a run's blocks that are in progress or uncommitted, since each holds its
+// draws and chain states in memory. Serving packs in order keeps any one from running far ahead, so diagnostics across
+// chains, which wait for the slowest pack, are available early.
 type backlog struct {
 	mu    sync.Mutex // guards the fields below
 	free  int
-	queue []*lease // that want a place, each once; the first ones have the right to those that are free
+	queue []*lease // waiting leases, each at most once; the first ones are entitled to the free permits
 }
 
-// take reserves a place for a block of a lease, whose mu is held. If it is false the lease is in the queue, until it gets one or leaves, and is
-// poked when its turn has come.
+// take tries to acquire a permit for a block of l, whose mu the caller holds. If it returns false, l stays queued until
+// it gets a permit or leaves, and is woken when its turn comes.
 func (b *backlog) take(l *lease) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -30,21 +30,21 @@ func (b *backlog) take(l *lease) bool {
 	return true
 }
 
-// leave takes a lease out of the queue that wants no place any more. No lease's mu is held.
+// leave removes a lease from the queue. The caller must not hold any lease's mu.
 func (b *backlog) leave(l *lease) {
 	b.change(func() { b.queue = slices.DeleteFunc(b.queue, func(x *lease) bool { return x == l }) })
 }
 
-// give frees places. No lease's mu is held.
-func (b *backlog) give(n int) { b.change(func() { b.free += n }) }
+// release returns n permits. The caller must not hold any lease's mu.
+func (b *backlog) release(n int) { b.change(func() { b.free += n }) }
 
-// change calls f with mu held, and pokes those whose turn it is then.
+// change calls f with mu held, then wakes the leases whose turn has come.
 func (b *backlog) change(f func()) {
 	b.mu.Lock()
 	f()
 	told := slices.Clone(b.queue[:min(b.free, len(b.queue))])
 	b.mu.Unlock()
 	for _, l := range told {
-		l.poke()
+		l.wake()
 	}
 }

@@ -17,53 +17,53 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Config says what a worker is.
+// Config configures a worker.
 type Config struct {
 	Name    transport.PartyID // of the worker
-	Host    string            // where it runs, for people
+	Host    string            // host name, for display
 	Version string            // of drey
-	Slots   int               // packs that it advances at once: its cores, or 1 on an accelerator
-	Width   int               // chains of the largest pack that it takes; 0: any
-	// Packs is how many it holds at most, which take turns at the slots, a block each; 0, the default, is as many as Slots.
+	Slots   int               // packs advanced concurrently: the number of cores, or 1 on an accelerator
+	Width   int               // largest pack it accepts, in chains; 0 means any
+	// Packs is the maximum number of packs held, which are time-sliced over the slots. The default, 0, means Slots.
 	Packs int
-	// Uncommitted is how many blocks of a pack may be made and not in the ledger; 0, the default, is 4.
+	// Uncommitted is the maximum number of uncommitted blocks per pack. The default, 0, means 4.
 	Uncommitted int
-	// Backlog is how many blocks of all packs of a run may be; 0, the default, is as many as Uncommitted lets there be.
+	// Backlog is the maximum number of uncommitted blocks per run. The default, 0, means no limit beyond Uncommitted.
 	Backlog int
-	Engine  engine.Engine // that runs the chains
-	// Lanes has the engine advance all chains of a pack in one call, rather than one chain after another.
+	Engine  engine.Engine // runs the chains
+	// Lanes makes the engine advance all chains of a pack in one vectorised call instead of one at a time.
 	Lanes bool
-	// Memory is how many bytes rows of data may take that are read part by part; 0: what is free.
+	// Memory is the budget in bytes for data that is read in shards. 0 means all free memory.
 	Memory int64
-	// Idle is how long the worker may have nothing to do until it ends; 0: for ever.
+	// Idle is how long the worker may be idle before it exits. 0 means forever.
 	Idle time.Duration
-	// Share has the workers of a cluster share passes over the rows of a run.
+	// Share lets the workers of a cluster split passes over a run's rows between them (data parallelism).
 	Share bool
-	// Verify returns an error unless a manifest's signature is by a key that is trusted; nil trusts all.
+	// Verify returns an error unless a manifest is signed by a trusted key. If it is nil, all are trusted.
 	Verify func(manifest, key, signature []byte) error
-	// Local returns the job of a manifest, by the digest of its bytes, that this process has itself, or nil; a nil Local has
-	// none. Jobs of others are fetched.
+	// Local, if not nil, returns the in-process job for a manifest's digest, or nil. Other jobs are fetched.
 	Local func(manifest transport.Digest) *job.Job
-	// Cuts keeps the blocks that the worker is within when it is to end: it then ends at once. nil: it goes on with them for 2.5 s, and
-	// what is unfinished then is lost.
+	// Cuts, if not nil, stores the blocks in progress at shutdown, which is then immediate. Otherwise the worker keeps
+	// sampling for 2.5 s and discards what is still unfinished.
 	Cuts Cuts
-	// Own says that no other process makes this one's blocks: where the transport is Direct, the chains' states tell them apart.
+	// Own means that no other process samples this worker's blocks. On a Direct transport the chain states then suffice
+	// to identify a block.
 	Own bool
-	// Stored says that nobody reads draws from memory once the ledger has their block: it is used again.
+	// Stored means that nothing reads a block's draws from memory once it is committed, so the memory can be reused.
 	Stored bool
-	// Watcher is told what the worker does; nil: nobody is.
+	// Watcher, if not nil, observes the worker.
 	Watcher Watcher
-	Log     *slog.Logger // whose lines say which worker it is
+	Log     *slog.Logger // should identify the worker in each line
 }
 
-// Watcher is told what a worker does, by whoever shows that in the same process. Its methods return at once; they are called from
-// several goroutines.
+// Watcher observes a worker in the same process, to display its progress. Its methods must not block and are called
+// concurrently.
 type Watcher interface {
-	// Compiled says that a program was compiled, and how long that took.
+	// Compiled reports how long a program took to compile.
 	Compiled(took time.Duration)
-	// Making says that a pack begins to wait for a slot or to make a block, 1, or that it has ended that, −1.
+	// Making is called with 1 when a pack starts waiting for a slot or sampling a block, and with −1 when it is done.
 	Making(change int)
-	// Begun says that a pack is leased, and which chains it has. Only their Index and Status may be called.
+	// Begun reports the chains of a newly leased pack. Only their Index and Status methods may be called.
 	Begun(chains []*chain.Chain)
 }
 
@@ -88,41 +88,42 @@ func (c *Config) Validate() error {
 	return errors.Join(problems...)
 }
 
-// What a cluster lets one worker do at once, and hold.
+// The cluster's limits on the packs that one worker runs concurrently and holds.
 const (
 	MaxSlots = 256
 	maxPacks = 1024
 )
 
-// withDefaults returns the configuration with numbers in the place of zeros.
+// withDefaults returns the configuration with zero values replaced by their defaults.
 func (c Config) withDefaults() Config {
 	c.Packs = cmp.Or(c.Packs, c.Slots)
-	c.Uncommitted = cmp.Or(c.Uncommitted, uncommitted)
+	c.Uncommitted = cmp.Or(c.Uncommitted, defaultUncommitted)
 	c.Backlog = cmp.Or(c.Backlog, math.MaxInt)
 	return c
 }
 
-// uncommitted is how many blocks of a pack may be made and not in the ledger: enough to hide a sink that commits a few times a
-// second behind blocks of seconds, and little to make again.
-const uncommitted = 4
+// defaultUncommitted is the default number of uncommitted blocks per pack. With blocks that take seconds, it hides the
+// latency of a sink that commits a few times a second, and leaves little to redo after a failure.
+const defaultUncommitted = 4
 
-// Times that no lease decides.
+// Timeouts and intervals that do not depend on the lease TTL.
 const (
-	requestTime = 5 * time.Second         // after which a request is taken for lost
-	firstRetry  = 50 * time.Millisecond   // pause after a request that failed; it doubles
-	lastRetry   = 2 * time.Second         // at most
-	resendTime  = 60 * time.Second        // without a commit, after which blocks are published again: twice the time of a redelivery
-	beatTime    = 2 * time.Second         // between heartbeats
-	urgeTime    = time.Second             // for which a pack waits for room before its lease is renewed to ask for it
-	drainBlocks = 2500 * time.Millisecond // that a drained worker gives its packs to finish their blocks
-	drainTime   = 4500 * time.Millisecond // after which it gives its leases back, committed blocks or not
+	requestTimeout    = 5 * time.Second       // after this a request is considered lost
+	minBackoff        = 50 * time.Millisecond // initial delay after a failed request; it doubles
+	maxBackoff        = 2 * time.Second       // up to this
+	resendTimeout     = 60 * time.Second      // republish blocks after this long without a commit: twice the redelivery timeout
+	heartbeatInterval = 2 * time.Second
+	stallTimeout      = time.Second             // a pack that has been blocked this long renews its lease to learn of commits
+	drainGrace        = 2500 * time.Millisecond // time that a draining worker gives its packs to finish their blocks
+	drainTimeout      = 4500 * time.Millisecond // after this it releases its leases, even with uncommitted blocks
 )
 
-// maxClass is the longest replay class in bytes.
+// maxClass is the maximum length of a replay class in bytes.
 const maxClass = 64
 
-// Class returns the replay class of an engine in a version of drey: workers of one class make the same bits. The version counts
-// because kernels and adaptation are drey's own code, which each worker traces by itself. The engine's name comes first, the version last.
+// Class returns the replay class of an engine in a version of drey. Workers of the same class produce bit-identical
+// draws. The version matters because each worker traces the kernels and the adaptation from its own code. The class
+// starts with the engine's name and ends with the version.
 func Class(e engine.Engine, version string) string {
 	generator := ""
 	switch x := e.(type) {

@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// decided returns the decision of a version, nil if it is not known here.
+// decided returns the decision with the given version, or nil if the worker does not have it.
 func (r *run) decided(version uint64) *transport.Decision {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -16,8 +16,8 @@ func (r *run) decided(version uint64) *transport.Decision {
 	return r.decisions[version-1]
 }
 
-// learn keeps a decision that follows those that are known; others come again when they are asked for.
-func (r *run) learn(d *transport.Decision) {
+// addDecision appends a decision if it is the next in sequence. Others are dropped, and fetched when needed.
+func (r *run) addDecision(d *transport.Decision) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if d.Version == uint64(len(r.decisions))+1 {
@@ -25,13 +25,13 @@ func (r *run) learn(d *transport.Decision) {
 	}
 }
 
-// decision returns a decision once it is taken.
-func (w *worker) decision(l *lease, r *run, version uint64) (*transport.Decision, error) {
+// awaitDecision blocks until a decision has been made, and returns it.
+func (w *worker) awaitDecision(l *lease, r *run, version uint64) (*transport.Decision, error) {
 	for {
 		if d := r.decided(version); d != nil {
 			return d, nil
 		}
-		if err := l.rest(func() bool { return l.decision < version }); err != nil {
+		if err := l.waitWhileIdle(func() bool { return l.decision < version }); err != nil {
 			return nil, err
 		}
 		if err := w.catchUp(l, r, version); err != nil {
@@ -40,13 +40,13 @@ func (w *worker) decision(l *lease, r *run, version uint64) (*transport.Decision
 	}
 }
 
-// catchUp asks for the decisions up to a version that are not known.
+// catchUp fetches the missing decisions up to a version.
 func (w *worker) catchUp(l *lease, r *run, version uint64) error {
 	for have := uint64(1); have <= version; have++ {
 		if r.decided(have) != nil {
 			continue
 		}
-		reply, err := fetch(l.ctx, func(ctx context.Context) (*transport.CatchupReply, error) {
+		reply, err := retry(l.ctx, func(ctx context.Context) (*transport.CatchupReply, error) {
 			return ask[*transport.CatchupReply](ctx, w, &transport.Catchup{Command: w.command(), Run: l.Run, After: have - 1})
 		})
 		if err != nil {
@@ -55,7 +55,7 @@ func (w *worker) catchUp(l *lease, r *run, version uint64) error {
 		if reply.Decision.Version != have {
 			return transport.Errorf(transport.Corrupt, "catchup", "decision %d of run %s in the place of %d of %d", reply.Decision.Version, l.Run, have, reply.Latest)
 		}
-		r.learn(&reply.Decision)
+		r.addDecision(&reply.Decision)
 	}
 	return nil
 }

@@ -1,11 +1,17 @@
-// Package worker leases packs of chains, runs them and reports: what a cluster's machines do, and a local run's threads.
+// Package worker leases packs of chains from the coordinator, samples them and publishes the draws. It runs on each
+// machine of a cluster, and on the threads of a local run.
 //
-// A worker holds leases, each of a pack of chains, for as long as it renews them. Of each pack it makes blocks, one after another
-// from the end state of the last, and publishes them; at most four of a pack are not in the ledger yet. It never decides
-// anything: which block counts is the ledger's to say, how warmup goes on a decision's, and what a lease is worth the
-// coordinator's. So it may be killed anywhere, or go on long after its leases were given to others, and nothing changes but
-// that work is done twice: a block is a function of its run, its pack and its number.
+// A worker holds one lease per pack for as long as it keeps renewing it (acquire.go, renew.go). It samples each pack in
+// blocks, each starting from the final state of the previous one (sampler.go), and publishes them (sender.go); by
+// default at most four blocks per pack are uncommitted. Packs share the worker's cores by weighted fair queuing
+// (scheduler.go). Workers can also split a pass over a large data set between them (dataparallel.go).
 //
-// What ends a lease: the coordinator takes it (a notice, or the reply to a renewal); three quarters of its time pass without a
-// renewal; the ledger has another block than the worker made; the worker drains; or the pack fails, which ends the run.
+// A worker makes no decisions: the ledger determines which blocks count, and the coordinator determines how warmup
+// proceeds and whether a lease is valid. A block is a pure function of its run, pack and index. A worker can therefore
+// be killed at any point, or keep running long after its leases were reassigned, with no effect other than duplicated
+// work.
+//
+// A lease ends when the coordinator revokes it (by a notification or in reply to a renewal), when it expires locally
+// after three quarters of its TTL without a renewal (lease.go), when the ledger has a block that differs from the
+// worker's, when the worker drains (drain.go), or when the pack fails, which ends the run.
 package worker

@@ -8,44 +8,44 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// drain asks the worker to hand over what it holds and to end.
+// drain asks the worker to release its leases and exit.
 func (w *worker) drain(reason string) {
 	select {
-	case w.asked.drain <- reason:
+	case w.signals.drain <- reason:
 	default:
 	}
 }
 
-func (w *worker) draining() bool { return w.asked.draining.Load() }
+func (w *worker) draining() bool { return w.signals.draining.Load() }
 
-// handOver lets packs finish their blocks, unless those that are unfinished are kept, and sees them into the ledger, as far as there is
-// time for it, and gives all leases back.
-func (w *worker) handOver(ctx context.Context, reason string) {
+// shutDown drains the worker gracefully. It lets packs finish their blocks, unless partial blocks are stored, waits as
+// long as it can for them to be committed, and releases all leases.
+func (w *worker) shutDown(ctx context.Context, reason string) {
 	begin := time.Now()
-	w.asked.draining.Store(true)
-	signal(w.asked.acquire)
+	w.signals.draining.Store(true)
+	signal(w.signals.acquire)
 	leases := w.held()
 	for _, l := range leases {
-		l.poke()
+		l.wake()
 	}
-	settled := func(l *lease) bool { return l.waiting && !l.owing() }
+	settled := func(l *lease) bool { return l.waiting && !l.hasUncommitted() }
 	if w.cfg.Cuts == nil {
-		w.await(leases, begin.Add(drainBlocks), settled)
+		w.awaitAll(leases, begin.Add(drainGrace), settled)
 	}
 	w.halted.Store(true)
-	w.await(leases, begin.Add(drainTime), settled)
+	w.awaitAll(leases, begin.Add(drainTimeout), settled)
 	w.release(ctx, w.held(), reason)
 }
 
-// await waits until something is true of all leases that have not ended.
-func (w *worker) await(leases []*lease, until time.Time, is func(*lease) bool) {
+// awaitAll waits until a condition holds for every live lease, or until a deadline.
+func (w *worker) awaitAll(leases []*lease, until time.Time, is func(*lease) bool) {
 	for _, l := range leases {
-		_, _ = l.wait(max(0, time.Until(until)), func() bool { return is(l) }) // one that ended is done too
+		_, _ = l.wait(max(0, time.Until(until)), func() bool { return is(l) }) // a lease that has ended counts as done
 	}
 }
 
-// over says why a lease ended, and tells the coordinator where its pack failed, here or for good.
-func (w *worker) over(l *lease) {
+// reportEnd logs why a lease ended. If its pack failed, on this worker or permanently, it tells the coordinator.
+func (w *worker) reportEnd(l *lease) {
 	cause := context.Cause(l.ctx)
 	args := []any{"run", l.Run, "pack", l.Pack, "epoch", l.Epoch, "reason", cause}
 	var f failed
@@ -59,29 +59,29 @@ func (w *worker) over(l *lease) {
 	if elsewhere {
 		reason = transport.Unfit + reason
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(l.ctx), requestTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(l.ctx), requestTimeout)
 	defer cancel()
-	_, err := fetch(ctx, func(ctx context.Context) (*transport.Done, error) {
+	_, err := retry(ctx, func(ctx context.Context) (*transport.Done, error) {
 		return ask[*transport.Done](ctx, w, &transport.Release{
 			Command: w.command(), Leases: []transport.LeaseRef{l.LeaseRef}, Reason: shorten(reason), Failed: !elsewhere,
 		})
 	})
-	w.note(l, err)
+	w.logError(l, err)
 }
 
-// longestReason is how much of an error travels, in bytes.
-const longestReason = 4 << 10
+// maxReason is the maximum length in bytes of an error sent to the coordinator.
+const maxReason = 4 << 10
 
-// shorten returns the beginning of a text.
+// shorten truncates a text to at most maxReason bytes.
 func shorten(text string) string {
-	if len(text) <= longestReason {
+	if len(text) <= maxReason {
 		return text
 	}
-	return string([]rune(text)[:longestReason/4]) // no rune has more than four bytes
+	return string([]rune(text)[:maxReason/4]) // a rune has at most four bytes
 }
 
-// note logs an error that changes nothing.
-func (w *worker) note(l *lease, err error) {
+// logError logs an error that needs no other handling.
+func (w *worker) logError(l *lease, err error) {
 	switch {
 	case err == nil:
 	case l == nil:

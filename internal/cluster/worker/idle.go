@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// idleLook is the pause between looks at whether there is something to do.
-const idleLook = time.Second
+// idleCheckInterval is the interval between checks for work.
+const idleCheckInterval = time.Second
 
-// leave ends the worker once it has had nothing to do for the time that it may be idle, so that whoever shares the machine has it.
-func (w *worker) leave(ctx context.Context) error {
-	for since := time.Now(); w.cfg.Idle > 0 && waitFor(ctx, nil, idleLook); {
-		if len(w.held()) > 0 || w.guests.some() {
+// exitWhenIdle drains the worker once it has been idle for Config.Idle, which frees the machine for its other users.
+func (w *worker) exitWhenIdle(ctx context.Context) error {
+	for since := time.Now(); w.cfg.Idle > 0 && waitFor(ctx, nil, idleCheckInterval); {
+		if len(w.held()) > 0 || w.peers.active() {
 			since = time.Now()
 		}
 		if time.Since(since) >= w.cfg.Idle {
@@ -22,8 +22,8 @@ func (w *worker) leave(ctx context.Context) error {
 	return nil
 }
 
-// some reports whether others have rows here.
-func (g *guests) some() bool {
+// active reports whether any run is being served for other workers.
+func (g *peerServer) active() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return len(g.list) > 0

@@ -9,73 +9,73 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// lease is a pack that the worker holds. Its maker makes blocks and its sender publishes them; what the coordinator says of it
-// comes from elsewhere.
+// lease is a pack that the worker holds. One goroutine samples its blocks, one publishes them, and others deliver the
+// coordinator's messages.
 type lease struct {
 	transport.LeaseRef
-	grant   *transport.Grant
-	ctx     context.Context // ends with the lease; its cause says why
-	end     context.CancelCauseFunc
-	tell    func()   // tells whoever acquires packs that something has changed
-	backlog *backlog // of its run
-	adopt   bool     // the run has gone over from workers of another replay class
+	grant    *transport.Grant
+	ctx      context.Context // cancelled when the lease ends; its cause says why
+	end      context.CancelCauseFunc
+	onChange func()   // wakes the acquire loop
+	backlog  *backlog // shared by the run's leases
+	adopt    bool     // the run has migrated from another replay class
 
-	mu        sync.Mutex       // guards the fields below
-	fence     *time.Timer      // ends the lease
-	until     time.Time        // when it does
-	committed uint64           // blocks in the ledger, of those that are made here or come before them
-	ledger    uint64           // blocks in the ledger: more where the states of the last ones are lost, and they are made again
-	head      transport.Digest // of the last of them
-	decision  uint64           // version of the decision in force
-	target    uint64           // draws of each chain
-	pending   []*parcel        // blocks that were made and are not in the ledger, in order
-	moved     time.Time        // when pending last lost a block, or was sent
-	waiting   bool             // there is no block to make until something changes
-	progress  transport.PackProgress
-	changed   chan struct{}
+	mu           sync.Mutex       // guards the fields below
+	expiry       *time.Timer      // expires the lease
+	deadline     time.Time        // when it expires
+	committed    uint64           // committed blocks among those sampled here or before this lease
+	ledger       uint64           // blocks in the ledger: more than committed if the last checkpoints were lost and are being recomputed
+	head         transport.Digest // digest of the ledger's last block
+	decision     uint64           // version of the decision in force
+	target       uint64           // draws per chain
+	pending      []*outgoingBlock // sampled but uncommitted blocks, in order
+	lastProgress time.Time        // when a pending block was last committed or sent
+	waiting      bool             // nothing to sample until something changes
+	progress     transport.PackProgress
+	changed      chan struct{}
 }
 
-// parcel is a block as it is sent.
-type parcel struct {
-	block   *transport.Block
-	moments *transport.Moments // what its pack reports after it; nil: nothing
-	objects [][]byte           // contents of both that are too large for their messages
-	sent    bool
-	again   bool // it was published before
-	warmup  bool
-	first   uint64 // its first draw
-	entered func() // called once the ledger has it; nil: nothing is to be done then
+// outgoingBlock is a block awaiting publication and commit.
+type outgoingBlock struct {
+	block    *transport.Block
+	moments  *transport.Moments // the pack's report after the block, or nil
+	objects  [][]byte           // contents of either that are too large to send inline
+	sent     bool
+	resent   bool // it has been published before
+	warmup   bool
+	first    uint64 // index of its first draw
+	onCommit func() // if not nil, called once the block is committed
 }
 
-// newLease returns the lease of a grant that was asked for at a time.
+// newLease returns the lease for a grant that was requested at the time asked.
 func newLease(ctx context.Context, g *transport.Grant, asked time.Time, duration time.Duration, tell func()) *lease {
 	l := &lease{
-		LeaseRef: g.Lease, grant: g, tell: tell, committed: g.Next, decision: g.Decision, target: g.Target, changed: make(chan struct{}),
+		LeaseRef: g.Lease, grant: g, onChange: tell, committed: g.Next, decision: g.Decision, target: g.Target, changed: make(chan struct{}),
 	}
 	l.ctx, l.end = context.WithCancelCause(ctx)
-	l.until = asked.Add(duration * 3 / 4)
-	l.fence = time.AfterFunc(time.Until(l.until), func() { l.end(errUnrenewed) })
+	l.deadline = asked.Add(duration * 3 / 4)
+	l.expiry = time.AfterFunc(time.Until(l.deadline), func() { l.end(errExpired) })
 	return l
 }
 
-// errUnrenewed ends a lease that might be another's by now.
-var errUnrenewed = fmt.Errorf("not renewed within three quarters of its time")
+// errExpired is the cause of a lease that expired locally and may belong to another worker by now.
+var errExpired = fmt.Errorf("not renewed within three quarters of its time")
 
-// notify tells whoever waits that something has changed. mu is held.
+// notify wakes all waiters. The caller holds mu.
 func (l *lease) notify() {
 	close(l.changed)
 	l.changed = make(chan struct{})
-	l.tell()
+	l.onChange()
 }
 
-// poke has whoever waits look again.
-func (l *lease) poke() {
+// wake makes all waiters recheck their conditions.
+func (l *lease) wake() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.notify()
 }
 
-// decided notes that a decision is in force.
+// decided records that a decision is in force.
 func (l *lease) decided(version uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -83,7 +83,8 @@ func (l *lease) decided(version uint64) {
 	l.notify()
 }
 
-// wait returns once is reports true, which is called with mu held, or after the time, or with the reason why the lease ended.
+// wait blocks until is, which is called with mu held, returns true, or until the timeout. If the lease ends first, it
+// returns the cause.
 func (l *lease) wait(limit time.Duration, is func() bool) (bool, error) {
 	timer := time.NewTimer(limit)
 	defer timer.Stop()
@@ -106,82 +107,82 @@ func (l *lease) wait(limit time.Duration, is func() bool) (bool, error) {
 	}
 }
 
-// held reports whether the lease is certain to be the worker's still: a process that was paused may ask before the timer that
-// ends it has fired.
+// held reports whether the lease is certainly still valid. It reads the clock, because a process that was suspended can
+// get here before the expiry timer fires.
 func (l *lease) held() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !time.Now().Before(l.until) {
-		l.end(errUnrenewed)
+	if !time.Now().Before(l.deadline) {
+		l.end(errExpired)
 	}
 	return l.ctx.Err() == nil
 }
 
-// entered returns how many blocks of the pack the ledger has, as far as is known here.
-func (l *lease) entered() uint64 {
+// ledgerLen returns the number of the pack's committed blocks, as far as the worker knows.
+func (l *lease) ledgerLen() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return max(l.ledger, l.committed)
 }
 
-// renewed takes what the coordinator says of the lease, in a reply to what was asked at a time, when the ledger had so many blocks.
+// renewed applies the reply to a renewal that was sent at the time asked, when the ledger was known to have had blocks.
 func (l *lease) renewed(s *transport.LeaseState, asked time.Time, duration time.Duration, had uint64) {
 	if !s.Held {
 		l.end(fmt.Errorf("the coordinator has given it to another"))
 		return
 	}
-	if s.Committed < had { // its disk was restored from a copy: the pack goes on from there, with another lease
+	if s.Committed < had { // the coordinator's disk was restored from a backup: the pack resumes from there under a new lease
 		l.end(fmt.Errorf("the ledger had %d blocks, and has %d", had, s.Committed))
 		return
 	}
 	l.mu.Lock()
-	if until := asked.Add(duration * 3 / 4); until.After(l.until) && l.ctx.Err() == nil {
-		l.until = until
-		l.fence.Reset(time.Until(until))
+	if until := asked.Add(duration * 3 / 4); until.After(l.deadline) && l.ctx.Err() == nil {
+		l.deadline = until
+		l.expiry.Reset(time.Until(until))
 	}
-	l.want(s.Target)
+	l.setTarget(s.Target)
 	l.decision = max(l.decision, s.Decision)
 	l.notify()
 	l.mu.Unlock()
-	l.enter(s.Committed, s.Head)
+	l.observeLedger(s.Committed, s.Head)
 }
 
-// want takes the draws that are wanted from now on. Of blocks beyond those that were, which are wanted now, the ledger may have refused
-// some. mu is held.
-func (l *lease) want(target uint64) {
+// setTarget sets the number of draws wanted. Blocks beyond the old target that are now wanted are resent, since the
+// ledger may have rejected them. The caller holds mu.
+func (l *lease) setTarget(target uint64) {
 	for _, p := range l.pending {
 		if !l.wants(p) && p.first < target {
-			p.again, p.sent = p.again || p.sent, false
+			p.resent, p.sent = p.resent || p.sent, false
 		}
 	}
 	l.target = target
 }
 
-// raise takes it that more draws are wanted. That there are fewer only a renewal says: notices may come late.
-func (l *lease) raise(target uint64) {
+// raiseTarget increases the target. Only a renewal can lower it, because notifications may arrive late.
+func (l *lease) raiseTarget(target uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if target > l.target {
-		l.want(target)
+		l.setTarget(target)
 		l.notify()
 	}
 }
 
-// enter notes that the ledger has so many blocks, the last of which has a digest.
-func (l *lease) enter(committed uint64, head transport.Digest) {
+// observeLedger records that the ledger has the given number of blocks, the last of which has the digest head.
+func (l *lease) observeLedger(committed uint64, head transport.Digest) {
 	l.mu.Lock()
 	if committed > l.ledger {
 		l.ledger, l.head = committed, head
 	}
-	gone := l.shift()
+	gone := l.dropCommitted()
 	l.mu.Unlock()
 	if gone > 0 {
-		l.backlog.give(gone)
+		l.backlog.release(gone)
 	}
 }
 
-// shift takes the blocks that the ledger has out of those that are pending, and returns how many. mu is held.
-func (l *lease) shift() (gone int) {
+// dropCommitted removes committed blocks from pending and returns how many it removed. The caller holds mu.
+func (l *lease) dropCommitted() (gone int) {
 	for ; len(l.pending) > 0 && l.committed < l.ledger; gone++ {
 		p := l.pending[0]
 		if b := p.block; b.Index == l.ledger-1 {
@@ -189,39 +190,39 @@ func (l *lease) shift() (gone int) {
 				l.end(fmt.Errorf("the ledger has another block %d, %s, than was made here, %s", b.Index, l.head, b.Digest))
 				break
 			}
-			if !p.sent && !p.again { // it was made again: the coordinator needs the state after it
+			if !p.sent && !p.resent { // it was recomputed, and the coordinator needs its final state
 				break
 			}
 		}
-		if p.entered != nil {
-			p.entered()
+		if p.onCommit != nil {
+			p.onCommit()
 		}
-		l.pending[0] = nil // the array keeps what is before the slice
+		l.pending[0] = nil // the backing array would otherwise retain the block
 		l.pending = l.pending[1:]
 		l.committed++
 	}
 	if gone > 0 {
-		l.moved = time.Now()
+		l.lastProgress = time.Now()
 		l.notify()
 	}
 	return gone
 }
 
-// add notes a block that was made.
-func (l *lease) add(p *parcel) {
+// add queues a newly sampled block.
+func (l *lease) add(p *outgoingBlock) {
 	l.mu.Lock()
 	l.pending = append(l.pending, p)
-	gone := l.shift()
+	gone := l.dropCommitted()
 	l.notify()
 	l.mu.Unlock()
 	if gone > 0 {
-		l.backlog.give(gone)
+		l.backlog.release(gone)
 	}
 }
 
-// rest waits while idle, which is called with mu held, reports that there is no block to make; meanwhile the lease may be
+// waitWhileIdle blocks while idle, which is called with mu held, returns true. During that time the lease may become
 // settled.
-func (l *lease) rest(idle func() bool) error {
+func (l *lease) waitWhileIdle(idle func() bool) error {
 	for {
 		l.mu.Lock()
 		was, changed := l.waiting, l.changed
@@ -244,7 +245,7 @@ func (l *lease) rest(idle func() bool) error {
 	}
 }
 
-// stop notes that no more blocks are made.
+// stop records that no more blocks will be sampled.
 func (l *lease) stop() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -252,16 +253,17 @@ func (l *lease) stop() {
 	l.notify()
 }
 
-// settled reports whether there is no block to make, and none owed: the lease could be given back without loss.
+// settled reports whether there is nothing to sample or commit, so that the lease could be released without losing
+// work.
 func (l *lease) settled() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.waiting && !l.owing()
+	return l.waiting && !l.hasUncommitted()
 }
 
-// owing reports whether a block was made that the ledger wants and lacks. A run that a user stopped does not want what is beyond
-// its last draw. mu is held.
-func (l *lease) owing() bool { return len(l.pending) > 0 && l.wants(l.pending[0]) }
+// hasUncommitted reports whether a sampled block is wanted but not yet committed. A stopped run does not want blocks
+// beyond its last draw. The caller holds mu.
+func (l *lease) hasUncommitted() bool { return len(l.pending) > 0 && l.wants(l.pending[0]) }
 
-// wants reports whether the run wants a block, unless its target rises again. mu is held.
-func (l *lease) wants(p *parcel) bool { return p.warmup || p.first < l.target }
+// wants reports whether the run wants a block under its current target. The caller holds mu.
+func (l *lease) wants(p *outgoingBlock) bool { return p.warmup || p.first < l.target }

@@ -8,18 +8,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// listen takes what coordinators say on a channel. Any of it may be lost: the replies to renewals say it again.
+// listen returns a loop that handles the coordinator's messages on a channel. Any of them may be lost: renewal replies
+// repeat the information.
 func (w *worker) listen(channel transport.Channel) func(ctx context.Context) error {
 	filter := transport.Filter{Channel: channel}
 	if channel == transport.Notices {
 		filter.Party = w.cfg.Name
 	}
 	return func(ctx context.Context) error {
-		for pause := firstRetry; ctx.Err() == nil; pause = min(2*pause, lastRetry) {
+		for pause := minBackoff; ctx.Err() == nil; pause = min(2*pause, maxBackoff) {
 			s, err := w.transport.Subscribe(ctx, filter)
 			if err == nil {
-				pause = firstRetry
-				err = errors.Join(w.follow(ctx, s), s.Close())
+				pause = minBackoff
+				err = errors.Join(w.consume(ctx, s), s.Close())
 			}
 			if ctx.Err() != nil {
 				return nil
@@ -33,8 +34,8 @@ func (w *worker) listen(channel transport.Channel) func(ctx context.Context) err
 	}
 }
 
-// follow takes messages until there are no more.
-func (w *worker) follow(ctx context.Context, s transport.Subscription) error {
+// consume handles messages until the subscription ends.
+func (w *worker) consume(ctx context.Context, s transport.Subscription) error {
 	for {
 		r, err := s.Next(ctx)
 		if err != nil {
@@ -45,17 +46,17 @@ func (w *worker) follow(ctx context.Context, s transport.Subscription) error {
 			w.cfg.Log.Warn("a message is refused", "subject", r.Envelope().Subject.String(), "error", err)
 			continue
 		}
-		w.hear(m)
+		w.handle(m)
 	}
 }
 
-// hear takes one message.
-func (w *worker) hear(m transport.Sealed) {
+// handle handles one message.
+func (w *worker) handle(m transport.Sealed) {
 	switch m := m.(type) {
 	case *transport.Committed:
 		if l := w.find(m.Lease); l != nil {
-			l.raise(m.Target)
-			l.enter(m.Committed, m.Head)
+			l.raiseTarget(m.Target)
+			l.observeLedger(m.Committed, m.Head)
 		}
 	case *transport.LeaseExpired:
 		if l := w.find(m.Lease); l != nil {
@@ -64,7 +65,7 @@ func (w *worker) hear(m transport.Sealed) {
 	case *transport.Drain:
 		w.drain("drained")
 	case *transport.Decision:
-		w.runs.learn(m)
+		w.runs.addDecision(m)
 		for _, l := range w.held() {
 			if l.Run == m.Run {
 				l.decided(m.Version)

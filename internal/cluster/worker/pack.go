@@ -12,21 +12,21 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// pack is the chains of a lease.
+// pack holds the chains of a lease.
 type pack struct {
-	run    *run
-	first  uint32 // chain
-	chains []*chain.Chain
-	cold   bool // in warmup
-	// unfinished is what there is already of the next block, nil if nothing.
+	run      *run
+	first    uint32 // index of its first chain
+	chains   []*chain.Chain
+	inWarmup bool
+	// unfinished is a checkpoint within the next block, or nil.
 	unfinished *Cut
 }
 
-// errStopped says that a block was left unfinished; its pack is of no use any more.
+// errStopped means that a block was interrupted. Its pack cannot be used again.
 var errStopped = errors.New("stopped within a block")
 
-// newPack returns the chains of a grant, in the state that the block before the first has left, or before their start, or in which the
-// first was left unfinished.
+// newPack creates the chains of a grant. It restores them from cut if there is one, otherwise from the previous block's
+// final state, and otherwise leaves them at their start.
 func newPack(r *run, g *transport.Grant, end *transport.Content, cut *Cut) (*pack, error) {
 	m := r.manifest
 	first, chains := m.Pack(g.Lease.Pack)
@@ -51,26 +51,26 @@ func newPack(r *run, g *transport.Grant, end *transport.Content, cut *Cut) (*pac
 		}
 		p.chains = append(p.chains, c)
 	}
-	p.cold = slices.ContainsFunc(p.chains, func(c *chain.Chain) bool { return !c.Warm() }) // all are, but those within a block
-	if p.cold {
-		r.chill()
+	p.inWarmup = slices.ContainsFunc(p.chains, func(c *chain.Chain) bool { return !c.Warm() }) // all or none, except in a partial block
+	if p.inWarmup {
+		r.enterWarmup()
 	}
 	return p, nil
 }
 
-// close notes that the pack is not run here any more.
-func (p *pack) close() error { return p.warmed(true) }
+// close records that the pack is no longer sampled here.
+func (p *pack) close() error { return p.checkWarmupEnd(true) }
 
-// warmed notes that the pack's warmup is over, if it is or over says so.
-func (p *pack) warmed(over bool) error {
-	if !p.cold || !over && !p.chains[0].Warm() {
+// checkWarmupEnd records the end of the pack's warmup, if its chains have finished it or over is true.
+func (p *pack) checkWarmupEnd(over bool) error {
+	if !p.inWarmup || !over && !p.chains[0].Warm() {
 		return nil
 	}
-	p.cold = false
-	return p.run.warm()
+	p.inWarmup = false
+	return p.run.leaveWarmup()
 }
 
-// totals are counts over all chains that have begun, and both phases.
+// totals sums the counts of all started chains over warmup and sampling.
 func (p *pack) totals() (leapfrogs, divergences int64) {
 	for _, c := range p.chains {
 		if !c.Begun() {
@@ -83,33 +83,33 @@ func (p *pack) totals() (leapfrogs, divergences int64) {
 	return leapfrogs, divergences
 }
 
-// block is a block that is made. Its columns are the run's again once it is encoded.
+// block is a completed block. Its columns are recycled once it has been encoded.
 type block struct {
 	content                *transport.Content
 	leapfrogs, divergences int64
-	report                 []adapt.Report // of each chain where a window of pooled warmup ends; else none
+	report                 []adapt.Report // one per chain at the end of a pooled adaptation window; otherwise empty
 }
 
-// forever is a slice of time that is never over.
+// forever is a time slice that never ends.
 const forever = time.Duration(math.MaxInt64)
 
-// making is a block that a pack is within. It may have one slot after another.
-type making struct {
+// blockInProgress is a block that a pack is sampling, possibly over several turns on a slot.
+type blockInProgress struct {
 	*pack
 	at    *cursor
 	goal  chain.Goal
 	block *block
 	draws *collector
-	// Counts of the chains before the block.
+	// The chains' totals before the block.
 	leapfrogs, divergences int64
 }
 
-// begin begins the block at a cursor, or goes on with what there is of it already.
-func (p *pack) begin(at *cursor) (*making, error) {
+// begin starts the block at a cursor, or resumes it from a partial block.
+func (p *pack) begin(at *cursor) (*blockInProgress, error) {
 	content := &transport.Content{
 		Chain: p.first, Chains: uint32(len(p.chains)), Warmup: !at.sampling(), First: at.first, Draws: at.draws(), StateVersion: chain.CheckpointVersion,
 	}
-	m := &making{pack: p, at: at, goal: chain.Goal{Slice: forever, Draws: int(at.first) + int(at.draws())}, block: &block{content: content}}
+	m := &blockInProgress{pack: p, at: at, goal: chain.Goal{Slice: forever, Draws: int(at.first) + int(at.draws())}, block: &block{content: content}}
 	var columns []transport.Column
 	if content.Warmup {
 		m.goal.Warmup, m.goal.Draws = m.goal.Draws, 0
@@ -117,7 +117,7 @@ func (p *pack) begin(at *cursor) (*making, error) {
 	if !content.Warmup || p.run.manifest.Save {
 		columns = p.run.columns()
 	}
-	m.draws = collect(content, columns)
+	m.draws = newCollector(content, columns)
 	m.leapfrogs, m.divergences = p.totals()
 	if cut := p.unfinished; cut != nil {
 		if err := m.draws.resume(cut); err != nil {
@@ -128,9 +128,9 @@ func (p *pack) begin(at *cursor) (*making, error) {
 	return m, nil
 }
 
-// advance goes on with the block in a slot that has the pack's run, until it is made or stop interrupts it; done says which. An error means that the
-// chains can't go on.
-func (m *making) advance(s *slot, stop func() bool) (done bool, err error) {
+// advance samples on a slot that holds the pack's run, until the block is done or stop interrupts it. An error means
+// that the chains cannot continue.
+func (m *blockInProgress) advance(s *slot, stop func() bool) (done bool, err error) {
 	m.goal.Stop = stop
 	if err := s.advance(m.chains, m.goal, m.draws); err != nil {
 		return false, err
@@ -143,9 +143,9 @@ func (m *making) advance(s *slot, stop func() bool) (done bool, err error) {
 	return true, m.end()
 }
 
-// end adds the chains' states to a block that is made, and what they report.
-func (m *making) end() error {
-	if !m.draws.whole() {
+// end adds the chains' final states and adaptation reports to a completed block.
+func (m *blockInProgress) end() error {
+	if !m.draws.complete() {
 		return fmt.Errorf("block %d of chains %d … lacks draws", m.at.index, m.first)
 	}
 	content := m.block.content
@@ -160,24 +160,24 @@ func (m *making) end() error {
 			m.block.report = append(m.block.report, m.run.program.Report(c))
 		}
 	}
-	return m.warmed(false)
+	return m.checkWarmupEnd(false)
 }
 
-// decide gives all chains a decision, as adapt.Decision.Append has it.
+// decide applies a decision, encoded by adapt.Decision.Append, to all chains.
 func (p *pack) decide(raw []byte) error {
 	d, err := adapt.ParseDecision(raw)
 	if err != nil {
 		return err
 	}
-	for chains := range slices.Chunk(p.chains, max(1, p.run.abreast)) {
+	for chains := range slices.Chunk(p.chains, max(1, p.run.batchSize)) {
 		if err := p.run.program.Decide(chains, d); err != nil {
 			return err
 		}
 	}
-	return p.warmed(false)
+	return p.checkWarmupEnd(false)
 }
 
-// reached reports whether all chains are at the end of the block at a cursor.
+// reached reports whether all chains have reached the end of the block at a cursor.
 func (p *pack) reached(at *cursor, g chain.Goal) bool {
 	for _, c := range p.chains {
 		if at.sampling() && !c.Done(g.Draws) || !at.sampling() && (!c.Begun() || c.Totals().Transitions < uint64(g.Warmup)) {

@@ -9,19 +9,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// peer is another worker that sums over rows of a run, or moves replicas of its chains.
+// peer is another worker that computes partial sums over a run's rows, or moves replicas of its chains.
 type peer struct {
 	s    *sharing
 	name transport.PartyID
 }
 
-// mostNumbers is how many numbers a request or its reply has at most.
-const mostNumbers = transport.MaxInline / 8
+// maxNumbers is the maximum number of floats in a request or reply.
+const maxNumbers = transport.MaxInline / 8
 
-// Some implements pass.Peer. What is too much for a message goes in several.
+// Some implements mapreduce.Peer. Requests that exceed a message are split.
 func (p *peer) Some(ctx context.Context, order mapreduce.Order, positions [][]float64, list []int) ([][]mapreduce.Sum, error) {
 	width := len(positions[0])
-	if n := len(positions) / 2; n > 0 && len(positions)*width > mostNumbers {
+	if n := len(positions) / 2; n > 0 && len(positions)*width > maxNumbers {
 		first, err := p.Some(ctx, order, positions[:n], list)
 		if err != nil {
 			return nil, err
@@ -35,7 +35,7 @@ func (p *peer) Some(ctx context.Context, order mapreduce.Order, positions [][]fl
 		}
 		return first, nil
 	}
-	if n := len(list) / 2; n > 0 && len(list)*len(positions)*numbers(order, width) > mostNumbers {
+	if n := len(list) / 2; n > 0 && len(list)*len(positions)*sumSize(order, width) > maxNumbers {
 		first, err := p.Some(ctx, order, positions, list[:n])
 		if err != nil {
 			return nil, err
@@ -51,13 +51,13 @@ func (p *peer) Some(ctx context.Context, order mapreduce.Order, positions [][]fl
 	if err != nil {
 		return nil, err
 	}
-	return sumsOf(reply.Sums, order, width, len(positions), len(list))
+	return unflatten(reply.Sums, order, width, len(positions), len(list))
 }
 
-// Run implements pass.Peer: it has replicas moved. What is too much for a message goes in several.
+// Run implements mapreduce.Peer by moving replicas. Requests that exceed a message are split.
 func (p *peer) Run(ctx context.Context, errands [][]float64) (ends [][]float64, err error) {
 	width := len(errands[0])
-	for some := range slices.Chunk(errands, max(1, mostNumbers/width)) {
+	for some := range slices.Chunk(errands, max(1, maxNumbers/width)) {
 		reply, err := transport.Ask[*transport.ReplicasMoved](ctx, p.s.w.transport, &transport.MoveReplicas{
 			To: p.name, Run: p.s.run.id, Manifest: p.s.run.digest, Width: uint32(width), Errands: slices.Concat(some...),
 		})
@@ -69,13 +69,13 @@ func (p *peer) Run(ctx context.Context, errands [][]float64) (ends [][]float64, 
 	return ends, nil
 }
 
-// numbers returns how many numbers the sums at a position are.
-func numbers(order mapreduce.Order, width int) int {
+// sumSize returns the number of floats in the sums at one position.
+func sumSize(order mapreduce.Order, width int) int {
 	return [...]int{1, 1 + width, 1 + width + width*width}[order]
 }
 
-// flat returns the sums of shards as RowSums has them.
-func flat(all [][]mapreduce.Sum) (out []float64) {
+// flatten lays out the shards' sums as in transport.RowSums.
+func flatten(all [][]mapreduce.Sum) (out []float64) {
 	for _, sums := range all {
 		for _, x := range sums {
 			out = append(append(append(out, x.Value), x.Gradient...), x.Hessian...)
@@ -84,9 +84,9 @@ func flat(all [][]mapreduce.Sum) (out []float64) {
 	return out
 }
 
-// sumsOf is the inverse of flat.
-func sumsOf(all []float64, order mapreduce.Order, width, positions, shards int) ([][]mapreduce.Sum, error) {
-	if want := shards * positions * numbers(order, width); len(all) != want {
+// unflatten is the inverse of flatten.
+func unflatten(all []float64, order mapreduce.Order, width, positions, shards int) ([][]mapreduce.Sum, error) {
+	if want := shards * positions * sumSize(order, width); len(all) != want {
 		return nil, fmt.Errorf("sums of %d numbers, want %d", len(all), want)
 	}
 	take := func(n int) []float64 {

@@ -7,15 +7,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// renewals is how often a lease is renewed in its time: three may be lost before it ends.
-const renewals = 5
+// renewalsPerTTL is how often a lease is renewed per TTL, so that it survives lost renewals.
+const renewalsPerTTL = 5
 
-// renew renews all leases a few times in the time that they last, and when it is urged to.
+// renew renews all leases several times per TTL, and on request.
 func (w *worker) renew(ctx context.Context) error {
-	pause := usualPause
-	for waitFor(ctx, w.asked.renew, pause) {
+	pause := defaultPause
+	for waitFor(ctx, w.signals.renew, pause) {
 		w.mu.Lock()
-		pause = max(w.duration/renewals, leastPause)
+		pause = max(w.duration/renewalsPerTTL, minPause)
 		w.mu.Unlock()
 		if !w.renewAll(ctx, pause) {
 			pause /= 2
@@ -24,10 +24,10 @@ func (w *worker) renew(ctx context.Context) error {
 	return nil
 }
 
-// urge asks for a renewal now.
-func (w *worker) urge() { signal(w.asked.renew) }
+// requestRenewal asks for an immediate renewal.
+func (w *worker) requestRenewal() { signal(w.signals.renew) }
 
-// renewAll renews the leases that are held; it reports whether the coordinator replied in time.
+// renewAll renews all held leases and reports whether the coordinator replied in time.
 func (w *worker) renewAll(ctx context.Context, limit time.Duration) bool {
 	m := &transport.Renew{Command: w.command()}
 	var leases []*lease
@@ -35,7 +35,7 @@ func (w *worker) renewAll(ctx context.Context, limit time.Duration) bool {
 	for _, l := range w.held() {
 		if l.ctx.Err() == nil {
 			leases, m.Leases = append(leases, l), append(m.Leases, l.LeaseRef)
-			had[l] = l.entered()
+			had[l] = l.ledgerLen()
 		}
 	}
 	if len(leases) == 0 {
@@ -49,7 +49,7 @@ func (w *worker) renewAll(ctx context.Context, limit time.Duration) bool {
 	case ctx.Err() != nil:
 		return true
 	case transport.KindOf(err) == transport.NotFound:
-		w.note(nil, w.register(ctx))
+		w.logError(nil, w.register(ctx))
 		return false
 	case err != nil:
 		w.cfg.Log.Warn("leases are not renewed", "error", err)

@@ -16,38 +16,38 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// run is what the packs of a run share on a worker: the manifest, the program, compiled once, and the decisions so far.
+// run is what a worker's packs of one run share: the manifest, the compiled program and the decisions so far.
 type run struct {
-	digest   transport.Digest // of the manifest's bytes
-	id       transport.RunID
-	manifest *transport.Manifest
-	job      *job.Job
-	program  *chain.Program
-	giveBack func() error  // says that program, which is borrowed, was closed; nil where it is the run's own
-	sharing  *sharing      // of passes over the rows, or replicas; nil where there are none, or nobody to share them with
-	took     time.Duration // to compile it
-	abreast  int           // chains that a call of the program advances; 0: one
+	digest         transport.Digest // of the manifest's bytes
+	id             transport.RunID
+	manifest       *transport.Manifest
+	job            *job.Job
+	program        *chain.Program
+	releaseProgram func() error  // releases the cached program after this run's is closed; nil if it is not from the cache
+	sharing        *sharing      // splits passes over rows, or replicas, between workers; nil if there are none or no peers
+	compileTime    time.Duration // compile time
+	batchSize      int           // chains advanced per call of the program; 0 means one
 
-	ready chan struct{} // closed once there is a program, or an error
+	ready chan struct{} // closed once program or err is set
 	err   error
-	// abandoned says that whoever prepared it lost its lease meanwhile: another may try.
+	// abandoned means that the lease ended during preparation, so another lease may retry.
 	abandoned bool
-	users     int // leases and slots that have it; guarded by runs.mu
+	users     int // reference count of leases and slots; guarded by runs.mu
 
-	share float64 // of the slots, beside other runs
-	spent float64 // seconds of slots that it had, divided by its share; guarded by turns.mu, as the next one
-	slots int     // that it has now
+	weight   float64 // scheduling weight
+	vruntime float64 // slot seconds used, divided by weight; guarded by scheduler.mu, as is the next field
+	slots    int     // slots it occupies now
 
 	mu        sync.Mutex // guards the fields below
 	decisions []*transport.Decision
-	cold      int // packs that have not ended warmup here
-	// spare are columns of blocks that are encoded, whose memory the next blocks take.
+	inWarmup  int // packs on this worker that are still in warmup
+	// spare holds the columns of encoded blocks, for reuse by later blocks.
 	spare [][]transport.Column
 }
 
-// prepare reads the manifest, checks who made it, fetches what it names, and compiles the program.
+// prepare reads the manifest, verifies its signature, fetches the objects it names and compiles the program.
 func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error {
-	text, err := load(ctx, w.cfg.Log, func(ctx context.Context) ([]byte, error) {
+	text, err := fetchInput(ctx, w.cfg.Log, func(ctx context.Context) ([]byte, error) {
 		return g.Manifest.Unpack(ctx, w.transport.Objects(transport.Inputs), transport.MaxContent)
 	})
 	if err != nil {
@@ -68,18 +68,18 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 		return fmt.Errorf("the manifest is a message of type %s", transport.NameOf(m))
 	}
 	r.manifest = manifest
-	if !w.suits(manifest.Engine) {
-		return unfit{fmt.Errorf("the run wants the engine %s, this worker has %s", manifest.Engine, w.cfg.Engine.Name()), mostPause}
+	if !w.hasEngine(manifest.Engine) {
+		return unfit{fmt.Errorf("the run wants the engine %s, this worker has %s", manifest.Engine, w.cfg.Engine.Name()), maxPause}
 	}
 	if w.cfg.Local != nil {
 		r.job = w.cfg.Local(r.digest)
 	}
 	if r.job == nil {
-		r.job, err = load(ctx, w.cfg.Log, func(ctx context.Context) (*job.Job, error) {
+		r.job, err = fetchInput(ctx, w.cfg.Log, func(ctx context.Context) (*job.Job, error) {
 			return job.Get(ctx, w.transport.Objects(transport.Inputs), manifest)
 		})
 		if errors.Is(err, job.ErrFolder) {
-			return unfit{err, mostPause}
+			return unfit{err, maxPause}
 		}
 		if err != nil {
 			r.abandoned = ctx.Err() != nil
@@ -88,13 +88,13 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 		r.job.Limit(w.cfg.Memory)
 	}
 	cfg := r.job.Config
-	if r.abreast = int(manifest.Width); !w.cfg.Lanes && r.job.Bundle.Surrogate == nil { // else they share passes over the rows
-		r.abreast = chain.Abreast(r.job.Columns, r.abreast)
+	if r.batchSize = int(manifest.Width); !w.cfg.Lanes && r.job.Bundle.Surrogate == nil { // with a surrogate, chains share passes over the rows
+		r.batchSize = chain.Abreast(r.job.Columns, r.batchSize)
 	}
-	cfg.Batch = r.abreast
+	cfg.Batch = r.batchSize
 	var told string
-	if about, err := store.ParseDescription(manifest.About); err == nil { // else there is no run directory that draws have to suit
-		r.share = float64(about.Priority.Share()) / float64(store.Normal.Share())
+	if about, err := store.ParseDescription(manifest.About); err == nil { // otherwise there is no run directory whose schema the draws must match
+		r.weight = float64(about.Priority.Share()) / float64(store.Normal.Share())
 		told = fmt.Sprint(about.Schema.Stats)
 		cfg.Tells = func(name string) bool {
 			return slices.ContainsFunc(about.Schema.Stats, func(s store.Site) bool { return s.Name == name })
@@ -116,13 +116,13 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 	return nil
 }
 
-// spread returns how many replicas of each chain move outside of its program.
+// spread returns the number of replicas per chain that are moved outside the chain's program.
 func (r *run) spread() int { return r.job.Config.SpreadOver(r.job.Bundle.Manifest.Dimension) }
 
-// shares reports whether chains have work done outside of their programs.
+// shares reports whether the chains delegate work outside their program.
 func (r *run) shares() bool { return r.job.Bundle.Surrogate != nil || r.spread() > 0 }
 
-// program gives a run its program: that of runs like it, or one of its own.
+// program sets a run's program, from the cache or by compiling it.
 func (w *worker) program(r *run, cfg chain.Config, told string) (err error) {
 	compile := func() (p *chain.Program, err error) {
 		begin := time.Now()
@@ -138,13 +138,13 @@ func (w *worker) program(r *run, cfg chain.Config, told string) (err error) {
 		return p, err
 	}
 	begin := time.Now()
-	defer func() { r.took = time.Since(begin) }()
-	k := w.alike.borrow(r, told, compile)
+	defer func() { r.compileTime = time.Since(begin) }()
+	k := w.programs.acquire(r, told, compile)
 	if k == nil {
 		r.program, err = compile()
 		return err
 	}
-	r.giveBack = func() error { return w.alike.giveBack(k) }
+	r.releaseProgram = func() error { return w.programs.release(k) }
 	p, err := k.program()
 	if err == nil {
 		r.program, r.job.Starts = p.On(r.job.Bundle, r.job.Columns), k.starts
@@ -152,14 +152,14 @@ func (w *worker) program(r *run, cfg chain.Config, told string) (err error) {
 	return err
 }
 
-// close frees what the run has; nobody uses it any more.
+// close frees the run's resources. It must no longer be in use.
 func (r *run) close() error {
 	var errs []error
 	if r.program != nil {
 		errs = append(errs, r.program.Close())
 	}
-	if r.giveBack != nil {
-		errs = append(errs, r.giveBack())
+	if r.releaseProgram != nil {
+		errs = append(errs, r.releaseProgram())
 	}
 	if r.sharing != nil {
 		errs = append(errs, r.sharing.Close())
@@ -167,21 +167,21 @@ func (r *run) close() error {
 	return errors.Join(append(errs, r.job.Close())...)
 }
 
-// unfit ends a lease of a pack that can be made, though not by this worker now.
+// unfit is the cause of a lease whose pack is valid but cannot be run by this worker now.
 type unfit struct {
 	error
-	rest time.Duration // for which this worker asks for no packs
+	backoff time.Duration // how long the worker then requests no packs
 }
 
-// suits reports whether the worker's engine is the one of a name: "xla" is any of XLA's.
-func (w *worker) suits(engine string) bool {
+// hasEngine reports whether the worker's engine matches a name. "xla" matches any XLA backend.
+func (w *worker) hasEngine(engine string) bool {
 	name := w.cfg.Engine.Name()
 	return engine == "" || engine == name || strings.HasPrefix(name, engine+":")
 }
 
-// fetch repeats what is unavailable until ctx ends.
-func fetch[T any](ctx context.Context, get func(context.Context) (T, error)) (T, error) {
-	for pause := firstRetry; ; pause = min(2*pause, lastRetry) {
+// retry calls get with exponential backoff while it fails with Unavailable, until ctx ends.
+func retry[T any](ctx context.Context, get func(context.Context) (T, error)) (T, error) {
+	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
 		out, err := get(ctx)
 		if err == nil || transport.KindOf(err) != transport.Unavailable || ctx.Err() != nil {
 			return out, err
@@ -192,44 +192,46 @@ func fetch[T any](ctx context.Context, get func(context.Context) (T, error)) (T,
 	}
 }
 
-// passed is fetch of what a lease goes on from. Where that is lost or damaged the lease ends, not the run: with the next one the coordinator puts it
-// there anew.
-func passed[T any](ctx context.Context, what string, get func(context.Context) (T, error)) (T, error) {
-	out, err := fetch(ctx, get)
+// fetchResumeData is retry for the objects that a lease resumes from. If one is lost or corrupt the lease ends but the
+// run does not, because the coordinator stores it again for the next lease.
+func fetchResumeData[T any](ctx context.Context, what string, get func(context.Context) (T, error)) (T, error) {
+	out, err := retry(ctx, get)
 	if err == nil {
 		return out, nil
 	}
 	kind := transport.KindOf(err)
 	if err = fmt.Errorf("%s: %w", what, err); kind == transport.Corrupt || kind == transport.NotFound {
-		err = unfit{err, lastRetry}
+		err = unfit{err, maxBackoff}
 	}
 	return out, err
 }
 
-// damagedTime is how long an object that is lost or damaged is asked for again: another server may have it whole, or somebody puts it there anew.
-const damagedTime = 30 * time.Second
+// corruptRetryTime is how long a lost or corrupt input is retried. Another server may have an intact copy, or it may be
+// uploaded again.
+const corruptRetryTime = 30 * time.Second
 
-// load is fetch of a run's objects, which were all there when it was submitted: what is lost or damaged it asks for again for a while.
-func load[T any](ctx context.Context, log *slog.Logger, get func(context.Context) (T, error)) (T, error) {
+// fetchInput is retry for a run's inputs, which all existed at submission. It also retries lost or corrupt objects for
+// a while.
+func fetchInput[T any](ctx context.Context, log *slog.Logger, get func(context.Context) (T, error)) (T, error) {
 	for tries := 0; ; tries++ {
-		out, err := fetch(ctx, get)
+		out, err := retry(ctx, get)
 		kind := transport.KindOf(err)
 		if err == nil || kind != transport.Corrupt && kind != transport.NotFound {
 			return out, err
 		}
-		if tries > int(damagedTime/lastRetry) {
+		if tries > int(corruptRetryTime/maxBackoff) {
 			return out, fmt.Errorf("%w: submit the same model and data again, which puts them back, then resume this run", err)
 		}
 		if tries == 0 {
 			log.Warn("the run's program or data are lost or damaged where NATS keeps them: they are asked for again for half a minute", "reason", err)
 		}
-		if err := sleep(ctx, lastRetry); err != nil {
+		if err := sleep(ctx, maxBackoff); err != nil {
 			return out, err
 		}
 	}
 }
 
-// sleep waits, and returns why ctx ended if it did before.
+// sleep waits for d, or returns ctx's cause if it ends first.
 func sleep(ctx context.Context, d time.Duration) error {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -241,23 +243,24 @@ func sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// chill and warm count the packs in warmup; with the last of them goes what only warmup needs, which holds copies of the data.
-func (r *run) chill() {
+// enterWarmup and leaveWarmup count the packs in warmup. When the last one leaves, the programs that only warmup needs
+// are freed, along with their copies of the data.
+func (r *run) enterWarmup() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.cold++
+	r.inWarmup++
 }
 
-func (r *run) warm() error {
+func (r *run) leaveWarmup() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.cold--; r.cold > 0 {
+	if r.inWarmup--; r.inWarmup > 0 {
 		return nil
 	}
 	return errors.Join(r.program.FreeStarts(), r.program.FreeTuner())
 }
 
-// columns returns the columns of a block whose draws are kept. What is in them is another block's.
+// columns returns columns for a block whose draws are stored. They may contain another block's data.
 func (r *run) columns() []transport.Column {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -269,7 +272,7 @@ func (r *run) columns() []transport.Column {
 	return columnsOf(r.program.Statistics(), r.program.Sites())
 }
 
-// recycle takes columns that nobody refers to any more.
+// recycle returns unreferenced columns to the pool.
 func (r *run) recycle(columns []transport.Column) {
 	if len(columns) == 0 {
 		return

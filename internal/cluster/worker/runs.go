@@ -9,22 +9,22 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// runs are those that a worker has compiled: those in use, and the last few others.
+// runs caches the runs that a worker has compiled: those in use, and a few recent ones.
 type runs struct {
 	prepare  func(ctx context.Context, r *run, g *transport.Grant) error
-	prepared func() // is called once a program is there
+	prepared func() // called once a program is ready
 
 	mu   sync.Mutex // guards the field below
-	list []*run     // the latest last
+	list []*run     // oldest first
 }
 
-// idleRuns is how many programs are kept that nobody uses, in case that a pack of theirs comes back.
+// idleRuns is the number of unused programs kept in case one of their packs returns.
 const idleRuns = 2
 
-// open returns the run of a grant, compiled once for all its packs. The caller closes it.
+// open returns a grant's run, which is compiled once for all of its packs. The caller must close it.
 func (rs *runs) open(ctx context.Context, g *transport.Grant) (*run, error) {
 	for {
-		r, found := rs.enter(g)
+		r, found := rs.acquire(g)
 		if !found {
 			if r.err = rs.prepare(ctx, r, g); r.err != nil {
 				rs.forget(r)
@@ -44,8 +44,9 @@ func (rs *runs) open(ctx context.Context, g *transport.Grant) (*run, error) {
 	}
 }
 
-// enter returns the run of a grant and notes a user of it; found says that another prepares it, or has.
-func (rs *runs) enter(g *transport.Grant) (r *run, found bool) {
+// acquire returns a grant's run and takes a reference to it. found means that another caller is preparing it or has
+// done so.
+func (rs *runs) acquire(g *transport.Grant) (r *run, found bool) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	for _, r := range rs.list {
@@ -54,12 +55,12 @@ func (rs *runs) enter(g *transport.Grant) (r *run, found bool) {
 			return r, true
 		}
 	}
-	r = &run{digest: g.Manifest.Digest, id: g.Lease.Run, users: 1, share: 1, ready: make(chan struct{})}
+	r = &run{digest: g.Manifest.Digest, id: g.Lease.Run, users: 1, weight: 1, ready: make(chan struct{})}
 	rs.list = append(rs.list, r)
 	return r, false
 }
 
-// compiled says how long the programs of the runs in use took to compile.
+// compiled returns the compile times of the runs in use.
 func (rs *runs) compiled() (out []transport.Compilation) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -67,7 +68,7 @@ func (rs *runs) compiled() (out []transport.Compilation) {
 		select {
 		case <-r.ready:
 			if r.err == nil && r.users > 0 {
-				out = append(out, transport.Compilation{Run: r.id, Millis: uint32(r.took.Milliseconds())})
+				out = append(out, transport.Compilation{Run: r.id, Millis: uint32(r.compileTime.Milliseconds())})
 			}
 		default:
 		}
@@ -75,32 +76,32 @@ func (rs *runs) compiled() (out []transport.Compilation) {
 	return out
 }
 
-// forget removes a run that can't be had.
+// forget removes a run that could not be prepared.
 func (rs *runs) forget(r *run) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	rs.list = slices.DeleteFunc(rs.list, func(x *run) bool { return x == r })
 }
 
-// share notes another user of an open run.
-func (rs *runs) share(r *run) {
+// retain takes another reference to an open run.
+func (rs *runs) retain(r *run) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	r.users++
 }
 
-// learn keeps a decision of a run that is open.
-func (rs *runs) learn(d *transport.Decision) {
+// addDecision passes a decision to the open run that it belongs to.
+func (rs *runs) addDecision(d *transport.Decision) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	for _, r := range rs.list {
 		if r.id == d.Run {
-			r.learn(d)
+			r.addDecision(d)
 		}
 	}
 }
 
-// close ends a use of a run, and frees programs that have not been used for long.
+// close drops a reference to a run and evicts the oldest unused programs.
 func (rs *runs) close(r *run) error {
 	rs.mu.Lock()
 	r.users--
@@ -115,12 +116,12 @@ func (rs *runs) close(r *run) error {
 	}
 	rs.mu.Unlock()
 	if rests && !slices.Contains(drop, r) {
-		return errors.Join(r.sharing.rows.Own().Keep(nil), free(drop)) // its rows may take most of the memory
+		return errors.Join(r.sharing.rows.Own().Keep(nil), free(drop)) // its rows may occupy most of the memory
 	}
 	return free(drop)
 }
 
-// free frees the programs of runs that nobody uses.
+// free frees the programs of unused runs.
 func free(list []*run) error {
 	var errs []error
 	for _, r := range list {
@@ -140,7 +141,7 @@ func (rs *runs) ids() []transport.RunID {
 	return out
 }
 
-// end frees all programs; nobody uses them any more.
+// end frees all programs. None may still be in use.
 func (rs *runs) end() error {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()

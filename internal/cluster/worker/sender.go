@@ -7,15 +7,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// send publishes the blocks of a lease in order until it ends. Blocks that stay out of the ledger for long are published again:
-// their messages may be lost.
+// send publishes a lease's blocks in order until the lease ends. Blocks that stay uncommitted for too long are
+// republished, since their messages may have been lost.
 func (w *worker) send(l *lease) error {
 	for {
-		var next *parcel
+		var next *outgoingBlock
 		again := false
-		_, err := l.wait(resendTime, func() bool {
+		_, err := l.wait(resendTimeout, func() bool {
 			if next = l.next(); next != nil {
-				again = next.again
+				again = next.resent
 			}
 			return next != nil
 		})
@@ -32,16 +32,16 @@ func (w *worker) send(l *lease) error {
 			return err
 		}
 		l.mu.Lock()
-		next.sent, l.moved = true, time.Now()
+		next.sent, l.lastProgress = true, time.Now()
 		l.mu.Unlock()
 	}
 }
 
-// next returns the first block that is to be published, nil if there is none. mu is held.
-func (l *lease) next() *parcel {
-	if l.owing() && l.pending[0].sent && time.Since(l.moved) >= resendTime {
+// next returns the first block to publish, or nil. The caller holds mu.
+func (l *lease) next() *outgoingBlock {
+	if l.hasUncommitted() && l.pending[0].sent && time.Since(l.lastProgress) >= resendTimeout {
 		for _, p := range l.pending {
-			p.again, p.sent = p.again || p.sent, false
+			p.resent, p.sent = p.resent || p.sent, false
 		}
 	}
 	for _, p := range l.pending {
@@ -52,13 +52,13 @@ func (l *lease) next() *parcel {
 	return nil
 }
 
-// publish stores a block's message, and that of what it ends; where it was published before, its objects too.
-func (w *worker) publish(l *lease, p *parcel, again bool) error {
+// publish sends a block and its report, if it has one. When republishing, it also stores their objects again.
+func (w *worker) publish(l *lease, p *outgoingBlock, again bool) error {
 	for _, raw := range p.objects {
 		if !again {
 			break
 		}
-		_, err := fetch(l.ctx, func(ctx context.Context) (transport.Digest, error) {
+		_, err := retry(l.ctx, func(ctx context.Context) (transport.Digest, error) {
 			return w.transport.Objects(transport.Results).Put(ctx, raw)
 		})
 		if err != nil {
@@ -71,8 +71,8 @@ func (w *worker) publish(l *lease, p *parcel, again bool) error {
 	return w.store(l, p.moments, again)
 }
 
-// store publishes a message until it is stored or the lease ends. One that was published before goes without an ID, by which
-// it could be taken for a duplicate.
+// store publishes a message, retrying until it is stored or the lease ends. A republished message has no ID, so that it
+// is not discarded as a duplicate.
 func (w *worker) store(l *lease, m transport.Sealed, again bool) error {
 	e, err := transport.Hand(w.transport, m)
 	if err != nil {
@@ -81,7 +81,7 @@ func (w *worker) store(l *lease, m transport.Sealed, again bool) error {
 	if again {
 		e.ID = ""
 	}
-	_, err = fetch(l.ctx, func(ctx context.Context) (struct{}, error) {
+	_, err = retry(l.ctx, func(ctx context.Context) (struct{}, error) {
 		if !l.held() {
 			return struct{}{}, context.Cause(l.ctx)
 		}

@@ -9,21 +9,21 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 )
 
-// slot is a thread's worth of the engine: the sessions of one program. One goroutine at a time has it.
+// slot is one thread's worth of the engine: the sessions of one program. Only one goroutine uses it at a time.
 type slot struct {
-	run     *run // whose sessions these are; nil: none
-	advance advancing
-	close   func() error
-	opening time.Duration // that it took to make the sessions
-	since   time.Time     // when the run got it that has it; guarded by turns.mu
+	run      *run // owner of the sessions, or nil
+	advance  advanceFunc
+	close    func() error
+	openTime time.Duration // time it took to open the sessions
+	since    time.Time     // when the current turn began; guarded by scheduler.mu
 }
 
-// advancing has chains go on to a goal, as chain.Worker.Advance does.
-type advancing func(chains []*chain.Chain, g chain.Goal, sink chain.Sink) error
+// advanceFunc advances chains to a goal, like chain.Worker.Advance.
+type advanceFunc func(chains []*chain.Chain, g chain.Goal, sink chain.Sink) error
 
-// slots are all slots of a worker.
+// slots is a worker's pool of slots.
 type slots struct {
-	turns
+	scheduler
 	runs *runs
 }
 
@@ -35,27 +35,27 @@ func newSlots(n int, rs *runs) *slots {
 	return s
 }
 
-// with takes a slot, gives it the run's sessions, and calls f with it.
+// with acquires a slot, loads the run's sessions into it and calls f.
 func (s *slots) with(ctx context.Context, r *run, f func(*slot) error) error {
-	x, err := s.take(ctx, r)
+	x, err := s.acquire(ctx, r)
 	if err != nil {
 		return err
 	}
-	defer s.leave(x, r)
+	defer s.release(x, r)
 	err = chain.Guard(func() error {
-		if err := s.give(x, r); err != nil {
+		if err := s.load(x, r); err != nil {
 			return err
 		}
 		return f(x)
 	})
-	if err != nil && err != errStopped { // what the sessions hold is of no use
+	if err != nil && err != errStopped { // the sessions' state is no longer valid
 		err = errors.Join(err, s.clear(x))
 	}
 	return err
 }
 
-// give has a slot hold the sessions of a run.
-func (s *slots) give(x *slot, r *run) error {
+// load makes a slot hold a run's sessions.
+func (s *slots) load(x *slot, r *run) error {
 	if x.run == r {
 		return nil
 	}
@@ -66,24 +66,24 @@ func (s *slots) give(x *slot, r *run) error {
 	if err := x.open(r); err != nil {
 		return err
 	}
-	x.opening = time.Since(begin)
-	s.runs.share(r)
+	x.openTime = time.Since(begin)
+	s.runs.retain(r)
 	x.run = r
 	return nil
 }
 
-// open makes the sessions of a run.
+// open creates a run's sessions.
 func (x *slot) open(r *run) error {
 	w, err := r.program.NewWorker()
 	if err != nil {
 		return err
 	}
-	x.advance, x.close = inTurn(max(1, r.abreast), w.Advance), w.Close
+	x.advance, x.close = inBatches(max(1, r.batchSize), w.Advance), w.Close
 	return nil
 }
 
-// inTurn has an engine that takes so many chains a call advance those of a pack, some after others.
-func inTurn(abreast int, advance advancing) advancing {
+// inBatches adapts an engine that advances batch chains per call to a whole pack.
+func inBatches(abreast int, advance advanceFunc) advanceFunc {
 	return func(chains []*chain.Chain, g chain.Goal, sink chain.Sink) error {
 		for some := range slices.Chunk(chains, abreast) {
 			if err := advance(some, g, sink); err != nil {
@@ -97,7 +97,7 @@ func inTurn(abreast int, advance advancing) advancing {
 	}
 }
 
-// clear frees the sessions of a slot.
+// clear frees a slot's sessions.
 func (s *slots) clear(x *slot) error {
 	if x.run == nil {
 		return nil
@@ -107,7 +107,7 @@ func (s *slots) clear(x *slot) error {
 	return err
 }
 
-// end frees all slots; nobody takes one any more.
+// end frees all slots. None may be acquired afterwards.
 func (s *slots) end() error {
 	var errs []error
 	for _, x := range s.free {

@@ -12,25 +12,25 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// worker is a worker's process.
+// worker is the state of a worker process.
 type worker struct {
 	cfg       Config
 	class     string
 	transport transport.Transport
 	commands  commands
 	runs      *runs
-	alike     alike
+	programs  programCache
 	slots     *slots
-	guests    guests
-	pulse     pulse
-	asked     asked          // what other goroutines ask of those that acquire and renew
-	halted    atomic.Bool    // no block goes on
-	holds     sync.WaitGroup // of leases
+	peers     peerServer
+	counters  counters
+	signals   signals        // wakes the background loops
+	halted    atomic.Bool    // interrupts blocks in progress
+	holds     sync.WaitGroup // counts the leases' goroutines
 
-	mu       sync.Mutex // guards the fields below
-	leases   []*lease
-	duration time.Duration // of a lease, as the coordinator said last
-	patience time.Time     // no packs are asked for before it
+	mu           sync.Mutex // guards the fields below
+	leases       []*lease
+	duration     time.Duration // the most recently granted lease TTL
+	backoffUntil time.Time     // no packs are requested before this time
 }
 
 // commands numbers a process's requests.
@@ -39,11 +39,11 @@ type commands struct {
 	last        atomic.Uint64
 }
 
-// asked are signals, each of which is there once however often it is given.
-type asked struct {
+// signals holds wake-up channels of capacity 1, so repeated signals coalesce.
+type signals struct {
 	acquire, renew chan struct{}
-	drain          chan string // the reason
-	beat           chan struct{}
+	drain          chan string // carries the reason
+	heartbeat      chan struct{}
 	draining       atomic.Bool
 }
 
@@ -54,9 +54,9 @@ func signal(c chan struct{}) {
 	}
 }
 
-// Run leases packs and runs them until ctx ends or the coordinator drains the worker; it then hands over what it holds, within
-// five seconds, and returns nil. An error says why it could not begin: the configuration, or that the coordinator does not
-// admit it; it waits for a coordinator that does not answer.
+// Run leases and samples packs until ctx ends or the coordinator drains the worker. It then releases its leases within
+// five seconds and returns nil. It returns an error if it cannot start, because the configuration is invalid or the
+// coordinator rejects the worker. It waits for a coordinator that does not respond.
 func Run(ctx context.Context, t transport.Transport, cfg Config) error {
 	if err := cfg.Validate(); err != nil {
 		return err
@@ -64,10 +64,10 @@ func Run(ctx context.Context, t transport.Transport, cfg Config) error {
 	cfg = cfg.withDefaults()
 	w := &worker{
 		cfg: cfg, class: Class(cfg.Engine, cfg.Version), transport: t, commands: commands{incarnation: uint64(time.Now().UnixNano())},
-		asked: asked{acquire: make(chan struct{}, 1), renew: make(chan struct{}, 1), drain: make(chan string, 1), beat: make(chan struct{}, 1)},
+		signals: signals{acquire: make(chan struct{}, 1), renew: make(chan struct{}, 1), drain: make(chan string, 1), heartbeat: make(chan struct{}, 1)},
 	}
-	w.runs = &runs{prepare: w.prepare, prepared: func() { signal(w.asked.beat) }}
-	w.guests = guests{w: w, list: map[guestKey]*guest{}}
+	w.runs = &runs{prepare: w.prepare, prepared: func() { signal(w.signals.heartbeat) }}
+	w.peers = peerServer{w: w, list: map[servedKey]*servedRun{}}
 	w.slots = newSlots(cfg.Slots, w.runs)
 	if err := w.register(ctx); err != nil {
 		if ctx.Err() != nil {
@@ -78,7 +78,7 @@ func Run(ctx context.Context, t transport.Transport, cfg Config) error {
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
 	var services sync.WaitGroup
-	for _, serve := range []func(context.Context) error{w.listen(transport.Notices), w.listen(transport.Decisions), w.acquire, w.renew, w.beat, w.serveOthers, w.leave} {
+	for _, serve := range []func(context.Context) error{w.listen(transport.Notices), w.listen(transport.Decisions), w.acquire, w.renew, w.sendHeartbeats, w.servePeers, w.exitWhenIdle} {
 		services.Go(func() {
 			if err := chain.Guard(func() error { return serve(life) }); err != nil {
 				w.cfg.Log.Error("a part of the worker failed", "worker", cfg.Name, "error", err)
@@ -89,38 +89,38 @@ func Run(ctx context.Context, t transport.Transport, cfg Config) error {
 	reason := "preempted"
 	select {
 	case <-ctx.Done():
-	case reason = <-w.asked.drain:
+	case reason = <-w.signals.drain:
 	}
-	w.handOver(life, reason)
+	w.shutDown(life, reason)
 	end()
 	services.Wait()
 	w.holds.Wait()
-	return errors.Join(w.slots.end(), w.runs.end(), w.alike.close())
+	return errors.Join(w.slots.end(), w.runs.end(), w.programs.close())
 }
 
-// serveOthers sums over rows for other workers.
-func (w *worker) serveOthers(ctx context.Context) error {
+// servePeers computes sums over rows for other workers.
+func (w *worker) servePeers(ctx context.Context) error {
 	if !w.cfg.Share {
 		return nil
 	}
-	return w.guests.answer(ctx)
+	return w.peers.run(ctx)
 }
 
-// command returns the identity of a new request.
+// command returns the identifier for a new request.
 func (w *worker) command() transport.Command {
 	return transport.Command{Party: w.cfg.Name, Incarnation: w.commands.incarnation, Sequence: w.commands.last.Add(1) - 1}
 }
 
-// ask sends a request and waits a while for the reply.
+// ask sends a request and waits up to requestTimeout for the reply.
 func ask[R transport.Message](ctx context.Context, w *worker, m transport.Sealed) (R, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	return transport.Ask[R](ctx, w.transport, m)
 }
 
-// register announces the worker, and waits for a coordinator that does not answer.
+// register announces the worker, retrying until a coordinator responds.
 func (w *worker) register(ctx context.Context) error {
-	_, err := fetch(ctx, func(ctx context.Context) (*transport.Done, error) {
+	_, err := retry(ctx, func(ctx context.Context) (*transport.Done, error) {
 		return ask[*transport.Done](ctx, w, &transport.Register{
 			Command: w.command(), Class: w.class, Engine: w.cfg.Engine.Name(), Drey: w.cfg.Version, Host: w.cfg.Host, Slots: uint32(w.cfg.Slots),
 			Width: uint32(w.cfg.Width),
@@ -129,14 +129,14 @@ func (w *worker) register(ctx context.Context) error {
 	return err
 }
 
-// held returns the leases that are held now.
+// held returns the currently held leases.
 func (w *worker) held() []*lease {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.leases)
 }
 
-// find returns the lease of a reference, nil if it is not held.
+// find returns the lease for a reference, or nil if it is not held.
 func (w *worker) find(ref transport.LeaseRef) *lease {
 	for _, l := range w.held() {
 		if l.LeaseRef == ref {
@@ -146,32 +146,32 @@ func (w *worker) find(ref transport.LeaseRef) *lease {
 	return nil
 }
 
-// begin runs a new lease.
-func (w *worker) begin(ctx context.Context, g *transport.Grant, asked time.Time, duration time.Duration, adopt bool) {
-	l := newLease(ctx, g, asked, duration, func() { signal(w.asked.acquire) })
+// startLease starts work on a new lease.
+func (w *worker) startLease(ctx context.Context, g *transport.Grant, asked time.Time, duration time.Duration, adopt bool) {
+	l := newLease(ctx, g, asked, duration, func() { signal(w.signals.acquire) })
 	l.adopt = adopt
 	w.mu.Lock()
 	if i := slices.IndexFunc(w.leases, func(x *lease) bool { return x.Run == l.Run }); i >= 0 {
 		l.backlog = w.leases[i].backlog
 	} else {
-		l.backlog = &backlog{free: w.cfg.Backlog} // of each run its own: none waits for the blocks of others
+		l.backlog = &backlog{free: w.cfg.Backlog} // one per run, so that no run waits for another's blocks
 	}
 	w.leases = append(w.leases, l)
 	w.mu.Unlock()
 	w.cfg.Log.Info("lease", "run", l.Run, "pack", l.Pack, "epoch", l.Epoch, "block", g.Next)
-	w.holds.Go(func() { w.hold(l) })
+	w.holds.Go(func() { w.runLease(l) })
 }
 
-// hold runs a lease to its end.
-func (w *worker) hold(l *lease) {
+// runLease samples and publishes a lease's blocks until it ends.
+func (w *worker) runLease(l *lease) {
 	var wg sync.WaitGroup
-	for _, part := range []func(*lease) error{w.make, w.send} {
+	for _, part := range []func(*lease) error{w.sample, w.send} {
 		wg.Go(func() {
 			err := chain.Guard(func() error { return part(l) })
 			if err == errStopped {
 				l.stop()
 			} else {
-				w.rest(err)
+				w.backOffIfUnfit(err)
 				l.end(failed{err})
 			}
 		})
@@ -181,27 +181,28 @@ func (w *worker) hold(l *lease) {
 	lost := len(l.pending)
 	l.pending = nil
 	l.mu.Unlock()
-	l.backlog.give(lost)
-	l.fence.Stop()
+	l.backlog.release(lost)
+	l.expiry.Stop()
 	w.mu.Lock()
 	w.leases = slices.DeleteFunc(w.leases, func(x *lease) bool { return x == l })
 	w.mu.Unlock()
-	w.over(l)
-	signal(w.asked.acquire)
+	w.reportEnd(l)
+	signal(w.signals.acquire)
 }
 
-// rest has the worker ask for no packs for a while, before it is seen to have room, where it got one that it can't make.
-func (w *worker) rest(err error) {
+// backOffIfUnfit pauses lease requests after a pack that this worker cannot run. It must be called before the freed
+// capacity becomes visible.
+func (w *worker) backOffIfUnfit(err error) {
 	var u unfit
 	if !errors.As(err, &u) {
 		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.patience = time.Now().Add(u.rest)
+	w.backoffUntil = time.Now().Add(u.backoff)
 }
 
-// failed ends a lease whose pack can't go on.
+// failed is the cause of a lease whose pack cannot continue.
 type failed struct{ err error }
 
 func (f failed) Error() string { return f.err.Error() }

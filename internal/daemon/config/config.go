@@ -1,4 +1,5 @@
-// Package config says what coordinators and workers are told, apart from package daemon: whoever reads flags does without what they need.
+// Package config defines the configuration of coordinators and workers. It is separate from package daemon so that code
+// that parses flags does not link the daemons' dependencies.
 package config
 
 import (
@@ -20,42 +21,44 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
 
-// Common is what every daemon is told.
+// Common is the configuration shared by all daemons.
 type Common struct {
-	Credentials *auth.Credentials // nil: no TLS, everyone is let in, nothing needs a signature
-	Observe     string            // HOST:PORT of metrics and health; "" for none
-	Profiles    bool              // profiles too, there
+	Credentials *auth.Credentials // nil disables TLS, authentication and signatures
+	Observe     string            // HOST:PORT for metrics and health checks; "" disables them
+	Profiles    bool              // also serve profiles there
 	Version     string            // of drey
 	Log         *slog.Logger
-	// Ready is called once the daemon can do its work; url is where a coordinator is reached.
+	// Ready is called once the daemon is ready, with the URL of a coordinator.
 	Ready func(url string)
 }
 
-// DefaultListen is where a coordinator listens that is told nothing: for this computer alone.
+// DefaultListen is a coordinator's default address, reachable only from this machine.
 const DefaultListen = "127.0.0.1:4222"
 
-// DefaultPage is where a coordinator serves its page that is told nothing: for this computer alone.
+// DefaultPage is the dashboard's default address, reachable only from this machine.
 const DefaultPage = "127.0.0.1:4280"
 
-// DefaultPeerPort is where a coordinator listens for the others: Raft there, NATS's servers on the next port.
+// DefaultPeerPort is the default Raft port. NATS clustering uses the next port.
 const DefaultPeerPort = 4223
 
-// DefaultLeaderTimeout is how long the coordinator that leads may be silent: as long as a machine that is busy may keep it waiting for a core or its disk.
+// DefaultLeaderTimeout is the default election timeout. It allows for a busy machine keeping the leader waiting for a
+// core or its disk.
 const DefaultLeaderTimeout = 2 * time.Second
 
-// leastLeaderTimeout bounds it: below it coordinators on different machines elect without end.
-const leastLeaderTimeout = 100 * time.Millisecond
+// minLeaderTimeout is the shortest election timeout. Below it, coordinators on different machines hold elections
+// endlessly.
+const minLeaderTimeout = 100 * time.Millisecond
 
-// leastKeep bounds how long runs are kept: below it they would go before anybody has looked at them.
-const leastKeep = time.Hour
+// minKeep is the shortest retention period. Below it, runs would be deleted before anyone has looked at them.
+const minKeep = time.Hour
 
-// Peer is a coordinator of a group.
+// Peer is a coordinator in a group.
 type Peer struct {
 	ID, Host string
-	Port     int // of Raft; that of NATS's servers is the next
+	Port     int // the Raft port; NATS clustering uses the next
 }
 
-// ParsePeers reads ID=HOST[:PORT], several with commas between.
+// ParsePeers parses a comma-separated list of ID=HOST[:PORT].
 func ParsePeers(text string) ([]Peer, error) {
 	var out []Peer
 	if text == "" {
@@ -82,23 +85,23 @@ func ParsePeers(text string) ([]Peer, error) {
 	return out, nil
 }
 
-// Coordinator is what a coordinator is told.
+// Coordinator configures a coordinator.
 type Coordinator struct {
 	Common
-	Dir    string // of all that it keeps, draws too; made if it is not there
-	Listen string // HOST:PORT of its NATS server
-	NATS   string // URL of a NATS server in the place of its own; Listen then is not used
-	ID     string // among the coordinators
-	Peers  []Peer // all coordinators of the group, this one among them; none: it is alone
+	Dir    string // holds all its data, including draws; created if missing
+	Listen string // HOST:PORT of the embedded NATS server
+	NATS   string // URL of an external NATS server to use instead; Listen is then ignored
+	ID     string // its name within the group
+	Peers  []Peer // all coordinators in the group, including this one; empty if standalone
 
-	Limits  string // file of how many cores people may use at once, as coordinator.ParseLimits reads it; "": there are none
-	Scale   string // labels of the Deployments whose workers this coordinator counts while it leads, where it is a pod of Kubernetes; "": nobody's
-	Page    string // HOST:PORT of the page that shows runs; "" for none
-	PageURL string // where people reach it, if a proxy stands before it; "": at Page
+	Limits  string // quota file in the format of coordinator.ParseLimits; "" for none
+	Scale   string // label selector of the Kubernetes Deployments to autoscale while leading; "" for none
+	Page    string // HOST:PORT of the dashboard; "" disables it
+	PageURL string // its public URL if it is behind a proxy; "" means Page
 
-	Keep time.Duration // of runs that have ended, as in shell.Config; 0: until somebody removes them
+	Keep time.Duration // retention of finished runs, as in shell.Config; 0 means forever
 
-	LeaderTimeout time.Duration // after which the others elect another than one that is silent; 0: DefaultLeaderTimeout
+	LeaderTimeout time.Duration // election timeout; 0 means DefaultLeaderTimeout
 }
 
 // Validate returns an error that joins all problems.
@@ -113,11 +116,11 @@ func (c *Coordinator) Validate() error {
 	if len(c.Peers) > 0 && !slices.ContainsFunc(c.Peers, func(p Peer) bool { return p.ID == c.ID }) {
 		problems = append(problems, fmt.Errorf("--peers has no %q, which is this one's --id", c.ID))
 	}
-	if c.LeaderTimeout != 0 && c.LeaderTimeout < leastLeaderTimeout {
-		problems = append(problems, fmt.Errorf("--leader-timeout %v: want at least %v", c.LeaderTimeout, leastLeaderTimeout))
+	if c.LeaderTimeout != 0 && c.LeaderTimeout < minLeaderTimeout {
+		problems = append(problems, fmt.Errorf("--leader-timeout %v: want at least %v", c.LeaderTimeout, minLeaderTimeout))
 	}
-	if c.Keep != 0 && c.Keep < leastKeep {
-		problems = append(problems, fmt.Errorf("--keep %v: want at least %v", c.Keep, leastKeep))
+	if c.Keep != 0 && c.Keep < minKeep {
+		problems = append(problems, fmt.Errorf("--keep %v: want at least %v", c.Keep, minKeep))
 	}
 	if c.NATS == "" && !isAddress(c.Listen) {
 		problems = append(problems, fmt.Errorf("--listen %q: want HOST:PORT", c.Listen))
@@ -137,7 +140,7 @@ func (c *Coordinator) Validate() error {
 	return errors.Join(problems...)
 }
 
-// checkURL returns an error unless the text of a flag is URLs of NATS servers.
+// checkURL returns an error unless a flag's value is a list of NATS URLs.
 func checkURL(flag, list string) error {
 	if err := natsclient.CheckURL(list); err != nil {
 		return fmt.Errorf("--%s: %w", flag, errors.Unwrap(err))
@@ -145,7 +148,7 @@ func checkURL(flag, list string) error {
 	return nil
 }
 
-// isAddress reports whether a text is HOST:PORT.
+// isAddress reports whether text has the form HOST:PORT.
 func isAddress(text string) bool {
 	_, port, err := net.SplitHostPort(text)
 	if err != nil {
@@ -155,18 +158,18 @@ func isAddress(text string) bool {
 	return err == nil
 }
 
-// Worker is what a worker is told.
+// Worker configures a worker.
 type Worker struct {
 	Common
-	NATS   string // URL of the cluster, or several with commas between
+	NATS   string // the cluster's URL, or a comma-separated list
 	Engine string // one of engines.Names
-	Slots  int    // packs at once; 0: a core each, or one on an accelerator
-	Batch  int    // chains of the largest pack that it takes; 0: any
-	Memory int64  // bytes that rows of data may take which are read part by part; 0: what is free
+	Slots  int    // concurrent packs; 0 means one per core, or one on an accelerator
+	Batch  int    // largest pack it accepts, in chains; 0 means any
+	Memory int64  // budget in bytes for data read in shards; 0 means all free memory
 
 	GPUMemory float64 // as in plan.Config
 
-	Idle time.Duration // without anything to do, after which it ends; 0: never
+	Idle time.Duration // exit after being idle this long; 0 means never
 }
 
 // Validate returns an error that joins all problems.

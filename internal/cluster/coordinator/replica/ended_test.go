@@ -18,7 +18,7 @@ func (e endless) Error() error {
 func TestEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, begun := endless{make(chan struct{})}, time.Now()
-		if err := ended(f, closeTime); err != nil || time.Since(begun) != closeTime {
+		if err := awaitFuture(f, shutdownTimeout); err != nil || time.Since(begun) != shutdownTimeout {
 			t.Errorf("%v after %v", err, time.Since(begun))
 		}
 		close(f.done)

@@ -14,26 +14,27 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 )
 
-// A coordinator of a group has a name, which people give it, and an id, its name and an incarnation of random letters. The id is drawn
-// when the coordinator first starts in an empty directory, and kept in the file that has its log and its votes: with them it is lost.
-// So what has forgotten a vote has another id than what gave it, and Raft counts them as two (ADR 0013).
+// A replicated coordinator has a name, chosen by the operator, and an ID: the name plus a random incarnation. The ID is
+// generated on the first start in an empty directory and stored in the same file as the log and the votes, so they are
+// lost together. A coordinator that has forgotten a vote thus has a new ID, and Raft treats it as a different server
+// (ADR 0013).
 
-// NameOf returns the name in the id of a coordinator of a group.
+// NameOf returns the name part of a replicated coordinator's ID.
 func NameOf(id string) string { return id[:max(0, len(id)-1-coordinator.IncarnationLetters)] }
 
-// identityKey is where the id is, beside Raft's own keys.
+// identityKey is the ID's key in Raft's stable store.
 var identityKey = []byte("drey id")
 
-// identify returns the id that belongs to a disk, and draws it where there is none.
-func (r *Replica) identify() (string, error) {
+// loadID returns the ID stored on disk, generating one if there is none.
+func (r *Replica) loadID() (string, error) {
 	stored, err := r.store.Get(identityKey)
 	name, dir := r.cfg.Name, r.cfg.Dir
 	switch id := string(stored); {
 	case err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound):
 		return "", err
-	case r.alone() && err == nil:
+	case r.standalone() && err == nil:
 		return "", fmt.Errorf("%s is that of coordinator %s of a group: name all of it in --peers, or choose another directory", dir, NameOf(id))
-	case r.alone():
+	case r.standalone():
 		if g := r.known.Servers; len(g) > 0 && string(g[0].ID) != name {
 			return "", fmt.Errorf("%s is that of coordinator %s, and this one is %s: start it with --id %s, or choose another directory", dir, g[0].ID, name, g[0].ID)
 		}
@@ -54,14 +55,15 @@ func (r *Replica) identify() (string, error) {
 	return id, r.store.Set(identityKey, []byte(id))
 }
 
-// blank reports whether this disk has neither voted nor been told anything.
+// blank reports whether this disk has no Raft state: no vote, log or snapshot.
 func (r *Replica) blank() (bool, error) {
 	known, err := raft.HasExistingState(r.store, r.store, r.snapshots)
 	return !known, err
 }
 
-// recall returns the group that a disk knows of without Raft running: that of its last snapshot, or of the log after it.
-func (r *Replica) recall() (raft.Configuration, error) {
+// loadConfiguration reads the latest Raft configuration from the last snapshot and the log after it, without starting
+// Raft.
+func (r *Replica) loadConfiguration() (raft.Configuration, error) {
 	var group raft.Configuration
 	snapshots, err := r.snapshots.List()
 	if err != nil {
@@ -90,23 +92,23 @@ func (r *Replica) recall() (raft.Configuration, error) {
 	return group, nil
 }
 
-// Member is a coordinator of a group by its id.
+// Member is a member of the Raft group.
 type Member struct {
 	ID, Addr string
-	Votes    bool // else it is on its way into the group
+	Votes    bool // false while it is catching up as a non-voter
 }
 
-// membersOf returns what a configuration of Raft holds.
+// membersOf returns the members of a Raft configuration.
 func membersOf(c raft.Configuration) []Member {
 	var out []Member
 	for _, s := range c.Servers {
-		_, addr := locate(s.Address)
+		_, addr := splitAddress(s.Address)
 		out = append(out, Member{string(s.ID), addr, s.Suffrage == raft.Voter})
 	}
 	return out
 }
 
-// has reports whether an id is among members.
-func has(group []Member, id string) bool {
+// isMember reports whether id is in group.
+func isMember(group []Member, id string) bool {
 	return slices.ContainsFunc(group, func(m Member) bool { return m.ID == id })
 }

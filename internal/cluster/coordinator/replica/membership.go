@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 )
 
-// Members returns the ids of the coordinators that vote, as far as this one knows; nil once it is closed.
+// Members returns the IDs of the voters known to this coordinator, or nil after Close.
 func (r *Replica) Members() []string {
 	future := r.raft.GetConfiguration()
 	if future.Error() != nil {
@@ -24,14 +24,15 @@ func (r *Replica) Members() []string {
 	return out
 }
 
-// Admit takes the coordinator with an id and an address into the group: one that is in it and has moved, or one in the place of those that had
-// its name and whose disk is lost. Only the leader can. The latter is first sent what was decided, without a vote. Once it has that, its predecessor goes, and it votes. So there
-// are never more votes that nobody can give than the loss itself took, and whoever votes remembers. The error of a step that takes
-// time says so: Admit is to be called again, and goes on where it ended, at another leader too.
+// Admit adds a coordinator to the group: either a member whose address has changed, or the replacement for a member of
+// the same name whose disk was lost. Only the leader can admit. A replacement first catches up as a non-voter; then its
+// predecessor is removed and it is promoted. So the group never has more unreachable voters than the loss itself
+// caused, and every voter remembers its votes. If a step is still in progress, the error says so: call Admit again, on
+// any leader, to resume.
 func (r *Replica) Admit(ctx context.Context, id, addr string) error {
 	future := r.raft.GetConfiguration()
 	if err := future.Error(); err != nil {
-		return r.explain(err)
+		return r.translateError(err)
 	}
 	group := membersOf(future.Configuration())
 	var lost []Member
@@ -40,52 +41,52 @@ func (r *Replica) Admit(ctx context.Context, id, addr string) error {
 		case m.ID == id && m.Votes && m.Addr == addr:
 			return nil
 		case m.ID == id && m.Votes:
-			return r.moved(ctx, id, addr)
+			return r.updateAddress(ctx, id, addr)
 		case m.ID != id && NameOf(m.ID) == NameOf(id):
 			lost = append(lost, m)
 		}
 	}
-	if err := r.gone(ctx, lost); err != nil {
+	if err := r.checkGone(ctx, lost); err != nil {
 		return err
 	}
-	if !has(group, id) {
+	if !isMember(group, id) {
 		if len(lost) == 0 {
-			return fmt.Errorf("%s: %w of %s", NameOf(id), coordinator.ErrNoPlace, names(group))
+			return fmt.Errorf("%s: %w of %s", NameOf(id), coordinator.ErrNoPlace, voterNames(group))
 		}
-		if err := r.raft.AddNonvoter(raft.ServerID(id), at(id, addr), 0, 0).Error(); err != nil {
-			return r.explain(err)
+		if err := r.raft.AddNonvoter(raft.ServerID(id), raftAddress(id, addr), 0, 0).Error(); err != nil {
+			return r.translateError(err)
 		}
 	}
-	if err := r.caughtUp(ctx, id, addr); err != nil {
+	if err := r.checkCaughtUp(ctx, id, addr); err != nil {
 		return err
 	}
 	for _, m := range lost {
 		if err := r.raft.RemoveServer(raft.ServerID(m.ID), 0, 0).Error(); err != nil {
-			return r.explain(err)
+			return r.translateError(err)
 		}
 	}
-	if err := r.raft.AddVoter(raft.ServerID(id), at(id, addr), 0, 0).Error(); err != nil {
-		return r.explain(err)
+	if err := r.raft.AddVoter(raft.ServerID(id), raftAddress(id, addr), 0, 0).Error(); err != nil {
+		return r.translateError(err)
 	}
 	return nil
 }
 
-// moved tells the group the address that a coordinator has now, with the disk that it had: its id says that it is the same.
-func (r *Replica) moved(ctx context.Context, id, addr string) error {
-	if _, err := r.reach(ctx, id, addr); err != nil {
+// updateAddress records a member's new address. Its ID proves that it still has the same disk.
+func (r *Replica) updateAddress(ctx context.Context, id, addr string) error {
+	if _, err := r.probe(ctx, id, addr); err != nil {
 		return err
 	}
-	if err := r.raft.AddVoter(raft.ServerID(id), at(id, addr), 0, 0).Error(); err != nil {
-		return r.explain(err)
+	if err := r.raft.AddVoter(raft.ServerID(id), raftAddress(id, addr), 0, 0).Error(); err != nil {
+		return r.translateError(err)
 	}
 	r.cfg.Log.Info("a coordinator has another address", "coordinator", NameOf(id), "address", addr)
 	return nil
 }
 
-// gone returns an error if one of the members whose place is wanted is there.
-func (r *Replica) gone(ctx context.Context, lost []Member) error {
+// checkGone returns an error if a member that is to be replaced is still reachable.
+func (r *Replica) checkGone(ctx context.Context, lost []Member) error {
 	for _, m := range lost {
-		s, err := r.network.ask(ctx, m.Addr)
+		s, err := r.network.fetchStatus(ctx, m.Addr)
 		if m.ID == r.id || err == nil && s.ID == m.ID {
 			return fmt.Errorf("%w: coordinator %s is there, at %s, with its disk: two can't have one --id", coordinator.ErrNoPlace, NameOf(m.ID), m.Addr)
 		}
@@ -93,24 +94,24 @@ func (r *Replica) gone(ctx context.Context, lost []Member) error {
 	return nil
 }
 
-// fewCommands is how far behind a coordinator may be that is to vote: the log still has what it lacks.
-const fewCommands = commandsKept / 2
+// maxLag is how many entries a coordinator may be behind when it is promoted to voter. The log still has those entries.
+const maxLag = trailingLogs / 2
 
-// caughtUp returns an error until a coordinator has nearly all that was decided.
-func (r *Replica) caughtUp(ctx context.Context, id, addr string) error {
-	s, err := r.reach(ctx, id, addr)
+// checkCaughtUp returns an error until a coordinator has nearly all committed entries.
+func (r *Replica) checkCaughtUp(ctx context.Context, id, addr string) error {
+	s, err := r.probe(ctx, id, addr)
 	if err != nil {
 		return err
 	}
-	if decided := r.raft.CommitIndex(); s.Last+fewCommands < decided {
+	if decided := r.raft.CommitIndex(); s.Last+maxLag < decided {
 		return fmt.Errorf("%s has %d of %d commands", NameOf(id), s.Last, decided)
 	}
 	return nil
 }
 
-// reach returns what the coordinator with an id says of itself at an address; an error if it isn't there.
-func (r *Replica) reach(ctx context.Context, id, addr string) (Account, error) {
-	s, err := r.network.ask(ctx, addr)
+// probe returns the status of coordinator id, or an error if it is not at addr.
+func (r *Replica) probe(ctx context.Context, id, addr string) (PeerStatus, error) {
+	s, err := r.network.fetchStatus(ctx, addr)
 	if err != nil {
 		return s, fmt.Errorf("%s does not answer at %s: %w", NameOf(id), addr, err)
 	}

@@ -169,13 +169,13 @@ func TestMostDisksLost(t *testing.T) {
 	brief, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	alone := make(chan error, 1)
-	go func() { alone <- two.Assemble(brief) }()
-	if a, b := one.Assemble(brief), <-alone; !errors.Is(a, context.DeadlineExceeded) || !errors.Is(b, context.DeadlineExceeded) {
+	go func() { alone <- two.Bootstrap(brief) }()
+	if a, b := one.Bootstrap(brief), <-alone; !errors.Is(a, context.DeadlineExceeded) || !errors.Is(b, context.DeadlineExceeded) {
 		t.Errorf("two with empty disks, without the third: %v, %v", a, b)
 	}
 	g.open("c3")
 	for _, r := range []*Replica{one, two} {
-		err := r.Assemble(t.Context())
+		err := r.Bootstrap(t.Context())
 		if err == nil || !strings.Contains(err.Error(), "too few are left") || !strings.Contains(err.Error(), "c1 and c2") && !strings.Contains(err.Error(), "c2 and c1") {
 			t.Errorf("%s, beside one that knows the group: %v", r.ID(), err)
 		}
@@ -185,37 +185,37 @@ func TestMostDisksLost(t *testing.T) {
 // TestJudge: what a coordinator does by what the others say.
 func TestJudge(t *testing.T) {
 	peers := []Peer{{"a", "ha"}, {"b", "hb"}, {"c", "hc"}}
-	empty := func(name string, letter string) Account {
-		return Account{ID: name + "-" + strings.Repeat(letter, coordinator.IncarnationLetters), Peers: peers, Blank: true}
+	empty := func(name string, letter string) PeerStatus {
+		return PeerStatus{ID: name + "-" + strings.Repeat(letter, coordinator.IncarnationLetters), Peers: peers, Blank: true}
 	}
-	of := func(accounts ...Account) (out []answer) {
+	of := func(accounts ...PeerStatus) (out []peerReply) {
 		for _, a := range accounts {
-			out = append(out, answer{peer: Peer{Name: NameOf(a.ID), Addr: "h" + NameOf(a.ID)}, Account: a, seen: a.ID})
+			out = append(out, peerReply{peer: Peer{Name: NameOf(a.ID), Addr: "h" + NameOf(a.ID)}, PeerStatus: a, seen: a.ID})
 		}
 		return out
 	}
-	member := func(a Account) Member { return Member{a.ID, "h" + NameOf(a.ID), true} }
+	member := func(a PeerStatus) Member { return Member{a.ID, "h" + NameOf(a.ID), true} }
 	a1, b1, c1, a2, b2 := empty("a", "1"), empty("b", "1"), empty("c", "1"), empty("a", "2"), empty("b", "2")
-	grouped := func(a Account, leader string) Account {
+	grouped := func(a PeerStatus, leader string) PeerStatus {
 		a.Group, a.Leader, a.Blank, a.Last = []Member{member(a1), member(b1), member(c1)}, leader, false, 7
 		return a
 	}
-	voted := func(a Account) Account {
+	voted := func(a PeerStatus) PeerStatus {
 		a.Blank = false
 		return a
 	}
-	others := func(a Account, names ...string) Account {
+	others := func(a PeerStatus, names ...string) PeerStatus {
 		a.Peers = nil
 		for _, n := range names {
 			a.Peers = append(a.Peers, Peer{n, "h" + n})
 		}
 		return a
 	}
-	away := []answer{{peer: peers[1], err: errors.New("refused")}, {peer: peers[2], err: errors.New("refused")}}
-	d := Account{ID: "d-" + strings.Repeat("1", coordinator.IncarnationLetters), Blank: true, Peers: append(slices.Clone(peers), Peer{"d", "hd"})}
+	away := []peerReply{{peer: peers[1], err: errors.New("refused")}, {peer: peers[2], err: errors.New("refused")}}
+	d := PeerStatus{ID: "d-" + strings.Repeat("1", coordinator.IncarnationLetters), Blank: true, Peers: append(slices.Clone(peers), Peer{"d", "hd"})}
 	for what, c := range map[string]struct {
-		own    Account
-		others []answer
+		own    PeerStatus
+		others []peerReply
 		want   string // in what it waits for or gives up with; "" where it takes part, "found" where it founds
 	}{
 		"it knows its group":                               {grouped(a1, ""), away, ""},
@@ -228,21 +228,21 @@ func TestJudge(t *testing.T) {
 		"its disk is lost, and nobody leads":               {a2, of(grouped(b1, ""), grouped(c1, "")), "wait: nobody leads a, b, c"},
 		"its disk is lost, and one is away":                {a2, append(of(grouped(b1, "")), away[1]), "wait: nobody leads a, b, c"},
 		"its disk is lost, and another's":                  {a2, of(b2, grouped(c1, "")), "err: too few are left"},
-		"its disk is lost, and another's, which has gone":  {a2, append(of(grouped(c1, "")), answer{peer: peers[1], err: errors.New("refused"), seen: b2.ID}), "err: too few are left"},
+		"its disk is lost, and another's, which has gone":  {a2, append(of(grouped(c1, "")), peerReply{peer: peers[1], err: errors.New("refused"), seen: b2.ID}), "err: too few are left"},
 		"its disk is lost, and another has never got it":   {a2, of(b1, grouped(c1, "")), "wait: nobody leads a, b, c"},
 		"another's is lost, and it has never got it":       {a1, of(b2, grouped(c1, "")), ""},
 		"it is no peer of the others":                      {d, of(grouped(a1, a1.ID), grouped(b1, a1.ID), grouped(c1, a1.ID)), "err: d is none of them"},
 		"others have other peers":                          {a1, of(others(b1, "a", "b"), c1), "err: coordinator b has other --peers"},
 		"one has voted in a group that its founder lost":   {a2, of(voted(b1), c1), "wait: b has voted"},
 		"it has voted in a group that its founder lost":    {voted(b1), of(a2, c1), "err: has voted in a group that is lost"},
-		"it has voted, and who may know the group is away": {voted(b1), append(of(c1), answer{peer: peers[0], err: errors.New("refused")}), "wait: a at ha does not answer"},
+		"it has voted, and who may know the group is away": {voted(b1), append(of(c1), peerReply{peer: peers[0], err: errors.New("refused")}), "wait: a at ha does not answer"},
 	} {
-		v := judge(c.own, c.others)
+		v := planBootstrap(c.own, c.others)
 		got := "wait: " + v.wait
 		switch {
 		case v.err != nil:
 			got = "err: " + v.err.Error()
-		case v.found != nil:
+		case v.create != nil:
 			got = "found"
 		case v.wait == "":
 			got = ""
@@ -252,10 +252,10 @@ func TestJudge(t *testing.T) {
 			t.Errorf("%s: %q, want %q", what, got, c.want)
 		}
 	}
-	v := judge(a1, of(c1, b1))
-	want := []raft.Server{{ID: raft.ServerID(a1.ID), Address: at(a1.ID, "ha")}, {ID: raft.ServerID(b1.ID), Address: at(b1.ID, "hb")}, {ID: raft.ServerID(c1.ID), Address: at(c1.ID, "hc")}}
-	if !slices.Equal(v.found, want) {
-		t.Errorf("it founds %v", v.found)
+	v := planBootstrap(a1, of(c1, b1))
+	want := []raft.Server{{ID: raft.ServerID(a1.ID), Address: raftAddress(a1.ID, "ha")}, {ID: raft.ServerID(b1.ID), Address: raftAddress(b1.ID, "hb")}, {ID: raft.ServerID(c1.ID), Address: raftAddress(c1.ID, "hc")}}
+	if !slices.Equal(v.create, want) {
+		t.Errorf("it founds %v", v.create)
 	}
 }
 

@@ -17,27 +17,28 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// network carries Raft between coordinators, by TCP or by TLS. Who connects says first whom it means: Raft's addresses are ID@HOST:PORT,
-// and a coordinator closes connections for another id. Raft itself counts the vote of whoever answers at an address, so without
-// this a coordinator that has lost its disk could vote in the place of the one that it was. To nobody by id it says how it is (Account).
+// network is Raft's stream layer, over TCP or TLS. Addresses have the form ID@HOST:PORT; the dialler sends the ID
+// first, and a coordinator closes connections meant for another ID. Raft itself counts the vote of whoever answers at
+// an address, so without this handshake a coordinator that lost its disk could vote as its former self. A connection
+// with an empty ID receives the coordinator's PeerStatus.
 type network struct {
 	net.Listener
 	tls       *tls.Config // nil for TCP
 	id        string      // of this coordinator
-	advertise string      // HOST:PORT where others reach it
-	account   func() (Account, error)
-	serves    atomic.Bool // Raft runs here
+	advertise string      // HOST:PORT at which peers reach it
+	status    func() (PeerStatus, error)
+	serving   atomic.Bool // Raft has started
 	log       *slog.Logger
 }
 
 const (
-	connections    = 3 // kept to each peer
+	connections    = 3 // pooled per peer
 	requestTimeout = 2 * time.Second
-	greeting       = "drey\x01" // and the length of an id, and the id
-	maxAccount     = 1 << 20    // bytes
+	greeting       = "drey\x01" // followed by an ID's length and the ID
+	maxStatusBytes = 1 << 20    // bytes
 )
 
-// listen opens an address for the other coordinators.
+// listen starts listening for peers.
 func listen(at string, n *network) error {
 	l, err := net.Listen("tcp", at)
 	if err != nil {
@@ -52,32 +53,32 @@ func listen(at string, n *network) error {
 	return nil
 }
 
-// address is a name and a port, which is looked up anew for each connection: pods change their IP addresses.
+// address is a host name and port. It is resolved for every connection, because pods change their IP addresses.
 type address string
 
 func (a address) Network() string { return "tcp" }
 func (a address) String() string  { return string(a) }
 
-// at returns Raft's address of a coordinator.
-func at(id, addr string) raft.ServerAddress { return raft.ServerAddress(id + "@" + addr) }
+// raftAddress returns a coordinator's Raft address.
+func raftAddress(id, addr string) raft.ServerAddress { return raft.ServerAddress(id + "@" + addr) }
 
-// locate splits an address of Raft.
-func locate(a raft.ServerAddress) (id, addr string) {
+// splitAddress is the inverse of raftAddress.
+func splitAddress(a raft.ServerAddress) (id, addr string) {
 	id, addr, _ = strings.Cut(string(a), "@")
 	return id, addr
 }
 
-func (n *network) Addr() net.Addr { return address(at(n.id, n.advertise)) }
+func (n *network) Addr() net.Addr { return address(raftAddress(n.id, n.advertise)) }
 
 // Dial connects to a peer.
 func (n *network) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	id, addr := locate(to)
+	id, addr := splitAddress(to)
 	return n.dial(ctx, id, addr)
 }
 
-// dial connects to a coordinator by id, "" for whoever is at an address.
+// dial connects to coordinator id, or to whoever is at addr if id is "".
 func (n *network) dial(ctx context.Context, id, addr string) (net.Conn, error) {
 	var c net.Conn
 	var err error
@@ -95,8 +96,8 @@ func (n *network) dial(ctx context.Context, id, addr string) (net.Conn, error) {
 	return c, nil
 }
 
-// ask returns how the coordinator at an address is.
-func (n *network) ask(ctx context.Context, addr string) (s Account, err error) {
+// fetchStatus returns the status of the coordinator at addr.
+func (n *network) fetchStatus(ctx context.Context, addr string) (s PeerStatus, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	c, err := n.dial(ctx, "", addr)
@@ -108,7 +109,7 @@ func (n *network) ask(ctx context.Context, addr string) (s Account, err error) {
 	if err := c.SetDeadline(until); err != nil {
 		return s, err
 	}
-	err = json.NewDecoder(io.LimitReader(c, maxAccount)).Decode(&s)
+	err = json.NewDecoder(io.LimitReader(c, maxStatusBytes)).Decode(&s)
 	if err == nil && s.ID == "" {
 		err = errors.New("it does not say who it is")
 	}
@@ -121,28 +122,28 @@ func (n *network) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &incoming{Conn: c, at: n}, nil
+	return &incoming{Conn: c, network: n}, nil
 }
 
-// incoming is a connection from a peer, which greets before it says anything else.
+// incoming is an accepted connection, which must start with the handshake.
 type incoming struct {
 	net.Conn
-	at      *network
+	network *network
 	greeted sync.Once
 	refused error
 }
 
-// Read is of what comes after the greeting; io.EOF where nothing is to come.
+// Read returns the bytes after the handshake, or io.EOF if the handshake ended the connection.
 func (c *incoming) Read(p []byte) (int, error) {
-	c.greeted.Do(func() { c.refused = c.greet() })
+	c.greeted.Do(func() { c.refused = c.handshake() })
 	if c.refused != nil {
 		return 0, c.refused
 	}
 	return c.Conn.Read(p)
 }
 
-// greet reads whom a connection is for; an error ends it.
-func (c *incoming) greet() error {
+// handshake reads the ID that a connection is meant for. An error ends the connection.
+func (c *incoming) handshake() error {
 	if err := c.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
 		return err
 	}
@@ -156,14 +157,14 @@ func (c *incoming) greet() error {
 	}
 	switch {
 	case len(id) == 0:
-		if s, err := c.at.account(); err == nil {
+		if s, err := c.network.status(); err == nil {
 			_ = json.NewEncoder(c.Conn).Encode(s)
 		}
 		return io.EOF
-	case string(id) != c.at.id:
-		c.at.log.Debug("a connection is for another coordinator", "for", string(id), "from", c.RemoteAddr().String())
+	case string(id) != c.network.id:
+		c.network.log.Debug("a connection is for another coordinator", "for", string(id), "from", c.RemoteAddr().String())
 		return io.EOF
-	case !c.at.serves.Load():
+	case !c.network.serving.Load():
 		return io.EOF
 	}
 	return c.SetDeadline(time.Time{})

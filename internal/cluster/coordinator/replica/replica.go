@@ -1,5 +1,9 @@
-// Package replica keeps the machine of package coordinator in a group of coordinators, by hashicorp/raft: what a majority has on disk is
-// decided.
+// Package replica replicates the coordinator's state machine with the Raft consensus algorithm (Ongaro & Ousterhout
+// 2014), using hashicorp/raft. A command is committed once a majority of coordinators has it on disk.
+//
+// The package adds what Raft leaves to the application: bootstrapping a new group (bootstrap.go), server IDs that are
+// tied to a disk (identity.go, network.go), and replacing a member whose disk was lost (membership.go). Leader election
+// and log compaction are configured in replica.go.
 package replica
 
 import (
@@ -23,58 +27,60 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 )
 
-// Peer is a coordinator by its name.
+// Peer is a coordinator's name and address.
 type Peer struct{ Name, Addr string }
 
-// Config says how a coordinator takes part in its group.
+// Config configures a Replica.
 type Config struct {
-	Name string // of at most MaxCoordinator letters, digits, - and _
-	Dir  string // for the log and snapshots; made if it is not there
-	// Peers are all coordinators of the group, this one among them: each is given the same. With less than two it is alone, and opens no port.
+	Name string // at most MaxCoordinator letters, digits, - and _
+	Dir  string // holds the log and snapshots; created if missing
+	// Peers lists all coordinators in the group, including this one, and is the same for each. With fewer than two, the
+	// coordinator is standalone and opens no port.
 	Peers   []Peer
-	Listen  string        // HOST:PORT for the others; this one's address in Peers is where they reach it
-	TLS     *tls.Config   // of connections, which should ask for certificates of both sides; nil for TCP
-	Timeout time.Duration // how long a leader may be silent before another is elected, and without a majority before it gives up; of no use where it is alone
+	Listen  string        // HOST:PORT to listen on; peers dial this coordinator's address in Peers
+	TLS     *tls.Config   // should require certificates from both sides; nil for plain TCP
+	Timeout time.Duration // election timeout, and how long a leader stays on without a majority; unused when standalone
 	Log     *slog.Logger
 }
 
-// Replica is a machine that a group of coordinators keeps by Raft. Its methods may be called from several goroutines.
+// Replica is one copy of the state machine, replicated with Raft. It is safe for concurrent use.
 type Replica struct {
 	cfg       Config
 	id        string
 	store     *raftboltdb.BoltStore
 	snapshots raft.SnapshotStore
-	fsm       *replicated
-	network   *network // nil where it is alone
+	fsm       *fsm
+	network   *network // nil when standalone
 	transport raft.Transport
-	started   chan struct{} // closed once raft is there
+	started   chan struct{} // closed once raft is set
 	raft      *raft.Raft
 
 	mu    sync.Mutex         // guards the field below
-	known raft.Configuration // what the disk knew of the group before Start
+	known raft.Configuration // the configuration on disk before Start
 }
 
-// A snapshot takes the place of the log after so many commands, and so many of them are kept beside it, for a coordinator that has
-// been away a moment. A command of a busy sink has a hundred kilobytes: the log stays at a few hundred megabytes at most.
+// The log is compacted into a snapshot every snapshotEvery commands, and trailingLogs of them are kept for followers
+// that were briefly away. A commit from a busy sink is about 100 kB, so the log stays within a few hundred megabytes.
 const (
 	snapshotEvery = 2048
-	commandsKept  = 512
+	trailingLogs  = 512
 )
 
-// logFile is the log's name in a coordinator's directory.
+// logFile is the name of the Raft log in a coordinator's directory.
 const logFile = "raft.db"
 
 const (
-	snapshotsKept = 2
-	aloneTimeout  = 50 * time.Millisecond
-	commitTimeout = 50 * time.Millisecond  // after which others hear what is decided where nothing follows: hashicorp/raft's default
-	lockTimeout   = 300 * time.Millisecond // for the disk of a coordinator that is just ending
+	snapshotsKept     = 2
+	standaloneTimeout = 50 * time.Millisecond
+	commitTimeout     = 50 * time.Millisecond  // how soon followers learn of a commit when no entry follows; hashicorp/raft's default
+	lockTimeout       = 300 * time.Millisecond // wait for the file lock of a coordinator that is shutting down
 )
 
-// aloneAt stands for the address of a coordinator that has no others.
-const aloneAt = "alone"
+// standaloneAddress is the placeholder address of a coordinator without peers.
+const standaloneAddress = "alone"
 
-// Open opens a coordinator's disk, which it has for itself then, and tells others who it is. It takes part after Assemble and Start.
+// Open locks and opens a coordinator's directory and starts answering status requests. The coordinator takes part in
+// Raft only after Bootstrap and Start.
 func Open(cfg Config) (*Replica, error) {
 	if cfg.Name == "" || len(cfg.Name) > coordinator.MaxCoordinator {
 		return nil, fmt.Errorf("a coordinator of a group needs a name of 1 to %d letters", coordinator.MaxCoordinator)
@@ -91,32 +97,32 @@ func Open(cfg Config) (*Replica, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s in %s: %w", logFile, cfg.Dir, err)
 	}
-	r := &Replica{cfg: cfg, store: store, fsm: &replicated{machine: new(coordinator.Machine)}, started: make(chan struct{})}
+	r := &Replica{cfg: cfg, store: store, fsm: &fsm{machine: new(coordinator.Machine)}, started: make(chan struct{})}
 	if err := r.open(); err != nil {
 		return nil, errors.Join(err, store.Close())
 	}
 	return r, nil
 }
 
-func (r *Replica) alone() bool { return len(r.cfg.Peers) < 2 }
+func (r *Replica) standalone() bool { return len(r.cfg.Peers) < 2 }
 
-// open reads who the coordinator is and what it knows of its group, and listens for the others.
+// open loads the coordinator's ID and last known configuration, and listens for peers.
 func (r *Replica) open() (err error) {
 	logs := logWriter{r.cfg.Log}
 	if r.snapshots, err = raft.NewFileSnapshotStore(r.cfg.Dir, snapshotsKept, logs); err != nil {
 		return err
 	}
-	if r.known, err = r.recall(); err != nil {
+	if r.known, err = r.loadConfiguration(); err != nil {
 		return err
 	}
-	if r.id, err = r.identify(); err != nil {
+	if r.id, err = r.loadID(); err != nil {
 		return err
 	}
-	if r.alone() {
-		_, r.transport = raft.NewInmemTransport(aloneAt)
+	if r.standalone() {
+		_, r.transport = raft.NewInmemTransport(standaloneAddress)
 		return nil
 	}
-	r.network = &network{tls: r.cfg.TLS, id: r.id, advertise: r.address(r.cfg.Name), account: r.account, log: r.cfg.Log}
+	r.network = &network{tls: r.cfg.TLS, id: r.id, advertise: r.address(r.cfg.Name), status: r.status, log: r.cfg.Log}
 	if err := listen(r.cfg.Listen, r.network); err != nil {
 		return err
 	}
@@ -124,7 +130,7 @@ func (r *Replica) open() (err error) {
 	return nil
 }
 
-// address returns where a peer is reached, "" if it is none.
+// address returns a peer's address, or "" if there is no such peer.
 func (r *Replica) address(name string) string {
 	for _, p := range r.cfg.Peers {
 		if p.Name == name {
@@ -134,16 +140,16 @@ func (r *Replica) address(name string) string {
 	return ""
 }
 
-// ID returns who this coordinator is in its group: its name if it is alone, else its name and an incarnation that belongs to its disk.
+// ID returns this coordinator's Raft ID: its name, followed by its disk's incarnation unless it is standalone.
 func (r *Replica) ID() string { return r.id }
 
-// Start has the coordinator take part: vote, and lead where it is elected. A group has been assembled before (Assemble).
+// Start starts Raft, so that the coordinator votes and may be elected. In a group, call Bootstrap first.
 func (r *Replica) Start() (err error) {
 	conf := r.config()
-	if r.alone() {
+	if r.standalone() {
 		blank, err := r.blank()
 		if err == nil && blank {
-			err = r.found(raft.Server{ID: raft.ServerID(r.id), Address: aloneAt})
+			err = r.createGroup(raft.Server{ID: raft.ServerID(r.id), Address: standaloneAddress})
 		}
 		if err != nil {
 			return fmt.Errorf("start in %s: %w", r.cfg.Dir, err)
@@ -154,7 +160,7 @@ func (r *Replica) Start() (err error) {
 	}
 	close(r.started)
 	if r.network != nil {
-		r.network.serves.Store(true)
+		r.network.serving.Store(true)
 	}
 	return nil
 }
@@ -164,16 +170,16 @@ func (r *Replica) config() *raft.Config {
 	conf.LocalID = raft.ServerID(r.id)
 	conf.LogOutput, conf.LogLevel = logWriter{r.cfg.Log}, "INFO"
 	conf.HeartbeatTimeout, conf.CommitTimeout = r.cfg.Timeout, commitTimeout
-	if r.alone() { // it has nobody to wait for
-		conf.HeartbeatTimeout, conf.CommitTimeout = aloneTimeout, aloneTimeout/10
+	if r.standalone() { // there is no peer to wait for
+		conf.HeartbeatTimeout, conf.CommitTimeout = standaloneTimeout, standaloneTimeout/10
 	}
 	conf.ElectionTimeout, conf.LeaderLeaseTimeout = conf.HeartbeatTimeout, conf.HeartbeatTimeout
-	conf.SnapshotThreshold, conf.TrailingLogs = snapshotEvery, commandsKept
+	conf.SnapshotThreshold, conf.TrailingLogs = snapshotEvery, trailingLogs
 	return conf
 }
 
-// found makes a new group on this disk.
-func (r *Replica) found(servers ...raft.Server) error {
+// createGroup writes the initial configuration of a new group to disk.
+func (r *Replica) createGroup(servers ...raft.Server) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	group := raft.Configuration{Servers: servers}
@@ -184,11 +190,11 @@ func (r *Replica) found(servers ...raft.Server) error {
 	return nil
 }
 
-// Propose has the group apply a command, and returns what came of it once a majority has it on disk. The error is one of
-// ErrNotLeader, ErrUnknown, or of ctx, after which it is not known either.
+// Propose replicates a command and returns its result once a majority has persisted it. The error wraps ErrNotLeader or
+// ErrUnknown, or is ctx's error, in which case the outcome is also unknown.
 func (r *Replica) Propose(ctx context.Context, cmd coordinator.Command) (coordinator.Result, error) {
 	done := make(chan raft.ApplyFuture, 1)
-	go func() { // it ends with the command, or with the replica
+	go func() { // ends when the command completes or the replica closes
 		future := r.raft.Apply(coordinator.EncodeCommand(cmd), 0)
 		_ = future.Error()
 		done <- future
@@ -198,14 +204,14 @@ func (r *Replica) Propose(ctx context.Context, cmd coordinator.Command) (coordin
 		return coordinator.Result{}, ctx.Err()
 	case future := <-done:
 		if err := future.Error(); err != nil {
-			return coordinator.Result{}, r.explain(err)
+			return coordinator.Result{}, r.translateError(err)
 		}
 		return future.Response().(coordinator.Result), nil
 	}
 }
 
-// explain says what an error of Raft means to whoever proposed.
-func (r *Replica) explain(err error) error {
+// translateError converts a Raft error to ErrNotLeader or ErrUnknown.
+func (r *Replica) translateError(err error) error {
 	if errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrLeadershipTransferInProgress) {
 		if addr := r.Leader(); addr != "" {
 			return fmt.Errorf("%w: %s does", coordinator.ErrNotLeader, addr)
@@ -215,37 +221,37 @@ func (r *Replica) explain(err error) error {
 	return fmt.Errorf("%w: %w", coordinator.ErrUnknown, err)
 }
 
-// View calls f with the machine as far as this coordinator knows: that of a leader after Lead has returned is what was decided,
-// that of others may be behind. f must neither change nor keep it.
+// View calls f with the local state machine, which f must not modify or retain. It is up to date on a leader once Lead
+// has returned, and may be stale on a follower.
 func (r *Replica) View(f func(*coordinator.Machine)) {
 	r.fsm.mu.Lock()
 	defer r.fsm.mu.Unlock()
 	f(r.fsm.machine)
 }
 
-// Leadership returns a channel that says true when this coordinator begins to lead, and false when it ends.
+// Leadership returns a channel that receives true when this coordinator gains leadership and false when it loses it.
 func (r *Replica) Leadership() <-chan bool { return r.raft.LeaderCh() }
 
-// Lead makes sure that a new leader has all that was decided before it, and returns its term, for Tick.
+// Lead waits until a new leader has applied all earlier entries, and returns its term for use in Tick.
 func (r *Replica) Lead() (term uint64, err error) {
 	if err := r.raft.Barrier(0).Error(); err != nil {
-		return 0, r.explain(err)
+		return 0, r.translateError(err)
 	}
 	return r.raft.CurrentTerm(), nil
 }
 
-// Leader returns the address of the coordinator that leads, "" if none is known to.
+// Leader returns the leader's address, or "" if it is unknown.
 func (r *Replica) Leader() string {
 	addr, _ := r.raft.LeaderWithID()
 	return string(addr)
 }
 
-// Close leaves the group for now: the coordinator can be opened again. It waits until everything has ended.
+// Close shuts the replica down and waits for it to stop. The coordinator remains a member and can be reopened.
 func (r *Replica) Close() error {
 	var errs []error
 	select {
 	case <-r.started:
-		errs = append(errs, ended(r.raft.Shutdown(), closeTime))
+		errs = append(errs, awaitFuture(r.raft.Shutdown(), shutdownTimeout))
 	default:
 	}
 	if n, ok := r.transport.(*raft.NetworkTransport); ok {
@@ -257,12 +263,13 @@ func (r *Replica) Close() error {
 	return nil
 }
 
-// closeTime is how long Raft may take to end. Where it led, and its process slept until another did, a part of it may wait for ever for a reply to what it
-// had sent (hashicorp/raft 1.7.3, netPipeline.AppendEntries). It writes nothing any more.
-const closeTime = 5 * time.Second
+// shutdownTimeout bounds the wait for Raft to shut down. If a leader's process was suspended until another was elected,
+// one of its goroutines may wait forever for a reply (hashicorp/raft 1.7.3, netPipeline.AppendEntries). That goroutine
+// writes nothing more.
+const shutdownTimeout = 5 * time.Second
 
-// ended waits for a future, for so long at most, and returns its error.
-func ended(f raft.Future, most time.Duration) error {
+// awaitFuture returns a future's error, or nil if it does not complete within the timeout.
+func awaitFuture(f raft.Future, most time.Duration) error {
 	done := make(chan error, 1)
 	go func() { done <- f.Error() }()
 	select {
@@ -273,14 +280,14 @@ func ended(f raft.Future, most time.Duration) error {
 	}
 }
 
-// replicated is the machine as Raft sees it.
-type replicated struct {
+// fsm adapts the state machine to raft.FSM.
+type fsm struct {
 	mu      sync.Mutex // guards machine
 	machine *coordinator.Machine
 }
 
-// Apply panics at a command that this program can't read: a coordinator that went on without it would not be a copy any more.
-func (f *replicated) Apply(l *raft.Log) any {
+// Apply panics on a command that this version cannot decode: a replica that skipped it would diverge.
+func (f *fsm) Apply(l *raft.Log) any {
 	cmd, err := coordinator.DecodeCommand(l.Data)
 	if err != nil {
 		panic(fmt.Sprintf("%v (command %d of the log)", err, l.Index))
@@ -290,13 +297,13 @@ func (f *replicated) Apply(l *raft.Log) any {
 	return f.machine.Apply(cmd)
 }
 
-func (f *replicated) Snapshot() (raft.FSMSnapshot, error) {
+func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return frozen(f.machine.Encode()), nil
+	return fsmSnapshot(f.machine.Encode()), nil
 }
 
-func (f *replicated) Restore(from io.ReadCloser) error {
+func (f *fsm) Restore(from io.ReadCloser) error {
 	defer from.Close()
 	b, err := io.ReadAll(from)
 	if err != nil {
@@ -312,19 +319,19 @@ func (f *replicated) Restore(from io.ReadCloser) error {
 	return nil
 }
 
-// frozen is an encoded machine.
-type frozen []byte
+// fsmSnapshot is an encoded state machine.
+type fsmSnapshot []byte
 
-func (s frozen) Persist(to raft.SnapshotSink) error {
+func (s fsmSnapshot) Persist(to raft.SnapshotSink) error {
 	if _, err := to.Write(s); err != nil {
 		return errors.Join(err, to.Cancel())
 	}
 	return to.Close()
 }
 
-func (s frozen) Release() {}
+func (s fsmSnapshot) Release() {}
 
-// logWriter hands Raft's lines to a logger, as debugging.
+// logWriter forwards Raft's log lines to a logger at debug level.
 type logWriter struct{ log *slog.Logger }
 
 func (w logWriter) Write(line []byte) (int, error) {

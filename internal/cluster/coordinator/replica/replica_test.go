@@ -90,7 +90,7 @@ func (g *group) start(names ...string) {
 	for _, name := range names {
 		r := g.open(name)
 		starting.Go(func() {
-			if err := errors.Join(r.Assemble(ctx), r.Start()); err != nil {
+			if err := errors.Join(r.Bootstrap(ctx), r.Start()); err != nil {
 				g.t.Errorf("%s: %v", name, err)
 			}
 		})
@@ -333,10 +333,10 @@ func TestAlone(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(r.Assemble(t.Context()), r.Start()); err != nil {
+		if err := errors.Join(r.Bootstrap(t.Context()), r.Start()); err != nil {
 			t.Fatal(err)
 		}
-		if leads := <-r.Leadership(); !leads || r.Leader() != aloneAt {
+		if leads := <-r.Leadership(); !leads || r.Leader() != standaloneAddress {
 			t.Fatalf("%q leads", r.Leader())
 		}
 		term, err := r.Lead()

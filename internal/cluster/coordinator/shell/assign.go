@@ -11,91 +11,91 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// choice is how a leader chooses packs for workers: those that ask at the same time get different ones.
-type choice struct {
-	mu     sync.Mutex                      // held while packs are chosen; guards the fields below
-	coming []coordinator.Place             // packs that were chosen and are not leased yet
-	rests  map[coordinator.RunID]time.Time // until when packs of runs are not given out, since one could not be leased
+// reservations keeps the leader from choosing the same pack for workers that ask concurrently.
+type reservations struct {
+	mu      sync.Mutex                      // held while choosing packs; guards the fields below
+	pending []coordinator.PackRef           // chosen but not yet leased
+	backoff map[coordinator.RunID]time.Time // runs that are not scheduled until the given time, because a grant failed
 }
 
-// restTime is how long nobody is given packs of a run of which one could not be leased.
-const restTime = 5 * time.Second
+// grantBackoff is how long a run is not scheduled after one of its packs could not be leased.
+const grantBackoff = 5 * time.Second
 
-// rest has no packs of a run be given out for a while.
-func (c *choice) rest(run coordinator.RunID) {
+// backOff suspends the scheduling of a run for grantBackoff.
+func (c *reservations) backOff(run coordinator.RunID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.rests == nil {
-		c.rests = map[coordinator.RunID]time.Time{}
+	if c.backoff == nil {
+		c.backoff = map[coordinator.RunID]time.Time{}
 	}
-	c.rests[run] = time.Now().Add(restTime)
+	c.backoff[run] = time.Now().Add(grantBackoff)
 }
 
-// assign returns the leases that a worker holds, with new ones where there are packs for it.
-func (d *leaseDesk) assign(ctx context.Context, cmd *coordinator.Acquire) ([]coordinator.Grant, error) {
-	terms := coordinator.Terms{Slots: d.workers.slots, Claims: d.people.claims(ctx)}
+// assign runs the scheduler for a worker and returns all of its leases, including any new ones.
+func (d *leaseService) assign(ctx context.Context, cmd *coordinator.Acquire) ([]coordinator.Grant, error) {
+	terms := coordinator.SchedulerInput{Slots: d.workers.slots, Claims: d.policy.claims(ctx)}
 	var held []coordinator.Grant
-	var take []coordinator.Place
+	var take []coordinator.PackRef
 	var end map[coordinator.WorkerID][]coordinator.Tenure
 	stale := false
-	d.choice.mu.Lock()
-	terms.Coming = d.choice.coming
-	for run, until := range d.choice.rests {
+	d.reserved.mu.Lock()
+	terms.Pending = d.reserved.pending
+	for run, until := range d.reserved.backoff {
 		if time.Now().Before(until) {
 			delete(terms.Claims, run)
 		} else {
-			delete(d.choice.rests, run)
+			delete(d.reserved.backoff, run)
 		}
 	}
-	d.term.View(func(m *coordinator.Machine) {
+	d.proposer.View(func(m *coordinator.Machine) {
 		held, stale = m.Grants(cmd)
-		take, end = m.Share(cmd, terms)
+		take, end = m.Schedule(cmd, terms)
 	})
-	d.choice.coming = append(d.choice.coming, take...)
-	d.choice.mu.Unlock()
+	d.reserved.pending = append(d.reserved.pending, take...)
+	d.reserved.mu.Unlock()
 	if len(take) == 0 && !stale {
 		return held, nil
 	}
-	defer d.choice.leased(take)
+	defer d.reserved.unreserve(take)
 	var ended []coordinator.Action
-	defer func() { d.term.perform(ctx, ended) }() // who had the packs asks for others once it hears of it
+	defer func() { d.proposer.perform(ctx, ended) }() // last, because the previous holders ask for new packs as soon as they are told
 	for _, from := range slices.Sorted(maps.Keys(end)) {
-		out, err := d.term.apply(ctx, &coordinator.Release{Worker: from, Leases: end[from]})
+		out, err := d.proposer.apply(ctx, &coordinator.Release{Worker: from, Leases: end[from]})
 		if err != nil {
 			return nil, err
 		}
 		ended = append(ended, out.Actions...)
 	}
-	out, err := d.term.propose(ctx, &coordinator.Assign{Worker: cmd.Worker, Incarnation: cmd.Incarnation, Number: cmd.Number, Packs: take})
+	out, err := d.proposer.propose(ctx, &coordinator.Assign{Worker: cmd.Worker, Incarnation: cmd.Incarnation, Number: cmd.Number, Packs: take})
 	if err == nil {
-		err = refusal(out, transport.NoRun)
+		err = resultError(out, transport.NoRun)
 	}
 	return out.Grants, err
 }
 
-// leased notes that packs that were chosen have a lease, or will get none.
-func (c *choice) leased(packs []coordinator.Place) {
+// unreserve drops the reservation on packs that have been leased or will not be.
+func (c *reservations) unreserve(packs []coordinator.PackRef) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.coming = slices.DeleteFunc(slices.Clone(c.coming), func(p coordinator.Place) bool { return slices.Contains(packs, p) })
+	c.pending = slices.DeleteFunc(slices.Clone(c.pending), func(p coordinator.PackRef) bool { return slices.Contains(packs, p) })
 }
 
-// learn finds out whether all coordinators read what assign proposes. Until then the machine chooses packs, as it did for earlier versions: whoever can't
-// read a decision has to end.
-func (d *leaseDesk) learn(ctx context.Context) error {
-	for !d.assigns.Load() {
-		if d.understood(ctx) {
-			d.assigns.Store(true)
-		} else if !pause(ctx, dueTime) {
+// negotiateVersion polls until every coordinator can decode Assign. Until then the state machine chooses packs itself,
+// as in earlier versions, because a replica that cannot decode a command must exit.
+func (d *leaseService) negotiateVersion(ctx context.Context) error {
+	for !d.useAssign.Load() {
+		if d.peersUpgraded(ctx) {
+			d.useAssign.Store(true)
+		} else if !sleep(ctx, retryInterval) {
 			break
 		}
 	}
 	return nil
 }
 
-// understood reports whether all other coordinators say that they read the latest form of decisions.
-func (d *leaseDesk) understood(ctx context.Context) bool {
-	ctx, stop := context.WithTimeout(ctx, learnTime)
+// peersUpgraded reports whether all other coordinators confirm that they can decode the latest command format.
+func (d *leaseService) peersUpgraded(ctx context.Context) bool {
+	ctx, stop := context.WithTimeout(ctx, negotiateTimeout)
 	defer stop()
 	for _, id := range d.members.Members() {
 		if to := transport.PartyID(id); to != d.out.name {

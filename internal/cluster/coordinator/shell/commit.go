@@ -9,21 +9,22 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// verdicts are what the ledger's codes mean to a sink. What is refused for good is as good as stale: nobody waits for it.
+// verdicts maps the ledger's codes to the sink's verdicts. A block of a run that has ended counts as stale: nobody is
+// waiting for it.
 var verdicts = map[coordinator.Code]transport.Verdict{
 	coordinator.OK: transport.Entered, coordinator.Duplicate: transport.Entered, coordinator.Invalid: transport.Forked,
 	coordinator.NotFound: transport.Unknown, coordinator.StaleEpoch: transport.Stale, coordinator.Gap: transport.Wait,
 	coordinator.Forked: transport.Forked, coordinator.Early: transport.Wait, coordinator.Ended: transport.Stale,
 }
 
-// Commit implements sink.Ledger. A block that a decision follows waits for what its pack reports about the window: both come to the
-// machine in one command.
-func (r *reign) Commit(ctx context.Context, entries []transport.LedgerEntry) ([]transport.Verdict, error) {
+// Commit implements sink.Ledger. A block that ends at a barrier waits for its pack's report on the adaptation window,
+// so that both are proposed in one command.
+func (r *leaderTerm) Commit(ctx context.Context, entries []transport.LedgerEntry) ([]transport.Verdict, error) {
 	out := make([]transport.Verdict, len(entries))
 	cmd := &coordinator.Commit{}
-	var at []int // of the command's blocks in entries
+	var at []int // index in entries of each of the command's blocks
 	for i := range entries {
-		block, ready, err := r.block(ctx, &entries[i])
+		block, ready, err := r.ledgerEntry(ctx, &entries[i])
 		if err != nil {
 			return nil, err
 		}
@@ -36,7 +37,7 @@ func (r *reign) Commit(ctx context.Context, entries []transport.LedgerEntry) ([]
 	if len(cmd.Entries) == 0 {
 		return out, nil
 	}
-	result, err := r.term.propose(ctx, cmd)
+	result, err := r.proposer.propose(ctx, cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +45,7 @@ func (r *reign) Commit(ctx context.Context, entries []transport.LedgerEntry) ([]
 		i := at[k]
 		out[i] = verdicts[code]
 		if code == coordinator.Duplicate || code == coordinator.OK {
-			r.reports.settled(ctx, &entries[i])
+			r.reports.ackCommitted(ctx, &entries[i])
 		} else if out[i] != transport.Wait {
 			e := &entries[i]
 			r.cfg.Log.Info("block refused by the ledger", "run", string(e.Lease.Run), "pack", uint32(e.Lease.Pack), "block", e.Index,
@@ -54,11 +55,11 @@ func (r *reign) Commit(ctx context.Context, entries []transport.LedgerEntry) ([]
 	return out, nil
 }
 
-// block returns an entry as the machine takes it; false if a report that it needs has not come.
-func (r *reign) block(ctx context.Context, e *transport.LedgerEntry) (b coordinator.Entry, ready bool, err error) {
-	b = coordinator.Entry{Tenure: tenure(e.Lease), K: uint32(e.Index), Prev: coordinator.Digest(e.Previous), Digest: coordinator.Digest(e.Digest), Decisions: uint32(e.Decision)}
+// ledgerEntry converts an entry for the state machine. ready is false if its report has not arrived yet.
+func (r *leaderTerm) ledgerEntry(ctx context.Context, e *transport.LedgerEntry) (b coordinator.Entry, ready bool, err error) {
+	b = coordinator.Entry{Tenure: leaseID(e.Lease), K: uint32(e.Index), Prev: coordinator.Digest(e.Previous), Digest: coordinator.Digest(e.Digest), Decisions: uint32(e.Decision)}
 	var barrier, fresh bool
-	r.term.View(func(m *coordinator.Machine) {
+	r.proposer.View(func(m *coordinator.Machine) {
 		s, ok := m.Standing(b.Tenure)
 		barrier, fresh = m.Barrier(b.Run, b.K), ok && b.K >= s.Blocks
 		if e.Index == 0 && e.Previous == (transport.Digest{}) {
@@ -71,11 +72,12 @@ func (r *reign) block(ctx context.Context, e *transport.LedgerEntry) (b coordina
 	if !barrier || !fresh {
 		return b, true, nil
 	}
-	b.Report, err = r.reports.of(ctx, e)
+	b.Report, err = r.reports.encode(ctx, e)
 	return b, b.Report != nil, err
 }
 
-// LedgerOf returns what counts of a run's blocks, as the store keeps it, and how the run is; false if there is none of that name.
+// LedgerOf returns a run's committed blocks in the store's format, and the run's status. It returns false if the run
+// does not exist.
 func LedgerOf(m *coordinator.Machine, run coordinator.RunID) (store.Ledger, sink.Ending, bool) {
 	out, end, found := ledgerOf(m, run)
 	if end.Warmup == nil {
@@ -83,17 +85,17 @@ func LedgerOf(m *coordinator.Machine, run coordinator.RunID) (store.Ledger, sink
 	}
 	var decisions []*transport.Decision
 	for _, x := range m.Decisions(run) {
-		d, err := read[*transport.Decision](x.Payload)
+		d, err := decodeAs[*transport.Decision](x.Payload)
 		if err != nil {
-			return out, end, found // it was logged when it was taken
+			return out, end, found // already logged when the decision was made
 		}
 		decisions = append(decisions, d)
 	}
-	describe(end.Warmup, decisions)
+	describeWarmup(end.Warmup, decisions)
 	return out, end, found
 }
 
-// ledgerOf is LedgerOf without what the decisions of warmup say.
+// ledgerOf is LedgerOf without the details of the warmup decisions.
 func ledgerOf(m *coordinator.Machine, run coordinator.RunID) (store.Ledger, sink.Ending, bool) {
 	p, found := m.Progress(run)
 	if !found {
@@ -105,16 +107,16 @@ func ledgerOf(m *coordinator.Machine, run coordinator.RunID) (store.Ledger, sink
 			out.Heads[i] = store.Head{Blocks: uint64(s.Blocks), Digest: s.Prev}
 		}
 	}
-	end := sink.Ending{State: endings[p.Status], Error: p.Reason, Seconds: seconds(p.Times), MadeBy: makers(m, run), StoppedAfter: allowed(p.Over)}
+	end := sink.Ending{State: finalStates[p.Status], Error: p.Reason, Seconds: seconds(p.Times), MadeBy: makers(m, run), StoppedAfter: spanMillis(p.Over)}
 	if p.Warm {
 		end.Warmup = &store.Warmed{Transitions: int(p.Transitions)}
 	}
 	return out, end, true
 }
 
-// makers returns the versions that made a run, where there were several.
+// makers returns the replay classes that produced a run, if there was more than one.
 func makers(m *coordinator.Machine, run coordinator.RunID) []store.Maker {
-	former := m.Former(run)
+	former := m.PastClasses(run)
 	if len(former) == 0 {
 		return nil
 	}
@@ -126,8 +128,8 @@ func makers(m *coordinator.Machine, run coordinator.RunID) []store.Maker {
 	return append(out, store.Maker{Class: state.Class})
 }
 
-// describe says what the decisions of a warmup came to.
-func describe(w *store.Warmed, decisions []*transport.Decision) {
+// describeWarmup records in w the suspect chains and the decisions that excluded stragglers.
+func describeWarmup(w *store.Warmed, decisions []*transport.Decision) {
 	for _, c := range suspects(decisions) {
 		w.Suspects = append(w.Suspects, int(c))
 	}
@@ -143,14 +145,14 @@ func describe(w *store.Warmed, decisions []*transport.Decision) {
 	}
 }
 
-// seconds returns the times of a run. Workers compile while others may sample: the longest compilation is within the other times. Nobody's
-// trace is among them.
+// seconds converts a run's durations. Some workers compile while others sample, so the longest compile time overlaps
+// the other phases. Tracing is not included.
 func seconds(t coordinator.Times) store.Seconds {
 	of := func(ms uint64) store.Float { return store.Float(float64(ms) / 1000) }
 	return store.Seconds{Compile: of(t.Compile), Warmup: of(t.Warmup), Sampling: of(t.Sampling), Total: of(t.Idle + t.Warmup + t.Sampling)}
 }
 
-// suspects returns the chains that were unlike the others when pooled warmup ended, by its last decision.
+// suspects returns the chains that the last decision of pooled warmup flagged as outliers.
 func suspects(decisions []*transport.Decision) []uint32 {
 	if len(decisions) == 0 {
 		return nil
@@ -158,7 +160,7 @@ func suspects(decisions []*transport.Decision) []uint32 {
 	return decisions[len(decisions)-1].Suspects
 }
 
-// endings are the states of run directories by the machine's.
-var endings = map[coordinator.Status]store.State{
+// finalStates maps the state machine's statuses to those of run directories.
+var finalStates = map[coordinator.Status]store.State{
 	coordinator.Done: store.Done, coordinator.Stopped: store.Interrupted, coordinator.Failed: store.Failed,
 }

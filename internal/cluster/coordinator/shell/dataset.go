@@ -8,17 +8,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// putData keeps a data set whose objects are there.
-func (d *fileDesk) putData(ctx context.Context, m *transport.PutData) (transport.Message, error) {
-	d.naming.RLock() // nobody removes what it shares with others
-	defer d.naming.RUnlock()
+// putData registers a data set whose objects have been uploaded.
+func (d *storageService) putData(ctx context.Context, m *transport.PutData) (transport.Message, error) {
+	d.gcLock.RLock() // keep objects that it shares with others from being collected
+	defer d.gcLock.RUnlock()
 	inputs := d.bus.Objects(transport.Inputs)
 	for _, f := range m.Files {
 		if err := transport.There(ctx, inputs, f.Object); err != nil {
 			return nil, err
 		}
 	}
-	sets, err := d.book.dataSets()
+	sets, err := d.catalog.dataSets()
 	if err != nil || slices.ContainsFunc(sets, func(s *transport.PutData) bool { return s.Name == m.Name && slices.Equal(s.Files, m.Files) }) {
 		return &transport.Done{}, err
 	}
@@ -26,18 +26,18 @@ func (d *fileDesk) putData(ctx context.Context, m *transport.PutData) (transport
 	if err != nil {
 		return nil, err
 	}
-	out, err := d.term.propose(ctx, &coordinator.KeepData{Name: coordinator.RunID(m.Name), Content: text})
+	out, err := d.proposer.propose(ctx, &coordinator.KeepData{Name: coordinator.RunID(m.Name), Content: text})
 	if err == nil && out.Code == coordinator.OK {
 		d.out.event(transport.NoRun, "data set put", "data", string(m.Name), "by", string(m.Command.Party))
 	}
 	return done(out, err, transport.NoRun)
 }
 
-// dropData removes the objects of a data set that nobody else needs, and then its name: who finds them gone removes it again.
-func (d *fileDesk) dropData(ctx context.Context, m *transport.DropData) (transport.Message, error) {
-	d.naming.Lock()
-	defer d.naming.Unlock()
-	sets, err := d.book.dataSets()
+// dropData deletes a data set's unshared objects and then its name, so that an interrupted removal can be repeated.
+func (d *storageService) dropData(ctx context.Context, m *transport.DropData) (transport.Message, error) {
+	d.gcLock.Lock()
+	defer d.gcLock.Unlock()
+	sets, err := d.catalog.dataSets()
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func (d *fileDesk) dropData(ctx context.Context, m *transport.DropData) (transpo
 	if i < 0 {
 		return nil, transport.Errorf(transport.NotFound, "data", "the cluster has no data set %s", m.Name)
 	}
-	needed, err := d.needed(ctx, m.Name)
+	needed, err := d.referenced(ctx, m.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -56,19 +56,19 @@ func (d *fileDesk) dropData(ctx context.Context, m *transport.DropData) (transpo
 			}
 		}
 	}
-	out, err := d.term.propose(ctx, &coordinator.DropData{Name: coordinator.RunID(m.Name)})
+	out, err := d.proposer.propose(ctx, &coordinator.DropData{Name: coordinator.RunID(m.Name)})
 	if err == nil && out.Code == coordinator.OK {
 		d.out.event(transport.NoRun, "data set removed", "data", string(m.Name), "by", string(m.Command.Party))
 	}
 	return done(out, err, transport.NoRun)
 }
 
-// dataSets returns what the data sets were put by.
-func (b *book) dataSets() (out []*transport.PutData, err error) {
+// dataSets returns the requests that registered the data sets.
+func (b *catalog) dataSets() (out []*transport.PutData, err error) {
 	var all []coordinator.DataSet
 	b.view(func(m *coordinator.Machine) { all = m.Data() })
 	for _, s := range all {
-		put, err := read[*transport.PutData](s.Content)
+		put, err := decodeAs[*transport.PutData](s.Content)
 		if err != nil {
 			return nil, err
 		}
@@ -77,7 +77,7 @@ func (b *book) dataSets() (out []*transport.PutData, err error) {
 	return out, nil
 }
 
-func (b *book) listData() (transport.Message, error) {
+func (b *catalog) listData() (transport.Message, error) {
 	sets, err := b.dataSets()
 	out := &transport.DataSetList{}
 	for _, s := range sets {
@@ -86,7 +86,7 @@ func (b *book) listData() (transport.Message, error) {
 	return out, err
 }
 
-func (b *book) getData(name transport.RunID) (transport.Message, error) {
+func (b *catalog) getData(name transport.RunID) (transport.Message, error) {
 	sets, err := b.dataSets()
 	for _, s := range sets {
 		if s.Name == name {

@@ -10,40 +10,41 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Barrier is the end of a window, or of a round of one, that all packs of a run have reached, or those that did so in time.
+// Barrier is the end of an adaptation window, or of a round within one, reached by all packs of a run or by those that
+// were on time.
 type Barrier struct {
 	Manifest *transport.Manifest
-	Step     int                  // place in Manifest.Warmup of the block that ended
-	Moments  []*transport.Moments // of each pack, without who made them; nil for one that is late
-	Contents [][]byte             // of each pack's Moments; nil where there is none
-	Metric   []byte               // the content of the last decision that had one, nil without any
+	Step     int                  // index in Manifest.Warmup of the block that ended
+	Moments  []*transport.Moments // per pack, without the worker's identity; nil for a straggler
+	Contents [][]byte             // the content of each pack's Moments, or nil
+	Metric   []byte               // the most recently decided metric, or nil
 }
 
-// Answer is what Config.Decide decides at a barrier.
+// Answer is the result of Config.Decide at a barrier.
 type Answer struct {
 	StepSize float64
-	Metric   []byte // content of Decision.Metric; nil for the one before
-	Next     int    // place in Manifest.Warmup of the block that follows; at its length or beyond, sampling does
-	Suspects []int  // chains that are unlike the others as warmup ends
+	Metric   []byte // content of Decision.Metric; nil keeps the previous one
+	Next     int    // index in Manifest.Warmup of the next block; past the end, sampling starts
+	Suspects []int  // chains that are outliers at the end of warmup
 }
 
-// warmupDesk takes the decisions of runs: how pooled warmup goes on, from what packs report, and whether a stop rule holds.
-type warmupDesk struct {
-	term    *term
-	book    *book
-	reports *reports
-	passing *passing
-	sink    *sink.Sink // for the figures of stop rules
-	outcome transport.Objects
-	out     *outbox
-	how     func(*Barrier) (*Answer, error) // Config.Decide
+// decisionService makes a run's decisions: pooled adaptation from the packs' reports, and checks of the stop rule.
+type decisionService struct {
+	proposer     *proposer
+	catalog      *catalog
+	reports      *reportBuffer
+	temp         *tempObjects
+	sink         *sink.Sink // computes the stop rule's diagnostics
+	outcome      transport.Objects
+	out          *outbox
+	decideWarmup func(*Barrier) (*Answer, error) // Config.Decide
 
 	mu       sync.Mutex                               // guards the fields below
-	deciding map[coordinator.RunID]context.CancelFunc // decisions under way
+	deciding map[coordinator.RunID]context.CancelFunc // decisions in progress
 }
 
-// decide takes a decision that is due, unless that is under way. What can't be decided now is due again later.
-func (w *warmupDesk) decide(ctx context.Context, a coordinator.DecisionDue) {
+// decide starts a due decision unless one is in progress for the run. A decision that fails becomes due again later.
+func (w *decisionService) decide(ctx context.Context, a coordinator.DecisionDue) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.deciding[a.Run] != nil || ctx.Err() != nil {
@@ -51,14 +52,14 @@ func (w *warmupDesk) decide(ctx context.Context, a coordinator.DecisionDue) {
 	}
 	own, end := context.WithCancel(ctx)
 	w.deciding[a.Run] = end
-	w.term.work.Go(func() {
+	w.proposer.work.Go(func() {
 		defer end()
-		again, err := w.conclude(own, a)
+		again, err := w.computeAndPropose(own, a)
 		w.mu.Lock()
 		delete(w.deciding, a.Run)
 		w.mu.Unlock()
-		wanted := own.Err() == nil && w.wanted(a)
-		if late := len(a.Excluded) > 0; late && ctx.Err() == nil { // one of them may have come meanwhile
+		wanted := own.Err() == nil && w.stillDue(a)
+		if late := len(a.Excluded) > 0; late && ctx.Err() == nil { // a straggler may have arrived in the meantime
 			again = true
 			if err != nil && wanted {
 				w.out.log.Info("a decision without late packs was not taken", "run", string(a.Run), "block", a.K, "reason", err.Error())
@@ -67,19 +68,19 @@ func (w *warmupDesk) decide(ctx context.Context, a coordinator.DecisionDue) {
 			w.out.log.Error("a decision can't be taken yet", "run", string(a.Run), "block", a.K, "reason", err.Error())
 		}
 		if again {
-			w.term.due(ctx) // what became due while this was under way
+			w.proposer.performDue(ctx) // pick up what became due in the meantime
 		}
 	})
 }
 
-// wanted reports whether a decision is still to be taken: not where the run was stopped, or has ended, meanwhile.
-func (w *warmupDesk) wanted(a coordinator.DecisionDue) (due bool) {
-	w.term.View(func(m *coordinator.Machine) { _, due = m.Without(a.Run, a.K) })
+// stillDue reports whether a decision is still needed. It is not if the run has since been stopped or has ended.
+func (w *decisionService) stillDue(a coordinator.DecisionDue) (due bool) {
+	w.proposer.View(func(m *coordinator.Machine) { _, due = m.PartialDecision(a.Run, a.K) })
 	return due
 }
 
-// abandon ends the decision of a run that is under way: nobody needs it any more. What is due later is decided then.
-func (w *warmupDesk) abandon(run coordinator.RunID) {
+// cancel aborts a run's decision in progress, which is no longer needed. Later decisions are unaffected.
+func (w *decisionService) cancel(run coordinator.RunID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if end := w.deciding[run]; end != nil {
@@ -87,9 +88,9 @@ func (w *warmupDesk) abandon(run coordinator.RunID) {
 	}
 }
 
-// conclude computes a decision and proposes it; again says that it was taken.
-func (w *warmupDesk) conclude(ctx context.Context, a coordinator.DecisionDue) (again bool, err error) {
-	s, err := w.book.submission(ctx, transport.RunID(a.Run))
+// computeAndPropose computes a decision and proposes it. again reports whether it was accepted.
+func (w *decisionService) computeAndPropose(ctx context.Context, a coordinator.DecisionDue) (again bool, err error) {
+	s, err := w.catalog.submission(ctx, transport.RunID(a.Run))
 	if err != nil {
 		return false, err
 	}
@@ -97,34 +98,34 @@ func (w *warmupDesk) conclude(ctx context.Context, a coordinator.DecisionDue) (a
 	if a.Warmup {
 		err = w.adapt(ctx, s, cmd)
 	} else {
-		err = w.judge(ctx, s, cmd)
+		err = w.checkStopRule(ctx, s, cmd)
 	}
 	if err != nil {
 		return false, err
 	}
-	out, err := w.term.propose(ctx, cmd)
+	out, err := w.proposer.propose(ctx, cmd)
 	if err == nil {
-		err = refusal(out, transport.RunID(a.Run))
+		err = resultError(out, transport.RunID(a.Run))
 	}
 	return err == nil, err
 }
 
-// adapt decides how warmup goes on.
-func (w *warmupDesk) adapt(ctx context.Context, s *submission, cmd *coordinator.Decide) error {
+// adapt computes a warmup decision.
+func (w *decisionService) adapt(ctx context.Context, s *submission, cmd *coordinator.Decide) error {
 	var reports [][]byte
-	w.term.View(func(m *coordinator.Machine) { reports = m.Reports(cmd.Run) })
+	w.proposer.View(func(m *coordinator.Machine) { reports = m.Reports(cmd.Run) })
 	b := &Barrier{Manifest: s.manifest, Moments: make([]*transport.Moments, len(reports)), Contents: make([][]byte, len(reports))}
 	for i, report := range reports {
 		if slices.Contains(cmd.Excluded, uint32(i)) {
 			continue
 		}
 		var err error
-		if b.Moments[i], b.Contents[i], err = w.reports.open(ctx, report); err != nil {
+		if b.Moments[i], b.Contents[i], err = w.reports.load(ctx, report); err != nil {
 			return err
 		}
-		w.passing.spendReport(report, b.Moments[i])
+		w.temp.releaseReport(report, b.Moments[i])
 	}
-	taken, err := w.book.taken(transport.RunID(cmd.Run))
+	taken, err := w.catalog.warmupDecisions(transport.RunID(cmd.Run))
 	if err != nil {
 		return err
 	}
@@ -136,7 +137,7 @@ func (w *warmupDesk) adapt(ctx context.Context, s *submission, cmd *coordinator.
 			}
 		}
 	}
-	x, err := w.how(b)
+	x, err := w.decideWarmup(b)
 	if err != nil {
 		return err
 	}
@@ -144,7 +145,7 @@ func (w *warmupDesk) adapt(ctx context.Context, s *submission, cmd *coordinator.
 	if err != nil {
 		return err
 	}
-	w.attend(d, cmd)
+	w.recordParticipants(d, cmd)
 	warmup := s.manifest.Warmup
 	if d.Sampling {
 		cmd.Replan = b.Step+1 < len(warmup)
@@ -155,15 +156,16 @@ func (w *warmupDesk) adapt(ctx context.Context, s *submission, cmd *coordinator.
 	return err
 }
 
-// maxInlineMetric is the largest metric in bytes that a decision carries itself: the machine keeps all decisions of a run.
+// maxInlineMetric is the size in bytes of the largest metric stored inline in a decision. The state machine keeps all
+// of a run's decisions.
 const maxInlineMetric = 64 << 10
 
-// decision returns a decision as it travels.
-func (w *warmupDesk) decision(ctx context.Context, b *Barrier, x *Answer, run transport.RunID, version uint64) (*transport.Decision, error) {
+// decision builds the wire message for a decision.
+func (w *decisionService) decision(ctx context.Context, b *Barrier, x *Answer, run transport.RunID, version uint64) (*transport.Decision, error) {
 	at := b.Manifest.Warmup[b.Step]
 	d := &transport.Decision{
 		Run: run, Version: version, Window: at.Window, Round: at.Round, StepSize: x.StepSize, Next: uint32(x.Next),
-		Sampling: x.Next >= len(b.Manifest.Warmup), Term: w.term.number,
+		Sampling: x.Next >= len(b.Manifest.Warmup), Term: w.proposer.term,
 	}
 	for _, c := range x.Suspects {
 		d.Suspects = append(d.Suspects, uint32(c))
@@ -180,7 +182,7 @@ func (w *warmupDesk) decision(ctx context.Context, b *Barrier, x *Answer, run tr
 	return d, err
 }
 
-// stepOf returns the place in the manifest's warmup of block k, to which decisions may have turned.
+// stepOf returns the index of block k in the manifest's warmup schedule, following the jumps that decisions made.
 func stepOf(m *transport.Manifest, taken []*transport.Decision, k uint32) int {
 	step := 0
 	for range k {
@@ -193,17 +195,17 @@ func stepOf(m *transport.Manifest, taken []*transport.Decision, k uint32) int {
 	return step
 }
 
-// judge evaluates the stop rule after a block of sampling.
-func (w *warmupDesk) judge(ctx context.Context, s *submission, cmd *coordinator.Decide) error {
+// checkStopRule evaluates the stop rule after a sampling block.
+func (w *decisionService) checkStopRule(ctx context.Context, s *submission, cmd *coordinator.Decide) error {
 	var warmup uint32
-	w.term.View(func(m *coordinator.Machine) {
+	w.proposer.View(func(m *coordinator.Machine) {
 		if p, ok := m.Progress(cmd.Run); ok {
 			warmup = p.Warmup
 		}
 	})
 	run := transport.RunID(cmd.Run)
 	draws := uint64(cmd.K+1-warmup) * uint64(s.manifest.Block)
-	holds, figures, err := w.sink.Holds(ctx, w.book, run, draws)
+	holds, figures, err := w.sink.CheckStopRule(ctx, w.catalog, run, draws)
 	if err != nil {
 		return err
 	}
@@ -215,12 +217,12 @@ func (w *warmupDesk) judge(ctx context.Context, s *submission, cmd *coordinator.
 	return nil
 }
 
-// catchUp returns the decision after a version.
-func (w *warmupDesk) catchUp(ctx context.Context, m *transport.Catchup) (transport.Message, error) {
-	if _, err := w.book.submission(ctx, m.Run); err != nil {
+// catchUp returns the decision that follows the requested version.
+func (w *decisionService) catchUp(ctx context.Context, m *transport.Catchup) (transport.Message, error) {
+	if _, err := w.catalog.submission(ctx, m.Run); err != nil {
 		return nil, err
 	}
-	decisions, err := w.book.taken(m.Run)
+	decisions, err := w.catalog.warmupDecisions(m.Run)
 	if err != nil {
 		return nil, err
 	}

@@ -6,13 +6,13 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 )
 
-// Demand is what a run has for workers.
+// Demand is the work that a run has for workers.
 type Demand struct {
-	Engine string // that they must have; "": any
-	Packs  int    // that lack blocks
+	Engine string // required engine, or "" for any
+	Packs  int    // unfinished packs
 }
 
-// Demand returns what the runs that go on have for workers, in the order of their submission, and whether this coordinator leads.
+// Demand returns the demand of each active run, in order of submission, and whether this coordinator is the leader.
 func (s *Shell) Demand() (out []Demand, leads bool) {
 	if !s.leads.Load() {
 		return nil, false
@@ -24,7 +24,7 @@ func (s *Shell) Demand() (out []Demand, leads bool) {
 			}
 			r, _ := m.Run(id)
 			d, blocks := Demand{Engine: r.Spec.Engine}, m.Blocks(id)
-			if r.Class != "" { // it has begun
+			if r.Class != "" { // the run has started
 				d.Engine, _, _ = strings.Cut(r.Class, " ")
 			}
 			for _, p := range r.Packs {

@@ -1,12 +1,16 @@
-// Package shell is what surrounds the coordinator's machine: it takes requests from the transport, proposes them as commands, and
-// does what comes of them: grants, notices, decisions, the end of runs.
+// Package shell is the server around the coordinator's state machine, the imperative shell of a functional core. It
+// receives requests from the transport, proposes them as commands, and performs the resulting actions: it grants
+// leases, notifies workers, computes decisions and finishes runs.
 //
-// Of several coordinators the one that leads has its shell at work; the others wait. What a shell does may be lost with it, or be
-// done twice: nothing rests on a notice or a broadcast, and what must not be lost is in Machine.Due, with which the next one begins.
+// Only the leader's shell is active; followers wait. A side effect may be lost in a crash or performed twice. Nothing
+// therefore depends on a notification or a broadcast, and a new leader starts from Machine.Due, which lists the actions
+// that must not be lost.
 //
-// Each desk has the state that is its own: leaseDesk, warmupDesk, fileDesk and statusDesk, with reports. A reign brings them what they are
-// asked, and what the machine decides. They share what is known of runs (book), of workers (roster) and of objects that pass (passing), and a term, which
-// is all that changes the machine.
+// A leaderTerm lasts for one term of leadership. It routes requests and actions to four services, each with its own
+// state: leaseService, decisionService (with reportBuffer), storageService and statusService. They share the caches of
+// runs (catalog), workers (registry) and temporary objects (tempObjects), and a proposer, which is the only way to
+// change the state machine.
 //
-// Time is the process's monotonic clock, which reaches the machine as ticks; tests run in the virtual time of testing/synctest.
+// Time comes from the process's monotonic clock and reaches the state machine as ticks. Tests run in the virtual time
+// of testing/synctest.
 package shell

@@ -9,8 +9,8 @@ import (
 
 // TestEarlierOfRemovedRun: a run that is removed while one of its packs is being leased has neither a state nor blocks before that.
 func TestEarlierOfRemovedRun(t *testing.T) {
-	d := &leaseDesk{book: &book{view: func(f func(*coordinator.Machine)) { f(&coordinator.Machine{}) }}}
-	if _, err := d.earlier(t.Context(), &transport.Grant{Lease: transport.LeaseRef{Run: "gone"}, Next: 4}); transport.KindOf(err) != transport.NotFound {
+	d := &leaseService{catalog: &catalog{view: func(f func(*coordinator.Machine)) { f(&coordinator.Machine{}) }}}
+	if _, err := d.rewind(t.Context(), &transport.Grant{Lease: transport.LeaseRef{Run: "gone"}, Next: 4}); transport.KindOf(err) != transport.NotFound {
 		t.Errorf("%v, want that the run is not found", err)
 	}
 }

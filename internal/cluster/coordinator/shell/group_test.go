@@ -85,7 +85,7 @@ func (g *group) start(names ...string) {
 		}
 		g.replicas[name] = r
 		starting.Go(func() {
-			if err := errors.Join(r.Assemble(g.t.Context()), r.Start()); err != nil {
+			if err := errors.Join(r.Bootstrap(g.t.Context()), r.Start()); err != nil {
 				g.t.Error(err)
 			}
 		})

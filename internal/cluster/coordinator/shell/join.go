@@ -8,13 +8,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Membership is a replica.Replica: which coordinators there are.
+// Membership manages the members of the Raft group. replica.Replica implements it.
 type Membership interface {
 	Members() []string
 	Admit(ctx context.Context, id, addr string) error
 }
 
-// Parties returns the members as parties.
+// Parties returns a function that lists the members as transport parties.
 func Parties(m Membership) func() []transport.PartyID {
 	return func() []transport.PartyID {
 		var out []transport.PartyID
@@ -25,8 +25,8 @@ func Parties(m Membership) func() []transport.PartyID {
 	}
 }
 
-// join takes a coordinator into the group. A request that comes again goes on where the one before ended.
-func (r *reign) join(ctx context.Context, m *transport.Join) (transport.Message, error) {
+// join admits a coordinator to the group. A repeated request resumes where the previous one stopped.
+func (r *leaderTerm) join(ctx context.Context, m *transport.Join) (transport.Message, error) {
 	id := string(m.Command.Party)
 	if r.cfg.Membership == nil {
 		return nil, transport.Errorf(transport.Invalid, "join", "coordinator %s is alone: nobody can join it", r.cfg.Name)

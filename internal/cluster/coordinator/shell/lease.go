@@ -12,48 +12,48 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// leaseDesk gives packs to workers and takes them back.
-type leaseDesk struct {
-	term     *term
-	book     *book
-	workers  *roster
-	passing  *passing
-	sink     *sink.Sink // for the states that leases begin from
-	bus      transport.Transport
-	out      *outbox
-	version  string                       // Config.Version
-	faulty   func(transport.RunID, error) // Config.Faulty
-	renewals chan *renewal
-	people   *people
-	choice   choice
-	members  Membership  // of the group; nil for a coordinator that is alone
-	assigns  atomic.Bool // all coordinators read what assign proposes
+// leaseService grants, renews and releases leases. They expire in the state machine, on the ticks of leaderTerm.tick.
+type leaseService struct {
+	proposer  *proposer
+	catalog   *catalog
+	workers   *registry
+	temp      *tempObjects
+	sink      *sink.Sink // supplies the checkpoints that leases resume from
+	bus       transport.Transport
+	out       *outbox
+	version   string                       // Config.Version
+	faulty    func(transport.RunID, error) // Config.Faulty
+	renewals  chan *renewal
+	policy    *quotaPolicy
+	reserved  reservations
+	members   Membership  // nil for a standalone coordinator
+	useAssign atomic.Bool // every coordinator can decode Assign
 }
 
-// register makes a worker known.
-func (d *leaseDesk) register(ctx context.Context, m *transport.Register) (transport.Message, error) {
-	out, err := d.term.propose(ctx, &coordinator.Register{
+// register registers a worker.
+func (d *leaseService) register(ctx context.Context, m *transport.Register) (transport.Message, error) {
+	out, err := d.proposer.propose(ctx, &coordinator.Register{
 		Worker: coordinator.WorkerID(m.Command.Party), Incarnation: m.Command.Incarnation, Class: m.Class, Width: m.Width,
 	})
 	if err == nil {
-		if err = refusal(out, transport.NoRun); transport.KindOf(err) == transport.Invalid && err != nil {
+		if err = resultError(out, transport.NoRun); transport.KindOf(err) == transport.Invalid && err != nil {
 			err = transport.Errorf(transport.Refused, "register", "%s", out.Reason)
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	d.workers.introduced(m.Command.Party, func(i *introduction) { *i = introduction{host: m.Host, slots: m.Slots} })
+	d.workers.update(m.Command.Party, func(i *workerInfo) { *i = workerInfo{host: m.Host, slots: m.Slots} })
 	if out.Code == coordinator.OK {
 		d.out.event(transport.NoRun, "worker registered", "worker", string(m.Command.Party), "class", m.Class, "host", m.Host)
 	}
 	return &transport.Done{}, nil
 }
 
-// lease gives a worker packs and says where each goes on.
-func (d *leaseDesk) lease(ctx context.Context, m *transport.Lease) (transport.Message, error) {
+// lease grants packs to a worker and tells it where each resumes.
+func (d *leaseService) lease(ctx context.Context, m *transport.Lease) (transport.Message, error) {
 	worker := coordinator.WorkerID(m.Command.Party)
-	d.workers.introduced(m.Command.Party, func(i *introduction) { i.room = m.Slots })
+	d.workers.update(m.Command.Party, func(i *workerInfo) { i.capacity = m.Slots })
 	grants, err := d.acquire(ctx, &coordinator.Acquire{Worker: worker, Incarnation: m.Command.Incarnation, Number: m.Command.Sequence, Want: m.Slots})
 	if err != nil {
 		return nil, err
@@ -62,29 +62,29 @@ func (d *leaseDesk) lease(ctx context.Context, m *transport.Lease) (transport.Me
 	millis := uint32(coordinator.MaxLeaseMillis)
 	room := replyBytes
 	for _, g := range grants {
-		if slices.ContainsFunc(m.Held, func(l transport.LeaseRef) bool { return tenure(l) == g.Tenure }) {
+		if slices.ContainsFunc(m.Held, func(l transport.LeaseRef) bool { return leaseID(l) == g.Tenure }) {
 			continue
 		}
 		grant, err := d.grant(ctx, g)
 		if err != nil && (ctx.Err() != nil || transport.KindOf(err) == transport.Unavailable) {
 			return nil, err
 		}
-		if err != nil && d.isGone(g.Tenure) { // somebody has removed the run meanwhile, and its files with it
+		if err != nil && d.isGone(g.Tenure) { // the run and its files were removed in the meantime
 			continue
 		}
-		if err != nil { // nobody can go on from there until the store is whole again
+		if err != nil { // the pack cannot resume until the store is repaired
 			d.out.log.Error("a pack can't be leased", "run", string(g.Run), "pack", g.Pack, "reason", err.Error())
 			if d.faulty != nil {
 				d.faulty(transport.RunID(g.Run), err)
 			}
-			d.choice.rest(g.Run)
-			if _, err := d.term.propose(ctx, &coordinator.Release{Worker: worker, Leases: []coordinator.Tenure{g.Tenure}}); err != nil {
+			d.reserved.backOff(g.Run)
+			if _, err := d.proposer.propose(ctx, &coordinator.Release{Worker: worker, Leases: []coordinator.Tenure{g.Tenure}}); err != nil {
 				return nil, err
 			}
 			continue
 		}
 		if room -= grantBytes + len(grant.Manifest.Inline) + len(grant.State.Inline); room < 0 && len(reply.Grants) > 0 {
-			reply.RetryMillis = 0 // for the rest
+			reply.RetryMillis = 0 // ask again at once for the rest
 			break
 		}
 		reply.Grants = append(reply.Grants, grant)
@@ -97,36 +97,36 @@ func (d *leaseDesk) lease(ctx context.Context, m *transport.Lease) (transport.Me
 	return reply, nil
 }
 
-// isGone reports whether the pack of a lease is no more.
-func (d *leaseDesk) isGone(t coordinator.Tenure) (gone bool) {
-	d.term.View(func(m *coordinator.Machine) {
+// isGone reports whether a lease's pack no longer exists.
+func (d *leaseService) isGone(t coordinator.Tenure) (gone bool) {
+	d.proposer.View(func(m *coordinator.Machine) {
 		_, stands := m.Standing(t)
 		gone = !stands
 	})
 	return gone
 }
 
-// hasMoved reports whether a run has gone over from workers of another replay class.
-func (d *leaseDesk) hasMoved(run coordinator.RunID) (moved bool) {
-	d.term.View(func(m *coordinator.Machine) { moved = len(m.Former(run)) > 0 })
+// hasMoved reports whether a run has migrated from another replay class.
+func (d *leaseService) hasMoved(run coordinator.RunID) (moved bool) {
+	d.proposer.View(func(m *coordinator.Machine) { moved = len(m.PastClasses(run)) > 0 })
 	return moved
 }
 
-// What the grants of a reply may take in bytes, with what is inline, and what each takes besides.
+// The byte budget for the grants in one reply, including inline payloads, and the overhead per grant.
 const (
 	replyBytes = transport.MaxMessage - 64<<10
 	grantBytes = 1 << 10
 )
 
-// acquire returns the leases that a worker holds, with new ones where there are packs for it.
-func (d *leaseDesk) acquire(ctx context.Context, cmd *coordinator.Acquire) (grants []coordinator.Grant, err error) {
-	if d.assigns.Load() {
+// acquire returns all of a worker's leases, including new ones if packs are available.
+func (d *leaseService) acquire(ctx context.Context, cmd *coordinator.Acquire) (grants []coordinator.Grant, err error) {
+	if d.useAssign.Load() {
 		return d.assign(ctx, cmd)
 	}
 	idle := false
 	slots := d.workers.slots(cmd.Worker)
-	d.term.View(func(m *coordinator.Machine) {
-		if !m.Alike() {
+	d.proposer.View(func(m *coordinator.Machine) {
+		if !m.Interchangeable() {
 			cmd.Slots = slots
 		}
 		grants, idle = m.Idle(cmd)
@@ -134,22 +134,22 @@ func (d *leaseDesk) acquire(ctx context.Context, cmd *coordinator.Acquire) (gran
 	if idle {
 		return grants, nil
 	}
-	out, err := d.term.propose(ctx, cmd)
+	out, err := d.proposer.propose(ctx, cmd)
 	if err == nil {
-		err = refusal(out, transport.NoRun)
+		err = resultError(out, transport.NoRun)
 	}
 	return out.Grants, err
 }
 
-// grant returns a lease as its worker needs it.
-func (d *leaseDesk) grant(ctx context.Context, g coordinator.Grant) (transport.Grant, error) {
+// grant builds the message that a worker needs to start on a lease.
+func (d *leaseService) grant(ctx context.Context, g coordinator.Grant) (transport.Grant, error) {
 	run, pack := transport.RunID(g.Run), transport.PackID(g.Pack)
-	s, err := d.book.submission(ctx, run)
+	s, err := d.catalog.submission(ctx, run)
 	if err != nil {
 		return transport.Grant{}, err
 	}
 	var draws uint64
-	d.term.View(func(m *coordinator.Machine) {
+	d.proposer.View(func(m *coordinator.Machine) {
 		if standing, ok := m.Standing(g.Tenure); ok {
 			draws = standing.Draws
 		}
@@ -163,9 +163,9 @@ func (d *leaseDesk) grant(ctx context.Context, g coordinator.Grant) (transport.G
 		return out, nil
 	}
 	out.Head = transport.Digest(g.Prev)
-	state, err := d.sink.State(ctx, d.book, run, pack, out.Head)
+	state, err := d.sink.State(ctx, d.catalog, run, pack, out.Head)
 	if err != nil && transport.KindOf(err) == transport.Corrupt {
-		state, err = d.earlier(ctx, &out)
+		state, err = d.rewind(ctx, &out)
 	}
 	if err != nil || out.Next == 0 {
 		return out, err
@@ -177,20 +177,20 @@ func (d *leaseDesk) grant(ctx context.Context, g coordinator.Grant) (transport.G
 	}
 	out.State = transport.Payload{Size: uint64(len(state)), Digest: transport.DigestOf(state)}
 	_, err = outcome.Put(ctx, state)
-	d.passing.lend(coordinator.Tenure{Run: g.Run, Pack: g.Pack}, out.State.Digest)
+	d.temp.pin(coordinator.Tenure{Run: g.Run, Pack: g.Pack}, out.State.Digest)
 	return out, err
 }
 
-// earlier has a grant go on from before the last block, whose state is lost: from the block before that, or where its state is lost too from the chains'
-// start. The worker makes the blocks since then again, with the same bits.
-func (d *leaseDesk) earlier(ctx context.Context, g *transport.Grant) (state []byte, err error) {
-	lineage := d.book.Lineage(g.Lease.Run, g.Lease.Pack, 0)
+// rewind moves a grant back when the checkpoint after its last block is lost: by one block or, if that checkpoint is
+// lost too, to the start of the chains. The worker recomputes the blocks in between, bit for bit.
+func (d *leaseService) rewind(ctx context.Context, g *transport.Grant) (state []byte, err error) {
+	lineage := d.catalog.Lineage(g.Lease.Run, g.Lease.Pack, 0)
 	if uint64(len(lineage)) < g.Next {
 		return nil, transport.Errorf(transport.NotFound, "lease", "run %s was removed", g.Lease.Run)
 	}
 	if g.Next--; g.Next > 0 {
 		g.Head = lineage[g.Next-1]
-		state, err = d.sink.State(ctx, d.book, g.Lease.Run, g.Lease.Pack, g.Head)
+		state, err = d.sink.State(ctx, d.catalog, g.Lease.Run, g.Lease.Pack, g.Head)
 	}
 	if g.Next == 0 || err != nil && transport.KindOf(err) == transport.Corrupt {
 		g.Next, g.Head, state, err = 0, transport.Digest{}, nil, nil
@@ -201,15 +201,15 @@ func (d *leaseDesk) earlier(ctx context.Context, g *transport.Grant) (state []by
 	return state, err
 }
 
-// renewal is a worker's sign of life on its way to the machine.
+// renewal is a worker's keep-alive waiting to be proposed.
 type renewal struct {
 	worker coordinator.WorkerID
-	done   chan error // of one
+	done   chan error // capacity 1
 }
 
-// renew proposes the signs of life that have come, together. After each proposal it rests for as long as that took, so that few
-// come singly and many in one.
-func (d *leaseDesk) renew(ctx context.Context) error {
+// batchRenewals proposes pending keep-alives in batches. After each proposal it pauses for as long as the proposal
+// took, so batches grow with the load.
+func (d *leaseService) batchRenewals(ctx context.Context) error {
 	for {
 		var batch []*renewal
 		select {
@@ -231,20 +231,20 @@ func (d *leaseDesk) renew(ctx context.Context) error {
 			cmd.Workers = append(cmd.Workers, x.worker)
 		}
 		begin := time.Now()
-		_, err := d.term.propose(ctx, cmd)
+		_, err := d.proposer.propose(ctx, cmd)
 		for _, x := range batch {
 			x.done <- err
 		}
-		if !pause(ctx, min(time.Since(begin), mostRest)) {
+		if !sleep(ctx, min(time.Since(begin), maxBatchDelay)) {
 			return nil
 		}
 	}
 }
 
-// prolong renews a worker's leases and says how they are.
-func (d *leaseDesk) prolong(ctx context.Context, m *transport.Renew) (transport.Message, error) {
+// renew renews a worker's leases and returns their state.
+func (d *leaseService) renew(ctx context.Context, m *transport.Renew) (transport.Message, error) {
 	worker := coordinator.WorkerID(m.Command.Party)
-	if err := d.current(m.Command); err != nil {
+	if err := d.checkIncarnation(m.Command); err != nil {
 		return nil, err
 	}
 	x := &renewal{worker, make(chan error, 1)}
@@ -263,7 +263,7 @@ func (d *leaseDesk) prolong(ctx context.Context, m *transport.Renew) (transport.
 	}
 	reply := &transport.RenewReply{DurationMillis: coordinator.MaxLeaseMillis}
 	var runs []transport.RunID
-	d.term.View(func(machine *coordinator.Machine) {
+	d.proposer.View(func(machine *coordinator.Machine) {
 		state, _ := machine.Worker(worker)
 		reply.Drain = state.Drained
 		for _, l := range m.Leases {
@@ -273,18 +273,19 @@ func (d *leaseDesk) prolong(ctx context.Context, m *transport.Renew) (transport.
 	})
 	slices.Sort(runs)
 	for _, run := range slices.Compact(runs) {
-		if s, err := d.book.submission(ctx, run); err == nil {
+		if s, err := d.catalog.submission(ctx, run); err == nil {
 			reply.DurationMillis = min(reply.DurationMillis, s.manifest.Lease)
 		}
 	}
 	return reply, nil
 }
 
-// current returns an error unless a command is of the process that has its worker's name.
-func (d *leaseDesk) current(c transport.Command) error {
+// checkIncarnation returns an error unless a command comes from the process currently registered under the worker's
+// name.
+func (d *leaseService) checkIncarnation(c transport.Command) error {
 	var state coordinator.WorkerState
 	var known bool
-	d.term.View(func(m *coordinator.Machine) { state, known = m.Worker(coordinator.WorkerID(c.Party)) })
+	d.proposer.View(func(m *coordinator.Machine) { state, known = m.Worker(coordinator.WorkerID(c.Party)) })
 	switch {
 	case !known || c.Incarnation > state.Incarnation:
 		return transport.Errorf(transport.NotFound, "coordinator", "worker %s is not known: register first", c.Party)
@@ -296,7 +297,7 @@ func (d *leaseDesk) current(c transport.Command) error {
 
 func leaseState(m *coordinator.Machine, worker coordinator.WorkerID, l transport.LeaseRef) transport.LeaseState {
 	out := transport.LeaseState{Lease: l}
-	s, ok := m.Standing(tenure(l))
+	s, ok := m.Standing(leaseID(l))
 	if !ok {
 		return out
 	}
@@ -307,61 +308,62 @@ func leaseState(m *coordinator.Machine, worker coordinator.WorkerID, l transport
 	return out
 }
 
-func tenure(l transport.LeaseRef) coordinator.Tenure {
+func leaseID(l transport.LeaseRef) coordinator.Tenure {
 	return coordinator.Tenure{Run: coordinator.RunID(l.Run), Pack: uint32(l.Pack), Epoch: coordinator.Epoch(l.Epoch)}
 }
 
-// release takes leases back, or ends the run of packs that can't go on.
-func (d *leaseDesk) release(ctx context.Context, m *transport.Release) (transport.Message, error) {
-	if err := d.current(m.Command); err != nil {
+// release takes leases back, or fails the run if the worker reports that its packs cannot continue.
+func (d *leaseService) release(ctx context.Context, m *transport.Release) (transport.Message, error) {
+	if err := d.checkIncarnation(m.Command); err != nil {
 		return nil, err
 	}
 	if len(m.Leases) == 0 {
-		d.workers.introduced(m.Command.Party, func(i *introduction) { i.left = true })
-		return &transport.Done{}, d.left(ctx, m.Command.Party)
+		d.workers.update(m.Command.Party, func(i *workerInfo) { i.left = true })
+		return &transport.Done{}, d.recordExit(ctx, m.Command.Party)
 	}
 	var leases []coordinator.Tenure
 	for _, l := range m.Leases {
-		leases = append(leases, tenure(l))
+		leases = append(leases, leaseID(l))
 	}
 	if !m.Failed {
-		d.workers.refused(m)
-		_, err := d.term.propose(ctx, &coordinator.Release{Worker: coordinator.WorkerID(m.Command.Party), Leases: leases})
+		d.workers.recordRejection(m)
+		_, err := d.proposer.propose(ctx, &coordinator.Release{Worker: coordinator.WorkerID(m.Command.Party), Leases: leases})
 		return &transport.Done{}, err
 	}
 	for _, t := range leases {
 		var holder coordinator.WorkerID
-		d.term.View(func(machine *coordinator.Machine) {
+		d.proposer.View(func(machine *coordinator.Machine) {
 			if s, ok := machine.Standing(t); ok {
 				holder = s.Holder
 			}
 		})
 		if holder != coordinator.WorkerID(m.Command.Party) {
-			continue // it was taken back meanwhile: another's failure will say the same
+			continue // already revoked; the next holder will report the same failure
 		}
-		if _, err := d.term.propose(ctx, &coordinator.Fail{Tenure: t, Reason: m.Reason}); err != nil {
+		if _, err := d.proposer.propose(ctx, &coordinator.Fail{Tenure: t, Reason: m.Reason}); err != nil {
 			return nil, err
 		}
 	}
 	return &transport.Done{}, nil
 }
 
-// left writes down that a worker has ended, for those who lead later: who is silent and was not drained is lost.
-func (d *leaseDesk) left(ctx context.Context, worker transport.PartyID) error {
+// recordExit records a worker's clean exit for future leaders, which treat a silent worker as lost unless it was
+// drained.
+func (d *leaseService) recordExit(ctx context.Context, worker transport.PartyID) error {
 	known := false
-	d.term.View(func(m *coordinator.Machine) {
+	d.proposer.View(func(m *coordinator.Machine) {
 		w, ok := m.Worker(coordinator.WorkerID(worker))
 		known = !ok || w.Drained
 	})
 	if known {
 		return nil
 	}
-	_, err := d.term.propose(ctx, &coordinator.Drain{Worker: coordinator.WorkerID(worker)})
+	_, err := d.proposer.propose(ctx, &coordinator.Drain{Worker: coordinator.WorkerID(worker)})
 	return err
 }
 
-// listen keeps what workers say about themselves.
-func (d *leaseDesk) listen(ctx context.Context) error {
+// watchHeartbeats records the workers' heartbeats.
+func (d *leaseService) watchHeartbeats(ctx context.Context) error {
 	sub, err := d.bus.Subscribe(ctx, transport.Filter{Channel: transport.Heartbeats})
 	if err != nil {
 		return err
@@ -378,15 +380,15 @@ func (d *leaseDesk) listen(ctx context.Context) error {
 			continue
 		}
 		if beat, ok := m.(*transport.Heartbeat); ok {
-			d.workers.introduced(beat.Worker, func(i *introduction) {
+			d.workers.update(beat.Worker, func(i *workerInfo) {
 				i.rate, i.left = beat.LeapfrogRate, beat.Leaving
-				if beat.Slots > 0 { // one of an earlier version says it when it registers only
+				if beat.Slots > 0 { // older workers report this only when they register
 					i.host, i.slots = beat.Host, beat.Slots
 				}
 			})
-			d.compiled(ctx, beat)
-			if beat.Leaving { // one of an earlier version says it in no other way
-				if err := d.left(ctx, beat.Worker); err != nil && ctx.Err() == nil {
+			d.recordCompileTimes(ctx, beat)
+			if beat.Leaving { // older workers announce their exit only here
+				if err := d.recordExit(ctx, beat.Worker); err != nil && ctx.Err() == nil {
 					d.out.log.Debug("that a worker has ended is not written down", "worker", string(beat.Worker), "reason", err.Error())
 				}
 			}
@@ -394,12 +396,12 @@ func (d *leaseDesk) listen(ctx context.Context) error {
 	}
 }
 
-// compiled notes how long a worker took to compile the programs of the runs that it has packs of, where nobody took longer.
-func (d *leaseDesk) compiled(ctx context.Context, beat *transport.Heartbeat) {
+// recordCompileTimes proposes a worker's compile time for each run it holds packs of, if it is a new maximum.
+func (d *leaseService) recordCompileTimes(ctx context.Context, beat *transport.Heartbeat) {
 	for _, x := range beat.Compiled {
 		cmd := &coordinator.Compiled{Run: coordinator.RunID(x.Run), Millis: x.Millis}
 		news := false
-		d.term.View(func(m *coordinator.Machine) {
+		d.proposer.View(func(m *coordinator.Machine) {
 			p, _ := m.Progress(cmd.Run)
 			w, _ := m.Worker(coordinator.WorkerID(beat.Worker))
 			news = p.Times.Compile < uint64(x.Millis) && slices.ContainsFunc(w.Held, func(t coordinator.Tenure) bool { return t.Run == cmd.Run })
@@ -407,7 +409,7 @@ func (d *leaseDesk) compiled(ctx context.Context, beat *transport.Heartbeat) {
 		if !news {
 			continue
 		}
-		if _, err := d.term.propose(ctx, cmd); err != nil { // the next heartbeat says it again
+		if _, err := d.proposer.propose(ctx, cmd); err != nil { // the next heartbeat repeats it
 			return
 		}
 	}

@@ -10,29 +10,29 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// outbox is what a coordinator that leads says unasked: messages on their way out, in order.
+// outbox queues the leader's notifications and broadcasts, and sends them in order.
 type outbox struct {
 	name     transport.PartyID // of the coordinator
 	bus      transport.Transport
 	log      *slog.Logger
-	sequence *atomic.Uint64 // of log records
-	some     chan struct{}  // a signal that there are some
+	sequence *atomic.Uint64 // numbers the log records
+	ready    chan struct{}  // signals that messages are queued
 
 	mu       sync.Mutex // guards the fields below
 	messages []transport.Sealed
 	lost     int
 }
 
-// put adds a message. Where there are very many the oldest is lost: each can be.
+// put queues a message. If the queue is full the oldest is dropped, which is safe for all of them.
 func (o *outbox) put(m transport.Sealed) {
 	o.mu.Lock()
-	if o.messages = append(o.messages, m); len(o.messages) > outgoing {
+	if o.messages = append(o.messages, m); len(o.messages) > maxOutgoing {
 		o.messages = o.messages[1:]
 		o.lost++
 	}
 	o.mu.Unlock()
 	select {
-	case o.some <- struct{}{}:
+	case o.ready <- struct{}{}:
 	default:
 	}
 }
@@ -45,7 +45,7 @@ func (o *outbox) take() (messages []transport.Sealed, lost int) {
 	return messages, lost
 }
 
-// event logs a line of a run, here and for whoever reads the run's log. Attributes without a value are left out.
+// event logs a run event locally and publishes it to the run's log. Attributes with empty values are omitted.
 func (o *outbox) event(run transport.RunID, text string, attributes ...string) {
 	m := &transport.LogRecord{Run: run, Party: o.name, Sequence: o.sequence.Add(1), Time: time.Now().UnixNano(), Text: text}
 	var args []any
@@ -60,11 +60,11 @@ func (o *outbox) event(run transport.RunID, text string, attributes ...string) {
 	o.put(m)
 }
 
-// send publishes what is in the outbox.
+// send publishes queued messages until ctx ends.
 func (o *outbox) send(ctx context.Context) error {
 	for {
 		select {
-		case <-o.some:
+		case <-o.ready:
 		case <-ctx.Done():
 			return nil
 		}

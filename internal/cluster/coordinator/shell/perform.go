@@ -8,9 +8,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// perform does what came of a command. Nothing here waits: messages go to the outbox, decisions and ends of runs to goroutines.
-func (r *reign) perform(ctx context.Context, actions []coordinator.Action) {
-	committed := map[coordinator.Tenure]bool{} // packs, without an epoch
+// perform carries out a command's actions without blocking: messages go to the outbox, and decisions and run
+// completions to goroutines.
+func (r *leaderTerm) perform(ctx context.Context, actions []coordinator.Action) {
+	committed := map[coordinator.Tenure]bool{} // packs, with a zero epoch
 	for _, a := range actions {
 		switch a := a.(type) {
 		case coordinator.LeaseGranted:
@@ -20,12 +21,12 @@ func (r *reign) perform(ctx context.Context, actions []coordinator.Action) {
 		case coordinator.BlockCommitted:
 			at := coordinator.Tenure{Run: a.Run, Pack: a.Pack}
 			committed[at] = true
-			r.passing.spendStates(at)
+			r.temp.releaseStates(at)
 		case coordinator.DecisionDue:
-			r.warmup.decide(ctx, a)
+			r.decider.decide(ctx, a)
 		case coordinator.Decided:
-			r.warmup.decided(a)
-			if len(a.Payload) == 0 { // of sampling: packs may go further
+			r.decider.decided(a)
+			if len(a.Payload) == 0 { // a stop-rule check, which moves the packs' horizon
 				r.leases.addPacks(committed, a.Run)
 			}
 		case coordinator.RunChanged:
@@ -33,19 +34,19 @@ func (r *reign) perform(ctx context.Context, actions []coordinator.Action) {
 		case coordinator.Moved:
 			r.out.event(transport.RunID(a.Run), "run goes over to workers of another version: repeated, it need not have the same bits", "from", a.From, "to", a.To)
 		case coordinator.RunRemoved:
-			r.warmup.abandon(a.Run)
-			r.passing.spendRun(a.Run)
-			r.files.removed(ctx, a.Run)
+			r.decider.cancel(a.Run)
+			r.temp.releaseRun(a.Run)
+			r.storage.startCleanup(ctx, a.Run)
 		case coordinator.DrainAsked:
 			r.out.put(&transport.Drain{Worker: transport.PartyID(a.Worker), Reason: "drained"})
 		}
 	}
-	r.leases.tellHolders(committed)
+	r.leases.notifyHolders(committed)
 }
 
 func number[T ~uint32 | ~uint64](n T) string { return strconv.FormatUint(uint64(n), 10) }
 
-func (d *leaseDesk) leaseEnded(a coordinator.LeaseEnded) {
+func (d *leaseService) leaseEnded(a coordinator.LeaseEnded) {
 	run := transport.RunID(a.Run)
 	text := "lease " + a.Why.String()
 	if a.Why == coordinator.RunEnded {
@@ -59,8 +60,8 @@ func (d *leaseDesk) leaseEnded(a coordinator.LeaseEnded) {
 }
 
 // addPacks adds all packs of a run to a set.
-func (d *leaseDesk) addPacks(packs map[coordinator.Tenure]bool, run coordinator.RunID) {
-	d.term.View(func(m *coordinator.Machine) {
+func (d *leaseService) addPacks(packs map[coordinator.Tenure]bool, run coordinator.RunID) {
+	d.proposer.View(func(m *coordinator.Machine) {
 		p, _ := m.Progress(run)
 		for i := range p.Packs {
 			packs[coordinator.Tenure{Run: run, Pack: i}] = true
@@ -68,12 +69,12 @@ func (d *leaseDesk) addPacks(packs map[coordinator.Tenure]bool, run coordinator.
 	})
 }
 
-// tellHolders tells who holds leases of packs how far the ledger is.
-func (d *leaseDesk) tellHolders(packs map[coordinator.Tenure]bool) {
+// notifyHolders sends the ledger's head to the leaseholders of the given packs.
+func (d *leaseService) notifyHolders(packs map[coordinator.Tenure]bool) {
 	if len(packs) == 0 {
 		return
 	}
-	d.term.View(func(m *coordinator.Machine) {
+	d.proposer.View(func(m *coordinator.Machine) {
 		for t := range packs {
 			for _, l := range m.Leases(t.Run, t.Pack) {
 				s, _ := m.Standing(t)
@@ -86,12 +87,12 @@ func (d *leaseDesk) tellHolders(packs map[coordinator.Tenure]bool) {
 	})
 }
 
-// decided broadcasts a decision of warmup.
-func (w *warmupDesk) decided(a coordinator.Decided) {
+// decided broadcasts a warmup decision.
+func (w *decisionService) decided(a coordinator.Decided) {
 	if len(a.Payload) == 0 {
 		return
 	}
-	d, err := read[*transport.Decision](a.Payload)
+	d, err := decodeAs[*transport.Decision](a.Payload)
 	if err != nil {
 		w.out.log.Error("a decision can't be read", "run", string(a.Run), "block", a.K, "reason", err.Error())
 		return
@@ -101,32 +102,32 @@ func (w *warmupDesk) decided(a coordinator.Decided) {
 	w.out.put(d)
 }
 
-// changed announces how a run is now. Its directory is brought up to date before anybody hears of an end.
-func (r *reign) changed(ctx context.Context, a coordinator.RunChanged) {
+// changed announces a run's new state. The run's directory is updated before its end is announced.
+func (r *leaderTerm) changed(ctx context.Context, a coordinator.RunChanged) {
 	run := transport.RunID(a.Run)
 	if a.Status == coordinator.Running {
 		r.out.event(run, "draws are wanted", "draws", number(a.Draws))
 		return
 	}
 	var p coordinator.Progress
-	r.term.View(func(m *coordinator.Machine) { p, _ = m.Progress(a.Run) })
-	r.out.event(run, "run is "+a.Status.String(), "draws", number(a.Draws), "reason", a.Reason, "after", allowed(p.Over))
-	r.warmup.abandon(a.Run)
-	r.passing.spendRun(a.Run)
+	r.proposer.View(func(m *coordinator.Machine) { p, _ = m.Progress(a.Run) })
+	r.out.event(run, "run is "+a.Status.String(), "draws", number(a.Draws), "reason", a.Reason, "after", spanMillis(p.Over))
+	r.decider.cancel(a.Run)
+	r.temp.releaseRun(a.Run)
 	end := &transport.RunEnd{Run: run, State: stateOf(a.Status), Reason: a.Reason}
-	r.term.work.Go(func() {
+	r.proposer.work.Go(func() {
 		for {
 			err := r.cfg.Sink.Note(ctx, r, run)
 			if err == nil || ctx.Err() != nil {
 				break
 			}
 			r.cfg.Log.Error("how a run ended can't be written down yet", "run", string(run), "reason", err.Error())
-			if !pause(ctx, faultTime) {
+			if !sleep(ctx, restartDelay) {
 				return
 			}
 		}
 		r.out.put(end)
-		if status, err := r.status.of(ctx, run); err == nil {
+		if status, err := r.status.runStatus(ctx, run); err == nil {
 			r.out.put(status.(*transport.RunStatus))
 		}
 	})

@@ -10,33 +10,35 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// removeTime is how long who removes a run may have to wait until nothing of it is left here and at NATS: what then is left goes later.
-const removeTime = 3 * time.Second
+// removeTimeout is how long a Remove request waits for the run's data to be deleted here and in NATS. The rest is
+// deleted in the background.
+const removeTimeout = 3 * time.Second
 
-// fileDesk removes what runs and data sets needed once nobody needs it any more.
-type fileDesk struct {
-	term       *term
-	book       *book
-	passing    *passing
-	sink       *sink.Sink // for the directories of runs
-	bus        transport.Transport
-	out        *outbox
-	sharedRows func(context.Context, transport.Objects, *transport.Manifest) ([]string, error) // Config.SharedRows
-	keep       time.Duration                                                                   // Config.Keep
-	reads      func() bool                                                                     // whether all coordinators read the latest form of decisions
+// storageService manages the objects of runs and data sets, and deletes them when they are no longer referenced.
+type storageService struct {
+	proposer      *proposer
+	catalog       *catalog
+	temp          *tempObjects
+	sink          *sink.Sink // owns the run directories
+	bus           transport.Transport
+	out           *outbox
+	sharedRows    func(context.Context, transport.Objects, *transport.Manifest) ([]string, error) // Config.SharedRows
+	retention     time.Duration                                                                   // Config.Keep
+	peersUpgraded func() bool                                                                     // whether every coordinator can decode the latest command format
 
-	naming sync.RWMutex // held to read from when objects are looked for until there is a run or a data set that names them
+	gcLock sync.RWMutex // read-locked from checking that objects exist until a run or data set refers to them
 
 	mu       sync.Mutex                          // guards the fields below
-	clearing map[coordinator.RunID]chan struct{} // removals under way, closed when they have ended
+	cleanups map[coordinator.RunID]chan struct{} // cleanups in progress, each closed when done
 }
 
-// remove takes a run out. Who submits the same model next finds all that it shared gone, or there to stay.
-func (d *fileDesk) remove(ctx context.Context, m *transport.Remove) (transport.Message, error) {
+// remove removes a run. A later submission of the same model finds each shared object either deleted or safe from
+// deletion.
+func (d *storageService) remove(ctx context.Context, m *transport.Remove) (transport.Message, error) {
 	id := coordinator.RunID(m.Run)
-	out, err := d.term.propose(ctx, &coordinator.Remove{Run: id, Force: m.Force})
+	out, err := d.proposer.propose(ctx, &coordinator.Remove{Run: id, Force: m.Force})
 	if err == nil {
-		err = refusal(out, m.Run)
+		err = resultError(out, m.Run)
 	}
 	if err != nil {
 		return nil, err
@@ -45,88 +47,89 @@ func (d *fileDesk) remove(ctx context.Context, m *transport.Remove) (transport.M
 		d.out.event(transport.NoRun, "run removed", "removed", string(m.Run), "by", string(m.Command.Party))
 	}
 	d.mu.Lock()
-	done := d.clearing[id]
+	done := d.cleanups[id]
 	d.mu.Unlock()
 	if done != nil {
 		select {
 		case <-done:
-		case <-time.After(removeTime):
+		case <-time.After(removeTimeout):
 		case <-ctx.Done():
 		}
 	}
 	return &transport.Done{}, nil
 }
 
-// removed removes what a run had, unless that is under way. What can't be removed now is due again later.
-func (d *fileDesk) removed(ctx context.Context, run coordinator.RunID) {
+// startCleanup deletes a removed run's data in the background, unless that is in progress. A failed cleanup becomes due
+// again later.
+func (d *storageService) startCleanup(ctx context.Context, run coordinator.RunID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.clearing[run] != nil || ctx.Err() != nil {
+	if d.cleanups[run] != nil || ctx.Err() != nil {
 		return
 	}
 	done := make(chan struct{})
-	d.clearing[run] = done
+	d.cleanups[run] = done
 	d.out.put(&transport.RunEnd{Run: transport.RunID(run), State: transport.Stopped, Reason: "removed"})
-	d.term.work.Go(func() {
-		err := d.clear(ctx, run)
+	d.proposer.work.Go(func() {
+		err := d.cleanUp(ctx, run)
 		if err == nil {
-			_, err = d.term.propose(ctx, &coordinator.Cleared{Run: run})
+			_, err = d.proposer.propose(ctx, &coordinator.Cleared{Run: run})
 		}
 		if err != nil && ctx.Err() == nil {
 			d.out.log.Warn("something is left of a run that was removed", "run", string(run), "reason", err.Error())
 		}
 		d.mu.Lock()
-		delete(d.clearing, run)
+		delete(d.cleanups, run)
 		d.mu.Unlock()
 		close(done)
 	})
 }
 
-// clear removes a run's directory here, its messages, and the objects that no other run needs. The other coordinators remove their directories
-// themselves.
-func (d *fileDesk) clear(ctx context.Context, id coordinator.RunID) error {
+// cleanUp deletes a run's local directory, its messages and the objects that no other run needs. The other coordinators
+// delete their own directories.
+func (d *storageService) cleanUp(ctx context.Context, id coordinator.RunID) error {
 	run := transport.RunID(id)
-	fetched := d.book.forget(run)
+	fetched := d.catalog.forget(run)
 	if err := d.sink.Discard(ctx, run); err != nil {
 		return err
 	}
 	if err := transport.Purge(ctx, d.bus, run); err != nil {
 		return err
 	}
-	return d.dispose(ctx, id, fetched)
+	return d.deleteObjects(ctx, id, fetched)
 }
 
-// object is one of a bucket.
+// object identifies an object in a bucket.
 type object struct {
 	bucket transport.Bucket
 	digest transport.Digest
 }
 
-// dispose removes the objects of a run that was removed, but for those that others need.
-func (d *fileDesk) dispose(ctx context.Context, id coordinator.RunID, fetched []transport.Digest) error {
-	d.naming.Lock() // who submits a run sees to it that its objects are there
-	defer d.naming.Unlock()
+// deleteObjects deletes a removed run's objects, except those that are still referenced.
+func (d *storageService) deleteObjects(ctx context.Context, id coordinator.RunID, fetched []transport.Digest) error {
+	d.gcLock.Lock() // exclude submissions, which check that their objects exist
+	defer d.gcLock.Unlock()
 	var left [][]byte
-	d.term.View(func(m *coordinator.Machine) { left = m.Left(id) })
-	gone, err := d.had(ctx, left)
+	d.proposer.View(func(m *coordinator.Machine) { left = m.Leftovers(id) })
+	gone, err := d.loadRemoved(ctx, left)
 	if err != nil {
 		return err
 	}
 	var had []object
 	if gone != nil {
 		had = objectsOf(gone.submission, gone.decisions)
-		if err := d.disposeRows(ctx, gone.manifest); err != nil {
+		if err := d.deleteSharedRows(ctx, gone.manifest); err != nil {
 			return err
 		}
 	}
 	for _, digest := range fetched {
 		had = append(had, object{transport.Outcome, digest})
 	}
-	needed, err := d.needed(ctx, "")
+	needed, err := d.referenced(ctx, "")
 	if err != nil {
 		return err
 	}
-	for i := len(had) - 1; i >= 0; i-- { // the manifest, which names others, is the first
+	for i := len(had) - 1; i >= 0; i-- { // delete the manifest, which names the others, last
 		if x := had[i]; !needed[x] {
 			if err := d.bus.Objects(x.bucket).Delete(ctx, x.digest); err != nil {
 				return err
@@ -136,15 +139,15 @@ func (d *fileDesk) dispose(ctx context.Context, id coordinator.RunID, fetched []
 	return nil
 }
 
-// needed returns the objects of all runs, and of all data sets but one.
-func (d *fileDesk) needed(ctx context.Context, but transport.RunID) (map[object]bool, error) {
+// referenced returns the objects of all runs and of all data sets except the named one.
+func (d *storageService) referenced(ctx context.Context, but transport.RunID) (map[object]bool, error) {
 	needed := map[object]bool{}
-	runs, err := d.book.submissions(ctx)
+	runs, err := d.catalog.submissions(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for run, s := range runs {
-		decisions, err := d.book.taken(run)
+		decisions, err := d.catalog.warmupDecisions(run)
 		if err != nil {
 			return nil, err
 		}
@@ -152,7 +155,7 @@ func (d *fileDesk) needed(ctx context.Context, but transport.RunID) (map[object]
 			needed[x] = true
 		}
 	}
-	sets, err := d.book.dataSets()
+	sets, err := d.catalog.dataSets()
 	for _, s := range sets {
 		for _, x := range objectsOfData(s) {
 			needed[x] = needed[x] || s.Name != but
@@ -161,18 +164,19 @@ func (d *fileDesk) needed(ctx context.Context, but transport.RunID) (map[object]
 	return needed, err
 }
 
-// bequest is what a removed run was.
-type bequest struct {
+// removedRun is the submission and the decisions of a removed run.
+type removedRun struct {
 	*submission
 	decisions []*transport.Decision
 }
 
-// had returns what a removed run was, by what the machine has kept of it; nil where its manifest is gone: all other objects are, too.
-func (d *fileDesk) had(ctx context.Context, left [][]byte) (*bequest, error) {
+// loadRemoved decodes a removed run from its tombstone. It returns nil if the manifest is gone, which implies that the
+// other objects are too.
+func (d *storageService) loadRemoved(ctx context.Context, left [][]byte) (*removedRun, error) {
 	if len(left) == 0 {
 		return nil, nil
 	}
-	submit, err := read[*transport.Submit](left[0])
+	submit, err := decodeAs[*transport.Submit](left[0])
 	if err != nil {
 		return nil, err
 	}
@@ -183,22 +187,22 @@ func (d *fileDesk) had(ctx context.Context, left [][]byte) (*bequest, error) {
 	if err != nil {
 		return nil, err
 	}
-	manifest, err := read[*transport.Manifest](text)
+	manifest, err := decodeAs[*transport.Manifest](text)
 	if err != nil {
 		return nil, err
 	}
 	var decisions []*transport.Decision
 	for _, payload := range left[1:] {
-		d, err := read[*transport.Decision](payload)
+		d, err := decodeAs[*transport.Decision](payload)
 		if err != nil {
 			return nil, err
 		}
 		decisions = append(decisions, d)
 	}
-	return &bequest{newSubmission(submit, manifest), decisions}, nil
+	return &removedRun{newSubmission(submit, manifest), decisions}, nil
 }
 
-// objectsOf returns the objects that a run needs, its manifest the first.
+// objectsOf returns the objects that a run needs, starting with its manifest.
 func objectsOf(s *submission, decisions []*transport.Decision) []object {
 	m := s.manifest
 	out := []object{{transport.Inputs, s.submit.Manifest.Digest}, {transport.Inputs, m.Program.Digest}}

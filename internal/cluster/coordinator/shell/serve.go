@@ -11,10 +11,10 @@ import (
 )
 
 // serve answers requests until the subscription ends.
-func (r *reign) serve(ctx context.Context, control transport.Subscription) error {
+func (r *leaderTerm) serve(ctx context.Context, control transport.Subscription) error {
 	var busy sync.WaitGroup
 	defer busy.Wait()
-	free := make(chan struct{}, requests)
+	free := make(chan struct{}, maxRequests)
 	for {
 		q, err := control.Next(ctx)
 		if err != nil {
@@ -32,12 +32,12 @@ func (r *reign) serve(ctx context.Context, control transport.Subscription) error
 	}
 }
 
-// reply answers a request. One that is refused is logged with the reason.
-func (r *reign) reply(ctx context.Context, q transport.Received) {
+// reply handles a request and sends the reply. Rejections are logged with their reason.
+func (r *leaderTerm) reply(ctx context.Context, q transport.Received) {
 	m, err := transport.Open(q.Envelope())
 	var reply transport.Message
 	if err == nil {
-		reply, err = r.answer(ctx, m)
+		reply, err = r.dispatch(ctx, m)
 	}
 	if err != nil && ctx.Err() == nil && transport.KindOf(err) != transport.Unavailable {
 		r.cfg.Log.Info("request refused", "subject", q.Envelope().Subject.String(), "reason", err.Error())
@@ -47,22 +47,22 @@ func (r *reign) reply(ctx context.Context, q transport.Received) {
 	}
 }
 
-// answer carries a request out.
-func (r *reign) answer(ctx context.Context, m transport.Sealed) (transport.Message, error) {
+// dispatch routes a request to its handler.
+func (r *leaderTerm) dispatch(ctx context.Context, m transport.Sealed) (transport.Message, error) {
 	switch m := m.(type) {
 	case *transport.Register:
 		return r.leases.register(ctx, m)
 	case *transport.Lease:
 		return r.leases.lease(ctx, m)
 	case *transport.Renew:
-		return r.leases.prolong(ctx, m)
+		return r.leases.renew(ctx, m)
 	case *transport.Release:
 		return r.leases.release(ctx, m)
 	case *transport.Commit:
 		verdicts, err := r.Commit(ctx, m.Entries)
 		return &transport.CommitReply{Verdicts: verdicts}, err
 	case *transport.Catchup:
-		return r.warmup.catchUp(ctx, m)
+		return r.decider.catchUp(ctx, m)
 	case *transport.Submit:
 		return r.submit(ctx, m)
 	case *transport.Stop:
@@ -78,47 +78,47 @@ func (r *reign) answer(ctx context.Context, m transport.Sealed) (transport.Messa
 			ID: commandID(m.Command), Run: coordinator.RunID(m.Run), Target: m.Target, Allowed: m.AllowedMillis,
 		})
 	case *transport.Remove:
-		return r.files.remove(ctx, m)
+		return r.storage.remove(ctx, m)
 	case *transport.Sharers:
 		return r.workers.sharers(m), nil
 	case *transport.Holdings:
 		return r.workers.holdings(m.Run), nil
 	case *transport.PutData:
-		return r.files.putData(ctx, m)
+		return r.storage.putData(ctx, m)
 	case *transport.DropData:
-		return r.files.dropData(ctx, m)
+		return r.storage.dropData(ctx, m)
 	case *transport.GetData:
 		return r.getData(m.Name)
 	case *transport.DataSets:
 		return r.listData()
 	case *transport.DrainWorker:
-		out, err := r.term.propose(ctx, &coordinator.Drain{Worker: coordinator.WorkerID(m.Worker)})
+		out, err := r.proposer.propose(ctx, &coordinator.Drain{Worker: coordinator.WorkerID(m.Worker)})
 		return done(out, err, transport.NoRun)
 	case *transport.Status:
-		return r.status.of(ctx, m.Run)
+		return r.status.runStatus(ctx, m.Run)
 	case *transport.Runs:
 		return r.status.list(ctx, m.Details, m.People)
 	case *transport.Workers:
-		return r.workers.fleet(m.Ended), nil
+		return r.workers.list(m.Ended), nil
 	case *transport.Join:
 		return r.join(ctx, m)
 	case *transport.OpenPage:
-		return r.page(ctx, m.Command.Party, true)
+		return r.dashboardLink(ctx, m.Command.Party, true)
 	case *transport.LookPage:
-		return r.page(ctx, m.Command.Party, false)
+		return r.dashboardLink(ctx, m.Command.Party, false)
 	case *transport.Pull:
-		files, err := r.cfg.Sink.Hand(ctx, r.book, m, r.cfg.Transport.Objects(transport.Outcome))
-		r.book.handed(m.Run, files)
+		files, err := r.cfg.Sink.Export(ctx, r.catalog, m, r.cfg.Transport.Objects(transport.Outcome))
+		r.catalog.recordExport(m.Run, files)
 		if err == nil && m.Only == nil {
-			r.files.fetched(ctx, coordinator.RunID(m.Run))
+			r.storage.markFetched(ctx, coordinator.RunID(m.Run))
 		}
 		return &transport.Pulled{Files: files}, err
 	}
 	return nil, transport.Errorf(transport.Invalid, "coordinator", "%s is no request to a coordinator", transport.NameOf(m))
 }
 
-// page returns a link to the page that shows runs.
-func (r *reign) page(ctx context.Context, who transport.PartyID, change bool) (transport.Message, error) {
+// dashboardLink returns a link to the dashboard.
+func (r *leaderTerm) dashboardLink(ctx context.Context, who transport.PartyID, change bool) (transport.Message, error) {
 	if r.cfg.Page == nil {
 		return nil, transport.Errorf(transport.NotFound, "page", "the coordinator that leads serves no page: it was started with --page none")
 	}
@@ -126,7 +126,7 @@ func (r *reign) page(ctx context.Context, who transport.PartyID, change bool) (t
 	return &transport.PageLink{URL: url}, err
 }
 
-// commandID returns the identity of a user's command in the machine.
+// commandID derives the idempotency key of a user's command.
 func commandID(c transport.Command) coordinator.CommandID {
 	b := append([]byte("drey command\x00"), c.Party...)
 	b = binary.LittleEndian.AppendUint64(append(b, 0), c.Incarnation)
@@ -135,28 +135,28 @@ func commandID(c transport.Command) coordinator.CommandID {
 	return coordinator.CommandID(sum[:16])
 }
 
-// kinds are the kinds of errors that codes are to whoever sent a command.
-var kinds = map[coordinator.Code]transport.Kind{
+// errorKinds maps result codes to the kinds of errors that the sender sees.
+var errorKinds = map[coordinator.Code]transport.Kind{
 	coordinator.Invalid: transport.Invalid, coordinator.NotFound: transport.NotFound, coordinator.StaleEpoch: transport.StaleEpoch,
 	coordinator.Gap: transport.Unavailable, coordinator.Forked: transport.Invalid, coordinator.Early: transport.Unavailable, coordinator.Ended: transport.Invalid,
 }
 
-// refusal returns the error of a command that was not applied, nil if it was, now or before.
-func refusal(out coordinator.Result, run transport.RunID) error {
+// resultError returns the error for a rejected command, or nil if it was applied now or earlier.
+func resultError(out coordinator.Result, run transport.RunID) error {
 	if out.Code == coordinator.OK || out.Code == coordinator.Duplicate {
 		return nil
 	}
-	err := transport.Errorf(kinds[out.Code], "coordinator", "%s", out.Reason)
+	err := transport.Errorf(errorKinds[out.Code], "coordinator", "%s", out.Reason)
 	if run != transport.NoRun {
 		err.Run = run
 	}
 	return err
 }
 
-// done replies that a command was applied, unless it was not.
+// done returns the reply to a command: Done, or an error if it was not applied.
 func done(out coordinator.Result, err error, run transport.RunID) (transport.Message, error) {
 	if err == nil {
-		err = refusal(out, run)
+		err = resultError(out, run)
 	}
 	return &transport.Done{}, err
 }

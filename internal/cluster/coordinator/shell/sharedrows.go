@@ -10,14 +10,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// disposeRows removes the files with rows in a shared folder that only a removed run has needed. Where this coordinator can't, its log says where they are.
-func (d *fileDesk) disposeRows(ctx context.Context, gone *transport.Manifest) error {
+// deleteSharedRows deletes the data files in a shared folder that only a removed run needed. If it cannot, it logs
+// their location.
+func (d *storageService) deleteSharedRows(ctx context.Context, gone *transport.Manifest) error {
 	files, err := d.rowsOf(ctx, gone)
 	if len(files) == 0 || err != nil {
 		return err
 	}
 	needed := map[string]bool{}
-	runs, err := d.book.submissions(ctx)
+	runs, err := d.catalog.submissions(ctx)
 	if err != nil {
 		return err
 	}
@@ -44,17 +45,17 @@ func (d *fileDesk) disposeRows(ctx context.Context, gone *transport.Manifest) er
 		d.out.log.Warn("rows stay in a shared folder: remove them there", "folder", dir, "reason", err.Error())
 		return nil
 	}
-	_ = os.Remove(dir) // unless others have rows there
+	_ = os.Remove(dir) // fails if other runs have files there
 	return nil
 }
 
 // rowsOf returns the files in a shared folder that a run needs.
-func (d *fileDesk) rowsOf(ctx context.Context, m *transport.Manifest) ([]string, error) {
+func (d *storageService) rowsOf(ctx context.Context, m *transport.Manifest) ([]string, error) {
 	if d.sharedRows == nil {
 		return nil, nil
 	}
 	files, err := d.sharedRows(ctx, d.bus.Objects(transport.Inputs), m)
-	if transport.KindOf(err) == transport.NotFound && err != nil { // its program is gone already
+	if transport.KindOf(err) == transport.NotFound && err != nil { // its program has already been deleted
 		return nil, nil
 	}
 	return files, err

@@ -14,65 +14,71 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Machine is a coordinator.Journal or replica.Replica: what keeps the machine.
+// Machine gives access to the state machine. coordinator.Journal and replica.Replica implement it.
 type Machine interface {
-	// Propose has a command applied. After an error it may or may not have been.
+	// Propose applies a command. After an error the command may or may not have been applied.
 	Propose(ctx context.Context, cmd coordinator.Command) (coordinator.Result, error)
-	// View calls f with the machine, which f must neither change nor keep.
+	// View calls f with the state machine, which f must not modify or retain.
 	View(f func(*coordinator.Machine))
 }
 
-// Replica is a replica.Replica: a machine that others keep too, and that leads now and then.
+// Replica is the leader election of a replicated state machine. replica.Replica implements it.
 type Replica interface {
-	// Leadership returns a channel that says true when this coordinator begins to lead, and false when it ends.
+	// Leadership returns a channel that receives true when this coordinator gains leadership and false when it loses
+	// it.
 	Leadership() <-chan bool
-	// Lead makes sure that a new leader has all that was decided before it, and returns its term.
+	// Lead waits until a new leader has applied all earlier entries, and returns its term.
 	Lead() (term uint64, err error)
 }
 
-// Config is what a shell is told.
+// Config configures a Shell.
 type Config struct {
 	Name      transport.PartyID // of the coordinator
-	Version   string            // of drey, as workers' replay classes end with it; "": runs stay with the class that began them
+	Version   string            // drey's version, the suffix of workers' replay classes; "" disables migration between classes
 	Machine   Machine
 	Transport transport.Transport
 	Sink      *sink.Sink
-	// Decide says how pooled warmup goes on. What it returns is a function of its argument alone. nil: runs that pool warmup are refused.
+	// Decide computes a pooled warmup decision, and must be a pure function. If it is nil, runs with pooled warmup are
+	// rejected.
 	Decide func(b *Barrier) (*Answer, error)
-	// Membership is the group's, which others may join; nil for a coordinator that is alone.
+	// Membership lets other coordinators join the group. It is nil for a standalone coordinator.
 	Membership Membership
-	// Verify returns an error unless a manifest's signature is by a key that is trusted; nil trusts all.
+	// Verify returns an error unless a manifest is signed by a trusted key. If it is nil, all are trusted.
 	Verify func(manifest, key, signature []byte) error
-	// Check returns an error unless the program that a manifest names can be run by workers; nil takes all.
+	// Check returns an error unless workers can run a manifest's program. If it is nil, all are accepted.
 	Check func(ctx context.Context, inputs transport.Objects, m *transport.Manifest) error
-	// SharedRows returns the files outside of the cluster that a run needs, which are removed with the last one that does; nil: there are none.
+	// SharedRows, if not nil, returns the files outside the cluster that a run needs. They are deleted with the last
+	// run that needs them.
 	SharedRows func(ctx context.Context, inputs transport.Objects, m *transport.Manifest) ([]string, error)
-	// Page returns a link to the page that shows runs, for a party and whoever it gives the link to: to change runs there, or only to look; nil: there is none.
+	// Page, if not nil, returns a dashboard link for a party and anyone it shares the link with. The link is read-only
+	// unless change is true.
 	Page func(ctx context.Context, who transport.PartyID, change bool) (string, error)
-	// Limits returns how many cores people may use at once, as it is now; nil: as many as there are.
+	// Limits, if not nil, returns the current quotas on cores.
 	Limits func() *coordinator.Limits
-	// Keep is how long runs are there that have ended, and that somebody has fetched; others stay twice as long. 0: until somebody removes them.
+	// Keep is the retention period of finished runs that have been downloaded; others are kept twice as long. 0 keeps
+	// runs until they are removed.
 	Keep time.Duration
-	// OnLead is called each time this coordinator has begun to lead, when requests are answered; nil does nothing.
+	// OnLead, if not nil, is called each time this coordinator becomes the leader and starts serving requests.
 	OnLead func()
-	// Faulty is told why a pack can't be leased, each time that a worker asks for it; nil: nobody is.
+	// Faulty, if not nil, is called with the reason each time a pack cannot be leased.
 	Faulty func(run transport.RunID, err error)
-	// Coming says what workers are on their way, for who waits for one; "" for none. nil: workers come by themselves.
+	// Coming, if not nil, describes the workers that are being started for waiting runs, or returns "" if there are
+	// none.
 	Coming func() string
 	Log    *slog.Logger
 }
 
-// Shell does what a machine decides. Its methods may be called from several goroutines.
+// Shell serves requests and performs the state machine's actions. It is safe for concurrent use.
 type Shell struct {
 	cfg Config
 
-	*book    // which outlives a term, as the next two do
-	workers  *roster
-	sequence atomic.Uint64 // of log records
+	*catalog // outlives a term, as do the next two fields
+	workers  *registry
+	sequence atomic.Uint64 // numbers the log records
 	leads    atomic.Bool
 }
 
-// New returns a shell that does nothing until Lead.
+// New returns a shell, which is inactive until Lead is called.
 func New(cfg Config) (*Shell, error) {
 	if !transport.IsToken(string(cfg.Name)) {
 		return nil, fmt.Errorf("shell: the coordinator's name %q: want 1 to %d letters, digits, - and _", cfg.Name, transport.MaxToken)
@@ -80,43 +86,43 @@ func New(cfg Config) (*Shell, error) {
 	if cfg.Machine == nil || cfg.Transport == nil || cfg.Sink == nil || cfg.Log == nil {
 		return nil, errors.New("shell: no machine, transport, sink or log")
 	}
-	workers := &roster{view: cfg.Machine.View, workers: map[transport.PartyID]*introduction{}, refusals: map[transport.RunID]unable{}}
-	return &Shell{cfg: cfg, book: newBook(&cfg), workers: workers}, nil
+	workers := &registry{view: cfg.Machine.View, workers: map[transport.PartyID]*workerInfo{}, rejections: map[transport.RunID]rejection{}}
+	return &Shell{cfg: cfg, catalog: newBook(&cfg), workers: workers}, nil
 }
 
-// Times of a shell.
+// Intervals and timeouts.
 const (
-	tickTime    = 500 * time.Millisecond // between ticks: a lease ends that much late at most
-	publishTime = time.Second            // between broadcasts of how runs are
-	dueTime     = 2 * time.Second        // until decisions that could not be taken are tried again
-	mostRest    = 250 * time.Millisecond // between proposals of what is gathered
-	faultTime   = time.Second            // until a part that broke is begun again
-	learnTime   = time.Second            // for which the others are asked what they read
+	tickInterval     = 500 * time.Millisecond // a lease expires at most this late
+	publishInterval  = time.Second            // between status broadcasts
+	retryInterval    = 2 * time.Second        // between retries of pending decisions
+	maxBatchDelay    = 250 * time.Millisecond // between batched proposals
+	restartDelay     = time.Second            // before a failed component is restarted
+	negotiateTimeout = time.Second            // for peers to report the formats they can decode
 )
 
-// Bounds of what is done at once.
+// Concurrency and queue limits.
 const (
-	requests = 256     // being answered
-	outgoing = 1 << 16 // messages to be sent; beyond them the oldest are lost
+	maxRequests = 256     // handled concurrently
+	maxOutgoing = 1 << 16 // queued messages; beyond this the oldest are dropped
 )
 
-// Alone leads for as long as ctx goes on: the shell of a coordinator.Journal.
+// Alone leads until ctx ends, without an election. It is for a coordinator.Journal.
 func (s *Shell) Alone(ctx context.Context) error {
 	var term uint64
 	s.cfg.Machine.View(func(m *coordinator.Machine) { term = m.Term() + 1 })
 	return errors.Join(s.Lead(ctx, term), s.cfg.Sink.Close())
 }
 
-// Follow leads whenever a replica does, and keeps draws all the while where there are others, until ctx ends.
+// Follow leads whenever r is the leader, until ctx ends. In a group it stores copies of the draws throughout.
 func (s *Shell) Follow(ctx context.Context, r Replica) error {
 	var keeping sync.WaitGroup
 	if s.cfg.Sink.Grouped() {
 		keeping.Go(func() {
-			_ = s.keep(ctx, "copies", func(ctx context.Context) error { return s.cfg.Sink.Keep(ctx, s) })
+			_ = s.supervise(ctx, "copies", func(ctx context.Context) error { return s.cfg.Sink.Replicate(ctx, s) })
 		})
 	}
-	keeping.Go(func() { s.cfg.Sink.Collect(ctx, s) })
-	keeping.Go(func() { s.cfg.Sink.Gather(ctx, s) })
+	keeping.Go(func() { s.cfg.Sink.CopyInputs(ctx, s) })
+	keeping.Go(func() { s.cfg.Sink.CompactAll(ctx, s) })
 	keeping.Go(func() { s.cfg.Sink.DiscardAll(ctx, s.removals) })
 	s.follow(ctx, r)
 	keeping.Wait()
@@ -124,7 +130,7 @@ func (s *Shell) Follow(ctx context.Context, r Replica) error {
 }
 
 func (s *Shell) follow(ctx context.Context, r Replica) {
-	leads, reasons := false, Reasons{}
+	leads, reasons := false, LogThrottle{}
 	for {
 		for !leads {
 			select {
@@ -151,22 +157,22 @@ func (s *Shell) follow(ctx context.Context, r Replica) {
 			return
 		}
 		if err != nil {
-			if reason := err.Error(); reasons.Due(reason) { // a full disk ends each reign at once
+			if reason := err.Error(); reasons.Allow(reason) { // on a full disk every term ends immediately
 				s.cfg.Log.Warn("the coordinator does not lead any more", "reason", reason)
 			}
-			if !pause(ctx, mostRest) {
+			if !sleep(ctx, maxBatchDelay) {
 				return
 			}
 			select {
 			case leads = <-r.Leadership():
-			default: // it does, still or again
+			default: // still the leader, or the leader again
 			}
 		}
 	}
 }
 
-// pause waits; it reports whether ctx goes on.
-func pause(ctx context.Context, d time.Duration) bool {
+// sleep waits for d and reports whether ctx is still live.
+func sleep(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
@@ -177,58 +183,58 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// reign is a shell while it leads: it brings requests, and what comes of commands, to the desk that each is for.
-type reign struct {
+// leaderTerm is a shell during one term of leadership. It routes requests and actions to the services.
+type leaderTerm struct {
 	*Shell
-	term    *term
-	out     *outbox
-	passing *passing
-	reports *reports
-	leases  *leaseDesk
-	warmup  *warmupDesk
-	files   *fileDesk
-	status  *statusDesk
+	proposer *proposer
+	out      *outbox
+	temp     *tempObjects
+	reports  *reportBuffer
+	leases   *leaseService
+	decider  *decisionService
+	storage  *storageService
+	status   *statusService
 }
 
-// reign returns a shell that leads in a term.
-func (s *Shell) reign(number uint64) *reign {
+// newTerm creates the services for a term.
+func (s *Shell) newTerm(number uint64) *leaderTerm {
 	bus, keeps, log := s.cfg.Transport, s.cfg.Sink, s.cfg.Log
 	outcome := bus.Objects(transport.Outcome)
-	t := &term{Machine: s.cfg.Machine, number: number, began: time.Now()}
-	out := &outbox{name: s.cfg.Name, bus: bus, log: log, sequence: &s.sequence, some: make(chan struct{}, 1)}
-	passing := &passing{states: map[coordinator.Tenure][]transport.Digest{}}
-	people := &people{view: t.View, book: s.book, limits: s.cfg.Limits}
-	reports := &reports{view: t.View, bus: bus, log: log, held: map[place]*report{}}
-	r := &reign{
-		Shell: s, term: t, out: out, passing: passing, reports: reports,
-		leases: &leaseDesk{
-			term: t, book: s.book, workers: s.workers, passing: passing, sink: keeps, bus: bus, out: out,
+	t := &proposer{Machine: s.cfg.Machine, term: number, began: time.Now()}
+	out := &outbox{name: s.cfg.Name, bus: bus, log: log, sequence: &s.sequence, ready: make(chan struct{}, 1)}
+	passing := &tempObjects{states: map[coordinator.Tenure][]transport.Digest{}}
+	people := &quotaPolicy{view: t.View, catalog: s.catalog, limits: s.cfg.Limits}
+	reports := &reportBuffer{view: t.View, bus: bus, log: log, held: map[blockKey]*report{}}
+	r := &leaderTerm{
+		Shell: s, proposer: t, out: out, temp: passing, reports: reports,
+		leases: &leaseService{
+			proposer: t, catalog: s.catalog, workers: s.workers, temp: passing, sink: keeps, bus: bus, out: out,
 			version: s.cfg.Version, faulty: s.cfg.Faulty, renewals: make(chan *renewal),
-			people: people, members: s.cfg.Membership,
+			policy: people, members: s.cfg.Membership,
 		},
-		warmup: &warmupDesk{
-			term: t, book: s.book, reports: reports, passing: passing, sink: keeps, outcome: outcome, out: out,
-			how: s.cfg.Decide, deciding: map[coordinator.RunID]context.CancelFunc{},
+		decider: &decisionService{
+			proposer: t, catalog: s.catalog, reports: reports, temp: passing, sink: keeps, outcome: outcome, out: out,
+			decideWarmup: s.cfg.Decide, deciding: map[coordinator.RunID]context.CancelFunc{},
 		},
-		files: &fileDesk{
-			term: t, book: s.book, passing: passing, sink: keeps, bus: bus, out: out,
-			sharedRows: s.cfg.SharedRows, clearing: map[coordinator.RunID]chan struct{}{},
+		storage: &storageService{
+			proposer: t, catalog: s.catalog, temp: passing, sink: keeps, bus: bus, out: out,
+			sharedRows: s.cfg.SharedRows, cleanups: map[coordinator.RunID]chan struct{}{},
 		},
-		status: &statusDesk{name: s.cfg.Name, view: t.View, book: s.book, workers: s.workers, people: people, coming: s.cfg.Coming, sink: keeps, out: out},
+		status: &statusService{name: s.cfg.Name, view: t.View, catalog: s.catalog, workers: s.workers, policy: people, coming: s.cfg.Coming, sink: keeps, out: out},
 	}
 	t.perform = r.perform
-	r.files.keep, r.files.reads = s.cfg.Keep, r.leases.assigns.Load
-	t.View(func(m *coordinator.Machine) { r.leases.assigns.Store(s.cfg.Membership == nil || m.Assigns()) })
+	r.storage.retention, r.storage.peersUpgraded = s.cfg.Keep, r.leases.useAssign.Load
+	t.View(func(m *coordinator.Machine) { r.leases.useAssign.Store(s.cfg.Membership == nil || m.UsesAssign()) })
 	return r
 }
 
-// Lead takes requests and does what the machine decides in a term, until ctx ends or leadership is lost, which is an error. It
-// waits until all that it began has ended.
+// Lead serves requests and performs actions for one term, until ctx ends or leadership is lost, which is an error. It
+// waits for all of its goroutines before returning.
 func (s *Shell) Lead(ctx context.Context, term uint64) error {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
-	r := s.reign(term)
-	if _, err := r.term.propose(ctx, &coordinator.Tick{Term: term}); err != nil {
+	r := s.newTerm(term)
+	if _, err := r.proposer.propose(ctx, &coordinator.Tick{Term: term}); err != nil {
 		return err
 	}
 	control, err := s.cfg.Transport.Subscribe(ctx, transport.Filter{Channel: transport.Control})
@@ -246,20 +252,20 @@ func (s *Shell) Lead(ctx context.Context, term uint64) error {
 	}
 	begin(func(ctx context.Context) error { return r.serve(ctx, control) })
 	begin(r.tick)
-	begin(r.leases.renew)
-	begin(r.leases.learn)
+	begin(r.leases.batchRenewals)
+	begin(r.leases.negotiateVersion)
 	begin(r.out.send)
 	begin(r.status.publish)
-	begin(r.files.sweep)
+	begin(r.storage.collectGarbage)
 	begin(func(ctx context.Context) error {
-		return r.keep(ctx, "moments", r.reclaimed(transport.Statistics, r.reports.collect))
+		return r.supervise(ctx, "moments", r.withReclaim(transport.Statistics, r.reports.collect))
 	})
-	begin(func(ctx context.Context) error { return r.keep(ctx, "heartbeats", r.leases.listen) })
+	begin(func(ctx context.Context) error { return r.supervise(ctx, "heartbeats", r.leases.watchHeartbeats) })
 	begin(func(ctx context.Context) error {
 		serve := func(ctx context.Context) error { return s.cfg.Sink.Serve(ctx, s.cfg.Transport, r) }
-		return r.keep(ctx, "sink", r.reclaimed(transport.Draws, serve))
+		return r.supervise(ctx, "sink", r.withReclaim(transport.Draws, serve))
 	})
-	r.term.due(ctx)
+	r.proposer.performDue(ctx)
 	s.leads.Store(true)
 	defer s.leads.Store(false)
 	if s.cfg.OnLead != nil {
@@ -272,26 +278,27 @@ func (s *Shell) Lead(ctx context.Context, term uint64) error {
 	end()
 	err = errors.Join(err, control.Close())
 	parts.Wait()
-	r.term.work.Wait()
+	r.proposer.work.Wait()
 	return err
 }
 
-// keep runs a part of the shell, and begins it again where it breaks.
-func (s *Shell) keep(ctx context.Context, name string, part func(context.Context) error) error {
+// supervise runs a component and restarts it whenever it fails.
+func (s *Shell) supervise(ctx context.Context, name string, part func(context.Context) error) error {
 	for {
 		err := part(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}
 		s.cfg.Log.Warn("a part of the coordinator is begun again", "part", name, "reason", fmt.Sprint(err))
-		if !pause(ctx, faultTime) {
+		if !sleep(ctx, restartDelay) {
 			return nil
 		}
 	}
 }
 
-// reclaimed returns a part that begins with the messages of a queue that the coordinator had which led before, and may have died: workers wait for them.
-func (r *reign) reclaimed(c transport.Channel, part func(context.Context) error) func(context.Context) error {
+// withReclaim wraps a queue consumer so that it first reclaims the messages delivered to the previous leader, which may
+// have died. Workers are waiting on them.
+func (r *leaderTerm) withReclaim(c transport.Channel, part func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if err := transport.Reclaim(ctx, r.cfg.Transport, c); err != nil {
 			return err
@@ -300,29 +307,29 @@ func (r *reign) reclaimed(c transport.Channel, part func(context.Context) error)
 	}
 }
 
-// tick tells the machine how time passes. A coordinator that does not lead any more learns it here.
-func (r *reign) tick(ctx context.Context) error {
-	ticker := time.NewTicker(tickTime)
+// tick drives the state machine's clock, which expires leases. A coordinator that has lost leadership finds out here.
+func (r *leaderTerm) tick(ctx context.Context) error {
+	ticker := time.NewTicker(tickInterval)
 	defer ticker.Stop()
-	last := r.term.began
+	last := r.proposer.began
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-ticker.C:
 		}
-		_, err := r.term.propose(ctx, &coordinator.Tick{Term: r.term.number, Total: r.term.total()})
+		_, err := r.proposer.propose(ctx, &coordinator.Tick{Term: r.proposer.term, Total: r.proposer.elapsed()})
 		if errors.Is(err, coordinator.ErrNotLeader) {
 			return err
 		}
 		if err != nil && ctx.Err() == nil {
 			r.cfg.Log.Warn("time stands still: the coordinators do not agree, or the log can't be written", "reason", err.Error())
 		}
-		r.warmup.overdue(ctx)
-		if time.Since(last) >= dueTime {
+		r.decider.enforceDeadlines(ctx)
+		if time.Since(last) >= retryInterval {
 			last = time.Now()
-			r.term.due(ctx)
-			r.leases.move(ctx)
+			r.proposer.performDue(ctx)
+			r.leases.migrateRuns(ctx)
 		}
 	}
 }

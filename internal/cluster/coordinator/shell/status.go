@@ -12,31 +12,31 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Bounds of what a status lists.
+// Limits on the length of the lists in a status.
 const (
-	listedLeases = 2048
-	listedRuns   = 4096
-	detailedRuns = 2048
-	listedFleet  = 2048
+	listedLeases  = 2048
+	listedRuns    = 4096
+	detailedRuns  = 2048
+	listedWorkers = 2048
 
 	listedSuspects = 2048
 )
 
-// statusDesk says how runs are. It changes nothing.
-type statusDesk struct {
+// statusService reports on runs. It is read-only.
+type statusService struct {
 	name    transport.PartyID // of the coordinator
 	view    func(func(*coordinator.Machine))
-	book    *book
-	workers *roster
-	people  *people
-	coming  func() string // what workers are on their way; nil: nobody knows of any
+	catalog *catalog
+	workers *registry
+	policy  *quotaPolicy
+	coming  func() string // Config.Coming
 	sink    *sink.Sink    // for diagnostics and sizes
 	out     *outbox
 }
 
-// publish broadcasts how runs are that go on.
-func (d *statusDesk) publish(ctx context.Context) error {
-	ticker := time.NewTicker(publishTime)
+// publish periodically broadcasts the status of active runs.
+func (d *statusService) publish(ctx context.Context) error {
+	ticker := time.NewTicker(publishInterval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -53,17 +53,17 @@ func (d *statusDesk) publish(ctx context.Context) error {
 			}
 		})
 		for _, id := range running {
-			if status, err := d.of(ctx, transport.RunID(id)); err == nil {
+			if status, err := d.runStatus(ctx, transport.RunID(id)); err == nil {
 				d.out.put(status.(*transport.RunStatus))
 			}
 		}
-		d.workers.forget()
+		d.workers.prune()
 	}
 }
 
-// of returns how a run is.
-func (d *statusDesk) of(ctx context.Context, run transport.RunID) (transport.Message, error) {
-	s, err := d.book.submission(ctx, run)
+// runStatus returns a run's status.
+func (d *statusService) runStatus(ctx context.Context, run transport.RunID) (transport.Message, error) {
+	s, err := d.catalog.submission(ctx, run)
 	if err != nil {
 		return nil, err
 	}
@@ -74,44 +74,44 @@ func (d *statusDesk) of(ctx context.Context, run transport.RunID) (transport.Mes
 		state, _ = m.Run(id)
 		p, _ = m.Progress(id)
 	})
-	decisions, err := d.book.taken(run)
+	decisions, err := d.catalog.warmupDecisions(run)
 	if err != nil {
 		return nil, err
 	}
 	notice := d.notice(ctx, run, &p)
 	if p.Status == coordinator.Stopped {
-		notice = stopped(s.manifest, &state, &p)
+		notice = stoppedNotice(s.manifest, &state, &p)
 	}
 	took := seconds(p.Times)
 	out := &transport.RunStatus{
 		Run: run, Name: s.submit.Name, State: progressState(p), Error: state.Reason, Notice: notice, Window: min(p.Least, p.Warmup), Windows: p.Warmup,
 		Transitions: p.Transitions, Committed: committedDraws(s.manifest, &state), Target: uint64(s.manifest.Chains) * state.Draws,
 		Seconds: float64(took.Total), Warmup: float64(took.Warmup), Sampling: float64(took.Sampling), Compile: float64(took.Compile),
-		ESSRate: math.NaN(), SecondsLeft: math.NaN(), NestedRHat: math.NaN(), Leases: leases(run, &state, p.Most),
+		ESSRate: math.NaN(), SecondsLeft: math.NaN(), NestedRHat: math.NaN(), Leases: leaseStatuses(run, &state, p.Most),
 	}
 	if p.Warm {
 		list := suspects(decisions)
 		out.Suspects = list[:min(len(list), listedSuspects)]
 	}
 	if out.TimingDependent = s.manifest.Deadline > 0; out.TimingDependent {
-		out.Late = lateOf(decisions)
+		out.Late = lateStatuses(decisions)
 	}
 	if p.Most > 0 {
-		if err := d.sink.Describe(ctx, d.book, run, out); err != nil && ctx.Err() == nil {
+		if err := d.sink.Describe(ctx, d.catalog, run, out); err != nil && ctx.Err() == nil {
 			d.out.log.Warn("a run has no diagnostics", "run", string(run), "reason", err.Error())
 		}
 	}
 	if out.SecondsLeft = secondsLeft(out, s.manifest); out.State == transport.Warming {
-		out.SecondsLeft = warmingLeft(out.Warmup, &state, s.manifest.Thin)
+		out.SecondsLeft = secondsLeftInWarmup(out.Warmup, &state, s.manifest.Thin)
 	}
 	return out, nil
 }
 
-// leases returns who has which pack of a run, and how far it is.
-func leases(run transport.RunID, state *coordinator.RunState, most uint32) (out []transport.LeaseStatus) {
+// leaseStatuses returns the holder and progress of each pack of a run.
+func leaseStatuses(run transport.RunID, state *coordinator.RunState, most uint32) (out []transport.LeaseStatus) {
 	for i, pack := range state.Packs[:min(len(state.Packs), listedLeases)] {
 		l := transport.LeaseStatus{Lease: transport.LeaseRef{Run: run, Pack: transport.PackID(i)}, Committed: uint64(pack.Blocks), Behind: uint64(most - pack.Blocks)}
-		if n := len(pack.Leases); n > 0 { // of a late pack the later one
+		if n := len(pack.Leases); n > 0 { // for a straggler, show the newer lease
 			l.Lease.Epoch, l.Worker = transport.Epoch(pack.Leases[n-1].Epoch), string(pack.Leases[n-1].Worker)
 		}
 		out = append(out, l)
@@ -119,8 +119,8 @@ func leases(run transport.RunID, state *coordinator.RunState, most uint32) (out 
 	return out
 }
 
-// secondsLeft estimates when a run will have what it is for, from how it sampled so far: its draws, or the effective sample size of
-// its stop rule where R-hat holds already.
+// secondsLeft extrapolates from the sampling rate so far to when a run will have all its draws or, if R-hat already
+// meets the stop rule, the required effective sample size.
 func secondsLeft(s *transport.RunStatus, m *transport.Manifest) float64 {
 	if s.State.Ended() || s.Committed == 0 || s.Sampling == 0 {
 		return math.NaN()
@@ -130,16 +130,16 @@ func secondsLeft(s *transport.RunStatus, m *transport.Manifest) float64 {
 		return left
 	}
 	for _, p := range s.Parameters {
-		if m.Stop.RHat > 0 && p.RHat > m.Stop.RHat { // NaN where the parameter is constant, or NaN itself: it holds up no rule
+		if m.Stop.RHat > 0 && p.RHat > m.Stop.RHat { // R-hat is NaN for a constant or NaN parameter, which never blocks the rule
 			return left
 		}
 	}
 	return min(left, max(0, m.Stop.ESS/s.ESSRate-s.Sampling))
 }
 
-// warmingLeft estimates when a run will have all draws that is still in warmup, from how long its transitions took so far.
-func warmingLeft(took float64, s *coordinator.RunState, thin uint32) float64 {
-	warmed, warmup, drawn := made(s)
+// secondsLeftInWarmup estimates when a run that is still in warmup will finish, from the time per transition so far.
+func secondsLeftInWarmup(took float64, s *coordinator.RunState, thin uint32) float64 {
+	warmed, warmup, drawn := countTransitions(s)
 	if warmed == 0 {
 		return math.NaN()
 	}
@@ -147,7 +147,7 @@ func warmingLeft(took float64, s *coordinator.RunState, thin uint32) float64 {
 	return took / float64(warmed+drawn) * float64(warmup-warmed+draws-drawn)
 }
 
-// progressState returns what a run is doing.
+// progressState returns a run's state as clients see it.
 func progressState(p coordinator.Progress) transport.RunState {
 	switch {
 	case p.Status != coordinator.Running:
@@ -162,7 +162,7 @@ func progressState(p coordinator.Progress) transport.RunState {
 	return transport.Sampling
 }
 
-// committedDraws returns the draws of all chains in the ledger that count.
+// committedDraws returns the number of committed draws that count, over all chains.
 func committedDraws(m *transport.Manifest, s *coordinator.RunState) uint64 {
 	var n uint64
 	for i, pack := range s.Packs {
@@ -174,7 +174,7 @@ func committedDraws(m *transport.Manifest, s *coordinator.RunState) uint64 {
 	return n
 }
 
-// about returns what a run's submitter said of it; of what can't be read nothing.
+// about returns the submitter's description of a run, or the zero value if it cannot be parsed.
 func about(m *transport.Manifest) store.Run {
 	out, err := store.ParseDescription(m.About)
 	if err != nil {
@@ -183,7 +183,7 @@ func about(m *transport.Manifest) store.Run {
 	return out
 }
 
-// submitted returns when a run was submitted, by the submitter's clock, in ns since 1970; 0 if it does not say.
+// submitted returns a run's submission time by the submitter's clock, in Unix nanoseconds, or 0 if unknown.
 func submitted(about *store.Run) int64 {
 	at, err := time.Parse(time.RFC3339, about.Created)
 	if err != nil {
@@ -192,8 +192,8 @@ func submitted(about *store.Run) int64 {
 	return at.UnixNano()
 }
 
-// list returns all runs, the latest last; with details the latest of very many.
-func (d *statusDesk) list(ctx context.Context, details, people bool) (transport.Message, error) {
+// list returns the runs, oldest first. If there are too many, only the most recent are listed.
+func (d *statusService) list(ctx context.Context, details, people bool) (transport.Message, error) {
 	most := listedRuns
 	if details {
 		most = detailedRuns
@@ -211,7 +211,7 @@ func (d *statusDesk) list(ctx context.Context, details, people bool) (transport.
 	})
 	out, waiting := &transport.RunList{}, uint32(0)
 	for _, id := range ids {
-		s, err := d.book.submission(ctx, transport.RunID(id))
+		s, err := d.catalog.submission(ctx, transport.RunID(id))
 		if err != nil {
 			return nil, err
 		}
@@ -231,15 +231,15 @@ func (d *statusDesk) list(ctx context.Context, details, people bool) (transport.
 		}
 		if details {
 			out.Details = append(out.Details, transport.RunDetails{
-				Model: strings.ToValidUTF8(about.Model[:min(len(about.Model), transport.MaxName)], ""), Progress: part(&state), Workers: holders(&state), Bytes: d.sink.Size(line.Run) + inputs(s),
+				Model: strings.ToValidUTF8(about.Model[:min(len(about.Model), transport.MaxName)], ""), Progress: fractionDone(&state), Workers: holders(&state), Bytes: d.sink.Size(line.Run) + inputBytes(s),
 			})
 		}
 	}
 	return out, nil
 }
 
-// inputs returns the bytes of the program and the data of a run, which the cluster stores beside its directory.
-func inputs(s *submission) (bytes uint64) {
+// inputBytes returns the size of a run's program and data, which are stored outside its directory.
+func inputBytes(s *submission) (bytes uint64) {
 	for _, c := range s.manifest.Columns {
 		bytes += c.Size
 	}
@@ -249,9 +249,9 @@ func inputs(s *submission) (bytes uint64) {
 	return bytes + s.manifest.Program.Size
 }
 
-// part returns which part of its warmup a run has made, or once that has ended of its draws: 0 to 1, by the packs' average.
-func part(s *coordinator.RunState) float64 {
-	warmed, warmup, drawn := made(s)
+// fractionDone returns the completed fraction of a run's warmup or, after warmup, of its draws, averaged over packs.
+func fractionDone(s *coordinator.RunState) float64 {
+	warmed, warmup, drawn := countTransitions(s)
 	if warmed < warmup {
 		return float64(warmed) / float64(warmup)
 	}
@@ -261,8 +261,8 @@ func part(s *coordinator.RunState) float64 {
 	return float64(drawn) / float64(uint64(len(s.Packs))*s.Draws)
 }
 
-// made returns how many transitions of warmup a run has made, how many it is to make, and how many draws it has: of a chain of each pack.
-func made(s *coordinator.RunState) (warmed, warmup, drawn uint64) {
+// countTransitions returns a run's completed and planned warmup transitions and its draws, counting one chain per pack.
+func countTransitions(s *coordinator.RunState) (warmed, warmup, drawn uint64) {
 	for _, step := range s.Warmup {
 		warmup += uint64(step.Draws) * uint64(len(s.Packs))
 	}
@@ -277,7 +277,7 @@ func made(s *coordinator.RunState) (warmed, warmup, drawn uint64) {
 	return warmed, warmup, drawn
 }
 
-// holders returns how many workers hold packs of a run.
+// holders returns the number of workers that hold packs of a run.
 func holders(s *coordinator.RunState) uint32 {
 	workers := map[coordinator.WorkerID]bool{}
 	for _, pack := range s.Packs {

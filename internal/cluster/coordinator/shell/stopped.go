@@ -10,15 +10,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// listedEmpty is how many chains without draws a notice names.
+// listedEmpty is the number of chains without draws that a notice names.
 const listedEmpty = 8
 
-// stopped says of a run that was stopped whether its time was over, and which chains kept it from having draws; "" where there is nothing
-// to say.
-func stopped(m *transport.Manifest, state *coordinator.RunState, p *coordinator.Progress) string {
+// stoppedNotice says whether a stopped run hit its time limit, and which chains left it without draws. It returns "" if
+// neither applies.
+func stoppedNotice(m *transport.Manifest, state *coordinator.RunState, p *coordinator.Progress) string {
 	var parts []string
 	if p.Over > 0 {
-		parts = append(parts, "stopped after "+allowed(p.Over)+", the time that it was allowed")
+		parts = append(parts, "stopped after "+spanMillis(p.Over)+", the time that it was allowed")
 	}
 	if p.Draws == 0 {
 		var none []uint32
@@ -37,10 +37,10 @@ func stopped(m *transport.Manifest, state *coordinator.RunState, p *coordinator.
 	return strings.Join(parts, "; ")
 }
 
-// allowed is Span of a number of ms.
-func allowed(millis uint64) string { return Span(time.Duration(millis) * time.Millisecond) }
+// spanMillis is Span for a number of milliseconds.
+func spanMillis(millis uint64) string { return Span(time.Duration(millis) * time.Millisecond) }
 
-// Span writes a time as people do: 2h, 1h30m; "" for none.
+// Span formats a duration compactly, as in 2h or 1h30m. It returns "" for 0.
 func Span(d time.Duration) string {
 	if d == 0 {
 		return ""

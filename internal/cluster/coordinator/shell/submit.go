@@ -11,17 +11,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// maxManifest bounds an encoded manifest in bytes: starting values of very many chains.
+// maxManifest is the maximum size of an encoded manifest in bytes. It allows for the initial values of very many
+// chains.
 const maxManifest = 64 << 20
 
-// submit begins a run. What the machine keeps of it is the message itself: name, manifest and signature.
-func (r *reign) submit(ctx context.Context, m *transport.Submit) (transport.Message, error) {
-	s, err := r.book.open(ctx, m)
+// submit starts a run. The state machine stores the request itself: name, manifest and signature.
+func (r *leaderTerm) submit(ctx context.Context, m *transport.Submit) (transport.Message, error) {
+	s, err := r.catalog.open(ctx, m)
 	if err != nil {
 		return nil, err
 	}
-	r.files.naming.RLock()
-	defer r.files.naming.RUnlock()
+	r.storage.gcLock.RLock()
+	defer r.storage.gcLock.RUnlock()
 	if err := r.check(ctx, s.manifest); err != nil {
 		return nil, err
 	}
@@ -30,9 +31,9 @@ func (r *reign) submit(ctx context.Context, m *transport.Submit) (transport.Mess
 		return nil, err
 	}
 	id := runID(m)
-	out, err := r.term.apply(ctx, &coordinator.Submit{Run: coordinator.RunID(id), Spec: specOf(s.manifest, text), Allowed: m.AllowedMillis})
+	out, err := r.proposer.apply(ctx, &coordinator.Submit{Run: coordinator.RunID(id), Spec: specOf(s.manifest, text), Allowed: m.AllowedMillis})
 	if err == nil {
-		err = refusal(out, id)
+		err = resultError(out, id)
 	}
 	if err != nil {
 		return nil, err
@@ -44,8 +45,8 @@ func (r *reign) submit(ctx context.Context, m *transport.Submit) (transport.Mess
 	return &transport.Submitted{Run: id}, nil
 }
 
-// check refuses a run that this coordinator can't bring to its end.
-func (r *reign) check(ctx context.Context, m *transport.Manifest) error {
+// check rejects a run that this coordinator could not complete.
+func (r *leaderTerm) check(ctx context.Context, m *transport.Manifest) error {
 	if m.Pooled && r.cfg.Decide == nil {
 		return transport.Errorf(transport.Invalid, "submit", "this coordinator does not pool warmup: submit the run with --adapt per-chain")
 	}
@@ -59,7 +60,7 @@ func (r *reign) check(ctx context.Context, m *transport.Manifest) error {
 	return err
 }
 
-// specOf returns what the machine knows of a run.
+// specOf builds the state machine's Spec for a run.
 func specOf(m *transport.Manifest, submit []byte) coordinator.Spec {
 	return coordinator.Spec{
 		Packs: m.Packs(), Warmup: steps(m, 0), BlockDraws: m.Block, Draws: m.Draws, CheckEvery: m.Stop.Every,
@@ -67,7 +68,7 @@ func specOf(m *transport.Manifest, submit []byte) coordinator.Spec {
 	}
 }
 
-// steps returns the blocks of warmup from one on.
+// steps returns the warmup schedule, starting at index from.
 func steps(m *transport.Manifest, from uint32) []coordinator.Step {
 	var out []coordinator.Step
 	for _, s := range m.Warmup[from:] {
@@ -76,11 +77,11 @@ func steps(m *transport.Manifest, from uint32) []coordinator.Step {
 	return out
 }
 
-// maxLabel is how much of a run's name is in its id.
+// maxLabel is the length of the longest prefix of a run's name used in its ID.
 const maxLabel = 40
 
-// runID returns the id of a run: what its name has of a token's letters, and a digest of the command and the manifest, so that a
-// submission that comes twice is one run.
+// runID derives a run's ID from its sanitised name and a digest of the command and the manifest, so that a duplicate
+// submission maps to the same run.
 func runID(m *transport.Submit) transport.RunID {
 	label := strings.Map(func(c rune) rune {
 		if c < 0x80 && transport.IsToken(string(c)) {
@@ -97,12 +98,12 @@ func runID(m *transport.Submit) transport.RunID {
 	return transport.RunID(label + "-" + hex.EncodeToString(sum[:5]))
 }
 
-// control carries a user's command about a run out.
-func (r *reign) control(ctx context.Context, run transport.RunID, reason string, by transport.Command, cmd coordinator.Command) (transport.Message, error) {
-	out, err := r.term.apply(ctx, cmd)
+// control applies a user's Stop, Resume or Extend command to a run.
+func (r *leaderTerm) control(ctx context.Context, run transport.RunID, reason string, by transport.Command, cmd coordinator.Command) (transport.Message, error) {
+	out, err := r.proposer.apply(ctx, cmd)
 	if err == nil && out.Code == coordinator.OK {
 		if _, stopped := cmd.(*coordinator.Stop); stopped {
-			r.warmup.abandon(coordinator.RunID(run))
+			r.decider.cancel(coordinator.RunID(run))
 		}
 		r.out.event(run, "run "+verbOf(cmd), "by", string(by.Party), "reason", reason)
 	}

@@ -1,4 +1,5 @@
-// Package warmup lets a coordinator take the decisions of pooled warmup.
+// Package warmup connects the coordinator to pooled (cross-chain) adaptation. It is separate so that package shell does
+// not depend on the sampler.
 package warmup
 
 import (
@@ -6,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/job"
 )
 
-// Decide takes a decision of pooled warmup from the reports of package adapt, as shell.Config has it.
+// Decide computes the next step size and mass matrix from the packs' reports. It implements shell.Config.Decide.
 func Decide(b *shell.Barrier) (*shell.Answer, error) {
 	d, next, err := job.Decide(b.Manifest, b.Contents, b.Metric)
 	if err != nil {

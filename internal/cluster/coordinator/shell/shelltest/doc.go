@@ -1,6 +1,6 @@
-// Package shelltest is a cluster without models: workers whose draws are arithmetic, and a checker that holds what a run has
-// stored against what they would have made undisturbed.
+// Package shelltest provides fake workers, whose draws are simple arithmetic, and an oracle that compares a stored run
+// with what they would produce without faults.
 //
-// A draw of these workers is a function of all draws of its chain before it and of all decisions of warmup, so that a lost block, a
-// block twice, one from another lineage or under another decision shows in every draw that follows.
+// Each fake draw depends on all earlier draws of its chain and on all warmup decisions. A block that is lost,
+// duplicated, taken from another lineage or sampled under another decision therefore changes every later draw.
 package shelltest

@@ -10,22 +10,22 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Expect is what a run makes when nothing happens to it: computed here, without a cluster.
+// Expect is the oracle: the output of a fault-free run, computed without a cluster.
 type Expect struct {
 	Run       transport.RunID
 	Manifest  *transport.Manifest
 	Decider   Decider
 	decisions []*transport.Decision
-	blocks    [][]transport.Digest // of each pack, as far as they were asked for
-	draws     [][]chain            // of each chain, the state of each draw of sampling
+	blocks    [][]transport.Digest // per pack, as far as requested
+	draws     [][]chain            // per chain, the state at each post-warmup draw
 }
 
-// NewExpect computes a run up to so many draws of sampling.
+// NewExpect computes a run up to the given number of post-warmup draws.
 func NewExpect(run transport.RunID, m *transport.Manifest, a Decider, draws uint64) (*Expect, error) {
 	return NewExpectWithout(run, m, a, draws, nil)
 }
 
-// NewExpectWithout computes a run whose decisions were taken without some packs: late has them by the decision's version.
+// NewExpectWithout computes a run whose decisions excluded some packs. late maps a decision's version to those packs.
 func NewExpectWithout(run transport.RunID, m *transport.Manifest, a Decider, draws uint64, late map[uint64][]transport.PackID) (*Expect, error) {
 	e := &Expect{Run: run, Manifest: m, Decider: a, blocks: make([][]transport.Digest, m.Packs()), draws: make([][]chain, m.Chains)}
 	states := make([][]chain, m.Packs())
@@ -65,7 +65,7 @@ func NewExpectWithout(run transport.RunID, m *transport.Manifest, a Decider, dra
 	return e, nil
 }
 
-// block makes a pack's block at a cursor.
+// block computes a pack's block at a cursor.
 func (e *Expect) block(at *cursor, p int, states []chain) error {
 	before := append([]chain(nil), states...)
 	content := at.content(transport.PackID(p), states)
@@ -91,12 +91,12 @@ func (e *Expect) block(at *cursor, p int, states []chain) error {
 	return nil
 }
 
-// Check holds a run directory and the ledger's digests of each pack against the run:
+// Check verifies these invariants of a run directory and the ledger's digests for each pack:
 //
-//	I1  each pack has the lineage of the undisturbed run, from its first block on
-//	I2  what is in the ledger is in the store, with the bytes that its digest is of
-//	I3  every draw is there once
-//	I4  each chain has the draws that were asked for
+//	I1 each pack has the lineage of the fault-free run, starting from its first block
+//	I2 every block in the ledger is in the store, with bytes that match its digest
+//	I3 every draw appears exactly once
+//	I4 each chain has the requested number of draws
 func (e *Expect) Check(dir string, ledger [][]transport.Digest, draws uint64) error {
 	r, err := store.Open(dir)
 	if err != nil {
@@ -122,7 +122,7 @@ func (e *Expect) Check(dir string, ledger [][]transport.Digest, draws uint64) er
 	return e.checkDraws(r, draws)
 }
 
-// stored computes the digest of a block from what is stored of it.
+// stored checks a block's digest against its stored bytes.
 func (e *Expect) stored(r *store.Reader, p, i int, want transport.Digest) error {
 	b, err := r.Block(p, i)
 	if err != nil {
@@ -175,7 +175,7 @@ func (e *Expect) checkDraws(r *store.Reader, draws uint64) error {
 	return nil
 }
 
-// restore reads the states of a grant.
+// restore decodes the chain states in a grant.
 func restore(c *transport.Content) []chain {
 	var out []chain
 	for _, s := range c.States {

@@ -2,7 +2,7 @@ package shelltest
 
 import "github.com/drey-sampler/drey/pkg/store"
 
-// Unsynced is a file system without syncs: for tests in which nothing loses power.
+// Unsynced is a file system that never syncs, for tests without power failures.
 type Unsynced struct{ store.OS }
 
 // Create implements store.FS.

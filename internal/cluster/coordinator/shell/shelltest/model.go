@@ -12,10 +12,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Parameters is the number of parameters of the pretended model.
+// Parameters is the number of parameters in the fake model.
 const Parameters = 10
 
-// NewManifest returns the manifest of a run of so many chains in packs of width, without warmup.
+// NewManifest returns the manifest of a run without warmup, with the given number of chains and pack width.
 func NewManifest(chains, width uint32) *transport.Manifest {
 	return &transport.Manifest{
 		Precision: "f64", Seed: 20261121, Chains: chains, Width: width, Super: 1, Block: 10, Draws: 100, Thin: 1, Lease: 15_000,
@@ -24,7 +24,7 @@ func NewManifest(chains, width uint32) *transport.Manifest {
 	}
 }
 
-// About sets a manifest's description of its run, which follows from its other fields.
+// About fills in a manifest's run description from its other fields.
 func About(m *transport.Manifest) *transport.Manifest {
 	warmup := 0
 	for _, s := range m.Warmup {
@@ -42,7 +42,7 @@ func About(m *transport.Manifest) *transport.Manifest {
 	return m
 }
 
-// chain is the state of a chain: 8 bytes, of which every draw depends.
+// chain is the 8-byte state of a chain, on which every draw depends.
 type chain uint64
 
 func begin(seed uint64, index uint32) chain { return chain(mix(seed ^ uint64(index)<<32)) }
@@ -58,10 +58,10 @@ func mix(z uint64) uint64 {
 // step moves to the next draw.
 func (c *chain) step(size float64) { *c = chain(mix(uint64(*c) ^ math.Float64bits(size))) }
 
-// element returns a parameter of the draw, in [-1, 1): uniform.
+// element returns parameter i of the draw, uniform on [-1, 1).
 func (c chain) element(i int) float64 { return float64(int64(mix(uint64(c)+uint64(i)))) / (1 << 63) }
 
-// columns returns those of a block, without data: the statistics, then theta.
+// columns returns a block's columns without data: the statistics, then theta.
 func columns() []transport.Column {
 	out := []transport.Column{}
 	for _, s := range (&store.Schema{SampleStats: true}).StatSites() {
@@ -70,14 +70,14 @@ func columns() []transport.Column {
 	return append(out, transport.Column{Name: "theta", DType: transport.F64, Elements: Parameters})
 }
 
-// cursor is the place of a block in its pack, as docs/internals/wire.md has it.
+// cursor is a block's position in its pack, as defined in docs/internals/wire.md.
 type cursor struct {
 	m        *transport.Manifest
 	index    uint64
-	step     int // of warmup; at its length, sampling
+	step     int // index in the warmup schedule; its length during sampling
 	first    uint64
 	decision uint64
-	size     float64 // the step size that holds
+	size     float64 // the current step size
 }
 
 func (c *cursor) sampling() bool { return c.step >= len(c.m.Warmup) }
@@ -89,7 +89,7 @@ func (c *cursor) draws() uint32 {
 	return c.m.Warmup[c.step].Draws
 }
 
-// advance moves to the next block. After a barrier next returns the decision that follows it.
+// advance moves to the next block. After a barrier it calls next for the decision.
 func (c *cursor) advance(next func(version uint64) (*transport.Decision, error)) error {
 	c.index++
 	c.first += uint64(c.draws())
@@ -110,7 +110,7 @@ func (c *cursor) advance(next func(version uint64) (*transport.Decision, error))
 	return nil
 }
 
-// content makes the block at the cursor from the states before it, which it moves.
+// content computes the block at the cursor and advances states.
 func (c *cursor) content(pack transport.PackID, states []chain) *transport.Content {
 	first, chains := c.m.Pack(pack)
 	out := &transport.Content{Chain: first, Chains: chains, Warmup: !c.sampling(), First: c.first, Draws: c.draws(), StateVersion: 1}
@@ -136,7 +136,7 @@ func (c *cursor) content(pack transport.PackID, states []chain) *transport.Conte
 	return out
 }
 
-// put writes a draw: theta, and as statistics of it the first element and some of its bits.
+// put writes a draw: theta, with its first element and some of its bits as the statistics.
 func put(cols []transport.Column, row int, c chain) {
 	binary.LittleEndian.PutUint64(cols[scalar.LogDensity].Data[8*row:], math.Float64bits(c.element(0)))
 	if c>>20&255 == 0 {
@@ -149,7 +149,7 @@ func put(cols []transport.Column, row int, c chain) {
 	}
 }
 
-// Forged returns the content of a block that fits a run and its place, and is none that the run makes.
+// Forged returns block content that is well formed for its position in a run, but that the run would never produce.
 func Forged(m *transport.Manifest, pack transport.PackID, index uint64) *transport.Content {
 	at := &cursor{m: m, index: index, step: int(min(index, uint64(len(m.Warmup)))), size: 0.5}
 	_, chains := m.Pack(pack)
@@ -159,10 +159,10 @@ func Forged(m *transport.Manifest, pack transport.PackID, index uint64) *transpo
 	return at.content(pack, make([]chain, chains))
 }
 
-// report is what a pack tells at a barrier: of each chain a number that depends on its state.
+// report returns a pack's report at a barrier: one number per chain, derived from its state.
 func report(c *cursor, states []chain) *transport.Moments {
 	m := &transport.Moments{Window: c.m.Warmup[c.step].Window, Round: c.m.Warmup[c.step].Round, Block: c.index, Decision: c.decision}
-	m.Content.Inline = fmt.Appendf(nil, "moments of %x", states) // which the coordinator has to find again
+	m.Content.Inline = fmt.Appendf(nil, "moments of %x", states) // the coordinator must be able to retrieve this
 	m.Content.Size, m.Content.Digest = uint64(len(m.Content.Inline)), transport.DigestOf(m.Content.Inline)
 	for _, s := range states {
 		m.LogStepSize, m.Acceptance = append(m.LogStepSize, s.element(3)), append(m.Acceptance, 0.8)
@@ -170,18 +170,18 @@ func report(c *cursor, states []chain) *transport.Moments {
 	return m
 }
 
-// Decider takes decisions from the reports of these workers: the step size is the mean of the chains' numbers. Turn, if it is not
-// nil, says which block of warmup follows one.
+// Decider makes decisions from the fake workers' reports: the step size is the mean of the chains' numbers. Turn, if
+// not nil, returns the warmup block that follows a given one.
 type Decider struct{ Turn func(step int) int }
 
-// Suspect is the chain that a Decider suspects at the end of warmup.
+// Suspect is the chain that a Decider flags at the end of warmup.
 const Suspect = 3
 
-// Decide is what a shell is told.
+// Decide implements shell.Config.Decide.
 func (a Decider) Decide(b *shell.Barrier) (*shell.Answer, error) {
 	sum, n := 0.0, 0.0
 	for _, m := range b.Moments {
-		if m == nil { // late
+		if m == nil { // a straggler
 			continue
 		}
 		for _, x := range m.LogStepSize {

@@ -9,38 +9,38 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Point is a place in a worker's life where it may die.
+// Point is a failpoint at which a worker may crash.
 type Point uint8
 
-// The points.
+// Failpoints.
 const (
-	Computed  Point = iota // a block is made and not published
-	Published              // it is published; what it ends is not reported
-	Reported               // that is, too
-	Committed              // the worker has learned that the ledger has it
+	Computed  Point = iota // a block is computed but not published
+	Published              // the block is published, but its report is not
+	Reported               // the report is published too
+	Committed              // the worker has learned that the block is committed
 )
 
-// WorkerConfig says what a worker does.
+// WorkerConfig configures a fake worker.
 type WorkerConfig struct {
 	Name        transport.PartyID
 	Incarnation uint64
 	Slots       uint32
-	Packs       uint32        // that it holds at most; 0: as many as Slots. All are made at the same time
-	Class       string        // "arithmetic" where it is empty
-	Block       time.Duration // that a block takes
-	// More is how much longer a block of some index takes; nil: no longer.
+	Packs       uint32        // maximum held, all sampled concurrently; 0 means Slots
+	Class       string        // defaults to "arithmetic"
+	Block       time.Duration // time per block
+	// More, if not nil, returns the extra time that the block at index takes.
 	More  func(index uint64) time.Duration
-	Renew time.Duration // between renewals
-	Beat  time.Duration // between heartbeats; 0 sends none
-	// Zombie workers go on making blocks of leases that they have lost.
+	Renew time.Duration // interval between renewals
+	Beat  time.Duration // interval between heartbeats; 0 sends none
+	// Zombie makes the worker keep sampling after it has lost a lease.
 	Zombie bool
-	// Die says whether the worker dies at a point of a block; nil never.
+	// Die, if not nil, reports whether the worker crashes at a failpoint of a block.
 	Die func(at Point, pack transport.PackID, index uint64) bool
-	// Wrong has it make other bits than it should, while it is true; nil never.
+	// Wrong, while it is true, makes the worker produce corrupted draws. It may be nil.
 	Wrong *atomic.Bool
 }
 
-// Worker is a worker of the pretended model.
+// Worker is a worker that samples the fake model.
 type Worker struct {
 	cfg WorkerConfig
 	t   transport.Transport
@@ -48,21 +48,21 @@ type Worker struct {
 	mu       sync.Mutex // guards the fields below
 	sequence uint64
 	leases   map[transport.LeaseRef]*lease
-	changed  chan struct{} // closed and made anew when a lease hears something
+	changed  chan struct{} // closed and replaced whenever a lease changes
 	dead     context.CancelFunc
 }
 
-// lease is a pack that a worker makes blocks of.
+// lease is a pack that the worker is sampling.
 type lease struct {
 	transport.Grant
 	state     []chain
 	held      bool
-	waits     bool // for a decision, or for more to be wanted
+	waits     bool // for a decision or a higher target
 	committed uint64
 	target    uint64
 }
 
-// NewWorker returns a worker over a connection of its own.
+// NewWorker returns a worker with its own connection.
 func NewWorker(t transport.Transport, cfg WorkerConfig) *Worker {
 	if cfg.Class == "" {
 		cfg.Class = "arithmetic"
@@ -73,7 +73,7 @@ func NewWorker(t transport.Transport, cfg WorkerConfig) *Worker {
 	return &Worker{cfg: cfg, t: t, leases: map[transport.LeaseRef]*lease{}, changed: make(chan struct{})}
 }
 
-// Run works until ctx ends, or the worker dies. It gives nothing back: that is Release.
+// Run works until ctx ends or the worker crashes. It does not release its leases; see Release.
 func (w *Worker) Run(ctx context.Context) {
 	ctx, dead := context.WithCancel(ctx)
 	defer dead()
@@ -110,7 +110,7 @@ func (w *Worker) Run(ctx context.Context) {
 	}
 }
 
-// ask sends a request and waits for its reply for some seconds: the coordinator that took it may have died.
+// ask sends a request and waits a few seconds for the reply, since the coordinator may have died.
 func ask[R transport.Message](ctx context.Context, t transport.Transport, m transport.Sealed) (R, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -141,7 +141,7 @@ func (w *Worker) register(ctx context.Context) bool {
 	return err == nil
 }
 
-// room returns how many packs the worker can hold: those that wait for others take no slot.
+// room returns how many packs the worker can hold. Packs that are waiting occupy no slot.
 func (w *Worker) room() uint32 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -154,7 +154,7 @@ func (w *Worker) room() uint32 {
 	return n
 }
 
-// begin takes a lease that is new, and whose states can be had.
+// begin starts a lease if it is new and its states are available.
 func (w *Worker) begin(g transport.Grant) *lease {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -166,7 +166,7 @@ func (w *Worker) begin(g transport.Grant) *lease {
 	return l
 }
 
-// Release gives all leases back, as a drained worker does.
+// Release releases all leases, as a drained worker does.
 func (w *Worker) Release(ctx context.Context) error {
 	w.mu.Lock()
 	m := &transport.Release{Reason: "drained"}
@@ -180,13 +180,13 @@ func (w *Worker) Release(ctx context.Context) error {
 	return err
 }
 
-// signal wakes whoever waits for a lease to change. mu is held.
+// signal wakes the goroutines waiting for a lease to change. The caller holds mu.
 func (w *Worker) signal() {
 	close(w.changed)
 	w.changed = make(chan struct{})
 }
 
-// hear takes notices of the ledger and the end of leases.
+// hear handles notifications of commits and of ended leases.
 func (w *Worker) hear(ctx context.Context) {
 	for ctx.Err() == nil {
 		sub, err := w.t.Subscribe(ctx, transport.Filter{Channel: transport.Notices, Party: w.cfg.Name})
@@ -255,6 +255,6 @@ func (w *Worker) beat(ctx context.Context) {
 			}
 		}
 		w.mu.Unlock()
-		_ = transport.Send(ctx, w.t, m) // one that is lost is followed by another
+		_ = transport.Send(ctx, w.t, m) // a lost heartbeat is followed by another
 	}
 }

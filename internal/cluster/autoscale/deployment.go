@@ -1,0 +1,93 @@
+package autoscale
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Annotations that configure the scaling of a Deployment.
+const (
+	minAnnotation  = "drey/min"
+	maxAnnotation  = "drey/max"
+	idleAnnotation = "drey/idle"
+)
+
+// defaultIdle is the default scale-down delay: long enough to look at a run's draws and submit the next.
+const defaultIdle = 5 * time.Minute
+
+// deployments is a Deployment list, reduced to the fields used here.
+type deployments struct {
+	Items []deployment `json:"items"`
+}
+
+type deployment struct {
+	Metadata struct {
+		Name        string            `json:"name"`
+		Annotations map[string]string `json:"annotations"`
+	} `json:"metadata"`
+	Spec struct {
+		Replicas int `json:"replicas"`
+		Template struct {
+			Spec struct {
+				Containers []struct {
+					Args      []string `json:"args"`
+					Resources struct {
+						Limits map[string]string `json:"limits"`
+					} `json:"resources"`
+				} `json:"containers"`
+			} `json:"spec"`
+		} `json:"template"`
+	} `json:"spec"`
+	Status struct {
+		Ready int `json:"readyReplicas"`
+	} `json:"status"`
+}
+
+// group parses a Deployment's scaling settings. It returns false if it has no drey/max annotation, in which case
+// something else scales it.
+func (d *deployment) group() (g group, ok bool, err error) {
+	notes := d.Metadata.Annotations
+	if notes[maxAnnotation] == "" || len(d.Spec.Template.Spec.Containers) == 0 {
+		return g, false, nil
+	}
+	g = group{name: d.Metadata.Name, engine: "wasm", idle: defaultIdle, replicas: d.Spec.Replicas, ready: d.Status.Ready}
+	number := func(key string) int {
+		n, bad := strconv.Atoi(cmp.Or(notes[key], "0"))
+		if bad != nil || n < 0 {
+			err = fmt.Errorf("deployment %s: annotation %s: %q is no number of workers", g.name, key, notes[key])
+		}
+		return n
+	}
+	g.min, g.max = number(minAnnotation), number(maxAnnotation)
+	if text := notes[idleAnnotation]; text != "" {
+		var bad error
+		if g.idle, bad = time.ParseDuration(text); bad != nil {
+			err = fmt.Errorf("deployment %s: annotation %s: %q is no time such as 5m", g.name, idleAnnotation, text)
+		}
+	}
+	c := &d.Spec.Template.Spec.Containers[0]
+	for _, a := range c.Args {
+		if engine, ok := strings.CutPrefix(a, "--engine="); ok && engine != "auto" {
+			g.engine = engine
+		}
+	}
+	g.slots = 1
+	if g.engine == "wasm" {
+		g.slots = cpus(c.Resources.Limits["cpu"])
+	}
+	return g, err == nil, err
+}
+
+// cpus converts a CPU quantity such as 2 or 1500m to whole CPUs. It rounds millicores up, as Go does, and returns 1 if
+// there is no limit.
+func cpus(quantity string) int {
+	if m, ok := strings.CutSuffix(quantity, "m"); ok {
+		n, _ := strconv.Atoi(m)
+		return max(1, (n+999)/1000)
+	}
+	n, _ := strconv.ParseFloat(quantity, 64)
+	return max(1, int(n))
+}

@@ -1,0 +1,144 @@
+package coordinator
+
+import "slices"
+
+// SchedulerInput is what the leader knows about workers and users beyond the replicated state.
+type SchedulerInput struct {
+	Slots   func(WorkerID) uint64 // packs a worker runs concurrently; 0 if it has not reported that
+	Claims  map[RunID]Claim       // for every run that may be scheduled
+	Pending []PackRef             // packs already chosen for a worker but not yet leased
+}
+
+// Claim is a run's entitlement to workers.
+type Claim struct {
+	Weight uint64   // relative share, at least 1: a run with 4 gets twice as much as one with 2
+	Quotas []*Quota // quotas that apply to the run
+}
+
+// contender is a run with packs waiting for a worker.
+type contender struct {
+	*run
+	Claim
+	waiting []uint32 // runnable, unleased packs, furthest behind first
+	leased  uint64   // runnable packs that are leased
+	extra   uint64   // packs the worker may take in this pass beyond its slots
+}
+
+// Schedule returns the packs to Assign to the worker that sent x, and the leases to release first.
+//
+// The policy is weighted fair sharing. A free slot goes to the run with the fewest leased packs per unit of weight.
+// Beyond its slots, a worker takes its proportional share of each run's waiting packs and time-slices them, leaving the
+// rest for other workers. A newly submitted run therefore starts at once, without preempting another. When no pack is
+// waiting, packs are rebalanced towards less loaded workers.
+func (m *Machine) Schedule(x *Acquire, t SchedulerInput) (take []PackRef, end map[WorkerID][]Tenure) {
+	w := m.findWorker(x.Worker)
+	if w == nil || w.drained || x.Incarnation != w.incarnation {
+		return nil, nil
+	}
+	room, busy, slots := int(min(x.Want, maxHeld))-len(w.held), m.runnable(w), t.Slots(w.id)
+	if slots == 0 {
+		slots = uint64(x.Want)
+	}
+	runs := m.contenders(w, slots, &t)
+	rations := m.quotaUsage(&t)
+	for ; room > 0; room-- {
+		c := nextContender(runs, rations, busy < slots)
+		if c == nil {
+			break
+		}
+		if c.extra > 0 {
+			c.extra--
+		}
+		rations.take(c)
+		take = append(take, PackRef{c.id, c.waiting[0]})
+		c.waiting, c.leased, busy = c.waiting[1:], c.leased+1, busy+1
+	}
+	if len(take) == 0 && room > 0 && busy < slots {
+		take = m.pickStraggler(w, rations, &t)
+	}
+	if len(take) == 0 && room > 0 {
+		return m.rebalance(w, slots, room, &t)
+	}
+	return take, rations.preempted
+}
+
+// contenders returns the runs with waiting packs that w can run, in order of submission.
+func (m *Machine) contenders(w *worker, slots uint64, t *SchedulerInput) (out []*contender) {
+	for _, r := range m.runs {
+		claim, known := t.Claims[r.id]
+		if r.status != Running || !known || !r.admits(w) {
+			continue
+		}
+		c := &contender{run: r, Claim: claim}
+		limit := r.limit()
+		for i := range r.packs {
+			switch p := &r.packs[i]; {
+			case p.head() >= limit:
+			case len(p.leases) > 0 || slices.Contains(t.Pending, PackRef{r.id, uint32(i)}):
+				c.leased++
+			default:
+				c.waiting = append(c.waiting, uint32(i))
+			}
+		}
+		if len(c.waiting) == 0 {
+			continue
+		}
+		slices.SortStableFunc(c.waiting, func(a, b uint32) int { return int(r.packs[a].head()) - int(r.packs[b].head()) })
+		c.extra = m.oversubscription(w, c, slots, t)
+		out = append(out, c)
+	}
+	slices.SortFunc(out, func(a, b *contender) int { return int(int64(a.order) - int64(b.order)) })
+	return out
+}
+
+// oversubscription returns how many of a run's packs a worker takes beyond its slots. On an accelerator, chains occupy
+// device memory, so the worker takes one pack, and only if it has none of that run.
+func (m *Machine) oversubscription(w *worker, c *contender, slots uint64, t *SchedulerInput) uint64 {
+	if HasEngine(w.class, accelerated) {
+		if slices.ContainsFunc(w.held, func(h Tenure) bool { return h.Run == c.id }) {
+			return 0
+		}
+		return 1
+	}
+	all := slots
+	for _, v := range m.workers {
+		if v != w && !v.drained && c.admits(v) {
+			all += t.Slots(v.id)
+		}
+	}
+	return (uint64(len(c.waiting))*slots + all - 1) / all
+}
+
+// accelerated is the engine that runs chains on accelerators.
+const accelerated = "xla"
+
+// nextContender returns the run that gets a worker's next pack, or nil. spare is whether the worker has a free slot.
+func nextContender(runs []*contender, rations *quotaUsage, spare bool) (out *contender) {
+	for _, c := range runs {
+		if len(c.waiting) == 0 || !spare && c.extra == 0 || out != nil && c.leased*out.Weight >= out.leased*c.Weight || !rations.hasRoom(c.Quotas) && rations.victim(c) < 0 {
+			continue
+		}
+		out = c
+	}
+	return out
+}
+
+// pickStraggler returns a straggler held by another worker, from the oldest run that has one.
+func (m *Machine) pickStraggler(w *worker, rations *quotaUsage, t *SchedulerInput) []PackRef {
+	var late *run
+	var pack int
+	for _, r := range m.runs {
+		claim, known := t.Claims[r.id]
+		if r.status != Running || !known || !r.admits(w) || late != nil && r.order > late.order || !rations.hasRoom(claim.Quotas) {
+			continue
+		}
+		if i := r.furthestBehind(w.id, 1, m.now); i >= 0 && !slices.Contains(t.Pending, PackRef{r.id, uint32(i)}) {
+			late, pack = r, i
+		}
+	}
+	if late == nil {
+		return nil
+	}
+	rations.take(&contender{run: late, Claim: t.Claims[late.id]})
+	return []PackRef{{late.id, uint32(pack)}}
+}

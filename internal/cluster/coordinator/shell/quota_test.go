@@ -1,0 +1,210 @@
+package shell_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell/shelltest"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// TestShortRun: a run that comes after one which lasts long, and has all workers, has its first worker within ten seconds; the long one loses no lease and no
+// draw by it.
+func TestShortRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.start()
+		defer c.stop()
+		for range 2 {
+			c.work(shelltest.WorkerConfig{Packs: 64, Slots: 1, Beat: 2 * time.Second})
+		}
+		m := smallRun()
+		m.Draws = 395
+		long := c.submit(m)
+		// At a barrier of warmup and at the end of a run, a worker that has nothing to do takes a pack over, with or without a second run. So
+		// leases are compared between these.
+		c.within(long, 6)
+		epochs := func() (out [3]coordinator.Epoch) {
+			c.journal.View(func(m *coordinator.Machine) {
+				state, _ := m.Run(coordinator.RunID(long))
+				for i := range out {
+					out[i] = state.Packs[i].Epoch
+				}
+			})
+			return out
+		}
+		before := epochs()
+		short := c.submit(smallRun())
+		time.Sleep(10 * time.Second)
+		if s := c.status(short); s.State == transport.Waiting || s.Notice != "" {
+			t.Errorf("after ten seconds the short run is %s: %s", s.State, s.Notice)
+		}
+		c.ended(short)
+		if s := c.status(long); s.State.Ended() {
+			t.Errorf("the long run is %s already", s.State)
+		}
+		if after := epochs(); after != before {
+			t.Errorf("packs of the long run had other leases: %v, before the short one %v", after, before)
+		}
+		c.ended(long)
+		if c.log.has("lease expired") {
+			t.Error("a lease expired")
+		}
+		c.check(long, m, 395)
+	})
+}
+
+// TestLimitOfPeople: runs of a person have no more cores than they may, say what they wait for, and come to their end with the same draws; whose a run is
+// and when its turn comes is in the list of runs.
+func TestLimitOfPeople(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		var err error
+		if c.limits, err = coordinator.ParseLimits("1 ann"); err != nil {
+			t.Fatal(err)
+		}
+		c.start()
+		defer c.stop()
+		submit := func(party transport.PartyID) transport.RunID {
+			m := c.submission(smallRun())
+			m.Command.Party = party
+			return c.begin(m)
+		}
+		hers, second, his := submit("ann-01234567"), submit("ann-89abcdef"), submit("bob-01234567")
+		c.work(shelltest.WorkerConfig{Packs: 64, Slots: 8, Beat: 2 * time.Second})
+		c.within(his, 1)
+		most := 0
+		for i := 0; !c.status(hers).State.Ended() || !c.status(second).State.Ended(); i++ {
+			leases := 0
+			c.journal.View(func(m *coordinator.Machine) {
+				for _, run := range []transport.RunID{hers, second} {
+					p, _ := m.Progress(coordinator.RunID(run))
+					leases += p.Leases
+				}
+			})
+			if most = max(most, leases); i == 6000 {
+				t.Fatal("her runs don't end")
+			}
+			if i == 150 {
+				reply, err := ask[*transport.RunList](c, &transport.Runs{Command: c.next(), Details: true, People: true})
+				if err != nil || len(reply.People) != 3 || reply.People[0].By != "ann" || reply.People[1].By != "ann" || reply.People[2].By != "bob" ||
+					reply.People[0].Place+reply.People[1].Place != 1 {
+					t.Fatalf("whose runs are they? %+v, %v", reply, err)
+				}
+				if s := c.status(reply.Runs[reply.People[1].Place].Run); !strings.HasPrefix(s.Notice, "ann may use 1 of the cores at once") {
+					t.Errorf("the run that waits is %s: %q", s.State, s.Notice)
+				}
+			}
+			time.Sleep(100 * time.Millisecond)
+		}
+		if most != 1 {
+			t.Errorf("she had %d cores, and may have one", most)
+		}
+		c.ended(his)
+		c.check(hers, smallRun(), 95)
+	})
+}
+
+// members are the coordinators of a group of two.
+type members struct{}
+
+func (members) Members() []string                           { return []string{"coordinator", "other"} }
+func (members) Admit(context.Context, string, string) error { return nil }
+
+// TestOlderCoordinator: while another coordinator is of an earlier version, or away, nothing is decided that it could not read; runs go on, and take turns once
+// it is upgraded. Whoever leads after that knows it without asking.
+func TestOlderCoordinator(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.members = members{}
+		c.start()
+		defer c.stop()
+		assigns := func() (yes bool) {
+			c.journal.View(func(m *coordinator.Machine) { yes = m.UsesAssign() })
+			return yes
+		}
+		c.work(shelltest.WorkerConfig{Packs: 64})
+		c.ended(c.submit(smallRun()))
+		if assigns() {
+			t.Error("a decision has the newer form, and one coordinator is away")
+		}
+		other := c.bus.Connect()
+		asked, err := other.Subscribe(t.Context(), transport.Filter{Channel: transport.Copies, Party: "other"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = other.Close() }()
+		answer := func(err error) {
+			t.Helper()
+			q, failed := asked.Next(t.Context())
+			if failed == nil {
+				failed = transport.Answer(t.Context(), q, &transport.Done{}, err)
+			}
+			if failed != nil {
+				t.Fatal(failed)
+			}
+		}
+		answer(transport.Errorf(transport.Corrupt, "open", "message 74 is unknown"))
+		c.ended(c.submit(smallRun()))
+		if assigns() {
+			t.Error("a decision has the newer form, and one coordinator can't read it")
+		}
+		answer(nil)
+		for i := 0; !assigns(); i++ {
+			if i == 100 {
+				t.Fatal("runs don't take turns, though all coordinators are of this version")
+			}
+			c.submit(smallRun())
+			time.Sleep(time.Second)
+		}
+		_ = asked.Close()
+		c.end()
+		c.start()
+		run := c.submit(smallRun())
+		c.ended(run)
+		c.check(run, smallRun(), 95)
+	})
+}
+
+// TestKeep: runs that have ended go after their time, those that nobody has fetched after twice as long; one that goes on stays.
+func TestKeep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.keep = time.Hour
+		c.start()
+		defer c.stop()
+		waits := smallRun()
+		waits.Engine = "abacus"
+		waiting, fetched, other := c.submit(waits), c.submit(smallRun()), c.submit(smallRun())
+		_, kill := c.work(shelltest.WorkerConfig{})
+		c.ended(fetched)
+		c.ended(other)
+		kill()
+		for only, run := range map[*transport.Excerpt]transport.RunID{nil: fetched, {Sampling: true}: other} {
+			if _, err := ask[*transport.Pulled](c, &transport.Pull{Command: c.next(), Run: run, Only: only}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		runs := func(after time.Duration, want ...transport.RunID) {
+			t.Helper()
+			time.Sleep(after)
+			reply, err := ask[*transport.RunList](c, &transport.Runs{Command: c.next()})
+			if err != nil || len(reply.Runs) != len(want) {
+				t.Fatalf("%+v, %v; want %v", reply, err, want)
+			}
+			for i, r := range reply.Runs {
+				if r.Run != want[i] {
+					t.Errorf("run %s is there, want %s", r.Run, want[i])
+				}
+			}
+		}
+		runs(50*time.Minute, waiting, fetched, other)
+		runs(20*time.Minute, waiting, other)
+		runs(40*time.Minute, waiting, other)
+		runs(20*time.Minute, waiting)
+	})
+}

@@ -1,0 +1,78 @@
+package shell
+
+import (
+	"testing"
+
+	"github.com/drey-sampler/drey/pkg/transport"
+	"github.com/drey-sampler/drey/pkg/transport/memory"
+)
+
+// TestReportLost: a decision has the content of a report that was put and is gone, and so has the next attempt at it.
+func TestReportLost(t *testing.T) {
+	bus, err := memory.New(transport.DefaultLimits())
+	if err != nil {
+		t.Fatal(err)
+	}
+	leader := bus.Connect()
+	defer leader.Close()
+	outcome := leader.Objects(transport.Outcome)
+	content, err := transport.Pack(t.Context(), outcome, []byte("sums"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := &transport.Moments{Content: content}
+	m.Lease.Run = "run"
+	r := &reportBuffer{bus: leader, held: map[blockKey]*report{{run: "run"}: {moments: m}}}
+	entered, err := r.encode(t.Context(), &transport.LedgerEntry{Lease: m.Lease})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := outcome.Delete(t.Context(), content.Digest); err != nil {
+		t.Fatal(err)
+	}
+	for attempt := range 2 {
+		if _, got, err := r.load(t.Context(), entered); err != nil || string(got) != "sums" || r.backupBytes != 0 {
+			t.Errorf("attempt %d: %q, %v; %d bytes are still kept", attempt, got, err, r.backupBytes)
+		}
+	}
+}
+
+// asking is a transport that notes which buckets are wanted.
+type asking struct {
+	transport.Transport
+	buckets []transport.Bucket
+}
+
+func (a *asking) Objects(b transport.Bucket) transport.Objects {
+	a.buckets = append(a.buckets, b)
+	return a.Transport.Objects(b)
+}
+
+// TestLargeReport: the content of a report is looked for only where it is. A miss takes NATS most of a second, and a barrier has 64 reports.
+func TestLargeReport(t *testing.T) {
+	bus, err := memory.New(transport.DefaultLimits())
+	if err != nil {
+		t.Fatal(err)
+	}
+	leader := &asking{Transport: bus.Connect()}
+	defer leader.Close()
+	for _, size := range []int{1, transport.MaxInline, transport.MaxInline + 1} {
+		content, err := transport.Pack(t.Context(), leader.Objects(transport.Results), make([]byte, size))
+		if err != nil {
+			t.Fatal(err)
+		}
+		m := &transport.Moments{Content: content}
+		m.Lease.Run = "run"
+		r := &reportBuffer{bus: leader, held: map[blockKey]*report{{run: "run"}: {moments: m}}}
+		entered, err := r.encode(t.Context(), &transport.LedgerEntry{Lease: m.Lease})
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.swapBackup(content.Digest, nil)
+		leader.buckets = nil
+		// One is for the report itself, which may be an object too.
+		if _, got, err := r.load(t.Context(), entered); err != nil || len(got) != size || len(leader.buckets) != 2 {
+			t.Errorf("%d of %d bytes from %v, %v", len(got), size, leader.buckets, err)
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package shell
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// heldRows is a worker's latest report on the rows it holds for a run.
+type heldRows struct {
+	transport.HeldRows
+	lastSeen time.Time
+}
+
+// maxSharers is the maximum number of workers that share a run's passes over the data, since each queries all the
+// others in every pass. More workers are split into groups.
+const maxSharers = 16
+
+// sharers records which of a run's rows a worker holds, and returns the workers it may share passes with: live workers
+// of its replay class, whose sums have the same bits.
+func (r *registry) sharers(m *transport.Sharers) *transport.SharerList {
+	r.update(m.Command.Party, func(i *workerInfo) {
+		if i.rows == nil {
+			i.rows = map[transport.RunID]heldRows{}
+		}
+		for run, x := range i.rows {
+			if time.Since(x.lastSeen) > transport.SilentTime {
+				delete(i.rows, run)
+			}
+		}
+		i.rows[m.Run] = heldRows{transport.HeldRows{Worker: m.Command.Party, Held: m.Held, Of: m.Of, Rate: m.Rate}, time.Now()}
+	})
+	workers := r.list(false).Workers
+	self := slices.IndexFunc(workers, func(w transport.WorkerSummary) bool { return w.Worker == m.Command.Party })
+	out := &transport.SharerList{}
+	if self < 0 {
+		return out
+	}
+	at := 0 // index of self among the eligible workers
+	for i, w := range workers {
+		if i == self {
+			at = len(out.Workers)
+		} else if w.Class != workers[self].Class || w.Draining || w.Lost() {
+			continue
+		}
+		out.Workers = append(out.Workers, transport.Sharer{Worker: w.Worker, Slots: max(1, w.Slots)})
+	}
+	first := at / maxSharers * maxSharers
+	out.Workers = out.Workers[first:min(first+maxSharers, len(out.Workers))]
+	return out
+}
+
+// holdings returns the rows that each worker holds for a run.
+func (r *registry) holdings(run transport.RunID) *transport.HoldingList {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	out := &transport.HoldingList{}
+	for _, i := range r.workers {
+		if x, ok := i.rows[run]; ok && !i.left && time.Since(x.lastSeen) <= transport.SilentTime {
+			out.Workers = append(out.Workers, x.HeldRows)
+		}
+	}
+	slices.SortFunc(out.Workers, func(a, b transport.HeldRows) int { return strings.Compare(string(a.Worker), string(b.Worker)) })
+	return out
+}

@@ -1,0 +1,297 @@
+package provision
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/drey-sampler/drey/deploy/manifests"
+	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/internal/cluster/kube"
+)
+
+// Where selects a Kubernetes cluster and namespace. Empty fields come from the user's kubeconfig.
+type Where struct{ Context, Namespace string }
+
+// UpKubernetes starts the cluster on Kubernetes and reports what it is waiting for. An existing cluster that this
+// machine does not know is joined and left unchanged. It gives up after startTimeout, which allows for nodes to be
+// provisioned.
+func (c *Cluster) UpKubernetes(ctx context.Context, where Where, want Options, told func(string)) error {
+	told("asking Kubernetes")
+	k, err := resolveContext(ctx, where.Context, where.Namespace)
+	if err != nil {
+		return err
+	}
+	if known := c.Kubernetes; known != nil {
+		if (where.Context != "" || where.Namespace != "") && (known.Context != k.Context || known.Namespace != k.Namespace) {
+			return fmt.Errorf("the cluster %s is in namespace %s of %s: choose another --name for one in namespace %s of %s", c.Name(), known.Namespace, known.Context, k.Namespace, k.Context)
+		}
+		k = known
+	}
+	if err := k.plan(ctx, c, want); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(c.dir, 0o700); err != nil {
+		return err
+	}
+	unlock, err := c.lock()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	c.Kubernetes, c.Called, c.URL = k, time.Now(), fmt.Sprintf("kubernetes://%s/%s/%s", k.Context, k.Namespace, c.Name())
+	if err := c.save(); err != nil { // so that drey down can clean up if this is interrupted
+		return err
+	}
+	if !k.Joined {
+		if err := k.apply(ctx, c.Name(), told); err != nil {
+			return err
+		}
+	}
+	if err := k.wait(ctx, c.Name(), told); err != nil {
+		return err
+	}
+	return c.fetchCredentials(ctx)
+}
+
+// workload is a StatefulSet or Deployment, reduced to the fields used here.
+type workload struct {
+	Metadata struct {
+		Name string `json:"name"`
+	} `json:"metadata"`
+	Spec struct {
+		Replicas int `json:"replicas"`
+	} `json:"spec"`
+	Status struct {
+		Ready   int `json:"readyReplicas"`
+		Updated int `json:"updatedReplicas"`
+	} `json:"status"`
+}
+
+// Defaults for a new cluster.
+const (
+	defaultImage   = "drey:1"
+	defaultWorkers = 10
+)
+
+// plan reads the current state and determines the desired one.
+func (k *Kubernetes) plan(ctx context.Context, c *Cluster, want Options) error {
+	var s workload
+	if err := k.get(ctx, &s, "statefulset", c.Name()+"-coordinator"); err != nil {
+		return err
+	}
+	if s.Spec.Replicas > 0 {
+		k.Coordinators = s.Spec.Replicas
+		k.Joined = k.Joined || c.Kubernetes == nil
+	}
+	if k.Joined {
+		if want != (Options{}) {
+			return fmt.Errorf("others have made the cluster %s in namespace %s, and change it (docs/kubernetes.md): to join it, leave out --workers, --gpu and --image", c.Name(), k.Namespace)
+		}
+		return nil
+	}
+	if want.Workers > 0 {
+		k.Workers, k.GPU = want.Workers, want.GPU
+	}
+	k.Workers, k.Image = cmp.Or(k.Workers, defaultWorkers), cmp.Or(want.Image, k.Image, defaultImage)
+	if s.Spec.Replicas == 0 {
+		k.Coordinators = k.coordinatorCount(ctx)
+	}
+	return nil
+}
+
+// coordinatorCount returns 3 if there are at least three schedulable nodes, so that one may fail, and otherwise 1. A
+// user who may not list the nodes gets 1.
+func (k *Kubernetes) coordinatorCount(ctx context.Context) int {
+	var nodes struct {
+		Items []struct {
+			Spec struct {
+				Unschedulable bool `json:"unschedulable"`
+				Taints        []struct {
+					Effect string `json:"effect"`
+				} `json:"taints"`
+			} `json:"spec"`
+		} `json:"items"`
+	}
+	if err := k.get(ctx, &nodes, "nodes"); err != nil {
+		return 1
+	}
+	free := 0
+	for _, n := range nodes.Items {
+		taken := n.Spec.Unschedulable
+		for _, t := range n.Spec.Taints {
+			taken = taken || t.Effect != "PreferNoSchedule"
+		}
+		if !taken {
+			free++
+		}
+	}
+	if free >= 3 {
+		return 3
+	}
+	return 1
+}
+
+// manifests returns the cluster's objects in two parts: those that must complete first, and the rest.
+func (k *Kubernetes) manifests(name string) (before, objects string) {
+	return manifests.Of(&manifests.Cluster{Name: name, Namespace: k.Namespace, Image: k.Image, Coordinators: k.Coordinators, Workers: k.Workers, GPU: k.GPU})
+}
+
+// apply creates or updates all objects.
+func (k *Kubernetes) apply(ctx context.Context, name string, told func(string)) error {
+	before, objects := k.manifests(name)
+	told("making the namespace and the certificates")
+	if out, err := k.do(ctx, nil, "get", "namespace", k.Namespace, "--ignore-not-found", "--output=name"); err == nil && len(out) == 0 {
+		if _, err := k.do(ctx, nil, "create", "namespace", k.Namespace); err != nil {
+			return err
+		}
+	}
+	if _, err := k.do(ctx, []byte(before), "delete", "--ignore-not-found", "--filename=-"); err != nil { // left over from an interrupted attempt
+		return err
+	}
+	if _, err := k.do(ctx, []byte(before), "apply", "--filename=-"); err != nil {
+		return err
+	}
+	if err := k.waitForCertificates(ctx, name, told); err != nil {
+		return err
+	}
+	if _, err := k.do(ctx, []byte(before), "delete", "--ignore-not-found", "--filename=-"); err != nil {
+		return err
+	}
+	if _, err := k.do(ctx, []byte(objects), "apply", "--filename=-"); err != nil {
+		return err
+	}
+	return k.prune(ctx, name, objects)
+}
+
+// prune deletes worker Deployments that are no longer wanted.
+func (k *Kubernetes) prune(ctx context.Context, name, objects string) error {
+	out, err := k.do(ctx, nil, "get", "deployments", "--selector=app.kubernetes.io/name="+name, "--output=name")
+	if err != nil {
+		return err
+	}
+	for _, d := range strings.Fields(string(out)) {
+		_, group, _ := strings.Cut(d, "/")
+		if !strings.Contains(objects, "\n  name: "+group+"\n") {
+			if _, err := k.do(ctx, nil, "delete", "deployment", group); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Startup intervals and timeouts.
+const (
+	kubePollInterval = time.Second      // between polls
+	imageTimeout     = 20 * time.Second // until an image that cannot be pulled is assumed not to exist
+	startTimeout     = 15 * time.Minute // until a cluster that is not ready is given up; nodes may have to be provisioned
+)
+
+// waitForCertificates waits for the job that creates the certificates.
+func (k *Kubernetes) waitForCertificates(ctx context.Context, name string, told func(string)) error {
+	return k.pollUntil(ctx, name+"-certificates", "making certificates", told, func() (bool, error) {
+		var job struct {
+			Status struct {
+				Succeeded  int `json:"succeeded"`
+				Conditions []struct {
+					Type    string `json:"type"`
+					Message string `json:"message"`
+				} `json:"conditions"`
+			} `json:"status"`
+		}
+		if err := k.get(ctx, &job, "job", name+"-certificates"); err != nil {
+			return false, err
+		}
+		for _, c := range job.Status.Conditions {
+			if c.Type == "Failed" {
+				logs, _ := k.do(ctx, nil, "logs", "job/"+name+"-certificates", "--tail=1")
+				return false, fmt.Errorf("the job that makes the certificates has failed: %s (%s)", strings.TrimSpace(string(logs)), c.Message)
+			}
+		}
+		return job.Status.Succeeded > 0, nil
+	})
+}
+
+// wait waits until the coordinators are ready.
+func (k *Kubernetes) wait(ctx context.Context, name string, told func(string)) error {
+	return k.pollUntil(ctx, name, "starting coordinators", told, func() (bool, error) {
+		var s workload
+		err := k.get(ctx, &s, "statefulset", name+"-coordinator")
+		return s.Spec.Replicas > 0 && s.Status.Ready == s.Spec.Replicas && s.Status.Updated == s.Spec.Replicas, err
+	})
+}
+
+// pollUntil polls until done returns true, and reports what an app's pods are waiting for.
+func (k *Kubernetes) pollUntil(ctx context.Context, app, text string, told func(string), done func() (bool, error)) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	why, image := "", time.Now()
+	for {
+		told(strings.TrimSuffix(text+"\n"+why, "\n"))
+		if ok, err := done(); err != nil || ok {
+			return err
+		}
+		var pods kube.Pods
+		if err := k.get(ctx, &pods, "pods", "--selector=app.kubernetes.io/name="+app+",app.kubernetes.io/component notin (worker,worker-cuda)"); err != nil {
+			return err
+		}
+		if why = pods.Waiting(); !strings.Contains(why, "Image") {
+			image = time.Now()
+		} else if time.Since(image) > imageTimeout {
+			return fmt.Errorf("the nodes can't get the image: %s. --image names one that they can pull (docs/kubernetes.md says how to make it)", why)
+		}
+		select {
+		case <-time.After(kubePollInterval):
+		case <-ctx.Done():
+			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+				return fmt.Errorf("the cluster is not ready after %v: %s", startTimeout, why)
+			}
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// fetchCredentials downloads the client credentials from the cluster.
+func (c *Cluster) fetchCredentials(ctx context.Context) error {
+	var secret struct {
+		Data map[string][]byte `json:"data"`
+	}
+	name := c.Name() + "-" + string(auth.Client)
+	if err := c.Kubernetes.get(ctx, &secret, "secret", name); err != nil {
+		return err
+	}
+	if secret.Data == nil {
+		return fmt.Errorf("there is no Secret %s with the credentials of a client in namespace %s: give --cluster and --certs to commands", name, c.Kubernetes.Namespace)
+	}
+	if err := os.MkdirAll(c.Credentials(), 0o700); err != nil {
+		return err
+	}
+	for file, text := range secret.Data {
+		if err := os.WriteFile(filepath.Join(c.Credentials(), filepath.Base(file)), text, 0o600); err != nil {
+			return err
+		}
+	}
+	return c.save()
+}
+
+// DownKubernetes deletes all of the cluster's Kubernetes objects, or just forgets a cluster that was joined.
+func (c *Cluster) DownKubernetes(ctx context.Context) error {
+	if k := c.Kubernetes; !k.Joined {
+		before, objects := k.manifests(c.Name())
+		for _, text := range []string{objects, before} {
+			if _, err := k.do(ctx, []byte(text), "delete", "--ignore-not-found", "--filename=-"); err != nil {
+				return err
+			}
+		}
+		if _, err := k.do(ctx, nil, "delete", "persistentvolumeclaims,secrets", "--selector=app.kubernetes.io/name="+c.Name()); err != nil {
+			return err
+		}
+	}
+	return os.RemoveAll(c.dir)
+}

@@ -1,0 +1,81 @@
+package sink
+
+import (
+	"context"
+	"time"
+
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// Compaction intervals.
+const (
+	compactInterval = 5 * time.Second  // between checks for finished runs
+	compactRetry    = 10 * time.Minute // before retrying a failed compaction; the disk may have been full
+)
+
+// CompactAll merges the segment files of finished runs, one run at a time, until ctx ends. Concurrent reads and writes
+// are safe.
+func (s *Sink) CompactAll(ctx context.Context, l View) {
+	ticker := time.NewTicker(compactInterval)
+	defer ticker.Stop()
+	type look struct {
+		blocks uint64 // the run's size at the last attempt
+		again  time.Time
+	}
+	looks := map[transport.RunID]look{}
+	for {
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return
+		}
+		for _, run := range l.Runs() {
+			ledger, ending, err := l.Ledger(run)
+			if err != nil || ending.State == "" {
+				continue
+			}
+			blocks := uint64(0)
+			for _, h := range ledger.Heads {
+				blocks += h.Blocks
+			}
+			if last, ok := looks[run]; ok && last.blocks == blocks && time.Now().Before(last.again) || !store.Scattered(s.cfg.Path(run)) {
+				continue
+			}
+			begin := time.Now()
+			err = s.compactRun(ctx, l, run)
+			switch {
+			case ctx.Err() != nil:
+				return
+			case transport.KindOf(err) == transport.Unavailable:
+				continue // some blocks are not here yet
+			case err != nil:
+				s.cfg.Log.Warn("a run's files stay many: they could not be put together", "run", string(run), "reason", err.Error())
+			default:
+				s.cfg.Log.Info("a run's files were put together", "run", string(run), "seconds", time.Since(begin).Seconds())
+			}
+			looks[run] = look{blocks, time.Now().Add(compactRetry)}
+		}
+	}
+}
+
+// compactRun merges a run's segment files.
+func (s *Sink) compactRun(ctx context.Context, l View, run transport.RunID) error {
+	d, err := s.pin(ctx, l, run)
+	if err != nil {
+		return err
+	}
+	files, ok := d.blocks.(*store.BlockWriter)
+	if _, err = d.flushLedger(l, run, s.cfg.Group != nil); err == nil && ok {
+		schema := files.Run().Schema
+		err = files.Gather(ctx, func(b *store.Block) error {
+			_, err := verified(run, &schema, b)
+			return err
+		})
+	}
+	d.unpin()
+	if noted := s.Note(ctx, l, run); err == nil { // this closes the directory
+		err = noted
+	}
+	return err
+}

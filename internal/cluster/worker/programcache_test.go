@@ -1,0 +1,64 @@
+package worker
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/engine/reference"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// TestAlike: a program is kept for the next run of its kind, unless it could not be compiled, or later ones have taken its room while no run had it.
+func TestAlike(t *testing.T) {
+	m, err := model.New("one", tensor.F64, func(c *model.Context, _ struct{}) { c.Sample("x", dist.Normal(0, 1)) }, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	j, manifest, err := plan.Manifest(plan.DefaultConfig(), plan.Model{Model: m}, plan.DefaultTerms())
+	if err != nil {
+		t.Fatal(err)
+	}
+	j.Describe(manifest)
+	var a programCache
+	var failure error
+	// borrow has a run of a kind take a program, whose text is a third of the room.
+	borrow := func(seed uint64, compiles bool) *cachedProgram {
+		t.Helper()
+		own, compiled := *manifest, false
+		own.Seed, own.Program = seed, transport.Object{Size: maxIdleText / 3}
+		k := a.acquire(&run{manifest: &own, job: j}, "", func() (*chain.Program, error) {
+			if compiled = true; failure != nil {
+				return nil, failure
+			}
+			return chain.Compile(reference.Engine{}, j.Bundle, j.Columns, j.Config, j.Starts)
+		})
+		if _, err := k.program(); err != failure || compiled != compiles {
+			t.Fatalf("kind %d: compiled: %t, %v", seed, compiled, err)
+		}
+		return k
+	}
+	use := func(seed uint64, compiles bool) {
+		t.Helper()
+		if err := a.release(borrow(seed, compiles)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	failure = errors.New("no memory")
+	use(0, true)
+	failure = nil
+	held := borrow(0, true)
+	for seed := range uint64(4) {
+		use(1+seed, true)
+	}
+	use(0, false)
+	use(2, false)
+	use(1, true)
+	if err := errors.Join(a.release(held), a.close()); err != nil {
+		t.Fatal(err)
+	}
+}
