@@ -118,7 +118,7 @@ func TestForgottenVote(t *testing.T) {
 	g.stop(knows)
 	g.wipe(leader)
 	blank := g.open(leader)
-	if err := blank.Start(); err != nil { // without Assemble, which would wait
+	if err := blank.Start(); err != nil { // without Bootstrap, which would wait
 		t.Fatal(err)
 	}
 	g.start(behind)

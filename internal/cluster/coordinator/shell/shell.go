@@ -141,9 +141,9 @@ func (s *Shell) follow(ctx context.Context, r Replica) {
 		}
 		term, err := r.Lead()
 		if err == nil {
-			reign, end := context.WithCancel(ctx)
+			leading, end := context.WithCancel(ctx)
 			done := make(chan error, 1)
-			go func() { done <- s.Lead(reign, term) }()
+			go func() { done <- s.Lead(leading, term) }()
 			select {
 			case leads = <-r.Leadership():
 			case <-ctx.Done():
