@@ -34,6 +34,7 @@ type Summary struct {
 	Subsampled  *Subsampled // how near the posterior draws are that a subsample of the rows has made; nil for exact ones
 	Fit         *Fit        // how the guide was found whose draws these are; nil for those of the posterior
 	Tempered    *Tempered   // what replicas or particles tell; nil without any
+	KernelNote  string      // the kernel's own phrase for the last line; "" if it has none
 	Superchains int         // of a run of many short chains, whose R-hat is the nested one; else 0
 	Parameters  []Parameter // without those of a reparametrisation's auxiliary sites, unless Settings.Save names them
 	Notice      string      // says, if chains have unequal numbers of draws, that the common prefix is used
@@ -285,6 +286,9 @@ func (s *Summary) statistics(d Draws) (diverged, error) {
 	}
 	if traits.Trajectory == settings.TreeTrajectory {
 		s.Saturated = reaching(depths, float64(s.Run.Settings.MaxTreeDepth))
+	}
+	if s.KernelNote, err = kernelNote(s.Run, element); err != nil {
+		return nil, err
 	}
 	s.Halving, err = HalvingOf(d)
 	return divergedOf(diverging), err

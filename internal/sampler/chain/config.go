@@ -87,7 +87,10 @@ func (c Config) Validate() error {
 	if c.Pooled && !k.warmup.pools {
 		problem("chains of %s have nothing to adapt together", c.Kernel)
 	}
-	problems = append(problems, k.warmup.check(c), k.check(c.Kernels), c.checkBlocks())
+	if k.warmup.check != nil {
+		problems = append(problems, k.warmup.check(c))
+	}
+	problems = append(problems, k.check(c.Kernels), c.checkBlocks())
 	return errors.Join(problems...)
 }
 

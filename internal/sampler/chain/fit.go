@@ -20,12 +20,12 @@ import (
 // SVI is the kernel of fits. It is not among Kernels, whose draws are the posterior's.
 const SVI Kernel = settings.FitKernel
 
-// fitting returns the row of SVI.
-func fitting() row {
-	return row{
-		name: SVI, own: svi.Statistics(), warmup: rounds().warmup, trace: traceFit,
-		check: func(s settings.Kernels) error { return svi.Config(s.Fit).Validate() },
-	}
+func init() {
+	register(implementation{
+		name: SVI, warmup: rounds().warmup, trace: traceFit,
+		statistics: func(settings.Kernels) []tensor.Param { return svi.Statistics() },
+		check:      func(s settings.Kernels) error { return svi.Config(s.Fit).Validate() },
+	})
 }
 
 func traceFit(t *tracer) (*traced, error) {
@@ -123,7 +123,7 @@ func rounds() warmupOf[struct{}] {
 	}
 	return warmupOf[struct{}]{warmup{check: check}, func(t *tracer, _ bundle.Target) (*steering[struct{}], error) {
 		return &steering[struct{}]{
-			Adapter: unsteered{}, windows: []adapt.Window{{Last: t.cfg.Warmup - 1, Kind: adapt.WindowFast}}, known: func(struct{}) adapt.State { return adapt.State{} },
+			Adapter: unsteered{}, windows: []adapt.Window{{Last: t.cfg.Warmup - 1, Kind: adapt.WindowFast}},
 		}, nil
 	}}
 }

@@ -117,9 +117,13 @@ func traceWith[S kernels.Located, A any](t *tracer, k kernels.Kernel[kernels.Par
 	if err != nil {
 		return nil, err
 	}
+	var known adapt.State
+	if a.known != nil {
+		known = a.known(p.Chain.Adapt)
+	}
 	out := &traced{
 		init: p.Init, run: p.Run, refresh: func() (*tensor.Func, error) { return spec.Refresh(p) },
-		layout: layoutOf(p, a.known(p.Chain.Adapt)), first: a.first, windows: a.windows,
+		layout: layoutOf(p, known), first: a.first, windows: a.windows,
 	}
 	if a.tune != nil {
 		out.tune, err = spec.BetweenWith(p, "tune", a.occasion, func(key rng.Key, e bundle.Env, s S, x A, in []tensor.Value) (A, []tensor.Value) {

@@ -114,11 +114,11 @@ func about(s *results.Summary, v *View) []string {
 		if rate := s.ESSRate(); rate > 0 && v.Place != "" {
 			parts = append(parts, plainDigits(rate)+" ESS/s")
 		}
-		if c := s.Corrected; c != nil {
-			parts = append(parts, fmt.Sprintf("%.0f %% of proposals accepted by all rows", 100*c.Accepted))
-			if !math.IsNaN(c.ParetoK) && !math.IsInf(c.ParetoK, 0) {
-				parts = append(parts, fmt.Sprintf("Pareto k %.2f", max(0, c.ParetoK))) // below 0 tails are bounded: as good
-			}
+		if s.KernelNote != "" {
+			parts = append(parts, s.KernelNote)
+		}
+		if c := s.Corrected; c != nil && !math.IsNaN(c.ParetoK) && !math.IsInf(c.ParetoK, 0) {
+			parts = append(parts, fmt.Sprintf("Pareto k %.2f", max(0, c.ParetoK))) // below 0 tails are bounded: as good
 		}
 		if t := s.Tempered; t != nil && t.Error >= 0 {
 			parts = append(parts, logEvidence(t))

@@ -1,0 +1,34 @@
+package chain
+
+import (
+	"github.com/drey-sampler/drey/pkg/kernels"
+)
+
+func init() { register(mixedHMC()) }
+
+// mixedHMC implements MixedHMC, which is plain HMC if no discrete site is sampled.
+func mixedHMC() implementation {
+	r := implement(MixedHMC, stepAndMetric(), hmcOf)
+	plain := r.trace
+	r.trace = func(t *tracer) (*traced, error) {
+		k, spans, _ := t.cfg.discrete(&t.bundle.Manifest)
+		if len(spans) == 0 {
+			return plain(t)
+		}
+		mixed := kernels.MixedHMC{HMC: hmcOf(t.cfg.Kernels), Discrete: k, Spans: spans, Updates: t.cfg.DiscreteUpdates}
+		blocks, err := t.cfg.GibbsBlocks(t.bundle)
+		if err != nil {
+			return nil, err
+		}
+		if blocks = blocks[1:]; len(blocks) == 0 { // the first is that of the discrete sites
+			return traceWith(t, mixed, stepAndMetric())
+		}
+		g, err := inTurns(t, mixed, blocks)
+		if err != nil {
+			return nil, err
+		}
+		g.Mixed = spans
+		return traceWith(t, g, stepAndMetric())
+	}
+	return r
+}
