@@ -80,7 +80,7 @@ const maxStreamSize = 1 << 22
 func newDiagnostics(packs, chains, superchains int, schema *store.Schema) *diagnostics {
 	f := &diagnostics{stale: true, seen: make([]uint64, packs), chains: make([]chainStats, chains)}
 	for _, s := range schema.StatSites() {
-		f.stats = append(f.stats, scalar.Named(s.Name))
+		f.stats = append(f.stats, scalar.Statistic{Name: s.Name, Type: s.DType.Type(), Live: scalar.Named(s.Name).Live})
 	}
 	for i, site := range schema.Sites {
 		if site.Kind == store.Auxiliary || !site.DType.Type().IsFloat() {
