@@ -28,3 +28,17 @@ func TestValidate(t *testing.T) {
 		}
 	}
 }
+
+// TestMetricNames checks that a metric's name and its stored value select the same kind, and that stored values are stable.
+func TestMetricNames(t *testing.T) {
+	for name, stored := range map[string]adapt.MetricKind{
+		"dense-grad": "low-rank", "low-rank-diag": "directions", "dense": "dense", "diag-grad": "diag-grad",
+	} {
+		if adapt.MetricNamed(name) != stored || adapt.MetricNamed(string(stored)) != stored || stored.Name() != name {
+			t.Errorf("%s is %q, and %q is named %s", name, adapt.MetricNamed(name), stored, stored.Name())
+		}
+	}
+	if adapt.MetricNamed("sparse").Validate() == nil {
+		t.Error("an unknown name is accepted")
+	}
+}

@@ -8,36 +8,38 @@ import (
 	"github.com/drey-sampler/drey/pkg/fields"
 )
 
-// Decision ends a window of pooled warmup for all chains of a run. It is a result: who has it computes nothing again.
+// Decision ends a window of pooled warmup for all chains of a run. It is self-contained: a chain applies it without
+// recomputing anything.
 type Decision struct {
-	Windows []Window // of the whole warmup, those that are over too
-	Window  int      // the one that ends; warmup is over where it is the last
-	// StepSize is that of the next transition, LogStepSize its logarithm.
+	Windows []Window // the whole schedule, including past windows
+	Window  int      // index of the window that ends; warmup is over after the last
+	// StepSize is the step size of the next transition, and LogStepSize its logarithm.
 	StepSize, LogStepSize float64
-	// InverseMass is the inverse mass matrix: D variances, or D² elements row by row; nil for a metric that stays.
+	// InverseMass is the inverse mass matrix: D variances, or D² elements in row-major order; nil for a fixed metric.
 	InverseMass []float64
-	Directions  []Direction // that stretch the variances: MetricDirections
-	Search      bool        // each chain searches for a step size that suits the metric, from StepSize on
-	Rounds      Rounds
-	Converged   int     // windows in a row, this one the last, whose chains had converged
-	RHat        float64 // largest nested R-hat of a position's elements and the log density in the window; NaN without all chains
-	ESS         float64 // smallest effective sample size of them, of all chains that were there together
-	// Suspects are the chains whose log density at the end of warmup was unlike that of the others: they may be in a mode of
-	// their own. Where the metric is Decided all decisions have them, and they go on by themselves: Adaptation.Apart.
+	Directions  []Direction // low-rank part of MetricLowRankDiagonal
+	Search      bool        // each chain runs a step size search, starting from StepSize
+	Rounds      NewtonState
+	Converged   int     // number of consecutive converged windows, up to this one
+	RHat        float64 // largest nested R-hat of the coordinates and the log density; NaN if chains are missing
+	ESS         float64 // smallest effective sample size of the same, over the chains that reported
+	// Suspects are the chains whose log density at the end of warmup is an outlier: they may be in a different mode. If
+	// the metric is EstimatedOnHost, every decision lists them and they keep adapting independently (State.Apart).
 	Suspects []int
 	// Shared are the means of Report.Shared.
 	Shared []float64
 }
 
-// Rounds is what the rounds at the end of warmup have measured: the last one's log step size and acceptance rate, the slope of the
-// rate, and the sums of weights and of weighted estimates of the log step size that has the target.
-type Rounds struct{ Count, LogStepSize, Rate, Slope, Weight, Sum float64 }
+// NewtonState is the state of the Newton iteration on the step size at the end of warmup: the last round's log step
+// size and acceptance rate, the slope of the rate, and the weighted sum of the estimates of the log step size with its
+// total weight.
+type NewtonState struct{ Count, LogStepSize, Rate, Slope, Weight, Sum float64 }
 
-// Next returns the number of the next window, len(d.Windows) for sampling.
+// Next returns the index of the next window, or len(d.Windows) if sampling follows.
 func (d *Decision) Next() int { return d.Window + 1 }
 
-// barrier returns the first window, from the given one on, that ends with a decision.
-func barrier(windows []Window, from int) (int, error) {
+// nextBarrier returns the first window at or after from that ends with a decision.
+func nextBarrier(windows []Window, from int) (int, error) {
 	for k := max(from, 0); k < len(windows); k++ {
 		if windows[k].Kind.Barrier() {
 			return k, nil
@@ -47,15 +49,16 @@ func barrier(windows []Window, from int) (int, error) {
 }
 
 const (
-	decisionVersion   = 1    // of what Append writes
+	decisionVersion   = 1    // of the encoding
 	directionsVersion = 2    // of a decision with directions
-	mostWindows       = 4096 // of a warmup
+	maxWindows        = 4096 // in a warmup
 )
 
-// Append appends the decision to dst. The format, little-endian: version u32; number of windows u32 and, of each, its first and
-// last draw and kind, u32; Window u32; StepSize, LogStepSize, the numbers of Rounds, RHat and ESS, f64 each; Search u32, 0 or 1;
-// Converged u32; the lengths u32 and elements of InverseMass, f64, and Suspects, u32. Version 2 goes on with the number of Directions u32 and,
-// of each, its variance and its vector, f64. See sharedBit for what may follow.
+// Append appends the encoded decision to dst. The format is little-endian: version u32; the number of windows u32 and
+// each window's first draw, last draw and kind, u32; Window u32; StepSize, LogStepSize, the fields of Rounds, RHat and
+// ESS, f64 each; Search u32, 0 or 1; Converged u32; the length u32 and elements of InverseMass (f64) and of Suspects
+// (u32). Version 2 adds the number of Directions u32 and each one's variance and vector, f64. See sharedBit for what
+// may follow.
 func (d *Decision) Append(dst []byte) []byte {
 	c := fields.Writer(dst)
 	version := uint32(decisionVersion)
@@ -68,7 +71,7 @@ func (d *Decision) Append(dst []byte) []byte {
 	return c.Out
 }
 
-// ParseDecision reads what Append wrote. The error says that it is damaged or of another version.
+// ParseDecision decodes what Append wrote. It returns an error for corrupt data or an unknown version.
 func ParseDecision(b []byte) (*Decision, error) {
 	c := fields.Reader(b)
 	var version uint32
@@ -84,7 +87,7 @@ func ParseDecision(b []byte) (*Decision, error) {
 }
 
 func (d *Decision) code(c *fields.Coder, version uint32) {
-	fields.List(c, &d.Windows, mostWindows, func(w *Window) {
+	fields.List(c, &d.Windows, maxWindows, func(w *Window) {
 		kind := uint32(w.Kind)
 		c.Int(&w.First)
 		c.Int(&w.Last)
@@ -102,7 +105,7 @@ func (d *Decision) code(c *fields.Coder, version uint32) {
 		search = 1
 	}
 	if c.U32(&search); search > 1 {
-		c.Fail(fmt.Errorf("its search is %d", search))
+		c.Fail(fmt.Errorf("invalid search flag %d", search))
 	}
 	if c.Reading {
 		d.Search = search == 1
@@ -113,39 +116,39 @@ func (d *Decision) code(c *fields.Coder, version uint32) {
 	c.Floats(&d.InverseMass, n)
 	fields.List(c, &d.Suspects, math.MaxInt32, c.Int)
 	if version&^sharedBit == directionsVersion {
-		fields.List(c, &d.Directions, mostDirections, func(u *Direction) {
+		fields.List(c, &d.Directions, maxRank, func(u *Direction) {
 			c.F64(&u.Variance)
 			c.Floats(&u.Vector, n)
 		})
 		if len(d.Directions) == 0 {
-			c.Fail(errors.New("it has no directions"))
+			c.Fail(errors.New("its low-rank part is empty"))
 		}
 	}
 	codeShared(c, version, 1, func(int) *[]float64 { return &d.Shared })
 }
 
-// check returns an error unless the windows follow one another and the numbers can be used.
+// check returns an error unless the windows are contiguous and all numbers are valid.
 func (d *Decision) check() error {
 	next := 0
 	for i, w := range d.Windows {
 		if w.First != next || w.Last < w.First || w.Last >= math.MaxInt32 || w.Kind < WindowFast || w.Kind > WindowProbation {
-			return fmt.Errorf("window %d of a decision, draws %d to %d of kind %d, can't be", i, w.First, w.Last, w.Kind)
+			return fmt.Errorf("window %d of a decision is invalid: draws %d to %d, kind %d", i, w.First, w.Last, w.Kind)
 		}
 		next = w.Last + 1
 	}
 	if d.Window < 0 || d.Window >= len(d.Windows) || !d.Windows[d.Window].Kind.Barrier() {
-		return fmt.Errorf("a decision is about window %d of %d, which has none", d.Window, len(d.Windows))
+		return fmt.Errorf("a decision ends window %d of %d, which has no barrier", d.Window, len(d.Windows))
 	}
-	if !(d.StepSize > 0) || math.IsInf(d.StepSize, 0) || !isNumber(d.LogStepSize) {
+	if !(d.StepSize > 0) || math.IsInf(d.StepSize, 0) || !isFinite(d.LogStepSize) {
 		return fmt.Errorf("a decision has step size %v, logarithm %v", d.StepSize, d.LogStepSize)
 	}
 	for i, v := range d.InverseMass {
-		if !isNumber(v) {
+		if !isFinite(v) {
 			return fmt.Errorf("element %d of a decision's inverse mass matrix is %v", i, v)
 		}
 	}
 	for k, u := range d.Directions {
-		if !(u.Variance > 0) || !isNumber(u.Variance) || !(math.Abs(dot(u.Vector, u.Vector)-1) < 1e-6) {
+		if !(u.Variance > 0) || !isFinite(u.Variance) || !(math.Abs(dot(u.Vector, u.Vector)-1) < 1e-6) {
 			return fmt.Errorf("direction %d of a decision has variance %v, and a squared length of %v", k, u.Variance, dot(u.Vector, u.Vector))
 		}
 	}

@@ -6,23 +6,25 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// dense is the metric of the draws' covariance matrix, in windows as Stan has them.
+// dense estimates the inverse mass matrix by the sample covariance of the draws, in Stan's windows.
 type dense struct{}
 
 func (dense) adapted() bool          { return true }
 func (dense) full() bool             { return true }
-func (dense) jumps() bool            { return true }
+func (dense) needsSearch() bool      { return true }
 func (dense) windows(n int) []Window { return Schedule(n) }
 
-func (dense) begin(position tensor.Value) Moving { return Moving{Draws: newWelford(position, true)} }
+func (dense) begin(position tensor.Value) MovingMoments {
+	return MovingMoments{Draws: newWelford(position, true)}
+}
 
-func (dense) learn(l learned, position, _ tensor.Value) learned {
+func (dense) update(l metricState, position, _ tensor.Value) metricState {
 	l.Moments.Draws = l.Moments.Draws.Update(position)
 	return l
 }
 
-// endWindow takes the metric from the window's draws alone.
-func (dense) endWindow(l learned) learned {
+// endWindow estimates the metric from this window's draws only.
+func (dense) endWindow(l metricState) metricState {
 	m := &l.Moments
 	l.Factor = Factor(shrink(m.Draws.Covariance(), m.Draws.Count))
 	m.Draws = m.Draws.Reset()
@@ -33,30 +35,32 @@ func (dense) observe(position tensor.Value) (positions, gradients Welford) {
 	return newWelford(position, true), Welford{}
 }
 
-func (dense) products(dim int) (positions, gradients int) { return dim * dim, 0 }
+func (dense) m2Lengths(dim int) (positions, gradients int) { return dim * dim, 0 }
 
-// shrink returns a covariance matrix f[D, D] of n draws, drawn to its own diagonal. That is all that stays where the correlations look like chance: steps then
-// needn't be as small as the wrong ones would want them. Nothing is added to the variances, as Stan does: those of many rows are tiny.
+// shrink regularises the sample covariance f[D, D] of n draws toward its diagonal. If the correlations are consistent
+// with noise, only the diagonal is kept, since spurious correlations would force a smaller step size. Unlike Stan, it
+// adds nothing to the variances, which are tiny for large data sets.
 func shrink(x, n tensor.Value) tensor.Value {
-	const unknown = 1e-3 // the variance of what never moved
+	const unknown = 1e-3 // variance given to a coordinate that never moved
 	own := x.Diagonal()
 	own = tensor.Select(own.Gt(0.0), own, unknown)
 	scale, d := own.Sqrt(), x.Dim(0)
 	others := tensor.In(x, tensor.Eye(d)).Neg().Add(1.0)
 	correlation := x.Div(scale.Outer(scale)).Mul(others)
-	// Of independent draws of independent values the squares of the correlations are 1/n on average.
+	// For independent draws of independent coordinates, the mean squared sample correlation is 1/n.
 	chance := correlation.Square().Sum().Mul(n).Lt(float64(3*d*(d-1) + 20)).And(correlation.Abs().MaxOver().Lt(0.5))
 	return x.Mul(others).Mul(tensor.Select(chance, 0.0, n.Div(n.Add(priorDraws)))).Add(own.Diag())
 }
 
-// pool returns the covariance matrix, shrunk to its own diagonal: to nothing else where the effective draws are fewer than its
-// dimensions, or it has no Cholesky factor. before, which may be nil, serves where a variance does not say.
-func (dense) pool(v *view, before []float64) []float64 {
+// pool returns the pooled covariance matrix, shrunk toward its diagonal. It returns only the diagonal if the effective
+// sample size is below the dimension or the matrix is not positive definite. A variance that is zero or not finite is
+// taken from before, which may be nil.
+func (dense) pool(v *pooledStats, before []float64) []float64 {
 	d := len(v.ess)
 	out := make([]float64, d*d)
 	for i := range d {
 		x := v.positions.variance(i)
-		if !v.met(i) {
+		if !v.mixed(i) {
 			x = v.median(func(r *Report) float64 { return r.Positions.variance(i) })
 		}
 		if !(x > 0) || math.IsInf(x, 0) {
@@ -65,7 +69,7 @@ func (dense) pool(v *view, before []float64) []float64 {
 				x = before[i*(d+1)]
 			}
 		}
-		out[i*(d+1)] = min(max(x, smallestVariance), largestVariance)
+		out[i*(d+1)] = min(max(x, minVariance), maxVariance)
 	}
 	least := math.Inf(1)
 	for _, ess := range v.ess {

@@ -19,8 +19,8 @@ func scan(t *testing.T, d adapt.DualAveraging, last bool, first float64, rates [
 	return out[0].Float64s(), out[1].Float64s()[0]
 }
 
-// stans returns the defaults with Stan's target, 0.8.
-func stans() adapt.DualAveraging {
+// stanDefaults returns the defaults with Stan's target, 0.8.
+func stanDefaults() adapt.DualAveraging {
 	d := adapt.DefaultDualAveraging()
 	d.TargetAcceptanceRate = 0.8
 	return d
@@ -29,7 +29,7 @@ func stans() adapt.DualAveraging {
 // TestDualAveragingByHand: with γ = 0.05, t0 = 10, κ = 0.75, target 0.8 and ε0 = 1, μ = log 10. First rate 0.5: H̄ = 0.3/11,
 // log ε = log 10 - √1/0.05·0.3/11; log ε̄ = log ε. Second rate 1: H̄ = (1 - 1/12)·0.3/11 - 0.2/12, and so on.
 func TestDualAveragingByHand(t *testing.T) {
-	sizes, final := scan(t, stans(), false, 1, []float64{0.5, 1})
+	sizes, final := scan(t, stanDefaults(), false, 1, []float64{0.5, 1})
 	h1 := 0.3 / 11
 	x1 := math.Log(10) - 20*h1
 	h2 := h1*11/12 - 0.2/12
@@ -41,12 +41,12 @@ func TestDualAveragingByHand(t *testing.T) {
 
 // TestDualAveragingFinal: with γ = 0.1 and the centre log ε0 = 0, after a rate of 0.5: log ε = -√1/0.1·0.3/11.
 func TestDualAveragingFinal(t *testing.T) {
-	sizes, _ := scan(t, stans(), true, 1, []float64{0.5})
+	sizes, _ := scan(t, stanDefaults(), true, 1, []float64{0.5})
 	requireNear(t, "step size", sizes, []float64{math.Exp(-10 * 0.3 / 11)}, 1e-14)
 }
 
-// TestDualAveragingIsThePapers compares with Hoffman & Gelman (2014), algorithm 5, lines as printed there.
-func TestDualAveragingIsThePapers(t *testing.T) {
+// TestDualAveragingMatchesPaper compares with Hoffman & Gelman (2014), algorithm 5, lines as printed there.
+func TestDualAveragingMatchesPaper(t *testing.T) {
 	d := adapt.DualAveraging{TargetAcceptanceRate: 0.65, Gamma: 0.1, T0: 5, Kappa: 0.9}
 	rates := make([]float64, 200)
 	for i := range rates {
@@ -68,7 +68,7 @@ func TestDualAveragingIsThePapers(t *testing.T) {
 
 // TestDualAveragingFindsTheTarget: where the acceptance rate falls with the step size as exp(-ε), 0.8 is met at -log 0.8.
 func TestDualAveragingFindsTheTarget(t *testing.T) {
-	d := stans()
+	d := stanDefaults()
 	out := evaluate(t, []*tensor.Array{scalar(5), vector(make([]float64, 2000)...)}, func(v []tensor.Value) []tensor.Value {
 		type carry struct {
 			S   adapt.StepState

@@ -2,11 +2,12 @@ package adapt
 
 import "math"
 
-// mostSweeps bounds Jacobi's method, which needs six to ten.
-const mostSweeps = 40
+// maxSweeps bounds the Jacobi iteration, which typically needs six to ten sweeps.
+const maxSweeps = 40
 
-// eigen returns the eigenvalues of a symmetric matrix and its eigenvectors, the columns of vectors. ok is false for one that is not finite. The order of
-// operations is fixed, and no product is fused with a sum. Source: Golub & Van Loan (2013), Matrix Computations, algorithm 8.5.3 (cyclic Jacobi).
+// eigen returns the eigenvalues of a symmetric matrix, and its eigenvectors as the columns of vectors. ok is false if
+// the matrix is not finite. The order of operations is fixed, and no multiply-add is fused. Source: Golub & Van Loan
+// (2013), Matrix Computations, algorithm 8.5.3 (cyclic Jacobi).
 func eigen(symmetric []float64, d int) (values, vectors []float64, ok bool) {
 	a, v := append([]float64(nil), symmetric...), make([]float64, d*d) // rows of v are the vectors
 	for i := range d {
@@ -16,12 +17,12 @@ func eigen(symmetric []float64, d int) (values, vectors []float64, ok bool) {
 			a[i*d+j], a[j*d+i] = x, x
 		}
 	}
-	for range mostSweeps {
+	for range maxSweeps {
 		turned := false
 		for p := range d {
 			for q := p + 1; q < d; q++ {
 				x, both := a[p*d+q], math.Sqrt(math.Abs(a[p*(d+1)]))*math.Sqrt(math.Abs(a[q*(d+1)]))
-				if !isNumber(x) || !isNumber(both) {
+				if !isFinite(x) || !isFinite(both) {
 					return nil, nil, false
 				}
 				if math.Abs(x) <= float64(both*0x1p-50) {
@@ -31,7 +32,7 @@ func eigen(symmetric []float64, d int) (values, vectors []float64, ok bool) {
 				c, s := rotation(a[p*(d+1)], a[q*(d+1)], x)
 				rotate(a[p*d:p*d+d], a[q*d:q*d+d], c, s)
 				for k := range d { // the columns, by symmetry
-					a[k*d+p], a[k*d+q] = turn(a[k*d+p], a[k*d+q], c, s)
+					a[k*d+p], a[k*d+q] = rotatePair(a[k*d+p], a[k*d+q], c, s)
 				}
 				rotate(v[p*d:p*d+d], v[q*d:q*d+d], c, s)
 			}
@@ -47,7 +48,8 @@ func eigen(symmetric []float64, d int) (values, vectors []float64, ok bool) {
 	return values, transposed(v, d), true
 }
 
-// rotation returns the cosine and sine that make the off-diagonal element x between two diagonal elements zero.
+// rotation returns the cosine and sine of the Jacobi rotation that zeroes the off-diagonal element x between the
+// diagonal elements p and q.
 func rotation(p, q, x float64) (c, s float64) {
 	tau := (q - p) / (2 * x)
 	t := 1 / (math.Abs(tau) + math.Sqrt(1+float64(tau*tau)))
@@ -60,10 +62,10 @@ func rotation(p, q, x float64) (c, s float64) {
 
 func rotate(x, y []float64, c, s float64) {
 	for k := range x {
-		x[k], y[k] = turn(x[k], y[k], c, s)
+		x[k], y[k] = rotatePair(x[k], y[k], c, s)
 	}
 }
 
-func turn(x, y, c, s float64) (float64, float64) {
+func rotatePair(x, y, c, s float64) (float64, float64) {
 	return float64(c*x) - float64(s*y), float64(s*x) + float64(c*y)
 }

@@ -50,9 +50,9 @@ func TestMovingMetric(t *testing.T) {
 	}
 }
 
-// TestMetricStays: elements without a variance, of the draws or of the gradients, keep the metric they have, all of them before
+// TestDegenerateVariancesKeepMetric: elements without a variance, of the draws or of the gradients, keep the metric they have, all of them before
 // there are three draws.
-func TestMetricStays(t *testing.T) {
+func TestDegenerateVariancesKeepMetric(t *testing.T) {
 	const n, d = 5, 3
 	x, g := numbers(n, d, 7), numbers(n, d, 8)
 	for i := range n {

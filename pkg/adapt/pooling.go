@@ -8,29 +8,30 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// Pooling takes the decisions of a pooled warmup. They are a function of the reports alone, which come in the order of chains: the
-// same whoever ran the chains, in whatever packs and in whatever order.
+// Pooling makes the decisions of pooled (cross-chain) warmup. A decision depends only on the reports, which are sorted
+// by chain, and not on which worker ran a chain, in which pack, or when.
 type Pooling struct {
 	Adaptation
-	Warmup     int  // transitions, at most
-	Chains     int  // of the run
-	Superchain int  // chains that began at one place: SuperchainSize
-	Early      bool // warmup ends when the chains have converged
-	Shorten    bool // the last step size is shorter where transitions diverge with it: Shortening
-	InTurns    bool // steps are on a density given other sites, so how far the draws are from normal says nothing of them
+	Warmup     int  // maximum number of transitions
+	Chains     int  // in the run
+	Superchain int  // chains that share an initial position: see SuperchainSize
+	Early      bool // end warmup once the chains have converged
+	Shorten    bool // reduce the final step size if transitions diverge: see StepSizeReduction
+	InTurns    bool // the kernel is a Gibbs block: it targets a conditional, so the draws' non-normality is irrelevant
 }
 
 // Thresholds of pooled warmup.
 const (
 	convergedRHat    = 1.01  // the nested R-hat of Margossian et al. (2024), section 5, as diag.MaxRHat
-	convergedESS     = 400.0 // of all chains: variances to 7 %
-	convergedWindows = 2     // in a row: one may look converged by chance
-	// suspectDistance, in standard deviations of the other chains' means, is beyond what one of 10,000 chains reaches by chance.
+	convergedESS     = 400.0 // over all chains; gives variances to 7 %
+	convergedWindows = 2     // consecutive; a single one may look converged by chance
+	// suspectDistance is in standard deviations of the other chains' means; one of 10,000 chains does not reach it by
+	// chance.
 	suspectDistance = 5.0
 )
 
-// Decide returns the decision after the reports of all chains on the window that comes after last, nil for the first one. In the
-// first OpenWindows it takes those of half of the chains or more; warmup then does not end early, whatever they say.
+// Decide returns the decision that follows last (nil for the first), given the chains' reports on that window. In the
+// first OpenWindows windows it accepts reports from half of the chains or more, but then never ends warmup early.
 func (p Pooling) Decide(last *Decision, reports []Report) (*Decision, error) {
 	if p.Chains < 1 || p.Superchain < 1 || p.Chains%p.Superchain != 0 {
 		return nil, fmt.Errorf("%d chains do not make superchains of %d", p.Chains, p.Superchain)
@@ -41,17 +42,17 @@ func (p Pooling) Decide(last *Decision, reports []Report) (*Decision, error) {
 		d.LogStepSize, d.InverseMass, d.Directions = last.LogStepSize, last.InverseMass, last.Directions
 	}
 	var err error
-	if d.Window, err = barrier(d.Windows, d.Next()); err != nil {
+	if d.Window, err = nextBarrier(d.Windows, d.Next()); err != nil {
 		return nil, err
 	}
 	if err := p.checkReports(reports, d.Window < OpenWindows(d.Windows)); err != nil {
 		return nil, err
 	}
-	v, err := p.see(reports)
+	v, err := p.merge(reports)
 	if err != nil {
 		return nil, err
 	}
-	d.RHat, d.ESS, d.Suspects = v.rhat, v.leastESS, v.behind
+	d.RHat, d.ESS, d.Suspects = v.rhat, v.minESS, v.lagging
 	d.Shared = meanShared(v.arrived())
 	scale := p.decide(d, v)
 	if d.LogStepSize, d.StepSize, err = stepSize(d.LogStepSize, scale); err != nil {
@@ -60,9 +61,9 @@ func (p Pooling) Decide(last *Decision, reports []Report) (*Decision, error) {
 	return d, d.check()
 }
 
-// decide fills in a decision about its window; the step size that it names has yet to be multiplied by √scale, for the metric that has
-// changed.
-func (p Pooling) decide(d *Decision, v *view) (scale float64) {
+// decide fills in the decision for its window. The caller must multiply the step size by √scale, which accounts for the
+// change of metric.
+func (p Pooling) decide(d *Decision, v *pooledStats) (scale float64) {
 	scale = 1
 	switch d.Windows[d.Window].Kind {
 	case WindowOpening:
@@ -70,22 +71,22 @@ func (p Pooling) decide(d *Decision, v *view) (scale float64) {
 		d.poolSteps(v.reports)
 	case WindowPooled:
 		before := d.InverseMass
-		d.InverseMass, d.Search = p.Metric.find().pool(v, before), p.Metric.find().jumps()
+		d.InverseMass, d.Search = p.Metric.find().pool(v, before), p.Metric.find().needsSearch()
 		d.poolSteps(v.arrived())
 		scale = v.curvature(before) / v.curvature(d.InverseMass)
-		if m, ok := p.Metric.find().(planner); ok {
+		if m, ok := p.Metric.find().(hostMetric); ok {
 			m.improve(v, d)
 		}
-		p.judge(d, v)
+		p.checkConvergence(d, v)
 	case WindowSettle:
 		d.poolSteps(v.arrived())
-		if p.Metric.Decided() { // it is the last window
-			scale = p.stride(v.arrived(), d)
+		if p.Metric.EstimatedOnHost() { // this is the last window
+			scale = p.finalStepScale(v.arrived(), d)
 		}
 	case WindowRound:
-		p.round(d, v.reports)
+		p.newtonRound(d, v.reports)
 	case WindowProbation:
-		p.gate(d, v.reports)
+		p.extendProbation(d, v.reports)
 	}
 	if !(scale > 0) || math.IsInf(scale, 0) {
 		scale = 1
@@ -93,29 +94,31 @@ func (p Pooling) decide(d *Decision, v *view) (scale float64) {
 	return scale
 }
 
-// poolSteps makes the step size the geometric mean of the chains' averaged ones, those left out that are no step sizes.
+// poolSteps sets the step size to the geometric mean of the chains' averaged step sizes, ignoring those that are not
+// finite.
 func (d *Decision) poolSteps(reports []Report) {
 	sum, n := 0.0, 0.0
 	for i := range reports {
-		if x := reports[i].LogStepSize; isNumber(x) {
+		if x := reports[i].LogStepSize; isFinite(x) {
 			sum, n = sum+x, n+1
 		}
 	}
 	if n > 0 {
 		d.LogStepSize = sum / n
 	}
-	d.Rounds = Rounds{}
+	d.Rounds = NewtonState{}
 }
 
-// Constants of stride: by what the step size that has the target is multiplied for posteriors that are far from normal, and how much more for normal ones.
+// The final step size is multiplied by nonNormalFactor, plus up to normalBonus as the posterior approaches normality.
 const (
-	cautious  = 0.7
-	confident = 0.5
+	nonNormalFactor = 0.7
+	normalBonus     = 0.5
 )
 
-// stride returns the square of what the last step size is multiplied by. A normal posterior is worth longer steps than the target allows. One that is not has
-// places where they are too long, which few draws have seen; and where transitions diverged, steps are shorter still.
-func (p Pooling) stride(reports []Report, d *Decision) float64 {
+// finalStepScale returns the square of the factor applied to the final step size. A normal posterior tolerates larger
+// steps than the target acceptance rate implies. Any other has regions of high curvature that few draws have visited,
+// and needs smaller ones. Divergences reduce the step size further.
+func (p Pooling) finalStepScale(reports []Report, d *Decision) float64 {
 	if !p.Shorten {
 		return 1
 	}
@@ -123,18 +126,18 @@ func (p Pooling) stride(reports []Report, d *Decision) float64 {
 	for i := range reports {
 		divergences, transitions = divergences+reports[i].Divergences, transitions+reports[i].Positions.Count
 	}
-	by := Shortening(int64(divergences), int64(transitions))
-	if off, ok := misfit(reports, d); ok && off >= 0 && !p.InTurns {
-		by *= cautious + confident/(1+float64(off*off))
+	by := StepSizeReduction(int64(divergences), int64(transitions))
+	if off, ok := fisherDivergence(reports, d); ok && off >= 0 && !p.InTurns {
+		by *= nonNormalFactor + normalBonus/(1+float64(off*off))
 	}
 	return by * by
 }
 
-// judge counts the windows in a row that had converged, and ends the warmup after so many.
-func (p Pooling) judge(d *Decision, v *view) {
+// checkConvergence counts consecutive converged windows, and cuts the schedule short once there are enough.
+func (p Pooling) checkConvergence(d *Decision, v *pooledStats) {
 	converged, windows := d.RHat < convergedRHat && d.ESS >= convergedESS, convergedWindows
-	if m, ok := p.Metric.find().(planner); ok {
-		converged, windows = m.settled(v, d, p.Chains), 1
+	if m, ok := p.Metric.find().(hostMetric); ok {
+		converged, windows = m.converged(v, d, p.Chains), 1
 	}
 	if !converged {
 		d.Converged = 0
@@ -143,28 +146,29 @@ func (p Pooling) judge(d *Decision, v *view) {
 	d.Converged++
 	at := d.Windows[d.Window].Last + 1
 	if p.Early && d.Converged >= windows && d.Next() < len(d.Windows) {
-		if rest := p.ending(at, p.Warmup); rest[len(rest)-1].Last < p.Warmup {
+		if rest := p.finalWindows(at, p.Warmup); rest[len(rest)-1].Last < p.Warmup {
 			d.Windows = append(d.Windows[:d.Next():d.Next()], rest...)
 		}
 	}
 }
 
-// Constants of the rounds, for a target acceptance rate of slopeTarget. Energy errors grow with the square of the step size, and so does
-// what a rate lacks to 1: slopes and distances are proportional to what the target lacks.
+// Constants of the Newton rounds, for a target acceptance rate of slopeTarget. The energy error, and with it the
+// rejection rate, grows with the square of the step size, so slopes and distances are scaled by the target rejection
+// rate.
 const (
 	slopeTarget  = 0.8
-	firstSlope   = 0.5  // fall of the acceptance rate by log step size near its target: 0.2 to 0.7 on the posteriors of docs/benchmarks.md
-	leastSlope   = 0.25 // of what two rounds give
-	largestSlope = 1.0
-	stepForSlope = 0.1  // apart in log step size, so that two rounds give a slope
-	longestStep  = 1.0  // of the log step size
-	rateForHalf  = 0.05 // distance from the target at which an estimate weighs half
+	firstSlope   = 0.5  // −d(rate)/d(log step size) near the target: 0.2 to 0.7 in docs/benchmarks.md
+	minSlope     = 0.25 // bounds on the slope estimated from two rounds
+	maxSlope     = 1.0
+	stepForSlope = 0.1  // least difference in log step size from which a slope is estimated
+	longestStep  = 1.0  // largest Newton step, in log step size
+	rateForHalf  = 0.05 // distance from the target at which an estimate gets half weight
 )
 
-// round makes a step of Newton's method on the chains' mean acceptance rate as a function of the log step size, which a round measures to
-// about 0.02; the estimates of all rounds count, those nearer the target more. Dual averaging would need more of them: it is made for
-// rates of single transitions.
-func (p Pooling) round(d *Decision, reports []Report) {
+// newtonRound takes a Newton step on the mean acceptance rate as a function of the log step size. A round measures the
+// rate to about 0.02. The estimates of all rounds are averaged, with more weight on those near the target. Dual
+// averaging, which is designed for single transitions, would need more rounds.
+func (p Pooling) newtonRound(d *Decision, reports []Report) {
 	sum := 0.0
 	for i := range reports {
 		sum += reports[i].AcceptanceRate
@@ -174,11 +178,11 @@ func (p Pooling) round(d *Decision, reports []Report) {
 		return
 	}
 	usual := slopeTarget
-	lacks := (1 - p.Step.TargetAcceptanceRate) / (1 - usual) // 1 at slopeTarget, to the bit
+	lacks := (1 - p.Step.TargetAcceptanceRate) / (1 - usual) // exactly 1 at slopeTarget
 	if r.Count == 0 {
 		r.Slope = firstSlope * lacks
 	} else if step := d.LogStepSize - r.LogStepSize; math.Abs(step) > stepForSlope {
-		r.Slope = min(max((r.Rate-rate)/step, leastSlope*lacks), largestSlope*lacks)
+		r.Slope = min(max((r.Rate-rate)/step, minSlope*lacks), maxSlope*lacks)
 	}
 	r.Count, r.LogStepSize, r.Rate = r.Count+1, d.LogStepSize, rate
 	miss := rate - p.Step.TargetAcceptanceRate
@@ -189,9 +193,9 @@ func (p Pooling) round(d *Decision, reports []Report) {
 	d.LogStepSize = r.Sum / r.Weight
 }
 
-// gate finds the chains whose mean log density is far from that of the others, and has all chains go on for as long again while the
-// warmup has room for it: no chain is started anew, and none is left out.
-func (p Pooling) gate(d *Decision, reports []Report) {
+// extendProbation finds chains with an outlying mean log density. If there are any and the warmup budget allows, all
+// chains get another probation window. No chain is restarted or dropped.
+func (p Pooling) extendProbation(d *Decision, reports []Report) {
 	d.Suspects = suspects(reports)
 	at := d.Windows[d.Window].Last + 1
 	if len(d.Suspects) > 0 && at+probationDraws <= p.Warmup {
@@ -199,15 +203,15 @@ func (p Pooling) gate(d *Decision, reports []Report) {
 	}
 }
 
-// suspects returns the chains whose mean log density is more than suspectDistance standard deviations from the mean of the
-// others', or is no number; none where fewer than three others have one.
+// suspects returns the chains whose mean log density is NaN or more than suspectDistance standard deviations from the
+// mean of the others. It returns none unless at least three others have a finite mean.
 func suspects(reports []Report) []int {
 	var out []int
 	for i := range reports {
 		var others Moments
 		others.Mean, others.M2 = []float64{0}, []float64{0}
 		for k := range reports {
-			if k != i && isNumber(reports[k].LogDensity.Mean[0]) {
+			if k != i && isFinite(reports[k].LogDensity.Mean[0]) {
 				others.add(Moments{1, reports[k].LogDensity.Mean, []float64{0}})
 			}
 		}
@@ -223,7 +227,8 @@ func suspects(reports []Report) []int {
 	return out
 }
 
-// stepProgram is that of stepSize. To make it takes as long as a hundred draws of a small model, so it is made once.
+// stepProgram is the program of stepSize. It is compiled once, since that costs as much as a hundred draws of a small
+// model.
 var stepProgram, errStepProgram = func() (*eval.Program, error) {
 	in := []tensor.Param{{Name: "log_step_size", DType: tensor.F64}, {Name: "scale", DType: tensor.F64}}
 	f, err := tensor.Trace("step_size", tensor.F64, in, func(v []tensor.Value) []tensor.Value {
@@ -236,7 +241,8 @@ var stepProgram, errStepProgram = func() (*eval.Program, error) {
 	return eval.Compile(f)
 }()
 
-// stepSize returns the logarithm of a step size times √scale, and that step size: computed by a traced program, the same on every machine.
+// stepSize multiplies a step size by √scale and returns its logarithm and value. It uses a traced program, whose exp
+// and log are the same on every machine.
 func stepSize(logStepSize, scale float64) (log, size float64, err error) {
 	if errStepProgram != nil {
 		return 0, 0, errStepProgram

@@ -325,8 +325,8 @@ func TestDecideRefuses(t *testing.T) {
 	}
 }
 
-// TestReportsTravel: what was appended is read back, for every metric.
-func TestReportsTravel(t *testing.T) {
+// TestReportsRoundTrip: what was appended is read back, for every metric.
+func TestReportsRoundTrip(t *testing.T) {
 	for _, metric := range []adapt.MetricKind{adapt.MetricDraws, adapt.MetricDense, adapt.MetricUnit} {
 		want := normalReports(pooling(metric, 100), 7, []float64{1, 2, 3}, 0.5, -0.5, 0.7)
 		got, err := adapt.ParseReports(adapt.AppendReports(nil, want))
@@ -380,7 +380,7 @@ func TestUpdatePooled(t *testing.T) {
 		out := evaluate(t, []*tensor.Array{matrix(4, 2, flat(x)), vector(rates...), scalar(0.5), vector(1, 1)}, func(v []tensor.Value) []tensor.Value {
 			s := a.Init(v[0].At(0), v[2:4])
 			for i := range rates {
-				s = a.UpdatePooled(s, tensor.In(v[0], int32(kind)), adapt.Seen{AcceptanceRate: v[1].At(i), LogDensity: v[1].At(i).Mul(2.0), Position: v[0].At(i), Gradient: v[0].At(i).Mul(-2.0)})
+				s = a.UpdatePooled(s, tensor.In(v[0], int32(kind)), adapt.Transition{AcceptanceRate: v[1].At(i), LogDensity: v[1].At(i).Mul(2.0), Position: v[0].At(i), Gradient: v[0].At(i).Mul(-2.0)})
 			}
 			w := s.Window
 			return []tensor.Value{w.Positions.Count, w.Gradients.Count, w.LogDensity.Mean, w.AcceptanceRate, s.Step.Count, s.StepSize, s.Factor}

@@ -2,33 +2,34 @@ package adapt
 
 // Sizes of the windows of pooled warmup.
 const (
-	fewestForRounds = 40 // with fewer draws there is one window
-	openingDraws    = 10 // as firstMoving: the scales to a factor of two
-	leadShare       = 5  // the first of so many draws of a window do not count: they come from where the window before has left the chain
-	roundDraws      = 10 // of each chain in a round: with 16 chains the standard error of the mean acceptance rate is about 0.02
-	fewestRounds    = 2
-	mostRounds      = 5
-	probationDraws  = 50
-	forProbation    = 400 // draws of a warmup that has a probation: an eighth of it at most
+	minWarmupForRounds    = 40 // a shorter warmup is a single window
+	openingDraws          = 10 // like firstMoving: gives the scales to a factor of two
+	leadShare             = 5  // the first fifth of a window is discarded, since it depends on the previous window
+	roundDraws            = 10 // per chain; with 16 chains the mean acceptance rate has a standard error of about 0.02
+	minRounds             = 2
+	maxRounds             = 5
+	probationDraws        = 50
+	minWarmupForProbation = 400 // shortest warmup with a probation window, which then takes at most an eighth of it
 )
 
-// PooledSchedule returns the windows of a pooled warmup of n draws: one in which each chain's own metric moves; ones that double,
-// each a WindowFast of a fifth and a WindowPooled; for a metric that does not move ten draws for the step size; rounds of ten draws; and, in a warmup of
-// 400 or more, a probation of 50. The last WindowPooled takes the rest where the next, twice as long, would not fit. A warmup of
-// less than 40 draws is one WindowPooled.
+// PooledSchedule returns the windows of a pooled warmup of n draws. In the opening window each chain adapts its own
+// metric. Doubling windows follow, each split into a WindowFast (one fifth) and a WindowPooled; the last absorbs the
+// remainder if the next would not fit. Then come ten draws to retune the step size, if the metric needs that, Newton
+// rounds of ten draws and, if n ≥ 400, a probation of 50. A warmup of fewer than 40 draws is a single WindowPooled.
+// Metrics that are EstimatedOnHost have a schedule of their own.
 func (a Adaptation) PooledSchedule(n int) []Window {
 	if n <= 0 {
 		return nil
 	}
-	if n < fewestForRounds {
+	if n < minWarmupForRounds {
 		return []Window{{0, n - 1, WindowPooled}}
 	}
-	if m, ok := a.Metric.find().(planner); ok {
-		return m.plan(n)
+	if m, ok := a.Metric.find().(hostMetric); ok {
+		return m.schedule(n)
 	}
 	windows := []Window{{0, openingDraws - 1, WindowOpening}}
 	end := n
-	for _, w := range a.ending(0, n) {
+	for _, w := range a.finalWindows(0, n) {
 		end -= w.Last + 1 - w.First
 	}
 	for at, size := openingDraws, 2*openingDraws; at < end; size *= 2 {
@@ -42,11 +43,11 @@ func (a Adaptation) PooledSchedule(n int) []Window {
 		windows = append(windows, Window{lead, at + size - 1, WindowPooled})
 		at += size
 	}
-	return append(windows, a.ending(end, n)...)
+	return append(windows, a.finalWindows(end, n)...)
 }
 
-// OpenWindows returns the number of windows of a pooled warmup, from the first on, whose decisions may do without chains that are late:
-// those before the last that gives the metric. What is decided there is decided again, from draws of all chains.
+// OpenWindows returns the number of leading windows whose decisions may omit late chains: those before the last metric
+// update. Everything they decide is later estimated again from all chains.
 func OpenWindows(windows []Window) int {
 	n := len(windows)
 	for n > 0 && windows[n-1].Kind != WindowPooled {
@@ -55,22 +56,22 @@ func OpenWindows(windows []Window) int {
 	return max(n-1, 0)
 }
 
-func roundsOf(n int) int { return min(max(fewestRounds, n/10/roundDraws), mostRounds) }
+func roundsOf(n int) int { return min(max(minRounds, n/10/roundDraws), maxRounds) }
 
 func probationOf(n int) int {
-	if n < forProbation {
+	if n < minWarmupForProbation {
 		return 0
 	}
 	return probationDraws
 }
 
-// ending returns what follows the last metric in a warmup of n draws, from draw at on.
-func (a Adaptation) ending(at, n int) []Window {
+// finalWindows returns the windows after the last metric update of a warmup of n draws, starting at draw at.
+func (a Adaptation) finalWindows(at, n int) []Window {
 	var windows []Window
-	if m, ok := a.Metric.find().(planner); ok {
-		return m.ending(at, n)
+	if m, ok := a.Metric.find().(hostMetric); ok {
+		return m.finalWindows(at, n)
 	}
-	if a.Metric.find().jumps() {
+	if a.Metric.find().needsSearch() {
 		windows = append(windows, Window{at, at + roundDraws - 1, WindowSettle})
 		at += roundDraws
 	}
@@ -86,22 +87,22 @@ func (a Adaptation) ending(at, n int) []Window {
 
 // Bounds of SuperchainSize.
 const (
-	fewestForSuperchains = 64 // chains
-	fewestSuperchains    = 16 // so that the variance between them has 15 degrees of freedom
+	minChainsForSuperchains = 64 // chains
+	minSuperchains          = 16 // so that the variance between them has 15 degrees of freedom
 )
 
-// SuperchainSize returns how many chains of a pooled run begin at one place, for the nested R-hat: 1 where there are less than 64
-// chains, else the largest power of two that divides their number and leaves at least 16 superchains.
+// SuperchainSize returns how many chains of a pooled run share an initial position, for nested R-hat. It is 1 for fewer
+// than 64 chains, and otherwise the largest power of two that divides chains and leaves at least 16 superchains.
 func SuperchainSize(chains int) int {
 	size := 1
-	if chains >= fewestForSuperchains {
-		for chains%(2*size) == 0 && chains/(2*size) >= fewestSuperchains {
+	if chains >= minChainsForSuperchains {
+		for chains%(2*size) == 0 && chains/(2*size) >= minSuperchains {
 			size *= 2
 		}
 	}
 	return size
 }
 
-// PooledFrom is the number of chains from which on warmup is pooled where nothing else is asked for: with fewer, the step sizes
-// and metrics of chains on their own differ little from pooled ones, and a chain depends on nothing but its seed and number.
-const PooledFrom = 16
+// MinPooledChains is the number of chains from which warmup is pooled by default, for metrics that a chain can adapt by
+// itself. With fewer chains pooling gains little, and without it a chain depends only on the seed and its index.
+const MinPooledChains = 16

@@ -7,28 +7,28 @@ import (
 	"github.com/drey-sampler/drey/pkg/fields"
 )
 
-// Report is what a chain tells at a barrier of pooled warmup, about the window that ends there.
+// Report is a chain's summary of a window of pooled warmup, sent at the barrier that ends the window.
 type Report struct {
 	Chain          int     // global index
-	LogStepSize    float64 // log ε̄: the averaged iterate of its dual averaging; log ε where that rests
+	LogStepSize    float64 // log ε̄, the averaged iterate of dual averaging; log ε while that is paused
 	AcceptanceRate float64 // mean
-	Decided        bool    // the metric is: MetricKind.Decided
-	Divergences    float64 // of the window, where the metric is decided
-	Along          float64 // Observed.Along, likewise
-	LogDensity     Moments // of one element
-	Positions      Moments // of D elements, or products of deviations
-	Gradients      Moments // of D elements; none unless the metric wants them
-	// RecentPositions and RecentGradients are rows of D elements: see Tell.
+	Decided        bool    // the metric is EstimatedOnHost
+	Divergences    float64 // in the window; only if Decided
+	Along          float64 // WindowStats.Along; only if Decided
+	LogDensity     Moments // scalar
+	Positions      Moments // with D variances or a full covariance
+	Gradients      Moments // empty unless the metric needs them
+	// RecentPositions and RecentGradients are rows of D elements: see SetRecentDraws.
 	RecentPositions, RecentGradients []float64
-	// Shared are numbers of the kernel's own, whose means all chains are to learn; nil for most kernels.
+	// Shared are kernel-specific values that are averaged over chains; nil for most kernels.
 	Shared []float64
 }
 
 // dimension returns D.
 func (r *Report) dimension() int { return len(r.Positions.Mean) }
 
-// checkReports returns an error unless reports are those of chains 0, 1, …, of one window and one metric. Where some may be late at
-// least half are there.
+// checkReports returns an error unless the reports are those of chains 0, 1, … and agree in window and metric. If late
+// is true, up to half may be missing.
 func (p Pooling) checkReports(reports []Report, late bool) error {
 	if n := len(reports); n > p.Chains || n < p.Chains && (!late || 2*n < p.Chains) {
 		return fmt.Errorf("%d reports of %d chains", n, p.Chains)
@@ -38,7 +38,7 @@ func (p Pooling) checkReports(reports []Report, late bool) error {
 	for i := range reports {
 		r := &reports[i]
 		d := r.dimension()
-		m2, gradients := p.Metric.find().products(d)
+		m2, gradients := p.Metric.find().m2Lengths(d)
 		switch {
 		case r.Chain <= chain || r.Chain >= p.Chains || len(reports) == p.Chains && r.Chain != i:
 			return fmt.Errorf("report %d is of chain %d", i, r.Chain)
@@ -53,19 +53,20 @@ func (p Pooling) checkReports(reports []Report, late bool) error {
 	return nil
 }
 
-// Versions of what AppendReports writes: the second is of metrics that are Decided. It has the number of elements of Gradients.M2 after that of the gradients,
-// and divergences. The third is of reports of which some have recent draws.
+// Versions of the encoding of reports. Version 2 is for metrics that are EstimatedOnHost, and version 3 for reports
+// with recent draws.
 const (
-	reportVersion  = 1
-	decidedVersion = 2
-	recentVersion  = 3
+	reportVersion     = 1
+	hostMetricVersion = 2
+	recentVersion     = 3
 )
 
-// AppendReports appends the reports of a pack to dst. The format, little-endian: version u32, number of reports u32, D u32, number
-// of elements of Positions.M2 u32 and of Gradients u32; for each report chain u32, then f64s: LogStepSize, AcceptanceRate, the
-// number of draws, the mean and M2 of the log density, of positions and of gradients. The reports are alike. Version 2 has the number of elements of Gradients.M2,
-// too, after the other lengths, and the number of divergences and Along, f64, before the number of draws. In version 3 the reports are followed by the
-// number of each one's recent draws, u32, and their positions and gradients. See sharedBit for what may follow.
+// AppendReports appends the encoded reports of a pack to dst. All must have the same shape. The format is
+// little-endian: version u32, number of reports u32, D u32, the lengths of Positions.M2 and Gradients.Mean, u32; then
+// for each report the chain u32 and, as f64, LogStepSize, AcceptanceRate, the number of draws, and the mean and M2 of
+// the log density, the positions and the gradients. Version 2 adds the length of Gradients.M2 after the other lengths,
+// and Divergences and Along, f64, before the number of draws. In version 3 the reports are followed by each one's
+// number of recent draws, u32, and their positions and gradients. See sharedBit for what may follow.
 func AppendReports(dst []byte, reports []Report) []byte {
 	c := fields.Writer(dst)
 	version, n := uint32(reportVersion), len(reports)
@@ -75,9 +76,9 @@ func AppendReports(dst []byte, reports []Report) []byte {
 		r := &reports[0]
 		l = lengths{r.dimension(), len(r.Positions.M2), len(r.Gradients.Mean), len(r.Gradients.M2)}
 		if r.Decided {
-			version = decidedVersion
+			version = hostMetricVersion
 		}
-		if len(r.RecentPositions) > 0 { // those that tell them are the first
+		if len(r.RecentPositions) > 0 { // only the first chains report them
 			version = recentVersion
 		}
 		shared = r.Shared
@@ -96,7 +97,7 @@ func AppendReports(dst []byte, reports []Report) []byte {
 	return c.Out
 }
 
-// ParseReports reads what AppendReports wrote. The error says that it is damaged or of another version.
+// ParseReports decodes what AppendReports wrote. It returns an error for corrupt data or an unknown version.
 func ParseReports(b []byte) ([]Report, error) {
 	c := fields.Reader(b)
 	var whole uint32
@@ -112,7 +113,7 @@ func ParseReports(b []byte) ([]Report, error) {
 	var l lengths
 	l.code(c, version)
 	numbers := 5.0
-	if version >= decidedVersion {
+	if version >= hostMetricVersion {
 		numbers += 2
 	}
 	if each := 4 + 8*(numbers+float64(l.positions)+float64(l.m2)+float64(l.gradients)+float64(l.products)); float64(n)*each > float64(len(c.In)) {
@@ -135,7 +136,7 @@ func codeRecent(c *fields.Coder, reports []Report, version uint32) {
 		r := &reports[i]
 		rows := len(r.RecentPositions) / max(1, r.dimension())
 		if c.Int(&rows); rows > recentDraws {
-			c.Fail(fmt.Errorf("chain %d tells %d draws", r.Chain, rows))
+			c.Fail(fmt.Errorf("chain %d reports %d recent draws", r.Chain, rows))
 			return
 		}
 		c.Floats(&r.RecentPositions, rows*r.dimension())
@@ -143,14 +144,14 @@ func codeRecent(c *fields.Coder, reports []Report, version uint32) {
 	}
 }
 
-// lengths are those of the moments of positions, of their M2, of gradients, and of their M2.
+// lengths are the lengths of Mean and M2 of the positions and of the gradients.
 type lengths struct{ positions, m2, gradients, products int }
 
 func (l *lengths) code(c *fields.Coder, version uint32) {
 	c.Int(&l.positions)
 	c.Int(&l.m2)
 	c.Int(&l.gradients)
-	if l.products = max(l.products, l.gradients); version >= decidedVersion {
+	if l.products = max(l.products, l.gradients); version >= hostMetricVersion {
 		c.Int(&l.products)
 	}
 }
@@ -159,7 +160,7 @@ func (r *Report) code(c *fields.Coder, l lengths, version uint32) {
 	c.Int(&r.Chain)
 	c.F64(&r.LogStepSize)
 	c.F64(&r.AcceptanceRate)
-	if r.Decided = version >= decidedVersion; r.Decided {
+	if r.Decided = version >= hostMetricVersion; r.Decided {
 		c.F64(&r.Divergences)
 		c.F64(&r.Along)
 	}
@@ -176,5 +177,5 @@ func (r *Report) code(c *fields.Coder, l lengths, version uint32) {
 	moments(&r.Gradients, l.gradients, l.products)
 }
 
-// isNumber reports whether x is neither NaN nor infinite.
-func isNumber(x float64) bool { return !math.IsNaN(x) && !math.IsInf(x, 0) }
+// isFinite reports whether x is neither NaN nor infinite.
+func isFinite(x float64) bool { return !math.IsNaN(x) && !math.IsInf(x, 0) }

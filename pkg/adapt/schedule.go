@@ -1,46 +1,46 @@
 package adapt
 
-// WindowKind says what adapts in a window. The values are those of the phase that a program is told.
+// WindowKind says what is adapted in a window. Its value is the phase passed to a chain's program.
 type WindowKind int32
 
 // The kinds; 0 is sampling.
 const (
 	WindowFast   WindowKind = 1 // the step size
-	WindowSlow   WindowKind = 2 // the step size; at its end the metric, and a search for the step size that suits it
-	WindowFinal  WindowKind = 3 // the step size, for good
-	WindowFirst  WindowKind = 4 // the step size, and the metric at each draw; at its end a search for the step size
-	WindowMoving WindowKind = 5 // the step size, and the metric at each draw
+	WindowSlow   WindowKind = 2 // the step size; ends with a metric update and a step size search
+	WindowFinal  WindowKind = 3 // the final step size
+	WindowFirst  WindowKind = 4 // the step size, and the metric after each draw; ends with a step size search
+	WindowMoving WindowKind = 5 // the step size, and the metric after each draw
 )
 
-// The kinds of pooled warmup, besides WindowFast; at the end of each is a barrier.
+// The kinds of pooled warmup, besides WindowFast. Each ends at a barrier.
 const (
-	WindowOpening   WindowKind = 6  // the step size, and the chain's own metric at each draw; at its end the pooled metric and a search
-	WindowPooled    WindowKind = 7  // the step size; at its end it and the metric are pooled
-	WindowSettle    WindowKind = 8  // the step size; at its end it is pooled
-	WindowRound     WindowKind = 9  // nothing: the chains measure the acceptance rate of one step size
-	WindowProbation WindowKind = 10 // nothing: the chains show that sampling can begin
+	WindowOpening   WindowKind = 6  // the step size and the chain's own metric; ends with a pooled metric and a search
+	WindowPooled    WindowKind = 7  // the step size; ends by pooling it and the metric
+	WindowSettle    WindowKind = 8  // the step size; ends by pooling it
+	WindowRound     WindowKind = 9  // nothing: measures the acceptance rate at a fixed step size
+	WindowProbation WindowKind = 10 // nothing: checks for outlying chains before sampling
 )
 
 // Barrier reports whether the chains of a run wait for a Decision at the end of the window.
 func (k WindowKind) Barrier() bool { return k >= WindowOpening }
 
-// AdaptsMetric reports whether the metric adapts in the window: EndWindow is due at its end.
+// AdaptsMetric reports whether the window adapts the metric, so that EndWindow must be called at its end.
 func (k WindowKind) AdaptsMetric() bool { return k == WindowSlow || k.moving() }
 
-// Searches reports whether Search is due at the end of the window.
+// Searches reports whether Search must be called at the end of the window.
 func (k WindowKind) Searches() bool { return k == WindowSlow || k == WindowFirst }
 
 func (k WindowKind) moving() bool { return k == WindowFirst || k == WindowMoving }
 
-// Windows returns the windows of a warmup of n draws: those of PooledSchedule, or else the metric's own.
+// Windows returns the schedule of a warmup of n draws: PooledSchedule if Pooled is set, and otherwise the metric's own.
 func (a Adaptation) Windows(n int) []Window {
 	if a.Pooled {
 		return a.PooledSchedule(n)
 	}
-	return a.traced().windows(n)
+	return a.chainMetric().windows(n)
 }
 
-// Window is a part of warmup: draws First … Last, counted from 0.
+// Window is an interval of warmup: draws First to Last inclusive, counted from 0.
 type Window struct {
 	First, Last int
 	Kind        WindowKind
@@ -53,14 +53,15 @@ const (
 	firstSlow   = 25
 )
 
-// Schedule returns the windows of a warmup of n draws: a fast one, slow ones that double, a final one. Where less than 150 draws
-// are left the first and last have 15 % and 10 %. A slow window takes the rest where the next, twice as long, would not fit. None
-// for n ≤ 0. Source: Stan, windowed_adaptation.hpp; NumPyro, build_adaptation_schedule.
+// Schedule returns Stan's schedule for a warmup of n draws: an initial fast window, doubling slow windows and a final
+// fast window. If n < 150, the first and last get 15 % and 10 %. A slow window absorbs the remainder if the next, twice
+// as long, would not fit. There are no windows if n ≤ 0. Source: Stan, windowed_adaptation.hpp; NumPyro,
+// build_adaptation_schedule.
 func Schedule(n int) []Window {
 	if n <= 0 {
 		return nil
 	}
-	if n < FewestForMetric {
+	if n < MinMetricWarmup {
 		return []Window{{0, n - 1, WindowFast}}
 	}
 	start, end, size := firstBuffer, lastBuffer, firstSlow
@@ -81,19 +82,19 @@ func Schedule(n int) []Window {
 	return append(windows, Window{n - end, n - 1, WindowFinal})
 }
 
-// Sizes of the windows of a metric that moves with each draw. Ten draws tell the scales to a factor of two, enough to leave
-// the start behind (nuts-rs, early_mass_matrix_switch_freq).
+// Window sizes for a metric that is updated after every draw. Ten draws give the scales to a factor of two, which is
+// enough to leave the initial position (nuts-rs, early_mass_matrix_switch_freq).
 const (
 	firstMoving = 10
-	lastShare   = 10 // the last window has one draw in so many
+	lastShare   = 10 // the last window is a tenth of warmup
 )
 
-// MovingSchedule returns the windows of a warmup of n draws in which the metric moves with each draw: ones that double, then
-// one for the step size alone. The metric comes from the draws of a window and the one before it, so that it never rests on
-// few draws and forgets where the chain began. A window takes the rest where the next, twice as long, would not fit. Source:
-// nuts-rs, adapt_strategy.rs, whose windows are of other lengths.
+// MovingSchedule returns the schedule for a warmup of n draws that updates the metric after every draw: doubling
+// windows, then one for the step size only. The metric uses the current and the previous window, so it never rests on
+// few draws and still forgets the initial position. A window absorbs the remainder if the next, twice as long, would
+// not fit. Source: nuts-rs, adapt_strategy.rs, which uses other window lengths.
 func MovingSchedule(n int) []Window {
-	if n < FewestForMetric {
+	if n < MinMetricWarmup {
 		return Schedule(n)
 	}
 	end := n - n/lastShare
@@ -111,5 +112,5 @@ func MovingSchedule(n int) []Window {
 	return append(windows, Window{end, n - 1, WindowFast})
 }
 
-// FewestForMetric is the shortest warmup that finds a metric, as in Stan: below it the metric stays as it is.
-const FewestForMetric = 20
+// MinMetricWarmup is the shortest warmup that adapts the metric, as in Stan.
+const MinMetricWarmup = 20

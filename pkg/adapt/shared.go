@@ -6,10 +6,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/fields"
 )
 
-// sharedBit is set in the version of reports and of decisions that end with numbers which a kernel shares: a length u32, and as many f64 of each report.
+// sharedBit is set in the version of reports and decisions that end with a kernel's shared values: a length u32, then
+// that many f64 for each report.
 const sharedBit = 1 << 8
 
-// meanShared returns the mean of each number that chains share, over those whose number is finite, in the order of chains; nil where they share none.
+// meanShared averages each shared value, in chain order, over the chains for which it is finite. It returns nil if
+// there are no shared values.
 func meanShared(reports []Report) []float64 {
 	if len(reports) == 0 || len(reports[0].Shared) == 0 {
 		return nil
@@ -18,7 +20,7 @@ func meanShared(reports []Report) []float64 {
 	for k := range mean {
 		n := 0.0
 		for i := range reports {
-			if x := reports[i].Shared[k]; isNumber(x) {
+			if x := reports[i].Shared[k]; isFinite(x) {
 				n++
 				mean[k] += x/n - mean[k]/n // the sum might overflow
 			}
@@ -27,7 +29,7 @@ func meanShared(reports []Report) []float64 {
 	return mean
 }
 
-// withShared returns a version that says whether shared numbers follow.
+// withShared sets sharedBit in version if there are shared values.
 func withShared(version uint32, shared []float64) uint32 {
 	if len(shared) > 0 {
 		return version | sharedBit
@@ -35,14 +37,14 @@ func withShared(version uint32, shared []float64) uint32 {
 	return version
 }
 
-// codeShared writes or reads lists of one length, where the version has them.
+// codeShared encodes or decodes lists of equal length, if the version has sharedBit set.
 func codeShared(c *fields.Coder, version uint32, lists int, list func(i int) *[]float64) {
 	if version&sharedBit == 0 {
 		return
 	}
 	n := len(*list(0))
 	if c.Int(&n); n == 0 {
-		c.Fail(errors.New("it has no shared numbers"))
+		c.Fail(errors.New("its list of shared values is empty"))
 	}
 	for i := range lists {
 		c.Floats(list(i), n)

@@ -6,64 +6,67 @@ import (
 	"slices"
 )
 
-// The search for the directions of a metric. As everywhere on the host, the order of all sums is fixed, and no product is fused with one.
+// This file estimates the low-rank part of the mass matrix by subspace iteration. As everywhere on the host, the order
+// of all sums is fixed and no multiply-add is fused.
 
 const (
-	// drawsEachDirection is how many draws there are at least for each direction that is looked for.
-	drawsEachDirection = 3
-	// fewDirections is how many are looked for among so few parameters as could have a full matrix, were their model not so quick. The search for 32 takes longer than its run.
-	fewDirections = 6
-	// fitRounds is how often directions and variances are found in turn: each changes what the other should be.
+	// drawsPerDirection is the least number of draws for each candidate direction.
+	drawsPerDirection = 3
+	// smallModelRank is the number of candidates for a model that is small enough for a dense metric, but too cheap to
+	// pay for one. Searching for 32 would take longer than its run.
+	smallModelRank = 6
+	// fitRounds is how often directions and variances are fitted alternately, since each depends on the other.
 	fitRounds = 4
-	// farFromOne is how many times as wide or narrow as the rest, in variance, the posterior is at least in a direction that is taken: nutpie's number.
-	farFromOne = 2
-	// directionsAStep is so many directions as take as long as the rest of a leapfrog step of a quick model.
-	directionsAStep = 16
-	// leastGain is by how much steps must promise to be fewer, after what directions cost. Draws that are held out tell that to about a fifth.
-	leastGain = 1.3
+	// eigenvalueCutoff: a direction is kept if its eigenvalue is at least this, or at most its inverse, as in nutpie.
+	eigenvalueCutoff = 2
+	// directionsPerStep directions cost as much as the rest of a leapfrog step of a cheap model.
+	directionsPerStep = 16
+	// minGain is the least predicted speed-up, net of the directions' cost. Held-out draws estimate it to about 20 %.
+	minGain = 1.3
 )
 
-// sample is draws and their gradients about their means, a row each.
+// sample holds centred draws x and their gradients g, one per row.
 type sample struct{ x, g [][]float64 }
 
-// fit is a metric, and the directions that were looked at for it: those that it has come first.
-type fit struct {
+// lowRankFit is a low-rank-plus-diagonal metric, with the other candidate directions that it does not use.
+type lowRankFit struct {
 	variances  []float64
 	directions []Direction
 	others     []Direction
 }
 
-// find returns a metric with directions, from the variances of one without; ok is false where it would not pay. Half of the draws find it, and the other half judge
-// it: among many parameters any draws have directions that look wide.
-func (s sample) find(variances []float64) (f fit, ok bool) {
+// fitLowRank fits a low-rank correction, starting from a diagonal metric; ok is false if it is not worth its cost. It
+// fits on half of the draws and validates on the other half, because in high dimensions any sample has directions that
+// look wide.
+func (s sample) fitLowRank(variances []float64) (f lowRankFit, ok bool) {
 	half := len(s.x) / 2
 	first, second := sample{s.x[:half], s.g[:half]}, sample{s.x[half:], s.g[half:]}
-	f, ok = first.directions(fit{variances: variances}, 0)
+	f, ok = first.directions(lowRankFit{variances: variances}, 0)
 	if !ok {
 		return f, false
 	}
 	plain := second.steps(f, 0)
-	if f = f.taking(mostDirections); plain < leastGain*second.steps(f, len(f.directions)) {
+	if f = f.truncated(maxRank); plain < minGain*second.steps(f, len(f.directions)) {
 		return f, false
 	}
-	if f, ok = first.refine(f, mostDirections); !ok {
+	if f, ok = first.refine(f, maxRank); !ok {
 		return f, false
 	}
-	best, least := 0, plain/leastGain
+	best, least := 0, plain/minGain
 	for k, steps := range second.allSteps(f) {
-		if time := float64(steps * (1 + float64(k)/directionsAStep)); time < least {
+		if time := float64(steps * (1 + float64(k)/directionsPerStep)); time < least {
 			best, least = k, time
 		}
 	}
 	if best == 0 {
 		return f, false
 	}
-	f, ok = s.refine(f.taking(best), best)
+	f, ok = s.refine(f.truncated(best), best)
 	return f, ok && len(f.directions) > 0
 }
 
-// refine returns the metric of at most so many directions after rounds that find the variances for the directions, and the directions for the variances.
-func (s sample) refine(f fit, most int) (fit, bool) {
+// refine alternates between fitting the variances and fitting up to most directions.
+func (s sample) refine(f lowRankFit, most int) (lowRankFit, bool) {
 	for range fitRounds {
 		f.variances = s.rescaled(f)
 		var ok bool
@@ -74,19 +77,19 @@ func (s sample) refine(f fit, most int) (fit, bool) {
 	return f, true
 }
 
-// taking returns the fit with at most so many of the directions that are far from one, the farthest first.
-func (f fit) taking(most int) fit {
+// truncated keeps up to most directions that pass eigenvalueCutoff, the most extreme first.
+func (f lowRankFit) truncated(most int) lowRankFit {
 	far := func(u Direction) float64 { return max(u.Variance, 1/u.Variance) }
 	all := slices.Concat(f.directions, f.others)
 	slices.SortStableFunc(all, func(a, b Direction) int { return cmp.Compare(far(b), far(a)) })
 	n := 0
-	for n < min(most, len(all)) && far(all[n]) >= farFromOne {
+	for n < min(most, len(all)) && far(all[n]) >= eigenvalueCutoff {
 		n++
 	}
-	return fit{f.variances, all[:n:n], all[n:]}
+	return lowRankFit{f.variances, all[:n:n], all[n:]}
 }
 
-// scaled returns the sample in the units of variances.
+// scaled returns the sample standardised by variances.
 func (s sample) scaled(variances []float64) sample {
 	unit := make([]float64, len(variances))
 	for i, v := range variances {
@@ -103,8 +106,8 @@ func (s sample) scaled(variances []float64) sample {
 	return out
 }
 
-// whitened returns the sample in the units of a metric.
-func (s sample) whitened(f fit) sample {
+// whitened returns the sample whitened by a metric.
+func (s sample) whitened(f lowRankFit) sample {
 	out := s.scaled(f.variances)
 	for n := range out.x {
 		for _, u := range f.directions {
@@ -116,7 +119,8 @@ func (s sample) whitened(f fit) sample {
 	return out
 }
 
-// ratios returns √(variance of the draws / variance of the gradients) of each element, that of others where the sample doesn't tell.
+// ratios returns √(var(draws) / var(gradients)) for each coordinate, or the element of others where that is out of
+// range.
 func (s sample) ratios(others []float64) []float64 {
 	x, g := make([]float64, len(others)), make([]float64, len(others))
 	for n := range s.x {
@@ -125,30 +129,31 @@ func (s sample) ratios(others []float64) []float64 {
 		}
 	}
 	for i := range x {
-		if x[i] = math.Sqrt(x[i] / g[i]); !(x[i] >= smallestVariance && x[i] <= largestVariance) {
+		if x[i] = math.Sqrt(x[i] / g[i]); !(x[i] >= minVariance && x[i] <= maxVariance) {
 			x[i] = others[i]
 		}
 	}
 	return x
 }
 
-// rescaled returns the variances that suit a metric's directions better.
-func (s sample) rescaled(f fit) []float64 {
+// rescaled refits the variances of a metric to its directions.
+func (s sample) rescaled(f lowRankFit) []float64 {
 	out := s.whitened(f).ratios(slices.Repeat([]float64{1}, len(f.variances)))
 	for i, v := range f.variances {
-		out[i] = min(max(out[i]*v, smallestVariance), largestVariance)
+		out[i] = min(max(out[i]*v, minVariance), maxVariance)
 	}
 	return out
 }
 
-// directions returns the best metric with the variances of f and at most so many directions. In the units of variances that are right a draw and its gradient add up to
-// 0, but in the directions that are wider or narrower. So those are looked for among the principal components of the sums, by a step of subspace iteration from those of f.
-// Within them the metric is that of lowRank.
-func (s sample) directions(f fit, most int) (fit, bool) {
+// directions returns the best metric with the variances of f and up to most directions. After scaling by the right
+// variances, a draw and its gradient sum to zero except along directions that are wider or narrower. Those are
+// therefore among the principal components of the sums, found by one step of subspace iteration from the directions of
+// f. Within that subspace the metric is that of denseGradients.
+func (s sample) directions(f lowRankFit, most int) (lowRankFit, bool) {
 	dim := len(f.variances)
-	r := min(mostDirections, len(s.x)/drawsEachDirection, dim)
-	if dim <= mostFull {
-		r = min(r, fewDirections)
+	r := min(maxRank, len(s.x)/drawsPerDirection, dim)
+	if dim <= maxDenseDim {
+		r = min(r, smallModelRank)
 	}
 	s = s.scaled(f.variances)
 	sums := make([][]float64, len(s.x))
@@ -163,7 +168,7 @@ func (s sample) directions(f fit, most int) (fit, bool) {
 	for k := len(basis); k < r; k++ {
 		basis = append(basis, sums[k*len(sums)/r])
 	}
-	if basis = orthonormal(towardsPrincipal(basis, sums)); len(basis) == 0 {
+	if basis = orthonormal(powerStep(basis, sums)); len(basis) == 0 {
 		return f, false
 	}
 	r = len(basis)
@@ -172,7 +177,7 @@ func (s sample) directions(f fit, most int) (fit, bool) {
 		return f, false
 	}
 	values, vectors, ok := eigen(mean, r)
-	found := fit{variances: f.variances}
+	found := lowRankFit{variances: f.variances}
 	for k, v := range values {
 		u := Direction{v, make([]float64, dim)}
 		for j, b := range basis {
@@ -180,11 +185,11 @@ func (s sample) directions(f fit, most int) (fit, bool) {
 		}
 		found.others = append(found.others, u)
 	}
-	return found.taking(most), ok
+	return found.truncated(most), ok
 }
 
-// towardsPrincipal returns the products of vectors with the rows' matrix of sums of products.
-func towardsPrincipal(vectors, rows [][]float64) [][]float64 {
+// powerStep multiplies each vector by RᵀR, where R is the matrix of rows.
+func powerStep(vectors, rows [][]float64) [][]float64 {
 	out := make([][]float64, len(vectors))
 	for k, v := range vectors {
 		out[k] = make([]float64, len(v))
@@ -195,7 +200,8 @@ func towardsPrincipal(vectors, rows [][]float64) [][]float64 {
 	return out
 }
 
-// orthonormal makes vectors ones of length 1 at right angles, and leaves those out that the ones before make up. Source: Gram–Schmidt twice, as in Giraud et al. (2005).
+// orthonormal orthonormalises the vectors in place and drops those that are linearly dependent. Source: Gram–Schmidt
+// with reorthogonalisation, as in Giraud et al. (2005).
 func orthonormal(vectors [][]float64) (out [][]float64) {
 	for _, v := range vectors {
 		before := dot(v, v)
@@ -204,7 +210,7 @@ func orthonormal(vectors [][]float64) (out [][]float64) {
 				addTo(v, -dot(b, v), b)
 			}
 		}
-		if left := dot(v, v); isNumber(before) && left > float64(before*0x1p-80) {
+		if left := dot(v, v); isFinite(before) && left > float64(before*0x1p-80) {
 			length := math.Sqrt(left)
 			for i := range v {
 				v[i] /= length
@@ -215,7 +221,7 @@ func orthonormal(vectors [][]float64) (out [][]float64) {
 	return out
 }
 
-// projected returns the covariance matrix of rows along a basis. As in Moments.scaled one draw more shows the unit matrix.
+// projected returns the covariance of the rows in a basis, regularised as in Moments.scaled.
 func projected(rows, basis [][]float64) []float64 {
 	r, n := len(basis), float64(len(rows))
 	out, along := make([]float64, r*r), make([]float64, r)
@@ -233,12 +239,13 @@ func projected(rows, basis [][]float64) []float64 {
 	return out
 }
 
-// steps returns what allSteps does for so many directions.
-func (s sample) steps(f fit, directions int) float64 { return s.allSteps(f)[directions] }
+// steps returns the element of allSteps for the given number of directions.
+func (s sample) steps(f lowRankFit, directions int) float64 { return s.allSteps(f)[directions] }
 
-// allSteps returns a number that the leapfrog steps of a trajectory are proportional to, for the metric with none of its directions, with the first, and so on: the standard
-// deviation in the widest direction, times the fourth root of the sum of squared curvatures. Source: Langmore et al. (2019), arXiv 1905.09813.
-func (s sample) allSteps(f fit) []float64 {
+// allSteps predicts the number of leapfrog steps per trajectory, up to a constant, for the metric with 0, 1, … of its
+// directions: the largest standard deviation times the fourth root of the sum of squared curvatures. Source: Langmore
+// et al. (2019), arXiv 1905.09813.
+func (s sample) allSteps(f lowRankFit) []float64 {
 	s = s.scaled(f.variances)
 	all := slices.Concat(f.directions, f.others)
 	variances := func(rows [][]float64) (along []float64, rest float64) {
@@ -268,8 +275,8 @@ func (s sample) allSteps(f fit) []float64 {
 	return out
 }
 
-// misfit returns what the function of that name does, for a metric with directions.
-func (s sample) misfit(f fit) (float64, bool) {
+// fisherDivergence is the function of that name for a low-rank-plus-diagonal metric.
+func (s sample) fisherDivergence(f lowRankFit) (float64, bool) {
 	s = s.whitened(f)
 	sum := 0.0
 	for n := range s.x {
@@ -279,7 +286,7 @@ func (s sample) misfit(f fit) (float64, bool) {
 	return sum / float64(len(s.x)), len(s.x) > 0
 }
 
-// dot returns x·y, in four sums that don't wait for each other.
+// dot returns x·y, using four independent accumulators.
 func dot(x, y []float64) float64 {
 	var a, b, c, d float64
 	for y = y[:len(x)]; len(x) >= 4 && len(y) >= 4; x, y = x[4:], y[4:] {

@@ -2,11 +2,11 @@ package adapt
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// Welford holds running moments of vectors x f[D]: their number f[], mean f[D], and the sum of squared deviations f[D] or, of
-// products of deviations, f[D, D]. Source: Welford (1962).
+// Welford holds the running moments of vectors f[D]: their count f[], their mean f[D], and the sum of squared
+// deviations f[D] or of outer products of deviations f[D, D]. Source: Welford (1962).
 type Welford struct{ Count, Mean, M2 tensor.Value }
 
-// newWelford returns the moments of nothing, for vectors like x.
+// newWelford returns empty moments for vectors like x.
 func newWelford(x tensor.Value, dense bool) Welford {
 	w := Welford{Count: tensor.In(x, tensor.Zeros(x.DType())), Mean: tensor.ZerosLike(x), M2: tensor.ZerosLike(x)}
 	if dense {
@@ -15,7 +15,7 @@ func newWelford(x tensor.Value, dense bool) Welford {
 	return w
 }
 
-// Update returns the moments with one more vector.
+// Update adds a vector.
 func (w Welford) Update(x tensor.Value) Welford {
 	n := w.Count.Add(1.0)
 	before := x.Sub(w.Mean)
@@ -28,7 +28,7 @@ func (w Welford) Update(x tensor.Value) Welford {
 	return Welford{n, mean, w.M2.Add(m2)}
 }
 
-// with returns the moments of the vectors of both, which are f[D]. Source: Chan, Golub & LeVeque (1979), equation 1.5b.
+// with merges two sets of diagonal moments. Source: Chan, Golub & LeVeque (1979), equation 1.5b.
 func (w Welford) with(v Welford) Welford {
 	n := w.Count.Add(v.Count)
 	share := v.Count.Div(n.Max(1.0))
@@ -36,7 +36,7 @@ func (w Welford) with(v Welford) Welford {
 	return Welford{n, w.Mean.Add(apart.Mul(share)), w.M2.Add(v.M2).Add(apart.Square().Mul(w.Count.Mul(share)))}
 }
 
-// Reset returns the moments of nothing.
+// Reset returns empty moments of the same shape.
 func (w Welford) Reset() Welford {
 	return Welford{tensor.ZerosLike(w.Count), tensor.ZerosLike(w.Mean), tensor.ZerosLike(w.M2)}
 }

@@ -2,8 +2,9 @@ package adapt
 
 import "math"
 
-// scaled returns the covariance matrix of the moments, D² elements, in units of the roots of variances, or of their inverses. One draw more shows the unit
-// matrix, so that directions which no draw has shown are as long as the variances say.
+// scaled returns the D×D covariance matrix of the moments, standardised by the square roots of variances (or, if
+// inverse, by their reciprocals). It is regularised by one pseudo-observation of the identity, so that directions that
+// no draw spans keep the scale of the variances.
 func (m Moments) scaled(variances []float64, inverse bool) []float64 {
 	d := len(variances)
 	unit := make([]float64, d)
@@ -22,14 +23,15 @@ func (m Moments) scaled(variances []float64, inverse bool) []float64 {
 	return out
 }
 
-// geometricMean returns the matrix M with M·b·M = a for symmetric positive definite matrices: the geometric mean of a and the inverse of b. Spread is its largest
-// eigenvalue by its smallest. nil: they have none that can be computed. The order of all sums is fixed, and no product is fused with one.
+// geometricMean solves M·b·M = a for symmetric positive definite a and b: M is the geometric mean of a and b⁻¹. spread
+// is the condition number of M. The mean is nil if it cannot be computed. The order of all sums is fixed, and no
+// multiply-add is fused.
 func geometricMean(a, b []float64, d int) (mean []float64, spread float64) {
 	l, ok := cholesky(a, d)
 	if !ok {
 		return nil, 0
 	}
-	// With a = L·Lᵀ it is L·(Lᵀ·b·L)^(-1/2)·Lᵀ.
+	// With a = L·Lᵀ, M = L·(Lᵀ·b·L)^(-1/2)·Lᵀ.
 	lt := transposed(l, d)
 	values, vectors, ok := eigen(product(lt, product(b, l, d), d), d)
 	if !ok {

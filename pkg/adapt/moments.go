@@ -2,16 +2,15 @@ package adapt
 
 import "fmt"
 
-// Moments are a Welford on the host: the number of vectors, their mean, and the sums of squares or products of deviations from
-// it, in the order of Welford.M2.
+// Moments is the host-side counterpart of Welford: the number of vectors, their mean, and the sums of squares or
+// products of deviations, laid out like Welford.M2.
 type Moments struct {
 	Count    float64
 	Mean, M2 []float64
 }
 
-// Pool returns the moments of all parts together, merged in order: the same parts in the same order give the same bits on
-// every machine. The parts must be of one length and kind; parts are not changed. Source: Chan, Golub & LeVeque (1983),
-// equations 1.5a and 1.5b.
+// Pool merges the moments in order, so the result is bitwise reproducible on every machine. All parts must have the
+// same shape; they are not modified. Source: Chan, Golub & LeVeque (1983), equations 1.5a and 1.5b.
 func Pool(parts []Moments) (Moments, error) {
 	if len(parts) == 0 {
 		return Moments{}, fmt.Errorf("no moments to pool")
@@ -27,7 +26,7 @@ func Pool(parts []Moments) (Moments, error) {
 	return out, nil
 }
 
-// add merges b into a. Products are rounded by explicit conversions, so that no machine fuses them with the sum.
+// add merges b into a. The explicit conversions round each product, which prevents fused multiply-add.
 func (a *Moments) add(b Moments) {
 	n := a.Count + b.Count
 	if b.Count == 0 {

@@ -1,13 +1,14 @@
 package adapt
 
-// misfit returns the Fisher divergence between the posterior, as reports show it, and the normal distribution of a metric: the mean square of x + g, positions and
-// gradients in the metric's units about their means. It is 0 for a normal posterior, however few draws there are.
-func misfit(reports []Report, metric *Decision) (float64, bool) {
+// fisherDivergence estimates the Fisher divergence between the posterior and the normal distribution that a metric
+// defines: the mean of |x + g|², for centred and whitened positions x and gradients g. It is 0 for a normal posterior
+// with that covariance, however few draws there are.
+func fisherDivergence(reports []Report, metric *Decision) (float64, bool) {
 	inverseMass := metric.InverseMass
 	if len(metric.Directions) > 0 {
-		return recent(reports).misfit(fit{variances: inverseMass, directions: metric.Directions})
+		return recentSample(reports).fisherDivergence(lowRankFit{variances: inverseMass, directions: metric.Directions})
 	}
-	positions, gradients := within(reports)
+	positions, gradients := withinChain(reports)
 	d := len(positions.Mean)
 	along := 0.0
 	for i := range reports {
@@ -27,7 +28,7 @@ func misfit(reports []Report, metric *Decision) (float64, bool) {
 	if !ok {
 		return 0, false
 	}
-	for j := range d { // Lᵀ·G·L, and L⁻¹·P·L⁻ᵀ: their traces
+	for j := range d { // the traces of Lᵀ·G·L and L⁻¹·P·L⁻ᵀ
 		for i := j; i < d; i++ {
 			for k := j; k < d; k++ {
 				sum += float64(float64(l[i*d+j]*gradients.M2[i*d+k]) * l[k*d+j])

@@ -35,8 +35,8 @@ func TestGeometricMean(t *testing.T) {
 	}
 }
 
-// TestLowRankOfNormals: so many draws as a normal distribution has dimensions, and one more for the mean, give its covariance matrix.
-func TestLowRankOfNormals(t *testing.T) {
+// TestDenseGradientsOfNormals: so many draws as a normal distribution has dimensions, and one more for the mean, give its covariance matrix.
+func TestDenseGradientsOfNormals(t *testing.T) {
 	const d = 6
 	r := rand.New(rand.NewPCG(3, 4))
 	root := make([]float64, d*d)
@@ -67,8 +67,8 @@ func TestLowRankOfNormals(t *testing.T) {
 		gradients.add(Moments{1, g, make([]float64, d*d)})
 	}
 	density := Moments{Count: positions.Count, Mean: []float64{0}, M2: []float64{positions.Count}}
-	v := &view{reports: []Report{{LogDensity: density, Positions: positions, Gradients: gradients}}, ess: make([]float64, d)}
-	got := lowRank{}.pool(v, nil)
+	v := &pooledStats{reports: []Report{{LogDensity: density, Positions: positions, Gradients: gradients}}, ess: make([]float64, d)}
+	got := denseGradients{}.pool(v, nil)
 	if len(got) != d*d {
 		t.Fatalf("a metric of %d elements", len(got))
 	}
@@ -79,10 +79,10 @@ func TestLowRankOfNormals(t *testing.T) {
 	}
 }
 
-// TestLowRankPlan: the windows of a warmup of any length follow one another to its end, one of them makes a metric, and what an early end leaves is the plan's end.
-func TestLowRankPlan(t *testing.T) {
+// TestHostMetricSchedule: the windows of a warmup of any length follow one another to its end, one of them makes a metric, and what an early end leaves is the plan's end.
+func TestHostMetricSchedule(t *testing.T) {
 	a := DefaultAdaptation()
-	for _, a.Metric = range []MetricKind{MetricLowRank, MetricDirections, MetricWindows} {
+	for _, a.Metric = range []MetricKind{MetricDenseGradients, MetricLowRankDiagonal, MetricWindows} {
 		for n := range 1200 {
 			windows, at, pooled := a.PooledSchedule(n), 0, false
 			for i, w := range windows {
