@@ -36,9 +36,7 @@ func prepareFormula(text string, data Data, options []Option) (s *settings, m pl
 	if data, err = s.data(data); err != nil {
 		return nil, m, err
 	}
-	if s.config.Traits().UsesModelTarget {
-		s.config.TargetAccept = cmp.Or(s.config.TargetAccept, f.TargetAccept())
-	}
+	s.funnel = f.TargetAccept() != 0
 	m.DataSource, m.File = s.source(), plan.File{Document: plan.Document{Text: []byte(f.Stored()), Source: f.Name()}, Name: store.ModelText + "formula"}
 	m.Model, err = f.New(s.precision, cmp.Or(s.name, f.Name()), data)
 	return s, m, err

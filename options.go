@@ -12,6 +12,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
+// The first paragraph of each option that has a flag, such as Chains or Metric, is generated from its help by
+// TestOptionComments in internal/cli. Run make golden after changing a default.
+
 // Option changes a setting of Sample, or the default of a flag of Main.
 type Option func(*settings)
 
@@ -25,6 +28,7 @@ type settings struct {
 	progress  io.Writer
 	problems  []error
 	newGroups bool
+	funnel    bool // plan.Config.Funnel
 	guide     model.Function
 }
 
@@ -51,31 +55,35 @@ func DataFunc(load func() (Data, error)) Option {
 	return func(s *settings) { s.file, s.load = "", load }
 }
 
-// Chains sets the number of chains; default 4.
+// Chains sets the number of chains (default 4).
 func Chains(n int) Option { return func(s *settings) { s.config.Chains = n } }
 
-// Warmup sets the number of warmup transitions a chain. By default there are 1000 at most, and fewer where the chains are ready sooner.
+// Warmup sets the number of warmup iterations per chain (default auto: up to 1000, ending at convergence).
 func Warmup(n int) Option {
 	return func(s *settings) { s.config.Warmup, s.config.WarmupGiven = n, true }
 }
 
-// Draws sets the number of kept draws a chain; default 1000.
+// Draws sets the number of draws per chain (default 1000).
 func Draws(n int) Option { return func(s *settings) { s.config.Draws = n } }
 
-// Thin sets the number of transitions for each kept draw; default 1.
+// Thin sets the thinning interval (default 1).
 func Thin(n int) Option { return func(s *settings) { s.config.Thin = n } }
 
-// Seed sets the seed of all randomness; by default one is drawn. Equal seeds give the same draws, bit for bit.
+// Seed sets the random seed (default: a random one, which is recorded).
+//
+// The same seed gives the same draws, bit for bit.
 func Seed(seed uint64) Option { return func(s *settings) { s.config.Seed = &seed } }
 
-// Engine sets what runs the model: "auto" (the default), "wasm", "reference", "xla", "xla:cpu", "xla:cuda" or "xla:tpu". "auto" takes wasm,
-// or XLA if its plugin is installed and measured to be faster.
+// Engine sets the compute backend (auto, wasm, reference, xla, xla:cpu, xla:cuda, xla:tpu; default auto: wasm, or XLA
+// if it is installed and measures faster).
 func Engine(name string) Option { return func(s *settings) { s.config.Engine = name } }
 
-// Workers sets the number of threads that run chains; by default one for each core. It changes no draw.
+// Workers sets the number of threads that run chains, by default one per core. It does not change the draws.
 func Workers(n int) Option { return func(s *settings) { s.config.Workers = n } }
 
-// Precision sets the type of the model's numbers: model.F64 (the default), model.F32 or model.Mixed.
+// Precision sets the floating-point precision; mixed uses f32 for the rows of data only (f64, f32, mixed; default f64).
+//
+// The values are model.F64, model.F32 and model.Mixed.
 func Precision(p model.Precision) Option {
 	return func(s *settings) {
 		s.precision = p
@@ -83,32 +91,44 @@ func Precision(p model.Precision) Option {
 	}
 }
 
-// Kernel sets how chains move: "nuts" (the default), or another word of the flag --kernel, such as "tempering". docs/kernels.md has them all.
+// Kernel sets the sampler (nuts, hmc, mala, slice, hmcecs, surrogate, barker, mams, tempering, smc, elliptical, sa,
+// aies, ess, mixedhmc, chees, laps, auto; default nuts).
+//
+// docs/kernels.md describes them.
 func Kernel(name string) Option {
 	return func(s *settings) { s.problems = append(s.problems, s.config.SetKernel(name)) }
 }
 
-// Gibbs has kernels take turns, each on its sites given all others: Gibbs("nuts: *", "discrete: z", "slice: a b"). The * is all other sites.
+// Gibbs composes kernels (Metropolis-within-Gibbs), each of which updates its sites given all others:
+// Gibbs("nuts: *", "discrete: z", "slice: a b"). The * stands for all remaining sites.
 func Gibbs(blocks ...string) Option { return Kernel("gibbs(" + strings.Join(blocks, ", ") + ")") }
 
-// Guide sets what Fit fits: "normal" (the default), or another word of the flag --guide, such as "multivariate". docs/variational.md has them all.
+// Guide sets the variational family that approximates the posterior (normal, multivariate, low-rank,
+// batched-multivariate, batched-low-rank, iaf, bnaf, coupling, dais, surrogate-dais, semi-dais, stein, svgd, asvgd,
+// delta, laplace, pathfinder, list, own; default: normal).
+//
+// It applies to Fit; docs/variational.md describes the guides.
 func Guide(name string) Option { return func(s *settings) { s.config.Guide = name } }
 
-// OwnGuide gives the model a guide that is written as a model is, and makes it the one that is fitted. It takes the model's data, declares what is to be fitted
-// with Param, and has a Sample for each continuous latent site of the model. Discrete sites that it leaves out are summed out.
+// OwnGuide makes Fit use a custom guide, written like a model. The guide takes the model's data, declares its variational
+// parameters with Param, and has a Sample for each continuous latent site of the model. Discrete sites that it omits
+// are marginalised.
 func OwnGuide[D any](guide func(*model.Context, D)) Option {
 	return func(s *settings) { s.guide, s.config.Guide = model.FunctionOf(guide), "own" }
 }
 
-// Steps sets how many steps Fit makes. By default it ends when the loss has settled.
+// Steps sets the number of optimiser steps; for coupling, of training draws (default: until the loss converges; 1,500
+// or more for coupling).
+//
+// It applies to Fit.
 func Steps(n int) Option { return func(s *settings) { s.config.Steps = n } }
 
-// Setting sets what the flag of that name sets: Setting("max-expansions", 50). Settings that most people need have options of their own.
+// Setting sets any setting by the name of its flag: Setting("max-expansions", 50). Common settings have their own options.
 func Setting(name string, value any) Option {
 	return func(s *settings) { s.problems = append(s.problems, s.config.Set(name, value)) }
 }
 
-// HMC moves chains by Hamiltonian Monte Carlo instead of NUTS. Trajectories have a fixed length, in units of time, times a random factor
+// HMC selects Hamiltonian Monte Carlo instead of NUTS. The integration time is trajectoryLength times a random factor
 // between 1-jitter and 1+jitter.
 func HMC(trajectoryLength, jitter float64) Option {
 	return func(s *settings) {
@@ -116,30 +136,43 @@ func HMC(trajectoryLength, jitter float64) Option {
 	}
 }
 
-// TargetAccept sets the acceptance rate that the step size is adapted to, in (0, 1). By default it is 0.9 for nuts and hmc, and more if
-// trajectories still diverge late in warmup.
+// TargetAccept sets the target acceptance rate, Stan's adapt_delta (default: 0.95 for multilevel or smooth formulas and
+// some built-in models; 0.8 with the metrics that auto chooses; otherwise 0.9).
+//
+// These are the defaults for NUTS; drey help kernel NAME shows those of another kernel.
 func TargetAccept(rate float64) Option { return func(s *settings) { s.config.TargetAccept = rate } }
 
-// MaxTreeDepth sets how often NUTS may double a trajectory; default 10.
+// MaxTreeDepth sets the maximum tree depth of NUTS (default 10).
 func MaxTreeDepth(n int) Option { return func(s *settings) { s.config.MaxTreeDepth = n } }
 
-// Adapt sets whether chains adapt together in warmup ("pooled") or each alone ("per-chain"). "auto", the default, pools from 16 chains on.
+// Adapt sets the warmup mode: pooled across chains, or per chain (auto, pooled, per-chain; default auto: pooled for two
+// or more chains with --metric dense-grad, low-rank-diag or diag-windows; pooled for 16 or more chains; otherwise
+// per-chain).
+//
+// These are the defaults for NUTS; drey help kernel NAME shows those of another kernel.
 func Adapt(mode string) Option { return func(s *settings) { s.config.Adapt = mode } }
 
-// Metric sets the inverse mass matrix that warmup finds: "auto" (the default), "diag", "diag-draws", "diag-grad", "dense" or "unit".
+// Metric sets the kind of mass matrix that warmup estimates (auto, diag, diag-draws, diag-grad, dense, dense-grad,
+// low-rank-diag, diag-windows, unit; default auto: dense-grad for up to 100 parameters if it is worth its cost;
+// low-rank-diag if that fits in memory; otherwise diag-windows).
+//
+// These are the defaults for NUTS; drey help kernel NAME shows those of another kernel.
 func Metric(name string) Option { return func(s *settings) { s.config.Metric = name } }
 
-// StepSize fixes the step size; by default warmup finds it.
+// StepSize sets the fixed step size (default: adapted during warmup).
 func StepSize(x float64) Option { return func(s *settings) { s.config.StepSize = x } }
 
-// InitStrategy sets where chains start: model.InitUniform (the default), InitWithin(radius), InitMedian, InitMean, InitPrior or
-// InitFeasible. Init sets starting values instead.
+// InitStrategy sets the initialisation of sites that have no given value (uniform, median, mean, prior, feasible,
+// value; default uniform).
+//
+// The strategies are model.InitUniform, InitWithin(radius), InitMedian, InitMean, InitPrior and InitFeasible. Init
+// gives initial values instead.
 func InitStrategy(strategy model.InitStrategy) Option {
 	return func(s *settings) { s.config.InitStrategy = string(strategy) }
 }
 
-// Init sets the starting values of sites, on constrained space: one map for all chains, or one for each. A value is a number or a nested
-// slice of numbers.
+// Init gives initial values of sites, on the constrained space: one map for all chains, or one per chain. A value is a
+// number or a nested slice of numbers.
 func Init(values ...map[string]any) Option {
 	return func(s *settings) {
 		var list any = values
@@ -154,7 +187,7 @@ func Init(values ...map[string]any) Option {
 	}
 }
 
-// InverseMassMatrix sets the variances with which warmup begins: those of each site, on unconstrained space.
+// InverseMassMatrix gives the initial inverse mass matrix: the variances of each site, on the unconstrained space.
 func InverseMassMatrix(variances map[string][]float64) Option {
 	return func(s *settings) {
 		text, err := json.Marshal(variances)
@@ -174,8 +207,8 @@ func Save(sites ...string) Option { return func(s *settings) { s.config.Save = s
 // Exclude keeps all sites but these.
 func Exclude(sites ...string) Option { return func(s *settings) { s.config.Exclude = sites } }
 
-// NewGroups lets PredictRows predict groups that the posterior has no draws of: it draws their parameters from the model. The same goes for
-// parameters that each row has for itself. Without this option they are errors.
+// NewGroups lets PredictRows predict for groups that are not in the posterior, by drawing their parameters from the model.
+// The same applies to per-row parameters. Without this option both are errors.
 func NewGroups() Option { return func(s *settings) { s.newGroups = true } }
 
 // MaxTime ends the run after this time, compilation and warmup included. The result has the draws that all chains have by then. By default

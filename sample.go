@@ -54,7 +54,7 @@ func Transport(dir string) Option {
 // sample draws from the posterior.
 func (s *settings) sample(ctx context.Context, m plan.Model) (*Posterior, error) {
 	m.Notice = s.notice
-	r, err := local.Run(ctx, plan.Config{Run: s.config, Notice: s.notice}, m, s.update())
+	r, err := local.Run(ctx, plan.Config{Run: s.config, Funnel: s.funnel, Notice: s.notice}, m, s.update())
 	if err != nil {
 		err = fmt.Errorf("drey: %w", err)
 	}

@@ -36,8 +36,8 @@ func program(tb testing.TB, r *model.Reduced) *chain.Program {
 	tb.Helper()
 	cfg := chain.DefaultConfig()
 	cfg.HalveSteps = settings.Yes // as runs of these models have it by default, and so the metric
-	if cfg.Metric = adapt.MetricDirections; r.Bundle.Manifest.Dimension <= 50 {
-		cfg.Metric = adapt.MetricLowRank
+	if cfg.Metric = adapt.MetricLowRankDiagonal; r.Bundle.Manifest.Dimension <= 50 {
+		cfg.Metric = adapt.MetricDenseGradients
 	}
 	p, err := chain.Compile(wasm.Engine{}, r.Bundle, r.Columns, cfg, []chain.Start{{Init: r.Init}})
 	if err != nil {

@@ -40,9 +40,9 @@ import (
 // program returns the command line of drey with its models.
 func program() *cli.Program {
 	schools := cli.ModelOf("eight-schools", "coaching for a test, in eight schools (Rubin)", eightschools.EightSchools, eightschools.Data)
-	schools.TargetAccept = 0.95 // at 0.9 one run in eight has a divergence
+	schools.Funnel = true
 	admissions := cli.ModelOf("berkeley", "who is admitted to six departments: men or women?", berkeley.Berkeley, berkeley.Data)
-	admissions.TargetAccept = 0.95 // likewise
+	admissions.Funnel = true
 	p := cli.Drey(cli.Daemons{Coordinator: daemon.RunCoordinator, Worker: daemon.RunWorker, Page: daemon.ServePage}, slices.Concat(
 		kind("Groups",
 			schools,

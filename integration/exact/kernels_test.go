@@ -127,7 +127,7 @@ func TestPopulousInTurns(t *testing.T) {
 
 // TestOwnElements: the kernel with the * is right on its own sites alone, which lie on both sides of the others, with a part of each kind of metric.
 func TestOwnElements(t *testing.T) {
-	for _, metric := range []adapt.MetricKind{adapt.MetricGradients, adapt.MetricDense, adapt.MetricLowRank} {
+	for _, metric := range []adapt.MetricKind{adapt.MetricGradients, adapt.MetricDense, adapt.MetricDenseGradients} {
 		t.Run(string(metric), func(t *testing.T) {
 			c := of("between", func(c *model.Context, _ none) {
 				a := c.Sample("a", dist.Normal(0, 1))

@@ -33,7 +33,12 @@ func helps(t *testing.T, bin string) flags {
 		if err != nil {
 			t.Fatalf("drey %v --help: %v\n%s", args, err, out)
 		}
-		own, ofRun, _ := strings.Cut(string(out), "\nAnd those of ")
+		if slices.Equal(args, []string{"run"}) { // whose --help has only the common flags
+			if out, err = exec.Command(filepath.Join(bin, "drey"), "help", "flags").CombinedOutput(); err != nil {
+				t.Fatalf("drey help flags: %v\n%s", err, out)
+			}
+		}
+		own, ofRun, _ := strings.Cut(string(out), "\nMore flags, ")
 		for _, f := range slices.Concat(regexp.MustCompile(`(?m)^ +(?:-\w, )?--([a-z-]+)`).FindAllStringSubmatch(own, -1), option.FindAllStringSubmatch(ofRun, -1)) {
 			all[of][f[1]], all[""][f[1]] = true, true
 		}

@@ -52,7 +52,7 @@ func TestPooledCalibration(t *testing.T) {
 	t.Run("metric from draws and gradients", func(t *testing.T) {
 		t.Parallel()
 		c := pooledFunnel(t)
-		c.Chain.Metric, c.Chain.Warmup, c.Chain.ShortenSteps, c.Chains = adapt.MetricLowRank, 400, true, 4
+		c.Chain.Metric, c.Chain.Warmup, c.Chain.ShortenSteps, c.Chains = adapt.MetricDenseGradients, 400, true, 4
 		if p := runTogether(t, c); p < uniformLevel {
 			t.Errorf("ranks are not uniform: p = %.3g", p)
 		}
@@ -86,7 +86,7 @@ func TestDirectionsCalibration(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	cfg := config(chain.NUTS)
-	cfg.Pooled, cfg.Metric, cfg.Warmup, cfg.HalveSteps = true, adapt.MetricDirections, 300, settings.Yes
+	cfg.Pooled, cfg.Metric, cfg.Warmup, cfg.HalveSteps = true, adapt.MetricLowRankDiagonal, 300, settings.Yes
 	c := Case{
 		Model: bind(t, "shared_level", sharedLevel, model.Data{"y": make([]float64, 16)}), Chain: cfg, Chains: 4, Quantities: quantities("mu", "scale", "a"),
 		Simulations: *simulations, Thin: 4, Seed: simulateSeed,

@@ -70,8 +70,8 @@ type Model struct {
 	New        func(p model.Precision, name string, data model.Data) (*model.Model, error)
 	// NewOfParts is New for data of which a part is in memory at a time; nil for a model that can't have them.
 	NewOfParts func(p model.Precision, name string, parts model.Parts) (*model.Model, error)
-	// TargetAccept is what NUTS adapts the step size to where no flag says anything; 0: what it does for any model.
-	TargetAccept float64
+	// Funnel is plan.Config.Funnel for runs of the model.
+	Funnel bool
 
 	from origin // of a model that was read from a text, and has no New; else nil
 }

@@ -51,7 +51,7 @@ func (c *clusterFlags) add(f *pflag.FlagSet) {
 }
 
 func (c *clusterFlags) addCerts(f *pflag.FlagSet) {
-	f.StringVar(&c.certs, "certs", "", "`directory` of credentials, as drey certs makes them (default: $"+certsVariable+")")
+	f.StringVar(&c.certs, "certs", "", "`directory` of credentials from drey certs (default: $"+certsVariable+")")
 }
 
 // credentials returns those of --certs, or else of a directory; nil where neither is given.

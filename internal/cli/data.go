@@ -34,8 +34,8 @@ type dataFile struct {
 // add defines --data and its flags.
 func (d *dataFile) add(f *pflag.FlagSet, what string) {
 	f.StringVar(&d.path, "data", "", what)
-	f.StringVar(&d.how.Sheet, "sheet", "", "the `sheet` of --data, where an Excel file has several")
-	f.Var(&choice{&d.how.Decimal, []string{datafile.Comma, datafile.Point}}, "decimal", "mark in the numbers of --data, where it can't be told")
+	f.StringVar(&d.how.Sheet, "sheet", "", "`name` of the worksheet, if --data is an Excel file")
+	f.Var(&choice{&d.how.Decimal, []string{datafile.Comma, datafile.Point}}, "decimal", "decimal separator in --data, if it is ambiguous")
 }
 
 func (d dataFile) read() (model.Data, error) {

@@ -17,8 +17,11 @@ func (c *command) help(root *cobra.Command) *cobra.Command {
 	asJSON := false
 	out := &cobra.Command{
 		Use: "help [COMMAND]", Hidden: true, RunE: func(_ *cobra.Command, args []string) error {
-			if len(args) == 1 && args[0] == "all" && !asJSON {
-				return describeAll(c.Out, root)
+			if text, ok, err := helpTopic(root, args); ok && !asJSON {
+				if err == nil {
+					_, err = io.WriteString(c.Out, text)
+				}
+				return err
 			}
 			cmd, _, err := root.Find(args)
 			switch {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/dates"
 	"github.com/drey-sampler/drey/internal/view/report"
@@ -104,7 +105,7 @@ func (p *reportPage) repeat() []report.Block {
 		place = "The clock had a say in this run, so that these commands make other draws, which should say the same:"
 	}
 	rows := [][]string{{"version of drey", cmp.Or(run.Versions.Drey, "unknown")}}
-	texts := run.Settings.Texts()
+	texts := plan.FlagValues(run.Settings)
 	for _, d := range settings.All() {
 		if value := texts[d.Name]; run.Settings.Has(&d) && value != "" && value != "null" {
 			rows = append(rows, []string{d.Name, value})

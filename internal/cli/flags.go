@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,14 +21,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// choice is a flag with a few legal words.
+// choice is a flag with a fixed set of values.
 type choice struct {
 	value *string
 	words []string
 }
 
 func (c *choice) String() string {
-	if c.value == nil { // pflag asks a zero value
+	if c.value == nil { // pflag calls String on a zero value
 		return ""
 	}
 	return *c.value
@@ -43,7 +44,7 @@ func (c *choice) Set(s string) error {
 	return nil
 }
 
-// kernelFlag is the choice of a kernel, which may be gibbs(…) too.
+// kernelFlag is the choice of a kernel. It also accepts gibbs(…).
 type kernelFlag struct {
 	choice
 	settings *settings.Settings
@@ -56,10 +57,10 @@ func (k *kernelFlag) Set(s string) error {
 	return k.choice.Set(s)
 }
 
-// warmupFlag is the name of the flag whose number may be left to drey.
+// warmupFlag names the flag that takes a number or auto.
 const warmupFlag = "warmup"
 
-// transitions is a number, or auto for its default.
+// transitions is the value of --warmup: a number, or auto for the default.
 type transitions struct {
 	number *int
 	given  bool
@@ -99,7 +100,7 @@ func (o off) Set(s string) error {
 	return err
 }
 
-// runFlags are the flags of a command that begins runs.
+// runFlags are the flags of a command that starts a run.
 type runFlags struct {
 	command     string // its name, for messages
 	config      plan.Config
@@ -114,37 +115,37 @@ type runFlags struct {
 	flags       *pflag.FlagSet
 }
 
-// outputFlags say what a command that samples shows.
+// outputFlags control the output of a command that samples.
 type outputFlags struct {
 	json, quiet bool
 	progress    string // one of progressWords
-	latest      bool   // not a flag: the run is the one that summary takes where none is named
+	latest      bool   // not a flag: the run becomes the default of drey summary
 }
 
 func (o *outputFlags) add(f *pflag.FlagSet) {
-	f.BoolVar(&o.json, "json", false, "print one JSON object instead of the table")
-	f.BoolVar(&o.quiet, "quiet", false, "show no progress")
+	f.BoolVar(&o.json, "json", false, "print the summary as JSON")
+	f.BoolVar(&o.quiet, "quiet", false, "do not show progress")
 	o.progress = progressWords[0]
-	f.Var(&choice{&o.progress, progressWords}, "progress", "how progress is shown; json: an object a line, for programs")
+	f.Var(&choice{&o.progress, progressWords}, "progress", "progress format; json prints one object per line")
 }
 
 // add defines the flags with the program's defaults.
 func (r *runFlags) add(f *pflag.FlagSet, p *Program) {
 	r.addModel(f, p)
 	f.StringVar(&r.config.Dir, "out", r.config.Dir, "run `directory` (default: runs/MODEL-TIME-SEED)")
-	f.BoolVar(&r.config.Overwrite, "overwrite", r.config.Overwrite, "replace the run in --out")
+	f.BoolVar(&r.config.Overwrite, "overwrite", r.config.Overwrite, "replace an existing run in --out")
 	addGPUMemory(f, &r.config.GPUMemory)
 	r.output.add(f)
 }
 
-// gpuMemoryFlag is the name of the flag that bounds what is taken of a GPU.
+// gpuMemoryFlag names the flag that limits GPU memory.
 const gpuMemoryFlag = "gpu-memory"
 
 func addGPUMemory(f *pflag.FlagSet, part *float64) {
-	f.Float64Var(part, gpuMemoryFlag, *part, "`part` of the GPU's memory that XLA may take, as it needs it, 0 to 1 (default: 0.75)")
+	f.Float64Var(part, gpuMemoryFlag, *part, "largest `fraction` of GPU memory that XLA may allocate (default: 0.75)")
 }
 
-// gpuMemoryRange checks that flag of a command.
+// gpuMemoryRange validates --gpu-memory.
 func gpuMemoryRange(f *pflag.FlagSet, part float64) error {
 	if f.Changed(gpuMemoryFlag) && !(part > 0 && part <= 1) {
 		return usage("--%s %v: want more than 0 and at most 1", gpuMemoryFlag, part)
@@ -152,45 +153,50 @@ func gpuMemoryRange(f *pflag.FlagSet, part float64) error {
 	return nil
 }
 
-// addModel defines those that say which draws a run makes, wherever it runs.
+// addModel defines the flags that determine a run's draws, wherever it runs.
 func (r *runFlags) addModel(f *pflag.FlagSet, p *Program) {
 	r.flags = f
 	r.config = p.Config
 	r.config.Precision = string(p.Precision)
 	if r.fits() {
 		r.config.Settings, r.config.InverseMassMatrix = r.config.Fitting(), plan.Document{}
-		if p.Config.Draws != settings.Default().Draws { // the program has said how many
+		if p.Config.Draws != settings.Default().Draws { // the program has its own default
 			r.config.Draws = p.Config.Draws
 		}
 	}
 	f.SortFlags = false
-	r.data.add(f, "`file` of data: csv, xlsx, json, parquet, npy, …")
+	r.data.add(f, "data `file`: csv, xlsx, json, parquet, npy, …")
 	r.data.addMemory(f)
 	p.aboutFormula(f)
-	f.Uint64Var(&r.seed, "seed", 0, "of all randomness (default: one is drawn, printed and recorded)")
+	f.Uint64Var(&r.seed, "seed", 0, "random seed (default: a random one, which is recorded)")
 	for _, d := range settings.All() {
 		if d.Name == "init-strategy" {
-			f.StringVar(&r.init, "init", "", "where chains `start`: uniform, uniform:RADIUS, median, mean, prior, feasible, or a JSON file of values: an object of sites, or a list with one a chain")
-		}
-		if d.Name == "metric" && !r.fits() {
-			f.StringVar(&r.transport, "transport", "", "`directory` of a fit: chains move in the coordinates of its guide (NeuTra); learn: in those of a flow that the run learns first, where no matrix fits")
+			r.addInitial(f)
 		}
 		if d.Offered(r.fits()) {
 			define(f, &d, &r.config.Settings)
 		}
 	}
+}
+
+// addInitial defines the flags that say where and how chains start.
+func (r *runFlags) addInitial(f *pflag.FlagSet) {
 	if !r.fits() {
-		f.StringVar(&r.inverseMass, "inverse-mass-matrix", "", "JSON `file` of the inverse mass matrix that warmup begins with")
-		f.StringVar(&r.like, "like", "", "earlier `run` of the model with other data, whose places and metric make warmup short")
+		f.StringVar(&r.inverseMass, "inverse-mass-matrix", "", "JSON `file` with the initial inverse mass matrix")
+		f.StringVar(&r.like, "like", "", "warm start from the draws and mass matrix of an earlier `run` of the model on other data")
+		f.StringVar(&r.transport, "transport", "", "reparameterise by the guide in a fit's `directory` (NeuTra); "+
+			"learn: first train a normalising flow, if no mass matrix suits the posterior")
 	}
+	f.StringVar(&r.init, "init", "", "initial `values`: uniform, uniform:RADIUS, median, mean, prior, feasible, "+
+		"or a JSON file with an object of sites, or a list of one per chain")
 }
 
 func (r *runFlags) fits() bool { return r.command == fitCommand }
 
-// words are the legal values of settings that have a few.
+// words are the legal values of the settings that have a fixed set.
 var words = withFitWords(map[string][]string{
 	"engine": engines.Names(), "precision": model.Precisions(), "kernel": append(chain.Kernels(), plan.KernelAuto),
-	"metric":            append([]string{plan.MetricAuto, plan.MetricDefault}, adapt.Metrics()...),
+	"metric":            slices.Concat(metricWords, formerWords["metric"]),
 	"adapt":             {plan.AdaptAuto, plan.AdaptPooled, plan.AdaptPerChain},
 	"init-strategy":     initWords(),
 	"proxy":             {string(model.Taylor1), string(model.Taylor2), string(model.NoProxy)},
@@ -202,12 +208,51 @@ var words = withFitWords(map[string][]string{
 	"block-sums":        {plan.Yes, plan.No},
 })
 
-// define defines the flag of a setting, whose default is what s has.
+// metricWords are the values of --metric that help shows.
+var metricWords = append([]string{plan.MetricAuto, plan.MetricDefault}, adapt.MetricNames()...)
+
+// formerWords are legal values that help omits, because they have better names.
+var formerWords = map[string][]string{
+	"metric": slices.DeleteFunc(adapt.Metrics(), func(stored string) bool { return slices.Contains(metricWords, stored) }),
+}
+
+// define defines the flag of a setting, with the value in s as its default.
 func define(f *pflag.FlagSet, d *settings.Definition, s *settings.Settings) {
 	help := d.Help
 	if d.Arg != "" {
 		help = strings.Replace(help, d.Arg, "`"+d.Arg+"`", 1)
 	}
+	defineValue(f, d, s, help+describeDefault(d, s))
+	standard := settings.Default()
+	standard.Precision = string(model.F64)
+	if !reflect.DeepEqual(d.Field(s), d.Field(&standard)) {
+		f.Lookup(d.Flag).Annotations = map[string][]string{programDefault: {}}
+	}
+}
+
+// describeDefault returns the end of a flag's help if its default is not a plain value. It describes the default under
+// the kernel of s or, if that lacks the setting, under the first kernel that has it.
+func describeDefault(d *settings.Definition, s *settings.Settings) string {
+	kernel := s.Kernel
+	if kernel == plan.KernelAuto {
+		kernel = settings.Default().Kernel
+	}
+	if !d.Belongs(kernel) {
+		kernel = d.Of[0]
+	}
+	switch text := plan.DescribeDefault(d, kernel); {
+	case d.Name == warmupFlag:
+		return fmt.Sprintf(" (default auto: up to %d, ending at convergence)", s.Warmup)
+	case text == "" || !d.IsAuto(s):
+		return ""
+	case d.Unset(s):
+		return " (default: " + text + ")"
+	default:
+		return " (default auto: " + text + ")"
+	}
+}
+
+func defineValue(f *pflag.FlagSet, d *settings.Definition, s *settings.Settings, help string) {
 	switch p := d.Field(s).(type) {
 	case *int:
 		if d.Name == warmupFlag {
@@ -238,21 +283,21 @@ func define(f *pflag.FlagSet, d *settings.Definition, s *settings.Settings) {
 	}
 }
 
-// addStop defines those that end a run before its last draw.
+// addStop defines the flags that stop a run early.
 func (r *runFlags) addStop(f *pflag.FlagSet) {
-	f.Float64Var(&r.config.StopRHat, "stop-rhat", r.config.StopRHat, "end once R-hat of all parameters is at most this (default: make all draws)")
-	f.Float64Var(&r.config.StopESS, "stop-ess", r.config.StopESS, "end once the effective sample sizes of all parameters are at least this")
+	f.Float64Var(&r.config.StopRHat, "stop-rhat", r.config.StopRHat, "stop once every R-hat is at most this value")
+	f.Float64Var(&r.config.StopESS, "stop-ess", r.config.StopESS, "stop once every bulk and tail ESS is at least this value")
 	addMaxTime(f, &r.config.MaxTime)
 }
 
-// maxTimeFlag is the name of the flag that ends a run when its time is over.
+// maxTimeFlag names the flag that limits the time of a run.
 const maxTimeFlag = "max-time"
 
 func addMaxTime(f *pflag.FlagSet, d *time.Duration) {
-	f.DurationVar(d, maxTimeFlag, *d, "`time` of work after which the run stops, with the draws that all chains have (default: as long as it takes)")
+	f.DurationVar(d, maxTimeFlag, *d, "stop after this much working `time`, and keep the draws that all chains have (default: no limit)")
 }
 
-// maxTimeRange checks that flag of a command.
+// maxTimeRange validates --max-time.
 func maxTimeRange(command string, f *pflag.FlagSet, d time.Duration) error {
 	if least := time.Second; f.Changed(maxTimeFlag) && d < least {
 		return usage("%s: --%s %v: want at least %v", command, maxTimeFlag, d, least)
@@ -260,7 +305,7 @@ func maxTimeRange(command string, f *pflag.FlagSet, d time.Duration) error {
 	return nil
 }
 
-// finish reads the files that flags name and checks what flags alone tell.
+// finish reads the files that flags name, and validates everything that does not need the model.
 func (r *runFlags) finish() error {
 	c := &r.config
 	if r.flags.Changed("seed") {
@@ -294,7 +339,7 @@ func (r *runFlags) finish() error {
 		}
 	}
 	wrong := r.ranges()
-	if wrong == nil { // else it would say the same again
+	if wrong == nil { // Validate would repeat those errors
 		wrong = asUsage(errors.Join(c.Validate(), c.CheckTrajectory()))
 	}
 	return errors.Join(append(problems, wrong)...)
@@ -303,13 +348,11 @@ func (r *runFlags) finish() error {
 // of returns the configuration of a run of a model.
 func (r *runFlags) of(m *Model) plan.Config {
 	c := r.config
-	if c.TargetAccept == 0 && c.Traits().UsesModelTarget {
-		c.TargetAccept = m.TargetAccept
-	}
+	c.Funnel = m.Funnel
 	return c
 }
 
-// ranges checks numbers, naming their flags, before Validate, which knows no flags.
+// ranges validates values before Config.Validate does, so that errors can name the flags.
 func (r *runFlags) ranges() error {
 	c := &r.config
 	var problems []error
@@ -344,7 +387,7 @@ func (r *runFlags) ranges() error {
 	return errors.Join(append(problems, maxTimeRange(r.command, r.flags, c.MaxTime), gpuMemoryRange(r.flags, c.GPUMemory))...)
 }
 
-// inputs returns what the flags say of the model.
+// inputs returns the model's data file and precision.
 func (r *runFlags) inputs() inputs {
 	return inputs{r.data, model.Precision(r.config.Precision), r.flags.Changed("precision")}
 }

@@ -20,10 +20,10 @@ const (
 )
 
 var groups = []struct{ id, title string }{
-	{modelGroup, "A model and its draws"}, {closerGroup, "A closer look"}, {clusterGroup, "On a cluster"}, {"", "Besides"},
+	{modelGroup, "Fitting a model"}, {closerGroup, "Checking and comparing"}, {clusterGroup, "Clusters"}, {"", "Other"},
 }
 
-// grouped puts commands into a group of help, and what they say at length into lines that fit a terminal.
+// grouped assigns commands to a help group, and wraps their long descriptions to the width of a terminal.
 func grouped(id string, commands ...*cobra.Command) []*cobra.Command {
 	for _, c := range commands {
 		c.GroupID = id
@@ -36,18 +36,18 @@ func grouped(id string, commands ...*cobra.Command) []*cobra.Command {
 	return commands
 }
 
-// examples are those of the first command's help.
+// examples returns the examples in the root command's help.
 func examples(p *Program) string {
 	if !p.BuiltIn {
 		return fmt.Sprintf("  %[1]s run --chains 8\n  %[1]s summary --sort r_hat\n  %[1]s predict runs/DIR", p.Name)
 	}
-	return fmt.Sprintf("  %[1]s run eight-schools          samples a built-in model\n"+
-		"  %[1]s summary --sort r_hat       shows the latest run, the worst first\n"+
-		"  %[1]s init line; %[1]s run line   writes and samples a model of your own", p.Name)
+	return fmt.Sprintf("  %[1]s run eight-schools          sample a built-in model\n"+
+		"  %[1]s summary --sort r_hat       summarise the latest run, worst R-hat first\n"+
+		"  %[1]s init line; %[1]s run line   create and sample your own model", p.Name)
 }
 
-// writeUsage writes the end of a command's help, for a terminal of the usual width. It is no template of cobra's: text/template calls
-// methods by their names, so that a program with it keeps all methods of all types.
+// writeUsage writes the usage part of a command's help, for a terminal of standard width. It avoids cobra's templates:
+// text/template calls methods by name, which keeps the linker from dropping any unused method.
 func writeUsage(cmd *cobra.Command) error {
 	var b strings.Builder
 	switch {
@@ -56,20 +56,22 @@ func writeUsage(cmd *cobra.Command) error {
 		if cmd.Example != "" {
 			fmt.Fprintf(&b, "Examples:\n%s\n\n", cmd.Example)
 		}
-		own, of := ownFlags(cmd)
+		if cmd.Name() == "run" {
+			writeRunFlags(&b, cmd)
+			break
+		}
+		own, shared := ownFlags(cmd)
 		writeFlags(&b, own)
-		if len(of) > 0 {
-			fmt.Fprintf(&b, "\nAnd those of %s run, whose --help explains them:\n", cmd.Root().Name())
-			for _, line := range screen.Wrap(strings.Join(of, " "), screen.Columns-2) {
-				fmt.Fprintf(&b, "  %s\n", line)
-			}
+		if len(shared) > 0 {
+			fmt.Fprintf(&b, "\nMore flags, explained by %s help flags:\n", cmd.Root().Name())
+			writeWrapped(&b, shared)
 		}
 	case cmd.HasParent():
 		fmt.Fprintf(&b, "Usage: %s COMMAND [flags]\n\nCommands:\n", cmd.CommandPath())
 		describe(&b, cmd.Commands())
 		fmt.Fprintf(&b, "\n%s COMMAND --help shows the flags of a command.\n", cmd.CommandPath())
 	default:
-		fmt.Fprintf(&b, "Usage: %[1]s COMMAND [flags]; %[1]s help all and %[1]s COMMAND --help say more\n", cmd.CommandPath())
+		fmt.Fprintf(&b, "Usage: %[1]s COMMAND [flags]; %[1]s help all lists the commands\n", cmd.CommandPath())
 		for i, g := range groups {
 			list := slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return c.GroupID != g.id || !c.IsAvailableCommand() })
 			if i == 0 {
@@ -91,10 +93,10 @@ func writeUsage(cmd *cobra.Command) error {
 	return err
 }
 
-// manyFlags are so many that a command shares with run that its help leaves it to that of run to explain them.
+// A command that shares manyFlags or more flags with run only names them in its help.
 const manyFlags = 10
 
-// ownFlags returns the flags that a command's help explains, and the names of those that mean what they do for run, where they are many.
+// ownFlags returns the flags that a command's help explains, and the names of those that it leaves to drey help flags.
 func ownFlags(cmd *cobra.Command) (own *pflag.FlagSet, of []string) {
 	own = pflag.NewFlagSet(cmd.Name(), pflag.ContinueOnError)
 	own.SortFlags = cmd.LocalFlags().SortFlags
@@ -114,7 +116,7 @@ func ownFlags(cmd *cobra.Command) (own *pflag.FlagSet, of []string) {
 	return own, of
 }
 
-// describe writes a line a command.
+// describe writes one line for each command.
 func describe(b *strings.Builder, commands []*cobra.Command) {
 	width := 0
 	for _, c := range commands {
@@ -127,29 +129,27 @@ func describe(b *strings.Builder, commands []*cobra.Command) {
 	}
 }
 
-// describeAll writes all commands by their groups.
-func describeAll(w io.Writer, root *cobra.Command) error {
-	var b strings.Builder
+// describeAll writes all commands, by group.
+func describeAll(b *strings.Builder, root *cobra.Command) {
 	for i, g := range groups {
-		fmt.Fprintf(&b, "%s%s:\n", "\n"[:min(i, 1)], g.title)
-		describe(&b, slices.DeleteFunc(slices.Clone(root.Commands()), func(c *cobra.Command) bool { return c.GroupID != g.id }))
+		fmt.Fprintf(b, "%s%s:\n", "\n"[:min(i, 1)], g.title)
+		describe(b, slices.DeleteFunc(slices.Clone(root.Commands()), func(c *cobra.Command) bool { return c.GroupID != g.id }))
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }
 
-// headings stand above the flags that begin a part of a long list.
+// headings maps the first flag of each section of a long list to the section's title.
 var headings = map[string]string{
-	"data": "The model and its data", "chains": "How much", "guide": "The guide", "guide-start": "How it is fitted", "kernel": "How chains move", "metric": "Warmup", "save-warmup": "What is stored",
-	"json": "What is shown", "stop-rhat": "When it ends", "cluster": "A cluster",
+	"data": "Model and data", "chains": "Run length", "guide": "Guide", "guide-start": "Optimisation", "kernel": "Sampler",
+	"max-tree-depth": "Kernel-specific (see help kernel NAME)", "metric": "Warmup and initialisation",
+	"save-warmup": "Storage and memory", "json": "Output", "stop-rhat": "Stopping rules", "each": "Other", "cluster": "Cluster",
 }
 
 const (
-	longList  = 15 // flags from which on there are headings
-	nameWidth = 29 // of flags with their values, and a gap: what is said of one with a longer name begins below it
+	longList  = 15 // a list of this many flags has headings
+	nameWidth = 29 // of the column of names; after a longer name the description starts on the next line
 )
 
-// writeFlags writes flags with what is said of them.
+// writeFlags writes flags with their descriptions.
 func writeFlags(b *strings.Builder, flags *pflag.FlagSet) {
 	n := 0
 	flags.VisitAll(func(f *pflag.Flag) {
@@ -180,25 +180,15 @@ func writeFlags(b *strings.Builder, flags *pflag.FlagSet) {
 	})
 }
 
-// writeFlag writes a flag.
+// writeFlag writes a flag's name and its description in two columns.
 func writeFlag(b *strings.Builder, f *pflag.Flag) {
-	value, usage := pflag.UnquoteUsage(f)
+	value, usage := flagText(f)
 	name := "  --" + f.Name
 	if f.Shorthand != "" {
 		name = "  -" + f.Shorthand + ", --" + f.Name
 	}
-	var notes []string
-	if words := strings.Split(value, "|"); len(words) > 1 {
-		value, notes = "WORD", []string{strings.Join(words, ", ")}
-	}
 	if value != "" {
 		name += " " + value
-	}
-	if d := f.DefValue; d != "" && d != "0" && d != "false" && d != "[]" {
-		notes = append(notes, "default "+d)
-	}
-	if len(notes) > 0 {
-		usage += " (" + strings.Join(notes, "; ") + ")"
 	}
 	if len(name)+2 > nameWidth {
 		b.WriteString(name + "\n")
@@ -209,3 +199,25 @@ func writeFlag(b *strings.Builder, f *pflag.Flag) {
 		name = ""
 	}
 }
+
+// flagText returns the name of a flag's value, and its description followed by its legal values and its default.
+func flagText(f *pflag.Flag) (value, usage string) {
+	value, usage = pflag.UnquoteUsage(f)
+	var notes []string
+	if words := strings.Split(value, "|"); len(words) > 1 {
+		words = slices.DeleteFunc(words, func(w string) bool { return slices.Contains(formerWords[f.Name], w) })
+		value, notes = "WORD", []string{strings.Join(words, ", ")}
+	}
+	if before, described, ok := strings.Cut(usage, " (default"); ok && strings.HasSuffix(described, ")") {
+		usage, notes = before, append(notes, "default"+strings.TrimSuffix(described, ")"))
+	} else if !isZeroText(f.DefValue) {
+		notes = append(notes, "default "+f.DefValue)
+	}
+	if len(notes) > 0 {
+		usage += " (" + strings.Join(notes, "; ") + ")"
+	}
+	return value, usage
+}
+
+// isZeroText reports whether a flag's default is the zero value of its type.
+func isZeroText(value string) bool { return slices.Contains([]string{"", "0", "false", "[]"}, value) }

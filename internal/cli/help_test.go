@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"strings"
 	"testing"
 
@@ -14,18 +13,7 @@ import (
 func TestHelpFits(t *testing.T) {
 	models := []Model{{Name: "line"}}
 	for _, p := range []*Program{Drey(Daemons{}, models), {Name: "line", Config: plan.DefaultConfig(), Precision: model.F64, Models: models}} {
-		help := func(args ...string) string {
-			var out strings.Builder
-			if status := p.Run(context.Background(), args, Streams{&out, &out}); status != ExitDone {
-				t.Fatalf("%v: exit status %d: %s", args, status, out.String())
-			}
-			for line := range strings.Lines(out.String()) {
-				if screen.Width(strings.TrimSuffix(line, "\n")) > screen.Columns {
-					t.Errorf("%v has a line of more than %d columns: %s", args, screen.Columns, line)
-				}
-			}
-			return out.String()
-		}
+		help := func(args ...string) string { return helpOf(t, p, args...) }
 		first := help("--help")
 		if n := strings.Count(first, "\n"); n >= screen.Rows {
 			t.Errorf("the first help has %d lines:\n%s", n, first)

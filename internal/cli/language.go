@@ -41,17 +41,17 @@ type Text struct {
 	Whole string   // the text that a run keeps: with what it includes
 	Name  string   // of the model, "" for that of the file
 	Flags []string // of a run's copy: what a new run needs beside the text to have the same model
-	// TargetAccept is that of Model.
-	TargetAccept float64
-	Source       Writer // writes it in Go; nil where nothing does
-	New          func(p model.Precision, name string, data model.Data) (*model.Model, error)
+	// Funnel is that of Model.
+	Funnel bool
+	Source Writer // writes it in Go; nil where nothing does
+	New    func(p model.Precision, name string, data model.Data) (*model.Model, error)
 }
 
 // kind returns what the command does with files of the language.
 func (l Language) kind() textKind {
 	kept := store.ModelText + strings.TrimPrefix(l.Extension, ".")
 	open := func(text *Text, source string) *Model {
-		m := &Model{Name: cmp.Or(text.Name, strings.TrimSuffix(source, filepath.Ext(source))), New: text.New, TargetAccept: text.TargetAccept}
+		m := &Model{Name: cmp.Or(text.Name, strings.TrimSuffix(source, filepath.Ext(source))), New: text.New, Funnel: text.Funnel}
 		m.from = written{function{m}, plan.File{Document: plan.Document{Text: []byte(text.Whole), Source: source}, Name: kept}}
 		return m
 	}
@@ -102,9 +102,9 @@ type formulaFlags struct {
 // aboutFormula defines them.
 func (p *Program) aboutFormula(f *pflag.FlagSet) {
 	if len(p.Languages) > 0 {
-		f.StringVar(&p.about.family, "family", "", "`distribution` of the outcome of a formula: gaussian, bernoulli, poisson, … (default: what the data suggest)")
-		f.StringArrayVar(&p.about.priors, "prior", nil, "of a formula's parameter: '`price ~ Normal(0, 1)`'; can be given several times. --prior bambi: Bambi's default priors")
-		f.StringArrayVar(&p.about.levels, "levels", nil, "the order of a formula's column: '`taste=bad|fair|good`'; likewise")
+		f.StringVar(&p.about.family, "family", "", "response `distribution` of a formula: gaussian, bernoulli, … (default: inferred from the data)")
+		f.StringArrayVar(&p.about.priors, "prior", nil, "`prior` of a formula, as in 'price ~ Normal(0, 1)'; repeatable. bambi selects Bambi's default priors")
+		f.StringArrayVar(&p.about.levels, "levels", nil, "`order` of a factor's levels in a formula, as in 'taste=bad|fair|good'; repeatable")
 	}
 }
 

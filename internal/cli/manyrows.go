@@ -55,7 +55,7 @@ func (s byteSize) Set(text string) error {
 }
 
 func (d *dataFile) addMemory(f *pflag.FlagSet) {
-	f.Var(byteSize{&d.memory}, "memory", "`size` of the memory that the rows of --data may take (default: what is free); the others are read again in each pass")
+	f.Var(byteSize{&d.memory}, "memory", "maximum `size` of the rows of --data in memory; the rest is read from disk in each pass (default: the free memory)")
 }
 
 // tooMany reports whether the data don't fit in the memory that they may take.

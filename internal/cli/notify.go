@@ -19,7 +19,7 @@ import (
 type notifyFlag struct{ url string }
 
 func (n *notifyFlag) add(f *pflag.FlagSet) {
-	f.StringVar(&n.url, "notify", "", "`URL` that is sent a line when the run ends or goes wrong: a hook of Slack, Mattermost or Discord, or a topic of ntfy")
+	f.StringVar(&n.url, "notify", "", "`URL` to notify when the run ends or fails: a Slack, Mattermost or Discord webhook, or an ntfy topic")
 }
 
 func (n *notifyFlag) check() error {

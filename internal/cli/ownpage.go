@@ -33,7 +33,7 @@ func (p *pageFlag) Type() string { return "bool" }
 const anywhere = "HOST:PORT"
 
 func (p *pageFlag) add(f *pflag.FlagSet) {
-	f.VarPF(p, "page", "", "show the run in a browser while it goes on; --page=HOST:PORT says where").NoOptDefVal = anywhere
+	f.VarPF(p, "page", "", "show a live dashboard in the browser; --page=HOST:PORT sets its address").NoOptDefVal = anywhere
 }
 
 func (p *pageFlag) wanted() bool { return p.listen != "" }

@@ -7,10 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -39,7 +37,7 @@ func (c *command) again(run *store.Run, dir string) string {
 		}
 	}
 	line = append(line, "--seed", fmt.Sprint(run.Seed))
-	texts, standard := run.Settings.Texts(), defaults.Texts()
+	texts, standard := plan.FlagValues(run.Settings), defaults.Texts()
 	for _, d := range settings.All() {
 		if !run.Settings.Has(&d) || !d.Offered(fit) || !saidAgain(&d, &run.Settings, texts[d.Name] != standard[d.Name]) {
 			continue
@@ -59,11 +57,6 @@ func (c *command) again(run *store.Run, dir string) string {
 // saidAgain reports whether a setting has to be said for a run to be the same. A run has what drey chose where nobody said anything, and saying that changes other
 // choices.
 func saidAgain(d *settings.Definition, s *settings.Settings, differs bool) bool {
-	from := adapt.PooledFrom
-	if adapt.MetricKind(s.Metric).Decided() {
-		from = 2
-	}
-	pooled := s.Chains >= from && chain.Kernel(s.Kernel).Pools()
 	if s.Traits().Lacks(d.Name) {
 		return false
 	}
@@ -84,7 +77,7 @@ func saidAgain(d *settings.Definition, s *settings.Settings, differs bool) bool 
 		}
 		return s.TargetAccept > 0 && !s.ShortenSteps
 	case "adapt":
-		return (s.Adapt == plan.AdaptPooled) != pooled
+		return s.Adapt != plan.DefaultAdapt(*s)
 	}
 	return differs
 }

@@ -22,7 +22,7 @@ import (
 )
 
 func (c *command) run() *cobra.Command {
-	return c.beginning("run", "Sample a model: draws on disk, a summary on the screen")
+	return c.beginning("run", "Sample a model, store the draws and print a summary")
 }
 
 // beginning returns a command that begins a run and follows it to its summary.
@@ -51,11 +51,11 @@ func (c *command) beginning(name, short string) *cobra.Command {
 		addMaxTime(cmd.Flags(), &flags.config.MaxTime)
 	} else {
 		flags.addStop(cmd.Flags())
-		cmd.Flags().BoolVar(&flags.each, eachFlag, false, "fit the model to each file of --data 'shops/*.csv', and write one table of summaries to --out")
+		cmd.Flags().BoolVar(&flags.each, eachFlag, false, "fit the model to each file matching --data 'shops/*.csv', and write one table of summaries to --out")
 	}
 	shown.add(cmd.Flags())
 	told.add(cmd.Flags())
-	cmd.Flags().StringVar(&cluster.url, "cluster", "", "run on the cluster at `URL`, nats://HOST:PORT or a name, and fetch the draws")
+	cmd.Flags().StringVar(&cluster.url, "cluster", "", "run on a cluster: its name or nats:// `URL`")
 	cluster.addCerts(cmd.Flags())
 	addDeadline(cmd.Flags(), &terms)
 	return cmd

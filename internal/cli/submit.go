@@ -34,11 +34,11 @@ type submitFlags struct {
 func (s *submitFlags) add(f *pflag.FlagSet, p *Program) {
 	s.terms = plan.DefaultTerms()
 	s.cluster.add(f)
-	f.StringVar(&s.name, "name", "", "of the run, for people (default: the model's)")
-	f.DurationVar(&s.terms.Lease, "lease", s.terms.Lease, "`time` for which a worker may be silent until its packs are given to others")
-	f.Var(&choice{(*string)(&s.terms.Priority), []string{string(store.Low), string(store.Normal), string(store.High)}}, "priority", "beside other runs that want the same workers: each step gets four times as much of their time")
+	f.StringVar(&s.name, "name", "", "display name of the run (default: the model's name)")
+	f.DurationVar(&s.terms.Lease, "lease", s.terms.Lease, "`time` without a heartbeat after which a worker's packs are reassigned")
+	f.Var(&choice{(*string)(&s.terms.Priority), []string{string(store.Low), string(store.Normal), string(store.High)}}, "priority", "share of the workers; each level gets four times the time of the one below")
 	addDeadline(f, &s.terms)
-	f.StringVar(&s.terms.Folder, "shared-folder", "", "`directory` that all workers can read, for the rows of data that don't fit in memory (default: the cluster stores them)")
+	f.StringVar(&s.terms.Folder, "shared-folder", "", "`directory` that all workers can read, for data that do not fit in memory (default: the cluster stores them)")
 	s.run.addModel(f, p)
 	s.run.addStop(f)
 	f.Lookup("batch").Usage = "chains of a pack, which one worker runs at a time (default: 1, more where there are over 64 chains; for xla at least 8)"
@@ -48,7 +48,7 @@ func (s *submitFlags) add(f *pflag.FlagSet, p *Program) {
 const deadlineFlag = "warmup-deadline"
 
 func addDeadline(f *pflag.FlagSet, t *plan.Terms) {
-	f.DurationVar(&t.Deadline, deadlineFlag, 0, "`time` that pooled warmup waits for late packs, but at its end; the run can't be repeated bit for bit (default: as long as it takes)")
+	f.DurationVar(&t.Deadline, deadlineFlag, 0, "maximum `time` that pooled warmup waits for slow packs, except in its last windows; the run is then not bitwise reproducible (default: no limit)")
 }
 
 // deadlineRange checks that flag of a command.

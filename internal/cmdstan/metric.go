@@ -69,7 +69,7 @@ type metric struct {
 func (r *run) newMetric(given []float64) *metric {
 	a := r.args.at("method")
 	m := &metric{kind: a.at("algorithm.metric").value, order: r.direct.Order(), given: given, stepSize: a.at("algorithm.stepsize").float()}
-	m.adapted = a.at("adapt.engaged").is() && m.kind != "unit_e" && a.at("num_warmup").int() >= adapt.FewestForMetric
+	m.adapted = a.at("adapt.engaged").is() && m.kind != "unit_e" && a.at("num_warmup").int() >= adapt.MinMetricWarmup
 	if len(m.order) == 0 {
 		m.stepSize = math.NaN()
 	}

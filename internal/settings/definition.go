@@ -9,22 +9,31 @@ import (
 	"strings"
 )
 
-// Definition is one setting.
+// Definition describes one setting.
 type Definition struct {
 	Name string   // max-tree-depth
-	Flag string   // Name, or what turns off a setting that is on by default: no-reduce
+	Flag string   // Name, or the negated form for a setting that is on by default: no-reduce
 	Key  string   // in JSON: max_tree_depth
-	Help string   // a line
-	Arg  string   // the word of Help that names the value; "": the type does
-	Of   []string // the kernels that have it; none: it is no kernel's
+	Help string   // a description, without the default
+	Auto string   // describes a default that is computed where the value is used
+	Arg  string   // the word of Help that names the value; if empty, the type names it
+	Of   []string // the kernels that have the setting; empty if all runs have it
 
-	ofBlocks bool  // a block of Gibbs with such a kernel has it too
-	index    []int // of the field in Settings
-	standard string
+	inBlocks bool   // those kernels also have it as Gibbs blocks
+	index    []int  // of the field in Settings
+	constant string // the constant default, if there is one
 	limits   interval
 }
 
-// All returns the definitions in order.
+// Lookup returns the definition with the given name, or nil.
+func Lookup(name string) *Definition {
+	if i := slices.IndexFunc(definitions, func(d Definition) bool { return d.Name == name }); i >= 0 {
+		return &definitions[i]
+	}
+	return nil
+}
+
+// All returns the definitions in the order of their fields.
 func All() []Definition { return definitions }
 
 var definitions = define(reflect.TypeFor[Settings](), nil)
@@ -38,12 +47,15 @@ func define(t reflect.Type, at []int) (out []Definition) {
 			continue
 		}
 		key, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		d := Definition{Name: strings.ReplaceAll(key, "_", "-"), Key: key, Help: f.Tag.Get("help"), Arg: f.Tag.Get("arg"), index: index, standard: f.Tag.Get("default")}
+		d := Definition{
+			Name: strings.ReplaceAll(key, "_", "-"), Key: key, Help: f.Tag.Get("help"), Auto: f.Tag.Get("auto"),
+			Arg: f.Tag.Get("arg"), index: index, constant: f.Tag.Get("default"),
+		}
 		d.Of = kernelsOf(t, d.Name)
-		if d.Flag = d.Name; d.standard == "true" {
+		if d.Flag = d.Name; d.constant == "true" {
 			d.Flag = "no-" + d.Name
 		}
-		d.ofBlocks = f.Tag.Get("blocks") != ""
+		d.inBlocks = f.Tag.Get("blocks") != ""
 		d.limits = parseInterval(f.Tag.Get("in"))
 		out = append(out, d)
 	}
@@ -51,41 +63,40 @@ func define(t reflect.Type, at []int) (out []Definition) {
 }
 
 // Field returns a pointer to the setting's field: an *int, *float64, *bool, *string or *[]string.
-func (d *Definition) Field(s *Settings) any {
-	return reflect.ValueOf(s).Elem().FieldByIndex(d.index).Addr().Interface()
+func (d *Definition) Field(s *Settings) any { return d.value(s).Addr().Interface() }
+
+func (d *Definition) value(s *Settings) reflect.Value {
+	return reflect.ValueOf(s).Elem().FieldByIndex(d.index)
 }
 
-// reset gives the setting its default.
-func (d *Definition) reset(s *Settings) {
-	if d.standard == "" {
-		return
-	}
-	if err := d.parse(s, d.standard); err != nil {
+// MustParse sets the setting from the text of a value. It is for values in drey's own tables, and panics on a bad one.
+func (d *Definition) MustParse(s *Settings, text string) {
+	if err := d.parse(s, text); err != nil {
 		panic("settings: " + d.Name + ": " + err.Error())
 	}
 }
 
-// Belongs reports whether a kernel has the setting, or any kernel.
+// Belongs reports whether the setting applies to a kernel.
 func (d *Definition) Belongs(kernel string) bool {
 	return len(d.Of) == 0 || slices.Contains(d.Of, kernel)
 }
 
-// Has reports whether a run has the setting: as one of any run, of its kernel, or of the kernel of a block.
+// Has reports whether the setting applies to the run's kernel or to one of its Gibbs blocks.
 func (s *Settings) Has(d *Definition) bool {
-	return d.Belongs(s.Kernel) || d.ofBlocks && len(s.sitesOf(d.Of...)) > 0
+	return d.Belongs(s.Kernel) || d.inBlocks && len(s.sitesOf(d.Of...)) > 0
 }
 
-// Set gives a setting a value by its name. An int will do for a float64.
+// Set sets the named setting. An int is accepted for a float64.
 func (s *Settings) Set(name string, value any) error {
-	i := slices.IndexFunc(definitions, func(d Definition) bool { return d.Name == name })
-	if i < 0 {
+	d := Lookup(name)
+	if d == nil {
 		var names []string
 		for _, d := range definitions {
 			names = append(names, d.Name)
 		}
 		return fmt.Errorf("there is no setting %q (settings: %s)", name, strings.Join(names, ", "))
 	}
-	to, from := reflect.ValueOf(definitions[i].Field(s)).Elem(), reflect.ValueOf(value)
+	to, from := d.value(s), reflect.ValueOf(value)
 	if from.IsValid() && from.CanInt() && to.CanFloat() {
 		from = from.Convert(to.Type())
 	}
@@ -96,12 +107,13 @@ func (s *Settings) Set(name string, value any) error {
 	return nil
 }
 
-// Unset reports whether nobody has said anything of a setting that has no default: drey chooses.
-func (d *Definition) Unset(s *Settings) bool {
-	return d.standard == "" && reflect.ValueOf(s).Elem().FieldByIndex(d.index).IsZero()
-}
+// Unset reports whether a setting that has no constant default is zero.
+func (d *Definition) Unset(s *Settings) bool { return d.constant == "" && d.value(s).IsZero() }
 
-// Wrong says what the setting has to be where it is out of its limits: "at least 1"; "" where it is within them.
+// IsAuto reports whether the setting is left to drey: it is Unset or Auto.
+func (d *Definition) IsAuto(s *Settings) bool { return d.Unset(s) || d.value(s).Interface() == Auto }
+
+// Wrong returns the requirement that the value violates, such as "at least 1", or "" if it is in range.
 func (d *Definition) Wrong(s *Settings) string {
 	switch p := d.Field(s).(type) {
 	case *int:
@@ -112,14 +124,14 @@ func (d *Definition) Wrong(s *Settings) string {
 	return ""
 }
 
-// interval is a set of numbers. The zero interval holds all.
+// interval is a range of numbers. The zero interval contains every number.
 type interval struct {
 	low, high         float64
 	openLow, openHigh bool
 	set               bool
 }
 
-// parseInterval reads "[1,20]", "(0,)", "[0,1)".
+// parseInterval parses interval notation: "[1,20]", "(0,)", "[0,1)".
 func parseInterval(text string) interval {
 	if text == "" {
 		return interval{}
@@ -130,7 +142,7 @@ func parseInterval(text string) interval {
 		}
 		x, err := strconv.ParseFloat(s, 64)
 		if err != nil {
-			panic("settings: the interval " + text)
+			panic("settings: invalid interval " + text)
 		}
 		return x
 	}

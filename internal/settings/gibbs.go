@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// Words of kernels that are none of the table.
+// Kernel names that are not in the kernel table.
 const (
 	Auto     = "auto"     // drey chooses
-	Discrete = "discrete" // of a block of whole numbers
-	Own      = "own"      // of a block that is drawn from what the model says: model.Context.Conditional
+	Discrete = "discrete" // for a block of discrete sites
+	Own      = "own"      // for a block drawn from the model's own full conditional: model.Context.Conditional
 )
 
-// Block is a kernel, and the sites that it moves given all others.
+// Block is a Gibbs block: a kernel, and the sites that it updates given all others.
 type Block struct {
 	Kernel string
 	Sites  []string
@@ -26,7 +26,8 @@ const rest = "*"
 // IsGibbs reports whether a kernel is written as gibbs(…).
 func IsGibbs(kernel string) bool { return strings.HasPrefix(kernel, "gibbs") }
 
-// SetKernel sets Kernel. Of gibbs(nuts: *, slice: a b) that is the one with the *, nuts if none has it, and Gibbs is the other blocks.
+// SetKernel sets Kernel. For gibbs(nuts: *, slice: a b), Kernel is the kernel of the block with the * (nuts if there
+// is none), and Gibbs is set to the other blocks.
 func (s *Settings) SetKernel(text string) error {
 	if !IsGibbs(text) {
 		s.Kernel = text
@@ -57,7 +58,7 @@ func (s *Settings) SetKernel(text string) error {
 	return nil
 }
 
-// ParseBlocks reads blocks: "discrete: z, slice: a b". Commas may stand between sites too.
+// ParseBlocks parses a list of blocks such as "discrete: z, slice: a b". Sites may also be separated by commas.
 func ParseBlocks(text string) (blocks []Block, err error) {
 	if strings.TrimSpace(text) == "" {
 		return nil, nil
@@ -81,14 +82,14 @@ func ParseBlocks(text string) (blocks []Block, err error) {
 	return blocks, nil
 }
 
-// Drawn returns the sites of the blocks of Gibbs that are not to be summed out, if they are discrete.
+// Drawn returns the sites of Discrete and Own blocks, which are sampled rather than marginalised.
 func (k Kernels) Drawn() []string { return k.sitesOf(Discrete, Own) }
 
-// Owned returns the sites of the blocks that are Own.
+// Owned returns the sites of Own blocks.
 func (k Kernels) Owned() []string { return k.sitesOf(Own) }
 
 func (k Kernels) sitesOf(kernels ...string) (sites []string) {
-	blocks, _ := ParseBlocks(k.Gibbs) // who validates says what is wrong
+	blocks, _ := ParseBlocks(k.Gibbs) // validation reports the error
 	for _, b := range blocks {
 		if slices.Contains(kernels, b.Kernel) {
 			sites = append(sites, b.Sites...)

@@ -6,10 +6,13 @@ import (
 	"slices"
 )
 
+// gibbsKeys are omitted when unset, since few runs have Gibbs blocks.
+var gibbsKeys = []string{"gibbs", "discrete_proposal", "block_sums", "own_elements"}
+
 // plain is Settings without methods.
 type plain Settings
 
-// MarshalJSON returns an object with a member for each setting, but for those of kernels that aren't the run's.
+// MarshalJSON returns an object with every setting that the run has, omitting those of other kernels.
 func (s Settings) MarshalJSON() ([]byte, error) {
 	b, err := json.Marshal(plain(s))
 	if err != nil {
@@ -17,7 +20,7 @@ func (s Settings) MarshalJSON() ([]byte, error) {
 	}
 	b = b[:len(b)-1]
 	for _, d := range All() {
-		if len(d.Of) == 0 || !s.Has(&d) || slices.Contains([]string{"gibbs", "discrete_proposal", "block_sums", "own_elements"}, d.Key) && d.Unset(&s) { // few runs have blocks
+		if len(d.Of) == 0 || !s.Has(&d) || slices.Contains(gibbsKeys, d.Key) && d.Unset(&s) {
 			continue
 		}
 		value, err := json.Marshal(d.Field(&s))
@@ -29,7 +32,7 @@ func (s Settings) MarshalJSON() ([]byte, error) {
 	return append(b, '}'), nil
 }
 
-// UnmarshalJSON reads what MarshalJSON wrote, now or before a kernel had all of its settings: those that are missing have their defaults.
+// UnmarshalJSON decodes what MarshalJSON wrote. Missing kernel settings get their constant defaults.
 func (s *Settings) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, (*plain)(s)); err != nil {
 		return err

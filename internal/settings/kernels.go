@@ -10,28 +10,32 @@ const stanTargetAcceptance = 0.8
 // other code asks for a trait, never for a name. Package chain has the implementation of each row.
 var kernelTable = []KernelTraits{
 	{
-		Name: "nuts", Settings: []string{"max-tree-depth", "shorten-steps", "halve-steps", "share-rows"},
+		Name: "nuts", Summary: "No-U-Turn sampler",
+		Settings:         []string{"max-tree-depth", "shorten-steps", "halve-steps", "share-rows"},
 		TargetAcceptance: StandardTargetAcceptance, PooledMetricTarget: stanTargetAcceptance, UsesModelTarget: true,
 		ShortensSteps: true, Metric: CorrelatedMetric, Gibbs: true, GibbsPadding: 16,
 		Trajectory: TreeTrajectory, DivergesBelow: stanTargetAcceptance, SuggestsSurrogate: true,
 	},
 	{
-		Name: "hmc", Settings: []string{"trajectory-length", "trajectory-jitter", "shorten-steps", "share-rows"},
+		Name: "hmc", Summary: "Hamiltonian Monte Carlo with a fixed integration time",
+		Settings:         []string{"trajectory-length", "trajectory-jitter", "shorten-steps", "share-rows"},
 		TargetAcceptance: StandardTargetAcceptance, ShortensSteps: true, Gibbs: true,
 		Trajectory: FixedTrajectory, DivergesBelow: stanTargetAcceptance,
 	},
 	{
-		Name: "mala", Settings: []string{"share-rows"},
+		Name: "mala", Summary: "Metropolis-adjusted Langevin algorithm",
+		Settings:         []string{"share-rows"},
 		TargetAcceptance: 0.574, // Roberts & Rosenthal (1998)
 		Gibbs:            true, NoBlockSums: true,
 	},
 	{
-		Name: "slice", Settings: []string{"max-expansions", "share-rows"},
+		Name: "slice", Summary: "slice sampler, without gradients",
+		Settings:         []string{"max-expansions", "share-rows"},
 		TargetAcceptance: 0.5, // as many expansions as contractions: Tibbits, Groendyke, Haran & Liechty (2014)
 		GradientFree:     true, Gibbs: true,
 	},
 	{
-		Name: "hmcecs",
+		Name: "hmcecs", Summary: "HMC with energy-conserving subsampling, for large data",
 		Settings: []string{
 			"max-tree-depth", "trajectory-length", "trajectory-jitter", "shorten-steps", "subsample", "blocks", "proxy", "inner",
 		},
@@ -41,57 +45,66 @@ var kernelTable = []KernelTraits{
 		Likelihood:           SubsampledLikelihood, DivergesBelow: 1,
 	},
 	{
-		Name: "surrogate", Settings: []string{"max-tree-depth", "shorten-steps", "transitions"},
+		Name: "surrogate", Summary: "NUTS on a Taylor surrogate, corrected on all rows, for large data",
+		Settings:         []string{"max-tree-depth", "shorten-steps", "transitions"},
 		TargetAcceptance: StandardTargetAcceptance, ShortensSteps: true,
 		Likelihood: SurrogateLikelihood, Trajectory: TreeTrajectory,
 	},
 	{
-		Name: "barker", Settings: []string{"share-rows"},
+		Name: "barker", Summary: "Barker proposal",
+		Settings:         []string{"share-rows"},
 		TargetAcceptance: 0.4, // as in NumPyro's BarkerMH
 		Metric:           CorrelatedMetric, Gibbs: true, NoBlockSums: true, NoDivergenceCheck: true,
 	},
 	{
-		Name: "mams", Settings: []string{"share-rows"},
+		Name: "mams", Summary: "Metropolis-adjusted microcanonical sampler",
+		Settings:         []string{"share-rows"},
 		TargetAcceptance: StandardTargetAcceptance, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory,
 	},
 	{
-		Name: "tempering", Settings: []string{"max-tree-depth", "replicas", "spread-replicas", "reach"},
+		Name: "tempering", Summary: "parallel tempering, for multimodal posteriors",
+		Settings:         []string{"max-tree-depth", "replicas", "spread-replicas", "reach"},
 		TargetAcceptance: StandardTargetAcceptance, Metric: GradientMetric, Tempering: ParallelTempering,
 		Population: true, Gibbs: true, NoBlockSums: true, Trajectory: TreeTrajectory,
 	},
 	{
-		Name: "smc", Settings: []string{"max-tree-depth", "reach", "reference", "population"},
+		Name: "smc", Summary: "sequential Monte Carlo with adaptive tempering",
+		Settings:         []string{"max-tree-depth", "reach", "reference", "population"},
 		TargetAcceptance: StandardTargetAcceptance, Metric: GradientMetric, Tempering: SequentialTempering,
 		Population: true, Gibbs: true, NoBlockSums: true, Trajectory: TreeTrajectory,
 	},
 	{
-		Name:             "elliptical",
+		Name: "elliptical", Summary: "elliptical slice sampler, without gradients",
 		TargetAcceptance: StandardTargetAcceptance, NoStepSize: true, Metric: NoMetric, GradientFree: true,
 		Gibbs: true, NoDivergenceCheck: true,
 	},
 	{
-		Name: "sa", Settings: []string{"walkers"},
+		Name: "sa", Summary: "sample-adaptive MCMC, without gradients",
+		Settings:         []string{"walkers"},
 		TargetAcceptance: StandardTargetAcceptance, NoStepSize: true, Metric: NoMetric, GradientFree: true,
 		Population: true, Gibbs: true, NoBlockSums: true, NoDivergenceCheck: true,
 	},
 	{
-		Name: "aies", Settings: []string{"walkers", "move"},
+		Name: "aies", Summary: "affine-invariant ensemble sampler, without gradients",
+		Settings:         []string{"walkers", "move"},
 		TargetAcceptance: 0.25, Metric: NoMetric, GradientFree: true, Population: true, Gibbs: true, NoDivergenceCheck: true,
 	},
 	{
-		Name: "ess", Settings: []string{"max-expansions", "walkers", "direction"},
+		Name: "ess", Summary: "ensemble slice sampler, without gradients",
+		Settings:         []string{"max-expansions", "walkers", "direction"},
 		TargetAcceptance: 0.5, Metric: NoMetric, GradientFree: true, Population: true, Gibbs: true, NoDivergenceCheck: true,
 	},
 	{
-		Name: "mixedhmc", Settings: []string{"trajectory-length", "trajectory-jitter", "discrete-updates"},
+		Name: "mixedhmc", Summary: "mixed HMC, for discrete and continuous parameters",
+		Settings:         []string{"trajectory-length", "trajectory-jitter", "discrete-updates"},
 		TargetAcceptance: StandardTargetAcceptance, Gibbs: true, MovesDiscrete: true,
 	},
 	{
-		Name:             "chees",
+		Name: "chees", Summary: "ChEES-HMC, for many chains in lockstep",
 		TargetAcceptance: 0.8, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory,
 	},
 	{
-		Name:             "laps",
+		Name: "laps", Summary: "late-adjusted parallel sampler, for many short chains",
 		TargetAcceptance: StandardTargetAcceptance, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory,
 	},
 	{Name: FitKernel, Settings: []string{"share-rows"}, Variational: true},

@@ -8,33 +8,33 @@ import (
 	"time"
 )
 
-// Run is what a run is told besides its model, in code or by flags.
+// Run is the configuration of a run apart from its model, as given by options or flags.
 type Run struct {
-	Settings // but for Precision, which is the model's
-	// WarmupGiven says that somebody has asked for just Warmup transitions. With fewer than 16 chains it is no upper limit then.
+	Settings // except Precision, which belongs to the model
+	// WarmupGiven is true if the user chose Warmup. It decides the default of WholeWarmup.
 	WarmupGiven bool
-	// Seed of all randomness; nil, the default, draws one, which is recorded.
+	// Seed is the random seed. If nil, one is drawn and recorded.
 	Seed *uint64
-	// Workers is the number of threads that run chains; 0, the default, takes a thread a core. It changes no draw.
+	// Workers is the number of threads that run chains; 0 means one per core. It does not change the draws.
 	Workers int
-	// InverseMassMatrix is JSON: {site: [variances]}, or {"sites": […], "dense": [[…]]}, on unconstrained space.
+	// InverseMassMatrix is JSON: {site: [variances]}, or {"sites": […], "dense": [[…]]}, on the unconstrained space.
 	InverseMassMatrix Document
-	// Init is JSON: site → constrained value, or a list of these, one a chain.
+	// Init is JSON: an object from sites to constrained values, or a list with one such object per chain.
 	Init Document
-	// Transport is a fitted guide, in whose coordinates chains move.
+	// Transport is a fitted guide that reparameterises the posterior (NeuTra).
 	Transport Document
-	// Expansion is what a run that goes on has for many rows while its chains propose; others find it.
+	// Expansion is the Taylor expansion of the likelihood that a resumed run began with. A new run computes its own.
 	Expansion Document
 
-	// MaxTime ends the run once it was worked on for so long, compilation and warmup included, with the draws that all chains have then; 0,
-	// the default, is as long as it takes. Who goes on with it has the draws of one that never stopped.
+	// MaxTime stops the run after this much work, including compilation and warmup, with the draws that all chains have
+	// by then; 0 means no limit. Resuming it gives the same draws as an uninterrupted run.
 	MaxTime time.Duration
 
-	Dir       string // of the run; "" keeps the draws in memory
-	Overwrite bool   // of a run that Dir holds
+	Dir       string // the run directory; "" keeps the draws in memory
+	Overwrite bool   // replace a run that is already in Dir
 }
 
-// Document is a JSON text and the base name of the file it came from, "" where it came from code.
+// Document is a JSON text with the base name of its file, or "" if it came from code.
 type Document struct {
 	Text   []byte
 	Source string
@@ -46,7 +46,8 @@ func (d Document) Write(w io.Writer) error {
 	return err
 }
 
-// Texts returns the settings by their names, as SetTexts reads them: those of all kernels, numbers that are none too.
+// Texts returns the settings by name, as SetTexts reads them. Unlike JSON, it keeps those of other kernels and values
+// that are not finite.
 func (s Settings) Texts() map[string]string {
 	out := map[string]string{}
 	for _, d := range All() {
@@ -55,7 +56,7 @@ func (s Settings) Texts() map[string]string {
 			out[d.Name] = strconv.FormatFloat(*p, 'g', -1, 64)
 		case *[]string:
 			text, err := json.Marshal(*p)
-			if err != nil { // texts always can be
+			if err != nil { // strings always encode
 				panic(err)
 			}
 			out[d.Name] = string(text)
@@ -70,7 +71,7 @@ func (s Settings) Texts() map[string]string {
 	return out
 }
 
-// SetTexts gives settings the values that Texts wrote. The others keep theirs.
+// SetTexts sets the settings in texts, as Texts wrote them, and leaves the others unchanged.
 func (s *Settings) SetTexts(texts map[string]string) error {
 	for _, d := range All() {
 		if text, ok := texts[d.Name]; ok {
@@ -82,7 +83,7 @@ func (s *Settings) SetTexts(texts map[string]string) error {
 	return nil
 }
 
-// parse gives the setting the value of a text.
+// parse sets the setting from the text of a value.
 func (d *Definition) parse(s *Settings, text string) (err error) {
 	switch p := d.Field(s).(type) {
 	case *int:

@@ -10,8 +10,8 @@ import (
 	"github.com/drey-sampler/drey/internal/settings"
 )
 
-// other returns settings that all differ from the defaults, as far as a kernel has them.
-func other(t *testing.T, kernel string) settings.Settings {
+// nonDefault returns settings in which everything that applies to a kernel differs from its default.
+func nonDefault(t *testing.T, kernel string) settings.Settings {
 	s := settings.Default()
 	s.Kernel = kernel
 	for _, d := range settings.All() {
@@ -39,7 +39,7 @@ func other(t *testing.T, kernel string) settings.Settings {
 // TestJSON: run.json keeps every setting of the run's kernel, and those of no other.
 func TestJSON(t *testing.T) {
 	for _, kernel := range []string{"nuts", "hmc", "mala", "slice", "surrogate", "hmcecs"} {
-		want := other(t, kernel)
+		want := nonDefault(t, kernel)
 		b, err := json.Marshal(want)
 		if err != nil {
 			t.Fatal(err)
@@ -62,7 +62,7 @@ func TestJSON(t *testing.T) {
 		t.Fatal(err)
 	}
 	if old.Reduce {
-		t.Error("a run from before there were sums of rows goes on with them")
+		t.Error("a run stored without the key reduce resumes with sufficient statistics")
 	}
 	if old.MaxExpansions != 100 {
 		t.Errorf("a run from before a kernel had a setting has %d of it, not the default", old.MaxExpansions)
@@ -112,9 +112,9 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// TestTexts: settings come back as they were, those of other kernels and numbers that are none too.
+// TestTexts: settings round-trip, including those of other kernels and values that are not finite.
 func TestTexts(t *testing.T) {
-	want := other(t, "hmc")
+	want := nonDefault(t, "hmc")
 	want.MaxTreeDepth, want.StepSize = 17, math.Inf(1)
 	got := settings.Default()
 	if err := got.SetTexts(want.Texts()); err != nil {

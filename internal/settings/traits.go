@@ -9,6 +9,8 @@ import (
 // a plain MCMC kernel that uses gradients, has a step size and a diagonal metric, and reads all rows of the data.
 type KernelTraits struct {
 	Name string
+	// Summary describes the kernel in one line of drey help kernel.
+	Summary string
 	// Settings names the fields of Kernels that the kernel reads, by their flags. Has adds those that traits imply.
 	Settings []string
 	// Variational marks an approximation that is fitted during warmup and then drawn from. It has the settings of Fit.

@@ -44,8 +44,6 @@ func ParseDescription(text []byte) (r Run, err error) {
 		}
 	}
 	err = json.Unmarshal(text, &r)
-	if r.ColumnNames == "" { // it was submitted by a version whose exports numbered all elements
-		r.ColumnNames = ByIndex
-	}
+	r.migrate(false)
 	return r, err
 }

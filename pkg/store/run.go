@@ -75,6 +75,8 @@ type Run struct {
 	Warmup      *Warmed   `json:"warmup,omitempty"`   // nil while it goes on
 	MadeBy      []Maker   `json:"made_by,omitempty"`  // the versions that made the draws, in order; none where it was one
 	Segments    int       `json:"segments,omitempty"` // of a run without a ledger, once it has ended
+	// Defaults says, by key in Settings, why each default that depends on the run was chosen.
+	Defaults map[string]string `json:"defaults,omitempty"`
 	// SubsampleOf is how many rows the plate has that Settings.Subsample names; 0 in runs without one, and in those from before it was recorded.
 	SubsampleOf int `json:"subsample_of,omitempty"`
 	// ColumnNames are those that exports of the run have unless they are asked for others; "" is ByCoords.
@@ -245,9 +247,7 @@ func ReadRun(dir string) (*Run, error) {
 	if i >= 0 {
 		r.changed = !bytes.Equal(b, signRun(append(b[:i:i], runEnd...)))
 	}
-	if i < 0 && r.ColumnNames == "" { // of a version whose exports numbered all elements
-		r.ColumnNames = ByIndex
-	}
+	r.migrate(i >= 0)
 	return r, nil
 }
 

@@ -191,7 +191,7 @@ var early = []string{"max_tree_depth", "trajectory_length", "trajectory_jitter"}
 func (k *KernelSpec) late() (out []lateSetting) {
 	s := settings.Settings{Kernel: k.Name, Kernels: k.Kernels}
 	for _, d := range settings.All() {
-		if d.Unset(&s) { // as in manifests from before there was the setting
+		if d.Unset(&s) { // a missing setting is read as zero
 			continue
 		}
 		if p, ok := d.Field(&s).(*int); ok && *p == 0 {

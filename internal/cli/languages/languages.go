@@ -57,7 +57,7 @@ func parseFormula(text string) (*cli.Text, error) {
 }
 
 func textOf(f *formula.Formula) *cli.Text {
-	out := &cli.Text{Whole: f.Stored(), Name: f.Name(), New: f.New, TargetAccept: f.TargetAccept(), Source: func(data model.Data, file string, table bool) (cli.Source, error) {
+	out := &cli.Text{Whole: f.Stored(), Name: f.Name(), New: f.New, Funnel: f.TargetAccept() != 0, Source: func(data model.Data, file string, table bool) (cli.Source, error) {
 		source, err := f.Source(data, file, table)
 		if err == nil {
 			source.Main, err = format.Source(source.Main)

@@ -67,7 +67,7 @@ func (a adapter) Params(s adapt.State) kernels.Params {
 func (a adapter) Update(s adapt.State, phase tensor.Value, t kernels.Transition) adapt.State {
 	var next adapt.State
 	if a.Pooled {
-		next = a.UpdatePooled(s, phase, adapt.Seen{AcceptanceRate: t.AcceptanceRate, LogDensity: t.LogDensity, Position: t.Position, Gradient: t.Gradient, Diverging: t.Diverging})
+		next = a.UpdatePooled(s, phase, adapt.Transition{AcceptanceRate: t.AcceptanceRate, LogDensity: t.LogDensity, Position: t.Position, Gradient: t.Gradient, Diverging: t.Diverging})
 	} else {
 		next = a.Adaptation.Update(s, phase, t.AcceptanceRate, t.Position, t.Gradient)
 	}
@@ -79,7 +79,7 @@ func (a adapter) Update(s adapt.State, phase tensor.Value, t kernels.Transition)
 
 // early reports whether a step of warmup, bool[], is one in which each chain is alone before it knows the metric of all.
 func (a adapter) early(phase tensor.Value) tensor.Value {
-	if !a.Metric.Decided() {
+	if !a.Metric.EstimatedOnHost() {
 		return tensor.In(phase, false)
 	}
 	return phase.Eq(int(adapt.WindowFirst)).Or(phase.Eq(int(adapt.WindowMoving)))
@@ -112,7 +112,7 @@ func (a adapter) tune(k rng.Key, e bundle.Env, at kernels.Point, s adapt.State, 
 
 // settle is tune but for the search.
 func (a adapter) settle(s adapt.State, occasion tensor.Value) adapt.State {
-	if !a.Pooled || a.Metric.Decided() { // else Program.Decide has changed the state
+	if !a.Pooled || a.Metric.EstimatedOnHost() { // else Program.Decide has changed the state
 		s = tensor.Cond(occasion.Eq(occasionSearch).Or(occasion.Eq(occasionMove)),
 			func() adapt.State { return a.EndWindow(s) },
 			func() adapt.State { return s })
@@ -140,13 +140,13 @@ func (a adapter) fall(k rng.Key, t kernels.Target, e bundle.Env, at kernels.Poin
 
 // inquiry is a search whose trials ask for rows that are outside of the program: a run of it makes one.
 type inquiry struct {
-	Search adapt.Searching
+	Search adapt.StepSizeSearch
 	Open   tensor.Value // bool[]: there is another trial
 	Values tensor.Value // f[P], where that evaluates the target
 }
 
 // inquiryParams are what tuneAsking takes after the occasion: whether the environment has the answer to the question of the last run, and the
-// adapt.Searching of that.
+// adapt.StepSizeSearch of that.
 func inquiryParams(float tensor.DType) []tensor.Param {
 	return []tensor.Param{
 		{Name: "answered", DType: tensor.Bool}, {Name: "Search.StepSize", DType: float}, {Name: "Search.Trial", DType: tensor.I32},
@@ -156,15 +156,15 @@ func inquiryParams(float tensor.DType) []tensor.Param {
 
 // tuneAsking is tune for a target with rows outside of the program; an inquiry follows the state.
 func (a adapter) tuneAsking(k rng.Key, e bundle.Env, at kernels.Point, s adapt.State, in []tensor.Value) (adapt.State, []tensor.Value) {
-	t, occasion, answered, q := a.target, in[0], in[1], adapt.Searching{StepSize: in[2], Trial: in[3], Up: in[4], Found: in[5]}
+	t, occasion, answered, q := a.target, in[0], in[1], adapt.StepSizeSearch{StepSize: in[2], Trial: in[3], Up: in[4], Found: in[5]}
 	s = a.settle(s, occasion)
 	search := tensor.Cond(answered,
-		func() adapt.Searching {
-			return tensor.Cond(q.GoesOn(),
-				func() adapt.Searching { return a.Try(q, a.fall(k, t, e, at, s, q.Trial, q.StepSize)) },
-				func() adapt.Searching { return q })
+		func() adapt.StepSizeSearch {
+			return tensor.Cond(q.Continues(),
+				func() adapt.StepSizeSearch { return a.Try(q, a.fall(k, t, e, at, s, q.Trial, q.StepSize)) },
+				func() adapt.StepSizeSearch { return q })
 		},
-		func() adapt.Searching { return a.BeginSearch(s) })
+		func() adapt.StepSizeSearch { return a.BeginSearch(s) })
 	next := kernels.Evaluated(t, func(t kernels.Target) { a.fall(k, t, e, at, s, search.Trial, search.StepSize) })
 	asks := searches(occasion)
 	if a.fixed() {
@@ -173,5 +173,5 @@ func (a adapter) tuneAsking(k rng.Key, e bundle.Env, at kernels.Point, s adapt.S
 	out := tensor.Cond(asks,
 		func() adapt.State { return a.EndSearch(s, search) },
 		func() adapt.State { return s })
-	return out, tensor.Flatten(inquiry{search, asks.And(search.GoesOn()), kernels.ValuesOf(t, e, next)})
+	return out, tensor.Flatten(inquiry{search, asks.And(search.Continues()), kernels.ValuesOf(t, e, next)})
 }

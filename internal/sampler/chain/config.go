@@ -119,7 +119,7 @@ func firstBad(x []float64) int {
 func (c Config) adaptation() adapt.Adaptation {
 	a := adapt.DefaultAdaptation()
 	a.Step.TargetAcceptanceRate = cmp.Or(c.TargetAcceptanceRate, c.Kernel.TargetAcceptanceRate())
-	a.Metric, a.Pooled = c.Metric, c.Pooled || c.Metric.Decided()
+	a.Metric, a.Pooled = c.Metric, c.Pooled || c.Metric.EstimatedOnHost()
 	return a
 }
 

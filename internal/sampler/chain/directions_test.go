@@ -33,7 +33,7 @@ func TestDirections(t *testing.T) {
 	const chains, draws = 4, 500
 	run := func(width int) (*fleet, []*adapt.Decision) {
 		cfg := chain.DefaultConfig()
-		cfg.Seed, cfg.Metric, cfg.Pooled, cfg.Batch, cfg.TargetAcceptanceRate = 3, adapt.MetricDirections, true, width, 0.8
+		cfg.Seed, cfg.Metric, cfg.Pooled, cfg.Batch, cfg.TargetAcceptanceRate = 3, adapt.MetricLowRankDiagonal, true, width, 0.8
 		f := build(t, sharedLevel, nil, wasm.Engine{}, cfg)
 		x := f.fleet(t, chains)
 		return x, pooledRun(t, f, x, max(1, width), draws, []*chain.Worker{f.worker(t), f.worker(t)}, uint64(width))

@@ -24,11 +24,11 @@ type layout struct {
 	acceptanceRate                           int   // what pooled warmup has observed in a window
 	window                                   []int // all of that
 	densities, places, gradients             momentParts
-	full, fullFactor                         int // of adapt.Full
-	diverged, along                          int // of adapt.Observed
+	full, fullFactor                         int // of adapt.DenseFactor
+	diverged, along                          int // of adapt.WindowStats
 	apart                                    int // of adapt.State
 	directions, stretch, vectors             int // of adapt.Directions
-	recentPositions, recentGradients         int // of adapt.Recent
+	recentPositions, recentGradients         int // of adapt.RecentDraws
 
 	told, shared int // of kernels.Sharer
 

@@ -62,7 +62,7 @@ func (p *Program) report(c *Chain, index int) adapt.Report {
 		r.Decided, r.Divergences, r.Along = true, p.floats(c, l.diverged)[0], p.floats(c, l.along)[0]
 	}
 	if l.recentPositions >= 0 {
-		r.Tell(func() []float64 { return p.floats(c, l.recentPositions) }, func() []float64 { return p.floats(c, l.recentGradients) })
+		r.SetRecentDraws(func() []float64 { return p.floats(c, l.recentPositions) }, func() []float64 { return p.floats(c, l.recentGradients) })
 	}
 	return r
 }
@@ -201,7 +201,7 @@ func (p *Program) apply(c *Chain, d *adapt.Decision) {
 		if apart {
 			directions = nil
 		}
-		stretch, vectors := adapt.Stretches(directions, p.bundle.Manifest.Dimension)
+		stretch, vectors := adapt.PackDirections(directions, p.bundle.Manifest.Dimension)
 		copy(c.part(l.directions), u32Bytes(uint32(len(directions))))
 		p.setFloats(c, l.stretch, stretch...)
 		p.setFloats(c, l.vectors, vectors...)

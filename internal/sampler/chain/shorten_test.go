@@ -56,7 +56,7 @@ func TestShorterSteps(t *testing.T) {
 		}
 		finish(t, w, c, draws, time.Hour, count)
 		diverged += count.divergences
-		if got, want := c.Status().StepSize, same.Status().StepSize*adapt.Shortening(count.divergences, warmup-first); got != want {
+		if got, want := c.Status().StepSize, same.Status().StepSize*adapt.StepSizeReduction(count.divergences, warmup-first); got != want {
 			t.Errorf("chain %d with %d divergences: step size %v, want %v", index, count.divergences, got, want)
 		} else if in := together.chains[index].Status().StepSize; in != got {
 			t.Errorf("chain %d: step size %v in a pack, %v alone", index, in, got)

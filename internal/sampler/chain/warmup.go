@@ -57,7 +57,7 @@ func (p *Program) shorten(c *Chain) {
 	}
 	l := p.layout
 	transitions := windows[len(windows)-1].Last + 1 - windows[len(windows)-judged].First
-	factor := adapt.Shortening(c.number(l.divergences)-c.earlierDivergences, int64(transitions))
+	factor := adapt.StepSizeReduction(c.number(l.divergences)-c.earlierDivergences, int64(transitions))
 	d, at := l.params[l.stepSize].DType, c.part(l.stepSize)
 	copy(at, floatBytes(d, d.Float(at)*factor))
 }

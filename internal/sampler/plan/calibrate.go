@@ -96,6 +96,8 @@ func (p *Plan) use(platform string, width int, why string) error {
 		return err
 	}
 	p.Engine, p.Config.Batch = eng, width
+	p.resolve("halve-steps") // its default depends on the engine
+	p.Chain.HalveSteps = p.Config.HalveSteps
 	p.setBatch()
 	p.notify(why)
 	return nil

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -19,15 +18,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
-	"github.com/drey-sampler/drey/pkg/svi"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// How chains adapt in Config.
+// Values of Config.Adapt.
 const (
-	AdaptAuto     = "auto" // pooled from adapt.PooledFrom chains on
-	AdaptPooled   = "pooled"
-	AdaptPerChain = "per-chain"
+	AdaptAuto     = settings.Auto
+	AdaptPooled   = settings.AdaptPooled
+	AdaptPerChain = settings.AdaptPerChain
 )
 
 // Words of settings, for who has a plan.
@@ -39,10 +37,10 @@ const (
 // WarmupAuto is the word for a warmup that ends when the chains are ready.
 const WarmupAuto = "auto"
 
-// Metrics of Config that stand for another one.
+// Values of Config.Metric that are not kinds of package adapt.
 const (
-	MetricAuto    = "auto" // dense or MetricDefault: see Plan.chooseMetric
-	MetricDefault = "diag" // the project's default among the diagonal ones
+	MetricAuto    = settings.Auto
+	MetricDefault = "diag" // the default among the diagonal kinds
 )
 
 // Config is what a run is told besides its model.
@@ -54,6 +52,10 @@ type Config struct {
 	// StopRHat and StopESS end sampling, before Draws draws, once R-hat of all parameters is at most the one and their bulk and tail
 	// ESS are at least the other; 0, the default, asks for nothing. They need a Dir.
 	StopRHat, StopESS float64
+
+	// Funnel marks a model that is known to have a funnel, such as a multilevel formula. It raises the default target
+	// acceptance rate.
+	Funnel bool
 
 	Predictions bool // the plan's Bundle has the programs of predictive draws, too
 
@@ -72,8 +74,8 @@ type Config struct {
 
 	Files store.Options // of the run directory; tests put failing ones here
 
-	lanes bool // workers on XLA are to run it, whatever Engine says
-	begun bool // the settings are those of a run that exists: none is chosen anew
+	lanes  bool // workers on XLA are to run it, whatever Engine says
+	stored bool // the settings come from a stored run, whose defaults are already resolved
 
 	like string // the ID of the run that Like was given
 	// series says that the plan serves many data sets, so that its programs can't depend on the modes of one.
@@ -164,36 +166,11 @@ func (c Config) chain(seed uint64) chain.Config {
 		superchain = adapt.SuperchainSize(c.Chains)
 	}
 	kernels := c.Kernels
-	kernels.ShortenSteps = c.shortensSteps()
-	kernels.WholeWarmup = c.wholeWarmup()
-	kernels.HalveSteps = c.halvesSteps()
 	kernels.ShareRows = "" // the chains' programs have it
 	return chain.Config{
 		Seed: seed, Kernel: chain.Kernel(c.Kernel), Kernels: kernels, TargetAcceptanceRate: c.TargetAccept, Metric: metric, StepSize: c.StepSize, Warmup: c.Warmup, Thin: c.Thin, SaveWarmup: c.SaveWarmup,
 		Pooled: c.pooled(), Superchain: superchain, Keep: c.keeps,
 	}
-}
-
-// metric returns the kind that the setting stands for.
-func (c Config) metric() adapt.MetricKind {
-	if c.Metric == MetricDefault || c.Metric == MetricAuto {
-		return adapt.DefaultAdaptation().Metric
-	}
-	return adapt.MetricKind(c.Metric)
-}
-
-// shortensSteps reports whether steps are shorter where warmup goes on to diverge: unless the user has said which acceptance rate or
-// step size there is to be. A run that exists has its target in run.json, and goes on as it began.
-func (c Config) shortensSteps() bool {
-	return c.ShortenSteps || c.Traits().ShortensSteps && c.TargetAccept == 0 && c.StepSize == 0
-}
-
-// halvesSteps returns what HalveSteps comes to.
-func (c Config) halvesSteps() string {
-	if !c.Traits().Has("halve-steps") {
-		return ""
-	}
-	return cmp.Or(c.HalveSteps, Yes)
 }
 
 // StopRule returns the rule that may end sampling.
@@ -213,26 +190,8 @@ func Millis(d time.Duration) uint64 {
 	return uint64(max(1, d.Milliseconds()))
 }
 
-func (c Config) wholeWarmup() bool {
-	return c.WholeWarmup || c.WarmupGiven && c.Chains < adapt.PooledFrom
-}
-
-// pooled reports whether warmup is pooled over the chains.
-func (c Config) pooled() bool {
-	from := adapt.PooledFrom
-	if c.metric().Decided() {
-		from = 2
-	}
-	return c.Adapt == AdaptPooled || c.Adapt == AdaptAuto && c.Chains >= from && chain.Kernel(c.Kernel).Pools()
-}
-
-// adaptation returns what run.json records of Adapt: what it came to.
-func (c Config) adaptation() string {
-	if c.pooled() {
-		return AdaptPooled
-	}
-	return AdaptPerChain
-}
+// pooled reports whether warmup is pooled across chains, once defaults are resolved.
+func (c Config) pooled() bool { return c.Adapt == AdaptPooled }
 
 // keeps reports whether a site is stored.
 func (c Config) keeps(site string) bool {
@@ -300,29 +259,17 @@ func (c Config) Threads() int {
 	return runtime.GOMAXPROCS(0)
 }
 
-// recorded returns what run.json has of the settings: what those that leave a choice to drey came to.
+// recorded returns the settings for run.json, including the engine and the batch size that were chosen.
 func (c Config) recorded(engineName, precision string, batch int) settings.Settings {
 	s := c.Settings
 	s.Engine, s.Precision, s.Batch = engineName, precision, batch
-	s.Metric, s.Adapt, s.WholeWarmup = string(c.chain(0).Metric), c.adaptation(), c.wholeWarmup()
-	s.HalveSteps = c.halvesSteps()
-	s.TargetAccept, s.ShortenSteps = cmp.Or(s.TargetAccept, s.Traits().TargetAcceptance), c.shortensSteps()
 	return s
 }
 
-// ConfigOf returns the configuration that a run records.
+// ConfigOf returns the configuration of a stored run.
 func ConfigOf(r *store.Run) Config {
 	seed := r.Seed
-	c := Config{Run: settings.Run{Settings: r.Settings, Seed: &seed}, begun: true, DropConstants: !r.Normalised}
-	if c.Adapt == "" { // of a run before there was a choice
-		c.Adapt = AdaptPerChain
-	}
-	c.ShareRows, c.HalveSteps = cmp.Or(c.ShareRows, No), cmp.Or(c.HalveSteps, No) // likewise
-	if c.Fits() {
-		c.Fit = settings.Fit(svi.Config(c.Fit).Recorded())
-		c.Params = cmp.Or(c.Params, svi.ParamsFixed) // a fit that has fitted any says so
-	}
-	return c
+	return Config{Run: settings.Run{Settings: r.Settings, Seed: &seed}, stored: true, DropConstants: !r.Normalised}
 }
 
 // ReadDocuments reads the copies of the run's other inputs.

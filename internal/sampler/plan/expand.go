@@ -32,9 +32,6 @@ func (p *Plan) expand() error {
 		return p.refused(err)
 	}
 	p.Run = run
-	if known == nil && p.Config.Transitions == 0 {
-		p.Config.Transitions = surrogate.Transitions(run)
-	}
 	return nil
 }
 

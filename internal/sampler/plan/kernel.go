@@ -8,7 +8,6 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/svi"
@@ -25,7 +24,7 @@ const manyChains, fewDraws = 256, 100
 
 // chooseKernel returns the plan of KernelAuto, and tells why. On the posteriors of docs/kernels.md no kernel fails as seldom as nuts, which a few chains have.
 func chooseKernel(cfg Config, m Model) (*Plan, error) {
-	cfg.Kernel = string(chain.NUTS)
+	cfg.Kernel, cfg.Funnel = string(chain.NUTS), false // the candidates are compared with their general defaults
 	p, err := New(cfg, m)
 	if err != nil {
 		return nil, err
@@ -78,7 +77,7 @@ func (p *Plan) ExpandableRows() int {
 	return rows
 }
 
-// fitKernel checks the kernel and its blocks against the model, and settles the metric of those that have needs of their own.
+// fitKernel checks the kernel and its blocks against the model.
 func (p *Plan) fitKernel() error {
 	c := &p.Config
 	switch {
@@ -94,12 +93,6 @@ func (p *Plan) fitKernel() error {
 	}
 	if c.Traits().MovesDiscrete && !p.takesTurns() && p.Model.Notice != nil {
 		p.Model.Notice("chains draw no discrete site, so mixedhmc is hmc: --gibbs 'discrete: NAME' has them draw one that would be summed out")
-	}
-	switch metric := c.Traits().Metric; {
-	case metric == settings.NoMetric:
-		c.Metric = string(adapt.MetricUnit)
-	case metric == settings.GradientMetric && c.Metric == MetricAuto:
-		c.Metric = string(adapt.MetricGradients)
 	}
 	return nil
 }
@@ -124,7 +117,7 @@ func (p *Plan) unshared() string {
 func OptionsOf(run *store.Run) model.Options {
 	var c Config
 	if run != nil {
-		c.Gibbs, c.Kernel, c.Fit = run.Settings.Gibbs, run.Settings.Kernel, ConfigOf(run).Fit
+		c.Gibbs, c.Kernel, c.Fit = run.Settings.Gibbs, run.Settings.Kernel, run.Settings.Fit
 		c.DropConstants = !run.Normalised
 	}
 	return c.ModelOptions(nil)

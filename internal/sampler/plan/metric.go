@@ -5,47 +5,71 @@ import (
 	"github.com/drey-sampler/drey/pkg/adapt"
 )
 
+// Limits on the metrics that the rules in defaults.go choose.
 const (
-	// mostDense is the most parameters whose covariances are looked for where nothing else is said: with 200 a step took longer than what it gains.
-	mostDense = 100
-	// Warmup has to have so many transitions for each parameter, to tell covariances well.
-	warmupDense = 4
-	// mostProducts is how many times as long as all else of a leapfrog step its two products with a full matrix may take.
-	mostProducts = 2
-	// mostReported is the most products of pairs of parameters that all chains together tell at the end of a window: 16 MB of positions and gradients.
-	mostReported = 1 << 20
-	// mostRemembered is the most parameters of all chains together for which these keep draws to find directions in: 340 MB.
-	mostRemembered = 1 << 18
+	// maxDenseDim is the most parameters for a dense metric. With 200, a leapfrog step cost more than the metric gained.
+	maxDenseDim = 100
+	// warmupPerDim is the number of warmup iterations per parameter that a sample covariance needs.
+	warmupPerDim = 4
+	// maxDenseCost bounds the time of a leapfrog step's two dense products, as a multiple of the rest of the step.
+	maxDenseCost = 2
+	// maxReported bounds chains × parameters², the size of a window's reports: 16 MB for positions and gradients.
+	maxReported = 1 << 20
+	// maxBuffered bounds chains × parameters for the low-rank metric, whose chains buffer recent draws: 340 MB.
+	maxBuffered = 1 << 18
 )
 
-// chooseMetric settles MetricAuto. Where chains move on an expansion of the rows, warmup costs next to nothing, and with many rows the data tell sums of parameters
-// so well that these are strongly correlated: an intercept and the levels of groups.
-func (p *Plan) chooseMetric() {
+// metric returns the kind that the setting names. For MetricAuto, before it is resolved, that is the diagonal one.
+func (c Config) metric() adapt.MetricKind {
+	if c.Metric == MetricDefault || c.Metric == MetricAuto {
+		return adapt.DefaultAdaptation().Metric
+	}
+	return adapt.MetricNamed(c.Metric)
+}
+
+// FlagValues returns a run's settings by name, as users write them: the metric has its name, not its stored value.
+func FlagValues(s settings.Settings) map[string]string {
+	s.Metric = adapt.MetricKind(s.Metric).Name()
+	return s.Texts()
+}
+
+// normaliseMetric replaces a metric that the user named by the stored value of the kind that the run can use.
+func (p *Plan) normaliseMetric() {
 	c := &p.Config
-	n := p.Bundle.Manifest.Dimension
-	if c.Metric == string(adapt.MetricLowRank) && !c.begun {
-		c.Metric = string(adapt.ForCorrelations(n))
-	}
-	if c.Metric != MetricAuto {
-		return
-	}
-	c.Metric = MetricDefault
-	switch {
-	case c.Traits().Metric == settings.CorrelatedMetric:
-		c.Metric = string(adapt.MetricWindows)
-		pairs := n <= mostDense && c.Chains*n*n <= mostReported
-		if pairs && p.carries(n) {
-			c.Metric = string(adapt.MetricLowRank)
-		} else if pairs || n > mostDense && c.Chains*n <= mostRemembered {
-			c.Metric = string(adapt.MetricDirections)
-		}
-	case p.Run.Surrogate != nil && p.Run.Surrogate.Expansion != nil && n <= mostDense && warmupDense*n <= c.Warmup && len(c.InverseMassMatrix.Text) == 0:
-		c.Metric = string(adapt.MetricDense)
+	switch kind := c.metric(); {
+	case c.Traits().Lacks("metric"):
+		c.Metric = string(adapt.MetricUnit)
+	case kind == adapt.MetricDenseGradients:
+		c.Metric = string(adapt.CorrelationMetric(p.Bundle.Manifest.Dimension))
+	default:
+		c.Metric = string(kind)
 	}
 }
 
-// carries reports whether a leapfrog step is worth its products with a full matrix of n parameters.
-func (p *Plan) carries(n int) bool {
+// reportsCovariances reports whether all chains can send full covariance matrices at the end of a window.
+func (p *Plan) reportsCovariances() bool {
+	n := p.Bundle.Manifest.Dimension
+	return n <= maxDenseDim && p.Config.Chains*n*n <= maxReported
+}
+
+// affordsDense reports whether a dense metric fits, and its products are cheap next to the model's gradient.
+func (p *Plan) affordsDense() bool {
+	if !p.reportsCovariances() {
+		return false
+	}
+	n := p.Bundle.Manifest.Dimension
 	gradient, ok := workOf(p.Run.LogDensity.Body)
-	return !ok || 2*plainSeconds*float64(n*n) <= mostProducts*(gradient.all+ownSeconds*float64(n))
+	return !ok || 2*plainSeconds*float64(n*n) <= maxDenseCost*(gradient.all+ownSeconds*float64(n))
+}
+
+// affordsLowRank reports whether the draws that a low-rank metric is estimated from fit in memory.
+func (p *Plan) affordsLowRank() bool {
+	n := p.Bundle.Manifest.Dimension
+	return p.reportsCovariances() || n > maxDenseDim && p.Config.Chains*n <= maxBuffered
+}
+
+// affordsDenseOnSurrogate reports whether the chains warm up on a surrogate, long enough for a sample covariance.
+func (p *Plan) affordsDenseOnSurrogate() bool {
+	c, s, n := &p.Config, p.Run.Surrogate, p.Bundle.Manifest.Dimension
+	return s != nil && s.Expansion != nil && n <= maxDenseDim && warmupPerDim*n <= c.Warmup && len(c.InverseMassMatrix.Text) == 0
 }

@@ -17,9 +17,11 @@ func TestChooseMetric(t *testing.T) {
 		warmup      int
 		want        string
 	}{
-		{"surrogate", MetricAuto, 3, 1000, "dense"}, {"hmcecs", MetricAuto, 3, 1000, "dense"}, {"surrogate", "diag", 3, 1000, "diag"},
-		{"surrogate", MetricAuto, 3, 10, "diag"}, {"surrogate", MetricAuto, 101, 1000, "diag"}, {"nuts", MetricAuto, 3, 1000, "low-rank"},
-		{"nuts", MetricAuto, 101, 1000, "directions"}, {"nuts", "low-rank", 101, 1000, "directions"}, {"hmc", MetricAuto, 3, 1000, "diag"},
+		{"surrogate", MetricAuto, 3, 1000, "dense"}, {"hmcecs", MetricAuto, 3, 1000, "dense"}, {"surrogate", "diag", 3, 1000, "diag-draws"},
+		{"surrogate", MetricAuto, 3, 10, "diag-draws"}, {"surrogate", MetricAuto, 101, 1000, "diag-draws"}, {"nuts", MetricAuto, 3, 1000, "low-rank"},
+		{"nuts", MetricAuto, 101, 1000, "directions"}, {"nuts", "low-rank", 101, 1000, "directions"}, {"hmc", MetricAuto, 3, 1000, "diag-draws"},
+		{"nuts", "dense-grad", 3, 1000, "low-rank"}, {"nuts", "low-rank-diag", 3, 1000, "directions"},
+		{"nuts", "low-rank", 3, 1000, "low-rank"}, {"nuts", "directions", 3, 1000, "directions"},
 	} {
 		cfg := DefaultConfig()
 		cfg.Kernel, cfg.Metric, cfg.Warmup = c.kernel, c.say, c.warmup

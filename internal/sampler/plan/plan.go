@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -32,7 +33,10 @@ type Plan struct {
 	Began  time.Time
 	Trace  store.Float // seconds that tracing has taken
 
-	modes []bundle.Mode // what findModes found
+	given        settings.Settings // before defaults were resolved
+	reasons      map[string]string // for the defaults that were chosen, by key in run.json
+	hasBlockSums bool              // what tryBlockSums found
+	modes        []bundle.Mode     // what findModes found
 }
 
 // New traces the model and checks data and configuration against it.
@@ -40,7 +44,7 @@ func New(cfg Config, m Model) (*Plan, error) {
 	if cfg.Kernel == KernelAuto {
 		return chooseKernel(cfg, m)
 	}
-	p := &Plan{Config: cfg, Model: m, Began: time.Now()}
+	p := &Plan{Config: cfg, Model: m, Began: time.Now(), given: cfg.Settings, reasons: map[string]string{}}
 	traced := p.Began
 	if !cfg.Began.IsZero() {
 		p.Began = cfg.Began
@@ -78,16 +82,11 @@ func New(cfg Config, m Model) (*Plan, error) {
 	if err := p.fitKernel(); err != nil {
 		return nil, err
 	}
-	for _, step := range []func() error{p.chooseReference, p.reduce, p.chooseBlockSums, p.findModes} {
+	for _, step := range []func() error{p.chooseReference, p.reduce, p.resolveDefaults, p.findModes} {
 		if err := step(); err != nil {
 			return nil, err
 		}
 	}
-	if !cfg.begun {
-		p.Config.OwnElements = p.takesTurns()
-	}
-	p.chooseMetric()
-	p.chooseTarget()
 	p.Chain = p.Config.chain(*p.Config.Seed)
 	if r := m.Rows; r != nil && r.kept != nil {
 		p.Chain.Rows = r.kept
@@ -118,13 +117,8 @@ func WholePlates(kernel string, m *model.Manifest) (lines []string) {
 	return lines
 }
 
-// setBatch sets the width of packs, once the engine is known. XLA computes all branches for all chains of a pack: there steps aren't halved unless it is asked
-// for, since eight schools then took eight times as long.
+// setBatch sets the width of packs, once the engine is known.
 func (p *Plan) setBatch() {
-	if _, lanes := engines.XLAPlatform(p.Engine.Name()); lanes && p.Config.HalveSteps == "" {
-		p.Config.HalveSteps = No
-		p.Chain.HalveSteps = p.Config.halvesSteps()
-	}
 	p.Batch, p.Chain.Batch = p.Config.batch(p.Engine.Name(), p.Run.Read), 0
 	if p.Batch > 1 {
 		p.Chain.Batch = p.Batch
@@ -193,7 +187,7 @@ func (p *Plan) Outline() (store.Run, error) {
 		Language: string(p.Model.Language), Like: p.Config.like,
 		Format: store.FormatVersion, Model: p.Model.Name, Program: p.Model.Program, Seed: *p.Config.Seed, Versions: version.Of(p.Engine),
 		Digest: p.Bundle.Digest, Settings: p.Config.recorded(p.Engine.Name(), string(p.Model.Precision()), p.Batch),
-		Schema: schema, State: store.Running, Created: p.Began.UTC().Format(time.RFC3339), SubsampleOf: p.subsampleOf(),
+		Defaults: maps.Clone(p.reasons), Schema: schema, State: store.Running, Created: p.Began.UTC().Format(time.RFC3339), SubsampleOf: p.subsampleOf(),
 		Events: p.Model.Events, ReferenceLevels: p.Model.References,
 		ColumnNames: store.ByCoords, DroppedRows: (*store.DroppedRows)(p.Model.Dropped),
 		Normalised: p.Config.keepsConstants() && p.Model.DropsConstants(),

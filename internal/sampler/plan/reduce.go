@@ -68,17 +68,15 @@ func (p *Plan) reduce() (err error) {
 	return nil
 }
 
-// chooseBlockSums settles BlockSums for a new run. The sums are made in the model's floats, so that they are as good as others in f64 alone.
-func (p *Plan) chooseBlockSums() error {
+// tryBlockSums finds out whether Gibbs blocks have sufficient statistics, if that is left to drey. They are accumulated
+// in the model's precision, so only f64 is accurate enough.
+func (p *Plan) tryBlockSums() error {
 	c := &p.Config
-	if c.begun || c.BlockSums != "" || !c.Reduce || c.Fits() || !p.takesTurns() || p.Model.Precision() != model.F64 {
+	if c.BlockSums != "" || !c.Reduce || c.Fits() || !p.takesTurns() || p.Model.Precision() != model.F64 {
 		return nil
 	}
-	err := chain.Guard(func() error {
-		has, err := c.chain(0).HasBlockSums(p.Run)
-		if has {
-			c.BlockSums = Yes
-		}
+	err := chain.Guard(func() (err error) {
+		p.hasBlockSums, err = c.chain(0).HasBlockSums(p.Run)
 		return err
 	})
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -15,8 +16,8 @@ import (
 
 // Words of the setting Reference.
 const (
-	FromPrior = "prior"
-	FromWide  = "wide"
+	FromPrior = settings.FromPrior
+	FromWide  = settings.FromWide
 )
 
 const (
@@ -27,10 +28,10 @@ const (
 	normalReach, farthestDraw = 4, 3
 )
 
-// chooseReference settles where the particles of smc begin. A run from before there was the choice has the wide distribution.
+// chooseReference settles where the particles of smc begin.
 func (p *Plan) chooseReference() error {
 	c := &p.Config
-	if !c.Traits().Has("reference") || c.Reference == FromWide || c.Reference == "" && c.begun {
+	if !c.Traits().Has("reference") || c.Reference == FromWide {
 		return nil
 	}
 	var err error

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -54,10 +55,13 @@ func TestWideReference(t *testing.T) {
 		change func(*Config)
 		why    string // that the prior is refused
 	}{
-		"flat":   {flat, func(*Config) {}, "improper"},
-		"turns":  {proper, func(c *Config) { c.Gibbs = "slice: x" }, "take turns"},
-		"asked":  {proper, func(c *Config) { c.Reference = FromWide }, ""},
-		"stored": {proper, func(c *Config) { c.begun = true }, ""},
+		"flat":  {flat, func(*Config) {}, "improper"},
+		"turns": {proper, func(c *Config) { c.Gibbs = "slice: x" }, "take turns"},
+		"asked": {proper, func(c *Config) { c.Reference = FromWide }, ""},
+		"stored": {proper, func(c *Config) { // by a release without the setting
+			c.Kernel, c.stored = "smc", true
+			settings.Migrate(&c.Settings)
+		}, ""},
 	} {
 		if p, err := underSMC(t, c.fn, c.change); err != nil || p.Run.Manifest.Reference != nil || p.Config.Reference == FromPrior {
 			t.Errorf("%s: the reference is not the wide one: %v", name, err)

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -87,9 +86,7 @@ func (c Config) OnCluster(terms Terms) Config {
 		lanes = lanes || terms.Lanes
 		c.Engine = engines.Wasm // what runs the chains is the workers' matter: where a run is submitted from it may not be there
 	}
-	if lanes {
-		c.lanes, c.HalveSteps = true, cmp.Or(c.HalveSteps, No) // as setBatch does
-	}
+	c.lanes = c.lanes || lanes
 	return c
 }
 
@@ -115,7 +112,7 @@ func (p *Plan) submission(run store.Run, wanted string, c cutting, terms Terms) 
 	run.Settings.Batch = c.width
 	run.TimingDependent, run.SubmittedBy, run.Priority = terms.Deadline > 0, terms.By, terms.Priority
 	if run.Priority == store.Normal {
-		run.Priority = "" // as runs have it from before there was the choice
+		run.Priority = "" // the default is not stored
 	}
 	open := 0
 	if run.TimingDependent {

@@ -325,11 +325,11 @@ func depth(s *results.Summary) string {
 		return ""
 	}
 	do := cmp.Or(apart(s), heavy(s))
-	metric := string(adapt.ForCorrelations(latents(s)))
+	metric := string(adapt.CorrelationMetric(latents(s)))
 	switch {
 	case do != "":
 	case latents(s) > 1 && set.Metric != metric && set.Metric != string(adapt.MetricDense):
-		do = "use --metric " + metric + ", for parameters that are correlated"
+		do = "use --metric " + adapt.MetricKind(metric).Name() + ", for parameters that are correlated"
 	case set.MaxTreeDepth >= settings.Default().MaxTreeDepth && part(s, s.Saturated) > allSaturated && set.Warmup > 0 && set.StepSize == 0:
 		do = fmt.Sprintf("chains may have arrived too late for the metric: run with a longer warmup (--warmup %d)", 2*max(set.Warmup, settings.Default().Warmup))
 	case set.MaxTreeDepth < deepest:

@@ -151,8 +151,8 @@ func TestAdvice(t *testing.T) {
 		{"bulk ESS", func(s *results.Summary) { s.Parameters[0].ESSBulk = 200 }, []string{"below 400", "mu", "--draws 1200"}},
 		{"tail ESS", func(s *results.Summary) { s.Parameters[3].ESSTail = 399 }, []string{"below 400", "a rather long name[0,1]"}},
 		{"E-BFMI", func(s *results.Summary) { s.EBFMI[2] = 0.29 }, []string{"E-BFMI", "chain 2 (0.29)"}},
-		{"tree depth", func(s *results.Summary) { s.Saturated = 40 }, []string{"40 draws reached the largest tree depth, 10", "--metric low-rank"}},
-		{"the largest tree depth that there is", func(s *results.Summary) { s.Saturated, s.Run.Settings.MaxTreeDepth = 40, 20 }, []string{"largest tree depth, 20: trajectories are cut short, which costs efficiency; use --metric low-rank"}},
+		{"tree depth", func(s *results.Summary) { s.Saturated = 40 }, []string{"40 draws reached the largest tree depth, 10", "--metric dense-grad"}},
+		{"the largest tree depth that there is", func(s *results.Summary) { s.Saturated, s.Run.Settings.MaxTreeDepth = 40, 20 }, []string{"largest tree depth, 20: trajectories are cut short, which costs efficiency; use --metric dense-grad"}},
 		{"tree depth in all draws", func(s *results.Summary) { s.Saturated, s.Run.Settings.Metric = s.Draws*s.Run.Settings.Chains, "dense" }, []string{"longer warmup (--warmup 2000)"}},
 		{"tree depth with a dense metric", func(s *results.Summary) { s.Saturated, s.Run.Settings.Metric = 40, "dense" }, []string{"raise --max-tree-depth"}},
 		{"a funnel in Python", func(s *results.Summary) {

@@ -1,0 +1,13 @@
+package store
+
+import "github.com/drey-sampler/drey/internal/settings"
+
+// migrate fills in what an earlier release did not store. Every run passes through it once, when it is decoded from
+// run.json or from the description in a manifest, which is also how a coordinator keeps it. signed is whether the text
+// had a digest: releases that wrote one also name exported columns by their coordinates.
+func (r *Run) migrate(signed bool) {
+	if r.ColumnNames == "" && !signed {
+		r.ColumnNames = ByIndex
+	}
+	settings.Migrate(&r.Settings)
+}
