@@ -7,19 +7,20 @@ import (
 	"strings"
 )
 
-// argument is a word of a model's command line: a group of others, a value, or a choice among groups.
+// argument is a node in CmdStan's argument tree: a group, a value, or a choice among groups.
 type argument struct {
-	name  string
-	kind  string // of a value: int, double, boolean or string; choice; "" for a group
-	usual string // the default
-	value string
-	given bool
-	below []*argument
+	name         string
+	kind         string // int, double, boolean or string for a value; choice; "" for a group
+	defaultValue string
+	value        string
+	given        bool
+	children     []*argument
 }
 
 const choice = "list element"
 
-// tree has CmdStan's arguments, with two spaces for each level. A choice has a | for its type.
+// tree lists CmdStan's arguments with their types and defaults, indented by two spaces per level. The type | marks a
+// choice.
 const tree = `
 method | sample
   sample
@@ -123,7 +124,7 @@ num_threads int 1`
 
 var tolerances = []string{"init_alpha double 0.001", "tol_obj double 1e-12", "tol_rel_obj double 10000", "tol_grad double 1e-08", "tol_rel_grad double 1e+07", "tol_param double 1e-08"}
 
-// defaults returns all arguments as they are where none is given.
+// defaults returns the argument tree with default values.
 func defaults() *argument {
 	path := []*argument{{}}
 	for line := range strings.SplitSeq(tree[1:], "\n") {
@@ -133,21 +134,21 @@ func defaults() *argument {
 		}
 		for _, line := range lines {
 			words := append(strings.Fields(line), "", "")
-			a := &argument{name: words[0], kind: strings.Replace(words[1], "|", choice, 1), usual: words[2], value: words[2]}
-			path[level].below, path = append(path[level].below, a), append(path[:level+1], a)
+			a := &argument{name: words[0], kind: strings.Replace(words[1], "|", choice, 1), defaultValue: words[2], value: words[2]}
+			path[level].children, path = append(path[level].children, a), append(path[:level+1], a)
 		}
 	}
 	return path[0]
 }
 
 func (a *argument) child(name string) *argument {
-	if i := slices.IndexFunc(a.below, func(b *argument) bool { return b.name == name }); i >= 0 {
-		return a.below[i]
+	if i := slices.IndexFunc(a.children, func(b *argument) bool { return b.name == name }); i >= 0 {
+		return a.children[i]
 	}
 	return nil
 }
 
-// parse reads a command line. A word belongs to the nearest open group that knows it.
+// parse parses a command line. Each word belongs to the innermost open group that has an argument of that name.
 func parse(words []string) (*argument, error) {
 	root := defaults()
 	open := []*argument{root}
@@ -179,16 +180,16 @@ func parse(words []string) (*argument, error) {
 	return root, nil
 }
 
-// choices lists what is below an argument.
+// choices lists the names of an argument's children.
 func (a *argument) choices() string {
 	var names []string
-	for _, b := range a.below {
+	for _, b := range a.children {
 		names = append(names, b.name)
 	}
 	return strings.Join(names, ", ")
 }
 
-// positive are the numbers that can't be 0.
+// positive lists the numeric arguments that must be greater than 0.
 var positive = []string{"thin", "num_chains", "max_depth", "stepsize", "int_time", "delta", "num_paths", "num_draws", "num_psis_draws", "epsilon", "history_size", "iter"}
 
 func (a *argument) set(value string) error {
@@ -224,7 +225,8 @@ func (a *argument) set(value string) error {
 	return nil
 }
 
-// at returns the argument of a path, such as "method.adapt.delta", which goes through what is chosen; one without a value where that has none.
+// at returns the argument at a path such as "method.adapt.delta", following the selected option of each choice. If
+// there is no such argument, it returns an empty one.
 func (a *argument) at(path string) *argument {
 	for name := range strings.SplitSeq(path, ".") {
 		if a.kind == choice {
@@ -238,22 +240,22 @@ func (a *argument) at(path string) *argument {
 }
 
 func (a *argument) float() float64 {
-	x, _ := strconv.ParseFloat(a.value, 64) // set has read it
+	x, _ := strconv.ParseFloat(a.value, 64) // validated by set
 	return x
 }
 
-func (a *argument) int() int { return int(a.float()) }
-func (a *argument) is() bool { return a.value == "true" }
+func (a *argument) int() int   { return int(a.float()) }
+func (a *argument) bool() bool { return a.value == "true" }
 
-// changed reports whether an argument has another value than its default.
+// changed reports whether an argument differs from its default.
 func (a *argument) changed() bool {
-	usual, err := strconv.ParseFloat(a.usual, 64)
-	return a.value != a.usual && (err != nil || a.float() != usual)
+	usual, err := strconv.ParseFloat(a.defaultValue, 64)
+	return a.value != a.defaultValue && (err != nil || a.float() != usual)
 }
 
-// lines returns the arguments that hold below a group, as CmdStan prints them.
+// lines formats the arguments in effect within a group, as CmdStan prints them.
 func (a *argument) lines(indent string) (out []string) {
-	for _, b := range a.below {
+	for _, b := range a.children {
 		line := indent + b.name
 		if b.kind != "" {
 			if line += " = " + b.value; !b.changed() {
@@ -263,43 +265,43 @@ func (a *argument) lines(indent string) (out []string) {
 		out = append(out, line)
 		if b.kind != choice {
 			out = append(out, b.lines(indent+"  ")...)
-		} else if chosen := b.child(b.value); len(chosen.below) > 0 {
+		} else if chosen := b.child(b.value); len(chosen.children) > 0 {
 			out = append(append(out, indent+"  "+chosen.name), chosen.lines(indent+"    ")...)
 		}
 	}
 	return out
 }
 
-// object returns them for the file of save_cmdstan_config.
+// object returns the arguments in effect as JSON, for save_cmdstan_config.
 func (a *argument) object() (out object) {
-	for _, b := range a.below {
+	for _, b := range a.children {
 		var value any = b.value
 		switch b.kind {
 		case "":
 			value = b.object()
 		case choice:
 			chosen := object{{"value", b.value}}
-			if x := b.child(b.value); len(x.below) > 0 {
+			if x := b.child(b.value); len(x.children) > 0 {
 				chosen = append(chosen, member{x.name, x.object()})
 			}
 			value = chosen
 		case "int", "double":
 			value = b.float()
 		case "boolean":
-			value = b.is()
+			value = b.bool()
 		}
 		out = append(out, member{b.name, value})
 	}
 	return out
 }
 
-// help returns all arguments from one on, in the form that cmdstanr reads defaults from.
+// help describes an argument and its descendants, in the format from which cmdstanr reads defaults.
 func (a *argument) help(indent string) string {
 	out := indent + a.name + "\n\n"
 	if a.kind != "" {
-		out = fmt.Sprintf("%s%s=<%s>\n%[1]s  Defaults to %[4]s\n\n", indent, a.name, a.kind, a.usual)
+		out = fmt.Sprintf("%s%s=<%s>\n%[1]s  Defaults to %[4]s\n\n", indent, a.name, a.kind, a.defaultValue)
 	}
-	for _, b := range a.below {
+	for _, b := range a.children {
 		out += b.help(indent + "  ")
 	}
 	return out

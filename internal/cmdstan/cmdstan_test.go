@@ -22,7 +22,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// known has a posterior that is known: m is normal with the means of centre and the scales of spread, p is Beta(3, 9).
+// known has a closed-form posterior: m is normal with means centre and scales spread, and p is Beta(3, 9).
 const known = `
 data { matrix[2, 3] centre; matrix[2, 3] spread; int heads; }
 parameters { matrix[2, 3] m; real<lower=0, upper=1> p; }
@@ -31,11 +31,11 @@ model { to_vector(m) ~ normal(to_vector(centre), to_vector(spread)); heads ~ bin
 generated quantities { array[2] int tosses = {bernoulli_rng(p), 7}; }`
 
 var (
-	centre = []float64{1, 4, 2, 5, 3, 6} // by columns
+	centre = []float64{1, 4, 2, 5, 3, 6} // column-major
 	spread = []float64{0.1, 0.8, 0.2, 1.6, 0.4, 3.2}
 )
 
-// folder is one that stands in for CmdStan, with a model.
+// folder is a CmdStan installation with one model.
 type folder struct {
 	*testing.T
 	dir string
@@ -48,7 +48,7 @@ func newFolder(t *testing.T, defaults, program string) folder {
 	}
 	f.put("m.stan", program)
 	f.put("data.json", `{"centre": [[1, 2, 3], [4, 5, 6]], "spread": [[0.1, 0.2, 0.4], [0.8, 1.6, 3.2]], "heads": 2}`)
-	f.must("stan/bin/make", "-s", "STANCFLAGS += --name='m_model' --O1", f.path("m")+executable())
+	f.must("stan/bin/make", "-s", "STANCFLAGS += --name='m_model' --O1", f.path("m")+exeSuffix())
 	return f
 }
 
@@ -60,13 +60,13 @@ func (f folder) put(name, text string) {
 	}
 }
 
-// call returns what a tool prints, and its status. @ in an argument stands for the folder.
+// call runs a tool and returns its output and exit status. @ in an argument stands for the directory.
 func (f folder) call(file string, args ...string) (string, int) {
 	var out, errs bytes.Buffer
 	for i := range args {
 		args[i] = strings.ReplaceAll(args[i], "@", f.dir+string(filepath.Separator))
 	}
-	status := Main(f.Context(), f.path(file)+executable(), args, &out, &errs, nil)
+	status := Main(f.Context(), f.path(file)+exeSuffix(), args, &out, &errs, nil)
 	return out.String() + errs.String(), status
 }
 
@@ -79,16 +79,16 @@ func (f folder) must(file string, args ...string) string {
 	return out
 }
 
-// run returns the file of a method, whose arguments are separated by blanks.
-func (f folder) run(to, words string) *table {
+// run runs a method, given its space-separated arguments, and returns the output file.
+func (f folder) run(to, words string) *stanCSV {
 	f.Helper()
 	f.must("m", strings.Fields("data file=@data.json random seed=1 output sig_figs=12 file=@"+to+" "+words)...)
 	return f.table(to)
 }
 
-func (f folder) table(name string) *table {
+func (f folder) table(name string) *stanCSV {
 	f.Helper()
-	t, err := readTable(f.path(name))
+	t, err := readStanCSV(f.path(name))
 	if err != nil && !os.IsNotExist(err) {
 		f.Fatal(err)
 	}
@@ -103,12 +103,12 @@ func (f folder) text(name string) string {
 	return string(text)
 }
 
-// near checks mean and standard deviation of the columns of known. Errors are relative to the standard deviation.
-func (f folder) near(t *table, within float64) {
+// near checks the means and standard deviations of the model known. Errors are relative to the standard deviation.
+func (f folder) near(t *stanCSV, within float64) {
 	f.Helper()
 	first := slices.Index(t.names, "m.1.1")
 	for i, want := range append(slices.Clone(centre), 0.25) {
-		x, sd := diag.Summarise(sampled{t}.column(first+i), 0.9), append(slices.Clone(spread), 0.1201)[i]
+		x, sd := diag.Summarise(chainFiles{t}.column(first+i), 0.9), append(slices.Clone(spread), 0.1201)[i]
 		if math.Abs(x.Mean-want) > within*sd || math.Abs(x.SD-sd) > within*sd {
 			f.Errorf("%s is %.3f ± %.3f, want %v ± %v", t.names[first+i], x.Mean, x.SD, want, sd)
 		}
@@ -116,13 +116,13 @@ func (f folder) near(t *table, within float64) {
 }
 
 func TestSample(t *testing.T) {
-	for _, defaults := range []string{Stans, Dreys} {
+	for _, defaults := range []string{StanDefaults, DreyDefaults} {
 		f := newFolder(t, defaults, known)
 		x := f.run("o.csv", "sample num_samples=4000 adapt save_metric=1")
 		if want := "lp__ accept_stat__ stepsize__ treedepth__ n_leapfrog__ divergent__ energy__ m.1.1 m.2.1 m.1.2 m.2.2 m.1.3 m.2.3 p odds tosses.1 tosses.2"; strings.Join(x.names, " ") != want {
 			t.Fatal(x.names)
 		}
-		f.near(x, 0.1) // five errors of the mean
+		f.near(x, 0.1) // five standard errors of the mean
 		for _, row := range x.rows {
 			lp := 3*math.Log(row[13]) + 9*math.Log1p(-row[13]) // without constants, with the Jacobian
 			for i := range centre {
@@ -132,7 +132,7 @@ func TestSample(t *testing.T) {
 				t.Fatalf("%v, want the log density %v", row, lp)
 			}
 		}
-		if heads := diag.Summarise(sampled{x}.named("tosses.1"), 0.9).Mean; math.Abs(heads-0.25) > 0.03 {
+		if heads := diag.Summarise(chainFiles{x}.named("tosses.1"), 0.9).Mean; math.Abs(heads-0.25) > 0.03 {
 			t.Errorf("%v of the tosses are heads", heads)
 		}
 		var metric struct {
@@ -149,9 +149,10 @@ func TestSample(t *testing.T) {
 	}
 }
 
-// TestGivenMetric: without adaptation chains have the step size and the metric of the command line. In another order of the matrix' elements they would diverge.
+// TestGivenMetric checks that chains without adaptation use the step size and metric from the command line. With the
+// matrix elements in the wrong order they would diverge.
 func TestGivenMetric(t *testing.T) {
-	f := newFolder(t, Stans, known)
+	f := newFolder(t, StanDefaults, known)
 	variances, dense := []float64{0.01, 0.64, 0.04, 2.56, 0.16, 10.24, 0.5}, make([][]float64, 7)
 	for i := range dense {
 		dense[i] = make([]float64, 7)
@@ -163,15 +164,16 @@ func TestGivenMetric(t *testing.T) {
 		f.put("metric.json", string(text))
 		x := f.run("o.csv", "init=@init.json sample num_samples=4000 num_warmup=0 adapt engaged=0 algorithm=hmc stepsize=0.7 metric_file=@metric.json metric="+kind)
 		f.near(x, 0.12)
-		if divergent := slices.Max(sampled{x}.named("divergent__")[0]); divergent > 0 || x.rows[0][2] != 0.7 || !strings.Contains(f.text("o.csv"), "\n# 0.01, ") {
+		if divergent := slices.Max(chainFiles{x}.named("divergent__")[0]); divergent > 0 || x.rows[0][2] != 0.7 || !strings.Contains(f.text("o.csv"), "\n# 0.01, ") {
 			t.Errorf("%s: divergent %v, step size %v", kind, divergent, x.rows[0][2])
 		}
 	}
 }
 
-// TestChains: a chain's draws depend on its id, not on who else is in the process; and files have as many rows as Stan's.
+// TestChains checks that a chain's draws depend on its ID but not on the other chains in the process, and that files
+// have as many rows as Stan's.
 func TestChains(t *testing.T) {
-	f := newFolder(t, Stans, known)
+	f := newFolder(t, StanDefaults, known)
 	const short = " sample num_samples=10 num_warmup=50 thin=3 save_warmup=1"
 	f.run("all.csv", "id=2"+short+" num_chains=2")
 	alone, second, third := f.run("o.csv", "id=3"+short), f.table("all_2.csv"), f.table("all_3.csv")
@@ -190,7 +192,7 @@ func TestChains(t *testing.T) {
 }
 
 func TestWithoutChains(t *testing.T) {
-	f := newFolder(t, Stans, known)
+	f := newFolder(t, StanDefaults, known)
 	f.put("p.json", `{"m": [[1.1, 2, 3], [4, 5, 2.8]], "p": 0.3}`)
 	x := f.run("o.csv", "log_prob constrained_params=@p.json")
 	want := []float64{3*math.Log(0.3) + 9*math.Log(0.7) - 1, -10, 0, 0, 0, 0, 1 / 3.2, 3 - 12*0.3}
@@ -203,8 +205,8 @@ func TestWithoutChains(t *testing.T) {
 	}
 	fixed := f.run("fixed.csv", "init=@p.json sample algorithm=fixed_param num_samples=2000")
 	again := f.run("o.csv", "generate_quantities fitted_params=@fixed.csv")
-	for _, x := range []*table{fixed, again} {
-		if heads := diag.Summarise(sampled{x}.named("tosses.1"), 0.9).Mean; math.Abs(heads-0.3) > 0.045 || len(x.rows) != 2000 {
+	for _, x := range []*stanCSV{fixed, again} {
+		if heads := diag.Summarise(chainFiles{x}.named("tosses.1"), 0.9).Mean; math.Abs(heads-0.3) > 0.045 || len(x.rows) != 2000 {
 			t.Errorf("%v of %d tosses are heads", heads, len(x.rows))
 		}
 	}
@@ -215,14 +217,14 @@ func TestWithoutChains(t *testing.T) {
 }
 
 func TestApproximations(t *testing.T) {
-	f := newFolder(t, Stans, known)
+	f := newFolder(t, StanDefaults, known)
 	for jacobian, p := range []float64{0.2, 0.25} {
 		x := f.run("mode.csv", "optimize jacobian="+[]string{"0", "1"}[jacobian])
 		if !slices.EqualFunc(x.rows[0][2:9], append(slices.Clone(centre), p), func(a, b float64) bool { return math.Abs(a-b) < 1e-5 }) {
 			t.Errorf("jacobian=%d: %v", jacobian, x.rows[0])
 		}
 	}
-	// Of p these have a normal distribution on the logit scale, which is a tenth of a standard deviation off.
+	// These approximate p by a normal on the logit scale, which is off by a tenth of a standard deviation.
 	for words, densities := range map[string][2]string{
 		"laplace mode=@mode.csv draws=4000":                  {"log_p__", "log_q__"},
 		"variational output_samples=4000":                    {"log_p__", "log_g__"},
@@ -239,11 +241,11 @@ func TestApproximations(t *testing.T) {
 				x.rows = x.rows[1:]
 			}
 			f.near(x, 0.25)
-			ratios := sampled{x}.named(densities[0])
-			for i, q := range (sampled{x}).named(densities[1])[0] {
+			ratios := chainFiles{x}.named(densities[0])
+			for i, q := range (chainFiles{x}).named(densities[1])[0] {
 				ratios[0][i] -= q
 			}
-			if sd := diag.Summarise(ratios, 0.9).SD; !(sd < 1) || len(x.rows) != 4000 { // that of either density is 1.9
+			if sd := diag.Summarise(ratios, 0.9).SD; !(sd < 1) || len(x.rows) != 4000 { // either log density alone has a standard deviation of 1.9
 				t.Errorf("the log weights of %d draws have the standard deviation %v", len(x.rows), sd)
 			}
 		})
@@ -251,7 +253,7 @@ func TestApproximations(t *testing.T) {
 }
 
 func TestNoParameters(t *testing.T) {
-	f := newFolder(t, Stans, "data { int heads; } generated quantities { real twice = 2 * heads; }")
+	f := newFolder(t, StanDefaults, "data { int heads; } generated quantities { real twice = 2 * heads; }")
 	for words, columns := range map[string]int{"": 8, "algorithm=fixed_param": 3} {
 		if x := f.run("o.csv", "sample num_samples=2 "+words); len(x.rows) != 2 || len(x.names) != columns || x.rows[1][columns-1] != 4 {
 			t.Error(x.names, x.rows)
@@ -260,7 +262,7 @@ func TestNoParameters(t *testing.T) {
 }
 
 func TestTools(t *testing.T) {
-	f := newFolder(t, Stans, known)
+	f := newFolder(t, StanDefaults, known)
 	var declared map[string]any
 	if err := json.Unmarshal([]byte(f.must("stan/bin/stanc", "--info", "@m.stan")), &declared); err != nil {
 		t.Fatal(err)
@@ -286,9 +288,9 @@ func TestTools(t *testing.T) {
 	}
 }
 
-// TestRefused: what is wrong is named, and the status says so.
-func TestRefused(t *testing.T) {
-	f := newFolder(t, Stans, known)
+// TestErrors checks that invalid input gives a message that names the problem, and a non-zero exit status.
+func TestErrors(t *testing.T) {
+	f := newFolder(t, StanDefaults, known)
 	f.put("wrong.json", `{"m": [1, 2, 3, 4, 5, 6], "inv_metric": [1]}`)
 	f.put("other.csv", "lp__,m.1.1\n0,1\n")
 	f.put("bad.stan", "parameters { real a; }\nmodel { a ~ normal(b, 1); }")
@@ -306,7 +308,7 @@ func TestRefused(t *testing.T) {
 		model + "optimize save_iterations=1":    "save_iterations is not there",
 		model + "laplace":                       "mode is missing",
 		model + "log_prob":                      "wants one of",
-		"stan/bin/make @bad" + executable():     "Semantic error in '@bad.stan', line 2, column 20",
+		"stan/bin/make @bad" + exeSuffix():      "Semantic error in '@bad.stan', line 2, column 20",
 		"stan/bin/make USER_HEADER=a.hpp @m":    "compiles no C++",
 		"stan/bin/stansummary @data.json":       "has no draws",
 		"broken":                                "broken",
@@ -323,7 +325,8 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// TestCopies: where files are copies of drey, as on Windows, a model is drey's bytes and its description.
+// TestCopies checks that where executables are copies of drey, as on Windows, a model is drey followed by its
+// description.
 func TestCopies(t *testing.T) {
 	f := folder{t, t.TempDir()}
 	f.put("drey", "MZ and all that")
@@ -331,9 +334,9 @@ func TestCopies(t *testing.T) {
 	if err := install(f.path("stan"), tool{Drey: f.path("drey"), Copies: true}); err != nil {
 		t.Fatal(err)
 	}
-	f.must("stan/bin/make", "STAN_THREADS=true", "@m"+executable())
-	if !strings.HasPrefix(f.text("m"+executable()), "MZ and all that{") || !strings.Contains(f.must("m", "info"), "STAN_THREADS=true") {
-		t.Error(f.text("m" + executable()))
+	f.must("stan/bin/make", "STAN_THREADS=true", "@m"+exeSuffix())
+	if !strings.HasPrefix(f.text("m"+exeSuffix()), "MZ and all that{") || !strings.Contains(f.must("m", "info"), "STAN_THREADS=true") {
+		t.Error(f.text("m" + exeSuffix()))
 	}
 }
 
@@ -355,8 +358,8 @@ func TestDump(t *testing.T) {
 	}
 }
 
-// TestParts: tuples and complex numbers are read and written as Stan has them, element by element.
-func TestParts(t *testing.T) {
+// TestTuplesAndComplex checks that tuples and complex values are read and written in Stan's order, element by element.
+func TestTuplesAndComplex(t *testing.T) {
 	f := newFolder(t, "stan", `
 data { array[2] tuple(int, vector[2]) given; tuple(real, real) pair; complex_vector[2] w; }
 parameters { complex z; array[2] tuple(real, real) t; }
@@ -365,7 +368,7 @@ generated quantities { array[2] tuple(int, vector[2]) again = given; complex_vec
 	f.put("data.json", `{"given": [{"1": 1, "2": [2, 3]}, {"1": 4, "2": [5, 6]}], "pair": {"1": 0.5, "2": 2}, "w": [[10, 20], [30, 40]]}`)
 	f.put("init.json", `{"z": [1, -1], "t": [{"1": 0.1, "2": 0.2}, {"1": 0.3, "2": 0.4}]}`)
 	f.must("m", "sample", "algorithm=fixed_param", "num_samples=1", "num_warmup=0", "init=@init.json", "data", "file=@data.json", "output", "file=@out.csv")
-	got, err := readTable(f.path("out.csv"))
+	got, err := readStanCSV(f.path("out.csv"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -376,9 +379,10 @@ generated quantities { array[2] tuple(int, vector[2]) again = given; complex_vec
 	}
 }
 
-// TestLatent: the diagnostic file has each draw on unconstrained space, and the gradient of the potential there.
-func TestLatent(t *testing.T) {
-	f := newFolder(t, Stans, known)
+// TestDiagnosticFile checks that the diagnostic file has each draw on the unconstrained scale, with the gradient of the
+// potential energy.
+func TestDiagnosticFile(t *testing.T) {
+	f := newFolder(t, StanDefaults, known)
 	x, hidden := f.run("o.csv", "diagnostic_file=@d.csv sample num_warmup=30 num_samples=5"), f.table("d.csv")
 	if len(hidden.rows) != 5 || hidden.names[8] != "m.2.1" || hidden.names[15] != "p_m.2.1" || hidden.names[27] != "g_p" {
 		t.Fatal(hidden.names, hidden.rows)
@@ -391,9 +395,10 @@ func TestLatent(t *testing.T) {
 	}
 }
 
-// TestSeedOfData: as in Stan, transformed data are the same for all chains of a seed, and others for another.
+// TestSeedOfData checks that, as in Stan, transformed data are the same for all chains of a seed and differ between
+// seeds.
 func TestSeedOfData(t *testing.T) {
-	f := newFolder(t, Stans, "transformed data { real x = normal_rng(0, 1); } parameters { real a; } model { a ~ normal(x, 1e-6); } generated quantities { real y = x; }")
+	f := newFolder(t, StanDefaults, "transformed data { real x = normal_rng(0, 1); } parameters { real a; } model { a ~ normal(x, 1e-6); } generated quantities { real y = x; }")
 	var got []float64
 	for _, words := range []string{"id=1", "id=2", "random seed=2"} {
 		row := f.run("o.csv", words+" sample num_warmup=300 num_samples=1").rows[0]
@@ -406,19 +411,20 @@ func TestSeedOfData(t *testing.T) {
 	}
 }
 
-// TestAsARun: chains that share a program have the draws of runs of their own, such as a cluster makes.
-func TestAsARun(t *testing.T) {
-	for _, defaults := range []string{Stans, Dreys} {
+// TestSharedProgram checks that chains that share a compiled program give the same draws as separate runs, such as a
+// cluster makes.
+func TestSharedProgram(t *testing.T) {
+	for _, defaults := range []string{StanDefaults, DreyDefaults} {
 		f := newFolder(t, defaults, known)
 		const words = "data file=@data.json random seed=1 sample num_samples=20 thin=2 num_chains=2 output file="
 		f.must("m", strings.Fields(words+"@here.csv")...)
-		model, err := readTool(f.path("m" + executable()))
-		if model.Cluster = "one"; err != nil || model.write(f.path("m"+executable())) != nil {
+		model, err := readTool(f.path("m" + exeSuffix()))
+		if model.Cluster = "one"; err != nil || model.write(f.path("m"+exeSuffix())) != nil {
 			t.Fatal(err)
 		}
 		var said bytes.Buffer
 		args := strings.Fields(strings.ReplaceAll(words+"@there.csv", "@", f.dir+string(filepath.Separator)))
-		status := Main(t.Context(), f.path("m"+executable()), args, io.Discard, &said, func(ctx context.Context, _, _ string, cfg plan.Config, m plan.Model, _ func(float64)) error {
+		status := Main(t.Context(), f.path("m"+exeSuffix()), args, io.Discard, &said, func(ctx context.Context, _, _ string, cfg plan.Config, m plan.Model, _ func(float64)) error {
 			tracing.Lock()
 			defer tracing.Unlock()
 			out, err := local.Run(ctx, cfg, m, nil)
@@ -433,14 +439,14 @@ func TestAsARun(t *testing.T) {
 	}
 }
 
-// TestDeafTool: a call that is interrupted ends, whatever its tool does.
-func TestDeafTool(t *testing.T) {
+// TestUnresponsiveTool checks that an interrupted invocation ends even if its tool ignores the interruption.
+func TestUnresponsiveTool(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		never := make(chan error)
 		defer close(never)
-		if err := (&call{ctx: ctx}).do(func(*call, []string) error { return <-never }, nil); !errors.Is(err, context.DeadlineExceeded) {
+		if err := (&invocation{ctx: ctx}).do(func(*invocation, []string) error { return <-never }, nil); !errors.Is(err, context.DeadlineExceeded) {
 			t.Error(err)
 		}
 	})

@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// sheet is a CSV file that is written. Its errors are those of close.
-type sheet struct {
+// csvWriter writes a Stan CSV file. Write errors are reported by close.
+type csvWriter struct {
 	file    *os.File
 	w       *bufio.Writer
 	digits  int
@@ -24,20 +24,20 @@ type sheet struct {
 	line    []byte
 }
 
-// create begins a chain's file with the arguments.
-func (r *run) create(c chain) (*sheet, error) { return r.createAt(c, "output.file") }
+// create creates a chain's output file and writes the configuration comments.
+func (r *run) create(c chain) (*csvWriter, error) { return r.createAt(c, "output.file") }
 
-// createAt is create for the file of another argument.
-func (r *run) createAt(c chain, argument string) (*sheet, error) {
+// createAt is like create, for the file that another argument names.
+func (r *run) createAt(c chain, argument string) (*csvWriter, error) {
 	f, err := os.Create(c.file(r.args.at(argument), false))
 	if err != nil {
 		return nil, err
 	}
-	s := &sheet{file: f, w: bufio.NewWriterSize(f, 1<<16), digits: r.args.at("output.sig_figs").int()}
+	s := &csvWriter{file: f, w: bufio.NewWriterSize(f, 1<<16), digits: r.args.at("output.sig_figs").int()}
 	if s.digits < 1 {
 		s.digits = 8
 	}
-	s.comment("stan_version_major = "+major, "stan_version_minor = "+minor, "stan_version_patch = "+patch, "model = "+r.Name, "start_datetime = "+r.when())
+	s.comment("stan_version_major = "+major, "stan_version_minor = "+minor, "stan_version_patch = "+patch, "model = "+r.Name, "start_datetime = "+r.startTime())
 	for _, line := range r.args.lines("") {
 		if strings.HasPrefix(line, "id = ") {
 			line = "id = " + strconv.Itoa(c.id)
@@ -48,23 +48,24 @@ func (r *run) createAt(c chain, argument string) (*sheet, error) {
 	return s, nil
 }
 
-func (s *sheet) comment(lines ...string) {
+func (s *csvWriter) comment(lines ...string) {
 	for _, line := range lines {
 		_, _ = s.w.WriteString("# " + line + "\n")
 	}
 }
 
-// noBlock is after all blocks.
+// noBlock sorts after all blocks, so that header selects no variables.
 const noBlock = stan.GeneratedQuantities + 1
 
-// later returns a sheet for rows that are known before what stands above them, and what adds these to s.
-func (s *sheet) later() (rows *sheet, add func() error, err error) {
+// deferred returns a writer for rows that are ready before the text that must precede them, and a function that appends
+// those rows to s.
+func (s *csvWriter) deferred() (rows *csvWriter, add func() error, err error) {
 	f, err := os.CreateTemp("", "drey-rows-")
 	if err != nil {
 		return nil, nil, err
 	}
-	gone := os.Remove(f.Name()) == nil // so that a kill leaves nothing; Windows removes no open file
-	rows = &sheet{file: f, w: bufio.NewWriterSize(f, 1<<16), digits: s.digits, columns: s.columns}
+	gone := os.Remove(f.Name()) == nil // so that a killed process leaves no file; Windows can't remove an open one
+	rows = &csvWriter{file: f, w: bufio.NewWriterSize(f, 1<<16), digits: s.digits, columns: s.columns}
 	return rows, func() error {
 		err := rows.w.Flush()
 		if err == nil {
@@ -77,8 +78,8 @@ func (s *sheet) later() (rows *sheet, add func() error, err error) {
 	}, nil
 }
 
-// header names some columns, and those of the variables from a block on.
-func (s *sheet) header(names []string, of *stan.Direct, from stan.Block) {
+// header writes the header row: the given names, then the columns of the variables in block from and later blocks.
+func (s *csvWriter) header(names []string, of *stan.Instance, from stan.Block) {
 	s.columns = slices.DeleteFunc(of.Columns(), func(c stan.Column) bool { return of.Variables[c.Variable].Block < from })
 	names = slices.Clone(names)
 	for _, c := range s.columns {
@@ -87,8 +88,8 @@ func (s *sheet) header(names []string, of *stan.Direct, from stan.Block) {
 	_, _ = s.w.WriteString(strings.Join(names, ",") + "\n")
 }
 
-// row writes some numbers, and then the variables.
-func (s *sheet) row(lead []float64, variables [][]float64) {
+// row writes the values in lead, then the variables.
+func (s *csvWriter) row(lead []float64, variables [][]float64) {
 	s.line = s.line[:0]
 	for _, x := range lead {
 		s.line = append(appendNumber(s.line, x, s.digits), ',')
@@ -102,20 +103,20 @@ func (s *sheet) row(lead []float64, variables [][]float64) {
 	_, _ = s.w.Write(s.line)
 }
 
-// rowOf writes the row of some parameters, and returns their position.
-func (s *sheet) rowOf(o *outputs, parameters [][]float64, lead ...float64) ([]float64, error) {
-	variables, position, err := o.of(parameters)
+// writeDraw computes and writes the row for the given parameters, and returns their unconstrained position.
+func (s *csvWriter) writeDraw(o *outputs, parameters [][]float64, lead ...float64) ([]float64, error) {
+	variables, position, err := o.compute(parameters)
 	if err == nil {
 		s.row(lead, variables)
-		o.tell(o.rejected)
+		o.reportRejection(o.rejected)
 	}
 	return position, err
 }
 
-// close ends the file, and returns the first error with what is wrong.
-func (s *sheet) close(err error) error { return errors.Join(err, s.w.Flush(), s.file.Close()) }
+// close flushes and closes the file, and joins any error to err.
+func (s *csvWriter) close(err error) error { return errors.Join(err, s.w.Flush(), s.file.Close()) }
 
-// appendNumber writes a number as C++ does.
+// appendNumber formats a number as a C++ stream does.
 func appendNumber(b []byte, x float64, digits int) []byte {
 	switch {
 	case math.IsNaN(x):
@@ -128,29 +129,29 @@ func appendNumber(b []byte, x float64, digits int) []byte {
 	return strconv.AppendFloat(b, x, 'g', digits, 64)
 }
 
-func number(x float64, digits int) string { return string(appendNumber(nil, x, digits)) }
+func formatNumber(x float64, digits int) string { return string(appendNumber(nil, x, digits)) }
 
-// table is a CSV file that was read.
-type table struct {
+// stanCSV is a parsed Stan CSV file.
+type stanCSV struct {
 	path     string
-	settings map[string]string // of its comments; the first of each name
+	settings map[string]string // from the comments; the first value of each name
 	names    []string
 	warmup   [][]float64
-	rows     [][]float64 // after those
-	seconds  float64     // of sampling
+	rows     [][]float64 // after warmup
+	seconds  float64     // sampling time
 }
 
-func readTable(path string) (*table, error) {
+func readStanCSV(path string) (*stanCSV, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
-	t := &table{path: path, settings: map[string]string{}}
+	t := &stanCSV{path: path, settings: map[string]string{}}
 	for i, line := range strings.Split(string(text), "\n") {
 		switch line = strings.TrimSpace(line); {
 		case line == "":
 		case line[0] == '#':
-			t.note(strings.TrimSpace(line[1:]))
+			t.parseComment(strings.TrimSpace(line[1:]))
 		case t.names == nil:
 			t.names = strings.Split(strings.NewReplacer(`"`, "", " ", "").Replace(line), ",")
 		default:
@@ -175,8 +176,8 @@ func readTable(path string) (*table, error) {
 	return t, nil
 }
 
-// note takes what a comment says.
-func (t *table) note(comment string) {
+// parseComment records the setting or the time in a comment line.
+func (t *stanCSV) parseComment(comment string) {
 	if name, value, ok := strings.Cut(comment, " = "); ok && t.settings[name] == "" {
 		t.settings[name] = strings.TrimSpace(strings.TrimSuffix(value, "(Default)"))
 	}
@@ -185,17 +186,17 @@ func (t *table) note(comment string) {
 	}
 }
 
-// int returns a setting, 0 where there is none.
-func (t *table) int(name string) int {
+// int returns an integer setting, or 0 if it is missing.
+func (t *stanCSV) int(name string) int {
 	n, _ := strconv.Atoi(t.settings[name])
 	return n
 }
 
-// thinned returns how many of some transitions are kept.
+// thinned returns how many transitions remain after thinning.
 func thinned(transitions, thin int) int { return (transitions + thin - 1) / thin }
 
-// parameters returns what finds the values of parameters in a row.
-func (t *table) parameters(of *stan.Direct) (func(row []float64) [][]float64, error) {
+// parameters returns a function that extracts the values of the parameters from a row.
+func (t *stanCSV) parameters(of *stan.Instance) (func(row []float64) [][]float64, error) {
 	var found [][]int
 	for _, v := range of.Of(stan.Parameters) {
 		found = append(found, make([]int, tensor.NumElements(v.Shape)))

@@ -12,9 +12,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// density is the log density of positions.
+// density is the compiled log density on the unconstrained scale.
 type density struct {
-	*compiled
+	*runner
 	bundle  *model.Bundle
 	columns []dataset.Column
 }
@@ -45,12 +45,13 @@ func finite(x ...float64) bool {
 	return !slices.ContainsFunc(x, func(x float64) bool { return x-x != 0 })
 }
 
-// mostAttempts is how many random starts are tried, as in Stan.
-const mostAttempts = 100
+// maxInitAttempts is how many random initial points are tried, as in Stan.
+const maxInitAttempts = 100
 
-// begin returns a position as the argument init says, at which the density and its gradient are finite.
-func (r *run) begin(c chain, d *density) ([]float64, error) {
-	from, err := r.start(c)
+// initialize returns an initial position, chosen as the init argument says, at which the log density and its gradient
+// are finite.
+func (r *run) initialize(c chain, d *density) ([]float64, error) {
+	from, err := r.readInit(c)
 	if err != nil {
 		return nil, err
 	}
@@ -60,8 +61,8 @@ func (r *run) begin(c chain, d *density) ([]float64, error) {
 	}
 	defer o.close()
 	random := c.random()
-	for range mostAttempts {
-		_, position, err := o.of(from.draw(r.direct.Of(stan.Parameters), random))
+	for range maxInitAttempts {
+		_, position, err := o.compute(from.draw(r.instance.Of(stan.Parameters), random))
 		if err != nil {
 			return nil, err
 		}
@@ -69,18 +70,19 @@ func (r *run) begin(c chain, d *density) ([]float64, error) {
 			return position, err
 		}
 	}
-	return nil, fmt.Errorf("initialization failed: the log density or its gradient is not finite at %d starts: give other values as init, or bounds to the parameters", mostAttempts)
+	return nil, fmt.Errorf("initialization failed: the log density or its gradient is not finite at %d starts: give other values as init, or bounds to the parameters", maxInitAttempts)
 }
 
-// positionsIn returns those of a file with values of the parameters: JSON, or a CSV file of draws.
-func (r *run) positionsIn(path string) (positions [][]float64, err error) {
+// readConstrained reads parameter values from a JSON file or a CSV file of draws, and returns their unconstrained
+// positions.
+func (r *run) readConstrained(path string) (positions [][]float64, err error) {
 	var all [][][]float64
 	if strings.HasSuffix(path, ".csv") {
-		t, err := readTable(path)
+		t, err := readStanCSV(path)
 		if err != nil {
 			return nil, err
 		}
-		of, err := t.parameters(r.direct)
+		of, err := t.parameters(r.instance)
 		if err != nil {
 			return nil, err
 		}
@@ -90,13 +92,13 @@ func (r *run) positionsIn(path string) (positions [][]float64, err error) {
 	} else if all, err = r.allParameters(path); err != nil {
 		return nil, err
 	}
-	o, err := r.outputs(chain{}, values)
+	o, err := r.outputs(chain{}, allConstrained)
 	if err != nil {
 		return nil, err
 	}
 	defer o.close()
 	for _, x := range all {
-		_, position, err := o.of(x)
+		_, position, err := o.compute(x)
 		if err != nil {
 			return nil, err
 		}
@@ -108,7 +110,7 @@ func (r *run) positionsIn(path string) (positions [][]float64, err error) {
 	return positions, nil
 }
 
-// allParameters returns the one set of values in a JSON file.
+// allParameters reads a JSON file that must have a value for every parameter.
 func (r *run) allParameters(path string) ([][][]float64, error) {
 	all, err := readValues(path)
 	if err != nil {
@@ -116,7 +118,7 @@ func (r *run) allParameters(path string) ([][][]float64, error) {
 	}
 	given, err := r.parametersOf(all, path)
 	var out [][]float64
-	for _, v := range r.direct.Of(stan.Parameters) {
+	for _, v := range r.instance.Of(stan.Parameters) {
 		if out = append(out, given[v.Name]); err == nil && given[v.Name] == nil {
 			err = fmt.Errorf("%s has no value of the parameter %s", path, v.Name)
 		}
@@ -124,14 +126,14 @@ func (r *run) allParameters(path string) ([][][]float64, error) {
 	return [][][]float64{out}, err
 }
 
-// unconstrainedIn returns the positions of a file with params_r: one, or a row for each.
-func (r *run) unconstrainedIn(path string) (positions [][]float64, err error) {
+// readUnconstrained reads the positions in a file's params_r: a vector, or a matrix with one position per row.
+func (r *run) readUnconstrained(path string) (positions [][]float64, err error) {
 	all, err := readValues(path)
 	if err != nil {
 		return nil, err
 	}
 	a, _ := all.Plain()["params_r"].(dataset.Array)
-	order := r.direct.Order()
+	order := r.instance.Order()
 	if len(a.Shape) == 0 || a.Shape[len(a.Shape)-1] != len(order) {
 		return nil, fmt.Errorf("%s: params_r has the sizes %v, and the model %d unconstrained parameters", path, a.Shape, len(order))
 	}
@@ -145,9 +147,9 @@ func (r *run) unconstrainedIn(path string) (positions [][]float64, err error) {
 	return positions, nil
 }
 
-// logProb is the method log_prob.
+// logProb implements the log_prob method.
 func (r *run) logProb() (err error) {
-	d, err := r.density(r.args.at("method.jacobian").is())
+	d, err := r.density(r.args.at("method.jacobian").bool())
 	if err != nil {
 		return err
 	}
@@ -157,9 +159,9 @@ func (r *run) logProb() (err error) {
 	case (free == "") == (values == ""):
 		err = errors.New("log_prob wants one of unconstrained_params and constrained_params")
 	case free != "":
-		positions, err = r.unconstrainedIn(free)
+		positions, err = r.readUnconstrained(free)
 	default:
-		positions, err = r.positionsIn(values)
+		positions, err = r.readConstrained(values)
 	}
 	if err != nil {
 		return err
@@ -168,19 +170,19 @@ func (r *run) logProb() (err error) {
 	if err != nil {
 		return err
 	}
-	order := r.direct.Order()
-	s.header(append([]string{"lp__"}, r.freeNames("g_")...), r.direct, noBlock)
+	order := r.instance.Order()
+	s.header(append([]string{"lp__"}, r.unconstrainedNames("g_")...), r.instance, noBlock)
 	for _, position := range positions {
 		lp, gradient, err := d.at(position)
 		if err != nil {
 			return s.close(err)
 		}
-		s.row(append([]float64{lp}, picked(gradient, order)...), nil)
+		s.row(append([]float64{lp}, permuted(gradient, order)...), nil)
 	}
 	return s.close(nil)
 }
 
-func picked[T any](all []T, places []int) []T {
+func permuted[T any](all []T, places []int) []T {
 	out := make([]T, len(places))
 	for i, place := range places {
 		out[i] = all[place]
@@ -188,14 +190,14 @@ func picked[T any](all []T, places []int) []T {
 	return out
 }
 
-// moved returns a position with one element changed.
-func moved(position []float64, element int, by float64) []float64 {
+// perturbed returns a copy of position with one element shifted.
+func perturbed(position []float64, element int, by float64) []float64 {
 	out := slices.Clone(position)
 	out[element] += by
 	return out
 }
 
-// testGradient is the method diagnose.
+// testGradient implements the diagnose method, which compares the gradient with finite differences.
 func (r *run) testGradient() error {
 	d, err := r.density(true)
 	if err != nil {
@@ -203,7 +205,7 @@ func (r *run) testGradient() error {
 	}
 	defer d.close()
 	c, step := r.chains(1)[0], r.args.at("method.test.epsilon").float()
-	position, err := r.begin(c, d)
+	position, err := r.initialize(c, d)
 	if err != nil {
 		return err
 	}
@@ -211,10 +213,10 @@ func (r *run) testGradient() error {
 	if err != nil {
 		return err
 	}
-	lines, wrong := []string{"", " Log probability=" + number(lp, 6), "", fmt.Sprintf("%10s%16s%16s%16s%16s", "param idx", "value", "model", "finite diff", "error")}, 0
-	for i, place := range r.direct.Order() {
-		above, _, e1 := d.at(moved(position, place, step))
-		below, _, e2 := d.at(moved(position, place, -step))
+	lines, wrong := []string{"", " Log probability=" + formatNumber(lp, 6), "", fmt.Sprintf("%10s%16s%16s%16s%16s", "param idx", "value", "model", "finite diff", "error")}, 0
+	for i, place := range r.instance.Order() {
+		above, _, e1 := d.at(perturbed(position, place, step))
+		below, _, e2 := d.at(perturbed(position, place, -step))
 		if err := errors.Join(e1, e2); err != nil {
 			return err
 		}
@@ -222,14 +224,14 @@ func (r *run) testGradient() error {
 		if !(math.Abs(gradient[place]-slope) <= r.args.at("method.test.error").float()) {
 			wrong++
 		}
-		lines = append(lines, fmt.Sprintf("%10d%16s%16s%16s%16s", i, number(position[place], 6), number(gradient[place], 6), number(slope, 6), number(gradient[place]-slope, 6)))
+		lines = append(lines, fmt.Sprintf("%10d%16s%16s%16s%16s", i, formatNumber(position[place], 6), formatNumber(gradient[place], 6), formatNumber(slope, 6), formatNumber(gradient[place]-slope, 6)))
 	}
 	s, err := r.create(c)
 	if err != nil {
 		return err
 	}
 	s.comment(lines...)
-	r.say("TEST GRADIENT MODE\n%s\n", strings.Join(lines, "\n"))
+	r.printf("TEST GRADIENT MODE\n%s\n", strings.Join(lines, "\n"))
 	if wrong > 0 {
 		err = fmt.Errorf("%d elements of the gradient are further from finite differences than the argument error allows", wrong)
 	}

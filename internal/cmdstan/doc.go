@@ -1,5 +1,9 @@
-// Package cmdstan stands in for CmdStan, so that brms, cmdstanr and cmdstanpy sample with drey: a folder with a makefile and tools, models that are programs with
-// CmdStan's command line, and its CSV files. docs/adr/0041-in-the-place-of-cmdstan.md has the reasons.
+// Package cmdstan is a drop-in replacement for CmdStan 2.39, so that brms, cmdstanr and cmdstanpy can sample with drey.
+// It provides CmdStan's directory layout with a makefile and tools, model executables with CmdStan's command line, and
+// the Stan CSV format, as described in the CmdStan User's Guide. docs/adr/0041-in-the-place-of-cmdstan.md gives the
+// reasons.
 //
-// Each tool and each model is a file that calls drey and ends in a description of itself: see [Main].
+// Nothing is compiled by make. Each tool and each model is a small executable that calls drey, with a JSON description
+// of itself appended: see [Main]. Clients start one process per chain; on Unix these forward their arguments to a
+// shared host process, which reads the data and compiles the model only once (host.go).
 package cmdstan

@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 )
 
-// sheetOf returns a chain's file and what computes its rows. end closes both.
-func (r *run) sheetOf(c chain, given func(string) bool) (s *sheet, o *outputs, end func(error) error, err error) {
+// openOutput creates a chain's output file and the function that computes its rows. end closes both.
+func (r *run) openOutput(c chain, given func(string) bool) (s *csvWriter, o *outputs, end func(error) error, err error) {
 	tracing.Lock()
 	o, err = r.outputs(c, given)
 	tracing.Unlock()
@@ -27,13 +27,14 @@ func (r *run) sheetOf(c chain, given func(string) bool) (s *sheet, o *outputs, e
 	}, nil
 }
 
-// fixed is a chain whose parameters stay where they begin, or that has none. Its file has what clients expect of the algorithm that they have asked for.
-func (r *run) fixed(c chain) error {
-	from, err := r.start(c)
+// fixedParam runs a chain whose parameters stay at their initial values, or that has no parameters. The file has the
+// columns that clients expect of the algorithm they requested.
+func (r *run) fixedParam(c chain) error {
+	from, err := r.readInit(c)
 	if err != nil {
 		return err
 	}
-	s, o, end, err := r.sheetOf(c, from.has)
+	s, o, end, err := r.openOutput(c, from.has)
 	if err != nil {
 		return err
 	}
@@ -42,15 +43,15 @@ func (r *run) fixed(c chain) error {
 	if hmc {
 		names, warmup = samplerColumns, a.at("num_warmup").int()
 	}
-	s.header(names, r.direct, stan.Parameters)
-	parameters, began := from.draw(r.direct.Of(stan.Parameters), c.random()), time.Now()
+	s.header(names, r.instance, stan.Parameters)
+	parameters, began := from.draw(r.instance.Of(stan.Parameters), c.random()), time.Now()
 	rows := func(transitions int) {
 		for i := 0; err == nil && i < thinned(transitions, a.at("thin").int()); i++ {
-			_, err = s.rowOf(o, parameters, make([]float64, len(names))...)
+			_, err = s.writeDraw(o, parameters, make([]float64, len(names))...)
 			err = errors.Join(err, r.ctx.Err())
 		}
 	}
-	if a.at("save_warmup").is() {
+	if a.at("save_warmup").bool() {
 		rows(warmup)
 	}
 	if hmc {
@@ -62,35 +63,35 @@ func (r *run) fixed(c chain) error {
 	if err := end(err); err != nil {
 		return err
 	}
-	r.counting(c, warmup).reach(1)
-	r.say("%s\n", strings.Join(times, "\n"))
+	r.newProgress(c, warmup).advance(1)
+	r.printf("%s\n", strings.Join(times, "\n"))
 	return nil
 }
 
-// generate is the method generate_quantities.
+// generate implements the generate_quantities method.
 func (r *run) generate() error {
-	if len(r.direct.Of(stan.GeneratedQuantities)) == 0 {
+	if len(r.instance.Of(stan.GeneratedQuantities)) == 0 {
 		return errors.New("the model doesn't generate any quantities of interest")
 	}
 	if r.args.at("method.fitted_params").value == "" {
 		return errors.New("fitted_params is missing: the CSV file with the draws")
 	}
 	return r.eachChain(func(c chain) error {
-		t, err := readTable(c.file(r.args.at("method.fitted_params"), true))
+		t, err := readStanCSV(c.file(r.args.at("method.fitted_params"), true))
 		if err != nil {
 			return err
 		}
-		parameters, err := t.parameters(r.direct)
+		parameters, err := t.parameters(r.instance)
 		if err != nil {
 			return err
 		}
-		s, o, end, err := r.sheetOf(c, values)
+		s, o, end, err := r.openOutput(c, allConstrained)
 		if err != nil {
 			return err
 		}
-		s.header(nil, r.direct, stan.GeneratedQuantities)
+		s.header(nil, r.instance, stan.GeneratedQuantities)
 		for _, row := range slices.Concat(t.warmup, t.rows) {
-			if _, err := s.rowOf(o, parameters(row)); err != nil || r.ctx.Err() != nil {
+			if _, err := s.writeDraw(o, parameters(row)); err != nil || r.ctx.Err() != nil {
 				return end(errors.Join(err, r.ctx.Err()))
 			}
 		}

@@ -20,25 +20,27 @@ import (
 	"time"
 )
 
-// Clients start a process for each chain. So that the data are read and the model is compiled once, these hand their arguments to one more process,
-// the host, and print what it says. Who finds no host starts it, and who can't have one draws alone, with the same result.
+// Clients start one process per chain. To read the data and compile the model only once, these processes forward their
+// arguments to a shared host process and print its output. A process that finds no host starts one. If that fails, it
+// samples on its own, with the same result.
 
 const (
 	aloneVariable = "DREY_STAN_ALONE"
-	// linger is how long a host waits for a further chain. Clients start one as soon as another has ended.
+	// linger is how long an idle host waits for another chain. Clients start the next chain as soon as one has ended.
 	linger = 2 * time.Second
 )
 
-// answer is a message of a host. The first one is empty: the call is taken.
-type answer struct {
+// reply is a message from the host. The first one is empty, and means that the request was accepted.
+type reply struct {
 	Said  string `json:"said,omitempty"`
 	Ended bool   `json:"ended,omitempty"`
 	Error string `json:"error,omitempty"`
 }
 
-// hosted has the host draw the chain of a call, and reports whether it took it.
-func (r *run) hosted(words []string) (bool, error) {
-	// Without a seed no other chain is of the same run, and what is under /dev may be another file in another process.
+// forwardToHost has the host sample this run's chain, and reports whether the host accepted it.
+func (r *run) forwardToHost(words []string) (bool, error) {
+	// Chains without a seed can't be recognized as one run, and a path under /dev or /proc may name a different file in
+	// another process.
 	special := func(word string) bool { return strings.Contains(word, "/dev/") || strings.Contains(word, "/proc/") }
 	if r.path == "" || os.Getenv(aloneVariable) != "" || r.Cluster != "" || r.args.at("method").value != "sample" ||
 		r.args.at("method.num_chains").int() > 1 || r.args.at("random.seed").int() < 0 || slices.ContainsFunc(words, special) {
@@ -48,7 +50,7 @@ func (r *run) hosted(words []string) (bool, error) {
 	if err != nil {
 		return false, nil
 	}
-	conn, err := r.reach(socket)
+	conn, err := r.connect(socket)
 	if err != nil {
 		return false, nil
 	}
@@ -56,10 +58,11 @@ func (r *run) hosted(words []string) (bool, error) {
 	return r.relay(conn, words)
 }
 
-// socket returns where the host of a call listens. Calls have it in common if they have one parent, directory, model, data and seed.
+// socket returns the path on which this run's host listens. Processes share it if they have the same parent, working
+// directory, model, data and seed.
 func (r *run) socket() (string, error) {
 	dir := filepath.Join(os.TempDir(), fmt.Sprint("drey-stan-", os.Getuid()))
-	_ = os.Mkdir(dir, 0o700) // what is there is looked at
+	_ = os.Mkdir(dir, 0o700) // an existing directory is checked below
 	info, err := os.Lstat(dir)
 	if err != nil {
 		return "", err
@@ -89,7 +92,7 @@ func (r *run) socket() (string, error) {
 	return filepath.Join(dir, fmt.Sprintf("%x", hash.Sum(nil)[:10])), nil
 }
 
-// locked calls f while no other process begins or ends a host in a socket's directory.
+// locked calls f under a lock that keeps other processes from starting or stopping a host in the socket's directory.
 func locked(socket string, f func() error) error {
 	dir, err := os.Open(filepath.Dir(socket))
 	if err != nil {
@@ -102,13 +105,13 @@ func locked(socket string, f func() error) error {
 	return f()
 }
 
-// reach returns a connection to the host, which it starts if there is none.
-func (r *run) reach(socket string) (conn net.Conn, err error) {
+// connect connects to the host, starting it if necessary.
+func (r *run) connect(socket string) (conn net.Conn, err error) {
 	err = locked(socket, func() (err error) {
 		if conn, err = net.Dial("unix", socket); err == nil {
 			return nil
 		}
-		sweep(filepath.Dir(socket))
+		removeStaleSockets(filepath.Dir(socket))
 		listener, err := net.ListenUnix("unix", &net.UnixAddr{Name: socket})
 		if err != nil {
 			return err
@@ -120,8 +123,9 @@ func (r *run) reach(socket string) (conn net.Conn, err error) {
 			return err
 		}
 		defer file.Close()
-		// A session of its own, for clients kill a chain with all of its group; and none of their pipes, for whose end they wait.
-		host := exec.Command(r.Drey, Word, r.path, hostWord, socket)
+		// The host gets its own session, because clients kill a chain's whole process group. It inherits none of their
+		// pipes, because they wait for those to close.
+		host := exec.Command(r.Drey, Subcommand, r.path, hostCommand, socket)
 		host.ExtraFiles, host.SysProcAttr = []*os.File{file}, &syscall.SysProcAttr{Setsid: true}
 		if err := host.Start(); err != nil {
 			return errors.Join(err, os.Remove(socket))
@@ -133,9 +137,9 @@ func (r *run) reach(socket string) (conn net.Conn, err error) {
 	return conn, err
 }
 
-// sweep removes the sockets of hosts that were killed, as cmdstanr kills all that its chains have started.
-func sweep(dir string) {
-	left, _ := os.ReadDir(dir) // what stays only takes a name
+// removeStaleSockets removes the sockets of killed hosts. cmdstanr kills every process that its chains started.
+func removeStaleSockets(dir string) {
+	left, _ := os.ReadDir(dir) // a leftover socket is harmless
 	for _, entry := range left {
 		socket := filepath.Join(dir, entry.Name())
 		if conn, err := net.Dial("unix", socket); err == nil {
@@ -146,21 +150,21 @@ func sweep(dir string) {
 	}
 }
 
-// request is the message to a host.
+// request is the message that a chain's process sends to the host.
 type request struct {
-	Tool  tool // the model's file may have been compiled anew since the host began
+	Tool  tool // the model may have been recompiled since the host started
 	Words []string
 }
 
-// relay sends a call to a host, and prints what that says.
+// relay sends a request to the host and prints its output.
 func (r *run) relay(conn net.Conn, words []string) (taken bool, err error) {
 	defer context.AfterFunc(r.ctx, func() { _ = conn.Close() })()
 	answers := json.NewDecoder(conn)
-	if json.NewEncoder(conn).Encode(request{r.tool, words}) != nil || answers.Decode(new(answer)) != nil {
-		return false, nil // it was just ending
+	if json.NewEncoder(conn).Encode(request{r.tool, words}) != nil || answers.Decode(new(reply)) != nil {
+		return false, nil // the host was shutting down
 	}
 	for {
-		var a answer
+		var a reply
 		switch err := answers.Decode(&a); {
 		case r.ctx.Err() != nil:
 			return true, fmt.Errorf("interrupted: %w", context.Cause(r.ctx))
@@ -171,12 +175,12 @@ func (r *run) relay(conn net.Conn, words []string) (taken bool, err error) {
 		case a.Ended:
 			return true, nil
 		}
-		r.say("%s", a.Said)
+		r.printf("%s", a.Said)
 	}
 }
 
-// host is the process that reach starts.
-func (c *call) host(socket string) error {
+// host is the main function of the process that connect starts.
+func (c *invocation) host(socket string) error {
 	listener, err := net.FileListener(os.NewFile(3, socket))
 	if err != nil {
 		return err
@@ -185,14 +189,15 @@ func (c *call) host(socket string) error {
 	return nil
 }
 
-// serve answers calls, and has the listener closed once there was none for some time. What they share goes with the process.
-func (c *call) serve(listener net.Listener, closing func()) {
+// serve handles requests, and calls closing once it has been idle for linger. The shared model is freed when the
+// process exits.
+func (c *invocation) serve(listener net.Listener, closing func()) {
 	var (
 		calls   sync.WaitGroup
 		mu      sync.Mutex // guards open
 		open    int
 		loading sync.Once
-		shared  *loaded
+		shared  *loadedModel
 		failed  error
 	)
 	end := sync.OnceFunc(closing)
@@ -215,7 +220,7 @@ func (c *call) serve(listener net.Listener, closing func()) {
 		count(1)
 		calls.Go(func() {
 			defer count(-1)
-			c.answer(conn, func(r *run) (*loaded, error) {
+			c.handle(conn, func(r *run) (*loadedModel, error) {
 				loading.Do(func() { shared, failed = r.load() })
 				return shared, failed
 			})
@@ -225,12 +230,12 @@ func (c *call) serve(listener net.Listener, closing func()) {
 	calls.Wait()
 }
 
-// answer draws the chain of a connection, for as long as that is open.
-func (c *call) answer(conn net.Conn, shared func(*run) (*loaded, error)) {
+// handle samples the chain that a connection requests, and stops if the connection closes.
+func (c *invocation) handle(conn net.Conn, shared func(*run) (*loadedModel, error)) {
 	defer conn.Close()
 	var asked request
 	to := json.NewEncoder(conn)
-	if json.NewDecoder(conn).Decode(&asked) != nil || to.Encode(answer{}) != nil {
+	if json.NewDecoder(conn).Decode(&asked) != nil || to.Encode(reply{}) != nil {
 		return
 	}
 	ctx, cancel := context.WithCancel(c.ctx)
@@ -239,19 +244,19 @@ func (c *call) answer(conn net.Conn, shared func(*run) (*loaded, error)) {
 		_, _ = io.Copy(io.Discard, conn)
 		cancel()
 	}()
-	last := answer{Ended: true}
-	one := &call{tool: asked.Tool, ctx: ctx, out: saying{to}, shared: shared}
-	if err := one.do((*call).model, asked.Words); err != nil {
+	last := reply{Ended: true}
+	one := &invocation{tool: asked.Tool, ctx: ctx, out: replyWriter{to}, shared: shared}
+	if err := one.do((*invocation).model, asked.Words); err != nil {
 		last.Error = err.Error()
 	}
-	one.saying.Lock()
-	defer one.saying.Unlock()
-	_ = to.Encode(last) // who is gone needs no answer
+	one.outMu.Lock()
+	defer one.outMu.Unlock()
+	_ = to.Encode(last) // the client may be gone
 }
 
-// saying makes answers of what is written.
-type saying struct{ to *json.Encoder }
+// replyWriter sends everything written to it as replies.
+type replyWriter struct{ to *json.Encoder }
 
-func (s saying) Write(text []byte) (int, error) {
-	return len(text), s.to.Encode(answer{Said: string(text)})
+func (s replyWriter) Write(text []byte) (int, error) {
+	return len(text), s.to.Encode(reply{Said: string(text)})
 }

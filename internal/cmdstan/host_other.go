@@ -4,7 +4,7 @@ package cmdstan
 
 import "errors"
 
-// hosted takes no call: a host gets its socket from the process that starts it, which wants Unix.
-func (*run) hosted([]string) (bool, error) { return false, nil }
+// forwardToHost never forwards: a host inherits its socket from its parent process, which requires Unix.
+func (*run) forwardToHost([]string) (bool, error) { return false, nil }
 
-func (*call) host(string) error { return errors.ErrUnsupported }
+func (*invocation) host(string) error { return errors.ErrUnsupported }

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// TestMain has the tests' own program stand in for drey as a host. It notes each start of one.
+// TestMain lets the test binary act as the host in place of drey, and records each start of one.
 func TestMain(m *testing.M) {
 	if path, args := Called(os.Args); path != "" {
 		if f, err := os.CreateTemp(filepath.Dir(path), "host-*"); err == nil {
@@ -28,9 +28,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// hostedFolder returns a folder whose model has hosts, and the directory of their sockets.
+// hostedFolder returns an installation whose model uses hosts, and the directory of their sockets.
 func hostedFolder(t *testing.T) (folder, string) {
-	f := newFolder(t, Stans, known)
+	f := newFolder(t, StanDefaults, known)
 	model, err := readTool(f.path("m"))
 	if err == nil {
 		model.Drey, err = os.Executable()
@@ -41,7 +41,7 @@ func hostedFolder(t *testing.T) (folder, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	short, err := os.MkdirTemp("", "s") // paths of sockets have a limit
+	short, err := os.MkdirTemp("", "s") // socket paths are limited in length
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,8 @@ func (f folder) hosts() int {
 	return len(started)
 }
 
-// endless starts a chain that takes for ever, and returns once it is under way. stop ends it, and returns what it has said of that.
+// endless starts a chain that never finishes, and returns once it is running. stop interrupts it and returns its
+// output.
 func (f folder) endless() (stop func() string) {
 	ctx, cancel := context.WithCancel(f.Context())
 	var errs bytes.Buffer
@@ -87,7 +88,8 @@ func (w watcher) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// TestHost: chains have one host and the draws that they have alone, other data have another, and the hosts end when their callers are gone.
+// TestHost checks that chains share one host and get the same draws as on their own, that different data get a
+// different host, and that hosts exit when their clients have gone.
 func TestHost(t *testing.T) {
 	f, sockets := hostedFolder(t)
 	if err := os.Mkdir(sockets, 0o700); err != nil {
@@ -99,7 +101,7 @@ func TestHost(t *testing.T) {
 	}
 	killed.SetUnlinkOnClose(false)
 	_ = killed.Close()
-	stop := f.endless() // keeps the host, however slow the machine is
+	stop := f.endless() // keeps the host alive, however slow the machine is
 	if _, err := os.Lstat(killed.Addr().String()); err == nil {
 		t.Fatal("the socket of a host that was killed is still there", stop())
 	}
@@ -107,7 +109,7 @@ func TestHost(t *testing.T) {
 	f.put("init2.json", `{"p": 0.9}`)
 	calls := []string{"id=1 init=@init1.json", "id=2 init=@init2.json", "id=3", "id=4"}
 	const short = " sample num_warmup=50 num_samples=20 save_warmup=1"
-	var hosted []*table
+	var hosted []*stanCSV
 	for _, words := range calls {
 		hosted = append(hosted, f.run("o.csv", words+short))
 	}
@@ -136,7 +138,7 @@ func TestHost(t *testing.T) {
 	}
 }
 
-// TestNoHost: where others could put a socket, a chain draws alone.
+// TestNoHost checks that a chain samples on its own if other users can write to the socket directory.
 func TestNoHost(t *testing.T) {
 	f, sockets := hostedFolder(t)
 	if err := os.Mkdir(sockets, 0o700); err != nil || os.Chmod(sockets, 0o777) != nil {

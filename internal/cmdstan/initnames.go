@@ -12,21 +12,21 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// checkInitNames looks at the initial values that are of no parameter. CmdStan ignores them, and clients rely on that
-// when they pass a whole draw, so they only get a note. A single element of a parameter that has no value is an error:
-// the chain would start at random.
+// checkInitNames checks the initial values that match no parameter. CmdStan ignores them, and clients rely on that when
+// they pass a whole draw, so they only get a note. A single element of a parameter that has no value is an error,
+// because the chain would silently start at random.
 func (r *run) checkInitNames(all model.Data, given map[string][]float64, path string) error {
 	var parameters, ignored []string
 	lacking := map[string]bool{}
-	for _, v := range r.direct.Of(stan.Parameters) {
+	for _, v := range r.instance.Of(stan.Parameters) {
 		parameters = append(parameters, v.DataName())
-		lacking[wholeName(v.DataName())] = lacking[wholeName(v.DataName())] || given[v.Name] == nil
+		lacking[baseName(v.DataName())] = lacking[baseName(v.DataName())] || given[v.Name] == nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if slices.ContainsFunc(parameters, func(p string) bool { return p == name || strings.HasPrefix(p, name+".") }) {
-			continue // or a tuple or complex number, whose parts are the parameters
+			continue // a parameter, or a tuple or complex variable whose parts are parameters
 		}
-		if whole := wholeName(name); lacking[whole] {
+		if whole := baseName(name); lacking[whole] {
 			return fmt.Errorf(`init: %s: %s is a single element: give all of %s under that name, as in {"%[3]s": [0.1, 0.2]}`,
 				path, name, whole)
 		}
@@ -36,13 +36,13 @@ func (r *run) checkInitNames(all model.Data, given map[string][]float64, path st
 		ignored = append(ignored, name)
 	}
 	if len(ignored) > 0 {
-		r.say("%s has initial values that are of no parameter, and are ignored: %s.\n", path, phrase.Names(ignored))
+		r.printf("%s has initial values that are of no parameter, and are ignored: %s.\n", path, phrase.Names(ignored))
 	}
 	return nil
 }
 
-// wholeName returns the variable that an element's name is of: z for z[1], and for z.1 as CSV files have it.
-func wholeName(name string) string {
+// baseName returns the variable that an element belongs to: z for z[1], and for z.1 as in CSV files.
+func baseName(name string) string {
 	if i := strings.IndexAny(name, "[.:"); i > 0 {
 		return name[:i]
 	}

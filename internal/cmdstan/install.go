@@ -10,13 +10,13 @@ import (
 	"strings"
 )
 
-// The version of CmdStan whose interface this is.
+// The version of CmdStan whose interface this package implements.
 const (
 	major, minor, patch = "2", "39", "0"
 	version             = major + "." + minor + "." + patch
 )
 
-// makefile is what clients know a CmdStan by, and build models with.
+// makefile is the file by which clients recognize a CmdStan installation, and with which they build models.
 const makefile = `# drey stands in for CmdStan here: drey stan install wrote this folder.
 CMDSTAN_VERSION := ` + version + `
 
@@ -36,7 +36,8 @@ build clean clean-all:
 	@:
 `
 
-// Install makes a folder that clients take for CmdStan, or renews one. drey is the path of the program that its tools call.
+// Install creates or updates a directory that clients accept as a CmdStan installation. drey is the path of the
+// executable that its tools call.
 func Install(dir, drey string, o Options) error {
 	return install(dir, tool{Drey: drey, Options: o, Copies: runtime.GOOS == "windows"})
 }
@@ -59,33 +60,34 @@ func install(dir string, t tool) error {
 	}
 	tools := []string{"make", "stanc", "stansummary", "diagnose"}
 	if t.Copies {
-		tools = append(tools, "mingw32-make") // what cmdstanpy calls on Windows
+		tools = append(tools, "mingw32-make") // the name that cmdstanpy uses on Windows
 	}
 	for _, name := range tools {
 		if t.Kind = strings.TrimPrefix(name, "mingw32-"); err == nil {
-			err = t.write(filepath.Join(dir, "bin", name+executable()))
+			err = t.write(filepath.Join(dir, "bin", name+exeSuffix()))
 		}
 	}
 	return err
 }
 
-// writeExample writes the model that the first pages of the clients' manuals take from CmdStan's folder.
+// writeExample writes the Bernoulli example, which the clients' tutorials load from the CmdStan directory.
 func writeExample(dir string) error {
 	const program = "data {\n  int<lower=0> N;\n  array[N] int<lower=0, upper=1> y;\n}\nparameters {\n  real<lower=0, upper=1> theta;\n}\nmodel {\n  y ~ bernoulli(theta);\n}\n"
 	return errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "bernoulli.stan"), []byte(program), 0o644),
 		os.WriteFile(filepath.Join(dir, "bernoulli.data.json"), []byte(`{"N": 10, "y": [0, 1, 0, 0, 0, 0, 0, 0, 0, 1]}`+"\n"), 0o644))
 }
 
-// executable returns the ending of programs.
-func executable() string {
+// exeSuffix returns the file name extension of executables.
+func exeSuffix() string {
 	if runtime.GOOS == "windows" {
 		return ".exe"
 	}
 	return ""
 }
 
-// make builds models: that is to check them. It takes the words of make itself too, for machines that have none.
-func (c *call) make(args []string) error {
+// make builds models, which only means checking them and writing their executables. It also accepts the arguments of
+// GNU make, for machines that lack it.
+func (c *invocation) make(args []string) error {
 	model := c.tool
 	model.Kind = "model"
 	var flags, targets []string
@@ -103,13 +105,13 @@ func (c *call) make(args []string) error {
 		case name == "USER_HEADER":
 			return errors.New("drey compiles no C++: write the functions of the header in Stan's language")
 		case strings.HasPrefix(word, "print-"):
-			c.say("%s = \n", strings.TrimPrefix(word, "print-"))
+			c.printf("%s = \n", strings.TrimPrefix(word, "print-"))
 		case !sets && word != "build" && !strings.HasPrefix(word, "clean"):
 			targets = append(targets, word)
 		}
 	}
 	for _, target := range targets {
-		source := strings.TrimSuffix(target, executable()) + ".stan"
+		source := strings.TrimSuffix(target, exeSuffix()) + ".stan"
 		p, _, err := readProgram(source, flags)
 		if err != nil {
 			return err

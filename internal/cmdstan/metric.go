@@ -14,7 +14,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
-// readMetric gives a configuration the inverse metric of the argument metric_file, and returns it in Stan's order; nil without one.
+// readMetric reads the inverse metric from metric_file into cfg, and returns it in Stan's order. It returns nil if
+// there is no such file.
 func (r *run) readMetric(c chain, cfg *plan.Config) ([]float64, error) {
 	path, kind := c.file(r.args.at("method.algorithm.metric_file"), true), r.args.at("method.algorithm.metric").value
 	if path == "" || kind == "unit_e" {
@@ -25,8 +26,8 @@ func (r *run) readMetric(c chain, cfg *plan.Config) ([]float64, error) {
 		return nil, fmt.Errorf("metric_file: %w", err)
 	}
 	a, _ := all.Plain()["inv_metric"].(dataset.Array)
-	given, order, doc := numbersOf(a), r.direct.Order(), map[string]any{}
-	n, parameters := len(order), r.direct.Of(stan.Parameters)
+	given, order, doc := numbersOf(a), r.instance.Order(), map[string]any{}
+	n, parameters := len(order), r.instance.Of(stan.Parameters)
 	if want := map[string]int{"diag_e": n, "dense_e": n * n}[kind]; len(given) != want {
 		return nil, fmt.Errorf("%s: inv_metric has %d numbers, and %s of this model %d", path, len(given), kind, want)
 	}
@@ -53,8 +54,9 @@ func (r *run) readMetric(c chain, cfg *plan.Config) ([]float64, error) {
 	return given, err
 }
 
-// metric is what a file says of a chain's adaptation. The inverse metric is the covariance of the kept draws: what Stan's warmup estimates, and what
-// serves another run as well, whichever form drey's own had. Where nothing was adapted it is the one that was given.
+// metric is the adaptation summary in a chain's CSV file. Its inverse metric is the covariance of the post-warmup
+// draws. That is what Stan's warmup estimates, and it can initialize another run whatever form drey's own metric had.
+// Without adaptation it is the metric that was supplied.
 type metric struct {
 	kind     string
 	order    []int
@@ -63,13 +65,13 @@ type metric struct {
 	stepSize float64
 
 	draws          float64
-	mean, products []float64 // by Welford's method, in Stan's order
+	mean, products []float64 // Welford's accumulators, in Stan's order
 }
 
 func (r *run) newMetric(given []float64) *metric {
 	a := r.args.at("method")
-	m := &metric{kind: a.at("algorithm.metric").value, order: r.direct.Order(), given: given, stepSize: a.at("algorithm.stepsize").float()}
-	m.adapted = a.at("adapt.engaged").is() && m.kind != "unit_e" && a.at("num_warmup").int() >= adapt.MinMetricWarmup
+	m := &metric{kind: a.at("algorithm.metric").value, order: r.instance.Order(), given: given, stepSize: a.at("algorithm.stepsize").float()}
+	m.adapted = a.at("adapt.engaged").bool() && m.kind != "unit_e" && a.at("num_warmup").int() >= adapt.MinMetricWarmup
 	if len(m.order) == 0 {
 		m.stepSize = math.NaN()
 	}
@@ -78,7 +80,7 @@ func (r *run) newMetric(given []float64) *metric {
 	return m
 }
 
-// rows returns how many the metric has, each with a number for each unconstrained one.
+// rows returns the number of rows of the metric. Each has one element per unconstrained parameter.
 func (m *metric) rows() int {
 	if m.kind == "dense_e" {
 		return len(m.order)
@@ -86,7 +88,7 @@ func (m *metric) rows() int {
 	return 1
 }
 
-// pair returns the two unconstrained numbers that an element of the metric is about.
+// pair returns the two unconstrained parameters that an element of the metric refers to.
 func (m *metric) pair(element int) (i, k int) {
 	if n := len(m.order); m.kind == "dense_e" {
 		return element / n, element % n
@@ -107,7 +109,7 @@ func (m *metric) add(position []float64, stepSize float64) {
 	}
 }
 
-// elements returns those of the inverse metric. Covariances are shrunk as Stan shrinks them, and so are positive definite.
+// elements returns the inverse metric. The covariance is regularized as in Stan, so it is positive definite.
 func (m *metric) elements() []float64 {
 	estimated := m.adapted && m.draws > 1
 	if m.given != nil && !estimated {
@@ -125,9 +127,9 @@ func (m *metric) elements() []float64 {
 	return out
 }
 
-// lines returns the comments between warmup and the draws.
+// lines returns the comments that separate warmup from the draws.
 func (m *metric) lines() []string {
-	out := []string{"Adaptation terminated", "Step size = " + number(m.stepSize, 6)}
+	out := []string{"Adaptation terminated", "Step size = " + formatNumber(m.stepSize, 6)}
 	switch m.kind {
 	case "unit_e":
 		return append(out, "No free parameters for unit metric")
@@ -142,14 +144,14 @@ func (m *metric) lines() []string {
 	for row := range slices.Chunk(m.elements(), len(m.order)) {
 		var cells []string
 		for _, x := range row {
-			cells = append(cells, number(x, 6))
+			cells = append(cells, formatNumber(x, 6))
 		}
 		out = append(out, strings.Join(cells, ", "))
 	}
 	return out
 }
 
-// object returns the file of save_metric.
+// object returns the contents of the save_metric file.
 func (m *metric) object() object {
 	var elements any = m.elements()
 	if m.kind == "dense_e" {

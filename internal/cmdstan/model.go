@@ -15,10 +15,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// run is a model that is called with a method.
+// run is an invocation of a model with a method.
 type run struct {
-	*call
-	*loaded
+	*invocation
+	*loadedModel
 	args  *argument
 	began time.Time
 }
@@ -28,39 +28,39 @@ var methods = map[string]func(*run) error{
 	"optimize": (*run).optimize, "laplace": (*run).laplace, "pathfinder": (*run).pathfinder, "variational": (*run).variational,
 }
 
-// missing says of arguments that drey doesn't have what to do without them.
-var missing = [][2]string{
+// unsupported lists the arguments that drey rejects, each with an explanation.
+var unsupported = [][2]string{
 	{"method.save_iterations", "drey keeps only the last iteration of an optimisation"},
 	{"method.save_single_paths", "drey writes no single paths: psis_resample=0 keeps the draws of all, path after path"},
 }
 
-// unused are arguments that tune what drey does in its own way. They change no posterior.
-var unused = []string{
+// ignoredArguments lists the arguments that tune algorithms which drey implements differently. They don't affect the posterior.
+var ignoredArguments = []string{
 	"adapt.gamma", "adapt.kappa", "adapt.t0", "adapt.init_buffer", "adapt.term_buffer", "adapt.window", "adapt.iter", "algorithm.stepsize_jitter",
 	"algorithm.init_alpha", "algorithm.tol_obj", "algorithm.tol_rel_obj", "algorithm.tol_grad", "algorithm.tol_rel_grad", "algorithm.tol_param",
 	"init_alpha", "tol_obj", "tol_rel_obj", "tol_grad", "tol_rel_grad", "tol_param", "history_size", "max_lbfgs_iters", "eta", "elbo_samples", "eval_elbo",
 }
 
-// hostWord is the first argument of a model that is a host of other calls.
-const hostWord = "as-host"
+// hostCommand is the first argument of a model that runs as the host for other processes.
+const hostCommand = "as-host"
 
-// model is the command line of a compiled model.
-func (c *call) model(words []string) error {
-	if len(words) == 2 && words[0] == hostWord {
+// model is the main function of a model's executable.
+func (c *invocation) model(words []string) error {
+	if len(words) == 2 && words[0] == hostCommand {
 		return c.host(words[1])
 	}
 	if len(words) > 0 && words[0] == "info" {
-		c.say("stan_version_major = %s\nstan_version_minor = %s\nstan_version_patch = %s\n", major, minor, patch)
-		c.say("STAN_THREADS=%t\nSTAN_MPI=false\nSTAN_OPENCL=false\nSTAN_NO_RANGE_CHECKS=false\n", c.Threads)
+		c.printf("stan_version_major = %s\nstan_version_minor = %s\nstan_version_patch = %s\n", major, minor, patch)
+		c.printf("STAN_THREADS=%t\nSTAN_MPI=false\nSTAN_OPENCL=false\nSTAN_NO_RANGE_CHECKS=false\n", c.Threads)
 		return nil
 	}
 	if slices.Contains(words, "help-all") || slices.Contains(words, "help") {
 		all := defaults()
 		if method := all.child("method").child(strings.TrimPrefix(words[0], "method=")); method != nil {
-			all.below = []*argument{method}
+			all.children = []*argument{method}
 		}
-		for _, a := range all.below {
-			c.say("%s", a.help(""))
+		for _, a := range all.children {
+			c.printf("%s", a.help(""))
 		}
 		return nil
 	}
@@ -68,12 +68,12 @@ func (c *call) model(words []string) error {
 	if err != nil {
 		return err
 	}
-	r := &run{call: c, args: args, began: time.Now()}
-	if taken, err := r.hosted(words); taken {
+	r := &run{invocation: c, args: args, began: time.Now()}
+	if taken, err := r.forwardToHost(words); taken {
 		return err
 	}
 	err = r.prepare()
-	if r.loaded != nil && c.shared == nil {
+	if r.loadedModel != nil && c.shared == nil {
 		defer r.close()
 	}
 	if err != nil {
@@ -82,59 +82,61 @@ func (c *call) model(words []string) error {
 	return methods[args.at("method").value](r)
 }
 
-// prepare says what was asked for, and reads the data.
+// prepare prints the configuration and loads the data.
 func (r *run) prepare() (err error) {
 	if seed := r.args.at("random.seed"); seed.int() < 0 {
 		drawn, err := plan.DrawSeed()
 		if err != nil {
 			return err
 		}
-		seed.value = strconv.FormatUint(*drawn/2, 10) // R has no larger ints
+		seed.value = strconv.FormatUint(*drawn/2, 10) // must fit in an R integer
 	}
 	if threads, ok := os.LookupEnv("STAN_NUM_THREADS"); ok && r.Threads && !r.args.at("num_threads").given {
 		if err := r.args.at("num_threads").set(threads); err != nil {
 			return fmt.Errorf("STAN_NUM_THREADS: %w", err)
 		}
 	}
-	r.say("%s\n\n", strings.Join(r.args.lines(""), "\n"))
-	for _, m := range missing {
+	r.printf("%s\n\n", strings.Join(r.args.lines(""), "\n"))
+	for _, m := range unsupported {
 		if a := r.args.at(m[0]); a.changed() {
 			return fmt.Errorf("%s is not there: %s", a.name, m[1])
 		}
 	}
-	for _, path := range unused {
+	for _, path := range ignoredArguments {
 		if a := r.args.at("method." + path); a.changed() {
-			r.say("drey has no use for %s=%s, and goes on without.\n", a.name, a.value)
+			r.printf("drey has no use for %s=%s, and goes on without.\n", a.name, a.value)
 		}
 	}
 	get := (*run).load
 	if r.shared != nil {
 		get = r.shared
 	}
-	if r.loaded, err = get(r); err != nil {
+	if r.loadedModel, err = get(r); err != nil {
 		return err
 	}
-	for _, line := range r.direct.Told() {
-		r.say("%s\n", line)
+	for _, line := range r.instance.Printed() {
+		r.printf("%s\n", line)
 	}
-	if !r.args.at("output.save_cmdstan_config").is() {
+	if !r.args.at("output.save_cmdstan_config").bool() {
 		return nil
 	}
-	about := object{{"stan_major_version", major}, {"stan_minor_version", minor}, {"stan_patch_version", patch}, {"model_name", r.Name}, {"start_datetime", r.when()}}
+	about := object{{"stan_major_version", major}, {"stan_minor_version", minor}, {"stan_patch_version", patch}, {"model_name", r.Name}, {"start_datetime", r.startTime()}}
 	first, _, _ := strings.Cut(r.args.at("output.file").value, ",")
-	return os.WriteFile(beside(first, "_config.json"), append(about, r.args.object()...).text(), 0o644)
+	return os.WriteFile(withExtension(first, "_config.json"), append(about, r.args.object()...).text(), 0o644)
 }
 
-func (r *run) load() (*loaded, error) {
+func (r *run) load() (*loadedModel, error) {
 	return load(r.Name, r.Text, r.args.at("data.file").value, uint32(r.args.at("random.seed").int()))
 }
 
-func (r *run) when() string { return r.began.UTC().Format("2006-01-02 15:04:05 UTC") }
+func (r *run) startTime() string { return r.began.UTC().Format("2006-01-02 15:04:05 UTC") }
 
-// beside returns a path with another ending.
-func beside(path, ending string) string { return strings.TrimSuffix(path, filepath.Ext(path)) + ending }
+// withExtension replaces the extension of a path with ending.
+func withExtension(path, ending string) string {
+	return strings.TrimSuffix(path, filepath.Ext(path)) + ending
+}
 
-// readValues reads data, or values of parameters; none for "".
+// readValues reads data or parameter values from a file. An empty path gives no values.
 func readValues(path string) (model.Data, error) {
 	if path == "" {
 		return model.Data{}, nil
@@ -157,14 +159,14 @@ func readValues(path string) (model.Data, error) {
 	return shards.DataOf(columns), nil
 }
 
-// chain is one of those of a call.
+// chain is one of the chains of an invocation.
 type chain struct {
-	place, of int // among them
-	id        int
-	seed      uint64
+	index, count int // this is chain index of count, from 0
+	id           int
+	seed         uint64
 }
 
-// chains returns so many. A chain's draws depend on its id and the seed, not on the others.
+// chains returns n chains. A chain's draws depend only on its ID and the seed.
 func (r *run) chains(n int) []chain {
 	out := make([]chain, n)
 	for i := range out {
@@ -174,13 +176,14 @@ func (r *run) chains(n int) []chain {
 	return out
 }
 
-// file returns a chain's own of the files that an argument names: a list, or one name that ids are added to. Of inputs one may serve all.
+// file returns the chain's file for an argument, which is either a comma-separated list or one name to which chain IDs
+// are appended. All chains may share one input file.
 func (c chain) file(a *argument, input bool) string {
-	if names := strings.Split(a.value, ","); len(names) == c.of || a.value == "" {
-		return names[min(c.place, len(names)-1)]
+	if names := strings.Split(a.value, ","); len(names) == c.count || a.value == "" {
+		return names[min(c.index, len(names)-1)]
 	}
-	own := beside(a.value, fmt.Sprintf("_%d%s", c.id, filepath.Ext(a.value)))
-	if _, err := os.Stat(own); c.of == 1 || input && err != nil {
+	own := withExtension(a.value, fmt.Sprintf("_%d%s", c.id, filepath.Ext(a.value)))
+	if _, err := os.Stat(own); c.count == 1 || input && err != nil {
 		return a.value
 	}
 	return own

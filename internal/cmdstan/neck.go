@@ -10,9 +10,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// withNeckAsDivergences returns the draws of a chain, in which the transitions that mark a region it cannot enter count
-// as divergent, and a warning for the console. CmdStan, which halves no step, diverges in such a region, and
-// divergent__ is the only sign of it that brms, cmdstanr and cmdstanpy pass on to their users.
+// withNeckAsDivergences marks as divergent the transitions that indicate a region the chain cannot enter, such as the
+// neck of a funnel, and returns a warning for the console. CmdStan never halves its step and diverges in such a region,
+// and divergent__ is the only sign of it that brms, cmdstanr and cmdstanpy pass on to their users.
 func withNeckAsDivergences(d results.Draws) (results.Draws, string, error) {
 	h, err := results.HalvingOf(d)
 	if err != nil || !h.Warns() {
@@ -24,7 +24,7 @@ func withNeckAsDivergences(d results.Draws) (results.Draws, string, error) {
 	return markedDraws{d, marked}, warning, nil
 }
 
-// markedDraws are the draws of one chain with more divergences: at the given draws after warmup, ascending.
+// markedDraws are the draws of one chain with extra divergences at the given post-warmup draws, in ascending order.
 type markedDraws struct {
 	results.Draws
 	marked []int
@@ -38,7 +38,7 @@ func (d markedDraws) Stat(name string, phase store.Phase) (results.Array, error)
 	return markedArray{a, d.marked}, nil
 }
 
-// markedArray adds the marks in At, which is all that the rows of a file are read with.
+// markedArray overrides only At, because nothing else is used to write the rows of a file.
 type markedArray struct {
 	results.Array
 	marked []int
@@ -51,8 +51,9 @@ func (a markedArray) At(index ...int) float64 {
 	return a.Array.At(index...)
 }
 
-// divergencePlace returns a line that names the parameter in whose tail divergent transitions gather most, or "".
-func (s sampled) divergencePlace() (line string) {
+// divergenceLocation returns a line that names the parameter in whose tail the divergent transitions cluster most, or
+// "".
+func (s chainFiles) divergenceLocation() (line string) {
 	divergent, most := s.named("divergent__"), 0
 	for column, name := range s[0].names {
 		if strings.HasSuffix(name, "__") {
@@ -62,7 +63,7 @@ func (s sampled) divergencePlace() (line string) {
 		var some []float64
 		for c := range divergent {
 			for i, x := range divergent[c] {
-				if x != 0 { // a transition touches the draw before it and its own
+				if x != 0 { // a transition involves the previous draw and its own
 					some = append(some, draws[c][max(0, i-1):i+1]...)
 				}
 			}

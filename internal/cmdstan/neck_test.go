@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// hiddenNeck has 2 % of its mass at tau < 0.1, where chains seldom get and, with halved steps, seldom diverge.
+// hiddenNeck has 2 % of its mass at tau < 0.1, which chains rarely reach and where, with step halving, they rarely
+// diverge.
 const hiddenNeck = `
 transformed data { vector[8] y = [1.27, 0.11, 0.28, -3.03, 3.9, 2.83, 0.43, 2.22]'; }
 parameters { real mu; real<lower=0> tau; vector[8] th; }
@@ -14,14 +15,14 @@ model { mu ~ normal(0, 5); tau ~ gamma(0.05, 0.05); th ~ normal(mu, tau); y ~ no
 
 // TestNeckReachesClients: a neck shows on the console, in divergent__ and in diagnose; a healthy model shows none.
 func TestNeckReachesClients(t *testing.T) {
-	for _, defaults := range []string{Stans, Dreys} {
+	for _, defaults := range []string{StanDefaults, DreyDefaults} {
 		for program, want := range map[string]bool{hiddenNeck: true, known: false} {
 			f := newFolder(t, defaults, program)
 			console := f.must("m", strings.Fields("data file=@data.json random seed=1 output file=@o.csv sample num_chains=4")...)
 			files := []string{"o_1.csv", "o_2.csv", "o_3.csv", "o_4.csv"}
 			divergent := false
 			for i, name := range files {
-				divergent = divergent || slices.Max(sampled{f.table(name)}.named("divergent__")[0]) > 0
+				divergent = divergent || slices.Max(chainFiles{f.table(name)}.named("divergent__")[0]) > 0
 				files[i] = "@" + name
 			}
 			diagnosis := f.must("stan/bin/diagnose", files...)

@@ -16,7 +16,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// program is one that is compiled.
+// program is a compiled tensor function.
 type program struct {
 	f          *tensor.Func
 	executable engine.Executable
@@ -34,20 +34,20 @@ func compileProgram(f *tensor.Func) (*program, error) {
 	return p, nil
 }
 
-// compiled is a program that one thread runs again and again.
-type compiled struct {
+// runner runs a program repeatedly on one thread.
+type runner struct {
 	*program
 	session engine.Session
-	own     bool // nobody else has the program
+	own     bool // the program is not shared, so close frees it
 }
 
-// compile compiles a program whose last parameters are some columns.
-func compile(f *tensor.Func, columns []dataset.Column) (*compiled, error) {
+// compile compiles a function and binds its last parameters to the given data columns.
+func compile(f *tensor.Func, columns []dataset.Column) (*runner, error) {
 	p, err := compileProgram(f)
 	if err != nil {
 		return nil, err
 	}
-	c := &compiled{program: p, own: true}
+	c := &runner{program: p, own: true}
 	if c.session, err = p.executable.NewSession(); err != nil {
 		return nil, errors.Join(err, p.executable.Close())
 	}
@@ -60,15 +60,15 @@ func compile(f *tensor.Func, columns []dataset.Column) (*compiled, error) {
 	return c, nil
 }
 
-// close frees memory, which the end of the process would do too.
-func (c *compiled) close() {
+// close frees memory. Errors are ignored, since the process is about to exit.
+func (c *runner) close() {
 	if _ = c.session.Close(); c.own {
 		_ = c.executable.Close()
 	}
 }
 
-// run returns the elements of all results, given those of the first parameters; nil leaves one as it is.
-func (c *compiled) run(in ...[]float64) (out [][]float64, err error) {
+// run sets the first parameters, leaving those that are nil unchanged, and returns the elements of all results.
+func (c *runner) run(in ...[]float64) (out [][]float64, err error) {
 	for i, x := range in {
 		if p := c.f.In[i]; x != nil {
 			err = errors.Join(err, c.session.Put(i, engine.Bytes(tensor.ArrayOf(p.DType, p.Shape, x))))
@@ -90,39 +90,40 @@ func (c *compiled) run(in ...[]float64) (out [][]float64, err error) {
 	return out, nil
 }
 
-// outputs computes the rows of a chain's file.
+// outputs computes the rows of a chain's CSV file.
 type outputs struct {
-	*compiled
-	variables []stan.Variable
-	draws     int     // so far: each has random numbers of its own
-	rejected  float64 // the last draw, for stan.Direct.Rejection
-	tell      func(rejected float64)
+	*runner
+	variables       []stan.Variable
+	draws           int     // rows so far; each gets its own random numbers
+	rejected        float64 // the code of the last draw, for stan.Instance.Rejection
+	reportRejection func(rejected float64)
 }
 
-// What an outputs takes of parameters.
-func values(string) bool { return true }
-func free(string) bool   { return false }
+// allConstrained and allUnconstrained say on which scale an outputs takes the parameters.
+func allConstrained(string) bool   { return true }
+func allUnconstrained(string) bool { return false }
 
-// outputs returns one that takes the values of the parameters that are given, and unconstrained numbers of the others.
+// outputs returns an outputs that takes constrained values of the parameters for which given is true, and unconstrained
+// values of the others.
 func (r *run) outputs(c chain, given func(string) bool) (*outputs, error) {
-	rows, err := r.rowsOf(given)
+	rows, err := r.outputRunner(given)
 	if err != nil {
 		return nil, err
 	}
 	seed := tensor.NewArray(tensor.U64, nil)
 	seed.Bits[0] = c.seed
 	told := map[float64]bool{0: true}
-	tell := func(rejected float64) { // clients look for Stan's first word
+	tell := func(rejected float64) { // clients look for "Exception"
 		if !told[rejected] {
 			told[rejected] = true
-			r.say("Exception: %s. The generated quantities of such draws are NaN.\n", r.direct.Rejection(rejected))
+			r.printf("Exception: %s. The generated quantities of such draws are NaN.\n", r.instance.Rejection(rejected))
 		}
 	}
-	return &outputs{compiled: rows, variables: r.direct.Variables, tell: tell}, rows.session.Put(0, engine.Bytes(seed))
+	return &outputs{runner: rows, variables: r.instance.Variables, reportRejection: tell}, rows.session.Put(0, engine.Bytes(seed))
 }
 
-// of returns the elements of all variables, by rows, and the position of the parameters.
-func (o *outputs) of(parameters [][]float64) (variables [][]float64, position []float64, err error) {
+// compute returns the elements of all variables in row-major order, and the unconstrained position.
+func (o *outputs) compute(parameters [][]float64) (variables [][]float64, position []float64, err error) {
 	out, err := o.run(append([][]float64{nil, {float64(o.draws)}, nil}, parameters...)...)
 	if err != nil {
 		return nil, nil, err
@@ -132,48 +133,48 @@ func (o *outputs) of(parameters [][]float64) (variables [][]float64, position []
 	return out[:n], slices.Concat(out[n : len(out)-1]...), nil
 }
 
-// split returns the unconstrained numbers of each parameter.
+// split splits a position into the unconstrained values of each parameter.
 func (r *run) split(position []float64) (parts [][]float64) {
-	for _, v := range r.direct.Of(stan.Parameters) {
-		n := tensor.NumElements(v.Free)
+	for _, v := range r.instance.Of(stan.Parameters) {
+		n := tensor.NumElements(v.Unconstrained)
 		parts, position = append(parts, position[:n:n]), position[n:]
 	}
 	return parts
 }
 
-// start is where a chain is to begin.
-type start struct {
-	radius float64              // of unconstrained numbers, for parameters without a value
-	given  map[string][]float64 // values, by rows
+// initialValues says where a chain starts.
+type initialValues struct {
+	radius float64              // parameters without a value are uniform on (-radius, radius), unconstrained
+	given  map[string][]float64 // constrained values, in row-major order
 }
 
-// start reads the argument init.
-func (r *run) start(c chain) (start, error) {
+// readInit interprets the init argument.
+func (r *run) readInit(c chain) (initialValues, error) {
 	a := r.args.at("init")
 	if radius, err := strconv.ParseFloat(a.value, 64); err == nil && radius >= 0 {
-		return start{radius: radius}, nil
+		return initialValues{radius: radius}, nil
 	}
 	path := c.file(a, true)
 	all, err := readValues(path)
 	if err != nil {
-		return start{}, fmt.Errorf("init: %w", err)
+		return initialValues{}, fmt.Errorf("init: %w", err)
 	}
 	given, err := r.parametersOf(all, path)
 	if err == nil {
 		err = r.checkInitNames(all, given, path)
 	}
-	return start{2, given}, err
+	return initialValues{2, given}, err
 }
 
-// parametersOf returns the values that a file has of parameters.
+// parametersOf returns the parameter values in the contents of a file, and checks their shapes.
 func (r *run) parametersOf(all model.Data, path string) (map[string][]float64, error) {
 	out := map[string][]float64{}
 	var names []string
-	for _, v := range r.direct.Of(stan.Parameters) {
+	for _, v := range r.instance.Of(stan.Parameters) {
 		names = append(names, v.DataName())
 	}
-	all = stan.Split(all, names)
-	for _, v := range r.direct.Of(stan.Parameters) {
+	all = stan.SplitComplex(all, names)
+	for _, v := range r.instance.Of(stan.Parameters) {
 		x, ok := all[v.DataName()]
 		if !ok {
 			continue
@@ -194,14 +195,14 @@ func numbersOf(a dataset.Array) []float64 {
 	return out
 }
 
-func (s start) has(parameter string) bool { return s.given[parameter] != nil }
+func (s initialValues) has(parameter string) bool { return s.given[parameter] != nil }
 
-// draw returns what outputs of s.has take.
-func (s start) draw(parameters []stan.Variable, random *rng.Stream) (out [][]float64) {
+// draw returns initial values, in the form that an outputs for s.has takes.
+func (s initialValues) draw(parameters []stan.Variable, random *rng.Stream) (out [][]float64) {
 	for _, v := range parameters {
 		x := s.given[v.Name]
 		if x == nil {
-			x = make([]float64, tensor.NumElements(v.Free))
+			x = make([]float64, tensor.NumElements(v.Unconstrained))
 			for i := range x {
 				x[i] = s.radius * (2*random.Float64() - 1)
 			}
@@ -211,5 +212,5 @@ func (s start) draw(parameters []stan.Variable, random *rng.Stream) (out [][]flo
 	return out
 }
 
-// random returns a chain's generator of what is drawn outside of programs.
+// random returns the chain's generator for random numbers that are drawn outside compiled programs.
 func (c chain) random() *rng.Stream { return rng.NewStream(c.seed, 0, 0, rng.PurposeSimulate, 0) }

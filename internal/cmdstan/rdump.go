@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// R's dump format, in which data were written for Stan before it read JSON.
+// R's dump format, which Stan used for data before JSON.
 var (
 	dumpComment   = regexp.MustCompile(`#.*`)
 	dumpName      = regexp.MustCompile("[\"'`]?([\\w.]+)[\"'`]?\\s*<-")
@@ -21,10 +21,10 @@ var (
 	dumpZeros     = regexp.MustCompile(`^(?:integer|double|numeric)\((\d*)\)$`)
 )
 
-// mostDumped bounds the numbers that a few letters stand for, as in 1:1000000.
-const mostDumped = 1 << 28
+// maxDumpElements limits how many numbers a short expression such as 1:1000000 may expand to.
+const maxDumpElements = 1 << 28
 
-// readDump returns the variables of a text: name <- 3, c(1, 2), 1:5, double(0), or structure(c(…), .Dim = c(2, 3)).
+// readDump parses assignments of the forms name <- 3, c(1, 2), 1:5, double(0) and structure(c(…), .Dim = c(2, 3)).
 func readDump(text string) (model.Data, error) {
 	text = dumpComment.ReplaceAllString(text, "")
 	found, out := dumpName.FindAllStringSubmatchIndex(text, -1), model.Data{}
@@ -67,16 +67,16 @@ func dumpedArray(text string) (a model.Array, err error) {
 		return a, fmt.Errorf("there are %d numbers, and the sizes are %v", len(numbers), sizes)
 	}
 	a.F64 = make([]float64, tensor.NumElements(a.Shape))
-	for i, at := range stan.ByColumns(a.Shape) {
-		a.F64[at.Place] = numbers[i]
+	for i, at := range stan.ColumnMajor(a.Shape) {
+		a.F64[at.Offset] = numbers[i]
 	}
 	return a, nil
 }
 
 func dumpedNumbers(text string) ([]float64, error) {
 	if zeros := dumpZeros.FindStringSubmatch(text); zeros != nil {
-		n, _ := strconv.Atoi(zeros[1]) // none: 0
-		return make([]float64, min(n, mostDumped)), nil
+		n, _ := strconv.Atoi(zeros[1]) // 0 if omitted
+		return make([]float64, min(n, maxDumpElements)), nil
 	}
 	if inner, ok := strings.CutPrefix(text, "c("); ok {
 		text = strings.TrimSuffix(inner, ")")
@@ -89,7 +89,7 @@ func dumpedNumbers(text string) ([]float64, error) {
 		if err == nil && ranges {
 			end, err = strconv.ParseFloat(last, 64)
 		}
-		if err != nil || ranges && !(max(x, -x, end, -end) < mostDumped) {
+		if err != nil || ranges && !(max(x, -x, end, -end) < maxDumpElements) {
 			return nil, fmt.Errorf("%.40q is no number", word)
 		}
 		for out = append(out, x); x+1 <= end && ranges; out = append(out, x) {

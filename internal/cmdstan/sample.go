@@ -19,13 +19,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// The columns before those of the model, and the statistics of a run that they have.
+// The sampler's CSV columns, which precede the model's, and the corresponding statistics of a drey run.
 var (
 	samplerColumns = []string{"lp__", "accept_stat__", "stepsize__", "treedepth__", "n_leapfrog__", "divergent__", "energy__"}
 	samplerStats   = []string{"lp", "acceptance_rate", "step_size", "tree_depth", "n_steps", "diverging", "energy"}
 )
 
-// eachChain calls f for the chains of a call, side by side.
+// eachChain calls f concurrently for each chain of the invocation.
 func (r *run) eachChain(f func(chain) error) error {
 	chains := r.chains(r.args.at("method.num_chains").int())
 	errs := make([]error, len(chains))
@@ -35,29 +35,29 @@ func (r *run) eachChain(f func(chain) error) error {
 	}
 	all.Wait()
 	if i := slices.IndexFunc(errs, func(err error) bool { return err != nil }); i >= 0 {
-		return errs[i] // the others are mostly the same
+		return errs[i] // the other errors are usually the same
 	}
 	return nil
 }
 
 func (r *run) sample() error {
-	if r.args.at("method.algorithm").value == "fixed_param" || len(r.direct.Order()) == 0 {
-		return r.eachChain(r.fixed)
+	if r.args.at("method.algorithm").value == "fixed_param" || len(r.instance.Order()) == 0 {
+		return r.eachChain(r.fixedParam)
 	}
 	if r.args.at("method.algorithm.engine").value == "static" {
 		return errors.New("engine=static is not there: take nuts, or drey run --kernel hmc")
 	}
-	if r.args.at("method.adapt.engaged").is() && r.args.at("method.num_warmup").int() == 0 {
+	if r.args.at("method.adapt.engaged").bool() && r.args.at("method.num_warmup").int() == 0 {
 		return errors.New("num_warmup must be greater than zero if adaptation is engaged")
 	}
-	return r.eachChain(r.draw)
+	return r.eachChain(r.sampleChain)
 }
 
-// configure returns what a run of one chain is told, whatever its method.
+// configure returns the configuration of a single-chain run, as far as it is common to all methods.
 func (r *run) configure(c chain) (cfg plan.Config, err error) {
 	cfg = plan.DefaultConfig()
 	cfg.Chains, cfg.Seed, cfg.Workers = 1, &c.seed, 1
-	s, err := r.start(c)
+	s, err := r.readInit(c)
 	if err != nil {
 		return cfg, err
 	}
@@ -65,7 +65,7 @@ func (r *run) configure(c chain) (cfg plan.Config, err error) {
 		cfg.InitStrategy = string(model.InitWithin(s.radius))
 	}
 	given := map[string]any{}
-	for _, v := range r.direct.Of(stan.Parameters) {
+	for _, v := range r.instance.Of(stan.Parameters) {
 		if cfg.Save = append(cfg.Save, v.Name); s.has(v.Name) {
 			given[v.Name] = plan.Nested(s.given[v.Name], v.Shape)
 		}
@@ -79,16 +79,17 @@ func (r *run) configure(c chain) (cfg plan.Config, err error) {
 
 var metrics = map[string]adapt.MetricKind{"unit_e": adapt.MetricUnit, "diag_e": adapt.MetricDraws, "dense_e": adapt.MetricDense}
 
-// sampling adds the arguments of the method sample to a configuration. It returns how many of the run's draws make one of the file.
-func (r *run) sampling(cfg *plan.Config) (every int) {
+// configureSampling applies the arguments of the sample method to cfg. It returns the thinning interval that remains to
+// be applied when the file is written.
+func (r *run) configureSampling(cfg *plan.Config) (every int) {
 	a := r.args.at("method")
-	cfg.Warmup, cfg.WarmupGiven, cfg.SaveWarmup = a.at("num_warmup").int(), true, a.at("save_warmup").is()
+	cfg.Warmup, cfg.WarmupGiven, cfg.SaveWarmup = a.at("num_warmup").int(), true, a.at("save_warmup").bool()
 	cfg.Thin, every = a.at("thin").int(), 1
 	if cfg.SaveWarmup { // Stan thins warmup too
 		cfg.Thin, every = 1, cfg.Thin
 	}
 	cfg.Draws, cfg.MaxTreeDepth = thinned(a.at("num_samples").int(), cfg.Thin), a.at("algorithm.engine.max_depth").int()
-	engaged, own := a.at("adapt.engaged").is(), r.Defaults == Dreys
+	engaged, own := a.at("adapt.engaged").bool(), r.Defaults == DreyDefaults
 	if !own || a.at("adapt.delta").changed() {
 		cfg.TargetAccept = a.at("adapt.delta").float()
 	}
@@ -103,13 +104,13 @@ func (r *run) sampling(cfg *plan.Config) (every int) {
 	return every
 }
 
-// draw makes the draws of a chain, and its file.
-func (r *run) draw(c chain) (err error) {
+// sampleChain samples one chain and writes its files.
+func (r *run) sampleChain(c chain) (err error) {
 	cfg, err := r.configure(c)
 	if err != nil {
 		return err
 	}
-	every := r.sampling(&cfg)
+	every := r.configureSampling(&cfg)
 	given, err := r.readMetric(c, &cfg)
 	if err != nil {
 		return err
@@ -118,7 +119,7 @@ func (r *run) draw(c chain) (err error) {
 	m, err := r.bind()
 	var o *outputs
 	if err == nil {
-		o, err = r.outputs(c, values)
+		o, err = r.outputs(c, allConstrained)
 	}
 	tracing.Unlock()
 	if err != nil {
@@ -131,9 +132,9 @@ func (r *run) draw(c chain) (err error) {
 		}
 		defer os.RemoveAll(cfg.Dir)
 	}
-	shown := r.counting(c, cfg.Warmup)
-	shown.reach(0)
-	d, err := r.drawn(cfg, plan.Model{Model: m}, func(share float64) { shown.reach(min(share, 0.999)) })
+	shown := r.newProgress(c, cfg.Warmup)
+	shown.advance(0)
+	d, err := r.execute(cfg, plan.Model{Model: m}, func(share float64) { shown.advance(min(share, 0.999)) })
 	if err != nil {
 		return err
 	}
@@ -146,13 +147,13 @@ func (r *run) draw(c chain) (err error) {
 	if err := r.write(c, marked, o, every, given, times); err != nil {
 		return err
 	}
-	shown.reach(1) // from here on clients take the file for whole
-	r.say("%s\n%s", strings.Join(times, "\n"), warning)
+	shown.advance(1) // clients now assume that the file is complete
+	r.printf("%s\n%s", strings.Join(times, "\n"), warning)
 	return nil
 }
 
-// drawn returns the draws of a run, from the cluster where it has a directory.
-func (r *run) drawn(cfg plan.Config, m plan.Model, done func(share float64)) (results.Draws, error) {
+// execute samples a run and returns its draws. If cfg has a directory, the run goes to the cluster.
+func (r *run) execute(cfg plan.Config, m plan.Model, done func(share float64)) (results.Draws, error) {
 	if cfg.Dir != "" {
 		if err := r.remote(r.ctx, r.Cluster, r.Certs, cfg, m, done); err != nil {
 			return nil, err
@@ -162,11 +163,11 @@ func (r *run) drawn(cfg plan.Config, m plan.Model, done func(share float64)) (re
 	return r.repeater.Run(r.ctx, cfg, done)
 }
 
-// reader has the draws of a phase.
+// reader reads the draws of one phase.
 type reader struct{ parameters, stats []results.Array }
 
 func (r *run) reader(d results.Draws, phase store.Phase, stats ...string) (out reader, err error) {
-	for _, v := range r.direct.Of(stan.Parameters) {
+	for _, v := range r.instance.Of(stan.Parameters) {
 		a, e := d.Site(v.Name, phase)
 		out.parameters, err = append(out.parameters, a), errors.Join(err, e)
 	}
@@ -177,7 +178,7 @@ func (r *run) reader(d results.Draws, phase store.Phase, stats ...string) (out r
 	return out, err
 }
 
-// at returns the parameters and the statistics of a draw.
+// at returns the parameters and the sampler statistics of a draw.
 func (x reader) at(chain, draw int) (parameters [][]float64, stats []float64, err error) {
 	for _, a := range x.parameters {
 		values := make([]float64, tensor.NumElements(a.Shape()[2:]))
@@ -196,22 +197,22 @@ func (r *run) write(c chain, d results.Draws, o *outputs, every int, given []flo
 		return err
 	}
 	defer func() { err = s.close(err) }()
-	s.header(samplerColumns, r.direct, stan.Parameters)
-	hidden, err := r.latent(c)
+	s.header(samplerColumns, r.instance, stan.Parameters)
+	hidden, err := r.openDiagnosticFile(c)
 	if err != nil {
 		return err
 	} else if hidden != nil {
 		defer func() { err = hidden.close(err) }()
 	}
 	m := r.newMetric(given)
-	rows := func(to *sheet, phase store.Phase) error {
+	rows := func(to *csvWriter, phase store.Phase) error {
 		if d.Len(phase) == 0 {
 			return nil
 		}
 		x, err := r.reader(d, phase, samplerStats...)
 		for i := 0; err == nil && i < d.Len(phase); i += every {
 			parameters, stats, unread := x.at(0, i)
-			position, unwritten := to.rowOf(o, parameters, stats...)
+			position, unwritten := to.writeDraw(o, parameters, stats...)
 			if err = errors.Join(unread, unwritten, r.ctx.Err()); err == nil && hidden != nil {
 				err = hidden.add(stats, position)
 			}
@@ -221,7 +222,7 @@ func (r *run) write(c chain, d results.Draws, o *outputs, every int, given []flo
 		}
 		return err
 	}
-	kept, addKept, err := s.later() // the metric stands before the draws that tell it
+	kept, addKept, err := s.deferred() // the metric precedes the draws from which it is estimated
 	if err != nil {
 		return err
 	}
@@ -230,8 +231,8 @@ func (r *run) write(c chain, d results.Draws, o *outputs, every int, given []flo
 	if err = errors.Join(err, addKept()); err != nil {
 		return err
 	}
-	if s.comment(times...); r.args.at("method.adapt.save_metric").is() {
-		return os.WriteFile(beside(s.file.Name(), "_metric.json"), m.object().text(), 0o644)
+	if s.comment(times...); r.args.at("method.adapt.save_metric").bool() {
+		return os.WriteFile(withExtension(s.file.Name(), "_metric.json"), m.object().text(), 0o644)
 	}
 	return nil
 }
@@ -241,32 +242,32 @@ func elapsed(warmup, sampling float64) []string {
 		fmt.Sprintf("%15s%.3f seconds (Total)", "", warmup+sampling), ""}
 }
 
-// counter prints the lines by which clients follow a chain.
-type counter struct {
+// progress prints the "Iteration:" lines by which clients track a chain.
+type progress struct {
 	*run
-	prefix            string
-	warmup, all, told int
+	prefix                 string
+	warmup, total, printed int
 }
 
-func (r *run) counting(c chain, warmup int) *counter {
-	out := &counter{run: r, warmup: warmup, all: warmup + r.args.at("method.num_samples").int()}
-	if c.of > 1 {
+func (r *run) newProgress(c chain, warmup int) *progress {
+	out := &progress{run: r, warmup: warmup, total: warmup + r.args.at("method.num_samples").int()}
+	if c.count > 1 {
 		out.prefix = fmt.Sprintf("Chain [%d] ", c.id)
 	}
 	return out
 }
 
-// reach prints those up to a share of the transitions. Progress bars count them.
-func (c *counter) reach(share float64) {
+// advance prints the lines up to the given fraction of the transitions. Clients' progress bars count these lines.
+func (c *progress) advance(share float64) {
 	refresh := c.args.at("output.refresh").int()
-	for ; refresh > 0 && c.told < min(c.all, max(1, int(share*float64(c.all)))); c.told++ {
-		n, phase := c.told+1, "Warmup"
+	for ; refresh > 0 && c.printed < min(c.total, max(1, int(share*float64(c.total)))); c.printed++ {
+		n, phase := c.printed+1, "Warmup"
 		within := n
 		if n > c.warmup {
 			phase, within = "Sampling", n-c.warmup
 		}
-		if within == 1 || within%refresh == 0 || n == c.all {
-			c.say("%sIteration: %*d / %d [%3d%%]  (%s)\n", c.prefix, len(fmt.Sprint(c.all)), n, c.all, 100*n/c.all, phase)
+		if within == 1 || within%refresh == 0 || n == c.total {
+			c.printf("%sIteration: %*d / %d [%3d%%]  (%s)\n", c.prefix, len(fmt.Sprint(c.total)), n, c.total, 100*n/c.total, phase)
 		}
 	}
 }

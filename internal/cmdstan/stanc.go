@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 )
 
-// valueOf returns that of the last of some flags that has a name: --name=value.
-func valueOf(flags []string, name string) (value string, ok bool) {
+// flagValue returns the value of the last flag of the form --name=value.
+func flagValue(flags []string, name string) (value string, ok bool) {
 	for _, flag := range flags {
 		if v, is := strings.CutPrefix(flag, "--"+name+"="); is {
 			value, ok = strings.Trim(v, `'"`), true
@@ -23,13 +23,14 @@ func valueOf(flags []string, name string) (value string, ok bool) {
 	return value, ok
 }
 
-// readProgram reads and checks a program, and returns the files that it includes. Its errors begin as those of stanc do.
+// readProgram parses and checks a program, and also returns the files it includes. Its error messages begin like
+// stanc's.
 func readProgram(path string, flags []string) (p *stan.Program, included []string, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, nil, err
 	}
-	folders, _ := valueOf(flags, "include-paths")
+	folders, _ := flagValue(flags, "include-paths")
 	p, err = stan.Read(string(text), func(name string) (string, error) {
 		for _, dir := range append(strings.Split(folders, ","), filepath.Dir(path)) {
 			file := filepath.Join(strings.Trim(dir, `'"`), name)
@@ -45,7 +46,7 @@ func readProgram(path string, flags []string) (p *stan.Program, included []strin
 		if _, _, unread := syntax.Parse(string(text), func(string) (string, error) { return "", nil }); unread == nil {
 			kind = "Semantic"
 		}
-		shown, given := valueOf(flags, "filename-in-msg")
+		shown, given := flagValue(flags, "filename-in-msg")
 		if !given {
 			shown = path
 		}
@@ -54,10 +55,10 @@ func readProgram(path string, flags []string) (p *stan.Program, included []strin
 	return p, included, err
 }
 
-// stanc checks a program, and says what it declares. Of C++ it writes a comment.
-func (c *call) stanc(args []string) error {
+// stanc checks a program or describes its declarations. Instead of C++ it writes only a comment.
+func (c *invocation) stanc(args []string) error {
 	if slices.Contains(args, "--version") {
-		c.say("stanc3 v%s (drey)\n", version)
+		c.printf("stanc3 v%s (drey)\n", version)
 		return nil
 	}
 	i := slices.IndexFunc(args, func(word string) bool { return strings.HasSuffix(word, ".stan") && !strings.HasPrefix(word, "-") })
@@ -71,12 +72,12 @@ func (c *call) stanc(args []string) error {
 	if err != nil {
 		return err
 	}
-	switch to, named := valueOf(args, "o"); {
+	switch to, named := flagValue(args, "o"); {
 	case slices.Contains(args, "--info"):
-		c.say("%s\n", info(p, included))
+		c.printf("%s\n", info(p, included))
 	case slices.Contains(args, "--auto-format") || slices.Contains(args, "--print-canonical"):
 		text, err := os.ReadFile(args[i])
-		c.say("%s", text)
+		c.printf("%s", text)
 		return err
 	case named:
 		return os.WriteFile(to, []byte("// drey runs this program without C++.\n"), 0o644)
@@ -84,13 +85,13 @@ func (c *call) stanc(args []string) error {
 	return nil
 }
 
-// member is one of an object.
+// member is a member of a JSON object.
 type member struct {
 	name  string
 	value any
 }
 
-// object is one of JSON whose members keep their order.
+// object is a JSON object that keeps the order of its members.
 type object []member
 
 // MarshalJSON implements json.Marshaler.
@@ -106,11 +107,11 @@ func (o object) MarshalJSON() ([]byte, error) {
 	return []byte("{" + strings.Join(parts, ",") + "}"), nil
 }
 
-// text returns the object for a file.
+// text returns the object as indented JSON.
 func (o object) text() []byte {
 	out, err := json.MarshalIndent(o, "", "  ")
 	if err != nil {
-		return fmt.Appendf(nil, "%q", err) // of numbers that are none
+		return fmt.Appendf(nil, "%q", err) // JSON has no NaN or infinity
 	}
 	return out
 }
@@ -127,7 +128,7 @@ func info(p *stan.Program, included []string) []byte {
 	return append(out, member{"included_files", append([]string{}, included...)}).text()
 }
 
-func typeOf(d stan.Declared) object {
+func typeOf(d stan.VariableType) object {
 	if d.Parts == nil {
 		return object{{"type", d.Type}, {"dimensions", d.Dimensions}}
 	}

@@ -17,63 +17,65 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
-// Options are those of a folder, which its models keep.
+// Options are the settings of an installation. Each model keeps a copy.
 type Options struct {
-	Cluster  string `json:"cluster,omitempty"` // that draws the chains of the method sample; "": this machine
+	Cluster  string `json:"cluster,omitempty"` // runs the sample method; "" for this machine
 	Certs    string `json:"certs,omitempty"`
-	Defaults string `json:"defaults"` // Stans or Dreys
+	Defaults string `json:"defaults"` // StanDefaults or DreyDefaults
 }
 
-// Whose defaults hold where a client passes nothing.
+// Whose defaults apply to the arguments that a client leaves unset.
 const (
-	Stans = "stan"
-	Dreys = "drey"
+	StanDefaults = "stan"
+	DreyDefaults = "drey"
 )
 
-// tool is what a file of a folder, or a model, says of itself.
+// tool is the description that is appended to the executable of a tool or model.
 type tool struct {
 	Kind string `json:"kind"` // a key of tools
-	Drey string `json:"drey"` // its path
+	Drey string `json:"drey"` // path of the drey executable
 	Options
-	// Copies says that files are copies of drey, where others are scripts that call it: Windows runs no scripts.
+	// Copies is set if the executables are copies of drey rather than shell scripts that call it. Windows can't run
+	// scripts.
 	Copies bool `json:"copies,omitempty"`
 
-	// Of a model.
+	// The remaining fields are set for models only.
 	Name    string `json:"name,omitempty"`
 	Text    string `json:"text,omitempty"`
-	Threads bool   `json:"threads,omitempty"` // it was made with STAN_THREADS, and clients may hand it several chains
+	Threads bool   `json:"threads,omitempty"` // built with STAN_THREADS, so clients may request several chains
 }
 
-// Remote samples a model on a cluster, and fetches the run into a directory. It tells which part of the work is done.
+// Remote samples a model on a cluster and downloads the run into cfg.Dir. It reports the completed fraction to done.
 type Remote func(ctx context.Context, cluster, certs string, cfg plan.Config, m plan.Model, done func(share float64)) error
 
-// call is a tool that is called.
-type call struct {
+// invocation is one execution of a tool or model.
+type invocation struct {
 	tool
-	path   string                      // of its file; "" in a host, for a call that was handed to it
-	shared func(*run) (*loaded, error) // of that call
+	path   string                           // of the executable; "" for a request that a host is handling
+	shared func(*run) (*loadedModel, error) // returns the host's shared model, for such a request
 	ctx    context.Context
 	remote Remote
-	saying sync.Mutex // held while a chain writes to out
+	outMu  sync.Mutex // guards out
 	out    io.Writer
 }
 
-var tools = map[string]func(c *call, args []string) error{
-	"make": (*call).make, "stanc": (*call).stanc, "stansummary": (*call).stansummary, "diagnose": (*call).diagnose, "model": (*call).model,
+var tools = map[string]func(c *invocation, args []string) error{
+	"make": (*invocation).make, "stanc": (*invocation).stanc, "stansummary": (*invocation).stansummary, "diagnose": (*invocation).diagnose, "model": (*invocation).model,
 }
 
-// Word is the first argument with which a script calls drey. Its own path follows.
-const Word = "as-cmdstan"
+// Subcommand is the first argument with which a tool's script calls drey. The script's path follows.
+const Subcommand = "as-cmdstan"
 
-// A file ends in its description as JSON, the length of that in so many digits, and the mark.
+// An executable ends with its description as JSON, the length of that in lengthDigits digits, and trailerMagic.
 const (
 	lengthDigits = 12
-	mark         = " drey as CmdStan\n"
+	trailerMagic = " drey as CmdStan\n"
 )
 
-// Called returns the file of the tool that a process with some arguments is, its own name the first, and the tool's arguments; "" where it is drey itself.
+// Called determines from os.Args whether this process is one of the tools. It returns the tool's path and arguments, or
+// "" if the process is plain drey.
 func Called(args []string) (path string, rest []string) {
-	if len(args) > 2 && args[1] == Word {
+	if len(args) > 2 && args[1] == Subcommand {
 		return args[2], args[3:]
 	}
 	own, err := os.Executable()
@@ -86,16 +88,16 @@ func Called(args []string) (path string, rest []string) {
 	return own, args[1:]
 }
 
-// Main runs the tool of a file, and returns its exit status.
+// Main runs the tool at path and returns its exit status.
 func Main(ctx context.Context, path string, args []string, out, errs io.Writer, remote Remote) int {
 	t, err := readTool(path)
 	if err == nil {
-		err = (&call{tool: t, path: path, ctx: ctx, remote: remote, out: out}).do(tools[t.Kind], args)
+		err = (&invocation{tool: t, path: path, ctx: ctx, remote: remote, out: out}).do(tools[t.Kind], args)
 	}
 	switch {
 	case err == nil:
 		return 0
-	case t.Kind == "model": // clients show the lines that begin so
+	case t.Kind == "model": // clients display the lines with this prefix
 		_, _ = fmt.Fprintf(errs, "Exception: %v\n", err)
 	default:
 		_, _ = fmt.Fprintln(errs, err)
@@ -103,11 +105,12 @@ func Main(ctx context.Context, path string, args []string, out, errs io.Writer, 
 	return 1
 }
 
-// grace is how long a tool that is interrupted has to end by itself: it may tell a cluster.
+// grace is how long an interrupted tool has to finish, for example to notify a cluster.
 const grace = 3 * time.Second
 
-// do returns what a tool does. One that doesn't heed an interruption, as in a long loop of transformed data, is left to the end of the process.
-func (c *call) do(tool func(*call, []string) error, args []string) error {
+// do runs a tool and returns its error. A tool that ignores an interruption, as in a long loop in transformed data, is
+// abandoned and ends with the process.
+func (c *invocation) do(tool func(*invocation, []string) error, args []string) error {
 	done := make(chan error, 1)
 	go func() { done <- tool(c, args) }()
 	select {
@@ -123,10 +126,10 @@ func (c *call) do(tool func(*call, []string) error, args []string) error {
 	}
 }
 
-// say writes to the standard output. A client that is gone needs nothing of it.
-func (c *call) say(format string, args ...any) {
-	c.saying.Lock()
-	defer c.saying.Unlock()
+// printf writes to standard output. It ignores errors, since the client may be gone.
+func (c *invocation) printf(format string, args ...any) {
+	c.outMu.Lock()
+	defer c.outMu.Unlock()
 	_, _ = fmt.Fprintf(c.out, format, args...)
 }
 
@@ -137,12 +140,12 @@ func readTool(path string) (t tool, err error) {
 	}
 	defer f.Close()
 	broken := fmt.Errorf("%s is damaged: compile the model again, or run drey stan install", path)
-	tail := make([]byte, lengthDigits+len(mark))
+	tail := make([]byte, lengthDigits+len(trailerMagic))
 	end, err := f.Seek(-int64(len(tail)), io.SeekEnd)
 	if err != nil {
 		return t, broken
 	}
-	if _, err := io.ReadFull(f, tail); err != nil || string(tail[lengthDigits:]) != mark {
+	if _, err := io.ReadFull(f, tail); err != nil || string(tail[lengthDigits:]) != trailerMagic {
 		return t, broken
 	}
 	length, err := strconv.ParseInt(string(tail[:lengthDigits]), 10, 64)
@@ -152,10 +155,10 @@ func readTool(path string) (t tool, err error) {
 	return t, nil
 }
 
-// write writes the file of a tool, in the place of one that may be running.
+// write writes a tool's executable atomically, since the old one may be running.
 func (t tool) write(path string) error {
-	// The shell reads no further than exec.
-	head := []byte("#!/bin/sh\nexec '" + strings.ReplaceAll(t.Drey, "'", `'\''`) + "' " + Word + ` "$0" "$@"` + "\n")
+	// The shell stops reading at exec.
+	head := []byte("#!/bin/sh\nexec '" + strings.ReplaceAll(t.Drey, "'", `'\''`) + "' " + Subcommand + ` "$0" "$@"` + "\n")
 	if t.Copies {
 		var err error
 		if head, err = os.ReadFile(t.Drey); err != nil {
@@ -171,7 +174,7 @@ func (t tool) write(path string) error {
 		return err
 	}
 	defer os.Remove(f.Name())
-	_, err = f.Write(bytes.Join([][]byte{head, about, fmt.Appendf(nil, "%0*d%s", lengthDigits, len(about), mark)}, nil))
+	_, err = f.Write(bytes.Join([][]byte{head, about, fmt.Appendf(nil, "%0*d%s", lengthDigits, len(about), trailerMagic)}, nil))
 	if err := errors.Join(err, f.Close(), os.Chmod(f.Name(), 0o755)); err != nil {
 		return err
 	}

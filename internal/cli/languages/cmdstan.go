@@ -44,7 +44,7 @@ func stanCommand() *cobra.Command {
 	}
 	install.Flags().StringVar(&o.Cluster, "cluster", "", "draw chains on the cluster at `URL`, nats://HOST:PORT or a name")
 	install.Flags().StringVar(&o.Certs, "certs", "", "`directory` with the credentials for that cluster")
-	install.Flags().StringVar(&o.Defaults, "defaults", cmdstan.Stans, "whose settings hold where a client passes none: the `WORD` stan, or drey")
+	install.Flags().StringVar(&o.Defaults, "defaults", cmdstan.StanDefaults, "whose settings hold where a client passes none: the `WORD` stan, or drey")
 	cmd := &cobra.Command{Use: "stan", Short: "Have brms, cmdstanr and cmdstanpy sample with drey", Args: cli.Arguments(), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
 	cmd.AddCommand(install)
 	return cmd
@@ -59,8 +59,8 @@ In Python:
 
 // installed makes the folder, and returns its whole path.
 func installed(dir string, o cmdstan.Options) (string, error) {
-	if o.Defaults != cmdstan.Stans && o.Defaults != cmdstan.Dreys {
-		return "", cli.Usage("stan install: --defaults %s: want %s or %s", o.Defaults, cmdstan.Stans, cmdstan.Dreys)
+	if o.Defaults != cmdstan.StanDefaults && o.Defaults != cmdstan.DreyDefaults {
+		return "", cli.Usage("stan install: --defaults %s: want %s or %s", o.Defaults, cmdstan.StanDefaults, cmdstan.DreyDefaults)
 	}
 	drey, err := os.Executable()
 	if err == nil && o.Certs != "" {

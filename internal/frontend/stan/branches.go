@@ -4,70 +4,75 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 )
 
-// condition is one under which statements run, though both sides of it are run: it depends on parameters, or differs between the steps of a traced loop.
+// This file runs conditionals. A known condition selects a branch, or splits the lanes of a vectorized loop between
+// the two. A traced condition is if-converted.
+
+// condition guards statements that are run whether or not it holds, because it depends on parameters or differs between
+// the steps of a scan.
 type condition struct {
-	holds *lanes.Value
-	lanes *lanes.Lanes // in which it stands
+	holds *values.Value
+	lanes *values.Lanes // the lanes in which it was evaluated
 }
 
-// branch runs an if. then is what follows it.
-func (m *machine) branch(s *syntax.If, then *follow) outcome {
-	cond := m.space.Here(m.eval(s.Cond))
-	scope, place := m.scope, m.at
+// branch runs an if statement. then is the code that follows it.
+func (m *interpreter) branch(s *syntax.If, then *continuation) outcome {
+	cond := m.state.InLanes(m.eval(s.Cond))
+	scope, place := m.scope, m.pos
 	side := func(b syntax.Statement, whole bool) func() outcome {
 		return func() outcome {
-			m.scope, m.at = scope, place
+			m.scope, m.pos = scope, place
 			out := outcome{}
 			if b != nil {
-				out = m.inner(func() outcome { return m.run([]syntax.Statement{b}, then) })
+				out = m.scoped(func() outcome { return m.run([]syntax.Statement{b}, then) })
 			}
-			if whole || !leaves(s) {
+			if whole || !mayExit(s) {
 				return out
 			}
-			if out.ending == goesOn { // the other side may not come to what follows
+			if out.signal == sigNone { // the other branch may exit, so this one runs the continuation too
 				out = m.finish(then)
 			}
-			out = m.leave(out)
-			m.scope, m.at = scope, place
+			out = m.runToCommonExit(out)
+			m.scope, m.pos = scope, place
 			return out
 		}
 	}
 	if !cond.Known() {
-		return m.either(cond, side(s.Then, false), side(s.Else, false))
+		return m.ifConvert(cond, side(s.Then, false), side(s.Else, false))
 	}
-	these := m.where(cond, true)
+	these := m.lanesWhere(cond, true)
 	switch len(these) {
 	case 0:
 		return side(s.Else, true)()
-	case m.space.Lanes.Len():
+	case m.state.Lanes.Len():
 		return side(s.Then, true)()
 	}
-	if m.space.Lanes.Stepped() {
-		return m.either(cond, m.active(cond, true, side(s.Then, false)), m.active(cond, false, side(s.Else, false)))
+	if m.state.Lanes.IsScan() {
+		return m.ifConvert(cond, m.withActive(cond, true, side(s.Then, false)), m.withActive(cond, false, side(s.Else, false)))
 	}
-	return m.apart(these, side(s.Then, false), side(s.Else, false))
+	return m.splitLanes(these, side(s.Then, false), side(s.Else, false))
 }
 
-// apart runs yes in some of the present lanes, and no in the others.
-func (m *machine) apart(these []int, yes, no func() outcome) outcome {
-	others := rest(these, m.space.Lanes.Len())
-	a, b := m.within(these, yes), m.within(others, no)
+// splitLanes runs yes in the given subset of the current lanes, and no in the rest.
+func (m *interpreter) splitLanes(these []int, yes, no func() outcome) outcome {
+	others := complement(these, m.state.Lanes.Len())
+	a, b := m.inLaneSubset(these, yes), m.inLaneSubset(others, no)
 	if (a.value == nil) != (b.value == nil) {
-		panic(&lanes.Conflict{Why: "some steps of a loop end a function, and others don't"})
+		panic(&values.VectorizeError{Reason: "some steps of a loop end a function, and others don't"})
 	}
-	return m.joined(a, b, func() *lanes.Value {
-		return m.space.Merge(m.space.Lanes, []*lanes.Value{a.value, b.value}, [][]int{these, others})
+	return m.joinOutcomes(a, b, func() *values.Value {
+		return m.state.Merge(m.state.Lanes, []*values.Value{a.value, b.value}, [][]int{these, others})
 	})
 }
 
-// active runs f for the steps in which a known condition is true, or false: for the others only its values are wanted, and not that they are right.
-func (m *machine) active(cond *lanes.Value, want bool, f func() outcome) func() outcome {
+// withActive returns a function that runs f with only those steps of a scan active in which a known condition equals
+// want. The other steps still compute values, but these may be wrong and raise no errors.
+func (m *interpreter) withActive(cond *values.Value, want bool, f func() outcome) func() outcome {
 	return func() outcome {
-		l := m.space.Lanes
+		l := m.state.Lanes
 		before := l.Active
 		defer func() { l.Active = before }()
 		now := make([]bool, l.Len())
@@ -79,16 +84,16 @@ func (m *machine) active(cond *lanes.Value, want bool, f func() outcome) func() 
 	}
 }
 
-// leaves reports whether a statement may end the iteration, loop or function that it is in.
-func leaves(s syntax.Statement) bool { return returns(s) || jumps(s, true) || jumps(s, false) }
+// mayExit reports whether a statement may leave the enclosing iteration, loop or function.
+func mayExit(s syntax.Statement) bool { return hasReturn(s) || hasJump(s, true) || hasJump(s, false) }
 
-// jumps reports whether a statement has a continue, or else a break, of the loop that it is in.
-func jumps(s syntax.Statement, continues bool) (found bool) {
+// hasJump reports whether a statement contains a continue (or, if continues is false, a break) of the enclosing loop.
+func hasJump(s syntax.Statement, continues bool) (found bool) {
 	syntax.Walk(s, func(s syntax.Statement) bool {
 		switch s := s.(type) {
 		case *syntax.For, *syntax.While:
 			return false
-		case *syntax.Jump:
+		case *syntax.BreakOrContinue:
 			found = found || s.Continue == continues
 		}
 		return true
@@ -96,8 +101,8 @@ func jumps(s syntax.Statement, continues bool) (found bool) {
 	return found
 }
 
-// returns reports whether a statement may end the function that it is in.
-func returns(s syntax.Statement) (found bool) {
+// hasReturn reports whether a statement contains a return.
+func hasReturn(s syntax.Statement) (found bool) {
 	syntax.Walk(s, func(s syntax.Statement) bool {
 		_, is := s.(*syntax.Return)
 		found = found || is
@@ -106,26 +111,27 @@ func returns(s syntax.Statement) (found bool) {
 	return found
 }
 
-// joined returns what came of both sides of a condition. A side of a function that has no value has rejected the parameters.
-func (m *machine) joined(yes, no outcome, value func() *lanes.Value) outcome {
+// joinOutcomes merges the outcomes of two branches. A branch that returns no value has rejected the parameters.
+func (m *interpreter) joinOutcomes(yes, no outcome, value func() *values.Value) outcome {
 	switch {
-	case yes.ending != no.ending:
-		panic(&lanes.Conflict{Why: "some steps of a loop end it, and others don't"})
+	case yes.signal != no.signal:
+		panic(&values.VectorizeError{Reason: "some steps of a loop end it, and others don't"})
 	case yes.value == nil:
 		return no
 	case no.value == nil:
 		return yes
 	}
-	return outcome{ending: returned, value: value()}
+	return outcome{signal: sigReturn, value: value()}
 }
 
-// either runs both sides of a condition. What they assign is chosen between, and what they add to the density counts where its side does.
-func (m *machine) either(cond *lanes.Value, yes, no func() outcome) outcome {
-	a, b := m.side(cond, yes), m.side(m.space.Unary("!", cond), no)
-	for _, v := range touched(a.changed, b.changed) {
+// ifConvert runs both branches of a condition (if-conversion). Assigned variables select between the two results, and
+// terms of the log density count only where their branch is taken.
+func (m *interpreter) ifConvert(cond *values.Value, yes, no func() outcome) outcome {
+	a, b := m.side(cond, yes), m.side(m.state.Unary("!", cond), no)
+	for _, v := range changedVariables(a.changed, b.changed) {
 		x, y := cmp.Or(a.changed[v], v.value), cmp.Or(b.changed[v], v.value)
 		if x != y {
-			x = m.space.Choose(cond, x, y).As(x.Type)
+			x = m.state.Select(cond, x, y).As(x.Type)
 		}
 		m.set(v, x)
 	}
@@ -135,38 +141,39 @@ func (m *machine) either(cond *lanes.Value, yes, no func() outcome) outcome {
 	}
 	for _, w := range slices.Concat(a.written, b.written) {
 		if sides[w] == 1 {
-			panic(&clash{"a step may leave " + w.of.name + " as it is", w.of.copy.of, w.of.lanes})
+			panic(&dependence{"a step may leave " + w.of.name + " as it is", w.of.private.original, w.of.lanes})
 		}
-		m.written(w)
+		m.markWritten(w)
 	}
-	return m.joined(a.outcome, b.outcome, func() *lanes.Value { return m.space.Choose(cond, a.value, b.value) })
+	return m.joinOutcomes(a.outcome, b.outcome, func() *values.Value { return m.state.Select(cond, a.value, b.value) })
 }
 
-// sideEffects are what one side of a condition did.
+// sideEffects are the effects of one branch.
 type sideEffects struct {
 	outcome
-	changed map[*variable]*lanes.Value
+	changed map[*variable]*values.Value
 	written []firstWrite
 }
 
-// side runs one side of a condition, and then gives the variables of the present lanes the values that they had. Those that these lanes share are changed
-// only where the condition holds: see conditional.
-func (m *machine) side(holds *lanes.Value, f func() outcome) sideEffects {
-	start, declared := m.mark(), m.declared
-	out := sideEffects{changed: map[*variable]*lanes.Value{}}
-	m.provided(holds, func() *lanes.Value { out.outcome = f(); return nil })
+// side runs one branch and then restores the variables of the current lanes. Variables that the lanes share are changed
+// only where the condition holds: see maskStore.
+func (m *interpreter) side(holds *values.Value, f func() outcome) sideEffects {
+	start, declared := m.snapshot(), m.declared
+	out := sideEffects{changed: map[*variable]*values.Value{}}
+	m.underCondition(holds, func() *values.Value { out.outcome = f(); return nil })
 	for _, c := range m.changes[start.changes:] {
-		if v := c.of; v.lanes == m.space.Lanes && v.number <= declared && out.changed[v] == nil {
+		if v := c.of; v.lanes == m.state.Lanes && v.number <= declared && out.changed[v] == nil {
 			out.changed[v] = v.value
 			m.set(v, c.was)
 		}
 	}
-	out.written = slices.DeleteFunc(m.unwrite(start), func(w firstWrite) bool { return w.of.number > declared })
+	out.written = slices.DeleteFunc(m.rollbackWrites(start), func(w firstWrite) bool { return w.of.number > declared })
 	return out
 }
 
-// touched returns the variables that either side changed, by name: programs don't depend on the order of a map.
-func touched(sides ...map[*variable]*lanes.Value) []*variable {
+// changedVariables returns the variables that either branch changed, in order of declaration, so that the traced
+// program does not depend on map order.
+func changedVariables(sides ...map[*variable]*values.Value) []*variable {
 	var out []*variable
 	for _, side := range sides {
 		for v := range side {

@@ -16,14 +16,15 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/require"
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// The programs of testdata/cmdstan have a case in each line that begins with "if (k == N)". Beside each is what CmdStan's log_prob makes of its cases.
+// In the programs in testdata/cmdstan, each line that begins with "if (k == N)" is a test case. The JSON file next to
+// each program has the results of CmdStan's log_prob for its cases.
 const refereed = "testdata/cmdstan"
 
 var (
@@ -31,23 +32,24 @@ var (
 	caseLine         = regexp.MustCompile(`(?m)^if \(k == (\d+)\) (.*)$`)
 )
 
-// looser are the cases that agree to less than 10⁻¹⁰, by a word that they have, with how far they do.
+// looser gives the tolerances of the cases that don't agree to 10⁻¹⁰, keyed by a substring of the case.
 var looser = map[string]float64{
-	"ode_rk45_tol":               1e-9, // both solve to a tolerance
-	"dae_tol":                    1e-8, // and this
-	"laplace_marginal":           1e-6, // Stan ends its search for the mode there
-	"integrate_1d":               1e-8, // so does Stan, for each derivative
-	"wiener":                     1e-6, // Stan ends its series there
-	"binomial_lcdf(n | r, s, t)": 1e-2, // and this one, which falls slowly: TestIdentities has all digits
-	"gamma_q(":                   1e-6, // and that of this derivative
+	"ode_rk45_tol":               1e-9, // both sides solve only to a tolerance
+	"dae_tol":                    1e-8, // likewise
+	"laplace_marginal":           1e-6, // Stan's tolerance for the mode
+	"integrate_1d":               1e-8, // Stan's tolerance for each derivative
+	"wiener":                     1e-6, // Stan truncates its series there
+	"binomial_lcdf(n | r, s, t)": 1e-2, // Stan truncates a slowly converging series; TestIdentities checks all digits
+	"gamma_q(":                   1e-6, // Stan truncates the series of the derivative
 	"gamma(w)":                   1e-8, // Stan's trigamma has 8 digits
-	"spread(a, 2) T":             1e-5, // and the derivative of its normal_lcdf 5
+	"spread(a, 2) T":             1e-5, // the derivative of Stan's normal_lcdf has 5 digits
 }
 
-// rough are the cases whose gradient Stan approximates, to four digits or more. Their densities agree, and finite differences of these referee the gradient.
+// rough lists the cases whose gradient Stan approximates, to four digits or more. Their densities agree, so finite
+// differences of the density are the reference for the gradient.
 var rough = []string{"normal_lcdf(v", "chi_square_lcdf", "gamma_lcdf", "normal(a, s) T[-t", "ordered_probit", "beta_neg_binomial_lc", "laplace_marginal"}
 
-// points returns the places at which densities are compared.
+// points returns the positions at which densities are compared.
 func points(dim int) [][]float64 {
 	r := rand.New(rand.NewPCG(41, 1))
 	out := [][]float64{make([]float64, dim), make([]float64, dim)}
@@ -62,7 +64,8 @@ func refereedFile(name string) (string, error) {
 	return string(text), err
 }
 
-// eachCase runs f with the number and the statement of each case, the text of its program up to the block 'data', and what CmdStan computed.
+// eachCase calls f for each case with the name of its program, the program's text before the first case, the statement,
+// and CmdStan's results.
 func eachCase(t *testing.T, f func(t *testing.T, program, head, statement string, want [][]float64)) {
 	for _, name := range refereedPrograms {
 		t.Run(name, func(t *testing.T) {
@@ -103,7 +106,7 @@ func agrees(statement string, got, want float64) bool {
 	return math.Abs(got-want) <= tolerance*(1+math.Abs(want))
 }
 
-// TestAsCmdStan compares log densities, constants and all, and their gradients.
+// TestAsCmdStan compares log densities, including constants, and their gradients with CmdStan's.
 func TestAsCmdStan(t *testing.T) {
 	eachCase(t, func(t *testing.T, program, head, statement string, want [][]float64) {
 		d, err := readDensity(head+statement+"\n}", model.Data{"k": 0})
@@ -133,7 +136,7 @@ func TestAsCmdStan(t *testing.T) {
 	})
 }
 
-// slope returns a derivative by central differences of the fourth order, which are good for ten digits.
+// slope returns a derivative by fourth-order central differences, which are accurate to ten digits.
 func (d density) slope(t *testing.T, q []float64, element int) float64 {
 	const h = 1e-3
 	at := func(steps float64) float64 {
@@ -145,7 +148,7 @@ func (d density) slope(t *testing.T, q []float64, element int) float64 {
 	return (8*(at(1)-at(-1)) - at(2) + at(-2)) / (12 * h)
 }
 
-// stansOrder returns the place in a position of each of Stan's unconstrained numbers, which go through arrays of tuples by elements.
+// stansOrder returns, for each of Stan's unconstrained parameters, its index in drey's position.
 func stansOrder(t *testing.T, head string) []int {
 	p, err := Read(head+"}", refereedFile)
 	if err != nil {
@@ -160,7 +163,7 @@ func stansOrder(t *testing.T, head string) []int {
 
 var allCases = flag.Bool("all", false, "have all cases in loops, and not every sixth")
 
-// TestCasesInLoops has cases in the steps of loops, at CmdStan's two points: side by side, in a loop that is traced once, and as data.
+// TestCasesInLoops evaluates cases inside loops, at CmdStan's two points: vectorized, in a scan, and as data.
 func TestCasesInLoops(t *testing.T) {
 	cases := 0
 	eachCase(t, func(t *testing.T, program, head, statement string, want [][]float64) {
@@ -171,25 +174,25 @@ func TestCasesInLoops(t *testing.T) {
 		head, _, _ = strings.Cut(head, "parameters {")
 		head = strings.Replace(head, "data { int k; }", "data { array[2] vector[21] points; }", 1) + "parameters { real zero; }\n"
 		data := model.Data{"points": all}
-		check := func(manner, text string, want float64) {
+		check := func(strategy, text string, want float64) {
 			if got := valueAtZero(t, text, data); !agrees(statement, got, want) {
-				t.Errorf("%s: log density %v, CmdStan has %v", manner, got, want)
+				t.Errorf("%s: log density %v, CmdStan has %v", strategy, got, want)
 			}
 		}
 		body := "\n#include values.stan\n" + statement + "\n"
-		check("side by side", head+"model { for (turn in 1:2) { vector[21] q = points[turn] + zero;"+body+"} }", want[0][0]+want[1][0])
+		check("vectorized", head+"model { for (turn in 1:2) { vector[21] q = points[turn] + zero;"+body+"} }", want[0][0]+want[1][0])
 		check("as data", head+"model { for (turn in 1:2) { vector[21] q = points[turn];"+body+"} }", want[0][0]+want[1][0])
-		if has(statement, "ode_", "solve_", "integrate_", "csr_", "dae_", "laplace_") { // these are written out
+		if has(statement, "ode_", "solve_", "integrate_", "csr_", "dae_", "laplace_") { // these would be unrolled
 			return
 		}
-		check("step by step", head+"model { real carried = zero; for (turn in 1:18) { vector[21] q = points[1 + turn % 2] + carried;"+body+"carried *= 2; } }",
+		check("scan", head+"model { real carried = zero; for (turn in 1:18) { vector[21] q = points[1 + turn % 2] + carried;"+body+"carried *= 2; } }",
 			9*(want[0][0]+want[1][0]))
 	})
 }
 
-// summing is a host that adds the log density up, with 0 for all parameters.
+// summing is a handler that sums the log density, with all parameters at 0.
 type summing struct {
-	trial
+	dryRunHandler
 	sum tensor.Value
 }
 
@@ -198,7 +201,7 @@ func (h *summing) observe(name string, d dist.Distribution, y tensor.Value) {
 }
 func (h *summing) factor(_ string, v tensor.Value) { h.sum = h.sum.Add(v.Sum()) }
 
-// valueAtZero returns the log density of a program whose parameters have no bounds, without all that makes a model of it.
+// valueAtZero returns the log density of a program with unconstrained parameters, without building a model.
 func valueAtZero(t *testing.T, text string, data model.Data) float64 {
 	t.Helper()
 	p, err := Read(text, refereedFile)
@@ -210,8 +213,8 @@ func valueAtZero(t *testing.T, text string, data model.Data) float64 {
 		t.Fatal(err)
 	}
 	f, err := tensor.Trace("sum", tensor.F64, []tensor.Param{{DType: tensor.F64}}, func(in []tensor.Value) []tensor.Value {
-		h := &summing{trial{in[0]}, in[0]}
-		if err := b.play(b.machine(&lanes.Space{Float: tensor.F64, Trace: in[0]}), h); err != nil {
+		h := &summing{dryRunHandler{in[0]}, in[0]}
+		if err := b.execute(b.newInterpreter(&values.State{Float: tensor.F64, Trace: in[0]}), h); err != nil {
 			t.Fatal(err)
 		}
 		return []tensor.Value{h.sum}
@@ -228,7 +231,7 @@ func valueAtZero(t *testing.T, text string, data model.Data) float64 {
 
 var askCmdStan = flag.String("cmdstan", "", "a `directory` in which CmdStan, that of $CMDSTAN, builds the programs of "+refereed+" to write their numbers anew")
 
-// TestAskCmdStan writes the numbers, where -cmdstan asks for that.
+// TestAskCmdStan records CmdStan's results if -cmdstan is given.
 func TestAskCmdStan(t *testing.T) {
 	if *askCmdStan == "" {
 		return
@@ -252,7 +255,7 @@ func TestAskCmdStan(t *testing.T) {
 
 func write(t *testing.T, path, text string) {
 	if old, _ := os.ReadFile(path); string(old) == text {
-		return // make goes by dates
+		return // make compares modification times
 	}
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)); err != nil {
 		t.Fatal(err)

@@ -3,48 +3,48 @@ package stan
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/library"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/dist"
 )
 
-// constraint returns what values of a type and a shape satisfy.
-func (m *machine) constraint(d *syntax.Declared, shape []int) dist.Constraint {
+// constraint returns the constraint of a declared type with the given shape.
+func (m *interpreter) constraint(d *syntax.SizedType, shape []int) dist.Constraint {
 	switch {
-	case d.Set != "":
-		return library.Set(d.Set, shape)
+	case d.Constraint != "":
+		return library.Constraint(d.Constraint, shape)
 	case d.Offset != nil || d.Multiplier != nil:
-		return library.Affine(m.space, m.bound(d.Offset, shape), m.bound(d.Multiplier, shape))
+		return library.Affine(m.state, m.bound(d.Offset, shape), m.bound(d.Multiplier, shape))
 	}
-	return library.Bounds(m.space, m.bound(d.Low, shape), m.bound(d.High, shape))
+	return library.Bounds(m.state, m.bound(d.Lower, shape), m.bound(d.Upper, shape))
 }
 
-// bound returns one of those of a variable that has a shape, nil where there is none.
-func (m *machine) bound(e syntax.Expr, shape []int) *lanes.Value {
+// bound evaluates a bound, offset or multiplier of a variable with the given shape. It returns nil if e is nil.
+func (m *interpreter) bound(e syntax.Expr, shape []int) *values.Value {
 	if e == nil {
 		return nil
 	}
 	v := m.eval(e)
 	if n := len(shape) - len(v.Shape); n < 0 || !slices.Equal(v.Shape, shape[n:]) {
-		panic(syntax.Errorf(e.At(), "this has %s elements, and its variable %s", lanes.Sizes(v.Shape), lanes.Sizes(shape)))
+		panic(syntax.Errorf(e.Position(), "this has %s elements, and its variable %s", values.FormatShape(v.Shape), values.FormatShape(shape)))
 	}
 	return v
 }
 
-// satisfies checks a variable at the end of its block. What is known is an error where it isn't as declared; for parameters at which it isn't the density
-// is 0, as Stan rejects them.
-func (m *machine) satisfies(d *syntax.Declaration) {
-	m.at = d.Place
+// validate checks a variable's constraints at the end of its block. A violation by known values is an error. A
+// violation that depends on parameters makes the density 0, because Stan rejects those parameters.
+func (m *interpreter) validate(d *syntax.Declaration) {
+	m.pos = d.Pos
 	variable := m.scope.names[d.Name]
-	v, sp := variable.value, m.space
+	v, sp := variable.value, m.state
 	if v.Size() == 0 {
 		return
 	}
 	for _, b := range []struct {
 		e        syntax.Expr
 		op, word string
-	}{{d.Type.Low, ">=", "below lower"}, {d.Type.High, "<=", "above upper"}} {
+	}{{d.Type.Lower, ">=", "below lower"}, {d.Type.Upper, "<=", "above upper"}} {
 		limit := m.bound(b.e, v.Shape)
 		if limit == nil {
 			continue
@@ -54,37 +54,37 @@ func (m *machine) satisfies(d *syntax.Declaration) {
 		}
 		inside := sp.Binary(b.op, v, limit)
 		if i := slices.Index(inside.Numbers, 0); i >= 0 && v.Numbers[i] != v.Numbers[i] {
-			lanes.Fail("%s has no value, and so is not within its bounds", element(d.Name, v.Shape, i))
+			values.Fail("%s has no value, and so is not within its bounds", elementName(d.Name, v.Shape, i))
 		} else if i >= 0 {
-			lanes.Fail("%s is %v, which is %s=%v", element(d.Name, v.Shape, i), v.Numbers[i], b.word, limit.Numbers[i%limit.Size()])
+			values.Fail("%s is %v, which is %s=%v", elementName(d.Name, v.Shape, i), v.Numbers[i], b.word, limit.Numbers[i%limit.Size()])
 		}
-		m.demand(sp.Binary("==", sp.Sum(inside), lanes.Whole(v.Size())), d.Name+" is "+b.word)
+		m.rejectUnless(sp.Binary("==", sp.Sum(inside), values.Int(v.Size())), d.Name+" is "+b.word)
 	}
-	if variable.set = setOf(d.Type); d.Type.Set != "" {
-		inside := library.Inside(sp, variable.set, v)
+	if variable.set = setOf(d.Type); d.Type.Constraint != "" {
+		inside := library.Contains(sp, variable.set, v)
 		if slices.Contains(inside.Numbers, 0) {
-			lanes.Fail("%s is no %s", d.Name, variable.set)
+			values.Fail("%s is no %s", d.Name, variable.set)
 		}
-		m.demand(inside, d.Name+" is no "+variable.set)
+		m.rejectUnless(inside, d.Name+" is no "+variable.set)
 	}
 }
 
-// demand makes the density 0 where something doesn't hold. otherwise says what is wrong then.
-func (m *machine) demand(holds *lanes.Value, otherwise string) {
+// rejectUnless makes the density 0 where a condition does not hold. otherwise describes the violation.
+func (m *interpreter) rejectUnless(holds *values.Value, otherwise string) {
 	if !holds.Known() || slices.Contains(holds.Numbers, 0) {
-		m.add(&term{at: m.at, what: otherwise, value: m.space.Choose(holds, lanes.Number(0), lanes.Number(impossible))})
+		m.addTerm(&term{pos: m.pos, reason: otherwise, value: m.state.Select(holds, values.Real(0), values.Real(logZero))})
 	}
 }
 
-// setOf returns the set that the values of a type are in, "" where none is known.
-func setOf(d *syntax.Declared) string {
-	_, low := d.Low.(*syntax.Number) // a minus would be an operator
-	high, _ := d.High.(*syntax.Number)
+// setOf returns the set that a declaration confines its values to, or "" if none is known.
+func setOf(d *syntax.SizedType) string {
+	_, low := d.Lower.(*syntax.Number) // a literal is never negative: a minus sign is an operator
+	high, _ := d.Upper.(*syntax.Number)
 	switch {
 	case low && high != nil && high.Value <= 1:
 		return library.Probability
 	case low:
 		return library.Positive
 	}
-	return d.Set
+	return d.Constraint
 }

@@ -6,26 +6,26 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// read gives the variables of the block 'data' their values.
-func (b *bound) read(data model.Data) error {
+// read assigns the variables of the data block.
+func (b *boundProgram) read(data model.Data) error {
 	list := declarations(b.tree.Data)
-	values := Split(data, namesOf(list))
-	m := b.machine(&lanes.Space{Float: tensor.F64})
-	return m.guarded(func() {
-		b.notes = inferSizes(list, values)
+	data = SplitComplex(data, namesOf(list))
+	m := b.newInterpreter(&values.State{Float: tensor.F64})
+	return m.catch(func() {
+		b.notes = inferSizes(list, data)
 		for _, d := range list {
-			m.at = d.Place
-			v := given(m, d, values)
-			if a, _ := values[d.Name].(dataset.Array); d.Type.Kind == syntax.Int && len(v.Shape) > 0 && v.Size() > 0 {
-				b.groups[d.Name] = groupsOf(a)
+			m.pos = d.Pos
+			v := dataValue(m, d, data)
+			if a, _ := data[d.Name].(dataset.Array); d.Type.Kind == syntax.Int && len(v.Shape) > 0 && v.Size() > 0 {
+				b.levels[d.Name] = levelsOf(a)
 			}
 			m.declare(d.Name, v, false)
 			b.keep(m, d)
@@ -40,20 +40,21 @@ func namesOf(list []*syntax.Declaration) (names []string) {
 	return names
 }
 
-// Split returns plain data with those of some names that are parts of complex numbers, z.real and z.imag. Files have these as z with a last axis of 2.
-func Split(data model.Data, names []string) model.Data {
-	values := data.Plain()
+// SplitComplex returns the data in plain form, adding those of the given names that are parts of complex variables,
+// z.real and z.imag. Files store such a variable as z with a last axis of length 2.
+func SplitComplex(data model.Data, names []string) model.Data {
+	data = data.Plain()
 	for _, name := range names {
 		for k, ending := range complexParts {
 			whole, is := strings.CutSuffix(name, ending)
-			x, there := values[whole]
+			x, there := data[whole]
 			if !is || !there {
 				continue
 			}
 			a, _ := x.(dataset.Array)
 			n := len(a.Shape) - 1
 			if n < 0 || a.Shape[n] != 2 || len(a.F64)+len(a.I64) == 0 {
-				values[name] = fmt.Errorf("%s is complex: the data have each of its numbers as a pair, [real, imaginary]", whole)
+				data[name] = fmt.Errorf("%s is complex: the data have each of its numbers as a pair, [real, imaginary]", whole)
 				continue
 			}
 			part := dataset.Array{Shape: a.Shape[:n]}
@@ -63,39 +64,39 @@ func Split(data model.Data, names []string) model.Data {
 			for i := k; i < len(a.I64); i += 2 {
 				part.I64 = append(part.I64, a.I64[i])
 			}
-			values[name] = part
+			data[name] = part
 		}
 	}
-	return values
+	return data
 }
 
-// given returns the value that the data have for a variable.
-func given(m *machine, d *syntax.Declaration, values model.Data) *lanes.Value {
+// dataValue returns the value of a declared variable in the data.
+func dataValue(m *interpreter, d *syntax.Declaration, data model.Data) *values.Value {
 	t, shape := d.Type.Type(), m.shape(d.Type)
 	size := tensor.NumElements(shape)
-	x, ok := values[d.Name]
+	x, ok := data[d.Name]
 	if a, _ := x.(dataset.Array); size == 0 && len(a.F64)+len(a.I64)+len(a.Bool)+len(a.Text) == 0 {
-		return lanes.Numbers(t, shape, nil)
+		return values.FromSlice(t, shape, nil)
 	}
 	if !ok {
-		panic(syntax.Errorf(d.Place, "the data have no %s%s", d.Name, meant(d.Name, values)))
+		panic(syntax.Errorf(d.Pos, "the data have no %s%s", d.Name, suggestName(d.Name, data)))
 	}
 	if err, ok := x.(error); ok {
-		panic(syntax.Errorf(d.Place, "%v", err))
+		panic(syntax.Errorf(d.Pos, "%v", err))
 	}
 	a := x.(dataset.Array)
 	numbers := elements(d, a)
 	got := slices.Clone(a.Shape)
 	if len(numbers) == size && (slices.Equal(got, shape) || size == 1 || slices.Equal(got, append(slices.Clip(shape), 1)) || slices.Equal(shape, append(got, 1))) {
-		return lanes.Numbers(t, shape, numbers)
+		return values.FromSlice(t, shape, numbers)
 	}
-	panic(syntax.Errorf(d.Place, "%s has %s elements in the data, and is declared with %s", d.Name, lanes.Sizes(got), lanes.Sizes(shape)))
+	panic(syntax.Errorf(d.Pos, "%s has %s elements in the data, and is declared with %s", d.Name, values.FormatShape(got), values.FormatShape(shape)))
 }
 
-// meant returns the name of data that was probably meant.
-func meant(name string, values model.Data) string {
+// suggestName returns the end of the message about a missing variable: a similar name, or the names in the data.
+func suggestName(name string, data model.Data) string {
 	var names []string
-	for n := range values {
+	for n := range data {
 		names = append(names, n)
 	}
 	slices.Sort(names)
@@ -108,8 +109,8 @@ func meant(name string, values model.Data) string {
 	return ": they have " + strings.Join(names[:min(len(names), 12)], ", ")
 }
 
-// groupsOf returns the names of groups in their order, nil for numbers.
-func groupsOf(a dataset.Array) []string {
+// levelsOf returns the ordered levels of a categorical column, or nil for a numeric one.
+func levelsOf(a dataset.Array) []string {
 	if a.Groups != nil {
 		return a.Groups
 	}
@@ -118,13 +119,13 @@ func groupsOf(a dataset.Array) []string {
 	return names
 }
 
-// elements returns numbers. Names of groups are ints from 1, in their order.
+// elements returns the data of a variable as numbers. Factor levels are numbered from 1.
 func elements(d *syntax.Declaration, a dataset.Array) []float64 {
 	if a.Text != nil {
 		if d.Type.Kind != syntax.Int {
-			panic(syntax.Errorf(d.Place, "%s has texts in the data, as %q, and is declared as %s", d.Name, a.Text[0], d.Type.Type()))
+			panic(syntax.Errorf(d.Pos, "%s has texts in the data, as %q, and is declared as %s", d.Name, a.Text[0], d.Type.Type()))
 		}
-		names := groupsOf(a)
+		names := levelsOf(a)
 		out := make([]float64, len(a.Text))
 		number := map[string]float64{}
 		for i, name := range names {
@@ -132,7 +133,7 @@ func elements(d *syntax.Declaration, a dataset.Array) []float64 {
 		}
 		for i, t := range a.Text {
 			if out[i] = number[t]; t == "" || out[i] == 0 {
-				panic(syntax.Errorf(d.Place, "%s is empty in the data: Stan's language has no missing values", element(d.Name, a.Shape, i)))
+				panic(syntax.Errorf(d.Pos, "%s is empty in the data: Stan's language has no missing values", elementName(d.Name, a.Shape, i)))
 			}
 		}
 		return out
@@ -143,14 +144,14 @@ func elements(d *syntax.Declaration, a dataset.Array) []float64 {
 		out = a.F64
 	case a.Bool != nil:
 		for _, b := range a.Bool {
-			out = append(out, lanes.Truth(b).Numbers[0])
+			out = append(out, values.Bool(b).Numbers[0])
 		}
 	default:
 		for _, n := range a.I64 {
 			out = append(out, float64(n))
 		}
 	}
-	if a.Groups != nil { // places among them, from 0
+	if a.Groups != nil { // the values are zero-based indices of levels
 		out = slices.Clone(out)
 		for i := range out {
 			out[i]++
@@ -158,14 +159,14 @@ func elements(d *syntax.Declaration, a dataset.Array) []float64 {
 	}
 	if d.Type.Kind == syntax.Int {
 		if i := slices.IndexFunc(out, func(x float64) bool { return x != math.Trunc(x) }); i >= 0 {
-			panic(syntax.Errorf(d.Place, "%s is %v in the data, and declared as int", element(d.Name, a.Shape, i), out[i]))
+			panic(syntax.Errorf(d.Pos, "%s is %v in the data, and declared as int", elementName(d.Name, a.Shape, i), out[i]))
 		}
 	}
 	return out
 }
 
-// element names an element as Stan does: x[2,1].
-func element(name string, shape []int, i int) string {
+// elementName names an element as Stan does: x[2,1].
+func elementName(name string, shape []int, i int) string {
 	if len(shape) == 0 {
 		return name
 	}
@@ -176,22 +177,22 @@ func element(name string, shape []int, i int) string {
 	return name + "[" + strings.Join(at, ",") + "]"
 }
 
-// inferLengths adds ints that the data don't have and that are sizes of what they have. It returns the ints that are wanted still.
-func inferLengths(list []*syntax.Declaration, values model.Data) map[string]bool {
+// inferLengths fills in missing ints that are sizes of variables in the data. It returns which ints are still missing.
+func inferLengths(list []*syntax.Declaration, data model.Data) map[string]bool {
 	wanted := map[string]bool{}
 	for _, d := range list {
-		if _, ok := values[d.Name]; !ok && d.Type.Kind == syntax.Int && len(d.Type.Array) == 0 {
+		if _, ok := data[d.Name]; !ok && d.Type.Kind == syntax.Int && len(d.Type.ArrayDims) == 0 {
 			wanted[d.Name] = true
 		}
 	}
 	for _, d := range list {
-		a, ok := values[d.Name].(dataset.Array)
+		a, ok := data[d.Name].(dataset.Array)
 		if !ok {
 			continue
 		}
-		for i, e := range slices.Concat(d.Type.Array, d.Type.Sizes) {
-			if n, ok := e.(*syntax.Name); ok && wanted[n.Name] && i < len(a.Shape) {
-				values[n.Name] = model.Array{I64: []int64{int64(a.Shape[i])}}
+		for i, e := range slices.Concat(d.Type.ArrayDims, d.Type.Sizes) {
+			if n, ok := e.(*syntax.Variable); ok && wanted[n.Name] && i < len(a.Shape) {
+				data[n.Name] = model.Array{I64: []int64{int64(a.Shape[i])}}
 				wanted[n.Name] = false
 			}
 		}
@@ -199,17 +200,18 @@ func inferLengths(list []*syntax.Declaration, values model.Data) map[string]bool
 	return wanted
 }
 
-// inferSizes adds ints that a table doesn't have: how many rows there are, and how many groups. It returns notes of the second, which are guesses.
-func inferSizes(list []*syntax.Declaration, values model.Data) (notes []string) {
-	wanted := inferLengths(list, values)
+// inferSizes fills in the ints that a table lacks: the number of rows and the numbers of groups. The latter are
+// guesses, so it returns a note for each.
+func inferSizes(list []*syntax.Declaration, data model.Data) (notes []string) {
+	wanted := inferLengths(list, data)
 	for _, d := range list {
-		a, ok := values[d.Name].(dataset.Array)
-		n, named := d.Type.High.(*syntax.Name)
+		a, ok := data[d.Name].(dataset.Array)
+		n, named := d.Type.Upper.(*syntax.Variable)
 		if !ok || !named || !wanted[n.Name] || d.Type.Kind != syntax.Int {
 			continue
 		}
 		if x := elements(d, a); len(x) > 0 {
-			values[n.Name] = model.Array{I64: []int64{int64(slices.Max(x))}}
+			data[n.Name] = model.Array{I64: []int64{int64(slices.Max(x))}}
 			wanted[n.Name] = false
 			notes = append(notes, fmt.Sprintf("the data have no %s: it is taken to be %v, the largest of %s", n.Name, slices.Max(x), d.Name))
 		}

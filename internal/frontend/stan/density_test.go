@@ -57,7 +57,7 @@ func (d density) at(t testing.TB, q []float64) (float64, []float64) {
 	return out[0].Float64s()[0], out[1].Float64s()
 }
 
-// compare compares two densities and their gradients at random places: equal up to rounding.
+// compare checks that two densities and their gradients agree up to rounding at random positions.
 func compare(t *testing.T, a, b density) {
 	t.Helper()
 	if a.dim != b.dim {
@@ -82,7 +82,7 @@ func compare(t *testing.T, a, b density) {
 	}
 }
 
-// close allows for sums in another order: some hundred roundings.
+// close allows for a different order of summation: a few hundred rounding errors.
 func close(x, y float64) bool { return math.Abs(x-y) <= 1e-11*(1+math.Abs(x)+math.Abs(y)) }
 
 // logNormal is the normal log density, without its constant.
@@ -187,8 +187,8 @@ model { real s = 1; if (x > 0.5) s = 2; else if (x < -0.5) target += -1; x ~ nor
 	}
 }
 
-// TestLoopsAreOneOperation compares loops with the same written for whole vectors, and looks that no step is written out.
-func TestLoopsAreOneOperation(t *testing.T) {
+// TestLoopsAreVectorized compares loops with their hand-vectorized equivalents, and checks that none is unrolled.
+func TestLoopsAreVectorized(t *testing.T) {
 	n := 200
 	r := rand.New(rand.NewPCG(5, 6))
 	group, x, y := make([]int, n), make([]float64, n), make([]float64, n)
@@ -209,7 +209,8 @@ func TestLoopsAreOneOperation(t *testing.T) {
 	}
 }
 
-// TestOutsideOfDomains has parameters at which Stan throws an error, and so rejects them: the density has to be 0 or NaN there. a is -0.5.
+// TestOutsideOfDomains checks that the density is 0 or NaN at parameters that Stan rejects with an exception. a is
+// -0.5.
 func TestOutsideOfDomains(t *testing.T) {
 	for statement := range strings.SplitSeq(`1 ~ normal(0, a); 1 ~ cauchy(0, a); 1 ~ student_t(a, 0, 1); 1 ~ student_t(3, 0, a); 1 ~ lognormal(0, a); a ~ lognormal(0, 1);
 a ~ exponential(1); 1 ~ exponential(a); 1 ~ gamma(a, 1); 1 ~ gamma(2, a); a ~ gamma(1, 1); 1 ~ inv_gamma(a, 1); 1 ~ weibull(a, 1); 1 ~ frechet(a, 1); 1 ~ rayleigh(a);
@@ -220,14 +221,15 @@ a ~ exponential(1); 1 ~ exponential(a); 1 ~ gamma(a, 1); 1 ~ gamma(2, a); a ~ ga
 target += normal_lcdf(1 | 0, a); target += gp_exp_quad_cov({1.0}, 1, a); 1 ~ wiener(a, 0.1, 0.5, 0); 1 ~ skew_normal(0, a, 1); 1 ~ logistic(0, a); 1 ~ exp_mod_normal(0, 1, a);
 1 ~ double_exponential(0, a); 1 ~ gumbel(0, a); [1]' ~ normal_id_glm([[1]], 0, [1]', a); 0 ~ poisson(rep_vector(a, 1)); 1 ~ chi_square(a)`, ";") {
 		d := densityOf(t, "parameters { real a; } model { "+statement+"; }", nil)
-		if log, _ := d.at(t, []float64{-0.5}); !hopeless(log) {
+		if log, _ := d.at(t, []float64{-0.5}); !isImpossible(log) {
 			t.Errorf("%s: the log density is %v", strings.TrimSpace(statement), log)
 		}
 	}
 }
 
-// TestNothing has sizes of 0 and 1: what has no elements adds nothing, and takes nothing else away.
-func TestNothing(t *testing.T) {
+// TestEmptyContainers checks sizes of 0 and 1: an empty container adds nothing to the density, and removes nothing
+// else.
+func TestEmptyContainers(t *testing.T) {
 	const want = "parameters { real a; } model { a ~ normal(1, 2); [1, 2]' ~ normal(a, 1); }"
 	for _, text := range []string{
 		"transformed data { matrix[2, 0] X; } parameters { real a; vector[0] b; } model { a ~ normal(1, 2); b ~ std_normal(); [1, 2]' ~ normal_id_glm(X, a, b, 1); }",
@@ -239,7 +241,7 @@ func TestNothing(t *testing.T) {
 	}
 }
 
-// TestRaggedLoops looks that a loop with a counter is not written out, though it has more steps than can be.
+// TestRaggedLoops checks that a loop with an induction variable is vectorized. It is too long to be unrolled.
 func TestRaggedLoops(t *testing.T) {
 	const head = "transformed data { int G = 2100; array[G] int n; for (g in 1:G) n[g] = 1 + g % 3; vector[sum(n)] y = linspaced_vector(sum(n), -1, 1); } parameters { real a; }"
 	compare(t, densityOf(t, head+"model { int at = 1; for (g in 1:G) { segment(y, at, n[g]) ~ normal(a, 1); at += n[g]; } }", nil),

@@ -1,6 +1,17 @@
-// Package stan makes models of programs in Stan's language and their data.
+// Package stan turns a program in the Stan language and its data into a model. It follows the Stan Reference Manual,
+// version 2.39.
 //
-// A program is run once with numbers for all that is data, and with values of drey's programs for all that depends on parameters. So sizes, indices and
-// most conditions are known, and nothing has to be proved about the text. The iterations of a loop are computed side by side where they don't depend on each
-// other, which is seen while they run.
+// There is no code generator. An interpreter runs the program by partial evaluation (Jones, Gomard and Sestoft 1993):
+// whatever depends only on data is computed at once and is "known", and whatever depends on parameters is "traced",
+// that is, recorded as tensor operations. Sizes, indices and most conditions are therefore concrete, and no static
+// analysis is needed. A condition on parameters runs both branches and selects between their results (branches.go).
+//
+// A for loop is compiled in the first of three ways that works (loops.go):
+//
+//   - vectorized, with one lane per iteration, if no iteration depends on another (vectorize.go, dependence.go);
+//   - lowered to a scan, whose body is traced once (scan.go, recurrence.go);
+//   - unrolled (unroll.go).
+//
+// The subpackages are the stages: syntax parses, typecheck checks types, library has the built-in functions and
+// distributions, values has the operations on known and traced values, and convert translates a program to Go source.
 package stan

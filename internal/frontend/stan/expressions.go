@@ -4,102 +4,104 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 )
 
-// notYet stands for elements that are not assigned yet, as in Stan.
-var notYet = math.NaN()
+// uninitialized is the value of elements that have not been assigned, as in Stan.
+var uninitialized = math.NaN()
 
-// eval returns the value of an expression, in the present lanes or the same in all.
-func (m *machine) eval(e syntax.Expr) *lanes.Value {
+// eval returns the value of an expression, either in the current lanes or shared by all of them.
+func (m *interpreter) eval(e syntax.Expr) *values.Value {
 	switch e := e.(type) {
 	case *syntax.Number:
-		if e.Whole {
-			return lanes.Whole(int(e.Value))
+		if e.IsInt {
+			return values.Int(int(e.Value))
 		}
-		return lanes.Number(e.Value)
+		return values.Real(e.Value)
 	case *syntax.Imaginary:
-		return lanes.Pair(lanes.Number(0), lanes.Number(e.Value))
-	case *syntax.Name, *syntax.Indexed, *syntax.Part:
-		return m.part(e)
+		return values.Complex(values.Real(0), values.Real(e.Value))
+	case *syntax.Variable, *syntax.Indexed, *syntax.TupleProjection:
+		return m.access(e)
 	case *syntax.Unary:
-		return m.space.Unary(e.Op, m.eval(e.X))
+		return m.state.Unary(e.Op, m.eval(e.X))
 	case *syntax.Binary:
 		return m.binary(e)
-	case *syntax.Transposed:
-		return m.space.Transpose(m.eval(e.X))
-	case *syntax.Choice:
-		return m.choice(e)
+	case *syntax.Transpose:
+		return m.state.Transpose(m.eval(e.X))
+	case *syntax.Ternary:
+		return m.ternary(e)
 
 	case *syntax.Call:
 		return m.call(e)
-	case *syntax.Array:
-		return m.space.Stack(e.Type(), m.promoted(e.Elements, e.Type()))
-	case *syntax.Row:
+	case *syntax.ArrayExpr:
+		return m.state.Stack(e.Type(), m.promoted(e.Elements, e.Type()))
+	case *syntax.RowVectorExpr:
 		if len(e.Elements) == 0 {
-			return lanes.Numbers(e.Type(), []int{0}, nil)
+			return values.FromSlice(e.Type(), []int{0}, nil)
 		}
 		elements := m.values(e.Elements)
 		for i := 0; i < len(elements) && e.Type().IsComplex(); i++ {
-			elements[i] = lanes.Promoted(elements[i])
+			elements[i] = values.ToComplex(elements[i])
 		}
-		return m.space.Stack(e.Type(), elements)
-	case *syntax.Tupled:
-		return &lanes.Value{Type: e.Type(), Parts: m.values(e.Elements)}
+		return m.state.Stack(e.Type(), elements)
+	case *syntax.TupleExpr:
+		return &values.Value{Type: e.Type(), Parts: m.values(e.Elements)}
 	}
 	panic("stan: unknown expression")
 }
 
-func (m *machine) values(list []syntax.Expr) []*lanes.Value {
-	out := make([]*lanes.Value, len(list))
+func (m *interpreter) values(list []syntax.Expr) []*values.Value {
+	out := make([]*values.Value, len(list))
 	for i, e := range list {
 		out[i] = m.eval(e)
 	}
 	return out
 }
 
-// promoted returns values as elements of an array of type t.
-func (m *machine) promoted(list []syntax.Expr, t syntax.Type) []*lanes.Value {
+// promoted evaluates expressions and promotes them to the element type of the array type t.
+func (m *interpreter) promoted(list []syntax.Expr, t syntax.Type) []*values.Value {
 	out := m.values(list)
-	t.Depth--
+	t.ArrayRank--
 	for i, v := range out {
 		out[i] = v.As(t)
 	}
 	return out
 }
 
-// binary computes the right side of && and || only where it counts: it may be wrong otherwise, as in n > 1 && x[n-1] > 0.
-func (m *machine) binary(e *syntax.Binary) *lanes.Value {
+// binary evaluates a binary operator. && and || short-circuit, since their right operand may otherwise be invalid, as
+// in n > 1 && x[n-1] > 0.
+func (m *interpreter) binary(e *syntax.Binary) *values.Value {
 	x := m.eval(e.X)
 	if e.Op != "&&" && e.Op != "||" {
-		return m.space.Binary(e.Op, x, m.eval(e.Y))
+		return m.state.Binary(e.Op, x, m.eval(e.Y))
 	}
-	x = m.space.Here(x)
+	x = m.state.InLanes(x)
 	if !x.Known() {
 		counts := x
 		if e.Op == "||" {
-			counts = m.space.Unary("!", x)
+			counts = m.state.Unary("!", x)
 		}
-		return m.space.Binary(e.Op, x, m.provided(counts, func() *lanes.Value { return m.eval(e.Y) }))
+		return m.state.Binary(e.Op, x, m.underCondition(counts, func() *values.Value { return m.eval(e.Y) }))
 	}
-	open := m.where(x, e.Op == "&&")
-	decided := lanes.Truth(e.Op == "||")
+	open := m.lanesWhere(x, e.Op == "&&")
+	decided := values.Bool(e.Op == "||")
 	switch {
 	case len(open) == 0:
 		return decided
-	case len(open) == m.space.Lanes.Len():
-		return m.space.Binary("!=", m.eval(e.Y), lanes.Whole(0))
+	case len(open) == m.state.Lanes.Len():
+		return m.state.Binary("!=", m.eval(e.Y), values.Int(0))
 	}
-	return m.some(m.space.Binary(map[bool]string{true: "!=", false: "=="}[e.Op == "&&"], x, lanes.Whole(0)), open, func() *lanes.Value { return m.space.Binary("!=", m.eval(e.Y), lanes.Whole(0)) }, func() *lanes.Value { return decided })
+	return m.selectByLane(m.state.Binary(map[bool]string{true: "!=", false: "=="}[e.Op == "&&"], x, values.Int(0)), open, func() *values.Value { return m.state.Binary("!=", m.eval(e.Y), values.Int(0)) }, func() *values.Value { return decided })
 }
 
-// where returns the present lanes in which a known condition is true, or false. Lanes that don't count go with those that do.
-func (m *machine) where(cond *lanes.Value, want bool) []int {
+// lanesWhere returns the current lanes in which a known condition equals want. Inactive lanes are included, unless no
+// active lane matches.
+func (m *interpreter) lanesWhere(cond *values.Value, want bool) []int {
 	var out []int
 	some := false
-	for l := range m.space.Lanes.Len() {
-		counts := m.space.Lanes.Counts(l)
+	for l := range m.state.Lanes.Len() {
+		counts := m.state.Lanes.IsActive(l)
 		if (cond.Lane(l)[0] != 0) == want || !counts {
 			out, some = append(out, l), some || counts
 		}
@@ -110,37 +112,37 @@ func (m *machine) where(cond *lanes.Value, want bool) []int {
 	return out
 }
 
-// provided returns the value of what counts only where a condition holds: so does what it adds to the density.
-func (m *machine) provided(cond *lanes.Value, f func() *lanes.Value) *lanes.Value {
-	m.when = append(m.when, condition{cond, m.space.Lanes})
+// underCondition evaluates f, whose terms of the log density count only where cond holds.
+func (m *interpreter) underCondition(cond *values.Value, f func() *values.Value) *values.Value {
+	m.conditions = append(m.conditions, condition{cond, m.state.Lanes})
 	out := f()
-	m.when = m.when[:len(m.when)-1]
+	m.conditions = m.conditions[:len(m.conditions)-1]
 	return out
 }
 
-// some returns values of one expression for some of the present lanes, and of another for the others.
-func (m *machine) some(cond *lanes.Value, these []int, yes, no func() *lanes.Value) *lanes.Value {
-	if m.space.Lanes.Stepped() {
-		var sides [2]*lanes.Value
-		for i, side := range []func() *lanes.Value{yes, no} {
-			holds := m.space.Binary([]string{"!=", "=="}[i], cond, lanes.Whole(0))
-			m.active(cond, i == 0, func() outcome { sides[i] = m.provided(holds, side); return outcome{} })()
+// selectByLane evaluates yes in the given subset of the current lanes and no in the rest, and merges the results.
+func (m *interpreter) selectByLane(cond *values.Value, these []int, yes, no func() *values.Value) *values.Value {
+	if m.state.Lanes.IsScan() {
+		var sides [2]*values.Value
+		for i, side := range []func() *values.Value{yes, no} {
+			holds := m.state.Binary([]string{"!=", "=="}[i], cond, values.Int(0))
+			m.withActive(cond, i == 0, func() outcome { sides[i] = m.underCondition(holds, side); return outcome{} })()
 		}
-		return m.space.Choose(cond, sides[0], sides[1])
+		return m.state.Select(cond, sides[0], sides[1])
 	}
-	others := rest(these, m.space.Lanes.Len())
-	var parts []*lanes.Value
-	for i, side := range []func() *lanes.Value{yes, no} {
-		m.within([][]int{these, others}[i], func() outcome {
-			parts = append(parts, m.space.Here(side()))
+	others := complement(these, m.state.Lanes.Len())
+	var parts []*values.Value
+	for i, side := range []func() *values.Value{yes, no} {
+		m.inLaneSubset([][]int{these, others}[i], func() outcome {
+			parts = append(parts, m.state.InLanes(side()))
 			return outcome{}
 		})
 	}
-	return m.space.Merge(m.space.Lanes, parts, [][]int{these, others})
+	return m.state.Merge(m.state.Lanes, parts, [][]int{these, others})
 }
 
-// rest returns which of n lanes are not among these.
-func rest(these []int, n int) []int {
+// complement returns those of n lanes that are not in the sorted list these.
+func complement(these []int, n int) []int {
 	var out []int
 	for l, i := 0, 0; l < n; l++ {
 		if i < len(these) && these[i] == l {
@@ -152,88 +154,88 @@ func rest(these []int, n int) []int {
 	return out
 }
 
-func (m *machine) choice(e *syntax.Choice) *lanes.Value {
-	cond := m.space.Here(m.eval(e.Cond))
-	yes := func() *lanes.Value { return m.eval(e.Then).As(e.Type()) }
-	no := func() *lanes.Value { return m.eval(e.Else).As(e.Type()) }
+func (m *interpreter) ternary(e *syntax.Ternary) *values.Value {
+	cond := m.state.InLanes(m.eval(e.Cond))
+	yes := func() *values.Value { return m.eval(e.Then).As(e.Type()) }
+	no := func() *values.Value { return m.eval(e.Else).As(e.Type()) }
 	if !cond.Known() {
-		return m.space.Choose(cond, m.provided(cond, yes), m.provided(m.space.Unary("!", cond), no))
+		return m.state.Select(cond, m.underCondition(cond, yes), m.underCondition(m.state.Unary("!", cond), no))
 	}
-	switch these := m.where(cond, true); len(these) {
+	switch these := m.lanesWhere(cond, true); len(these) {
 	case 0:
 		return no()
-	case m.space.Lanes.Len():
+	case m.state.Lanes.Len():
 		return yes()
 	default:
-		return m.some(cond, these, yes, no)
+		return m.selectByLane(cond, these, yes, no)
 	}
 }
 
-// part returns a variable, elements of something, or a part of a tuple.
-func (m *machine) part(e syntax.Expr) *lanes.Value {
-	if name, by := root(e); name != "" {
+// access evaluates a variable, an indexing expression or a tuple projection.
+func (m *interpreter) access(e syntax.Expr) *values.Value {
+	if name, by := baseVariable(e); name != "" {
 		return m.load(name, e.Type(), m.indices(by))
 	}
-	if p, ok := e.(*syntax.Part); ok {
+	if p, ok := e.(*syntax.TupleProjection); ok {
 		return m.eval(p.X).Parts[p.Index-1]
 	}
 	x := e.(*syntax.Indexed)
-	return m.elementsOf(m.eval(x.X), e.Type(), m.indices(x.By))
+	return m.index(m.eval(x.X), e.Type(), m.indices(x.Indices))
 }
 
-// elementsOf returns those of a value that indices choose, which are of type t.
-func (m *machine) elementsOf(v *lanes.Value, t syntax.Type, by []lanes.Index) *lanes.Value {
-	return lanes.Partwise(t, []*lanes.Value{m.space.Here(v)}, func(_ syntax.Type, a []*lanes.Value) *lanes.Value {
-		if lanes.Traced(by) {
-			return m.space.TakeTraced(a[0], by)
+// index applies indices to a value. t is the type of the result.
+func (m *interpreter) index(v *values.Value, t syntax.Type, by []values.Index) *values.Value {
+	return values.MapParts(t, []*values.Value{m.state.InLanes(v)}, func(_ syntax.Type, a []*values.Value) *values.Value {
+		if values.HasTracedIndex(by) {
+			return m.state.TakeTraced(a[0], by)
 		}
-		return m.space.Take(a[0], m.space.Find(a[0].Type, a[0].Shape, by))
+		return m.state.Take(a[0], m.state.Resolve(a[0].Type, a[0].Shape, by))
 	})
 }
 
-// load returns the elements of a variable that indices choose, which are of type t.
-func (m *machine) load(name string, t syntax.Type, by []lanes.Index) *lanes.Value {
-	if t.Split() != nil {
-		return lanes.Tuple(t, func(i int, part syntax.Type) *lanes.Value { return m.load(partName(name, t, i), part, by) })
+// load applies indices to a variable. t is the type of the result.
+func (m *interpreter) load(name string, t syntax.Type, by []values.Index) *values.Value {
+	if t.PartTypes() != nil {
+		return values.Tuple(t, func(i int, part syntax.Type) *values.Value { return m.load(partName(name, t, i), part, by) })
 	}
 	v := m.scope.find(name)
 	switch {
 	case len(by) == 0:
 		return m.read(v)
-	case lanes.Traced(by):
-		return m.space.TakeTraced(m.read(v), by)
+	case values.HasTracedIndex(by):
+		return m.state.TakeTraced(m.read(v), by)
 	}
-	return m.take(v, m.space.Find(v.typ, v.shape(), by))
+	return m.take(v, m.state.Resolve(v.typ, v.shape(), by))
 }
 
-// root returns the variable that an expression is elements of, and their indices: those of x[i][j] in one list. It returns "" for other expressions, and
-// for elements of a slice.
-func root(e syntax.Expr) (name string, by []syntax.Index) {
+// baseVariable returns the variable that an expression indexes, and the indices, with those of x[i][j] in one list. The
+// name is "" for other expressions, including elements of a slice.
+func baseVariable(e syntax.Expr) (name string, by []syntax.Index) {
 	switch x := e.(type) {
-	case *syntax.Name:
+	case *syntax.Variable:
 		return x.Name, nil
-	case *syntax.Part:
-		if name, by = root(x.X); name != "" {
+	case *syntax.TupleProjection:
+		if name, by = baseVariable(x.X); name != "" {
 			return partName(name, x.X.Type(), x.Index-1), by
 		}
 	case *syntax.Indexed:
-		if name, by = root(x.X); name != "" && !slices.ContainsFunc(by, several) {
-			return name, slices.Concat(by, x.By)
+		if name, by = baseVariable(x.X); name != "" && !slices.ContainsFunc(by, isMultiIndex) {
+			return name, slices.Concat(by, x.Indices)
 		}
 	}
 	return "", nil
 }
 
-// several reports whether an index is a range or an array.
-func several(by syntax.Index) bool { return by.One == nil || by.One.Type().Depth > 0 }
+// isMultiIndex reports whether an index is a range or an array.
+func isMultiIndex(by syntax.Index) bool { return by.Expr == nil || by.Expr.Type().ArrayRank > 0 }
 
-func (m *machine) indices(list []syntax.Index) []lanes.Index {
-	out := make([]lanes.Index, len(list))
+func (m *interpreter) indices(list []syntax.Index) []values.Index {
+	out := make([]values.Index, len(list))
 	for i, by := range list {
 		for _, x := range []struct {
 			e  syntax.Expr
-			to **lanes.Value
-		}{{by.One, &out[i].One}, {by.From, &out[i].From}, {by.To, &out[i].To}} {
+			to **values.Value
+		}{{by.Expr, &out[i].Value}, {by.From, &out[i].From}, {by.To, &out[i].To}} {
 			if x.e != nil {
 				*x.to = m.eval(x.e)
 			}

@@ -5,13 +5,14 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// predicted returns draws of the generated quantities of a program with one parameter, which is 0: of each variable the elements of all draws.
+// predicted draws the generated quantities of a program whose only parameter is 0. It returns each variable's elements
+// from all draws.
 func predicted(t *testing.T, text string, draws int) map[string][]float64 {
 	t.Helper()
 	p, err := Read(text, nil)
@@ -25,7 +26,7 @@ func predicted(t *testing.T, text string, draws int) map[string][]float64 {
 	h := &drawing{}
 	f, err := tensor.Trace("draws", tensor.F64, []tensor.Param{{DType: tensor.F64}}, func(in []tensor.Value) []tensor.Value {
 		h.any, h.draw = tensor.In(in[0], 0.0), in[0].Convert(tensor.U32)
-		if err := b.play(b.machine(&lanes.Space{Float: tensor.F64, Trace: in[0]}), h); err != nil {
+		if err := b.execute(b.newInterpreter(&values.State{Float: tensor.F64, Trace: in[0]}), h); err != nil {
 			t.Fatal(err)
 		}
 		return h.values
@@ -48,9 +49,9 @@ func predicted(t *testing.T, text string, draws int) map[string][]float64 {
 	return out
 }
 
-// drawing is a host that keeps what is recorded.
+// drawing is a handler that keeps the recorded variables.
 type drawing struct {
-	trial
+	dryRunHandler
 	draw   tensor.Value
 	names  []string
 	values []tensor.Value
@@ -66,8 +67,8 @@ func (h *drawing) key() (rng.Key, bool) {
 	return k, true
 }
 
-// TestRandomNumbers compares means of generated quantities with those that they have by their definitions. Each is of independent numbers if the steps of
-// loops have random numbers of their own, and else far off.
+// TestRandomNumbers compares the means of generated quantities with their expected values. They agree only if each
+// iteration of a loop gets its own random numbers.
 func TestRandomNumbers(t *testing.T) {
 	const draws = 200
 	got := predicted(t, `
@@ -86,7 +87,7 @@ generated quantities {
   { array[2] vector[2] x = multi_normal_rng({[0, 0]', [1, 1]'}, [[1, 0.5], [0.5, 1]]); both = x[1, 1] * x[1, 2] + x[1, 1] * x[2, 1]; }
   state = hmm_latent_rng([[0, 0], [0, log(3)]], [[0.9, 0.1], [0.2, 0.8]], [0.5, 0.5]')[1];
 }`, draws)
-	for name, want := range map[string][2]float64{ // the mean, and the variance or more
+	for name, want := range map[string][2]float64{ // the mean, and an upper bound on the variance
 		"walked": {25, 2 * 25 * 25}, "added": {25, 2 * 25 * 25}, "half": {math.Sqrt(2 / math.Pi), 1 - 2/math.Pi}, "first": {1.0/2 + 2.0/4 + 3.0/8, 0.74},
 		"chain": {0.3 + 4*0.1, 1.41}, "both": {0.5, 3.25}, "state": {1 + 2.6/3.8, 0.25}, "simon": {4.0 / 3, 8.0 / 9}, "claims": {7.5, 81},
 	} {

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// FuzzLoops compares loops of random programs, run in whatever manner, with the same loops in their order.
+// FuzzLoops compares random programs, with whichever loop strategies they get, against the same programs unrolled.
 func FuzzLoops(f *testing.F) {
 	for seed := range uint64(10) {
 		f.Add(seed)
@@ -23,13 +23,14 @@ func FuzzLoops(f *testing.F) {
 			}
 		}()
 		quick := densityOf(t, text, data)
-		simplest = true
-		defer func() { simplest = false }()
+		forceUnroll = true
+		defer func() { forceUnroll = false }()
 		compare(t, quick, densityOf(t, text, data))
 	})
 }
 
-// TestScratch: rows that each fill a shared array in order, or a column of their own, are computed side by side all the same.
+// TestScratch checks that a loop is vectorized even if each iteration fills a shared scratch array sequentially, or a
+// column of its own.
 func TestScratch(t *testing.T) {
 	const text = `data { int N; array[N] int first; } parameters { vector[N] z; }
 model {
@@ -43,12 +44,13 @@ model {
 	if a, b := len(few.f.Body.Nodes), len(many.f.Body.Nodes); b > 2*a {
 		t.Errorf("%d operations for 12 rows, and %d for 120", a, b)
 	}
-	simplest = true
-	defer func() { simplest = false }()
+	forceUnroll = true
+	defer func() { forceUnroll = false }()
 	compare(t, few, densityOf(t, text, data(4)))
 }
 
-// randomProgram returns a program whose loops read and write elements in random ways, some of which depend on the order.
+// randomProgram returns a program whose loops read and write elements at random, sometimes with dependences between
+// iterations.
 func randomProgram(seed uint64) (string, model.Data) {
 	g := &writer{Rand: rand.New(rand.NewPCG(seed, 9))}
 	n := 17 + g.IntN(3)
@@ -70,18 +72,19 @@ model {
 }`, model.Data{"N": n, "g": index, "y": y}
 }
 
-// writer writes random statements. Its methods take the variables of the loops around: the first goes through rows, the others to 2 at most.
+// writer generates random statements. Its methods take the variables of the enclosing loops: the first runs over the
+// rows, the others up to 2.
 type writer struct{ *rand.Rand }
 
 func (g *writer) pick(choices ...string) string { return choices[g.IntN(len(choices))] }
 
-// filled puts a row in the place of I, and 1 or 2 in that of J.
+// filled replaces I by a row index, and J by 1 or 2.
 func (g *writer) filled(text string, loops []string) string {
 	return strings.NewReplacer("I", loops[0], "J", g.pick(append([]string{"1", "2"}, slices.Repeat(loops[1:], 4)...)...)).Replace(text)
 }
 
 func (g *writer) value(loops []string) string {
-	if g.IntN(2) == 0 { // these keep steps apart
+	if g.IntN(2) == 0 { // these create no dependence between iterations
 		return g.filled(g.pick("p[1]", "0.3 * p[J]", "y[I]", "z[I]", "0.5 * u[I]", "0.4 * v[I]", "w[I, J]", "0.2 * f(p, g[I])", "0.1 * f(y[1:3], g[I])"), loops)
 	}
 	return g.filled(g.pick("tanh(v[g[I]])", "0.5 * u[g[I]]", "0.3 * last", "(I > 1 ? 0.5 * v[I - 1] : p[3])", "(I > 2 ? 0.2 * w[I - 2][J] : 0.1)", "tanh(s)", "0.5 * a[J]",

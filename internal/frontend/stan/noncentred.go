@@ -23,13 +23,13 @@ type prior struct {
 // nonCentred returns, for each parameter whose location or scale depends on other parameters, how to non-centre it.
 func (p *Program) nonCentred() map[string]string {
 	priors, out := p.priors(), map[string]string{}
-	for _, d := range topOf(p.tree.Parameters) {
+	for _, d := range topLevel(p.tree.Parameters) {
 		own := priors[d.Name]
-		if own == nil || d.Type.Offset != nil || d.Type.Multiplier != nil || d.Type.Set != "" {
+		if own == nil || d.Type.Offset != nil || d.Type.Multiplier != nil || d.Type.Constraint != "" {
 			continue
 		}
 		others := p.dependents(d.Name)
-		if !slices.ContainsFunc(own, func(x prior) bool { return random(x.loc, others) || random(x.scale, others) }) {
+		if !slices.ContainsFunc(own, func(x prior) bool { return dependsOn(x.loc, others) || dependsOn(x.scale, others) }) {
 			continue
 		}
 		how := p.affine(d, own)
@@ -56,7 +56,7 @@ func (p *Program) blocks() (all []syntax.Statement) {
 // dependents returns the parameters but one, and the variables that are computed from them.
 func (p *Program) dependents(but string) map[string]bool {
 	names := map[string]bool{}
-	for _, d := range topOf(p.tree.Parameters) {
+	for _, d := range topLevel(p.tree.Parameters) {
 		if d.Name != but {
 			names[d.Name] = true
 		}
@@ -64,7 +64,7 @@ func (p *Program) dependents(but string) map[string]bool {
 	for before := -1; before != len(names); {
 		before = len(names)
 		for _, b := range p.blocks() {
-			markRandom(b, names, false)
+			markDependent(b, names, false)
 		}
 	}
 	return names
@@ -77,8 +77,8 @@ func (p *Program) priors() map[string][]prior {
 		if c, ok := y.(*syntax.Call); ok && c.Name == "to_vector" && len(c.Args) == 1 {
 			y = c.Args[0]
 		}
-		name, _ := root(y)
-		d := library.FindFamily(family)
+		name, _ := baseVariable(y)
+		d := library.FindDistribution(family)
 		if d == nil || name == "" {
 			return
 		}
@@ -97,7 +97,7 @@ func (p *Program) priors() map[string][]prior {
 				summand(e.X)
 			}
 		case *syntax.Call:
-			if family, suffix := library.Split(e.Name); e.User == nil && isDensity(suffix) && len(e.Args) > 0 {
+			if family, suffix := library.SplitSuffix(e.Name); e.UserFunc == nil && isDensity(suffix) && len(e.Args) > 0 {
 				add(family, e.Args[0], e.Args[1:])
 			}
 		}
@@ -106,10 +106,10 @@ func (p *Program) priors() map[string][]prior {
 		syntax.Walk(b, func(s syntax.Statement) bool {
 			switch s := s.(type) {
 			case *syntax.Tilde:
-				if s.User == nil && !s.Truncated {
-					add(s.Name, s.Y, s.Args)
+				if s.UserFunc == nil && !s.Truncated {
+					add(s.Name, s.Variate, s.Args)
 				}
-			case *syntax.Increment:
+			case *syntax.TargetIncrement:
 				summand(s.Value)
 			case *syntax.Assignment:
 				if s.Op == "+" { // brms adds priors to lprior
@@ -126,13 +126,13 @@ func (p *Program) priors() map[string][]prior {
 // the parameter has bounds, or if its location and scale can't be written in the parameters block.
 func (p *Program) affine(d *syntax.Declaration, own []prior) string {
 	x := own[0]
-	if len(own) > 1 || d.Type.Low != nil || d.Type.High != nil || x.family == "lognormal" || x.multivariate() {
+	if len(own) > 1 || d.Type.Lower != nil || d.Type.Upper != nil || x.family == "lognormal" || x.multivariate() {
 		return ""
 	}
-	parameters := topOf(p.tree.Parameters)
+	parameters := topLevel(p.tree.Parameters)
 	at := slices.Index(parameters, d)
-	visible := slices.Concat(topOf(p.tree.Data), topOf(p.tree.TransformedData), parameters[:at], parameters[at+1:])
-	_, whole := x.y.(*syntax.Name)
+	visible := slices.Concat(topLevel(p.tree.Data), topLevel(p.tree.TransformedData), parameters[:at], parameters[at+1:])
+	_, whole := x.y.(*syntax.Variable)
 	used := variables(x.loc, x.scale)
 	for _, name := range used {
 		if !slices.ContainsFunc(visible, func(v *syntax.Declaration) bool { return v.Name == name }) {
@@ -166,15 +166,15 @@ func rawParameter(d *syntax.Declaration, own []prior) string {
 	var steps []string
 	elementwise := false
 	for _, y := range own {
-		fromZero := isNumber(t.Low, 0) && (y.family == "lognormal" || isNumber(y.loc, 0) && !y.multivariate())
-		if t.High != nil || t.Low != nil && !fromZero || y.standard() != x.standard() {
+		fromZero := isNumber(t.Lower, 0) && (y.family == "lognormal" || isNumber(y.loc, 0) && !y.multivariate())
+		if t.Upper != nil || t.Lower != nil && !fromZero || y.standard() != x.standard() {
 			return ""
 		}
 		steps = append(steps, y.assignment(d.Name, raw))
-		elementwise = elementwise || y.y.Type().Depth > 0 || !scalar(y.y) && slices.Contains(variables(y.loc, y.scale), d.Name)
+		elementwise = elementwise || y.y.Type().ArrayRank > 0 || !scalar(y.y) && slices.Contains(variables(y.loc, y.scale), d.Name)
 	}
 	if x.family == "lognormal" {
-		t.Low = nil
+		t.Lower = nil
 	}
 	each := ""
 	if elementwise {
@@ -184,7 +184,7 @@ func rawParameter(d *syntax.Declaration, own []prior) string {
 		t.Format(), raw, x.standard(), strings.Join(steps, `" and "`), each)
 }
 
-func (x prior) multivariate() bool { return library.FindFamily(x.family).EventDim > 0 }
+func (x prior) multivariate() bool { return library.FindDistribution(x.family).EventDim > 0 }
 
 // standard returns the distribution with location 0 and scale 1.
 func (x prior) standard() string {
@@ -195,7 +195,7 @@ func (x prior) standard() string {
 	for i, e := range x.args {
 		args[i] = syntax.Format(e)
 	}
-	at := library.FindFamily(x.family).LocationIndex()
+	at := library.FindDistribution(x.family).LocationIndex()
 	args[at], args[at+1] = "0", "1"
 	return x.family + "(" + strings.Join(args, ", ") + ")"
 }
@@ -230,7 +230,7 @@ func isNumber(e syntax.Expr, x float64) bool {
 // variables returns the names that some expressions read.
 func variables(list ...syntax.Expr) (names []string) {
 	for _, e := range list {
-		if n, ok := e.(*syntax.Name); ok {
+		if n, ok := e.(*syntax.Variable); ok {
 			names = append(names, n.Name)
 		}
 		names = append(names, variables(syntax.Children(e)...)...)

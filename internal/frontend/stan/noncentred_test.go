@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 )
 
-// TestNonCentred: which forms of x are centred, and what is to be written instead.
+// TestNonCentred checks which forms of x are recognized as centred, and the suggested reparameterization.
 func TestNonCentred(t *testing.T) {
 	const raw = `declare "vector[J] x_raw;" instead, with the prior std_normal(), and set `
 	for _, c := range []struct{ declaration, model, want string }{
@@ -40,7 +40,7 @@ func TestNonCentred(t *testing.T) {
 	}
 }
 
-// TestFormat: expressions that are written with the parentheses that they need are printed as they were.
+// TestFormat checks that expressions without redundant parentheses are formatted unchanged.
 func TestFormat(t *testing.T) {
 	for _, text := range []string{
 		"a - (b - c) - d", "(a + b) * c / (d * e)", "-a ^ 2 + (-a) ^ -b ^ c", "(a ^ b) ^ c", "-(-a)", "1 / 2.0 + 1e-08 + 2000000",
@@ -50,7 +50,7 @@ func TestFormat(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := syntax.Format(tree.Model.Statements[0].(*syntax.Increment).Value); got != text {
+		if got := syntax.Format(tree.Model.Statements[0].(*syntax.TargetIncrement).Value); got != text {
 			t.Errorf("%s is printed as %s", text, got)
 		}
 	}

@@ -10,13 +10,13 @@ import (
 )
 
 // normalised returns the program with the constants that ~ and _lupdf drop.
-func (b *bound) normalised() *bound {
+func (b *boundProgram) normalised() *boundProgram {
 	out := *b
 	out.keepsConstants = true
 	return &out
 }
 
-// priorUses is what the text of a program says of the distributions of its variables.
+// priorUses records what the text of a program says about the distributions of its variables.
 type priorUses struct {
 	variates map[string]bool     // variables that some density is evaluated at, or that an _lp function takes
 	families map[string][]string // of the untruncated built-in densities at a variable itself
@@ -32,16 +32,16 @@ func unnormalisedPriors(p *syntax.Program) (out model.UnnormalisedPriors) {
 			syntax.Walk(block, u.statement)
 		}
 	}
-	for _, d := range topOf(p.Parameters) {
+	for _, d := range topLevel(p.Parameters) {
 		t := d.Type
 		cuts := func(family string) bool { return !u.cdfs[family] && restricts(t, family) }
-		switch low, high := literal(t.Low), literal(t.High); {
+		switch low, high := literal(t.Lower), literal(t.Upper); {
 		case u.variates[d.Name]:
 			if slices.ContainsFunc(u.families[d.Name], cuts) {
 				out.Bounded = append(out.Bounded, d.Name)
 			}
 		case low != nil && high != nil && *high-*low == 1: // the implicit density of 1 is the uniform one
-		case t.Low != nil && t.High != nil || slices.Contains([]string{"simplex", "unit_vector", "corr_matrix", "cholesky_factor_corr"}, t.Set):
+		case t.Lower != nil && t.Upper != nil || slices.Contains([]string{"simplex", "unit_vector", "corr_matrix", "cholesky_factor_corr"}, t.Constraint):
 			out.Bounded = append(out.Bounded, d.Name)
 		default:
 			out.Improper = append(out.Improper, d.Name)
@@ -52,7 +52,7 @@ func unnormalisedPriors(p *syntax.Program) (out model.UnnormalisedPriors) {
 
 func (u priorUses) statement(s syntax.Statement) bool {
 	if t, ok := s.(*syntax.Tilde); ok {
-		u.density(t.Y, t.Name, t.User == nil && !t.Truncated)
+		u.density(t.Variate, t.Name, t.UserFunc == nil && !t.Truncated)
 	}
 	for _, e := range syntax.Expressions(s) {
 		u.expression(e)
@@ -62,9 +62,9 @@ func (u priorUses) statement(s syntax.Statement) bool {
 
 func (u priorUses) expression(e syntax.Expr) {
 	if c, ok := e.(*syntax.Call); ok {
-		switch family, suffix := library.Split(c.Name); {
+		switch family, suffix := library.SplitSuffix(c.Name); {
 		case isDensity(suffix) && len(c.Args) > 0:
-			u.density(c.Args[0], family, c.User == nil)
+			u.density(c.Args[0], family, c.UserFunc == nil)
 		case suffix == "_lcdf" || suffix == "_lccdf":
 			u.cdfs[family] = true
 		case strings.HasSuffix(c.Name, "_lp"):
@@ -82,13 +82,13 @@ func (u priorUses) density(y syntax.Expr, family string, plain bool) {
 	if c, ok := y.(*syntax.Call); ok && strings.HasPrefix(c.Name, "to_") && len(c.Args) == 1 {
 		y = c.Args[0]
 	}
-	if name, _ := root(y); plain && library.FindFamily(family) != nil {
+	if name, _ := baseVariable(y); plain && library.FindDistribution(family) != nil {
 		u.families[name] = append(u.families[name], family)
 	}
 }
 
 func (u priorUses) mark(e syntax.Expr) {
-	if n, ok := e.(*syntax.Name); ok {
+	if n, ok := e.(*syntax.Variable); ok {
 		u.variates[n.Name] = true
 	}
 	for _, x := range syntax.Children(e) {
@@ -97,22 +97,22 @@ func (u priorUses) mark(e syntax.Expr) {
 }
 
 // restricts reports whether a declaration excludes a part of a family's support.
-func restricts(t *syntax.Declared, family string) bool {
+func restricts(t *syntax.SizedType, family string) bool {
 	is := func(e syntax.Expr, x float64) bool { return e == nil || literal(e) != nil && *literal(e) == x }
-	support := library.FindFamily(family).Support
+	support := library.FindDistribution(family).Support
 	switch {
-	case t.Set == "ordered" || t.Set == "positive_ordered" || t.Set == "sum_to_zero_vector":
+	case t.Constraint == "ordered" || t.Constraint == "positive_ordered" || t.Constraint == "sum_to_zero_vector":
 		return true
-	case t.Set == "simplex":
+	case t.Constraint == "simplex":
 		return support != "simplex"
 	case support == library.SetByArguments: // programs declare bounds that match the arguments
 		return false
 	case support == library.Probability:
-		return !is(t.Low, 0) || !is(t.High, 1)
+		return !is(t.Lower, 0) || !is(t.Upper, 1)
 	case support == library.Positive:
-		return !is(t.Low, 0) || t.High != nil
+		return !is(t.Lower, 0) || t.Upper != nil
 	}
-	return t.Low != nil || t.High != nil
+	return t.Lower != nil || t.Upper != nil
 }
 
 // literal returns the value of an unsigned number, nil of other expressions.

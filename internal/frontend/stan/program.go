@@ -5,27 +5,28 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/check"
 	"github.com/drey-sampler/drey/internal/frontend/stan/convert"
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/typecheck"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Program is a program in Stan's language.
+// Program is a parsed and type-checked Stan program.
 type Program struct {
 	tree   *syntax.Program
 	source *syntax.Source
-	seed   uint32 // of random numbers in transformed data
+	seed   uint32 // for _rng calls in transformed data
 }
 
-// Read reads a program and checks it. include returns the text of a file that it includes; nil: it can't include any.
+// Read parses and type-checks a program. include returns the text of an included file; if it is nil, #include is an
+// error.
 func Read(text string, include func(name string) (string, error)) (*Program, error) {
 	tree, source, err := syntax.Parse(text, include)
 	if err == nil {
-		err = source.WithLine(check.Program(tree))
+		err = source.WithLine(typecheck.Program(tree))
 	}
 	if err != nil {
 		return nil, err
@@ -33,37 +34,37 @@ func Read(text string, include func(name string) (string, error)) (*Program, err
 	return &Program{tree: tree, source: source}, nil
 }
 
-// Seeded returns the program with other random numbers in its transformed data.
+// Seeded returns the program with a different seed for the random numbers in transformed data.
 func (p *Program) Seeded(seed uint32) *Program { return &Program{p.tree, p.source, seed} }
 
-// Text returns the program with what it includes in place.
-func (p *Program) Text() string { return p.source.Whole() }
+// Text returns the source with all includes expanded.
+func (p *Program) Text() string { return p.source.Expanded() }
 
-// Go returns the source of a main package with the same model, whose name is that of the program's file.
+// Go returns the source of a Go main package with the same model. name is the base name of the program's file.
 func (p *Program) Go(name string) ([]byte, error) {
 	source, err := convert.Source(p.tree, name)
 	return source, p.source.WithLine(err)
 }
 
-// Function returns the program as a model function. It runs it for the data that the model gets.
+// Function returns the program as a model function, which is specialized anew for each data set.
 func (p *Program) Function() model.Function { return model.FunctionFor(p.bind) }
 
-// bound is a program with its data.
-type bound struct {
+// boundProgram is a program bound to its data.
+type boundProgram struct {
 	*Program
-	known     map[string]*lanes.Value // data and transformed data
-	constants *lanes.Constants
-	loops     *manners
-	random    map[string]bool // generated quantities that are random
+	known     map[string]*values.Value // data and transformed data
+	constants *values.Constants
+	loops     *strategyCache
+	random    map[string]bool // the generated quantities that depend on random numbers
 	notes     []string
-	groups    map[string][]string // the names that ints of the data have, from 1
+	levels    map[string][]string // the factor levels of int variables in the data; the first is 1
 
 	keepsConstants bool // ~ and _lupdf drop nothing
 }
 
-// with reads the data and transforms them.
-func (p *Program) with(data model.Data) (*bound, error) {
-	b := &bound{Program: p, known: map[string]*lanes.Value{}, constants: lanes.NewConstants(), loops: newManners(), groups: map[string][]string{}, random: randomNames(p.tree.GeneratedQuantities)}
+// with reads and transforms the data.
+func (p *Program) with(data model.Data) (*boundProgram, error) {
+	b := &boundProgram{Program: p, known: map[string]*values.Value{}, constants: values.NewConstants(), loops: newStrategyCache(), levels: map[string][]string{}, random: randomNames(p.tree.GeneratedQuantities)}
 	err := b.read(data)
 	if err == nil {
 		err = b.transform()
@@ -71,52 +72,52 @@ func (p *Program) with(data model.Data) (*bound, error) {
 	return b, p.source.WithLine(err)
 }
 
-// bind runs the program once with its data, to see that it runs and which arrays its programs need.
+// bind runs the program once with its data, to report errors and to collect the constant arrays that its traces need.
 func (p *Program) bind(data model.Data) (*model.Bound, error) {
 	b, err := p.with(data)
 	if err != nil {
 		return nil, err
 	}
-	if err := b.try(); err != nil {
+	if err := b.dryRun(); err != nil {
 		return nil, p.source.WithLine(err)
 	}
-	b.constants.Complete = true
+	b.constants.Frozen = true
 	fields, columns := b.columns()
 	return &model.Bound{
-		Fields: fields, Data: columns, Notes: b.notes, Function: b.run, Anew: true, Complete: b.complete, Likelihood: b.likelihood(),
+		Fields: fields, Data: columns, Notes: b.notes, Function: b.run, Anew: true, Complete: b.completeData, Likelihood: b.likelihood(),
 		Language: model.Stan, NonCentred: p.nonCentred(),
 		Normalised: b.normalised().run, Unnormalised: unnormalisedPriors(p.tree),
 	}, nil
 }
 
-// transform runs the block 'transformed data'.
-func (b *bound) transform() error {
+// transform runs the transformed data block.
+func (b *boundProgram) transform() error {
 	if b.tree.TransformedData == nil {
 		return nil
 	}
-	m := b.machine(&lanes.Space{Float: tensor.F64})
-	err := m.guarded(func() {
+	m := b.newInterpreter(&values.State{Float: tensor.F64})
+	err := m.catch(func() {
 		m.run(b.tree.TransformedData.Statements, nil)
 		for _, d := range declarations(b.tree.TransformedData) {
 			b.keep(m, d)
 		}
 	})
-	b.notes = append(b.notes, fewOf(m.told)...)
+	b.notes = append(b.notes, truncateLines(m.printed)...)
 	return err
 }
 
-// keep checks a variable of the data or the transformed data, and keeps its value.
-func (b *bound) keep(m *machine, d *syntax.Declaration) {
-	m.satisfies(d)
+// keep validates a variable of data or transformed data, and stores its value.
+func (b *boundProgram) keep(m *interpreter, d *syntax.Declaration) {
+	m.validate(d)
 	v := m.scope.names[d.Name].value
 	b.known[d.Name] = v
-	if b.groups[d.Name] == nil { // else the column has the names
-		b.constants.Name(d.Name, v.Shape, v.Numbers)
+	if b.levels[d.Name] == nil { // otherwise the column of that name holds the levels
+		b.constants.Register(d.Name, v.Shape, v.Numbers)
 	}
 }
 
-// topOf returns the variables at the top of a block.
-func topOf(b *syntax.Block) (out []*syntax.Declaration) {
+// topLevel returns the top-level declarations of a block.
+func topLevel(b *syntax.Block) (out []*syntax.Declaration) {
 	if b == nil {
 		return nil
 	}
@@ -128,9 +129,9 @@ func topOf(b *syntax.Block) (out []*syntax.Declaration) {
 	return out
 }
 
-// declarations is topOf with the parts in the place of a variable that has some.
+// declarations is like topLevel, but replaces tuples and complex variables by their parts.
 func declarations(b *syntax.Block) (out []*syntax.Declaration) {
-	for _, d := range topOf(b) {
+	for _, d := range topLevel(b) {
 		out = append(out, leavesOf(d)...)
 	}
 	return out
@@ -138,8 +139,8 @@ func declarations(b *syntax.Block) (out []*syntax.Declaration) {
 
 func leavesOf(d *syntax.Declaration) (out []*syntax.Declaration) {
 	t := d.Type.Type()
-	for i := range t.Split() {
-		out = append(out, leavesOf(&syntax.Declaration{Place: d.Place, Name: partName(d.Name, t, i), Type: partOf(d.Type, i)})...)
+	for i := range t.PartTypes() {
+		out = append(out, leavesOf(&syntax.Declaration{Pos: d.Pos, Name: partName(d.Name, t, i), Type: partOf(d.Type, i)})...)
 	}
 	if out == nil {
 		return []*syntax.Declaration{d}
@@ -147,14 +148,14 @@ func leavesOf(d *syntax.Declaration) (out []*syntax.Declaration) {
 	return out
 }
 
-// try runs the program with values that stand for those of its parameters.
-func (b *bound) try() error {
+// dryRun runs the program with placeholders for its parameters.
+func (b *boundProgram) dryRun() error {
 	var problem error
 	_, err := tensor.Trace("stan", tensor.F64, []tensor.Param{{Name: "any", DType: tensor.F64}}, func(in []tensor.Value) []tensor.Value {
-		h := &trial{any: in[0]}
-		m := b.machine(&lanes.Space{Float: tensor.F64, Trace: in[0], Constants: b.constants})
-		problem = b.play(m, h)
-		b.notes = append(b.notes, fewOf(m.told)...)
+		h := &dryRunHandler{any: in[0]}
+		m := b.newInterpreter(&values.State{Float: tensor.F64, Trace: in[0], Constants: b.constants})
+		problem = b.execute(m, h)
+		b.notes = append(b.notes, truncateLines(m.printed)...)
 		return in
 	})
 	if problem == nil {
@@ -163,15 +164,16 @@ func (b *bound) try() error {
 	return problem
 }
 
-// columns returns the data as fields of a model: what the program declares, and other arrays that it needs.
-func (b *bound) columns() ([]dataset.Field, model.Data) {
+// columns returns the model's data fields: the declared data and the other constant arrays that the traces need.
+func (b *boundProgram) columns() ([]dataset.Field, model.Data) {
 	var fields []dataset.Field
 	data := model.Data{}
 	add := func(name string, d tensor.DType, shape []int, x []float64) {
 		if len(x) == 0 || slices.ContainsFunc(fields, func(f dataset.Field) bool { return f.Name == name }) {
 			return
 		}
-		// Gradients guard against a column that may be infinite with a copy of it, which makes a regression's step three times as long.
+		// The gradient makes a guarded copy of a column that may be infinite, which triples the time of a regression's
+		// step.
 		f := dataset.Field{Name: name, DType: d, Infinite: slices.ContainsFunc(x, func(y float64) bool { return math.Abs(y) > math.MaxFloat32 })}
 		if slices.ContainsFunc(x, math.IsNaN) {
 			f.Kind = dataset.Partial
@@ -187,7 +189,7 @@ func (b *bound) columns() ([]dataset.Field, model.Data) {
 		}
 		fields = append(fields, f)
 	}
-	for _, c := range b.constants.Found {
+	for _, c := range b.constants.Arrays {
 		add(c.Name, c.DType, c.Shape, c.X)
 	}
 	for _, d := range declarations(b.tree.Data) {
@@ -197,7 +199,7 @@ func (b *bound) columns() ([]dataset.Field, model.Data) {
 			data[d.Name] = int(v.Numbers[0])
 			continue
 		}
-		if names := b.groups[d.Name]; names != nil {
+		if names := b.levels[d.Name]; names != nil {
 			a := model.Array{Shape: v.Shape}
 			for _, n := range v.Numbers {
 				a.Text = append(a.Text, names[int(n)-1])
@@ -214,17 +216,17 @@ func (b *bound) columns() ([]dataset.Field, model.Data) {
 	return fields, data
 }
 
-// run is the model's function.
-func (b *bound) run(c *model.Context, in model.Inputs) {
-	space := &lanes.Space{Float: in.Float(), Constants: b.constants, Column: in.Numbers}
-	m := b.machine(space)
-	if err := b.play(m, &sites{c: c}); err != nil {
+// run is the model function.
+func (b *boundProgram) run(c *model.Context, in model.Inputs) {
+	space := &values.State{Float: in.Float(), Constants: b.constants, Column: in.Numbers}
+	m := b.newInterpreter(space)
+	if err := b.execute(m, &modelHandler{c: c}); err != nil {
 		panic(&tensor.Error{Msg: b.source.WithLine(err).Error()})
 	}
 }
 
-// fewOf returns the first lines that a block prints.
-func fewOf(told []string) []string {
+// truncateLines limits the printed output of a block to its first lines.
+func truncateLines(told []string) []string {
 	const most = 20
 	if len(told) <= most {
 		return told
@@ -232,8 +234,9 @@ func fewOf(told []string) []string {
 	return append(told[:most:most], fmt.Sprintf("the program prints %d lines more", len(told)-most))
 }
 
-// likelihood returns the variable that has the log likelihood by observation, by the name that Stan's users give it; "" where there is none.
-func (b *bound) likelihood() string {
+// likelihood returns "log_lik", the conventional name of the pointwise log likelihood, if the program has such a
+// variable and it is not random. Otherwise it returns "".
+func (b *boundProgram) likelihood() string {
 	const name = "log_lik"
 	all := slices.Concat(declarations(b.tree.TransformedParameters), declarations(b.tree.GeneratedQuantities))
 	if b.random[name] || !slices.ContainsFunc(all, func(d *syntax.Declaration) bool { return d.Name == name }) {

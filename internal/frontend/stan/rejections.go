@@ -5,96 +5,96 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/library"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 )
 
 // Where Stan throws in 'generated quantities', the draw is rejected: all its generated quantities are NaN. A compiled
 // program can't throw, so each check is a term that is -∞ where it fails.
 
-// literally runs f with known arrays as literals of the program. Otherwise they would be added to the model's data, and
-// a run's copy of these has to stay valid when a check is added.
-func (m *machine) literally(f func(s *lanes.Space)) {
-	defer func(constants *lanes.Constants) { m.space.Constants = constants }(m.space.Constants)
-	m.space.Constants = nil
-	f(m.space)
+// withLiterals runs f with known arrays embedded as literals. Otherwise they would be added to the model's data, and a
+// stored run's copy of the data must stay valid when a check is added.
+func (m *interpreter) withLiterals(f func(s *values.State)) {
+	defer func(constants *values.Constants) { m.state.Constants = constants }(m.state.Constants)
+	m.state.Constants = nil
+	f(m.state)
 }
 
-// checkRandom rejects the draw where the arguments of a _rng function are invalid. In transformed data that is an error.
-func (m *machine) checkRandom(function string, args []*lanes.Value) {
-	m.literally(func(s *lanes.Space) {
+// checkRandom rejects the draw if the arguments of a _rng function are invalid. In transformed data that is an error.
+func (m *interpreter) checkRandom(function string, args []*values.Value) {
+	m.withLiterals(func(s *values.State) {
 		for _, c := range library.RNGChecks(s, function, args) {
 			if c.Holds.Known() && !slices.Contains(c.Holds.Numbers, 0) {
 				continue
 			}
-			x := m.counted(s.Choose(c.Holds, lanes.Number(0), lanes.Number(impossible)))
+			x := m.masked(s.Select(c.Holds, values.Real(0), values.Real(logZero)))
 			if s.Trace.IsValid() {
-				m.terms = append(m.terms, &term{at: m.at, what: c.Otherwise, argument: true, value: x})
-			} else if slices.ContainsFunc(x.Numbers, hopeless) {
-				lanes.Fail("%s", c.Otherwise)
+				m.terms = append(m.terms, &term{pos: m.pos, reason: c.Message, rngCheck: true, value: x})
+			} else if slices.ContainsFunc(x.Numbers, isImpossible) {
+				values.Fail("%s", c.Message)
 			}
 		}
 	})
 }
 
-func checksArgument(t *term) bool { return t.argument }
+func isRNGCheck(t *term) bool { return t.rngCheck }
 
-// inLanes returns a term's sum for each of the present lanes.
-func (m *machine) inLanes(t *term) *lanes.Value {
-	if t.value.Lanes == m.space.Lanes {
+// inLanes returns the sum of a term for each of the current lanes.
+func (m *interpreter) inLanes(t *term) *values.Value {
+	if t.value.Lanes == m.state.Lanes {
 		return t.value
 	}
-	return m.space.SumTo(t.value, m.space.Lanes)
+	return m.state.SumTo(t.value, m.state.Lanes)
 }
 
-// takeChecks removes the checks of arguments among the terms from the first on, and returns them as one term. A traced
-// while loop carries it in its state.
-func (m *machine) takeChecks(first int) *term {
-	sum, whats := &term{at: m.at, argument: true, value: lanes.Number(0)}, []string{}
-	m.literally(func(s *lanes.Space) {
+// takeChecks removes the _rng argument checks from m.terms[first:] and returns their sum as one term, which a traced
+// while loop carries in its state.
+func (m *interpreter) takeChecks(first int) *term {
+	sum, whats := &term{pos: m.pos, rngCheck: true, value: values.Real(0)}, []string{}
+	m.withLiterals(func(s *values.State) {
 		for _, t := range m.terms[first:] {
-			if !t.argument {
+			if !t.rngCheck {
 				continue
 			}
-			if sum.at, sum.value = t.at, s.Binary("+", sum.value, m.inLanes(t)); !slices.Contains(whats, t.what) {
-				whats = append(whats, t.what)
+			if sum.pos, sum.value = t.pos, s.Binary("+", sum.value, m.inLanes(t)); !slices.Contains(whats, t.reason) {
+				whats = append(whats, t.reason)
 			}
 		}
 	})
-	m.terms = append(m.terms[:first:first], slices.DeleteFunc(slices.Clone(m.terms[first:]), checksArgument)...)
-	sum.what = strings.Join(whats, ", or ")
+	m.terms = append(m.terms[:first:first], slices.DeleteFunc(slices.Clone(m.terms[first:]), isRNGCheck)...)
+	sum.reason = strings.Join(whats, ", or ")
 	return sum
 }
 
 // rejection says why a draw's generated quantities are NaN.
 type rejection struct {
 	reasons []string
-	first   *lanes.Value // the number, from 1, of the first reason that holds; 0 where none does
+	first   *values.Value // one-based index of the first reason that applies; 0 if none does
 }
 
-// rejected returns what the terms so far reject a draw for.
-func (m *machine) rejected() rejection {
-	r := rejection{first: lanes.Number(0)}
-	m.literally(func(s *lanes.Space) {
+// rejected returns the reasons for which the terms so far reject a draw.
+func (m *interpreter) rejected() rejection {
+	r := rejection{first: values.Real(0)}
+	m.withLiterals(func(s *values.State) {
 		for _, t := range slices.Backward(m.terms) {
-			reason := fmt.Sprintf("%s (line %d)", t.what, t.at.Line)
+			reason := fmt.Sprintf("%s (line %d)", t.reason, t.pos.Line)
 			if !slices.Contains(r.reasons, reason) {
 				r.reasons = append(r.reasons, reason)
 			}
-			number := lanes.Number(float64(1 + slices.Index(r.reasons, reason)))
-			r.first = s.Choose(s.Binary("==", m.inLanes(t), lanes.Number(impossible)), number, r.first)
+			number := values.Real(float64(1 + slices.Index(r.reasons, reason)))
+			r.first = s.Select(s.Binary("==", m.inLanes(t), values.Real(logZero)), number, r.first)
 		}
 	})
 	return r
 }
 
-// generated returns a generated quantity, which is NaN in a draw that is rejected.
-func (m *machine) generated(v *lanes.Value) *lanes.Value {
-	if !slices.ContainsFunc(m.terms, checksArgument) {
+// generated returns the value of a generated quantity, or NaN if the draw is rejected.
+func (m *interpreter) generated(v *values.Value) *values.Value {
+	if !slices.ContainsFunc(m.terms, isRNGCheck) {
 		return m.unlessRejected(v)
 	}
 	if v.Size() > 0 {
-		m.literally(func(s *lanes.Space) { v = s.Choose(m.rejection.first, unassigned(v.Type, v.Shape), v) })
+		m.withLiterals(func(s *values.State) { v = s.Select(m.rejection.first, unassigned(v.Type, v.Shape), v) })
 	}
 	return v
 }

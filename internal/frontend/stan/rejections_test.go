@@ -39,7 +39,8 @@ var rngArguments = map[string][]string{
 	"gamma":   {"[[0.9, 0.1], [0.2, 0.8]]", "[[0.9, 0.2], [0.1, 0.8]]"},
 }
 
-// rngCalls has the kinds of the arguments of each _rng function, and what picks a number from its result.
+// rngCalls gives the kinds of the arguments of each _rng function, and an expression that picks a scalar from its
+// result.
 var rngCalls = []string{
 	"normal loc pos", "student_t pos loc pos", "cauchy loc pos", "double_exponential loc pos", "logistic loc pos",
 	"gumbel loc pos", "skew_normal loc pos loc", "exp_mod_normal loc pos pos", "skew_double_exponential loc pos tau",
@@ -59,7 +60,7 @@ var rngCalls = []string{
 	"inv_wishart_cholesky nu factor [1,1]",
 }
 
-// rejects reports whether a block rejects all draws: its variable "after" is NaN then, whatever was drawn.
+// rejects reports whether a block rejects all draws, in which case its variable "after" is NaN whatever was drawn.
 func rejects(t *testing.T, block string) bool {
 	t.Helper()
 	got := predicted(t, "parameters { real zero; } generated quantities { "+block+" real after = std_normal_rng(); }", 1)
@@ -67,7 +68,7 @@ func rejects(t *testing.T, block string) bool {
 }
 
 // TestRNGArguments calls each _rng function with valid arguments, and with each one invalid in turn. The arguments
-// depend on the parameter: constants that have no distribution are an error when the program is read.
+// depend on the parameter, because invalid constants are already an error when the program is read.
 func TestRNGArguments(t *testing.T) {
 	for _, call := range rngCalls {
 		kinds, pick := strings.Fields(call), ""

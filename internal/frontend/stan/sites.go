@@ -10,26 +10,27 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// source is a statement, or one thing that it demands: its terms are one site.
-type source struct {
-	at   syntax.Place
-	what string
-	seen bool
+// siteKey identifies a statement, or one check that it makes. The terms with the same key form one site.
+type siteKey struct {
+	pos      syntax.Pos
+	reason   string
+	observed bool
 }
 
-// declareTerms hands the summands of the log density over: observations as such, constants as one number, and all others line by line.
-func (m *machine) declareTerms(b *bound, h host) {
-	var order []source
-	bySource := map[source][]*term{}
+// emitSites passes the terms of the log density to the handler: observations as observed sites, all constants as one
+// factor, and the rest as one factor per statement.
+func (m *interpreter) emitSites(b *boundProgram, h handler) {
+	var order []siteKey
+	bySource := map[siteKey][]*term{}
 	constant := 0.0
 	for _, t := range m.terms {
-		if t.seen == nil && t.value.Known() && !slices.ContainsFunc(t.value.Numbers, hopeless) {
+		if t.observation == nil && t.value.Known() && !slices.ContainsFunc(t.value.Numbers, isImpossible) {
 			for _, x := range t.value.Numbers {
 				constant += x
 			}
 			continue
 		}
-		from := source{t.at, t.what, t.seen != nil}
+		from := siteKey{t.pos, t.reason, t.observation != nil}
 		if bySource[from] == nil {
 			order = append(order, from)
 		}
@@ -43,25 +44,25 @@ func (m *machine) declareTerms(b *bound, h host) {
 		return name
 	}
 	for _, from := range order {
-		m.at = from.at
-		line, terms := "line "+strconv.Itoa(from.at.Line), bySource[from]
+		m.pos = from.pos
+		line, terms := "line "+strconv.Itoa(from.pos.Line), bySource[from]
 		switch {
-		case from.seen && len(terms) == 1:
-			m.observe(h, unique(b.observed(terms[0].seen, line)), terms[0].seen)
-		case from.what != "":
-			h.factor(unique(line+": "+from.what), m.sumOf(terms))
+		case from.observed && len(terms) == 1:
+			m.observe(h, unique(b.observed(terms[0].observation, line)), terms[0].observation)
+		case from.reason != "":
+			h.factor(unique(line+": "+from.reason), m.sumOf(terms))
 		default:
 			h.factor(unique(line), m.sumOf(terms))
 		}
 	}
 	if constant != 0 {
-		h.factor("constants", tensor.In(m.space.Trace, constant))
+		h.factor("constants", tensor.In(m.state.Trace, constant))
 	}
 }
 
-// observed returns the name of an observation: that of the data which it is, all of them in their order. Else it says where it stands, so that nobody takes
-// a part for the whole.
-func (b *bound) observed(o *observation, line string) string {
+// observed names an observed site. If the variates are exactly a data variable, it has that variable's name. Otherwise
+// the name includes the line, so that a part is not mistaken for the whole.
+func (b *boundProgram) observed(o *observation, line string) string {
 	is := func(name string) bool {
 		v := b.known[name]
 		return v != nil && slices.Equal(v.Numbers, o.args[0].Numbers)
@@ -70,15 +71,15 @@ func (b *bound) observed(o *observation, line string) string {
 		return o.name
 	}
 	for _, d := range declarations(b.tree.Data) {
-		if is(d.Name) && b.known[o.name] == nil && o.name != "" { // an argument of a function
+		if is(d.Name) && b.known[o.name] == nil && o.name != "" { // the variate is an argument of a function
 			return d.Name
 		}
 	}
 	return cmp.Or(o.name, "data") + " of " + line
 }
 
-func (m *machine) observe(h host, name string, o *observation) {
-	d := o.density(m.space)
+func (m *interpreter) observe(h handler, name string, o *observation) {
+	d := o.density(m.state)
 	whole := slices.Concat(d.Like.Shape, d.Dist.Event())
 	if l := d.Like.Lanes; l != nil {
 		whole = slices.Concat([]int{l.Len()}, whole)
@@ -86,15 +87,15 @@ func (m *machine) observe(h host, name string, o *observation) {
 	h.observe(name, d.Dist, d.Y.BroadcastTo(whole...))
 }
 
-// sumOf returns the sum of terms; the elements of one alone stay as they are, so that rows can be seen.
-func (m *machine) sumOf(terms []*term) tensor.Value {
+// sumOf returns the sum of terms. A single term keeps its elements, so that its rows stay visible.
+func (m *interpreter) sumOf(terms []*term) tensor.Value {
 	var sum tensor.Value
 	for _, t := range terms {
 		var v tensor.Value
-		if t.seen == nil {
-			v = tensor.In(m.space.Trace, m.space.Tensor(t.value))
+		if t.observation == nil {
+			v = tensor.In(m.state.Trace, m.state.Tensor(t.value))
 		} else {
-			d := t.seen.density(m.space)
+			d := t.observation.density(m.state)
 			v = d.Dist.LogProb(d.Y)
 		}
 		switch {

@@ -4,217 +4,218 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// ending is how statements end.
-type ending int
+// signal says how control leaves a statement.
+type signal int
 
 const (
-	goesOn    ending = iota
-	continued        // the iteration is over
-	broke            // the loop is over
-	returned         // the function is over
+	sigNone     signal = iota
+	sigContinue        // ends the iteration
+	sigBreak           // ends the loop
+	sigReturn          // ends the function
 )
 
-// outcome is what came of statements.
+// outcome is the result of running statements.
 type outcome struct {
-	ending ending
-	value  *lanes.Value // of a return
+	signal signal
+	value  *values.Value // the returned value
 }
 
-// follow is what comes after a block, up to the end of the iteration or function.
-type follow struct {
+// continuation is the code that follows a statement, up to the end of the iteration or function.
+type continuation struct {
 	statements []syntax.Statement
 	scope      *scope
-	next       *follow
+	next       *continuation
 }
 
 // run runs the statements of a block.
-func (m *machine) run(list []syntax.Statement, then *follow) outcome {
+func (m *interpreter) run(list []syntax.Statement, then *continuation) outcome {
 	for i, s := range list {
-		m.at = s.At()
-		if out := m.statement(s, &follow{list[i+1:], m.scope, then}); out.ending != goesOn {
+		m.pos = s.Position()
+		if out := m.statement(s, &continuation{list[i+1:], m.scope, then}); out.signal != sigNone {
 			return out
 		}
 	}
 	return outcome{}
 }
 
-// finish runs what follows to the end.
-func (m *machine) finish(f *follow) outcome {
+// finish runs a continuation to its end.
+func (m *interpreter) finish(f *continuation) outcome {
 	for ; f != nil; f = f.next {
 		m.scope = f.scope
-		if out := m.run(f.statements, f.next); out.ending != goesOn {
+		if out := m.run(f.statements, f.next); out.signal != sigNone {
 			return out
 		}
 	}
-	return outcome{ending: m.edge}
+	return outcome{signal: m.fallOff}
 }
 
-func (m *machine) statement(s syntax.Statement, then *follow) outcome {
+func (m *interpreter) statement(s syntax.Statement, then *continuation) outcome {
 	switch s := s.(type) {
 	case *syntax.Declaration:
 		m.declaration(s)
 	case *syntax.Assignment:
 		m.assign(s)
-	case *syntax.Increment:
-		m.increase(s)
+	case *syntax.TargetIncrement:
+		m.incrementTarget(s)
 	case *syntax.Tilde:
 		m.tilde(s)
 	case *syntax.For:
-		return m.loop(s, then)
+		return m.forLoop(s, then)
 	case *syntax.While:
 		return m.while(s, then)
 	case *syntax.If:
 		return m.branch(s, then)
-	case *syntax.Jump:
+	case *syntax.BreakOrContinue:
 		if s.Continue {
-			return outcome{ending: continued}
+			return outcome{signal: sigContinue}
 		}
-		return outcome{ending: broke}
+		return outcome{signal: sigBreak}
 	case *syntax.Return:
 		if s.Value == nil {
-			return outcome{ending: returned}
+			return outcome{signal: sigReturn}
 		}
-		return outcome{ending: returned, value: m.space.Here(m.eval(s.Value)).As(m.returns)}
+		return outcome{signal: sigReturn, value: m.state.InLanes(m.eval(s.Value)).As(m.returnType)}
 	case *syntax.Block:
-		return m.inner(func() outcome { return m.run(s.Statements, then) })
-	case *syntax.Telling:
-		m.telling(s)
-	case *syntax.Do:
+		return m.scoped(func() outcome { return m.run(s.Statements, then) })
+	case *syntax.PrintStmt:
+		m.printStmt(s)
+	case *syntax.CallStmt:
 		m.call(s.Call)
 	}
 	return outcome{}
 }
 
-func (m *machine) declaration(s *syntax.Declaration) {
-	x := m.blank(s.Type)
+func (m *interpreter) declaration(s *syntax.Declaration) {
+	x := m.uninitializedOf(s.Type)
 	if s.Value != nil {
-		x = lanes.Partwise(x.Type, []*lanes.Value{x, m.space.Here(m.eval(s.Value)).As(x.Type)}, func(_ syntax.Type, a []*lanes.Value) *lanes.Value {
+		x = values.MapParts(x.Type, []*values.Value{x, m.state.InLanes(m.eval(s.Value)).As(x.Type)}, func(_ syntax.Type, a []*values.Value) *values.Value {
 			if !slices.Equal(a[0].Shape, a[1].Shape) {
-				lanes.Fail("%s is declared with %s, and its value has %s", s.Name, lanes.Sizes(a[0].Shape), lanes.Sizes(a[1].Shape))
+				values.Fail("%s is declared with %s, and its value has %s", s.Name, values.FormatShape(a[0].Shape), values.FormatShape(a[1].Shape))
 			}
 			return a[1]
 		})
 	}
-	m.declare(s.Name, x, m.typing.locals)
+	m.declare(s.Name, x, m.level.localsAreVars)
 }
 
-func (m *machine) assign(s *syntax.Assignment) {
+func (m *interpreter) assign(s *syntax.Assignment) {
 
 	if x := m.summand(s); x != nil {
-		m.storeTo(s.To, x, true)
+		m.storeTo(s.LHS, x, true)
 		return
 	}
 	x := m.eval(s.Value)
 	if s.Op != "" {
-		x = m.space.Binary(s.Op, m.eval(s.To), x)
+		x = m.state.Binary(s.Op, m.eval(s.LHS), x)
 	}
-	m.storeTo(s.To, x, false)
+	m.storeTo(s.LHS, x, false)
 }
 
-// summand returns what an assignment adds to its left side, where that is all it does: x += e, x -= e, x = x + e. Iterations can add in any order.
-func (m *machine) summand(s *syntax.Assignment) *lanes.Value {
-	name, by := root(s.To)
+// summand recognizes a sum reduction, x += e, x -= e or x = x + e, and returns the amount added; otherwise it returns
+// nil. Iterations can add in any order, so a reduction does not prevent vectorization.
+func (m *interpreter) summand(s *syntax.Assignment) *values.Value {
+	name, by := baseVariable(s.LHS)
 	v := m.scope.find(name)
-	if v == nil || v.watch == nil || m.space.Lanes == nil || v.lanes == m.space.Lanes {
+	if v == nil || v.log == nil || m.state.Lanes == nil || v.lanes == m.state.Lanes {
 		return nil
 	}
-	if slices.ContainsFunc(by, func(i syntax.Index) bool { return i.One != nil && several(i) }) { // an element that the array has twice gains once
+	if slices.ContainsFunc(by, func(i syntax.Index) bool { return i.Expr != nil && isMultiIndex(i) }) { // an element that a multi-index repeats is incremented only once
 		return nil
 	}
 	value, op := s.Value, s.Op
-	if b, ok := value.(*syntax.Binary); ok && op == "" && (b.Op == "+" || b.Op == "-") && same(b.X, s.To) {
+	if b, ok := value.(*syntax.Binary); ok && op == "" && (b.Op == "+" || b.Op == "-") && sameExpr(b.X, s.LHS) {
 		value, op = b.Y, b.Op
-	} else if ok && op == "" && b.Op == "+" && same(b.Y, s.To) {
+	} else if ok && op == "" && b.Op == "+" && sameExpr(b.Y, s.LHS) {
 		value, op = b.X, b.Op
 	}
 	if op != "+" && op != "-" || mentions(value, name) {
 		return nil
 	}
-	x := m.space.Here(m.eval(value))
+	x := m.state.InLanes(m.eval(value))
 	if op == "-" {
-		x = m.space.Unary("-", x)
+		x = m.state.Unary("-", x)
 	}
-	shape := m.space.Find(v.typ, v.shape(), m.indices(by)).Shape
+	shape := m.state.Resolve(v.typ, v.shape(), m.indices(by)).Shape
 	if len(x.Shape) == 0 && len(shape) > 0 {
-		x = m.space.Binary("+", lanes.Numbers(syntax.Of(syntax.Vector), shape, make([]float64, tensor.NumElements(shape))), x)
+		x = m.state.Binary("+", values.FromSlice(syntax.Of(syntax.Vector), shape, make([]float64, tensor.NumElements(shape))), x)
 	}
 	return x
 }
 
-// storeTo assigns to a left side.
-func (m *machine) storeTo(to syntax.Expr, x *lanes.Value, add bool) {
-	if t, ok := to.(*syntax.Tupled); ok {
+// storeTo assigns x to an lvalue, or adds x to it.
+func (m *interpreter) storeTo(to syntax.Expr, x *values.Value, add bool) {
+	if t, ok := to.(*syntax.TupleExpr); ok {
 		for i, e := range t.Elements {
 			m.storeTo(e, x.Parts[i], false)
 		}
 		return
 	}
-	name, by := root(to)
+	name, by := baseVariable(to)
 	if name == "" {
-		panic(syntax.Errorf(to.At(), "elements of a slice can't be assigned to: write x[i, j] in the place of x[…][j]"))
+		panic(syntax.Errorf(to.Position(), "elements of a slice can't be assigned to: write x[i, j] in the place of x[…][j]"))
 	}
-	if t := to.Type(); t.Split() != nil { // which may have complex numbers where x has real ones
+	if t := to.Type(); t.PartTypes() != nil { // promote real parts of x to complex ones
 		x = x.As(t)
 	}
 	m.storeAt(name, m.indices(by), x, add)
 }
 
-// storeAt assigns to the elements of a variable that indices choose.
-func (m *machine) storeAt(name string, by []lanes.Index, x *lanes.Value, add bool) {
+// storeAt assigns to the indexed elements of a variable.
+func (m *interpreter) storeAt(name string, by []values.Index, x *values.Value, add bool) {
 	for i, p := range x.Parts {
 		m.storeAt(partName(name, x.Type, i), by, p, false)
 	}
 	switch v := m.scope.find(name); {
 	case x.Parts != nil:
-	case lanes.Traced(by):
+	case values.HasTracedIndex(by):
 		m.storeTraced(v, by, x)
 	case len(by) == 0:
-		m.store(v, lanes.All(v.typ, v.shape()), x, add)
+		m.store(v, values.SelectAll(v.typ, v.shape()), x, add)
 	default:
-		m.store(v, m.space.Find(v.typ, v.shape(), by), x, add)
+		m.store(v, m.state.Resolve(v.typ, v.shape(), by), x, add)
 	}
 }
 
-// storeTraced assigns to elements whose places depend on parameters.
-func (m *machine) storeTraced(v *variable, by []lanes.Index, x *lanes.Value) {
-	if v.lanes != m.space.Lanes || m.watched(v) || v.stream != nil {
-		panic(&lanes.Conflict{Why: "an index depends on parameters"})
+// storeTraced assigns to elements whose indices depend on parameters.
+func (m *interpreter) storeTraced(v *variable, by []values.Index, x *values.Value) {
+	if v.lanes != m.state.Lanes || m.tracked(v) || v.window != nil {
+		panic(&values.VectorizeError{Reason: "an index depends on parameters"})
 	}
-	m.set(v, m.space.PutTraced(v.value, by, m.space.Here(x)))
+	m.set(v, m.state.PutTraced(v.value, by, m.state.InLanes(x)))
 }
 
-// telling prints, or says that the program rejects its data or parameters.
-func (m *machine) telling(s *syntax.Telling) {
-	text := m.tell(s)
+// printStmt runs print, reject or fatal_error.
+func (m *interpreter) printStmt(s *syntax.PrintStmt) {
+	text := m.formatPrint(s)
 	switch {
-	case s.What == "print":
-		m.told = append(m.told, text)
-	case len(m.when) == 0:
-		panic(syntax.Errorf(s.Place, "the program rejects its data: %s", text))
-	default: // where the parameters lead here, the density is 0
-		m.add(&term{at: s.Place, what: s.What, value: lanes.Number(impossible)})
+	case s.Keyword == "print":
+		m.printed = append(m.printed, text)
+	case len(m.conditions) == 0:
+		panic(syntax.Errorf(s.Pos, "the program rejects its data: %s", text))
+	default: // the density is 0 for the parameters that lead here
+		m.addTerm(&term{pos: s.Pos, reason: s.Keyword, value: values.Real(logZero)})
 	}
 }
 
-// same reports whether two expressions are written the same way.
-func same(a, b syntax.Expr) bool {
+// sameExpr reports whether two expressions are syntactically equal.
+func sameExpr(a, b syntax.Expr) bool {
 	x, y := syntax.Children(a), syntax.Children(b)
 	if len(x) != len(y) {
 		return false
 	}
 	for i := range x {
-		if !same(x[i], y[i]) {
+		if !sameExpr(x[i], y[i]) {
 			return false
 		}
 	}
 	switch a := a.(type) {
-	case *syntax.Name:
-		b, ok := b.(*syntax.Name)
+	case *syntax.Variable:
+		b, ok := b.(*syntax.Variable)
 		return ok && a.Name == b.Name
 	case *syntax.Number:
 		b, ok := b.(*syntax.Number)
@@ -224,16 +225,16 @@ func same(a, b syntax.Expr) bool {
 		return ok && a.Op == b.Op
 	case *syntax.Indexed:
 		b, ok := b.(*syntax.Indexed)
-		return ok && len(a.By) == len(b.By) && slices.EqualFunc(a.By, b.By, func(i, j syntax.Index) bool {
-			return i.Range == j.Range && (i.One == nil) == (j.One == nil) && (i.From == nil) == (j.From == nil) && (i.To == nil) == (j.To == nil)
+		return ok && len(a.Indices) == len(b.Indices) && slices.EqualFunc(a.Indices, b.Indices, func(i, j syntax.Index) bool {
+			return i.Range == j.Range && (i.Expr == nil) == (j.Expr == nil) && (i.From == nil) == (j.From == nil) && (i.To == nil) == (j.To == nil)
 		})
 	}
 	return false
 }
 
-// mentions reports whether an expression has a variable in it.
+// mentions reports whether an expression refers to a variable.
 func mentions(e syntax.Expr, name string) bool {
-	if n, ok := e.(*syntax.Name); ok {
+	if n, ok := e.(*syntax.Variable); ok {
 		variable, _, _ := strings.Cut(name, ".")
 		return n.Name == variable
 	}

@@ -9,7 +9,8 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 )
 
-// try writes something, and returns nil; or it leaves everything as it was, and returns why that can't be written.
+// try calls write and returns nil. If the code can't be converted, it restores the writer's state and returns the
+// reason.
 func (w *writer) try(write func()) (refusal *syntax.Error) {
 	was, variables := *w, map[*variable]variable{}
 	was.vars, was.sites, was.done, was.lines = maps.Clone(w.vars), maps.Clone(w.sites), maps.Clone(w.done), slices.Clone(w.lines)
@@ -29,7 +30,7 @@ func (w *writer) try(write func()) (refusal *syntax.Error) {
 	return nil
 }
 
-// refusalOf returns what was recovered, if it is nothing or a refusal.
+// refusalOf returns a recovered value that is nil or a conversion error, and panics again with any other.
 func refusalOf(r any) *syntax.Error {
 	e, ok := r.(*syntax.Error)
 	if r != nil && !ok {
@@ -38,16 +39,16 @@ func refusalOf(r any) *syntax.Error {
 	return e
 }
 
-// forLoop writes a loop in the best way that it has.
+// forLoop writes a loop in the first form that works: vectorized, as a tensor.For, or as a Go loop.
 func (w *writer) forLoop(s *syntax.For, b *syntax.Block) {
 	if w.loop != nil {
-		refuse(s.Place, "a loop within rows")
+		refuse(s.Pos, "a loop within rows")
 	}
 	if s.In != nil {
-		refuse(s.Place, "a loop through the elements of a container")
+		refuse(s.Pos, "a loop through the elements of a container")
 	}
 	first, last := w.size(s.From), w.size(s.To)
-	counter := &variable{Declaration: &syntax.Declaration{Name: s.Name, Type: &syntax.Declared{Kind: syntax.Int}}}
+	counter := &variable{Declaration: &syntax.Declaration{Name: s.Name, Type: &syntax.SizedType{Kind: syntax.Int}}}
 	w.vars[s.Name] = counter
 	if w.try(func() {
 		w.loop = s
@@ -57,31 +58,32 @@ func (w *writer) forLoop(s *syntax.For, b *syntax.Block) {
 		return
 	}
 	w.compound(s, func(changed []string) {
-		counter.code, counter.counts = w.fresh(s.Name), true
+		counter.code, counter.isLoopIndex = w.fresh(s.Name), true
 		defer delete(w.sites, "go "+counter.code)
 		if w.try(func() {
-			w.say("tensor.For(%s, %s, func(%s tensor.Value) {", first, last, counter.code)
-			w.within(s.Body, b)
-			w.say("}%s)", strings.Join(append([]string{""}, changed...), ", &"))
+			w.emit("tensor.For(%s, %s, func(%s tensor.Value) {", first, last, counter.code)
+			w.nested(s.Body, b)
+			w.emit("}%s)", strings.Join(append([]string{""}, changed...), ", &"))
 		}) == nil {
 			return
 		}
-		counter.counts, counter.number = false, true
-		w.say("for %[1]s := %[2]s; %[1]s <= %[3]s; %[1]s++ {", counter.code, first, last)
-		w.within(s.Body, b)
-		w.say("}")
+		counter.isLoopIndex, counter.isGoInt = false, true
+		w.emit("for %[1]s := %[2]s; %[1]s <= %[3]s; %[1]s++ {", counter.code, first, last)
+		w.nested(s.Body, b)
+		w.emit("}")
 	})
 }
 
-// within writes statements between braces of Go.
-func (w *writer) within(s syntax.Statement, b *syntax.Block) {
+// nested writes statements inside Go braces.
+func (w *writer) nested(s syntax.Statement, b *syntax.Block) {
 	w.depth++
 	w.statement(s, b)
 	w.depth--
 }
 
-// compound has write put a statement between braces. What it needs is declared before them: parameters, the variables that it assigns to, whose names in Go
-// write gets, and one for what it adds to the log density.
+// compound calls write to emit a statement with braces, after declaring what it needs: the parameters it reads, the
+// variables it assigns, and an accumulator for what it adds to the log density. write receives the Go names of the
+// variables that change.
 func (w *writer) compound(s syntax.Statement, write func(changed []string)) {
 	var changed []string
 	inner, adds := map[string]bool{}, false
@@ -93,31 +95,31 @@ func (w *writer) compound(s syntax.Statement, write func(changed []string)) {
 		case *syntax.Declaration:
 			inner[s.Name] = true
 		case *syntax.Assignment:
-			if name, _ := elementsOf(s.To); !inner[name] && !slices.Contains(changed, w.name(s.Place, name).text) {
+			if name, _ := indexedVariable(s.LHS); !inner[name] && !slices.Contains(changed, w.name(s.Pos, name).text) {
 				changed = append(changed, w.vars[name].code)
 			}
-		case *syntax.Telling:
-			adds = adds || s.What != "print"
-		case *syntax.Tilde, *syntax.Increment:
+		case *syntax.PrintStmt:
+			adds = adds || s.Keyword != "print"
+		case *syntax.Tilde, *syntax.TargetIncrement:
 			adds = true
 		}
 		return true
 	})
-	outermost := adds && w.sum == "" && w.function == nil
+	outermost := adds && w.accumulator == "" && w.function == nil
 	if outermost {
-		w.sum = w.fresh("log_density")
-		w.say("%s := tensor.Lift(0.0)", w.sum)
+		w.accumulator = w.fresh("log_density")
+		w.emit("%s := tensor.Lift(0.0)", w.accumulator)
 	}
-	if adds && w.sum != "" {
-		changed = append(changed, w.sum)
+	if adds && w.accumulator != "" {
+		changed = append(changed, w.accumulator)
 	}
 	if write(changed); outermost {
-		w.say("c.Factor(%q, %s)", w.factorName(s.At()), w.sum)
-		w.sum = ""
+		w.emit("c.Factor(%q, %s)", w.factorName(s.Position()), w.accumulator)
+		w.accumulator = ""
 	}
 }
 
-// sampleAll writes the sites of the parameters in an expression.
+// sampleAll writes the sites of all parameters in an expression.
 func (w *writer) sampleAll(e syntax.Expr) {
 	if v := w.vars[nameOf(e)]; v != nil && v.block != nil && v.block == w.Parameters {
 		w.sample(v)
@@ -127,73 +129,74 @@ func (w *writer) sampleAll(e syntax.Expr) {
 	}
 }
 
-// branch writes an if: that of Go where the condition is known while tracing. Else both sides are computed, and each counts where it is chosen.
+// branch writes an if statement. A condition that is known while tracing becomes a Go if. Otherwise both branches are
+// computed, each under a mask.
 func (w *writer) branch(s *syntax.If, b *syntax.Block) {
 	holds := w.condition(s.Cond)
-	if holds.number && w.loop == nil {
+	if holds.isGoNumber && w.loop == nil {
 		w.compound(s, func([]string) {
-			w.say("if %s {", holds.text)
-			if w.within(s.Then, b); s.Else != nil {
-				w.say("} else {")
-				w.within(s.Else, b)
+			w.emit("if %s {", holds.text)
+			if w.nested(s.Then, b); s.Else != nil {
+				w.emit("} else {")
+				w.nested(s.Else, b)
 			}
-			w.say("}")
+			w.emit("}")
 		})
 		return
 	}
-	outer, name := w.when, w.fresh("holds")
-	w.say("%s := %s", name, holds.truth())
+	outer, name := w.mask, w.fresh("holds")
+	w.emit("%s := %s", name, holds.truth())
 	for i, side := range []syntax.Statement{s.Then, s.Else} {
-		if w.when = (code{text: name + []string{"", ".Not()"}[i], rows: holds.rows || outer.rows}); outer.text != "" {
-			w.when.text = outer.text + ".And(" + w.when.text + ")"
+		if w.mask = (code{text: name + []string{"", ".Not()"}[i], perRow: holds.perRow || outer.perRow}); outer.text != "" {
+			w.mask.text = outer.text + ".And(" + w.mask.text + ")"
 		}
 		if side != nil {
 			w.statement(side, b)
 		}
 	}
-	w.when = outer
+	w.mask = outer
 }
 
-// chosen returns x where the present conditions hold, else another.
-func (w *writer) chosen(x, otherwise code) code {
-	if w.when.text == "" {
+// masked returns x where the current mask holds, and otherwise elsewhere.
+func (w *writer) masked(x, otherwise code) code {
+	if w.mask.text == "" {
 		return x
 	}
-	return made("tensor.Select($1, @2, $3)", w.when, x, otherwise)
+	return expand("tensor.Select($1, @2, $3)", w.mask, x, otherwise)
 }
 
 var comparisons = map[string]string{"==": "Eq", "!=": "Ne", "<": "Lt", "<=": "Le", ">": "Gt", ">=": "Ge", "&&": "And", "||": "Or"}
 
-// condition returns whether an expression is not 0: a bool of Go if that is a number, else a Value of bools.
+// condition returns code that tests whether e is non-zero: a Go bool for Go numbers, else a boolean Value.
 func (w *writer) condition(e syntax.Expr) code {
 	if not, ok := e.(*syntax.Unary); ok && not.Op == "!" {
 		x := w.condition(not.X)
-		if x.number {
-			return code{text: "!(" + x.text + ")", number: true}
+		if x.isGoNumber {
+			return code{text: "!(" + x.text + ")", isGoNumber: true}
 		}
-		return made("$1.Not()", x)
+		return expand("$1.Not()", x)
 	}
 	b, ok := e.(*syntax.Binary)
 	if !ok || comparisons[b.Op] == "" {
-		b = &syntax.Binary{Op: "!=", X: e, Y: &syntax.Number{Whole: true}}
+		b = &syntax.Binary{Op: "!=", X: e, Y: &syntax.Number{IsInt: true}}
 	}
 	logical, of := b.Op == "&&" || b.Op == "||", w.expr
 	if logical {
 		of = w.condition
 	}
 	switch x, y := of(b.X), of(b.Y); {
-	case x.number && y.number && (logical || b.X.Type().Kind == syntax.Int && b.Y.Type().Kind != syntax.Real):
-		return code{text: fmt.Sprintf("(%s %s %s)", x.text, b.Op, y.text), number: true}
+	case x.isGoNumber && y.isGoNumber && (logical || b.X.Type().Kind == syntax.Int && b.Y.Type().Kind != syntax.Real):
+		return code{text: fmt.Sprintf("(%s %s %s)", x.text, b.Op, y.text), isGoNumber: true}
 	case logical:
-		return code{text: fmt.Sprintf("%s.%s(%s)", x.truth(), comparisons[b.Op], y.truth()), rows: x.rows || y.rows}
+		return code{text: fmt.Sprintf("%s.%s(%s)", x.truth(), comparisons[b.Op], y.truth()), perRow: x.perRow || y.perRow}
 	default:
-		return made("@1."+comparisons[b.Op]+"($2)", x, y)
+		return expand("@1."+comparisons[b.Op]+"($2)", x, y)
 	}
 }
 
 // truth returns a condition as a Value.
 func (c code) truth() string {
-	if c.number {
+	if c.isGoNumber {
 		return "tensor.Lift(" + c.text + ")"
 	}
 	return c.text

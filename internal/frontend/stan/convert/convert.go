@@ -14,40 +14,40 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 )
 
-// variable is one of the program's.
+// variable is a variable of the Stan program.
 type variable struct {
 	*syntax.Declaration
-	block     *syntax.Block
-	code      string           // what stands for it in Go, "" as long as it has no value
-	rows      bool             // it is declared in a loop, and has a value for each row
-	number    bool             // it is an int of Go
-	counts    bool             // it is that of a tensor.For
-	argument  bool             // of a function: its sizes are not declared
-	lost      bool             // a statement that gives it its value is left out
-	prior     *syntax.Tilde    // of a parameter
-	loop      *syntax.For      // in which that stands, if in one
-	statement syntax.Statement // that, or the prior
-	open      bool             // its site is being written
+	block       *syntax.Block
+	code        string           // its Go expression; "" until it has a value
+	perRow      bool             // declared in a vectorized loop, so it has a value per row
+	isGoInt     bool             // a Go int rather than a Value
+	isLoopIndex bool             // the index of a tensor.For
+	argument    bool             // a function's argument, whose sizes are not declared
+	omitted     bool             // a statement that assigns it was left out
+	prior       *syntax.Tilde    // for a parameter
+	loop        *syntax.For      // the loop around the prior, if any
+	statement   syntax.Statement // that loop, or else the prior
+	inProgress  bool             // its site is being written
 }
 
-// writer writes one model.
+// writer writes the Go source of one model or function.
 type writer struct {
 	*syntax.Program
 	vars   map[string]*variable
 	lines  []string
-	loop   *syntax.For               // whose steps are written as one
+	loop   *syntax.For               // the loop being vectorized
 	done   map[syntax.Statement]bool // priors that have become sites
-	sizes  map[string]string         // Go for ints of the data that columns show
-	groups map[string]string         // columns of groups, by the ints that say how many there are
+	sizes  map[string]string         // Go code for the ints in the data that are sizes of columns
+	groups map[string]string         // grouping columns, by the int that counts their levels
 	sites  map[string]int
 
-	when  code   // the conditions under which statements count; no text for none
-	depth int    // of braces in Go
-	sum   string // the variable that is added to in the place of factors, within braces
+	mask        code   // the conditions that guard the current statement; empty text for none
+	depth       int    // nesting of Go braces
+	accumulator string // inside braces, the variable that collects terms instead of factors
 
-	functions *functions
-	function  *syntax.Function // that is written, nil for the model
-	early     []early
+	functions    *functions
+	function     *syntax.Function // the function being written; nil for the model
+	earlyReturns []earlyReturn
 }
 
 func newWriter(p *syntax.Program) *writer {
@@ -59,7 +59,7 @@ func newWriter(p *syntax.Program) *writer {
 
 func (w *writer) variables() []*variable { return slices.Collect(maps.Values(w.vars)) }
 
-// Source returns the main package of a program that has been checked. name is that of its file, without the ending.
+// Source returns a Go main package for a type-checked program. name is the program's file name without its extension.
 func Source(p *syntax.Program, name string) ([]byte, error) {
 	w, fields := newWriter(p), ""
 	if refusal := w.try(func() { fields = w.data(); w.model() }); refusal != nil {
@@ -88,8 +88,8 @@ var packages = []string{"dist", "gp", "model", "ode", "tensor", "tensor/linalg"}
 
 const module = "github.com/drey-sampler/drey"
 
-// refuse panics with what can't be written.
-func refuse(at syntax.Place, what string, args ...any) {
+// refuse panics with an error that names a construct that can't be converted.
+func refuse(at syntax.Pos, what string, args ...any) {
 	panic(syntax.Errorf(at, "%s can't be converted: write this by hand, or run the program as it is", fmt.Sprintf(what, args...)))
 }
 
@@ -100,11 +100,11 @@ func statementsOf(b *syntax.Block) []syntax.Statement {
 	return b.Statements
 }
 
-func (w *writer) say(format string, args ...any) {
+func (w *writer) emit(format string, args ...any) {
 	w.lines = append(w.lines, fmt.Sprintf(format, args...))
 }
 
-// model writes the body of the function.
+// model writes the body of the model function.
 func (w *writer) model() {
 	w.block(w.TransformedData)
 	for _, s := range statementsOf(w.Parameters) {
@@ -125,7 +125,7 @@ func (w *writer) model() {
 	w.generated()
 }
 
-// block writes the statements of a block, and records the variables of those that the output has.
+// block writes the statements of a block, and records its variables if they are transformed parameters.
 func (w *writer) block(b *syntax.Block) {
 	for _, s := range statementsOf(b) {
 		w.statement(s, b)
@@ -142,22 +142,23 @@ func (w *writer) record(s syntax.Statement) {
 	if !ok {
 		return
 	}
-	if t := d.Type; w.vars[d.Name].block == w.TransformedParameters && (t.Low != nil || t.High != nil || t.Set != "") {
-		w.say("// Stan rejects parameters for which %s is not as it is declared. This doesn't.", d.Name)
+	if t := d.Type; w.vars[d.Name].block == w.TransformedParameters && (t.Lower != nil || t.Upper != nil || t.Constraint != "") {
+		w.emit("// Stan rejects parameters for which %s is not as it is declared. This doesn't.", d.Name)
 	}
-	w.say("c.Deterministic(%q, %s)", d.Name, w.name(d.Place, d.Name).text)
+	w.emit("c.Deterministic(%q, %s)", d.Name, w.name(d.Pos, d.Name).text)
 }
 
-// generated writes the generated quantities that it can. A Go model needs no lines for predictions and for the log likelihood, which most of the others are.
+// generated writes the generated quantities that can be converted. Most of the others are predictions and log
+// likelihoods, for which a Go model needs no code.
 func (w *writer) generated() {
 	lose := func(s syntax.Statement) bool {
 		switch s := s.(type) {
 		case *syntax.Declaration:
-			w.vars[s.Name] = &variable{Declaration: s, lost: true}
+			w.vars[s.Name] = &variable{Declaration: s, omitted: true}
 		case *syntax.Assignment:
-			for _, name := range namesIn(s.To) {
+			for _, name := range namesIn(s.LHS) {
 				if v := w.vars[name]; v != nil && v.block == w.GeneratedQuantities {
-					v.lost = true
+					v.omitted = true
 				}
 			}
 		}
@@ -179,7 +180,7 @@ func (w *writer) generated() {
 		why = "drey predict draws what is observed, and drey loo needs no log_lik."
 	}
 	if left != nil {
-		w.say("// Left out: %s. %s", strings.Join(left, ", "), why)
+		w.emit("// Left out: %s. %s", strings.Join(left, ", "), why)
 	}
 }
 
@@ -196,9 +197,9 @@ func (w *writer) statement(s syntax.Statement, b *syntax.Block) {
 	}
 	switch s := s.(type) {
 	case *syntax.Declaration:
-		v := &variable{Declaration: s, block: b, rows: w.loop != nil}
-		if s.Type.Type().Split() != nil {
-			refuse(s.Place, "a tuple or a complex number")
+		v := &variable{Declaration: s, block: b, perRow: w.loop != nil}
+		if s.Type.Type().PartTypes() != nil {
+			refuse(s.Pos, "a tuple or a complex number")
 		}
 		if w.vars[s.Name] = v; s.Value != nil {
 			w.set(v, w.expr(s.Value))
@@ -207,15 +208,15 @@ func (w *writer) statement(s syntax.Statement, b *syntax.Block) {
 		w.assign(s)
 	case *syntax.Tilde:
 		w.density(s)
-	case *syntax.Increment:
+	case *syntax.TargetIncrement:
 		if t := asTilde(s); t != nil {
 			w.density(t)
 		} else {
 			x := w.expr(s.Value)
-			if x.rows && !s.Value.Type().Scalar() {
-				refuse(s.Place, "a vector in each step of a loop")
+			if x.perRow && !s.Value.Type().IsScalar() {
+				refuse(s.Pos, "a vector in each step of a loop")
 			}
-			w.factor(s.Place, x)
+			w.factor(s.Pos, x)
 		}
 	case *syntax.Block:
 		for _, x := range s.Statements {
@@ -226,24 +227,24 @@ func (w *writer) statement(s syntax.Statement, b *syntax.Block) {
 	case *syntax.If:
 		w.branch(s, b)
 	case *syntax.Return:
-		w.returns(s.Place, w.expr(s.Value))
-	case *syntax.Telling:
-		if s.What != "print" {
-			w.rejects(s.Place)
+		w.returnStmt(s.Pos, w.expr(s.Value))
+	case *syntax.PrintStmt:
+		if s.Keyword != "print" {
+			w.reject(s.Pos)
 		}
-	case *syntax.While, *syntax.Jump:
-		refuse(s.At(), "a while, break or continue")
+	case *syntax.While, *syntax.BreakOrContinue:
+		refuse(s.Position(), "a while, break or continue")
 	default:
-		refuse(s.At(), "this statement")
+		refuse(s.Position(), "this statement")
 	}
 }
 
-func fromOne(s *syntax.For) bool {
+func startsAtOne(s *syntax.For) bool {
 	n, ok := s.From.(*syntax.Number)
 	return ok && n.Value == 1
 }
 
-// fresh returns a name for a variable in Go that nothing else has.
+// fresh returns an unused Go variable name.
 func (w *writer) fresh(name string) string {
 	out := exported(name)
 	out = strings.ToLower(out[:1]) + out[1:]
@@ -257,7 +258,7 @@ func (w *writer) fresh(name string) string {
 	return out
 }
 
-// exported returns a name as Go has it: SigmaY for sigma_y.
+// exported returns the exported Go form of a name: SigmaY for sigma_y.
 func exported(name string) string {
 	var out string
 	for part := range strings.FieldsFuncSeq(name, func(c rune) bool { return c > unicode.MaxASCII || !unicode.IsLetter(c) && !unicode.IsDigit(c) }) {
@@ -269,7 +270,7 @@ func exported(name string) string {
 	return out
 }
 
-// withoutUnused returns lines without the variables that nothing reads, which Go doesn't allow.
+// withoutUnused removes the declarations of unused variables, which Go doesn't allow.
 func withoutUnused(lines []string) []string {
 	quoted := regexp.MustCompile(`"[^"]*"|//.*|^\w+ = `)
 	for i, line := range slices.Backward(lines) {

@@ -14,7 +14,8 @@ import (
 
 var update = flag.Bool("update", false, "write the converted models")
 
-// TestSameModels compares programs with their conversions, which are among the files of this test: as texts, and as densities.
+// TestSameModels converts each program, and compares the result with the checked-in Go file and its density with the
+// program's.
 func TestSameModels(t *testing.T) {
 	data := model.Data{
 		"N": 5, "J": 3, "K": 2, "town": []int{1, 3, 2, 3, 1}, "size": []float64{0.1, 0.5, -0.2}, "price": []float64{1.2, -0.4, 0.7, 2.1, 0.3}, "sold": []int{2, 0, 1, 4, 3},
@@ -53,7 +54,7 @@ func must[T any](x T, err error) T {
 	return x
 }
 
-// TestRefusals has what has no form in Go. What would be another model as whole vectors is in steps.stan.
+// TestRefusals checks constructs that have no Go equivalent. Loops that must not be vectorized are in steps.stan.
 func TestRefusals(t *testing.T) {
 	for statement, want := range map[string]string{
 		"for (n in 1:to_int(y[1])) target += a;":     "computed from elements of the data",

@@ -1,5 +1,7 @@
-// Package convert writes a Stan program as a model in Go, for people to read and to go on with.
+// Package convert translates a Stan program into the source of an equivalent Go model, for people to read and develop
+// further.
 //
-// Priors and observations become sites. A loop becomes arithmetic on all rows where that is the same, else a tensor.For, else a loop of Go. A condition on data
-// or parameters becomes a tensor.Select. What has no such form is an error with its line, so that what is written is the same model.
+// Priors and observations become sites. A loop is vectorized over its rows if that preserves its meaning; otherwise it
+// becomes a tensor.For or, failing that, a Go loop. A condition on data or parameters becomes a tensor.Select. Any
+// construct without an equivalent is an error with its line number, so the output is always the same model.
 package convert

@@ -11,16 +11,16 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 )
 
-// code is an expression in Go.
+// code is a Go expression.
 type code struct {
-	text   string
-	number bool // it is a Go number, and no Value
-	rows   bool // it has a first axis for the steps of a loop
+	text       string
+	isGoNumber bool // a Go number rather than a Value
+	perRow     bool // its first axis is the iterations of a vectorized loop
 }
 
-// tensor returns it as a Value.
+// tensor returns the expression as a Value.
 func (c code) tensor() string {
-	if !c.number {
+	if !c.isGoNumber {
 		return c.text
 	}
 	if _, err := strconv.Atoi(c.text); err == nil {
@@ -29,7 +29,7 @@ func (c code) tensor() string {
 	return "tensor.Lift(" + c.real() + ")"
 }
 
-// real returns a number as a float.
+// real returns a Go number as a float.
 func (c code) real() string {
 	if _, err := strconv.Atoi(c.text); err == nil {
 		return c.text + ".0"
@@ -40,8 +40,8 @@ func (c code) real() string {
 	return "float64(" + c.text + ")"
 }
 
-// filled returns a pattern with arguments in the places of $1 and so on; @1 is the first as a Value.
-func filled(pattern string, args []code) string {
+// substitute fills in a pattern: $1 is the first argument, and @1 the same as a Value.
+func substitute(pattern string, args []code) string {
 	var pairs []string
 	for i, a := range args {
 		pairs = append(pairs, fmt.Sprint("$", i+1), a.text, fmt.Sprint("@", i+1), a.tensor())
@@ -49,49 +49,49 @@ func filled(pattern string, args []code) string {
 	return strings.NewReplacer(pairs...).Replace(pattern)
 }
 
-// made returns a Value by a pattern.
-func made(pattern string, args ...code) code {
-	return code{text: filled(pattern, args), rows: slices.ContainsFunc(args, func(a code) bool { return a.rows })}
+// expand returns the code of a Value, given a pattern and its arguments.
+func expand(pattern string, args ...code) code {
+	return code{text: substitute(pattern, args), perRow: slices.ContainsFunc(args, func(a code) bool { return a.perRow })}
 }
 
 func (w *writer) expr(e syntax.Expr) code {
 	switch e := e.(type) {
 	case *syntax.Number:
 		text := strconv.FormatFloat(e.Value, 'g', -1, 64)
-		if e.Whole {
+		if e.IsInt {
 			text = strconv.Itoa(int(e.Value))
 		}
-		return code{text: text, number: true}
-	case *syntax.Name:
-		if v := w.vars[e.Name]; w.loop != nil && v != nil && !v.rows && w.changes(e.Name) {
-			refuse(e.Place, "a loop whose steps read what others write")
+		return code{text: text, isGoNumber: true}
+	case *syntax.Variable:
+		if v := w.vars[e.Name]; w.loop != nil && v != nil && !v.perRow && w.loopAssigns(e.Name) {
+			refuse(e.Pos, "a loop whose steps read what others write")
 		}
-		return w.name(e.Place, e.Name)
+		return w.name(e.Pos, e.Name)
 	case *syntax.Unary:
-		if x := w.expr(e.X); e.Op == "-" && x.number && x.text[0] != '-' {
-			return code{text: "-" + x.text, number: true}
+		if x := w.expr(e.X); e.Op == "-" && x.isGoNumber && x.text[0] != '-' {
+			return code{text: "-" + x.text, isGoNumber: true}
 		} else if e.Op != "!" {
-			return made(map[string]string{"-": "@1.Neg()", "+": "@1"}[e.Op], x)
+			return expand(map[string]string{"-": "@1.Neg()", "+": "@1"}[e.Op], x)
 		}
 		return w.truthValue(e)
-	case *syntax.Choice:
-		holds, sides := w.condition(e.Cond), w.all([]syntax.Expr{e.Then, e.Else})
-		if x := made("tensor.Select($1, @2, @3)", code{text: holds.truth(), rows: holds.rows}, sides[0], sides[1]); !x.rows || e.Type().Scalar() {
+	case *syntax.Ternary:
+		holds, sides := w.condition(e.Cond), w.exprs([]syntax.Expr{e.Then, e.Else})
+		if x := expand("tensor.Select($1, @2, @3)", code{text: holds.truth(), perRow: holds.perRow}, sides[0], sides[1]); !x.perRow || e.Type().IsScalar() {
 			return x
 		}
-	case *syntax.Array, *syntax.Row:
+	case *syntax.ArrayExpr, *syntax.RowVectorExpr:
 		text := "tensor.Stack(0"
-		for _, x := range w.all(syntax.Children(e)) {
-			if text += ", " + x.tensor(); x.rows {
-				refuse(e.At(), "a vector in each step of a loop")
+		for _, x := range w.exprs(syntax.Children(e)) {
+			if text += ", " + x.tensor(); x.perRow {
+				refuse(e.Position(), "a vector in each step of a loop")
 			}
 		}
 		return code{text: text + ")"}
 	case *syntax.Binary:
 		return w.binary(e)
-	case *syntax.Transposed:
+	case *syntax.Transpose:
 		if e.Type().Is(syntax.Matrix) {
-			return made("@1.SwapAxes(-1, -2)", w.expr(e.X))
+			return expand("@1.SwapAxes(-1, -2)", w.expr(e.X))
 		}
 		return w.expr(e.X)
 	case *syntax.Indexed:
@@ -99,16 +99,16 @@ func (w *writer) expr(e syntax.Expr) code {
 	case *syntax.Call:
 		return w.call(e)
 	}
-	refuse(e.At(), "this expression")
+	refuse(e.Position(), "this expression")
 	return code{}
 }
 
-// changes reports whether the present loop assigns to a variable.
-func (w *writer) changes(name string) (found bool) {
+// loopAssigns reports whether the loop being vectorized assigns to a variable.
+func (w *writer) loopAssigns(name string) (found bool) {
 	syntax.Walk(w.loop.Body, func(s syntax.Statement) bool {
 		a, ok := s.(*syntax.Assignment)
 		if ok && !found {
-			assigned, _ := elementsOf(a.To)
+			assigned, _ := indexedVariable(a.LHS)
 			found = assigned == name
 		}
 		return true
@@ -119,40 +119,41 @@ func (w *writer) changes(name string) (found bool) {
 // truthValue returns 1 where a condition holds, else 0.
 func (w *writer) truthValue(e syntax.Expr) code {
 	holds := w.condition(e)
-	return code{text: holds.truth() + ".Float()", rows: holds.rows}
+	return code{text: holds.truth() + ".Float()", perRow: holds.perRow}
 }
 
-// name returns a variable.
-func (w *writer) name(at syntax.Place, name string) code {
+// name returns the code for a variable.
+func (w *writer) name(at syntax.Pos, name string) code {
 	v := w.vars[name]
 	if x, ok := w.counter(name, 0); ok {
-		return made("$1.Float()", x)
+		return expand("$1.Float()", x)
 	}
 	switch {
-	case v == nil || v.lost:
+	case v == nil || v.omitted:
 		refuse(at, "%s, which has no value,", name)
-	case v.block == nil: // an argument, or the variable of a loop
+	case v.block == nil: // an argument or a loop variable
 	case v.block == w.Parameters:
 		w.sample(v)
 	case v.block == w.Data && v.Type.Type().Is(syntax.Int):
-		return code{text: cmp.Or(w.sizes[name], v.code), number: true}
+		return code{text: cmp.Or(w.sizes[name], v.code), isGoNumber: true}
 	case v.code == "":
-		w.blank(v)
+		w.initNaN(v)
 	}
-	return code{text: v.code, rows: v.rows, number: v.number}
+	return code{text: v.code, perRow: v.perRow, isGoNumber: v.isGoInt}
 }
 
-// counter returns the variable of a loop plus a number, as I32, if it is a Value.
+// counter returns a loop variable plus an offset, as I32. It reports false unless name is a loop variable that is a
+// Value.
 func (w *writer) counter(name string, plus int) (x code, ok bool) {
 	switch v := w.vars[name]; {
 	case w.loop != nil && name == w.loop.Name:
-		x = code{text: "tensor.Iota(tensor.I32, 0, " + w.count() + ")", rows: true}
+		x = code{text: "tensor.Iota(tensor.I32, 0, " + w.iterationCount() + ")", perRow: true}
 		if first, err := strconv.Atoi(w.size(w.loop.From)); err == nil {
 			plus += first
 		} else {
 			x.text += ".Add(" + w.size(w.loop.From) + ")"
 		}
-	case v != nil && v.counts:
+	case v != nil && v.isLoopIndex:
 		x.text = v.code
 	default:
 		return x, false
@@ -163,10 +164,10 @@ func (w *writer) counter(name string, plus int) (x code, ok bool) {
 	return x, true
 }
 
-// count returns how many steps the present loop has.
-func (w *writer) count() string {
+// iterationCount returns the number of iterations of the loop being vectorized.
+func (w *writer) iterationCount() string {
 	last := w.size(w.loop.To)
-	switch first := less(w.size(w.loop.From)); {
+	switch first := minusOne(w.size(w.loop.From)); {
 	case first == "0":
 		return last
 	case strings.ContainsAny(first, " -"):
@@ -176,19 +177,19 @@ func (w *writer) count() string {
 	}
 }
 
-// less returns an int of Go less 1.
-func less(n string) string {
+// minusOne returns the code for n - 1.
+func minusOne(n string) string {
 	if k, err := strconv.Atoi(n); err == nil {
 		return strconv.Itoa(k - 1)
 	}
 	return n + " - 1"
 }
 
-// span returns the ends of a range along an axis of an array, as Go counts them.
+// span returns the zero-based, half-open bounds of a range along an axis of an array.
 func (w *writer) span(array code, axis int, i syntax.Index) (from, to string) {
 	from, to = "0", fmt.Sprintf("%s.Dim(%d)", array.text, axis)
 	if i.From != nil {
-		from = less(w.size(i.From))
+		from = minusOne(w.size(i.From))
 	}
 	if i.To != nil {
 		to = w.size(i.To)
@@ -198,20 +199,20 @@ func (w *writer) span(array code, axis int, i syntax.Index) (from, to string) {
 
 func (w *writer) size(e syntax.Expr) string {
 	x := w.expr(e)
-	if !x.number {
-		refuse(e.At(), "a size or a range that is computed from elements of the data")
+	if !x.isGoNumber {
+		refuse(e.Position(), "a size or a range that is computed from elements of the data")
 	}
 	return x.text
 }
 
-// isRow reports whether an expression is x[i] of the present loop's i, which goes through all of x.
+// isRow reports whether e is x[i], where i is the variable of the loop being vectorized and covers all of x.
 func (w *writer) isRow(e syntax.Expr) bool {
 	x, ok := e.(*syntax.Indexed)
-	if !ok || w.loop == nil || len(x.By) != 1 || nameOf(x.By[0].One) != w.loop.Name {
+	if !ok || w.loop == nil || len(x.Indices) != 1 || nameOf(x.Indices[0].Expr) != w.loop.Name {
 		return false
 	}
 	v := w.vars[nameOf(x.X)]
-	if v == nil || v.rows || !fromOne(w.loop) {
+	if v == nil || v.perRow || !startsAtOne(w.loop) {
 		return false
 	}
 	if v.argument {
@@ -220,23 +221,23 @@ func (w *writer) isRow(e syntax.Expr) bool {
 	return w.size(sizesOf(v.Declaration)[0]) == w.size(w.loop.To)
 }
 
-// whole returns the variable that an expression is, or all of whose rows it is in the present loop; nil for other expressions.
-func (w *writer) whole(e syntax.Expr) *variable {
+// wholeVariable returns x if e is the variable x, or is x[i] as in isRow. Otherwise it returns nil.
+func (w *writer) wholeVariable(e syntax.Expr) *variable {
 	if w.isRow(e) {
-		return w.vars[rowsOf(e)]
+		return w.vars[baseName(e)]
 	}
 	return w.vars[nameOf(e)]
 }
 
 func (w *writer) indexed(e *syntax.Indexed) code {
-	first := &syntax.Indexed{X: e.X, By: e.By[:1]}
+	first := &syntax.Indexed{X: e.X, Indices: e.Indices[:1]}
 	var x code
-	axis := 0 // that the next index is of
-	by := e.By
+	axis := 0 // the axis that the next index applies to
+	by := e.Indices
 	if w.isRow(first) {
-		x, axis, by = w.name(e.Place, nameOf(e.X)), 1, by[1:]
-		x.rows = true
-	} else if x = w.expr(e.X); x.rows {
+		x, axis, by = w.name(e.Pos, nameOf(e.X)), 1, by[1:]
+		x.perRow = true
+	} else if x = w.expr(e.X); x.perRow {
 		axis = 1
 	}
 	for _, i := range by {
@@ -250,23 +251,23 @@ func (w *writer) indexed(e *syntax.Indexed) code {
 			axis++
 			continue
 		}
-		at := w.index(i.One)
-		if at.rows && (x.rows || axis > 0 || i.One.Type().Depth > 0) {
-			refuse(i.Place, "a second index that differs by row")
+		at := w.index(i.Expr)
+		if at.perRow && (x.perRow || axis > 0 || i.Expr.Type().ArrayRank > 0) {
+			refuse(i.Pos, "a second index that differs by row")
 		}
 		if axis == 0 {
-			x = made("@1.At($2)", x, at)
+			x = expand("@1.At($2)", x, at)
 		} else {
-			x = made("@1.Take($2, "+strconv.Itoa(axis)+")", x, at)
+			x = expand("@1.Take($2, "+strconv.Itoa(axis)+")", x, at)
 		}
-		if at.rows || i.One.Type().Depth > 0 {
+		if at.perRow || i.Expr.Type().ArrayRank > 0 {
 			axis++
 		}
 	}
 	return x
 }
 
-// index returns an index from 0.
+// index returns a zero-based index.
 func (w *writer) index(e syntax.Expr) code {
 	name, plus := nameOf(e), 0
 	if b, ok := e.(*syntax.Binary); ok && (b.Op == "+" || b.Op == "-") {
@@ -278,13 +279,13 @@ func (w *writer) index(e syntax.Expr) code {
 		return x
 	}
 	x := w.expr(e)
-	if x.number {
-		return code{text: less(x.text), number: true}
+	if x.isGoNumber {
+		return code{text: minusOne(x.text), isGoNumber: true}
 	}
-	if slices.Contains(slices.Collect(maps.Values(w.groups)), rowsOf(e)) {
+	if slices.Contains(slices.Collect(maps.Values(w.groups)), baseName(e)) {
 		return x
 	}
-	return made("@1.Sub(1).Convert(tensor.I32)", x)
+	return expand("@1.Sub(1).Convert(tensor.I32)", x)
 }
 
 func (w *writer) binary(e *syntax.Binary) code {
@@ -295,37 +296,37 @@ func (w *writer) binary(e *syntax.Binary) code {
 	s, t := e.X.Type(), e.Y.Type()
 	switch ints, op := e.Type().Kind == syntax.Int, strings.NewReplacer("%/%", "/", "./", "/").Replace(e.Op); {
 	case e.Op == "\\" || e.Op == "/" && t.Is(syntax.Matrix):
-		refuse(e.Place, "this use of %s", e.Op)
-	case x.number && y.number && ints:
-		return code{text: "(" + x.text + " " + strings.TrimPrefix(op, ".") + " " + y.text + ")", number: true}
+		refuse(e.Pos, "this use of %s", e.Op)
+	case x.isGoNumber && y.isGoNumber && ints:
+		return code{text: "(" + x.text + " " + strings.TrimPrefix(op, ".") + " " + y.text + ")", isGoNumber: true}
 	case ints && (op == "/" || op == "%"):
-		return made(map[string]string{"/": "@1.Div($2).Trunc()", "%": "@1.Rem($2)"}[op], x, y)
-	case e.Op == "*" && x.rows && !y.rows && s.Is(syntax.RowVector) && t.Is(syntax.Vector):
-	case (x.rows || y.rows) && !(s.Scalar() && t.Scalar()):
-		refuse(e.Place, "arithmetic with a vector in each step of a loop")
+		return expand(map[string]string{"/": "@1.Div($2).Trunc()", "%": "@1.Rem($2)"}[op], x, y)
+	case e.Op == "*" && x.perRow && !y.perRow && s.Is(syntax.RowVector) && t.Is(syntax.Vector):
+	case (x.perRow || y.perRow) && !(s.IsScalar() && t.IsScalar()):
+		refuse(e.Pos, "arithmetic with a vector in each step of a loop")
 	}
 	return w.operate(e.Op, s, t, x, y)
 }
 
-// operate returns x op y, whose types are s and t.
+// operate returns x op y for operands of types s and t.
 func (w *writer) operate(op string, s, t syntax.Type, x, y code) code {
-	if op == "*" && !s.Scalar() && !t.Scalar() {
+	if op == "*" && !s.IsScalar() && !t.IsScalar() {
 		switch {
 		case s.Is(syntax.Vector):
-			return made("@1.Outer($2)", x, y)
+			return expand("@1.Outer($2)", x, y)
 		case t.Is(syntax.Vector):
-			return made("@1.Dot($2)", x, y)
+			return expand("@1.Dot($2)", x, y)
 		case s.Is(syntax.RowVector):
-			return made("@2.Transpose().Dot($1)", x, y)
+			return expand("@2.Transpose().Dot($1)", x, y)
 		}
-		return made("@1.MatMul($2)", x, y)
+		return expand("@1.MatMul($2)", x, y)
 	}
 	method := map[string]string{"+": "Add", "-": "Sub", "*": "Mul", "/": "Div", "^": "Pow"}[strings.TrimPrefix(op, ".")]
 	if s.Is(syntax.Int) && t.Is(syntax.Int) && op == "/" { // as in n /= 2
-		return made("@1.Div($2).Trunc()", x, y)
+		return expand("@1.Div($2).Trunc()", x, y)
 	}
-	if x.number && !y.number && method != "Pow" {
-		return made("tensor."+method+"($1, $2)", x, y)
+	if x.isGoNumber && !y.isGoNumber && method != "Pow" {
+		return expand("tensor."+method+"($1, $2)", x, y)
 	}
-	return made("@1."+method+"($2)", x, y)
+	return expand("@1."+method+"($2)", x, y)
 }

@@ -8,10 +8,11 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 )
 
-// functions are those of the program's that have been written. One is written for each way to call it: with an int as a number of Go, or as a Value.
+// functions holds the user-defined functions written so far. A function is written once for each combination of its int
+// arguments being Go ints or Values.
 type functions struct {
-	list []function
-	open []*syntax.Function // that are being written
+	list       []function
+	inProgress []*syntax.Function // to detect recursion
 }
 
 type function struct {
@@ -19,21 +20,21 @@ type function struct {
 	types, name, text string
 }
 
-// early is a return under a condition, by the variables of both.
-type early struct{ holds, value string }
+// earlyReturn is a conditional return, given by the Go variables of its condition and its value.
+type earlyReturn struct{ holds, value string }
 
-// callUser returns a call of one of the program's functions.
-func (w *writer) callUser(at syntax.Place, f *syntax.Function, args []code) code {
-	if f.Result.Is(syntax.Void) || strings.HasSuffix(f.Name, "_lp") || strings.HasSuffix(f.Name, "_jacobian") || slices.Contains(w.functions.open, f) {
+// callUser returns a call of a user-defined function.
+func (w *writer) callUser(at syntax.Pos, f *syntax.Function, args []code) code {
+	if f.Result.Is(syntax.Void) || strings.HasSuffix(f.Name, "_lp") || strings.HasSuffix(f.Name, "_jacobian") || slices.Contains(w.functions.inProgress, f) {
 		refuse(at, "%s, which returns nothing, adds to the log density or calls itself,", f.Name)
 	}
 	var types, texts []string
 	rows := false
 	for i, a := range args {
-		if rows = rows || a.rows; a.rows && !ofNumbers(f, 0) {
+		if rows = rows || a.perRow; a.perRow && !isScalarFunction(f, 0) {
 			refuse(at, "a call of %s for each row", f.Name)
 		}
-		if a.number && f.Args[i].Type.Is(syntax.Int) {
+		if a.isGoNumber && f.Args[i].Type.Is(syntax.Int) {
 			types, texts = append(types, "int"), append(texts, a.text)
 		} else {
 			types, texts = append(types, "tensor.Value"), append(texts, a.tensor())
@@ -43,20 +44,21 @@ func (w *writer) callUser(at syntax.Place, f *syntax.Function, args []code) code
 	if i < 0 {
 		i = w.define(f, types)
 	}
-	return code{text: w.functions.list[i].name + "(" + strings.Join(texts, ", ") + ")", rows: rows}
+	return code{text: w.functions.list[i].name + "(" + strings.Join(texts, ", ") + ")", perRow: rows}
 }
 
-// ofNumbers reports whether a function has nothing but single numbers, and no loop: then its Go takes those of all rows at once.
-func ofNumbers(f *syntax.Function, depth int) bool {
-	const deepest = 20 // of calls, which may go round
+// isScalarFunction reports whether a function uses only scalars and has no loop. Its Go code then works on all rows at
+// once.
+func isScalarFunction(f *syntax.Function, depth int) bool {
+	const deepest = 20 // call depth, in case of recursion
 	var plain func(e syntax.Expr) bool
 	plain = func(e syntax.Expr) bool {
-		if c, ok := e.(*syntax.Call); ok && c.User != nil && !ofNumbers(c.User, depth+1) {
+		if c, ok := e.(*syntax.Call); ok && c.UserFunc != nil && !isScalarFunction(c.UserFunc, depth+1) {
 			return false
 		}
-		return (e.Type().Scalar() || e.Type().Is(syntax.Text)) && !slices.ContainsFunc(syntax.Children(e), func(x syntax.Expr) bool { return !plain(x) })
+		return (e.Type().IsScalar() || e.Type().Is(syntax.StringKind)) && !slices.ContainsFunc(syntax.Children(e), func(x syntax.Expr) bool { return !plain(x) })
 	}
-	all := depth < deepest && !slices.ContainsFunc(f.Args, func(a syntax.Argument) bool { return !a.Type.Scalar() })
+	all := depth < deepest && !slices.ContainsFunc(f.Args, func(a syntax.Argument) bool { return !a.Type.IsScalar() })
 	syntax.Walk(f.Body, func(s syntax.Statement) bool {
 		_, loop := s.(*syntax.For)
 		all = all && !loop && !slices.ContainsFunc(syntax.Expressions(s), func(e syntax.Expr) bool { return !plain(e) })
@@ -65,24 +67,24 @@ func ofNumbers(f *syntax.Function, depth int) bool {
 	return all
 }
 
-// define writes a function, and returns its place in the list.
+// define writes a function and returns its index in the list.
 func (w *writer) define(f *syntax.Function, types []string) int {
 	all := w.functions
-	all.open = append(all.open, f)
-	defer func() { all.open = all.open[:len(all.open)-1] }()
+	all.inProgress = append(all.inProgress, f)
+	defer func() { all.inProgress = all.inProgress[:len(all.inProgress)-1] }()
 	own := newWriter(w.Program)
 	own.functions, own.function = all, f
 	var args []string
 	for i, a := range f.Args {
-		t := &syntax.Declared{Kind: a.Type.Kind, Array: make([]syntax.Expr, a.Type.Depth)}
-		v := &variable{Declaration: &syntax.Declaration{Place: a.Place, Name: a.Name, Type: t}, code: own.fresh(a.Name), number: types[i] == "int", argument: true}
+		t := &syntax.SizedType{Kind: a.Type.Kind, ArrayDims: make([]syntax.Expr, a.Type.ArrayRank)}
+		v := &variable{Declaration: &syntax.Declaration{Pos: a.Pos, Name: a.Name, Type: t}, code: own.fresh(a.Name), isGoInt: types[i] == "int", argument: true}
 		own.vars[a.Name], args = v, append(args, v.code+" "+types[i])
 	}
 	own.statement(f.Body, f.Body)
 	if !strings.HasPrefix(own.lines[len(own.lines)-1], "return ") {
-		own.say("return %s", own.result(code{text: notANumber}))
+		own.emit("return %s", own.result(code{text: notANumber}))
 	}
-	name := "stan" + exported(f.Name) // no variable is called so
+	name := "stan" + exported(f.Name) // fresh reserves this prefix
 	for slices.ContainsFunc(all.list, func(g function) bool { return g.name == name }) {
 		name += "_"
 	}
@@ -91,25 +93,25 @@ func (w *writer) define(f *syntax.Function, types []string) int {
 	return len(all.list) - 1
 }
 
-// returns writes a return. One under a condition on values is kept for those that follow.
-func (w *writer) returns(at syntax.Place, x code) {
-	if w.loop != nil || w.depth > 0 && (w.when.text != "" || slices.ContainsFunc(w.variables(), func(v *variable) bool { return v.counts })) {
+// returnStmt writes a return statement. A return under a mask is saved, and applied by the returns that follow.
+func (w *writer) returnStmt(at syntax.Pos, x code) {
+	if w.loop != nil || w.depth > 0 && (w.mask.text != "" || slices.ContainsFunc(w.variables(), func(v *variable) bool { return v.isLoopIndex })) {
 		refuse(at, "a return within this loop or branch")
 	}
-	if w.when.text == "" {
-		w.say("return %s", w.result(x))
+	if w.mask.text == "" {
+		w.emit("return %s", w.result(x))
 		return
 	}
-	e := early{w.fresh("ends"), w.fresh("result")}
-	w.say("%s := %s", e.holds, w.when.text)
-	w.say("%s := %s", e.value, x.tensor())
-	w.early = append(slices.Clip(w.early), e)
+	e := earlyReturn{w.fresh("ends"), w.fresh("result")}
+	w.emit("%s := %s", e.holds, w.mask.text)
+	w.emit("%s := %s", e.value, x.tensor())
+	w.earlyReturns = append(slices.Clip(w.earlyReturns), e)
 }
 
-// result returns x, unless an earlier return holds.
+// result returns x, unless the condition of an earlier return holds.
 func (w *writer) result(x code) string {
 	text := x.tensor()
-	for _, e := range slices.Backward(w.early) {
+	for _, e := range slices.Backward(w.earlyReturns) {
 		text = fmt.Sprintf("tensor.Select(%s, %s, %s)", e.holds, e.value, text)
 	}
 	return text
@@ -117,26 +119,26 @@ func (w *writer) result(x code) string {
 
 const notANumber = "tensor.Lift(math.NaN())"
 
-// rejects writes a reject: the density is 0, and a function has no number.
-func (w *writer) rejects(at syntax.Place) {
+// reject writes a reject statement: the density becomes 0, or a function returns NaN.
+func (w *writer) reject(at syntax.Pos) {
 	switch {
 	case w.function != nil:
-		w.returns(at, code{text: notANumber})
-	case w.loop != nil && !w.when.rows:
+		w.returnStmt(at, code{text: notANumber})
+	case w.loop != nil && !w.mask.perRow:
 		refuse(at, "a reject that is the same in each step of a loop")
 	default:
-		w.factor(at, code{text: "tensor.Lift(math.Inf(-1))", rows: w.when.rows})
+		w.factor(at, code{text: "tensor.Lift(math.Inf(-1))", perRow: w.mask.perRow})
 	}
 }
 
-// solution returns that of a differential equation, nil for other calls.
-func (w *writer) solution(e *syntax.Call) *code {
+// odeCall converts a call of an ODE solver. It returns nil for other calls.
+func (w *writer) odeCall(e *syntax.Call) *code {
 	if !strings.HasPrefix(e.Name, "ode_") && !strings.HasPrefix(e.Name, "integrate_ode_") || e.Name == "ode_adjoint_tol_ctl" {
 		return nil
 	}
-	args, settings := w.all(e.Args[1:]), ""
-	if slices.ContainsFunc(args, func(a code) bool { return a.rows }) {
-		refuse(e.Place, "an equation for each row")
+	args, settings := w.exprs(e.Args[1:]), ""
+	if slices.ContainsFunc(args, func(a code) bool { return a.perRow }) {
+		refuse(e.Pos, "an equation for each row")
 	}
 	rest, tolerances := args[3:], []code(nil)
 	if strings.HasSuffix(e.Name, "_tol") {
@@ -144,14 +146,14 @@ func (w *writer) solution(e *syntax.Call) *code {
 	} else if strings.HasPrefix(e.Name, "integrate") {
 		rest, tolerances = rest[:3], rest[3:]
 	}
-	if len(tolerances) > 0 && tolerances[0].number && tolerances[1].number {
-		settings = filled("RelTol: $1, AbsTol: $2", tolerances)
+	if len(tolerances) > 0 && tolerances[0].isGoNumber && tolerances[1].isGoNumber {
+		settings = substitute("RelTol: $1, AbsTol: $2", tolerances)
 	}
 	method := "DormandPrince"
 	if strings.Contains(e.Name, "bdf") {
 		method = "Rosenbrock"
 	}
-	slope := w.callUser(e.Place, e.User, append([]code{{text: "time"}, {text: "state"}}, rest...))
-	out := made(fmt.Sprintf("ode.Solve(func(time, state tensor.Value) tensor.Value { return %s }, $1, @2, $3, ode.%s{%s})", slope.text, method, settings), args[:3]...)
+	slope := w.callUser(e.Pos, e.UserFunc, append([]code{{text: "time"}, {text: "state"}}, rest...))
+	out := expand(fmt.Sprintf("ode.Solve(func(time, state tensor.Value) tensor.Value { return %s }, $1, @2, $3, ode.%s{%s})", slope.text, method, settings), args[:3]...)
 	return &out
 }

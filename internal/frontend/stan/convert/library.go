@@ -9,7 +9,8 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 )
 
-// Functions of the library are patterns, by their name and the number of their arguments where that is not the only one.
+// The patterns for built-in functions, keyed by name. The key of an overloaded function includes its number of
+// arguments.
 var (
 	elementwise = map[string]string{
 		"exp": "@1.Exp()", "log": "@1.Log()", "sqrt": "@1.Sqrt()", "square": "@1.Square()", "abs": "@1.Abs()", "inv": "@1.Reciprocal()", "inv_sqrt": "@1.Rsqrt()",
@@ -24,7 +25,7 @@ var (
 		"lchoose": "@1.Add(1).Lgamma().Sub(@2.Add(1).Lgamma()).Sub(@1.Sub($2).Add(1).Lgamma())", "lbeta": "@1.Lgamma().Add(@2.Lgamma()).Sub(@1.Add($2).Lgamma())",
 		"pi": "tensor.Lift(math.Pi)", "e": "tensor.Lift(math.E)", "not_a_number": notANumber, "positive_infinity": "tensor.Lift(math.Inf(1))", "negative_infinity": "tensor.Lift(math.Inf(-1))",
 	}
-	// containers take or make whole vectors and matrices. #1 is the first argument as a size.
+	// containers are the functions of whole vectors and matrices. #1 is the first argument as a Go int.
 	containers = map[string]string{
 		"sum": "@1.Sum()", "mean": "@1.Mean()", "prod": "@1.Prod()", "max 1": "@1.MaxOver()", "min 1": "@1.MinOver()", "log_sum_exp 1": "@1.LogSumExp()",
 		"variance": variance, "sd": variance + ".Sqrt()", "dot_product": "@1.Dot($2)", "dot_self": "@1.Square().Sum()", "rows_dot_product": "@1.Mul($2).Sum(-1)",
@@ -41,7 +42,7 @@ var (
 
 const variance = "@1.Sub(@1.Mean()).Square().Sum().Div(float64(@1.Size() - 1))"
 
-func (w *writer) all(list []syntax.Expr) []code {
+func (w *writer) exprs(list []syntax.Expr) []code {
 	out := make([]code, len(list))
 	for i, e := range list {
 		out[i] = w.expr(e)
@@ -50,69 +51,69 @@ func (w *writer) all(list []syntax.Expr) []code {
 }
 
 func (w *writer) call(e *syntax.Call) code {
-	if x := w.solution(e); x != nil {
+	if x := w.odeCall(e); x != nil {
 		return *x
 	}
-	if library.Higher(e.Name) || library.Laplace(e.Name) {
-		refuse(e.Place, "this call of %s", e.Name)
+	if library.IsHigherOrder(e.Name) || library.IsLaplace(e.Name) {
+		refuse(e.Pos, "this call of %s", e.Name)
 	}
-	if name, suffix := library.Split(e.Name); e.User == nil && builtin(name).Go != "" && suffix != "" {
-		return w.ofFamily(e, name, suffix)
+	if name, suffix := library.SplitSuffix(e.Name); e.UserFunc == nil && builtin(name).Go != "" && suffix != "" {
+		return w.distributionCall(e, name, suffix)
 	}
-	if by, ok := indexing(e); ok {
-		return w.indexed(&syntax.Indexed{X: e.Args[0], By: by})
+	if by, ok := asIndices(e); ok {
+		return w.indexed(&syntax.Indexed{X: e.Args[0], Indices: by})
 	}
-	args := w.all(e.Args)
-	if e.User != nil {
-		return w.callUser(e.Place, e.User, args)
+	args := w.exprs(e.Args)
+	if e.UserFunc != nil {
+		return w.callUser(e.Pos, e.UserFunc, args)
 	}
 	patternIn := func(all map[string]string) string { return all[e.Name] + all[fmt.Sprint(e.Name, " ", len(args))] }
-	rows := slices.ContainsFunc(args, func(a code) bool { return a.rows })
-	if p := patternIn(elementwise); p != "" && (len(args) == 1 || !rows || e.Type().Scalar()) && (e.Name != "log_mix" || e.Args[0].Type().Scalar()) {
-		return made(p, args...)
+	rows := slices.ContainsFunc(args, func(a code) bool { return a.perRow })
+	if p := patternIn(elementwise); p != "" && (len(args) == 1 || !rows || e.Type().IsScalar()) && (e.Name != "log_mix" || e.Args[0].Type().IsScalar()) {
+		return expand(p, args...)
 	}
-	p := patternIn(containers) + shaping(e)
+	p := patternIn(containers) + shapePattern(e)
 	for i, a := range args {
-		if size := fmt.Sprint("#", i+1); a.number {
+		if size := fmt.Sprint("#", i+1); a.isGoNumber {
 			p = strings.ReplaceAll(p, size, a.text)
 		}
 	}
 	if p == "" || rows || strings.Contains(p, "#") {
-		refuse(e.Place, "this call of %s", e.Name)
+		refuse(e.Pos, "this call of %s", e.Name)
 	}
-	out := made(p, args...)
-	out.number = slices.Contains([]string{"size", "num_elements", "rows", "cols"}, e.Name)
+	out := expand(p, args...)
+	out.isGoNumber = slices.Contains([]string{"size", "num_elements", "rows", "cols"}, e.Name)
 	return out
 }
 
-// indexing returns the indices that a call stands for, if it does.
-func indexing(e *syntax.Call) ([]syntax.Index, bool) {
+// asIndices returns the indices that a call of a slicing function is equivalent to.
+func asIndices(e *syntax.Call) ([]syntax.Index, bool) {
 	span := func(from, count syntax.Expr) syntax.Index {
-		sum, last := &syntax.Binary{Op: "+", X: from, Y: count}, &syntax.Binary{Op: "-", Y: &syntax.Number{Value: 1, Whole: true}}
+		sum, last := &syntax.Binary{Op: "+", X: from, Y: count}, &syntax.Binary{Op: "-", Y: &syntax.Number{Value: 1, IsInt: true}}
 		last.X = sum
 		for _, x := range []syntax.Expr{sum, last, last.Y} {
 			x.SetType(from.Type())
 		}
-		return syntax.Index{Place: e.Place, Range: true, From: from, To: last}
+		return syntax.Index{Pos: e.Pos, Range: true, From: from, To: last}
 	}
 	switch a := e.Args; {
-	case e.User != nil:
+	case e.UserFunc != nil:
 	case e.Name == "row":
-		return []syntax.Index{{One: a[1]}}, true
+		return []syntax.Index{{Expr: a[1]}}, true
 	case e.Name == "col":
-		return []syntax.Index{{Range: true}, {One: a[1]}}, true
+		return []syntax.Index{{Range: true}, {Expr: a[1]}}, true
 	case e.Name == "sub_col":
-		return []syntax.Index{span(a[1], a[3]), {One: a[2]}}, true
+		return []syntax.Index{span(a[1], a[3]), {Expr: a[2]}}, true
 	case e.Name == "sub_row":
-		return []syntax.Index{{One: a[1]}, span(a[2], a[3])}, true
+		return []syntax.Index{{Expr: a[1]}, span(a[2], a[3])}, true
 	case e.Name == "block":
 		return []syntax.Index{span(a[1], a[3]), span(a[2], a[4])}, true
 	}
 	return nil, false
 }
 
-// shaping returns the pattern of a function that depends on its arguments' types, "" for others.
-func shaping(e *syntax.Call) string {
+// shapePattern returns the pattern of a function whose code depends on the types of its arguments, or "".
+func shapePattern(e *syntax.Call) string {
 	if len(e.Args) == 0 {
 		return ""
 	}
@@ -121,7 +122,7 @@ func shaping(e *syntax.Call) string {
 	switch name := fmt.Sprint(e.Name, " ", len(e.Args)); {
 	case name == "num_elements 1" || name == "size 1" && matrix:
 		return "@1.Size()"
-	case name == "size 1" && t.Axes() > 0 || name == "rows 1" && !row:
+	case name == "size 1" && t.Rank() > 0 || name == "rows 1" && !row:
 		return "@1.Dim(0)"
 	case name == "cols 1" && !t.Is(syntax.Vector):
 		return "@1.Dim(-1)"
@@ -129,11 +130,11 @@ func shaping(e *syntax.Call) string {
 		return "@1.Transpose().Reshape(-1)"
 	case matrix && name == "transpose 1":
 		return "@1.Transpose()"
-	case name == "to_array_1d 1" && t.Axes() > 1:
+	case name == "to_array_1d 1" && t.Rank() > 1:
 		return "@1.Reshape(-1)"
-	case slices.Contains([]string{"to_vector 1", "to_row_vector 1", "to_array_1d 1", "to_array_2d 1", "transpose 1"}, name), name == "to_matrix 1" && t.Axes() == 2:
+	case slices.Contains([]string{"to_vector 1", "to_row_vector 1", "to_array_1d 1", "to_array_2d 1", "transpose 1"}, name), name == "to_matrix 1" && t.Rank() == 2:
 		return "@1"
-	case name == "to_matrix 3" && t.Axes() == 1:
+	case name == "to_matrix 3" && t.Rank() == 1:
 		return "@1.Reshape(#3, #2).Transpose()"
 	case name == "rep_matrix 2" && row:
 		return "@1.BroadcastTo(#2, @1.Dim(0))"
@@ -141,7 +142,7 @@ func shaping(e *syntax.Call) string {
 		return "@1.BroadcastTo(#2, @1.Dim(0)).Transpose()"
 	case e.Name == "rep_array":
 		sizes := []string{"#2", "#3", "#4"}[:len(e.Args)-1]
-		for axis := range t.Axes() {
+		for axis := range t.Rank() {
 			sizes = append(sizes, fmt.Sprintf("@1.Dim(%d)", axis))
 		}
 		return "@1.BroadcastTo(" + strings.Join(sizes, ", ") + ")"
@@ -151,7 +152,7 @@ func shaping(e *syntax.Call) string {
 			axis = 1
 		}
 		for i, a := range e.Args {
-			if parts += fmt.Sprint(", @", i+1); a.Type().Axes() < e.Type().Axes() {
+			if parts += fmt.Sprint(", @", i+1); a.Type().Rank() < e.Type().Rank() {
 				parts += fmt.Sprintf(".ExpandDims(%d)", axis)
 			}
 		}
@@ -160,18 +161,18 @@ func shaping(e *syntax.Call) string {
 	return ""
 }
 
-// ofFamily returns a log density or a distribution function.
-func (w *writer) ofFamily(e *syntax.Call, name, suffix string) code {
+// distributionCall converts a call of a log density or CDF.
+func (w *writer) distributionCall(e *syntax.Call, name, suffix string) code {
 	method := map[string]string{"_lcdf": "LogCDF", "_lccdf": "LogSF", "_cdf": "LogCDF"}[suffix]
 	if suffix == "_rng" || len(e.Args) == 0 {
-		refuse(e.Place, "this call of %s", e.Name)
+		refuse(e.Pos, "this call of %s", e.Name)
 	} else if method == "" {
 		method = "LogProb"
 	}
-	t := &syntax.Tilde{Place: e.Place, Y: e.Args[0], Name: name, Args: e.Args[1:]}
-	out := made("$1."+method+"(@2)", w.distribution(t), w.outcomeOf(t))
-	if repeated := slices.ContainsFunc(e.Args, func(a syntax.Expr) bool { return !a.Type().Scalar() }); repeated && out.rows {
-		refuse(e.Place, "a vector in each step of a loop")
+	t := &syntax.Tilde{Pos: e.Pos, Variate: e.Args[0], Name: name, Args: e.Args[1:]}
+	out := expand("$1."+method+"(@2)", w.distribution(t), w.variate(t))
+	if repeated := slices.ContainsFunc(e.Args, func(a syntax.Expr) bool { return !a.Type().IsScalar() }); repeated && out.perRow {
+		refuse(e.Pos, "a vector in each step of a loop")
 	} else if repeated {
 		out.text += ".Sum()"
 	}

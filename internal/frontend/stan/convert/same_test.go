@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// results are the log density of a model without Jacobians, under the name "", and the values that it keeps.
+// results holds a model's recorded values, and under the name "" its log density without Jacobians.
 type results map[string][]float64
 
 func run(m *model.Model, f *tensor.Func, lead ...*tensor.Array) []*tensor.Array {
@@ -32,8 +32,8 @@ func resultsAt(m *model.Model, b *model.Bundle, position *tensor.Array) results 
 	return out
 }
 
-// differences returns the names of what a converted model computes otherwise than its program, at two values of the parameters. The log density may differ by
-// a constant, and is called "".
+// differences returns the names of the values in which a converted model differs from its program, at two points. The
+// log density is named "" and may differ by a constant.
 func differences(converted, program *model.Model) (names []string, density float64) {
 	ours, theirs := must(model.Compile(converted, model.Options{Chains: true})), must(model.Compile(program, model.Options{Chains: true}))
 	var constant, size float64

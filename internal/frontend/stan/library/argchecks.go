@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -73,9 +73,9 @@ func (p param) uncheckedInDensity() param {
 	return p
 }
 
-// Sets returns the set that each argument must lie in, the variate first; "" means no check. density says whether the
+// RequiredSets returns the set that each argument must lie in, the variate first; "" means no check. density says whether the
 // log density is being evaluated rather than a CDF.
-func (d *Distribution) Sets(a []*lanes.Value, density bool) []string {
+func (d *Distribution) RequiredSets(a []*values.Value, density bool) []string {
 	out := make([]string, len(a))
 	if density && d.selfChecking {
 		return out
@@ -105,68 +105,68 @@ func finiteIn(described string, sets ...string) *domain {
 }
 
 // contains returns whether v is in the domain. NaN is in no domain.
-func (d *domain) contains(s *lanes.Space, v *lanes.Value) *lanes.Value {
-	above := allTrue(s, s.Binary(d.above, v, lanes.Number(d.low)))
-	in := s.Binary("&&", above, allTrue(s, s.Binary(d.below, v, lanes.Number(d.high))))
+func (d *domain) contains(s *values.State, v *values.Value) *values.Value {
+	above := allTrue(s, s.Binary(d.above, v, values.Real(d.low)))
+	in := s.Binary("&&", above, allTrue(s, s.Binary(d.below, v, values.Real(d.high))))
 	for _, set := range d.sets {
 		switch {
 		case len(v.Shape) == 2 && v.Shape[0] != v.Shape[1]: // the call itself reports the sizes
 		case set == "ordered" && v.Size() == 1:
 		case set == positiveDefinite:
-			in = s.Binary("&&", in, s.Together([]*lanes.Value{v}, syntax.Of(syntax.Int), nil, func(x []tensor.Value) tensor.Value {
+			in = s.Binary("&&", in, s.Batched([]*values.Value{v}, syntax.Of(syntax.Int), nil, func(x []tensor.Value) tensor.Value {
 				return x[0].Cholesky().Diagonal().Gt(0.0).All(-1)
 			}))
 		default:
-			in = s.Binary("&&", in, Inside(s, set, v))
+			in = s.Binary("&&", in, Contains(s, set, v))
 		}
 	}
 	return in
 }
 
 // allTrue returns whether a comparison holds for all elements.
-func allTrue(s *lanes.Space, truths *lanes.Value) *lanes.Value {
+func allTrue(s *values.State, truths *values.Value) *values.Value {
 	if len(truths.Shape) == 0 {
 		return truths
 	}
 	ints := truths.As(syntax.ArrayOf(syntax.Of(syntax.Int), len(truths.Shape)))
-	return s.Binary("==", s.Sum(ints), lanes.Whole(truths.Size()))
+	return s.Binary("==", s.Sum(ints), values.Int(truths.Size()))
 }
 
 // Check is a condition on the arguments of a call.
 type Check struct {
-	Holds     *lanes.Value // an int in each lane
-	Otherwise string       // the message where Holds is 0
+	Holds   *values.Value // an int in each lane
+	Message string        // the message where Holds is 0
 }
 
 // rngCheck is a condition that involves several arguments of a _rng function.
-type rngCheck func(s *lanes.Space, a []*lanes.Value) Check
+type rngCheck func(s *values.State, a []*values.Value) Check
 
-func lowerBelowUpper(s *lanes.Space, a []*lanes.Value) Check {
+func lowerBelowUpper(s *values.State, a []*values.Value) Check {
 	return Check{allTrue(s, s.Binary("<", a[0], a[1])), "the lower bound must be less than the upper bound"}
 }
 
-func lowerAtMostUpper(s *lanes.Space, a []*lanes.Value) Check {
+func lowerAtMostUpper(s *values.State, a []*values.Value) Check {
 	return Check{allTrue(s, s.Binary("<=", a[0], a[1])), "the lower bound must not exceed the upper bound"}
 }
 
-func drawsWithinPopulation(s *lanes.Space, a []*lanes.Value) Check {
+func drawsWithinPopulation(s *values.State, a []*values.Value) Check {
 	holds := allTrue(s, s.Binary("<=", a[0], s.Binary("+", a[1], a[2])))
 	return Check{holds, "the number of draws must not exceed the population"}
 }
 
-func enoughDegreesOfFreedom(s *lanes.Space, a []*lanes.Value) Check {
-	holds := s.Binary(">", a[0], lanes.Whole(a[1].Shape[0]-1))
+func enoughDegreesOfFreedom(s *values.State, a []*values.Value) Check {
+	holds := s.Binary(">", a[0], values.Int(a[1].Shape[0]-1))
 	return Check{holds, "the degrees of freedom must exceed the number of rows less 1"}
 }
 
 // RNGChecks returns the conditions on the arguments of a _rng function, which are in the current lanes.
-func RNGChecks(s *lanes.Space, function string, a []*lanes.Value) (checks []Check) {
-	if slices.ContainsFunc(a, func(v *lanes.Value) bool { return v.Size() == 0 }) {
+func RNGChecks(s *values.State, function string, a []*values.Value) (checks []Check) {
+	if slices.ContainsFunc(a, func(v *values.Value) bool { return v.Size() == 0 }) {
 		return nil // nothing is drawn
 	}
 	var params []param
 	var joint rngCheck
-	if d := FindFamily(strings.TrimSuffix(function, "_rng")); d != nil {
+	if d := FindDistribution(strings.TrimSuffix(function, "_rng")); d != nil {
 		params, joint = d.params, d.rngCheck
 	} else if f := Find(function); f != nil {
 		params = f.params
@@ -181,7 +181,7 @@ func RNGChecks(s *lanes.Space, function string, a []*lanes.Value) (checks []Chec
 		checks = append(checks, joint(s, asVectors(a)))
 	}
 	for i := range checks {
-		checks[i].Otherwise = function + ": " + checks[i].Otherwise
+		checks[i].Message = function + ": " + checks[i].Message
 	}
 	return checks
 }

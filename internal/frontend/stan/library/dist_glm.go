@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -56,11 +56,11 @@ type glm struct {
 	design int // index of the design matrix x among the arguments
 	// baseArguments returns the arguments of the base distribution. If it is nil, x is followed by an intercept and
 	// coefficients, and x·beta + alpha replaces all three.
-	baseArguments func(s *lanes.Space, a []*lanes.Value) []*lanes.Value
-	rng           Drawing // nil if Stan has no _rng function
+	baseArguments func(s *values.State, a []*values.Value) []*values.Value
+	rng           RNGFunc // nil if Stan has no _rng function
 }
 
-func (g *glm) density(s *lanes.Space, a []*lanes.Value) Density {
+func (g *glm) density(s *values.State, a []*values.Value) Density {
 	own := *s // terms of the log density are built after their loops have ended, so take the lanes from the arguments
 	own.Lanes = nil
 	for _, v := range a {
@@ -71,28 +71,28 @@ func (g *glm) density(s *lanes.Space, a []*lanes.Value) Density {
 	} else {
 		a, _ = g.withPredictor(&own, a, make([]bool, len(a)))
 	}
-	return FindFamily(g.base).Density(&own, a)
+	return FindDistribution(g.base).Density(&own, a)
 }
 
 // withPredictor replaces x, alpha and beta by the linear predictor, in the arguments and in the flags that say which of
 // them are autodiff variables.
-func (g *glm) withPredictor(s *lanes.Space, a []*lanes.Value, isVar []bool) ([]*lanes.Value, []bool) {
+func (g *glm) withPredictor(s *values.State, a []*values.Value, isVar []bool) ([]*values.Value, []bool) {
 	x := g.design
-	terms := asVectors([]*lanes.Value{s.Product(a[x], a[x+2]), a[x+1]})
-	return slices.Concat(a[:x], []*lanes.Value{s.Binary("+", terms[0], terms[1])}, a[x+3:]),
+	terms := asVectors([]*values.Value{s.Product(a[x], a[x+2]), a[x+1]})
+	return slices.Concat(a[:x], []*values.Value{s.Binary("+", terms[0], terms[1])}, a[x+3:]),
 		slices.Concat(isVar[:x], []bool{slices.Contains(isVar[x:x+3], true)}, isVar[x+3:])
 }
 
 // ordinalGLMArguments takes y, x, beta and the cutpoints.
-func ordinalGLMArguments(s *lanes.Space, a []*lanes.Value) []*lanes.Value {
-	return []*lanes.Value{a[0], s.Product(a[1], a[2]), a[3]}
+func ordinalGLMArguments(s *values.State, a []*values.Value) []*values.Value {
+	return []*values.Value{a[0], s.Product(a[1], a[2]), a[3]}
 }
 
 // categoricalGLMArguments takes y, x, one intercept per category and a matrix of coefficients.
-func categoricalGLMArguments(s *lanes.Space, a []*lanes.Value) []*lanes.Value {
+func categoricalGLMArguments(s *values.State, a []*values.Value) []*values.Value {
 	eta, t := s.Product(a[1], a[3]), syntax.Of(syntax.Vector)
 	perRow := eta.Type.Kind == syntax.Matrix
-	logits := s.Together([]*lanes.Value{eta, a[2]}, eta.Type, eta.Shape, func(v []tensor.Value) tensor.Value {
+	logits := s.Batched([]*values.Value{eta, a[2]}, eta.Type, eta.Shape, func(v []tensor.Value) tensor.Value {
 		if perRow {
 			return v[0].Add(v[1].ExpandDims(-2))
 		}
@@ -101,10 +101,10 @@ func categoricalGLMArguments(s *lanes.Space, a []*lanes.Value) []*lanes.Value {
 	if perRow {
 		t = syntax.ArrayOf(t, 1)
 	}
-	return []*lanes.Value{a[0], logits.As(t)}
+	return []*values.Value{a[0], logits.As(t)}
 }
 
-func bernoulliLogitGLMRNG(s *lanes.Space, a []*lanes.Value, k rng.Key) *lanes.Value {
+func bernoulliLogitGLMRNG(s *values.State, a []*values.Value, k rng.Key) *values.Value {
 	eta := s.Binary("+", s.Product(a[0], a[2]), a[1])
-	return FindFamily("bernoulli_logit").Draw(s, syntax.ArrayOf(syntax.Of(syntax.Int), 1), []*lanes.Value{eta}, k)
+	return FindDistribution("bernoulli_logit").Sample(s, syntax.ArrayOf(syntax.Of(syntax.Int), 1), []*values.Value{eta}, k)
 }

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -87,8 +87,8 @@ func correlationAndCovariance() []*Distribution {
 		multivariate: func(_ int, p []tensor.Value) dist.Distribution { return dist.Wishart(p[0], p[1]) },
 		dropped: []summand{
 			wishartConstant,
-			{"12", func(p args) tensor.Value { return p.x[1].Mul(logRoot(p.x[2])).Neg() }},
-			{"01", func(p args) tensor.Value { return p.x[1].Sub(p.k() + 1).Mul(logRoot(p.x[0])) }},
+			{"12", func(p args) tensor.Value { return p.x[1].Mul(logSqrtDet(p.x[2])).Neg() }},
+			{"01", func(p args) tensor.Value { return p.x[1].Sub(p.k() + 1).Mul(logSqrtDet(p.x[0])) }},
 			{"02", func(p args) tensor.Value { return negHalfTrace(p.x[2], p.x[0]) }},
 		},
 		Go: "Wishart($1, $2)",
@@ -99,8 +99,8 @@ func correlationAndCovariance() []*Distribution {
 		multivariate: func(_ int, p []tensor.Value) dist.Distribution { return dist.InverseWishart(p[0], p[1]) },
 		dropped: []summand{
 			{"1", func(p args) tensor.Value { return lmgamma(int(p.k()), p.half(1)).Neg() }},
-			{"12", func(p args) tensor.Value { return p.x[1].Mul(logRoot(p.x[2])).Sub(p.half(1).Mul(p.k() * math.Ln2)) }},
-			{"012", func(p args) tensor.Value { return p.x[1].Add(p.k() + 1).Mul(logRoot(p.x[0])).Neg() }},
+			{"12", func(p args) tensor.Value { return p.x[1].Mul(logSqrtDet(p.x[2])).Sub(p.half(1).Mul(p.k() * math.Ln2)) }},
+			{"012", func(p args) tensor.Value { return p.x[1].Add(p.k() + 1).Mul(logSqrtDet(p.x[0])).Neg() }},
 			{"02", func(p args) tensor.Value { return negHalfTrace(p.x[0], p.x[2]) }},
 		},
 		Go: "InverseWishart($1, $2)",
@@ -126,22 +126,22 @@ func matrixValued() []*Distribution {
 	const gp = "matrix, matrix, vector -> real"
 	return []*Distribution{{
 		Name: "multi_gp", EventDim: 2, params: []param{covariance}, takes: gp, factorOnly: true,
-		logDensity: func(a []*lanes.Value, x []tensor.Value) tensor.Value {
-			fits(a[0].Shape[0], a[2].Size())
+		logDensity: func(a []*values.Value, x []tensor.Value) tensor.Value {
+			checkSizes(a[0].Shape[0], a[2].Size())
 			return multiGP(x[0], x[1].Cholesky(), x[2])
 		},
 		dropped: []summand{multiNormalConstant, halfLogDet(1, false, rowsNegated), multiGPWeights},
 	}, {
 		Name: "multi_gp_cholesky", EventDim: 2, takes: gp, factorOnly: true,
-		logDensity: func(a []*lanes.Value, x []tensor.Value) tensor.Value {
-			fits(a[0].Shape[0], a[2].Size())
+		logDensity: func(a []*values.Value, x []tensor.Value) tensor.Value {
+			checkSizes(a[0].Shape[0], a[2].Size())
 			return multiGP(x[0], x[1], x[2])
 		},
 		dropped: []summand{multiNormalConstant, halfLogDet(1, true, rowsNegated), multiGPWeights},
 	}, {
 		Name: "lkj_cov", EventDim: 2, takes: "matrix, vector, vector, real -> real", factorOnly: true,
-		logDensity: func(a []*lanes.Value, x []tensor.Value) tensor.Value { // without a Jacobian, as in Stan
-			fits(a[0].Shape[0], a[1].Size())
+		logDensity: func(a []*values.Value, x []tensor.Value) tensor.Value { // without a Jacobian, as in Stan
+			checkSizes(a[0].Shape[0], a[1].Size())
 			sd := x[0].Diagonal().Sqrt()
 			correlations := dist.LKJ(a[0].Shape[0], x[3]).LogProb(x[0].Div(sd.ExpandDims(-1)).Div(sd.ExpandDims(-2)))
 			return dist.LogNormal(x[1], x[2]).LogProb(sd).Sum(-1).Add(correlations)
@@ -150,9 +150,9 @@ func matrixValued() []*Distribution {
 		Name: "gaussian_dlm_obs", EventDim: 2, factorOnly: true,
 		takes: "matrix, matrix, matrix, matrix, matrix, vector, matrix -> real; " +
 			"matrix, matrix, matrix, vector, matrix, vector, matrix -> real",
-		logDensity: func(a []*lanes.Value, x []tensor.Value) tensor.Value {
-			fits(a[0].Shape[0], a[3].Shape[0])
-			fits(a[1].Shape[0], a[4].Shape[0])
+		logDensity: func(a []*values.Value, x []tensor.Value) tensor.Value {
+			checkSizes(a[0].Shape[0], a[3].Shape[0])
+			checkSizes(a[1].Shape[0], a[4].Shape[0])
 			p := slices.Clone(x[1:])
 			if len(a[3].Shape) == 1 {
 				p[2] = p[2].Diag()

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -44,7 +44,7 @@ type Distribution struct {
 	// x holds all arguments a as tensors with the same lanes.
 	univariate   func(p []tensor.Value) dist.Distribution // vectorized over every argument
 	multivariate func(k int, p []tensor.Value) dist.Distribution
-	logDensity   func(a []*lanes.Value, x []tensor.Value) tensor.Value
+	logDensity   func(a []*values.Value, x []tensor.Value) tensor.Value
 	glm          *glm
 
 	cdf cdfFunc // needed only if the distribution in package dist has no CDF that matches Stan's
@@ -102,14 +102,14 @@ func (d *Distribution) parseSignatures() {
 	}
 }
 
-// FindFamily returns the distribution with the given name, or nil.
-func FindFamily(name string) *Distribution { return distributions()[name] }
+// FindDistribution returns the distribution with the given name, or nil.
+func FindDistribution(name string) *Distribution { return distributions()[name] }
 
 // suffixes are the endings of the names of a distribution's functions, longest first.
 var suffixes = []string{"_lupdf", "_lupmf", "_lccdf", "_lpdf", "_lpmf", "_lcdf", "_cdf", "_rng"}
 
-// Split splits a function name such as normal_lpdf into the distribution and the suffix, which is empty if there is none.
-func Split(name string) (distribution, suffix string) {
+// SplitSuffix splits a function name such as normal_lpdf into the distribution and the suffix, which is empty if there is none.
+func SplitSuffix(name string) (distribution, suffix string) {
 	for _, s := range suffixes {
 		if d, ok := strings.CutSuffix(name, s); ok {
 			return d, s
@@ -125,16 +125,16 @@ func (d *Distribution) Result(suffix string, args []syntax.Type) (syntax.Type, b
 		return syntax.Type{}, false
 	}
 	for _, s := range d.signaturesOf(suffix) {
-		t, ok := s.call(args)
+		t, ok := s.match(args)
 		if !ok {
 			continue
 		}
-		if suffix == "_rng" && t.Scalar() {
+		if suffix == "_rng" && t.IsScalar() {
 			if d.Discrete {
 				t.Kind = syntax.Int
 			}
-			if d.univariate != nil && slices.ContainsFunc(args, func(a syntax.Type) bool { return !a.Scalar() }) {
-				t.Depth = 1 // a vectorized call returns an array of draws
+			if d.univariate != nil && slices.ContainsFunc(args, func(a syntax.Type) bool { return !a.IsScalar() }) {
+				t.ArrayRank = 1 // a vectorized call returns an array of draws
 			}
 		}
 		return t, true
@@ -149,9 +149,9 @@ func (d *Distribution) signaturesOf(suffix string) []signature {
 	return d.signatures
 }
 
-// Takes describes, for error messages, the arguments of the function with the given suffix. The empty suffix stands for
+// DescribeArguments describes, for error messages, the arguments of the function with the given suffix. The empty suffix stands for
 // the right-hand side of ~.
-func (d *Distribution) Takes(suffix string) string {
+func (d *Distribution) DescribeArguments(suffix string) string {
 	var out []string
 	for _, s := range d.signaturesOf(suffix) {
 		if suffix == "" {

@@ -16,7 +16,7 @@ func TestRowsAreConsistent(t *testing.T) {
 		if n := len(slices.DeleteFunc(forms, func(set bool) bool { return !set })); n != 1 {
 			t.Errorf("%s defines its density %d times", name, n)
 		}
-		if d.glm != nil && FindFamily(d.glm.base) == nil {
+		if d.glm != nil && FindDistribution(d.glm.base) == nil {
 			t.Errorf("%s has the unknown base distribution %s", name, d.glm.base)
 		}
 		used := strings.Join(regexp.MustCompile(`[$@]\d`).FindAllString(d.Go, -1), "")

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
@@ -14,73 +14,76 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/solve"
 )
 
-// Laplace reports whether a function is one of Laplace's approximation, which take two of the program's.
-func Laplace(name string) bool {
+// IsLaplace reports whether a function belongs to the embedded Laplace approximation. These take two user-defined
+// functions.
+func IsLaplace(name string) bool {
 	name = strings.Replace(name, "_tol", "", 1)
 	return name == "laplace_marginal" || name == "laplace_latent_rng"
 }
 
-// Latent is a vector that is normal around 0, with a log likelihood. Given that, it is taken to be normal around its mode (Margossian 2023).
-type Latent struct {
-	Likelihood, Covariance Callee
-	Arguments, Of          []*lanes.Value // of the likelihood after the vector, and of the covariance
-	Block                  int            // the size of those that the likelihood's Hessian has along its diagonal
-	Start                  *lanes.Value   // of the search for the mode; nil for 0
+// LatentGaussian is a latent Gaussian model: a zero-mean normal vector with a log likelihood. Its posterior is
+// approximated by a normal distribution around the mode (Margossian 2023).
+type LatentGaussian struct {
+	Likelihood, Covariance         Callee
+	LikelihoodArgs, CovarianceArgs []*values.Value // the likelihood's follow the latent vector
+	HessianBlockSize               int             // the likelihood's Hessian is block diagonal
+	Start                          *values.Value   // initial guess for the mode; nil means 0
 }
 
-// mode returns the mode, the log density there without the prior's constant, the covariance K, and I + K·W with the likelihood's curvature W.
-func (l Latent) mode(s *lanes.Space) (mode, log, covariance, widened tensor.Value) {
-	k := l.Covariance(s, l.Of)
+// mode returns the mode, the log density there without the prior's constant, the covariance K, and I + K·W, where W is
+// the negative Hessian of the log likelihood.
+func (l LatentGaussian) mode(s *values.State) (mode, log, covariance, widened tensor.Value) {
+	k := l.Covariance(s, l.CovarianceArgs)
 	n := k.Shape[0]
-	if fits(n, k.Shape[1]); l.Block < 1 || n%l.Block != 0 {
-		lanes.Fail("the Hessian has %d rows, which blocks of %d don't fill", n, l.Block)
+	if checkSizes(n, k.Shape[1]); l.HessianBlockSize < 1 || n%l.HessianBlockSize != 0 {
+		values.Fail("the Hessian has %d rows, which blocks of %d don't fill", n, l.HessianBlockSize)
 	}
 	covariance = tensor.In(s.Trace, s.Tensor(k))
 	at := func(x tensor.Value) (log, slope tensor.Value) {
 		return grad.Through(func(x tensor.Value) tensor.Value {
-			return within(s, x, l.Likelihood, slices.Concat([]*lanes.Value{{Type: syntax.Of(syntax.Vector), Shape: []int{n}, Traced: x}}, l.Arguments))
+			return callInRegion(s, x, l.Likelihood, slices.Concat([]*values.Value{{Type: syntax.Of(syntax.Vector), Shape: []int{n}, Traced: x}}, l.LikelihoodArgs))
 		}, x)
 	}
 	start := tensor.ZerosLike(covariance.Sum(0))
 	if l.Start != nil {
-		fits(n, l.Start.Size())
+		checkSizes(n, l.Start.Size())
 		start = start.Add(s.Tensor(l.Start))
 	}
 	mode = solve.Root(func(x tensor.Value) tensor.Value { _, slope := at(x); return x.Sub(covariance.Dot(slope)) }, start, 1e-6, 500)
 	log, slope := at(mode)
 	places := tensor.In(mode, tensor.Iota(tensor.I32, 0, n))
-	block, curvature := places.Sub(places.Rem(l.Block)), tensor.ZerosLike(covariance)
-	for j := range l.Block { // the jth columns of all blocks at once
-		picked := places.Rem(l.Block).Eq(j)
+	block, curvature := places.Sub(places.Rem(l.HessianBlockSize)), tensor.ZerosLike(covariance)
+	for j := range l.HessianBlockSize { // column j of all blocks at once
+		picked := places.Rem(l.HessianBlockSize).Eq(j)
 		_, columns := grad.Through(func(x tensor.Value) tensor.Value { _, slope := at(x); return tensor.Select(picked, slope, 0.0).Sum() }, mode)
 		curvature = curvature.Sub(tensor.Select(block.ExpandDims(-1).Eq(block).And(picked), columns.ExpandDims(-1), 0.0))
 	}
 	return mode, log.Sub(mode.Dot(slope).Mul(0.5)), covariance, covariance.MatMul(curvature).Add(tensor.Eye(n))
 }
 
-// Marginal returns the log likelihood without the vector.
-func (l Latent) Marginal(s *lanes.Space) *lanes.Value {
+// Marginal returns the approximate log marginal likelihood.
+func (l LatentGaussian) Marginal(s *values.State) *values.Value {
 	if !s.Trace.IsValid() {
-		return s.Compute(nil, func(s *lanes.Space, _ []*lanes.Value) *lanes.Value { return l.Marginal(s) })
+		return s.Fold(nil, func(s *values.State, _ []*values.Value) *values.Value { return l.Marginal(s) })
 	}
-	alone(s, "each has a Laplace approximation")
+	requireNoLanes(s, "each has a Laplace approximation")
 	_, log, _, widened := l.mode(s)
 	volume, sign := linalg.LogDeterminant(widened)
-	return s.Made(syntax.Of(syntax.Real), nil, nil, tensor.Select(sign.Gt(0.0), log.Sub(volume.Mul(0.5)), math.NaN()))
+	return s.Wrap(syntax.Of(syntax.Real), nil, nil, tensor.Select(sign.Gt(0.0), log.Sub(volume.Mul(0.5)), math.NaN()))
 }
 
-// Draw returns a draw of the vector.
-func (l Latent) Draw(s *lanes.Space, k rng.Key) *lanes.Value {
-	alone(s, "each has a Laplace approximation")
+// Sample draws the latent vector from its approximate posterior.
+func (l LatentGaussian) Sample(s *values.State, k rng.Key) *values.Value {
+	requireNoLanes(s, "each has a Laplace approximation")
 	mode, _, covariance, widened := l.mode(s)
-	return s.Made(syntax.Of(syntax.Vector), mode.Shape(), nil, mode.Add(linalg.Solve(widened, covariance).Cholesky().Dot(k.Normal(mode.Dim(0)))))
+	return s.Wrap(syntax.Of(syntax.Vector), mode.Shape(), nil, mode.Add(linalg.Solve(widened, covariance).Cholesky().Dot(k.Normal(mode.Dim(0)))))
 }
 
-// laplaceOptions returns Stan's defaults. Only the first, the start, has an effect here.
-func laplaceOptions(_ *lanes.Space, a []*lanes.Value) *lanes.Value {
+// laplaceOptions returns Stan's default options. Only the first, the initial guess, has an effect in drey.
+func laplaceOptions(_ *values.State, a []*values.Value) *values.Value {
 	start := a[0]
 	if start.Type.Is(syntax.Int) {
-		start = lanes.Numbers(syntax.Of(syntax.Vector), []int{size(start)}, make([]float64, size(start)))
+		start = values.FromSlice(syntax.Of(syntax.Vector), []int{size(start)}, make([]float64, size(start)))
 	}
-	return &lanes.Value{Type: syntax.Of(syntax.Tuple), Parts: []*lanes.Value{start, lanes.Number(0x1p-26), lanes.Whole(500), lanes.Whole(1), lanes.Whole(1000), lanes.Whole(1)}}
+	return &values.Value{Type: syntax.Of(syntax.Tuple), Parts: []*values.Value{start, values.Real(0x1p-26), values.Int(500), values.Int(1), values.Int(1000), values.Int(1)}}
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -70,7 +70,7 @@ func halfLogDet(i int, cholesky bool, factor func(p args) float64) summand {
 		if cholesky {
 			return logDiagonal(p.x[i]).Mul(factor(p))
 		}
-		return logRoot(p.x[i]).Mul(factor(p))
+		return logSqrtDet(p.x[i]).Mul(factor(p))
 	}}
 }
 
@@ -110,43 +110,43 @@ var (
 // negHalfTrace returns -tr(a⁻¹·b)/2.
 func negHalfTrace(a, b tensor.Value) tensor.Value {
 	shape, _ := tensor.BroadcastShapes(a.Shape(), b.Shape())
-	return lanes.Solved(a.BroadcastTo(shape...), b.BroadcastTo(shape...), lanes.Definite).Diagonal().Sum(-1).Mul(-0.5)
+	return values.SolveTensors(a.BroadcastTo(shape...), b.BroadcastTo(shape...), values.PositiveDefinite).Diagonal().Sum(-1).Mul(-0.5)
 }
 
 // Dropped returns the sum of the terms that ~ drops from the log density, given which arguments are autodiff variables.
-func (d *Distribution) Dropped(s *lanes.Space, a []*lanes.Value, isVar []bool) *lanes.Value {
+func (d *Distribution) Dropped(s *values.State, a []*values.Value, isVar []bool) *values.Value {
 	if !slices.Contains(isVar, true) || d.Empty(a) {
 		return d.Call(s, "_lpdf", a)
 	}
 	list := d.dropped
 	if g := d.glm; g != nil {
 		if g.baseArguments != nil { // categorical and ordinal likelihoods have no constants
-			return lanes.Number(0)
+			return values.Real(0)
 		}
 		a, isVar = g.withPredictor(s, a, isVar)
-		if d = FindFamily(g.base); list == nil {
+		if d = FindDistribution(g.base); list == nil {
 			list = d.dropped
 		}
 	}
-	variates, sum := tensor.NumElements(d.batchShape(a)), lanes.Number(0)
+	variates, sum := tensor.NumElements(d.batchShape(a)), values.Real(0)
 	shape := a[0].Shape[len(a[0].Shape)-d.eventAxes(0, a[0]):]
 	for _, term := range list {
 		var indices []int
-		var used []*lanes.Value
+		var used []*values.Value
 		for _, c := range term.uses {
 			indices, used = append(indices, int(c-'0')), append(used, a[c-'0'])
 		}
 		if slices.ContainsFunc(indices, func(i int) bool { return isVar[i] }) {
 			continue
 		}
-		x := s.Apply(used, func(s *lanes.Space, used []*lanes.Value) *lanes.Value {
-			p, all := args{make([]tensor.Value, len(a)), shape}, make([]*lanes.Value, len(a))
+		x := s.Apply(used, func(s *values.State, used []*values.Value) *values.Value {
+			p, all := args{make([]tensor.Value, len(a)), shape}, make([]*values.Value, len(a))
 			for k, i := range indices {
 				all[i] = used[k]
 			}
 			like := d.align(s, all, p.x)
-			once := s.Sum(s.Made(like.Type, like.Shape, like.Lanes, term.f(p)))
-			return s.Binary("*", once, lanes.Whole(variates/like.Size()))
+			once := s.Sum(s.Wrap(like.Type, like.Shape, like.Lanes, term.f(p)))
+			return s.Binary("*", once, values.Int(variates/like.Size()))
 		})
 		sum = s.Binary("+", sum, x)
 	}

@@ -4,39 +4,39 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-const number = "list -> real; matrix -> real"
+const containerToReal = "list -> real; matrix -> real"
 
-// reductions are functions that make one number of many.
-var reductions = []function{
-	{"sum", "[]int -> int; " + number, func(s *lanes.Space, a []*lanes.Value) *lanes.Value { return s.Sum(a[0]) }},
-	{"prod", "[]int -> int; " + number, over(func(x tensor.Value, axes []int, _ float64) tensor.Value { return x.Prod(axes...) })},
-	{"mean", number, over(func(x tensor.Value, axes []int, n float64) tensor.Value { return x.Sum(axes...).Div(n) })},
-	{"variance", number, over(variance)},
-	{"sd", number, over(func(x tensor.Value, axes []int, n float64) tensor.Value { return variance(x, axes, n).Sqrt() })},
-	{"max", "int, int -> int; []int -> int; " + number, extreme(math.Inf(-1), tensor.Value.Max, tensor.Value.MaxOver)},
-	{"min", "int, int -> int; []int -> int; " + number, extreme(math.Inf(1), tensor.Value.Min, tensor.Value.MinOver)},
-	{"log_sum_exp", "each, each -> each; " + number, extreme(math.Inf(-1), tensor.Value.LogAddExp, tensor.Value.LogSumExp)},
-	{"norm1", "list -> real", over(func(x tensor.Value, axes []int, _ float64) tensor.Value { return x.Abs().Sum(axes...) })},
-	{"norm2", "list -> real", over(func(x tensor.Value, axes []int, _ float64) tensor.Value { return x.Square().Sum(axes...).Sqrt() })},
-	{"dot_self", "line -> real", over(func(x tensor.Value, axes []int, _ float64) tensor.Value { return x.Square().Sum(axes...) })},
-	{"dot_product", "line, line -> real; []real, []real -> real", pairs(func(x, y tensor.Value) tensor.Value { return x.Mul(y).Sum(-1) })},
+// reductions are the functions that reduce a container to a scalar.
+var reductions = []builtin{
+	{"sum", "[]int -> int; " + containerToReal, func(s *values.State, a []*values.Value) *values.Value { return s.Sum(a[0]) }},
+	{"prod", "[]int -> int; " + containerToReal, reduceAll(func(x tensor.Value, axes []int, _ float64) tensor.Value { return x.Prod(axes...) })},
+	{"mean", containerToReal, reduceAll(func(x tensor.Value, axes []int, n float64) tensor.Value { return x.Sum(axes...).Div(n) })},
+	{"variance", containerToReal, reduceAll(variance)},
+	{"sd", containerToReal, reduceAll(func(x tensor.Value, axes []int, n float64) tensor.Value { return variance(x, axes, n).Sqrt() })},
+	{"max", "int, int -> int; []int -> int; " + containerToReal, pairOrReduce(math.Inf(-1), tensor.Value.Max, tensor.Value.MaxOver)},
+	{"min", "int, int -> int; []int -> int; " + containerToReal, pairOrReduce(math.Inf(1), tensor.Value.Min, tensor.Value.MinOver)},
+	{"log_sum_exp", "each, each -> each; " + containerToReal, pairOrReduce(math.Inf(-1), tensor.Value.LogAddExp, tensor.Value.LogSumExp)},
+	{"norm1", "list -> real", reduceAll(func(x tensor.Value, axes []int, _ float64) tensor.Value { return x.Abs().Sum(axes...) })},
+	{"norm2", "list -> real", reduceAll(func(x tensor.Value, axes []int, _ float64) tensor.Value { return x.Square().Sum(axes...).Sqrt() })},
+	{"dot_self", "line -> real", reduceAll(func(x tensor.Value, axes []int, _ float64) tensor.Value { return x.Square().Sum(axes...) })},
+	{"dot_product", "line, line -> real; []real, []real -> real", vectorPairFunc(func(x, y tensor.Value) tensor.Value { return x.Mul(y).Sum(-1) })},
 	{"squared_distance", "real, real -> real; line, line -> real", squaredDistance},
-	{"distance", "line, line -> real", func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
-		return each(tensor.Value.Sqrt)(s, []*lanes.Value{squaredDistance(s, a)})
+	{"distance", "line, line -> real", func(s *values.State, a []*values.Value) *values.Value {
+		return unaryFunc(tensor.Value.Sqrt)(s, []*values.Value{squaredDistance(s, a)})
 	}},
 	{"quantile", "list, real -> real; list, []real -> []real", quantile},
 }
 
-// over is a function of all elements. f gets their axes, and how many there are.
-func over(f func(x tensor.Value, axes []int, n float64) tensor.Value) compute {
-	return func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
-		return s.Together(a, syntax.Of(syntax.Real), nil, func(x []tensor.Value) tensor.Value {
-			return f(x[0], lanes.Last(len(a[0].Shape)), float64(a[0].Size()))
+// reduceAll returns a reduction over all elements. f receives their axes and their number.
+func reduceAll(f func(x tensor.Value, axes []int, n float64) tensor.Value) evalFunc {
+	return func(s *values.State, a []*values.Value) *values.Value {
+		return s.Batched(a, syntax.Of(syntax.Real), nil, func(x []tensor.Value) tensor.Value {
+			return f(x[0], values.LastAxes(len(a[0].Shape)), float64(a[0].Size()))
 		})
 	}
 }
@@ -52,46 +52,47 @@ func variance(x tensor.Value, axes []int, n float64) tensor.Value {
 	return x.Sub(mean).Square().Sum(axes...).Div(n - 1)
 }
 
-// extreme is a function that takes two numbers, or all elements of a container; of none it is empty.
-func extreme(empty float64, two func(x tensor.Value, y any) tensor.Value, all func(x tensor.Value, axes ...int) tensor.Value) compute {
-	return func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+// pairOrReduce returns a function that takes either two arguments or one container. empty is its value for an empty
+// container.
+func pairOrReduce(empty float64, two func(x tensor.Value, y any) tensor.Value, all func(x tensor.Value, axes ...int) tensor.Value) evalFunc {
+	return func(s *values.State, a []*values.Value) *values.Value {
 		if len(a) == 2 {
-			return both(func(x, y tensor.Value) tensor.Value { return two(x, y) })(s, a)
+			return binaryFunc(func(x, y tensor.Value) tensor.Value { return two(x, y) })(s, a)
 		}
 		if a[0].Size() == 0 {
 			if a[0].Type.Kind == syntax.Int {
-				lanes.Fail("an empty array of ints has no largest and no smallest element")
+				values.Fail("an empty array of ints has no largest and no smallest element")
 			}
-			return lanes.Number(empty)
+			return values.Real(empty)
 		}
-		return over(func(x tensor.Value, axes []int, _ float64) tensor.Value { return all(x, axes...) })(s, a)
+		return reduceAll(func(x tensor.Value, axes []int, _ float64) tensor.Value { return all(x, axes...) })(s, a)
 	}
 }
 
-// pairs is a function of two lists of one size.
-func pairs(f func(x, y tensor.Value) tensor.Value) compute {
-	return func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+// vectorPairFunc returns a scalar function of two vectors of equal size.
+func vectorPairFunc(f func(x, y tensor.Value) tensor.Value) evalFunc {
+	return func(s *values.State, a []*values.Value) *values.Value {
 		if a[0].Size() != a[1].Size() {
-			lanes.Fail("sizes differ: %d and %d", a[0].Size(), a[1].Size())
+			values.Fail("sizes differ: %d and %d", a[0].Size(), a[1].Size())
 		}
-		return s.Together(a, syntax.Of(syntax.Real), nil, func(x []tensor.Value) tensor.Value { return f(x[0], x[1]) })
+		return s.Batched(a, syntax.Of(syntax.Real), nil, func(x []tensor.Value) tensor.Value { return f(x[0], x[1]) })
 	}
 }
 
-func squaredDistance(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+func squaredDistance(s *values.State, a []*values.Value) *values.Value {
 	if len(a[0].Shape) == 0 {
-		return both(func(x, y tensor.Value) tensor.Value { return x.Sub(y).Square() })(s, a)
+		return binaryFunc(func(x, y tensor.Value) tensor.Value { return x.Sub(y).Square() })(s, a)
 	}
-	return pairs(func(x, y tensor.Value) tensor.Value { return x.Sub(y).Square().Sum(-1) })(s, a)
+	return vectorPairFunc(func(x, y tensor.Value) tensor.Value { return x.Sub(y).Square().Sum(-1) })(s, a)
 }
 
-// quantile returns quantiles as R's type 7 has them.
-func quantile(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+// quantile returns sample quantiles by R's type 7 definition.
+func quantile(s *values.State, a []*values.Value) *values.Value {
 	n := float64(a[0].Size())
 	if n == 0 {
-		lanes.Fail("an empty container has no quantiles")
+		values.Fail("an empty container has no quantiles")
 	}
-	return s.Together(a, a[1].Type, a[1].Shape, func(x []tensor.Value) tensor.Value {
+	return s.Batched(a, a[1].Type, a[1].Shape, func(x []tensor.Value) tensor.Value {
 		sorted := x[0].Sort(-1)
 		p := x[1]
 		if len(a[1].Shape) == 0 {

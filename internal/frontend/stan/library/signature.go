@@ -7,22 +7,22 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 )
 
-// A signature says what a function takes and returns, in a short form of Stan's own: "matrix, vector -> vector; matrix, matrix -> matrix". Arrays are []int
-// and [,]int. These words stand for several types:
+// A signature gives the argument and result types of a function, in a short form of Stan's notation: "matrix, vector ->
+// vector; matrix, matrix -> matrix". Arrays are written []int and [,]int. These pseudo-types stand for several types:
 //
-//	each   a number, or any container of numbers. All of a call's that are containers have one type, and so has a result "each", with real elements, or
-//	       "same", whose elements are ints where all arguments' are
-//	list   a vector, a row vector, or an array of numbers; "some" is that or a number
-//	ints   an int, or an array of them
-//	line   a vector or a row vector; "lines" is that or an array of them
-//	[*]    arrays of any depth, 0 too; as a result of that depth
-//	T      any type, the same one wherever T stands; as a result also that of the first "line" or "list"
+//	each   a scalar or any container of scalars; all containers in a call have the same type. As a result it is
+//	       that type with real elements; "whole" has int elements, and "same" has if all arguments do
+//	list   a vector, a row vector or an array of scalars; "some" is a list or a scalar
+//	ints   an int or an array of ints
+//	line   a vector or a row vector; "lines" is a line or an array of them
+//	[*]    an array of any rank, including 0; as a result, an array of the same rank
+//	T      any type, the same throughout the signature; as a result, also that of the first "line" or "list"
 type signature struct {
 	args   []string
 	result string
 }
 
-// signatures reads alternatives.
+// signatures parses a list of signatures separated by semicolons.
 func signatures(text string) []signature {
 	var out []signature
 	for s := range strings.SplitSeq(text, ";") {
@@ -38,22 +38,22 @@ func signatures(text string) []signature {
 	return out
 }
 
-// binding is what the words of a signature stand for in a call.
+// binding holds what the pseudo-types of a signature stand for in one call.
 type binding struct {
 	any   syntax.Type // T
-	each  syntax.Type // the container among "each", else a number
+	each  syntax.Type // the container type among the "each" arguments, or else a scalar
 	depth int         // of [*]
-	reals bool        // one of them is real
+	reals bool        // some "each" argument is real
 }
 
-// result returns the type of a call, if its arguments fit.
-func (s signature) call(args []syntax.Type) (syntax.Type, bool) {
+// match returns the result type, and whether the arguments match the signature.
+func (s signature) match(args []syntax.Type) (syntax.Type, bool) {
 	if len(args) != len(s.args) {
 		return syntax.Type{}, false
 	}
 	b := binding{each: syntax.Of(syntax.Int)}
 	for i, a := range args {
-		if !b.takes(s.args[i], a) {
+		if !b.match(s.args[i], a) {
 			return syntax.Type{}, false
 		}
 	}
@@ -62,8 +62,8 @@ func (s signature) call(args []syntax.Type) (syntax.Type, bool) {
 
 const anyDepth = "[*]"
 
-// arrays returns the dimensions that a type begins with, as in [,]int.
-func arrays(text string) (depth int, rest string) {
+// cutArrayDims splits a type such as [,]int into its array rank and its element type.
+func cutArrayDims(text string) (depth int, rest string) {
 	if !strings.HasPrefix(text, "[") {
 		return 0, text
 	}
@@ -75,7 +75,7 @@ func numeric(t syntax.Type) bool {
 	return slices.Contains([]syntax.Kind{syntax.Int, syntax.Real, syntax.Vector, syntax.RowVector, syntax.Matrix}, t.Kind)
 }
 
-func (b *binding) takes(want string, t syntax.Type) bool {
+func (b *binding) match(want string, t syntax.Type) bool {
 	line := t.Kind == syntax.Vector || t.Kind == syntax.RowVector
 	number := t.Kind == syntax.Int || t.Kind == syntax.Real
 	if b.any.Kind == syntax.Unknown && (want == "line" || want == "list") {
@@ -83,62 +83,62 @@ func (b *binding) takes(want string, t syntax.Type) bool {
 	}
 	switch want {
 	case "each":
-		return b.takesEach(t)
+		return b.matchEach(t)
 	case "list":
-		return t.Depth == 0 && line || t.Depth == 1 && number
+		return t.ArrayRank == 0 && line || t.ArrayRank == 1 && number
 	case "some":
-		return t.Depth == 0 && (line || number) || t.Depth == 1 && number
+		return t.ArrayRank == 0 && (line || number) || t.ArrayRank == 1 && number
 	case "ints":
-		return t.Kind == syntax.Int && t.Depth <= 1
+		return t.Kind == syntax.Int && t.ArrayRank <= 1
 	case "line":
-		return t.Depth == 0 && line
+		return t.ArrayRank == 0 && line
 	case "lines":
-		return t.Depth <= 1 && line
+		return t.ArrayRank <= 1 && line
 	}
 	if element, ok := strings.CutPrefix(want, anyDepth); ok {
-		b.depth, t.Depth, want = t.Depth, 0, element
+		b.depth, t.ArrayRank, want = t.ArrayRank, 0, element
 	}
-	depth, element := arrays(want)
+	depth, element := cutArrayDims(want)
 	if element != "T" {
-		w, ok := plain(want)
-		return ok && t.Fits(w)
+		w, ok := parseType(want)
+		return ok && t.PromotesTo(w)
 	}
-	if t.Depth < depth {
+	if t.ArrayRank < depth {
 		return false
 	}
-	t.Depth -= depth
+	t.ArrayRank -= depth
 	switch {
-	case b.any.Kind == syntax.Unknown || b.any.Fits(t):
+	case b.any.Kind == syntax.Unknown || b.any.PromotesTo(t):
 		b.any = t
-	case !t.Fits(b.any):
+	case !t.PromotesTo(b.any):
 		return false
 	}
 	return true
 }
 
-func (b *binding) takesEach(t syntax.Type) bool {
+func (b *binding) matchEach(t syntax.Type) bool {
 	if !numeric(t) {
 		return false
 	}
 	b.reals = b.reals || t.Kind != syntax.Int
 	switch {
-	case t.Scalar():
+	case t.IsScalar():
 		return true
-	case b.each.Scalar():
+	case b.each.IsScalar():
 		b.each = t
 		return true
-	case t.Fits(b.each), t.Kind == syntax.Int && t.Depth == b.each.Axes(): // ints go with the elements of vectors, too
+	case t.PromotesTo(b.each), t.Kind == syntax.Int && t.ArrayRank == b.each.Rank(): // arrays of ints also pair with vectors and matrices
 		return true
-	case b.each.Fits(t), b.each.Kind == syntax.Int && b.each.Depth == t.Axes():
+	case b.each.PromotesTo(t), b.each.Kind == syntax.Int && b.each.ArrayRank == t.Rank():
 		b.each = t
 		return true
 	}
 	return false
 }
 
-// plain returns the type that is written without words for several.
-func plain(text string) (syntax.Type, bool) {
-	depth, element := arrays(text)
+// parseType parses a type that contains no pseudo-types.
+func parseType(text string) (syntax.Type, bool) {
+	depth, element := cutArrayDims(text)
 	for _, k := range []syntax.Kind{syntax.Int, syntax.Real, syntax.Vector, syntax.RowVector, syntax.Matrix, syntax.Void, syntax.Complex, syntax.ComplexVector, syntax.ComplexMatrix} {
 		if k.String() == element {
 			return syntax.ArrayOf(syntax.Of(k), depth), true
@@ -164,23 +164,23 @@ func (b *binding) typeOf(result string) syntax.Type {
 	if element, ok := strings.CutPrefix(result, anyDepth); ok {
 		return syntax.ArrayOf(b.typeOf(element), b.depth)
 	}
-	depth, element := arrays(result)
+	depth, element := cutArrayDims(result)
 	if element == "T" {
 		return syntax.ArrayOf(b.any, depth)
 	}
 	if parts, ok := strings.CutPrefix(element, "tuple "); ok {
 		t := syntax.Type{Kind: syntax.Tuple}
 		for p := range strings.FieldsSeq(parts) {
-			part, _ := plain(p)
+			part, _ := parseType(p)
 			t.Parts = append(t.Parts, part)
 		}
 		return t
 	}
-	t, _ := plain(result)
+	t, _ := parseType(result)
 	return t
 }
 
-// readable writes a signature's arguments as people read them.
+// readable formats a signature's arguments for error messages.
 func (s signature) readable() string {
 	words := map[string]string{
 		"each": "numbers", "list": "vector", "some": "numbers", "ints": "ints", "line": "vector", "lines": "vectors", "T": "anything",
@@ -188,7 +188,7 @@ func (s signature) readable() string {
 	out := make([]string, len(s.args))
 	for i, a := range s.args {
 		a = strings.TrimPrefix(a, anyDepth)
-		depth, element := arrays(a)
+		depth, element := cutArrayDims(a)
 		if out[i] = words[element]; out[i] == "" {
 			out[i] = element
 		}

@@ -3,45 +3,45 @@ package library
 import (
 	"math"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/solve"
 	"github.com/drey-sampler/drey/pkg/tensor/special"
 )
 
-// specials are functions that take more than a formula.
-var specials = []function{
+// specialFunctions are the functions that need a series, an iteration or a quadrature.
+var specialFunctions = []builtin{
 	{"generate_laplace_options", "int -> tuple vector real int int int int; vector -> tuple vector real int int int int", laplaceOptions},
-	{"trigamma", one, each(trigamma)},
-	{"lmgamma", two, func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+	{"trigamma", unarySignature, unaryFunc(trigamma)},
+	{"lmgamma", binarySignature, func(s *values.State, a []*values.Value) *values.Value {
 		k := size(a[0])
-		return each(func(x tensor.Value) tensor.Value { return lmgamma(k, x) })(s, a[1:])
+		return unaryFunc(func(x tensor.Value) tensor.Value { return lmgamma(k, x) })(s, a[1:])
 	}},
-	{"inv_inc_beta", "real, real, real -> real", func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+	{"inv_inc_beta", "real, real, real -> real", func(s *values.State, a []*values.Value) *values.Value {
 		return s.Map(syntax.Real, a, func(x []tensor.Value) tensor.Value { return dist.Beta(x[0], x[1]).ICDF(x[2]) })
 	}},
-	{"std_normal_log_qf", one, each(logQuantile)},
-	{"lambert_w0", one, each(func(x tensor.Value) tensor.Value { return lambert(x, 1) })},
-	{"lambert_wm1", one, each(func(x tensor.Value) tensor.Value { return lambert(x, -1) })},
-	{"hypergeometric_1F0", "real, real -> real", both(func(a, z tensor.Value) tensor.Value { return log1m(z).Mul(a).Neg().Exp() })},
-	{"log_modified_bessel_first_kind", two, both(logBesselI)},
-	{"modified_bessel_first_kind", two, both(func(n, z tensor.Value) tensor.Value {
+	{"std_normal_log_qf", unarySignature, unaryFunc(logQuantile)},
+	{"lambert_w0", unarySignature, unaryFunc(func(x tensor.Value) tensor.Value { return lambert(x, 1) })},
+	{"lambert_wm1", unarySignature, unaryFunc(func(x tensor.Value) tensor.Value { return lambert(x, -1) })},
+	{"hypergeometric_1F0", "real, real -> real", binaryFunc(func(a, z tensor.Value) tensor.Value { return log1m(z).Mul(a).Neg().Exp() })},
+	{"log_modified_bessel_first_kind", binarySignature, binaryFunc(logBesselI)},
+	{"modified_bessel_first_kind", binarySignature, binaryFunc(func(n, z tensor.Value) tensor.Value {
 		odd := n.Rem(2.0).Ne(0.0)
 		return tensor.Select(odd.And(z.Lt(0.0)), -1.0, 1.0).Mul(logBesselI(n.Abs(), z.Abs()).Exp())
 	})},
-	{"bessel_first_kind", two, bessel(func(b besselAt) tensor.Value { // DLMF 10.9.2
+	{"bessel_first_kind", binarySignature, bessel(func(b besselArgs) tensor.Value { // DLMF 10.9.2
 		return b.integral(true, func(t tensor.Value) tensor.Value { return b.z.Mul(t.Sin()).Sub(b.n.Mul(t)).Cos() }).Div(math.Pi)
 	})},
-	{"bessel_second_kind", two, bessel(func(b besselAt) tensor.Value { // DLMF 10.9.7
+	{"bessel_second_kind", binarySignature, bessel(func(b besselArgs) tensor.Value { // DLMF 10.9.7
 		waves := b.integral(true, func(t tensor.Value) tensor.Value { return b.z.Mul(t.Sin()).Sub(b.n.Mul(t)).Sin() })
 		return waves.Sub(b.integral(false, func(t tensor.Value) tensor.Value {
 			fall := b.z.Mul(t.Exp().Sub(t.Neg().Exp())).Mul(0.5)
 			return b.n.Mul(t).Sub(fall).Exp().Add(b.n.Mul(math.Pi).Cos().Mul(b.n.Mul(t).Add(fall).Neg().Exp()))
 		})).Div(math.Pi)
 	})},
-	{"modified_bessel_second_kind", two, bessel(func(b besselAt) tensor.Value { // DLMF 10.32.9
+	{"modified_bessel_second_kind", binarySignature, bessel(func(b besselArgs) tensor.Value { // DLMF 10.32.9
 		return b.integral(false, func(t tensor.Value) tensor.Value {
 			fall := b.z.Mul(t.Exp().Add(t.Neg().Exp())).Mul(0.5)
 			return b.n.Mul(t).Sub(fall).Exp().Add(b.n.Mul(t).Add(fall).Neg().Exp()).Mul(0.5)
@@ -49,25 +49,25 @@ var specials = []function{
 	})},
 }
 
-var hypergeometrics = []function{
-	{"hypergeometric_2F1", "real, real, real, real -> real", func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
-		return s.Apply(a, func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+var hypergeometrics = []builtin{
+	{"hypergeometric_2F1", "real, real, real, real -> real", func(s *values.State, a []*values.Value) *values.Value {
+		return s.Apply(a, func(s *values.State, a []*values.Value) *values.Value {
 			return s.Map(syntax.Real, a, func(x []tensor.Value) tensor.Value {
 				return special.Hypergeometric2F1(x[0], x[1], x[2], tensor.In(s.Trace, x[3]))
 			})
 		})
 	}},
-	{"hypergeometric_3F2", "list, list, real -> real", func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
-		fits(a[0].Size(), 3)
-		fits(a[1].Size(), 2)
+	{"hypergeometric_3F2", "list, list, real -> real", func(s *values.State, a []*values.Value) *values.Value {
+		checkSizes(a[0].Size(), 3)
+		checkSizes(a[1].Size(), 2)
 		return hypergeometric(s, a)
 	}},
 	{"hypergeometric_pFq", "list, list, real -> real", hypergeometric},
 }
 
-func hypergeometric(s *lanes.Space, a []*lanes.Value) *lanes.Value {
-	return s.Apply(a, func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
-		return s.Together(a, syntax.Of(syntax.Real), nil, func(x []tensor.Value) tensor.Value {
+func hypergeometric(s *values.State, a []*values.Value) *values.Value {
+	return s.Apply(a, func(s *values.State, a []*values.Value) *values.Value {
+		return s.Batched(a, syntax.Of(syntax.Real), nil, func(x []tensor.Value) tensor.Value {
 			var lists [2][]tensor.Value
 			for k := range lists {
 				for i := range a[k].Size() {
@@ -79,7 +79,7 @@ func hypergeometric(s *lanes.Space, a []*lanes.Value) *lanes.Value {
 	})
 }
 
-// trigamma is ψ′ with a derivative: twelve steps of its recurrence, DLMF 5.15.5, and its series from there, 5.15.8.
+// trigamma is a differentiable ψ′: twelve steps of the recurrence DLMF 5.15.5, then the asymptotic series 5.15.8.
 func trigamma(x tensor.Value) tensor.Value {
 	const steps = 12
 	reflected := x.Lt(0.0)
@@ -96,7 +96,7 @@ func trigamma(x tensor.Value) tensor.Value {
 	return tensor.Select(reflected, tensor.Div(math.Pi, x.Mul(math.Pi).Sin()).Square().Sub(sum), sum)
 }
 
-// lmgamma returns the logarithm of the multivariate gamma function of k dimensions.
+// lmgamma returns the log of the multivariate gamma function in k dimensions.
 func lmgamma(k int, x tensor.Value) tensor.Value {
 	sum := x.Mul(0.0).Add(float64(k*(k-1)) / 4 * logPi)
 	for j := range k {
@@ -105,19 +105,20 @@ func lmgamma(k int, x tensor.Value) tensor.Value {
 	return sum
 }
 
-// logQuantile returns the standard normal quantile of exp(log). Where that is 0 in floats, Newton's method finds it.
+// logQuantile returns the standard normal quantile of exp(log). Where that would underflow, it uses Newton's method.
 func logQuantile(log tensor.Value) tensor.Value {
 	const least = -700.0
 	x := log.Min(least).Mul(-2.0).Sqrt().Neg()
 	for range 4 {
-		below := standard.LogCDF(x)
-		x = x.Sub(below.Sub(log).Mul(below.Sub(standard.LogProb(x)).Exp()))
+		below := stdNormal.LogCDF(x)
+		x = x.Sub(below.Sub(log).Mul(below.Sub(stdNormal.LogProb(x)).Exp()))
 	}
-	near := tensor.Select(log.Lt(-math.Ln2), standard.ICDF(log.Exp()), standard.ICDF(log.Expm1().Neg()).Neg())
+	near := tensor.Select(log.Lt(-math.Ln2), stdNormal.ICDF(log.Exp()), stdNormal.ICDF(log.Expm1().Neg()).Neg())
 	return tensor.Select(log.Lt(least).And(log.IsFinite()), x, near)
 }
 
-// lambert returns w with w·exp(w) = x, above -1 for the branch 1 and below for -1: Halley's method from the starts of Corless et al. (1996), 4.22 and 4.19.
+// lambert is the Lambert W function, the solution of w·exp(w) = x: above -1 for branch 1, below -1 for branch -1. It
+// uses Halley's method, with the initial values of Corless et al. (1996), 4.22 and 4.19.
 func lambert(x tensor.Value, branch float64) tensor.Value {
 	p := x.Mul(math.E).Add(1.0).Mul(2.0).Sqrt().Mul(branch)
 	log := x.Mul(branch).Log()
@@ -138,11 +139,12 @@ func logBesselI(n, z tensor.Value) tensor.Value {
 	return tensor.Select(z.Eq(0.0), n.Eq(0.0).Float().Log(), special.LogBesselIe(n, z).Add(z).Add(n.Mul(z.Mul(0.5).Log())))
 }
 
-// besselAt are the order and the argument of a Bessel function, with a last axis for the nodes of integrals.
-type besselAt struct{ trace, n, z tensor.Value }
+// besselArgs holds the order and argument of a Bessel function, with a last axis for the quadrature nodes.
+type besselArgs struct{ trace, n, z tensor.Value }
 
-// integral returns that of f from 0 to π, or else to infinity. It is NaN where f has more waves than the nodes can follow, from some 60 on.
-func (b besselAt) integral(finite bool, f func(t tensor.Value) tensor.Value) tensor.Value {
+// integral integrates f from 0 to π if finite is set, and else to infinity. The result is NaN if f oscillates too fast
+// for the quadrature, from about 60 periods on.
+func (b besselArgs) integral(finite bool, f func(t tensor.Value) tensor.Value) tensor.Value {
 	var high tensor.Value
 	if finite {
 		high = tensor.In(b.trace, math.Pi)
@@ -150,34 +152,34 @@ func (b besselAt) integral(finite bool, f func(t tensor.Value) tensor.Value) ten
 	return solve.Integral(b.trace, func(t, _ tensor.Value) tensor.Value { return f(t) }, tensor.In(b.trace, 0.0), high, 1e-7)
 }
 
-func bessel(f func(b besselAt) tensor.Value) compute {
-	return func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
-		return s.Apply(a, func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
-			return both(func(n, z tensor.Value) tensor.Value {
-				return f(besselAt{s.Trace, n.ExpandDims(n.Rank()), z.ExpandDims(z.Rank())})
+func bessel(f func(b besselArgs) tensor.Value) evalFunc {
+	return func(s *values.State, a []*values.Value) *values.Value {
+		return s.Apply(a, func(s *values.State, a []*values.Value) *values.Value {
+			return binaryFunc(func(n, z tensor.Value) tensor.Value {
+				return f(besselArgs{s.Trace, n.ExpandDims(n.Rank()), z.ExpandDims(z.Rank())})
 			})(s, a)
 		})
 	}
 }
 
-// operators returns the functions that are other names of operators.
-func operators() []function {
+// operators returns the functions that are aliases of operators.
+func operators() []builtin {
 	const elements = "each, each -> same"
 	const products = "matrix, matrix -> matrix; matrix, vector -> vector; row_vector, matrix -> row_vector; row_vector, vector -> real; vector, row_vector -> matrix; "
 	const scaled = "int, int -> int; real, real -> real; vector, real -> vector; row_vector, real -> row_vector; matrix, real -> matrix"
 	const spread = "; real, vector -> vector; real, row_vector -> row_vector; real, matrix -> matrix"
 	const compares = "real, real -> int"
-	out := []function{
-		{"minus", "each -> same", func(s *lanes.Space, a []*lanes.Value) *lanes.Value { return s.Unary("-", a[0]) }},
-		{"plus", "each -> same", func(s *lanes.Space, a []*lanes.Value) *lanes.Value { return s.Unary("+", a[0]) }},
+	out := []builtin{
+		{"minus", "each -> same", func(s *values.State, a []*values.Value) *values.Value { return s.Unary("-", a[0]) }},
+		{"plus", "each -> same", func(s *values.State, a []*values.Value) *values.Value { return s.Unary("+", a[0]) }},
 	}
 	for _, f := range [][3]string{
-		{"add", "+", elements}, {"subtract", "-", elements}, {"elt_multiply", ".*", elements}, {"elt_divide", "./", "int, int -> int; " + two}, {"modulus", "%", "int, int -> int"},
+		{"add", "+", elements}, {"subtract", "-", elements}, {"elt_multiply", ".*", elements}, {"elt_divide", "./", "int, int -> int; " + binarySignature}, {"modulus", "%", "int, int -> int"},
 		{"multiply", "*", products + scaled + spread}, {"divide", "./", scaled + spread},
 		{"logical_eq", "==", compares}, {"logical_neq", "!=", compares}, {"logical_lt", "<", compares}, {"logical_lte", "<=", compares},
 		{"logical_gt", ">", compares}, {"logical_gte", ">=", compares}, {"logical_and", "&&", compares}, {"logical_or", "||", compares},
 	} {
-		out = append(out, function{f[0], f[2], func(s *lanes.Space, a []*lanes.Value) *lanes.Value { return s.Binary(f[1], a[0], a[1]) }})
+		out = append(out, builtin{f[0], f[2], func(s *values.State, a []*values.Value) *values.Value { return s.Binary(f[1], a[0], a[1]) }})
 	}
 	return out
 }

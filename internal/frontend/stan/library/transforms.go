@@ -4,20 +4,21 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// transform is a map to a set as programs call it: NAME_constrain, NAME_jacobian, which adds the log determinant to the density, and NAME_unconstrain.
+// transform is a constraint transform that programs can call: NAME_constrain, NAME_unconstrain, and NAME_jacobian,
+// which also adds the log Jacobian determinant to the log density.
 type transform struct {
-	name, set  string
-	free, made string // the types of its argument and of its result
-	more       string // further arguments: bounds, or sizes
+	name, set string
+	from, to  string // the unconstrained and constrained types
+	extraArgs string // bounds or sizes
 }
 
-// transforms returns those functions.
+// transforms returns the functions of all constraint transforms.
 func transforms() []*Function {
 	var out []*Function
 	for _, t := range []transform{
@@ -29,25 +30,26 @@ func transforms() []*Function {
 		{"corr_matrix", "corr_matrix", "vector", "matrix", ", int"}, {"cov_matrix", "cov_matrix", "vector", "matrix", ", int"},
 		{"stochastic_row", "row_stochastic_matrix", "matrix", "matrix", ""}, {"stochastic_column", "column_stochastic_matrix", "matrix", "matrix", ""},
 	} {
-		to, back := t.free+t.more+" -> "+t.made, t.made+t.more+" -> "+t.free
+		to, back := t.from+t.extraArgs+" -> "+t.to, t.to+t.extraArgs+" -> "+t.from
 		if t.set != "" {
-			to, back = "[*]"+t.free+t.more+" -> [*]"+t.made, "[*]"+t.made+" -> [*]"+t.free
+			to, back = "[*]"+t.from+t.extraArgs+" -> [*]"+t.to, "[*]"+t.to+" -> [*]"+t.from
 		}
 		if t.name == "sum_to_zero" {
 			to, back = to+"; [*]matrix -> [*]matrix", back+"; [*]matrix -> [*]matrix"
 		}
 		forward := t.apply(true, dist.Bijector.Forward)
 		out = append(out,
-			&Function{Name: t.name + "_constrain", signatures: signatures(to), compute: forward},
-			&Function{Name: t.name + "_jacobian", signatures: signatures(to), compute: forward, Jacobian: t.apply(true, LogJacobian)},
-			&Function{Name: t.name + "_unconstrain", signatures: signatures(back), compute: t.apply(false, dist.Bijector.Inverse)})
+			&Function{Name: t.name + "_constrain", signatures: signatures(to), eval: forward},
+			&Function{Name: t.name + "_jacobian", signatures: signatures(to), eval: forward, Jacobian: t.apply(true, LogJacobian)},
+			&Function{Name: t.name + "_unconstrain", signatures: signatures(back), eval: t.apply(false, dist.Bijector.Inverse)})
 	}
 	return out
 }
 
-// apply is f of the map and the first argument, which is what chains move, or else in the set.
-func (t transform) apply(free bool, f func(b dist.Bijector, x tensor.Value) tensor.Value) compute {
-	return func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+// apply returns a function that calls f with the transform and its first argument, which is unconstrained if free is
+// set and constrained otherwise.
+func (t transform) apply(free bool, f func(b dist.Bijector, x tensor.Value) tensor.Value) evalFunc {
+	return func(s *values.State, a []*values.Value) *values.Value {
 		if t.set == "" {
 			return s.Map(syntax.Real, a, func(x []tensor.Value) tensor.Value {
 				shape, _ := tensor.BroadcastShapes(x[0].Shape(), x[1].Shape(), x[len(x)-1].Shape())
@@ -61,13 +63,13 @@ func (t transform) apply(free bool, f func(b dist.Bijector, x tensor.Value) tens
 		if free {
 			shape = constrainedShape(set, a)
 		}
-		b := Bijector(Set(set, shape))
+		b := Bijector(Constraint(set, shape))
 		if want := b.UnconstrainedShape(shape); free && !slices.Equal(want, a[0].Shape) {
-			lanes.Fail("%s wants %s numbers here, and gets %s", t.name, lanes.Sizes(want), lanes.Sizes(a[0].Shape))
+			values.Fail("%s wants %s numbers here, and gets %s", t.name, values.FormatShape(want), values.FormatShape(a[0].Shape))
 		}
-		return s.Apply(a[:1], func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+		return s.Apply(a[:1], func(s *values.State, a []*values.Value) *values.Value {
 			x := f(b, a[0].Traced)
-			return s.Made(syntax.Of(syntax.Real), x.Shape()[a[0].Traced.Rank()-len(a[0].Shape):], a[0].Lanes, x)
+			return s.Wrap(syntax.Of(syntax.Real), x.Shape()[a[0].Traced.Rank()-len(a[0].Shape):], a[0].Lanes, x)
 		})
 	}
 }
@@ -75,17 +77,17 @@ func (t transform) apply(free bool, f func(b dist.Bijector, x tensor.Value) tens
 func (t transform) bounds(x []tensor.Value) dist.Constraint {
 	switch t.name {
 	case "lower_bound":
-		return anyBounds(x[0], tensor.Lift(math.Inf(1)))
+		return possiblyInfiniteBounds(x[0], tensor.Lift(math.Inf(1)))
 	case "upper_bound":
-		return anyBounds(tensor.Lift(math.Inf(-1)), x[0])
+		return possiblyInfiniteBounds(tensor.Lift(math.Inf(-1)), x[0])
 	case "lower_upper_bound":
-		return anyBounds(x[0], x[1])
+		return possiblyInfiniteBounds(x[0], x[1])
 	}
 	return affine(x[0], x[1])
 }
 
-// constrainedShape returns that of what a call makes.
-func constrainedShape(set string, a []*lanes.Value) []int {
+// constrainedShape returns the shape of the result of NAME_constrain.
+func constrainedShape(set string, a []*values.Value) []int {
 	shape := slices.Clone(a[0].Shape)
 	last := len(shape) - 1
 	if len(a) > 1 {

@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/lanes"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/solve"
@@ -22,19 +22,20 @@ var wienerOverloads = []string{
 	fourParameters, fourParameters + ", some", fourParameters + ", some, real", sevenParameters, sevenParameters + ", real",
 }
 
-// wiener is the time at which a diffusion first passes its upper boundary, given that boundary, the time without decision, the bias and the drift. There may
-// follow how much the drift differs between trials, and over what widths the bias and that time do (Ratcliff 1978).
+// wiener is the Wiener first-passage time distribution at the upper boundary. Its parameters are the boundary
+// separation, the non-decision time, the bias and the drift rate, optionally followed by the inter-trial variabilities
+// of drift, bias and non-decision time (Ratcliff 1978).
 func wiener(p []tensor.Value) dist.Distribution {
 	return densityOnly{func(y tensor.Value) tensor.Value {
 		if len(p) < 7 {
-			return passage(y.Sub(p[1]), p[1], p[0], p[2], p[3], p[4:min(5, len(p))]...)
+			return logFirstPassage(y.Sub(p[1]), p[1], p[0], p[2], p[3], p[4:min(5, len(p))]...)
 		}
 		taken := y.Sub(p[1]).Add(zeros(p))
-		part := tensor.Select(p[6].Gt(taken), taken.Div(p[6]), 1.0) // of the waits, which are over by then
+		part := tensor.Select(p[6].Gt(taken), taken.Div(p[6]), 1.0) // the fraction of non-decision times that have elapsed
 		sum, from := tensor.Lift(0.0), 0.0
-		for _, to := range []float64{1.0 / 512, 1.0 / 64, 1.0 / 8, 1} { // short where little time is left, and the density is steep
+		for _, to := range []float64{1.0 / 512, 1.0 / 64, 1.0 / 8, 1} { // short intervals where little time is left and the density is steep
 			sum = special.Integral(tensor.ZerosLike(taken).Add(to-from), func(u tensor.Value) tensor.Value {
-				return overBiases(taken.Sub(tensor.Sub(1-from, u).Mul(part).Mul(p[6])), p).Max(math.SmallestNonzeroFloat64).Log()
+				return meanOverBias(taken.Sub(tensor.Sub(1-from, u).Mul(part).Mul(p[6])), p).Max(math.SmallestNonzeroFloat64).Log()
 			}).Add(sum)
 			from = to
 		}
@@ -43,7 +44,7 @@ func wiener(p []tensor.Value) dist.Distribution {
 	}}
 }
 
-// zeros returns zeros of the shape that values have together.
+// zeros returns zeros of the shape that the values broadcast to.
 func zeros(all []tensor.Value) tensor.Value {
 	zero := tensor.Lift(0.0)
 	for _, x := range all {
@@ -52,18 +53,20 @@ func zeros(all []tensor.Value) tensor.Value {
 	return zero
 }
 
-// overBiases returns the density of the time that a diffusion takes, on average over the biases if they differ. taken has the shape of the result.
-func overBiases(taken tensor.Value, p []tensor.Value) tensor.Value {
+// meanOverBias returns the density of the decision time, averaged over the bias if that varies. taken has the shape of
+// the result.
+func meanOverBias(taken tensor.Value, p []tensor.Value) tensor.Value {
 	if len(p) < 7 {
-		return passage(taken, p[1], p[0], p[2], p[3], tensor.Lift(0.0)).Exp()
+		return logFirstPassage(taken, p[1], p[0], p[2], p[3], tensor.Lift(0.0)).Exp()
 	}
 	return special.Integral(tensor.ZerosLike(taken).Add(1.0), func(u tensor.Value) tensor.Value {
-		return passage(taken, p[1], p[0], u.Sub(0.5).Mul(p[5]).Add(p[2]), p[3], p[4])
+		return logFirstPassage(taken, p[1], p[0], u.Sub(0.5).Mul(p[5]).Add(p[2]), p[3], p[4])
 	})
 }
 
-// passage returns the log density of the time that a diffusion takes. A drift that is normal has a formula (Blurton et al. 2017, equation 1).
-func passage(taken, wait, apart, bias, drift tensor.Value, spread ...tensor.Value) tensor.Value {
+// logFirstPassage returns the log density of the decision time. For a normally distributed drift it has a closed form
+// (Blurton et al. 2017, equation 1).
+func logFirstPassage(taken, wait, apart, bias, drift tensor.Value, spread ...tensor.Value) tensor.Value {
 	w := tensor.Sub(1.0, bias)
 	inside := taken.Gt(0.0).And(w.Gt(0.0)).And(w.Lt(1.0))
 	if len(spread) == 0 {
@@ -75,26 +78,27 @@ func passage(taken, wait, apart, bias, drift tensor.Value, spread ...tensor.Valu
 	return tensor.Select(inside.And(wait.Ge(0.0)).And(spread[0].Ge(0.0)), special.LogFirstPassage(taken, apart, w, tensor.ZerosLike(drift)).Add(tilt), math.Inf(-1))
 }
 
-const passagesTake = "some, " + fourParameters + " -> real; some, " + fourParameters + ", real -> real; some, " + sevenParameters + " -> real; some, " + sevenParameters + ", real -> real"
+const wienerCDFSignatures = "some, " + fourParameters + " -> real; some, " + fourParameters + ", real -> real; some, " + sevenParameters + " -> real; some, " + sevenParameters + ", real -> real"
 
-// passages are the logarithms of the probabilities that the upper boundary is passed until a time, and after it.
-var passages = []function{{"wiener_lcdf_unnorm", passagesTake, passed(true)}, {"wiener_lccdf_unnorm", passagesTake, passed(false)}}
+// wienerCDFs are the log probabilities of reaching the upper boundary before and after a given time.
+var wienerCDFs = []builtin{{"wiener_lcdf_unnorm", wienerCDFSignatures, wienerCDF(true)}, {"wiener_lccdf_unnorm", wienerCDFSignatures, wienerCDF(false)}}
 
-func passed(until bool) compute {
-	return func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
-		if len(a)%3 == 0 { // a precision
+func wienerCDF(until bool) evalFunc {
+	return func(s *values.State, a []*values.Value) *values.Value {
+		if len(a)%3 == 0 { // ignore the precision
 			a = a[:len(a)-1]
 		}
-		return s.Sum(s.Apply(asVectors(a), func(s *lanes.Space, a []*lanes.Value) *lanes.Value {
+		return s.Sum(s.Apply(asVectors(a), func(s *values.State, a []*values.Value) *values.Value {
 			return s.Map(syntax.Real, a, func(x []tensor.Value) tensor.Value {
 				p, zero := slices.Clone(x[1:]), tensor.In(s.Trace, zeros(x))
 				for i := range p {
 					p[i] = p[i].ExpandDims(p[i].Rank())
 				}
 				between := func(low, high tensor.Value, weight func(t tensor.Value) tensor.Value) tensor.Value {
-					return solve.Integral(s.Trace, func(t, _ tensor.Value) tensor.Value { return overBiases(t, p).Mul(weight(t)) }, low, high, 1e-7)
+					return solve.Integral(s.Trace, func(t, _ tensor.Value) tensor.Value { return meanOverBias(t, p).Mul(weight(t)) }, low, high, 1e-7)
 				}
-				// A diffusion that takes less than sure has ended by then, one that takes more than latest has not. Between them that depends on the wait.
+				// A decision time below sure has certainly ended by then, and one above latest has not. In between it
+				// depends on the non-decision time.
 				latest := x[0].Sub(x[2]).Add(zero)
 				sure, sum, all := latest, zero, func(tensor.Value) tensor.Value { return tensor.Lift(1.0) }
 				if len(p) == 7 {

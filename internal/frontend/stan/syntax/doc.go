@@ -1,4 +1,6 @@
-// Package syntax reads programs in Stan's language: text to a tree.
+// Package syntax parses Stan programs into an abstract syntax tree, with a hand-written lexer and a recursive-descent
+// parser.
 //
-// The language is that of Stan 2.39's reference manual. What older versions had and this one refuses is an error that says what to write instead.
+// The grammar is that of the Stan Reference Manual, version 2.39, and the nodes are modelled on those in stanc3's
+// Ast.ml. Syntax that has been removed from the language gives an error that names its replacement.
 package syntax

@@ -6,19 +6,19 @@ import (
 	"strings"
 )
 
-// Error is a mistake in a program's text.
+// Error is an error at a position in a program.
 type Error struct {
-	Place
+	Pos
 	Message string
-	Text    string // the line that it is in, "" where that isn't known
+	Text    string // the source line, or "" if unknown
 }
 
 // Errorf returns an Error.
-func Errorf(at Place, format string, args ...any) *Error {
-	return &Error{Place: at, Message: fmt.Sprintf(format, args...)}
+func Errorf(at Pos, format string, args ...any) *Error {
+	return &Error{Pos: at, Message: fmt.Sprintf(format, args...)}
 }
 
-// Error returns the message with its line, and with that line's text below, where a mark is under the place.
+// Error returns the position and message, followed by the source line with a caret under the column.
 func (e *Error) Error() string {
 	if e.Line == 0 {
 		return e.Message
@@ -44,7 +44,7 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("%s: %s\n  %s | %s\n  %s | %s^", where, e.Message, number, e.Text, strings.Repeat(" ", len(number)), under.String())
 }
 
-// WithLine returns err with the text of its line, if it has a place in the program.
+// WithLine adds the source line to err, if err has a position in the program.
 func (t *Source) WithLine(err error) error {
 	e := new(Error)
 	if !errors.As(err, &e) || e.Text != "" || e.Line < 1 {

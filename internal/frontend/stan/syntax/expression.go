@@ -5,206 +5,206 @@ import (
 	"strconv"
 )
 
-// levels are the operators between two expressions, those that bind least first. All go from the left.
-var levels = [][]string{
+// precedence lists the binary operators from lowest to highest precedence. All are left-associative.
+var precedence = [][]string{
 	{"||"}, {"&&"}, {"==", "!="}, {"<", "<=", ">", ">="}, {"+", "-"}, {"*", "/", "%", ".*", "./"}, {"%/%", "\\"},
 }
 
-// expression reads an expression, whatever binds it.
-func (r *reader) expression() Expr {
-	at := r.peek().Place
-	cond := r.binary(0)
-	if !r.accept("?") {
+// expression parses a complete expression.
+func (p *parser) expression() Expr {
+	at := p.peek().Pos
+	cond := p.binary(0)
+	if !p.accept("?") {
 		return cond
 	}
-	c := &Choice{expr: expr{Place: at}, Cond: cond, Then: r.expression()}
-	r.want(":", "what a condition chooses first")
-	c.Else = r.expression()
+	c := &Ternary{expr: expr{Pos: at}, Cond: cond, Then: p.expression()}
+	p.expect(":", "what a condition chooses first")
+	c.Else = p.expression()
 	return c
 }
 
-func (r *reader) binary(level int) Expr {
-	if level == len(levels) {
-		return r.prefix()
+func (p *parser) binary(level int) Expr {
+	if level == len(precedence) {
+		return p.prefix()
 	}
-	at := r.peek().Place
-	x := r.binary(level + 1)
+	at := p.peek().Pos
+	x := p.binary(level + 1)
 	for {
-		op := r.peek()
-		if op.kind != mark || !slices.Contains(levels[level], op.text) || r.within && (level == 2 || level == 3) {
+		op := p.peek()
+		if op.kind != tokPunct || !slices.Contains(precedence[level], op.text) || p.inBounds && (level == 2 || level == 3) {
 			return x
 		}
-		r.next++
-		x = &Binary{expr: expr{Place: at}, Op: op.text, X: x, Y: r.binary(level + 1)}
+		p.next++
+		x = &Binary{expr: expr{Pos: at}, Op: op.text, X: x, Y: p.binary(level + 1)}
 	}
 }
 
-func (r *reader) prefix() Expr {
-	t := r.peek()
-	if t.kind == mark && (t.text == "-" || t.text == "+" || t.text == "!") {
-		r.next++
-		return &Unary{expr: expr{Place: t.Place}, Op: t.text, X: r.prefix()}
+func (p *parser) prefix() Expr {
+	t := p.peek()
+	if t.kind == tokPunct && (t.text == "-" || t.text == "+" || t.text == "!") {
+		p.next++
+		return &Unary{expr: expr{Pos: t.Pos}, Op: t.text, X: p.prefix()}
 	}
-	return r.power()
+	return p.power()
 }
 
-// power reads x ^ y, which goes from the right and binds more than a sign before it.
-func (r *reader) power() Expr {
-	at := r.peek().Place
-	x := r.postfix()
-	if op := r.peek(); op.kind == mark && (op.text == "^" || op.text == ".^") {
-		r.next++
-		return &Binary{expr: expr{Place: at}, Op: op.text, X: x, Y: r.prefix()}
+// power parses x ^ y, which is right-associative and binds more tightly than a prefix operator.
+func (p *parser) power() Expr {
+	at := p.peek().Pos
+	x := p.postfix()
+	if op := p.peek(); op.kind == tokPunct && (op.text == "^" || op.text == ".^") {
+		p.next++
+		return &Binary{expr: expr{Pos: at}, Op: op.text, X: x, Y: p.prefix()}
 	}
 	return x
 }
 
-func (r *reader) postfix() Expr {
-	at := r.peek().Place
-	x := r.primary()
+func (p *parser) postfix() Expr {
+	at := p.peek().Pos
+	x := p.primary()
 	for {
-		t := r.peek()
-		if t.kind != mark {
+		t := p.peek()
+		if t.kind != tokPunct {
 			return x
 		}
 		switch t.text {
 		case "'":
-			r.next++
-			x = &Transposed{expr: expr{Place: at}, X: x}
+			p.next++
+			x = &Transpose{expr: expr{Pos: at}, X: x}
 		case "[":
-			r.next++
-			x = &Indexed{expr: expr{Place: at}, X: x, By: r.indices()}
+			p.next++
+			x = &Indexed{expr: expr{Pos: at}, X: x, Indices: p.indices()}
 		case ".":
-			r.next++
-			n := r.take()
+			p.next++
+			n := p.take()
 			i, err := strconv.Atoi(n.text)
 			if err != nil || i < 1 {
-				fail(n.Place, "a part of a tuple has a number from 1 on: t.1")
+				fail(n.Pos, "a part of a tuple has a number from 1 on: t.1")
 			}
-			x = &Part{expr: expr{Place: at}, X: x, Index: i}
+			x = &TupleProjection{expr: expr{Pos: at}, X: x, Index: i}
 		default:
 			return x
 		}
 	}
 }
 
-// open reads with what was open before set aside: between brackets > compares again.
-func open[T any](r *reader, read func() T) T {
-	within := r.within
-	r.within = false
-	defer func() { r.within = within }()
+// inBrackets calls read with inBounds cleared, since > is a comparison again between brackets.
+func inBrackets[T any](p *parser, read func() T) T {
+	within := p.inBounds
+	p.inBounds = false
+	defer func() { p.inBounds = within }()
 	return read()
 }
 
-func (r *reader) indices() []Index {
-	return open(r, func() []Index {
+func (p *parser) indices() []Index {
+	return inBrackets(p, func() []Index {
 		var out []Index
 		for {
-			i := Index{Place: r.peek().Place}
-			if !r.is(",") && !r.is("]") && !r.is(":") {
-				i.One = r.expression()
+			i := Index{Pos: p.peek().Pos}
+			if !p.is(",") && !p.is("]") && !p.is(":") {
+				i.Expr = p.expression()
 			}
-			if r.accept(":") {
-				i.Range, i.From, i.One = true, i.One, nil
-				if !r.is(",") && !r.is("]") {
-					i.To = r.expression()
+			if p.accept(":") {
+				i.Range, i.From, i.Expr = true, i.Expr, nil
+				if !p.is(",") && !p.is("]") {
+					i.To = p.expression()
 				}
-			} else if i.One == nil {
+			} else if i.Expr == nil {
 				i.Range = true
 			}
 			out = append(out, i)
-			if r.accept("]") {
+			if p.accept("]") {
 				return out
 			}
-			r.want(",", "an index")
+			p.expect(",", "an index")
 		}
 	})
 }
 
-// arguments reads expressions up to what ends them.
-func (r *reader) arguments(end string) []Expr {
-	return open(r, func() []Expr {
+// arguments parses a comma-separated list up to the token end.
+func (p *parser) arguments(end string) []Expr {
+	return inBrackets(p, func() []Expr {
 		var out []Expr
-		for !r.accept(end) {
+		for !p.accept(end) {
 			if len(out) > 0 {
-				r.want(",", "an argument")
+				p.expect(",", "an argument")
 			}
-			out = append(out, r.expression())
+			out = append(out, p.expression())
 		}
 		return out
 	})
 }
 
-func (r *reader) primary() Expr {
-	t := r.take()
-	at := expr{Place: t.Place}
+func (p *parser) primary() Expr {
+	t := p.take()
+	at := expr{Pos: t.Pos}
 	switch t.kind {
-	case whole, fraction:
+	case tokInt, tokReal:
 		x, err := strconv.ParseFloat(t.text, 64)
-		if err != nil || t.kind == whole && x > 1<<31-1 {
-			fail(t.Place, "%s is too large", t)
+		if err != nil || t.kind == tokInt && x > 1<<31-1 {
+			fail(t.Pos, "%s is too large", t)
 		}
-		return &Number{at, x, t.kind == whole}
-	case imaginary:
+		return &Number{at, x, t.kind == tokInt}
+	case tokImaginary:
 		x, err := strconv.ParseFloat(t.text, 64)
 		if err != nil {
-			fail(t.Place, "%s is too large", t)
+			fail(t.Pos, "%s is too large", t)
 		}
 		return &Imaginary{at, x}
-	case quoted:
+	case tokString:
 		return &String{at, t.text}
-	case word:
-		if r.accept("(") {
-			return r.call(t)
+	case tokIdent:
+		if p.accept("(") {
+			return p.call(t)
 		}
 		if slices.Contains(keywords, t.text) {
-			fail(t.Place, "%s can't stand in an expression", t)
+			fail(t.Pos, "%s can't stand in an expression", t)
 		}
-		return &Name{at, t.text}
-	case mark:
+		return &Variable{at, t.text}
+	case tokPunct:
 		switch t.text {
 		case "(":
-			first := open(r, r.expression)
-			if r.accept(")") {
+			first := inBrackets(p, p.expression)
+			if p.accept(")") {
 				return first
 			}
-			if !r.is(",") {
-				r.want(")", "an expression")
+			if !p.is(",") {
+				p.expect(")", "an expression")
 			}
-			r.next++
-			return &Tupled{at, append([]Expr{first}, r.arguments(")")...)} // (x,) has one part
+			p.next++
+			return &TupleExpr{at, append([]Expr{first}, p.arguments(")")...)} // (x,) is a 1-tuple
 		case "{":
-			return &Array{at, r.arguments("}")}
+			return &ArrayExpr{at, p.arguments("}")}
 		case "[":
-			return &Row{at, r.arguments("]")}
+			return &RowVectorExpr{at, p.arguments("]")}
 		}
 	}
-	fail(t.Place, "here should be an expression, not %s", t)
+	fail(t.Pos, "here should be an expression, not %s", t)
 	return nil
 }
 
-// call reads the arguments of a function. A density has a bar after the first.
-func (r *reader) call(name token) Expr {
-	c := &Call{expr: expr{Place: name.Place}, Name: name.text}
+// call parses the arguments of a function. In a density, a vertical bar follows the first.
+func (p *parser) call(name token) Expr {
+	c := &Call{expr: expr{Pos: name.Pos}, Name: name.text}
 	if name.text != "target" && slices.Contains(keywords, name.text) {
-		fail(name.Place, "%s is no function", name)
+		fail(name.Pos, "%s is no function", name)
 	}
-	c.Args = open(r, func() []Expr {
+	c.Args = inBrackets(p, func() []Expr {
 		var out []Expr
-		for !r.accept(")") {
+		for !p.accept(")") {
 			switch {
-			case len(out) == 1 && r.accept("|"):
-				c.Bar = true
+			case len(out) == 1 && p.accept("|"):
+				c.Conditional = true
 			case len(out) > 0:
-				if r.peek().kind == endOfText || r.is(";") || r.is("}") {
-					r.missing(")", "the arguments of "+c.Name)
+				if p.peek().kind == tokEOF || p.is(";") || p.is("}") {
+					p.missing(")", "the arguments of "+c.Name)
 				}
-				r.want(",", "an argument of "+c.Name)
+				p.expect(",", "an argument of "+c.Name)
 			}
-			if c.Bar && r.accept(")") { // std_normal_lpdf(x |)
+			if c.Conditional && p.accept(")") { // std_normal_lpdf(x |)
 				return out
 			}
-			out = append(out, r.expression())
+			out = append(out, p.expression())
 		}
 		return out
 	})

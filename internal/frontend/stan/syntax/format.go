@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Precedences below and above those of the binary operators, which are their indices in levels.
+// Precedences below and above those of the binary operators, which are their indices in precedence.
 const (
 	ternaryLevel = -1
 	prefixLevel  = 100
@@ -20,14 +20,14 @@ func Format(e Expr) string { return operand(e, ternaryLevel) }
 // FormatOperand is Format for the right operand of a binary operator.
 func FormatOperand(op string, e Expr) string { return operand(e, levelOf(op)+1) }
 
-// Format returns the type as a declaration has it: array[N] vector<lower=0>[K]. It is not for tuples.
-func (d *Declared) Format() string {
+// Format returns the type as it is declared: array[N] vector<lower=0>[K]. It does not support tuples.
+func (d *SizedType) Format() string {
 	out := d.Kind.String()
-	if d.Set != "" {
-		out = d.Set
+	if d.Constraint != "" {
+		out = d.Constraint
 	}
 	var bounds []string
-	for i, e := range []Expr{d.Low, d.High, d.Offset, d.Multiplier} {
+	for i, e := range []Expr{d.Lower, d.Upper, d.Offset, d.Multiplier} {
 		if e != nil { // a comparison would end the angle brackets
 			bounds = append(bounds, []string{"lower=", "upper=", "offset=", "multiplier="}[i]+operand(e, levelOf("+")))
 		}
@@ -38,14 +38,14 @@ func (d *Declared) Format() string {
 	if len(d.Sizes) > 0 {
 		out += "[" + formatList(d.Sizes) + "]"
 	}
-	if len(d.Array) > 0 {
-		out = "array[" + formatList(d.Array) + "] " + out
+	if len(d.ArrayDims) > 0 {
+		out = "array[" + formatList(d.ArrayDims) + "] " + out
 	}
 	return out
 }
 
 func levelOf(op string) int {
-	if i := slices.IndexFunc(levels, func(ops []string) bool { return slices.Contains(ops, op) }); i >= 0 {
+	if i := slices.IndexFunc(precedence, func(ops []string) bool { return slices.Contains(ops, op) }); i >= 0 {
 		return i
 	}
 	return powerLevel
@@ -55,7 +55,7 @@ func levelOf(op string) int {
 func operand(e Expr, least int) string {
 	text, level := "", prefixLevel
 	switch e := e.(type) {
-	case *Choice:
+	case *Ternary:
 		text, level = operand(e.Cond, 0)+" ? "+Format(e.Then)+" : "+Format(e.Else), ternaryLevel
 	case *Unary:
 		text = e.Op + operand(e.X, powerLevel)
@@ -77,7 +77,7 @@ func operand(e Expr, least int) string {
 func formatPrimary(e Expr) string {
 	switch e := e.(type) {
 	case *Number:
-		if e.Whole {
+		if e.IsInt {
 			return strconv.FormatFloat(e.Value, 'f', -1, 64)
 		}
 		text := strconv.FormatFloat(e.Value, 'g', -1, 64)
@@ -89,22 +89,22 @@ func formatPrimary(e Expr) string {
 		return strconv.FormatFloat(e.Value, 'g', -1, 64) + "i"
 	case *String:
 		return `"` + e.Value + `"`
-	case *Name:
+	case *Variable:
 		return e.Name
-	case *Transposed:
+	case *Transpose:
 		return operand(e.X, postfixLevel) + "'"
 	case *Indexed:
-		return operand(e.X, postfixLevel) + "[" + formatIndices(e.By) + "]"
-	case *Part:
+		return operand(e.X, postfixLevel) + "[" + formatIndices(e.Indices) + "]"
+	case *TupleProjection:
 		return operand(e.X, postfixLevel) + "." + strconv.Itoa(e.Index)
 	case *Call:
-		if e.Bar && len(e.Args) > 0 {
+		if e.Conditional && len(e.Args) > 0 {
 			return e.Name + "(" + Format(e.Args[0]) + " | " + formatList(e.Args[1:]) + ")"
 		}
 		return e.Name + "(" + formatList(e.Args) + ")"
-	case *Array:
+	case *ArrayExpr:
 		return "{" + formatList(e.Elements) + "}"
-	case *Row:
+	case *RowVectorExpr:
 		return "[" + formatList(e.Elements) + "]"
 	}
 	return "(" + formatList(Children(e)) + ")" // a tuple
@@ -127,7 +127,7 @@ func formatIndices(by []Index) string {
 	}
 	parts := make([]string, len(by))
 	for i, index := range by {
-		if parts[i] = end(index.One); index.One == nil {
+		if parts[i] = end(index.Expr); index.Expr == nil {
 			parts[i] = end(index.From) + ":" + end(index.To)
 		}
 	}

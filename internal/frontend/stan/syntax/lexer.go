@@ -7,22 +7,22 @@ import (
 	"unicode/utf8"
 )
 
-// tokenKind says what a token is.
+// tokenKind is the lexical class of a token.
 type tokenKind uint8
 
 const (
-	endOfText tokenKind = iota
-	word
-	whole
-	fraction
-	imaginary
-	quoted
-	mark
+	tokEOF tokenKind = iota
+	tokIdent
+	tokInt
+	tokReal
+	tokImaginary
+	tokString
+	tokPunct
 )
 
-// token is a word, number, text or mark of a program.
+// token is an identifier, keyword, literal, operator or punctuation mark.
 type token struct {
-	Place
+	Pos
 	kind tokenKind
 	text string
 }
@@ -30,42 +30,42 @@ type token struct {
 // String describes the token for messages.
 func (t token) String() string {
 	switch t.kind {
-	case endOfText:
+	case tokEOF:
 		return "the end of the program"
-	case quoted:
+	case tokString:
 		return fmt.Sprintf("the text %q", t.text)
 	}
 	return "'" + t.text + "'"
 }
 
-// marks are those of more than one character, the longest first.
-var marks = []string{"%/%", ".*=", "./=", ".*", "./", ".^", "+=", "-=", "*=", "/=", "==", "!=", "<=", ">=", "||", "&&"}
+// longOperators are the operators of more than one character, longest first.
+var longOperators = []string{"%/%", ".*=", "./=", ".*", "./", ".^", "+=", "-=", "*=", "/=", "==", "!=", "<=", ">=", "||", "&&"}
 
-// Source is a program's text with what it includes.
+// Source holds the text of a program and of the files it includes.
 type Source struct {
-	files   map[string]string // by the name in the #include; "" is the program
-	include func(name string) (string, error)
-	inside  []string // files that are being read
+	files     map[string]string // by the name in the #include; "" is the main file
+	include   func(name string) (string, error)
+	including []string // the stack of files being read
 }
 
-// lexer makes tokens of one file.
+// lexer splits one file into tokens.
 type lexer struct {
-	of           *Source
+	source       *Source
 	file, rest   string
 	line, column int
 	tokens       []token
 }
 
-// tokens returns the tokens of a file, with those of files that it includes in their places.
+// tokens returns the tokens of a file, with includes expanded.
 func (t *Source) tokens(file, text string) ([]token, error) {
 	t.files[file] = text
-	l := &lexer{of: t, file: file, rest: text, line: 1, column: 1}
+	l := &lexer{source: t, file: file, rest: text, line: 1, column: 1}
 	for {
-		if err := l.space(); err != nil {
+		if err := l.skipSpace(); err != nil {
 			return nil, err
 		}
 		if l.rest == "" {
-			l.tokens = append(l.tokens, token{Place: l.here()})
+			l.tokens = append(l.tokens, token{Pos: l.pos()})
 			return l.tokens, nil
 		}
 		if err := l.next(); err != nil {
@@ -74,9 +74,9 @@ func (t *Source) tokens(file, text string) ([]token, error) {
 	}
 }
 
-func (l *lexer) here() Place { return Place{l.file, l.line, l.column} }
+func (l *lexer) pos() Pos { return Pos{l.file, l.line, l.column} }
 
-// skip goes past n bytes.
+// skip consumes and returns n bytes.
 func (l *lexer) skip(n int) string {
 	text := l.rest[:n]
 	l.rest = l.rest[n:]
@@ -89,8 +89,8 @@ func (l *lexer) skip(n int) string {
 	return text
 }
 
-// space goes past blanks and comments.
-func (l *lexer) space() error {
+// skipSpace consumes white space and comments.
+func (l *lexer) skipSpace() error {
 	for l.rest != "" {
 		switch {
 		case strings.ContainsRune(" \t\r\n\f", rune(l.rest[0])):
@@ -102,7 +102,7 @@ func (l *lexer) space() error {
 		case strings.HasPrefix(l.rest, "/*"):
 			end := strings.Index(l.rest[2:], "*/")
 			if end < 0 {
-				return Errorf(l.here(), "this comment has no end: write */ after it")
+				return Errorf(l.pos(), "this comment has no end: write */ after it")
 			}
 			l.skip(end + 4)
 		default:
@@ -112,7 +112,7 @@ func (l *lexer) space() error {
 	return nil
 }
 
-// lineEnd returns the length of what is left of the line.
+// lineEnd returns the length of the rest of the line.
 func (l *lexer) lineEnd() int {
 	if i := strings.IndexByte(l.rest, '\n'); i >= 0 {
 		return i
@@ -122,7 +122,7 @@ func (l *lexer) lineEnd() int {
 
 func (l *lexer) next() error {
 	c, _ := utf8.DecodeRuneInString(l.rest)
-	at := l.here()
+	at := l.pos()
 	switch {
 	case c == '#':
 		return l.directive()
@@ -132,7 +132,7 @@ func (l *lexer) next() error {
 			return Errorf(at, "this text has no end: write \" after it")
 		}
 		text := l.skip(end + 2)
-		l.add(at, quoted, text[1:len(text)-1])
+		l.add(at, tokString, text[1:len(text)-1])
 	case unicode.IsDigit(c) || c == '.' && len(l.rest) > 1 && l.rest[1] >= '0' && l.rest[1] <= '9':
 		return l.number(at)
 	case unicode.IsLetter(c) || c == '_':
@@ -140,47 +140,47 @@ func (l *lexer) next() error {
 		if n < 0 {
 			n = len(l.rest)
 		}
-		return l.word(at, l.skip(n))
+		return l.identifier(at, l.skip(n))
 	default:
-		for _, m := range marks {
+		for _, m := range longOperators {
 			if strings.HasPrefix(l.rest, m) {
-				l.add(at, mark, l.skip(len(m)))
+				l.add(at, tokPunct, l.skip(len(m)))
 				return nil
 			}
 		}
 		if !strings.ContainsRune("{}()[]<>,;|?:!-+^'*/%\\.=~", c) {
 			return Errorf(at, "the character %q has no meaning here", c)
 		}
-		l.add(at, mark, l.skip(1))
+		l.add(at, tokPunct, l.skip(1))
 	}
 	return nil
 }
 
-func (l *lexer) add(at Place, kind tokenKind, text string) {
+func (l *lexer) add(at Pos, kind tokenKind, text string) {
 	l.tokens = append(l.tokens, token{at, kind, text})
 }
 
-func (l *lexer) word(at Place, text string) error {
+func (l *lexer) identifier(at Pos, text string) error {
 	if i := strings.IndexFunc(text, func(c rune) bool { return c > unicode.MaxASCII }); i >= 0 {
 		return Errorf(at, "names have the letters a to z, digits and underscores: %q has others", text)
 	}
 	if text[0] == '_' {
 		return Errorf(at, "names begin with a letter: call %q something else", text)
 	}
-	l.add(at, word, text)
+	l.add(at, tokIdent, text)
 	return nil
 }
 
-// number reads a number, or the index of a part of a tuple: t.1.2 has two.
-func (l *lexer) number(at Place) error {
+// number scans a numeric literal or a tuple index; t.1.2 has two indices.
+func (l *lexer) number(at Pos) error {
 	if l.rest[0] == '.' && l.afterValue() {
-		l.add(at, mark, l.skip(1))
-		l.add(l.here(), whole, l.skip(l.digits(0)))
+		l.add(at, tokPunct, l.skip(1))
+		l.add(l.pos(), tokInt, l.skip(l.digits(0)))
 		return nil
 	}
-	n, kind := l.digits(0), whole
+	n, kind := l.digits(0), tokInt
 	if n < len(l.rest) && l.rest[n] == '.' {
-		n, kind = l.digits(n+1), fraction
+		n, kind = l.digits(n+1), tokReal
 	}
 	if n < len(l.rest) && (l.rest[n] == 'e' || l.rest[n] == 'E') {
 		m := n + 1
@@ -188,7 +188,7 @@ func (l *lexer) number(at Place) error {
 			m++
 		}
 		if end := l.digits(m); end > m {
-			n, kind = end, fraction
+			n, kind = end, tokReal
 		}
 	}
 	text := strings.ReplaceAll(l.skip(n), "_", "")
@@ -197,13 +197,13 @@ func (l *lexer) number(at Place) error {
 			return Errorf(at, "a name can't begin with a digit")
 		}
 		l.skip(1)
-		kind = imaginary
+		kind = tokImaginary
 	}
 	l.add(at, kind, text)
 	return nil
 }
 
-// digits returns where the digits end that begin at a place of the rest.
+// digits returns the end of the run of digits that starts at l.rest[from].
 func (l *lexer) digits(from int) int {
 	for from < len(l.rest) && (l.rest[from] >= '0' && l.rest[from] <= '9' || l.rest[from] == '_' && from > 0 && from+1 < len(l.rest) && l.rest[from+1] >= '0' && l.rest[from+1] <= '9') {
 		from++
@@ -211,20 +211,20 @@ func (l *lexer) digits(from int) int {
 	return from
 }
 
-// afterValue reports whether the last token ends an expression which may be a tuple, with nothing between.
+// afterValue reports whether the previous token is adjacent and ends an expression that may be a tuple.
 func (l *lexer) afterValue() bool {
 	if len(l.tokens) == 0 {
 		return false
 	}
 	last := l.tokens[len(l.tokens)-1]
 	touches := last.File == l.file && last.Line == l.line && last.Column+utf8.RuneCountInString(last.text) == l.column
-	part := last.kind == whole && len(l.tokens) > 1 && l.tokens[len(l.tokens)-2].text == "." && l.tokens[len(l.tokens)-2].kind == mark
-	return touches && (last.kind == word || last.kind == mark && (last.text == ")" || last.text == "]") || part)
+	part := last.kind == tokInt && len(l.tokens) > 1 && l.tokens[len(l.tokens)-2].text == "." && l.tokens[len(l.tokens)-2].kind == tokPunct
+	return touches && (last.kind == tokIdent || last.kind == tokPunct && (last.text == ")" || last.text == "]") || part)
 }
 
-// directive reads #include. A # of older programs begins a comment.
+// directive handles #include. In older programs, # began a comment.
 func (l *lexer) directive() error {
-	at := l.here()
+	at := l.pos()
 	line := l.skip(l.lineEnd())
 	name, ok := strings.CutPrefix(line, "#include")
 	if !ok {
@@ -232,21 +232,21 @@ func (l *lexer) directive() error {
 	}
 	name, _, _ = strings.Cut(name, "//")
 	name = strings.Trim(strings.TrimSpace(name), "\"<>")
-	for _, f := range l.of.inside {
+	for _, f := range l.source.including {
 		if f == name {
 			return Errorf(at, "%s includes itself", name)
 		}
 	}
-	if l.of.include == nil {
+	if l.source.include == nil {
 		return Errorf(at, "this program can't include files")
 	}
-	text, err := l.of.include(name)
+	text, err := l.source.include(name)
 	if err != nil {
 		return Errorf(at, "#include %s: %v", name, err)
 	}
-	l.of.inside = append(l.of.inside, name)
-	defer func() { l.of.inside = l.of.inside[:len(l.of.inside)-1] }()
-	tokens, err := l.of.tokens(name, text)
+	l.source.including = append(l.source.including, name)
+	defer func() { l.source.including = l.source.including[:len(l.source.including)-1] }()
+	tokens, err := l.source.tokens(name, text)
 	if err != nil {
 		return err
 	}

@@ -5,31 +5,31 @@ import (
 	"strings"
 )
 
-// Parse reads a program. include returns the text of a file that the program includes; nil: it can't include any. Source is there also where the
-// program has a mistake, for Source.WithLine.
-func Parse(text string, include func(name string) (string, error)) (p *Program, t *Source, err error) {
+// Parse parses a program. include returns the text of an included file; if it is nil, #include is an error. The Source
+// is returned even on error, for Source.WithLine.
+func Parse(text string, include func(name string) (string, error)) (prog *Program, t *Source, err error) {
 	t = &Source{files: map[string]string{}, include: include}
 	tokens, err := t.tokens("", text)
 	if err != nil {
 		return nil, t, t.WithLine(err)
 	}
-	r := &reader{tokens: tokens}
+	p := &parser{tokens: tokens}
 	defer func() {
 		switch e := recover().(type) {
 		case nil:
 		case *Error:
-			p, err = nil, t.WithLine(e)
+			prog, err = nil, t.WithLine(e)
 		default:
 			panic(e)
 		}
 	}()
-	return r.program(), t, nil
+	return p.program(), t, nil
 }
 
-// Whole returns the program with what it includes in the place of each #include, as a run keeps it.
-func (t *Source) Whole() string { return t.whole("") }
+// Expanded returns the program with each #include replaced by its file. This is the text that a run stores.
+func (t *Source) Expanded() string { return t.expand("") }
 
-func (t *Source) whole(file string) string {
+func (t *Source) expand(file string) string {
 	var out strings.Builder
 	for line := range strings.Lines(t.files[file]) {
 		name, ok := strings.CutPrefix(strings.TrimSpace(line), "#include")
@@ -38,67 +38,68 @@ func (t *Source) whole(file string) string {
 			continue
 		}
 		name, _, _ = strings.Cut(name, "//")
-		out.WriteString(strings.TrimRight(t.whole(strings.Trim(strings.TrimSpace(name), "\"<>")), "\n") + "\n")
+		out.WriteString(strings.TrimRight(t.expand(strings.Trim(strings.TrimSpace(name), "\"<>")), "\n") + "\n")
 	}
 	return out.String()
 }
 
-// reader makes a tree of tokens. Mistakes are panics with an *Error, which Parse returns.
-type reader struct {
+// parser builds the tree from tokens. It panics with an *Error, which Parse recovers and returns.
+type parser struct {
 	tokens []token
 	next   int
-	// within is what bounds are written in, where > ends an expression.
-	within bool
+	// inBounds is set inside <lower=…>, where > ends an expression.
+	inBounds bool
 }
 
-func fail(at Place, format string, args ...any) { panic(Errorf(at, format, args...)) }
+func fail(at Pos, format string, args ...any) { panic(Errorf(at, format, args...)) }
 
-func (r *reader) peek() token { return r.tokens[r.next] }
+func (p *parser) peek() token { return p.tokens[p.next] }
 
-// ahead returns a token further on, the end where there are no more.
-func (r *reader) ahead(n int) token { return r.tokens[min(r.next+n, len(r.tokens)-1)] }
+// lookahead returns the token n places ahead, or the end of the file.
+func (p *parser) lookahead(n int) token { return p.tokens[min(p.next+n, len(p.tokens)-1)] }
 
-func (r *reader) take() token {
-	t := r.peek()
-	if t.kind != endOfText {
-		r.next++
+func (p *parser) take() token {
+	t := p.peek()
+	if t.kind != tokEOF {
+		p.next++
 	}
 	return t
 }
 
-// is reports whether the next token is this mark or word.
-func (r *reader) is(text string) bool {
-	t := r.peek()
-	return (t.kind == mark || t.kind == word) && t.text == text
+// is reports whether the next token is the given punctuation or identifier.
+func (p *parser) is(text string) bool {
+	t := p.peek()
+	return (t.kind == tokPunct || t.kind == tokIdent) && t.text == text
 }
 
-// accept takes the next token if it is this mark or word.
-func (r *reader) accept(text string) bool {
-	if r.is(text) {
-		r.next++
+// accept consumes the next token if it is the given punctuation or identifier.
+func (p *parser) accept(text string) bool {
+	if p.is(text) {
+		p.next++
 		return true
 	}
 	return false
 }
 
-// want takes the next token, which must be this mark or word. after says what comes before it.
-func (r *reader) want(text, after string) Place {
-	t := r.peek()
-	if !r.accept(text) {
+// expect consumes the next token, which must be text. after describes what precedes it, for the error message.
+func (p *parser) expect(text, after string) Pos {
+	t := p.peek()
+	if !p.accept(text) {
 		if text == ";" || text == ")" {
-			r.missing(text, after)
+			p.missing(text, after)
 		}
-		fail(t.Place, "%s is followed by '%s', and here is %s", after, text, t)
+		fail(t.Pos, "%s is followed by '%s', and here is %s", after, text, t)
 	}
-	return t.Place
+	return t.Pos
 }
 
-// missing says that a mark is missing, at the end of what comes before.
-func (r *reader) missing(text, after string) {
-	at, t := r.peek().Place, r.peek()
-	if r.next > 0 {
-		if last := r.tokens[r.next-1]; last.File == at.File && last.Line < at.Line {
-			at = last.Place
+// missing reports missing punctuation. If the next token is on a later line, the error points to the end of the
+// previous one.
+func (p *parser) missing(text, after string) {
+	at, t := p.peek().Pos, p.peek()
+	if p.next > 0 {
+		if last := p.tokens[p.next-1]; last.File == at.File && last.Line < at.Line {
+			at = last.Pos
 			at.Column += len(last.text)
 			fail(at, "'%s' is missing after %s", text, after)
 		}
@@ -108,45 +109,45 @@ func (r *reader) missing(text, after string) {
 
 var blockNames = []string{"functions", "data", "transformed data", "parameters", "transformed parameters", "model", "generated quantities"}
 
-func (r *reader) program() *Program {
-	p := &Program{}
+func (p *parser) program() *Program {
+	prog := &Program{}
 	last := -1
-	for r.peek().kind != endOfText {
-		at := r.peek().Place
-		name := r.blockName()
+	for p.peek().kind != tokEOF {
+		at := p.peek().Pos
+		name := p.blockName()
 		i := slices.Index(blockNames, name)
 		switch {
 		case i < 0:
-			fail(at, "%s can't begin a block: a program has the blocks %s, in this order, each in braces", r.peek(), strings.Join(blockNames, ", "))
+			fail(at, "%s can't begin a block: a program has the blocks %s, in this order, each in braces", p.peek(), strings.Join(blockNames, ", "))
 		case i == last:
 			fail(at, "there is a block '%s' already", name)
 		case i < last:
 			fail(at, "the block '%s' stands before '%s'", name, blockNames[last])
 		}
 		last = i
-		r.want("{", "'"+name+"'")
+		p.expect("{", "'"+name+"'")
 		if name == "functions" {
-			p.Functions = r.functions()
+			prog.Functions = p.functions()
 			continue
 		}
-		b := r.rest(at)
-		*[]**Block{nil, &p.Data, &p.TransformedData, &p.Parameters, &p.TransformedParameters, &p.Model, &p.GeneratedQuantities}[i] = b
+		b := p.blockBody(at)
+		*[]**Block{nil, &prog.Data, &prog.TransformedData, &prog.Parameters, &prog.TransformedParameters, &prog.Model, &prog.GeneratedQuantities}[i] = b
 	}
-	return p
+	return prog
 }
 
-// blockName takes the words that name a block.
-func (r *reader) blockName() string {
-	t := r.peek()
-	if t.kind != word {
+// blockName consumes the name of a program block.
+func (p *parser) blockName() string {
+	t := p.peek()
+	if t.kind != tokIdent {
 		return ""
 	}
 	for _, name := range blockNames {
 		first, second, two := strings.Cut(name, " ")
-		if t.text == first && (!two || r.ahead(1).text == second) {
-			r.next++
+		if t.text == first && (!two || p.lookahead(1).text == second) {
+			p.next++
 			if two {
-				r.next++
+				p.next++
 			}
 			return name
 		}
@@ -154,100 +155,100 @@ func (r *reader) blockName() string {
 	return ""
 }
 
-// rest reads statements up to the brace that ends them.
-func (r *reader) rest(at Place) *Block {
-	b := &Block{Place: at}
-	for !r.accept("}") {
-		if r.peek().kind == endOfText {
-			fail(r.peek().Place, "the '}' is missing that ends what begins at line %d", at.Line)
+// blockBody parses statements up to the closing brace.
+func (p *parser) blockBody(at Pos) *Block {
+	b := &Block{Pos: at}
+	for !p.accept("}") {
+		if p.peek().kind == tokEOF {
+			fail(p.peek().Pos, "the '}' is missing that ends what begins at line %d", at.Line)
 		}
-		b.Statements = append(b.Statements, r.statement()...)
+		b.Statements = append(b.Statements, p.statement()...)
 	}
 	return b
 }
 
-func (r *reader) functions() []*Function {
+func (p *parser) functions() []*Function {
 	var out []*Function
-	for !r.accept("}") {
-		at := r.peek().Place
-		f := &Function{Place: at}
-		if r.accept("void") {
+	for !p.accept("}") {
+		at := p.peek().Pos
+		f := &Function{Pos: at}
+		if p.accept("void") {
 			f.Result = Of(Void)
 		} else {
-			f.Result = r.plainType()
+			f.Result = p.unsizedType()
 		}
-		f.Name = r.name("a function")
-		r.want("(", "the name of a function")
-		for !r.accept(")") {
+		f.Name = p.name("a function")
+		p.expect("(", "the name of a function")
+		for !p.accept(")") {
 			if len(f.Args) > 0 {
-				r.want(",", "an argument")
+				p.expect(",", "an argument")
 			}
-			a := Argument{Place: r.peek().Place, Data: r.accept("data")}
-			a.Type = r.plainType()
-			a.Name = r.name("an argument")
+			a := Argument{Pos: p.peek().Pos, DataOnly: p.accept("data")}
+			a.Type = p.unsizedType()
+			a.Name = p.name("an argument")
 			f.Args = append(f.Args, a)
 		}
-		if !r.accept(";") {
-			begin := r.want("{", "the arguments of a function")
-			f.Body = r.rest(begin)
+		if !p.accept(";") {
+			begin := p.expect("{", "the arguments of a function")
+			f.Body = p.blockBody(begin)
 		}
 		out = append(out, f)
 	}
 	return out
 }
 
-// plainType reads a type without sizes, as functions have them.
-func (r *reader) plainType() Type {
-	at := r.peek()
+// unsizedType parses a type without sizes, as in a function's signature.
+func (p *parser) unsizedType() Type {
+	at := p.peek()
 	depth := 0
-	if r.accept("array") {
-		r.want("[", "'array'")
-		for depth = 1; r.accept(","); depth++ {
+	if p.accept("array") {
+		p.expect("[", "'array'")
+		for depth = 1; p.accept(","); depth++ {
 		}
-		if !r.is("]") {
-			fail(r.peek().Place, "the types of functions have no sizes: array[] for one dimension, array[,] for two")
+		if !p.is("]") {
+			fail(p.peek().Pos, "the types of functions have no sizes: array[] for one dimension, array[,] for two")
 		}
-		r.next++
+		p.next++
 	}
-	if r.is("tuple") {
-		return ArrayOf(Type{Kind: Tuple, Parts: r.plainParts()}, depth)
+	if p.is("tuple") {
+		return ArrayOf(Type{Kind: Tuple, Parts: p.unsizedTupleParts()}, depth)
 	}
-	t := r.take()
+	t := p.take()
 	kind, ok := kindOf(t.text)
-	if !ok || t.kind != word {
-		if r.is("[") || sets[t.text].kind != Unknown {
-			fail(t.Place, "functions take and return int, real, complex, vector, row_vector, matrix, tuples and arrays of them, not %s", t)
+	if !ok || t.kind != tokIdent {
+		if p.is("[") || constrainedTypes[t.text].kind != Unknown {
+			fail(t.Pos, "functions take and return int, real, complex, vector, row_vector, matrix, tuples and arrays of them, not %s", t)
 		}
-		fail(at.Place, "here should be a type, not %s", t)
+		fail(at.Pos, "here should be a type, not %s", t)
 	}
-	if r.is("[") {
-		fail(r.peek().Place, "the types of functions have no sizes, and arrays are written first: array[] %s", kind)
+	if p.is("[") {
+		fail(p.peek().Pos, "the types of functions have no sizes, and arrays are written first: array[] %s", kind)
 	}
-	if r.is("<") {
-		fail(r.peek().Place, "the types of functions have no bounds")
+	if p.is("<") {
+		fail(p.peek().Pos, "the types of functions have no bounds")
 	}
 	return ArrayOf(Of(kind), depth)
 }
 
-func (r *reader) plainParts() []Type {
-	r.next++
-	r.want("(", "'tuple'")
+func (p *parser) unsizedTupleParts() []Type {
+	p.next++
+	p.expect("(", "'tuple'")
 	var parts []Type
-	for !r.accept(")") {
+	for !p.accept(")") {
 		if len(parts) > 0 {
-			if r.want(",", "a type"); len(parts) == 1 && r.accept(")") { // tuple(real,)
+			if p.expect(",", "a type"); len(parts) == 1 && p.accept(")") { // tuple(real,)
 				break
 			}
 		}
-		parts = append(parts, r.plainType())
+		parts = append(parts, p.unsizedType())
 	}
 	return parts
 }
 
-// kindOf returns the kind with a name that programs use.
+// kindOf returns the kind that a type keyword denotes.
 func kindOf(name string) (Kind, bool) {
 	for k, n := range kindNames {
-		if n == name && k > Text && k < Tuple {
+		if n == name && k > StringKind && k < Tuple {
 			return k, true
 		}
 	}
@@ -258,17 +259,17 @@ var keywords = strings.Fields(`for in while repeat until if then else true false
 	void int real complex vector row_vector matrix complex_vector complex_row_vector complex_matrix array tuple functions data parameters model
 	lower upper offset multiplier typedef struct var export extern static auto`)
 
-// name takes a name that the program gives to something.
-func (r *reader) name(of string) string {
-	t := r.peek()
+// name consumes a user-defined identifier. of says what it names, for error messages.
+func (p *parser) name(of string) string {
+	t := p.peek()
 	switch {
-	case t.kind != word:
-		fail(t.Place, "here should be the name of %s, not %s", of, t)
-	case slices.Contains(keywords, t.text) || sets[t.text].kind != Unknown:
-		fail(t.Place, "%s is a word of the language: give %s another name", t, of)
+	case t.kind != tokIdent:
+		fail(t.Pos, "here should be the name of %s, not %s", of, t)
+	case slices.Contains(keywords, t.text) || constrainedTypes[t.text].kind != Unknown:
+		fail(t.Pos, "%s is a word of the language: give %s another name", t, of)
 	case strings.HasSuffix(t.text, "__"):
-		fail(t.Place, "names that end in two underscores are reserved: give %s another name", of)
+		fail(t.Pos, "names that end in two underscores are reserved: give %s another name", of)
 	}
-	r.next++
+	p.next++
 	return t.text
 }

@@ -1,31 +1,27 @@
 package syntax
 
-import (
-	"os"
-	"os/exec"
-	"path/filepath"
-	"strings"
-	"testing"
-)
+import "testing"
 
-func TestX(t *testing.T) {
-	out, _ := exec.Command("find", os.Getenv("STANDIR"), "-name", "*.stan").Output()
-	files := strings.Fields(string(out))
-	bad := 0
-	for _, f := range files {
-		b, _ := os.ReadFile(f)
-		_, _, err := Parse(string(b), func(name string) (string, error) {
-			for _, dir := range []string{filepath.Dir(f), "/w/stan/stanc3/test/integration/included", "/w/stan/stanc3/test/integration/downstream/rstanarm/model"} {
-				if b, err := os.ReadFile(filepath.Join(dir, name)); err == nil {
-					return string(b), nil
-				}
-			}
-			return "", os.ErrNotExist
-		})
-		if (err != nil) != (os.Getenv("BAD") != "") {
-			bad++
-			t.Logf("%s: %v", strings.TrimPrefix(f, "/w/stan/"), err)
+// TestPrecedence parses expressions and formats them again, which keeps only the parentheses that the tree needs.
+func TestPrecedence(t *testing.T) {
+	for source, want := range map[string]string{
+		"(a + (b * c))":     "a + b * c",
+		"(a + b) * c":       "(a + b) * c",
+		"(a - b) - c":       "a - b - c",
+		"a - (b - c)":       "a - (b - c)",
+		"-(a ^ (b ^ c))":    "-a ^ b ^ c",
+		"(-a) ^ b":          "(-a) ^ b",
+		"a || (b && c)":     "a || b && c",
+		"a ? b : (c ? d:e)": "a ? b : c ? d : e",
+		"(x[1,2:])'":        "x[1, 2:]'",
+		"t.1.2":             "t.1.2",
+	} {
+		p, _, err := Parse("model { target += "+source+"; }", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := Format(p.Model.Statements[0].(*TargetIncrement).Value); got != want {
+			t.Errorf("%s is formatted as %s, want %s", source, got, want)
 		}
 	}
-	t.Logf("%d of %d", bad, len(files))
 }

@@ -6,14 +6,15 @@ import (
 	"strings"
 )
 
-// Kind is what an element of a container is, or a value that is none.
+// Kind is the element type of an array, or the type of a value that is not an array.
 type Kind uint8
 
-// The kinds of types. Void is what functions without a result return, Text what print takes.
+// The kinds of types. Void is the result of a function that returns nothing, and StringKind the type of a string
+// literal.
 const (
 	Unknown Kind = iota
 	Void
-	Text
+	StringKind
 	Int
 	Real
 	Complex
@@ -24,19 +25,19 @@ const (
 	ComplexRowVector
 	ComplexMatrix
 	Tuple
-	Callable // a function of the user's, as an argument
+	Callable // a user-defined function passed as an argument
 )
 
 var kindNames = map[Kind]string{
-	Unknown: "unknown", Void: "void", Text: "string", Int: "int", Real: "real", Complex: "complex", Vector: "vector", RowVector: "row_vector", Matrix: "matrix",
+	Unknown: "unknown", Void: "void", StringKind: "string", Int: "int", Real: "real", Complex: "complex", Vector: "vector", RowVector: "row_vector", Matrix: "matrix",
 	ComplexVector: "complex_vector", ComplexRowVector: "complex_row_vector", ComplexMatrix: "complex_matrix", Tuple: "tuple", Callable: "function",
 }
 
-// String returns the kind as programs write it.
+// String returns the kind's keyword.
 func (k Kind) String() string { return kindNames[k] }
 
-// Axes returns the number of dimensions of an element: 1 for a vector, 2 for a matrix.
-func (k Kind) Axes() int {
+// Rank returns the number of dimensions of the kind: 1 for a vector, 2 for a matrix.
+func (k Kind) Rank() int {
 	switch k {
 	case Vector, RowVector, ComplexVector, ComplexRowVector:
 		return 1
@@ -46,29 +47,29 @@ func (k Kind) Axes() int {
 	return 0
 }
 
-// Type is the type of a value, without sizes.
+// Type is an unsized type.
 type Type struct {
-	Kind  Kind
-	Depth int    // dimensions of the array that it is; 0: none
-	Parts []Type // of a tuple
+	Kind      Kind
+	ArrayRank int    // number of array dimensions; 0 if it is not an array
+	Parts     []Type // of a tuple
 }
 
-// Of returns the type of a kind that is no array.
+// Of returns the non-array type of a kind.
 func Of(k Kind) Type { return Type{Kind: k} }
 
-// ArrayOf returns the type of arrays of t.
+// ArrayOf returns t with depth more array dimensions.
 func ArrayOf(t Type, depth int) Type {
-	t.Depth += depth
+	t.ArrayRank += depth
 	return t
 }
 
-// Axes returns the number of dimensions of a value, those of vectors and matrices counted.
-func (t Type) Axes() int { return t.Depth + t.Kind.Axes() }
+// Rank returns the total number of dimensions, including those of a vector or matrix.
+func (t Type) Rank() int { return t.ArrayRank + t.Kind.Rank() }
 
-// Scalar reports whether t is a single number.
-func (t Type) Scalar() bool { return t.Depth == 0 && (t.Kind == Int || t.Kind == Real) }
+// IsScalar reports whether t is int or real.
+func (t Type) IsScalar() bool { return t.ArrayRank == 0 && (t.Kind == Int || t.Kind == Real) }
 
-// complexOf has the kinds of complex numbers by those of their parts.
+// complexOf maps each real kind to its complex counterpart.
 var complexOf = map[Kind]Kind{Real: Complex, Vector: ComplexVector, RowVector: ComplexRowVector, Matrix: ComplexMatrix}
 
 // IsComplex reports whether the elements are complex numbers.
@@ -76,7 +77,7 @@ func (t Type) IsComplex() bool {
 	return t.Kind == Complex || t.Kind >= ComplexVector && t.Kind <= ComplexMatrix
 }
 
-// Complex returns t with complex numbers in the place of others.
+// Complex returns the complex counterpart of t.
 func (t Type) Complex() Type {
 	if t.Kind == Int {
 		t.Kind = Real
@@ -85,7 +86,7 @@ func (t Type) Complex() Type {
 	return t
 }
 
-// Real returns t with real numbers in the place of complex ones.
+// Real returns the real counterpart of a complex type, and any other type unchanged.
 func (t Type) Real() Type {
 	if !t.IsComplex() {
 		return t
@@ -98,38 +99,39 @@ func (t Type) Real() Type {
 	return t
 }
 
-// Split returns the types of what a value is kept as, nil for one that is kept whole: the parts of a tuple, or the real and the imaginary ones of complex numbers.
-// Those of an array are arrays.
-func (t Type) Split() (parts []Type) {
+// PartTypes returns the types of the parts in which a value is stored: the elements of a tuple, or the real and
+// imaginary parts of a complex value. The parts of an array are arrays. It returns nil for other types.
+func (t Type) PartTypes() (parts []Type) {
 	if t.IsComplex() {
 		return []Type{t.Real(), t.Real()}
 	}
 	for _, p := range t.Parts {
-		parts = append(parts, ArrayOf(p, t.Depth))
+		parts = append(parts, ArrayOf(p, t.ArrayRank))
 	}
 	return parts
 }
 
-// Is reports whether t is of a kind, and no array.
-func (t Type) Is(k Kind) bool { return t.Depth == 0 && t.Kind == k }
+// Is reports whether t has kind k and is not an array.
+func (t Type) Is(k Kind) bool { return t.ArrayRank == 0 && t.Kind == k }
 
 // Equal reports whether two types are the same.
 func (t Type) Equal(u Type) bool {
-	return t.Kind == u.Kind && t.Depth == u.Depth && slices.EqualFunc(t.Parts, u.Parts, Type.Equal)
+	return t.Kind == u.Kind && t.ArrayRank == u.ArrayRank && slices.EqualFunc(t.Parts, u.Parts, Type.Equal)
 }
 
-// Fits reports whether a value of type t can stand where one of type want is asked for: whole numbers stand for real ones and these for complex ones, also in containers.
-func (t Type) Fits(want Type) bool {
-	if t.Depth != want.Depth {
+// PromotesTo reports whether a value of type t can be used where type want is expected. Stan promotes int to real and
+// real to complex, also inside containers.
+func (t Type) PromotesTo(want Type) bool {
+	if t.ArrayRank != want.ArrayRank {
 		return false
 	}
 	if t.Kind == Tuple && want.Kind == Tuple {
-		return slices.EqualFunc(t.Parts, want.Parts, Type.Fits)
+		return slices.EqualFunc(t.Parts, want.Parts, Type.PromotesTo)
 	}
 	return t.Kind == want.Kind || t.Kind == Int && want.Kind == Real || t.Complex().Kind == want.Kind
 }
 
-// String returns the type as programs write it: array[,] vector.
+// String returns the type in Stan's syntax: array[,] vector.
 func (t Type) String() string {
 	out := t.Kind.String()
 	if t.Kind == Tuple {
@@ -139,8 +141,8 @@ func (t Type) String() string {
 		}
 		out = "tuple(" + strings.Join(parts, ", ") + ")"
 	}
-	if t.Depth > 0 {
-		out = "array[" + strings.Repeat(",", t.Depth-1) + "] " + out
+	if t.ArrayRank > 0 {
+		out = "array[" + strings.Repeat(",", t.ArrayRank-1) + "] " + out
 	}
 	return out
 }

@@ -1,0 +1,90 @@
+package stan
+
+import (
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/frontend/stan/library"
+	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// execute runs all blocks after data and transformed data.
+func (b *boundProgram) execute(m *interpreter, h handler) error {
+	m.keys, m.level = h.key, autodiffLevel{localsAreVars: true, propto: !b.keepsConstants}
+	return m.catch(func() {
+		m.parameters(b, h)
+		if len(m.jacobians) == 0 {
+			m.addDummyParameter(b, h)
+		}
+		m.transformed(b, h)
+		if b.tree.Model != nil {
+			m.scoped(func() outcome { return m.run(b.tree.Model.Statements, nil) })
+		}
+		m.emitSites(b, h)
+		m.generate(b, h)
+	})
+}
+
+// parameters runs the parameters block.
+func (m *interpreter) parameters(b *boundProgram, h handler) {
+	for _, d := range declarations(b.tree.Parameters) {
+		m.pos = d.Pos
+		m.parameter(d, h)
+	}
+}
+
+// transformed runs the transformed parameters block.
+func (m *interpreter) transformed(b *boundProgram, h handler) {
+	t := b.tree.TransformedParameters
+	if t == nil {
+		return
+	}
+	m.run(t.Statements, nil)
+	for _, d := range declarations(t) {
+		m.validate(d)
+		m.output(h, d.Name, m.scope.names[d.Name].value, false)
+	}
+}
+
+// addDummyParameter gives the sampler something to sample in a program that has no parameters and only simulates.
+func (m *interpreter) addDummyParameter(b *boundProgram, h handler) {
+	if len(b.random) == 0 {
+		panic(&syntax.Error{Message: "this program has no parameters, and no generated quantities with random numbers: there is nothing to sample"})
+	}
+	m.state.Trace = h.latent("none__", dist.Real, nil, nil)
+	h.factor("none__ is standard normal", m.state.Trace.Square().Mul(-0.5))
+	m.printed = append(m.printed, "this program has no parameters, and none__ stands for them: drey predict draws its generated quantities")
+}
+
+// parameter declares a parameter and gets its value from the handler.
+func (m *interpreter) parameter(d *syntax.Declaration, h handler) {
+	v := &values.Value{Type: d.Type.Type(), Shape: m.shape(d.Type)}
+	if v.Size() == 0 {
+		m.declare(d.Name, values.FromSlice(v.Type, v.Shape, nil), true)
+		return
+	}
+	c := m.constraint(d.Type, v.Shape)
+	n := len(v.Shape) - c.EventDim()
+	v.Traced = h.latent(siteName(d.Name), c, v.Shape[:n:n], v.Shape[n:])
+	if !m.state.Trace.IsValid() {
+		m.state.Trace = v.Traced
+	}
+	m.declare(d.Name, v, true)
+	m.scope.names[d.Name].set = setOf(d.Type)
+	m.jacobians = append(m.jacobians, func() tensor.Value {
+		b := library.Bijector(c)
+		return library.LogJacobian(b, b.Inverse(v.Traced))
+	})
+}
+
+// siteName returns a variable's name in the output: t:1 for a part of a tuple, as in Stan.
+func siteName(variable string) string { return strings.ReplaceAll(variable, ".", ":") }
+
+// output passes a non-empty variable to the handler.
+func (m *interpreter) output(h handler, name string, v *values.Value, random bool) {
+	if v.Size() > 0 {
+		h.record(siteName(name), tensor.In(m.state.Trace, m.state.Tensor(v)), random)
+	}
+}

@@ -1,0 +1,219 @@
+package stan
+
+import (
+	"fmt"
+	"runtime"
+	"slices"
+	"strconv"
+	"unicode"
+
+	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
+	"github.com/drey-sampler/drey/pkg/rng"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// interpreter runs a program, computing known values and tracing the others.
+type interpreter struct {
+	state       *values.State
+	scope       *scope
+	changes     []valueUndo
+	accesses    []accessUndo
+	terms       []*term         // of the log density
+	conditions  []condition     // that guard the current statement
+	fallOff     signal          // the signal when control reaches the end of the current iteration or function
+	returnType  syntax.Type     // of the current function
+	draws       int             // number of _rng calls so far
+	seed        uint32          // for _rng calls in transformed data
+	callDepth   int             // of user-defined functions
+	declared    int             // number of variables declared so far
+	pos         syntax.Pos      // of the current statement
+	loop        *sequentialLoop // the innermost loop, if it is sequential
+	forks       int             // how often the rest of a loop was duplicated for one branch of a traced condition
+	firstWrites []firstWrite
+	probing     bool           // only the increments of induction variables are wanted
+	loopIndices []tensor.Value // of the enclosing traced loops; folded into random keys
+	level       autodiffLevel
+	jacobians   []func() tensor.Value // of the parameters' transforms, which target() includes
+	strategies  *strategyCache
+	recorder    *accessRecorder
+	keys        func() (rng.Key, bool) // returns the random key, or false if there is none
+	printed     []string               // output of print statements
+	rejection   rejection              // set once the generated quantities have run
+}
+
+// newInterpreter returns an interpreter with the data and transformed data in scope.
+func (b *boundProgram) newInterpreter(space *values.State) *interpreter {
+	m := &interpreter{state: space, strategies: b.loops, seed: b.seed, rejection: rejection{first: values.Real(0)}, scope: &scope{names: map[string]*variable{}}}
+	for name, v := range b.known {
+		m.scope.names[name] = &variable{name: name, typ: v.Type, value: v}
+	}
+	return m
+}
+
+// catch runs f and returns a panic that it raises about the program as an error with a source position.
+func (m *interpreter) catch(f func()) (err error) {
+	defer func() {
+		r := recover()
+		if r == nil {
+			return
+		}
+		if e, ok := r.(*syntax.Error); ok {
+			err = e
+			return
+		}
+		message, ok := panicMessage(r)
+		if !ok {
+			panic(r)
+		}
+		err = &syntax.Error{Pos: m.pos, Message: message}
+	}()
+	f()
+	return nil
+}
+
+// panicMessage returns the message of a recovered panic, and whether the panic concerns the Stan program.
+func panicMessage(r any) (string, bool) {
+	switch e := r.(type) {
+	case *syntax.Error:
+		return e.Message, true
+	case *values.Error:
+		return e.Message, true
+	case *tensor.Error:
+		if e.Op != "" && unicode.IsUpper(rune(e.Op[0])) { // the operation is a distribution
+			return e.Op + ": " + e.Msg, true
+		}
+		return e.Msg, true
+	case *values.VectorizeError:
+		return e.Reason, true
+	case runtime.Error:
+		return "drey can't run this statement, which is drey's fault: " + e.Error(), true
+	}
+	return "", false
+}
+
+// declare adds a variable to the innermost scope. A tuple becomes one variable per part: t.1 and so on. varies says
+// whether it is an autodiff variable: see autodiffLevel.
+func (m *interpreter) declare(name string, x *values.Value, varies bool) {
+	for i, p := range x.Parts {
+		m.declare(partName(name, x.Type, i), p, varies)
+	}
+	if x.Parts == nil {
+		m.declared++
+		m.scope.names[name] = &variable{name: name, number: m.declared, typ: x.Type, lanes: m.state.Lanes, value: x, isVar: varies}
+	}
+}
+
+// partName returns the name of the variable that holds part i of a variable of type t: t.1 for a tuple, z.real for a
+// complex value.
+func partName(name string, t syntax.Type, i int) string {
+	if t.IsComplex() {
+		return name + complexParts[i]
+	}
+	return name + "." + strconv.Itoa(i+1)
+}
+
+var complexParts = []string{".real", ".imag"}
+
+// scoped runs f in a new scope.
+func (m *interpreter) scoped(f func() outcome) outcome {
+	outer := m.scope
+	m.scope = &scope{outer, map[string]*variable{}}
+	defer func() { m.scope = outer }()
+	return f()
+}
+
+// inLaneSubset runs f in a subset of the current lanes.
+func (m *interpreter) inLaneSubset(some []int, f func() outcome) outcome {
+	l := m.state.Lanes
+	if l.IsScan() {
+		panic(&values.VectorizeError{Reason: "its steps differ in how often a loop within them turns"})
+	}
+	m.state.Lanes = &values.Lanes{Parent: l, ParentLane: some}
+	defer func() { m.state.Lanes = l }()
+	return f()
+}
+
+// shape returns the sizes of a declared type.
+func (m *interpreter) shape(d *syntax.SizedType) []int {
+	var out []int
+	for _, list := range [][]syntax.Expr{d.ArrayDims, d.Sizes} {
+		for _, e := range list {
+			n := values.RequireInt(m.eval(e), "a size")
+			if n < 0 {
+				panic(syntax.Errorf(e.Position(), "a size is %d: it can't be negative", n))
+			}
+			out = append(out, n)
+		}
+	}
+	if d.Constraint != "" && d.Kind == syntax.Matrix && len(d.Sizes) == 1 {
+		out = append(out, out[len(out)-1])
+	}
+	elements := 1.0
+	for _, n := range out {
+		elements *= float64(n)
+	}
+	if elements > maxElements {
+		panic(syntax.Errorf(d.Pos, "%s elements are more than a variable can have", values.FormatShape(out)))
+	}
+	return out
+}
+
+// uninitializedOf returns an uninitialized value of a declared type.
+func (m *interpreter) uninitializedOf(d *syntax.SizedType) *values.Value {
+	if d.Type().PartTypes() != nil {
+		return values.Tuple(d.Type(), func(i int, _ syntax.Type) *values.Value { return m.uninitializedOf(partOf(d, i)) })
+	}
+	return unassigned(d.Type(), m.shape(d))
+}
+
+// partOf returns the type of the variable that holds part i of a tuple or complex value. A part of an array is an
+// array.
+func partOf(d *syntax.SizedType, i int) *syntax.SizedType {
+	if t := d.Type(); t.IsComplex() {
+		p := *d
+		p.Kind = t.Real().Kind
+		return &p
+	}
+	p := *d.Parts[i]
+	p.ArrayDims = slices.Concat(d.ArrayDims, p.ArrayDims)
+	return &p
+}
+
+func unassigned(t syntax.Type, shape []int) *values.Value {
+	x := make([]float64, tensor.NumElements(shape))
+	for i := range x {
+		x[i] = uninitialized
+	}
+	return values.FromSlice(t, shape, x)
+}
+
+// formatPrint returns the text of a print, reject or fatal_error statement.
+func (m *interpreter) formatPrint(s *syntax.PrintStmt) string {
+	text := ""
+	for _, a := range s.Args {
+		if t, ok := a.(*syntax.String); ok {
+			text += t.Value
+			continue
+		}
+		v := m.eval(a)
+		switch {
+		case !v.Known():
+			text += "(depends on parameters)"
+		case v.Type.Is(syntax.Complex):
+			text += fmt.Sprintf("(%v,%v)", v.Parts[0].Numbers[0], v.Parts[1].Numbers[0])
+		case v.Type.IsComplex():
+			text += "(complex numbers)"
+		case v.Parts != nil:
+			text += "(a tuple)"
+		case len(v.Shape) == 0 && v.Lanes == nil:
+			text += fmt.Sprint(v.Numbers[0])
+		default:
+			text += fmt.Sprint(v.Numbers[:min(len(v.Numbers), 20)])
+		}
+	}
+	return text
+}
+
+// maxElements limits the size of a variable to 8 GB.
+const maxElements = 1 << 30

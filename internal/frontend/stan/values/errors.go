@@ -1,0 +1,25 @@
+package values
+
+import "fmt"
+
+// Error says why a program can't run with its data. Operations panic with it, and package stan adds the source
+// position.
+type Error struct{ Message string }
+
+func (p *Error) Error() string { return p.Message }
+
+// Fail panics with an Error.
+func Fail(format string, args ...any) { panic(&Error{fmt.Sprintf(format, args...)}) }
+
+// VectorizeError says why a loop can't be vectorized. Operations panic with it, and the loop is retried another way.
+type VectorizeError struct {
+	Reason string
+	// Sizes holds one size for each of Lanes, if differing sizes are the reason. Lanes of equal size can still be
+	// vectorized together.
+	Sizes []int
+	Lanes *Lanes
+}
+
+func (c *VectorizeError) Error() string { return c.Reason }
+
+func cannotVectorize(why string) { panic(&VectorizeError{Reason: why}) }

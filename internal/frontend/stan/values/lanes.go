@@ -1,0 +1,59 @@
+package values
+
+import (
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// Lanes is a set of loop iterations that are evaluated together. nil is the single lane outside all loops.
+type Lanes struct {
+	Parent     *Lanes // the lanes of the enclosing loop, or those of which these are a subset
+	ParentLane []int  // the lane of Parent that each lane belongs to
+	// Step is the index of the current step if the loop is a scan. A traced value then belongs to one step and has no
+	// lane axis, whereas a known value still holds all steps.
+	Step tensor.Value
+	// Active marks the steps whose results are used; nil means all. The others compute arbitrary values.
+	Active []bool
+}
+
+// IsScan reports whether the lanes are the steps of a scan.
+func (l *Lanes) IsScan() bool { return l != nil && l.Step.IsValid() }
+
+// HasAxis reports whether traced values have a lane axis.
+func (l *Lanes) HasAxis() bool { return l != nil && !l.Step.IsValid() }
+
+// IsActive reports whether the results of lane i are used.
+func (l *Lanes) IsActive(i int) bool { return l == nil || l.Active == nil || l.Active[i] }
+
+// Len returns the number of lanes.
+func (l *Lanes) Len() int {
+	if l == nil {
+		return 1
+	}
+	return len(l.ParentLane)
+}
+
+// IndicesIn returns, for each lane, the lane of its ancestor up that it belongs to. If up is nil, all are 0.
+func (l *Lanes) IndicesIn(up *Lanes) []int {
+	at := make([]int, l.Len())
+	if up == nil {
+		return at
+	}
+	for i := range at {
+		at[i] = i
+	}
+	for ; l != up; l = l.Parent {
+		for i := range at {
+			at[i] = l.ParentLane[at[i]]
+		}
+	}
+	return at
+}
+
+// depth returns the nesting depth of l, which is 1 for an outermost loop.
+func (l *Lanes) depth() int {
+	n := 0
+	for ; l != nil; l = l.Parent {
+		n++
+	}
+	return n
+}

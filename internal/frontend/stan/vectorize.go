@@ -1,0 +1,245 @@
+package stan
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
+)
+
+// This file vectorizes for loops. The body runs once, with a lane for each iteration, so that a loop over rows becomes
+// a few operations on whole columns. Three classic techniques remove dependences that would prevent that: privatization
+// of scratch variables (here), induction variables (induction.go) and sum reductions (summand in statements.go).
+
+// tooShortToVectorize reports whether a loop in transformed data is so short, relative to the variables it changes,
+// that tracking accesses to them would take longer than running it.
+func (m *interpreter) tooShortToVectorize(it *iterations) bool {
+	return !m.state.Trace.IsValid() && m.state.Lanes == nil &&
+		slices.ContainsFunc(m.assignedVariables(it.Body), func(v *variable) bool { return v.value.Size() > 100*len(it.index) })
+}
+
+// vectorize runs all iterations at once, one per lane, and reports whether that was possible. The attempt is
+// speculative: dependences are detected as the body runs, and a failed attempt is rolled back. It then retries with a
+// variable privatized, or with the iterations grouped by the sizes that differ between them.
+func (m *interpreter) vectorize(it *iterations, how *loopStrategy) bool {
+	if how.private == nil {
+		how.private = map[string]bool{}
+	}
+	counters := m.inductionVariables(it)
+	for {
+		start := m.snapshot()
+		a := &vectorization{iterations: it, strategy: how, lanes: &values.Lanes{Parent: m.state.Lanes, ParentLane: it.parentLane}, inductions: counters}
+		guess := len(counters) > 0 && counters[0].starts == nil
+		conflict := m.tryVectorize(a, guess)
+		if conflict == nil && !guess {
+			if m.state.Lanes == nil {
+				m.accesses = nil
+			}
+			return true
+		}
+		m.rollback(start)
+		switch c := conflict.(type) {
+		case *dependence:
+			how.reason = c.reason
+			if how.private[c.variable.name] || c.variable.value.Size()*len(it.index) > maxPrivateElements {
+				return false
+			}
+			how.private[c.variable.name] = true
+		case *values.VectorizeError:
+			if how.reason = c.Reason; c.Sizes != nil && how.splitBySize(c, a.lanes) {
+				continue
+			}
+			if len(counters) == 0 {
+				return false
+			}
+			counters = nil // perhaps they are sums of traced values rather than induction variables
+		}
+	}
+}
+
+// maxPrivateElements limits the total size of a variable's private copies to 32 MB.
+const maxPrivateElements = 1 << 22
+
+// splitBySize records the sizes that differ between iterations. It reports false if grouping by size won't help.
+func (k *loopStrategy) splitBySize(c *values.VectorizeError, inner *values.Lanes) bool {
+	n := inner.Len()
+	if len(k.sizes) > 0 && len(k.sizes[0]) > 8 {
+		return false
+	}
+	size := make([]int, n)
+	for i := range size {
+		size[i] = -1
+	}
+	if c.Lanes.Within(inner) {
+		for l, i := range c.Lanes.IndicesIn(inner) {
+			if size[i] >= 0 && size[i] != c.Sizes[l] {
+				return false // the size varies within one iteration
+			}
+			size[i] = c.Sizes[l]
+		}
+	} else {
+		for i, l := range inner.IndicesIn(c.Lanes) {
+			size[i] = c.Sizes[l]
+		}
+	}
+	if k.sizes == nil {
+		k.sizes = make([][]int, n)
+	}
+	for i := range k.sizes {
+		k.sizes[i] = append(k.sizes[i], size[i])
+	}
+	return true
+}
+
+// groups returns the groups of iterations that have equal sizes, or nil if all do.
+func (k *loopStrategy) groups(n int) [][]int {
+	if k.sizes == nil {
+		return nil
+	}
+	var groups [][]int
+	for i := range n {
+		j := slices.IndexFunc(groups, func(g []int) bool { return slices.Equal(k.sizes[g[0]], k.sizes[i]) })
+		if j < 0 {
+			groups = append(groups, nil)
+			j = len(groups) - 1
+		}
+		groups[j] = append(groups[j], i)
+	}
+	return groups
+}
+
+// vectorization is one attempt to vectorize a loop.
+type vectorization struct {
+	*iterations
+	strategy   *loopStrategy
+	lanes      *values.Lanes
+	inductions []*inductionVariable
+}
+
+// tryVectorize runs all iterations at once. On failure it returns a *dependence or a *values.VectorizeError. Any error
+// in the program counts as such a failure, since it may stem from a value that an earlier iteration would have changed.
+// If guess is set, the pass only probes the increments of the induction variables.
+func (m *interpreter) tryVectorize(a *vectorization, guess bool) (conflict any) {
+	var watched, copies []*variable
+	outer, place, guessing := m.scope, m.pos, m.probing
+	defer func() {
+		for _, v := range watched {
+			v.log = nil
+		}
+		m.scope, m.state.Lanes, m.pos, m.probing = outer, a.lanes.Parent, place, guessing
+		conflict = vectorizeFailure(recover(), a.lanes)
+	}()
+	vars := m.assignedVariables(a.Body)
+	m.scope, m.probing = &scope{outer, map[string]*variable{}}, guessing || guess
+	for _, c := range a.inductions {
+		c.enter(m, a.lanes)
+	}
+	for _, v := range vars {
+		switch {
+		case m.scope.names[v.name] != nil:
+		case a.strategy.private[v.name]:
+			copies = append(copies, m.privatize(v, a.lanes))
+		case v.log == nil:
+			v.log = newAccessLog(v.value.Size()*v.lanes.Len(), a.lanes)
+			watched = append(watched, v)
+		}
+	}
+	m.state.Lanes = a.lanes
+	m.declareLoopVariable(a.iterations, a.index)
+	body := func() outcome { return m.iteration(a.Body) }
+	if groups := a.strategy.groups(len(a.index)); groups != nil {
+		for _, g := range groups {
+			m.inLaneSubset(g, body)
+		}
+	} else {
+		body()
+	}
+	m.state.Lanes = a.lanes.Parent
+	m.finishVectorized(a, copies, guess)
+	return nil
+}
+
+// finishVectorized stores the final values of the private copies and induction variables.
+func (m *interpreter) finishVectorized(a *vectorization, copies []*variable, guess bool) {
+	var ends []*values.Value
+	for _, c := range a.inductions {
+		ends = append(ends, c.end(m, a.lanes, guess))
+	}
+	if guess {
+		return
+	}
+	for _, v := range copies {
+		m.copyOut(v, a.lanes)
+	}
+	for i, c := range a.inductions {
+		m.store(c.outer, values.SelectAll(c.outer.typ, nil), ends[i], false)
+	}
+}
+
+// vectorizeFailure interprets a recovered panic as the reason why a loop can't be vectorized. It panics again if the
+// reason concerns an outer loop.
+func vectorizeFailure(r any, inner *values.Lanes) any {
+	if r == nil {
+		return nil
+	}
+	switch c := r.(type) {
+	case *values.VectorizeError:
+		return r
+	case *dependence:
+		if c.lanes.Within(inner) {
+			return r
+		}
+	default:
+		if why, ok := panicMessage(r); ok {
+			return &values.VectorizeError{Reason: why}
+		}
+	}
+	panic(r)
+}
+
+// privatize declares a private copy of a variable for each iteration.
+func (m *interpreter) privatize(v *variable, inner *values.Lanes) *variable {
+	m.declared++
+	c := &variable{
+		name: v.name, number: m.declared, typ: v.typ, isVar: v.isVar, lanes: inner, value: unassigned(v.typ, v.value.Shape),
+		private: &privateCopy{original: v, written: make([]bool, v.value.Size()*inner.Len())},
+	}
+	m.scope.names[v.name] = c
+	return c
+}
+
+// copyOut assigns a privatized variable after the loop. Each element gets the value of the last iteration that wrote
+// it.
+func (m *interpreter) copyOut(c *variable, inner *values.Lanes) {
+	v, size := c.private.original, c.value.Size()
+	home := inner.IndicesIn(v.lanes)
+	by := map[int]int{} // offset in the variable → offset in the copies
+	for l, h := range home {
+		for i := range size {
+			if c.private.written[l*size+i] {
+				by[h*size+i] = l*size + i
+			}
+		}
+	}
+	if len(by) == 0 {
+		return
+	}
+	to := slices.Sorted(maps.Keys(by))
+	from := make([]int, len(to))
+	for i, p := range to {
+		from[i] = by[p]
+	}
+	flat, here := m.state.Broadcast(c.value, inner).Flatten(), m.state.Lanes
+	if slices.ContainsFunc(m.conditions, func(c condition) bool { return c.lanes != v.lanes && c.lanes.Within(v.lanes) }) || m.recorder != nil && m.recorder.of[v] != nil {
+		panic(&values.VectorizeError{Reason: "each step writes " + v.name + ", which those of a loop further out share"})
+	}
+	m.state.Lanes = nil // the offsets run across all lanes
+	defer func() { m.state.Lanes = here }()
+	x := m.state.Take(flat, &values.Selection{Offsets: from, Count: len(from), Shape: []int{len(from)}, Type: flat.Type})
+	m.state.Lanes = here
+	for i, p := range to {
+		m.trackAccess(v, p, inner.ParentLane[from[i]/size], writing)
+	}
+	m.state.Lanes = nil
+	m.set(v, m.state.Put(m.state.Broadcast(v.value, v.lanes), to, x, false))
+}
