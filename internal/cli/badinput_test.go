@@ -194,7 +194,7 @@ var badInput = []struct {
 	{"run schools --inverse-mass-matrix mass-size.json", 2, []string{"mass-size.json", `"theta"`, "8"}},
 	{"run schools --inverse-mass-matrix mass-neg.json", 2, []string{"mass-neg.json", `"mu"`, "-1"}},
 	{"run schools --inverse-mass-matrix mass-bad.json", 2, []string{"mass-bad.json"}},
-	{"run schools --metric diag --inverse-mass-matrix mass-full.json", 2, []string{"mass-full.json", "full matrix", "--metric diag-draws", "--metric dense"}},
+	{"run schools --metric diag --inverse-mass-matrix mass-full.json", 2, []string{"mass-full.json", "dense matrix", "--metric diag-draws", "--metric dense"}},
 	{"run schools --metric diag-grad --inverse-mass-matrix mass-full.json", 2, []string{"mass-full.json", "--metric diag-grad"}},
 	{"run schools --metric dense --inverse-mass-matrix mass-indef.json", 2, []string{"mass-indef.json", "not positive definite"}},
 	{"run schools --metric unit --inverse-mass-matrix mass-minus.json", 2, []string{"mass-minus.json", "not positive definite"}},

@@ -387,7 +387,7 @@ func TestFailures(t *testing.T) {
 			if err := c.bus.Connect().Objects(transport.Inputs).Delete(context.Background(), c.info.Program.Digest); err != nil {
 				panic(err)
 			}
-		}, "not found"},
+		}, "there is no object"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, x.sample, func(ctx context.Context, c *cluster) {
