@@ -149,7 +149,7 @@ efficiency: ## effective draws a gradient of a run that is told nothing, beside 
 traps: ## targets with exact answers, many built to mislead: runs that are right, wrong and warned, or wrong and silent; 2 CPU minutes
 	go run ./integration/traps
 
-kernels: ## each kernel on the posteriors, as docs/kernels.md has it; MODELS=kidiq for some of them
+kernels: ## each kernel on the posteriors, as docs/inference/samplers.md has it; MODELS=kidiq for some of them
 	go run ./integration/kernels -models '$(MODELS)'
 
 acceptance: ## what target acceptance rates cost and miss on posteriors, as docs/adr/0015-target-acceptance.md has it: an hour

@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Formula is Sample for a model that is written as in brms, lme4 and Bambi (docs/formulas.md). Its family, priors and more formulas follow after semicolons:
+// Formula is Sample for a model that is written as in brms, lme4 and Bambi (docs/models/formulas.md). Its family, priors and more formulas follow after semicolons:
 //
 //	drey.Formula(ctx, "orders ~ price + (1 | shop); family poisson; prior price ~ Normal(0, 1)", data)
 //

@@ -94,7 +94,7 @@ func Precision(p model.Precision) Option {
 // Kernel sets the sampler (nuts, hmc, mala, slice, hmcecs, surrogate, barker, mams, tempering, smc, elliptical, sa,
 // aies, ess, mixedhmc, chees, laps, auto; default nuts).
 //
-// docs/kernels.md describes them.
+// docs/inference/samplers.md describes them.
 func Kernel(name string) Option {
 	return func(s *settings) { s.problems = append(s.problems, s.config.SetKernel(name)) }
 }
@@ -107,7 +107,7 @@ func Gibbs(blocks ...string) Option { return Kernel("gibbs(" + strings.Join(bloc
 // batched-multivariate, batched-low-rank, iaf, bnaf, coupling, dais, surrogate-dais, semi-dais, stein, svgd, asvgd,
 // delta, laplace, pathfinder, list, own; default: normal).
 //
-// It applies to Fit; docs/variational.md describes the guides.
+// It applies to Fit; docs/inference/variational-inference.md describes the guides.
 func Guide(name string) Option { return func(s *settings) { s.config.Guide = name } }
 
 // OwnGuide makes Fit use a custom guide, written like a model. The guide takes the model's data, declares its variational

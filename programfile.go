@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// ProgramFile is a model with its data that was written elsewhere, in NumPyro or JAX for example (docs/numpyro.md), and exported.
+// ProgramFile is a model with its data that was written elsewhere, in NumPyro or JAX for example (docs/models/numpyro-export.md), and exported.
 type ProgramFile struct {
 	file   *dreyfile.File
 	source string // its base name

@@ -1,4 +1,4 @@
-"""Samples the same posteriors with drey's kernels and with those of NumPyro and BlackJAX, and prints the table of docs/kernels.md.
+"""Samples the same posteriors with drey's kernels and with those of NumPyro and BlackJAX, and prints the table of docs/inference/samplers.md.
 
     go build -o bin/kernels ./bench/cmd/kernels && taskset -c 0 python bench/peers/kernels.py bin/kernels [KERNEL...]
 

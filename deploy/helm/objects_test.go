@@ -233,7 +233,7 @@ func TestRestricted(t *testing.T) {
 
 // TestArguments: the commands have the flags that they are given.
 func TestArguments(t *testing.T) {
-	text, err := os.ReadFile("../../docs/cli.md")
+	text, err := os.ReadFile("../../docs/reference/cli.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -247,7 +247,7 @@ func TestArguments(t *testing.T) {
 				end = "\n"
 			}
 			if !ok {
-				t.Fatalf("%s: docs/cli.md has no drey %s", name, args[0])
+				t.Fatalf("%s: docs/reference/cli.md has no drey %s", name, args[0])
 			}
 			help, _, _ = strings.Cut(help, end)
 			for _, a := range args[1:] {
@@ -262,7 +262,7 @@ func TestArguments(t *testing.T) {
 
 // TestAlerts: alerts are on metrics that there are.
 func TestAlerts(t *testing.T) {
-	page, err := os.ReadFile("../../docs/cluster.md")
+	page, err := os.ReadFile("../../docs/clusters/concepts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -272,7 +272,7 @@ func TestAlerts(t *testing.T) {
 	}
 	for _, n := range names {
 		if !strings.Contains(string(page), "`"+n+"`") && !strings.Contains(string(page), strings.TrimPrefix(n, "drey_run")+"`") {
-			t.Errorf("docs/cluster.md has no metric %s", n)
+			t.Errorf("docs/clusters/concepts.md has no metric %s", n)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-# What a cluster of drey is made of. Each of these can be set with --set or -f of helm install; docs/kubernetes.md has examples.
+# What a cluster of drey is made of. Each of these can be set with --set or -f of helm install; docs/clusters/kubernetes.md has examples.
 
 # The image of coordinators and workers.
 image:

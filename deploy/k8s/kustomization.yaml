@@ -1,4 +1,4 @@
-# A cluster of drey in one namespace: kubectl apply -k deploy/k8s. docs/kubernetes.md says what it needs: two Secrets, an image.
+# A cluster of drey in one namespace: kubectl apply -k deploy/k8s. docs/clusters/kubernetes.md says what it needs: two Secrets, an image.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,7 +1,7 @@
 //go:build unix
 
 // Command kernels samples the posteriors of integration/posteriors with each kernel, as a run does that is told nothing else, and prints the table of
-// docs/kernels.md.
+// docs/inference/samplers.md.
 package main
 
 import (

@@ -14,11 +14,11 @@ import (
 // most is how many lines a model in Go may take for each of NumPyro's. Lines without a letter or a digit, which hold brackets, don't count.
 const most = 1.3
 
-// TestNumPyroModels: the models of docs/numpyro-models.md are as short as NumPyro's, and those in Go are the ones that pkg/model compares with
+// TestNumPyroModels: the models of docs/gallery/numpyro-examples.md are as short as NumPyro's, and those in Go are the ones that pkg/model compares with
 // NumPyro's densities.
 func TestNumPyroModels(t *testing.T) {
 	all := pages(t)
-	p := all[slices.IndexFunc(all, func(p page) bool { return p.path == "docs/numpyro-models.md" })]
+	p := all[slices.IndexFunc(all, func(p page) bool { return p.path == "docs/gallery/numpyro-examples.md" })]
 	tested, err := os.ReadFile(root + "/pkg/model/pairs_test.go")
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func languageParity(t *testing.T, packages map[string]*types.Package) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	flags, err := os.ReadFile(root + "/docs/cli.md")
+	flags, err := os.ReadFile(root + "/docs/reference/cli.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// learningSteps and learningDraws are those of docs/variational.md, where the flow's time counts against the chains'.
+	// learningSteps and learningDraws are those of docs/inference/variational-inference.md, where the flow's time counts against the chains'.
 	learningSteps = 20_000
 	learningDraws = 1000
 	// worthAFlow is by how much its ELBO has to be above that of the best normal distribution. Funnels gain 0.9 to 2; where a matrix will do it is 0.2 at most.

@@ -20,7 +20,7 @@ type Adaptation struct {
 	Pooled bool // the chains adapt together: call UpdatePooled instead of Update, EndWindow and Final
 }
 
-// DefaultAdaptation returns Stan's step size adaptation with a diagonal metric of sample variances; docs/metric.md
+// DefaultAdaptation returns Stan's step size adaptation with a diagonal metric of sample variances; docs/inference/mass-matrix.md
 // explains the choice.
 func DefaultAdaptation() Adaptation {
 	return Adaptation{Step: DefaultDualAveraging(), Metric: MetricDraws}

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// The models of docs/numpyro-models.md, as they stand there.
+// The models of docs/gallery/numpyro-examples.md, as they stand there.
 
 type States struct {
 	Marriage, Age, Divorce tensor.Value `drey:",standardise"`

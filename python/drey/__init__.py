@@ -1,7 +1,7 @@
 """drey: MCMC for Bayesian models, as a program that Python runs.
 
 sample draws from the posterior of a model here or on a cluster, submit begins a run on a cluster and returns at once, open reads a
-run's directory, fit approximates a posterior, formula samples y ~ x + (1 | g). The manual is docs/python.md of drey's sources.
+run's directory, fit approximates a posterior, formula samples y ~ x + (1 | g). The manual is docs/models/python.md of drey's sources.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Writes a NumPyro or PyMC model with its data, or any JAX log density, as one program file that `drey run` samples.
 
-numpyro_model and pymc_model export models, log_density a function of JAX arrays. What a file holds is in docs/drey-file.md of
+numpyro_model and pymc_model export models, log_density a function of JAX arrays. What a file holds is in docs/reference/drey-file.md of
 drey's sources.
 """
 

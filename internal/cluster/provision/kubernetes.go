@@ -91,7 +91,7 @@ func (k *Kubernetes) plan(ctx context.Context, c *Cluster, want Options) error {
 	}
 	if k.Joined {
 		if want != (Options{}) {
-			return fmt.Errorf("others have made the cluster %s in namespace %s, and change it (docs/kubernetes.md): to join it, leave out --workers, --gpu and --image", c.Name(), k.Namespace)
+			return fmt.Errorf("others have made the cluster %s in namespace %s, and change it (docs/clusters/kubernetes.md): to join it, leave out --workers, --gpu and --image", c.Name(), k.Namespace)
 		}
 		return nil
 	}
@@ -244,7 +244,7 @@ func (k *Kubernetes) pollUntil(ctx context.Context, app, text string, told func(
 		if why = pods.Waiting(); !strings.Contains(why, "Image") {
 			image = time.Now()
 		} else if time.Since(image) > imageTimeout {
-			return fmt.Errorf("the nodes can't get the image: %s. --image names one that they can pull (docs/kubernetes.md says how to make it)", why)
+			return fmt.Errorf("the nodes can't get the image: %s. --image names one that they can pull (docs/clusters/kubernetes.md says how to make it)", why)
 		}
 		select {
 		case <-time.After(kubePollInterval):

@@ -23,7 +23,7 @@ const (
 	compileSeconds = 3.0
 	// restSeconds and ownSeconds, times the length of the position, are what a leapfrog step takes XLA and wasm besides the
 	// gradient, for a chain (of a pack) on one core of a processor: of the 10 dimensions of eight schools 0.2 and 0.1 µs
-	// (docs/xla.md, docs/benchmarks.md). What is left out for GPUs and TPUs is a matter of launches, a few for all chains of a
+	// (docs/inference/gpus-and-tpus.md, docs/benchmarks.md). What is left out for GPUs and TPUs is a matter of launches, a few for all chains of a
 	// pack.
 	restSeconds = 0.02e-6
 	ownSeconds  = 0.01e-6

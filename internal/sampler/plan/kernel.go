@@ -22,7 +22,7 @@ const surrogateRows = 100_000
 // Chains of which warmup is most of the work: so many, with fewer draws each.
 const manyChains, fewDraws = 256, 100
 
-// chooseKernel returns the plan of KernelAuto, and tells why. On the posteriors of docs/kernels.md no kernel fails as seldom as nuts, which a few chains have.
+// chooseKernel returns the plan of KernelAuto, and tells why. On the posteriors of docs/inference/samplers.md no kernel fails as seldom as nuts, which a few chains have.
 func chooseKernel(cfg Config, m Model) (*Plan, error) {
 	cfg.Kernel, cfg.Funnel = string(chain.NUTS), false // the candidates are compared with their general defaults
 	p, err := New(cfg, m)

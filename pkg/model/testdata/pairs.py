@@ -1,4 +1,4 @@
-"""Writes pairs.json: what NumPyro says of the models in docs/numpyro-models.md.
+"""Writes pairs.json: what NumPyro says of the models in docs/gallery/numpyro-examples.md.
 
 Each model gets small made-up data and values of its latent sites that its prior draws. The file has these, and the sum of the log densities of
 all sites, without Jacobians. Run it with NumPyro 0.21 or later: python pairs.py
@@ -15,7 +15,7 @@ from numpyro.infer.util import log_density
 
 numpyro.enable_x64()
 here = Path(__file__).parent
-page = (here / "../../../docs/numpyro-models.md").read_text()
+page = (here / "../../../docs/gallery/numpyro-examples.md").read_text()
 names = {}
 exec("\n".join(re.findall(r"(?ms)^```python\n(.*?)^```$", page)), names)
 

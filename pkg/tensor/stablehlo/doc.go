@@ -8,5 +8,5 @@
 // which XLA adds, its special functions and fused multiplications differ by some units of the last place.
 //
 // Parse also takes what JAX prints for the operations there are here, and says of everything else what it is and on
-// which line it stands. docs/programs.md describes the text.
+// which line it stands. docs/reference/stablehlo.md describes the text.
 package stablehlo

@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"
 )
 
-// The program that docs/programs.md shows.
+// The program that docs/reference/stablehlo.md shows.
 func ExamplePrint() {
 	in := []tensor.Param{{Name: "scale", DType: tensor.F64}, {Name: "y", DType: tensor.F64, Shape: []int{8}}}
 	f, err := tensor.Trace("density", tensor.F64, in, func(v []tensor.Value) []tensor.Value {

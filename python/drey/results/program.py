@@ -10,7 +10,7 @@ from typing import Any
 
 
 def manifest(directory: str, run: Mapping[str, Any]) -> Mapping[str, Any]:
-    """Returns the manifest of the program file in a run's directory (docs/drey-file.md), an empty one where there is none."""
+    """Returns the manifest of the program file in a run's directory (docs/reference/drey-file.md), an empty one where there is none."""
     for file in run.get("files", ()):
         if file["role"] == "program" and file["name"].endswith(".drey"):  # not a formula, or a text in Stan's language
             try:
