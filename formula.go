@@ -7,9 +7,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Formula is Sample for a model that is written as in brms, lme4 and Bambi (docs/models/formulas.md). Its family, priors and more formulas follow after semicolons:
@@ -37,7 +37,7 @@ func prepareFormula(text string, data Data, options []Option) (s *settings, m pl
 		return nil, m, err
 	}
 	s.funnel = f.TargetAccept() != 0
-	m.DataSource, m.File = s.source(), plan.File{Document: plan.Document{Text: []byte(f.Stored()), Source: f.Name()}, Name: store.ModelText + "formula"}
+	m.DataSource, m.File = s.source(), plan.File{Document: plan.Document{Text: []byte(f.Stored()), Source: f.Name()}, Name: fitted.FormulaFile}
 	m.Model, err = f.New(s.precision, cmp.Or(s.name, f.Name()), data)
 	return s, m, err
 }

@@ -10,15 +10,15 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
-	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // LogLikelihood computes the log likelihood of each observation in each draw: draws of the observed sites. Those of a site with a mask are of
 // the observations that count, one after another.
 func (p *Posterior) LogLikelihood(ctx context.Context) (*Posterior, error) {
-	s, err := p.likelihood()
+	s, err := p.asRun().Likelihood()
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
@@ -26,17 +26,7 @@ func (p *Posterior) LogLikelihood(ctx context.Context) (*Posterior, error) {
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return newPosterior(d, p.model), nil
-}
-
-// likelihood returns the log likelihood of the model that has the draws: the one that was sampled, or what its directory keeps.
-func (p *Posterior) likelihood() (*loo.Source, error) {
-	if p.model.Model == nil {
-		if dir, ok := p.draws.(interface{ Dir() string }); ok {
-			return cli.Likelihood(dir.Dir(), p.draws.Run())
-		}
-	}
-	return loo.FromSampled(p.model, p.draws.Run())
+	return p.derive(d, p.model, store.LogLikelihood), nil
 }
 
 // LOO says how well a model predicts each of its observations from the others: Pareto smoothed importance sampling leave-one-out cross
@@ -60,7 +50,7 @@ type Observation struct {
 
 // LOO estimates how well the model predicts the observations of a site, "" for the only one that it observes.
 func (p *Posterior) LOO(ctx context.Context, site string) (*LOO, error) {
-	s, err := p.likelihood()
+	s, err := p.asRun().Likelihood()
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}

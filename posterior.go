@@ -23,6 +23,9 @@ type Posterior struct {
 	draws results.Draws
 	model plan.Model // without a Model where the draws were opened from a directory
 
+	parent *Posterior // that the draws were derived from, or nil
+	role   string     // in parent, such as store.PosteriorPredictive
+
 	mu  sync.Mutex // guards what follows
 	err error
 }
@@ -106,7 +109,7 @@ func (p *Posterior) Predict(ctx context.Context) (*Posterior, error) {
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return newPosterior(d, p.model), nil
+	return p.derive(d, p.model, store.PosteriorPredictive), nil
 }
 
 // PredictRows draws observations for other rows of data than the draws were made with, of the same groups or, with the option NewGroups, of
@@ -128,7 +131,7 @@ func (p *Posterior) PredictRows(ctx context.Context, data Data, options ...Optio
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return newPosterior(d, rows.Model), nil
+	return p.derive(d, rows.Model, store.Predictions), nil
 }
 
 var errNoModel = errors.New("drey: draws opened from a directory have no model to predict with: its program has the command predict")

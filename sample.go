@@ -6,10 +6,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
-	"github.com/drey-sampler/drey/internal/cli"
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/frontend/golang"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/view/progress"
@@ -18,10 +21,12 @@ import (
 
 // ReadData reads a data file by its name's ending: JSON, CSV, Excel, Parquet, Arrow, Feather, Stata or NumPy. A column that no model can
 // use, of text or with missing values, is an error in its place.
-func ReadData(path string) (Data, error) { return cli.ReadData(path) }
+func ReadData(path string) (Data, error) {
+	return fitted.ReadData(golang.DataPath(path, os.Getenv(golang.PackageVariable)), datafile.Options{})
+}
 
 // ParseData reads the content of a data file, such as one embedded in the program; name tells its kind as for ReadData.
-func ParseData(name string, content []byte) (Data, error) { return cli.ParseData(name, content) }
+func ParseData(name string, content []byte) (Data, error) { return fitted.ParseData(name, content) }
 
 // Sample draws from the posterior of a model given data. Without the option Out the draws are kept in memory. When ctx is
 // cancelled, chains stop within some milliseconds and both the draws made so far and an error that wraps the cause are

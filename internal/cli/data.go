@@ -4,14 +4,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
+	"github.com/drey-sampler/drey/internal/frontend/golang"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -19,7 +19,7 @@ import (
 
 // ReadData reads a file of data columns that a program names; datafile.Read says which kinds there are.
 func ReadData(path string) (model.Data, error) {
-	return dataFile{path: beside(path, os.Getenv(PackageVariable))}.read()
+	return dataFile{path: golang.DataPath(path, os.Getenv(golang.PackageVariable))}.read()
 }
 
 // dataFile is a file of data, and what decides how it is read.
@@ -38,25 +38,7 @@ func (d *dataFile) add(f *pflag.FlagSet, what string) {
 	f.Var(&choice{&d.how.Decimal, []string{datafile.Comma, datafile.Point}}, "decimal", "decimal separator in --data, if it is ambiguous")
 }
 
-func (d dataFile) read() (model.Data, error) {
-	columns, err := d.how.Read(d.path)
-	if err != nil {
-		return nil, err
-	}
-	if len(columns) > 0 && !slices.ContainsFunc(columns, func(c datafile.Column) bool { return c.Err != nil || len(c.Shape) == 0 || c.Shape[0] > 0 }) {
-		return nil, fmt.Errorf("%s has columns, but no rows", d.path)
-	}
-	return shards.DataOf(columns), nil
-}
-
-// ParseData reads the content of a data file, of the kind that its name tells.
-func ParseData(name string, content []byte) (model.Data, error) {
-	columns, err := datafile.Parse(name, content)
-	if err != nil {
-		return nil, err
-	}
-	return shards.DataOf(columns), nil
-}
+func (d dataFile) read() (model.Data, error) { return fitted.ReadData(d.path, d.how) }
 
 // find returns the model of that name.
 func (p *Program) find(name string) (*Model, error) {

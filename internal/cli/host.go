@@ -16,6 +16,9 @@ func (c *command) host(name string) *fitted.Host {
 		Load: func(in *fitted.Inputs) (plan.Model, error) {
 			return c.modelOf(name, place{dir: in.Dir, run: in.Name}, in.Info)
 		},
+		LoadTraceable: func(in *fitted.Inputs) (plan.Model, error) {
+			return c.reopen(name, place{dir: in.Dir, run: in.Name})
+		},
 		Delegates: func(err error) bool {
 			other := new(otherProgram)
 			if !errors.As(err, &other) {

@@ -144,11 +144,6 @@ func (c *command) withLikelihood(ctx context.Context, command string, at place, 
 	})
 }
 
-// Likelihood returns the log likelihood of the model of a run that has a directory, as far as that tells it.
-func Likelihood(dir string, run *store.Run) (*loo.Source, error) {
-	return (&fitted.Inputs{Host: (&command{Program: &Program{}}).host("loo"), Info: run, Dir: dir, Name: dir}).Likelihood()
-}
-
 func sampled(run *store.Run, at place) error {
 	return (&fitted.Inputs{Info: run, Dir: at.dir, Name: at.run}).RequireSampled()
 }

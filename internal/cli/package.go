@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/frontend/golang"
 	"github.com/drey-sampler/drey/internal/frontend/golang/tracer"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -22,9 +23,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
-
-// PackageVariable tells a program the directory of its package where drey has built and started it: drey run DIR.
-const PackageVariable = "DREY_PACKAGE"
 
 // withPackages does a command line of drey: with the model of a package in Go, where it names one or a run of one.
 func (c *command) withPackages(ctx context.Context, args []string) error {
@@ -137,10 +135,10 @@ func (c *command) ofPackage(ctx context.Context, p userPackage) error {
 			return asUsage(err)
 		}
 		if built.Whole {
-			return asEnded(built.Become(p.args, PackageVariable+"="+p.Dir))
+			return asEnded(built.Become(p.args, golang.PackageVariable+"="+p.Dir))
 		}
 		c.began = time.Now() // as a program of its own would count
-		running, err := built.Start(p.args, tracer.Files{Read: func(path string) (model.Data, error) { return ReadData(beside(path, p.Dir)) }, Parse: ParseData})
+		running, err := built.Start(p.args, tracer.Files{Read: func(path string) (model.Data, error) { return ReadData(golang.DataPath(path, p.Dir)) }, Parse: fitted.ParseData})
 		if err != nil {
 			return asEnded(err)
 		}
@@ -186,7 +184,7 @@ func (c *command) sampleOf(ctx context.Context, r *golang.Running, p userPackage
 	switch {
 	case r.DataFile != "":
 		m.DataSource = filepath.Base(r.DataFile)
-		m.Data = func() (model.Data, error) { return ReadData(beside(r.DataFile, p.Dir)) }
+		m.Data = func() (model.Data, error) { return ReadData(golang.DataPath(r.DataFile, p.Dir)) }
 	case r.DataFunc:
 		m.Data = r.Load
 	}
@@ -196,19 +194,4 @@ func (c *command) sampleOf(ctx context.Context, r *golang.Running, p userPackage
 		Daemons: Daemons{Page: c.Daemons.Page},
 	}
 	return c.execute(ctx, c.root(), p.args)
-}
-
-// beside returns the path of a file that a program names: where the user is or else, if it is not there, in the directory of the package.
-func beside(path, dir string) string {
-	if dir == "" || filepath.IsAbs(path) {
-		return path
-	}
-	there := filepath.Join(dir, path)
-	if _, err := os.Stat(path); err == nil {
-		return path
-	}
-	if _, err := os.Stat(there); err != nil {
-		return path
-	}
-	return there
 }

@@ -13,6 +13,9 @@ type Host struct {
 	Command string // how messages say to call the program, such as "drey"
 	// Load rebuilds the model of a run from its directory.
 	Load func(*Inputs) (plan.Model, error)
+	// LoadTraceable is Load for tasks that trace the model again, for which its compiled programs may not be enough.
+	// If it is nil, Load is used.
+	LoadTraceable func(*Inputs) (plan.Model, error)
 	// Delegates reports whether an error of Load means that the front end will hand the whole task to the program
 	// that has the model. Such an error is returned even by tasks that could do without the model.
 	Delegates func(error) bool
@@ -50,10 +53,10 @@ func (h *Host) makeTemp(pattern string) (dir string, remove func() error, err er
 	return dir, func() error { return os.RemoveAll(dir) }, err
 }
 
-// Invalidf returns an error in what the user asked for.
+// Invalidf formats a usage error.
 func Invalidf(format string, args ...any) error { return Invalid(fmt.Errorf(format, args...)) }
 
-// Invalid marks err, unless it is nil, as an error in what the user asked for.
+// Invalid marks err, unless it is nil, as a usage error.
 func Invalid(err error) error {
 	if err == nil {
 		return nil

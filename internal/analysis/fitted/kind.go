@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Kind says how the draws of a run came about, in the words that summaries and lists show.
+// Kind says where the draws of a run come from, as summaries and lists print it.
 type Kind string
 
 // The kinds of draws.
@@ -34,7 +34,7 @@ func KindOf(run *store.Run) Kind {
 	return Pointwise
 }
 
-// Replicates reports whether a directory holds predictive draws of the rows of the run around it, which has the data.
+// Replicates reports whether a directory holds replicated data for the run in its parent directory.
 func Replicates(dir string) bool {
 	at, err := filepath.Abs(dir)
 	name := filepath.Base(at)
@@ -54,5 +54,5 @@ func Keeps(run *store.Run, name string) bool {
 	return slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == name })
 }
 
-// OutOfCore reports whether a run's data have more rows than fit in memory.
+// OutOfCore reports whether a run's data are too large for memory.
 func OutOfCore(run *store.Run) bool { return Keeps(run, store.DataFilesFile) }

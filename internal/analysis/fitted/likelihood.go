@@ -8,9 +8,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Likelihood returns the pointwise log likelihood of the run's model: as the run keeps it, or else from the model.
+// Likelihood returns the pointwise log likelihood of the run's model, from its stored program if it has one.
 func (in *Inputs) Likelihood() (*loo.Source, error) {
-	if in.Dir == "" {
+	if in.given {
 		return loo.FromSampled(*in.model, in.Info)
 	}
 	if err := in.RequireSampled(); err != nil {
@@ -20,7 +20,7 @@ func (in *Inputs) Likelihood() (*loo.Source, error) {
 		return loo.FromRun(in.Dir, in.Info)
 	}
 	if OutOfCore(in.Info) {
-		return nil, Invalidf("%s is a run of more rows than fit in memory, each of which has a log likelihood in each draw", in.Name)
+		return nil, Invalidf("%s has more rows than fit in memory, so its pointwise log likelihood cannot be computed", in.Name)
 	}
 	m, err := in.Model()
 	if err != nil {
@@ -33,7 +33,7 @@ func (in *Inputs) Likelihood() (*loo.Source, error) {
 	return s, nil
 }
 
-// WithLikelihood calls f with the log likelihood of a run that has draws. Errors of f get the run's name.
+// WithLikelihood calls f with the log likelihood of a run that has draws. Errors of f are prefixed with the run's name.
 func (r *Run) WithLikelihood(ctx context.Context, f func(context.Context, *loo.Source) error) error {
 	if err := r.Draws.Damage(); err != nil {
 		return err

@@ -6,7 +6,6 @@ package fitted
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
@@ -23,16 +22,18 @@ type Inputs struct {
 
 	model *plan.Model // nil until it is needed
 	table *Table      // likewise
+	given bool        // model came from the caller rather than from Load
 }
 
-// Run is a run with its draws: of a posterior, or predictive ones. It is not safe for concurrent use.
+// Run is a run with its draws, which are posterior or predictive. It is not safe for concurrent use.
 type Run struct {
 	*Inputs
 	Draws results.Draws
 
-	parent  *Inputs // of derived draws; nil: the run around their directory, if any
-	role    string
-	cleanup []func() error
+	parent   *Inputs // of derived draws; if nil, the run in the parent directory, if any
+	role     string
+	attached map[string]*Run // by role
+	cleanup  []func() error
 }
 
 // Describe reads the description of the run in a directory, and leaves its draws unopened.
@@ -55,7 +56,7 @@ func (h *Host) Open(dir, name string) (*Run, error) {
 	return r, nil
 }
 
-// Wrap returns the run of draws that are open already, and that Close leaves open. m is the model that made them, or
+// Wrap returns a Run for draws that are already open; Close leaves them open. m is the model that made them, or
 // the zero Model if it has to be loaded from their directory.
 func (h *Host) Wrap(d results.Draws, m plan.Model) *Run {
 	in := &Inputs{Host: h, Info: d.Run(), Name: d.Run().Model}
@@ -63,7 +64,7 @@ func (h *Host) Wrap(d results.Draws, m plan.Model) *Run {
 		in.Dir, in.Name = r.Dir(), r.Dir()
 	}
 	if m.Model != nil {
-		in.model = &m
+		in.model, in.given = &m, true
 	}
 	return &Run{Inputs: in, Draws: d}
 }
@@ -84,44 +85,6 @@ func (r *Run) TempDir(pattern string) (string, error) {
 		r.cleanup = append(r.cleanup, remove)
 	}
 	return dir, err
-}
-
-// Has reports whether the run's directory holds derived draws of that name, such as store.PosteriorPredictive.
-func (in *Inputs) Has(name string) bool {
-	return in.Dir != "" && store.Exists(filepath.Join(in.Dir, name))
-}
-
-// Derived opens the derived draws of that name, which are closed with the run.
-func (r *Run) Derived(name string) (*Run, error) {
-	dir := filepath.Join(r.Dir, name)
-	d, err := results.Open(dir)
-	if err != nil {
-		return nil, Invalid(err)
-	}
-	return r.Adopt(d, plan.Model{}, name), nil
-}
-
-// Adopt returns the run of draws that were derived from r, and closes them with it. See Wrap for m, and Role for role.
-func (r *Run) Adopt(d results.Draws, m plan.Model, role string) *Run {
-	child := r.Wrap(d, m)
-	child.SetParent(r.Inputs, role)
-	r.cleanup = append(r.cleanup, d.Close, child.Close)
-	return child
-}
-
-// SetParent records the run that draws were derived from, and their Role.
-func (r *Run) SetParent(parent *Inputs, role string) { r.parent, r.role = parent, role }
-
-// Role returns what derived draws are to their parent, by the name of the directory that they have inside it:
-// store.PosteriorPredictive, store.Predictions and so on. For other draws it is any other name.
-func (r *Run) Role() string {
-	if r.role != "" || r.Dir == "" {
-		return r.role
-	}
-	if dir, err := filepath.Abs(r.Dir); err == nil {
-		return filepath.Base(dir)
-	}
-	return filepath.Base(r.Dir)
 }
 
 // Reader returns the draws as a run directory. Those in memory are written to a temporary one.
@@ -156,15 +119,31 @@ func (in *Inputs) Model() (plan.Model, error) {
 	return *in.model, nil
 }
 
-// RequireSampled fails for draws that no sampler made.
+// Traceable returns the run's model in a form that can be traced again: for new data, say, or for its graph.
+func (in *Inputs) Traceable() (plan.Model, error) {
+	if in.given || in.LoadTraceable == nil {
+		return in.Model()
+	}
+	return in.LoadTraceable(in)
+}
+
+// FormulaFile is the name of a run's copy of its formula.
+const FormulaFile = store.ModelText + "formula"
+
+// IsFormula reports whether the run was fitted from a formula.
+func (in *Inputs) IsFormula() bool {
+	return Keeps(in.Info, FormulaFile) || in.given && in.model.File.Name == FormulaFile
+}
+
+// RequireSampled fails for derived draws and those from a prior.
 func (in *Inputs) RequireSampled() error {
 	switch {
 	case in.Info.Schema.SampleStats:
 		return nil
 	case in.Dir == "":
-		return Invalidf("these draws were made from a run or a model: use those of the posterior itself")
+		return Invalidf("these draws are not a posterior sample: use the posterior they were derived from")
 	}
-	return Invalidf("%s has draws that were made from a run or a model: name the directory of the run itself", in.Name)
+	return Invalidf("%s is not a posterior sample: name the directory of the run itself", in.Name)
 }
 
 // RequireDraws fails for a run without draws, and says how to get some.
@@ -176,7 +155,7 @@ func (r *Run) RequireDraws() error {
 		return errors.New("the posterior has no draws")
 	}
 	live, ok := r.Draws.(interface{ Live() bool })
-	remedy := fmt.Sprintf("%s resume %s goes on with it", r.Command, r.Name)
+	remedy := fmt.Sprintf("%s resume %s continues the run", r.Command, r.Name)
 	switch {
 	case r.Info.State == store.Running && (r.Name != r.Dir || ok && live.Live()):
 		remedy = "wait until each chain has some"

@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Table is the data of a run, with what the sites of its model observed.
+// Table is the data of a run, with the values that its sites observe.
 type Table struct {
 	Info     *store.Run
 	Columns  datafile.Columns
@@ -64,7 +64,7 @@ func (in *Inputs) readTable() (t *Table, err error) {
 	return t, err
 }
 
-// Rows returns the data without what was observed, which is all that predictions for new rows have.
+// Rows is Table without Observed, which predictions for new data lack.
 func (in *Inputs) Rows() (t *Table, err error) {
 	t = &Table{Info: in.Info}
 	if in.Dir == "" {
@@ -77,15 +77,42 @@ func (in *Inputs) Rows() (t *Table, err error) {
 
 // IsDate reports whether a column has dates.
 func (t *Table) IsDate(name string) bool {
-	col := t.Columns.Get(name)
-	if col == nil {
-		return false
-	}
-	done, err := model.ParseTransform(col.Done)
-	return err == nil && done != nil && done.Date
+	transform := TransformOf(t.Columns.Get(name))
+	return transform != nil && transform.Date
 }
 
-// IsObserved reports whether a column holds what a site observed, and nothing else.
+// TransformOf returns the transform that the model applied to a column. It is nil if there is none, or col is nil.
+func TransformOf(col *datafile.Column) *model.Transform {
+	if col == nil {
+		return nil
+	}
+	transform, err := model.ParseTransform(col.Done)
+	if err != nil {
+		return nil
+	}
+	return transform
+}
+
+// Response returns the column that a site observes, or nil, and the observed values in the units of the data.
+func (t *Table) Response(site string) (*datafile.Column, []float64) {
+	for _, o := range t.Observed {
+		if o.Site.Name != site {
+			continue
+		}
+		for i := range t.Columns {
+			if col := &t.Columns[i]; IsObserved(col, []loo.Observation{o}) {
+				return col, Original(col)
+			}
+		}
+		return nil, o.Values
+	}
+	if col := t.Columns.Get(site); col != nil { // a site with imputed values is not among the observations
+		return col, Original(col)
+	}
+	return nil, nil
+}
+
+// IsObserved reports whether a column is the response of one of the observed sites.
 func IsObserved(col *datafile.Column, observed []loo.Observation) bool {
 	values, err := col.Float64s()
 	return err == nil && slices.ContainsFunc(observed, func(o loo.Observation) bool {
@@ -104,10 +131,10 @@ func Original(col *datafile.Column) []float64 {
 	if err != nil {
 		return nil
 	}
-	if done, err := model.ParseTransform(col.Done); err == nil && done != nil {
+	if transform := TransformOf(col); transform != nil {
 		x = slices.Clone(x)
 		for i := range x {
-			x[i] = done.Back(i, x[i])
+			x[i] = transform.Back(i, x[i])
 		}
 	}
 	return x
@@ -124,8 +151,8 @@ func Texts(n int, text func(i int) string) []string {
 
 // Untransformed returns a transformed column as its file had it, without the rounding errors of Original. values is nil
 // for dates, which are text.
-func Untransformed(col *datafile.Column, done *model.Transform) (values []float64, words []string) {
-	words = Texts(col.Len(), func(i int) string { return done.Original(i, col.F64[i]) })
+func Untransformed(col *datafile.Column, transform *model.Transform) (values []float64, words []string) {
+	words = Texts(col.Len(), func(i int) string { return transform.Original(i, col.F64[i]) })
 	values = make([]float64, len(words))
 	for i, word := range words {
 		var err error

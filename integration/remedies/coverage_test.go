@@ -1,4 +1,4 @@
-package summary_test
+package remedies
 
 import (
 	"go/ast"
@@ -13,8 +13,11 @@ import (
 	"testing"
 )
 
+// source is the folder of the package that gives the advice.
+const source = "../../internal/view/summary/"
+
 // pythonCases follows the advice for NumPyro, PyMC and JAX.
-const pythonCases = "../../../python/tests/run/test_advice.py"
+const pythonCases = "../../python/tests/run/test_advice.py"
 
 // notFollowedHere has the remedies without a case in this package, each by a part of its text, with the reason.
 var notFollowedHere = map[string]string{
@@ -78,7 +81,7 @@ func quotedByCases(t *testing.T) (quotes []string) {
 			}
 		}
 	}
-	for path, key := range map[string]string{"followed_test.go": "advice: ", pythonCases: "advice="} {
+	for path, key := range map[string]string{source + "followed_test.go": "advice: ", pythonCases: "advice="} {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -88,7 +91,7 @@ func quotedByCases(t *testing.T) (quotes []string) {
 	return quotes
 }
 
-// message is a string literal of this package.
+// message is a string literal in source.
 type message struct {
 	at   token.Position
 	text string
@@ -96,7 +99,7 @@ type message struct {
 
 // messages returns the string literals of some functions, and of all that they can reach by name.
 func messages(t *testing.T, roots ...string) (all []message) {
-	paths, err := filepath.Glob("*.go")
+	paths, err := filepath.Glob(source + "*.go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/cli"
+	"github.com/drey-sampler/drey/internal/frontend/golang"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -35,7 +36,7 @@ func run(f model.Function, fn any, options []Option) {
 // calledBy returns how a program was called if drey or the go command built it for that, "" for one that has a place of its own: the go
 // command puts programs into its cache, or a folder that goes when they end.
 func calledBy(program string) string {
-	if os.Getenv(cli.PackageVariable) != "" {
+	if os.Getenv(golang.PackageVariable) != "" {
 		return "drey"
 	}
 	info, ok := debug.ReadBuildInfo()

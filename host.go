@@ -1,0 +1,78 @@
+//go:build !dreytrace
+
+package drey
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
+	"github.com/drey-sampler/drey/internal/frontend/formula"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// analyse calls f with the draws as the run that the analysis packages work on. Each call has a run of its own, so
+// methods that use it are safe for concurrent use.
+func (p *Posterior) analyse(f func(*fitted.Run) error) error {
+	r := p.asRun()
+	if err := errors.Join(f(r), r.Close()); err != nil {
+		return fmt.Errorf("drey: %w", err)
+	}
+	return nil
+}
+
+func (p *Posterior) asRun() *fitted.Run {
+	host := &fitted.Host{Command: "drey", Load: loadModel, Notes: p.model.Notice}
+	r := host.Wrap(p.draws, p.model)
+	if p.parent != nil {
+		r.SetParent(p.parent.asRun().Inputs, p.role)
+	}
+	return r
+}
+
+// derive returns draws that were made from p, with their role in it: see fitted.Run.Role.
+func (p *Posterior) derive(d results.Draws, m plan.Model, role string) *Posterior {
+	return &Posterior{draws: d, model: m, parent: p, role: role}
+}
+
+// loadModel rebuilds the model of a run that Open has opened, from the copies in its directory.
+func loadModel(in *fitted.Inputs) (m plan.Model, err error) {
+	var data Data
+	if fitted.Keeps(in.Info, store.DataFile) {
+		if data, err = ReadData(filepath.Join(in.Dir, store.DataFile)); err != nil {
+			return m, err
+		}
+	}
+	for _, kept := range in.Info.Files {
+		path := filepath.Join(in.Dir, kept.Name)
+		switch kept.Name {
+		case store.ProgramFile:
+			f, err := dreyfile.Read(path)
+			if err != nil {
+				return m, err
+			}
+			_, m, err = (&ProgramFile{f, kept.Source}).prepare(data, nil)
+			return m, err
+		case fitted.FormulaFile:
+			text, err := os.ReadFile(path)
+			if err != nil {
+				return m, err
+			}
+			f, err := formula.ReadStored(string(text))
+			if err != nil {
+				return m, err
+			}
+			m.File = plan.File{Document: plan.Document{Text: text, Source: kept.Source}, Name: kept.Name}
+			m.Model, err = f.New(model.Precision(in.Info.Settings.Precision), in.Info.Model, data)
+			return m, err
+		}
+	}
+	return m, fmt.Errorf("the model %s cannot be rebuilt from %s: use the commands of the program that made the run",
+		in.Info.Model, in.Name)
+}
