@@ -1,5 +1,5 @@
 #!/bin/sh
-# Writes examples/NAME/picture.svg: what drey finds with each example. Without names it does all, in some minutes.
+# Writes docs/gallery/plots/NAME.svg, the plot of each example. Without names it writes all, which takes a few minutes.
 #
 #     examples/pictures.sh [NAME…]
 set -eu
@@ -17,7 +17,7 @@ picture() {
 	echo "$name"
 	"$temp/drey" run "$name" --seed 1 --quiet --out "$temp/$name" >/dev/null
 	case "$*" in *--sites*) ;; *) "$temp/drey" predict "$temp/$name" >/dev/null ;; esac
-	"$temp/drey" plot "$temp/$name" "$@" --to "$name/picture.svg"
+	"$temp/drey" plot "$temp/$name" "$@" --to "../docs/gallery/plots/$name.svg"
 }
 
 picture eight-schools --sites theta
