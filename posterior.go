@@ -134,7 +134,7 @@ func (p *Posterior) PredictRows(ctx context.Context, data Data, options ...Optio
 	return p.derive(d, rows.Model, store.Predictions), nil
 }
 
-var errNoModel = errors.New("drey: draws opened from a directory have no model to predict with: its program has the command predict")
+var errNoModel = errors.New("drey: draws opened from a directory have no model to predict with: use its program's predict command")
 
 // Array is the draws of one site: chains × draws × the site's shape. Draws on disk are read when they are asked for.
 type Array struct {

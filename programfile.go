@@ -57,7 +57,7 @@ func (p *ProgramFile) prepare(data Data, options []Option) (*settings, plan.Mode
 		return nil, out, err
 	}
 	if own := p.file.Model.Precision(); s.precision != model.F64 && s.precision != own {
-		return nil, out, fmt.Errorf("precision %s: the programs in %s compute in %s: export the model anew in that precision", s.precision, p.source, own)
+		return nil, out, fmt.Errorf("precision %s: the programs in %s compute in %s: export the model again in that precision", s.precision, p.source, own)
 	}
 	if data, err = s.data(data); err != nil || data == nil {
 		return s, out, err

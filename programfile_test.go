@@ -68,7 +68,7 @@ func TestProgramFileErrors(t *testing.T) {
 			_, err := p.Sample(context.Background(), drey.Data{"y": []float64{1, 2}})
 			return err
 		},
-		"export the model anew in that precision": func() error {
+		"export the model again in that precision": func() error {
 			_, err := p.PriorPredictive(context.Background(), nil, drey.Precision(model.Mixed))
 			return err
 		},

@@ -195,7 +195,7 @@ func TestCoordinatorElsewhere(t *testing.T) {
 		t.Fatalf("no coordinator there: %+v, %v", there, err)
 	}
 	await(t, "the end of the coordinator", func() bool { return !there.Coordinator.Alive() })
-	if _, said, err := n.tries("ls"); err == nil || !strings.Contains(said, "drey up ssh mends it") {
+	if _, said, err := n.tries("ls"); err == nil || !strings.Contains(said, "drey up ssh repairs it") {
 		t.Errorf("drey ls without a coordinator: %v\n%s", err, said)
 	}
 	n.must("up", "ssh")

@@ -64,7 +64,7 @@ func TestUp(t *testing.T) {
 		t.Fatal(err)
 	}
 	await(t, "the end of the coordinator", func() bool { return !before.Coordinator.Alive() })
-	if _, said, err := n.tries("ls"); err == nil || !strings.Contains(said, "drey up local starts it again") {
+	if _, said, err := n.tries("ls"); err == nil || !strings.Contains(said, "drey up local restarts it") {
 		t.Errorf("drey ls without a coordinator: %v\n%s", err, said)
 	}
 	n.must("up", "local")

@@ -338,7 +338,7 @@ func TestNoFlow(t *testing.T) {
 	cfg, notes := localtest.Config(seed), ""
 	cfg.Transport, _ = plan.ReadTransport(plan.Learn)
 	cfg, err := local.Learn(context.Background(), cfg, plan.Model{Model: lineAround(3).model(t), Notice: func(line string) { notes += line }})
-	if err != nil || cfg.Transport.Text != nil || !strings.Contains(notes, "a matrix fits as well") {
+	if err != nil || cfg.Transport.Text != nil || !strings.Contains(notes, "a mass matrix fits as well") {
 		t.Errorf("a transport of %d bytes after %q: %v", len(cfg.Transport.Text), notes, err)
 	}
 }

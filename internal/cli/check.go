@@ -22,7 +22,7 @@ func (c *command) check() *cobra.Command {
 		return c.checkModel(cmd.Context(), m, in, cfg)
 	}
 	cmd := &cobra.Command{
-		Use: c.useLine("check"), Short: "Check a model and its data: shapes, a finite start, the gradient", Args: arguments("MODEL"),
+		Use: c.useLine("check"), Short: "Check a model and its data: shapes, initial values, gradients", Args: arguments("MODEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			m, err := c.find(args[0])
 			if err != nil {
@@ -35,13 +35,13 @@ func (c *command) check() *cobra.Command {
 		cmd.Args = arguments()
 		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return checked(cmd, &c.Models[0]) }
 	}
-	in.data.add(cmd.Flags(), "`file` of data: csv, xlsx, json, parquet, npy, …")
+	in.data.add(cmd.Flags(), "data `file`: csv, xlsx, json, parquet, npy, …")
 	in.data.addMemory(cmd.Flags())
 	c.aboutFormula(cmd.Flags())
-	cmd.Flags().Var(&choice{&precision, model.Precisions()}, "precision", "of the model's numbers; mixed: f32 for what runs over rows of data")
-	cmd.Flags().Uint64Var(&cfg.Seed, "seed", 0, "of the start")
-	cmd.Flags().BoolVar(&cfg.AllRows, "no-reduce", false, "check a run that reads all rows of the data in each step")
-	cmd.Flags().BoolVar(&graph, "graph", false, "print what depends on what, for Graphviz, instead")
+	cmd.Flags().Var(&choice{&precision, model.Precisions()}, "precision", "floating-point precision; mixed uses f32 for the rows of data only")
+	cmd.Flags().Uint64Var(&cfg.Seed, "seed", 0, "random seed of the initial values")
+	cmd.Flags().BoolVar(&cfg.AllRows, "no-reduce", false, "check the model without sufficient statistics")
+	cmd.Flags().BoolVar(&graph, "graph", false, "print the model's graph for Graphviz instead")
 	return cmd
 }
 
@@ -57,7 +57,7 @@ func (c *command) checkModel(ctx context.Context, m *Model, in inputs, cfg check
 		if model, err = model.First(); err != nil {
 			return err
 		}
-		c.note(fmt.Sprintf("the data are more than fits in memory: %d rows of %d are checked here, and all when a run begins", model.Columns[0].Shape[0], rows.Len()))
+		c.note(fmt.Sprintf("the data do not fit in memory: %d of %d rows are checked now, and all when a run starts", model.Columns[0].Shape[0], rows.Len()))
 	}
 	end := c.busy(outputFlags{}, "checking the model")
 	r, err := check.Model(ctx, model, cfg)

@@ -213,7 +213,7 @@ func (p *Program) crashed(w io.Writer, c *crash) {
 		_, _ = w.Write(c.stack)
 		return
 	}
-	_, _ = fmt.Fprintf(w, "This is a mistake in drey, not in your model: please report it, with what %s=1 adds to this message.\n", stackVariable)
+	_, _ = fmt.Fprintf(w, "This is a bug in drey, not in your model: please report it, with the stack trace that %s=1 prints.\n", stackVariable)
 }
 
 // usageError is an error in how a command was called.

@@ -46,7 +46,7 @@ func (c *command) cluster() *clusterFlags {
 
 // add defines the flags. Of a command that works on a run directory too, the cluster is only one of the places.
 func (c *clusterFlags) add(f *pflag.FlagSet) {
-	f.StringVar(&c.url, "cluster", "", "`URL` of the cluster, nats://HOST:PORT, or its name (default: $"+clusterVariable+" or the latest drey up)")
+	f.StringVar(&c.url, "cluster", "", "cluster name or `URL`, nats://HOST:PORT (default: $"+clusterVariable+" or the latest drey up)")
 	c.addCerts(f)
 }
 
@@ -62,7 +62,7 @@ func (c *clusterFlags) credentials(otherwise string) (*auth.Credentials, error) 
 	}
 	out, err := auth.Load(dir)
 	if err != nil {
-		return nil, usage("--certs %s: %s (drey certs makes such directories)", dir, err.Error())
+		return nil, usage("--certs %s: %s (drey certs creates credentials)", dir, err.Error())
 	}
 	return out, nil
 }
@@ -102,14 +102,16 @@ func (c *clusterFlags) address() string {
 func (c *clusterFlags) with(ctx context.Context, f func(*client.Client) error) error {
 	url, certs := c.address(), os.Getenv(certsVariable)
 	if url == "" {
-		return usage("no cluster is named: drey up local starts one on this machine; --cluster nats://HOST:PORT, or %s in the environment, names another", clusterVariable)
+		return usage("no cluster is named: start one on this machine with drey up local, "+
+			"or name one with --cluster nats://HOST:PORT or $%s", clusterVariable)
 	}
 	if m := c.made(); m != nil {
 		if m.Elsewhere() {
 			return c.through(ctx, m, f)
 		}
 		if !m.Coordinator.Alive() {
-			return fmt.Errorf("the cluster %[1]s has ended, with this machine perhaps: %[2]s starts it again, and its runs go on; drey down %[1]s removes it", m.Name(), upAgain(m))
+			return fmt.Errorf("the cluster %[1]s has ended, perhaps in a reboot: %[2]s restarts it and resumes its runs; "+
+				"drey down %[1]s removes it", m.Name(), upAgain(m))
 		}
 		certs = m.Credentials()
 	} else if !strings.Contains(url, "://") {
@@ -133,7 +135,7 @@ func (c *clusterFlags) through(ctx context.Context, m *provision.Cluster, f func
 	return c.call(func() (*client.Client, error) {
 		conn, err := client.DialThrough(ctx, way.Dial, "nats://127.0.0.1:4222", credentials) // a name that coordinators' certificates have
 		if why := way.Err(); why != nil {
-			return nil, fmt.Errorf("the cluster %s is not to be reached: %s (drey up says what it has; %s mends it)", m.Name(), why.Error(), upAgain(m))
+			return nil, fmt.Errorf("the cluster %s is unreachable: %s (drey up shows its status; %s repairs it)", m.Name(), why.Error(), upAgain(m))
 		}
 		return conn, err
 	}, m.URL, f)
@@ -180,12 +182,13 @@ func (c *clusterFlags) pull(ctx context.Context, conn *client.Client, run transp
 // silence says why a cluster doesn't answer yet.
 func silence(reason error) string {
 	if errors.Is(reason, natsclient.ErrLost) {
-		return "the connection is lost, and nobody answers there now: does its coordinator run, and what leads there (kubectl port-forward, an SSH tunnel)?"
+		return "the connection is lost, and the address does not answer: " +
+			"check the coordinator and any kubectl port-forward or SSH tunnel"
 	}
 	if errors.Is(reason, context.DeadlineExceeded) || strings.Contains(reason.Error(), context.DeadlineExceeded.Error()) {
 		return "no coordinator answers"
 	}
-	return fmt.Sprintf("no coordinator leads it yet (%s); where that lasts their logs say why, a full disk for example", reason.Error())
+	return fmt.Sprintf("no coordinator leads it yet (%s); if this persists, see their logs (a full disk, for example)", reason.Error())
 }
 
 // withRun calls f with a connection and the run that a command was given, or else the latest.
@@ -261,7 +264,7 @@ func (c *clusterFlags) fetched(ctx context.Context, args []string, f func(place)
 		}
 		dir, remove, err := c.scratch.directory("drey-pull-")
 		if err != nil {
-			return fmt.Errorf("a directory for the run: %w", err)
+			return fmt.Errorf("temporary directory for the run: %w", err)
 		}
 		defer func() { err = errors.Join(err, remove()) }()
 		if err := c.pull(ctx, conn, r.Run, dir); err != nil {

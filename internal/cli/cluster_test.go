@@ -15,10 +15,10 @@ import (
 // TestSilence: that a time is over is no reason for people.
 func TestSilence(t *testing.T) {
 	for want, reason := range map[string]error{
-		"the connection is lost, and nobody answers there now: does its coordinator run, and what leads there (kubectl port-forward, an SSH tunnel)?": fmt.Errorf(
+		"the connection is lost, and the address does not answer: check the coordinator and any kubectl port-forward or SSH tunnel": fmt.Errorf(
 			"%w: %w", natsclient.ErrLost, context.DeadlineExceeded),
 		"no coordinator answers": fmt.Errorf("request: %w", context.DeadlineExceeded),
-		"no coordinator leads it yet (elections are going on); where that lasts their logs say why, a full disk for example": errors.New("elections are going on"),
+		"no coordinator leads it yet (elections are going on); if this persists, see their logs (a full disk, for example)": errors.New("elections are going on"),
 	} {
 		if got := silence(reason); got != want {
 			t.Errorf("%v is told as %q, want %q", reason, got, want)

@@ -19,7 +19,7 @@ import (
 
 func (c *command) stop() *cobra.Command {
 	wait := false
-	cmd := c.onCluster("stop", "End a run on a cluster: what it has drawn is kept",
+	cmd := c.onCluster("stop", "Stop a run on a cluster and keep its draws",
 		func(ctx context.Context, conn *client.Client, r transport.RunSummary) error {
 			if err := conn.Stop(ctx, r.Run, "stopped by a user", wait); err != nil {
 				return err
@@ -31,7 +31,7 @@ func (c *command) stop() *cobra.Command {
 			c.note(c.stopped(s, uint64(r.Chains)))
 			return nil
 		})
-	cmd.Flags().BoolVar(&wait, "wait", false, "let all chains come to as many draws as the foremost has, and to some, before it ends")
+	cmd.Flags().BoolVar(&wait, "wait", false, "first let all chains catch up with the furthest one, and produce some draws")
 	return cmd
 }
 
@@ -42,20 +42,20 @@ func (c *command) stopped(s *transport.RunStatus, chains uint64) string {
 	case s.State == transport.Stopping:
 		return fmt.Sprintf("%s is stopping: it ends once each chain has %s (%s stop %s ends it at once)", s.Run, draws, c.Name, s.Run)
 	case !s.State.Ended():
-		return fmt.Sprintf("%s goes on: a chain has all its %s, or is about to, and the others follow", s.Run, draws)
+		return fmt.Sprintf("%s keeps running: one chain has all its %s, or nearly, and the others are catching up", s.Run, draws)
 	case s.Notice != "":
 		return fmt.Sprintf("%s is %s: %s", s.Run, s.State, s.Notice)
 	}
-	return fmt.Sprintf("%s is %s with %s of each chain; to go on: %s resume %s", s.Run, s.State, draws, c.Name, s.Run)
+	return fmt.Sprintf("%s is %s with %s of each chain; to continue: %s resume %s", s.Run, s.State, draws, c.Name, s.Run)
 }
 
 func (c *command) drain() *cobra.Command {
 	f := c.cluster()
 	cmd := &cobra.Command{
-		Use: "drain WORKER [flags]", Short: "Have a worker of a cluster hand its work over and finish", Args: arguments("WORKER"),
+		Use: "drain WORKER [flags]", Short: "Make a worker hand over its chains and exit", Args: arguments("WORKER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !transport.IsToken(args[0]) {
-				return usage("drain: %q is no name of a worker (%s workers lists them)", args[0], c.Name)
+				return usage("drain: %q is not a valid worker name (%s workers lists them)", args[0], c.Name)
 			}
 			return f.with(cmd.Context(), func(conn *client.Client) error {
 				err := conn.Drain(cmd.Context(), transport.PartyID(args[0]))
@@ -76,7 +76,7 @@ func (c *command) logs() *cobra.Command {
 	cmd := c.onCluster("logs", "Print the log of a run on a cluster", func(ctx context.Context, conn *client.Client, r transport.RunSummary) error {
 		return conn.Logs(ctx, r.Run, follow, func(l *transport.LogRecord) { _, _ = fmt.Fprintln(c.Out, logLine(l)) })
 	})
-	cmd.Flags().BoolVar(&follow, "follow", false, "go on with what is logged from now on, until interrupted")
+	cmd.Flags().BoolVar(&follow, "follow", false, "keep printing new log lines until interrupted")
 	return cmd
 }
 
@@ -105,7 +105,7 @@ func logLine(l *transport.LogRecord) string {
 func (c *command) pull() *cobra.Command {
 	f := c.cluster()
 	cmd := &cobra.Command{
-		Use: "pull RUN DIR [flags]", Short: "Fetch a run of a cluster into a run directory", Args: arguments("RUN", "DIR"),
+		Use: "pull RUN DIR [flags]", Short: "Download a run from a cluster into a run directory", Args: arguments("RUN", "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := empty("pull:", args[1]); err != nil {
 				return err
@@ -116,7 +116,7 @@ func (c *command) pull() *cobra.Command {
 				}
 				f.keeps(r.Run, args[1])
 				if run, err := store.ReadRun(args[1]); err == nil && run.State == store.Running {
-					c.note(fmt.Sprintf("%s still goes on: %s has the draws that it had by now", r.Run, args[1]))
+					c.note(fmt.Sprintf("%s is still running: %s has the draws so far", r.Run, args[1]))
 				}
 				return nil
 			})
@@ -131,7 +131,7 @@ func (c *command) certs() *cobra.Command {
 	var hosts, people []string
 	secrets := ""
 	cmd := &cobra.Command{
-		Use: "certs DIR [flags]", Short: "Make a trial set of certificates and keys for a cluster",
+		Use: "certs DIR [flags]", Short: "Create a trial set of TLS certificates and keys for a cluster",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if secrets != "" {
 				return arguments()(cmd, args)
@@ -152,13 +152,13 @@ func (c *command) certs() *cobra.Command {
 			if err := c.personalCerts(args[0], people); err != nil {
 				return err
 			}
-			return say(c.Out, fmt.Sprintf("%s: directories for --certs: %s, %s, %s, %s, %s; %s has the key that made them: keep it to yourself\n",
+			return say(c.Out, fmt.Sprintf("%s: directories for --certs: %s, %s, %s, %s, %s; %s has the CA's key: keep it private\n",
 				args[0], auth.Coordinator, auth.Worker, auth.Client, auth.Viewer, auth.Server, auth.AuthorityDir))
 		},
 	}
-	cmd.Flags().StringSliceVar(&hosts, "hosts", nil, "`names` and addresses where coordinators are reached, besides this computer's own, separated by commas")
-	cmd.Flags().StringSliceVar(&people, "client", nil, "also one for each `person`, by name, separated by commas; in a DIR that has certificates, these alone")
-	cmd.Flags().StringVar(&secrets, "secrets", "", "in a pod of Kubernetes: keep them as Secrets that begin with `NAME`, unless they are there (no DIR)")
+	cmd.Flags().StringSliceVar(&hosts, "hosts", nil, "comma-separated host `names` and addresses of the coordinators, besides localhost")
+	cmd.Flags().StringSliceVar(&people, "client", nil, "also create a client certificate for each `person` (comma-separated); only those if DIR has certificates")
+	cmd.Flags().StringVar(&secrets, "secrets", "", "in a Kubernetes pod: store them as Secrets with the prefix `NAME` instead of in DIR, unless they exist")
 	return cmd
 }
 
@@ -168,7 +168,7 @@ func (c *command) personalCerts(dir string, people []string) error {
 		if err := auth.WritePerson(dir, name, time.Now()); err != nil {
 			return asUsage(err)
 		}
-		if err := say(c.Out, fmt.Sprintf("%s: for --certs of %s, whose runs drey ls then names\n", filepath.Join(dir, name), name)); err != nil {
+		if err := say(c.Out, fmt.Sprintf("%s: the --certs directory of %s, who is then named in drey ls\n", filepath.Join(dir, name), name)); err != nil {
 			return err
 		}
 	}

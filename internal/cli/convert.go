@@ -15,7 +15,7 @@ import (
 func (c *command) convert() *cobra.Command {
 	dir := ""
 	cmd := &cobra.Command{
-		Use: "convert FILE [flags]", Short: "Write a Stan program as a model in Go", Args: arguments("FILE"),
+		Use: "convert FILE [flags]", Short: "Translate a Stan program into a Go model", Args: arguments("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			source, err := c.converted(args[0])
 			if err != nil {
@@ -27,7 +27,7 @@ func (c *command) convert() *cobra.Command {
 			}
 			path := filepath.Join(dir, "main.go")
 			if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
-				return usage("--to %s: there is a %s already: choose a new directory", dir, path)
+				return usage("--to %s: %s already exists: choose a new directory", dir, path)
 			}
 			if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(path, source, 0o644)); err != nil {
 				return usage("--to %s: %w", dir, err)
@@ -35,7 +35,7 @@ func (c *command) convert() *cobra.Command {
 			return say(c.Out, fmt.Sprintf("%s has the model. To sample it:\n  %s init %s\n  %[2]s run %[4]s --data FILE\n", path, c.call(), dir, asPath(dir)))
 		},
 	}
-	cmd.Flags().StringVar(&dir, "to", "", "`directory` for main.go (default: it is printed)")
+	cmd.Flags().StringVar(&dir, "to", "", "`directory` for main.go (default: print it)")
 	return cmd
 }
 
@@ -50,7 +50,7 @@ func asPath(dir string) string {
 func (c *command) converted(path string) ([]byte, error) {
 	i := slices.IndexFunc(c.Languages, func(l Language) bool { return l.Convert != nil && strings.EqualFold(filepath.Ext(path), l.Extension) })
 	if i < 0 {
-		return nil, usage("convert: %s is no program in Stan's language, whose names end in .stan", path)
+		return nil, usage("convert: %s is not a Stan program: the name must end in .stan", path)
 	}
 	source, err := c.Languages[i].Convert(path)
 	if err != nil {

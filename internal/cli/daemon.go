@@ -45,9 +45,9 @@ type daemonFlags struct {
 func (d *daemonFlags) add(f *pflag.FlagSet) {
 	d.level = "info"
 	d.cluster.addCerts(f)
-	f.StringVar(&d.observe, "observe", "", "serve metrics and health at `HOST:PORT`: /metrics, /healthz, /readyz (default: nowhere)")
-	f.BoolVar(&d.profiles, "pprof", false, "serve profiles there too, under /debug/pprof/")
-	f.Var(&choice{&d.level, []string{"debug", "info", "warn", "error"}}, "log", "least level of what is logged")
+	f.StringVar(&d.observe, "observe", "", "serve metrics and health at `HOST:PORT`: /metrics, /healthz, /readyz (default: off)")
+	f.BoolVar(&d.profiles, "pprof", false, "also serve profiles at that address, under /debug/pprof/")
+	f.Var(&choice{&d.level, []string{"debug", "info", "warn", "error"}}, "log", "minimum log level")
 }
 
 // levels are the words of --log.
@@ -71,7 +71,7 @@ func (c *command) common(d *daemonFlags) (config.Common, error) {
 func (c *command) coordinator() *cobra.Command {
 	cfg, flags, peers := config.Coordinator{}, &daemonFlags{}, ""
 	cmd := &cobra.Command{
-		Use: "coordinator --dir DIR [flags]", Short: "Run a coordinator of a cluster, with a NATS server in it", Args: arguments(),
+		Use: "coordinator --dir DIR [flags]", Short: "Run a cluster coordinator, with an embedded NATS server", Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			list, err := config.ParsePeers(peers)
 			if err != nil {
@@ -85,7 +85,7 @@ func (c *command) coordinator() *cobra.Command {
 				return err
 			}
 			if cfg.NATS != "" && cmd.Flags().Changed("listen") {
-				return usage("--listen: there is no server of its own to listen where --nats names another: leave one of them out")
+				return usage("--listen applies to the embedded server, which --nats replaces: leave one of them out")
 			}
 			if err := cfg.Validate(); err != nil {
 				return asUsage(err)
@@ -95,17 +95,20 @@ func (c *command) coordinator() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.StringVar(&cfg.Dir, "dir", "", "`directory` of all that the coordinator keeps: decisions, messages, draws")
-	f.StringVar(&cfg.Listen, "listen", config.DefaultListen, "`HOST:PORT` where workers and commands connect")
-	f.StringVar(&cfg.NATS, "nats", "", "`URL` of a NATS server with JetStream to use in the place of its own")
-	f.StringVar(&cfg.ID, "id", "coordinator", "of this coordinator among --peers")
-	f.StringVar(&peers, "peers", "", fmt.Sprintf("all coordinators, this one among them, as `ID=HOST[:PORT]` with commas between; PORT (default: %d) and the next one are for them alone", config.DefaultPeerPort))
-	f.DurationVar(&cfg.LeaderTimeout, "leader-timeout", config.DefaultLeaderTimeout, "`time` for which the coordinator that leads may be silent until the others elect another")
-	f.StringVar(&cfg.Scale, "scale", "", "in a pod of Kubernetes: have as many workers as there is work for, in Deployments with these `labels`")
-	f.StringVar(&cfg.Page, "page", config.DefaultPage, "`HOST:PORT` of the page that shows runs; none for no page")
-	f.StringVar(&cfg.PageURL, "page-url", "", "`URL` by which people reach the page, where a proxy stands before it")
-	f.Var(days{&cfg.Keep}, "keep", "`time`, like 30d, after which runs that have ended are removed; those that nobody has fetched stay twice as long (default: until drey rm)")
-	f.StringVar(&cfg.Limits, "limits", "", "`file` of how many cores people may use at once: lines like \"16 ann\", \"32 bob carol\" for both together, \"8 *\" for each of the others")
+	f.StringVar(&cfg.Dir, "dir", "", "state `directory`: the coordinator's log, messages and draws")
+	f.StringVar(&cfg.Listen, "listen", config.DefaultListen, "`HOST:PORT` that workers and clients connect to")
+	f.StringVar(&cfg.NATS, "nats", "", "`URL` of an external NATS server with JetStream, instead of the embedded one")
+	f.StringVar(&cfg.ID, "id", "coordinator", "this coordinator's ID in --peers")
+	f.StringVar(&peers, "peers", "", fmt.Sprintf("all coordinators including this one, as comma-separated `ID=HOST[:PORT]`; "+
+		"PORT (default: %d) and the next port carry traffic between coordinators only", config.DefaultPeerPort))
+	f.DurationVar(&cfg.LeaderTimeout, "leader-timeout", config.DefaultLeaderTimeout, "`time` without a heartbeat from the leader after which a new one is elected")
+	f.StringVar(&cfg.Scale, "scale", "", "in a Kubernetes pod: autoscale the worker Deployments that have these `labels`")
+	f.StringVar(&cfg.Page, "page", config.DefaultPage, "`HOST:PORT` of the dashboard; none turns it off")
+	f.StringVar(&cfg.PageURL, "page-url", "", "public `URL` of the dashboard, if it is behind a proxy")
+	f.Var(days{&cfg.Keep}, "keep", "retention `time` of finished runs, such as 30d; "+
+		"runs that were never downloaded stay twice as long (default: until drey rm)")
+	f.StringVar(&cfg.Limits, "limits", "", "`file` of per-user core limits: lines like \"16 ann\", "+
+		"\"32 bob carol\" for both together, \"8 *\" for each other user")
 	flags.add(f)
 	return cmd
 }
@@ -131,7 +134,7 @@ func (d days) Set(text string) (err error) {
 		*d.time, err = time.ParseDuration(text)
 	}
 	if err != nil || *d.time <= 0 {
-		return errors.New("no time")
+		return errors.New("invalid duration")
 	}
 	return nil
 }
@@ -147,7 +150,7 @@ func positive(f *pflag.FlagSet, name string, n int) error {
 func (c *command) worker() *cobra.Command {
 	cfg, flags := config.Worker{Engine: engines.Auto}, &daemonFlags{}
 	cmd := &cobra.Command{
-		Use: "worker --cluster URL [flags]", Short: "Run a worker of a cluster", Args: arguments(),
+		Use: "worker --cluster URL [flags]", Short: "Run a cluster worker", Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if cfg.Common, err = c.common(flags); err != nil {
 				return err
@@ -173,15 +176,16 @@ func (c *command) worker() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.StringVar(&cfg.NATS, "cluster", "", "`URL` of the cluster: nats://HOST:PORT, or several with commas between (default: $"+clusterVariable+")")
+	f.StringVar(&cfg.NATS, "cluster", "", "cluster `URL`, nats://HOST:PORT, or a comma-separated list (default: $"+clusterVariable+")")
 	f.StringVar(&cfg.NATS, "nats", "", "an older name of --cluster")
 	_ = f.MarkHidden("nats")
-	f.Var(&choice{&cfg.Engine, engines.Names()}, "engine", "what runs the models")
-	f.IntVar(&cfg.Batch, "batch", 0, "chains of the largest pack to take, where the device's memory has no room for more (default: any)")
+	f.Var(&choice{&cfg.Engine, engines.Names()}, "engine", "compute backend")
+	f.IntVar(&cfg.Batch, "batch", 0, "largest pack to accept, in chains, if device memory is short (default: any)")
 	addGPUMemory(f, &cfg.GPUMemory)
-	f.Var(byteSize{&cfg.Memory}, "memory", "`size` of the memory that rows of data may take which don't fit there (default: what is free); others are read again in each pass")
-	f.IntVar(&cfg.Slots, "slots", 0, "packs of chains to run at once (default: a core each, 1 on xla)")
-	f.DurationVar(&cfg.Idle, "idle", 0, "`time` without anything to do after which the worker ends, such as 15m (default: never)")
+	f.Var(byteSize{&cfg.Memory}, "memory", "maximum `size` of out-of-core data held in memory; "+
+		"the rest is read from disk in each pass (default: the free memory)")
+	f.IntVar(&cfg.Slots, "slots", 0, "packs of chains to run at once (default: one per core, 1 on XLA)")
+	f.DurationVar(&cfg.Idle, "idle", 0, "exit after this much idle `time`, such as 15m (default: never)")
 	flags.add(f)
 	return cmd
 }

@@ -56,7 +56,8 @@ func (p *Program) find(name string) (*Model, error) {
 	if len(names) > 10 {
 		known = p.Name + " models lists those that are built in"
 	}
-	return nil, usage("unknown model %q%s (%s; a program file ends in %s; a model of your own is named by its directory, and begins with %s init DIR)", name, suggestion(name, names), known, dreyfile.Extension, p.Name)
+	return nil, usage("unknown model %q%s (%s; a program file ends in %s; "+
+		"name your own model by its directory, which %s init DIR creates)", name, suggestion(name, names), known, dreyfile.Extension, p.Name)
 }
 
 // inputs are what a command was told of a model besides its name.
@@ -102,7 +103,8 @@ func (p *Program) reopen(command string, at place) (plan.Model, error) {
 		}
 	}
 	if m == nil && p.BuiltIn {
-		return plan.Model{}, usage("%s has no copy of the program file that %s was run from, which %s needs: a cluster of an earlier drey made it, or a copy was lost", at.run, run.Model, command)
+		return plan.Model{}, usage("%s has no copy of the program file that %s was run from, which %s needs: "+
+			"it comes from a cluster of an earlier version, or the copy was lost", at.run, run.Model, command)
 	}
 	if m == nil {
 		return plan.Model{}, usage("%s is a run of %s, a model of %s, which this program does not have: %s", at.run, run.Model, owner(run), wayBack(run, command, at.run))
@@ -158,5 +160,5 @@ func wayBack(run *store.Run, command, name string) string {
 	case run.Program.ImportPath != "":
 		return fmt.Sprintf("call drey %s %s in the module of that program", command, name)
 	}
-	return fmt.Sprintf("that program has to do it: %s %s %s", run.Program.Name, command, name)
+	return fmt.Sprintf("use that program: %s %s %s", run.Program.Name, command, name)
 }

@@ -22,7 +22,7 @@ import (
 // dataSets is drey data.
 func (c *command) dataSets() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "data", Short: "Keep data sets on the cluster, for runs of anybody", Args: c.unknownCommand,
+		Use: "data", Short: "Manage data sets that are shared on a cluster", Args: c.unknownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(c.putData(), c.listData(), c.dropData())
@@ -32,7 +32,7 @@ func (c *command) dataSets() *cobra.Command {
 func (c *command) putData() *cobra.Command {
 	f, name := c.cluster(), ""
 	cmd := &cobra.Command{
-		Use: "put FILE [flags]", Short: "Store a file, folder or pattern: --data " + setPrefix + "NAME takes it", Args: arguments("FILE"),
+		Use: "put FILE [flags]", Short: "Upload a file, directory or pattern, for --data " + setPrefix + "NAME", Args: arguments("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			paths, err := datafile.Files(args[0])
 			if err != nil {
@@ -55,7 +55,7 @@ func (c *command) putData() *cobra.Command {
 		},
 	}
 	cmd.Flags().SortFlags = false
-	cmd.Flags().StringVar(&name, "name", "", "of the data set (default: that of the file)")
+	cmd.Flags().StringVar(&name, "name", "", "name of the data set (default: the file's name)")
 	f.add(cmd.Flags())
 	return cmd
 }
@@ -94,7 +94,7 @@ func (c *command) listData() *cobra.Command {
 	}
 	cmd.Flags().SortFlags = false
 	f.add(cmd.Flags())
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print a JSON object a line")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object per line")
 	return cmd
 }
 
@@ -128,7 +128,7 @@ func listSets(w io.Writer, sets []transport.DataSet, most int) error {
 func (c *command) dropData() *cobra.Command {
 	f, yes := c.cluster(), false
 	cmd := &cobra.Command{
-		Use: "rm NAME [flags]", Short: "Remove a data set, after a question; runs that took it stay", Args: arguments("NAME"),
+		Use: "rm NAME [flags]", Short: "Remove a data set, after confirmation; its runs are kept", Args: arguments("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return f.with(cmd.Context(), func(conn *client.Client) error {
 				if !yes {
@@ -142,7 +142,7 @@ func (c *command) dropData() *cobra.Command {
 	}
 	cmd.Flags().SortFlags = false
 	f.add(cmd.Flags())
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
 }
 
@@ -157,9 +157,9 @@ func (c *command) confirmDrop(ctx context.Context, conn *client.Client, name str
 	case k < 0:
 		return usage("the cluster has no data set %s (%s data ls lists them)", name, c.Name)
 	case !terminal(os.Stdin):
-		return usage("data rm: standard input is no terminal to ask at: --yes removes without asking")
+		return usage("data rm: cannot ask for confirmation without a terminal: --yes removes without asking")
 	}
-	return ask(os.Stdin, c.Err, fmt.Sprintf("Remove the data set %s, %s, for good?", name, phrase.Bytes(sets[k].Bytes)), errKept)
+	return ask(os.Stdin, c.Err, fmt.Sprintf("Permanently remove the data set %s (%s)?", name, phrase.Bytes(sets[k].Bytes)), errKept)
 }
 
 // setPrefix begins a --data that names a data set of the cluster.
@@ -173,7 +173,7 @@ func (d *dataFile) fetchSet(ctx context.Context, f *clusterFlags) error {
 	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return fmt.Errorf("a place for the data set %s: %w", name, err)
+		return fmt.Errorf("cache directory for the data set %s: %w", name, err)
 	}
 	return f.with(ctx, func(conn *client.Client) error {
 		dir, err := conn.GetData(ctx, name, filepath.Join(cache, "drey", "data"))

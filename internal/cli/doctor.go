@@ -36,7 +36,7 @@ func (c *command) doctor() *cobra.Command {
 	var asJSON bool
 	var platform string
 	cmd := &cobra.Command{
-		Use: "doctor [flags]", Short: "Show which engines work here, and what the others need", Args: arguments(),
+		Use: "doctor [flags]", Short: "Show which compute backends work here, and what the others need", Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if platform != "" {
 				return json.NewEncoder(c.Out).Encode(inspect(platform))
@@ -55,7 +55,7 @@ func (c *command) diagnose(ctx context.Context, asJSON bool) error {
 	cores := fmt.Sprintf("%d cores, %s/%s", runtime.GOMAXPROCS(0), runtime.GOOS, runtime.GOARCH)
 	reports := []engineReport{
 		{Name: engines.Wasm, Works: true, Version: wasm.Generator, Devices: []string{cores}, Advice: engines.Slow(engines.Wasm)},
-		{Name: engines.Reference, Works: true, Advice: "slow by intent: it is what the others are compared with"},
+		{Name: engines.Reference, Works: true, Advice: "slow by design: the other engines are tested against it"},
 	}
 	for _, platform := range slices.Backward(plugin.Platforms) {
 		reports = append(reports, examine(ctx, platform))

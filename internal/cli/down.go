@@ -22,7 +22,7 @@ import (
 func (c *command) down() *cobra.Command {
 	yes := false
 	cmd := &cobra.Command{
-		Use: "down [NAME] [flags]", Short: "End and remove a cluster that drey up has started", Args: optional("NAME"),
+		Use: "down [NAME] [flags]", Short: "Stop and remove a cluster that drey up started", Args: optional("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			all := provision.List()
 			for _, m := range all {
@@ -36,7 +36,7 @@ func (c *command) down() *cobra.Command {
 			return usage("down: there is no cluster %q (drey up lists them)", args[0])
 		},
 	}
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask, though there are runs that nobody has fetched")
+	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation, even if runs have not been downloaded")
 	return cmd
 }
 
@@ -55,12 +55,13 @@ func (c *command) endCluster(ctx context.Context, m *provision.Cluster, yes bool
 	}
 	if len(lost) > 0 && !yes {
 		if !terminal(os.Stdin) {
-			return usage("down: nobody has fetched %s: %s pull RUN DIR fetches a run, --yes removes all without asking", phrase.Some(names, 3), c.Name)
+			return usage("down: not downloaded yet: %s; %s pull RUN DIR downloads a run, --yes removes all without asking", phrase.Some(names, 3), c.Name)
 		}
 		for _, line := range lost {
 			c.note("  " + line)
 		}
-		if err := ask(os.Stdin, c.Err, fmt.Sprintf("Nobody has fetched these runs as they are now (%s pull RUN DIR). Remove the cluster %s with them for good?", c.Name, m.Name()), errKept); err != nil {
+		if err := ask(os.Stdin, c.Err, fmt.Sprintf("These runs have draws that were not downloaded (%s pull RUN DIR). "+
+			"Permanently remove them with the cluster %s?", c.Name, m.Name()), errKept); err != nil {
 			return err
 		}
 	}
@@ -73,7 +74,7 @@ func (c *command) endCluster(ctx context.Context, m *provision.Cluster, yes bool
 	}
 	left := m.Dissolve(ctx, yes)
 	if left != nil && !yes {
-		return fmt.Errorf("%w\n%s down --yes removes the rest of the cluster all the same", left, c.Name)
+		return fmt.Errorf("%w\n%s down --yes removes the rest of the cluster anyway", left, c.Name)
 	}
 	return errors.Join(m.Down(), left)
 }

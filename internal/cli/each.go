@@ -30,7 +30,7 @@ var notWithEach = []string{deadlineFlag, "page", "stop-rhat", "stop-ess", maxTim
 func eachFiles(flags *runFlags, onCluster bool) ([]string, error) {
 	for _, name := range notWithEach {
 		if flags.flags.Changed(name) && (name != "batch" || !onCluster) { // some workers take only narrow packs
-			return nil, usage("run: --%s doesn't go with --each, which keeps summaries, not draws", name)
+			return nil, usage("run: --%s cannot be used with --each, which keeps summaries, not draws", name)
 		}
 	}
 	if flags.data.path == "" {
@@ -38,10 +38,10 @@ func eachFiles(flags *runFlags, onCluster bool) ([]string, error) {
 	}
 	files, err := filepath.Glob(flags.data.path)
 	if err != nil || len(files) == 0 {
-		return nil, usage("run: --data %s: no file has such a name", flags.data.path)
+		return nil, usage("run: --data %s: no file matches", flags.data.path)
 	}
 	if flags.config.Draws == 0 {
-		return nil, usage("run: --draws 0: --each has nothing to summarise then")
+		return nil, usage("run: --draws 0: --each would have nothing to summarise")
 	}
 	return files, nil
 }
@@ -53,10 +53,10 @@ func eachTable(cfg plan.Config, model string) (string, error) {
 		to = defaultDir(model, *cfg.Seed) + ".csv"
 	}
 	if !strings.EqualFold(filepath.Ext(to), ".csv") {
-		return "", usage("run: --out %s: with --each want the name of a table, which ends in .csv", to)
+		return "", usage("run: --out %s: with --each the name must end in .csv", to)
 	}
 	if _, err := os.Stat(to); err == nil && !cfg.Overwrite {
-		return "", usage("--out %s is there already: replace it with --overwrite, or choose another", to)
+		return "", usage("--out %s already exists: replace it with --overwrite, or choose another", to)
 	}
 	return to, asUsage(os.MkdirAll(filepath.Dir(to), 0o755))
 }
@@ -184,7 +184,7 @@ func (c *command) reportEach(ctx context.Context, all *summary.Each) error {
 		return fmt.Errorf("%w: %s has the files that were done", errInterrupted, all.Place)
 	}
 	if n := all.Failed(); n > 0 {
-		return fmt.Errorf("%d of %s could not be fitted: the column problem of %s says why", n, summary.Count(len(all.Fits), "file"), all.Place)
+		return fmt.Errorf("%d of %s could not be fitted: see the problem column of %s", n, summary.Count(len(all.Fits), "file"), all.Place)
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func (c *command) eachThere(ctx context.Context, cluster *clusterFlags, cfg plan
 			return err
 		}
 		if len(workers) == 0 {
-			c.note("the cluster has no worker: the files wait for one")
+			c.note("the cluster has no worker: waiting for one to start")
 		}
 		if err := conn.Ready(ctx); err != nil {
 			return err

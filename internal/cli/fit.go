@@ -17,7 +17,7 @@ import (
 const fitCommand = "fit"
 
 func (c *command) fit() *cobra.Command {
-	return c.beginning(fitCommand, "Fit a guide to a model: variational inference, a mode, or Pathfinder")
+	return c.beginning(fitCommand, "Approximate the posterior: variational inference, MAP or Pathfinder")
 }
 
 // withFitWords adds the legal values of the settings of fits.

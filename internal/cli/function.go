@@ -29,7 +29,7 @@ func (f function) bind(in inputs) (plan.Model, error) {
 			return f.bindParts(in)
 		}
 		if many && in.data.memory > 0 {
-			err = fmt.Errorf("%s has more than --memory %s allows, and the model needs all rows at once", in.data.path, phrase.Bytes(in.data.memory))
+			err = fmt.Errorf("%s is larger than --memory %s, and the model needs all rows at once", in.data.path, phrase.Bytes(in.data.memory))
 		}
 		if err == nil {
 			data, err = in.data.read()
@@ -48,7 +48,7 @@ func (f function) bind(in inputs) (plan.Model, error) {
 			return out, err // the model's mistake, whatever the data
 		}
 		if data == nil {
-			err = fmt.Errorf("%w\n%s has no data of its own: give them with --data FILE", err, m.Name)
+			err = fmt.Errorf("%w\n%s has no default data: pass --data FILE", err, m.Name)
 		}
 		return out, asUsage(err)
 	}

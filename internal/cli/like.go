@@ -15,7 +15,7 @@ func (r *runFlags) liking(cfg plan.Config, m plan.Model) (_ plan.Config, err err
 	}
 	for _, name := range []string{"init", "init-strategy", "inverse-mass-matrix", "transport"} {
 		if r.flags.Changed(name) {
-			return cfg, usage("%s: --like says where chains start, and with which metric: leave out --%s", r.command, name)
+			return cfg, usage("%s: --like sets the initial values and the mass matrix: leave out --%s", r.command, name)
 		}
 	}
 	d, err := results.Open(r.like)

@@ -23,7 +23,7 @@ import (
 func (c *command) loo() *cobra.Command {
 	site, asJSON, keep, out, cluster := "", false, false, "", c.cluster()
 	cmd := &cobra.Command{
-		Use: "loo [DIR] [flags]", Short: "Estimate how well a run's model predicts: PSIS-LOO and WAIC", Args: optional("DIR"),
+		Use: "loo [DIR] [flags]", Short: "Estimate predictive accuracy by cross-validation: PSIS-LOO, WAIC", Args: optional("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return cluster.fetched(cmd.Context(), args, func(at place) error {
 				if keep || out != "" {
@@ -41,10 +41,10 @@ func (c *command) loo() *cobra.Command {
 		},
 	}
 	cmd.Flags().SortFlags = false
-	cmd.Flags().StringVar(&site, "site", "", "the observed `site` that is predicted (default: the only one)")
+	cmd.Flags().StringVar(&site, "site", "", "observed `site` to predict (default: the only one)")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
-	cmd.Flags().BoolVar(&keep, "keep", false, "keep the log likelihood in each draw instead, in DIR/"+store.LogLikelihood+", for export")
-	cmd.Flags().StringVar(&out, "out", "", "`directory` to keep it in, in the place of that")
+	cmd.Flags().BoolVar(&keep, "keep", false, "instead save the pointwise log likelihood in DIR/"+store.LogLikelihood+", for export")
+	cmd.Flags().StringVar(&out, "out", "", "save the pointwise log likelihood in this `directory`")
 	cluster.add(cmd.Flags())
 	return cmd
 }
@@ -53,7 +53,7 @@ func (c *command) compare() *cobra.Command {
 	var sites []string
 	asJSON, cluster := false, c.cluster()
 	cmd := &cobra.Command{
-		Use: "compare DIR DIR... [flags]", Short: "Compare how well the models of several runs predict the same data", Args: severalRuns,
+		Use: "compare DIR DIR... [flags]", Short: "Compare models of the same data by cross-validation", Args: severalRuns,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if n := len(sites); n > 1 && n != len(args) {
 				return usage("compare: --site names %d sites for %d runs: name one for all, or one for each", n, len(args))
@@ -85,7 +85,7 @@ func (c *command) compare() *cobra.Command {
 		},
 	}
 	cmd.Flags().SortFlags = false
-	cmd.Flags().StringSliceVar(&sites, "site", nil, "the observed `sites` that are predicted: one for all runs, or one for each (default: the only one)")
+	cmd.Flags().StringSliceVar(&sites, "site", nil, "observed `sites` to predict: one for all runs, or one per run (default: the only one)")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	cluster.add(cmd.Flags())
 	return cmd
@@ -94,7 +94,7 @@ func (c *command) compare() *cobra.Command {
 // severalRuns checks the arguments of compare, and gives each the one form that it has in the results.
 func severalRuns(cmd *cobra.Command, args []string) error {
 	if len(args) < 2 {
-		return usage("compare: two run directories are the least that can be compared: usage: %s", cmd.UseLine())
+		return usage("compare: at least two run directories are needed: usage: %s", cmd.UseLine())
 	}
 	for i := range args {
 		if args[i] = filepath.Clean(args[i]); slices.Contains(args[:i], args[i]) {
@@ -122,7 +122,7 @@ func (c *command) keepLikelihood(ctx context.Context, at place, out string) erro
 		return err
 	}
 	if out == "" && at.run != at.dir {
-		return usage("loo: --keep: %s is a run of a cluster: --out DIR says where to keep its log likelihood", at.run)
+		return usage("loo: --keep: %s is a run of a cluster: pass --out DIR to say where to save its log likelihood", at.run)
 	}
 	path := cmp.Or(out, filepath.Join(at.dir, store.LogLikelihood))
 	return c.withLikelihood(ctx, "loo", at, func(ctx context.Context, s *loo.Source, d results.Draws) error {

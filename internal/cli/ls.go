@@ -30,18 +30,18 @@ func (c *command) ls() *cobra.Command {
 	f := c.cluster()
 	asJSON := false
 	cmd := &cobra.Command{
-		Use: "ls [DIR] [flags]", Short: "List the runs of a cluster, or those here in runs/ or DIR", Args: optional("DIR"),
+		Use: "ls [DIR] [flags]", Short: "List the runs of a cluster, or the local ones in runs/ or DIR", Args: optional("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 && f.url != "" {
-				return usage("ls: %s is a directory of this computer, and --cluster names a cluster: give one of them", args[0])
+				return usage("ls: %s is a local directory, and --cluster names a cluster: give one of them", args[0])
 			}
 			here := len(args) > 0 || f.address() == ""
 			var runs []runLine
 			var err error
-			none := fmt.Sprintf("the cluster has no runs yet: %s submit begins one", c.Name)
+			none := fmt.Sprintf("the cluster has no runs yet: %s submit starts one", c.Name)
 			if here {
 				dir := append(args, runsDir)[0]
-				none = fmt.Sprintf("%s has no runs: %s run begins one; --cluster nats://HOST:PORT lists those of a cluster", dir, c.Name)
+				none = fmt.Sprintf("%s has no runs: %s run starts one; --cluster nats://HOST:PORT lists those of a cluster", dir, c.Name)
 				runs, err = localRuns(dir, len(args) > 0)
 			} else {
 				err = f.with(cmd.Context(), func(conn *client.Client) error {
@@ -72,7 +72,7 @@ func (c *command) ls() *cobra.Command {
 	}
 	cmd.Flags().SortFlags = false
 	f.add(cmd.Flags())
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print a JSON object a line")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object per line")
 	return cmd
 }
 

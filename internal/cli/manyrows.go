@@ -48,7 +48,7 @@ func (s byteSize) Set(text string) error {
 	}
 	x, err := strconv.ParseFloat(strings.TrimSpace(strings.TrimSuffix(number, "B")), 64)
 	if err != nil || !(x*float64(unit) >= 1e6) || x*float64(unit) > 1<<60 {
-		return errors.New("no size") // flagError says what is wanted
+		return errors.New("invalid size") // flagError says what is wanted
 	}
 	*s.bytes = int64(x * float64(unit))
 	return nil
@@ -72,7 +72,7 @@ func (m *Model) bindMany(precision model.Precision, d dataFile) (plan.Model, err
 	defer shards.Frugal()()
 	table, err := d.how.Open(d.path)
 	if errors.Is(err, datafile.ErrWhole) {
-		return plan.Model{}, fmt.Errorf("%s: has more than fits in memory, and isn't a table whose rows could be read part by part: write it as Parquet", d.path)
+		return plan.Model{}, fmt.Errorf("%s: does not fit in memory, and its format cannot be read in parts: convert it to Parquet", d.path)
 	}
 	if err != nil {
 		return plan.Model{}, err
@@ -120,7 +120,7 @@ func (m *Model) reopenMany(precision model.Precision, dir string) (plan.Model, e
 	how := datafile.Options{Sheet: files.Sheet, Decimal: files.Decimal}
 	out, err := m.bindMany(precision, dataFile{path: files.Path, how: how, bytewise: files.Order == ""})
 	if err != nil {
-		return out, fmt.Errorf("the data of the run are needed where they were: %w", err)
+		return out, fmt.Errorf("the run's data must stay at their original path: %w", err)
 	}
 	return out, nil
 }

@@ -13,7 +13,7 @@ import (
 // model returns the commands that look at a model itself.
 func (c *command) model() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "model", Short: "See a model: what depends on what", Args: c.unknownCommand,
+		Use: "model", Short: "Inspect a model's structure", Args: c.unknownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(c.graph())
@@ -24,7 +24,7 @@ func (c *command) graph() *cobra.Command {
 	in, format, file := inputs{precision: model.F64}, "svg", pictureFile{}
 	draw := func(m *Model) error { return c.drawModel(m, in, format, file) }
 	cmd := &cobra.Command{
-		Use: c.useLine("graph"), Short: "Draw a model's sites, and what they depend on", Args: arguments("MODEL"),
+		Use: c.useLine("graph"), Short: "Draw the model's graph of sites and dependencies", Args: arguments("MODEL"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			m, err := c.find(args[0])
 			if err != nil {
@@ -37,8 +37,8 @@ func (c *command) graph() *cobra.Command {
 		cmd.Args = arguments()
 		cmd.RunE = func(*cobra.Command, []string) error { return draw(&c.Models[0]) }
 	}
-	in.data.add(cmd.Flags(), "`file` of data: csv, xlsx, json, parquet, npy, …")
-	cmd.Flags().Var(&choice{&format, []string{"svg", "dot"}}, "format", "svg, a picture; or dot, for Graphviz")
+	in.data.add(cmd.Flags(), "data `file`: csv, xlsx, json, parquet, npy, …")
+	cmd.Flags().Var(&choice{&format, []string{"svg", "dot"}}, "format", "output format; dot is for Graphviz")
 	file.add(cmd.Flags())
 	c.aboutFormula(cmd.Flags())
 	return cmd

@@ -23,7 +23,7 @@ func (c *command) models() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "say what each is about")
+	cmd.Flags().BoolVar(&all, "all", false, "describe each model")
 	return cmd
 }
 
@@ -47,7 +47,7 @@ func (p *Program) modelsByKind() string {
 			b.WriteString(screen.Pad(kind, width) + line + "\n")
 		}
 	}
-	fmt.Fprintf(&b, "\n%s run %s samples one. %[1]s models --all says what each is about.\n", p.Name, p.Models[0].Name)
+	fmt.Fprintf(&b, "\n%s run %s samples one. %[1]s models --all describes them.\n", p.Name, p.Models[0].Name)
 	return b.String()
 }
 

@@ -24,7 +24,7 @@ func (n *notifyFlag) add(f *pflag.FlagSet) {
 
 func (n *notifyFlag) check() error {
 	if u, err := url.Parse(n.url); n.url != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "") {
-		return usage("--notify: want the address of a hook, https://HOST/…") // which is a secret, and isn't repeated
+		return usage("--notify: want a webhook URL, https://HOST/…") // which is a secret, and isn't repeated
 	}
 	return nil
 }
@@ -46,12 +46,12 @@ func (n *notifyFlag) during(ctx context.Context, c *command, model string, run f
 	case errors.Is(err, errInterrupted):
 		text = model + " was interrupted: " + err.Error()
 	case err != nil:
-		text = model + " went wrong: " + err.Error()
+		text = model + " failed: " + err.Error()
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), mostNotifying)
 	defer cancel()
 	if problem := notify(ctx, n.url, text); problem != nil {
-		c.note("Note: --notify: " + problem.Error() + ". The run is as it is.")
+		c.note("Note: --notify: " + problem.Error() + ". The run is not affected.")
 	}
 	return err
 }
@@ -73,7 +73,7 @@ func notify(ctx context.Context, address, text string) error {
 	}
 	u, err := url.Parse(address)
 	if err != nil {
-		return errors.New("the address is none")
+		return errors.New("invalid URL")
 	}
 	body, kind, err := worded(u.Hostname(), text)
 	if err != nil {
@@ -81,7 +81,7 @@ func notify(ctx context.Context, address, text string) error {
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
 	if err != nil {
-		return errors.New("the address is none")
+		return errors.New("invalid URL")
 	}
 	request.Header.Set("Content-Type", kind)
 	client := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
@@ -90,7 +90,7 @@ func notify(ctx context.Context, address, text string) error {
 		if e := new(url.Error); errors.As(err, &e) { // whose text has the address
 			err = e.Err
 		}
-		return fmt.Errorf("%s can't be told: %w", u.Host, err)
+		return fmt.Errorf("cannot reach %s: %w", u.Host, err)
 	}
 	defer answer.Body.Close()
 	said, _ := io.ReadAll(io.LimitReader(answer.Body, 200)) // only for people

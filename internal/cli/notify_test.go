@@ -29,7 +29,7 @@ func TestNotify(t *testing.T) {
 		err    error
 		status int
 		want   string
-	}{{nil, 200, "sales: 4 chains"}, {wrong, 200, `sales went wrong: data "y" is missing`}, {errInterrupted, 200, "sales was interrupted"}, {nil, 500, "sales: 4 chains"}, {wrong, 302, "sales went wrong"}} {
+	}{{nil, 200, "sales: 4 chains"}, {wrong, 200, `sales failed: data "y" is missing`}, {errInterrupted, 200, "sales was interrupted"}, {nil, 500, "sales: 4 chains"}, {wrong, 302, "sales failed"}} {
 		var told bytes.Buffer
 		cmd := &command{Program: &Program{}, Streams: Streams{Err: &told}}
 		status = c.status
@@ -59,7 +59,7 @@ func TestNotifyNobody(t *testing.T) {
 	c := &command{Program: &Program{}, Streams: Streams{Err: &told}}
 	ran := false
 	run := func() error { ran = true; return nil }
-	if err := (&notifyFlag{gone.URL + "/secret"}).during(context.Background(), c, "m", run); err != nil || !ran || !strings.Contains(told.String(), "can't be told") || strings.Contains(told.String(), "secret") {
+	if err := (&notifyFlag{gone.URL + "/secret"}).during(context.Background(), c, "m", run); err != nil || !ran || !strings.Contains(told.String(), "cannot reach") || strings.Contains(told.String(), "secret") {
 		t.Errorf("%v, %q", err, told.String())
 	}
 	ran = false

@@ -12,8 +12,8 @@ var errTwice = errors.New("given twice")
 
 // insteadOfTwice says of some flags how to say what two of them would.
 var insteadOfTwice = map[string]string{
-	"data":  ": a model takes one file, which has all columns: put those of both into it",
-	"peers": ": write all coordinators into one list, with commas between",
+	"data":  ": a model takes one file: put all columns into it",
+	"peers": ": list all coordinators in one value, separated by commas",
 }
 
 // single is the value of a flag that takes one: pflag would keep the last one given and forget the others.

@@ -62,7 +62,7 @@ func (p *Program) openText(word string) (*Model, error) {
 		}
 	}
 	if p.about.after("") != "" {
-		return nil, usage("--family, --prior and --levels are for a formula, such as 'y ~ x', and %s is none", word)
+		return nil, usage("--family, --prior and --levels apply to a formula, such as 'y ~ x', and %s is not one", word)
 	}
 	for _, t := range p.textKinds() {
 		if t.named(word) {

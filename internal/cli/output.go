@@ -240,7 +240,7 @@ func state(d results.Draws) string {
 	live, ok := d.(interface{ Live() bool })
 	switch {
 	case run.State == store.Running && run.Cluster != "":
-		return "still going on"
+		return "still running"
 	case run.State == store.Running && ok && !live.Live():
 		return "killed"
 	case run.State == store.Interrupted && run.StoppedAfter != "":

@@ -41,7 +41,7 @@ func (p *pageFlag) wanted() bool { return p.listen != "" }
 // servePage serves a page of the runs in a folder, at a HOST:PORT or the usual place, and says where.
 func (c *command) servePage(listen, folder string) (config.Pages, error) {
 	if c.Daemons.Page == nil {
-		return nil, usage("--page: this program has no page, and drey has: call drey run . --page")
+		return nil, usage("--page: this program has no dashboard: use drey run . --page")
 	}
 	if listen == anywhere {
 		listen = ""
@@ -52,7 +52,7 @@ func (c *command) servePage(listen, folder string) (config.Pages, error) {
 	if err != nil {
 		return nil, asUsage(err)
 	}
-	c.note("the page: " + p.Link())
+	c.note("dashboard: " + p.Link())
 	c.browse(p.Link())
 	return p, nil
 }
@@ -98,7 +98,7 @@ func (p *paged) end(err error) error {
 		if err != nil {
 			p.c.explain(p.c.Err, err)
 		}
-		p.c.note("the page stays until you press Ctrl+C")
+		p.c.note("serving the dashboard until you press Ctrl+C")
 		<-p.outer.Done()
 	}
 	return errors.Join(err, p.page.Close())

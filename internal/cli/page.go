@@ -22,11 +22,11 @@ func (c *command) page() *cobra.Command {
 	f := c.cluster()
 	only, look := false, false
 	cmd := &cobra.Command{
-		Use: "page [DIR] [flags]", Short: "Show runs in a browser: of a cluster, or here in runs/ or DIR", Args: optional("DIR"),
+		Use: "page [DIR] [flags]", Short: "Open the dashboard of a cluster, or of the runs in runs/ or DIR", Args: optional("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 || f.address() == "" {
 				if only || look || f.url != "" {
-					return usage("page: --link, --viewer and --cluster are about the page of a cluster: leave them out, or leave DIR out")
+					return usage("page: --link, --viewer and --cluster apply to a cluster's dashboard: leave them out, or leave DIR out")
 				}
 				return c.pageOf(cmd.Context(), append(args, runsDir)[0])
 			}
@@ -43,8 +43,8 @@ func (c *command) page() *cobra.Command {
 	}
 	cmd.Flags().SortFlags = false
 	f.add(cmd.Flags())
-	cmd.Flags().BoolVar(&only, "link", false, "print a link for another browser, and open none")
-	cmd.Flags().BoolVar(&look, "viewer", false, "a link for somebody who may look at runs, not change them")
+	cmd.Flags().BoolVar(&only, "link", false, "print a link without opening a browser")
+	cmd.Flags().BoolVar(&look, "viewer", false, "make the link read-only")
 	return cmd
 }
 
@@ -64,20 +64,20 @@ func (c *command) showPage(ctx context.Context, m *provision.Cluster, link strin
 	return m.Forward(ctx).Page(func(address string) {
 		u.Host = address
 		_ = show(u.String())
-		c.note("it stays until you press Ctrl+C")
+		c.note("serving the dashboard until you press Ctrl+C")
 	})
 }
 
 // pageOf shows the runs of a folder until the command is interrupted.
 func (c *command) pageOf(ctx context.Context, dir string) error {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return usage("page: %s is no folder with runs: %s run begins one there", dir, c.Name)
+		return usage("page: %s is not a directory of runs: %s run creates one", dir, c.Name)
 	}
 	p, err := c.servePage("", dir)
 	if err != nil {
 		return err
 	}
-	c.note("it stays until you press Ctrl+C")
+	c.note("serving the dashboard until you press Ctrl+C")
 	<-ctx.Done()
 	return p.Close()
 }

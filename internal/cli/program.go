@@ -31,7 +31,7 @@ func openProgram(path, source string) (*Model, error) {
 func (f *programFile) bind(in inputs) (plan.Model, error) {
 	out := plan.Model{Model: f.Model, File: plan.ProgramFile(f.Content, f.source)}
 	if in.asked && in.precision != f.Model.Precision() {
-		return out, usage("--precision %s: the programs in %s compute in %s: export the model anew in that precision", in.precision, f.source, f.Model.Precision())
+		return out, usage("--precision %s: the programs in %s compute in %s: export the model again in that precision", in.precision, f.source, f.Model.Precision())
 	}
 	if in.data.path == "" {
 		return out, nil

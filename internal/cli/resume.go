@@ -16,7 +16,7 @@ import (
 func (c *command) resume() *cobra.Command {
 	o, cluster, more := &outputFlags{}, c.cluster(), local.More{}
 	cmd := &cobra.Command{
-		Use: "resume DIR [flags]", Short: "Go on with a run that was interrupted", Args: arguments("DIR"),
+		Use: "resume DIR [flags]", Short: "Resume an interrupted run", Args: arguments("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := maxTimeRange("resume", cmd.Flags(), more.MaxTime); err != nil {
 				return err
@@ -43,7 +43,7 @@ func (c *command) resume() *cobra.Command {
 func (c *command) extend() *cobra.Command {
 	o, cluster, more := &outputFlags{}, c.cluster(), local.More{}
 	cmd := &cobra.Command{
-		Use: "extend DIR --draws N [flags]", Short: "Add draws to a run: the bits of one longer run", Args: arguments("DIR"),
+		Use: "extend DIR --draws N [flags]", Short: "Add draws to a run, exactly as if it had been longer", Args: arguments("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if more.Draws < 1 {
 				return usage("extend: --draws %d: want at least 1, the number of draws to add to each chain", more.Draws)
@@ -65,7 +65,7 @@ func (c *command) extend() *cobra.Command {
 		},
 	}
 	cmd.Flags().SortFlags = false
-	cmd.Flags().IntVar(&more.Draws, "draws", 0, "kept draws to add to each chain")
+	cmd.Flags().IntVar(&more.Draws, "draws", 0, "number of draws to add to each chain")
 	addMaxTime(cmd.Flags(), &more.MaxTime)
 	o.add(cmd.Flags())
 	cluster.add(cmd.Flags())
@@ -75,7 +75,7 @@ func (c *command) extend() *cobra.Command {
 // goesOn says how to see more of a run of the cluster that was told to go on.
 func (c *command) goesOn(err error, run transport.RunID, o outputFlags) error {
 	if err == nil && !o.quiet && !o.json {
-		c.note(fmt.Sprintf("%s goes on; to see how: %s watch %s", run, c.Name, run))
+		c.note(fmt.Sprintf("%s is running; to follow it: %s watch %s", run, c.Name, run))
 	}
 	return clusterError(err)
 }
@@ -109,6 +109,8 @@ func (c *command) hasStates(dir string) error {
 	if err != nil || run.Cluster == "" {
 		return asUsage(err)
 	}
-	return usage("%s is run %s of a cluster, which has the states of its chains: %s resume %s --cluster URL, or %s extend %s --draws N --cluster URL, goes on there, and %s pull fetches it again",
+	return usage("%s is run %s of a cluster, which holds the states of its chains: "+
+		"continue it there with %s resume %s --cluster URL or %s extend %s --draws N --cluster URL, "+
+		"then download it again with %s pull",
 		dir, run.Cluster, c.Name, run.Cluster, c.Name, run.Cluster, c.Name)
 }

@@ -29,7 +29,7 @@ var errKept = errors.New("nothing was removed")
 func (c *command) rm() *cobra.Command {
 	f := &rmFlags{cluster: c.cluster()}
 	cmd := &cobra.Command{
-		Use: "rm RUN... [flags]", Short: "Remove runs with all their draws, after a question",
+		Use: "rm RUN... [flags]", Short: "Remove runs and their draws, after confirmation",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return usage("%s: RUN is missing: usage: %s", cmd.Name(), cmd.UseLine())
@@ -40,8 +40,8 @@ func (c *command) rm() *cobra.Command {
 	}
 	cmd.Flags().SortFlags = false
 	f.cluster.add(cmd.Flags())
-	cmd.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
-	cmd.Flags().BoolVar(&f.force, "force", false, "remove runs of a cluster that go on, too (default: refuse them)")
+	cmd.Flags().BoolVar(&f.yes, "yes", false, "do not ask for confirmation")
+	cmd.Flags().BoolVar(&f.force, "force", false, "also remove cluster runs that are still running")
 	return cmd
 }
 
@@ -81,7 +81,7 @@ func (c *command) remove(ctx context.Context, f *rmFlags, words []string) error 
 				return clusterError(err)
 			}
 			if r.State < transport.Stopped && !f.force {
-				return usage("rm: run %s goes on (%s): end it first (%s stop %s), or remove it all the same with --force", r.Run, r.State, c.Name, r.Run)
+				return usage("rm: run %s is still running (%s): stop it first (%s stop %s), or remove it anyway with --force", r.Run, r.State, c.Name, r.Run)
 			}
 			if slices.Contains(runs, r.Run) {
 				continue
@@ -126,11 +126,11 @@ func notARun(word string) string {
 func removable(dirs []string) (lines []string, err error) {
 	for _, dir := range dirs {
 		if store.InUse(dir) {
-			return nil, usage("rm: %s is in use: a process goes on with it; stop that first (Ctrl-C, or kill)", dir)
+			return nil, usage("rm: %s is in use by a running process: stop that first (Ctrl-C, or kill)", dir)
 		}
 		r := localRun(dir)
 		if !store.Exists(dir) {
-			r.State = "what is left of a run"
+			r.State = "incomplete run directory"
 		}
 		lines = append(lines, fmt.Sprintf("%s: %s, %s", dir, r.State, phrase.Bytes(r.Bytes)))
 	}
@@ -152,14 +152,14 @@ func (c *command) confirmRemoval(lines []string, yes bool) error {
 		return nil
 	}
 	if !terminal(os.Stdin) {
-		return usage("rm: standard input is no terminal to ask at: --yes removes without asking")
+		return usage("rm: cannot ask for confirmation without a terminal: --yes removes without asking")
 	}
 	for _, line := range lines {
 		c.note("  " + line)
 	}
-	question := "Remove this run and its draws for good?"
+	question := "Permanently remove this run and its draws?"
 	if len(lines) > 1 {
-		question = fmt.Sprintf("Remove these %d runs and their draws for good?", len(lines))
+		question = fmt.Sprintf("Permanently remove these %d runs and their draws?", len(lines))
 	}
 	return ask(os.Stdin, c.Err, question, errKept)
 }

@@ -37,14 +37,14 @@ func (p *Program) Commands() *cobra.Command {
 func (c *command) root() *cobra.Command {
 	p, s := c.Program, c.Streams
 	root := &cobra.Command{
-		Use: p.Name, Short: "MCMC for models written in Go", Args: c.unknownCommand, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Use: p.Name, Short: "Distributed MCMC for formulas, Stan programs and Go models", Args: c.unknownCommand, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		CompletionOptions: cobra.CompletionOptions{HiddenDefaultCmd: true},
 	}
 	if p.daemon != nil {
 		return p.dress(p.daemon(c), s)
 	}
 	if !p.BuiltIn {
-		root.Short = fmt.Sprintf("The model %s: sampling and what follows it", p.Models[0].Name)
+		root.Short = fmt.Sprintf("Sample and analyse the model %s", p.Models[0].Name)
 	}
 	p.dress(root, s)
 	cobra.EnableCommandSorting = false
@@ -110,7 +110,7 @@ func arguments(names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) < len(names) && names[len(args)] == "MODEL":
-			return usage("%s: MODEL is missing: . is that of this directory, drey models lists names: usage: %s", cmd.Name(), cmd.UseLine())
+			return usage("%s: MODEL is missing (. means this directory; drey models lists the built-in ones): usage: %s", cmd.Name(), cmd.UseLine())
 		case len(args) < len(names):
 			return usage("%s: %s is missing: usage: %s", cmd.Name(), names[len(args)], cmd.UseLine())
 		case len(args) > len(names):
@@ -144,7 +144,7 @@ var synonyms = map[string]string{
 var needless = map[string]string{
 	"cores": "every core is used", "num-cores": "every core is used", "threads": "every core is used", "num-threads": "every core is used",
 	"guide":        "guides are fitted by drey fit",
-	"progress-bar": "--quiet shows no progress", "progressbar": "--quiet shows no progress",
+	"progress-bar": "--quiet hides the progress", "progressbar": "--quiet hides the progress",
 }
 
 // flagError says in one line which flag is wrong.
@@ -195,7 +195,7 @@ func wanted(e *pflag.InvalidValueError) string {
 	}
 	switch kind := e.GetFlag().Value.Type(); {
 	case strings.HasPrefix(kind, "uint"):
-		return "a whole number from 0 on"
+		return "a non-negative whole number"
 	case strings.HasPrefix(kind, "int"):
 		return "a whole number"
 	case strings.HasPrefix(kind, "float"):

@@ -76,13 +76,14 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o sampl
 	}
 	if cluster.url == "" { // else it is the workers' matter
 		if terms.Deadline > 0 {
-			return usage("run: --%s %v: the packs of one computer share its cores, so that a late one is at work where the posterior is hard, which the metric has to know: leave it out, or name a --cluster", deadlineFlag, terms.Deadline)
+			return usage("run: --%s %v: on one machine a pack is only late where the posterior is hard, "+
+				"which adaptation must see: leave it out, or name a --cluster", deadlineFlag, terms.Deadline)
 		}
 		if err := c.needEngine(ctx, flags.config.Engine); err != nil {
 			return err
 		}
 	} else if o.page.wanted() {
-		return usage("run: --page is for runs of this computer: %s page --cluster %s opens the page of a cluster", c.Name, cluster.url)
+		return usage("run: --page is for local runs: %s page --cluster %s opens a cluster's dashboard", c.Name, cluster.url)
 	}
 	if flags.each {
 		return c.sampleEach(ctx, m, flags, cluster)
@@ -149,7 +150,7 @@ type there struct {
 func (c *command) sampleThere(ctx context.Context, cluster *clusterFlags, o there) error {
 	cfg := o.cfg
 	if cfg.Overwrite {
-		return usage("run: --overwrite: a run of a cluster is fetched into a directory that is empty or not there")
+		return usage("run: --overwrite: a cluster run is downloaded into a new or empty directory")
 	}
 	if err := empty("--out", cfg.Dir); err != nil {
 		return err
@@ -180,7 +181,7 @@ func (c *command) sampleThere(ctx context.Context, cluster *clusterFlags, o ther
 			cluster.keeps(id, at)
 		} else {
 			how.run, how.latest, place = string(id), false, fmt.Sprintf("%s at %s", id, natsclient.Redacted(cluster.address()))
-			c.note(fmt.Sprintf("the draws stay at the cluster, for %s can't be written here: %s pull %s DIR fetches them", runsDir, c.Name, id))
+			c.note(fmt.Sprintf("the draws stay on the cluster, because %s can't be written here: %s pull %s DIR downloads them", runsDir, c.Name, id))
 		}
 		d, err := results.Open(at)
 		if err != nil {
@@ -217,7 +218,7 @@ func (c *command) room(dir string, unnamed bool) (string, error) {
 	}
 	dir, _, err = c.scratch.directory("drey-pull-")
 	if err != nil {
-		return "", usage("neither %s nor a temporary directory can be written: name one by --out (%w)", runsDir, err)
+		return "", usage("neither %s nor a temporary directory can be written: name one with --out (%w)", runsDir, err)
 	}
 	return dir, nil
 }
@@ -236,9 +237,9 @@ func (c *command) vacant(dir string, overwrite bool) error {
 		return nil
 	}
 	if _, err := os.Stat(filepath.Join(dir, "run.json")); err == nil {
-		return usage("--out %s already holds a run: go on with it by %s resume %s, replace it with --overwrite, or choose another --out", dir, c.call(), dir)
+		return usage("--out %s already holds a run: continue it with %s resume %s, replace it with --overwrite, or choose another --out", dir, c.call(), dir)
 	}
-	return usage("--out %s is not empty: choose another (%s resume goes on with a run, --overwrite replaces one)", dir, c.call())
+	return usage("--out %s is not empty: choose another (%s resume continues a run, --overwrite replaces one)", dir, c.call())
 }
 
 // defaultDir returns a directory in runs/ that is free.
@@ -284,7 +285,7 @@ func (c *command) finish(r *local.Result, cause error, dir string, o outputFlags
 	defer func() { err = errors.Join(err, r.Draws.Close()) }()
 	if cause != nil {
 		if errors.Is(cause, errInterrupted) {
-			return fmt.Errorf("%w: %s of each chain kept in %s%s; to go on: %s resume %s", errInterrupted, summary.Count(r.Draws.Len(store.Sampling), "draw"), dir, drawless(r.Draws), c.call(), dir)
+			return fmt.Errorf("%w: %s of each chain kept in %s%s; to continue: %s resume %s", errInterrupted, summary.Count(r.Draws.Len(store.Sampling), "draw"), dir, drawless(r.Draws), c.call(), dir)
 		}
 		return cause
 	}

@@ -25,7 +25,7 @@ func (c *command) keepCerts(ctx context.Context, name string, hosts []string) er
 		return err
 	}
 	if len(written) == 0 {
-		return say(c.Out, "all certificates are there\n")
+		return say(c.Out, "all certificates exist\n")
 	}
 	return say(c.Out, fmt.Sprintf("made certificates: %s\n", strings.Join(written, ", ")))
 }

@@ -22,7 +22,7 @@ func (c *command) sensitivity() *cobra.Command {
 	var priors []string
 	asJSON, cluster := false, c.cluster()
 	cmd := &cobra.Command{
-		Use: "sensitivity [DIR] [flags]", Short: "See how a run's posterior depends on the prior and on the data", Args: optional("DIR"),
+		Use: "sensitivity [DIR] [flags]", Short: "Measure prior and likelihood sensitivity by power-scaling", Args: optional("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return cluster.fetched(cmd.Context(), args, func(at place) error {
 				list, err := c.sensitivities(cmd.Context(), at, priors)
@@ -37,8 +37,8 @@ func (c *command) sensitivity() *cobra.Command {
 		},
 	}
 	cmd.Flags().SortFlags = false
-	cmd.Flags().StringSliceVar(&priors, "prior", nil, "`sites` whose priors are scaled (default: all latent ones)")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object a parameter, in a list")
+	cmd.Flags().StringSliceVar(&priors, "prior", nil, "`sites` whose priors are power-scaled (default: all latent sites)")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print a JSON list with one object per parameter")
 	cluster.add(cmd.Flags())
 	return cmd
 }

@@ -28,11 +28,11 @@ func (r *runFlags) strategy() (bool, error) {
 	case err == nil && isFile:
 		return false, usage("%s: --init %[2]s: there is a file of this name, too: write --init ./%[2]s for it, or --init-strategy %[2]s", r.command, r.init)
 	case err == nil && r.flags.Changed("init-strategy"):
-		return false, usage("%s: --init %s and --init-strategy %s both say where chains start: leave one out", r.command, r.init, r.config.InitStrategy)
+		return false, usage("%s: --init %s and --init-strategy %s both set the initial values: leave one out", r.command, r.init, r.config.InitStrategy)
 	case err != nil && !isFile && strings.HasPrefix(r.init, string(model.InitUniform)+":"):
 		return false, usage("%s: --init %s: want a positive radius after the colon, as in uniform:0.5", r.command, r.init)
 	case err != nil && !isFile && !strings.ContainsAny(r.init, "./\\"):
-		return false, usage("%s: --init %s is neither a file nor a way to start: want uniform, uniform:RADIUS, median, mean, prior, feasible, or a JSON file of values", r.command, r.init)
+		return false, usage("%s: --init %s is neither a file nor an initialisation strategy: want uniform, uniform:RADIUS, median, mean, prior, feasible, or a JSON file of values", r.command, r.init)
 	}
 	return err == nil, nil
 }

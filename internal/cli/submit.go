@@ -41,7 +41,8 @@ func (s *submitFlags) add(f *pflag.FlagSet, p *Program) {
 	f.StringVar(&s.terms.Folder, "shared-folder", "", "`directory` that all workers can read, for data that do not fit in memory (default: the cluster stores them)")
 	s.run.addModel(f, p)
 	s.run.addStop(f)
-	f.Lookup("batch").Usage = "chains of a pack, which one worker runs at a time (default: 1, more where there are over 64 chains; for xla at least 8)"
+	f.Lookup("batch").Usage = "chains per pack, the unit that a worker runs " +
+		"(default: 1, more with over 64 chains; at least 8 on XLA)"
 }
 
 // deadlineFlag is the name of the flag that lets the clock have a say in warmup.
@@ -74,7 +75,7 @@ func (s *submitFlags) ranges() error {
 func (c *command) submit() *cobra.Command {
 	flags := &submitFlags{run: &runFlags{command: "submit"}, cluster: *c.cluster()}
 	cmd := &cobra.Command{
-		Use: c.useLine("submit"), Short: "Begin a run on a cluster: prints its id", Args: arguments("MODEL"),
+		Use: c.useLine("submit"), Short: "Submit a run to a cluster and print its ID", Args: arguments("MODEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			m, err := c.find(args[0])
 			if err != nil {

@@ -19,13 +19,13 @@ import (
 func (c *command) summary() *cobra.Command {
 	how, cluster := reporting{prob: defaultProb, hpdi: true}, c.cluster()
 	cmd := &cobra.Command{
-		Use: "summary [DIR] [flags]", Short: "Print the summary of a run: the latest, or that in DIR", Args: optional("DIR"),
+		Use: "summary [DIR] [flags]", Short: "Summarise the latest run, or the one in DIR", Args: optional("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := probability(how.prob); err != nil {
 				return err
 			}
 			if given := cmd.Flags().Changed; how.json && (given("sites") || given("sort")) {
-				return usage("summary: --json has all parameters by their names: leave out --sites and --sort")
+				return usage("summary: --json always lists all parameters by name: leave out --sites and --sort")
 			}
 			if err := how.checkFile(); err != nil {
 				return err
@@ -46,12 +46,12 @@ func (c *command) summary() *cobra.Command {
 	}
 	cmd.Flags().SortFlags = false
 	cmd.Flags().BoolVar(&how.json, "json", false, "print one JSON object")
-	cmd.Flags().Float64Var(&how.prob, "prob", how.prob, "probability of the intervals")
-	cmd.Flags().StringSliceVar(&how.view.Sites, "sites", nil, "`sites` to show, or elements of them (default: all)")
+	cmd.Flags().Float64Var(&how.prob, "prob", how.prob, "probability of the credible intervals")
+	cmd.Flags().StringSliceVar(&how.view.Sites, "sites", nil, "`sites` or elements to show (default: all)")
 	how.view.Sort = summary.Worst
-	cmd.Flags().Var(&choice{&how.view.Sort, summary.Orders()}, "sort", "which rows come first")
-	cmd.Flags().BoolVar(&how.view.All, "all", false, "show all rows, not a screen of them")
-	cmd.Flags().StringVar(&how.to, "to", "", "`file` for a spreadsheet: a table with all digits, .xlsx or .csv")
+	cmd.Flags().Var(&choice{&how.view.Sort, summary.Orders()}, "sort", "order of the rows")
+	cmd.Flags().BoolVar(&how.view.All, "all", false, "show all rows instead of one screenful")
+	cmd.Flags().StringVar(&how.to, "to", "", "write the table at full precision to an .xlsx or .csv `file`")
 	cluster.add(cmd.Flags())
 	return cmd
 }
@@ -64,7 +64,7 @@ func (how *reporting) checkFile() error {
 	case how.json:
 		return usage("summary: --json prints an object, --to writes a table: leave one out")
 	case !slices.Contains(summary.FileFormats, how.fileFormat()):
-		return usage("summary: --to %s: the name has to end in .xlsx or .csv", how.to)
+		return usage("summary: --to %s: the name must end in .xlsx or .csv", how.to)
 	}
 	return nil
 }

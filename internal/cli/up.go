@@ -23,14 +23,15 @@ const mostWorkers = 256
 
 func (c *command) up() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "up", Short: "Start a cluster, here, by ssh or on Kubernetes; alone, list them", Args: c.unknownCommand,
+		Use: "up", Short: "Start a cluster (local, ssh, Slurm, Kubernetes), or list clusters", Args: c.unknownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return c.listClusters(cmd.Context(), provision.List()) },
 	}
 	name, want := localName, provision.Crew{}
 	local := &cobra.Command{
-		Use: "local [flags]", Short: "Start a cluster on this machine, or what has died of it", Args: arguments(),
-		Long: "Start a coordinator and workers on this machine, or what has died of them. They go on when the command has ended. " +
-			"After a restart of the machine the next drey up local goes on with their runs. Commands use this cluster from then on; drey down ends and removes it.",
+		Use: "local [flags]", Short: "Start a cluster on this machine, or restart its processes", Args: arguments(),
+		Long: "Start a coordinator and workers in the background on this machine, or restart those that have died. " +
+			"After a reboot, drey up local resumes their runs. " +
+			"Later commands use this cluster; drey down stops and removes it.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !transport.IsToken(name) {
 				return usage("--name %q: want 1 to %d letters, digits, - and _", name, transport.MaxToken)
@@ -42,16 +43,16 @@ func (c *command) up() *cobra.Command {
 		},
 	}
 	local.Flags().SortFlags = false
-	addCrew(local.Flags(), &want, "processes that share this machine's cores")
-	local.Flags().StringVar(&name, "name", name, "of the cluster, for --cluster and drey down")
+	addCrew(local.Flags(), &want, "worker processes, which share this machine's cores")
+	local.Flags().StringVar(&name, "name", name, "name of the cluster, for --cluster and drey down")
 	cmd.AddCommand(grouped("", local, c.upSSH(), c.upSlurm(), c.upKubernetes())...)
 	return cmd
 }
 
 // addCrew defines the flags that say which workers a machine is to have.
 func addCrew(f *pflag.FlagSet, want *provision.Crew, workers string) {
-	f.IntVar(&want.Workers, "workers", 0, workers+" (default: as many as there were, or 1)")
-	f.Var(&choice{&want.Engine, engines.Names()}, "engine", "what runs the models (default: as before, or auto)")
+	f.IntVar(&want.Workers, "workers", 0, workers+" (default: as before, or 1)")
+	f.Var(&choice{&want.Engine, engines.Names()}, "engine", "compute backend (default: as before, or auto)")
 }
 
 func checkCrew(cmd *cobra.Command, want provision.Crew) error {

@@ -23,18 +23,20 @@ const mostPods = 10000
 func (c *command) upKubernetes() *cobra.Command {
 	name, where, want := kubernetesName, provision.Where{}, provision.Options{}
 	cmd := &cobra.Command{
-		Use: "k8s [flags]", Short: "Make a cluster on Kubernetes, or join the one there is", Args: arguments(),
-		Long: "Make a cluster where kubectl leads, and wait until it is ready. Workers come when there is a run, and go when nobody has needed them for five minutes. " +
-			"Commands use this cluster from then on; drey down removes it. One that others have made is joined, and left as it is.",
+		Use: "k8s [flags]", Short: "Create a cluster on Kubernetes, or join an existing one", Args: arguments(),
+		Long: "Create a cluster in kubectl's current context, and wait until it is ready. " +
+			"Workers start when a run is submitted, and stop after five idle minutes. " +
+			"Later commands use this cluster; drey down removes it. " +
+			"A cluster that someone else created is joined and left unchanged.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !provision.IsLabel(name) {
-				return usage("--name %q: want 1 to %d small letters, digits and -, a letter first", name, provision.MostLabel)
+				return usage("--name %q: want 1 to %d lower-case letters, digits and -, starting with a letter", name, provision.MostLabel)
 			}
 			if cmd.Flags().Changed("workers") && (want.Workers < 1 || want.Workers > mostPods) {
 				return usage("--workers %d: want 1 to %d", want.Workers, mostPods)
 			}
 			if want.Image != "" && strings.LastIndexByte(want.Image, ':') <= strings.LastIndexByte(want.Image, '/') {
-				return usage("--image %q: want NAME:TAG, with another tag for each image", want.Image)
+				return usage("--image %q: want NAME:TAG, with a distinct tag for each image", want.Image)
 			}
 			if want.GPU && want.Workers == 0 {
 				want.Workers = 1
@@ -44,12 +46,12 @@ func (c *command) upKubernetes() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.IntVar(&want.Workers, "workers", 0, "the most that there may be (default: 10, of a processor each)")
-	f.BoolVar(&want.GPU, "gpu", false, "each worker has a GPU")
-	f.StringVar(&want.Image, "image", "", "`NAME:TAG` of drey's image, where the nodes can pull it (default: drey:1, for nodes that have it)")
-	f.StringVar(&where.Context, "context", "", "`name` of a context of your kubeconfig (default: the current one)")
-	f.StringVar(&where.Namespace, "namespace", "", "`name` of a namespace, which is made if it is not there (default: the context's)")
-	f.StringVar(&name, "name", name, "of the cluster, for --cluster and drey down")
+	f.IntVar(&want.Workers, "workers", 0, "maximum number of workers (default: 10, with one CPU each)")
+	f.BoolVar(&want.GPU, "gpu", false, "give each worker a GPU")
+	f.StringVar(&want.Image, "image", "", "`NAME:TAG` of a drey image that the nodes can pull (default: drey:1, if the nodes have it)")
+	f.StringVar(&where.Context, "context", "", "`name` of the kubeconfig context (default: the current one)")
+	f.StringVar(&where.Namespace, "namespace", "", "`name` of the namespace, created if necessary (default: the context's)")
+	f.StringVar(&name, "name", name, "name of the cluster, for --cluster and drey down")
 	return cmd
 }
 
@@ -80,7 +82,7 @@ func (c *command) startKubernetes(ctx context.Context, name string, where provis
 	if k.Joined {
 		how = "was there already, and is joined"
 	}
-	return say(c.Out, fmt.Sprintf("%s %s in namespace %s of %s, with %s; workers come with the first run\n",
+	return say(c.Out, fmt.Sprintf("%s %s in namespace %s of %s, with %s; workers start with the first run\n",
 		name, how, k.Namespace, k.Context, summary.Count(k.Coordinators, "coordinator")))
 }
 

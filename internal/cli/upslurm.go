@@ -18,9 +18,10 @@ const slurmName = "slurm"
 func (c *command) upSlurm() *cobra.Command {
 	name, want := slurmName, provision.Tasks{}
 	cmd := &cobra.Command{
-		Use: "slurm [flags] [-- FLAGS of sbatch]", Short: "Start a cluster whose workers are tasks of Slurm, or more of them",
-		Long: "Start a coordinator on this machine, and have Slurm find nodes for workers. Flags of sbatch follow --, for example -- --partition=gpu --gres=gpu:1 --time=4:00:00. " +
-			"Workers that have had nothing to do for 15 minutes leave their nodes; call this again to have new ones.",
+		Use: "slurm [flags] [-- FLAGS of sbatch]", Short: "Start a cluster whose workers are Slurm tasks, or add workers",
+		Long: "Start a coordinator on this machine, and submit workers to Slurm. " +
+			"Flags for sbatch follow --, for example -- --partition=gpu --gres=gpu:1 --time=4:00:00. " +
+			"Workers release their nodes after 15 idle minutes; run this command again for new ones.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if dash := cmd.ArgsLenAtDash(); dash > 0 || dash < 0 && len(args) > 0 {
 				return usage("unexpected argument %q: flags of sbatch follow --", args[0])
@@ -38,9 +39,9 @@ func (c *command) upSlurm() *cobra.Command {
 		},
 	}
 	cmd.Flags().SortFlags = false
-	addCrew(cmd.Flags(), &want.Crew, "tasks, of 4 cores each unless sbatch's --cpus-per-task says otherwise")
-	cmd.Flags().StringVar(&want.Address, "address", "", "`name` by which nodes reach this machine (default: its own)")
-	cmd.Flags().StringVar(&name, "name", name, "of the cluster, for --cluster and drey down")
+	addCrew(cmd.Flags(), &want.Crew, "number of tasks, with 4 cores each unless sbatch's --cpus-per-task is given")
+	cmd.Flags().StringVar(&want.Address, "address", "", "host `name` at which the nodes reach this machine (default: its host name)")
+	cmd.Flags().StringVar(&name, "name", name, "name of the cluster, for --cluster and drey down")
 	return cmd
 }
 
@@ -72,7 +73,7 @@ func (c *command) startSlurm(ctx context.Context, name string, want provision.Ta
 	}
 	text := fmt.Sprintf("%s runs at %s, with %s", name, m.URL, summary.Count(working, "worker"))
 	if waiting > 0 {
-		text += fmt.Sprintf("; for %s Slurm looks for nodes", summary.Count(waiting, "worker"))
+		text += fmt.Sprintf("; %s queued in Slurm", summary.Count(waiting, "worker"))
 	}
 	return say(c.Out, text+"\n")
 }

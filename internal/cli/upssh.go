@@ -24,9 +24,10 @@ const sshName = "ssh"
 func (c *command) upSSH() *cobra.Command {
 	name, want := sshName, provision.SSH{}
 	cmd := &cobra.Command{
-		Use: "ssh [HOST…] [flags]", Short: "Start a cluster on machines that ssh reaches, or what has died of it",
-		Long: "Start workers on other machines, and their coordinator on this one, which then has to stay on, or on one of them. drey copies itself there; ssh HOST has to work without a password. " +
-			"The machines named are those that the cluster has from then on; without any, what has died is started again.",
+		Use: "ssh [HOST…] [flags]", Short: "Start a cluster over ssh, or restart its processes",
+		Long: "Start workers on other machines. The coordinator runs on one of them, or on this machine, " +
+			"which must then stay on. drey copies itself to each host; ssh HOST must work without a password. " +
+			"The hosts given replace the cluster's hosts; without any, processes that have died are restarted.",
 		RunE: func(cmd *cobra.Command, hosts []string) error {
 			if !transport.IsToken(name) {
 				return usage("--name %q: want 1 to %d letters, digits, - and _", name, transport.MaxToken)
@@ -36,11 +37,11 @@ func (c *command) upSSH() *cobra.Command {
 					break
 				}
 				if strings.HasPrefix(h, "-") || strings.ContainsAny(h, " \t\n") || h == "" {
-					return usage("%q is no machine that ssh knows", h)
+					return usage("%q is not a valid ssh host", h)
 				}
 				for _, other := range hosts[:i] {
 					if h == other {
-						return usage("%s is there twice: --workers 2 starts two workers on each machine", h)
+						return usage("%s is named twice: --workers 2 starts two workers on each machine", h)
 					}
 				}
 			}
@@ -52,9 +53,10 @@ func (c *command) upSSH() *cobra.Command {
 		},
 	}
 	cmd.Flags().SortFlags = false
-	addCrew(cmd.Flags(), &want.Crew, "processes that share the cores of each machine")
-	cmd.Flags().StringVar(&want.Coordinator, "coordinator", "", "`HOST` that has the coordinator and keeps the draws, so that runs go on without this machine (default: this machine)")
-	cmd.Flags().StringVar(&name, "name", name, "of the cluster, for --cluster and drey down")
+	addCrew(cmd.Flags(), &want.Crew, "worker processes per machine, which share its cores")
+	cmd.Flags().StringVar(&want.Coordinator, "coordinator", "", "`HOST` that runs the coordinator and stores the draws, "+
+		"so that runs continue without this machine (default: this machine)")
+	cmd.Flags().StringVar(&name, "name", name, "name of the cluster, for --cluster and drey down")
 	return cmd
 }
 
@@ -62,7 +64,7 @@ func (c *command) upSSH() *cobra.Command {
 func dreyItself() (program string, daemon func(args ...string) *exec.Cmd, err error) {
 	program, err = os.Executable()
 	if err != nil {
-		return "", nil, fmt.Errorf("the program of the cluster's processes: %w", err)
+		return "", nil, fmt.Errorf("finding drey's own executable: %w", err)
 	}
 	return program, func(args ...string) *exec.Cmd {
 		cmd := exec.Command(program, args...)
@@ -84,7 +86,7 @@ func (c *command) startSSH(ctx context.Context, name string, want provision.SSH)
 	case m.Kubernetes != nil:
 		return usage("the cluster %s is on Kubernetes: choose another --name", name)
 	case len(want.Hosts)+len(m.Hosts) == 0 && want.Coordinator == "":
-		return usage("on which machines? drey up ssh HOST… names them as ssh does")
+		return usage("no hosts are named: drey up ssh HOST… takes the names that ssh takes")
 	}
 	var doing atomic.Value
 	doing.Store("starting the cluster")
@@ -105,7 +107,7 @@ func (c *command) startSSH(ctx context.Context, name string, want provision.SSH)
 // tunnel is the process that keeps the tunnel of a machine.
 func (c *command) tunnel() *cobra.Command {
 	return &cobra.Command{
-		Use: "tunnel HOST ADDRESS PORT…", Short: "Have ports of a machine lead to an address here", Hidden: true, Args: cobra.MinimumNArgs(3),
+		Use: "tunnel HOST ADDRESS PORT…", Short: "Forward ports of another machine to a local address", Hidden: true, Args: cobra.MinimumNArgs(3),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return provision.Tunnel(cmd.Context(), args[0], args[2:], args[1], slog.New(slog.NewTextHandler(c.Err, nil)), func() { _, _ = fmt.Fprintln(c.Out, args[1]) })
 		},
@@ -114,7 +116,7 @@ func (c *command) tunnel() *cobra.Command {
 
 // crew is what drey up ssh calls on other machines.
 func (c *command) crew() *cobra.Command {
-	cmd := &cobra.Command{Use: "crew", Short: "The workers that this machine has for a cluster elsewhere", Hidden: true, Args: c.unknownCommand}
+	cmd := &cobra.Command{Use: "crew", Short: "Manage this machine's workers of a remote cluster", Hidden: true, Args: c.unknownCommand}
 	on := func(name string, do func(context.Context, *provision.Cluster) error) *cobra.Command {
 		sub := &cobra.Command{Use: name + " FOLDER", Short: name + " the workers", Args: arguments("FOLDER"), RunE: func(cmd *cobra.Command, args []string) error {
 			m, err := provision.At(args[0])
@@ -138,8 +140,8 @@ func (c *command) crew() *cobra.Command {
 		}
 		return say(c.Out, at+"\n")
 	})
-	lead.Flags().StringVar(&address, "address", "", "`name` by which others reach this machine")
-	lead.Flags().StringVar(&release, "release", "", "`mark` of the program and its credentials")
+	lead.Flags().StringVar(&address, "address", "", "host `name` at which others reach this machine")
+	lead.Flags().StringVar(&release, "release", "", "`fingerprint` of the program and its credentials")
 	start := on("up", func(ctx context.Context, m *provision.Cluster) error {
 		_, daemon, err := dreyItself()
 		if err != nil {
@@ -149,7 +151,7 @@ func (c *command) crew() *cobra.Command {
 	})
 	addCrew(start.Flags(), &want, "processes")
 	start.Flags().StringVar(&url, "cluster", "", "`URL` of the cluster")
-	start.Flags().StringVar(&release, "release", "", "`mark` of the program and its credentials")
+	start.Flags().StringVar(&release, "release", "", "`fingerprint` of the program and its credentials")
 	on("down", func(_ context.Context, m *provision.Cluster) error { return m.Leave() })
 	on("count", func(_ context.Context, m *provision.Cluster) error {
 		text := fmt.Sprint(m.Working())

@@ -22,7 +22,7 @@ func (c *command) watch() *cobra.Command {
 	f := c.cluster()
 	asJSON := false
 	cmd := &cobra.Command{
-		Use: "watch [RUN] [flags]", Short: "Show how a run on a cluster goes: the latest, or RUN", Args: optional("RUN"),
+		Use: "watch [RUN] [flags]", Short: "Show the progress of the latest cluster run, or of RUN", Args: optional("RUN"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return f.withRun(cmd.Context(), args, func(conn *client.Client, r transport.RunSummary) error {
 				return c.follow(cmd.Context(), conn, r.Run, clusterDisplay(c.Out, asJSON))
@@ -31,7 +31,7 @@ func (c *command) watch() *cobra.Command {
 	}
 	cmd.Flags().SortFlags = false
 	f.add(cmd.Flags())
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print a JSON object a line")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object per line")
 	return cmd
 }
 
@@ -86,7 +86,7 @@ func (c *command) follow(ctx context.Context, conn *client.Client, run transport
 	case unread(err):
 		return err
 	case errors.Is(err, errInterrupted):
-		return fmt.Errorf("%w: run %s goes on; to see more of it: %s watch %s", errInterrupted, run, c.Name, run)
+		return fmt.Errorf("%w: run %s continues; to follow it: %s watch %s", errInterrupted, run, c.Name, run)
 	case err != nil:
 		return err
 	case last.State == transport.Failed:

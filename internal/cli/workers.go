@@ -37,7 +37,7 @@ func (c *command) workers() *cobra.Command {
 					}
 					return nil
 				case len(workers) == 0 && f.scales():
-					return say(c.Out, "the cluster has no workers: they come with the next run\n")
+					return say(c.Out, "the cluster has no workers: they start with the next run\n")
 				case len(workers) == 0:
 					_, err := fmt.Fprintf(c.Out, "the cluster has no workers: %s worker --cluster %s starts one\n", c.Name, natsclient.Redacted(f.address()))
 					return err
@@ -48,7 +48,7 @@ func (c *command) workers() *cobra.Command {
 	}
 	cmd.Flags().SortFlags = false
 	f.add(cmd.Flags())
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print a JSON object a line")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object per line")
 	return cmd
 }
 

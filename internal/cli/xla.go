@@ -20,7 +20,7 @@ import (
 
 func (c *command) xla() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "xla", Short: "Install what runs models on GPUs and TPUs", Args: c.unknownCommand,
+		Use: "xla", Short: "Install XLA plugins, which run models on GPUs and TPUs", Args: c.unknownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	var yes bool
@@ -28,7 +28,7 @@ func (c *command) xla() *cobra.Command {
 	platforms := slices.Clone(plugin.Platforms)
 	slices.Reverse(platforms)
 	install := &cobra.Command{
-		Use: "install " + strings.Join(platforms, "|") + " [flags]", Short: "Fetch the XLA plugin of a platform, checked by its digest", Args: arguments("PLATFORM"),
+		Use: "install " + strings.Join(platforms, "|") + " [flags]", Short: "Download a platform's XLA plugin and verify its checksum", Args: arguments("PLATFORM"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !slices.Contains(platforms, args[0]) {
 				return usage("xla install: unknown platform %q%s (platforms: %s)", args[0], suggestion(args[0], platforms), strings.Join(platforms, ", "))
@@ -36,8 +36,8 @@ func (c *command) xla() *cobra.Command {
 			return c.installPlugin(cmd.Context(), args[0], from, yes)
 		},
 	}
-	install.Flags().BoolVar(&yes, "yes", false, "do not ask")
-	install.Flags().StringVar(&from, "from", "", "`path` of a directory that has the wheels, or of a plugin of your own (a shared library)")
+	install.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
+	install.Flags().StringVar(&from, "from", "", "`path` of a directory with the wheels, or of your own plugin (a shared library)")
 	cmd.AddCommand(install)
 	return cmd
 }
@@ -69,7 +69,7 @@ func (c *command) installPlugin(ctx context.Context, platform, from string, yes 
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(c.Out, "%s is installed; drey doctor says if it works here\n", path)
+	_, err = fmt.Fprintf(c.Out, "%s is installed; drey doctor checks whether it works here\n", path)
 	return err
 }
 
@@ -101,7 +101,7 @@ func (c *command) propose(r plugin.Release, from, dir string) {
 // confirm asks a question on the terminal. Where there is none the error says how to do without.
 func (c *command) confirm(question string) error {
 	if !terminal(os.Stdin) {
-		return usage("xla install: standard input is no terminal to ask at: --yes installs without asking")
+		return usage("xla install: cannot ask for confirmation without a terminal: --yes installs without asking")
 	}
 	return ask(os.Stdin, c.Err, question, errDeclined)
 }

@@ -37,7 +37,7 @@ func (c *cuts) Kept(pack transport.PackID, index uint64, previous transport.Dige
 	}
 	x, err := worker.DecodeCut(raw)
 	if err == nil && (x.Pack != pack || x.Index != index || index > 0 && x.Previous != previous) {
-		err = fmt.Errorf("the unfinished block %d of pack %d is another's", index, pack)
+		err = fmt.Errorf("the unfinished block %d of pack %d belongs to another pack or position", index, pack)
 	}
 	return x, err
 }

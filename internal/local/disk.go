@@ -120,7 +120,7 @@ func (d *disk) syncAll() error {
 		}
 	}
 	if err := errors.Join(errs...); err != nil {
-		return fmt.Errorf("it is not certain that %s outlives a power failure: %w", d.dir, err)
+		return fmt.Errorf("%s may not survive a power failure: %w", d.dir, err)
 	}
 	return nil
 }

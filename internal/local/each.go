@@ -36,7 +36,7 @@ type shared struct {
 // NewFitter returns a Fitter of runs with a configuration, which has a seed. Their draws are as plan.Series says.
 func NewFitter(cfg plan.Config) (*Fitter, error) {
 	if cfg.Traits().Likelihood != settings.FullLikelihood {
-		return nil, fmt.Errorf("--kernel %s is for one data set of many rows", cfg.Kernel)
+		return nil, fmt.Errorf("--kernel %s is for a single large data set", cfg.Kernel)
 	}
 	if cfg.Kernel == plan.KernelAuto {
 		cfg.Kernel = string(chain.NUTS)

@@ -23,7 +23,7 @@ const (
 	worthAFlow = 0.5
 	// closeFlow is the efficiency of its weighted draws from which on a flow is taken without a trial. One that is further off can be worse than none.
 	closeFlow = 0.25
-	// trialDraws are those of each chain of a trial, in which a flow has to give dearFlow times the effective draws a leapfrog step: its steps cost more.
+	// trialDraws are those of each chain of a trial, in which a flow has to give dearFlow times the ESS per leapfrog step: its steps cost more.
 	trialDraws, dearFlow = 500, 1.5
 	// widestFlow is the most parameters that one is learnt for: the autoregressive one has 6 times their square, and then takes half a minute.
 	widestFlow = 200
@@ -97,7 +97,7 @@ func learn(ctx context.Context, cfg plan.Config, m plan.Model) (flow plan.Docume
 	if best < -worthAFlow {
 		return flow, "none, since no flow was found that is as good as the best normal distribution", nil
 	}
-	return flow, fmt.Sprintf("none, since a matrix fits as well: a flow adds %.1f to the ELBO of the best normal distribution", max(0, best)), nil
+	return flow, fmt.Sprintf("none, since a mass matrix fits as well: a flow adds %.1f to the ELBO of the best normal distribution", max(0, best)), nil
 }
 
 // keep returns the flow that a fit has found, which gains something over the best normal distribution, unless it is rough and chains are no faster in it.
@@ -121,7 +121,7 @@ func keep(ctx context.Context, fit plan.Config, m plan.Model, f *results.Fit, ga
 		yields[i] = s.MinESS() / float64(s.Leapfrogs)
 	}
 	if ratio := yields[1] / yields[0]; ratio < dearFlow {
-		return plan.Document{}, fmt.Sprintf("none, since the flow is rough: in a trial it gave %.2g times the effective draws a leapfrog step", ratio), nil
+		return plan.Document{}, fmt.Sprintf("none, since the flow is rough: in a trial it gave %.2g times the ESS per leapfrog step", ratio), nil
 	}
 	return flow, note, nil
 }

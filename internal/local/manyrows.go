@@ -29,5 +29,6 @@ func manyRowsNote(p *plan.Plan) string {
 	if rows < manyRows {
 		return ""
 	}
-	return fmt.Sprintf("Note: each step reads %d rows. --kernel surrogate makes exact draws, too, and reads them about once a draw: interrupt (Ctrl-C) and run again with it.", rows)
+	return fmt.Sprintf("Note: each step reads %d rows. --kernel surrogate is also exact, and reads them about once per draw: "+
+		"interrupt (Ctrl-C) and run again with it.", rows)
 }

@@ -75,7 +75,7 @@ func openWhole(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journ
 		return nil, nil, errors.Join(err, w.Close())
 	}
 	if _, known := stateOf(j); !known && !w.Fresh() {
-		err = fmt.Errorf("%s has draws, and no coordinator.log that says how they came about", dir)
+		err = fmt.Errorf("%s has draws, but no coordinator.log that records them", dir)
 	}
 	if err == nil {
 		err = adopt(j, w, "")

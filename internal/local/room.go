@@ -23,11 +23,12 @@ func checkMemory(p *plan.Plan, run *store.Run) error {
 	free := float64(freeMemory())
 	chains := float64(p.Config.Chains)
 	if need := chains * (chainBytes + parameterBytes*float64(p.Bundle.Manifest.Dimension)); need > free {
-		return &plan.InputError{Err: fmt.Errorf("%d chains of this model take about %s of memory, and %s are free: take fewer chains, or a cluster, whose workers share them",
+		return &plan.InputError{Err: fmt.Errorf("%d chains of this model take about %s of memory, and %s are free: "+
+			"use fewer chains, or spread them over a cluster",
 			p.Config.Chains, phrase.Bytes(need), phrase.Bytes(free))}
 	}
 	if need := chains * float64(p.Config.Draws) * float64(run.Schema.RowBytes()); p.Config.Dir == "" && need > free {
-		return &plan.InputError{Err: fmt.Errorf("%d × %d draws take %s of memory, and %s are free: keep them in a directory, or take fewer",
+		return &plan.InputError{Err: fmt.Errorf("%d × %d draws take %s of memory, and %s are free: store them in a directory, or use fewer",
 			p.Config.Chains, p.Config.Draws, phrase.Bytes(need), phrase.Bytes(free))}
 	}
 	return nil

@@ -123,7 +123,7 @@ func GoOn(ctx context.Context, dir string, more More, m plan.Model, events func(
 		return nil, err
 	}
 	if err := m.CheckAgainst(run, p.Bundle, version.Of(p.Engine)); err != nil {
-		return nil, fmt.Errorf("%s can't go on: %w", dir, err)
+		return nil, fmt.Errorf("%s can't be resumed: %w", dir, err)
 	}
 	d := newDisk(nil, dir)
 	if err := d.syncAll(); err != nil { // a process that was killed may have left files that waited

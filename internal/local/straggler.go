@@ -43,6 +43,8 @@ func stragglerNote(chain int, times float64, from string) string {
 	if from == string(start) {
 		start = model.InitMedian
 	}
-	return fmt.Sprintf("Note: chain %d takes %.0f times as many steps a draw as others: it may be stuck far from the posterior, and the run waits for it. To start elsewhere, interrupt (Ctrl-C) and run again with --init %s.",
+	return fmt.Sprintf("Note: chain %d takes %.0f times as many steps per draw as the others: "+
+		"it may be stuck far from the posterior, and the run waits for it. "+
+		"To start elsewhere, interrupt (Ctrl-C) and run again with --init %s.",
 		chain, times, start)
 }

@@ -33,7 +33,7 @@ func Main(p *cli.Program, args []string) int {
 func stanCommand() *cobra.Command {
 	var o cmdstan.Options
 	install := &cobra.Command{
-		Use: "install DIR [flags]", Short: "Make a folder that brms, cmdstanr and cmdstanpy take for CmdStan", Args: cli.Arguments("DIR"),
+		Use: "install DIR [flags]", Short: "Create a directory that brms, cmdstanr and cmdstanpy use as CmdStan", Args: cli.Arguments("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir, err := installed(args[0], o)
 			if err == nil {
@@ -42,10 +42,10 @@ func stanCommand() *cobra.Command {
 			return err
 		},
 	}
-	install.Flags().StringVar(&o.Cluster, "cluster", "", "draw chains on the cluster at `URL`, nats://HOST:PORT or a name")
+	install.Flags().StringVar(&o.Cluster, "cluster", "", "sample on a cluster: its name or `URL`, nats://HOST:PORT")
 	install.Flags().StringVar(&o.Certs, "certs", "", "`directory` with the credentials for that cluster")
-	install.Flags().StringVar(&o.Defaults, "defaults", cmdstan.StanDefaults, "whose settings hold where a client passes none: the `WORD` stan, or drey")
-	cmd := &cobra.Command{Use: "stan", Short: "Have brms, cmdstanr and cmdstanpy sample with drey", Args: cli.Arguments(), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
+	install.Flags().StringVar(&o.Defaults, "defaults", cmdstan.StanDefaults, "whose defaults apply to settings that a client omits: the `WORD` stan or drey")
+	cmd := &cobra.Command{Use: "stan", Short: "Use drey as the backend of brms, cmdstanr and cmdstanpy", Args: cli.Arguments(), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
 	cmd.AddCommand(install)
 	return cmd
 }
