@@ -78,7 +78,10 @@ func spread(values []float64) Spread {
 func byRound(records []Record, caseName, tool string, metric Metric) map[int]float64 {
 	values := map[int]float64{}
 	for _, r := range records {
-		if value := metric.Of(r.Measurement); r.Case == caseName && r.Tool == tool && value != nil {
+		if r.Case != caseName || r.Tool != tool { // a metric may need a field that other cases don't measure
+			continue
+		}
+		if value := metric.Of(r.Measurement); value != nil {
 			values[r.Round] = *value
 		}
 	}
