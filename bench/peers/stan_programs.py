@@ -74,6 +74,7 @@ def figure(x: float) -> str:
 
 def main() -> None:
     drey, *names = sys.argv[1:]
+    manual = ["| program | drey, s | CmdStan, s | speed-up | CmdStan, precompiled, s |", "|---" * 5 + "|"]
     print("| program | to the summary, s | CmdStan | sooner by | CmdStan, compiled already | a step, µs | CmdStan | ESS a second | CmdStan, compiled already |")
     print("|---" * 9 + "|")
     for name in names or sorted(path.stem for path in PROGRAMS.glob("*.stan")):
@@ -85,6 +86,8 @@ def main() -> None:
         whole = compiling + theirs.seconds
         row = (ours.seconds, whole, whole / ours.seconds, theirs.seconds, ours.step, theirs.step, ours.ess / ours.seconds, theirs.ess / theirs.seconds)
         print(f"| {name} | {' | '.join(map(figure, row))} |", flush=True)
+        manual.append(f"| {name} | {figure(row[0])} | {figure(row[1])} | {figure(row[2])}× | {figure(row[3])} |")
+    print("", "<!-- table: stan-programs -->", *manual, "<!-- end of table -->", sep="\n")  # for bench/cmd/record
 
 
 if __name__ == "__main__":

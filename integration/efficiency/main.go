@@ -1,14 +1,12 @@
-// Command efficiency samples the posteriors of integration/posteriors and the examples as a run does that is told nothing, and as one did at e72e729. It
-// prints the effective draws a gradient, those of warmup counted, as the table of docs/adr/0029-metrics-from-gradients.md.
+// Command efficiency compares the default warmup with a baseline, on the posteriors of integration/posteriors and the
+// examples. The baseline has a diagonal mass matrix, per-chain warmup and no step halving. It prints the effective
+// draws per gradient, warmup included, as tables of docs/benchmarks.md and docs/internals/warmup-tables.md.
 package main
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"math"
 	"runtime"
 	"slices"
@@ -24,14 +22,17 @@ import (
 
 func main() { survey.Main("efficiency", parse, settings.measure, settings.print) }
 
-type settings struct{ seeds, again, workers int }
+type settings struct {
+	seeds, again, workers int
+	others                bool
+}
 
 // parse reads the command line and returns the targets it names.
 func parse(args []string) (settings, []survey.Target, error) {
 	var s settings
 	flags := flag.NewFlagSet("efficiency", flag.ContinueOnError)
 	pattern := flags.String("models", "", "regular expression of the names of models; all where empty")
-	other := flags.Bool("others", false, "twenty other models, in the place of those of the table")
+	flags.BoolVar(&s.others, "others", false, "twenty other models, in the place of those of the table")
 	flags.IntVar(&s.seeds, "seeds", 1, "runs of each model, with seeds 1, 2, …")
 	flags.IntVar(&s.again, "again", 12, "runs of a model that seems worse than before: one run of a funnel, or of several modes, is mostly noise")
 	flags.IntVar(&s.workers, "workers", runtime.GOMAXPROCS(0), "runs at a time")
@@ -42,7 +43,7 @@ func parse(args []string) (settings, []survey.Target, error) {
 		return s, nil, err
 	}
 	all := targets()
-	if *other {
+	if s.others {
 		all = others()
 	}
 	chosen, err := survey.Matching(all, *pattern)
@@ -53,7 +54,7 @@ func parse(args []string) (settings, []survey.Target, error) {
 type way int
 
 const (
-	before way = iota // as at e72e729
+	before way = iota // the baseline
 	now
 	ways
 )
@@ -158,22 +159,4 @@ func still(draws [][]float64) bool {
 	return !slices.ContainsFunc(draws, func(chain []float64) bool {
 		return slices.ContainsFunc(chain, func(x float64) bool { return x != draws[0][0] })
 	})
-}
-
-func (s settings) print(w io.Writer, results []result) error {
-	slices.SortFunc(results, func(a, b result) int { return cmp.Compare(a.name, b.name) })
-	_, err := fmt.Fprint(w, "| model | effective draws a gradient, before | now | ratio | divergences, before | now | R-hat now |\n|---|---|---|---|---|---|---|\n")
-	logs, worst := 0.0, math.Inf(1)
-	for _, r := range results {
-		a, b := r.runs[before], r.runs[now]
-		ratio, name, n := r.ratio(), r.name, float64(r.seeds)
-		if r.seeds != s.seeds {
-			name = fmt.Sprintf("%s, %d runs", name, r.seeds)
-		}
-		logs, worst = logs+math.Log(ratio), min(worst, ratio)
-		_, e := fmt.Fprintf(w, "| %s | %.2g | %.2g | %.2f | %d | %d | %.3f |\n", name, a.worth/n, b.worth/n, ratio, a.divergences, b.divergences, b.rhat)
-		err = errors.Join(err, e)
-	}
-	_, e := fmt.Fprintf(w, "\nGeometric mean of the ratios: %.2f, the least %.2f; %d models, %d runs of each.\n", math.Exp(logs/float64(len(results))), worst, len(results), s.seeds)
-	return errors.Join(err, e)
 }

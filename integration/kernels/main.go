@@ -1,7 +1,7 @@
 //go:build unix
 
 // Command kernels samples the posteriors of integration/posteriors with each kernel, as a run does that is told nothing else, and prints the table of
-// docs/inference/samplers.md.
+// docs/benchmarks.md.
 package main
 
 import (
@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/integration/internal/survey"
 	"github.com/drey-sampler/drey/integration/posteriors"
+	"github.com/drey-sampler/drey/internal/dev/benchtable"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
@@ -112,15 +113,16 @@ func sample(t survey.Target, kernel string, seed uint64) (*sampling.Run, error) 
 }
 
 func (s settings) print(w io.Writer, results []result) error {
-	var b strings.Builder
-	fmt.Fprintf(&b, "| kernel | effective draws for 1,000 evaluations | for each second | failures of %d |\n|---|---|---|---|\n", s.models)
+	table := benchtable.Header("kernel", "ESS per 1,000 evaluations", "ESS per CPU second", "failures")
 	for _, r := range results {
+		rates := "– | –"
 		if n := float64(s.models - len(r.failed)); n > 0 {
-			fmt.Fprintf(&b, "| `%s` | %.3g | %.0f | %d |\n", r.kernel, 1000*math.Exp(r.perEvaluation/n), math.Exp(r.perSecond/n), len(r.failed))
-		} else {
-			fmt.Fprintf(&b, "| `%s` | – | – | %d |\n", r.kernel, len(r.failed))
+			rates = fmt.Sprintf("%.3g | %.0f", 1000*math.Exp(r.perEvaluation/n), math.Exp(r.perSecond/n))
 		}
+		table += fmt.Sprintf("| `%s` | %s | %d of %d |\n", r.kernel, rates, len(r.failed), s.models)
 	}
+	var b strings.Builder
+	b.WriteString(benchtable.Mark("kernels", table))
 	for _, r := range results {
 		if len(r.failed) > 0 {
 			fmt.Fprintf(&b, "\n%s failed on %s.\n", r.kernel, strings.Join(r.failed, ", "))

@@ -4,6 +4,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/dev/benchtable"
 )
 
 // TestTable: ratios are of the sums over seeds, and what is printed below the table are their geometric means.
@@ -17,11 +19,14 @@ func TestTable(t *testing.T) {
 	if err := (settings{seeds: 2, chains: 4, warmup: 10, draws: 20}).print(&out, []result{a, b}); err != nil {
 		t.Fatal(err)
 	}
+	if err := benchtable.Check("../../docs", out.String()); err != nil {
+		t.Error(err)
+	}
 	for _, want := range []string{
 		"4 × (10 + 20) draws, seeds 1 to 2 together.",
 		"| a | 3 | 0.100 | 0.400 | 4.00 | | 0.0500 | 0.100 | 2.00 | 1, 2 |\n",
 		"| b | 12 | 2.00 | 0.00200 | 0.00 | | 2.00 | 0.00200 | 0.00 | 0, 0 |\n",
-		"sampling geometric mean of the ratios 0.063, above 1 for 1 of 2; with warmup geometric mean of the ratios 0.045, above 1 for 1 of 2.",
+		"| sampling | 0.06 | 1 of 2 |\n| sampling and warmup | 0.04 | 1 of 2 |\n",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %q in\n%s", want, out.String())

@@ -5,9 +5,11 @@ import (
 	"io"
 	"math"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/dev/benchtable"
 )
 
-// print writes the table in Markdown, and what it says in all.
+// print writes a table of the models, for docs/internals/warmup-tables.md, and its summary, for docs/benchmarks.md.
 func (s settings) print(w io.Writer, results []result) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d × (%d + %d) draws, seeds 1 to %d together.\n\n", s.chains, s.warmup, s.draws, s.seeds)
@@ -22,8 +24,9 @@ func (s settings) print(w io.Writer, results []result) error {
 		sampling.add(g.efficiency() / d.efficiency())
 		overall.add(g.overall() / d.overall())
 	}
-	fmt.Fprintf(&b, "\n%s over %s: sampling %v; with warmup %v.\n", metrics[1], metrics[0], sampling, overall)
-	_, err := io.WriteString(w, b.String())
+	overview := benchtable.Header("leapfrog steps counted", fmt.Sprintf("%s over %s: geometric mean", metrics[1], metrics[0]), "models with a ratio above 1") +
+		benchtable.Row("sampling", sampling.String()) + benchtable.Row("sampling and warmup", overall.String())
+	_, err := io.WriteString(w, benchtable.Mark("diagonal-metrics-by-model", b.String())+benchtable.Mark("diagonal-metrics", overview))
 	return err
 }
 
@@ -47,7 +50,7 @@ func (s *summary) add(ratio float64) {
 	}
 }
 
-// String gives the geometric mean of the ratios and how many are above 1.
+// String gives two cells: the geometric mean of the ratios, and how many are above 1.
 func (s summary) String() string {
-	return fmt.Sprintf("geometric mean of the ratios %.3f, above 1 for %d of %d", math.Exp(s.logs/float64(s.n)), s.wins, s.n)
+	return fmt.Sprintf("%.2f | %d of %d", math.Exp(s.logs/float64(s.n)), s.wins, s.n)
 }

@@ -4,6 +4,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/dev/benchtable"
 )
 
 // TestTable: what is printed are medians over seeds, and the first warmup that is long enough in each.
@@ -28,6 +30,9 @@ func TestTable(t *testing.T) {
 	var out strings.Builder
 	if err := (settings{seeds: 3, chains: 16, draws: 20}).print(&out, []result{r}); err != nil {
 		t.Fatal(err)
+	}
+	if err := benchtable.Check("../../docs", out.String()); err != nil {
+		t.Error(err)
 	}
 	for _, want := range []string{
 		"16 chains × 20 draws, medians of seeds 1 to 3.",

@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/dev/benchtable"
 )
 
 // enough is the share of the efficiency after the longest warmup that a warmup has to reach.
@@ -13,7 +15,7 @@ const enough = 0.9
 
 // print writes a table for each model and one of what warmup costs until it is long enough, in Markdown.
 func (s settings) print(w io.Writer, results []result) error {
-	var b strings.Builder
+	var b, byLength strings.Builder
 	fmt.Fprintf(&b, "%d chains × %d draws, medians of seeds 1 to %d.\n\n", s.chains, s.draws, s.seeds)
 	fmt.Fprintf(&b, "| model | %s: warmup | gradients | %s: warmup | gradients | ratio |\n|---|---|---|---|---|---|\n", modes[0], modes[1])
 	for _, r := range results {
@@ -22,16 +24,16 @@ func (s settings) print(w io.Writer, results []result) error {
 		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s | %.2f |\n", r.name, length(n), thousands(g), length(m), thousands(h), h/g)
 	}
 	for _, r := range results {
-		fmt.Fprintf(&b, "\n%s\n\n| warmup | gradients | | ESS a gradient | | divergences | | largest R-hat | |\n|---|---|---|---|---|---|---|---|---|\n", r.name)
+		fmt.Fprintf(&byLength, "\n**%s**\n\n| warmup | gradients | | ESS a gradient | | divergences | | largest R-hat | |\n|---|---|---|---|---|---|---|---|---|\n", r.name)
 		for i, n := range warmups {
 			p, q := r.figures[0][i], r.figures[1][i]
 			of := func(f []figures, get func(figures) float64) float64 { return median(f, get) }
-			fmt.Fprintf(&b, "| %d | %s | %s | %.3g | %.3g | %.0f | %.0f | %.3f | %.3f |\n", n,
+			fmt.Fprintf(&byLength, "| %d | %s | %s | %.3g | %.3g | %.0f | %.0f | %.3f | %.3f |\n", n,
 				thousands(of(p, gradients)), thousands(of(q, gradients)), of(p, efficiency), of(q, efficiency),
 				of(p, divergences), of(q, divergences), of(p, largestRHat), of(q, largestRHat))
 		}
 	}
-	_, err := io.WriteString(w, b.String())
+	_, err := io.WriteString(w, benchtable.Mark("pooling", b.String())+benchtable.Mark("pooling-by-length", byLength.String()))
 	return err
 }
 

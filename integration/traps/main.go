@@ -14,7 +14,6 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
-	"strings"
 
 	"github.com/drey-sampler/drey/integration/internal/survey"
 	"github.com/drey-sampler/drey/internal/analysis/results"
@@ -114,15 +113,4 @@ func sample(ctx context.Context, t target, cfg plan.Config, seeds []uint64, trut
 		sum.add(v)
 		return err
 	})
-}
-
-// table returns the rows and their sums in Markdown.
-func table(rows []row) string {
-	var b strings.Builder
-	b.WriteString("| target | kind | default: right | wrong, warned | wrong, silent | all warned " +
-		"| conservative: right | wrong, warned | wrong, silent | all warned |\n" + strings.Repeat("|---", 10) + "|\n")
-	for _, r := range slices.Concat(rows, totals(rows)) {
-		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", r.name, r.kind, r.byDefault, r.conservative)
-	}
-	return b.String()
 }

@@ -111,6 +111,7 @@ func (c *coordinator) watch(ctx context.Context, run transport.RunID, dir string
 	}
 	if len(states) > 1 {
 		line(o.out, "all", states, own)
+		fmt.Fprint(o.out, commitTable(states, o.pace > 0))
 	}
 	return nil
 }

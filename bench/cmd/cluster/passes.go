@@ -69,8 +69,7 @@ func passes(ctx context.Context, program, dir string, o options) (err error) {
 		ratios, ideal = append(ratios, rate[1]/rate[0]), append(ideal, busy[0]/busy[1])
 		fmt.Fprintf(o.out, "| %d | %.1f | %.1f | %.3f | %.2f | %.2f | %.3f |\n", round+1, rate[0], rate[1], rate[1]/rate[0], 1000*busy[0], 1000*busy[1], busy[0]/busy[1])
 	}
-	fmt.Fprintf(o.out, "\nTwo workers make %s times as many passes a second as one; by their processor time, which others on the machine matter less to, %s times (medians of rounds).\n",
-		spread(ratios), spread(ideal))
+	fmt.Fprint(o.out, passesTable(ratios, ideal))
 	return nil
 }
 

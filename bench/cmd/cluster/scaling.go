@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -45,16 +44,9 @@ func scaling(ctx context.Context, program, dir string, o options) (err error) {
 		}
 		workers, runs, quotients = append(workers, w), append(runs, r), append(quotients, w/r)
 	}
-	fmt.Fprintf(o.out, "\nTwo workers make %s times as many draws a second as one, two runs without a cluster %s times; the one by the other %s (medians of rounds).\n",
-		spread(workers), spread(runs), spread(quotients))
+	fmt.Fprint(o.out, scalingTable(workers, runs))
+	fmt.Fprintf(o.out, "\nThe speed-up of workers over that of runs, by round: %s.\n", spread(quotients))
 	return nil
-}
-
-// spread returns the median of values, and their range.
-func spread(values []float64) string {
-	slices.Sort(values)
-	n := len(values)
-	return fmt.Sprintf("%.3f (%.3f to %.3f)", (values[(n-1)/2]+values[n/2])/2, values[0], values[n-1])
 }
 
 // regression submits the run. What the command says besides is of workers, who come later.

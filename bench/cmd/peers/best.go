@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/dev/benchtable"
 )
 
 // groupBest is the name by which -models selects the cases in which each peer has its best setting.
@@ -70,14 +72,13 @@ var (
 // best writes the table of those cases: each tool with the better of its settings, and drey's advantage over the best of all.
 func (r *Results) best(b *strings.Builder, cases []Case) {
 	var first, again []float64
+	rows := ""
 	for _, c := range cases {
 		if !c.Best {
 			continue
 		}
-		if first == nil {
-			fmt.Fprintf(b, "\n### Each peer at its best\n\n%s\nThe least of bulk and tail ESS a second.\n\n"+
-				"| model | drey | nutpie | numpyro | cmdstan | drey is better by | cmdstan, compiled already | drey is better by |\n|---|---|---|---|---|---|---|---|\n", c.describe())
-			first = []float64{}
+		if rows == "" {
+			fmt.Fprintf(b, "\n### Each peer at its best\n\n%s\nThe smaller of bulk and tail ESS per second.\n", c.describe())
 		}
 		drey := over(r.Records, c.Name, "drey", worthPerSecond)
 		cells := []string{c.Model, drey.String()}
@@ -99,10 +100,14 @@ func (r *Results) best(b *strings.Builder, cases []Case) {
 		ratio(&first)
 		peer(programCmdStan, worthOnceCompiled)
 		ratio(&again)
-		fmt.Fprintf(b, "| %s |\n", strings.Join(cells, " | "))
+		rows += benchtable.Row(cells...)
 	}
 	if len(first) > 0 {
-		fmt.Fprintf(b, "\nMedian of %s: %s×; where CmdStan has compiled already, %s×.\n", plural(len(first), "ratio"), significant(spread(first).Median), significant(spread(again).Median))
+		rows += fmt.Sprintf("\nMedian speed-up: %s×, or %s× if CmdStan has already compiled the model.\n",
+			significant(spread(first).Median), significant(spread(again).Median))
+	}
+	if rows != "" {
+		b.WriteString(r.mark("best", benchtable.Header("model", "drey", "nutpie", "NumPyro", "CmdStan", "speed-up", "CmdStan, precompiled", "speed-up")+rows))
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/dev/benchtable"
 )
 
 // Results is what results.json holds.
@@ -100,6 +102,7 @@ func (r *Results) markdown(cases []Case, outcomes []Outcome) string {
 		fmt.Fprintf(&b, "\n### %s\n\n%s\n\n", c.Name, c.describe())
 		r.table(&b, c)
 	}
+	r.manual(&b, cases)
 	r.best(&b, cases)
 	r.posteriors(&b, cases)
 	if len(outcomes) > 0 {
@@ -122,14 +125,10 @@ func (r *Results) markdown(cases []Case, outcomes []Outcome) string {
 // posteriors writes the table of the posteriors, with the best peer's time over drey's.
 func (r *Results) posteriors(b *strings.Builder, cases []Case) {
 	var ratios []float64
+	rows := ""
 	for _, c := range cases {
 		if !c.Posterior {
 			continue
-		}
-		if ratios == nil {
-			b.WriteString("\n### Posteriors\n\nOne core, f64, one round. Times are µs per leapfrog. min-ESS per second and divergences are drey's, then NumPyro's.\n\n" +
-				"| posterior | drey | nutpie | numpyro | drey is better by | min-ESS/s | divergences |\n|---|---|---|---|---|---|---|\n")
-			ratios = []float64{}
 		}
 		times := map[string]Spread{}
 		best := math.Inf(1)
@@ -148,10 +147,14 @@ func (r *Results) posteriors(b *strings.Builder, cases []Case) {
 		both := func(m Metric) string {
 			return fmt.Sprintf("%s, %s", over(r.Records, c.Name, "drey", m), over(r.Records, c.Name, "numpyro", m))
 		}
-		fmt.Fprintf(b, "| %s | %s | %s | %s | %s | %s | %s |\n", c.Name, times["drey"], times["nutpie"], times["numpyro"], ratio, both(essPerSecond), both(divergences))
+		rows += fmt.Sprintf("| %s | %s | %s | %s | %s | %s | %s |\n", c.Name, times["drey"], times["nutpie"], times["numpyro"], ratio, both(essPerSecond), both(divergences))
 	}
 	if len(ratios) > 0 {
-		fmt.Fprintf(b, "\nMedian of %s: %s×.\n", plural(len(ratios), "ratio"), significant(spread(ratios).Median))
+		rows += fmt.Sprintf("\nMedian speed-up: %s×.\n", significant(spread(ratios).Median))
+	}
+	if rows != "" {
+		header := benchtable.Header("posterior", "drey, µs", "nutpie, µs", "NumPyro, µs", "speed-up", "ESS per second: drey, NumPyro", "divergences: drey, NumPyro")
+		b.WriteString("\n### Posteriors\n\nOne core, f64, one round. Times are per leapfrog step.\n" + r.mark("posteriors", header+rows))
 	}
 }
 

@@ -1,0 +1,43 @@
+//go:build unix
+
+package main
+
+import (
+	"io"
+	"os"
+	"regexp"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/dev/benchtable"
+)
+
+// TestRecord: the table of a command that succeeds reaches the page, with its caption, and that of one that fails doesn't.
+func TestRecord(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const page = "page.md"
+	for name, text := range map[string]string{page: benchtable.Mark("a", "| old |"), "output": benchtable.Mark("a", "| new |")} {
+		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []struct {
+		command []string
+		fails   bool
+		want    string
+	}{
+		{[]string{"sh", "-c", "cat output; exit 1"}, true, `^\| old \|$`},
+		{[]string{"cat", "output"}, false, "^\\| new \\|\n\nCommand: `cat output`. Hardware: \\d+ cores of .+$"},
+	} {
+		err := record(".", c.command, io.Discard)
+		text, _ := os.ReadFile(page)
+		if table := benchtable.Tables(string(text))["a"]; (err != nil) != c.fails || !regexp.MustCompile(c.want).MatchString(table) {
+			t.Errorf("%v: %v, and the table is %q", c.command, err, table)
+		}
+	}
+}
+
+func TestCPUModel(t *testing.T) {
+	if got := cpuModel("model\t\t: 1\nmodel name\t: AMD EPYC 7763\nstepping\t: 1\n"); got != "AMD EPYC 7763" {
+		t.Errorf("got %q", got)
+	}
+}
