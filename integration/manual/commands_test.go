@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -40,7 +41,7 @@ func TestCommands(t *testing.T) {
 		t.Fatal(err)
 	}
 	help := helps(t, bin)
-	for _, p := range pages(t) {
+	for _, p := range slices.DeleteFunc(pages(t), page.generated) {
 		t.Run(path.Base(p.path), func(t *testing.T) {
 			t.Parallel()
 			help.check(t, p)

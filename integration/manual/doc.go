@@ -13,5 +13,7 @@
 //   - ```python and ```r blocks of a page are one program, which runs after the commands. A block ```output after one of them shows what it
 //     prints.
 //
+// Pages that integration/reference generates are checked only for their links.
+//
 // go test ./integration/manual -update writes what commands print into the pages.
 package manual

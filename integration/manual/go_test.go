@@ -30,7 +30,7 @@ func TestGo(t *testing.T) {
 	files := token.NewFileSet()
 	imports := importerOf(packages, files)
 	n := 0
-	for _, p := range pages(t) {
+	for _, p := range slices.DeleteFunc(pages(t), page.generated) {
 		for _, source := range programs(p) {
 			n++
 			file, err := parser.ParseFile(files, "", source, 0)
@@ -58,14 +58,14 @@ func TestGo(t *testing.T) {
 	}
 }
 
-// TestDistributions: docs/models/go.md has every distribution with its parameters.
+// TestDistributions: docs/reference/distributions.md has every distribution with its parameters.
 func TestDistributions(t *testing.T) {
 	dist, err := importerOf(importable(t), token.NewFileSet()).Import(module + "/pkg/dist")
 	if err != nil {
 		t.Fatal(err)
 	}
 	all := pages(t)
-	text := all[slices.IndexFunc(all, func(p page) bool { return p.path == "docs/models/go.md" })].text
+	text := all[slices.IndexFunc(all, func(p page) bool { return p.path == "docs/reference/distributions.md" })].text
 	distribution := dist.Scope().Lookup("Distribution").Type().Underlying().(*types.Interface)
 	n := 0
 	for _, name := range dist.Scope().Names() {
@@ -79,7 +79,7 @@ func TestDistributions(t *testing.T) {
 			parameters = append(parameters, v.Name())
 		}
 		if !strings.Contains(text, "`"+name+"("+strings.Join(parameters, ", ")) {
-			t.Errorf("docs/models/go.md does not have %s(%s)", name, strings.Join(parameters, ", "))
+			t.Errorf("docs/reference/distributions.md does not have %s(%s)", name, strings.Join(parameters, ", "))
 		}
 	}
 	if n < 20 {

@@ -56,21 +56,8 @@ func helps(t *testing.T, bin string) flags {
 	return all
 }
 
-// check finds commands and flags of drey that a page names and that do not exist, and those that docs/reference/cli.md lacks.
+// check finds commands and flags of drey that a page names and that do not exist.
 func (all flags) check(t *testing.T, p page) {
-	for name, flags := range all {
-		if p.path != "docs/reference/cli.md" {
-			break
-		}
-		if name != "" && !strings.Contains(p.text, "drey "+name) {
-			t.Errorf("docs/reference/cli.md does not have drey %s", name)
-		}
-		for f := range flags {
-			if f != "help" && !strings.Contains(p.text, "--"+f) {
-				t.Errorf("docs/reference/cli.md does not have --%s of drey %s", f, name)
-			}
-		}
-	}
 	for _, b := range p.blocks {
 		if b.language == "" && !strings.HasPrefix(b.text, "$ ") {
 			all.uses(t, p, strings.ReplaceAll(b.text, "\\\n", " "))

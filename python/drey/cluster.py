@@ -68,7 +68,7 @@ class Run:
 
     @briefly
     def status(self) -> Mapping[str, Any]:
-        """Returns how the run goes: the object that `drey watch --json` prints, which docs/reference/cli.md describes."""
+        """Returns how the run goes: the object that `drey watch --json` prints, which docs/reference/json-output.md describes."""
         status: dict[str, Any] = {}
 
         def first(event: process.Event) -> None:

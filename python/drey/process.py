@@ -20,7 +20,7 @@ USAGE = 2
 INTERRUPTED = 130
 """Exit status of the program that was interrupted."""
 
-# The program takes the end of its standard input for an interrupt (docs/reference/cli.md): this process holds the other end.
+# The program takes the end of its standard input for an interrupt (docs/reference/json-output.md): this process holds the other end.
 _ENVIRONMENT = {"DREY_UNTIL_EOF": "1"}
 
 _PREFIX = "drey: "  # of an error

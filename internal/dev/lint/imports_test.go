@@ -121,6 +121,7 @@ var foreign = map[string][]string{
 	"deploy/helm":                          {"sigs.k8s.io/yaml"},
 	"internal/cli":                         {"github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/sys", "golang.org/x/term"},
 	"integration":                          {"gonum.org/v1/gonum"},
+	"integration/reference":                {"github.com/spf13/cobra"},
 }
 
 // pure are the packages whose results depend on nothing but their arguments.
