@@ -241,18 +241,13 @@ func TestArguments(t *testing.T) {
 		for name, p := range o.pods() {
 			args := p.Spec.Containers[0].Args
 			_, help, ok := strings.Cut(string(text), "$ drey "+args[0]+" --help\n")
-			end := "```"
-			if !ok { // it has a row of a table
-				_, help, ok = strings.Cut(string(text), "| `drey "+args[0]+" ")
-				end = "\n"
-			}
 			if !ok {
 				t.Fatalf("%s: docs/reference/cli.md has no drey %s", name, args[0])
 			}
-			help, _, _ = strings.Cut(help, end)
+			help, _, _ = strings.Cut(help, "```")
 			for _, a := range args[1:] {
 				flag, _, _ := strings.Cut(a, "=")
-				if !regexp.MustCompile("(?m)(^\\s+|`)" + regexp.QuoteMeta(flag) + `\b`).MatchString(help) {
+				if !regexp.MustCompile(`(?m)^\s+` + regexp.QuoteMeta(flag) + `\b`).MatchString(help) {
 					t.Errorf("%s: drey %s has no flag %s", name, args[0], flag)
 				}
 			}
@@ -262,7 +257,7 @@ func TestArguments(t *testing.T) {
 
 // TestAlerts: alerts are on metrics that there are.
 func TestAlerts(t *testing.T) {
-	page, err := os.ReadFile("../../docs/clusters/concepts.md")
+	page, err := os.ReadFile("../../docs/clusters/operations.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -272,7 +267,7 @@ func TestAlerts(t *testing.T) {
 	}
 	for _, n := range names {
 		if !strings.Contains(string(page), "`"+n+"`") && !strings.Contains(string(page), strings.TrimPrefix(n, "drey_run")+"`") {
-			t.Errorf("docs/clusters/concepts.md has no metric %s", n)
+			t.Errorf("docs/clusters/operations.md has no metric %s", n)
 		}
 	}
 }
