@@ -1,5 +1,5 @@
 # Work with this project goes through these targets, and CI runs the same ones. They need Go and make; race needs
-# a C compiler too, bench-peers, test-python and wheel Python, bench-compare and verify-generate git.
+# a C compiler too, docs, reference, bench-peers, test-python and wheel Python, bench-compare and verify-generate git.
 
 # drey is pure Go: everything builds and passes without a C compiler.
 export CGO_ENABLED ?= 0
@@ -10,6 +10,10 @@ SOAK     = 2m
 BENCH    = .
 GOBENCH  = go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 
+# With RECORD=1, a benchmark writes its tables into the manual.
+RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
+
+.PHONY: docs reference test-site
 .PHONY: help run build test test-short test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel test-browser check-page
 .PHONY: formulas traps kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan lint-python
@@ -56,6 +60,15 @@ wheel: ## dist/: the Python package with drey in it, for Linux, macOS and Window
 
 test-browser: ## the page that shows runs, in Chromium
 	DREY_REQUIRE=browser go run ./internal/dev/gotest $(TIMEOUT) ./integration/browser
+
+docs: ## bin/site: the manual as a site, with MkDocs in a Python environment of its own; a warning is an error
+	sh scripts/docs/mkdocs.sh build --strict
+
+reference: ## regenerate the CLI, Go, Python and distribution pages of docs/reference
+	go run ./integration/reference
+
+test-site: docs ## the site's search, in Chromium
+	DREY_REQUIRE=browser,site go run ./internal/dev/gotest $(TIMEOUT) -run TestSite ./integration/browser
 
 lint-python: ## ruff and mypy
 	sh python/lint.sh
@@ -120,17 +133,17 @@ bench: ## Go benchmarks; BENCH=Schools for some of them
 bench-stan: ## ten programs in Stan's language, with drey and with CmdStan: about 13 minutes
 	sh bench/peers/setup.sh && sh bench/peers/setup-cmdstan.sh
 	go build -o bin/drey ./cmd/drey
-	bench/.venv/bin/python bench/peers/stan_programs.py bin/drey
+	$(RECORDER) bench/.venv/bin/python bench/peers/stan_programs.py bin/drey
 
 bench-peers: ## drey beside NumPyro, nutpie and CmdStan, about two hours
 	sh bench/peers/setup.sh
 	sh bench/peers/setup-cmdstan.sh
-	go run ./bench/cmd/peers
+	$(RECORDER) go run ./bench/cmd/peers
 
 bench-cluster: ## what a coordinator takes from 1,000 workers, also for long, and what a second worker adds: half an hour, 25 GB of disk
 	go test -count=1 -v -run '^TestSnapshotOfAMillionBlocks$$' ./internal/cluster/coordinator
-	go run ./bench/cmd/cluster -commit 2m
-	go run ./bench/cmd/cluster -pace 2s -scaling 0 -passes 0
+	$(RECORDER) go run ./bench/cmd/cluster -commit 2m
+	$(RECORDER) go run ./bench/cmd/cluster -pace 2s -scaling 0 -passes 0
 
 bench-compare: ## Go benchmarks at the commit REF and here, in turn, compared: make bench-compare REF=main
 	mkdir -p bench/out && rm -rf bench/out/ref bench/out/*.txt && git worktree prune && git worktree add --detach bench/out/ref $(REF)
@@ -138,19 +151,19 @@ bench-compare: ## Go benchmarks at the commit REF and here, in turn, compared: m
 	go tool benchstat bench/out/ref.txt bench/out/here.txt
 
 metrics: ## the diagonal metrics compared on posteriors, as docs/benchmarks.md has them: half an hour
-	go run ./integration/metrics
+	$(RECORDER) go run ./integration/metrics
 
 pooling: ## pooled warmup beside that of single chains, as docs/benchmarks.md has it: half an hour
-	go run ./integration/pooling
+	$(RECORDER) go run ./integration/pooling
 
-efficiency: ## effective draws a gradient of a run that is told nothing, beside e72e729: 20 minutes
-	go run ./integration/efficiency
+efficiency: ## effective draws per gradient, of the default warmup and of a diagonal baseline: 20 minutes
+	$(RECORDER) go run ./integration/efficiency
 
 traps: ## targets with exact answers, many built to mislead: runs that are right, wrong and warned, or wrong and silent; 2 CPU minutes
-	go run ./integration/traps
+	$(RECORDER) go run ./integration/traps
 
-kernels: ## each kernel on the posteriors, as docs/inference/samplers.md has it; MODELS=kidiq for some of them
-	go run ./integration/kernels -models '$(MODELS)'
+kernels: ## each kernel on the posteriors, as docs/benchmarks.md has it; MODELS=kidiq for some of them
+	$(RECORDER) go run ./integration/kernels $(if $(MODELS),-models '$(MODELS)')
 
 acceptance: ## what target acceptance rates cost and miss on posteriors, as docs/adr/0015-target-acceptance.md has it: an hour
 	go run ./integration/acceptance

@@ -1,0 +1,79 @@
+//go:build unix
+
+package browser
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/dev/require"
+)
+
+// site is where make docs builds the manual.
+const site = "../../bin/site"
+
+// searches are terms that users of Stan, brms and PyMC look for, and the page that must be the first result.
+var searches = []struct{ term, page string }{
+	{"distributed", "clusters/concepts"},
+	{"multilevel", "models/multilevel"},
+	{"mixed model", "models/multilevel"},
+	{"credible interval", "start/first-model"},
+	{"posterior predictive check", "workflow/predictive-checks"},
+	{"marginal effect", "workflow/marginal-effects"},
+	{"cross-validation", "workflow/cross-validation"},
+	{"parallel tempering", "inference/tempering-and-smc"},
+	{"normalising flow", "inference/variational-inference"},
+	{"sufficient statistic", "inference/large-data"},
+	{"imputation", "models/missing-data"},
+	{"Bayes factor", "inference/tempering-and-smc"},
+}
+
+// TestSiteSearch types each term into the search box of the built manual. The site may ask no other host for anything.
+func TestSiteSearch(t *testing.T) {
+	b := start(t)
+	if _, err := os.Stat(site + "/index.html"); err != nil {
+		require.Skip(t, "site", "no site in bin/site (make docs builds it)")
+	}
+	server := httptest.NewServer(http.FileServer(http.Dir(site)))
+	defer server.Close()
+	p := b.open(t, server.URL, 1400, false)
+	for _, s := range searches {
+		if found := p.search(s.term); found[0] != s.page {
+			t.Errorf("%q finds %v, want %s first", s.term, found, s.page)
+		}
+	}
+	if found := p.search("marginalize"); !slices.Contains(found, "reference/glossary") {
+		t.Errorf("an American spelling finds %v, want the glossary among them", found)
+	}
+	if found := p.search("pooled warmup"); strings.HasPrefix(found[0], "adr/") || strings.HasPrefix(found[0], "internals/") {
+		t.Errorf("the title of a design record finds %v, want the manual first", found)
+	}
+	p.quiet(strings.TrimPrefix(server.URL, "http://"))
+}
+
+// search replaces the text of the search box by a term, and returns the pages of the results in order, at least one.
+func (p *tab) search(term string) (pages []string) {
+	p.t.Helper()
+	const (
+		box   = `document.querySelector(".md-search__input")`
+		links = `[...document.querySelectorAll(".md-search-result__item > a:first-child")]`
+	)
+	p.until(patience, `document.readyState === "complete" && !/Initializing/.test(document.querySelector(".md-search-result__meta").textContent)`)
+	p.eval(box + ".focus(); " + box + ".select(); " + links + `.forEach((a) => a.dataset.old = "yes")`)
+	if _, err := p.b.call(p.session, "Input.insertText", map[string]any{"text": term}); err != nil {
+		p.t.Fatal(err)
+	}
+	if _, err := p.b.call(p.session, "Input.dispatchKeyEvent", map[string]any{"type": "keyUp", "key": term[len(term)-1:]}); err != nil {
+		p.t.Fatal(err)
+	}
+	p.until(patience, fmt.Sprintf(`%[1]s.length > 0 && %[1]s.every((a) => !a.dataset.old)`, links))
+	for _, path := range p.eval(links + ".map((a) => a.pathname)").([]any) {
+		pages = append(pages, strings.Trim(path.(string), "/"))
+	}
+	return pages
+}

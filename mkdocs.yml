@@ -1,0 +1,127 @@
+# The manual as a site: make docs builds it, and sh scripts/docs/mkdocs.sh serve previews it.
+site_name: drey
+site_description: A distributed MCMC sampler for Stan programs, formulas, PyMC, NumPyro and Go
+site_dir: bin/site
+strict: true
+
+theme:
+  name: material
+  font: false # the site loads nothing from other hosts
+  features: [content.code.copy, navigation.footer, navigation.tabs, navigation.top, search.highlight]
+  palette:
+    - {media: "(prefers-color-scheme: light)", scheme: default, primary: brown, accent: deep orange}
+    - {media: "(prefers-color-scheme: dark)", scheme: slate, primary: brown, accent: deep orange}
+
+plugins:
+  - search:
+      pipeline: [stemmer, stopWordFilter, trimmer] # "mixed models" finds "mixed model"
+hooks: [scripts/docs/hooks.py]
+
+markdown_extensions:
+  - tables
+  - pymdownx.escapeall # as on a git host, a backslash escapes any punctuation
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+      toc_depth: 3
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}} # the anchors of a git host
+
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+not_in_nav: /adr/
+
+nav:
+  - Home: index.md
+  - Start:
+      - start/install.md
+      - start/first-model.md
+      - start/first-cluster-run.md
+      - start/from-stan-and-brms.md
+      - start/from-pymc-and-numpyro.md
+      - start/excel.md
+  - Models:
+      - models/formulas.md
+      - models/multilevel.md
+      - models/go.md
+      - models/stan.md
+      - models/python.md
+      - models/numpyro-export.md
+      - models/data-files.md
+      - models/missing-data.md
+      - models/time-series.md
+      - models/discrete-variables.md
+      - models/gaussian-processes.md
+      - models/neural-networks.md
+  - Workflow:
+      - workflow/predictive-checks.md
+      - workflow/diagnostics.md
+      - workflow/predictions.md
+      - workflow/marginal-effects.md
+      - workflow/cross-validation.md
+      - workflow/prior-sensitivity.md
+      - workflow/exports.md
+      - workflow/refitting.md
+  - Inference:
+      - inference/samplers.md
+      - inference/warmup.md
+      - inference/tempering-and-smc.md
+      - inference/gibbs.md
+      - inference/variational-inference.md
+      - inference/large-data.md
+      - inference/gpus-and-tpus.md
+  - Clusters:
+      - clusters/concepts.md
+      - clusters/kubernetes.md
+      - clusters/slurm.md
+      - clusters/ssh.md
+      - clusters/dashboard.md
+      - clusters/security.md
+      - clusters/operations.md
+  - Gallery:
+      - gallery/examples.md
+      - gallery/numpyro-examples.md
+  - Reference:
+      - reference/command-line.md
+      - reference/cli.md
+      - reference/json-output.md
+      - reference/python.md
+      - Go API:
+          - reference/go.md
+          - reference/go/model.md
+          - reference/go/dist.md
+          - reference/go/tensor.md
+          - reference/go/linalg.md
+          - reference/go/special.md
+          - reference/go/dataset.md
+          - reference/go/regress.md
+          - reference/go/gp.md
+          - reference/go/ode.md
+          - reference/go/network.md
+          - reference/go/rng.md
+      - reference/distributions.md
+      - reference/formula-families.md
+      - reference/stan-support.md
+      - reference/numpyro-equivalents.md
+      - File formats:
+          - reference/data-formats.md
+          - reference/run-directory.md
+          - reference/drey-file.md
+          - reference/stablehlo.md
+      - reference/glossary.md
+  - Benchmarks: benchmarks.md
+  - Internals:
+      - design.md
+      - internals/engine.md
+      - internals/wasm.md
+      - internals/wire.md
+      - internals/failures.md
+      - internals/adding-a-distribution.md
+      - internals/adding-a-kernel.md
+      - internals/numpyro-names.md
+      - internals/warmup-tables.md
+      - internals/dependencies.md
