@@ -3,6 +3,7 @@ package main
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey"
 	"github.com/drey-sampler/drey/examples/annotation"
 	"github.com/drey-sampler/drey/examples/ar2"
 	"github.com/drey-sampler/drey/examples/baseball"
@@ -86,7 +87,7 @@ func program() *cli.Program {
 			cli.ModelOf("gaussian-shells", "two thin rings that cross: use --draws 4000", gaussianshells.GaussianShells, nil),
 		),
 	))
-	p.Languages = languages.All()
+	p.Languages, p.Source = languages.All(), drey.Source()
 	return p
 }
 

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/signal"
 	"runtime"
@@ -42,6 +43,7 @@ type Program struct {
 	Languages []Language      // other than Go, in which models are written
 	Config    plan.Config     // defaults of the flags
 	Precision model.Precision // likewise
+	Source    fs.FS           // drey's own source, with which Go models are built; may be nil
 
 	about formulaFlags
 	user  *store.Program // the user's program whose model this is, where that runs beside drey; nil: none

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"embed"
@@ -9,33 +8,24 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
-	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/drey-sampler/drey/internal/frontend/golang"
 	"github.com/drey-sampler/drey/internal/version/build"
 )
 
 //go:embed skeleton
 var skeleton embed.FS
 
-// skeletonFiles are the files of a new module besides go.mod and go.sum, by their names in skeleton.
+// skeletonFiles maps the templates in skeleton to the files of a new module.
 var skeletonFiles = map[string]string{"main.go.txt": "main.go", "visitors.csv": "visitors.csv", "README.md.txt": "README.md"}
-
-// goDirective is the version of Go that a new module asks for: drey's own.
-const goDirective = "1.26.0"
-
-// replacedVersion is the version that go.mod names where the module is replaced by a directory.
-const replacedVersion = "v0.0.0-00010101000000-000000000000"
 
 func (c *command) init() *cobra.Command {
 	checkout, formula, data := "", "", dataFile{}
 	cmd := &cobra.Command{
-		Use: "init DIR [flags]", Short: "Make a directory a Go module, with a small model if it has none", Args: arguments("DIR"),
+		Use: "init DIR [flags]", Short: "Create a Go module for a model, with an example to start from", Args: arguments("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			files, what, err := c.modelFiles(args[0], formula, data)
 			if err != nil {
@@ -44,14 +34,14 @@ func (c *command) init() *cobra.Command {
 			return c.initModule(cmd.Context(), args[0], checkout, files, what)
 		},
 	}
-	cmd.Flags().StringVar(&checkout, "drey", "", "`directory` of drey's sources to build with (default: this drey's own, a released version or the sources that it was built from)")
-	cmd.Flags().StringVar(&formula, "formula", "", "a `formula` whose model is written in Go, to go on from")
-	data.add(cmd.Flags(), "`file` of data for --formula")
+	cmd.Flags().StringVar(&checkout, "drey", "", "`directory` of drey's source to build with (default: the same version as this drey)")
+	cmd.Flags().StringVar(&formula, "formula", "", "write the model of this `formula` in Go, instead of the example")
+	data.add(cmd.Flags(), "data `file` for --formula")
 	c.aboutFormula(cmd.Flags())
 	return cmd
 }
 
-// modelFiles returns the files that a directory gets besides go.mod and go.sum, and says what it then has.
+// modelFiles returns the files to write besides go.mod and go.sum, and a phrase that describes them.
 func (c *command) modelFiles(dir, formula string, data dataFile) (files map[string][]byte, what string, err error) {
 	if files, err = c.skeletonFor(dir, formula == ""); err != nil {
 		return nil, "", err
@@ -70,21 +60,21 @@ func (c *command) modelFiles(dir, formula string, data dataFile) (files map[stri
 	return files, "a model in main.go and data in " + table, err
 }
 
-func (c *command) initModule(ctx context.Context, dir, checkout string, files map[string][]byte, what string) error {
-	release := build.Release()
-	if checkout == "" && release == "" {
-		checkout = sources()
+// initModule writes files into dir, with a go.mod that gets drey from checkout if that is given, or else from this
+// program's published release, the clone that it was built in, or its embedded source.
+func (c *command) initModule(ctx context.Context, dir, checkout string, files map[string][]byte, what string) (err error) {
+	sourceDir, release := checkout, build.Release()
+	if sourceDir == "" && release == "" {
+		if sourceDir = golang.FindCheckout(); sourceDir == "" && c.Source != nil {
+			if sourceDir, err = golang.Unpack(c.Source); err != nil {
+				return err
+			}
+		}
 	}
-	name := moduleName(dir)
-	if checkout != "" {
-		if err := replaced(files, name, checkout); err != nil {
-			return asUsage(err)
-		}
-	} else {
-		files["go.mod"] = fmt.Appendf(nil, "module %s\n\ngo %s\n", name, goDirective)
-		if release != "" { // else go get takes the latest
-			files["go.mod"] = fmt.Appendf(files["go.mod"], "\nrequire %s %s\n", build.ModulePath, release)
-		}
+	if sourceDir == "" {
+		files["go.mod"] = golang.RequiringModule(dir, release)
+	} else if files["go.mod"], files["go.sum"], err = golang.ReplacingModule(dir, sourceDir); err != nil {
+		return usage("--drey %s: %w", sourceDir, err)
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return usage("init: %w", err)
@@ -94,23 +84,23 @@ func (c *command) initModule(ctx context.Context, dir, checkout string, files ma
 			return err
 		}
 	}
-	if checkout == "" {
-		if err := require(ctx, dir); err != nil {
-			for file := range files { // so that the next try finds no half a module
+	if sourceDir == "" {
+		if err := golang.GetRequirements(ctx, dir); err != nil {
+			for file := range files { // so that a retry doesn't find half a module
 				err = errors.Join(err, os.Remove(filepath.Join(dir, file)))
 			}
-			return fmt.Errorf("%w\nwithout a network, --drey PATH names drey's sources", err)
+			return fmt.Errorf("%w\nwithout a network, pass a clone of drey with --drey PATH", err)
 		}
 	}
 	enter := "cd " + dir + " && "
 	if filepath.Clean(dir) == "." {
 		enter = ""
 	}
-	_, err := fmt.Fprintf(c.Out, "%s is a Go module with %s. To sample it:\n  %s%s run .\n", dir, what, enter, c.Name)
+	_, err = fmt.Fprintf(c.Out, "%s is a Go module with %s. To sample it:\n  %s%s run .\n", dir, what, enter, c.Name)
 	return err
 }
 
-// skeletonFor returns the files of a model that a directory gets besides go.mod and go.sum: none where it has Go files.
+// skeletonFor returns the example model's files, or none if dir already has Go files.
 func (c *command) skeletonFor(dir string, withData bool) (map[string][]byte, error) {
 	files := map[string][]byte{}
 	entries, err := os.ReadDir(dir)
@@ -138,133 +128,7 @@ func (c *command) skeletonFor(dir string, withData bool) (map[string][]byte, err
 		if err != nil {
 			return nil, err
 		}
-		files[to] = bytes.ReplaceAll(text, []byte("NAME"), []byte(moduleName(dir)))
+		files[to] = bytes.ReplaceAll(text, []byte("NAME"), []byte(golang.ModuleName(dir)))
 	}
 	return files, nil
-}
-
-// sources returns the directory of the sources that this program was built from, "" where they are not there: where the compiler found
-// them, else where the program lies or is called, or above.
-func sources() string {
-	_, file, _, _ := runtime.Caller(0)
-	places := []string{filepath.Dir(file)}
-	if program, err := os.Executable(); err == nil {
-		places = append(places, filepath.Dir(program))
-	}
-	if here, err := os.Getwd(); err == nil {
-		places = append(places, here)
-	}
-	for _, dir := range places {
-		for above := ""; filepath.IsAbs(dir) && dir != above; above, dir = dir, filepath.Dir(dir) {
-			if text, err := os.ReadFile(filepath.Join(dir, "go.mod")); err == nil {
-				if _, _, err := readModule(text); err == nil {
-					return dir
-				}
-			}
-		}
-	}
-	return ""
-}
-
-// require completes go.mod and go.sum with the modules that the program needs. go mod tidy would want those of their tests too, which
-// nobody has who installed drey.
-func require(ctx context.Context, dir string) error {
-	cmd := exec.CommandContext(ctx, "go", "get", ".")
-	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("go get in %s: %w\n%s", dir, err, bytes.TrimSpace(out))
-	}
-	return nil
-}
-
-// moduleName makes a module path of a directory's name.
-func moduleName(dir string) string {
-	abs, err := filepath.Abs(dir)
-	if err != nil {
-		abs = dir
-	}
-	name := strings.Map(func(r rune) rune {
-		switch {
-		case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= '0' && r <= '9', r == '-', r == '_':
-			return r
-		}
-		return '-'
-	}, filepath.Base(abs))
-	if name = strings.Trim(name, "-"); name == "" {
-		return "model"
-	}
-	if slices.Contains(strings.Fields(taken), name) {
-		return name + "-model"
-	}
-	return name
-}
-
-// taken are the names that Go has for packages of its own, and for patterns: a module can't have them.
-const taken = "all archive arena bufio builtin bytes cmd cmp compress container context crypto database debug embed encoding errors expvar flag fmt go " +
-	"hash html image index internal io iter log main maps math mime net os path plugin reflect regexp runtime simd slices sort std strconv strings structs " +
-	"sync syscall testing text time tool unicode unique unsafe vendor weak work"
-
-// replaced adds go.mod and go.sum of a module that is built with the sources in checkout. The requirements of the sources
-// become its own, so that nothing has to be looked up.
-func replaced(files map[string][]byte, name, checkout string) error {
-	path, err := filepath.Abs(checkout)
-	if err != nil {
-		return fmt.Errorf("--drey: %w", err)
-	}
-	text, err := os.ReadFile(filepath.Join(path, "go.mod"))
-	if err != nil {
-		return fmt.Errorf("--drey %s: %w", checkout, err)
-	}
-	requires, goVersion, err := readModule(text)
-	if err != nil {
-		return fmt.Errorf("--drey %s: %w", checkout, err)
-	}
-	var b bytes.Buffer
-	fmt.Fprintf(&b, "module %s\n\ngo %s\n\nrequire %s %s\n\nrequire (\n", name, goVersion, build.ModulePath, replacedVersion)
-	for _, r := range requires {
-		fmt.Fprintf(&b, "\t%s // indirect\n", r)
-	}
-	fmt.Fprintf(&b, ")\n\nreplace %s => %s\n", build.ModulePath, quotePath(path))
-	files["go.mod"] = b.Bytes()
-	if files["go.sum"], err = os.ReadFile(filepath.Join(path, "go.sum")); err != nil {
-		return fmt.Errorf("--drey %s: %w", checkout, err)
-	}
-	return nil
-}
-
-// quotePath quotes a path where go.mod needs that.
-func quotePath(path string) string {
-	if strings.ContainsAny(path, " \t\"'`()[]{},") {
-		return fmt.Sprintf("%q", path)
-	}
-	return path
-}
-
-// readModule returns the requirements in drey's go.mod, "path version" each, and its version of Go.
-func readModule(text []byte) (requires []string, goVersion string, err error) {
-	module, inside := "", false
-	lines := bufio.NewScanner(bytes.NewReader(text))
-	for lines.Scan() {
-		line, _, _ := strings.Cut(lines.Text(), "//")
-		words := strings.Fields(line)
-		switch {
-		case len(words) == 0:
-		case inside && words[0] == ")":
-			inside = false
-		case inside && len(words) == 2:
-			requires = append(requires, words[0]+" "+words[1])
-		case words[0] == "require" && len(words) == 2 && words[1] == "(":
-			inside = true
-		case words[0] == "require" && len(words) == 3:
-			requires = append(requires, words[1]+" "+words[2])
-		case words[0] == "module" && len(words) == 2:
-			module = words[1]
-		case words[0] == "go" && len(words) == 2:
-			goVersion = words[1]
-		}
-	}
-	if module != build.ModulePath {
-		return nil, "", errors.New("it does not hold drey's sources: its go.mod is of another module")
-	}
-	return requires, goVersion, lines.Err()
 }

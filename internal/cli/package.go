@@ -24,7 +24,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// withPackages does a command line of drey: with the model of a package in Go, where it names one or a run of one.
+// withPackages runs a command line, building a Go package first if the line names one or a run of one.
 func (c *command) withPackages(ctx context.Context, args []string) error {
 	root := c.root()
 	p, ok, err := c.packageOf(root, args)
@@ -43,10 +43,10 @@ func (c *command) withPackages(ctx context.Context, args []string) error {
 	return err
 }
 
-// modelCommands take a model: its name, a program file, or the package of one in Go.
+// modelCommands take a model as their argument, which may be a Go package.
 var modelCommands = []string{"run", fitCommand, "check", "submit", "predict", "graph"}
 
-// packageOf returns the package in Go that a command line names as its model.
+// packageOf returns the Go package that a command line names as its model.
 func (c *command) packageOf(root *cobra.Command, args []string) (p userPackage, ok bool, err error) {
 	cmd, rest, err := root.Find(args)
 	if err != nil || !slices.Contains(modelCommands, cmd.Name()) {
@@ -64,20 +64,20 @@ func (c *command) packageOf(root *cobra.Command, args []string) (p userPackage, 
 	return p, ok, err
 }
 
-// takesRun reports whether a word is the run that predict is to predict from, where it could be a package's directory too.
+// takesRun reports whether predict's argument is a run rather than a package. Both are directories.
 func takesRun(args []string, word string) bool {
 	_, err := os.Stat(filepath.Join(word, "run.json"))
 	return err == nil || slices.ContainsFunc(args, func(a string) bool { return a == "--cluster" || strings.HasPrefix(a, "--cluster=") })
 }
 
-// userPackage is a package with a model, and the command line that its program would have.
+// userPackage is a package with a model, and the arguments to pass to its program.
 type userPackage struct {
 	golang.Package
 	word string // that names it, "" where a run does
 	args []string
 }
 
-// firstWord returns the index of the first argument that is neither a flag nor the value of one, -1 if there is none.
+// firstWord returns the index of the first positional argument, or -1.
 func firstWord(flags *pflag.FlagSet, args []string) int {
 	for i := 0; i < len(args); i++ {
 		name, long := strings.CutPrefix(args[i], "--")
@@ -95,7 +95,7 @@ func firstWord(flags *pflag.FlagSet, args []string) int {
 	return -1
 }
 
-// otherProgram says that a run belongs to a program of a user's, which has its model.
+// otherProgram is the error for a run whose model is in a user's Go program.
 type otherProgram struct {
 	error
 	run *store.Run
@@ -104,7 +104,7 @@ type otherProgram struct {
 
 func (o *otherProgram) Unwrap() error { return o.error }
 
-// packageOfRun returns the package whose program made a run: in the module that the user is in, or that the run's directory is in.
+// packageOfRun finds the package that made a run, in the module of the working directory or of the run.
 func packageOfRun(o *otherProgram, args []string) (userPackage, bool) {
 	for _, dir := range []string{".", o.dir} {
 		if p, ok := golang.Find(o.run.Program.ImportPath, dir); ok {
@@ -114,14 +114,18 @@ func packageOfRun(o *otherProgram, args []string) (userPackage, bool) {
 	return userPackage{}, false
 }
 
-// ended says that a program, which has told why, has ended with a status.
+// ended carries the exit status of a child process that has already printed its error.
 type ended struct{ status int }
 
 func (e *ended) Error() string { return fmt.Sprintf("exit status %d", e.status) }
 
-// ofPackage does the command line of the program of a package: here, if the program can hand its model over, else it does it itself.
+// ofPackage builds a package and runs the command line on its model: in this process if the package builds as a tracer,
+// or else by executing the package's standalone program.
 func (c *command) ofPackage(ctx context.Context, p userPackage) error {
 	quiet := outputFlags{quiet: slices.ContainsFunc(p.args, func(a string) bool { return a == "--quiet" || a == "--json" || strings.HasPrefix(a, "--progress") })}
+	if err := p.UseEmbeddedSource(c.Source, c.Err); err != nil {
+		return err
+	}
 	for whole := false; ; whole = true {
 		end := c.busy(quiet, "building the model")
 		var told bytes.Buffer // what the terminal shows meanwhile would cover it
@@ -154,7 +158,7 @@ func (c *command) ofPackage(ctx context.Context, p userPackage) error {
 	}
 }
 
-// otherVersion says that a model's module has another drey, and how to change that.
+// otherVersion returns the note for a module that requires another version of drey.
 func otherVersion(theirs string) string {
 	note := fmt.Sprintf("Note: the module of the model has drey %s, this is %s. The module's own samples, which takes longer to build", theirs, build.Drey())
 	if release := build.Release(); release != "" {
@@ -163,7 +167,7 @@ func otherVersion(theirs string) string {
 	return note + "."
 }
 
-// asEnded makes the exit status of a program that of drey.
+// asEnded passes on the exit status of a child process.
 func asEnded(err error) error {
 	if exit := new(exec.ExitError); errors.As(err, &exit) {
 		return &ended{exit.ExitCode()}
@@ -171,7 +175,7 @@ func asEnded(err error) error {
 	return err
 }
 
-// sampleOf does a command line with the model of a program that runs.
+// sampleOf runs the command line with the model of a running tracer.
 func (c *command) sampleOf(ctx context.Context, r *golang.Running, p userPackage) error {
 	if r.Problem != "" {
 		return usage("%s", r.Problem)

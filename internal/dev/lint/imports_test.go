@@ -117,6 +117,7 @@ var foreign = map[string][]string{
 	"internal/cluster/coordinator/replica": {"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt"},
 	"internal/cluster/metrics":             {"github.com/prometheus/client_golang"},
 	"internal/view/canvas":                 {"golang.org/x/image"},
+	"internal/frontend/golang":             {"golang.org/x/mod"},
 	"internal/cluster/provision":           {"golang.org/x/sys"},
 	"deploy/helm":                          {"sigs.k8s.io/yaml"},
 	"internal/cli":                         {"github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/sys", "golang.org/x/term"},

@@ -17,34 +17,34 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/golang/tracer"
 )
 
-// tag makes package drey one whose Main only traces a model.
+// tag selects the variant of package drey whose Main only traces the model.
 const tag = "dreytrace"
 
-// ErrGo says that the go command found a mistake, and has told it.
+// ErrGo means that the go command failed and has already printed why.
 var ErrGo = errors.New("the model's program can't be built")
 
-// Built is the program of a package.
+// Built is the executable of a package.
 type Built struct {
 	Package
 	path  string
-	Whole bool // it does everything by itself
+	Whole bool // standalone, not a tracer
 }
 
-// Build builds a package: if that is possible, and whole does not ask for more, as a program that only traces its model. What the go command has
-// to say is written to messages.
+// Build compiles the package as a tracer if it can, and as a standalone program if it can't or if whole is set. The go
+// command's output is written to messages.
 func (p Package) Build(ctx context.Context, whole bool, messages io.Writer) (*Built, error) {
 	if _, err := exec.LookPath("go"); err != nil {
 		return nil, errors.New("a model in Go is built with the go command, which is not in the PATH: https://go.dev/dl has it")
 	}
 	if !whole && canTrace {
-		var told bytes.Buffer
-		path, err := p.build(ctx, &told, tag)
+		var output bytes.Buffer
+		path, err := p.build(ctx, &output, tag)
 		switch {
 		case err == nil:
-			traces, err := marked(path)
+			traces, err := isTracer(path)
 			return &Built{p, path, !traces}, err
-		case !errors.Is(err, ErrGo) || !lacksMore(told.String()):
-			_, _ = messages.Write(told.Bytes())
+		case !errors.Is(err, ErrGo) || !needsFullAPI(output.String()):
+			_, _ = messages.Write(output.Bytes())
 			return nil, err
 		}
 	}
@@ -52,49 +52,54 @@ func (p Package) Build(ctx context.Context, whole bool, messages io.Writer) (*Bu
 	return &Built{p, path, true}, err
 }
 
-// lacksMore reports whether errors of the compiler may come from what package drey has only in whole programs.
-func lacksMore(told string) bool {
-	return strings.Contains(told, "undefined") || strings.Contains(told, "too many errors")
+// needsFullAPI reports whether compiler errors may be due to names that package drey lacks under the tracer's build
+// tag.
+func needsFullAPI(output string) bool {
+	return strings.Contains(output, "undefined") || strings.Contains(output, "too many errors")
 }
 
-// marked reports whether a program only traces its model. One that doesn't call drey.Main does not, nor one with a drey that can't.
-func marked(path string) (bool, error) {
+// isTracer reports whether an executable is a tracer. It is not if it doesn't call drey.Main, or uses a drey without
+// tracers.
+func isTracer(path string) (bool, error) {
 	text, err := os.ReadFile(path)
 	return bytes.Contains(text, []byte(tracer.Mark)), err
 }
 
-// build calls the go command, and returns the path of the program. It is kept, so that the linker has nothing to do when nothing has changed. Others
-// may build the same package at the same time: each has a directory of its own to do it in.
-func (p Package) build(ctx context.Context, told io.Writer, tags string) (string, error) {
+// build runs go build and returns the path of the executable, which is cached so that an unchanged package is not
+// linked again. Each build has its own output directory, since other processes may build the same package.
+func (p Package) build(ctx context.Context, output io.Writer, tags string) (string, error) {
 	dir, target, err := p.target()
 	if err != nil {
 		return "", err
 	}
-	kept, err := p.place(tags)
+	cached, err := p.cachedDir(tags)
 	if err != nil {
 		return "", err
 	}
-	into, err := os.MkdirTemp(filepath.Dir(kept), "new-")
+	into, err := os.MkdirTemp(filepath.Dir(cached), "new-")
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = os.RemoveAll(into) }() // else it goes with the programs that nobody builds again
-	old, err := programIn(kept, "")
+	defer func() { _ = os.RemoveAll(into) }() // evict removes it otherwise
+	old, err := programIn(cached, "")
 	if err != nil {
 		return "", err
 	}
 	if old != "" {
-		_ = os.Link(filepath.Join(kept, old), filepath.Join(into, old)) // without it the linker does its work again
+		_ = os.Link(filepath.Join(cached, old), filepath.Join(into, old)) // lets go build skip an unchanged link
 	}
 	args := []string{"build", "-buildvcs=false", "-ldflags=-s -w", "-o", into + string(filepath.Separator)}
 	if tags != "" {
-		args = append(args, "-tags="+withOwn(tags))
+		args = append(args, "-tags="+withUserTags(tags))
+	}
+	if p.modfile != "" {
+		args = append(args, "-modfile="+p.modfile, "-mod=mod") // this drey may need other versions than go.mod lists
 	}
 	cmd := exec.CommandContext(ctx, "go", append(args, target)...)
-	says := &messages{to: told, dir: dir, here: userIn()}
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, says, says
+	filter := &compilerOutput{to: output, dir: dir, here: workingDir()}
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, filter, filter
 	err = cmd.Run()
-	says.end()
+	filter.end()
 	if err != nil {
 		if ctx.Err() != nil {
 			return "", context.Cause(ctx)
@@ -112,13 +117,13 @@ func (p Package) build(ctx context.Context, told io.Writer, tags string) (string
 		return "", fmt.Errorf("the go command has built no program of %s", filepath.Join(p.Dir, p.file))
 	}
 	if old != "" && old != built {
-		_ = os.Remove(filepath.Join(kept, old)) // another does, who builds the package under its new name
+		_ = os.Remove(filepath.Join(cached, old)) // a concurrent build may have removed it
 	}
-	path := filepath.Join(kept, built)
+	path := filepath.Join(cached, built)
 	return path, os.Rename(filepath.Join(into, built), path)
 }
 
-// programIn returns the name of the program in a directory, "" if there is none: of two the one that is not the old one.
+// programIn returns the name of the executable in dir, or "". Of two, it returns the one not named old.
 func programIn(dir, old string) (string, error) {
 	entries, err := os.ReadDir(dir)
 	name := ""
@@ -130,8 +135,8 @@ func programIn(dir, old string) (string, error) {
 	return name, err
 }
 
-// withOwn adds the tags that the user builds with.
-func withOwn(tags string) string {
+// withUserTags adds the build tags of GOFLAGS, which -tags would otherwise override.
+func withUserTags(tags string) string {
 	for _, flag := range strings.Fields(os.Getenv("GOFLAGS")) {
 		if own, ok := strings.CutPrefix(strings.TrimLeft(flag, "-"), "tags="); ok {
 			tags += "," + own
@@ -140,35 +145,28 @@ func withOwn(tags string) string {
 	return tags
 }
 
-// unused is how long a program is kept that nobody has built again.
-const unused = 30 * 24 * time.Hour
+// maxIdle is how long an executable stays cached after its last use.
+const maxIdle = 30 * 24 * time.Hour
 
-// place returns the directory where the program of the package is kept, and makes it. Programs know by the name go-build that they have no place
-// of their own.
-func (p Package) place(tags string) (string, error) {
-	cache, err := os.UserCacheDir()
-	if err == nil {
-		err = os.MkdirAll(filepath.Join(cache, "drey"), 0o700)
-	}
-	if own := os.Getenv("GOCACHE"); err != nil && filepath.IsAbs(own) { // the go command needs no other either
-		cache, err = own, nil
-	}
+// cachedDir creates and returns the cache directory for one variant of the package. The name go-build in its path tells
+// a program that it is a temporary build, as with go run.
+func (p Package) cachedDir(tags string) (string, error) {
+	all, err := cacheDir("go-build")
 	if err != nil {
-		return "", fmt.Errorf("no place for the model's program: %w", err)
+		return "", err
 	}
-	all := filepath.Join(cache, "drey", "go-build")
 	digest := sha256.Sum256([]byte(filepath.Join(p.Dir, p.file) + "\x00" + tags))
 	own := filepath.Join(all, hex.EncodeToString(digest[:8]))
 	now := time.Now()
 	if os.Chtimes(own, now, now) == nil {
 		return own, nil
 	}
-	clear(all, now.Add(-unused))
+	evict(all, now.Add(-maxIdle))
 	return own, os.MkdirAll(own, 0o700)
 }
 
-// clear removes the programs that nobody has built since a time. What can't be removed now is tried again.
-func clear(all string, since time.Time) {
+// evict removes the cached directories last used before since. Failures are ignored: the next call tries again.
+func evict(all string, since time.Time) {
 	entries, err := os.ReadDir(all)
 	if err != nil {
 		return

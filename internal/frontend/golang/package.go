@@ -1,13 +1,11 @@
 package golang
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 )
 
@@ -15,10 +13,13 @@ import (
 type Package struct {
 	Dir    string // absolute
 	file   string // "" for all files
-	module string // directory of the module, "" where there is none
+	module string // root of the module, or ""
+	// modfile is a substitute for the module's go.mod, or "". See UseEmbeddedSource.
+	modfile string
 }
 
-// Open returns the package that a word names: a directory, or a file that ends in .go. ok is false where it names neither.
+// Open returns the package that a command-line argument names: a directory or a .go file. ok is false if it names
+// neither.
 func Open(word string) (p Package, ok bool, err error) {
 	info, err := os.Stat(word)
 	switch {
@@ -43,7 +44,7 @@ func Open(word string) (p Package, ok bool, err error) {
 	return p, true, nil
 }
 
-// Find returns the package of an import path in the module that a directory belongs to.
+// Find returns the package with an import path in the module that contains dir.
 func Find(importPath, dir string) (Package, bool) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -61,7 +62,7 @@ func Find(importPath, dir string) (Package, bool) {
 	return p, ok && err == nil
 }
 
-// moduleAbove returns the directory of the module that a directory belongs to, "" if it belongs to none.
+// moduleAbove returns the root of the module that contains dir, or "".
 func moduleAbove(dir string) string {
 	for above := ""; above != dir; above, dir = dir, filepath.Dir(dir) {
 		if info, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil && !info.IsDir() {
@@ -71,27 +72,8 @@ func moduleAbove(dir string) string {
 	return ""
 }
 
-// modulePath returns the path that a module's go.mod declares.
-func modulePath(root string) string {
-	f, err := os.Open(filepath.Join(root, "go.mod"))
-	if err != nil {
-		return ""
-	}
-	defer func() { _ = f.Close() }() // it was read
-	for lines := bufio.NewScanner(f); lines.Scan(); {
-		line, _, _ := strings.Cut(lines.Text(), "//")
-		if words := strings.Fields(line); len(words) == 2 && words[0] == "module" {
-			if plain, err := strconv.Unquote(words[1]); err == nil {
-				return plain
-			}
-			return words[1]
-		}
-	}
-	return ""
-}
-
-// userIn returns the directory that the user is in, "" where it is gone.
-func userIn() string {
+// workingDir returns the working directory with symbolic links resolved, or "" if it has been deleted.
+func workingDir() string {
 	here, err := os.Getwd()
 	if err == nil {
 		here, err = filepath.EvalSymlinks(here)
@@ -102,13 +84,13 @@ func userIn() string {
 	return here
 }
 
-// target returns where the go command is to be called, and what it is to build: from where the user is if that is in the module, so that the
-// compiler's errors have paths from there.
+// target returns the directory and the argument for go build. The directory is the user's if that is inside the module,
+// so that compiler errors have paths relative to it.
 func (p Package) target() (dir, target string, err error) {
 	if p.module == "" {
 		return "", "", fmt.Errorf("%s belongs to no Go module: drey init DIR makes a directory one, with a model if it has none", p.Dir)
 	}
-	here := userIn()
+	here := workingDir()
 	if inside, err := filepath.Rel(p.module, here); err != nil || !filepath.IsLocal(inside) || moduleAbove(here) != p.module {
 		return p.Dir, "." + string(filepath.Separator) + p.file, nil
 	}

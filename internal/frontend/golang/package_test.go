@@ -92,7 +92,7 @@ func TestNoGo(t *testing.T) {
 // TestTags: the user's own tags stay.
 func TestTags(t *testing.T) {
 	t.Setenv("GOFLAGS", "-mod=mod -tags=one,two")
-	if got := withOwn("x"); got != "x,one,two" {
+	if got := withUserTags("x"); got != "x,one,two" {
 		t.Errorf("tags %s", got)
 	}
 }

@@ -8,10 +8,10 @@ import (
 	"os/signal"
 )
 
-// canTrace says that a program can't be given pipes beside its standard input and output.
+// canTrace is false because a child process can't inherit extra pipes on this system.
 const canTrace = false
 
-// Become runs a whole program in the place of this process. The error is an *exec.ExitError unless its exit status is 0.
+// Become runs a standalone program and waits for it. The error is an *exec.ExitError if its exit status is not 0.
 func (b *Built) Become(args []string, variables ...string) error {
 	signal.Ignore(os.Interrupt) // the program gets it too, and ends in good order
 	cmd := exec.Command(b.path, args...)

@@ -7,10 +7,10 @@ import (
 	"syscall"
 )
 
-// canTrace says that a program can be given pipes beside its standard input and output.
+// canTrace is true because a child process can inherit extra pipes on this system.
 const canTrace = true
 
-// Become replaces this process by a whole program, and returns only an error.
+// Become replaces this process by a standalone program. It returns only on error.
 func (b *Built) Become(args []string, variables ...string) error {
 	return syscall.Exec(b.path, append([]string{b.path}, args...), append(os.Environ(), variables...))
 }

@@ -9,15 +9,15 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/golang/tracer"
 )
 
-// Running is a program that traces its model.
+// Running is a running tracer.
 type Running struct {
 	*tracer.Client
 	cmd *exec.Cmd
 	own []*os.File
 }
 
-// Start starts a program that traces its model. args are those of a whole program, for code that looks at them. An *exec.ExitError says that it
-// has ended without a model.
+// Start starts a tracer. It gets the arguments of a standalone program, in case the user's code reads them. An
+// *exec.ExitError means that it exited without providing a model.
 func (b *Built) Start(args []string, files tracer.Files) (*Running, error) {
 	read, answers, err := os.Pipe()
 	if err != nil {
@@ -46,10 +46,10 @@ func (b *Built) Start(args []string, files tracer.Files) (*Running, error) {
 	return r, err
 }
 
-// Close ends the program.
+// Close stops the tracer.
 func (r *Running) Close() {
 	for _, f := range r.own {
-		_ = f.Close() // it ends by itself, unless it is at work
+		_ = f.Close() // an idle tracer then exits by itself
 	}
 	_ = r.cmd.Process.Kill()
 	_ = r.cmd.Wait()

@@ -1,0 +1,195 @@
+package golang
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/modfile"
+
+	"github.com/drey-sampler/drey/internal/version/build"
+)
+
+const (
+	goDirective = "1.26.0" // the same as drey's own
+	// replacedVersion is the go command's placeholder version for a module that is replaced by a directory.
+	replacedVersion = "v0.0.0-00010101000000-000000000000"
+)
+
+// ReplacingModule returns go.mod and go.sum for a new module in dir that is built with drey's source in sourceDir. It
+// copies drey's requirements, so that the go command has no version to look up.
+func ReplacingModule(dir, sourceDir string) (goMod, goSum []byte, err error) {
+	if sourceDir, err = filepath.Abs(sourceDir); err != nil {
+		return nil, nil, err
+	}
+	drey, err := readGoMod(sourceDir)
+	if err != nil {
+		return nil, nil, err
+	}
+	if drey.Module == nil || drey.Module.Mod.Path != build.ModulePath || drey.Go == nil {
+		return nil, nil, errors.New("it is not drey's source: its go.mod declares another module")
+	}
+	var b bytes.Buffer
+	fmt.Fprintf(&b, "module %s\n\ngo %s\n\n", ModuleName(dir), drey.Go.Version)
+	fmt.Fprintf(&b, "require %s %s\n\nrequire (\n", build.ModulePath, replacedVersion)
+	for _, r := range drey.Require {
+		fmt.Fprintf(&b, "\t%s %s // indirect\n", r.Mod.Path, r.Mod.Version)
+	}
+	fmt.Fprintf(&b, ")\n\nreplace %s => %s\n", build.ModulePath, modfile.AutoQuote(sourceDir))
+	goSum, err = os.ReadFile(filepath.Join(sourceDir, "go.sum"))
+	return b.Bytes(), goSum, err
+}
+
+// RequiringModule returns go.mod for a new module in dir that requires a published release of drey, or the latest if
+// release is "". GetRequirements completes it.
+func RequiringModule(dir, release string) []byte {
+	goMod := fmt.Appendf(nil, "module %s\n\ngo %s\n", ModuleName(dir), goDirective)
+	if release != "" {
+		goMod = fmt.Appendf(goMod, "\nrequire %s %s\n", build.ModulePath, release)
+	}
+	return goMod
+}
+
+// GetRequirements adds the modules that the package in dir imports to go.mod and go.sum. It runs go get, because
+// go mod tidy would also download the dependencies of their tests.
+func GetRequirements(ctx context.Context, dir string) error {
+	cmd := exec.CommandContext(ctx, "go", "get", ".")
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("go get in %s: %w\n%s", dir, err, bytes.TrimSpace(out))
+	}
+	return nil
+}
+
+// ModuleName derives a module path from the name of a directory.
+func ModuleName(dir string) string {
+	abs, err := filepath.Abs(dir)
+	if err != nil {
+		abs = dir
+	}
+	name := strings.Map(func(r rune) rune {
+		switch {
+		case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= '0' && r <= '9', r == '-', r == '_':
+			return r
+		}
+		return '-'
+	}, filepath.Base(abs))
+	if name = strings.Trim(name, "-"); name == "" {
+		return "model"
+	}
+	if slices.Contains(strings.Fields(reservedNames), name) {
+		return name + "-model"
+	}
+	return name
+}
+
+// reservedNames are Go's standard packages and package patterns, which can't be module paths.
+const reservedNames = `all archive arena bufio builtin bytes cmd cmp compress container context crypto database debug embed
+	encoding errors expvar flag fmt go hash html image index internal io iter log main maps math mime net os path plugin
+	reflect regexp runtime simd slices sort std strconv strings structs sync syscall testing text time tool unicode unique
+	unsafe vendor weak work`
+
+// UseEmbeddedSource makes the package buildable if its go.mod replaces drey by a directory that no longer exists: a
+// deleted clone, a cleaned cache, or a path on a colleague's machine. The package is then built with source, this
+// program's own copy, through a substitute for go.mod (go build -modfile). The user's files are not changed.
+func (p *Package) UseEmbeddedSource(source fs.FS, notes io.Writer) error {
+	if p.module == "" || source == nil {
+		return nil
+	}
+	file, missing := missingSource(p.module)
+	if missing == "" {
+		return nil
+	}
+	dir, err := Unpack(source)
+	if err != nil || dir == missing {
+		return err
+	}
+	substitute, err := p.cachedDir("modfile")
+	if err != nil {
+		return err
+	}
+	if err := writeSubstitute(substitute, file, p.module, dir); err != nil {
+		return err
+	}
+	p.modfile = filepath.Join(substitute, "go.mod")
+	_, err = fmt.Fprintf(notes, "Note: go.mod expects drey's source in %s, which does not exist. Using this drey's own copy. "+
+		"To make that permanent: go mod edit -replace %s && go get .\n", missing, modfile.AutoQuote(build.ModulePath+"="+dir))
+	return err
+}
+
+// missingSource returns the go.mod of a module and the directory by which it replaces drey, or "" if that exists or drey
+// is not replaced. Errors in go.mod are left for the go command to report.
+func missingSource(module string) (*modfile.File, string) {
+	file, err := readGoMod(module)
+	if err != nil || exists(filepath.Join(module, "vendor", "modules.txt")) {
+		return nil, ""
+	}
+	for _, r := range file.Replace {
+		if r.Old.Path != build.ModulePath || r.New.Version != "" {
+			continue
+		}
+		dir := filepath.FromSlash(r.New.Path)
+		if !filepath.IsAbs(dir) {
+			dir = filepath.Join(module, dir)
+		}
+		if !exists(filepath.Join(dir, "go.mod")) {
+			return file, dir
+		}
+	}
+	return nil, ""
+}
+
+// writeSubstitute writes a copy of a module's go.mod that replaces drey by sourceDir, and the union of both go.sum files.
+func writeSubstitute(into string, file *modfile.File, module, sourceDir string) error {
+	if err := file.AddReplace(build.ModulePath, "", sourceDir, ""); err != nil {
+		return err
+	}
+	file.Cleanup()
+	goSum, err := os.ReadFile(filepath.Join(sourceDir, "go.sum"))
+	if err != nil {
+		return err
+	}
+	theirs, err := os.ReadFile(filepath.Join(module, "go.sum"))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return errors.Join(
+		replaceFile(filepath.Join(into, "go.sum"), slices.Concat(goSum, theirs)),
+		replaceFile(filepath.Join(into, "go.mod"), modfile.Format(file.Syntax)),
+	)
+}
+
+// replaceFile writes a file atomically, since a concurrent build may be reading it.
+func replaceFile(path string, content []byte) error {
+	staging := fmt.Sprintf("%s.%d", path, os.Getpid())
+	if err := os.WriteFile(staging, content, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(staging, path)
+}
+
+func readGoMod(dir string) (*modfile.File, error) {
+	path := filepath.Join(dir, "go.mod")
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	return modfile.Parse(path, text, nil)
+}
+
+// modulePath returns the module path that dir's go.mod declares, or "".
+func modulePath(dir string) string {
+	text, err := os.ReadFile(filepath.Join(dir, "go.mod"))
+	if err != nil {
+		return ""
+	}
+	return modfile.ModulePath(text)
+}

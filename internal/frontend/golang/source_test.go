@@ -1,0 +1,108 @@
+package golang
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/drey-sampler/drey/internal/version/build"
+)
+
+// tinySource stands for drey's embedded source, which takes a minute to compile in a new directory.
+func tinySource(word string) fstest.MapFS {
+	return fstest.MapFS{
+		"go.mod":       {Data: []byte("module " + build.ModulePath + "\n\ngo " + goDirective + "\n")},
+		"go.sum":       {},
+		"drey.go":      {Data: []byte("package drey\n\nconst Word = \"" + word + "\"\n")},
+		"drey_test.go": {Data: []byte("package drey\n")},
+	}
+}
+
+// useEmptyCache gives drey an empty cache, with a space in its path, and leaves the go command its own.
+func useEmptyCache(t *testing.T) {
+	t.Helper()
+	out, err := exec.Command("go", "env", "GOCACHE").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("GOCACHE", strings.TrimSpace(string(out)))
+	home := filepath.Join(t.TempDir(), "my home")
+	for _, name := range []string{"XDG_CACHE_HOME", "HOME", "LocalAppData"} {
+		t.Setenv(name, home)
+	}
+}
+
+func mustUnpack(t *testing.T, word string) string {
+	t.Helper()
+	dir, err := Unpack(tinySource(word))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func TestUnpack(t *testing.T) {
+	useEmptyCache(t)
+	dir := mustUnpack(t, "a")
+	if !exists(filepath.Join(dir, "drey.go")) || exists(filepath.Join(dir, "drey_test.go")) {
+		t.Error("want the source without its tests")
+	}
+	if mustUnpack(t, "a") != dir || mustUnpack(t, "b") == dir {
+		t.Error("want one directory per version")
+	}
+	if err := os.Remove(filepath.Join(dir, "go.mod")); err != nil {
+		t.Fatal(err)
+	}
+	if mustUnpack(t, "a") != dir || !exists(filepath.Join(dir, "go.mod")) {
+		t.Error("a damaged directory was not replaced")
+	}
+}
+
+// TestSourceIsGone: a model still builds after the source that its go.mod names has been deleted, and go.mod is unchanged.
+func TestSourceIsGone(t *testing.T) {
+	for _, c := range []struct {
+		name, embedded string
+		note           bool
+	}{{"cleaned cache", "old", false}, {"deleted clone", "new", true}} {
+		t.Run(c.name, func(t *testing.T) {
+			useEmptyCache(t)
+			dir, sourceDir := t.TempDir(), mustUnpack(t, "old")
+			goMod, goSum, err := ReplacingModule(dir, sourceDir)
+			if err != nil {
+				t.Fatal(err)
+			}
+			main := "package main\n\nimport \"" + build.ModulePath + "\"\n\nfunc main() { print(drey.Word) }\n"
+			if err := os.CopyFS(dir, fstest.MapFS{"go.mod": {Data: goMod}, "go.sum": {Data: goSum}, "main.go": {Data: []byte(main)}}); err != nil {
+				t.Fatal(err)
+			}
+			if err := os.RemoveAll(sourceDir); err != nil {
+				t.Fatal(err)
+			}
+			p, _, err := Open(dir)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var notes bytes.Buffer
+			if err := p.UseEmbeddedSource(tinySource(c.embedded), &notes); err != nil {
+				t.Fatal(err)
+			}
+			built, err := p.Build(t.Context(), true, &notes)
+			if err != nil {
+				t.Fatalf("%v\n%s", err, &notes)
+			}
+			if out, err := exec.Command(built.path).CombinedOutput(); err != nil || string(out) != c.embedded {
+				t.Errorf("the program printed %q (%v), want %q", out, err, c.embedded)
+			}
+			if strings.Contains(notes.String(), "go mod edit -replace") != c.note {
+				t.Errorf("notes: %q", &notes)
+			}
+			if now, err := os.ReadFile(filepath.Join(dir, "go.mod")); err != nil || !bytes.Equal(now, goMod) {
+				t.Errorf("go.mod has changed (%v):\n%s", err, now)
+			}
+		})
+	}
+}

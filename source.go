@@ -1,0 +1,20 @@
+//go:build !dreytrace
+
+package drey
+
+import (
+	"embed"
+	"io/fs"
+)
+
+// The patterns can't exclude tests, so golang.Unpack skips them. TestSourceIsComplete fails if a pattern is missing.
+//
+//go:embed go.mod go.sum LICENSE *.go
+//go:embed pkg/*.go pkg/*/*.go pkg/*/*/*.go pkg/*/*/*/*.go pkg/*/*/*/*/*.go pkg/engine/native/*.s pkg/engine/xla/internal/dl/*.s
+//go:embed internal/*/*.go internal/*/*/*.go internal/*/*/*/*.go internal/cli/skeleton internal/dashboard/files
+//go:embed deploy/manifests
+var source embed.FS
+
+// Source returns the files of this module that are needed to compile a Go model. The drey command carries them, so that
+// drey init and drey run work without a clone or a published module. Programs that don't call Source don't link them.
+func Source() fs.FS { return source }
