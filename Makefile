@@ -15,7 +15,7 @@ RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 
 .PHONY: docs reference test-site
 .PHONY: help run build test test-short test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
-.PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel test-browser check-page
+.PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel dist test-browser check-page
 .PHONY: formulas traps kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan lint-python
 
 help: ## what the targets do
@@ -57,6 +57,9 @@ test-kubernetes: ## a cluster on a real Kubernetes, which loses nodes and is upg
 
 wheel: ## dist/: the Python package with drey in it, for Linux, macOS and Windows, or with HERE=1 for this machine alone
 	PYTHONPATH=python/backend python3 -m drey_build dist $(if $(HERE),here)
+
+dist: ## dist/: the archives, wheels, image and chart of a release, with checksums; PLATFORMS=linux/amd64 for fewer
+	PYTHONPATH=python/backend python3 -m drey_build.release dist $(PLATFORMS)
 
 test-browser: ## the page that shows runs, in Chromium
 	DREY_REQUIRE=browser go run ./internal/dev/gotest $(TIMEOUT) ./integration/browser
