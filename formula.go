@@ -18,26 +18,26 @@ import (
 //
 // Default priors are scaled to the data; "; prior bambi" takes Bambi's instead. The draws are those of drey run with the same formula and seed.
 func Formula(ctx context.Context, text string, data Data, options ...Option) (*Posterior, error) {
-	s, m, err := prepareFormula(text, data, options)
+	s, bind, err := prepareFormula(text, options)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return s.sample(ctx, m)
+	return s.bindAndSample(ctx, bind, data)
 }
 
-func prepareFormula(text string, data Data, options []Option) (s *settings, m plan.Model, err error) {
+func prepareFormula(text string, options []Option) (*settings, binder, error) {
 	f, err := formula.Read(text)
 	if err != nil {
-		return nil, m, err
+		return nil, nil, err
 	}
-	if s, err = newSettings(options); err != nil {
-		return nil, m, err
-	}
-	if data, err = s.data(data); err != nil {
-		return nil, m, err
+	s, err := newSettings(options)
+	if err != nil {
+		return nil, nil, err
 	}
 	s.funnel = f.TargetAccept() != 0
-	m.DataSource, m.File = s.source(), plan.File{Document: plan.Document{Text: []byte(f.Stored()), Source: f.Name()}, Name: fitted.FormulaFile}
-	m.Model, err = f.New(s.precision, cmp.Or(s.name, f.Name()), data)
-	return s, m, err
+	file := plan.File{Document: plan.Document{Text: []byte(f.Stored()), Source: f.Name()}, Name: fitted.FormulaFile}
+	return s, func(data Data) (plan.Model, error) {
+		m, err := f.New(s.precision, cmp.Or(s.name, f.Name()), data)
+		return plan.Model{Model: m, DataSource: s.source(), File: file}, err
+	}, nil
 }

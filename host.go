@@ -59,6 +59,16 @@ func loadModel(in *fitted.Inputs) (m plan.Model, err error) {
 			}
 			_, m, err = (&ProgramFile{f, kept.Source}).prepare(data, nil)
 			return m, err
+		case stanFile:
+			text, err := os.ReadFile(path)
+			if err != nil {
+				return m, err
+			}
+			_, bind, err := prepareStan(string(text), []Option{Name(in.Info.Model), Precision(model.Precision(in.Info.Settings.Precision))})
+			if err != nil {
+				return m, err
+			}
+			return bind(data)
 		case fitted.FormulaFile:
 			text, err := os.ReadFile(path)
 			if err != nil {

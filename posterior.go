@@ -179,7 +179,10 @@ func (a Array) Chains(position ...int) [][]float64 {
 
 // Summary returns the summary of the draws, with 90 % intervals. Where draws can't be read it has no parameters, and Err
 // says why.
-func (p *Posterior) Summary() *Summary { return p.SummaryWith(0.9) }
+func (p *Posterior) Summary() *Summary { return p.SummaryWith(defaultProb) }
+
+// defaultProb is the probability of credible intervals, as in NumPyro's summary.
+const defaultProb = 0.9
 
 // SummaryWith returns the summary with intervals of another probability, in (0, 1). It panics for others.
 func (p *Posterior) SummaryWith(prob float64) *Summary {

@@ -32,11 +32,11 @@ func ParseData(name string, content []byte) (Data, error) { return fitted.ParseD
 // cancelled, chains stop within some milliseconds and both the draws made so far and an error that wraps the cause are
 // returned. The Posterior is nil only where nothing was drawn.
 func Sample[D any](ctx context.Context, fn func(*model.Context, D), data Data, options ...Option) (*Posterior, error) {
-	s, m, err := prepare(fn, data, options)
+	s, bind, err := prepare(fn, options)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return s.sample(ctx, m)
+	return s.bindAndSample(ctx, bind, data)
 }
 
 // Fit finds a guide that is like the posterior of a model, and returns draws of the guide: by default one chain of 4000. The options Guide, Steps and Setting
@@ -72,7 +72,11 @@ func (s *settings) sample(ctx context.Context, m plan.Model) (*Posterior, error)
 // PriorPredictive draws all sites of a model, its observations too, from the prior. Options that have no meaning for it
 // are ignored.
 func PriorPredictive[D any](ctx context.Context, fn func(*model.Context, D), data Data, options ...Option) (*Posterior, error) {
-	s, m, err := prepare(fn, data, options)
+	s, bind, err := prepare(fn, options)
+	if err != nil {
+		return nil, fmt.Errorf("drey: %w", err)
+	}
+	m, err := s.bind(bind, data)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
@@ -96,21 +100,41 @@ func (s *settings) priorPredictive(ctx context.Context, m plan.Model) (*Posterio
 	return newPosterior(d, m), nil
 }
 
-// prepare applies options and binds the data to the model.
-func prepare[D any](fn func(*model.Context, D), data Data, options []Option) (*settings, plan.Model, error) {
+// binder returns a model with the given data.
+type binder func(Data) (plan.Model, error)
+
+// prepare applies the options to a model function.
+func prepare[D any](fn func(*model.Context, D), options []Option) (*settings, binder, error) {
 	s, err := newSettings(options)
 	if err != nil {
-		return nil, plan.Model{}, err
-	}
-	if data, err = s.data(data); err != nil {
-		return nil, plan.Model{}, err
+		return nil, nil, err
 	}
 	name, err := s.modelName(fn)
 	if err != nil {
-		name = "model" // a name matters to run directories alone
+		name = "model" // only run directories need a name
 	}
-	m, err := model.FunctionOf(fn).WithGuide(s.guide).New(s.precision, name, data)
-	return s, plan.Model{Model: m, DataSource: s.source()}, err
+	f := model.FunctionOf(fn).WithGuide(s.guide)
+	return s, func(data Data) (plan.Model, error) {
+		m, err := f.New(s.precision, name, data)
+		return plan.Model{Model: m, DataSource: s.source()}, err
+	}, nil
+}
+
+// bind returns the model with the given data, or with those of the options.
+func (s *settings) bind(bind binder, given Data) (plan.Model, error) {
+	data, err := s.data(given)
+	if err != nil {
+		return plan.Model{}, err
+	}
+	return bind(data)
+}
+
+func (s *settings) bindAndSample(ctx context.Context, bind binder, given Data) (*Posterior, error) {
+	m, err := s.bind(bind, given)
+	if err != nil {
+		return nil, fmt.Errorf("drey: %w", err)
+	}
+	return s.sample(ctx, m)
 }
 
 // data returns the data that were given, or those of the options.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drey-sampler/drey/internal/analysis/evidence"
 	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -112,8 +113,10 @@ func (c *command) modelOfReport(at place) (*plan.Model, error) {
 
 // documentOf puts the page together.
 func (c *command) documentOf(ctx context.Context, d results.Draws, m *plan.Model, at place, how documented) (*report.Document, error) {
-	c.ensurePriorCheck(ctx, d, at)
-	c.addEvidence(d, at)
+	checked := c.host("summary").Wrap(d, plan.Model{})
+	checked.Name = at.run
+	checked.EnsurePriorCheck(ctx)
+	evidence.Ensure(checked)
 	s, err := summarised(d, at.dir, how.prob)
 	if err != nil {
 		return nil, err

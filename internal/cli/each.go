@@ -7,15 +7,15 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/export"
-	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/analysis/refit"
+	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/remote"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/view/summary"
 )
@@ -24,7 +24,7 @@ import (
 const eachFlag = "each"
 
 // notWithEach are flags of a run that has a directory, or shares its rows.
-var notWithEach = []string{deadlineFlag, "page", "stop-rhat", "stop-ess", maxTimeFlag, "save-warmup", "batch", "share-rows", "spread-replicas", "reference", "transport", "json"}
+var notWithEach = []string{deadlineFlag, "page", "stop-rhat", "stop-ess", maxTimeFlag, "save-warmup", "batch", "share-rows", "spread-replicas", "reference", "transport"}
 
 // eachFiles returns the files that --data names, once the flags are seen to go with --each.
 func eachFiles(flags *runFlags, onCluster bool) ([]string, error) {
@@ -80,43 +80,40 @@ func (c *command) sampleEach(ctx context.Context, m *Model, flags *runFlags, clu
 	if err != nil {
 		return err
 	}
-	fitter, err := local.NewFitter(cfg)
-	if err != nil {
-		return usage("run: --each: %w", err)
-	}
-	defer func() { err = errors.Join(err, fitter.Close()) }()
-	all := summary.Each{Model: m.Name, Seed: *cfg.Seed, Fits: make([]summary.Fit, len(files)), Place: to}
-	counted := c.counter(flags.output, len(files))
-	fitAll := func(one fitting, atOnce int) error {
-		return chain.ParallelOn(atOnce, len(files), func(_, i int) error {
-			if ctx.Err() == nil {
-				all.Fits[i] = fit(ctx, one, files[i], bind)
-				counted()
-			}
-			return nil
-		})
-	}
-	defer roomToAllocate()()
-	if cluster.url == "" {
-		err = fitAll(fitter.Fit, cfg.Threads())
-	} else {
-		err = c.eachThere(ctx, cluster, fitter.Config(), widthOfEach(cfg.Batch, len(files)), fitAll)
-	}
+	all := summary.Each{Model: m.Name, Seed: *cfg.Seed, Place: to}
+	sets := refit.DataSets{Names: files, Bind: bind, Done: c.counter(flags.output, len(files))}
+	err = c.withFitter(ctx, cluster, cfg, len(files), func(f refit.Fitter) (err error) {
+		all.Fits, err = refit.Each(ctx, f, sets, defaultProb)
+		return err
+	})
 	if err != nil {
 		return err
 	}
 	all.Took = time.Since(c.began)
-	return c.reportEach(ctx, &all)
+	return c.reportEach(ctx, &all, flags.output.json)
 }
 
-// fitting returns the draws of the model that bind returns.
-type fitting func(ctx context.Context, bind func() (plan.Model, error)) (results.Draws, error)
-
-// roomToAllocate has garbage collected seldom until the function that it returns is called. A fit leaves megabytes of it and keeps next to nothing, so
-// that the collector would run for each. Nothing is written to the room, which thus takes no memory itself.
-func roomToAllocate() func() {
-	room := make([]byte, 64<<20)
-	return func() { runtime.KeepAlive(room) }
+// withFitter calls use with a fitter for a number of files: the cluster's if --cluster names one, or else this machine's.
+func (c *command) withFitter(
+	ctx context.Context, cluster *clusterFlags, cfg plan.Config, files int, use func(refit.Fitter) error,
+) (err error) {
+	own, err := local.NewFitter(cfg)
+	if err != nil {
+		return usage("run: --each: %w", err)
+	}
+	defer func() { err = errors.Join(err, own.Close()) }()
+	if cluster.url == "" {
+		return use(own)
+	}
+	resolved := own.Config()
+	resolved.Batch = cfg.Batch
+	return cluster.with(ctx, func(conn *client.Client) error {
+		f, err := remote.NewFitter(ctx, conn, resolved, files, c.note)
+		if err != nil {
+			return clusterError(err)
+		}
+		return errors.Join(use(f), f.Close())
+	})
 }
 
 // configOfEach returns the configuration of all fits; first returns the model of the first file.
@@ -134,27 +131,7 @@ func (c *command) configOfEach(m *Model, flags *runFlags, first func() (plan.Mod
 	if err != nil {
 		return cfg, err
 	}
-	return flags.liking(cfg, bound)
-}
-
-// fit returns what came of one file; nothing if it was interrupted.
-func fit(ctx context.Context, one fitting, file string, bind func(string) (plan.Model, error)) summary.Fit {
-	out := summary.Fit{File: file}
-	out.Err = chain.Guard(func() error {
-		d, err := one(ctx, func() (plan.Model, error) { return bind(file) })
-		if err != nil {
-			return err
-		}
-		if out.Summary, err = results.Brief(d, defaultProb); err == nil { // the description is a part of the draws, which are to be freed
-			run := *out.Summary.Run
-			out.Summary.Run, out.Summary.Alone = &run, true
-		}
-		return errors.Join(err, d.Close())
-	})
-	if out.Err != nil && ctx.Err() != nil {
-		return summary.Fit{}
-	}
-	return out
+	return flags.warmStart(cfg, bound)
 }
 
 // counter returns a function to call for each file that is done, which says now and then how many are.
@@ -165,7 +142,7 @@ func (c *command) counter(o outputFlags, files int) func() {
 	return func() {
 		mu.Lock()
 		defer mu.Unlock()
-		if done++; !o.quiet && time.Since(last) >= every {
+		if done++; !o.quiet && !o.json && time.Since(last) >= every {
 			last = time.Now()
 			_, _ = fmt.Fprintf(c.Err, "%d of %d files\n", done, files)
 		}
@@ -173,11 +150,15 @@ func (c *command) counter(o outputFlags, files int) func() {
 }
 
 // reportEach writes the table, and says what is in it. The error says why it lacks files.
-func (c *command) reportEach(ctx context.Context, all *summary.Each) error {
+func (c *command) reportEach(ctx context.Context, all *summary.Each, asJSON bool) error {
 	if err := export.WriteFile(all.Place, func(w io.Writer) error { return all.WriteCSV(w) }); err != nil {
 		return err
 	}
-	if err := all.Table(c.Out); err != nil {
+	write := all.Table
+	if asJSON {
+		write = all.WriteJSON
+	}
+	if err := write(c.Out); err != nil {
 		return err
 	}
 	if ctx.Err() != nil {

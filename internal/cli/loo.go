@@ -25,18 +25,18 @@ func (c *command) loo() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "loo [DIR] [flags]", Short: "Estimate predictive accuracy by cross-validation: PSIS-LOO, WAIC", Args: optional("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return cluster.fetched(cmd.Context(), args, func(at place) error {
+			return cluster.opened(cmd, args, func(r *fitted.Run) error {
 				if keep || out != "" {
-					return c.keepLikelihood(cmd.Context(), at, out)
+					return c.saveLikelihood(cmd.Context(), r, out)
 				}
-				e, err := c.estimate(cmd.Context(), "loo", at, site)
+				e, err := r.LOO(cmd.Context(), site)
 				if err != nil {
-					return err
+					return suggestSite(err)
 				}
 				if asJSON {
 					return jsonLine(c.Out, e)
 				}
-				return summary.Estimate(c.Out, e, at.run)
+				return summary.Estimate(c.Out, e, r.Name)
 			})
 		},
 	}
@@ -66,9 +66,11 @@ func (c *command) compare() *cobra.Command {
 				}
 				others := strings.Join(slices.Delete(slices.Clone(args), i, i+1), " ")
 				err := cluster.fetched(cmd.Context(), args[i:i+1], func(at place) error {
-					e, err := c.estimate(cmd.Context(), "compare "+others, at, site)
-					estimates = append(estimates, e)
-					return err
+					return c.withRun("compare "+others, at, func(r *fitted.Run) error {
+						e, err := r.LOO(cmd.Context(), site)
+						estimates = append(estimates, e)
+						return suggestSite(err)
+					})
 				})
 				if err != nil {
 					return err
@@ -104,44 +106,29 @@ func severalRuns(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// estimate estimates how well the model of a run predicts its observations.
-func (c *command) estimate(ctx context.Context, command string, at place, site string) (e *loo.Estimate, err error) {
-	err = c.withLikelihood(ctx, command, at, func(ctx context.Context, s *loo.Source, d results.Draws) (err error) {
-		e, err = s.Estimate(ctx, d, site)
-		return err
-	})
+// suggestSite names the flag that resolves an error about the observed site.
+func suggestSite(err error) error {
 	if unnamed := new(loo.SiteError); errors.As(err, &unnamed) {
-		return nil, usage("%w (--site NAME)", err)
+		return usage("%w (--site NAME)", err)
 	}
-	return e, err
+	return err
 }
 
-// keepLikelihood is drey loo --keep, which writes the directory out, or else one within the run's.
-func (c *command) keepLikelihood(ctx context.Context, at place, out string) error {
+// saveLikelihood implements drey loo --keep. It writes to out, or else to a directory within the run's.
+func (c *command) saveLikelihood(ctx context.Context, r *fitted.Run, out string) error {
 	if err := c.free(out); err != nil {
 		return err
 	}
-	if out == "" && at.run != at.dir {
-		return usage("loo: --keep: %s is a run of a cluster: pass --out DIR to say where to save its log likelihood", at.run)
+	if out == "" && r.Name != r.Dir {
+		return usage("loo: --keep: %s is a run of a cluster: pass --out DIR to say where to save its log likelihood", r.Name)
 	}
-	path := cmp.Or(out, filepath.Join(at.dir, store.LogLikelihood))
-	return c.withLikelihood(ctx, "loo", at, func(ctx context.Context, s *loo.Source, d results.Draws) error {
-		kept, err := s.Draws(ctx, d, path)
-		if err != nil {
-			return err
-		}
-		run := kept.Run()
-		err = say(c.Out, fmt.Sprintf("%s × %s of the log likelihood of %s, in %s (%s export reads it)\n",
-			summary.Count(run.Settings.Chains, "chain"), summary.Count(run.Settings.Draws, "draw"), join(s.Sites()), path, c.call()))
-		return errors.Join(err, kept.Close())
-	})
-}
-
-// withLikelihood calls f with the draws of a run and the log likelihood of its model. command is what was called, but for the run.
-func (c *command) withLikelihood(ctx context.Context, command string, at place, f func(context.Context, *loo.Source, results.Draws) error) error {
-	return c.withRun(command, at, func(r *fitted.Run) error {
-		return r.WithLikelihood(ctx, func(ctx context.Context, s *loo.Source) error { return f(ctx, s, r.Draws) })
-	})
+	path := cmp.Or(out, filepath.Join(r.Dir, store.LogLikelihood))
+	saved, sites, err := r.SaveLikelihood(ctx, path)
+	if err != nil {
+		return err
+	}
+	return say(c.Out, fmt.Sprintf("%s × %s of the log likelihood of %s, in %s (%s export reads it)\n",
+		summary.Count(saved.Settings.Chains, "chain"), summary.Count(saved.Settings.Draws, "draw"), join(sites), path, c.call()))
 }
 
 func sampled(run *store.Run, at place) error {

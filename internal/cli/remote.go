@@ -15,7 +15,7 @@ func (p *Program) SampleOn(ctx context.Context, s Streams, url, certs string, cf
 	cluster := c.cluster()
 	cluster.url, cluster.certs, cluster.shown.quiet = url, certs, true
 	return cluster.with(ctx, func(conn *client.Client) error {
-		id, _, err := begin(ctx, conn, cfg, m, plan.DefaultTerms(), m.Name)
+		id, _, err := submitRun(ctx, conn, cfg, m, plan.DefaultTerms(), m.Name)
 		if err != nil {
 			return clusterError(err)
 		}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drey-sampler/drey/internal/analysis/evidence"
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/local"
@@ -96,7 +98,7 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o sampl
 		return err
 	}
 	defer func() { err = errors.Join(err, model.Rows.Close()) }()
-	cfg, err := flags.liking(flags.of(m), model)
+	cfg, err := flags.warmStart(flags.of(m), model)
 	if err != nil {
 		return err
 	}
@@ -160,7 +162,7 @@ func (c *command) sampleThere(ctx context.Context, cluster *clusterFlags, o ther
 		return err
 	}
 	return cluster.with(ctx, func(conn *client.Client) (err error) {
-		id, planned, err := begin(ctx, conn, cfg, o.model, plan.Terms{Lease: plan.DefaultTerms().Lease, Deadline: o.terms.Deadline}, o.model.Name)
+		id, planned, err := submitRun(ctx, conn, cfg, o.model, plan.Terms{Lease: plan.DefaultTerms().Lease, Deadline: o.terms.Deadline}, o.model.Name)
 		if err != nil {
 			return clusterError(err)
 		}
@@ -183,16 +185,13 @@ func (c *command) sampleThere(ctx context.Context, cluster *clusterFlags, o ther
 			how.run, how.latest, place = string(id), false, fmt.Sprintf("%s at %s", id, natsclient.Redacted(cluster.address()))
 			c.note(fmt.Sprintf("the draws stay on the cluster, because %s can't be written here: %s pull %s DIR downloads them", runsDir, c.Name, id))
 		}
-		d, err := results.Open(at)
-		if err != nil {
-			return err
-		}
-		defer func() { err = errors.Join(err, d.Close()) }()
-		if err := recordPriorCheck(ctx, planned, d, at); err != nil {
-			return err
-		}
-		c.addEvidence(d, here(at))
-		return c.report(d, place, how)
+		return c.withRun("summary", here(at), func(r *fitted.Run) error {
+			if err := r.RecordPriorCheck(ctx, planned); err != nil {
+				return err
+			}
+			evidence.Ensure(r)
+			return c.report(r.Draws, place, how)
+		})
 	})
 }
 

@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/user"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -16,8 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
-	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/remote"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -109,7 +105,7 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 		return err
 	}
 	defer func() { err = errors.Join(err, model.Rows.Close()) }()
-	cfg, err := flags.run.liking(flags.run.of(m), model)
+	cfg, err := flags.run.warmStart(flags.run.of(m), model)
 	if err != nil {
 		return err
 	}
@@ -125,7 +121,7 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 		if name == "" {
 			name = m.Name
 		}
-		id, _, err := begin(ctx, conn, cfg, model, flags.terms, name)
+		id, _, err := submitRun(ctx, conn, cfg, model, flags.terms, name)
 		if err != nil {
 			return clusterError(err)
 		}
@@ -139,57 +135,13 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 	})
 }
 
-// submitter returns who submits a run, as the others who share the cluster know them: USER@HOST, or what there is of it.
-func submitter() string {
-	name, host := "", ""
-	if u, err := user.Current(); err == nil {
-		name = u.Username[strings.LastIndex(u.Username, `\`)+1:] // Windows has the domain before it
-	}
-	if h, err := os.Hostname(); err == nil {
-		host, _, _ = strings.Cut(h, ".")
-	}
-	return strings.Trim(name+"@"+host, "@")
-}
-
-// begin puts what a run needs onto a cluster, and submits it. It also returns the run's plan.
-func begin(ctx context.Context, conn *client.Client, cfg plan.Config, m plan.Model, terms plan.Terms, name string) (transport.RunID, *plan.Plan, error) {
-	if cfg.Engine == engines.Auto && cfg.Batch == 0 {
-		workers, err := conn.Workers(ctx)
-		if err != nil {
-			return "", nil, err
-		}
-		terms.Lanes = slices.ContainsFunc(workers, onXLA)
-	}
-	terms.By = submitter()
-	p, err := plan.New(cfg.OnCluster(terms), m)
-	if err != nil {
-		return "", nil, err
-	}
-	j, manifest, err := p.ForCluster(cfg, terms)
+// submitRun is remote.Submit, with errors that name the flags.
+func submitRun(
+	ctx context.Context, conn *client.Client, cfg plan.Config, m plan.Model, terms plan.Terms, name string,
+) (transport.RunID, *plan.Plan, error) {
+	id, p, err := remote.Submit(ctx, conn, remote.Submission{Name: name, Config: cfg, Model: m, Terms: terms})
 	if errors.Is(err, plan.ErrNoBarrier) {
-		return "", nil, usage("--%s %v: %w", deadlineFlag, terms.Deadline, err)
+		err = usage("--%s %v: %w", deadlineFlag, terms.Deadline, err)
 	}
-	if err != nil {
-		return "", nil, err
-	}
-	if err := conn.Ready(ctx); err != nil {
-		return "", nil, err
-	}
-	id, err := handIn(ctx, conn, j, manifest, name, cfg.MaxTime)
 	return id, p, err
-}
-
-func onXLA(w transport.WorkerSummary) bool { return strings.HasPrefix(w.Class, engines.XLA+":") }
-
-// handIn stores a job at the cluster, and submits its run.
-func handIn(ctx context.Context, conn *client.Client, j *job.Job, manifest *transport.Manifest, name string, maxTime time.Duration) (transport.RunID, error) {
-	for again := false; ; again = true {
-		if err := j.Put(ctx, conn.Put(), manifest); err != nil {
-			return "", err
-		}
-		id, err := conn.Submit(ctx, manifest, name, plan.Millis(maxTime))
-		if err == nil || again || transport.KindOf(err) != transport.NotFound {
-			return id, err
-		} // else what it shared with a run went with that just now
-	}
 }

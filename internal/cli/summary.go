@@ -11,7 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/analysis/evidence"
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -31,16 +32,13 @@ func (c *command) summary() *cobra.Command {
 				return err
 			}
 			how.view.Sites = whole(how.view.Sites)
-			return cluster.fetched(cmd.Context(), args, func(at place) (err error) {
-				d, err := results.Open(at.dir)
-				if err != nil {
-					return asUsage(err)
-				}
-				defer func() { err = errors.Join(err, d.Close()) }()
-				how.run = at.run
-				c.ensurePriorCheck(cmd.Context(), d, at)
-				c.addEvidence(d, at)
-				return errors.Join(c.report(d, at.where, how), d.Damage())
+			return cluster.fetched(cmd.Context(), args, func(at place) error {
+				return c.withRun("summary", at, func(r *fitted.Run) error {
+					how.run = at.run
+					r.EnsurePriorCheck(cmd.Context())
+					evidence.Ensure(r)
+					return errors.Join(c.report(r.Draws, at.where, how), r.Draws.Damage())
+				})
 			})
 		},
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/analysis/evidence"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
@@ -58,7 +59,7 @@ func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progres
 		if err == nil {
 			mem.Run().PriorCheck = loo.CheckPriors(ctx, p.Model, p.Bundle, mem)
 			tellOfSolvers(p, result)
-			mem.Run().Evidence = estimateEvidence(p, mem)
+			mem.Run().Evidence = evidence.Estimate(p, mem)
 		}
 		return result, err
 	}
@@ -161,7 +162,7 @@ func write(ctx context.Context, p *plan.Plan, f files, events func(Progress)) (*
 		cause = errors.Join(cause, r.outcome.close())
 	}
 	if cause == nil {
-		cause = errors.Join(recordPriorCheck(ctx, p, w, &run), storeEvidence(p, w, &run))
+		cause = errors.Join(recordPriorCheck(ctx, p, w, &run), recordEvidence(p, w, &run))
 	}
 	if err := errors.Join(f.journal.Close(), f.disk.settle(), w.Close()); err != nil {
 		return nil, errors.Join(cause, err)

@@ -2,8 +2,8 @@ package local
 
 import (
 	"errors"
-	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -30,25 +30,22 @@ func solverNote(p *plan.Plan, d results.Draws) (note string, err error) {
 	if len(apart) == 0 || len(others) == 0 || err != nil {
 		return "", err
 	}
-	var columns [][]byte
-	for _, c := range p.Model.Columns {
-		columns = append(columns, c.Bytes)
-	}
-	at, err := newPositions(p, d, columns)
+	at, err := fitted.NewPositions(p, d)
 	if err != nil {
 		return "", err
 	}
 	ends, err := chain.NewEvaluator(p.Engine, watch)
 	if err != nil {
-		return "", errors.Join(err, at.unconstrain.Close())
+		return "", errors.Join(err, at.Close())
 	}
-	defer func() { err = errors.Join(err, at.unconstrain.Close(), ends.Close()) }()
-	for i, c := range columns {
-		err = errors.Join(err, ends.Put(1+i, c))
+	defer func() { err = errors.Join(err, at.Close(), ends.Close()) }()
+	for i, c := range p.Model.Columns {
+		err = errors.Join(err, ends.Put(1+i, c.Bytes))
 	}
 	for i, from := range apart {
-		x, err1 := at.of(from)
-		y, err2 := at.of(others[i%len(others)])
+		other := others[i%len(others)]
+		x, err1 := at.At(from[0], from[1])
+		y, err2 := at.At(other[0], other[1])
 		if err = errors.Join(err, err1, err2); err != nil {
 			return "", err
 		}
@@ -87,50 +84,6 @@ func drawsOfBoth(d results.Draws) (apart, others [][2]int, err error) {
 		}
 	}
 	return apart, others, nil
-}
-
-// positions finds draws on unconstrained space.
-type positions struct {
-	unconstrain *chain.Evaluator
-	in          []tensor.Param // the sites
-	sites       []results.Array
-}
-
-func newPositions(p *plan.Plan, d results.Draws, columns [][]byte) (*positions, error) {
-	program := p.Bundle.Unconstrain
-	x := &positions{in: program.In[:len(program.In)-len(columns)]}
-	for _, in := range x.in {
-		_, name, _ := strings.Cut(in.Name, ":")
-		site, err := d.Site(name, store.Sampling)
-		if err != nil {
-			return nil, err
-		}
-		x.sites = append(x.sites, site)
-	}
-	var err error
-	if x.unconstrain, err = chain.NewEvaluator(p.Engine, program); err != nil {
-		return nil, err
-	}
-	for i, c := range columns {
-		err = errors.Join(err, x.unconstrain.Put(len(x.in)+i, c))
-	}
-	return x, err
-}
-
-func (x *positions) of(draw [2]int) ([]float64, error) {
-	for i, in := range x.in {
-		values := make([]float64, tensor.NumElements(in.Shape))
-		if err := x.sites[i].Draw(values, draw[0], draw[1]); err != nil {
-			return nil, err
-		}
-		if err := x.unconstrain.Put(i, engine.Bytes(tensor.ArrayOf(in.DType, in.Shape, values))); err != nil {
-			return nil, err
-		}
-	}
-	if err := x.unconstrain.Run(); err != nil {
-		return nil, err
-	}
-	return x.unconstrain.Results()[0].Float64s(), nil
 }
 
 // tellOfSolvers tells Config.Notice of a solver that gives up near divergent transitions. What keeps it from knowing is no fault of the run.

@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -15,11 +16,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/svi"
 )
 
 // The check for prior-data conflict, by power-scaling (Kallioinen et al. 2024). ADR 0055 derives its rules.
 //
 // Screening evaluates only the top-level priors, in a few draws. The likelihood is evaluated only if a prior fails it.
+//
+// A variational fit is checked in the draws of its approximation. A shift is proportional to the parameter's standard
+// deviation, so an approximation that is too narrow understates it: the check loses power but raises no false alarm.
 const (
 	fewestChecked  = 100  // draws of all chains
 	screeningDraws = 400  // a shift near the threshold then has a standard error of about 0.07
@@ -48,8 +53,28 @@ func NotChecked(d results.Draws, reason string) *store.PriorCheck {
 // CheckPriors checks the draws of a run for prior-data conflict. m made them, and b is its bundle. Whatever prevents the
 // check is the record's Reason and no error: the run is worth having without it.
 func CheckPriors(ctx context.Context, m plan.Model, b *model.Bundle, d results.Draws) *store.PriorCheck {
+	return checkPriors(ctx, &priorChecker{tracing: new(sync.Mutex), model: m, bundle: b, draws: d})
+}
+
+// PriorChecks checks many runs of one model, and compiles each distinct program only once. It is safe for concurrent use.
+type PriorChecks struct {
+	Tracing sync.Locker // held while the model is traced
+
+	evaluators evaluatorPool
+}
+
+// Check is CheckPriors.
+func (c *PriorChecks) Check(ctx context.Context, m plan.Model, b *model.Bundle, d results.Draws) *store.PriorCheck {
+	return checkPriors(ctx, &priorChecker{tracing: c.Tracing, evaluators: &c.evaluators, model: m, bundle: b, draws: d})
+}
+
+// Close frees the compiled programs. No Check may be under way.
+func (c *PriorChecks) Close() error { return c.evaluators.close() }
+
+func checkPriors(ctx context.Context, k *priorChecker) *store.PriorCheck {
+	d := k.draws
 	out := NotChecked(d, "")
-	k := &priorChecker{model: m, bundle: b, draws: d, total: out.Draws * d.Run().Settings.Chains}
+	k.total = out.Draws * d.Run().Settings.Chains
 	if err := chain.Guard(func() error { return k.check(ctx, out) }); err != nil {
 		return NotChecked(d, err.Error())
 	}
@@ -59,6 +84,9 @@ func CheckPriors(ctx context.Context, m plan.Model, b *model.Bundle, d results.D
 
 // priorChecker is a check under way.
 type priorChecker struct {
+	tracing    sync.Locker
+	evaluators *evaluatorPool // may be nil
+
 	model  plan.Model
 	bundle *model.Bundle
 	draws  results.Draws
@@ -87,7 +115,7 @@ func (k *priorChecker) check(ctx context.Context, out *store.PriorCheck) error {
 			}
 		}
 	}
-	priors, err := openTerms(k.model, k.bundle, terms, k.draws)
+	priors, err := k.openTerms(k.bundle, terms)
 	if err != nil {
 		return err
 	}
@@ -113,8 +141,8 @@ func (k *priorChecker) possible() error {
 		hasPrior = hasPrior || site != nil && site.IsLatent()
 	}
 	switch {
-	case run.Settings.Traits().Variational:
-		return errors.New("the draws are from an approximation of the posterior")
+	case run.Settings.Traits().Variational && run.Settings.Guide == svi.GuideDelta:
+		return errors.New("the fit is a point estimate")
 	case k.total < fewestChecked:
 		return fmt.Errorf("the run has fewer than %d draws", fewestChecked)
 	case k.bundle.Unconstrain == nil || !hasPrior:
@@ -167,6 +195,9 @@ func (k *priorChecker) screen(ctx context.Context, priors *terms) (all []suspect
 			site, err := k.shifts(name, logs[i])
 			if err != nil {
 				return nil, err
+			}
+			if k.draws.Run().Settings.Traits().Variational && site.constant() { // a custom guide may have point masses
+				return nil, fmt.Errorf("the fit is a point estimate of %s", k.publicName(name))
 			}
 			if limit := threshold(elements); math.Abs(site.shifts[site.largest()]) >= screeningShare*limit {
 				all = append(all, suspect{name, i, limit})
@@ -262,7 +293,7 @@ func (k *priorChecker) likelihood(ctx context.Context, n int) ([]float64, error)
 func (k *priorChecker) marginalLikelihood(ctx context.Context, n int) ([]float64, error) {
 	options := plan.OptionsOf(k.draws.Run())
 	options.NoJacobians, options.Chains = true, true
-	b, err := model.Compile(k.model.Model, options)
+	b, err := locked(k.tracing, func() (*model.Bundle, error) { return model.Compile(k.model.Model, options) })
 	if err != nil {
 		return nil, err
 	}
@@ -287,7 +318,7 @@ func (k *priorChecker) marginalLikelihood(ctx context.Context, n int) ([]float64
 
 // sums returns the sums of groups of terms in n draws.
 func (k *priorChecker) sums(ctx context.Context, b *model.Bundle, groups [][]string, n int) ([][]float64, error) {
-	t, err := openTerms(k.model, b, groups, k.draws)
+	t, err := k.openTerms(b, groups)
 	if err != nil {
 		return nil, err
 	}

@@ -21,6 +21,20 @@ type Sensitivity struct {
 	Likelihood float64 `json:"likelihood"`
 }
 
+// SensitivityThreshold is the sensitivity from which a change of the posterior deserves a look (Kallioinen et al. 2024).
+const SensitivityThreshold = 0.05
+
+// Diagnosis interprets the two sensitivities; it is "" for a parameter that is not sensitive to the prior.
+func (s Sensitivity) Diagnosis() string {
+	switch {
+	case s.Prior >= SensitivityThreshold && s.Likelihood >= SensitivityThreshold:
+		return "prior and data may disagree"
+	case s.Prior >= SensitivityThreshold:
+		return "the prior decides"
+	}
+	return ""
+}
+
 // Sensitivities returns those of all parameters of a run, which m made. priors are the sites whose priors are scaled; none: all latent ones.
 func Sensitivities(ctx context.Context, m plan.Model, d results.Draws, priors []string) ([]Sensitivity, error) {
 	b, err := model.Compile(m.Model, plan.OptionsOf(d.Run()))

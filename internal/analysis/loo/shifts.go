@@ -32,6 +32,11 @@ func (p *priorShifts) largest() (at int) {
 	return at
 }
 
+// constant reports whether no element varies between draws.
+func (p *priorShifts) constant() bool {
+	return !slices.ContainsFunc(p.values, func(x []float64) bool { return slices.Min(x) != slices.Max(x) })
+}
+
 // shifts returns how far a prior shifts the elements of a site, given its log density in evenly spaced draws.
 //
 // Power-scaling depends on the parameterisation. Gamma(0.001, 0.001) is vague because it is flat on the log scale, and

@@ -30,6 +30,8 @@ type Source struct {
 	columns  []model.Column
 	data     func() datafile.Columns // of a model that was opened; nil where the run keeps them in a file
 	masked   bool                    // masks are not known but by densities of 0: programs of models that were written elsewhere don't tell
+
+	evaluators *evaluatorPool // may be nil
 }
 
 // resultsOfSite is how many results that program has for a site.
@@ -55,7 +57,7 @@ func fromModel(m plan.Model, run *store.Run, check bool) (*Source, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the model has no log likelihood by observation: %w", err)
 	}
-	return &Source{&b.Manifest, f, m.Columns, m.AllColumns, m.File.Whole}, nil
+	return &Source{manifest: &b.Manifest, program: f, columns: m.Columns, data: m.AllColumns, masked: m.File.Whole}, nil
 }
 
 // Kept reports whether the directory of a run has what FromRun reads.

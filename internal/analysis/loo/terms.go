@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync"
 
-	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -23,7 +23,24 @@ type terms struct{ *evaluation }
 const largeColumns = 64 << 10
 
 // openTerms compiles the sums of groups of results of b.SiteLogDensity.
-func openTerms(m plan.Model, b *model.Bundle, groups [][]string, d results.Draws) (*terms, error) {
+func (k *priorChecker) openTerms(b *model.Bundle, groups [][]string) (*terms, error) {
+	s, err := locked(k.tracing, func() (*Source, error) { return traceTerms(k.model, b, groups) })
+	if err != nil {
+		return nil, err
+	}
+	s.evaluators = k.evaluators
+	e, err := s.start(k.draws, s.program, 1)
+	return &terms{e}, err
+}
+
+// locked calls f while it holds a lock, which a panic of f releases too.
+func locked[T any](l sync.Locker, f func() (T, error)) (T, error) {
+	l.Lock()
+	defer l.Unlock()
+	return f()
+}
+
+func traceTerms(m plan.Model, b *model.Bundle, groups [][]string) (*Source, error) {
 	f, err := m.SumsOfTerms(b, groups)
 	if err != nil {
 		return nil, err
@@ -32,11 +49,7 @@ func openTerms(m plan.Model, b *model.Bundle, groups [][]string, d results.Draws
 	if err := s.dropUnreadColumns(); err != nil {
 		return nil, err
 	}
-	if err := s.useSufficientStatistics(); err != nil {
-		return nil, err
-	}
-	e, err := s.start(d, s.program, 1)
-	return &terms{e}, err
+	return s, s.useSufficientStatistics()
 }
 
 // dropUnreadColumns removes the columns that the program does not read, which an engine would copy all the same.

@@ -72,7 +72,8 @@ var below = map[string][]string{
 
 	"internal/analysis": {"internal/sampler", "internal/frontend"},
 
-	"internal/local": {"internal/analysis", "internal/cluster"},
+	"internal/local":  {"internal/analysis", "internal/cluster"},
+	"internal/remote": {"internal/analysis", "internal/cluster"},
 
 	"internal/view": {"internal/local"},
 
@@ -80,7 +81,7 @@ var below = map[string][]string{
 	"internal/dashboard":     {"internal/view"},
 	"internal/daemon":        {"internal/dashboard", "internal/daemon/config"},
 	"internal/daemon/config": {"internal/cluster"},
-	"internal/cli":           {"internal/view", "internal/daemon/config"},
+	"internal/cli":           {"internal/view", "internal/remote", "internal/daemon/config"},
 	"internal/cli/languages": {"internal/cmdstan", "internal/cli"},
 	".":                      {"internal/cli"},
 

@@ -2,12 +2,11 @@ package summary
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/text/phrase"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // priorConflict warns of priors that the data contradict; "" where none was found.
@@ -30,7 +29,7 @@ func priorConflict(s *results.Summary) string {
 		others = "; likewise for " + list(sites)
 	}
 	how := ""
-	if slices.ContainsFunc(s.Run.Files, func(f store.Input) bool { return f.Name == store.ModelText+"formula" }) {
+	if languageOf(s) == model.Formula {
 		how = " (--prior)"
 	}
 	return fmt.Sprintf("Prior-data conflict: the prior of %s pulls %s %s and the data pull it %s "+
@@ -48,7 +47,11 @@ func PriorCheck(s *results.Summary) string {
 	case !check.Checked:
 		return "Prior-data conflict was not checked: " + strings.TrimSuffix(check.Reason, ".") + "."
 	default:
-		return fmt.Sprintf("Power-scaling finds no conflict between the data and the %s of %s.",
+		of := ""
+		if s.Fit != nil { // one that is too narrow can hide a conflict
+			of = " of the approximation"
+		}
+		return fmt.Sprintf("Power-scaling%s finds no conflict between the data and the %s of %s.", of,
 			map[bool]string{true: "prior", false: "priors"}[len(check.Priors) == 1], phrase.Some(check.Priors, priorsShown))
 	}
 }

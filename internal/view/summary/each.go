@@ -1,6 +1,7 @@
 package summary
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"math"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/text/screen"
 )
@@ -16,20 +18,13 @@ import (
 type Each struct {
 	Model string
 	Seed  uint64
-	Fits  []Fit
+	Fits  []refit.Result
 	Took  time.Duration
 	Place string // of the table
 }
 
-// Fit is what came of one file: a summary, or an error. The zero Fit is of a file that wasn't tried.
-type Fit struct {
-	File    string
-	Summary *results.Summary
-	Err     error
-}
-
-// problem says what is wrong with a fit, "" if nothing is.
-func (f *Fit) problem() string {
+// problemOf says what is wrong with a fit, "" if nothing is.
+func problemOf(f refit.Result) string {
 	if f.Err != nil {
 		return strings.Join(strings.Fields(f.Err.Error()), " ")
 	}
@@ -52,7 +47,7 @@ func (e *Each) Failed() (n int) {
 // WriteCSV writes a row for each file and parameter, and one without figures for each file that failed.
 func (e *Each) WriteCSV(w io.Writer) error {
 	var columns []column
-	if i := slices.IndexFunc(e.Fits, func(f Fit) bool { return f.Summary != nil }); i >= 0 {
+	if i := slices.IndexFunc(e.Fits, func(f refit.Result) bool { return f.Summary != nil }); i >= 0 {
 		columns = columnsOf(e.Fits[i].Summary)
 	}
 	header := []string{"file", "parameter"}
@@ -60,25 +55,54 @@ func (e *Each) WriteCSV(w io.Writer) error {
 		header = append(header, col.name)
 	}
 	header = append(header, "divergences", "problem")
+	width := len(header)
+	header = append(header, "prior_data_conflict", "event", "reference_levels", "dropped_rows")
 	var table [][]any
 	for _, f := range e.Fits {
-		problem := f.problem()
+		problem := problemOf(f)
 		if f.Err != nil {
-			table = append(table, slices.Concat([]any{f.File}, make([]any, len(header)-2), []any{problem}))
+			table = append(table, slices.Concat([]any{f.Name}, make([]any, width-2), []any{problem}, make([]any, len(header)-width)))
 		}
 		if f.Summary == nil {
 			continue
 		}
+		checks := checkCells(f.Summary)
 		for i := range f.Summary.Parameters {
 			p := &f.Summary.Parameters[i]
-			row := []any{f.File, p.Label}
+			row := []any{f.Name, p.Label}
 			for _, col := range columns {
 				row = append(row, value(&col, p))
 			}
-			table = append(table, append(row, float64(f.Summary.Divergences), problem))
+			table = append(table, slices.Concat(row, []any{float64(f.Summary.Divergences), problem}, checks))
 		}
 	}
 	return writeCSV(w, header, table)
+}
+
+// WriteJSON writes one object with the summary of each file, as drey run --json has it, or the file's error.
+func (e *Each) WriteJSON(w io.Writer) error {
+	type fit struct {
+		File    string           `json:"file"`
+		Error   string           `json:"error,omitempty"`
+		Summary *results.Summary `json:"summary,omitempty"`
+	}
+	fits := []fit{}
+	for _, f := range e.Fits {
+		switch {
+		case f.Err != nil:
+			fits = append(fits, fit{File: f.Name, Error: problemOf(f)})
+		case f.Summary != nil:
+			s := *f.Summary
+			s.Advice = Notes(&s)
+			fits = append(fits, fit{File: f.Name, Summary: &s})
+		}
+	}
+	return json.NewEncoder(w).Encode(struct {
+		Model string `json:"model"`
+		Seed  uint64 `json:"seed"`
+		Table string `json:"table,omitempty"`
+		Fits  []fit  `json:"fits"`
+	}{e.Model, e.Seed, e.Place, fits})
 }
 
 // Of so many parameters and problems the screen shows something.
@@ -93,14 +117,24 @@ func (e *Each) Table(w io.Writer) error {
 		if f.Summary != nil {
 			fitted++
 		}
-		if problem := f.problem(); problem != "" {
-			troubled = append(troubled, screen.Printable(f.File+": "+problem))
+		if problem := problemOf(f); problem != "" {
+			troubled = append(troubled, screen.Printable(f.Name+": "+problem))
 		}
 	}
 	for _, line := range troubled[:min(len(troubled), eachProblems)] {
 		lines = append(append(lines, ""), screen.Wrap(line, screen.Columns)...)
 	}
-	about := []string{fmt.Sprintf("%s: %s fitted,", e.Model, Count(fitted, "file")), "none with a problem,", fmt.Sprintf("seed %d,", e.Seed), fmt.Sprintf("%.2f s,", e.Took.Seconds()), "in " + e.Place}
+	if notes := slices.Concat(e.priorNotes(), e.codingNotes()); len(notes) > 0 {
+		lines = append(lines, "")
+		for _, note := range notes {
+			lines = append(lines, screen.Wrap(screen.Printable(note), screen.Columns)...)
+		}
+	}
+	about := []string{fmt.Sprintf("%s: %s fitted,", e.Model, Count(fitted, "file")), "none with a problem,", fmt.Sprintf("seed %d,", e.Seed), fmt.Sprintf("%.2f s", e.Took.Seconds())}
+	if e.Place != "" {
+		about[len(about)-1] += ","
+		about = append(about, "in "+e.Place)
+	}
 	if len(troubled) > 0 {
 		about[1] = fmt.Sprintf("%d of all %d with a problem,", len(troubled), len(e.Fits))
 	}

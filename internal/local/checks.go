@@ -2,7 +2,9 @@ package local
 
 import (
 	"context"
+	"errors"
 
+	"github.com/drey-sampler/drey/internal/analysis/evidence"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -25,4 +27,18 @@ func recordPriorCheck(ctx context.Context, p *plan.Plan, w *store.BlockWriter, b
 		return err
 	}
 	return w.Update(func(run *store.Run) { run.PriorCheck = check })
+}
+
+// recordEvidence adds the bridge sampling estimate to the description of a run that has ended. before is the run as this
+// process found it: one that was complete already stays untouched.
+func recordEvidence(p *plan.Plan, w *store.BlockWriter, before *store.Run) error {
+	if !p.HasEvidence() || before.State == store.Done && before.Settings.Draws >= w.Run().Settings.Draws {
+		return nil
+	}
+	d, err := results.OpenOwn(w.Dir())
+	if err != nil {
+		return err
+	}
+	e := evidence.Estimate(p, d)
+	return errors.Join(d.Close(), w.Update(func(run *store.Run) { run.Evidence = e }))
 }

@@ -1,9 +1,13 @@
 package cli
 
 import (
+	"errors"
 	"os"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/refit"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -35,4 +39,25 @@ func (r *runFlags) strategy() (bool, error) {
 		return false, usage("%s: --init %s is neither a file nor an initialisation strategy: want uniform, uniform:RADIUS, median, mean, prior, feasible, or a JSON file of values", r.command, r.init)
 	}
 	return err == nil, nil
+}
+
+// warmStart applies --like to the configuration of a run of a model.
+func (r *runFlags) warmStart(cfg plan.Config, m plan.Model) (_ plan.Config, err error) {
+	if r.like == "" {
+		return cfg, nil
+	}
+	for _, name := range []string{"init", "init-strategy", "inverse-mass-matrix", "transport"} {
+		if r.flags.Changed(name) {
+			return cfg, usage("%s: --like sets the initial values and the mass matrix: leave out --%s", r.command, name)
+		}
+	}
+	d, err := results.Open(r.like)
+	if err != nil {
+		return cfg, usage("--like: %w", err)
+	}
+	defer func() { err = errors.Join(err, d.Close()) }()
+	if cfg, err = refit.WarmStart(cfg, m, d); err != nil {
+		return cfg, usage("--like %s: %w", r.like, err)
+	}
+	return cfg, nil
 }

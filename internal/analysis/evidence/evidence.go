@@ -1,4 +1,6 @@
-package local
+// Package evidence estimates a run's log evidence (the log marginal likelihood, from which Bayes factors follow) by bridge
+// sampling (Meng & Wong 1996). It prepares the stored draws for plan.Bridge, and describes the modes that were found.
+package evidence
 
 import (
 	"errors"
@@ -7,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -16,26 +19,27 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// bridgeDraws is about how many draws bridge sampling reads of a long run, whose chains are thinned to it.
+// bridgeDraws is the approximate number of draws that a long run is thinned to.
 const bridgeDraws = 20_000
 
-// storeEvidence adds the bridge sampling estimate to the description of a run that has ended. before is the run as this
-// process found it: one that was complete already stays untouched.
-func storeEvidence(p *plan.Plan, w *store.BlockWriter, before *store.Run) error {
-	if !p.HasEvidence() || before.State == store.Done && before.Settings.Draws >= w.Run().Settings.Draws {
-		return nil
+// Ensure adds the estimate to the run's description in memory, unless the run stores one for these draws. Runs of a
+// cluster, of earlier versions and interrupted ones store none. Without the model the summary falls back to the
+// sampler's own estimate, and says so.
+func Ensure(r *fitted.Run) {
+	run := r.Draws.Run()
+	if !run.Schema.SampleStats || !run.Settings.Traits().Tempers() || run.Settings.Gibbs != "" {
+		return
 	}
-	d, err := results.OpenOwn(w.Dir())
-	if err != nil {
-		return err
+	if run.Evidence != nil && run.Evidence.Draws == r.Draws.Len(store.Sampling) {
+		return
 	}
-	e := estimateEvidence(p, d)
-	return errors.Join(d.Close(), w.Update(func(run *store.Run) { run.Evidence = e }))
+	if m, err := r.Model(); err == nil {
+		run.Evidence, _ = replan(r.Dir, r.Draws, m)
+	}
 }
 
-// EvidenceOf returns the bridge sampling estimate for the draws of the run in dir, which a cluster or an earlier version of
-// drey has made from the model m.
-func EvidenceOf(dir string, d results.Draws, m plan.Model) (*store.Evidence, error) {
+// replan rebuilds the plan of the run in dir, which was sampled from m, and returns its estimate.
+func replan(dir string, d results.Draws, m plan.Model) (*store.Evidence, error) {
 	cfg := plan.ConfigOf(d.Run())
 	cfg.Engine, m.Notice = "wasm", nil
 	if err := cfg.ReadDocuments(dir, d.Run()); err != nil {
@@ -48,11 +52,11 @@ func EvidenceOf(dir string, d results.Draws, m plan.Model) (*store.Evidence, err
 	if err := m.CheckAgainst(d.Run(), p.Bundle, version.Of(p.Engine)); err != nil {
 		return nil, err
 	}
-	return estimateEvidence(p, d), nil
+	return Estimate(p, d), nil
 }
 
-// estimateEvidence returns the bridge sampling estimate, or why there is none; nil if the kernel has no evidence.
-func estimateEvidence(p *plan.Plan, d results.Draws) *store.Evidence {
+// Estimate returns the bridge sampling estimate, or why there is none; nil if the kernel does not estimate evidence.
+func Estimate(p *plan.Plan, d results.Draws) *store.Evidence {
 	if !p.HasEvidence() {
 		return nil
 	}
@@ -102,34 +106,30 @@ func unconstrainedDraws(p *plan.Plan, d results.Draws, density *plan.Density) (_
 	if p.Bundle.Unconstrain == nil {
 		return nil, errors.New("the program file can't map draws to unconstrained space")
 	}
-	var columns [][]byte
-	for _, c := range p.Model.Columns {
-		columns = append(columns, c.Bytes)
-	}
 	lp, err := d.Stat("lp", store.Sampling)
 	if err != nil {
 		return nil, err
 	}
-	at, err := newPositions(p, d, columns)
+	at, err := fitted.NewPositions(p, d)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, at.unconstrain.Close()) }()
+	defer func() { err = errors.Join(err, at.Close()) }()
 	chains, draws := make([][]plan.Draw, d.Run().Settings.Chains), d.Len(store.Sampling)
 	thin := max(1, min(len(chains)*draws/bridgeDraws, draws/2))
 	var offsets []float64
 	for c := range chains {
 		for i := 0; i < draws; i += thin {
-			x, err := at.of([2]int{c, i})
+			x, err := at.At(c, i)
 			if err != nil {
 				return nil, err
 			}
-			there := density.Maximise(x, 1)
-			if math.IsInf(there.LogDensity, 0) {
+			point := density.Maximise(x, 1)
+			if math.IsInf(point.LogDensity, 0) {
 				return nil, errors.New("some draws lie on a bound of their parameter, or where the density is 0")
 			}
-			chains[c] = append(chains[c], plan.Draw{Position: x, Gradient: there.Gradient, LogDensity: there.LogDensity})
-			offsets = append(offsets, there.LogDensity-lp.At(c, i))
+			chains[c] = append(chains[c], plan.Draw{Position: x, Gradient: point.Gradient, LogDensity: point.LogDensity})
+			offsets = append(offsets, point.LogDensity-lp.At(c, i))
 		}
 	}
 	if len(p.Config.Transport.Text) == 0 && !nearlyConstant(offsets) { // under a transport lp is in other coordinates

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/analysis/evidence"
+	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -20,7 +22,8 @@ import (
 // Fitter samples one model with one data set after another, each on the thread that asks and without a coordinator or files. What was traced or
 // compiled for one is used for all that it fits. It is safe for concurrent use.
 type Fitter struct {
-	cfg plan.Config
+	cfg    plan.Config
+	checks loo.PriorChecks
 
 	mu       sync.Mutex // guards what follows, and tracing
 	series   *plan.Series
@@ -42,11 +45,16 @@ func NewFitter(cfg plan.Config) (*Fitter, error) {
 		cfg.Kernel = string(chain.NUTS)
 	}
 	cfg.Batch, cfg.ShareRows, cfg.SaveWarmup = max(1, cfg.Batch), plan.No, false
-	return &Fitter{cfg: cfg, series: plan.NewSeries(cfg), compiled: map[string]*shared{}}, nil
+	f := &Fitter{cfg: cfg, series: plan.NewSeries(cfg), compiled: map[string]*shared{}}
+	f.checks.Tracing = &f.mu
+	return f, nil
 }
 
 // Config returns the configuration of its runs.
 func (f *Fitter) Config() plan.Config { return f.cfg }
+
+// Concurrency implements refit.Fitter.
+func (f *Fitter) Concurrency() int { return f.cfg.Threads() }
 
 // Close frees the programs, once no Fit is under way.
 func (f *Fitter) Close() (err error) {
@@ -55,10 +63,10 @@ func (f *Fitter) Close() (err error) {
 			err = errors.Join(err, p.Close())
 		}
 	}
-	return err
+	return errors.Join(err, f.checks.Close())
 }
 
-// Fit returns the draws of the model that bind returns. Calls of bind take turns.
+// Fit implements refit.Fitter.
 func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (_ results.Draws, err error) {
 	p, s, err := f.prepare(bind)
 	if err != nil {
@@ -77,7 +85,12 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (_ re
 	}
 	program = program.On(p.Run.Bundle, p.Run.Columns)
 	defer func() { err = errors.Join(err, program.Close()) }()
-	return sample(ctx, p, program, s.starts)
+	d, err := sample(ctx, p, program, s.starts)
+	if err != nil {
+		return nil, err
+	}
+	d.Run().PriorCheck = f.checks.Check(ctx, p.Model, p.Bundle, d)
+	return d, nil
 }
 
 func share(p *plan.Plan) *shared {
@@ -141,7 +154,7 @@ func sample(ctx context.Context, p plan.Member, program *chain.Program, starts [
 		warmup := int(chains[0].Totals().Transitions) - p.Config.Draws*p.Config.Thin
 		run.Warmup = &store.Warmed{Transitions: warmup, Suspects: d.Suspects}
 	}
-	run.Evidence = estimateEvidence(p.Plan, mem)
+	run.Evidence = evidence.Estimate(p.Plan, mem)
 	return mem, nil
 }
 

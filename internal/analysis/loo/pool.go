@@ -1,0 +1,71 @@
+package loo
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// evaluatorPool keeps compiled programs for reuse, since compiling a prior takes longer than sampling a small data set.
+// It is safe for concurrent use. A nil pool compiles every time.
+type evaluatorPool struct {
+	mu   sync.Mutex                    // guards the fields below
+	idle map[string][]*chain.Evaluator // by the digest of their program
+	size int
+}
+
+// get returns an evaluator of f for the caller's exclusive use. Its inputs may hold the values of an earlier use.
+func (p *evaluatorPool) get(eng engine.Engine, f *tensor.Func) (*chain.Evaluator, error) {
+	if p != nil {
+		if e := p.take(fmt.Sprint(f.Digest())); e != nil {
+			return e, nil
+		}
+	}
+	return chain.NewEvaluator(eng, f)
+}
+
+func (p *evaluatorPool) take(digest string) *chain.Evaluator {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	idle := p.idle[digest]
+	if len(idle) == 0 {
+		return nil
+	}
+	p.idle[digest], p.size = idle[1:], p.size-1
+	return idle[0]
+}
+
+// put returns an evaluator of f to the pool, or closes it if the pool is full.
+func (p *evaluatorPool) put(f *tensor.Func, e *chain.Evaluator) error {
+	if p == nil {
+		return e.Close()
+	}
+	digest := fmt.Sprint(f.Digest())
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.size >= plan.MostKept {
+		return e.Close()
+	}
+	if p.idle == nil {
+		p.idle = map[string][]*chain.Evaluator{}
+	}
+	p.idle[digest], p.size = append(p.idle[digest], e), p.size+1
+	return nil
+}
+
+func (p *evaluatorPool) close() (err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, idle := range p.idle {
+		for _, e := range idle {
+			err = errors.Join(err, e.Close())
+		}
+	}
+	p.idle, p.size = nil, 0
+	return err
+}

@@ -1,0 +1,82 @@
+// Package remote runs models on a cluster: it plans a run on this machine, uploads its programs and data, and submits
+// it. It is the counterpart of package local.
+package remote
+
+import (
+	"context"
+	"os"
+	"os/user"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// Submission is a run to submit.
+type Submission struct {
+	Name   string // shown in lists
+	Config plan.Config
+	Model  plan.Model
+	Terms  plan.Terms
+}
+
+// Submit uploads what a run needs and submits it. It returns the run's ID and its plan.
+func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.RunID, *plan.Plan, error) {
+	cfg, terms := s.Config, s.Terms
+	if cfg.Engine == engines.Auto && cfg.Batch == 0 {
+		workers, err := conn.Workers(ctx)
+		if err != nil {
+			return "", nil, err
+		}
+		terms.Lanes = slices.ContainsFunc(workers, onXLA)
+	}
+	terms.By = submitter()
+	p, err := plan.New(cfg.OnCluster(terms), s.Model)
+	if err != nil {
+		return "", nil, err
+	}
+	j, manifest, err := p.ForCluster(cfg, terms)
+	if err != nil {
+		return "", nil, err
+	}
+	if err := conn.Ready(ctx); err != nil {
+		return "", nil, err
+	}
+	id, err := submitJob(ctx, conn, j, manifest, s.Name, cfg.MaxTime)
+	return id, p, err
+}
+
+// submitJob uploads a job and submits its run. It retries once if an object is missing: one that the job shares with
+// another run may just have been removed with that run.
+func submitJob(
+	ctx context.Context, conn *client.Client, j *job.Job, manifest *transport.Manifest, name string, maxTime time.Duration,
+) (transport.RunID, error) {
+	for retried := false; ; retried = true {
+		if err := j.Put(ctx, conn.Put(), manifest); err != nil {
+			return "", err
+		}
+		id, err := conn.Submit(ctx, manifest, name, plan.Millis(maxTime))
+		if err == nil || retried || transport.KindOf(err) != transport.NotFound {
+			return id, err
+		}
+	}
+}
+
+// submitter identifies the user to others who share the cluster: USER@HOST, or the part of it that is known.
+func submitter() string {
+	name, host := "", ""
+	if u, err := user.Current(); err == nil {
+		name = u.Username[strings.LastIndex(u.Username, `\`)+1:] // Windows prefixes the domain
+	}
+	if h, err := os.Hostname(); err == nil {
+		host, _, _ = strings.Cut(h, ".")
+	}
+	return strings.Trim(name+"@"+host, "@")
+}
+
+func onXLA(w transport.WorkerSummary) bool { return strings.HasPrefix(w.Class, engines.XLA+":") }

@@ -1,0 +1,40 @@
+package summary
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/text/screen"
+)
+
+// Sensitivities writes a table of power-scaling sensitivities, sorted by that to the prior. The diagnoses are left out
+// if they would make a line longer than columns; 0 means any length.
+func Sensitivities(w io.Writer, list []loo.Sensitivity, columns int) error {
+	list = slices.Clone(list)
+	slices.SortStableFunc(list, func(a, b loo.Sensitivity) int { return cmp.Compare(b.Prior, a.Prior) })
+	nameWidth, diagnosisWidth := len("parameter"), 0
+	for _, s := range list {
+		nameWidth, diagnosisWidth = max(nameWidth, screen.Width(s.Name)), max(diagnosisWidth, len(s.Diagnosis()))
+	}
+	header := screen.Pad("parameter", nameWidth) + " prior likelihood"
+	fits := columns == 0 || len(header)+2+diagnosisWidth <= columns
+	var b strings.Builder
+	b.WriteString(header + "\n")
+	for _, s := range list {
+		fmt.Fprintf(&b, "%s %5.3f %10.3f", screen.Pad(s.Name, nameWidth), s.Prior, s.Likelihood)
+		if diagnosis := s.Diagnosis(); diagnosis != "" && fits {
+			b.WriteString("  " + diagnosis)
+		}
+		b.WriteByte('\n')
+	}
+	if diagnosisWidth > 0 {
+		fmt.Fprintf(&b, "\nFrom %v on the posterior changes visibly with the weight of the prior, or of\n"+
+			"the data. Do the priors say what you know without the data?\n", loo.SensitivityThreshold)
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}

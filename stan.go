@@ -1,0 +1,48 @@
+//go:build !dreytrace
+
+package drey
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/drey-sampler/drey/internal/frontend/stan"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Stan is [Sample] for the text of a Stan program (docs/models/stan.md). Files that it includes are relative to the
+// working directory. The draws are those of drey run with the same program, data and seed.
+func Stan(ctx context.Context, program string, data Data, options ...Option) (*Posterior, error) {
+	s, bind, err := prepareStan(program, options)
+	if err != nil {
+		return nil, fmt.Errorf("drey: %w", err)
+	}
+	return s.bindAndSample(ctx, bind, data)
+}
+
+// stanFile is the name of a run's copy of its Stan program.
+const stanFile = store.ModelText + "stan"
+
+func prepareStan(text string, options []Option) (*settings, binder, error) {
+	p, err := stan.Read(text, func(name string) (string, error) {
+		included, err := os.ReadFile(name)
+		return string(included), err
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	s, err := newSettings(options)
+	if err != nil {
+		return nil, nil, err
+	}
+	name := cmp.Or(s.name, "model")
+	file := plan.File{Document: plan.Document{Text: []byte(p.Text()), Source: name + ".stan"}, Name: stanFile}
+	f := p.Function()
+	return s, func(data Data) (plan.Model, error) {
+		m, err := f.New(s.precision, name, data)
+		return plan.Model{Model: m, DataSource: s.source(), File: file}, err
+	}, nil
+}
