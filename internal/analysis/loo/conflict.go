@@ -23,8 +23,8 @@ import (
 //
 // Screening evaluates only the top-level priors, in a few draws. The likelihood is evaluated only if a prior fails it.
 //
-// A variational fit is checked in the draws of its approximation. A shift is proportional to the parameter's standard
-// deviation, so an approximation that is too narrow understates it: the check loses power but raises no false alarm.
+// A variational fit is checked in the draws of its approximation, which understates shifts if it is too narrow. See
+// linearresponse.go for the correction of mean-field and similar fits.
 const (
 	fewestChecked  = 100  // draws of all chains
 	screeningDraws = 400  // a shift near the threshold then has a standard error of about 0.07
@@ -105,6 +105,12 @@ func (k *priorChecker) check(ctx context.Context, out *store.PriorCheck) error {
 	k.priors = slices.DeleteFunc(model.TopLevelPriors(k.bundle), func(p model.TopLevelPrior) bool { return p.NonCentred })
 	if err := k.possible(); err != nil {
 		return err
+	}
+	if k.wantsResponse() {
+		if d, err := k.openResponse(); err == nil { // otherwise the draws are checked as they are
+			defer d.Close()
+			k.draws = d
+		}
 	}
 	var terms [][]string
 	for _, p := range k.priors {

@@ -1,0 +1,237 @@
+package loo
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/svi"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// A mean-field approximation ignores correlations, and so understates how far a prior moves a parameter. The derivative
+// of a Gaussian approximation's mean is governed by the linear response covariance instead: the inverse of the expected
+// negative Hessian of the log density (Giordano, Broderick & Jordan 2018, "Covariances, robustness, and variational
+// Bayes"). This file rescales the draws of such a fit to that covariance, on unconstrained space, for the prior check.
+
+const (
+	maxResponseDimension = 200      // the correction takes cubic time
+	maxResponseBytes     = 16 << 20 // of data, all of which each gradient reads
+	minResponseDraws     = 200      // at which the gradient is evaluated; at least 4 per dimension
+)
+
+// restrictedGuides are the Gaussian families that cannot represent every covariance.
+var restrictedGuides = []string{svi.GuideNormal, svi.GuideLowRank, svi.GuideBatched, svi.GuideBatchedLowRank, svi.GuidePathfinder}
+
+// responseDraws are a fit's draws, rescaled as they are read. Of their arrays only Draw is rescaled.
+type responseDraws struct {
+	results.Draws
+	kept                   []model.SiteInfo // the results of constrain
+	unconstrain, constrain *chain.Evaluator
+	unconstrainIn          []tensor.Param // one for each site
+	position               tensor.Param
+	response               *linearResponse
+	cache                  map[[2]int][][]float64 // the values of kept, by chain and draw
+}
+
+// wantsResponse reports whether the draws need the correction, and it is affordable.
+func (k *priorChecker) wantsResponse() bool {
+	s, bytes := k.draws.Run().Settings, 0
+	for _, c := range k.model.Columns {
+		bytes += len(c.Bytes)
+	}
+	dimension := k.bundle.Manifest.Dimension
+	return s.Traits().Variational && slices.Contains(restrictedGuides, s.Guide) && k.model.Rows == nil &&
+		1 < dimension && dimension <= min(maxResponseDimension, k.total/4) && bytes <= maxResponseBytes &&
+		len(k.bundle.LogDensity.In) == 1+len(k.model.Columns)
+}
+
+// openResponse returns the corrected draws, which the caller has to close.
+func (k *priorChecker) openResponse() (_ *responseDraws, err error) {
+	b, columns := k.bundle, k.model.Columns
+	d := &responseDraws{
+		Draws: k.draws, kept: b.Manifest.Kept(), position: b.Constrain.In[0], cache: map[[2]int][][]float64{},
+		unconstrainIn: b.Unconstrain.In[:len(b.Unconstrain.In)-len(columns)],
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, d.Close())
+		}
+	}()
+	if d.unconstrain, err = evaluatorWithData(b.Unconstrain, columns); err != nil {
+		return nil, err
+	}
+	if d.constrain, err = evaluatorWithData(b.Constrain, columns); err != nil {
+		return nil, err
+	}
+	density, err := evaluatorWithData(b.LogDensity, columns)
+	if err != nil {
+		return nil, err
+	}
+	defer density.Close()
+	var positions, gradients [][]float64
+	length := k.draws.Len(store.Sampling)
+	for _, draw := range evenly(k.total, max(minResponseDraws, 4*b.Manifest.Dimension)) {
+		x, err := d.unconstrained(draw/length, draw%length)
+		if err == nil {
+			err = errors.Join(putFloats(density, 0, d.position, x), density.Run())
+		}
+		if err != nil {
+			return nil, err
+		}
+		positions, gradients = append(positions, x), append(gradients, slices.Clone(density.Results()[1].Float64s()))
+	}
+	if d.response = newLinearResponse(positions, gradients); d.response == nil {
+		return nil, errors.New("the expected Hessian is not negative definite")
+	}
+	return d, nil
+}
+
+// evaluatorWithData compiles a program whose last parameters are the columns, and sets those.
+func evaluatorWithData(f *tensor.Func, columns []model.Column) (*chain.Evaluator, error) {
+	e, err := chain.NewEvaluator(wasm.Engine{}, f)
+	if err != nil {
+		return nil, err
+	}
+	for i, c := range columns {
+		if err := e.Put(len(f.In)-len(columns)+i, c.Bytes); err != nil {
+			return nil, errors.Join(err, e.Close())
+		}
+	}
+	return e, nil
+}
+
+func putFloats(e *chain.Evaluator, i int, p tensor.Param, values []float64) error {
+	return e.Put(i, engine.Bytes(tensor.ArrayOf(p.DType, p.Shape, values)))
+}
+
+// unconstrained returns the position of an uncorrected draw.
+func (d *responseDraws) unconstrained(chain, draw int) ([]float64, error) {
+	for i, in := range d.unconstrainIn {
+		_, name, _ := strings.Cut(in.Name, ":")
+		site, err := d.Draws.Site(name, store.Sampling)
+		if err != nil {
+			return nil, err
+		}
+		values := make([]float64, tensor.NumElements(in.Shape))
+		if err := errors.Join(site.Draw(values, chain, draw), putFloats(d.unconstrain, i, in, values)); err != nil {
+			return nil, err
+		}
+	}
+	if err := d.unconstrain.Run(); err != nil {
+		return nil, err
+	}
+	return slices.Clone(d.unconstrain.Results()[0].Float64s()), nil
+}
+
+// corrected returns the values of the latent sites in a corrected draw, in the order of kept.
+func (d *responseDraws) corrected(chain, draw int) ([][]float64, error) {
+	if values := d.cache[[2]int{chain, draw}]; values != nil {
+		return values, nil
+	}
+	x, err := d.unconstrained(chain, draw)
+	if err == nil {
+		err = errors.Join(putFloats(d.constrain, 0, d.position, d.response.apply(x)), d.constrain.Run())
+	}
+	if err != nil {
+		return nil, err
+	}
+	values := make([][]float64, len(d.kept))
+	for i, result := range d.constrain.Results()[:len(d.kept)] {
+		if d.kept[i].IsLatent() {
+			values[i] = slices.Clone(result.Float64s())
+		}
+	}
+	d.cache[[2]int{chain, draw}] = values
+	return values, nil
+}
+
+// Site implements results.Draws.
+func (d *responseDraws) Site(name string, phase store.Phase) (results.Array, error) {
+	a, err := d.Draws.Site(name, phase)
+	i := slices.IndexFunc(d.kept, func(s model.SiteInfo) bool { return s.Name == name && s.IsLatent() })
+	if err != nil || i < 0 {
+		return a, err
+	}
+	return responseArray{a, d, i}, nil
+}
+
+// Close frees the programs, and leaves the fit's draws open.
+func (d *responseDraws) Close() (err error) {
+	for _, e := range []*chain.Evaluator{d.unconstrain, d.constrain} {
+		if e != nil {
+			err = errors.Join(err, e.Close())
+		}
+	}
+	return err
+}
+
+type responseArray struct {
+	results.Array
+	draws *responseDraws
+	index int // in kept
+}
+
+func (a responseArray) Draw(dst []float64, chain, draw int) error {
+	values, err := a.draws.corrected(chain, draw)
+	if err == nil {
+		copy(dst, values[a.index])
+	}
+	return err
+}
+
+// linearResponse is the affine map x → mean + L R⁻ᵀ L⁻¹ (x − mean), where L Lᵀ is the covariance of the draws and R Rᵀ
+// the negative Hessian in the coordinates that L whitens.
+type linearResponse struct {
+	mean []float64
+	l, r lowerTriangular
+}
+
+// newLinearResponse estimates the Hessian by regressing gradients on positions, which is exact for a normal posterior.
+// It returns nil if the covariance or the negative Hessian is not positive definite.
+func newLinearResponse(positions, gradients [][]float64) *linearResponse {
+	n, d := float64(len(positions)), len(positions[0])
+	t := &linearResponse{mean: make([]float64, d)}
+	for _, x := range positions {
+		for i := range x {
+			t.mean[i] += x[i] / n
+		}
+	}
+	covariance, precision := newLowerTriangular(d), newLowerTriangular(d)
+	for _, x := range positions {
+		centred := t.centre(x)
+		covariance.addSymmetricProduct(1/n, centred, centred)
+	}
+	if t.l = covariance.cholesky(); t.l == nil {
+		return nil
+	}
+	for k, x := range positions {
+		precision.addSymmetricProduct(-1/n, t.l.solve(t.centre(x)), t.l.transposedTimes(gradients[k]))
+	}
+	if t.r = precision.cholesky(); t.r == nil {
+		return nil
+	}
+	return t
+}
+
+func (t *linearResponse) centre(x []float64) []float64 {
+	out := make([]float64, len(x))
+	for i := range x {
+		out[i] = x[i] - t.mean[i]
+	}
+	return out
+}
+
+func (t *linearResponse) apply(x []float64) []float64 {
+	u, out := t.r.solveTransposed(t.l.solve(t.centre(x))), slices.Clone(t.mean)
+	for i, row := range t.l {
+		out[i] += dot(row, u)
+	}
+	return out
+}
