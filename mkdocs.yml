@@ -12,9 +12,7 @@ theme:
     - {media: "(prefers-color-scheme: light)", scheme: default, primary: brown, accent: deep orange}
     - {media: "(prefers-color-scheme: dark)", scheme: slate, primary: brown, accent: deep orange}
 
-plugins:
-  - search:
-      pipeline: [stemmer, stopWordFilter, trimmer] # "mixed models" finds "mixed model"
+plugins: [search] # without a stemmer: queries match by prefix, so "distributed" would miss its own stem
 hooks: [scripts/docs/hooks.py]
 
 markdown_extensions:
