@@ -13,7 +13,7 @@ import (
 // sources are those that decide which programs a model and its sampler become. What ends in t is named apart, so that no tests are
 // among them, for whose sake this package would be built again.
 //
-//go:embed adapt/*[^t].go adapt/*[^s]t.go bundle/*[^t].go bundle/*[^s]t.go dataset/*[^t].go dist/*[^t].go dist/*[^s]t.go kernels/*[^t].go kernels/*[^s]t.go model/*[^t].go model/*[^s]t.go rng/*[^t].go scalar/*[^t].go
+//go:embed adapt/*[^t].go adapt/*[^s]t.go bundle/*[^t].go bundle/*[^s]t.go dataset/*[^t].go dist/*[^t].go dist/*[^s]t.go kernels/*[^t].go model/*[^t].go model/*[^s]t.go rng/*[^t].go scalar/*[^t].go
 //go:embed lbfgs/*[^t].go svi/*[^t].go svi/*[^s]t.go
 //go:embed tensor/*[^t].go tensor/*[^s]t.go tensor/algebra/*[^t].go tensor/expand/*[^t].go tensor/expand/*[^s]t.go tensor/grad/*[^t].go tensor/lower/*[^t].go tensor/mixed/*[^t].go
 //go:embed tensor/reduce/*[^t].go tensor/reduce/*[^s]t.go

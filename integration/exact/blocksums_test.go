@@ -111,7 +111,7 @@ func requireSums(t *testing.T, c chain.Config, r *model.Reduced, sites []string,
 		s := r.Manifest.Site(name)
 		block.Spans = append(block.Spans, kernels.Span{Offset: s.Offset, Size: s.UnconstrainedSize})
 	}
-	moves := kernels.Moved(r.Manifest.Dimension, block)
+	moves := kernels.BlockMask(r.Manifest.Dimension, block)
 	own, _, err := bundle.Split(r.LogDensity, moves)
 	if err != nil {
 		t.Fatal(err)

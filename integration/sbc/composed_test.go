@@ -115,8 +115,8 @@ func TestPlantedBugsOfComposed(t *testing.T) {
 		t.Parallel()
 		c, list := short(chain.MALA, kernels.ProposeModified, 2), list
 		list.Proposal = kernels.ProposeModified
-		blocks := []kernels.Block{{Kernel: kernels.PartOf(symmetricModified{list}), Spans: spans, TargetAcceptanceRate: 1}}
-		requireCaught(t, plant(t, c, composed(t, c, kernels.Within(kernels.MALA{}, []kernels.Span{{Offset: 1, Size: 1}}), blocks)))
+		blocks := []kernels.Block{{Kernel: kernels.Erase(symmetricModified{list}), Spans: spans, TargetAcceptanceRate: 1}}
+		requireCaught(t, plant(t, c, composed(t, c, kernels.AsGibbsMain(kernels.MALA{}, []kernels.Span{{Offset: 1, Size: 1}}), blocks)))
 	})
 	t.Run("own draws with another prior", func(t *testing.T) {
 		t.Parallel()
@@ -132,7 +132,7 @@ func TestPlantedBugsOfComposed(t *testing.T) {
 }
 
 // composed returns kernels that take turns, with the state that they have in a case's chains.
-func composed(t *testing.T, c Case, main kernels.Part, blocks []kernels.Block) kernels.Gibbs {
+func composed(t *testing.T, c Case, main kernels.AnyKernel, blocks []kernels.Block) kernels.Gibbs {
 	t.Helper()
 	b, err := model.Compile(c.Model, sampling.Options(c.Chain))
 	if err != nil {

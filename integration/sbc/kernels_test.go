@@ -237,5 +237,5 @@ func TestShiftedLists(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.MostThin = c.Thin
-	requireCaught(t, plant(t, c, composed(t, c, kernels.PartOf(kernels.DefaultNUTS()), blocks)))
+	requireCaught(t, plant(t, c, composed(t, c, kernels.Erase(kernels.DefaultNUTS()), blocks)))
 }

@@ -22,7 +22,7 @@ func (c *command) fit() *cobra.Command {
 
 // withFitWords adds the legal values of the settings of fits.
 func withFitWords(words map[string][]string) map[string][]string {
-	maps.Copy(words, svi.Words())
+	maps.Copy(words, svi.Choices())
 	return words
 }
 

@@ -58,7 +58,7 @@ func (p program) call(in ...*tensor.Array) []*tensor.Array {
 	return out
 }
 
-// sampler runs chains of a spec, one after another, with the warmup of package adapt.
+// sampler runs the chains of a spec sequentially, with the warmup of package adapt.
 type sampler[S kernels.Located] struct {
 	spec                        kernels.Spec[kernels.Params, S, adapt.State]
 	adapt                       adapt.Adaptation
@@ -86,13 +86,13 @@ func newSampler[S kernels.Located](t testing.TB, spec kernels.Spec[kernels.Param
 			k = k.With(rng.PurposeStepSize)
 			return a.Search(x, func(trial, eps tensor.Value) tensor.Value {
 				p := kernels.Params{StepSize: eps, Metric: kernels.Metric{Factor: x.Factor}}
-				return kernels.EnergyFall(k.At(trial), spec.Target, e, p, s.Current())
+				return kernels.EnergyDecrease(k.At(trial), spec.Target, e, p, s.Current())
 			})
 		}),
 	}
 }
 
-// between runs a program of the host on the chain's state.
+// between runs a between-transitions program on the chain's state.
 func (s *sampler[S]) between(p program, seed uint64, chain uint32) {
 	in := []*tensor.Array{u64(seed), u32(chain), s.run.get("Counts.Draw")}
 	for _, o := range p.f.In[3 : len(p.f.In)-len(s.data)] {
@@ -103,7 +103,7 @@ func (s *sampler[S]) between(p program, seed uint64, chain uint32) {
 	}
 }
 
-// draw runs one chain from a position: warmup, then draws kept ones.
+// draw runs one chain from a position through warmup and sampling.
 func (s *sampler[S]) draw(seed uint64, chain uint32, start []float64, warmup, draws, thin int) ([][]float64, []step) {
 	h, d, first := s.run, len(start), 1.0
 	factor := make([]float64, d)
@@ -148,8 +148,8 @@ func (s *sampler[S]) warm(seed uint64, chain uint32, warmup int) {
 	s.between(s.final, seed, chain)
 }
 
-// requireMoments compares draws[chain][draw] of a quantity with its exact mean and standard deviation: within four Monte Carlo
-// standard errors, which an exact sampler misses once in 16,000 times, and this seed is fixed.
+// requireMoments checks that draws[chain][draw] match the exact mean and standard deviation within four Monte Carlo
+// standard errors. An exact sampler fails once in 16,000 seeds, and the seed is fixed.
 func requireMoments(t *testing.T, name string, draws [][]float64, mean, sd float64) {
 	t.Helper()
 	sum, squares, n := 0.0, 0.0, 0.0
@@ -172,7 +172,7 @@ func requireMoments(t *testing.T, name string, draws [][]float64, mean, sd float
 	}
 }
 
-// TestEightSchools samples the posterior after warmup, for each kernel and metric; exact moments by quadrature.
+// TestEightSchools checks each kernel and metric against exact moments computed by quadrature.
 func TestEightSchools(t *testing.T) {
 	for _, metric := range []adapt.MetricKind{adapt.MetricDraws, adapt.MetricGradients, adapt.MetricDense, adapt.MetricUnit} {
 		a := adapt.DefaultAdaptation()

@@ -8,39 +8,41 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Elliptical samples from a slice on the ellipse through the chain's place and a standard normal draw. It is right for any target, and quick where
-// the prior is standard normal and the data say little. One Tick is one evaluation of the density; it has no step size and no metric.
-// Source: Murray, Adams & MacKay (2010), "Elliptical slice sampling", figure 2.
+// Elliptical is elliptical slice sampling, on the ellipse through the current position and a standard normal draw. It
+// is valid for any target, and efficient if the prior is standard normal and the likelihood is weak. One Tick is one
+// evaluation of the density. It has no step size and no metric. Source: Murray, Adams & MacKay (2010), "Elliptical
+// slice sampling", figure 2.
 type Elliptical struct{}
 
 // Validate returns nil.
 func (Elliptical) Validate() error { return nil }
 
-// mostShrinks ends a step at the chain's place, to which the angles have shrunk by then: rounding may keep even that out of the slice.
-const mostShrinks = 200
+// maxShrinks ends a transition at the current position. The bracket has collapsed onto it by then, and rounding may
+// exclude even that point from the slice.
+const maxShrinks = 200
 
-// EllipticalState is a chain under Elliptical; between steps only Chain counts.
+// EllipticalState is the state of Elliptical. Only Chain persists between transitions.
 type EllipticalState struct {
-	Chain            Point        // its place, without a gradient after the first step
-	Other            tensor.Value // f[D], the point of the ellipse at a right angle
-	Level            tensor.Value // f[], at the slice's edge, of the density over the standard normal one
+	Chain            Point        // has no gradient after the first transition
+	Other            tensor.Value // f[D], the auxiliary normal draw
+	Level            tensor.Value // f[], log slice level of the target divided by the standard normal
 	Low, Angle, High tensor.Value // f[]
 	Steps            tensor.Value // i32[], evaluations
 }
 
-// Current returns the chain's place.
+// Current returns the chain's current point.
 func (s EllipticalState) Current() Point { return s.Chain }
 
 // Init returns the state of a chain at a position.
 func (Elliptical) Init(t Target, e bundle.Env, position tensor.Value) EllipticalState {
-	at := arrive(t, e, position)
+	at := evalPoint(t, e, position)
 	zero := at.Energy
 	return EllipticalState{Chain: at, Other: position, Level: zero, Low: zero, Angle: zero, High: zero, Steps: tensor.In(position, int32(0))}
 }
 
 // Refresh recomputes the log density.
 func (Elliptical) Refresh(t Target, e bundle.Env, s EllipticalState) EllipticalState {
-	s.Chain = arrive(flat{t}, e, s.Chain.Position)
+	s.Chain = evalPoint(noGradient{t}, e, s.Chain.Position)
 	return s
 }
 
@@ -54,18 +56,19 @@ func (Elliptical) Begin(k rng.Key, t Target, e bundle.Env, p Params, s Elliptica
 	return s
 }
 
-// Tick takes the point at the angle if it is in the slice, or draws an angle nearer to the chain's place.
+// Tick accepts the point at the current angle if it is in the slice, and otherwise shrinks the bracket and draws a new
+// angle.
 func (Elliptical) Tick(k rng.Key, t Target, e bundle.Env, p Params, s EllipticalState) (EllipticalState, tensor.Value) {
-	leaf := arrive(flat{t}, e, s.Chain.Position.Mul(s.Angle.Cos()).Add(s.Other.Mul(s.Angle.Sin())))
+	leaf := evalPoint(noGradient{t}, e, s.Chain.Position.Mul(s.Angle.Cos()).Add(s.Other.Mul(s.Angle.Sin())))
 	in := leaf.LogDensity.IsFinite().And(leaf.LogDensity.Add(kinetic(leaf.Position)).Ge(s.Level))
 	s.Chain, s.Steps = either(in, leaf, s.Chain), s.Steps.Add(1)
 	under := s.Angle.Lt(0.0)
 	s.Low, s.High = tensor.Select(under, s.Angle, s.Low), tensor.Select(under, s.High, s.Angle)
 	s.Angle = uniforms(k.With(rng.PurposeProposal).At(s.Steps), s.Level)[0].Mul(s.High.Sub(s.Low)).Add(s.Low)
-	return s, in.Or(s.Steps.Ge(mostShrinks))
+	return s, in.Or(s.Steps.Ge(maxShrinks))
 }
 
-// End returns the state between steps and what the step was like. AcceptanceRate is the share of the evaluations that were in the slice.
+// End finishes the transition. AcceptanceRate is the fraction of evaluations that fell in the slice.
 func (Elliptical) End(s EllipticalState) (EllipticalState, Info) {
 	return s, Info{
 		LogDensity: s.Chain.LogDensity, AcceptanceRate: s.Steps.Convert(s.Level.DType()).Reciprocal(), StepSize: tensor.In(s.Level, 1.0),

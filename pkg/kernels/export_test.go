@@ -1,11 +1,11 @@
 package kernels
 
-// The parts that tests look at by themselves.
+// Internals that the external tests check directly.
 var (
 	Leapfrog = leapfrog
 	Kinetic  = kinetic
-	Rows     = rows
+	Rows     = checkpointRows
 	Exchange = OverrelaxedState.exchange
-	Visit    = visit
+	Visit    = evalPoints
 	Weighed  = ECS[NUTSState]{Weigh: 16}.isWeighed
 )

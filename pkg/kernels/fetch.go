@@ -5,29 +5,31 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Fetch is what a kernel asks of who runs its program where the data's rows aren't in it: some of them. The program returns where one is open.
+// Fetch is a kernel's request for rows of data that are not in the program. The program returns to the host while a
+// request is open.
 type Fetch struct {
-	Open  tensor.Value // bool[]: the kernel sets it, who has put the rows into Held.Fresh clears it
-	Index tensor.Value // i32[k], the rows that are wanted
-	Ahead tensor.Value // i32[k], those that the next step will want: they can be read while the chain moves
+	Open  tensor.Value // bool[]: set by the kernel; the host clears it after filling ResidentRows.Fresh
+	Index tensor.Value // i32[k], the requested rows
+	Ahead tensor.Value // i32[k], the next transition's rows, which the host can prefetch
 }
 
-// Held are rows of the data in a program's memory, which are not part of a chain: each array has the axes of the indices first.
-type Held struct {
-	Rows  []tensor.Value // those at Fetcher's second result
-	Fresh []tensor.Value // those at Fetch.Index
+// ResidentRows are rows of data that stay in the program's memory but are not part of a checkpoint. The leading axes of
+// each array are those of its indices.
+type ResidentRows struct {
+	Rows  []tensor.Value // the rows at the second result of Fetcher.Fetches
+	Fresh []tensor.Value // the rows at Fetch.Index
 }
 
-// Fetcher is a state of a kernel that asks for rows. Fetches returns Fetch, and the indices of the rows that the state goes by; neither is valid where the
-// program has the data.
+// Fetcher is the state of a kernel that requests rows. Fetches returns the request and the indices of the rows in use.
+// Both are invalid if the data are in the program.
 type Fetcher interface {
 	Fetches() (f Fetch, held tensor.Value)
 }
 
-// Holding is a kernel whose state has rows of the data within a call of the program.
-type Holding[S any] interface {
-	// Recall gives them to the state: those that are held, or what the program's data have.
-	Recall(t Target, e bundle.Env, s S, held Held) S
-	// Forget takes them from it, and returns what is to be held until the next call.
-	Forget(s S) (S, Held)
+// RowCache is a kernel that caches rows of data in its state for the duration of one call of the program.
+type RowCache[S any] interface {
+	// Recall fills the cache, from the resident rows or from the program's data.
+	Recall(t Target, e bundle.Env, s S, held ResidentRows) S
+	// Forget empties the cache and returns the rows that must stay resident until the next call.
+	Forget(s S) (S, ResidentRows)
 }

@@ -8,37 +8,40 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Gibbs has kernels take turns: each of Blocks moves its elements of the position given all others, then Main moves the rest.
+// Gibbs is a Metropolis-within-Gibbs composition of kernels. Each of Blocks updates its elements of the position
+// conditional on all others, then Main updates the remaining elements.
 //
-// Main has the step size and the metric of warmup, and a position of full length, as warmup expects: in the place of each block's element it has
-// a standard normal number that nothing depends on (bundle.Env.Held), and which Within leaves out of its moves. Each block finds a Tuning of its own.
+// Main uses the step size and metric from warmup, which expects a position of full length. In Main's position each
+// block element is therefore replaced by a placeholder: an independent standard normal variable (see bundle.Env.Held),
+// which AsGibbsMain excludes from Main's moves. Each block adapts its own Tuning.
 type Gibbs struct {
-	Main   Part
+	Main   AnyKernel
 	Blocks []Block
-	// Reached are the terms of the target that Main's elements reach, and Rest the others: see bundle.Split. nil: Main sees the whole target.
+	// Reached holds the terms of the target that depend on Main's elements, and Rest the others: see bundle.Split. If
+	// nil, Main evaluates the whole target.
 	Reached, Rest Target
-	// Mixed are the discrete elements that Main moves itself, if it is MixedHMC.
+	// Mixed are the discrete elements that Main updates itself, if it is MixedHMC.
 	Mixed []Span
-	// Still, unless it is nil, is Reached with sums in the place of rows.
+	// Still, if not nil, is Reached reduced to sufficient statistics of the elements that are held fixed.
 	Still *bundle.Still
 }
 
-// Block is a kernel and what it moves.
+// Block is a kernel and the elements that it updates.
 type Block struct {
-	Kernel Part
+	Kernel AnyKernel
 	Spans  []Span
-	// TargetAcceptanceRate is what its step size is adapted to.
+	// TargetAcceptanceRate is the target of its step size adaptation.
 	TargetAcceptanceRate float64
-	// Reached are the terms of the target that its elements reach; nil: it sees the whole target.
+	// Reached holds the terms of the target that depend on its elements. If nil, it evaluates the whole target.
 	Reached Target
-	// Still, unless it is nil, is Reached with sums in the place of rows.
+	// Still, if not nil, is Reached reduced to sufficient statistics of the elements that are held fixed.
 	Still *bundle.Still
 }
 
-// Span is Size elements of the position from Offset on.
+// Span is Size consecutive elements of the position, starting at Offset.
 type Span struct{ Offset, Size int }
 
-// Size returns the number of the block's elements.
+// Size returns the number of elements in the block.
 func (b Block) Size() (n int) {
 	for _, s := range b.Spans {
 		n += s.Size
@@ -64,7 +67,7 @@ func (b Block) into(position, own tensor.Value) tensor.Value {
 	return position
 }
 
-// conditional is the density of a block's elements given the others of a position.
+// conditional is the full conditional density of a block, given the other elements of a position.
 type conditional struct {
 	whole    Target
 	block    Block
@@ -78,69 +81,69 @@ func (c conditional) At(e bundle.Env, own tensor.Value) (logDensity, gradient te
 
 func (c conditional) Dim() int { return c.block.Size() }
 
-// GibbsState is a chain under Gibbs.
+// GibbsState is the state of Gibbs.
 type GibbsState struct {
-	Main      PartState
+	Main      AnyState
 	Blocks    []BlockState
-	Position  tensor.Value   // f[D], the chain's
-	Turn      tensor.Value   // i32[], the block that moves; after the last one Main does
-	Begun     tensor.Value   // bool[]: its step has
-	Count     tensor.Value   // f[], number of this step of warmup, from 1
-	Steps     tensor.Value   // i32[], evaluations besides Main's
-	Diverging tensor.Value   // bool[], of a block
-	Rest      tensor.Value   // f[], what Gibbs.Rest is while Main moves; absent without
-	Sums      []tensor.Value // of Gibbs.Still
+	Position  tensor.Value   // f[D], the full position
+	Turn      tensor.Value   // i32[], the active block; len(Blocks) means Main
+	Begun     tensor.Value   // bool[]: the active kernel has begun its transition
+	Count     tensor.Value   // f[], index of the warmup transition, from 1
+	Steps     tensor.Value   // i32[], evaluations other than Main's
+	Diverging tensor.Value   // bool[]: some block diverged
+	Rest      tensor.Value   // f[], value of Gibbs.Rest during Main's update; absent if that is nil
+	Sums      []tensor.Value // sufficient statistics of Gibbs.Still
 }
 
-// raised is a target with a number added to its log density.
-type raised struct {
+// offsetTarget adds a constant to a target's log density.
+type offsetTarget struct {
 	Target
 	by tensor.Value
 }
 
-func (r raised) At(e bundle.Env, position tensor.Value) (logDensity, gradient tensor.Value) {
+func (r offsetTarget) At(e bundle.Env, position tensor.Value) (logDensity, gradient tensor.Value) {
 	logDensity, gradient = r.Target.At(e, position)
 	return logDensity.Add(r.by), gradient
 }
 
-// ofMain returns the whole target as Main computes it.
-func (g Gibbs) ofMain(t Target, s GibbsState) Target {
+// mainTarget returns the full target in the form that Main evaluates.
+func (g Gibbs) mainTarget(t Target, s GibbsState) Target {
 	if g.Rest == nil {
 		return t
 	}
-	return raised{Block{Reached: g.Reached, Still: g.Still}.given(s.Sums).Reached, s.Rest}
+	return offsetTarget{Block{Reached: g.Reached, Still: g.Still}.withStats(s.Sums).Reached, s.Rest}
 }
 
-// rested returns the state with the terms computed anew that only blocks change.
-func (g Gibbs) rested(e bundle.Env, s GibbsState) GibbsState {
+// refreshFixedTerms recomputes the terms and sufficient statistics that only the blocks can change.
+func (g Gibbs) refreshFixedTerms(e bundle.Env, s GibbsState) GibbsState {
 	if g.Rest != nil {
 		s.Rest, _ = g.Rest.At(e, s.Position)
-		s.Sums = summed(g.Still, e, s.Position)
+		s.Sums = sufficientStats(g.Still, e, s.Position)
 	}
 	return s
 }
 
-// BlockState is the state of a block's kernel, and its parameters.
+// BlockState is the state and the adapted parameters of a block's kernel.
 type BlockState struct {
-	State  PartState
+	State  AnyState
 	Tuning Tuning
-	Sums   []tensor.Value // of Block.Still
+	Sums   []tensor.Value // sufficient statistics of Block.Still
 }
 
-// Current returns the place that warmup sees: Main's.
+// Current returns Main's point, which is what warmup adapts to.
 func (s GibbsState) Current() Point { return s.Main.Current() }
 
-// Kept returns the position that is the draw.
+// Kept returns the position to store as the draw.
 func (s GibbsState) Kept() tensor.Value { return s.Position }
 
-// Given returns the environment in which the target is Main's.
+// Given returns the environment that conditions the target on the blocks' elements.
 func (g Gibbs) Given(e bundle.Env, s GibbsState) bundle.Env {
-	e.Held, e.Holds = s.Position, held(s.Position, append([]Block{{Spans: g.Mixed}}, g.Blocks...)...)
+	e.Held, e.Holds = s.Position, tracedMask(s.Position, append([]Block{{Spans: g.Mixed}}, g.Blocks...)...)
 	return e
 }
 
-// Moved says which elements of a position of some length some blocks move.
-func Moved(dim int, blocks ...Block) []bool {
+// BlockMask reports, for each of dim elements, whether one of the blocks updates it.
+func BlockMask(dim int, blocks ...Block) []bool {
 	moved := make([]bool, dim)
 	for _, b := range blocks {
 		for _, s := range b.Spans {
@@ -152,9 +155,9 @@ func Moved(dim int, blocks ...Block) []bool {
 	return moved
 }
 
-// Unmoved returns the spans of the other elements.
-func Unmoved(dim int, blocks ...Block) (spans []Span) {
-	moved := Moved(dim, blocks...)
+// RemainingSpans returns the spans of the elements that none of the blocks updates.
+func RemainingSpans(dim int, blocks ...Block) (spans []Span) {
+	moved := BlockMask(dim, blocks...)
 	for i := range moved {
 		switch {
 		case moved[i]:
@@ -167,10 +170,10 @@ func Unmoved(dim int, blocks ...Block) (spans []Span) {
 	return spans
 }
 
-// held says which elements of a position are a block's, bool[D].
-func held(position tensor.Value, blocks ...Block) tensor.Value {
+// tracedMask is BlockMask as a traced value, bool[D].
+func tracedMask(position tensor.Value, blocks ...Block) tensor.Value {
 	mask := make([]float64, position.Dim(0))
-	for i, moved := range Moved(len(mask), blocks...) {
+	for i, moved := range BlockMask(len(mask), blocks...) {
 		if moved {
 			mask[i] = 1
 		}
@@ -181,73 +184,73 @@ func held(position tensor.Value, blocks ...Block) tensor.Value {
 // Init returns the state of a chain at a position.
 func (g Gibbs) Init(t Target, e bundle.Env, position tensor.Value) GibbsState {
 	no, count := tensor.In(position, false), tensor.In(position, int32(0))
-	s := g.rested(e, GibbsState{Position: position, Turn: count, Begun: no, Count: tensor.In(position, 1.0), Steps: count, Diverging: no})
-	s.Main = g.Main.Init(t, g.Given(e, s), tensor.Select(held(position, g.Blocks...), 1.0, position))
+	s := g.refreshFixedTerms(e, GibbsState{Position: position, Turn: count, Begun: no, Count: tensor.In(position, 1.0), Steps: count, Diverging: no})
+	s.Main = g.Main.Init(t, g.Given(e, s), tensor.Select(tracedMask(position, g.Blocks...), 1.0, position))
 	for _, b := range g.Blocks {
-		own, sums := b.of(position), summed(b.Still, e, position)
-		s.Blocks = append(s.Blocks, BlockState{b.Kernel.Init(conditional{t, b.given(sums), position}, e, own), untuned(own), sums})
+		own, sums := b.of(position), sufficientStats(b.Still, e, position)
+		s.Blocks = append(s.Blocks, BlockState{b.Kernel.Init(conditional{t, b.withStats(sums), position}, e, own), initialTuning(own), sums})
 	}
 	return s
 }
 
-// Refresh recomputes what Main knows of the target. Blocks do so whenever their turn comes.
+// Refresh recomputes Main's cached target values. Blocks refresh theirs at the start of every update.
 func (g Gibbs) Refresh(t Target, e bundle.Env, s GibbsState) GibbsState {
-	s = g.rested(e, s)
-	s.Main = g.Main.Refresh(g.ofMain(t, s), g.Given(e, s), s.Main)
+	s = g.refreshFixedTerms(e, s)
+	s.Main = g.Main.Refresh(g.mainTarget(t, s), g.Given(e, s), s.Main)
 	return s
 }
 
-// Begin gives the first block its turn.
+// Begin starts a sweep at the first block.
 func (g Gibbs) Begin(k rng.Key, t Target, e bundle.Env, p Params, s GibbsState) GibbsState {
 	no, count := tensor.In(s.Turn, false), tensor.ZerosLike(s.Turn)
 	s.Turn, s.Begun, s.Steps, s.Diverging = count, no, count, no
 	return s
 }
 
-// Tick is one of the kernel whose turn it is. Its first one finds the density anew, which the others have changed.
+// Tick advances the active kernel. Its first tick recomputes the density, which the other kernels have changed.
 func (g Gibbs) Tick(k rng.Key, t Target, e bundle.Env, p Params, s GibbsState) (GibbsState, tensor.Value) {
-	var from func(i int) ticked[GibbsState]
-	from = func(i int) ticked[GibbsState] {
+	var from func(i int) tickResult[GibbsState]
+	from = func(i int) tickResult[GibbsState] {
 		if i == len(g.Blocks) {
-			s, m := s, bout{g.Main, k, g.ofMain(t, s), g.Given(e, s), p}.tick(s.Main, s.Begun)
+			s, m := s, boundKernel{g.Main, k, g.mainTarget(t, s), g.Given(e, s), p}.tick(s.Main, s.Begun)
 			s.Main, s.Steps, s.Begun = m.State, s.Steps.Add(s.Begun.Not().Convert(tensor.I32)), tensor.In(s.Turn, true)
-			return ticked[GibbsState]{s, m.Done}
+			return tickResult[GibbsState]{s, m.Done}
 		}
 		return tensor.Cond(s.Turn.Eq(i),
-			func() ticked[GibbsState] {
-				return ticked[GibbsState]{g.tickBlock(i, k.Fold(i), t, e, s), tensor.In(s.Turn, false)}
+			func() tickResult[GibbsState] {
+				return tickResult[GibbsState]{g.tickBlock(i, k.Fold(i), t, e, s), tensor.In(s.Turn, false)}
 			},
-			func() ticked[GibbsState] { return from(i + 1) })
+			func() tickResult[GibbsState] { return from(i + 1) })
 	}
 	out := from(0)
 	return out.State, out.Done
 }
 
-// bout is a kernel with all that its step takes.
-type bout struct {
-	kernel Part
+// boundKernel is a kernel with all the arguments of its transition.
+type boundKernel struct {
+	kernel AnyKernel
 	k      rng.Key
 	t      Target
 	e      bundle.Env
 	p      Params
 }
 
-func (v bout) tick(s PartState, begun tensor.Value) ticked[PartState] {
+func (v boundKernel) tick(s AnyState, begun tensor.Value) tickResult[AnyState] {
 	return tensor.Cond(begun,
-		func() ticked[PartState] {
+		func() tickResult[AnyState] {
 			next, done := v.kernel.Tick(v.k, v.t, v.e, v.p, s)
-			return ticked[PartState]{next, done}
+			return tickResult[AnyState]{next, done}
 		},
-		func() ticked[PartState] {
-			return ticked[PartState]{v.kernel.Begin(v.k, v.t, v.e, v.p, v.kernel.Refresh(v.t, v.e, s)), tensor.In(begun, false)}
+		func() tickResult[AnyState] {
+			return tickResult[AnyState]{v.kernel.Begin(v.k, v.t, v.e, v.p, v.kernel.Refresh(v.t, v.e, s)), tensor.In(begun, false)}
 		})
 }
 
-// tickBlock is a tick of block i, and the end of its turn where its step is done.
+// tickBlock advances block i, and passes control to the next kernel when its transition is done.
 func (g Gibbs) tickBlock(i int, k rng.Key, t Target, e bundle.Env, s GibbsState) GibbsState {
-	sums := g.turnSums(i, e, s)
-	b, tuning := g.Blocks[i].given(sums), s.Blocks[i].Tuning
-	m := bout{b.Kernel, k, conditional{t, b, s.Position}, e, tuning.params()}.tick(s.Blocks[i].State, s.Begun)
+	sums := g.blockStats(i, e, s)
+	b, tuning := g.Blocks[i].withStats(sums), s.Blocks[i].Tuning
+	m := boundKernel{b.Kernel, k, conditional{t, b, s.Position}, e, tuning.params()}.tick(s.Blocks[i].State, s.Begun)
 	s.Begun = m.Done.Not()
 	return tensor.Cond(m.Done,
 		func() GibbsState {
@@ -255,13 +258,13 @@ func (g Gibbs) tickBlock(i int, k rng.Key, t Target, e bundle.Env, s GibbsState)
 			at := state.Current()
 			s := s.with(i, BlockState{state, tensor.Cond(e.Warming,
 				func() Tuning {
-					return tuning.after(s.Count, info.AcceptanceRate.Sub(b.TargetAcceptanceRate), at.Gradient)
+					return tuning.update(s.Count, info.AcceptanceRate.Sub(b.TargetAcceptanceRate), at.Gradient)
 				},
 				func() Tuning { return tuning }), sums})
 			s.Position, s.Turn = b.into(s.Position, at.Position), s.Turn.Add(1)
 			s.Steps, s.Diverging = s.Steps.Add(info.Steps).Add(1), s.Diverging.Or(info.Diverging)
 			if i == len(g.Blocks)-1 {
-				s = g.rested(e, s)
+				s = g.refreshFixedTerms(e, s)
 				s.Count = s.Count.Add(e.Warming.Convert(s.Count.DType()))
 			}
 			return s
@@ -269,17 +272,17 @@ func (g Gibbs) tickBlock(i int, k rng.Key, t Target, e bundle.Env, s GibbsState)
 		func() GibbsState { return s.with(i, BlockState{m.State, tuning, sums}) })
 }
 
-// with returns the state with that of a block replaced.
+// with returns the state with block i's state replaced.
 func (s GibbsState) with(i int, b BlockState) GibbsState {
 	s.Blocks = append([]BlockState(nil), s.Blocks...)
 	s.Blocks[i] = b
 	return s
 }
 
-// End returns the state between steps and what Main's step was like, with the evaluations and divergences of all.
+// End finishes the sweep. It reports Main's diagnostics, with the evaluations and divergences of all kernels.
 func (g Gibbs) End(s GibbsState) (GibbsState, Info) {
 	main, info := g.Main.End(s.Main)
-	spare := held(s.Position, g.Blocks...)
+	spare := tracedMask(s.Position, g.Blocks...)
 	s.Main, s.Position = main, tensor.Select(spare, s.Position, main.Kept())
 	info.LogDensity = info.LogDensity.Add(kinetic(tensor.Select(spare, main.Current().Position, 0.0)))
 	info.Steps, info.Diverging = info.Steps.Add(s.Steps), info.Diverging.Or(s.Diverging)

@@ -10,19 +10,23 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Halving is NUTS that makes a leapfrog step in 2, 4, 8 … shorter ones where the energy would change too much over it: in the neck of a funnel, which steps of
-// one size can't enter. Elsewhere its draws are those of NUTS. A trajectory ends where the step back from a place would have been made of longer ones: else the way
-// there would be more likely than the way back. One Tick is one leapfrog step, long or short. Source: Bou-Rabee, Carpenter, Kleppe & Liu (2025), "The Within-Orbit
-// Adaptive Leapfrog No-U-Turn Sampler", arXiv 2506.18746, algorithm 2 with the smallest number of steps that does.
+// Halving is NUTS with within-orbit step size adaptation, after WALNUTS. If the energy changes too much over a leapfrog
+// step (a macro step), the step is retried as 2, 4, 8, … micro steps. This lets the sampler enter the neck of a funnel,
+// which a fixed step size cannot. Elsewhere its draws are identical to those of NUTS. For reversibility, the trajectory
+// ends if the reverse of a macro step would have used fewer micro steps. One Tick is one leapfrog step of either size.
 //
-// Warmup halves no step: what goes wrong there tells the step size. In its early steps trajectories are short: Env.Early, NUTS.turning.
+// Warmup never halves a step, because step size adaptation needs to see the failures. Early in warmup trajectories are
+// kept short: see Env.Early and NUTS.turning.
+//
+// Source: Bou-Rabee, Carpenter, Kleppe & Liu (2025), "The Within-Orbit Adaptive Leapfrog No-U-Turn Sampler", arXiv
+// 2506.18746, algorithm 2, always with the smallest sufficient number of micro steps.
 type Halving struct {
 	NUTS NUTS
-	// MaxEnergyChange, > 0, is how much the largest and the smallest energy along a whole step differ at most. Default 4.
+	// MaxEnergyChange, > 0, bounds the range of the energy within a macro step. Default 4.
 	MaxEnergyChange float64
-	// MaxHalvings, 1 to 20, is how often a step is halved at most; one that is still too long then is a divergence. Default 6.
+	// MaxHalvings, 1 to 20, bounds how often a step is halved. A step that still fails is a divergence. Default 6.
 	MaxHalvings int
-	// Record adds the statistics of Statistics to Info.Own, and their counters to the state. It changes no draw.
+	// Record reports Statistics in Info.Own and adds their counters to the state. It does not change the draws.
 	Record bool
 }
 
@@ -30,7 +34,7 @@ type Halving struct {
 const (
 	defaultEnergyChange = 4.0
 	defaultHalvings     = 6
-	largestHalvings     = 20
+	halvingsLimit       = 20
 )
 
 // DefaultHalving returns the defaults.
@@ -38,53 +42,53 @@ func DefaultHalving() Halving {
 	return Halving{NUTS: DefaultNUTS(), MaxEnergyChange: defaultEnergyChange, MaxHalvings: defaultHalvings}
 }
 
-// Validate returns an error that joins all problems of the configuration.
+// Validate reports all problems with the configuration, joined in one error.
 func (h Halving) Validate() error {
 	problems := []error{h.NUTS.Validate()}
 	if !(h.MaxEnergyChange > 0) {
-		problems = append(problems, fmt.Errorf("the energy may change by %v over a step, want more than 0", h.MaxEnergyChange))
+		problems = append(problems, fmt.Errorf("maximum energy change %v is not positive", h.MaxEnergyChange))
 	}
-	if h.MaxHalvings < 1 || h.MaxHalvings > largestHalvings {
-		problems = append(problems, fmt.Errorf("%d halvings of a step are not in 1 … %d", h.MaxHalvings, largestHalvings))
+	if h.MaxHalvings < 1 || h.MaxHalvings > halvingsLimit {
+		problems = append(problems, fmt.Errorf("max halvings %d is not in 1 … %d", h.MaxHalvings, halvingsLimit))
 	}
 	return errors.Join(problems...)
 }
 
-// SideBySide returns the kernel for programs of many chains.
-func (h Halving) SideBySide() Halving {
-	h.NUTS = h.NUTS.SideBySide()
+// Batched returns the form of the kernel for chains that run in lanes.
+func (h Halving) Batched() Halving {
+	h.NUTS = h.NUTS.Batched()
 	return h
 }
 
 // Statistics describes Info.Own, which is empty without Record.
 func (Halving) Statistics() []tensor.Param {
-	return told("halved_steps", "abandoned", "max_step_error")
+	return statistics("halved_steps", "abandoned", "max_step_error")
 }
 
-// HalvingState is a chain under Halving; between steps only the tree's proposal counts.
+// HalvingState is the state of Halving. Only the tree's proposal persists between transitions.
 type HalvingState struct {
-	Tree NUTSState // Moving is where the trial under way has come to
-	// Here and There are the energies f[] at the moving end of the trajectory and at the other one.
+	Tree NUTSState // Moving is the end of the current trial
+	// Here and There are the energies f[] at the growing end of the trajectory and at the opposite end.
 	Here, There tensor.Value
 	Trial       Trial
 	Gradients   tensor.Value // i32[], leapfrog steps of all trials
-	Failed      tensor.Value // bool[]: no trial would do
-	// Halved, i32[], counts the steps of the trajectory that were halved. StepError, f[], is the largest change of
-	// energy over a whole step. Both are absent without Halving.Record.
+	Failed      tensor.Value // bool[]: no number of halvings was sufficient
+	// Halved, i32[], counts the macro steps that were halved. StepError, f[], is the largest energy change over an
+	// unhalved step. Both are absent without Halving.Record.
 	Halved, StepError tensor.Value
 }
 
-// Trial is a try to make a step of the trajectory of 2^Halvings leapfrog steps, or to go back by it.
+// Trial is an attempt to make a macro step, or its reverse, in 2^Halvings micro steps.
 type Trial struct {
-	Halvings, Left  tensor.Value // i32[]; Left: leapfrog steps still to make
-	Back            tensor.Value // bool[]: it goes back from Found
-	Lowest, Highest tensor.Value // f[], energies so far
-	From            Phase        // where the whole step begins; not set before it is halved
-	Found           Phase        // where it ends, once a trial will do
-	Leaf            Point        // the same place
+	Halvings, Left  tensor.Value // i32[]; Left counts the remaining micro steps
+	Back            tensor.Value // bool[]: this is the reversibility check, from Found
+	Lowest, Highest tensor.Value // f[], range of the energy so far
+	From            Phase        // start of the macro step; set when it is first halved
+	Found           Phase        // its end, once a trial has succeeded
+	Leaf            Point        // Found as a Point
 }
 
-// Current returns the chain's place.
+// Current returns the chain's current point.
 func (s HalvingState) Current() Point { return s.Tree.Proposal }
 
 // Init returns the state of a chain at a position.
@@ -109,7 +113,7 @@ func (h Halving) Refresh(t Target, e bundle.Env, s HalvingState) HalvingState {
 func (h Halving) Begin(k rng.Key, t Target, e bundle.Env, p Params, s HalvingState) HalvingState {
 	last := s.Tree.Checkpoints.Last
 	s.Tree = h.NUTS.Begin(k, t, e, p, s.Tree)
-	s.Tree.Checkpoints.Last = last // a trajectory without a leaf leaves it as it was, side by side too: grow writes it
+	s.Tree.Checkpoints.Last = last // only grow writes it, so that a trajectory without leaves matches in a batch
 	s.Here, s.There = s.Tree.StartEnergy, s.Tree.StartEnergy
 	s.Trial = s.Trial.begin(s.Here, tensor.In(s.Here, 0), tensor.In(s.Here, false))
 	s.Gradients, s.Failed = tensor.In(s.Here, 0), tensor.In(s.Here, false)
@@ -119,22 +123,23 @@ func (h Halving) Begin(k rng.Key, t Target, e bundle.Env, p Params, s HalvingSta
 	return s
 }
 
-// begin returns a trial of 2^halvings leapfrog steps from a place with an energy.
+// begin starts a trial of 2^halvings micro steps from a point with the given energy.
 func (r Trial) begin(energy, halvings, back tensor.Value) Trial {
 	r.Halvings, r.Left, r.Back = halvings, tensor.In(halvings, 1).Shl(halvings), back
 	r.Lowest, r.Highest = energy, energy
 	return r
 }
 
-// stride is what follows from a leapfrog step: either a new leaf, Moving and Leaf, or a trial from Moving, or the end of the trajectory.
-type stride struct {
+// trialOutcome is the outcome of a leapfrog step: a new leaf (Moving and Leaf), a trial that continues from Moving, or
+// the end of the trajectory.
+type trialOutcome struct {
 	Trial                Trial
 	Moving               Phase
 	Leaf                 Point
 	Grows, Stops, Failed tensor.Value // bool[]
 }
 
-// Tick makes one leapfrog step and what follows from it.
+// Tick makes one leapfrog step and updates the trial and the tree.
 func (h Halving) Tick(k rng.Key, t Target, e bundle.Env, p Params, s HalvingState) (HalvingState, tensor.Value) {
 	size := s.Tree.Step.Div(tensor.In(s.Trial.Halvings, 1).Shl(s.Trial.Halvings).Convert(s.Here.DType()))
 	size = tensor.Select(s.Trial.Back, size.Neg(), size)
@@ -150,13 +155,13 @@ func (h Halving) Tick(k rng.Key, t Target, e bundle.Env, p Params, s HalvingStat
 	}
 	no := tensor.In(does, false)
 	next := tensor.Cond(whole.And(does),
-		func() stride { return stride{s.Trial, moving, leaf, tensor.In(does, true), no, no} },
-		func() stride { return h.refine(s, moving, leaf, most) })
+		func() trialOutcome { return trialOutcome{s.Trial, moving, leaf, tensor.In(does, true), no, no} },
+		func() trialOutcome { return h.refine(s, moving, leaf, most) })
 	return h.grow(k, e, s, next)
 }
 
-// grow adds the leaf to the tree where a stride has one.
-func (h Halving) grow(k rng.Key, e bundle.Env, s HalvingState, next stride) (HalvingState, tensor.Value) {
+// grow adds the outcome's leaf, if it has one, to the tree.
+func (h Halving) grow(k rng.Key, e bundle.Env, s HalvingState, next trialOutcome) (HalvingState, tensor.Value) {
 	type grown struct {
 		Tree        NUTSState
 		Here, There tensor.Value
@@ -172,7 +177,7 @@ func (h Halving) grow(k rng.Key, e bundle.Env, s HalvingState, next stride) (Hal
 			before := func() tensor.Value {
 				return tensor.Select(halved, next.Trial.From.Momentum, s.Tree.Moving.Momentum)
 			}
-			if n.Abreast { // its checks look at the leaf before
+			if n.Abreast { // batched U-turn checks read the previous leaf
 				tree.Moving.Momentum = before()
 			} else {
 				last := tree.Checkpoints.Last
@@ -181,7 +186,7 @@ func (h Halving) grow(k rng.Key, e bundle.Env, s HalvingState, next stride) (Hal
 					func() tensor.Value { return last })
 			}
 			leaf := next.Leaf
-			leaf.Position = next.Moving.Position // the same numbers, which no step then copies
+			leaf.Position = next.Moving.Position // equal values; sharing them saves a copy per step
 			tree, done := n.grow(k, tree, next.Moving, leaf)
 			turned := tree.Step.Ne(s.Tree.Step)
 			here, there := tensor.Select(turned, s.There, next.Leaf.Energy), tensor.Select(turned, next.Leaf.Energy, s.There)
@@ -196,8 +201,8 @@ func (h Halving) grow(k rng.Key, e bundle.Env, s HalvingState, next stride) (Hal
 	return s, g.Done
 }
 
-// refine is what follows from a leapfrog step that is not a whole one, or over which the energy changed too much.
-func (h Halving) refine(s HalvingState, moving Phase, leaf Point, most tensor.Value) stride {
+// refine handles a micro step, or a macro step whose energy change was too large.
+func (h Halving) refine(s HalvingState, moving Phase, leaf Point, most tensor.Value) trialOutcome {
 	r := s.Trial
 	no, yes := tensor.In(r.Back, false), tensor.In(r.Back, true)
 	first := r.Halvings.Eq(0).And(r.Back.Not())
@@ -205,32 +210,33 @@ func (h Halving) refine(s HalvingState, moving Phase, leaf Point, most tensor.Va
 	r.From = tensor.Cond(first, func() Phase { return begin }, func() Phase { return r.From })
 	r.Lowest, r.Highest, r.Left = r.Lowest.Min(leaf.Energy), r.Highest.Max(leaf.Energy), r.Left.Sub(1)
 	does := r.Highest.Sub(r.Lowest).Le(most)
-	goesOn := stride{r, moving, leaf, no, no, no}
+	goesOn := trialOutcome{r, moving, leaf, no, no, no}
 	return tensor.Cond(does.And(r.Left.Gt(0)),
-		func() stride { return goesOn },
-		func() stride {
+		func() trialOutcome { return goesOn },
+		func() trialOutcome {
 			return tensor.Cond(r.Back,
-				func() stride { // a longer step that would do is the one that is made from there
+				func() trialOutcome { // if a coarser reverse step succeeds, the step is not reversible
 					shorter := goesOn
 					shorter.Grows, shorter.Stops = does.Not().And(r.Halvings.Eq(0)), does
 					shorter.Trial = r.begin(r.Leaf.Energy, r.Halvings.Sub(1).Max(0), yes)
 					shorter.Moving, shorter.Leaf = r.Found, r.Leaf
 					return shorter
 				},
-				func() stride { return h.halve(s, r, goesOn, does) })
+				func() trialOutcome { return h.halve(s, r, goesOn, does) })
 		})
 }
 
-// halve is what follows from the end of a trial: where it will do the way back is tried, else shorter steps are.
-func (h Halving) halve(s HalvingState, r Trial, end stride, does tensor.Value) stride {
+// halve handles the end of a forward trial. On success it starts the reversibility check; on failure it halves the step
+// again.
+func (h Halving) halve(s HalvingState, r Trial, end trialOutcome, does tensor.Value) trialOutcome {
 	return tensor.Cond(does,
-		func() stride {
+		func() trialOutcome {
 			out := end
 			out.Trial.Found, out.Trial.Leaf = end.Moving, end.Leaf
 			out.Trial = out.Trial.begin(end.Leaf.Energy, r.Halvings.Sub(1), tensor.In(does, true))
 			return out
 		},
-		func() stride {
+		func() trialOutcome {
 			out := end
 			out.Trial = r.begin(s.Here, r.Halvings.Add(1), tensor.In(does, false))
 			out.Moving = r.From
@@ -240,14 +246,14 @@ func (h Halving) halve(s HalvingState, r Trial, end stride, does tensor.Value) s
 		})
 }
 
-// End returns the state between steps and what the step was like. Steps counts the leapfrog steps of all trials.
+// End finishes the transition. Steps counts the leapfrog steps of all trials.
 func (h Halving) End(s HalvingState) (HalvingState, Info) {
 	next, info := h.NUTS.End(s.Tree)
 	s.Tree = next
 	leaves := next.Steps.Max(1).Convert(next.SumAccept.DType())
 	info.AcceptanceRate = next.SumAccept.Div(leaves)
 	info.Diverging, info.Steps = info.Diverging.Or(s.Failed), s.Gradients
-	if h.Record { // only a failed check of the way back ends a trajectory in the middle of that check
+	if h.Record { // Back is still set only if the reversibility check failed
 		info.Own = []tensor.Value{s.Halved, s.Trial.Back, s.StepError}
 	}
 	return s, info

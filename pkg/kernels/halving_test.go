@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// funnel is Neal's: v ~ N(0, 3), the others N(0, exp(v/2)).
+// funnel is Neal's funnel: v ~ N(0, 3), and the other coordinates ~ N(0, exp(v/2)).
 func funnel(dim int) density {
 	first := make([]float64, dim)
 	first[0] = 1
@@ -37,7 +37,7 @@ func funnel(dim int) density {
 	}
 }
 
-// walk makes 2^halvings steps in the place of one of size eps, until the energy has changed by more than most.
+// walk replaces a step of size eps by 2^halvings micro steps, stopping if the energy changes by more than most.
 func (r *recursive) walk(z *node, halvings int, eps, most float64) (*node, bool) {
 	low, high := z.energy, z.energy
 	for range 1 << halvings {
@@ -51,7 +51,8 @@ func (r *recursive) walk(z *node, halvings int, eps, most float64) (*node, bool)
 	return z, true
 }
 
-// halved makes a step of the trajectory as Halving does: with the least halvings that do, if those from its end are the same.
+// halved makes a macro step as Halving does: with the fewest sufficient halvings, provided that the reverse step needs
+// as many.
 func (r *recursive) halved(z *node, eps float64) (end *node, ok bool) {
 	for n := 0; n <= r.halvings; n++ {
 		end, ok = r.walk(z, n, eps, r.most)
@@ -76,8 +77,8 @@ func (r *recursive) halved(z *node, eps float64) (end *node, ok bool) {
 	return nil, false
 }
 
-// TestHalvingIsTheRecursion compares steps with the recursive form, as TestNUTSIsTheRecursion does.
-func TestHalvingIsTheRecursion(t *testing.T) {
+// TestHalvingMatchesRecursion compares Halving with the recursive reference, like TestNUTSMatchesRecursion.
+func TestHalvingMatchesRecursion(t *testing.T) {
 	const maxDepth, trials = 6, 60
 	for name, c := range map[string]struct {
 		d                density

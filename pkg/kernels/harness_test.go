@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// density is a target whose traced and plain Go forms are written beside each other.
+// density is a target with both a traced and a plain Go implementation.
 type density struct {
 	dim    int
 	traced func(q tensor.Value) (logDensity, gradient tensor.Value)
@@ -140,7 +140,7 @@ func i32(x int32) *tensor.Array {
 	return &tensor.Array{DType: tensor.I32, Bits: []uint64{uint64(uint32(x))}}
 }
 
-// step is what one whole step of a Hamiltonian kernel returned.
+// step is the result of one transition of a Hamiltonian kernel.
 type step struct {
 	position, gradient               []float64
 	logDensity, energy, accept, size float64
@@ -149,7 +149,7 @@ type step struct {
 	own                              []float64 // Info.Own
 }
 
-// stepper traces whole steps of a kernel from a position: (seed, chain, draw, position, step size, factor) → draw and Info.
+// stepper traces one full transition of a kernel: (seed, chain, draw, position, step size, factor) → draw and Info.
 func stepper[S kernels.Located](t testing.TB, k kernels.Kernel[kernels.Params, S, kernels.Info], d density, in []*tensor.Array) *eval.Program {
 	f := traceFunc(t, in, func(v []tensor.Value) []tensor.Value {
 		p := kernels.Params{StepSize: v[4], Metric: kernels.Metric{Factor: v[5]}}
@@ -203,7 +203,7 @@ func near(a, b, tol float64) bool {
 	return a == b || math.Abs(a-b) <= tol*math.Max(1, math.Max(math.Abs(a), math.Abs(b)))
 }
 
-// adapter joins adapt to kernels as internal/sampler/chain does.
+// adapter connects package adapt to a kernel, as internal/sampler/chain does.
 type adapter struct {
 	adapt.Adaptation
 	dim   int

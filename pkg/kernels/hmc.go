@@ -10,17 +10,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// HMC is Hamiltonian Monte Carlo with trajectories of one length and a Metropolis choice at their end; one Tick is one
+// HMC is static Hamiltonian Monte Carlo: a trajectory of fixed length followed by a Metropolis test. One Tick is one
 // leapfrog step. Source: Neal (2011), "MCMC using Hamiltonian dynamics", section 3.2.
 type HMC struct {
-	// TrajectoryLength is L > 0, in units of the whitened momentum's time: ceil(L / step size) leapfrog steps of size
-	// L / their number. Default 2π, as in NumPyro: a whole period of a normal target with a perfect metric.
+	// TrajectoryLength is the integration time L > 0, in whitened units, divided evenly into ceil(L / step size)
+	// leapfrog steps. The default is 2π, as in NumPyro: one period of a normal target under a perfect metric.
 	TrajectoryLength float64
-	// Jitter in [0, 1) draws the length of each trajectory uniformly from L·(1 ± Jitter), so that no orbit's period fits it
-	// for ever (Neal 2011, section 3.2). Default 0.
+	// Jitter in [0, 1) draws each trajectory's length uniformly from L·(1 ± Jitter), which avoids resonance with
+	// periodic orbits (Neal 2011, section 3.2). Default 0.
 	Jitter float64
-	// MaxSteps bounds the leapfrog steps of a trajectory, which otherwise would not end while warmup tries step sizes that are
-	// far too small. A trajectory of so many steps has them in the step size asked for and is shorter than L. 1 to 2^24 - 1;
+	// MaxSteps bounds the leapfrog steps of a trajectory, which could otherwise take forever while warmup tries tiny
+	// step sizes. A trajectory that hits the bound keeps the requested step size and is shorter than L. 1 to 2^24 - 1;
 	// default 65,536.
 	MaxSteps int
 }
@@ -28,7 +28,7 @@ type HMC struct {
 // DefaultHMC returns the defaults.
 func DefaultHMC() HMC { return HMC{TrajectoryLength: 2 * math.Pi, MaxSteps: 1 << 16} }
 
-// Validate returns an error that joins all problems of the configuration.
+// Validate reports all problems with the configuration, joined in one error.
 func (h HMC) Validate() error {
 	var problems []error
 	if !(h.TrajectoryLength > 0) || math.IsInf(h.TrajectoryLength, 1) {
@@ -43,24 +43,24 @@ func (h HMC) Validate() error {
 	return errors.Join(problems...)
 }
 
-// HMCState is a chain under HMC; between steps only Chain counts.
+// HMCState is the state of HMC. Only Chain persists between transitions.
 type HMCState struct {
-	Chain       Point        // its place
+	Chain       Point        // the current point
 	Moving      Phase        // the trajectory's end
 	StartEnergy tensor.Value // f[]
-	Accept      tensor.Value // f[], probability of the trajectory's end
+	Accept      tensor.Value // f[], acceptance probability
 	Step        tensor.Value // f[], step size
-	Steps       tensor.Value // i32[], leapfrog steps made
-	Left        tensor.Value // i32[], leapfrog steps to make
+	Steps       tensor.Value // i32[], leapfrog steps taken
+	Left        tensor.Value // i32[], leapfrog steps remaining
 	Diverging   tensor.Value // bool[]
 }
 
-// Current returns the chain's place.
+// Current returns the chain's current point.
 func (s HMCState) Current() Point { return s.Chain }
 
 // Init returns the state of a chain at a position.
 func (h HMC) Init(t Target, e bundle.Env, position tensor.Value) HMCState {
-	at := arrive(t, e, position)
+	at := evalPoint(t, e, position)
 	zero, none, count := tensor.ZerosLike(at.LogDensity), tensor.ZerosLike(position), tensor.In(position, 0)
 	return HMCState{
 		Chain: at, Moving: Phase{position, none, none}, StartEnergy: zero, Accept: zero, Step: zero,
@@ -70,13 +70,13 @@ func (h HMC) Init(t Target, e bundle.Env, position tensor.Value) HMCState {
 
 // Refresh recomputes the log density and gradient.
 func (h HMC) Refresh(t Target, e bundle.Env, s HMCState) HMCState {
-	s.Chain = arrive(t, e, s.Chain.Position)
+	s.Chain = evalPoint(t, e, s.Chain.Position)
 	return s
 }
 
 // Begin draws a momentum and, with jitter, the trajectory's length.
 func (h HMC) Begin(k rng.Key, t Target, e bundle.Env, p Params, s HMCState) HMCState {
-	z, energy := launch(k.With(rng.PurposeMomentum), p.Metric, s.Chain)
+	z, energy := sampleMomentum(k.With(rng.PurposeMomentum), p.Metric, s.Chain)
 	length := tensor.In(energy, h.TrajectoryLength)
 	if h.Jitter > 0 {
 		u := k.With(rng.PurposeJitter).Uniform()
@@ -91,14 +91,14 @@ func (h HMC) Begin(k rng.Key, t Target, e bundle.Env, p Params, s HMCState) HMCS
 	return s
 }
 
-// arrival is what the end of a trajectory changes.
-type arrival struct {
+// acceptResult is the outcome of the Metropolis test.
+type acceptResult struct {
 	Chain             Point
 	Accept, Diverging tensor.Value
 }
 
-// Tick makes one leapfrog step, and the Metropolis choice after the last one. A trajectory that meets an energy which is not
-// finite ends there and is rejected, as its reverse would be.
+// Tick makes one leapfrog step, and the Metropolis test after the last one. A trajectory that reaches a non-finite
+// energy stops and is rejected, as its reverse would be.
 func (h HMC) Tick(k rng.Key, t Target, e bundle.Env, p Params, s HMCState) (HMCState, tensor.Value) {
 	moving, leaf := leapfrog(t, e, p.Metric, s.Step, s.Moving)
 	return s.move(k, moving, leaf)
@@ -108,27 +108,27 @@ func (s HMCState) move(k rng.Key, moving Phase, leaf Point) (HMCState, tensor.Va
 	s.Moving, s.Steps, s.Left = moving, s.Steps.Add(1), s.Left.Sub(1)
 	done := s.Left.Le(0).Or(leaf.Energy.IsFinite().Not())
 	a := tensor.Cond(done,
-		func() arrival {
+		func() acceptResult {
 			return metropolis(k.With(rng.PurposeTrajectory).At(s.Steps), s.Chain, leaf, s.StartEnergy)
 		},
-		func() arrival { return arrival{s.Chain, s.Accept, s.Diverging} })
+		func() acceptResult { return acceptResult{s.Chain, s.Accept, s.Diverging} })
 	s.Chain, s.Accept, s.Diverging = a.Chain, a.Accept, a.Diverging
 	return s, done
 }
 
-// metropolis chooses between the chain's place and where a trajectory that began with an energy has ended, which it accepts with
-// probability min(1, exp(-energy error)). Its random number is that of the key's first block.
-func metropolis(k rng.Key, at, leaf Point, startEnergy tensor.Value) arrival {
+// metropolis accepts the trajectory's end, leaf, with probability min(1, exp(-energy error)), and otherwise stays at
+// at. It uses the key's first block.
+func metropolis(k rng.Key, at, leaf Point, startEnergy tensor.Value) acceptResult {
 	energyError := leaf.Energy.Sub(startEnergy)
 	accept := energyError.Neg().Min(0.0).Exp()
 	words := k.Block(tensor.In(at.LogDensity, 0))
 	next := tensor.Cond(uniform(accept, words[0], words[1]).Lt(accept),
 		func() Point { return leaf },
 		func() Point { return at })
-	return arrival{next, accept, energyError.Le(maxEnergyError).Not()}
+	return acceptResult{next, accept, energyError.Le(maxEnergyError).Not()}
 }
 
-// End returns the state between steps and what the step was like; HMC has no tree depth.
+// End finishes the transition. HMC reports no tree depth.
 func (h HMC) End(s HMCState) (HMCState, Info) {
 	return s, Info{
 		LogDensity: s.Chain.LogDensity, Energy: s.Chain.Energy, AcceptanceRate: s.Accept,

@@ -10,8 +10,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestHMCIsThePapers compares steps with Neal (2011), figure 2, under the same random numbers.
-func TestHMCIsThePapers(t *testing.T) {
+// TestHMCMatchesNeal compares transitions with Neal (2011), figure 2, using the same random numbers.
+func TestHMCMatchesNeal(t *testing.T) {
 	for _, c := range []struct {
 		h kernels.HMC
 		d density
@@ -82,7 +82,8 @@ func plainHMC(h kernels.HMC, r *recursive, q, p []float64) step {
 	return step{end.q, end.g, end.lp, end.energy, accept, eps, !(z.energy-start.energy <= 1000), 0, taken, nil}
 }
 
-// TestDenseMetricIsALinearMap: with the factor F, a kernel moves on f from F·z as it moves on f(F·) with the unit metric from z.
+// TestDenseMetricIsALinearMap checks that sampling f from F·z with metric factor F equals sampling f(F·) from z with
+// the unit metric.
 func TestDenseMetricIsALinearMap(t *testing.T) {
 	factor := tensor.ArrayOf(tensor.F64, []int{3, 3}, []float64{0.8, 0, 0, 0.3, 1.1, 0, -0.2, 0.4, 0.9})
 	f := factor.Float64s()
@@ -124,7 +125,7 @@ func TestDenseMetricIsALinearMap(t *testing.T) {
 	check("hmc", func(i uint32) step { return take(t, hmcDense, with(dense, i)) }, func(i uint32) step { return take(t, hmcUnit, with(unit, i)) })
 }
 
-// TestConfigurations has the limits of the options.
+// TestConfigurations checks the limits of the options.
 func TestConfigurations(t *testing.T) {
 	for _, c := range []interface{ Validate() error }{kernels.DefaultNUTS(), kernels.DefaultHMC(), kernels.NUTS{MaxTreeDepth: 20, Rule: kernels.NumPyroRule}} {
 		if err := c.Validate(); err != nil {

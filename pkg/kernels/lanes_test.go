@@ -14,10 +14,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
-// laneParams are the parameters of Run that differ between lanes besides those of the chain.
+// laneParams are the inputs of Run, other than the chain, that differ between lanes.
 var laneParams = []string{"Control.Until", "Control.Seed", "Control.Chain"}
 
-// inLanes returns Run over lanes and which of its parameters are batched.
+// inLanes vectorises Run over lanes and reports which inputs are batched.
 func inLanes(t testing.TB, run *tensor.Func, width int) (*tensor.Func, []bool) {
 	t.Helper()
 	batched := make([]bool, len(run.In))
@@ -32,7 +32,7 @@ func inLanes(t testing.TB, run *tensor.Func, width int) (*tensor.Func, []bool) {
 	return g, batched
 }
 
-// batch is a Run program over lanes beside hosts that each run one of them alone.
+// batch pairs a vectorised Run program with one single-chain host per lane.
 type batch struct {
 	all   *host
 	alone []*host
@@ -64,7 +64,7 @@ func newBatch(t testing.TB, lanes, p *kernels.Programs[kernels.NUTSState, adapt.
 	return b
 }
 
-// share sets what all lanes have in common.
+// share sets an input that all lanes share.
 func (b batch) share(name string, a *tensor.Array) {
 	b.all.set(name, a)
 	for _, h := range b.alone {
@@ -72,7 +72,7 @@ func (b batch) share(name string, a *tensor.Array) {
 	}
 }
 
-// put sets a parameter of each lane.
+// put sets a per-lane input.
 func (b batch) put(name string, of func(lane int) *tensor.Array) {
 	var all *tensor.Array
 	width := len(b.alone)
@@ -89,7 +89,7 @@ func (b batch) put(name string, of func(lane int) *tensor.Array) {
 	b.all.set(name, all)
 }
 
-// run runs both and compares all that a chain is, bit for bit.
+// run runs both forms and compares the full chain state bit for bit.
 func (b batch) run(what string) {
 	t := b.all.t
 	t.Helper()
@@ -111,12 +111,12 @@ func (b batch) run(what string) {
 	}
 }
 
-// numbers returns a number of each lane.
+// numbers returns a named scalar of each lane.
 func (b batch) numbers(name string) []float64 { return b.all.get(name).Float64s() }
 
-// TestLanesAreChains: Run over lanes does to each what it does to a chain alone: warmup and sampling, cut anywhere, with
-// lanes that have reached their last draw or filled their buffers while others go on.
-func TestLanesAreChains(t *testing.T) {
+// TestLanesMatchSingleChains checks that every lane behaves like a single chain, in warmup and sampling, however calls
+// are split, and while other lanes have finished or filled their buffers.
+func TestLanesMatchSingleChains(t *testing.T) {
 	for name, abreast := range map[string]bool{"alike": false, "abreast": true} {
 		t.Run(name, func(t *testing.T) { lanesAreChains(t, abreast) })
 	}
@@ -182,7 +182,7 @@ func lanesAreChains(t *testing.T, abreast bool) {
 	}
 }
 
-// TestLanesWriteRows: nothing but the writing of a row has as many rows as the buffers or the checkpoints.
+// TestLanesWriteRows checks that only row writes touch arrays as large as the buffers or the checkpoints.
 func TestLanesWriteRows(t *testing.T) {
 	const capacity, depth = 97, 13
 	p, err := schoolsSpec(kernels.NUTS{MaxTreeDepth: depth}, capacity).Build()
@@ -243,7 +243,7 @@ func BenchmarkLanes(b *testing.B) {
 	b.ReportMetric(float64(least.Nanoseconds())/ticks/width, "ns/tick/lane")
 }
 
-// lane returns a lane of an array whose last axis is that of the lanes.
+// lane extracts one lane from an array whose last axis is the lane axis.
 func lane(a *tensor.Array, of int) *tensor.Array {
 	k := len(a.Shape) - 1
 	out := tensor.NewArray(a.DType, a.Shape[:k])

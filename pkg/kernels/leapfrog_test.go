@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// flow returns a plain function that makes n leapfrog steps of size eps on a density with a factor, from position and whitened
-// momentum, and returns both and the energy, that of the start for n = 0.
+// flow returns a Go function that makes n leapfrog steps of size eps with a metric factor. It maps a position and a
+// whitened momentum to their new values and the energy, which is the initial one for n = 0.
 func flow(t *testing.T, d density, factor *tensor.Array) func(q, u []float64, eps float64, n int) (q1, u1 []float64, energy float64) {
 	zero := make([]float64, d.dim)
 	in := []*tensor.Array{vector(zero...), vector(zero...), scalar(0), i32(0), factor}
@@ -66,8 +66,8 @@ func TestLeapfrogIsReversible(t *testing.T) {
 	}
 }
 
-// TestLeapfrogPreservesVolume: the Jacobian determinant of the map of phase space is 1, here by central differences whose error
-// is about 1e-9.
+// TestLeapfrogPreservesVolume checks that the Jacobian determinant is 1, using central differences with an error of
+// about 1e-9.
 func TestLeapfrogPreservesVolume(t *testing.T) {
 	for name, factor := range metrics() {
 		step := flow(t, banana(3), factor)
@@ -119,7 +119,8 @@ func determinant(a [][]float64) float64 {
 	return det
 }
 
-// TestLeapfrogErrorIsQuadratic: over one stretch of time, half the step size leaves a quarter of the energy error.
+// TestLeapfrogErrorIsQuadratic checks that, for a fixed integration time, halving the step size quarters the energy
+// error.
 func TestLeapfrogErrorIsQuadratic(t *testing.T) {
 	for name, factor := range metrics() {
 		step := flow(t, banana(3), factor)
@@ -139,15 +140,15 @@ func TestLeapfrogErrorIsQuadratic(t *testing.T) {
 	}
 }
 
-// TestEnergyFall is that of one leapfrog step, -Inf where the density is not finite.
-func TestEnergyFall(t *testing.T) {
+// TestEnergyDecrease checks the energy change of one leapfrog step, which is -Inf if the density is not finite.
+func TestEnergyDecrease(t *testing.T) {
 	d := normal(1, 2)
 	step := flow(t, d, vector(1, 1))
 	in := []*tensor.Array{u64(9), u32(0), u32(4), vector(0.5, -1), scalar(0.8), vector(1, 1)}
 	f := traceFunc(t, in, func(v []tensor.Value) []tensor.Value {
 		lp, g := d.traced(v[3])
 		p := kernels.Params{StepSize: v[4], Metric: kernels.Metric{Factor: v[5]}}
-		return []tensor.Value{kernels.EnergyFall(key(v), d, model.Env{}, p, kernels.Point{Position: v[3], Gradient: g, LogDensity: lp})}
+		return []tensor.Value{kernels.EnergyDecrease(key(v), d, model.Env{}, p, kernels.Point{Position: v[3], Gradient: g, LogDensity: lp})}
 	})
 	u := momentum(t, in)
 	_, _, before := step([]float64{0.5, -1}, u, 0, 0)

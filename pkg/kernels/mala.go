@@ -6,8 +6,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// MALA is the Metropolis-adjusted Langevin algorithm: a draw is one leapfrog step with a fresh momentum and a Metropolis choice.
-// Source: Roberts & Tweedie (1996), "Exponential convergence of Langevin distributions and their discrete approximations".
+// MALA is the Metropolis-adjusted Langevin algorithm: one leapfrog step with a fresh momentum, followed by a Metropolis
+// test. Source: Roberts & Tweedie (1996), "Exponential convergence of Langevin distributions and their discrete
+// approximations".
 type MALA struct{}
 
 // DefaultMALA returns the kernel, which has no settings.
@@ -16,44 +17,44 @@ func DefaultMALA() MALA { return MALA{} }
 // Validate returns nil.
 func (MALA) Validate() error { return nil }
 
-// TargetAcceptanceRate is the best one in many dimensions. Source: Roberts & Rosenthal (1998), "Optimal scaling of discrete
-// approximations to Langevin diffusions".
+// TargetAcceptanceRate is the optimal rate in high dimensions. Source: Roberts & Rosenthal (1998), "Optimal scaling of
+// discrete approximations to Langevin diffusions".
 func (MALA) TargetAcceptanceRate() float64 { return 0.574 }
 
-// MALAState is a chain under MALA; between steps only Chain counts.
+// MALAState is the state of MALA. Only Chain persists between transitions.
 type MALAState struct {
-	Chain       Point        // its place
+	Chain       Point        // the current point
 	Moving      Phase        // with the momentum
 	StartEnergy tensor.Value // f[]
-	Accept      tensor.Value // f[], probability of the step's end
+	Accept      tensor.Value // f[], acceptance probability
 	Step        tensor.Value // f[], step size
 	Diverging   tensor.Value // bool[]
 }
 
-// Current returns the chain's place.
+// Current returns the chain's current point.
 func (s MALAState) Current() Point { return s.Chain }
 
 // Init returns the state of a chain at a position.
 func (m MALA) Init(t Target, e bundle.Env, position tensor.Value) MALAState {
-	at := arrive(t, e, position)
+	at := evalPoint(t, e, position)
 	zero, none := tensor.ZerosLike(at.LogDensity), tensor.ZerosLike(position)
 	return MALAState{Chain: at, Moving: Phase{position, none, none}, StartEnergy: zero, Accept: zero, Step: zero, Diverging: tensor.In(position, false)}
 }
 
 // Refresh recomputes the log density and gradient.
 func (m MALA) Refresh(t Target, e bundle.Env, s MALAState) MALAState {
-	s.Chain = arrive(t, e, s.Chain.Position)
+	s.Chain = evalPoint(t, e, s.Chain.Position)
 	return s
 }
 
 // Begin draws a momentum.
 func (m MALA) Begin(k rng.Key, t Target, e bundle.Env, p Params, s MALAState) MALAState {
-	s.Moving, s.StartEnergy = launch(k.With(rng.PurposeMomentum), p.Metric, s.Chain)
+	s.Moving, s.StartEnergy = sampleMomentum(k.With(rng.PurposeMomentum), p.Metric, s.Chain)
 	s.Chain.Energy, s.Step = s.StartEnergy, p.StepSize
 	return s
 }
 
-// Tick makes the step and the choice.
+// Tick makes the leapfrog step and the Metropolis test.
 func (m MALA) Tick(k rng.Key, t Target, e bundle.Env, p Params, s MALAState) (MALAState, tensor.Value) {
 	_, leaf := leapfrog(t, e, p.Metric, s.Step, s.Moving)
 	a := metropolis(k.With(rng.PurposeTrajectory), s.Chain, leaf, s.StartEnergy)
@@ -61,7 +62,7 @@ func (m MALA) Tick(k rng.Key, t Target, e bundle.Env, p Params, s MALAState) (MA
 	return s, tensor.In(s.Accept, true)
 }
 
-// End returns the state between steps and what the step was like.
+// End finishes the transition and returns its diagnostics.
 func (m MALA) End(s MALAState) (MALAState, Info) {
 	return s, Info{
 		LogDensity: s.Chain.LogDensity, Energy: s.Chain.Energy, AcceptanceRate: s.Accept,

@@ -2,15 +2,15 @@ package kernels
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// Metric is the Euclidean metric as the factor F with F·Fᵀ = inverse mass matrix: f[D], the square roots of a diagonal, or
-// f[D, D], a lower triangular (Cholesky) factor.
+// Metric is a Euclidean metric, given by a factor F such that F·Fᵀ is the inverse mass matrix. Factor is f[D], the
+// square roots of a diagonal, or f[D, D], a lower triangular Cholesky factor.
 type Metric struct {
 	Factor tensor.Value
-	Form   Form // applies a factor that has neither of these shapes; nil: it has
+	Form   FactorOperator // if not nil, applies a factor with any other structure
 }
 
-// Form is how a metric is applied.
-type Form interface {
+// FactorOperator applies the factor of a structured metric, such as a low-rank-plus-diagonal one.
+type FactorOperator interface {
 	Velocity(u tensor.Value) tensor.Value // F·u
 	Whiten(g tensor.Value) tensor.Value   // Fᵀ·g
 }

@@ -7,17 +7,17 @@ import (
 )
 
 const (
-	// modeJumps is the number of proposals before a draw. A particle of SMC gets no others, so they have to reach equilibrium:
-	// at an acceptance rate of 0.3 it is 0.3 % away.
+	// modeJumps is the number of proposals before each draw. An SMC particle gets no others, so they must reach
+	// equilibrium: at an acceptance rate of 0.3 the remaining error is 0.3%.
 	modeJumps = 16
-	// jumpPart is the part of a key that they use.
-	jumpPart = tradePart + 1
+	// jumpStream identifies their random stream.
+	jumpStream = swapStream + 1
 )
 
-// ModeJumps are Metropolis-Hastings moves between known modes. Tempering can't find a narrow mode that the reference never
-// hits; these moves give it its weight.
+// ModeJumps are Metropolis-Hastings moves between known modes. Tempering cannot find a narrow mode that the reference
+// never hits; these moves give such a mode its correct weight.
 type ModeJumps struct {
-	Modes []bundle.Mode // of the whole target, at least one
+	Modes []bundle.Mode // modes of the full target; at least one
 }
 
 // modeMixture is the mixture of the Laplace approximations at K modes.
@@ -41,30 +41,30 @@ func (q modeMixture) at(position tensor.Value) (whitened, logDensities tensor.Va
 	return whitened, q.heights.Sub(whitened.Square().Sum(1).Mul(0.5))
 }
 
-// categorical returns an index, i32[], with probabilities in proportion to exp(logits), given a uniform number.
+// categorical draws an index, i32[], with probability proportional to exp(logits), using the uniform number u.
 func categorical(logits, u tensor.Value) tensor.Value {
 	return logits.Softmax(0).Cumsum(0).Lt(u).Convert(tensor.I32).Sum().Min(logits.Dim(0) - 1)
 }
 
-// move returns a point after the jumps, and the number of evaluations, i32[].
+// move returns the point after the jumps and the number of evaluations, i32[].
 //
-// Proposals come in turn from the mixture of Laplace approximations, and from the affine map between two of its components,
-// which is accepted more often where the modes are alike but not normal. Both have the acceptance ratio of an independence
-// sampler. Sources: Tjelmeland & Hegstad (2001), "Mode jumping proposals in MCMC"; Wang, Jones & Meng (2022), "Warp bridge
-// sampling: the next generation", for the map.
+// Proposals alternate between the mixture of Laplace approximations and the affine map between two of its components.
+// The map is accepted more often if the modes have similar non-normal shapes. Both have the acceptance ratio of an
+// independence sampler. Sources: Tjelmeland & Hegstad (2001), "Mode jumping proposals in MCMC"; for the map, Wang,
+// Jones & Meng (2022), "Warp bridge sampling: the next generation".
 func (c *ModeJumps) move(k rng.Key, t Target, e bundle.Env, from Point) (Point, tensor.Value) {
 	q, count := mixtureOf(c.Modes, from.Position), tensor.In(from.Position, int32(modeJumps))
 	logMasses := q.heights.Sub(q.factors.Diagonal().Log().Sum(1))
-	series := k.Fold(jumpPart).With(rng.PurposeProposal).Series()
-	return between(tensor.ZerosLike(count), count, from, func(i tensor.Value, here Point) Point {
+	series := k.Fold(jumpStream).With(rng.PurposeProposal).Series()
+	return foriLoop(tensor.ZerosLike(count), count, from, func(i tensor.Value, here Point) Point {
 		r := series.Part(i)
 		whitened, before := q.at(here.Position)
 		z := tensor.Select(i.And(1).Eq(0), whitened.Row(categorical(before, r.Uniform(1))), r.Fold(0).Normals(t.Dim()))
 		to := categorical(logMasses, r.Uniform(2))
-		there := arrive(t, e, q.positions.Row(to).Add(q.factors.Row(to).TriangularSolve(z, true, true)))
+		there := evalPoint(t, e, q.positions.Row(to).Add(q.factors.Row(to).TriangularSolve(z, true, true)))
 		there.Energy = here.Energy
 		_, after := q.at(there.Position)
-		accept := probability(there.LogDensity.Sub(here.LogDensity).Add(before.LogSumExp().Sub(after.LogSumExp())))
+		accept := acceptProb(there.LogDensity.Sub(here.LogDensity).Add(before.LogSumExp().Sub(after.LogSumExp())))
 		return either(r.Uniform(3).Lt(accept).And(there.Gradient.IsFinite().All()), there, here)
 	}), count
 }

@@ -10,20 +10,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Move is a kind of move of a walker, or several with their weights, of which each move draws one: "differential=3,stretch". A weight is 1 unless it is given.
+// Move names an ensemble move, or a weighted mixture of moves such as "differential=3,stretch". Weights default to 1.
 type Move string
 
 // The moves.
 const (
-	Conjugate    Move = "conjugate"    // along one of Axes after another, then as Differential; in warmup and for other walkers than the first only so
-	Differential Move = "differential" // along the difference of two others
-	Stretch      Move = "stretch"      // to or from another; of AIES
-	Gaussian     Move = "gaussian"     // along a normal draw with the covariances of the others; of ESS
-	KDE          Move = "kde"          // along the difference of two draws from a kernel density estimate of the others; of ESS
-	Random       Move = "random"       // along any direction; of ESS
+	Conjugate    Move = "conjugate"    // along each of Axes, then Differential; only Differential in warmup and for other walkers
+	Differential Move = "differential" // along the difference of two other walkers
+	Stretch      Move = "stretch"      // toward or away from another walker; AIES only
+	Gaussian     Move = "gaussian"     // along a normal draw with the other walkers' covariance; ESS only
+	KDE          Move = "kde"          // along the difference of two draws from their kernel density estimate; ESS only
+	Random       Move = "random"       // along an isotropic random direction; ESS only
 )
 
-// parse returns the kinds of a move, and the share of all weights that each has with those before it.
+// parse returns the components of a mixture and their cumulative probabilities.
 func (m Move) parse() (kinds []Move, shares []float64, err error) {
 	total := 0.0
 	for part := range strings.SplitSeq(string(m), ",") {
@@ -43,13 +43,13 @@ func (m Move) parse() (kinds []Move, shares []float64, err error) {
 	return kinds, shares, nil
 }
 
-// has reports whether a kind is among those of a move.
+// has reports whether kind is a component of the mixture.
 func (m Move) has(kind Move) bool {
 	kinds, _, _ := m.parse()
 	return slices.Contains(kinds, kind)
 }
 
-// validate returns an error unless a kernel has all kinds of a move.
+// validate returns an error if the mixture has a component that the kernel does not support.
 func (m Move) validate(kernel string, legal ...string) error {
 	kinds, _, err := m.parse()
 	if err != nil {
@@ -57,14 +57,14 @@ func (m Move) validate(kernel string, legal ...string) error {
 	}
 	for _, kind := range kinds {
 		if !slices.Contains(legal, string(kind)) {
-			return fmt.Errorf("%s has no move %q (want %s, or several with commas between them)", kernel, kind, strings.Join(legal, ", "))
+			return fmt.Errorf("%s has no move %q (want %s, or several separated by commas)", kernel, kind, strings.Join(legal, ", "))
 		}
 	}
 	return nil
 }
 
-// drawn returns what f makes of a kind that is drawn from a valid move, by a uniform number.
-func drawn[T any](m Move, u tensor.Value, f func(kind Move) T) T {
+// withRandomMove selects a component of a valid mixture with the uniform number u, and calls f with it.
+func withRandomMove[T any](m Move, u tensor.Value, f func(kind Move) T) T {
 	kinds, shares, _ := m.parse()
 	var from func(i int) T
 	from = func(i int) T {

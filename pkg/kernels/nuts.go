@@ -9,41 +9,44 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// NUTS is the no-U-turn sampler with multinomial weights and biased progressive sampling, as a finite-state machine: one Tick
-// is one leapfrog step and what follows from it. Sources: Hoffman & Gelman (2014); Betancourt (2017), appendix A; the
-// iterative tree of Phan, Pradhan & Jankowiak (2019), arXiv 1912.11554, algorithm 2; Stan's extra checks across subtrees.
+// NUTS is the No-U-Turn Sampler with multinomial sampling and biased progressive sampling, written as a finite-state
+// machine. One Tick is one leapfrog step and the resulting update of the tree.
 //
-// A trajectory grows by doubling: each subtree of 2^depth leaves is built from one end of the tree, leaf by leaf. Only the end
-// that moves and the other one are kept; a change of direction swaps them. The U-turn criterion does not tell left from
-// right, so nothing else has to know the direction.
+// The trajectory grows by doubling: each subtree of 2^depth leaves is built leaf by leaf from one end of the tree. The
+// state holds the growing end and the opposite end, and a change of direction swaps them. The U-turn criterion is
+// symmetric, so nothing else depends on the direction.
+//
+// Sources: Hoffman & Gelman (2014); Betancourt (2017), appendix A; the iterative tree building of Phan, Pradhan &
+// Jankowiak (2019), arXiv 1912.11554, algorithm 2; Stan's additional U-turn checks across subtrees.
 type NUTS struct {
-	// MaxTreeDepth is the largest number of doublings, 1 to 20. Default 10, as in Stan: at most 1,023 leapfrog steps.
+	// MaxTreeDepth is the maximum number of doublings, 1 to 20. Default 10, as in Stan: at most 1,023 leapfrog steps.
 	MaxTreeDepth int
 	// Rule chooses the U-turn checks. Default StanRule.
 	Rule UTurnRule
-	// Abreast makes programs for many chains side by side, with the same draws. U-turn checks go through the rows of Checkpoints
-	// in an order that all chains share: upward from row 0, where a chain alone starts with its shortest trajectory. Rows are
-	// written outside of branches, or not at all: a branch that only some chains take has no large array to hand on.
+	// Abreast selects the batched form, for chains that run in lanes; the draws are the same. U-turn checks then visit
+	// the rows of Checkpoints in an order that all chains share, upward from row 0, whereas a single chain starts with
+	// its shortest trajectory. Rows are written outside branches, so that a branch taken by only some lanes has no
+	// large array to merge.
 	Abreast bool
 
-	early tensor.Value // Env.Early within a step of Halving
+	early tensor.Value // Env.Early, set by Halving
 }
 
 // Default limits: Stan's and NumPyro's.
 const (
 	defaultMaxTreeDepth = 10
-	largestTreeDepth    = 20     // leaf numbers must stay below 2^24
-	maxEnergyError      = 1000.0 // a larger one is a divergence
+	treeDepthLimit      = 20     // leaf numbers must stay below 2^24
+	maxEnergyError      = 1000.0 // a larger energy error is a divergence
 )
 
 // DefaultNUTS returns the defaults.
 func DefaultNUTS() NUTS { return NUTS{MaxTreeDepth: defaultMaxTreeDepth} }
 
-// Validate returns an error that joins all problems of the configuration.
+// Validate reports all problems with the configuration, joined in one error.
 func (n NUTS) Validate() error {
 	var problems []error
-	if n.MaxTreeDepth < 1 || n.MaxTreeDepth > largestTreeDepth {
-		problems = append(problems, fmt.Errorf("max tree depth %d is not in 1 … %d", n.MaxTreeDepth, largestTreeDepth))
+	if n.MaxTreeDepth < 1 || n.MaxTreeDepth > treeDepthLimit {
+		problems = append(problems, fmt.Errorf("max tree depth %d is not in 1 … %d", n.MaxTreeDepth, treeDepthLimit))
 	}
 	if n.Rule > NumPyroRule {
 		problems = append(problems, fmt.Errorf("unknown U-turn rule %d", n.Rule))
@@ -51,41 +54,41 @@ func (n NUTS) Validate() error {
 	return errors.Join(problems...)
 }
 
-// SideBySide returns the kernel for programs of many chains.
-func (n NUTS) SideBySide() NUTS {
+// Batched returns the form of the kernel for chains that run in lanes.
+func (n NUTS) Batched() NUTS {
 	n.Abreast = true
 	return n
 }
 
-// NUTSState is a chain under NUTS; between steps only Proposal counts.
+// NUTSState is the state of NUTS. Only Proposal persists between transitions.
 type NUTSState struct {
-	Proposal Point // the tree's; between steps the chain's place
-	Subtree  Point // the proposal of the subtree that grows
+	Proposal Point // the tree's proposal; between transitions, the current point
+	Subtree  Point // the growing subtree's proposal
 
-	Moving, Other Phase        // the ends of the trajectory
-	Sum           tensor.Value // f[D], of the momenta of all leaves so far, the start included
+	Moving, Other Phase        // the growing end of the trajectory, and the opposite end
+	Sum           tensor.Value // f[D], ρ: the sum of all momenta so far, including the initial one
 	Checkpoints   Checkpoints
 
 	StartEnergy tensor.Value // f[]
-	// Reference is the energy whose weight is 1: the weight of a leaf is exp(Reference - energy). It is StartEnergy unless
-	// the energy fell so far that weights would overflow.
+	// Reference is the energy with weight 1: a leaf's weight is exp(Reference - energy). It equals StartEnergy unless
+	// the energy has dropped enough for the weights to overflow.
 	Reference     tensor.Value // f[]
 	TreeWeight    tensor.Value // f[]
 	SubtreeWeight tensor.Value // f[]
 	SumAccept     tensor.Value // f[], of min(1, exp(-energy error)) over leaves
-	Step          tensor.Value // f[], step size with the sign of the direction
+	Step          tensor.Value // f[], step size, signed by the direction
 	Leaf          tensor.Value // i32[], leaves in the subtree
-	Steps         tensor.Value // i32[], leaves in the trajectory, the start left out
+	Steps         tensor.Value // i32[], leaves in the trajectory, excluding the initial point
 	Depth         tensor.Value // i32[], doublings
 	Diverging     tensor.Value // bool[]
 }
 
-// Current returns the chain's place.
+// Current returns the chain's current point.
 func (s NUTSState) Current() Point { return s.Proposal }
 
 // Init returns the state of a chain at a position.
 func (n NUTS) Init(t Target, e bundle.Env, position tensor.Value) NUTSState {
-	at := arrive(t, e, position)
+	at := evalPoint(t, e, position)
 	zero, none := tensor.ZerosLike(at.LogDensity), tensor.ZerosLike(position)
 	z := Phase{position, none, none}
 	rows := tensor.ZerosLike(position).ExpandDims(0).BroadcastTo(n.MaxTreeDepth, position.Dim(0))
@@ -99,14 +102,14 @@ func (n NUTS) Init(t Target, e bundle.Env, position tensor.Value) NUTSState {
 
 // Refresh recomputes the log density and gradient.
 func (n NUTS) Refresh(t Target, e bundle.Env, s NUTSState) NUTSState {
-	s.Proposal = arrive(t, e, s.Proposal.Position)
+	s.Proposal = evalPoint(t, e, s.Proposal.Position)
 	return s
 }
 
-// Begin draws a momentum and plants a tree of one leaf. The first subtree grows forward: with a momentum that is as likely as
-// its negative this is the same as a random direction.
+// Begin draws a momentum and starts a tree with one leaf. The first subtree always grows forward, which is equivalent
+// to a random direction because the momentum distribution is symmetric.
 func (n NUTS) Begin(k rng.Key, t Target, e bundle.Env, p Params, s NUTSState) NUTSState {
-	z, energy := launch(k.With(rng.PurposeMomentum), p.Metric, s.Proposal)
+	z, energy := sampleMomentum(k.With(rng.PurposeMomentum), p.Metric, s.Proposal)
 	zero, count := tensor.ZerosLike(energy), tensor.In(energy, 0)
 	s.Moving, s.Other, s.Sum = z, z, z.Momentum
 	if !n.Abreast {
@@ -118,30 +121,29 @@ func (n NUTS) Begin(k rng.Key, t Target, e bundle.Env, p Params, s NUTSState) NU
 	return s
 }
 
-// Tick makes one leapfrog step and what follows from it.
+// Tick makes one leapfrog step and adds the new leaf to the tree.
 func (n NUTS) Tick(k rng.Key, t Target, e bundle.Env, p Params, s NUTSState) (NUTSState, tensor.Value) {
 	moving, leaf := leapfrog(t, e, p.Metric, s.Step, s.Moving)
 	return n.grow(k, s, moving, leaf)
 }
 
-// grow adds a leaf to the tree. Its random numbers are one Philox block of the trajectory's key at this leaf: words 0 and 1
-// choose the subtree's proposal, 2 and 3 decide over the merge, the lowest bit of word 3 (which no uniform uses) over the next
-// direction.
+// grow adds a leaf to the tree. It uses one Philox block per leaf: words 0 and 1 sample the subtree's proposal, words 2
+// and 3 decide the merge, and the lowest bit of word 3, which no uniform uses, picks the next direction.
 func (n NUTS) grow(k rng.Key, s NUTSState, moving Phase, leaf Point) (NUTSState, tensor.Value) {
 	words := k.With(rng.PurposeTrajectory).At(s.Steps).Block(tensor.In(s.Steps, 0))
 	before := s.Moving.Momentum
 	s.Moving, s.Sum, s.Steps = moving, s.Sum.Add(moving.Momentum), s.Steps.Add(1)
-	s, turning := n.check(s, before)
-	s = s.weigh(leaf, uniform(leaf.Energy, words[0], words[1]))
-	s, done := n.follow(s, turning, words)
+	s, turning := n.checkUTurn(s, before)
+	s = s.addLeaf(leaf, uniform(leaf.Energy, words[0], words[1]))
+	s, done := n.advanceSubtree(s, turning, words)
 	if n.Abreast {
 		s.Checkpoints.Last = s.lastOfTree(done)
 	}
 	return s, done
 }
 
-// End returns the state between steps and what the step was like. AcceptanceRate is the mean over all leaves, those of a
-// subtree that was dropped included; TreeDepth counts the doublings that were completed, as Stan does.
+// End finishes the transition. As in Stan, AcceptanceRate is the mean over all leaves, including those of a rejected
+// subtree, and TreeDepth counts the completed doublings.
 func (n NUTS) End(s NUTSState) (NUTSState, Info) {
 	return s, Info{
 		LogDensity:     s.Proposal.LogDensity,

@@ -9,18 +9,23 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Overrelaxed is delayed acceptance as Surrogate is, whose proposals lie on the other side of the posterior: so draws tell more of its means than
-// independent ones do. The chain has two companions, which stay on the Expanded target and move by NUTS. Then all three change places: by the
-// reflection that takes the chain to two thirds of the companions' sum less a third of its own place. On normal targets that leaves the density of the three
-// as it is, whatever mean and covariance there are; else a Metropolis choice decides, and where that refuses, the chain and the first companion
-// swap. Sources: those of Surrogate; Neal (1998), "Suppressing random walks in Markov chain Monte Carlo using ordered overrelaxation"; for the
-// second choice Tierney & Mira (1999), "Some adaptive Monte Carlo methods for Bayesian inference".
+// Overrelaxed is delayed acceptance, like Surrogate, with antithetic proposals. Successive draws fall on opposite sides
+// of the posterior, so they estimate its means better than independent draws.
+//
+// The chain has two companions, which sample the SurrogateTarget with NUTS. All three are then reflected jointly: the
+// chain moves to ⅔ of the companions' sum minus ⅓ of its own position. For a normal target of any mean and covariance
+// the reflection preserves the joint density. In general a Metropolis test decides, and on rejection the chain may swap
+// with the first companion instead (delayed rejection).
+//
+// Sources: those of Surrogate; Neal (1998), "Suppressing random walks in Markov chain Monte Carlo using ordered
+// overrelaxation"; for delayed rejection, Tierney & Mira (1999), "Some adaptive Monte Carlo methods for Bayesian
+// inference".
 type Overrelaxed struct {
 	NUTS        NUTS
-	Transitions int // of each companion in a step; at least 1
+	Transitions int // NUTS transitions per companion and draw; at least 1
 }
 
-// Validate returns an error that joins all problems of the configuration.
+// Validate reports all problems with the configuration, joined in one error.
 func (c Overrelaxed) Validate() error {
 	if c.Transitions < 1 {
 		return errors.Join(fmt.Errorf("%d transitions, want at least 1", c.Transitions), c.NUTS.Validate())
@@ -28,138 +33,139 @@ func (c Overrelaxed) Validate() error {
 	return c.NUTS.Validate()
 }
 
-// SideBySide returns the kernel for programs of many chains.
-func (c Overrelaxed) SideBySide() Overrelaxed {
-	c.NUTS = c.NUTS.SideBySide()
+// Batched returns the form of the kernel for chains that run in lanes.
+func (c Overrelaxed) Batched() Overrelaxed {
+	c.NUTS = c.NUTS.Batched()
 	return c
 }
 
-// Statistics are those of Surrogate.
+// Statistics describes the same statistics as Surrogate.
 func (Overrelaxed) Statistics() []tensor.Param { return Surrogate{}.Statistics() }
 
-// Places are n points of a target: positions f[n, D], gradients f[n, D] and log densities f[n].
-type Places struct{ Position, Gradient, LogDensity tensor.Value }
+// Points holds n points: positions f[n, D], gradients f[n, D] and log densities f[n].
+type Points struct{ Position, Gradient, LogDensity tensor.Value }
 
-// at returns one of them; its energy is the given one.
-func (p Places) at(i any, energy tensor.Value) Point {
+// at returns point i with the given energy.
+func (p Points) at(i any, energy tensor.Value) Point {
 	return Point{p.Position.Row(i), p.Gradient.Row(i), p.LogDensity.Row(i), energy}
 }
 
-// with returns the places with another one at i.
-func (p Places) with(i any, x Point) Places {
-	return Places{p.Position.SetRow(i, x.Position), p.Gradient.SetRow(i, x.Gradient), p.LogDensity.SetRow(i, x.LogDensity)}
+// with returns the points with point i replaced.
+func (p Points) with(i any, x Point) Points {
+	return Points{p.Position.SetRow(i, x.Position), p.Gradient.SetRow(i, x.Gradient), p.LogDensity.SetRow(i, x.LogDensity)}
 }
 
-// from returns the places from the first one on.
-func (p Places) from(first int) Places {
+// from returns the points from index first onward.
+func (p Points) from(first int) Points {
 	n := p.LogDensity.Dim(0)
-	return Places{p.Position.Slice(0, first, n), p.Gradient.Slice(0, first, n), p.LogDensity.Slice(0, first, n)}
+	return Points{p.Position.Slice(0, first, n), p.Gradient.Slice(0, first, n), p.LogDensity.Slice(0, first, n)}
 }
 
-// OverrelaxedState is a chain under Overrelaxed; between steps Chain, Companions, Off and Known count.
+// OverrelaxedState is the state of Overrelaxed. Only Chain, Companions, Off and Known persist between transitions.
 type OverrelaxedState struct {
 	Chain      Point
-	Companions Places       // 2
-	Off        tensor.Value // f[], the part less its expansion at the chain's place
-	Known      tensor.Value // bool[]: whether Off has been asked for
-	Next       Places       // where the three are if all rows accept
+	Companions Points       // two points
+	Off        tensor.Value // f[], the exact term minus its expansion at the chain's position
+	Known      tensor.Value // bool[]: Off has been computed
+	Next       Points       // the three points if the full data accept the proposal
 	Moving     NUTSState
-	Resting    tensor.Value // bool[]: no trajectory is under way
-	Ended      tensor.Value // i32[]: trajectories of the step that are done
+	Resting    tensor.Value // bool[]: no trajectory is in progress
+	Ended      tensor.Value // i32[]: trajectories finished in this transition
 	Steps      tensor.Value // i32[]: their leapfrog steps
-	Diverging  tensor.Value // bool[]: whether one of them did
-	Kinetic    tensor.Value // f[], energy that the last one began with
-	Question   Question
-	Asked      tensor.Value // bool[]: the step waits for an answer, or has it
+	Diverging  tensor.Value // bool[]: one of them diverged
+	Kinetic    tensor.Value // f[], initial kinetic energy of the last one
+	Question   HostRequest
+	Asked      tensor.Value // bool[]: a request is open, or its response is unread
 	Accepted   tensor.Value // bool[]
 	Weight     tensor.Value // f[], Off of the last proposal
 }
 
-// Current returns the chain's place.
+// Current returns the chain's current point.
 func (s OverrelaxedState) Current() Point { return s.Chain }
 
-// Asks returns the state's question.
-func (s OverrelaxedState) Asks() Question { return s.Question }
+// Asks returns the state's host request.
+func (s OverrelaxedState) Asks() HostRequest { return s.Question }
 
-// Init returns the state of a chain at a position, where its companions are too: in warmup they follow it.
+// Init returns the state of a chain at a position. The companions start there too, and trail the chain during warmup.
 func (c Overrelaxed) Init(t Target, e bundle.Env, position tensor.Value) OverrelaxedState {
 	moving := c.NUTS.Init(t, e, position)
 	at := moving.Proposal
-	all := func(n int) Places {
+	all := func(n int) Points {
 		many := func(x tensor.Value) tensor.Value {
 			return x.ExpandDims(0).BroadcastTo(append([]int{n}, x.Shape()...)...)
 		}
-		return Places{many(at.Position), many(at.Gradient), many(at.LogDensity)}
+		return Points{many(at.Position), many(at.Gradient), many(at.LogDensity)}
 	}
 	zero, no, count := tensor.ZerosLike(at.LogDensity), tensor.In(position, false), tensor.In(position, 0)
-	values := tensor.ZerosLike(expanded(t).Values(e, position))
+	values := tensor.ZerosLike(asSurrogate(t).Values(e, position))
 	return OverrelaxedState{
 		Chain: at, Companions: all(2), Off: zero, Known: no, Next: all(3), Moving: moving, Resting: tensor.In(position, true), Ended: count, Steps: count,
-		Diverging: no, Kinetic: zero, Question: Question{no, values, zero}, Asked: no, Accepted: no, Weight: zero,
+		Diverging: no, Kinetic: zero, Question: HostRequest{no, values, zero}, Asked: no, Accepted: no, Weight: zero,
 	}
 }
 
-// Refresh recomputes log densities and gradients, and has the part asked for again.
+// Refresh recomputes the log densities and gradients, and invalidates the cached exact term.
 func (c Overrelaxed) Refresh(t Target, e bundle.Env, s OverrelaxedState) OverrelaxedState {
 	no := tensor.In(s.Known, false)
-	s.Chain = arrive(t, e, s.Chain.Position)
-	s.Companions = visit(t, e, s.Companions.Position)
+	s.Chain = evalPoint(t, e, s.Chain.Position)
+	s.Companions = evalPoints(t, e, s.Companions.Position)
 	s.Known, s.Asked, s.Question.Open, s.Resting = no, no, no, tensor.In(no, true)
 	return s
 }
 
-// visit returns the points of a target at positions f[n, D].
-func visit(t Target, e bundle.Env, positions tensor.Value) Places {
+// evalPoints evaluates the target at positions f[n, D].
+func evalPoints(t Target, e bundle.Env, positions tensor.Value) Points {
 	type visited struct {
 		To tensor.Value // i32[]
-		Places
+		Points
 	}
 	n := positions.Dim(0)
 	none := tensor.ZerosLike(positions)
-	out := tensor.While(visited{tensor.In(positions, 0), Places{positions, none, none.Sum(1)}},
+	out := tensor.While(visited{tensor.In(positions, 0), Points{positions, none, none.Sum(1)}},
 		func(v visited) tensor.Value { return v.To.Lt(n) },
 		func(v visited) visited {
-			return visited{v.To.Add(1), v.with(v.To, arrive(t, e, v.Position.Row(v.To)))}
+			return visited{v.To.Add(1), v.with(v.To, evalPoint(t, e, v.Position.Row(v.To)))}
 		})
-	return out.Places
+	return out.Points
 }
 
-// Begin leaves it to the first Tick to begin a trajectory.
+// Begin resets the counters. The first Tick starts the trajectory.
 func (c Overrelaxed) Begin(_ rng.Key, _ Target, _ bundle.Env, _ Params, s OverrelaxedState) OverrelaxedState {
 	count := tensor.In(s.Ended, 0)
 	s.Resting, s.Ended, s.Steps, s.Diverging = tensor.In(s.Resting, true), count, count, tensor.In(s.Diverging, false)
 	return s
 }
 
-// overrelaxedTick is a state after a tick.
+// overrelaxedTick is the result of a tick.
 type overrelaxedTick struct {
 	State OverrelaxedState
 	Done  tensor.Value
 }
 
-// Tick makes a leapfrog step, and what follows from the last one of all; or asks for the part at the chain's first place; or chooses once an answer is there.
+// Tick makes a leapfrog step (and the proposal, after the last one), requests the exact term at the initial position,
+// or makes the final Metropolis test once the response is available.
 func (c Overrelaxed) Tick(k rng.Key, t Target, e bundle.Env, p Params, s OverrelaxedState) (OverrelaxedState, tensor.Value) {
-	x := expanded(t)
+	x := asSurrogate(t)
 	no := tensor.In(s.Known, false)
 	out := tensor.Cond(s.Asked,
-		func() overrelaxedTick { return c.choose(k, x, e, s) },
+		func() overrelaxedTick { return c.accept(k, x, e, s) },
 		func() overrelaxedTick {
 			return tensor.Cond(s.Known.Or(e.Warming),
 				func() overrelaxedTick { return c.move(k, x, e, p, s) },
-				func() overrelaxedTick { return overrelaxedTick{s.ask(x, e, s.Chain.Position), no} })
+				func() overrelaxedTick { return overrelaxedTick{s.request(x, e, s.Chain.Position), no} })
 		})
 	return out.State, out.Done
 }
 
-// ask opens the question of the part at a position.
-func (s OverrelaxedState) ask(t Expanded, e bundle.Env, position tensor.Value) OverrelaxedState {
+// request asks the host for the exact term at a position.
+func (s OverrelaxedState) request(t SurrogateTarget, e bundle.Env, position tensor.Value) OverrelaxedState {
 	yes := tensor.In(s.Known, true)
-	s.Question, s.Asked = Question{yes, t.Values(e, position), s.Question.Answer}, yes
+	s.Question, s.Asked = HostRequest{yes, t.Values(e, position), s.Question.Answer}, yes
 	return s
 }
 
-// move goes on with a trajectory: in warmup with that of the chain, else with that of a companion, of the two in turn.
-func (c Overrelaxed) move(k rng.Key, t Expanded, e bundle.Env, p Params, s OverrelaxedState) overrelaxedTick {
+// move continues a trajectory: the chain's during warmup, and afterwards those of the two companions alternately.
+func (c Overrelaxed) move(k rng.Key, t SurrogateTarget, e bundle.Env, p Params, s OverrelaxedState) overrelaxedTick {
 	k = k.FoldAt(s.Ended)
 	old := s
 	begun := tensor.Cond(s.Resting,
@@ -175,12 +181,12 @@ func (c Overrelaxed) move(k rng.Key, t Expanded, e bundle.Env, p Params, s Overr
 	moving, ended := c.NUTS.Tick(k, t, e, p, begun.Moving)
 	begun.Moving = moving
 	return tensor.Cond(ended,
-		func() overrelaxedTick { return c.arrived(k, t, e, begun) },
+		func() overrelaxedTick { return c.endTrajectory(k, t, e, begun) },
 		func() overrelaxedTick { return overrelaxedTick{begun, ended} })
 }
 
-// arrived ends a trajectory, and the step's part on the target with the last one.
-func (c Overrelaxed) arrived(k rng.Key, t Expanded, e bundle.Env, s OverrelaxedState) overrelaxedTick {
+// endTrajectory finishes a trajectory. After the last one it makes the proposal and requests the exact term.
+func (c Overrelaxed) endTrajectory(k rng.Key, t SurrogateTarget, e bundle.Env, s OverrelaxedState) overrelaxedTick {
 	at := s.Moving.Proposal
 	s.Steps, s.Diverging, s.Resting = s.Steps.Add(s.Moving.Steps), s.Diverging.Or(s.Moving.Diverging), tensor.In(s.Resting, true)
 	no := tensor.In(s.Known, false)
@@ -197,27 +203,27 @@ func (c Overrelaxed) arrived(k rng.Key, t Expanded, e bundle.Env, s OverrelaxedS
 				func() overrelaxedTick {
 					x := w
 					x.Next = x.exchange(k, t, e)
-					return overrelaxedTick{x.ask(t, e, x.Next.Position.Row(0)), no}
+					return overrelaxedTick{x.request(t, e, x.Next.Position.Row(0)), no}
 				},
 				func() overrelaxedTick { return overrelaxedTick{w, no} })
 		})
 }
 
-// exchanges has two times three rows of weights of the chain and its companions: the reflection about the plane to which (2, -1, -1) is normal, and that after
-// the chain and the first companion have swapped.
+// exchanges holds two 3×3 matrices that act on the chain and its companions: the reflection in the plane normal to (2,
+// -1, -1), and the same reflection after swapping the chain with the first companion.
 var exchanges = [][]float64{
 	{-1. / 3, 2. / 3, 2. / 3}, {2. / 3, 2. / 3, -1. / 3}, {2. / 3, -1. / 3, 2. / 3},
 	{2. / 3, -1. / 3, 2. / 3}, {2. / 3, 2. / 3, -1. / 3}, {-1. / 3, 2. / 3, 2. / 3},
 }
 
-// exchange returns where the chain and its companions are after they have changed places. The choice leaves the density of the three on the target
-// invariant, and is reversible.
-func (s OverrelaxedState) exchange(k rng.Key, t Target, e bundle.Env) Places {
+// exchange proposes new points for the chain and its companions. It is reversible with respect to their joint density
+// under the surrogate.
+func (s OverrelaxedState) exchange(k rng.Key, t Target, e bundle.Env) Points {
 	c, chain := s.Companions, s.Chain
 	join := func(x, rest tensor.Value) tensor.Value { return tensor.Concat(0, x.ExpandDims(0), rest) }
-	now := Places{join(chain.Position, c.Position), join(chain.Gradient, c.Gradient), join(chain.LogDensity, c.LogDensity)}
+	now := Points{join(chain.Position, c.Position), join(chain.Gradient, c.Gradient), join(chain.LogDensity, c.LogDensity)}
 	swapped := now.with(0, c.at(0, chain.Energy)).with(1, chain)
-	there := visit(t, e, tensor.Lift(exchanges).MatMul(now.Position))
+	there := evalPoints(t, e, tensor.Lift(exchanges).MatMul(now.Position))
 	density := now.LogDensity.Sum()
 	chance := func(first int) tensor.Value {
 		ratio := there.LogDensity.Slice(0, first, first+3).Sum().Sub(density).Min(0.0).Exp()
@@ -226,28 +232,28 @@ func (s OverrelaxedState) exchange(k rng.Key, t Target, e bundle.Env) Places {
 	reflect, later := chance(0), chance(3)
 	words := k.With(rng.PurposeSwap).Block(tensor.In(density, 0))
 	first, second := uniform(density, words[0], words[1]), uniform(density, words[2], words[3])
-	reflected := Places{there.Position.Slice(0, 0, 3), there.Gradient.Slice(0, 0, 3), there.LogDensity.Slice(0, 0, 3)}
+	reflected := Points{there.Position.Slice(0, 0, 3), there.Gradient.Slice(0, 0, 3), there.LogDensity.Slice(0, 0, 3)}
 	one := tensor.In(density, 1.0)
 	return tensor.Cond(first.Lt(reflect),
-		func() Places { return reflected },
-		func() Places {
+		func() Points { return reflected },
+		func() Points {
 			return tensor.Cond(second.Mul(one.Sub(reflect)).Lt(one.Sub(later)),
-				func() Places { return swapped },
-				func() Places { return now })
+				func() Points { return swapped },
+				func() Points { return now })
 		})
 }
 
-// choose takes the answer. Its random number is that of the key's first block.
-func (c Overrelaxed) choose(k rng.Key, t Expanded, e bundle.Env, s OverrelaxedState) overrelaxedTick {
+// accept makes the Metropolis test with the host's response. It uses the key's first block.
+func (c Overrelaxed) accept(k rng.Key, t SurrogateTarget, e bundle.Env, s OverrelaxedState) overrelaxedTick {
 	off := s.Question.Answer.Sub(t.Expansion(e, s.Question.Values))
 	words := k.With(rng.PurposeProposal).Block(tensor.In(off, 0))
 	ratio := off.Sub(s.Off).Min(0.0).Exp()
-	// A chain leaves a place where the rows are impossible for any other.
+	// Always leave a point at which the full data have zero likelihood.
 	accept := uniform(ratio, words[0], words[1]).Lt(ratio).Or(s.Off.IsFinite().Not().And(off.IsFinite()))
 	take := accept.And(s.Known)
 	type three struct {
 		Chain      Point
-		Companions Places
+		Companions Points
 	}
 	old := three{s.Chain, s.Companions}
 	now := tensor.Cond(take,
@@ -261,7 +267,7 @@ func (c Overrelaxed) choose(k rng.Key, t Expanded, e bundle.Env, s OverrelaxedSt
 	return overrelaxedTick{s, done}
 }
 
-// End returns the state between steps and what the step was like. The log density and the energy are those with the part itself, but for warmup.
+// End finishes the transition. After warmup the log density and the energy include the exact term.
 func (c Overrelaxed) End(s OverrelaxedState) (OverrelaxedState, Info) {
 	_, info := c.NUTS.End(s.Moving)
 	info.LogDensity = s.Chain.LogDensity.Add(tensor.Select(s.Known, s.Off, 0.0))

@@ -11,18 +11,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// logGamma is the density of the logarithm of a Gamma(2, 1): a skewed one.
+// logGamma is the skewed density of the logarithm of a Gamma(2, 1) variable.
 var logGamma = density{dim: 1, traced: func(q tensor.Value) (tensor.Value, tensor.Value) {
 	x := q.Exp()
 	return q.Mul(2.0).Sub(x).Sum(), x.Neg().Add(2.0)
 }}
 
-// flat has all exchanges accepted.
+// flat is a density under which every exchange is accepted.
 var flat = density{dim: 1, traced: func(q tensor.Value) (tensor.Value, tensor.Value) {
 	return q.Mul(0.0).Sum(), q.Mul(0.0)
 }}
 
-// exchanged has independent draws of logGamma change places as a target has them do, and returns the chains' exponentials before and after.
+// exchanged applies the exchange move for target to independent draws of logGamma, and returns the chains' exponentials
+// before and after.
 func exchanged(t *testing.T, target density, n int) (before, after []float64) {
 	r, draws := rand.New(rand.NewPCG(1, 2)), make([]float64, 3*n)
 	for i := range draws {
@@ -36,7 +37,7 @@ func exchanged(t *testing.T, target density, n int) (before, after []float64) {
 			func(c carry) carry {
 				three := kernels.Visit(target, model.Env{}, v[0].Row(c.I))
 				chain := kernels.Point{Position: three.Position.Row(0), Gradient: three.Gradient.Row(0), LogDensity: three.LogDensity.Row(0), Energy: tensor.In(c.I, 0.0)}
-				s := kernels.OverrelaxedState{Chain: chain, Companions: kernels.Places{
+				s := kernels.OverrelaxedState{Chain: chain, Companions: kernels.Points{
 					Position: three.Position.Slice(0, 1, 3), Gradient: three.Gradient.Slice(0, 1, 3), LogDensity: three.LogDensity.Slice(0, 1, 3),
 				}}
 				k := rng.Key{Seed: v[1], Chain: v[2], Draw: c.I.Convert(tensor.U32)}
@@ -51,8 +52,8 @@ func exchanged(t *testing.T, target density, n int) (before, after []float64) {
 	return before, after
 }
 
-// TestExchange: a chain and its companions that are draws of a target still are after they have changed places, and the chain is on the other side. Without
-// the choice they are not.
+// TestExchange checks that the exchange move preserves the target and is antithetic, and that it is biased without the
+// Metropolis test.
 func TestExchange(t *testing.T) {
 	const n = 8000
 	deviation := func(x []float64) (worst float64) {

@@ -8,19 +8,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Adapter is the traced side of adaptation as a program needs it; A is its state, a struct of Values.
+// Adapter is the traced part of warmup adaptation. A is its state, a struct of Values.
 type Adapter[P, A any] interface {
-	// Inputs describes what Init takes besides the chain's place: a first step size, for example.
+	// Inputs describes the arguments of Init other than the point, such as an initial step size.
 	Inputs() []tensor.Param
 	// Init returns the state at the start of warmup.
 	Init(at Point, in []tensor.Value) A
-	// Params returns the parameters of the next step.
+	// Params returns the parameters for the next transition.
 	Params(a A) P
-	// Update returns the state after a step of warmup. phase, i32[], is Control.Phase.
+	// Update returns the state after a warmup transition. phase, i32[], is Control.Phase.
 	Update(a A, phase tensor.Value, t Transition) A
 }
 
-// Transition is what adaptation sees of a step: the acceptance rate f[], where it ended, and whether it diverged, bool[].
+// Transition is what adaptation observes: the acceptance rate f[], the new point, and whether it diverged, bool[].
 type Transition struct {
 	AcceptanceRate tensor.Value
 	Point
@@ -34,67 +34,68 @@ type Spec[P any, S Located, A any] struct {
 	Target Target
 	Adapt  Adapter[P, A]
 	Float  tensor.DType
-	Data   []tensor.Param                  // inputs that every program takes last
-	Env    func([]tensor.Value) bundle.Env // makes the environment of them
-	// Early says whether a step of a phase, i32[], is Env.Early; nil: nobody knows.
+	Data   []tensor.Param                  // trailing inputs of every program
+	Env    func([]tensor.Value) bundle.Env // builds the environment from those inputs
+	// Early computes Env.Early from the phase, i32[]. If nil, Env.Early is not set.
 	Early func(phase tensor.Value) tensor.Value
-	// Abreast makes programs for many chains side by side: draws are written outside of branches.
+	// Abreast selects the batched form, for chains that run in lanes: draws are written outside branches.
 	Abreast bool
-	// Rolled makes programs with rng.Key.Rolled.
+	// Rolled sets rng.Key.Rolled.
 	Rolled bool
 	// Capacity is the number of rows of the buffers; Run returns when they are full.
 	Capacity int
 }
 
-// Control is what the host sets before each run of Programs.Run.
+// Control holds the inputs that the host sets before each call of Programs.Run.
 type Control struct {
-	Ticks tensor.Value // i32[]: return after so many ticks
-	Until tensor.Value // u32[]: do not begin the draw of this number
-	Every tensor.Value // i32[]: keep every so many-th draw; none for 0
-	Phase tensor.Value // i32[]: 0 while sampling; else adaptation runs and is told the number
+	Ticks tensor.Value // i32[]: return after this many ticks
+	Until tensor.Value // u32[]: stop before the draw with this index
+	Every tensor.Value // i32[]: thinning interval; 0 keeps no draws
+	Phase tensor.Value // i32[]: 0 while sampling; any other value is passed to Adapter.Update
 	Seed  tensor.Value // u64[]
 	Chain tensor.Value // u32[]: global index of the chain
 }
 
-// Chain is a chain on its way. All of it can stay in the engine's memory between runs.
+// Chain is the complete state of a running chain. It can stay in the engine's memory between calls.
 type Chain[S, A any] struct {
 	State   S
 	Adapt   A
-	Running tensor.Value // bool[]: a step has begun and is not done
+	Running tensor.Value // bool[]: a transition is in progress
 	Counts  Counts
 	Buffers Buffers
 }
 
-// Counts are the chain's counters. The host sets Row to 0 once it has read the buffers, and Skipped to 0 where sampling begins.
+// Counts are the chain's counters. The host resets Row after reading the buffers, and Skipped when sampling starts.
 type Counts struct {
-	Draw        tensor.Value // u32[]: number of the current or next draw, counted from the first one of warmup
+	Draw        tensor.Value // u32[]: index of the current or next draw, counting from the start of warmup
 	Row         tensor.Value // i32[]: rows of the buffers in use
 	Skipped     tensor.Value // i32[]: draws since the last one that was kept
-	Leapfrogs   tensor.Value // i64[]: of all draws that are done
-	Divergences tensor.Value // i64[]: of all draws that are done
+	Leapfrogs   tensor.Value // i64[]: total over completed draws
+	Divergences tensor.Value // i64[]: total over completed draws
 }
 
-// Buffers are what a chain has in the engine's memory and does without elsewhere: the kept draws, one a row, and rows of the data.
+// Buffers live only in the engine's memory and are not checkpointed: the kept draws, one per row, and resident rows of
+// data.
 type Buffers struct {
 	Positions tensor.Value // f[capacity, D], unconstrained
-	Draws     tensor.Value // u32[capacity], their numbers
+	Draws     tensor.Value // u32[capacity], draw indices
 	Stats     Info         // [capacity] each
-	Held      Held
+	Held      ResidentRows
 }
 
-// Programs are the traced programs of a Spec. A Go struct among inputs or results stands for its Values in field order, named
-// by their paths: "State.Proposal.Position".
+// Programs are the traced programs of a Spec. A struct among the inputs or results stands for its Values in field
+// order, each named by its path, such as "State.Proposal.Position".
 type Programs[S, A any] struct {
-	// Init: (position f[D], Adapter.Inputs…, Data…) → Chain, between steps, buffers empty and counters zero.
+	// Init: (position f[D], Adapter.Inputs…, Data…) → Chain, with empty buffers and zero counters.
 	Init *tensor.Func
-	// Run: (Control, Chain, Data…) → Chain. It runs until Control.Ticks ticks are spent, or the draw Control.Until would
-	// begin, or the buffers are full. Result i replaces input ControlInputs+i: all of them can be donated.
+	// Run: (Control, Chain, Data…) → Chain. It returns after Control.Ticks ticks, before draw Control.Until, or when
+	// the buffers are full. Result i replaces input ControlInputs+i, so all of them can be donated.
 	Run *tensor.Func
-	// Chain has the inputs of Run that are the chain, each in its field. Fields that the chain does without are not valid.
+	// Chain holds the inputs of Run that make up the chain. Fields that this chain does not use are invalid.
 	Chain Chain[S, A]
 }
 
-// ControlInputs is the number of inputs of Programs.Run before those of the Chain.
+// ControlInputs is the number of inputs of Programs.Run that precede the Chain.
 const ControlInputs = 6
 
 // Build traces the programs.
@@ -118,8 +119,8 @@ func (c Spec[P, S, A]) init(p *Programs[S, A]) (*tensor.Func, error) {
 	in = append(append(in, c.Adapt.Inputs()...), c.Data...)
 	f, err := tensor.Trace(c.Name+"_init", c.Float, in, func(v []tensor.Value) []tensor.Value {
 		data := len(in) - len(c.Data)
-		s, held := c.Kernel.Init(c.Target, c.Env(v[data:]), v[0]), Held{}
-		if x, ok := any(c.Kernel).(Holding[S]); ok {
+		s, held := c.Kernel.Init(c.Target, c.Env(v[data:]), v[0]), ResidentRows{}
+		if x, ok := any(c.Kernel).(RowCache[S]); ok {
 			s, held = x.Forget(s)
 		}
 		zero := func(d tensor.DType) tensor.Value { return tensor.In(v[0], tensor.Zeros(d)) }
@@ -136,8 +137,8 @@ func (c Spec[P, S, A]) init(p *Programs[S, A]) (*tensor.Func, error) {
 	return named(f, tensor.Paths(p.Chain)), err
 }
 
-// buffers returns empty buffers for the draws of a state, and what it holds.
-func (c Spec[P, S, A]) buffers(s S, held Held) Buffers {
+// buffers returns empty draw buffers for a state, together with its resident rows.
+func (c Spec[P, S, A]) buffers(s S, held ResidentRows) Buffers {
 	at := s.Current().Position
 	_, info := c.Kernel.End(s)
 	stats := tensor.Flatten(info)
@@ -152,7 +153,7 @@ func (c Spec[P, S, A]) buffers(s S, held Held) Buffers {
 	}
 }
 
-// Refresh traces the program (Chain.State, Data…) → Chain.State, for after the density or the data have changed.
+// Refresh traces the program (Chain.State, Data…) → Chain.State, to be run after the density or the data change.
 func (c Spec[P, S, A]) Refresh(p *Programs[S, A]) (*tensor.Func, error) {
 	state := paramsOf("State", p.Chain.State)
 	f, err := tensor.Trace(c.Name+"_refresh", c.Float, append(state, c.Data...), func(v []tensor.Value) []tensor.Value {
@@ -162,16 +163,16 @@ func (c Spec[P, S, A]) Refresh(p *Programs[S, A]) (*tensor.Func, error) {
 	return named(f, namesOf(state)), err
 }
 
-// Between traces a program that the host runs between steps, such as the end of a warmup window: (seed u64[], chain u32[],
-// draw u32[], in…, Chain.State, Chain.Adapt, Data…) → Chain.Adapt. The key's draw is the number of the next one; body gets
-// the values of in.
+// Between traces a program that the host runs between transitions, for example at the end of a warmup window: (seed
+// u64[], chain u32[], draw u32[], in…, Chain.State, Chain.Adapt, Data…) → Chain.Adapt. The key has the index of the
+// next draw, and body receives the values of in.
 func (c Spec[P, S, A]) Between(p *Programs[S, A], name string, in []tensor.Param, body func(k rng.Key, e bundle.Env, s S, a A, in []tensor.Value) A) (*tensor.Func, error) {
 	return c.BetweenWith(p, name, in, func(k rng.Key, e bundle.Env, s S, a A, in []tensor.Value) (A, []tensor.Value) {
 		return body(k, e, s, a, in), nil
 	})
 }
 
-// BetweenWith is Between for a program with more results, which follow.
+// BetweenWith is Between for a program with additional results, which follow Chain.Adapt.
 func (c Spec[P, S, A]) BetweenWith(p *Programs[S, A], name string, in []tensor.Param, body func(k rng.Key, e bundle.Env, s S, a A, in []tensor.Value) (A, []tensor.Value)) (*tensor.Func, error) {
 	params := []tensor.Param{{Name: "seed", DType: tensor.U64}, {Name: "chain", DType: tensor.U32}, {Name: "draw", DType: tensor.U32}}
 	state, adapt := paramsOf("State", p.Chain.State), paramsOf("Adapt", p.Chain.Adapt)
@@ -211,7 +212,7 @@ func namesOf(params []tensor.Param) []string {
 	return out
 }
 
-// named gives the first results of f, nil after an error, their names.
+// named names the first results of f. f may be nil after an error.
 func named(f *tensor.Func, names []string) *tensor.Func {
 	if f != nil {
 		for i, name := range names {

@@ -42,7 +42,7 @@ func newHost[S, A any](t testing.TB, p *kernels.Programs[S, A]) *host {
 	return &host{t, p.Run, load(t, p.Run, nil, donate).s}
 }
 
-// start puts the chain that an Init program makes of its inputs.
+// start initialises the chain by running an Init program.
 func (h *host) start(init *tensor.Func, in ...*tensor.Array) {
 	h.t.Helper()
 	for i, a := range runFunc(h.t, init, in) {
@@ -78,7 +78,7 @@ func (h *host) get(name string) *tensor.Array {
 
 func (h *host) number(name string) float64 { return h.get(name).Float64s()[0] }
 
-// advance runs until the draw of number until would begin, ticks at a time, and returns the rows that were kept.
+// advance runs up to draw until, in calls of ticks ticks, and returns the kept rows.
 func (h *host) advance(ticks, until, every, phase int) (rows [][]float64, stats []step) {
 	h.t.Helper()
 	h.set("Control.Ticks", i32(int32(ticks)))
@@ -111,9 +111,9 @@ func (h *host) advance(ticks, until, every, phase int) (rows [][]float64, stats 
 	return rows, stats
 }
 
-// TestRunIsStepAfterStep: the draws of the program are those of whole steps taken one after another, whatever the number of
-// ticks in a run, the size of the buffers and the thinning.
-func TestRunIsStepAfterStep(t *testing.T) {
+// TestRunMatchesSingleTransitions checks that the program's draws equal those of single transitions, for any tick
+// budget, buffer size and thinning.
+func TestRunMatchesSingleTransitions(t *testing.T) {
 	d := normal(0.5, 1, 2)
 	start, factor, eps := []float64{0.3, -0.4, 0.5}, []float64{0.6, 1, 1.5}, 0.7
 	const seed, chain, draws = 12345, 3, 24
@@ -155,7 +155,7 @@ func TestRunIsStepAfterStep(t *testing.T) {
 	}
 }
 
-// TestRefresh recomputes what the state caches of data that have changed, and nothing else.
+// TestRefresh checks that Refresh recomputes the cached values after the data change, and nothing else.
 func TestRefresh(t *testing.T) {
 	spec := schoolsSpec(kernels.DefaultNUTS(), 1)
 	p, err := spec.Build()

@@ -11,7 +11,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// recursive is NUTS written plainly: doubling by recursion, all leaves kept, momenta not whitened, logarithmic weights.
+// recursive is a reference implementation of NUTS: recursive doubling, all leaves stored, unwhitened momenta and log
+// weights.
 type recursive struct {
 	d           density
 	eps         float64
@@ -27,7 +28,7 @@ type recursive struct {
 	proposal              *node
 	diverging             bool
 
-	// Of Halving; most is 0 for NUTS.
+	// Settings of Halving; most is 0 for NUTS.
 	most                             float64
 	halvings                         int
 	gradients, refined, irreversible int
@@ -100,7 +101,7 @@ func (r *recursive) straight(sum []*node, half bool, a, b *node) bool {
 	return da > 0 && db > 0
 }
 
-// turns checks two halves, each in the order of the trajectory away from the other's far end.
+// turns checks two halves for a U-turn. Each is ordered away from the other's far end.
 func (r *recursive) turns(first, second []*node) bool {
 	all := append(append([]*node(nil), first...), second...)
 	a, b := first[0], second[len(second)-1]
@@ -113,7 +114,7 @@ func (r *recursive) turns(first, second []*node) bool {
 	return !(r.straight(all, false, a, b) && r.straight(left, false, a, outer) && r.straight(right, false, inner, b))
 }
 
-// build returns the leaves of a subtree that begins after z, and whether it may be used.
+// build returns the leaves of the subtree that follows z, and whether it is valid.
 func (r *recursive) build(z *node, depth int, eps float64) ([]*node, bool) {
 	if depth == 0 {
 		var leaf *node
@@ -184,7 +185,7 @@ func (r *recursive) sample(q, p []float64) step {
 	return step{draw.q, draw.g, draw.lp, draw.energy, r.accept / float64(max(1, r.leaves)), math.Abs(eps), r.diverging, depth, steps, nil}
 }
 
-// momentum returns the whitened momentum of a step.
+// momentum returns the whitened momentum that a transition draws.
 func momentum(t testing.TB, in []*tensor.Array) []float64 {
 	out := evaluate(t, in[:4], func(v []tensor.Value) []tensor.Value {
 		return []tensor.Value{key(v).With(rng.PurposeMomentum).Normal(v[3].Dim(0))}
@@ -192,9 +193,10 @@ func momentum(t testing.TB, in []*tensor.Array) []float64 {
 	return out[0].Float64s()
 }
 
-// TestNUTSIsTheRecursion compares steps with the recursive form under the same random numbers: trees, proposals and statistics
-// are the same. Rounding differs (whitening, linear weights), so that a step with a decision on a knife's edge is left out.
-func TestNUTSIsTheRecursion(t *testing.T) {
+// TestNUTSMatchesRecursion checks that trees, proposals and statistics equal those of the recursive reference under the
+// same random numbers. Rounding differs (whitening, linear weights), so transitions with a borderline decision are
+// skipped.
+func TestNUTSMatchesRecursion(t *testing.T) {
 	targets := []struct {
 		name  string
 		d     density

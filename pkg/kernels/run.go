@@ -6,14 +6,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// turn is the carry of the loop over ticks.
-type turn[S, A any] struct {
+// loopState is the carry of the loop over ticks.
+type loopState[S, A any] struct {
 	Chain Chain[S, A]
-	Left  tensor.Value // i32[], ticks
+	Left  tensor.Value // i32[], ticks remaining
 }
 
-// run traces Programs.Run. One turn is a tick of the kernel; before it a step begins where none is on its way, after it the
-// step ends where the kernel says so. So a chain waits for nobody, and a run can end and go on anywhere.
+// run traces Programs.Run. Each iteration is one tick of the kernel, preceded by Begin if no transition is in progress
+// and followed by End if the kernel reports done. So no chain waits for another, and a call can stop and resume at any
+// tick.
 func (c Spec[P, S, A]) run(p *Programs[S, A]) (*tensor.Func, error) {
 	control := []tensor.Param{
 		{Name: "Control.Ticks", DType: tensor.I32}, {Name: "Control.Until", DType: tensor.U32}, {Name: "Control.Every", DType: tensor.I32},
@@ -27,14 +28,16 @@ func (c Spec[P, S, A]) run(p *Programs[S, A]) (*tensor.Func, error) {
 		env := c.Env(v[data:])
 		p.Chain = tensor.Unflatten(p.Chain, v[ControlInputs:data])
 		begin := p.Chain
-		holding, ok := any(c.Kernel).(Holding[S])
+		holding, ok := any(c.Kernel).(RowCache[S])
 		if ok {
 			begin.State = holding.Recall(c.Target, env, begin.State, begin.Buffers.Held)
-			begin.Buffers.Held = Held{}
+			begin.Buffers.Held = ResidentRows{}
 		}
-		end := tensor.While(turn[S, A]{begin, ctl.Ticks},
-			func(t turn[S, A]) tensor.Value { return c.goesOn(ctl, t) },
-			func(t turn[S, A]) turn[S, A] { return turn[S, A]{c.tick(ctl, env, t.Chain), t.Left.Sub(1)} })
+		end := tensor.While(loopState[S, A]{begin, ctl.Ticks},
+			func(t loopState[S, A]) tensor.Value { return c.continues(ctl, t) },
+			func(t loopState[S, A]) loopState[S, A] {
+				return loopState[S, A]{c.tick(ctl, env, t.Chain), t.Left.Sub(1)}
+			})
 		if ok {
 			end.Chain.State, end.Chain.Buffers.Held = holding.Forget(end.Chain.State)
 		}
@@ -43,11 +46,11 @@ func (c Spec[P, S, A]) run(p *Programs[S, A]) (*tensor.Func, error) {
 	return named(f, namesOf(chain)), err
 }
 
-func (c Spec[P, S, A]) goesOn(ctl Control, t turn[S, A]) tensor.Value {
+func (c Spec[P, S, A]) continues(ctl Control, t loopState[S, A]) tensor.Value {
 	n := t.Chain.Counts
 	mayBegin := n.Draw.Lt(ctl.Until).And(n.Row.Lt(c.Capacity))
 	goesOn := t.Left.Gt(0).And(t.Chain.Running.Or(mayBegin))
-	if s, ok := any(t.Chain.State).(Asker); ok {
+	if s, ok := any(t.Chain.State).(Requester); ok {
 		goesOn = goesOn.And(s.Asks().Open.Not())
 	}
 	if s, ok := any(t.Chain.State).(Fetcher); ok {
@@ -58,7 +61,7 @@ func (c Spec[P, S, A]) goesOn(ctl Control, t turn[S, A]) tensor.Value {
 	return goesOn
 }
 
-// tick is one turn of the loop.
+// tick is one iteration of the loop.
 func (c Spec[P, S, A]) tick(ctl Control, env bundle.Env, x Chain[S, A]) Chain[S, A] {
 	key := rng.Key{Seed: ctl.Seed, Chain: ctl.Chain, Draw: x.Counts.Draw, Rolled: c.Rolled}
 	params := c.Adapt.Params(x.Adapt)
@@ -73,7 +76,7 @@ func (c Spec[P, S, A]) tick(ctl Control, env bundle.Env, x Chain[S, A]) Chain[S,
 	state, done := c.Kernel.Tick(key, c.Target, env, params, state)
 	x.State = state
 	if c.Abreast {
-		return c.finishAbreast(ctl, x, done)
+		return c.finishBatched(ctl, x, done)
 	}
 	return tensor.Cond(done,
 		func() Chain[S, A] { return c.finish(ctl, x) },
@@ -83,20 +86,22 @@ func (c Spec[P, S, A]) tick(ctl Control, env bundle.Env, x Chain[S, A]) Chain[S,
 		})
 }
 
-// finish ends a step: adaptation, counters, and the draw's row where it is kept.
+// finish ends a transition: it updates adaptation and the counters, and stores the draw unless thinning drops it.
 func (c Spec[P, S, A]) finish(ctl Control, x Chain[S, A]) Chain[S, A] {
 	state, info := c.Kernel.End(x.State)
 	at := state.Current()
-	adapt, n := c.learn(ctl, x, at, info)
+	adapt, n := c.updateAdaptation(ctl, x, at, info)
 	kept := tensor.Cond(n.Skipped.Eq(ctl.Every),
-		func() keeping { return keep(keeping{x.Buffers, n.Row, n.Skipped}, n.Draw, drawOf(state), info) },
-		func() keeping { return keeping{x.Buffers, n.Row, n.Skipped} })
+		func() drawStore {
+			return storeDraw(drawStore{x.Buffers, n.Row, n.Skipped}, n.Draw, drawOf(state), info)
+		},
+		func() drawStore { return drawStore{x.Buffers, n.Row, n.Skipped} })
 	n.Draw, n.Row, n.Skipped = n.Draw.Add(1), kept.Row, kept.Skipped
 	return Chain[S, A]{state, adapt, tensor.In(n.Row, false), n, kept.Buffers}
 }
 
-// learn returns the state of adaptation and the counters after a step, whose draw is not kept yet.
-func (c Spec[P, S, A]) learn(ctl Control, x Chain[S, A], at Point, info Info) (A, Counts) {
+// updateAdaptation returns the adaptation state and the counters after a transition, before its draw is stored.
+func (c Spec[P, S, A]) updateAdaptation(ctl Control, x Chain[S, A], at Point, info Info) (A, Counts) {
 	adapt := tensor.Cond(ctl.Phase.Ne(0),
 		func() A {
 			return c.Adapt.Update(x.Adapt, ctl.Phase, Transition{info.AcceptanceRate, at, info.Diverging})
@@ -109,38 +114,38 @@ func (c Spec[P, S, A]) learn(ctl Control, x Chain[S, A], at Point, info Info) (A
 	return adapt, n
 }
 
-// nowhere is a row outside of every array: nothing is written to it.
+// nowhere is an out-of-range row index; writes to it are dropped.
 const nowhere = -1
 
-// writeRow returns to with its row, an i32[], replaced.
+// writeRow replaces a row, i32[], of to with v.
 func writeRow(to, row, v tensor.Value) tensor.Value {
 	return to.Scatter(0, row.Reshape(1), v.ExpandDims(0))
 }
 
-// ended is what the end of a step changes beside the buffers.
-type ended[S, A any] struct {
+// transitionEnd is what the end of a transition changes, apart from the buffers.
+type transitionEnd[S, A any] struct {
 	State   S
 	Adapt   A
 	Running tensor.Value
 	Counts  Counts
-	Place   tensor.Value // i32[], the row of the draw
+	Place   tensor.Value // i32[], buffer row of the draw
 }
 
-// finishAbreast is what follows a tick for many chains: finish where the step is done.
-func (c Spec[P, S, A]) finishAbreast(ctl Control, x Chain[S, A], done tensor.Value) Chain[S, A] {
+// finishBatched is the batched form of finish. It runs after every tick and has no effect unless done.
+func (c Spec[P, S, A]) finishBatched(ctl Control, x Chain[S, A], done tensor.Value) Chain[S, A] {
 	state, info := c.Kernel.End(x.State)
 	at := state.Current()
 	next := tensor.Cond(done,
-		func() ended[S, A] {
-			adapt, n := c.learn(ctl, x, at, info)
+		func() transitionEnd[S, A] {
+			adapt, n := c.updateAdaptation(ctl, x, at, info)
 			kept := n.Skipped.Eq(ctl.Every)
 			place := tensor.Select(kept, n.Row, nowhere)
 			n.Row, n.Skipped = n.Row.Add(kept.Convert(tensor.I32)), tensor.Select(kept, 0, n.Skipped)
 			n.Draw = n.Draw.Add(1)
-			return ended[S, A]{state, adapt, tensor.In(n.Row, false), n, place}
+			return transitionEnd[S, A]{state, adapt, tensor.In(n.Row, false), n, place}
 		},
-		func() ended[S, A] {
-			return ended[S, A]{x.State, x.Adapt, tensor.In(done, true), x.Counts, tensor.In(done, nowhere)}
+		func() transitionEnd[S, A] {
+			return transitionEnd[S, A]{x.State, x.Adapt, tensor.In(done, true), x.Counts, tensor.In(done, nowhere)}
 		})
 	b := x.Buffers
 	b.Positions, b.Draws = writeRow(b.Positions, next.Place, drawOf(state)), writeRow(b.Draws, next.Place, x.Counts.Draw)
@@ -152,14 +157,14 @@ func (c Spec[P, S, A]) finishAbreast(ctl Control, x Chain[S, A], done tensor.Val
 	return Chain[S, A]{next.State, next.Adapt, next.Running, next.Counts, b}
 }
 
-// keeping is what keeping a draw changes.
-type keeping struct {
+// drawStore is the state that storing a draw changes.
+type drawStore struct {
 	Buffers      Buffers
 	Row, Skipped tensor.Value
 }
 
-// keep writes a draw into the buffers' next row, in place.
-func keep(q keeping, draw, position tensor.Value, info Info) keeping {
+// storeDraw writes a draw to the next row of the buffers, in place.
+func storeDraw(q drawStore, draw, position tensor.Value, info Info) drawStore {
 	q.Buffers.Positions = q.Buffers.Positions.SetRow(q.Row, position)
 	q.Buffers.Draws = q.Buffers.Draws.SetRow(q.Row, draw)
 	stats := tensor.Flatten(q.Buffers.Stats)

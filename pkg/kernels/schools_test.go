@@ -10,8 +10,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// schools is eight schools, non-centred, with the gradient by hand: the target on which a tick is timed. Position: mu, log tau,
-// z[8]. mu ~ Normal(0, 5), tau ~ HalfCauchy(5), z ~ Normal(0, 1), y ~ Normal(mu + tau·z, sigma).
+// schools is the non-centred eight schools model with a hand-written gradient, used to time a tick. The position is mu,
+// log tau, z[8], with mu ~ Normal(0, 5), tau ~ HalfCauchy(5), z ~ Normal(0, 1) and y ~ Normal(mu + tau·z, sigma).
 type schools struct{}
 
 var (
@@ -52,7 +52,7 @@ func schoolsSpec[S kernels.Located](k kernels.Kernel[kernels.Params, S, kernels.
 	}
 }
 
-// BenchmarkTick times a tick on eight schools: the least of many short runs, at a step size that warmup finds.
+// BenchmarkTick times a tick on eight schools at an adapted step size, taking the minimum of many short runs.
 func BenchmarkTick(b *testing.B) {
 	b.Run("nuts", func(b *testing.B) { benchmarkTick(b, schoolsSpec(kernels.DefaultNUTS(), 256)) })
 	b.Run("hmc", func(b *testing.B) { benchmarkTick(b, schoolsSpec(kernels.DefaultHMC(), 256)) })

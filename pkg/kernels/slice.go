@@ -8,19 +8,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Slice samples one axis after another from a slice under the density, in the metric's coordinates: an interval around the chain's
-// place grows by whole widths until it passes the slice's ends, then shrinks towards the place until a point of it lies in the slice.
-// One Tick is one evaluation of the density. It looks at no gradient, so that a density may have corners. The step size is the width.
-// Source: Neal (2003), "Slice sampling", section 4, figures 3 and 5.
+// Slice is coordinate-wise slice sampling, in the coordinates of the metric. An interval around the current position
+// steps out until it covers the slice, then shrinks until a point drawn from it lies in the slice. One Tick is one
+// evaluation of the density. It uses no gradient, so the density need not be differentiable. The step size is the
+// interval's initial width. Source: Neal (2003), "Slice sampling", section 4, figures 3 and 5.
 type Slice struct {
-	// MaxExpansions bounds the widths that an interval grows by, 1 to 10,000; default 100.
+	// MaxExpansions bounds the number of stepping-out steps, 1 to 10,000. Default 100.
 	MaxExpansions int
 }
 
 // DefaultSlice returns the defaults.
 func DefaultSlice() Slice { return Slice{MaxExpansions: 100} }
 
-// Validate returns an error where a setting is out of range.
+// Validate returns an error if a setting is out of range.
 func (s Slice) Validate() error {
 	if s.MaxExpansions < 1 || s.MaxExpansions > 10_000 {
 		return fmt.Errorf("max expansions %d is not in 1 … 10000", s.MaxExpansions)
@@ -28,31 +28,31 @@ func (s Slice) Validate() error {
 	return nil
 }
 
-// TargetAcceptanceRate has intervals grow as often as they shrink: then a draw takes about as few evaluations as any width allows.
-// Source: Tibbits, Groendyke, Haran & Liechty (2014), "Automated factor slice sampling".
+// TargetAcceptanceRate balances expansions and contractions, which roughly minimises the evaluations per draw. Source:
+// Tibbits, Groendyke, Haran & Liechty (2014), "Automated factor slice sampling".
 func (Slice) TargetAcceptanceRate() float64 { return 0.5 }
 
-// Statistics describes how often a step's intervals grew, and how often they shrank.
-func (Slice) Statistics() []tensor.Param { return told("expansions", "contractions") }
+// Statistics describes the numbers of expansions and contractions in a transition.
+func (Slice) Statistics() []tensor.Param { return statistics("expansions", "contractions") }
 
-// What the next evaluation is for.
+// The point that the next evaluation tests for membership of the slice.
 const (
-	sliceBelow  = iota // does the interval's lower end lie in the slice?
-	sliceAbove         // does its upper end?
-	sliceWithin        // does a point drawn from it?
+	sliceBelow  = iota // the interval's lower end
+	sliceAbove         // its upper end
+	sliceWithin        // a point drawn from it
 )
 
-// Interval is an interval around the chain's place along an axis, in units of the metric.
+// Interval brackets the current position along one axis, in units of the metric.
 type Interval struct {
 	Low, High    tensor.Value // f[]
-	Below, Above tensor.Value // i32[], widths that it may still grow by at each end
-	Level        tensor.Value // f[], log density at the slice's edge
+	Below, Above tensor.Value // i32[], expansions remaining at each end
+	Level        tensor.Value // f[], log slice level
 	Next         tensor.Value // i32[], sliceBelow, sliceAbove or sliceWithin
 }
 
-// SliceState is a chain under Slice; between steps only Chain counts.
+// SliceState is the state of Slice. Only Chain persists between transitions.
 type SliceState struct {
-	Chain        Point // its place
+	Chain        Point // the current point
 	Interval     Interval
 	Width        tensor.Value // f[]
 	Axis         tensor.Value // i32[]
@@ -61,12 +61,12 @@ type SliceState struct {
 	Contractions tensor.Value // i32[]
 }
 
-// Current returns the chain's place.
+// Current returns the chain's current point.
 func (s SliceState) Current() Point { return s.Chain }
 
 // Init returns the state of a chain at a position.
 func (c Slice) Init(t Target, e bundle.Env, position tensor.Value) SliceState {
-	at := arrive(t, e, position)
+	at := evalPoint(t, e, position)
 	zero, count := tensor.ZerosLike(at.LogDensity), tensor.In(position, int32(0))
 	return SliceState{
 		Chain: at, Interval: Interval{zero, zero, count, count, zero, count},
@@ -76,7 +76,7 @@ func (c Slice) Init(t Target, e bundle.Env, position tensor.Value) SliceState {
 
 // Refresh recomputes the log density and gradient.
 func (c Slice) Refresh(t Target, e bundle.Env, s SliceState) SliceState {
-	s.Chain = arrive(t, e, s.Chain.Position)
+	s.Chain = evalPoint(t, e, s.Chain.Position)
 	return s
 }
 
@@ -84,13 +84,13 @@ func (c Slice) Refresh(t Target, e bundle.Env, s SliceState) SliceState {
 func (c Slice) Begin(k rng.Key, t Target, e bundle.Env, p Params, s SliceState) SliceState {
 	count := tensor.In(s.Steps, int32(0))
 	s.Width, s.Axis, s.Steps, s.Expansions, s.Contractions = p.StepSize, count, count, count, count
-	s.Interval = c.around(k, s)
+	s.Interval = c.newInterval(k, s)
 	return s
 }
 
-// around draws the height of the slice under the density at the chain's place, an interval of one width that has the place at a random
-// point of it, and how the expansions are shared between its ends.
-func (c Slice) around(k rng.Key, s SliceState) Interval {
+// newInterval draws the slice level, places an interval of one width at random around the current position, and splits
+// the expansion budget between its ends.
+func (c Slice) newInterval(k rng.Key, s SliceState) Interval {
 	k = k.With(rng.PurposeTrajectory).At(s.Axis)
 	first, second := k.Block(tensor.In(s.Axis, int32(0))), k.Block(tensor.In(s.Axis, int32(1)))
 	low := uniform(s.Width, first[2], first[3]).Mul(s.Width).Neg()
@@ -98,16 +98,17 @@ func (c Slice) around(k rng.Key, s SliceState) Interval {
 	above := below.Neg().Add(c.MaxExpansions - 1)
 	return Interval{
 		Low: low, High: low.Add(s.Width), Below: below, Above: above,
-		Level: uniform(s.Width, first[0], first[1]).Log().Add(s.Chain.LogDensity), Next: next(below, above),
+		Level: uniform(s.Width, first[0], first[1]).Log().Add(s.Chain.LogDensity), Next: nextProbe(below, above),
 	}
 }
 
-// next returns what is to be looked at of an interval that may still grow so often at its ends.
-func next(below, above tensor.Value) tensor.Value {
+// nextProbe returns the point to test next, given the expansions remaining at each end.
+func nextProbe(below, above tensor.Value) tensor.Value {
 	return tensor.Select(below.Gt(0), sliceBelow, tensor.Select(above.Gt(0), sliceAbove, tensor.In(below, int32(sliceWithin))))
 }
 
-// Tick evaluates the density at a point of the axis and changes the interval, or takes the point and goes on to the next axis.
+// Tick evaluates the density at one point on the axis. It then resizes the interval, or accepts the point and moves to
+// the next axis.
 func (c Slice) Tick(k rng.Key, t Target, e bundle.Env, p Params, s SliceState) (SliceState, tensor.Value) {
 	i := s.Interval
 	words := k.With(rng.PurposeProposal).At(s.Steps).Block(tensor.In(s.Steps, int32(0)))
@@ -116,22 +117,22 @@ func (c Slice) Tick(k rng.Key, t Target, e bundle.Env, p Params, s SliceState) (
 	offset := tensor.Select(within, drawn, tensor.Select(i.Next.Eq(sliceBelow), i.Low, i.High))
 	dim := s.Chain.Position.Dim(0)
 	axis := tensor.Select(tensor.Iota(tensor.I32, 0, dim).Eq(s.Axis), offset, 0.0)
-	leaf := arrive(t, e, s.Chain.Position.Add(p.Metric.velocity(axis)))
-	in := leaf.LogDensity.Ge(i.Level) // not where it is NaN
+	leaf := evalPoint(t, e, s.Chain.Position.Add(p.Metric.velocity(axis)))
+	in := leaf.LogDensity.Ge(i.Level) // false for NaN
 	s.Steps = s.Steps.Add(1)
 	taken := within.And(in)
 	s = tensor.Cond(taken,
 		func() SliceState {
 			s := s
 			s.Chain, s.Axis = leaf, s.Axis.Add(1)
-			s.Interval = c.around(k, s)
+			s.Interval = c.newInterval(k, s)
 			return s
 		},
 		func() SliceState { return s.resize(within, in, offset) })
 	return s, taken.And(s.Axis.Ge(dim))
 }
 
-// resize changes the interval after a look at one of its ends, or at a point of it that isn't in the slice.
+// resize updates the interval after testing one of its ends, or after rejecting a point inside it.
 func (s SliceState) resize(within, in, offset tensor.Value) SliceState {
 	i := s.Interval
 	below, above := i.Next.Eq(sliceBelow), i.Next.Eq(sliceAbove)
@@ -140,17 +141,17 @@ func (s SliceState) resize(within, in, offset tensor.Value) SliceState {
 	over := within.And(offset.Lt(0.0).Not())
 	s.Interval.Low = tensor.Select(under, offset, tensor.Select(growsBelow, i.Low.Sub(s.Width), i.Low))
 	s.Interval.High = tensor.Select(over, offset, tensor.Select(growsAbove, i.High.Add(s.Width), i.High))
-	// An end that doesn't lie in the slice is left alone from then on.
+	// An end outside the slice stops expanding.
 	s.Interval.Below = tensor.Select(below, tensor.Select(in, i.Below.Sub(1), 0), i.Below)
 	s.Interval.Above = tensor.Select(above, tensor.Select(in, i.Above.Sub(1), 0), i.Above)
-	s.Interval.Next = next(s.Interval.Below, s.Interval.Above)
+	s.Interval.Next = nextProbe(s.Interval.Below, s.Interval.Above)
 	s.Expansions = s.Expansions.Add(growsBelow.Or(growsAbove).Convert(tensor.I32))
 	s.Contractions = s.Contractions.Add(within.Convert(tensor.I32))
 	return s
 }
 
-// End returns the state between steps and what the step was like. AcceptanceRate is the share of expansions among the changes of
-// intervals, which falls as the width grows.
+// End finishes the transition. AcceptanceRate is the fraction of interval changes that were expansions, which decreases
+// with the width.
 func (c Slice) End(s SliceState) (SliceState, Info) {
 	float := func(n tensor.Value) tensor.Value { return n.Convert(s.Width.DType()) }
 	grown := float(s.Expansions).Add(0.5)

@@ -7,8 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestRows has the table of NumPyro's _leaf_idx_to_ckpt_idxs.
-func TestRows(t *testing.T) {
+// TestCheckpointRows uses the table of NumPyro's _leaf_idx_to_ckpt_idxs.
+func TestCheckpointRows(t *testing.T) {
 	want := [][2]int{{1, 0}, {0, 0}, {2, 1}, {0, 1}, {2, 1}, {1, 1}, {3, 2}, {0, 2}, {2, 1}, {1, 1}, {3, 2}, {1, 2}, {3, 2}, {2, 2}, {4, 3}, {0, 3}}
 	f := traceFunc(t, []*tensor.Array{i32(0)}, func(v []tensor.Value) []tensor.Value {
 		low, high := kernels.Rows(v[0])

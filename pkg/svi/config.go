@@ -13,7 +13,7 @@ const (
 	GuideNormal         = "normal"
 	GuideMultivariate   = "multivariate"
 	GuideLowRank        = "low-rank"
-	GuideBatched        = "batched-multivariate" // for each row of a plate
+	GuideBatched        = "batched-multivariate" // one covariance per row of a plate
 	GuideBatchedLowRank = "batched-low-rank"
 	GuideIAF            = "iaf"
 	GuideBNAF           = "bnaf"
@@ -24,14 +24,14 @@ const (
 	GuideStein          = "stein"
 	GuideSVGD           = "svgd"
 	GuideASVGD          = "asvgd"
-	GuideList           = "list" // those of Config.GuideSites
+	GuideList           = "list" // several guides, listed in Config.GuideSites
 	GuideDelta          = "delta"
 	GuideLaplace        = "laplace"
 	GuidePathfinder     = "pathfinder"
 	GuideOwn            = "own" // written in the modelling language
 )
 
-// Guides returns all of them.
+// Guides returns the names of all guides.
 func Guides() []string {
 	return []string{
 		GuideNormal, GuideMultivariate, GuideLowRank, GuideBatched, GuideBatchedLowRank, GuideIAF, GuideBNAF, GuideCoupling, GuideDAIS, GuideSurrogateDAIS, GuideSemiDAIS,
@@ -39,31 +39,32 @@ func Guides() []string {
 	}
 }
 
-// These stand in the place of an optimiser where a fit takes no stochastic gradients. Marquardt is that of GuideCoupling.
+// Optimisers of the fits that use no stochastic gradients. Marquardt (Levenberg-Marquardt) is for GuideCoupling.
 const (
 	LBFGS     = "lbfgs"
 	Marquardt = "marquardt"
 )
 
-// StartInit has a guide begin at the chain's start. With GuidePathfinder it begins where a path from there leads.
+// StartInit starts a guide at the chain's initial position. With GuidePathfinder it starts from a Pathfinder run
+// instead.
 const StartInit = "init"
 
-// What becomes of the model's parameters without a prior.
+// How a fit treats the model's parameters that have no prior.
 const (
 	ParamsFitted = "fitted"
 	ParamsFixed  = "fixed"
 )
 
-// Config chooses a fit. What is zero is left to Complete.
+// Config configures a fit. Complete replaces zero values by defaults.
 type Config struct {
 	Guide        string
 	Steps        int
 	Importance   int    // Fit.Candidates
-	GuideSites   string // names, separated by commas; of GuideList "guide: name name, guide: name"
+	GuideSites   string // comma-separated names; for GuideList, "guide: name name, guide: name"
 	Paths        int
 	GuideRank    int
 	Flows        int
-	Hidden       int // units of a flow's layer; of BNAF for each coordinate; Coupling.Terms
+	Hidden       int // hidden units per layer of a flow (per coordinate for BNAF), or Coupling.Terms
 	GuideStart   string
 	Optimiser    string
 	LearningRate float64
@@ -74,11 +75,11 @@ type Config struct {
 	Particles    int
 	Annealing    int // DAIS.Steps
 	Params       string
-	Stein        string // the kernel of Stein's particles. GuideOwn has these only with one
+	Stein        string // the Stein kernel; setting it turns GuideOwn into a Stein mixture
 }
 
-// Words returns the legal values of those fields that have a few, by the names that errors have for them.
-func Words() map[string][]string {
+// Choices returns the valid values of the enumerated fields, keyed by flag name.
+func Choices() map[string][]string {
 	return map[string][]string{
 		"guide": Guides(), "guide-start": {GuidePathfinder, StartInit}, "optimiser": append(texts(Optimisers()), LBFGS, Marquardt), "schedule": texts(Schedules()), "loss": texts(Losses()),
 		"params": {ParamsFitted, ParamsFixed},
@@ -98,25 +99,25 @@ func (c Config) is(guides ...string) bool {
 
 func (c Config) flow() bool { return c.has(GuideIAF, GuideBNAF) }
 
-// Anneals reports whether the guide is one of DAIS.
+// Anneals reports whether the guide is a DAIS variant.
 func (c Config) Anneals() bool { return c.is(GuideDAIS, GuideSurrogateDAIS, GuideSemiDAIS) }
 
-// Atoms reports whether the guide is several points.
+// Atoms reports whether the guide is a set of point masses (SVGD).
 func (c Config) Atoms() bool { return c.is(GuideSVGD, GuideASVGD) }
 
 func (c Config) stein() bool { return c.is(GuideStein) || c.Atoms() || c.is(GuideOwn) && c.Stein != "" }
 
-// scored reports whether the guide is Scored, and has noise in its gradient that this takes away.
+// scored reports whether the guide is Scored and benefits from the path derivative estimator.
 func (c Config) scored() bool {
 	return !c.flow() && !c.Anneals() && !c.stein() && !c.is(GuideDelta, GuideOwn)
 }
 
-// FitsParams reports whether the model's parameters without a prior are fitted.
+// FitsParams reports whether the model's parameters without a prior are optimised.
 func (c Config) FitsParams() bool {
 	return c.Params != ParamsFixed && !c.is(GuidePathfinder, GuideCoupling)
 }
 
-// Subsamples reports whether the fit reads the subsamples that a model's plates ask for, and not all rows.
+// Subsamples reports whether the fit uses the minibatches that the model's plates request, instead of all rows.
 func (c Config) Subsamples() bool { return c.Stochastic() && !c.is(GuideDAIS) }
 
 // Stochastic reports whether the fit is an Ascent.
@@ -124,22 +125,22 @@ func (c Config) Stochastic() bool {
 	return !c.is(GuideLaplace, GuidePathfinder, GuideCoupling) && !(c.is(GuideDelta) && cmp.Or(c.Optimiser, LBFGS) == LBFGS)
 }
 
-// Validate returns an error that joins all problems: words that there are not, and choices that the others leave no room for.
+// Validate reports all unknown values and conflicting settings, joined in one error.
 func (c Config) Validate() error {
 	var problems []error
-	words := Words()
+	words := Choices()
 	for _, w := range [][2]string{{"guide", c.Guide}, {"guide-start", c.GuideStart}, {"optimiser", c.Optimiser}, {"schedule", c.Schedule}, {"loss", c.Loss}, {"params", c.Params}} {
 		if w[1] != "" && !slices.Contains(words[w[0]], w[1]) {
 			problems = append(problems, fmt.Errorf("--%s %s: want one of %s", w[0], w[1], strings.Join(words[w[0]], ", ")))
 		}
 	}
-	if _, err := kernelsOf(c.Stein); err != nil {
+	if _, err := parseKernels(c.Stein); err != nil {
 		problems = append(problems, err)
 	}
-	if _, err := c.asked(); err != nil {
+	if _, err := c.requestedGroups(); err != nil {
 		return errors.Join(append(problems, err)...)
 	}
-	for _, x := range append(c.ofGuide(), c.ofSearch()...) {
+	for _, x := range append(c.guideConflicts(), c.optimiserConflicts()...) {
 		if x.wrong {
 			problems = append(problems, fmt.Errorf("--%s: %s", x.name, x.why))
 		}
@@ -147,14 +148,14 @@ func (c Config) Validate() error {
 	return errors.Join(problems...)
 }
 
-// conflict is a setting that may be wrong, given the others.
+// conflict is a check of one setting against the others.
 type conflict struct {
 	wrong     bool
 	name, why string
 }
 
-// ofGuide returns those of the settings that say what the guide is.
-func (c Config) ofGuide() []conflict {
+// guideConflicts checks the settings that define the guide.
+func (c Config) guideConflicts() []conflict {
 	ranked := c.has(GuideLowRank, GuideBatchedLowRank)
 	return []conflict{
 		{c.GuideSites != "" && !c.is(GuideMultivariate, GuideBatched, GuideList) && !ranked && !c.flow(), "guide-sites", "want --guide multivariate, low-rank, one of them batched, iaf, bnaf or list with it"},
@@ -162,25 +163,25 @@ func (c Config) ofGuide() []conflict {
 		{c.GuideRank != 0 && !ranked, "guide-rank", "want --guide low-rank or batched-low-rank with it"},
 		{c.Flows != 0 && !c.flow(), "flows", "want --guide iaf or bnaf with it"},
 		{c.Hidden != 0 && !c.flow() && !c.is(GuideCoupling), "hidden", "want --guide iaf, bnaf or coupling with it"},
-		{c.is(GuideCoupling) && !slices.Contains([]int{0, plainTerms, allTerms}, c.Hidden), "hidden", "a coordinate of coupling has 4 or 5 terms"},
+		{c.is(GuideCoupling) && !slices.Contains([]int{0, plainTerms, allTerms}, c.Hidden), "hidden", "coupling has 4 or 5 terms per coordinate"},
 		{c.Annealing != 0 && !c.Anneals(), "annealing", "want --guide dais, surrogate-dais or semi-dais with it"},
-		{c.Importance > 1 && c.is(GuideDelta), "importance", "the guide delta is one point, which has no weights: take --guide laplace"},
-		{c.Importance > 1 && c.Atoms(), "importance", "the guide " + c.Guide + " is points, which have no weights: take --guide stein"},
-		{c.Stein != "" && !c.stein(), "stein", "want --guide stein, svgd or asvgd with it, or a guide of the model's own"},
-		{c.repels(ProbabilityProduct) && c.stein() && !c.is(GuideStein), "stein", ProbabilityProduct + " compares normal distributions: want --guide stein with it"},
-		{c.Particles == 1 && c.stein(), "particles", "one has nobody to repel it: want at least 2"},
-		{c.Particles > mostStein && c.stein(), "particles", fmt.Sprintf("a step compares each with all others: want at most %d", mostStein)},
-		{c.Params == ParamsFitted && c.is(GuidePathfinder, GuideCoupling), "params", c.Guide + " has a distribution for all that it moves: take another guide"},
+		{c.Importance > 1 && c.is(GuideDelta), "importance", "the guide delta is a point estimate, which has no importance weights: use --guide laplace"},
+		{c.Importance > 1 && c.Atoms(), "importance", "the guide " + c.Guide + " is a set of points, which have no importance weights: use --guide stein"},
+		{c.Stein != "" && !c.stein(), "stein", "want --guide stein, svgd or asvgd with it, or a custom guide"},
+		{c.usesKernel(ProbabilityProduct) && c.stein() && !c.is(GuideStein), "stein", ProbabilityProduct + " compares normal distributions: want --guide stein with it"},
+		{c.Particles == 1 && c.stein(), "particles", "Stein methods need at least 2 particles"},
+		{c.Particles > maxSteinParticles && c.stein(), "particles", fmt.Sprintf("each step compares all pairs: want at most %d", maxSteinParticles)},
+		{c.Params == ParamsFitted && c.is(GuidePathfinder, GuideCoupling), "params", c.Guide + " cannot make point estimates: use another guide"},
 	}
 }
 
-// ofSearch returns those of the settings that say how it is found.
-func (c Config) ofSearch() []conflict {
+// optimiserConflicts checks the settings that control the optimisation.
+func (c Config) optimiserConflicts() []conflict {
 	guide, ascent, search := cmp.Or(c.Guide, GuideNormal), c.Stochastic(), LBFGS
 	if c.is(GuideCoupling) {
 		search = Marquardt
 	}
-	climbs := fmt.Sprintf("the guide %s is found by %s, which has no such setting: leave it out", guide, search)
+	climbs := fmt.Sprintf("the guide %s is fitted by %s, which has no such setting: remove it", guide, search)
 	return []conflict{
 		{c.Optimiser == LBFGS && ascent, "optimiser", "lbfgs is for the guides delta, laplace and pathfinder: the gradients of " + guide + " are noisy"},
 		{c.Optimiser == Marquardt && ascent, "optimiser", "marquardt is for the guide coupling"},
@@ -191,14 +192,14 @@ func (c Config) ofSearch() []conflict {
 		{c.Loss != "" && !ascent, "loss", climbs},
 		{c.GuideStart != "" && !ascent, "guide-start", climbs},
 		{c.Particles != 0 && !ascent && !c.is(GuidePathfinder), "particles", climbs},
-		{ascent && c.Steps == 0 && c.Schedule != "" && c.Schedule != string(Plateau), "schedule", c.Schedule + " has no end of its own: want --steps with it"},
-		{ascent && c.Loss == string(Path) && !c.scored(), "loss", "path is for normal guides: take trace"},
-		{ascent && slices.Contains([]Loss{MeanField, Graph, Enum}, Loss(c.Loss)) && !c.is(GuideOwn), "loss", c.Loss + " is for a guide of the model's own: with the others discrete sites are summed out, and trace or path will do"},
-		{c.Loss == string(Renyi) && c.stein(), "loss", "Stein's particles follow the ELBO: leave it out"},
-		{c.GuideStart == GuidePathfinder && c.is(GuideOwn), "guide-start", "a guide of the model's own begins with the first values of its parameters: leave it out"},
-		{c.Schedule == string(Plateau) && c.is(GuideASVGD), "schedule", "the loss of asvgd rises and falls with its cycles, and has no plateau: take cosine"},
+		{ascent && c.Steps == 0 && c.Schedule != "" && c.Schedule != string(Plateau), "schedule", c.Schedule + " has no stopping rule: want --steps with it"},
+		{ascent && c.Loss == string(Path) && !c.scored(), "loss", "path is for normal guides: use trace"},
+		{ascent && slices.Contains([]Loss{MeanField, Graph, Enum}, Loss(c.Loss)) && !c.is(GuideOwn), "loss", c.Loss + " is for custom guides: the others marginalise discrete sites, so use trace or path"},
+		{c.Loss == string(Renyi) && c.stein(), "loss", "Stein methods use the ELBO: remove it"},
+		{c.GuideStart == GuidePathfinder && c.is(GuideOwn), "guide-start", "a custom guide starts from the initial values of its parameters: remove it"},
+		{c.Schedule == string(Plateau) && c.is(GuideASVGD), "schedule", "the loss of asvgd rises and falls with its cycles, and has no plateau: use cosine"},
 		{c.Alpha != 0 && c.Loss != string(Renyi), "alpha", "want --loss renyi with it"},
-		{c.Alpha == 1, "alpha", "at 1 Rényi's bound is the ELBO: take --loss trace"},
-		{c.Loss == string(Renyi) && c.Particles == 1, "particles", "Rényi's bound of one particle is the ELBO: want at least 2"},
+		{c.Alpha == 1, "alpha", "the Rényi bound of order 1 is the ELBO: use --loss trace"},
+		{c.Loss == string(Renyi) && c.Particles == 1, "particles", "the Rényi bound with one particle is the ELBO: want at least 2"},
 	}
 }

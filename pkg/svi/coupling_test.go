@@ -10,13 +10,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
-// TestCoupling: the density is that of the noise over the Jacobian's determinant, and noiseOf undoes Draw.
+// TestCoupling checks the change-of-variables density, and that noiseOf inverts Draw.
 func TestCoupling(t *testing.T) {
 	const d = 5
 	g := Coupling{Order: []int{4, 0, 1, 2, 3}, Stages: []int{1, 2, 2}, Terms: allTerms}
 	f := traced(t, []int{g.Size(), d}, func(v []tensor.Value) []tensor.Value {
 		position, density := g.Draw(v[0], v[1])
-		return []tensor.Value{position, density.Sub(standard(v[1])), g.noiseOf(v[0], position)}
+		return []tensor.Value{position, density.Sub(stdNormalLogDensity(v[1])), g.noiseOf(v[0], position)}
 	})
 	params, noise := anywhere(1, g.Size()), anywhere(2, d)
 	var jacobian [][]float64
@@ -42,18 +42,18 @@ func TestStages(t *testing.T) {
 	}
 }
 
-// TestBeyondTheDraws: x is Normal(mu, exp u), and is observed as 2 with an error of 1. Positions within ±1, which are not the posterior's, give a flow that has
-// its conditional distribution also where exp u is 150 times as small.
-func TestBeyondTheDraws(t *testing.T) {
+// TestCouplingExtrapolates fits x ~ Normal(mu, exp u), observed as 2 with unit error, at arbitrary positions within ±1.
+// The flow must match the conditional of x even where exp u is 150 times smaller.
+func TestCouplingExtrapolates(t *testing.T) {
 	const n, u, mu = 60, -6.0, 0.3
 	g := Coupling{Order: []int{0, 1, 2}, Stages: []int{2, 1}, Terms: allTerms}
 	noise := traced(t, []int{3 * n}, func(v []tensor.Value) []tensor.Value {
 		positions := v[0].Reshape(n, 3).Mul(2)
 		_, gradients := grad.Of(func(p tensor.Value) tensor.Value {
 			u, mu, x := p.Slice(1, 0, 1), p.Slice(1, 1, 2), p.Slice(1, 2, 3)
-			return standard(joined(u, mu, x.Sub(mu).Div(u.Exp()), x.Sub(2))).Sub(u.Sum())
+			return stdNormalLogDensity(ravel(u, mu, x.Sub(mu).Div(u.Exp()), x.Sub(2))).Sub(u.Sum())
 		}, positions)
-		params, _ := g.matched(positions, gradients)
+		params, _ := g.scoreMatch(positions, gradients)
 		variance := 1 / (math.Exp(-2*u) + 1)
 		return []tensor.Value{g.noiseOf(params, tensor.In(params, []float64{u, mu, variance*(mu*math.Exp(-2*u)+2) + math.Sqrt(variance)}))}
 	})(anywhere(1, 3*n))[0][2]
@@ -62,8 +62,8 @@ func TestBeyondTheDraws(t *testing.T) {
 	}
 }
 
-// TestSlopes: the derivatives that a regression goes by are those of its errors.
-func TestSlopes(t *testing.T) {
+// TestRegressionJacobian checks the regression's derivatives against those of its errors.
+func TestRegressionJacobian(t *testing.T) {
 	for _, terms := range []int{plainTerms, allTerms} {
 		f := traced(t, []int{terms}, func(v []tensor.Value) []tensor.Value {
 			c := column{Values: filled(v[0], 0.7, 1), Gradients: filled(v[0], -1.3, 1), First: filled(v[0], 0, terms, 1)}
@@ -79,7 +79,7 @@ func TestSlopes(t *testing.T) {
 	}
 }
 
-// TestRecorded: a flow that was stored without its number of terms has four.
+// TestRecorded checks that a flow stored without its number of terms has four.
 func TestRecorded(t *testing.T) {
 	m := manifestOf(3)
 	if c, err := (Config{Guide: GuideCoupling, Optimiser: Marquardt}).Recorded().Complete(m, false); err != nil || c.Map(m).Size() != 3*(2+4) {

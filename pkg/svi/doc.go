@@ -1,5 +1,25 @@
-// Package svi fits a guide to a posterior, as traced code: by stochastic variational inference, at a mode, or by Pathfinder.
+// Package svi approximates a posterior by optimisation: stochastic variational inference (SVI), maximum a posteriori
+// estimation, the Laplace approximation and Pathfinder. All of it is traced code, compiled together with the log
+// density.
 //
-// A fit is a kernel, Fit: its warmup is the search of a Method, and its draws are those of what the search found. A Guide is a family of distributions on
-// unconstrained space, each of which is a map of standard normal noise. So a fitted guide is also a change of coordinates for a sampler.
+// A fit runs as a kernel, [Fit]. Its warmup is the optimisation, carried out by a [Method], and its draws come from the
+// fitted approximation, optionally with importance resampling. [Config] selects a method and resolves its defaults.
+//
+// # Methods
+//
+// [Ascent] maximises the evidence lower bound (ELBO) with reparameterised stochastic gradients, as in ADVI (Kucukelbir
+// et al. 2017) and NumPyro's SVI. [Mode] finds the posterior mode by L-BFGS, and [Laplace] adds the Hessian there.
+// [Pathfinder] follows Zhang et al. (2022). [Pilot] fits a normalising flow to MCMC draws and gradients by minimising
+// the Fisher divergence.
+//
+// # Guides
+//
+// A [Guide] (NumPyro's term) is a variational family on unconstrained space, written as a transformation of standard
+// normal noise. The families are mean-field ([Normal]), full-rank ([Multivariate]) and [LowRank] normals, the
+// normalising flows [IAF] and [BNAF], annealed importance sampling ([DAIS]), [Stein] mixtures, and guides that the user
+// writes ([Custom]). A fitted guide that is a bijection can also reparameterise the model for a sampler: see
+// [Transport].
+//
+// Comments give the type and shape of a traced value as f[D] (a float vector with one element per dimension) or i32[]
+// (an integer scalar).
 package svi

@@ -10,61 +10,66 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Method is a search for a distribution that is like the posterior. It wants the density at one place after another. S is its state, a struct of Values.
-type Method[S Searching] interface {
-	// Init returns the state of a search that begins at a position f[D], which it wants first.
+// Method is an algorithm that fits an approximation to the posterior. It has an ask-and-tell interface: it asks for the
+// density at one position at a time. S is its state, a struct of Values.
+type Method[S MethodState] interface {
+	// Init returns the initial state for a starting position f[D], which is also the first position it asks for.
 	Init(position tensor.Value) S
-	// Tell returns the state after the density at Course.Next is known. The key is another one each time.
+	// Tell advances the state, given the density at Progress.Next. Each call gets a different key.
 	Tell(k rng.Key, at Evaluation, s S) S
-	// Fitted returns the parameters of what was found, f[Map().Size()].
+	// Fitted returns the parameters of the current approximation, f[Map().Size()].
 	Fitted(s S) tensor.Value
-	// Map returns what they are the parameters of.
+	// Map returns the map that these parameters belong to.
 	Map() Map
 }
 
-// Searching is the state of a Method.
-type Searching interface{ Status() Course }
+// MethodState is the state of a Method.
+type MethodState interface{ Status() Progress }
 
-// Course is how far a search has come.
-type Course struct {
-	Next    tensor.Value // f[D], where it wants the density
-	Loss    tensor.Value // f[], the latest; not finite where there is none
+// Progress is the status of a Method.
+type Progress struct {
+	Next    tensor.Value // f[D], the position to evaluate next
+	Loss    tensor.Value // f[], the latest loss; not finite if there is none
 	Steps   tensor.Value // i32[]
-	Skipped tensor.Value // i32[], steps that were left out since loss or gradient were not finite
+	Skipped tensor.Value // i32[], steps skipped for a non-finite loss or gradient
 	Done    tensor.Value // bool[]
-	Settled tensor.Value // bool[]: more steps would gain nothing
+	Settled tensor.Value // bool[]: the fit has converged
 }
 
-func courseFrom(position tensor.Value) Course {
+func newProgress(position tensor.Value) Progress {
 	count, no := tensor.In(position, int32(0)), tensor.In(position, false)
-	return Course{Next: position, Loss: filled(position, math.NaN()), Steps: count, Skipped: count, Done: no, Settled: no}
+	return Progress{Next: position, Loss: filled(position, math.NaN()), Steps: count, Skipped: count, Done: no, Settled: no}
 }
 
-// Evaluation is the log density f[] at a position and its gradient f[D], with the environment that they were computed in.
+// Evaluation is the log density f[] and its gradient f[D] at a position, with the environment they were computed in.
 type Evaluation struct {
 	LogDensity, Gradient tensor.Value
 	Env                  bundle.Env
-	// At evaluates the density elsewhere. It is for a method that is Fit.Alone, which gets nothing else.
+	// At evaluates the density at any position. With Fit.Alone it is set instead of LogDensity and Gradient.
 	At func(position tensor.Value) (logDensity, gradient tensor.Value)
 }
 
-// Fit is the kernel of a method. Warmup has Rounds transitions, in which the search is made: they grow longer, so that Steps steps are done at the end of the
-// last. Once the search is done they take one tick each.
-type Fit[S Searching] struct {
+// Fit runs a Method as a kernel. The optimisation takes place during warmup, in Rounds transitions of increasing length
+// that add up to Steps steps. Once it is done, each remaining round takes one tick.
+type Fit[S MethodState] struct {
 	Method        Method[S]
 	Rounds, Steps int
-	// Candidates is how many draws of the guide a transition makes. From 2 on it chooses among them and the last draw by their importance, which leaves
-	// the posterior invariant. Source: Andrieu, Lee & Vihola (2018), "Uniform ergodicity of the iterated conditional SMC", section 2.
+	// Candidates is the number of draws from the guide per transition. With 2 or more, the transition resamples among
+	// them and the previous draw by importance weight (iterated sampling importance resampling), which leaves the
+	// posterior invariant. Source: Andrieu, Lee & Vihola (2018), "Uniform ergodicity of the iterated conditional SMC",
+	// section 2.
 	Candidates int
-	// Plates are those that the target takes a subsample of.
+	// Plates are the plates that the target subsamples.
 	Plates []bundle.PlateInfo
-	// Point says that the guide has no density, so that its draws have no weights.
+	// Point says that the guide is a point mass, so its draws have no importance weights.
 	Point bool
-	// Atoms says the same of a guide that is several points.
+	// Atoms says the same of a guide made of several point masses.
 	Atoms bool
-	// Alone says that the method evaluates the density itself, and wants it nowhere. A round then ends with a tick that draws from what it has found so far.
+	// Alone says that the method evaluates the density itself, through Evaluation.At. Each round then ends with a tick
+	// that draws from the current approximation.
 	Alone bool
-	// Asks says that the kernel is within kernels.Asking, which wants one evaluation a tick, outside of all branches.
+	// Asks says that the kernel runs inside kernels.External, which requires exactly one evaluation per tick, outside
+	// all branches.
 	Asks bool
 }
 
@@ -77,40 +82,41 @@ func Statistics() []tensor.Param {
 	return out
 }
 
-// State is a chain under Fit.
-type State[S Searching] struct {
-	Fitted tensor.Value // of Method.Fitted. It is the first part of a checkpoint, where those look for it who want the guide.
+// State is the state of Fit.
+type State[S MethodState] struct {
+	Fitted tensor.Value // from Method.Fitted. It must stay first: readers of a checkpoint find the guide there.
 	Search S
-	Shown  Shown
+	Shown  ProgressReport
 	Chain  kernels.Point
 
-	Told       tensor.Value // u32[], evaluations of the search
-	Ticks      tensor.Value // i32[], of the transition
-	Sum, Count tensor.Value // f[], of the transition's losses that are finite
-	// Logarithms of importance weights, f[]: of the chain's place, of all that the transition has seen, and of its first candidate.
+	Told       tensor.Value // u32[], evaluations passed to the method
+	Ticks      tensor.Value // i32[], ticks in this transition
+	Sum, Count tensor.Value // f[], sum and count of this transition's finite losses
+	// Log importance weights, f[]: of the current point, of all candidates in this transition together, and of its
+	// first candidate.
 	Weight, Total, First tensor.Value
 	Moved                tensor.Value // bool[]
 }
 
-// Shown is what people are told of a fit while it goes on.
-type Shown struct {
-	Loss  tensor.Value // f[], the mean of the last round that had steps
+// ProgressReport is what the progress display shows of a running fit.
+type ProgressReport struct {
+	Loss  tensor.Value // f[], mean over the last round that had steps
 	Steps tensor.Value // i32[]
 }
 
-// Current returns the chain's place.
+// Current returns the chain's current point.
 func (s State[S]) Current() kernels.Point { return s.Chain }
 
-// Init returns the state of a fit that begins at a position.
+// Init returns the state of a fit that starts at a position.
 func (f Fit[S]) Init(t kernels.Target, e bundle.Env, position tensor.Value) State[S] {
 	zero, none, count := filled(position, 0), filled(position, math.NaN()), tensor.In(position, int32(0))
 	return f.Refresh(t, e, State[S]{
-		Fitted: filled(position, 0, f.Method.Map().Size()), Search: f.Method.Init(position), Shown: Shown{none, count}, Chain: kernels.Point{Position: position},
+		Fitted: filled(position, 0, f.Method.Map().Size()), Search: f.Method.Init(position), Shown: ProgressReport{none, count}, Chain: kernels.Point{Position: position},
 		Told: count.Convert(tensor.U32), Ticks: count, Sum: zero, Count: zero, Weight: filled(position, math.Inf(-1)), Total: zero, First: none, Moved: tensor.In(position, false),
 	})
 }
 
-// Refresh recomputes the log density and gradient, where there are subsamples of the first that the seed 0 has.
+// Refresh recomputes the log density and gradient. For subsampled plates it uses the first minibatch of seed 0.
 func (f Fit[S]) Refresh(t kernels.Target, e bundle.Env, s State[S]) State[S] {
 	zero := tensor.ZerosLike(s.Told)
 	e.Index = subsamples(rng.Key{Seed: zero.Convert(tensor.U64), Chain: zero, Draw: zero}, f.Plates)
@@ -118,32 +124,32 @@ func (f Fit[S]) Refresh(t kernels.Target, e bundle.Env, s State[S]) State[S] {
 	return s
 }
 
-// Begin starts a round, or a draw.
+// Begin starts a round or a draw.
 func (f Fit[S]) Begin(_ rng.Key, _ kernels.Target, _ bundle.Env, _ kernels.Params, s State[S]) State[S] {
 	s.Ticks, s.Sum, s.Count = tensor.ZerosLike(s.Ticks), tensor.ZerosLike(s.Sum), tensor.ZerosLike(s.Count)
 	s.Total, s.Moved = s.Weight, tensor.ZerosLike(s.Moved)
 	return s
 }
 
-// candidate is a place with the guide's log density there.
+// candidate is a position with the guide's log density.
 type candidate struct{ Position, LogDensity tensor.Value }
 
-// ticked is a state, and whether its transition is done.
-type ticked[S Searching] struct {
+// tickResult is the state after a tick, and whether the transition is done.
+type tickResult[S MethodState] struct {
 	State State[S]
 	Done  tensor.Value
 }
 
-// Tick evaluates the target where the search wants it, or at a draw of the guide.
+// Tick evaluates the target at the position that the method asks for, or at a draw from the guide.
 func (f Fit[S]) Tick(k rng.Key, t kernels.Target, e bundle.Env, _ kernels.Params, s State[S]) (State[S], tensor.Value) {
 	course := s.Search.Status()
 	e.Index = f.rows(k, e, course, 0)
 	if f.Alone {
-		out := tensor.Cond(e.Warming.And(f.over(k, course).Not()), func() ticked[S] {
+		out := tensor.Cond(e.Warming.And(f.roundDone(k, course).Not()), func() tickResult[S] {
 			s := f.tell(k, Evaluation{Env: e, At: func(x tensor.Value) (_, _ tensor.Value) { return t.At(e, x) }}, s)
 			s.Ticks = s.Ticks.Add(1)
-			return ticked[S]{s, tensor.In(s.Ticks, false)}
-		}, func() ticked[S] { return f.drawAlone(k, t, e, s) })
+			return tickResult[S]{s, tensor.In(s.Ticks, false)}
+		}, func() tickResult[S] { return f.drawAlone(k, t, e, s) })
 		return out.State, out.Done
 	}
 	c := tensor.Cond(e.Warming,
@@ -152,33 +158,34 @@ func (f Fit[S]) Tick(k rng.Key, t kernels.Target, e bundle.Env, _ kernels.Params
 	at := f.evaluate(t, e, c.Position, s)
 	s.Ticks = s.Ticks.Add(1)
 	out := tensor.Cond(e.Warming,
-		func() ticked[S] { return f.search(k, e, at, s) },
-		func() ticked[S] { return f.weigh(k, at, c.LogDensity, s) })
+		func() tickResult[S] { return f.optimize(k, e, at, s) },
+		func() tickResult[S] { return f.resample(k, at, c.LogDensity, s) })
 	return out.State, out.Done
 }
 
-// rows returns the subsamples of a step or a draw, or of one that comes so much later. The particles of a step see the same rows.
-func (f Fit[S]) rows(k rng.Key, e bundle.Env, c Course, later int) map[string]tensor.Value {
+// rows returns the minibatch of the current step or draw, or of a later one. All particles of a step use the same rows.
+func (f Fit[S]) rows(k rng.Key, e bundle.Env, c Progress, later int) map[string]tensor.Value {
 	k.Draw = tensor.Select(e.Warming, c.Steps.Convert(tensor.U32), k.Draw).Add(later)
 	return subsamples(k.At(e.Warming.Convert(tensor.I32)), f.Plates)
 }
 
-// drawAlone is a tick that ends a round of a method that is Alone, or one of sampling.
-func (f Fit[S]) drawAlone(k rng.Key, t kernels.Target, e bundle.Env, s State[S]) ticked[S] {
+// drawAlone is the tick that ends a round, or makes a draw, if Alone is set.
+func (f Fit[S]) drawAlone(k rng.Key, t kernels.Target, e bundle.Env, s State[S]) tickResult[S] {
 	old := s
-	s = tensor.Cond(e.Warming, func() State[S] { return f.found(old) }, func() State[S] { return old })
+	s = tensor.Cond(e.Warming, func() State[S] { return f.endRound(old) }, func() State[S] { return old })
 	c := f.draw(k, t, e, s)
 	at := kernels.Point{Position: c.Position, Gradient: s.Chain.Gradient}
 	at.LogDensity, _ = t.At(e, c.Position)
 	s.Ticks = s.Ticks.Add(1)
-	return tensor.Cond(e.Warming, func() ticked[S] {
+	return tensor.Cond(e.Warming, func() tickResult[S] {
 		s := s
 		s.Chain = at
-		return ticked[S]{s, tensor.In(s.Ticks, true)}
-	}, func() ticked[S] { return f.weigh(k, at, c.LogDensity, s) })
+		return tickResult[S]{s, tensor.In(s.Ticks, true)}
+	}, func() tickResult[S] { return f.resample(k, at, c.LogDensity, s) })
 }
 
-// evaluate returns the target at a position. A draw needs no gradient, and a point no second evaluation; the chain's gradient is then an old one.
+// evaluate evaluates the target at a position. Draws need no gradient, so they keep a stale one, and a point estimate
+// is evaluated only once.
 func (f Fit[S]) evaluate(t kernels.Target, e bundle.Env, position tensor.Value, s State[S]) kernels.Point {
 	whole := func() kernels.Point {
 		logDensity, gradient := t.At(e, position)
@@ -203,29 +210,29 @@ func (f Fit[S]) draw(k rng.Key, t kernels.Target, e bundle.Env, s State[S]) (c c
 	case mixture:
 		c.Position, c.LogDensity = m.choose(k.Fold(0), fitted, k.Normal(dim))
 	case framed:
-		at := occasion{env: e, key: k.Fold(1), at: func(x tensor.Value) (_, _ tensor.Value) { return t.At(e, x) }}
-		c.Position, c.LogDensity = m.on(at, fitted).Draw(fitted, k.Normal(dim))
+		at := drawContext{env: e, key: k.Fold(1), at: func(x tensor.Value) (_, _ tensor.Value) { return t.At(e, x) }}
+		c.Position, c.LogDensity = m.bind(at, fitted).Draw(fitted, k.Normal(dim))
 	default:
 		c.Position, c.LogDensity = m.Draw(fitted, k.Normal(dim))
 	}
 	return c
 }
 
-// search is the rest of a tick of warmup.
-func (f Fit[S]) search(k rng.Key, e bundle.Env, at kernels.Point, s State[S]) ticked[S] {
+// optimize completes a warmup tick.
+func (f Fit[S]) optimize(k rng.Key, e bundle.Env, at kernels.Point, s State[S]) tickResult[S] {
 	old := s
 	s = tensor.Cond(s.Search.Status().Done, func() State[S] { return old }, func() State[S] {
 		return f.tell(k, Evaluation{LogDensity: at.LogDensity, Gradient: at.Gradient, Env: e}, old)
 	})
-	done := f.over(k, s.Search.Status())
-	return ticked[S]{tensor.Cond(done, func() State[S] {
-		s := f.found(s)
+	done := f.roundDone(k, s.Search.Status())
+	return tickResult[S]{tensor.Cond(done, func() State[S] {
+		s := f.endRound(s)
 		s.Chain = at
 		return s
 	}, func() State[S] { return s }), done}
 }
 
-// tell goes on with the search, whose keys don't depend on how it is cut into rounds.
+// tell advances the method. Its keys do not depend on the division into rounds.
 func (f Fit[S]) tell(k rng.Key, at Evaluation, s State[S]) State[S] {
 	k.Draw = s.Told
 	s.Search, s.Told = f.Method.Tell(k.With(rng.PurposeGuide), at, s.Search), s.Told.Add(1)
@@ -235,21 +242,22 @@ func (f Fit[S]) tell(k rng.Key, at Evaluation, s State[S]) State[S] {
 	return s
 }
 
-// over reports whether the round of a key has had its steps.
-func (f Fit[S]) over(k rng.Key, c Course) tensor.Value {
+// roundDone reports whether the key's round has made its quota of steps.
+func (f Fit[S]) roundDone(k rng.Key, c Progress) tensor.Value {
 	round := k.Draw.Convert(tensor.I64).Add(1)
 	quota := round.Mul(round).Mul(int64(f.Steps)).Div(int64(f.Rounds) * int64(f.Rounds)).Max(round)
 	return c.Done.Or(c.Steps.Convert(tensor.I64).Ge(quota).And(round.Lt(int64(f.Rounds))))
 }
 
-// found returns the state with what the search has found by the end of a round.
-func (f Fit[S]) found(s State[S]) State[S] {
+// endRound publishes the current approximation and the round's mean loss.
+func (f Fit[S]) endRound(s State[S]) State[S] {
 	s.Fitted, s.Shown.Loss = f.Method.Fitted(s.Search), tensor.Select(s.Count.Gt(0), s.Sum.Div(s.Count), s.Shown.Loss)
 	return s
 }
 
-// weigh is the rest of a tick of sampling: the candidate replaces the chain's place with its share of the weights so far.
-func (f Fit[S]) weigh(k rng.Key, at kernels.Point, guide tensor.Value, s State[S]) ticked[S] {
+// resample completes a sampling tick. The candidate replaces the current point with probability equal to its share of
+// the weights so far.
+func (f Fit[S]) resample(k rng.Key, at kernels.Point, guide tensor.Value, s State[S]) tickResult[S] {
 	weight := at.LogDensity.Sub(guide)
 	weight = tensor.Select(weight.IsFinite(), weight, math.Inf(-1))
 	first := s.Ticks.Eq(1)
@@ -263,13 +271,13 @@ func (f Fit[S]) weigh(k rng.Key, at kernels.Point, guide tensor.Value, s State[S
 	}
 	s.Chain = tensor.Cond(take, func() kernels.Point { return at }, func() kernels.Point { return s.Chain })
 	s.Weight, s.Moved = tensor.Select(take, weight, s.Weight), s.Moved.Or(take)
-	return ticked[S]{s, s.Ticks.Ge(f.Candidates)}
+	return tickResult[S]{s, s.Ticks.Ge(f.Candidates)}
 }
 
-// End returns the state between transitions and what the transition was like.
+// End finishes the transition and returns its diagnostics.
 func (f Fit[S]) End(s State[S]) (State[S], kernels.Info) {
 	course, weight := s.Search.Status(), s.First
-	if f.Point || f.Atoms || len(f.Plates) > 0 { // the weight of a subsample says nothing of the guide
+	if f.Point || f.Atoms || len(f.Plates) > 0 { // a minibatch weight says nothing about the guide
 		weight = filled(weight, math.NaN())
 	}
 	return s, kernels.Info{
@@ -278,8 +286,8 @@ func (f Fit[S]) End(s State[S]) (State[S], kernels.Info) {
 	}
 }
 
-// subsamples returns rows of each plate: one of each of as many equal stretches of it as are wanted. Every row is expected equally often, so that a scaled sum
-// over them is unbiased, and the work doesn't depend on the size of the plate.
+// subsamples draws a stratified minibatch of each plate, one row from each of equally long strata. Every row has the
+// same expected count, so the scaled sum is unbiased, and the cost does not depend on the plate's size.
 func subsamples(k rng.Key, plates []bundle.PlateInfo) map[string]tensor.Value {
 	out := map[string]tensor.Value{}
 	for _, p := range plates {

@@ -8,55 +8,56 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// IAF is a chain of inverse autoregressive flows, each of which takes the coordinates in the other order than the one before. A flow shifts and scales each
-// coordinate by a masked network of the earlier ones, with two hidden layers and a direct connection. Source: Kingma, Salimans, Jozefowicz, Chen, Sutskever &
-// Welling (2016), "Improved variational inference with inverse autoregressive flow"; the masks are those of Germain, Gregor, Murray & Larochelle (2015), "MADE".
+// IAF is a stack of inverse autoregressive flows, with the coordinate order reversed between flows. Each flow shifts
+// and scales a coordinate by a masked network of the earlier ones, with two hidden layers and a skip connection.
+// Sources: Kingma, Salimans, Jozefowicz, Chen, Sutskever & Welling (2016), "Improved variational inference with inverse
+// autoregressive flow"; for the masks, Germain, Gregor, Murray & Larochelle (2015), "MADE".
 type IAF struct{ Dim, Flows, Hidden int }
 
-// mostLogScale bounds the logarithm of a flow's scale, smoothly.
-const mostLogScale = 10
+// maxLogScale is a soft bound on a flow's log scale.
+const maxLogScale = 10
 
 // Size returns the number of parameters: Normal's, then the networks'.
-func (g IAF) Size() int { return numbers(g.arrays()) }
+func (g IAF) Size() int { return totalSize(g.arrays()) }
 
 func (g IAF) arrays() [][]int {
 	d, h := g.Dim, g.Hidden
 	return append([][]int{{2 * d}}, slices.Repeat([][]int{{h, d}, {h}, {h, h}, {h}, {2 * d, h}, {2 * d, d}, {2 * d}}, g.Flows)...)
 }
 
-func (g IAF) paces() []float64 {
-	p := paceAt(g.Dim)
+func (g IAF) rateScales() []float64 {
+	p := rateScaleFor(g.Dim)
 	return append([]float64{1}, slices.Repeat([]float64{p, 1, p, 1, p, p, 1}, g.Flows)...)
 }
 
-// numbers returns how many elements some arrays have.
-func numbers(shapes [][]int) (n int) {
+// totalSize returns the total number of elements in arrays of the given shapes.
+func totalSize(shapes [][]int) (n int) {
 	for _, shape := range shapes {
 		n += tensor.NumElements(shape)
 	}
 	return n
 }
 
-// Init returns the parameters of Normal(0, scale): the last layers are 0.
+// Init returns the parameters of Normal(0, scale), with the output layers set to 0.
 func (g IAF) Init(k rng.Key, scale float64) tensor.Value {
 	d, h := g.Dim, g.Hidden
 	parts := []tensor.Value{Normal{d}.Init(k, scale)}
 	for i := range g.Flows {
-		parts = append(parts, weights(k.Fold(2*i), h, d), filled(k.Seed, 0, h), weights(k.Fold(2*i+1), h, h), filled(k.Seed, 0, h+2*d*(h+d+1)))
+		parts = append(parts, initWeights(k.Fold(2*i), h, d), filled(k.Seed, 0, h), initWeights(k.Fold(2*i+1), h, h), filled(k.Seed, 0, h+2*d*(h+d+1)))
 	}
-	return joined(parts...)
+	return ravel(parts...)
 }
 
-// weights returns those of a layer that keeps the size of its inputs.
-func weights(k rng.Key, out, in int) tensor.Value {
+// initWeights returns variance-preserving random weights for a layer (LeCun initialisation).
+func initWeights(k rng.Key, out, in int) tensor.Value {
 	return k.Normal(out, in).Mul(1 / math.Sqrt(float64(in)))
 }
 
-// Draw returns the noise after all flows.
+// Draw pushes the noise through all flows.
 func (g IAF) Draw(params, noise tensor.Value) (position, logDensity tensor.Value) {
 	d, h := g.Dim, g.Hidden
 	_, _, r := Normal{d}.parts(params)
-	// A unit sees the coordinates up to its degree; a result sees those before its own.
+	// A hidden unit sees the coordinates up to its degree; an output sees those before its own.
 	coordinate, hidden, result := make([]int, d), make([]int, h), make([]int, 2*d)
 	for i := range d {
 		coordinate[i], result[i], result[d+i] = i, i-1, i-1
@@ -64,25 +65,25 @@ func (g IAF) Draw(params, noise tensor.Value) (position, logDensity tensor.Value
 	for i := range h {
 		hidden[i] = i * (d - 1) / h
 	}
-	x, logDensity := noise, standard(noise)
+	x, logDensity := noise, stdNormalLogDensity(noise)
 	for i := range g.Flows {
 		if i > 0 {
 			x = x.Reverse(0)
 		}
-		first := elu(times(masked(r, hidden, coordinate), x).Add(r.next(h)))
-		second := elu(times(masked(r, hidden, hidden), first).Add(r.next(h)))
-		out := times(masked(r, result, hidden), second).Mul(1 / math.Sqrt(float64(h)))
-		out = out.Add(times(masked(r, result, coordinate), x)).Add(r.next(2 * d))
-		logScale := out.Slice(0, d, 2*d).Div(mostLogScale).Tanh().Mul(mostLogScale)
+		first := elu(matVec(masked(r, hidden, coordinate), x).Add(r.next(h)))
+		second := elu(matVec(masked(r, hidden, hidden), first).Add(r.next(h)))
+		out := matVec(masked(r, result, hidden), second).Mul(1 / math.Sqrt(float64(h)))
+		out = out.Add(matVec(masked(r, result, coordinate), x)).Add(r.next(2 * d))
+		logScale := out.Slice(0, d, 2*d).Div(maxLogScale).Tanh().Mul(maxLogScale)
 		x, logDensity = x.Mul(logScale.Exp()).Add(out.Slice(0, 0, d)), logDensity.Sub(logScale.Sum())
 	}
 	if g.Flows%2 == 0 {
 		x = x.Reverse(0)
 	}
-	return Normal{d}.placed(params, x, logDensity)
+	return Normal{d}.transform(params, x, logDensity)
 }
 
-// masked takes the weights of a layer whose units see those inputs that have no higher degree.
+// masked reads a layer's weights and masks them, so that a unit sees only inputs of the same or lower degree.
 func masked(r *reader, units, inputs []int) tensor.Value {
 	mask := make([]float64, 0, len(units)*len(inputs))
 	for _, unit := range units {
@@ -94,21 +95,22 @@ func masked(r *reader, units, inputs []int) tensor.Value {
 	return r.next(shape...).Mul(tensor.Lift(tensor.ArrayOf(r.from.DType(), shape, mask)))
 }
 
-// elu is the exponential linear unit, whose gradient is continuous, as samplers want it.
+// elu is the exponential linear unit. Its gradient is continuous, which samplers need.
 func elu(x tensor.Value) tensor.Value {
 	positive := x.Gt(0)
 	return tensor.Select(positive, x, tensor.Select(positive, 0, x).Expm1())
 }
 
-// BNAF is a chain of block neural autoregressive flows. A flow adds to each coordinate a network of it and the earlier ones, which rises with it: two hidden
-// layers have Width units for each coordinate. Source: De Cao, Aziz & Titov (2019), "Block neural autoregressive flow".
+// BNAF is a stack of block neural autoregressive flows. Each flow adds to a coordinate a network of that coordinate and
+// the earlier ones, which is increasing in the former. Its two hidden layers have Width units per coordinate. Source:
+// De Cao, Aziz & Titov (2019), "Block neural autoregressive flow".
 type BNAF struct{ Dim, Flows, Width int }
 
-// widths returns the units that a coordinate has before and after each layer.
+// widths returns the input and output units per coordinate of each layer.
 func (g BNAF) widths() [3][2]int { return [3][2]int{{1, g.Width}, {g.Width, g.Width}, {g.Width, 1}} }
 
 // Size returns the number of parameters: Normal's, then the layers'.
-func (g BNAF) Size() int { return numbers(g.arrays()) }
+func (g BNAF) Size() int { return totalSize(g.arrays()) }
 
 func (g BNAF) arrays() [][]int {
 	var flow [][]int
@@ -118,12 +120,12 @@ func (g BNAF) arrays() [][]int {
 	return append([][]int{{2 * g.Dim}}, slices.Repeat(flow, g.Flows)...)
 }
 
-func (g BNAF) paces() []float64 {
-	layer := []float64{1, paceAt(g.Dim), 1}
+func (g BNAF) rateScales() []float64 {
+	layer := []float64{1, rateScaleFor(g.Dim), 1}
 	return append([]float64{1}, slices.Repeat(layer, (len(g.arrays())-1)/len(layer))...)
 }
 
-// Init returns the parameters of about Normal(0, scale): the last layers are small.
+// Init returns parameters that approximate Normal(0, scale), with small output layers.
 func (g BNAF) Init(k rng.Key, scale float64) tensor.Value {
 	d := g.Dim
 	parts := []tensor.Value{Normal{d}.Init(k, scale)}
@@ -131,16 +133,16 @@ func (g BNAF) Init(k rng.Key, scale float64) tensor.Value {
 		for j, w := range g.widths() {
 			k, size := k.Fold(3*i+j), [3]float64{1, 1, 0.1}[j]
 			own := k.Fold(0).Normal(d, w[1], w[0]).Mul(0.5).Add(filled(k.Seed, size/float64(w[0])).Log())
-			parts = append(parts, own, weights(k.Fold(1), d*w[1], d*w[0]).Mul(size/2), k.Fold(2).Normal(d*w[1]).Mul(size))
+			parts = append(parts, own, initWeights(k.Fold(1), d*w[1], d*w[0]).Mul(size/2), k.Fold(2).Normal(d*w[1]).Mul(size))
 		}
 	}
-	return joined(parts...)
+	return ravel(parts...)
 }
 
-// Draw returns the noise after all flows.
+// Draw pushes the noise through all flows.
 func (g BNAF) Draw(params, noise tensor.Value) (position, logDensity tensor.Value) {
 	_, _, r := Normal{g.Dim}.parts(params)
-	x, logDensity := noise, standard(noise)
+	x, logDensity := noise, stdNormalLogDensity(noise)
 	for i := range g.Flows {
 		if i > 0 {
 			x = x.Reverse(0)
@@ -151,7 +153,7 @@ func (g BNAF) Draw(params, noise tensor.Value) (position, logDensity tensor.Valu
 	if g.Flows%2 == 0 {
 		x = x.Reverse(0)
 	}
-	return Normal{g.Dim}.placed(params, x, logDensity)
+	return Normal{g.Dim}.transform(params, x, logDensity)
 }
 
 // network returns a flow's network at x, and the diagonal of its Jacobian, f[D] each.
@@ -169,7 +171,7 @@ func (g BNAF) network(r *reader, x tensor.Value) (out, slope tensor.Value) {
 		}
 		own := r.next(d, w[1], w[0]).Exp()
 		block := func(v tensor.Value) tensor.Value { return own.Mul(v.ExpandDims(1)).Sum(2) }
-		earlier := times(masked(r, units, inputs), out.Reshape(-1)).Add(r.next(d * w[1]))
+		earlier := matVec(masked(r, units, inputs), out.Reshape(-1)).Add(r.next(d * w[1]))
 		out, slope = block(out).Add(earlier.Reshape(d, w[1])), block(slope)
 		if j < len(widths)-1 {
 			out = out.Tanh()

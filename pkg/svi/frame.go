@@ -5,19 +5,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Frame is a normal distribution whose covariance is the inverse Hessian of a climb with so long a history, or with 0 a diagonal one. Pathfinder finds one. A
-// guide is fitted in its coordinates, where one learning rate suits all parameters.
+// Frame is a normal distribution whose covariance is an L-BFGS inverse Hessian with the given History, or diagonal if
+// that is 0. Pathfinder estimates it. It serves as a preconditioner: a guide is fitted in its whitened coordinates,
+// where one learning rate suits all parameters.
 type Frame struct{ Dim, History int }
 
-// Size returns the number of parameters: the logarithm of the factor's determinant, the mean and the factor.
+// Size returns the number of parameters: the factor's log determinant, the mean and the factor.
 func (f Frame) Size() int { return 1 + 2*f.Dim + f.History*(2*f.Dim+1) }
 
-// of returns the parameters of a mean and a factor.
+// of packs a mean and a factor into parameters.
 func (f Frame) of(mean tensor.Value, c lbfgs.Factor) tensor.Value {
 	if f.History == 0 {
 		c = lbfgs.Factor{Root: c.Root}
 	}
-	return joined(c.LogDet(), mean, c.Root, c.P, c.Q, c.Inverses)
+	return ravel(c.LogDet(), mean, c.Root, c.P, c.Q, c.Inverses)
 }
 
 // around returns the parameters of Normal(mean, 1).
@@ -40,22 +41,22 @@ func (f Frame) parts(params tensor.Value) (logDet, mean tensor.Value, c lbfgs.Fa
 
 // Draw returns mean + C noise.
 func (f Frame) Draw(params, noise tensor.Value) (position, logDensity tensor.Value) {
-	return f.placed(params, noise, standard(noise))
+	return f.transform(params, noise, stdNormalLogDensity(noise))
 }
 
-// placed takes a draw that has a log density out of the frame's coordinates.
-func (f Frame) placed(params, draw, before tensor.Value) (position, logDensity tensor.Value) {
+// transform maps a draw and its log density from the frame's coordinates to unconstrained space.
+func (f Frame) transform(params, draw, before tensor.Value) (position, logDensity tensor.Value) {
 	logDet, mean, c := f.parts(params)
 	return mean.Add(c.Times(draw)), before.Sub(logDet)
 }
 
-// logDensity returns that of the distribution at a position.
+// logDensity returns the frame's log density at a position.
 func (f Frame) logDensity(params, position tensor.Value) tensor.Value {
 	logDet, mean, c := f.parts(params)
-	return standard(c.Solve(position.Sub(mean))).Sub(logDet)
+	return stdNormalLogDensity(c.Solve(position.Sub(mean))).Sub(logDet)
 }
 
-// framed is a guide in the coordinates of a frame. Its parameters are the frame's, then the guide's.
+// framed is a guide composed with a frame. Its parameters are the frame's followed by the guide's.
 type framed struct {
 	frame Frame
 	guide Guide
@@ -63,11 +64,11 @@ type framed struct {
 
 func (f framed) Size() int { return f.frame.Size() + f.guide.Size() }
 
-// on returns the guide for an occasion in a frame of these parameters.
-func (f framed) on(at occasion, frame tensor.Value) framed {
+// bind binds the guide to a draw context and to the frame's parameters.
+func (f framed) bind(at drawContext, frame tensor.Value) framed {
 	_, mean, c := f.frame.parts(frame)
 	at.mean, at.root = mean, c.Root
-	return framed{f.frame, given(f.guide, at)}
+	return framed{f.frame, withContext(f.guide, at)}
 }
 
 func (f framed) Draw(params, noise tensor.Value) (position, logDensity tensor.Value) {
@@ -77,5 +78,5 @@ func (f framed) Draw(params, noise tensor.Value) (position, logDensity tensor.Va
 
 func (f framed) draw(frame, params, noise tensor.Value) (position, logDensity tensor.Value) {
 	position, logDensity = f.guide.Draw(params, noise)
-	return f.frame.placed(frame, position, logDensity)
+	return f.frame.transform(frame, position, logDensity)
 }

@@ -7,30 +7,32 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// modeHistory is how many moves a climb to a mode remembers: the upper end of what Nocedal & Wright (2006), section 7.2, find good.
+// modeHistory is the L-BFGS history size: the upper end of the range that Nocedal & Wright (2006), section 7.2,
+// recommend.
 const modeHistory = 20
 
-// Mode finds the most probable position by L-BFGS, in at most Steps iterations. Its loss is the negative log density.
+// Mode finds the posterior mode (MAP estimate) by L-BFGS, in at most Steps iterations. Its loss is the negative log
+// density.
 type Mode struct{ Dim, Steps int }
 
-// ModeState is a search of Mode.
+// ModeState is the state of Mode.
 type ModeState struct {
-	Course Course
+	Course Progress
 	Climb  lbfgs.State
 }
 
-// Status returns how far the search has come.
-func (s ModeState) Status() Course { return s.Course }
+// Status returns the progress of the fit.
+func (s ModeState) Status() Progress { return s.Course }
 
-// Init returns the state at the start.
+// Init returns the initial state.
 func (m Mode) Init(position tensor.Value) ModeState {
-	return ModeState{courseFrom(position), lbfgs.Init(position, modeHistory)}
+	return ModeState{newProgress(position), lbfgs.Init(position, modeHistory)}
 }
 
-// Tell goes on with the climb.
+// Tell advances L-BFGS.
 func (m Mode) Tell(_ rng.Key, at Evaluation, s ModeState) ModeState {
 	c, _ := s.Climb.Tell(at.LogDensity, at.Gradient)
-	return ModeState{Climb: c, Course: Course{
+	return ModeState{Climb: c, Course: Progress{
 		Next: c.Trial, Loss: c.LogDensity.Neg(), Steps: c.Iterations, Skipped: s.Course.Skipped, Done: c.Done.Or(c.Iterations.Ge(m.Steps)), Settled: c.Converged,
 	}}
 }
@@ -38,44 +40,44 @@ func (m Mode) Tell(_ rng.Key, at Evaluation, s ModeState) ModeState {
 // Fitted returns the last iterate.
 func (m Mode) Fitted(s ModeState) tensor.Value { return s.Climb.Position }
 
-// Map returns a point.
+// Map returns a point mass.
 func (m Mode) Map() Map { return Delta{m.Dim} }
 
-// Laplace finds the normal distribution that has the posterior's mode and its curvature there. Where the density is not curved downwards in all directions
-// the draws are NaN.
+// Laplace computes the Laplace approximation: the normal distribution with the posterior's mode and curvature. If the
+// Hessian there is not negative definite, the draws are NaN.
 type Laplace struct {
 	Mode
-	// Curvature returns the Hessian at a position times a vector, f[D]. nil: central differences of gradients stand in for it.
+	// Curvature returns a Hessian-vector product, f[D]. If nil, central differences of the gradient are used.
 	Curvature func(e bundle.Env, position, v tensor.Value) tensor.Value
-	// Points are coordinates that stay at the mode. The distribution is that of the others given these.
+	// Points are coordinates fixed at the mode. The approximation is conditional on them.
 	Points []int
 }
 
-// LaplaceState is a search of Laplace: a climb, then a row of the Hessian after another.
+// LaplaceState is the state of Laplace, which runs L-BFGS and then computes the Hessian row by row.
 type LaplaceState struct {
-	Course Course
+	Course Progress
 	Mode   ModeState
-	Matrix tensor.Value // f[D, D]: the negative Hessian, and at the end its Cholesky factor
+	Matrix tensor.Value // f[D, D]: the negative Hessian, finally replaced by its Cholesky factor
 	Turn   tensor.Value // i32[], evaluations for the Hessian so far
 }
 
-// Status returns how far the search has come.
-func (s LaplaceState) Status() Course { return s.Course }
+// Status returns the progress of the fit.
+func (s LaplaceState) Status() Progress { return s.Course }
 
-// Init returns the state at the start.
+// Init returns the initial state.
 func (l Laplace) Init(position tensor.Value) LaplaceState {
-	return LaplaceState{courseFrom(position), l.Mode.Init(position), filled(position, 0, l.Dim, l.Dim), tensor.In(position, int32(0))}
+	return LaplaceState{newProgress(position), l.Mode.Init(position), filled(position, 0, l.Dim, l.Dim), tensor.In(position, int32(0))}
 }
 
-// turns returns the evaluations that a row of the Hessian takes.
-func (l Laplace) turns() int {
+// evalsPerRow returns the number of evaluations per row of the Hessian.
+func (l Laplace) evalsPerRow() int {
 	if l.Curvature == nil {
 		return 2
 	}
 	return 1
 }
 
-// Tell goes on with the climb, or with the Hessian.
+// Tell advances L-BFGS or the computation of the Hessian.
 func (l Laplace) Tell(k rng.Key, at Evaluation, s LaplaceState) LaplaceState {
 	s = tensor.Cond(s.Mode.Course.Done, func() LaplaceState { return l.measure(at, s) }, func() LaplaceState {
 		s := s
@@ -85,27 +87,29 @@ func (l Laplace) Tell(k rng.Key, at Evaluation, s LaplaceState) LaplaceState {
 	s.Course = s.Mode.Course
 	_, unit, width := l.probe(s)
 	s.Course.Next = tensor.Select(s.Course.Done, s.Mode.Climb.Position.Add(unit.Mul(width)), s.Course.Next)
-	s.Course.Done = s.Turn.Ge(l.turns() * l.Dim)
+	s.Course.Done = s.Turn.Ge(l.evalsPerRow() * l.Dim)
 	s.Matrix = tensor.Cond(s.Course.Done,
-		func() tensor.Value { return l.given(s.Matrix.Add(s.Matrix.Transpose()).Mul(0.5)).Cholesky() },
+		func() tensor.Value {
+			return l.conditionOnPoints(s.Matrix.Add(s.Matrix.Transpose()).Mul(0.5)).Cholesky()
+		},
 		func() tensor.Value { return s.Matrix })
 	return s
 }
 
-// given returns a precision in which the points are standard normal, and apart from the rest.
-func (l Laplace) given(precision tensor.Value) tensor.Value {
+// conditionOnPoints replaces the rows and columns of Points in a precision matrix by those of the identity.
+func (l Laplace) conditionOnPoints(precision tensor.Value) tensor.Value {
 	if len(l.Points) == 0 {
 		return precision
 	}
-	random := without(precision, l.Dim, l.Points)
+	random := maskOut(precision, l.Dim, l.Points)
 	return precision.Mul(random.Outer(random)).Add(tensor.Sub(1, random).Diag())
 }
 
-// probe returns the row of a turn, its unit vector, and how far along that the gradient is taken: about the cube root of the rounding error, in standard
-// deviations.
+// probe returns the current row, its unit vector, and the finite difference step: about the cube root of machine
+// epsilon, in standard deviations.
 func (l Laplace) probe(s LaplaceState) (row, unit, width tensor.Value) {
 	c := s.Mode.Climb
-	row = s.Turn.Div(l.turns())
+	row = s.Turn.Div(l.evalsPerRow())
 	unit = row.Eq(tensor.Iota(tensor.I32, 0, l.Dim)).Convert(c.Position.DType())
 	part := 1e-4
 	if c.Position.DType() == tensor.F32 {
@@ -115,7 +119,7 @@ func (l Laplace) probe(s LaplaceState) (row, unit, width tensor.Value) {
 	return row, unit, tensor.Select(s.Turn.And(1).Eq(0), width, width.Neg())
 }
 
-// measure adds what a turn tells to its row.
+// measure adds one evaluation to the current row of the Hessian.
 func (l Laplace) measure(at Evaluation, s LaplaceState) LaplaceState {
 	row, unit, width := l.probe(s)
 	more := at.Gradient.Div(width.Mul(2))
@@ -127,28 +131,28 @@ func (l Laplace) measure(at Evaluation, s LaplaceState) LaplaceState {
 }
 
 // Fitted returns the mode and the Cholesky factor of the precision.
-func (l Laplace) Fitted(s LaplaceState) tensor.Value { return joined(s.Mode.Climb.Position, s.Matrix) }
+func (l Laplace) Fitted(s LaplaceState) tensor.Value { return ravel(s.Mode.Climb.Position, s.Matrix) }
 
-// Map returns a normal distribution of those.
-func (l Laplace) Map() Map { return precise{l.Dim, l.Points} }
+// Map returns the normal distribution with these parameters.
+func (l Laplace) Map() Map { return precisionNormal{l.Dim, l.Points} }
 
-// precise is a normal distribution given by its mean and the Cholesky factor of its precision.
-type precise struct {
+// precisionNormal is a normal distribution parameterised by its mean and the Cholesky factor of its precision.
+type precisionNormal struct {
 	dim    int
 	points []int
 }
 
-func (p precise) Size() int { return p.dim * (1 + p.dim) }
+func (p precisionNormal) Size() int { return p.dim * (1 + p.dim) }
 
-func (p precise) Draw(params, noise tensor.Value) (position, logDensity tensor.Value) {
+func (p precisionNormal) Draw(params, noise tensor.Value) (position, logDensity tensor.Value) {
 	r := reader{from: params}
 	mean, factor := r.next(p.dim), r.next(p.dim, p.dim)
 	if len(p.points) > 0 {
-		noise = noise.Mul(without(noise, p.dim, p.points))
+		noise = noise.Mul(maskOut(noise, p.dim, p.points))
 	}
-	logDensity = standard(noise).Add(factor.Diagonal().Log().Sum())
+	logDensity = stdNormalLogDensity(noise).Add(factor.Diagonal().Log().Sum())
 	if len(p.points) > 0 {
 		logDensity = logDensity.Add(halfLogTwoPi * float64(len(p.points)))
 	}
-	return mean.Add(solved(factor, noise, true)), logDensity
+	return mean.Add(solveLower(factor, noise, true)), logDensity
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Delta is a point. Its log density counts as 0.
+// Delta is a point mass. Its log density is taken to be 0.
 type Delta struct{ Dim int }
 
 // Size returns the number of parameters: the point.
@@ -24,16 +24,16 @@ func (g Delta) Draw(params, _ tensor.Value) (position, logDensity tensor.Value) 
 // Score returns 0.
 func (g Delta) Score(params, _ tensor.Value) tensor.Value { return tensor.ZerosLike(params) }
 
-// Normal has independent normal coordinates: the mean field. Source: Kucukelbir, Tran, Ranganath, Gelman & Blei (2017), "Automatic differentiation variational
-// inference", section 2.4.
+// Normal is the mean-field normal guide. Source: Kucukelbir, Tran, Ranganath, Gelman & Blei (2017), "Automatic
+// differentiation variational inference", section 2.4.
 type Normal struct{ Dim int }
 
-// Size returns the number of parameters: means, then logarithms of scales.
+// Size returns the number of parameters: the means, then the log scales.
 func (g Normal) Size() int { return 2 * g.Dim }
 
 // Init returns the parameters of Normal(0, scale).
 func (g Normal) Init(k rng.Key, scale float64) tensor.Value {
-	return joined(filled(k.Seed, 0, g.Dim), filled(k.Seed, scale, g.Dim).Log())
+	return ravel(filled(k.Seed, 0, g.Dim), filled(k.Seed, scale, g.Dim).Log())
 }
 
 func (g Normal) parts(params tensor.Value) (loc, logScale tensor.Value, rest *reader) {
@@ -43,11 +43,12 @@ func (g Normal) parts(params tensor.Value) (loc, logScale tensor.Value, rest *re
 
 // Draw returns loc + scale·noise.
 func (g Normal) Draw(params, noise tensor.Value) (position, logDensity tensor.Value) {
-	return g.placed(params, noise, standard(noise))
+	return g.transform(params, noise, stdNormalLogDensity(noise))
 }
 
-// placed shifts and scales a draw that has a log density. The guides whose parameters begin as Normal's end with it.
-func (g Normal) placed(params, draw, before tensor.Value) (position, logDensity tensor.Value) {
+// transform shifts and scales a draw and adjusts its log density. It is the last layer of every guide whose parameters
+// start with Normal's.
+func (g Normal) transform(params, draw, before tensor.Value) (position, logDensity tensor.Value) {
 	loc, logScale, _ := g.parts(params)
 	return loc.Add(logScale.Exp().Mul(draw)), before.Sub(logScale.Sum())
 }
@@ -58,37 +59,40 @@ func (g Normal) Score(params, noise tensor.Value) tensor.Value {
 	return noise.Div(logScale.Exp()).Neg()
 }
 
-// Multivariate is a normal distribution with any covariance, whose Cholesky factor is diag(scale) times a lower triangular matrix with a unit diagonal.
+// Multivariate is the full-rank normal guide. Its Cholesky factor is diag(scale) times a unit lower triangular matrix.
 type Multivariate struct{ Dim int }
 
-// Size returns the number of parameters: Normal's, then a square matrix of which what is below the diagonal counts.
+// Size returns the number of parameters: Normal's, then a square matrix of which only the strict lower triangle is
+// used.
 func (g Multivariate) Size() int { return g.Dim * (2 + g.Dim) }
 
 func (g Multivariate) arrays() [][]int { return [][]int{{2 * g.Dim}, {g.Dim, g.Dim}} }
 
 // Init returns the parameters of Normal(0, scale).
 func (g Multivariate) Init(k rng.Key, scale float64) tensor.Value {
-	return joined(Normal(g).Init(k, scale), filled(k.Seed, 0, g.Dim, g.Dim))
+	return ravel(Normal(g).Init(k, scale), filled(k.Seed, 0, g.Dim, g.Dim))
 }
 
-// below returns what is below the diagonal. An optimiser moves all elements at one rate: divided by √D they change a row as much as one scale does.
-func (g Multivariate) below(params tensor.Value) tensor.Value {
+// strictLower returns the strict lower triangle. The optimiser moves all elements at the same rate, so they are divided
+// by √D to make a row change as fast as one scale.
+func (g Multivariate) strictLower(params tensor.Value) tensor.Value {
 	_, _, r := Normal(g).parts(params)
 	return r.next(g.Dim, g.Dim).Tril(-1).Mul(1 / math.Sqrt(float64(g.Dim)))
 }
 
 // Draw returns loc + scale·(L noise).
 func (g Multivariate) Draw(params, noise tensor.Value) (position, logDensity tensor.Value) {
-	return Normal(g).placed(params, noise.Add(times(g.below(params), noise)), standard(noise))
+	return Normal(g).transform(params, noise.Add(matVec(g.strictLower(params), noise)), stdNormalLogDensity(noise))
 }
 
 // Score returns −L⁻ᵀ noise/scale.
 func (g Multivariate) Score(params, noise tensor.Value) tensor.Value {
-	return Normal(g).Score(params, solved(g.below(params).Add(tensor.Eye(g.Dim)), noise, true))
+	return Normal(g).Score(params, solveLower(g.strictLower(params).Add(tensor.Eye(g.Dim)), noise, true))
 }
 
-// LowRank is a normal distribution whose covariance is a diagonal matrix plus one of a low rank. Its square root is diag(scale)(I + U Uᵀ), which takes no more
-// noise than there are coordinates. Source of the family: Ong, Nott & Smith (2018), "Gaussian variational approximation with a factor covariance structure".
+// LowRank is a normal guide with a low-rank-plus-diagonal covariance. Its square root is diag(scale)(I + U Uᵀ), which
+// needs only D noise variables. The family is from Ong, Nott & Smith (2018), "Gaussian variational approximation with a
+// factor covariance structure".
 type LowRank struct{ Dim, Rank int }
 
 // Size returns the number of parameters: Normal's, then Uᵀ.
@@ -96,9 +100,9 @@ func (g LowRank) Size() int { return g.Dim * (2 + g.Rank) }
 
 func (g LowRank) arrays() [][]int { return [][]int{{2 * g.Dim}, {g.Rank, g.Dim}} }
 
-// Init returns the parameters of about Normal(0, scale). At U = 0 the gradient would be 0 for ever.
+// Init returns parameters that approximate Normal(0, scale). U must not be 0, where its gradient vanishes.
 func (g LowRank) Init(k rng.Key, scale float64) tensor.Value {
-	return joined(Normal{g.Dim}.Init(k, scale), k.Normal(g.Rank, g.Dim).Mul(0.3/math.Sqrt(float64(g.Dim))))
+	return ravel(Normal{g.Dim}.Init(k, scale), k.Normal(g.Rank, g.Dim).Mul(0.3/math.Sqrt(float64(g.Dim))))
 }
 
 // parts returns Uᵀ and the Cholesky factor of I + UᵀU.
@@ -111,12 +115,12 @@ func (g LowRank) parts(params tensor.Value) (rows, factor tensor.Value) {
 // Draw returns loc + scale·(I + U Uᵀ) noise.
 func (g LowRank) Draw(params, noise tensor.Value) (position, logDensity tensor.Value) {
 	rows, factor := g.parts(params)
-	return Normal{g.Dim}.placed(params, noise.Add(times(rows, noise).MatMul(rows)), standard(noise).Sub(factor.Diagonal().Log().Sum().Mul(2)))
+	return Normal{g.Dim}.transform(params, noise.Add(matVec(rows, noise).MatMul(rows)), stdNormalLogDensity(noise).Sub(factor.Diagonal().Log().Sum().Mul(2)))
 }
 
 // Score returns −(I + U Uᵀ)⁻¹ noise/scale, by Woodbury's identity.
 func (g LowRank) Score(params, noise tensor.Value) tensor.Value {
 	rows, factor := g.parts(params)
-	inner := solved(factor, solved(factor, times(rows, noise), false), true)
+	inner := solveLower(factor, solveLower(factor, matVec(rows, noise), false), true)
 	return Normal{g.Dim}.Score(params, noise.Sub(inner.MatMul(rows)))
 }

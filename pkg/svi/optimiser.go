@@ -2,39 +2,41 @@ package svi
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// Optimiser names a rule that makes steps of gradients. The rules and their constants are those of numpyro.optim, with a mass of 0.9 where it has no default.
+// Optimiser names a stochastic gradient update rule. The rules and constants are those of numpyro.optim, with momentum
+// 0.9 where it has no default.
 type Optimiser string
 
 // The optimisers.
 const (
 	Adam            Optimiser = "adam"         // Kingma & Ba (2015)
-	ClippedAdam     Optimiser = "clipped-adam" // with each element of the gradient cut to ±10
+	ClippedAdam     Optimiser = "clipped-adam" // Adam with each gradient element clipped to ±10
 	Adagrad         Optimiser = "adagrad"
 	RMSProp         Optimiser = "rmsprop"
 	RMSPropMomentum Optimiser = "rmsprop-momentum"
 	Momentum        Optimiser = "momentum"
 	SGD             Optimiser = "sgd"
-	// SM3 is Adagrad that remembers a number for each row and each column of a matrix, not for each element: Anil, Gupta, Koren & Singer (2019).
+	// SM3 is a memory-efficient Adagrad that keeps one accumulator per row and column of a matrix: Anil, Gupta, Koren &
+	// Singer (2019).
 	SM3 Optimiser = "sm3"
 )
 
-// Optimisers returns all of them.
+// Optimisers returns all valid optimisers.
 func Optimisers() []Optimiser {
 	return []Optimiser{Adam, ClippedAdam, Adagrad, RMSProp, RMSPropMomentum, Momentum, SGD, SM3}
 }
 
 const (
-	mass        = 0.9
-	adamMass    = 0.999 // of the squares
-	tiny        = 1e-8
-	adamLargest = 10
+	momentumDecay   = 0.9
+	adamSecondDecay = 0.999 // decay of the second moment
+	epsilon         = 1e-8
+	adamClip        = 10
 )
 
-// Moments are what an optimiser remembers: averages of gradients and of their squares, f[P], and of Adam the weights, f[], that these have gathered. What it
-// does without is absent.
+// Moments is an optimiser's state: moving averages of the gradient and its square, f[P], and Adam's bias corrections,
+// f[]. Fields that an optimiser does not use are absent.
 type Moments struct{ First, Second, FirstWeight, SecondWeight tensor.Value }
 
-// Init returns the moments before the first step of some parameters.
+// Init returns the initial moments for the given parameters.
 func (o Optimiser) Init(params tensor.Value) Moments {
 	none := tensor.ZerosLike(params)
 	switch o {
@@ -50,55 +52,56 @@ func (o Optimiser) Init(params tensor.Value) Moments {
 	return Moments{}
 }
 
-// Step returns the moments after a gradient f[P], and the step along it at a learning rate f[].
+// Step updates the moments with a gradient f[P], and returns the step for a learning rate f[].
 func (o Optimiser) Step(m Moments, gradient, rate tensor.Value) (Moments, tensor.Value) {
 	average := func(old tensor.Value, x any, keep float64) tensor.Value {
 		return old.Mul(keep).Add(tensor.Mul(x, 1-keep))
 	}
 	switch o {
 	case ClippedAdam:
-		return Adam.Step(m, gradient.Clamp(-adamLargest, adamLargest), rate)
+		return Adam.Step(m, gradient.Clamp(-adamClip, adamClip), rate)
 	case Adam:
-		m = Moments{average(m.First, gradient, mass), average(m.Second, gradient.Square(), adamMass), average(m.FirstWeight, 1.0, mass), average(m.SecondWeight, 1.0, adamMass)}
-		return m, m.First.Mul(rate.Div(m.FirstWeight)).Div(m.Second.Mul(m.SecondWeight.Reciprocal()).Sqrt().Add(tiny))
-	case Adagrad, SM3: // the same for a vector
+		m = Moments{average(m.First, gradient, momentumDecay), average(m.Second, gradient.Square(), adamSecondDecay), average(m.FirstWeight, 1.0, momentumDecay), average(m.SecondWeight, 1.0, adamSecondDecay)}
+		return m, m.First.Mul(rate.Div(m.FirstWeight)).Div(m.Second.Mul(m.SecondWeight.Reciprocal()).Sqrt().Add(epsilon))
+	case Adagrad, SM3: // they coincide for a vector
 		m.Second = m.Second.Add(gradient.Square())
-		m.First = average(m.First, tensor.Select(m.Second.Gt(0), gradient.Div(m.Second.Sqrt()), 0), mass)
+		m.First = average(m.First, tensor.Select(m.Second.Gt(0), gradient.Div(m.Second.Sqrt()), 0), momentumDecay)
 		return m, m.First.Mul(rate)
 	case RMSProp, RMSPropMomentum:
-		m.Second = average(m.Second, gradient.Square(), mass)
-		step := gradient.Mul(rate).Div(m.Second.Add(tiny).Sqrt())
+		m.Second = average(m.Second, gradient.Square(), momentumDecay)
+		step := gradient.Mul(rate).Div(m.Second.Add(epsilon).Sqrt())
 		if o == RMSProp {
 			return m, step
 		}
-		m.First = m.First.Mul(mass).Add(step)
+		m.First = m.First.Mul(momentumDecay).Add(step)
 		return m, m.First
 	case Momentum:
-		m.First = m.First.Mul(mass).Add(gradient)
+		m.First = m.First.Mul(momentumDecay).Add(gradient)
 		return m, m.First.Mul(rate)
 	}
 	return m, gradient.Mul(rate)
 }
 
-// rule is an Optimiser, or one for arrays.
+// rule is an Optimiser, possibly specialised to the parameters' shapes.
 type rule interface {
 	Init(params tensor.Value) Moments
 	Step(m Moments, gradient, rate tensor.Value) (Moments, tensor.Value)
 }
 
-// of returns the rule for parameters that are arrays of some shapes.
+// of returns the rule for parameters made up of arrays with the given shapes.
 func (o Optimiser) of(shapes [][]int) rule {
 	if o == SM3 {
-		return covering(shapes)
+		return sm3Rule(shapes)
 	}
 	return o
 }
 
-// covering is SM3. Its second moments are, for each axis of each array, the largest sums of squares along the other axes.
-type covering [][]int
+// sm3Rule implements SM3. For each axis of each array, its second moments are the maxima of the sums of squares over
+// the other axes.
+type sm3Rule [][]int
 
-// axes yields the shapes, with that of a vector for a number.
-func (c covering) axes(yield func([]int) bool) {
+// axes yields the shapes, treating a scalar as a vector of length 1.
+func (c sm3Rule) axes(yield func([]int) bool) {
 	for _, shape := range c {
 		if len(shape) == 0 {
 			shape = []int{1}
@@ -109,7 +112,7 @@ func (c covering) axes(yield func([]int) bool) {
 	}
 }
 
-func (c covering) Init(params tensor.Value) Moments {
+func (c sm3Rule) Init(params tensor.Value) Moments {
 	n := 0
 	for shape := range c.axes {
 		for _, length := range shape {
@@ -119,7 +122,7 @@ func (c covering) Init(params tensor.Value) Moments {
 	return Moments{First: tensor.ZerosLike(params), Second: filled(params, 0, n)}
 }
 
-func (c covering) Step(m Moments, gradient, rate tensor.Value) (Moments, tensor.Value) {
+func (c sm3Rule) Step(m Moments, gradient, rate tensor.Value) (Moments, tensor.Value) {
 	var sums, largest []tensor.Value
 	covers := reader{from: m.Second}
 	for shape := range c.axes {
@@ -129,7 +132,7 @@ func (c covering) Step(m Moments, gradient, rate tensor.Value) (Moments, tensor.
 		}
 		sums = append(sums, least)
 	}
-	m.Second = joined(sums...)
+	m.Second = ravel(sums...)
 	m, step := SM3.Step(m, gradient, rate)
 	all := reader{from: m.Second}
 	for shape := range c.axes {
@@ -138,12 +141,12 @@ func (c covering) Step(m Moments, gradient, rate tensor.Value) (Moments, tensor.
 			largest = append(largest, sum.SwapAxes(0, axis).Reshape(length, -1).MaxOver(1))
 		}
 	}
-	m.Second = joined(largest...)
+	m.Second = ravel(largest...)
 	return m, step
 }
 
-// clipped returns a gradient whose length is at most longest; 0 leaves it as it is.
-func clipped(gradient tensor.Value, longest float64) tensor.Value {
+// clipByNorm rescales a gradient to a norm of at most longest. 0 disables clipping.
+func clipByNorm(gradient tensor.Value, longest float64) tensor.Value {
 	if longest == 0 {
 		return gradient
 	}

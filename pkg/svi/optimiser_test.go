@@ -40,8 +40,8 @@ func TestOptimisers(t *testing.T) {
 	follows("sm3 of a matrix", SM3.of([][]int{{2, 3}}), 3, -0.5, 1, 0.2, 2, -1.5)
 }
 
-func TestClipped(t *testing.T) {
-	out := traced(t, []int{2}, func(v []tensor.Value) []tensor.Value { return []tensor.Value{clipped(v[0], 1), clipped(v[0], 6)} })([]float64{3, -4})
+func TestClipByNorm(t *testing.T) {
+	out := traced(t, []int{2}, func(v []tensor.Value) []tensor.Value { return []tensor.Value{clipByNorm(v[0], 1), clipByNorm(v[0], 6)} })([]float64{3, -4})
 	if !near(out[0][0], 0.6) || !near(out[0][1], -0.8) || out[1][0] != 3 {
 		t.Errorf("(3, −4) cut to lengths of 1 and 6: %v", out)
 	}

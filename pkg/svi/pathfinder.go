@@ -8,62 +8,65 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Pathfinder climbs by L-BFGS, makes a normal distribution of each iterate and its inverse Hessian, and keeps the one with the highest ELBO. Several paths give
-// a mixture. The first begins at the start, the others anywhere within ±2. Source: Zhang, Carpenter, Gelman & Vehtari (2022), "Pathfinder: parallel
-// quasi-Newton variational inference", algorithms 1 and 2.
+// Pathfinder runs L-BFGS, builds a normal approximation from each iterate and its inverse Hessian, and keeps the one
+// with the highest ELBO. Several paths give a mixture. The first starts at the initial position, the others uniformly
+// in ±2. Source: Zhang, Carpenter, Gelman & Vehtari (2022), "Pathfinder: parallel quasi-Newton variational inference",
+// algorithms 1 and 2.
 type Pathfinder struct {
 	Dim, Paths int
-	Steps      int // iterations of a path, at most
-	Particles  int // draws that estimate an ELBO
+	Steps      int // maximum iterations per path
+	Particles  int // draws per ELBO estimate
 }
 
 const (
 	pathHistory = 6 // as in the paper
-	// patience is the number of iterations without a better ELBO after which a path ends: it is then on its way into the neck of a funnel, or polishes digits.
+	// patience is the number of iterations without a better ELBO after which a path stops. By then it is descending
+	// into a funnel or only refining digits.
 	patience    = 50
 	startRadius = 2
-	mostStarts  = 20 // of a path, each half as far from the first path's as the one before
+	maxStarts   = 20 // per path; each retry halves the distance to the first start
 )
 
-// PathState is a search of Pathfinder.
+// PathState is the state of Pathfinder.
 type PathState struct {
-	Course Course
+	Course Progress
 	Climb  lbfgs.State
 	Start  tensor.Value // f[D], of the first path
-	// Found, f[paths, size of a Frame], has the best distribution of each path, and ELBOs, f[paths], how good they are; −Inf: the path has none.
+	// Found, f[paths, Frame size], holds each path's best approximation, and ELBOs, f[paths], their ELBOs; −Inf if a
+	// path has none.
 	Found, ELBOs tensor.Value
 
-	Judged       tensor.Value // the last iterate's Frame
-	Left         tensor.Value // i32[], draws of it that are still wanted
-	Sum, Density tensor.Value // f[]: of its log weights; its log density at Course.Next
+	Judged       tensor.Value // the Frame of the latest iterate
+	Left         tensor.Value // i32[], draws remaining in its ELBO estimate
+	Sum, Density tensor.Value // f[]: sum of its log weights; its log density at Course.Next
 
-	Path, Starts, Since tensor.Value // i32[]: which path it is, its starts that failed, its iterations since the best
-	Cut                 tensor.Value // bool[]: a path has had all its iterations
+	Path, Starts, Since tensor.Value // i32[]: path index, failed starts, iterations since the best ELBO
+	Cut                 tensor.Value // bool[]: some path hit the iteration limit
 }
 
-// Status returns how far the search has come.
-func (s PathState) Status() Course { return s.Course }
+// Status returns the progress of the fit.
+func (s PathState) Status() Progress { return s.Course }
 
 func (p Pathfinder) frame() Frame { return Frame{p.Dim, pathHistory} }
 
-// Init returns the state at the start.
+// Init returns the initial state.
 func (p Pathfinder) Init(position tensor.Value) PathState {
 	count, zero, around := tensor.In(position, int32(0)), filled(position, 0), p.frame().around(position)
 	return PathState{
-		Course: courseFrom(position), Climb: lbfgs.Init(position, pathHistory), Start: position,
+		Course: newProgress(position), Climb: lbfgs.Init(position, pathHistory), Start: position,
 		Found: around.BroadcastTo(p.Paths, around.Size()), ELBOs: filled(position, math.Inf(-1), p.Paths),
 		Judged: around, Left: count, Sum: zero, Density: zero, Path: count, Starts: count, Since: count, Cut: tensor.In(position, false),
 	}
 }
 
-// Tell goes on with an ELBO or with a climb, and begins the next path where one has ended.
+// Tell advances an ELBO estimate or L-BFGS, and starts the next path when one ends.
 func (p Pathfinder) Tell(k rng.Key, at Evaluation, s PathState) PathState {
-	s = tensor.Cond(s.Left.Gt(0), func() PathState { return p.judge(at, s) }, func() PathState { return p.climb(at, s) })
+	s = tensor.Cond(s.Left.Gt(0), func() PathState { return p.estimateELBO(at, s) }, func() PathState { return p.stepLBFGS(at, s) })
 	over := s.Climb.Done.Or(s.Since.Ge(patience))
 	ended := s.Left.Eq(0).And(over.Or(s.Climb.Iterations.Ge(p.Steps)))
 	s = tensor.Cond(ended, func() PathState { return p.next(k, over, s) }, func() PathState { return s })
 	next := tensor.Cond(s.Left.Gt(0), func() (c candidate) {
-		k.Draw = s.Left.Convert(tensor.U32) // all iterates are judged by the same noise, so that luck chooses less
+		k.Draw = s.Left.Convert(tensor.U32) // common random numbers for all iterates reduce selection noise
 		c.Position, c.LogDensity = p.frame().Draw(s.Judged, k.At(s.Path.Add(1)).Normal(p.Dim))
 		return c
 	}, func() candidate { return candidate{s.Climb.Trial, s.Density} })
@@ -71,8 +74,8 @@ func (p Pathfinder) Tell(k rng.Key, at Evaluation, s PathState) PathState {
 	return s
 }
 
-// climb goes on with a line search, and has its iterate judged.
-func (p Pathfinder) climb(at Evaluation, s PathState) PathState {
+// stepLBFGS advances the line search, and starts an ELBO estimate at each new iterate.
+func (p Pathfinder) stepLBFGS(at Evaluation, s PathState) PathState {
 	var moved tensor.Value
 	s.Climb, moved = s.Climb.Tell(at.LogDensity, at.Gradient)
 	return tensor.Cond(moved, func() PathState {
@@ -83,8 +86,8 @@ func (p Pathfinder) climb(at Evaluation, s PathState) PathState {
 	}, func() PathState { return s })
 }
 
-// judge adds a draw's log weight, and after the last keeps a distribution that is the path's best.
-func (p Pathfinder) judge(at Evaluation, s PathState) PathState {
+// estimateELBO adds a draw's log weight. After the last draw it keeps the approximation if it is the path's best.
+func (p Pathfinder) estimateELBO(at Evaluation, s PathState) PathState {
 	s.Sum, s.Left = s.Sum.Add(at.LogDensity.Sub(s.Density)), s.Left.Sub(1)
 	elbo, best := s.Sum.Div(p.Particles), s.ELBOs.Row(s.Path)
 	s.Since = s.Since.Add(s.Left.Eq(0).And(best.IsFinite()).Convert(tensor.I32))
@@ -95,9 +98,10 @@ func (p Pathfinder) judge(at Evaluation, s PathState) PathState {
 	}, func() PathState { return s })
 }
 
-// next begins another path, or the same one elsewhere if the density was not finite at its start. over says that it needed no more iterations.
+// next starts the next path, or restarts this one elsewhere if the density at its start was not finite. over says that
+// the path ended before the iteration limit.
 func (p Pathfinder) next(k rng.Key, over tensor.Value, s PathState) PathState {
-	again := s.Climb.Begun.Not().And(s.Starts.Lt(mostStarts))
+	again := s.Climb.Begun.Not().And(s.Starts.Lt(maxStarts))
 	s.Starts, s.Path = tensor.Select(again, s.Starts.Add(1), 0), tensor.Select(again, s.Path, s.Path.Add(1))
 	s.Cut, s.Since = s.Cut.Or(over.Not()), tensor.ZerosLike(s.Since)
 	s.Course.Done = s.Path.Ge(p.Paths)
@@ -110,13 +114,13 @@ func (p Pathfinder) next(k rng.Key, over tensor.Value, s PathState) PathState {
 	return s
 }
 
-// Fitted returns the paths' ELBOs and their distributions.
-func (p Pathfinder) Fitted(s PathState) tensor.Value { return joined(s.ELBOs, s.Found) }
+// Fitted returns the paths' ELBOs and approximations.
+func (p Pathfinder) Fitted(s PathState) tensor.Value { return ravel(s.ELBOs, s.Found) }
 
-// Map returns the mixture of those.
+// Map returns the mixture of these approximations.
 func (p Pathfinder) Map() Map { return mixture{p.frame(), p.Paths} }
 
-// mixture has the distributions of those paths that have one, with equal weights.
+// mixture is the equally weighted mixture of the approximations of the successful paths.
 type mixture struct {
 	frame Frame
 	paths int
@@ -134,7 +138,8 @@ func (m mixture) Draw(params, noise tensor.Value) (position, logDensity tensor.V
 	return m.frame.Draw(found.Row(elbos.ArgMax(0)), noise)
 }
 
-// choose draws from any path, where Draw takes the best. It has the density of the whole mixture, not that of the path alone as the paper does: its weights vary less (Veach & Guibas 1995, the balance heuristic).
+// choose draws from a random path, whereas Draw uses the best one. Unlike the paper, it returns the density of the
+// whole mixture, which lowers the variance of the weights (the balance heuristic of Veach & Guibas 1995).
 func (m mixture) choose(k rng.Key, params, noise tensor.Value) (position, logDensity tensor.Value) {
 	if m.paths == 1 {
 		return m.Draw(params, noise)

@@ -7,10 +7,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestBeginningAgain: after a window with a loss of 5, a guide begins again at a lower rate if its losses have stayed far above, and not for one wild draw.
-func TestBeginningAgain(t *testing.T) {
+// TestRestartAfterDivergence checks that after a window with loss 5 the fit restarts at a lower rate if the loss stays
+// far higher, but not for a single outlier.
+func TestRestartAfterDivergence(t *testing.T) {
 	const n = 20
-	a := Ascent{Guide: Normal{1}, Frame: Frame{Dim: 1}, Scout: new(scoutOf(1)), Optimiser: Adam, Schedule: Plateau, Window: n, Tame: true}
+	a := Ascent{Guide: Normal{1}, Frame: Frame{Dim: 1}, Scout: new(newInitializer(1)), Optimiser: Adam, Schedule: Plateau, Window: n, Tame: true}
 	f := traced(t, []int{n}, func(v []tensor.Value) []tensor.Value {
 		s := a.Init(filled(v[0], 0, 1))
 		s.Params, s.Watch.Last = s.Params.Add(7), filled(v[0], 5)
@@ -18,8 +19,8 @@ func TestBeginningAgain(t *testing.T) {
 			s.Course.Loss = v[0].At(i)
 			s.Watch = s.Watch.add(s.Course.Loss, s.Course.Loss.IsFinite())
 		}
-		s = a.look(s)
-		return []tensor.Value{joined(s.Params.At(0), s.Watch.Part, s.Watch.Cuts.Convert(tensor.F64))}
+		s = a.endWindow(s)
+		return []tensor.Value{ravel(s.Params.At(0), s.Watch.Part, s.Watch.Cuts.Convert(tensor.F64))}
 	})
 	calm := slices.Repeat([]float64{5}, n-1)
 	for name, c := range map[string]struct{ losses, want []float64 }{

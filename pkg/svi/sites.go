@@ -12,49 +12,49 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// share is a family of guides with what it is for.
-type share struct {
+// siteGroup is a guide family and the sites that it covers.
+type siteGroup struct {
 	guide       string
 	sites       []string
 	coordinates []int
-	rows        int   // of a batched guide, whose coordinates are those of one row after another
-	sizes       []int // of its sites, in the order of the model
+	rows        int   // for a batched guide, whose coordinates are ordered by row
+	sizes       []int // sizes of its sites, in model order
 }
 
-// listable are the guides that a list can have.
+// listable returns the guides that a guide list may contain.
 func listable() []string {
 	return []string{GuideNormal, GuideMultivariate, GuideLowRank, GuideBatched, GuideBatchedLowRank, GuideIAF, GuideBNAF, GuideDelta}
 }
 
-// asked returns the shares that Guide and GuideSites name, without coordinates.
-func (c Config) asked() ([]share, error) {
+// requestedGroups parses Guide and GuideSites into groups, without coordinates.
+func (c Config) requestedGroups() ([]siteGroup, error) {
 	if !c.is(GuideList) {
-		return []share{{guide: cmp.Or(c.Guide, GuideNormal), sites: strings.FieldsFunc(c.GuideSites, func(r rune) bool { return r == ',' })}}, nil
+		return []siteGroup{{guide: cmp.Or(c.Guide, GuideNormal), sites: strings.FieldsFunc(c.GuideSites, func(r rune) bool { return r == ',' })}}, nil
 	}
-	var out []share
+	var out []siteGroup
 	for entry := range strings.SplitSeq(c.GuideSites, ",") {
 		guide, sites, _ := strings.Cut(entry, ":")
-		s := share{guide: strings.TrimSpace(guide), sites: strings.Fields(sites)}
+		s := siteGroup{guide: strings.TrimSpace(guide), sites: strings.Fields(sites)}
 		if len(s.sites) == 0 {
 			return nil, errors.New("--guide list: want --guide-sites with a guide for each group of sites, as in 'multivariate: mu tau, delta: sigma'")
 		}
 		if !slices.Contains(listable(), s.guide) {
-			return nil, fmt.Errorf("--guide-sites: %q is no guide for a list: want one of %s", s.guide, strings.Join(listable(), ", "))
+			return nil, fmt.Errorf("--guide-sites: %q cannot be used in a guide list: want one of %s", s.guide, strings.Join(listable(), ", "))
 		}
 		out = append(out, s)
 	}
 	return out, nil
 }
 
-// has reports whether the guide, or one of its list, is among some.
+// has reports whether the guide, or any guide in its list, is one of the given ones.
 func (c Config) has(guides ...string) bool {
-	all, _ := c.asked()
-	return slices.ContainsFunc(all, func(s share) bool { return slices.Contains(guides, s.guide) })
+	all, _ := c.requestedGroups()
+	return slices.ContainsFunc(all, func(s siteGroup) bool { return slices.Contains(guides, s.guide) })
 }
 
-// Modes returns the sites that a list has the guide delta for.
+// Modes returns the sites to which a guide list assigns a delta guide.
 func (c Config) Modes() (sites []string) {
-	all, _ := c.asked()
+	all, _ := c.requestedGroups()
 	for _, s := range all {
 		if s.guide == GuideDelta {
 			sites = append(sites, s.sites...)
@@ -63,7 +63,7 @@ func (c Config) Modes() (sites []string) {
 	return sites
 }
 
-// coordinatesOf returns those of the sites for which keep is true.
+// coordinatesOf returns the coordinates of the sites for which keep is true.
 func coordinatesOf(m *bundle.Manifest, keep func(*bundle.SiteInfo) bool) (out []int) {
 	for i := range m.Sites {
 		if s := &m.Sites[i]; keep(s) {
@@ -75,15 +75,16 @@ func coordinatesOf(m *bundle.Manifest, keep func(*bundle.SiteInfo) bool) (out []
 	return out
 }
 
-// Points returns the coordinates of which the guide has one value, whatever it is for the others.
+// Points returns the coordinates that get a point estimate, regardless of the guide for the others.
 func (c Config) Points(m *bundle.Manifest) []int {
 	modes := c.Modes()
 	return coordinatesOf(m, func(s *bundle.SiteInfo) bool { return s.Point || slices.Contains(modes, s.Name) })
 }
 
-// shares returns the guides of all coordinates, each of which has some. The model's parameters are points, and sites that no guide is for get a normal one.
-func (c Config) shares(m *bundle.Manifest) ([]share, error) {
-	all, err := c.asked()
+// siteGroups partitions all coordinates into non-empty groups. The model's parameters without a prior get a delta
+// guide, and sites without a guide get a mean-field normal.
+func (c Config) siteGroups(m *bundle.Manifest) ([]siteGroup, error) {
+	all, err := c.requestedGroups()
 	if err != nil {
 		return nil, err
 	}
@@ -100,25 +101,26 @@ func (c Config) shares(m *bundle.Manifest) ([]share, error) {
 				return nil, fmt.Errorf("--guide-sites: the model has no continuous latent site %q (it has %s)", name, strings.Join(latent, ", "))
 			}
 			if slices.Contains(taken, name) {
-				return nil, fmt.Errorf("--guide-sites: %q has two guides: leave it out of one", name)
+				return nil, fmt.Errorf("--guide-sites: %q has two guides: remove it from one", name)
 			}
 		}
 		if len(s.sites) == 0 {
 			s.sites = latent
 		}
-		if err := s.place(m); err != nil {
+		if err := s.locate(m); err != nil {
 			return nil, err
 		}
 		taken = append(taken, s.sites...)
 	}
 	all = append(all,
-		share{guide: GuideNormal, coordinates: coordinatesOf(m, func(s *bundle.SiteInfo) bool { return !s.Point && !slices.Contains(taken, s.Name) })},
-		share{guide: GuideDelta, coordinates: coordinatesOf(m, func(s *bundle.SiteInfo) bool { return s.Point })})
-	return slices.DeleteFunc(all, func(s share) bool { return len(s.coordinates) == 0 }), nil
+		siteGroup{guide: GuideNormal, coordinates: coordinatesOf(m, func(s *bundle.SiteInfo) bool { return !s.Point && !slices.Contains(taken, s.Name) })},
+		siteGroup{guide: GuideDelta, coordinates: coordinatesOf(m, func(s *bundle.SiteInfo) bool { return s.Point })})
+	return slices.DeleteFunc(all, func(s siteGroup) bool { return len(s.coordinates) == 0 }), nil
 }
 
-// place finds the coordinates of the sites. A batched guide keeps those that are in the plate that has most.
-func (s *share) place(m *bundle.Manifest) error {
+// locate finds the coordinates of the group's sites. A batched guide keeps only the sites in the plate that contains
+// the most coordinates.
+func (s *siteGroup) locate(m *bundle.Manifest) error {
 	among := func(site *bundle.SiteInfo) bool { return slices.Contains(s.sites, site.Name) }
 	if s.guide != GuideBatched && s.guide != GuideBatchedLowRank {
 		s.coordinates = coordinatesOf(m, among)
@@ -141,13 +143,13 @@ func (s *share) place(m *bundle.Manifest) error {
 		}
 	}
 	if plate == "" {
-		return fmt.Errorf("the guide %s has a covariance for each row of a plate, and none of the sites (%s) is in one: take %s", s.guide, strings.Join(s.sites, ", "), strings.TrimPrefix(s.guide, "batched-"))
+		return fmt.Errorf("the guide %s has a covariance for each row of a plate, and none of the sites (%s) is in one: use %s", s.guide, strings.Join(s.sites, ", "), strings.TrimPrefix(s.guide, "batched-"))
 	}
 	s.sites = slices.DeleteFunc(slices.Clone(s.sites), func(name string) bool { return !slices.Contains(m.Site(name).Dims, plate) })
 	return nil
 }
 
-// inPlate returns the coordinates of some sites that are in a plate, and the row of each.
+// inPlate returns the coordinates of the selected sites that lie in a plate, and the row of each.
 func inPlate(m *bundle.Manifest, plate string, among func(*bundle.SiteInfo) bool) (coordinates, rows []int) {
 	for i := range m.Sites {
 		s := &m.Sites[i]
@@ -163,11 +165,11 @@ func inPlate(m *bundle.Manifest, plate string, among func(*bundle.SiteInfo) bool
 	return coordinates, rows
 }
 
-// width returns how many coordinates depend on each other in the share's guide.
-func (s share) width() int { return len(s.coordinates) / max(1, s.rows) }
+// width returns the number of coordinates that the group's guide models jointly.
+func (s siteGroup) width() int { return len(s.coordinates) / max(1, s.rows) }
 
-// sized returns the configuration with the sizes that the guide of a share has by default. Rank and flows are NumPyro's.
-func (c Config) sized(s share) Config {
+// sized fills in the default sizes of a group's guide. The rank and the number of flows follow NumPyro.
+func (c Config) sized(s siteGroup) Config {
 	switch s.guide {
 	case GuideLowRank, GuideBatchedLowRank:
 		c.GuideRank = cmp.Or(c.GuideRank, int(math.Round(math.Sqrt(float64(s.width())))))
@@ -179,8 +181,8 @@ func (c Config) sized(s share) Config {
 	return c
 }
 
-// guideOf returns the guide that some shares make together.
-func (c Config) guideOf(all []share) Guide {
+// guideOf combines groups into one guide.
+func (c Config) guideOf(all []siteGroup) Guide {
 	s := all[0]
 	n, sized := s.width(), c.sized(s)
 	points := Stein{Dim: n, Particles: c.Particles, Points: true, Kernel: c.Stein, Arrays: s.sizes}
@@ -199,15 +201,15 @@ func (c Config) guideOf(all []share) Guide {
 	}
 	slices.Sort(others)
 	whole := slices.Sorted(slices.Values(slices.Concat(s.coordinates, others)))
-	p := Part{Guide: g, Chosen: placesIn(whole, s.coordinates), Others: placesIn(whole, others)}
+	p := Partitioned{Guide: g, Chosen: indicesIn(whole, s.coordinates), Others: indicesIn(whole, others)}
 	if len(all) > 1 {
 		p.Rest = c.guideOf(all[1:])
 	}
 	return p
 }
 
-// placesIn returns where some coordinates stand among sorted ones.
-func placesIn(sorted, some []int) []int {
+// indicesIn returns the index of each of some coordinates in a sorted list.
+func indicesIn(sorted, some []int) []int {
 	out := make([]int, len(some))
 	for i, x := range some {
 		out[i], _ = slices.BinarySearch(sorted, x)

@@ -50,13 +50,13 @@ func anywhere(seed uint64, n int) []float64 {
 	return out
 }
 
-// Central differences of this width are off by about its square, and by rounding over it.
+// The error of central differences is about the square of this width, plus rounding error divided by it.
 const (
 	width      = 1e-5
 	difference = 1e-7
 )
 
-// derivative returns that of fn along element i of x.
+// derivative returns the derivative of fn with respect to element i of x.
 func derivative(fn func([]float64) []float64, x []float64, i int) []float64 {
 	up, down := slices.Clone(x), slices.Clone(x)
 	up[i], down[i] = x[i]+width, x[i]-width
@@ -67,7 +67,7 @@ func derivative(fn func([]float64) []float64, x []float64, i int) []float64 {
 	return out
 }
 
-// slopes returns the slope that a gradient has along a random direction, and that of the first number of f.
+// slopes returns the directional derivative in a random direction, once from gradient and once from f's first result.
 func slopes(f function, at, gradient []float64) (got, want float64) {
 	direction := anywhere(6, len(at))
 	for i, x := range direction {
@@ -98,20 +98,20 @@ func determinant(m [][]float64) (sum float64) {
 	return sum
 }
 
-// TestDensities: a guide's density is that of its noise over the determinant of its Jacobian, and its score is the gradient of that.
+// TestDensities checks each guide's change-of-variables density, and that its score is the gradient of that density.
 func TestDensities(t *testing.T) {
 	for d := 1; d <= 3; d++ {
-		for _, g := range []Guide{Normal{d}, Multivariate{d}, LowRank{d, 1}, LowRank{d, d}, IAF{d, 3, 4}, IAF{d, 2, 1}, BNAF{d, 1, 3}, BNAF{d, 2, 1}, Part{Multivariate{d - 1}, []int{d - 1, 0}[:d-1], []int{d - 1 - min(d-1, 1)}, nil}, Batched{Normal{1}, d}, Batched{Multivariate{d}, 1}} {
-			if _, two := g.(Part); two && d == 1 {
+		for _, g := range []Guide{Normal{d}, Multivariate{d}, LowRank{d, 1}, LowRank{d, d}, IAF{d, 3, 4}, IAF{d, 2, 1}, BNAF{d, 1, 3}, BNAF{d, 2, 1}, Partitioned{Multivariate{d - 1}, []int{d - 1, 0}[:d-1], []int{d - 1 - min(d-1, 1)}, nil}, Batched{Normal{1}, d}, Batched{Multivariate{d}, 1}} {
+			if _, two := g.(Partitioned); two && d == 1 {
 				continue
 			}
 			scored, has := g.(Scored)
 			f := traced(t, []int{g.Size(), d}, func(v []tensor.Value) []tensor.Value {
 				position, density := g.Draw(v[0], v[1])
 				if has {
-					return []tensor.Value{joined(position, density), standard(v[1]), scored.Score(v[0], v[1])}
+					return []tensor.Value{ravel(position, density), stdNormalLogDensity(v[1]), scored.Score(v[0], v[1])}
 				}
-				return []tensor.Value{joined(position, density), standard(v[1])}
+				return []tensor.Value{ravel(position, density), stdNormalLogDensity(v[1])}
 			})
 			params, noise := anywhere(1, g.Size()), anywhere(2, d)
 			out := f(params, noise)
@@ -137,23 +137,23 @@ func TestDensities(t *testing.T) {
 	}
 }
 
-// skewed is a log density that no guide has.
+// skewed is a log density that no guide can match.
 func skewed(x tensor.Value) tensor.Value {
 	return x.Mul(3).Sub(x.Exp()).Sum().Sub(x.Sum().Square().Mul(0.3))
 }
 
-// particle returns the log weight of a draw of an ascent in a frame with correlations, and its estimate of the gradient.
+// particle returns the log weight and the gradient estimate of one draw of an Ascent in a correlated frame.
 func particle(a Ascent, params, noise tensor.Value) (logWeight, gradient tensor.Value) {
 	d := a.Frame.Dim
-	frame := tensor.In(params, anywhere(3, a.Frame.Size())).Add(joined(filled(params, 0, 1+d), filled(params, 1, d), filled(params, 0, a.Frame.Size()-1-2*d)))
+	frame := tensor.In(params, anywhere(3, a.Frame.Size())).Add(ravel(filled(params, 0, 1+d), filled(params, 1, d), filled(params, 0, a.Frame.Size()-1-2*d)))
 	position, _ := framed{a.Frame, a.Guide}.draw(frame, params, noise)
 	var at Evaluation
 	at.LogDensity, at.Gradient = grad.Of(skewed, position)
-	return a.weigh(at, AscentState{Frame: frame, Params: params, Noise: noise})
+	return a.elboGradient(at, AscentState{Frame: frame, Params: params, Noise: noise})
 }
 
-// TestUnbiased integrates over the noise, by the trapezoid rule, whose error is far below rounding for such functions: the mean of each estimate of the
-// gradient is the gradient of the ELBO.
+// TestUnbiased checks that each estimator's expectation is the gradient of the ELBO. It integrates over the noise by
+// the trapezoid rule, whose error is far below rounding for such functions.
 func TestUnbiased(t *testing.T) {
 	const step, reach = 0.6, 12
 	var grid []float64
@@ -166,7 +166,7 @@ func TestUnbiased(t *testing.T) {
 		a.Frame = Frame{2, 1}
 		f := traced(t, []int{a.Guide.Size()}, func(v []tensor.Value) []tensor.Value {
 			sum, _ := tensor.Scan(filled(v[0], 0, 1+v[0].Size()), tensor.In(v[0], grid).Reshape(-1, 2), func(sum, noise tensor.Value) (tensor.Value, struct{}) {
-				return sum.Add(joined(particle(a, v[0], noise)).Mul(standard(noise).Exp().Mul(step * step))), struct{}{}
+				return sum.Add(ravel(particle(a, v[0], noise)).Mul(stdNormalLogDensity(noise).Exp().Mul(step * step))), struct{}{}
 			})
 			return []tensor.Value{sum}
 		})
@@ -177,7 +177,8 @@ func TestUnbiased(t *testing.T) {
 	}
 }
 
-// TestParticles: the bound of several particles is Li & Turner's, and for given noise its gradient is its derivative, so that their means agree too.
+// TestParticles checks that the multi-particle bound is Li & Turner's and that, for fixed noise, the gradient is its
+// derivative, so their expectations agree too.
 func TestParticles(t *testing.T) {
 	for _, g := range []Guide{Normal{2}, IAF{2, 2, 2}, BNAF{2, 1, 2}} {
 		for _, power := range []float64{0, 1, -0.5} {
@@ -189,9 +190,9 @@ func TestParticles(t *testing.T) {
 					weight, gradient := particle(a, v[0], tensor.In(v[0], anywhere(k, 2)))
 					p, each = p.add(weight, gradient, power), append(each, weight)
 				}
-				want := joined(each...).Mean()
+				want := ravel(each...).Mean()
 				if power != 0 {
-					want = joined(each...).Mul(power).Exp().Mean().Log().Div(power)
+					want = ravel(each...).Mul(power).Exp().Mean().Log().Div(power)
 				}
 				bound, gradient := p.bound(power)
 				return []tensor.Value{bound, want, gradient}
@@ -208,7 +209,7 @@ func TestParticles(t *testing.T) {
 	}
 }
 
-// TestSubsamples: each row is taken equally often, also where the stretches don't end with rows.
+// TestSubsamples checks that every row is equally likely, even if strata boundaries fall within rows.
 func TestSubsamples(t *testing.T) {
 	const size, rows, turns = 7, 3, 3000
 	counts := traced(t, []int{size}, func(v []tensor.Value) []tensor.Value {
@@ -225,37 +226,37 @@ func TestSubsamples(t *testing.T) {
 	}
 }
 
-// manifestOf returns that of a model with one site.
+// manifestOf returns the manifest of a model with one site.
 func manifestOf(dim int) *bundle.Manifest {
 	return &bundle.Manifest{Dimension: dim, Sites: []bundle.SiteInfo{{Name: "x", Shape: []int{dim}, Dims: []string{"x_dim_0"}, UnconstrainedSize: dim}}}
 }
 
-func TestWrongConfigs(t *testing.T) {
+func TestInvalidConfigs(t *testing.T) {
 	for want, c := range map[string]Config{
-		"--guide full: want one of normal": {Guide: "full"},
-		"--paths: want --guide pathfinder": {Paths: 2},
-		"--learning-rate: the guide delta": {Guide: GuideDelta, LearningRate: 1},
-		"--schedule: cosine has no end":    {Schedule: "cosine"},
-		"--loss: path is for normal":       {Guide: GuideIAF, Loss: "path"},
-		"--optimiser: lbfgs is for":        {Optimiser: LBFGS},
-		"no continuous latent site \"a\"":  {Guide: GuideIAF, GuideSites: "a"},
-		"--alpha: at 1":                    {Loss: "renyi", Alpha: 1},
-		"--guide-rank 5001: want at most":  {Guide: GuideLowRank, GuideRank: 5001},
-		"--guide multivariate has 25":      {Guide: GuideMultivariate},
-		"--importance: weights need all":   {Importance: 2},
-		"want --guide-sites with a guide":  {Guide: GuideList},
-		"\"own\" is no guide for a list":   {Guide: GuideList, GuideSites: "own: x"},
-		"\"x\" has two guides":             {Guide: GuideList, GuideSites: "iaf: x, delta: x"},
-		"none of the sites (x) is in one":  {Guide: GuideBatched},
-		"--loss: enum is for a guide of":   {Loss: "enum"},
-		"--annealing: want --guide dais":   {Annealing: 2},
-		"want one such plate":              {Guide: GuideSemiDAIS},
-		"or a sum as in":                   {Guide: GuideSVGD, Stein: "rbf,wide"},
-		"as the weight of imq":             {Guide: GuideSVGD, Stein: "imq=0"},
-		"compares normal distributions":    {Guide: GuideSVGD, Stein: "rbf,probability-product"},
-		"has no plateau":                   {Guide: GuideASVGD, Schedule: "plateau"},
-		"coupling is found by marquardt":   {Guide: GuideCoupling, LearningRate: 1},
-		"one has nobody to repel it":       {Guide: GuideStein, Particles: 1},
+		"--guide full: want one of normal":          {Guide: "full"},
+		"--paths: want --guide pathfinder":          {Paths: 2},
+		"--learning-rate: the guide delta":          {Guide: GuideDelta, LearningRate: 1},
+		"--schedule: cosine has no stopping":        {Schedule: "cosine"},
+		"--loss: path is for normal":                {Guide: GuideIAF, Loss: "path"},
+		"--optimiser: lbfgs is for":                 {Optimiser: LBFGS},
+		"no continuous latent site \"a\"":           {Guide: GuideIAF, GuideSites: "a"},
+		"--alpha: the Rényi bound of order 1":       {Loss: "renyi", Alpha: 1},
+		"--guide-rank 5001: want at most":           {Guide: GuideLowRank, GuideRank: 5001},
+		"--guide multivariate needs 25":             {Guide: GuideMultivariate},
+		"--importance: importance weights need all": {Importance: 2},
+		"want --guide-sites with a guide":           {Guide: GuideList},
+		"\"own\" cannot be used in a guide list":    {Guide: GuideList, GuideSites: "own: x"},
+		"\"x\" has two guides":                      {Guide: GuideList, GuideSites: "iaf: x, delta: x"},
+		"none of the sites (x) is in one":           {Guide: GuideBatched},
+		"--loss: enum is for custom guides":         {Loss: "enum"},
+		"--annealing: want --guide dais":            {Annealing: 2},
+		"exactly one subsampled plate":              {Guide: GuideSemiDAIS},
+		"or a sum as in":                            {Guide: GuideSVGD, Stein: "rbf,wide"},
+		"as the weight of imq":                      {Guide: GuideSVGD, Stein: "imq=0"},
+		"compares normal distributions":             {Guide: GuideSVGD, Stein: "rbf,probability-product"},
+		"has no plateau":                            {Guide: GuideASVGD, Schedule: "plateau"},
+		"coupling is fitted by marquardt":           {Guide: GuideCoupling, LearningRate: 1},
+		"need at least 2 particles":                 {Guide: GuideStein, Particles: 1},
 	} {
 		err := c.Validate()
 		if err == nil {

@@ -135,7 +135,7 @@ func (a adapter) fall(k rng.Key, t kernels.Target, e bundle.Env, at kernels.Poin
 	key := k.With(rng.PurposeStepSize).At(trial)
 	p := a.Params(s)
 	p.StepSize = stepSize
-	return kernels.EnergyFall(key, t, e, p, at)
+	return kernels.EnergyDecrease(key, t, e, p, at)
 }
 
 // inquiry is a search whose trials ask for rows that are outside of the program: a run of it makes one.
@@ -165,7 +165,7 @@ func (a adapter) tuneAsking(k rng.Key, e bundle.Env, at kernels.Point, s adapt.S
 				func() adapt.StepSizeSearch { return q })
 		},
 		func() adapt.StepSizeSearch { return a.BeginSearch(s) })
-	next := kernels.Evaluated(t, func(t kernels.Target) { a.fall(k, t, e, at, s, search.Trial, search.StepSize) })
+	next := kernels.EvaluationPoint(t, func(t kernels.Target) { a.fall(k, t, e, at, s, search.Trial, search.StepSize) })
 	asks := searches(occasion)
 	if a.fixed() {
 		asks = tensor.In(asks, false)
@@ -173,5 +173,5 @@ func (a adapter) tuneAsking(k rng.Key, e bundle.Env, at kernels.Point, s adapt.S
 	out := tensor.Cond(asks,
 		func() adapt.State { return a.EndSearch(s, search) },
 		func() adapt.State { return s })
-	return out, tensor.Flatten(inquiry{search, asks.And(search.Continues()), kernels.ValuesOf(t, e, next)})
+	return out, tensor.Flatten(inquiry{search, asks.And(search.Continues()), kernels.ExternalInputs(t, e, next)})
 }

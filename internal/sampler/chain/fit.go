@@ -55,7 +55,7 @@ func traceFit(t *tracer) (*traced, error) {
 	return traceMethod(t, c, mode, false)
 }
 
-func traceMethod[S svi.Searching](t *tracer, c svi.Config, m svi.Method[S], alone bool) (*traced, error) {
+func traceMethod[S svi.MethodState](t *tracer, c svi.Config, m svi.Method[S], alone bool) (*traced, error) {
 	k := svi.Fit[S]{
 		Method: m, Rounds: t.cfg.Warmup, Steps: c.Steps, Candidates: c.Importance, Plates: t.subsampled(),
 		Point: c.Guide == svi.GuideDelta, Atoms: c.Atoms(), Alone: alone, Asks: t.outside(),
@@ -67,7 +67,7 @@ func traceMethod[S svi.Searching](t *tracer, c svi.Config, m svi.Method[S], alon
 		return traceWith(t, svi.Fetching[S]{Fit: k}, rounds())
 	}
 	if t.outside() {
-		return traceWith(t, kernels.Asking[svi.State[S]]{Kernel: k}, rounds())
+		return traceWith(t, kernels.External[svi.State[S]]{Kernel: k}, rounds())
 	}
 	return traceWith(t, k, rounds())
 }

@@ -49,16 +49,16 @@ func (c Config) checkBlocks() error {
 func Proposals() []string { return kernels.Proposals() }
 
 // GibbsOf returns kernels that take turns, each on the terms of the log density that its sites reach.
-func GibbsOf(main kernels.Part, blocks []kernels.Block, b *bundle.Bundle) (g kernels.Gibbs, err error) {
+func GibbsOf(main kernels.AnyKernel, blocks []kernels.Block, b *bundle.Bundle) (g kernels.Gibbs, err error) {
 	g = kernels.Gibbs{Main: main, Blocks: blocks}
 	for i := range blocks {
-		own, _, err := bundle.Split(b.LogDensity, kernels.Moved(b.Manifest.Dimension, blocks[i]))
+		own, _, err := bundle.Split(b.LogDensity, kernels.BlockMask(b.Manifest.Dimension, blocks[i]))
 		if err != nil {
 			return g, err
 		}
 		blocks[i].Reached = bundle.Target{LogDensity: own}
 	}
-	moves := kernels.Moved(b.Manifest.Dimension, blocks...)
+	moves := kernels.BlockMask(b.Manifest.Dimension, blocks...)
 	for i := range moves {
 		moves[i] = !moves[i]
 	}
@@ -76,7 +76,7 @@ func (c Config) Fits(b *bundle.Bundle) error {
 	if len(blocks) > 0 && c.SpreadOver(b.Manifest.Dimension) > 0 {
 		return errors.New("--spread-replicas: kernels that take turns (Gibbs) have their replicas in the chains: leave it out")
 	}
-	rest := kernels.Block{Spans: kernels.Unmoved(b.Manifest.Dimension, blocks...)}
+	rest := kernels.Block{Spans: kernels.RemainingSpans(b.Manifest.Dimension, blocks...)}
 	if c.Kernel.Traits().Population && len(blocks) > 0 && rest.Size() == 0 {
 		return fmt.Errorf("gibbs: other kernels have all sites, and none is left for %s: leave it out", c.Kernel)
 	}
@@ -93,14 +93,14 @@ func (c Config) enough(k Kernel, moves kernels.Block) error {
 
 // inTurns returns the Gibbs of a main kernel and its blocks.
 func inTurns[S kernels.Located](t *tracer, k kernels.Kernel[kernels.Params, S, kernels.Info], blocks []kernels.Block) (kernels.Gibbs, error) {
-	main, spare := kernels.InTurns[S], 0
+	main, spare := kernels.AsGibbsBlock[S], 0
 	for _, b := range blocks {
 		spare += b.Size()
 	}
 	if traits := t.cfg.Kernel.Traits(); t.cfg.OwnElements && !traits.MovesDiscrete && spare > traits.GibbsPadding {
-		main = kernels.Within
+		main = kernels.AsGibbsMain
 	}
-	return GibbsOf(main(k, kernels.Unmoved(t.bundle.Manifest.Dimension, blocks...)), blocks, t.bundle)
+	return GibbsOf(main(k, kernels.RemainingSpans(t.bundle.Manifest.Dimension, blocks...)), blocks, t.bundle)
 }
 
 // GibbsBlocks returns the kernels that take turns with the configured one in a model: that of the discrete sites that chains draw, and those of the
@@ -112,7 +112,7 @@ func (c Config) GibbsBlocks(b *bundle.Bundle) ([]kernels.Block, error) {
 		if !c.Kernel.Traits().Gibbs {
 			return nil, fmt.Errorf("--kernel %s can't draw discrete sites (%s), and these aren't summed out: want one of %s", c.Kernel, phrase.Names(names), strings.Join(composing(), ", "))
 		}
-		out = append(out, kernels.Block{Kernel: kernels.PartOf(k), Spans: spans, TargetAcceptanceRate: 1})
+		out = append(out, kernels.Block{Kernel: kernels.Erase(k), Spans: spans, TargetAcceptanceRate: 1})
 	}
 	asked, err := settings.ParseBlocks(c.Gibbs)
 	if err != nil {
@@ -131,7 +131,7 @@ func (c Config) GibbsBlocks(b *bundle.Bundle) ([]kernels.Block, error) {
 				return nil, fmt.Errorf("gibbs: only a model in Go can have draws of its own: give %s another kernel", phrase.Names(a.Sites))
 			}
 			for i := range spans { // each is drawn given the others
-				out = append(out, kernels.Block{Kernel: kernels.PartOf(kernels.Own{Draw: b.Conditionals}), Spans: spans[i : i+1], TargetAcceptanceRate: 1})
+				out = append(out, kernels.Block{Kernel: kernels.Erase(kernels.ExactConditional{Draw: b.Conditionals}), Spans: spans[i : i+1], TargetAcceptanceRate: 1})
 			}
 			continue
 		}

@@ -31,9 +31,9 @@ func (c Config) withSums(g *kernels.Gibbs, m *bundle.Manifest, each func(s *bund
 		}
 	}
 	for i, b := range g.Blocks {
-		give(&g.Blocks[i].Still, kernelAt(asked, m, b.Spans[0]), b.Reached, kernels.Moved(m.Dimension, b))
+		give(&g.Blocks[i].Still, kernelAt(asked, m, b.Spans[0]), b.Reached, kernels.BlockMask(m.Dimension, b))
 	}
-	moves := kernels.Moved(m.Dimension, g.Blocks...)
+	moves := kernels.BlockMask(m.Dimension, g.Blocks...)
 	for i := range moves {
 		moves[i] = !moves[i]
 	}

@@ -18,7 +18,9 @@ func parallelTempering() implementation {
 			return kernels.Tempering{NUTS: nutsOf(s), Replicas: s.Replicas, Reach: s.Reach, Sites: sites, Jumps: jumpsBetween(modes)}
 		}
 		if spread {
-			return implement(Tempering, stepAndMetric(), func(s settings.Kernels) kernels.Spread { return kernels.Spread{Tempering: with(s)} })
+			return implement(Tempering, stepAndMetric(), func(s settings.Kernels) kernels.ConcurrentTempering {
+				return kernels.ConcurrentTempering{Tempering: with(s)}
+			})
 		}
 		return implement(Tempering, stepAndMetric(), with)
 	}

@@ -69,17 +69,17 @@ func layoutOf[S kernels.Located, A any](p *kernels.Programs[S, A], a adapt.State
 		directions: at(a.Directions.Count), stretch: at(a.Directions.Stretch), vectors: at(a.Directions.Vectors),
 		recentPositions: at(a.Window.Recent.Positions), recentGradients: at(a.Window.Recent.Gradients),
 	}
-	for _, v := range b.Stats.Told() {
+	for _, v := range b.Stats.Values() {
 		l.stats = append(l.stats, at(v))
 	}
 	l.loss, l.steps = shown(l.params, "Loss"), shown(l.params, "Steps")
 	l.open, l.values, l.answer = -1, -1, -1
-	if s, ok := any(x.State).(kernels.Asker); ok {
+	if s, ok := any(x.State).(kernels.Requester); ok {
 		q := s.Asks()
 		l.open, l.values, l.answer = at(q.Open), at(q.Values), at(q.Answer)
 	}
 	l.told, l.shared = -1, -1
-	if s, ok := any(x.State).(kernels.Sharer); ok {
+	if s, ok := any(x.State).(kernels.PooledState); ok {
 		told, mean := s.Shared()
 		l.told, l.shared = at(told), at(mean)
 	}

@@ -25,7 +25,7 @@ type implementation struct {
 	summary func(mean map[string]float64) string
 	check   func(settings.Kernels) error
 	trace   func(*tracer) (*traced, error)
-	part    func(settings.Kernels) kernels.Part // builds the kernel for a Gibbs block
+	part    func(settings.Kernels) kernels.AnyKernel // builds the kernel for a Gibbs block
 }
 
 // warmup is what the host needs to know about a kernel's adaptation.
@@ -78,11 +78,11 @@ func implement[A any, S kernels.Located, K interface {
 		return nil
 	}
 	r.check = func(s settings.Kernels) error { return build(s).Validate() }
-	r.part = func(s settings.Kernels) kernels.Part { return kernels.InTurns(build(s), nil) }
+	r.part = func(s settings.Kernels) kernels.AnyKernel { return kernels.AsGibbsBlock(build(s), nil) }
 	r.trace = func(t *tracer) (*traced, error) {
 		k := build(t.cfg.Kernels)
-		if many, ok := any(k).(interface{ SideBySide() K }); ok && t.cfg.Batch > 0 {
-			k = many.SideBySide()
+		if many, ok := any(k).(interface{ Batched() K }); ok && t.cfg.Batch > 0 {
+			k = many.Batched()
 		}
 		return traceKernel(t, k, w)
 	}

@@ -23,9 +23,9 @@ func (c Config) SpreadOver(dim int) int {
 // NewReplicas returns what makes the trajectories of those replicas, on so many threads; 0 is one a core.
 func NewReplicas(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, threads int) (*mapreduce.Runner, error) {
 	target := bundle.Target{LogDensity: b.LogDensity}
-	in := append([]tensor.Param{{Name: "errand", DType: target.Float(), Shape: []int{kernels.ErrandWidth(target.Dim())}}}, b.LogDensity.In[1:]...)
+	in := append([]tensor.Param{{Name: "errand", DType: target.Float(), Shape: []int{kernels.TrajectoryTaskWidth(target.Dim())}}}, b.LogDensity.In[1:]...)
 	f, err := tensor.Trace("trajectory", target.Float(), in, func(v []tensor.Value) []tensor.Value {
-		return []tensor.Value{kernels.Trajectory(target, b.Manifest.DataEnv(v[1:]), v[0])}
+		return []tensor.Value{kernels.RunTrajectoryTask(target, b.Manifest.DataEnv(v[1:]), v[0])}
 	})
 	if err == nil {
 		f, err = forDevice(eng, f)

@@ -77,7 +77,7 @@ func traceKernel[S kernels.Located, A any](t *tracer, k kernels.Kernel[kernels.P
 		return traceWith(t, g, w)
 	}
 	if t.outside() {
-		return traceWith(t, kernels.Asking[S]{Kernel: k}, w)
+		return traceWith(t, kernels.External[S]{Kernel: k}, w)
 	}
 	return traceWith(t, k, w)
 }
