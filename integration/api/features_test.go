@@ -59,7 +59,7 @@ func ours(o types.Object) bool { return o.Pkg() != nil && strings.HasPrefix(o.Pk
 
 func (s *surface) addName(name *types.TypeName) {
 	named, ok := types.Unalias(name.Type()).(*types.Named)
-	if !ok || !ours(named.Obj()) || named.TypeArgs().Len() > 0 {
+	if !ok || !ours(named.Obj()) || !forwardsTypeParameters(named) {
 		s.spellings[qualified(name)] = s.format(name.Type())
 		return
 	}
@@ -67,6 +67,17 @@ func (s *surface) addName(name *types.TypeName) {
 		s.names[named.Obj()] = qualified(name)
 	}
 	s.spellings[qualified(name)] = s.names[named.Obj()]
+}
+
+// forwardsTypeParameters reports whether t's type arguments, if any, are the type parameters of an alias, in order.
+// Such an alias is another name for the generic type, not an instance of it.
+func forwardsTypeParameters(t *types.Named) bool {
+	for i := range t.TypeArgs().Len() {
+		if p, ok := t.TypeArgs().At(i).(*types.TypeParam); !ok || p.Index() != i {
+			return false
+		}
+	}
+	return true
 }
 
 var qualifiedName = regexp.MustCompile(`[\w/]+\.[A-Z]\w*`)
@@ -96,6 +107,8 @@ func (s *surface) addObject(o types.Object) {
 	case *types.TypeName:
 		if named, ok := types.Unalias(o.Type()).(*types.Named); ok && s.names[named.Obj()] == name {
 			s.addType(name, named)
+		} else if ok && s.names[named.Obj()] != "" && forwardsTypeParameters(named) {
+			s.add("alias %s = %s", name, s.names[named.Obj()])
 		} else {
 			s.add("alias %s = %s", name, s.format(o.Type()))
 		}
