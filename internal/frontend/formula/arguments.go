@@ -44,8 +44,8 @@ func (n *node) arguments(needed int, names ...string) arguments {
 	return out
 }
 
-// only returns the argument of a function that takes one.
-func (n *node) only() *node { return n.arguments(1, "x")["x"] }
+// soleArgument returns the argument of a function that takes one.
+func (n *node) soleArgument() *node { return n.arguments(1, "x")["x"] }
 
 // split returns a call's arguments without a name, and those with one of some names.
 func (n *node) split(names ...string) (plain []*node, named arguments) {
@@ -64,8 +64,8 @@ func (n *node) split(names ...string) (plain []*node, named arguments) {
 	return plain, rest.arguments(0, names...)
 }
 
-// whole returns an argument that is a whole number in a range.
-func (a arguments) whole(name string, otherwise, least, most int) int {
+// integer returns an argument that is a whole number in a range.
+func (a arguments) integer(name string, otherwise, least, most int) int {
 	n := a[name]
 	if n == nil {
 		return otherwise
@@ -76,8 +76,8 @@ func (a arguments) whole(name string, otherwise, least, most int) int {
 	return int(n.value)
 }
 
-// yes returns an argument that is TRUE or FALSE.
-func (a arguments) yes(name string) bool {
+// boolean returns an argument that is TRUE or FALSE.
+func (a arguments) boolean(name string) bool {
 	n := a[name]
 	if n == nil {
 		return false
@@ -102,7 +102,7 @@ func (n *node) constant() float64 {
 
 // elements returns those of c(…), or n itself.
 func (n *node) elements() []*node {
-	if n.is("c", "cbind") {
+	if n.isCall("c", "cbind") {
 		return n.args
 	}
 	return []*node{n}

@@ -20,8 +20,8 @@ type linkFunction struct {
 	apply func(mean tensor.Value) tensor.Value // nil for the identity
 	// unitless links give a step of 1 a meaning, such as a factor of e, whatever the units of the outcome. Their priors have a scale of at least 1.
 	unitless bool
-	// steep links have a pole, near which effects are as large as the linear predictor itself.
-	steep bool
+	// hasPole links have a pole, near which effects are as large as the linear predictor itself.
+	hasPole bool
 }
 
 func linkFunctionOf(name string) linkFunction {
@@ -29,24 +29,24 @@ func linkFunctionOf(name string) linkFunction {
 	odds := func(p value) value { return p.Div(p.Neg().Add(1)) }
 	softplusInverse := func(y value) value { return y.Add(y.Neg().Expm1().Neg().Log()) }
 	probit := linkFunction{apply: func(p value) value { return dist.Normal(0.0, 1.0).ICDF(p) }, unitless: true}
-	inverseSquared := linkFunction{apply: func(y value) value { return y.Square().Reciprocal() }, steep: true}
+	inverseSquared := linkFunction{apply: func(y value) value { return y.Square().Reciprocal() }, hasPole: true}
 	return map[string]linkFunction{
 		"log":        {apply: value.Log, unitless: true},
 		"sqrt":       {apply: value.Sqrt},
-		"inverse":    {apply: value.Reciprocal, steep: true},
+		"inverse":    {apply: value.Reciprocal, hasPole: true},
 		"softplus":   {apply: softplusInverse, unitless: true},
-		"squareplus": {apply: func(y value) value { return y.Sub(y.Reciprocal()) }, unitless: true, steep: true},
+		"squareplus": {apply: func(y value) value { return y.Sub(y.Reciprocal()) }, unitless: true, hasPole: true},
 		"logit":      {apply: func(p value) value { return odds(p).Log() }, unitless: true},
 		"cloglog":    {apply: func(p value) value { return p.Neg().Log1p().Neg().Log() }, unitless: true},
-		"cauchit":    {apply: func(p value) value { return p.Sub(0.5).Mul(math.Pi).Tan() }, unitless: true, steep: true},
-		"softit":     {apply: func(p value) value { return softplusInverse(odds(p)) }, unitless: true, steep: true},
-		"tan_half":   {apply: func(y value) value { return y.Div(2).Tan() }, unitless: true, steep: true},
+		"cauchit":    {apply: func(p value) value { return p.Sub(0.5).Mul(math.Pi).Tan() }, unitless: true, hasPole: true},
+		"softit":     {apply: func(p value) value { return softplusInverse(odds(p)) }, unitless: true, hasPole: true},
+		"tan_half":   {apply: func(y value) value { return y.Div(2).Tan() }, unitless: true, hasPole: true},
 		"probit":     probit, "probit_approx": probit, "inverse_squared": inverseSquared, "1/mu^2": inverseSquared,
 	}[name]
 }
 
-// mapped returns f of each number, with the same bits on every machine, and NaN where that is not finite. A nil f is the identity.
-func mapped(x []float64, f func(tensor.Value) tensor.Value) []float64 {
+// mapValues returns f of each number, with the same bits on every machine, and NaN where that is not finite. A nil f is the identity.
+func mapValues(x []float64, f func(tensor.Value) tensor.Value) []float64 {
 	out := slices.Clone(x)
 	if f == nil {
 		return out
@@ -65,11 +65,11 @@ func mapped(x []float64, f func(tensor.Value) tensor.Value) []float64 {
 	return out
 }
 
-// scaledTo returns the rules for a predictor whose working response is z, before its offsets are subtracted. NaN marks rows that say nothing of it. The
+// scaleFromWorkingResponse returns the rules for a predictor whose working response is z, before its offsets are subtracted. NaN marks rows that say nothing of it. The
 // scale is at least floor.
-func (b *builder) scaledTo(p *predictor, z []float64, floor float64) rules {
+func (b *builder) scaleFromWorkingResponse(p *linearPredictor, z []float64, floor float64) priorScale {
 	if !slices.ContainsFunc(z, func(x float64) bool { return x == x }) {
-		z = b.everyRow(0)
+		z = b.constantColumn(0)
 	}
 	before := momentsOf(z)
 	z = slices.Clone(z)
@@ -79,71 +79,71 @@ func (b *builder) scaledTo(p *predictor, z []float64, floor float64) rules {
 		}
 	}
 	m := momentsOf(z)
-	return rules{middle: m.mean, unit: cmp.Or(max(m.sd, floor), before.sd, 1)}
+	return priorScale{centre: m.mean, unit: cmp.Or(max(m.sd, floor), before.sd, 1)}
 }
 
-func (b *builder) everyRow(x float64) []float64 { return slices.Repeat([]float64{x}, b.rows) }
+func (b *builder) constantColumn(x float64) []float64 { return slices.Repeat([]float64{x}, b.rows) }
 
 // autoscale returns the rules for the linear predictor of an outcome's location.
-func (b *builder) autoscale(o *outcome) rules {
+func (b *builder) autoscale(o *response) priorScale {
 	link, y := linkFunctionOf(o.link), o.column.numbers
 	switch name := o.family.name(); {
-	case o.family.takes == categories || o.family.whole() && name != logisticNormal: // thresholds, and logRatio, have the level
-		return b.scaledTo(o.mean, nil, 1)
+	case o.family.support == categories || o.family.isCompositional() && name != logisticNormal: // thresholds, and logRatio, have the level
+		return b.scaleFromWorkingResponse(o.mean, nil, 1)
 	case name == "cox": // the baseline hazard integrates to 1 over the range of the times
-		events := b.observedShare(o) * slices.Max(y) / momentsOf(y).mean
-		return b.scaledTo(o.mean, b.everyRow(logarithms(events)[0]), 1)
+		events := b.uncensoredFraction(o) * slices.Max(y) / momentsOf(y).mean
+		return b.scaleFromWorkingResponse(o.mean, b.constantColumn(logarithms(events)[0]), 1)
 	case name == "wiener": // with a diffusion of 1 the drift is in units of 1/√time
 		drift := 1 / math.Sqrt(momentsOf(y).mean)
 		if link.apply == nil {
-			return b.scaledTo(o.mean, nil, drift)
+			return b.scaleFromWorkingResponse(o.mean, nil, drift)
 		}
-		return b.scaledTo(o.mean, mapped(b.everyRow(drift), link.apply), 1)
+		return b.scaleFromWorkingResponse(o.mean, mapValues(b.constantColumn(drift), link.apply), 1)
 	}
 	means, floor := b.rowMeans(o, link.apply != nil && o.link != "sqrt")
-	z := mapped(means, link.apply)
+	z := mapValues(means, link.apply)
 	if link.unitless {
 		floor = 1
 	}
-	r := b.scaledTo(o.mean, z, floor)
+	r := b.scaleFromWorkingResponse(o.mean, z, floor)
 	if o.family.has("odds") {
 		r.bounded = o.link == "identity" || o.link == "log"
-	} else if strings.HasPrefix(o.family.links, ofPositive) {
+	} else if strings.HasPrefix(o.family.links, positiveLinks) {
 		r.bounded = !link.unitless && o.link != "sqrt"
 	}
-	if link.steep {
-		r.unit = max(r.unit, math.Abs(r.middle))
+	if link.hasPole {
+		r.unit = max(r.unit, math.Abs(r.centre))
 	}
-	if o.said["cens"] != nil { // censored values vary less than the true ones
+	if o.additions["cens"] != nil { // censored values vary less than the true ones
 		const fewest = 0.05 // then the standard deviation of a normal outcome is a seventh of the true one
-		r.unit /= max(b.observedShare(o), fewest)
+		r.unit /= max(b.uncensoredFraction(o), fewest)
 	}
 	return r
 }
 
 // rowMeans returns what each row says of the family's mean by itself, and for an identity or square root link the least scale that priors may have: that of
 // the noise that the family is known to have. With inside, counts are moved away from the bounds at which a link is infinite.
-func (b *builder) rowMeans(o *outcome, inside bool) (means []float64, floor float64) {
+func (b *builder) rowMeans(o *response, inside bool) (means []float64, floor float64) {
 	means, f := slices.Clone(o.column.numbers), o.family
 	for i, y := range means {
-		if y == 0 && (f.has("hu") || f.has("zi") && !f.takes.whole()) { // the location is that of the other rows
+		if y == 0 && (f.has("hu") || f.has("zi") && !f.support.isInteger()) { // the location is that of the other rows
 			means[i] = math.NaN()
 		}
 	}
-	switch se := o.said["se"]; {
-	case f.takes.whole():
+	switch se := o.additions["se"]; {
+	case f.support.isInteger():
 		return b.rates(o, means, inside)
 	case f.name() == "shifted_lognormal": // the shift may be nearly all of the outcome
 		shift := max(0, slices.Min(slices.DeleteFunc(slices.Clone(means), math.IsNaN))-momentsOf(means).sd)
 		for i := range means {
 			means[i] -= shift
 		}
-		return mapped(means, tensor.Value.Log), 1
+		return mapValues(means, tensor.Value.Log), 1
 	case strings.HasSuffix(f.name(), "lognormal"):
-		return mapped(means, tensor.Value.Log), 0
+		return mapValues(means, tensor.Value.Log), 0
 	case o.link == "tan_half": // single angles near π would be far out
 		direction, _ := circularMoments(means)
-		return b.everyRow(direction), 0
+		return b.constantColumn(direction), 0
 	case se != nil && !inside: // a few studies may agree better than their standard errors suggest
 		x := se.arguments(1, "x", "sigma")["x"]
 		return means, momentsOf(b.compute(b.number(x), x)).rms()
@@ -152,10 +152,10 @@ func (b *builder) rowMeans(o *outcome, inside bool) (means []float64, floor floa
 }
 
 // rates is rowMeans for counts, which it divides by their trials or exposures.
-func (b *builder) rates(o *outcome, y []float64, inside bool) (means []float64, floor float64) {
-	sizes := b.everyRow(1)
-	if n := cmp.Or(o.said["trials"], o.said["rate"]); n != nil {
-		sizes = b.compute(b.number(n.only()), n.only())
+func (b *builder) rates(o *response, y []float64, inside bool) (means []float64, floor float64) {
+	sizes := b.constantColumn(1)
+	if n := cmp.Or(o.additions["trials"], o.additions["rate"]); n != nil {
+		sizes = b.compute(b.number(n.soleArgument()), n.soleArgument())
 	}
 	if inside {
 		return shrunkRates(y, sizes, o.family.has("odds")), 0
@@ -201,16 +201,16 @@ func shrunkRates(counts, sizes []float64, bounded bool) []float64 {
 	return out
 }
 
-// logRatio returns the rules for the log odds of one category against the reference, given their counts or shares in each row.
-func (b *builder) logRatio(p *predictor, category, reference []float64, whole bool) rules {
+// logRatioScale returns the rules for the log odds of one category against the reference, given their counts or shares in each row.
+func (b *builder) logRatioScale(p *linearPredictor, category, reference []float64, whole bool) priorScale {
 	if whole {
-		category, reference = shrunkRates(category, b.everyRow(1), false), shrunkRates(reference, b.everyRow(1), false)
+		category, reference = shrunkRates(category, b.constantColumn(1), false), shrunkRates(reference, b.constantColumn(1), false)
 	}
 	ratios := make([]float64, b.rows)
 	for i := range ratios {
 		ratios[i] = category[i] / reference[i]
 	}
-	return b.scaledTo(p, mapped(ratios, tensor.Value.Log), 1)
+	return b.scaleFromWorkingResponse(p, mapValues(ratios, tensor.Value.Log), 1)
 }
 
 // indicator returns 1 for the rows in which a column has one of some numbers, and 0 for the others.
@@ -224,36 +224,36 @@ func (c *column) indicator(of ...float64) []float64 {
 	return out
 }
 
-// observedShare returns the share of an outcome's rows that are censored neither on the left nor on the right. At least one row counts.
-func (b *builder) observedShare(o *outcome) float64 {
-	n := o.said["cens"]
+// uncensoredFraction returns the share of an outcome's rows that are censored neither on the left nor on the right. At least one row counts.
+func (b *builder) uncensoredFraction(o *response) float64 {
+	n := o.additions["cens"]
 	if n == nil {
 		return 1
 	}
-	_, marks := b.marks(n.arguments(1, "x", "y2")["x"])
+	_, marks := b.censoringCodes(n.arguments(1, "x", "y2")["x"])
 	observed := slices.DeleteFunc(slices.Clone(marks), func(mark float64) bool { return math.Abs(mark) == 1 })
 	return float64(max(1, len(observed))) / float64(b.rows)
 }
 
 // circularMoments returns the mean direction of some angles and their mean resultant length, which is 1 if all are the same.
 func circularMoments(angles []float64) (direction, length float64) {
-	sine, cosine := momentsOf(mapped(angles, tensor.Value.Sin)).mean, momentsOf(mapped(angles, tensor.Value.Cos)).mean
-	direction = mapped([]float64{sine}, func(s tensor.Value) tensor.Value { return s.Atan2(cosine) })[0]
+	sine, cosine := momentsOf(mapValues(angles, tensor.Value.Sin)).mean, momentsOf(mapValues(angles, tensor.Value.Cos)).mean
+	direction = mapValues([]float64{sine}, func(s tensor.Value) tensor.Value { return s.Atan2(cosine) })[0]
 	return direction, moments{sine, cosine}.rms()
 }
 
 // rms returns the root mean square.
 func (m moments) rms() float64 { return math.Sqrt(float64(m.mean*m.mean) + float64(m.sd*m.sd)) }
 
-// curveRules returns the rules for the terms of a nonlinear formula's parameter. The data don't say how large that is, so they follow from its prior.
-func (b *builder) curveRules(prior *node) rules {
-	if prior.is("constant") {
-		return rules{middle: prior.only().constant(), unit: 1}
+// nonlinearScale returns the rules for the terms of a nonlinear formula's parameter. The data don't say how large that is, so they follow from its prior.
+func (b *builder) nonlinearScale(prior *node) priorScale {
+	if prior.isCall("constant") {
+		return priorScale{centre: prior.soleArgument().constant(), unit: 1}
 	}
-	q := b.quantiles(b.distribution(prior, anyNumber), 0.05, 0.5, 0.95)
+	q := b.quantiles(b.distribution(prior, realLine), 0.05, 0.5, 0.95)
 	if q == nil {
-		return rules{unit: 1}
+		return priorScale{unit: 1}
 	}
 	const normalRange = 3.2897072539029457 // from the 5 % to the 95 % quantile, in standard deviations
-	return rules{middle: q[1], unit: (q[2] - q[0]) / normalRange / wide}
+	return priorScale{centre: q[1], unit: (q[2] - q[0]) / normalRange / priorWidth}
 }

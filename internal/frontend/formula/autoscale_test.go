@@ -116,7 +116,7 @@ func priorsOf(t *testing.T, text string, data model.Data) map[string]string {
 		t.Fatal(err)
 	}
 	out := map[string]string{}
-	for _, p := range b.told {
+	for _, p := range b.summaries {
 		out[p.name] = p.prior
 	}
 	return out
@@ -148,13 +148,13 @@ func TestWidths(t *testing.T) {
 
 // TestEveryLink: each family has finite priors with each of its links, for two rows and for outcomes that never vary.
 func TestEveryLink(t *testing.T) {
-	outcomes := map[domain][][]float64{
-		anyNumber: {{-1, 2}, {-2, -1}}, positive: {{1, 2}}, nonNegative: {{0, 2, 3}}, proportion: {{0.1, 0.7}}, fromZero: {{0, 0.5}}, zeroToOne: {{0, 1}},
+	outcomes := map[support][][]float64{
+		realLine: {{-1, 2}, {-2, -1}}, positive: {{1, 2}}, nonNegative: {{0, 2, 3}}, proportion: {{0.1, 0.7}}, rightOpenUnit: {{0, 0.5}}, closedUnit: {{0, 1}},
 		counts: {{0, 3}, {0, 0}, {3, 3}}, binary: {{0, 1}, {0, 0}, {1, 1}}, angles: {{-3, 3}, {1, 1}}, categories: {{0, 1, 2}},
 	}
 	for _, f := range families {
 		left := "y"
-		if f.whole() {
+		if f.isCompositional() {
 			continue
 		} else if f.has("trials") {
 			left = "y | trials(3)"
@@ -162,7 +162,7 @@ func TestEveryLink(t *testing.T) {
 			left = "y | dec(1)"
 		}
 		for link := range strings.FieldsSeq(f.links) {
-			for _, y := range outcomes[f.takes] {
+			for _, y := range outcomes[f.support] {
 				if link == "identity" && y[0] == y[1] {
 					continue // which is refused
 				}

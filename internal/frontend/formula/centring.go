@@ -55,14 +55,14 @@ func cellsOf(rows int, columns ...*column) (cells []int, n int) {
 }
 
 // residualsOf returns those of the current outcome after the common terms; nil where a predictor is not that of its location.
-func (b *builder) residualsOf(p *predictor) residuals {
+func (b *builder) residualsOf(p *linearPredictor) residuals {
 	o := b.current
 	if p != o.mean || o.column.partial() || o.number != "" {
 		return nil
 	}
 	r := residuals(slices.Clone(o.column.numbers))
-	if n := o.said["trials"]; n != nil {
-		for i, trials := range b.compute(b.number(n.only()), n) {
+	if n := o.additions["trials"]; n != nil {
+		for i, trials := range b.compute(b.number(n.soleArgument()), n) {
 			r[i] /= max(1, trials)
 		}
 	}
@@ -78,30 +78,30 @@ func (b *builder) residualsOf(p *predictor) residuals {
 		}
 	}
 	r.sweep(make([]int, b.rows), 1, nil)
-	for _, e := range p.declared {
+	for _, e := range p.fixedEffects {
 		var columns []*column
-		for _, c := range e.names {
+		for _, c := range e.factors {
 			columns = append(columns, c.column)
 		}
 		cells, n := cellsOf(b.rows, columns...)
 		r.sweep(cells, n, nil)
-		if e.numbers != nil {
+		if e.covariates != nil {
 			r.sweep(cells, n, e.product(b.rows))
 		}
 	}
 	return r
 }
 
-// differ reports whether the data leave no doubt that the groups of a column differ, in each of their own effects.
-func (b *builder) differ(p *predictor, by *column, effects []*effect) bool {
+// preferCentred reports whether the data leave no doubt that the groups of a column differ, in each of their own effects.
+func (b *builder) preferCentred(p *linearPredictor, by *column, effects []*codedTerm) bool {
 	r := b.residualsOf(p)
 	if r == nil || by.field.Index != "" {
 		return false
 	}
 	cells, n := cellsOf(b.rows, by)
 	free := float64(b.rows)
-	for _, g := range p.groups {
-		if other, _ := b.grouping(g); !within(other, by) {
+	for _, g := range p.random {
+		if other, _ := b.grouping(g); !nestedIn(other, by) {
 			theirs, m := cellsOf(b.rows, other)
 			_, used := r.sweep(theirs, m, nil)
 			free -= used
@@ -133,8 +133,8 @@ func (b *builder) differ(p *predictor, by *column, effects []*effect) bool {
 	return true
 }
 
-// within reports whether each group of a column lies in one of another's.
-func within(inner, outer *column) bool {
+// nestedIn reports whether each group of a column lies in one of another's.
+func nestedIn(inner, outer *column) bool {
 	in := make([]float64, len(inner.levels))
 	for i, level := range inner.numbers {
 		if was := in[int(level)]; was != 0 && was != outer.numbers[i]+1 {
@@ -146,9 +146,9 @@ func within(inner, outer *column) bool {
 }
 
 // product returns that of an effect's numbers in each row.
-func (e *effect) product(rows int) []float64 {
+func (e *codedTerm) product(rows int) []float64 {
 	x := slices.Repeat([]float64{1}, rows)
-	for _, f := range e.numbers {
+	for _, f := range e.covariates {
 		for i, v := range f.values {
 			x[i] *= v
 		}
@@ -157,10 +157,10 @@ func (e *effect) product(rows int) []float64 {
 }
 
 // column returns what a coefficient of an effect without a basis is multiplied by in each row.
-func (e *effect) column(cell, rows int) []float64 {
+func (e *codedTerm) column(cell, rows int) []float64 {
 	x := e.product(rows)
-	for k, c := range e.names {
-		weights := c.ofLevels(e.place(cell)[k])
+	for k, c := range e.factors {
+		weights := c.contrastColumn(e.multiIndex(cell)[k])
 		for i, level := range c.numbers {
 			x[i] *= weights[int(level)]
 		}

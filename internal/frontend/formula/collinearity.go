@@ -12,17 +12,17 @@ import (
 // others don't explain. A least squares coefficient is at most sd(y) over that, under any coding of the same model.
 
 const (
-	// mostCompared is how many columns are compared with each other: the cost is cubic, a third of a second for these.
-	mostCompared = 1000
-	// mostProducts bounds the cost of the cross products, to about half a second. Beyond it they are of a subset of the rows.
-	mostProducts = 3e8
-	// aliased is the unexplained share of a column's variance below which it is rounding error.
-	aliased = 1e-11
+	// maxVIFColumns is how many columns are compared with each other: the cost is cubic, a third of a second for these.
+	maxVIFColumns = 1000
+	// maxCrossProducts bounds the cost of the cross products, to about half a second. Beyond it they are of a subset of the rows.
+	maxCrossProducts = 3e8
+	// aliasTolerance is the unexplained share of a column's variance below which it is rounding error.
+	aliasTolerance = 1e-11
 )
 
 // setScales sets the scales of some effects. If the design spans a constant they are those of centred columns, except in levels, the effect that stands in
 // for the intercept, if there is one.
-func (b *builder) setScales(effects []*effect, constant bool, levels *effect) {
+func (b *builder) setScales(effects []*codedTerm, constant bool, levels *codedTerm) {
 	for _, e := range effects {
 		e.centred, e.scale = constant && e != levels, slices.Clone(e.sd)
 		for i := range e.scale {
@@ -32,9 +32,9 @@ func (b *builder) setScales(effects []*effect, constant bool, levels *effect) {
 		}
 		e.inflation = slices.Repeat([]float64{1}, len(e.sd))
 	}
-	compared, columns := []*effect{}, 0
+	compared, columns := []*codedTerm{}, 0
 	for _, e := range effects {
-		if columns+len(e.sd) <= mostCompared {
+		if columns+len(e.sd) <= maxVIFColumns {
 			compared, columns = append(compared, e), columns+len(e.sd)
 		}
 	}
@@ -64,11 +64,11 @@ type entry struct {
 	value  float64
 }
 
-// rowsOf returns a function that appends the entries of an effect in a row, counting its columns from first, and how many it appends at most.
-func (e *effect) rowsOf(first, rows int) (appendRow func(to []entry, row int) []entry, most int) {
+// sparseRows returns a function that appends the entries of an effect in a row, counting its columns from first, and how many it appends at most.
+func (e *codedTerm) sparseRows(first, rows int) (appendRow func(to []entry, row int) []entry, most int) {
 	x, shape, most := e.product(rows), e.shape(), 1
-	ofLevel := make([][][]entry, len(e.names)) // by factor and level: the coefficients that count for it
-	for k, c := range e.names {
+	ofLevel := make([][][]entry, len(e.factors)) // by factor and level: the coefficients that count for it
+	for k, c := range e.factors {
 		ofLevel[k] = make([][]entry, len(c.levels))
 		for j := range shape[k] {
 			c.weights(j, func(level int, w float64) { ofLevel[k][level] = append(ofLevel[k][level], entry{j, w}) })
@@ -81,8 +81,8 @@ func (e *effect) rowsOf(first, rows int) (appendRow func(to []entry, row int) []
 	}
 	var expand func(to []entry, row, k int, so entry) []entry
 	expand = func(to []entry, row, k int, so entry) []entry {
-		if k < len(e.names) {
-			for _, w := range ofLevel[k][int(e.names[k].numbers[row])] {
+		if k < len(e.factors) {
+			for _, w := range ofLevel[k][int(e.factors[k].numbers[row])] {
 				to = expand(to, row, k+1, entry{so.column*shape[k] + w.column, so.value * w.value})
 			}
 			return to
@@ -92,7 +92,7 @@ func (e *effect) rowsOf(first, rows int) (appendRow func(to []entry, row int) []
 			if e.basis != nil {
 				value = float64(value * e.basis.values[row*width+j])
 			}
-			if e.centred && e.names == nil { // numbers far from 0 keep their digits this way
+			if e.centred && e.factors == nil { // numbers far from 0 keep their digits this way
 				value -= e.mean[cell]
 			}
 			to = append(to, entry{first + cell, value})
@@ -104,12 +104,12 @@ func (e *effect) rowsOf(first, rows int) (appendRow func(to []entry, row int) []
 
 // crossProducts returns the lower triangle of the mean cross products of the effects' columns, about their means where they are centred, and the number of
 // rows that these are of.
-func crossProducts(effects []*effect, columns, rows int) (products [][]float64, used int) {
+func crossProducts(effects []*codedTerm, columns, rows int) (products [][]float64, used int) {
 	var parts []func([]entry, int) []entry
 	var centred []bool
 	most := 0
 	for _, e := range effects {
-		part, n := e.rowsOf(len(centred), rows)
+		part, n := e.sparseRows(len(centred), rows)
 		parts, most, centred = append(parts, part), most+n, append(centred, slices.Repeat([]bool{e.centred}, len(e.sd))...)
 	}
 	means := make([]float64, columns)
@@ -117,7 +117,7 @@ func crossProducts(effects []*effect, columns, rows int) (products [][]float64, 
 		products = append(products, make([]float64, j+1))
 	}
 	const rowsPerColumn = 4 // fewer would make columns look collinear
-	share := max(2*mostProducts/float64(most*most), rowsPerColumn*float64(columns)) / float64(rows)
+	share := max(2*maxCrossProducts/float64(most*most), rowsPerColumn*float64(columns)) / float64(rows)
 	var row []entry
 	for i := range rows {
 		// Multiples of the golden ratio are spread evenly, and have no period in common with a designed experiment.
@@ -165,7 +165,7 @@ func varianceInflation(l [][]float64) (factors []float64, rank int) {
 				row[k] = (row[k]/(norms[j]*norms[k]) - dot(row[:k], l[k])) / l[k][k]
 			}
 		}
-		if left := 1 - dot(row[:j], row); norms[j] > 0 && left > aliased {
+		if left := 1 - dot(row[:j], row); norms[j] > 0 && left > aliasTolerance {
 			row[j], rank = math.Sqrt(left), rank+1
 		}
 	}

@@ -13,7 +13,7 @@ import (
 func inflationOf(t *testing.T, text string, data model.Data) (factors []float64) {
 	t.Helper()
 	_, b := built(t, text, data)
-	for _, x := range b.current.mean.declared[0].inflation {
+	for _, x := range b.current.mean.fixedEffects[0].inflation {
 		factors = append(factors, x*x)
 	}
 	return factors

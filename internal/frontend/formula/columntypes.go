@@ -48,10 +48,10 @@ func countDistinct(texts []string, holds func(string) bool) (yes, no int) {
 }
 
 // typeNote says how a column was read whose type is a guess; "" if it isn't.
-func typeNote(u *use, c *column) string {
+func typeNote(u *columnUse, c *column) string {
 	a := c.data
 	switch {
-	case u.asNames == u.times || u.levels != nil || c.field.Scaling.Date:
+	case u.asFactor == u.count || u.levels != nil || c.field.Scaling.Date:
 	case c.field.Kind != dataset.Groups && a.Categories != nil:
 		return fmt.Sprintf("%s has value labels for only a few of its numbers, and is taken as numeric", u.name)
 	case c.field.Kind != dataset.Groups:
@@ -74,8 +74,8 @@ func typeNote(u *use, c *column) string {
 // of its data counts too: it has the order that the run was fitted with.
 func (c *column) ordinal() bool { return c.ordered || c.data.Ordinal || c.data.Groups != nil }
 
-// arranged reports whether the column's file has its categories in an order that somebody chose.
-func (c *column) arranged() bool {
+// hasCustomOrder reports whether the column's file has its categories in an order that somebody chose.
+func (c *column) hasCustomOrder() bool {
 	return c.data.Categories != nil && !slices.IsSorted(c.data.Categories)
 }
 
@@ -93,7 +93,7 @@ func spelledRows(spelled func() ([]string, error), rows []int) func() ([]string,
 	}
 	return func() ([]string, error) {
 		all, err := spelled()
-		return some(all, rows), err
+		return gather(all, rows), err
 	}
 }
 
@@ -107,5 +107,5 @@ func (c *column) groupsIn(data dataset.Data) (dataset.Array, bool) {
 		}
 		data = dataset.Data{c.field.Name: a}
 	}
-	return taken(data, dataset.Field{Name: c.field.Name, Kind: dataset.Groups})
+	return bindColumn(data, dataset.Field{Name: c.field.Name, Kind: dataset.Groups})
 }

@@ -73,8 +73,8 @@ func TestDeclaredCategories(t *testing.T) {
 		t.Errorf("the event is not Stata's 1: %q, %v", b.column("died").levels, b.column("died").numbers)
 	}
 	_, b := built(t, "size ~ gears", read("categories.feather"))
-	if got := b.column("gears").levels; !slices.Equal(got, []string{"8", "6", "4"}) || !strings.Contains(b.described[0], "cumulative") {
-		t.Errorf("levels %q, outcome %q", got, b.described)
+	if got := b.column("gears").levels; !slices.Equal(got, []string{"8", "6", "4"}) || !strings.Contains(b.descriptions[0], "cumulative") {
+		t.Errorf("levels %q, outcome %q", got, b.descriptions)
 	}
 	age := dataset.Array{Shape: []int{12}, Categories: []string{}}
 	for i := range 12 {
@@ -83,8 +83,8 @@ func TestDeclaredCategories(t *testing.T) {
 	age.Called[11] = "99 or more"
 	data := tableWith(t, strings.Repeat("1|", 11)+"1")
 	data["x"] = age
-	if _, b := built(t, "y ~ x", data); b.column("x").levels != nil || len(b.guesses) != 1 {
-		t.Errorf("an age with one label: levels %q, notes %q", b.column("x").levels, b.guesses)
+	if _, b := built(t, "y ~ x", data); b.column("x").levels != nil || len(b.typeNotes) != 1 {
+		t.Errorf("an age with one label: levels %q, notes %q", b.column("x").levels, b.typeNotes)
 	}
 }
 

@@ -11,14 +11,14 @@ import (
 )
 
 // derived returns a column that is made of others, which is added the first time.
-func (t *table) derived(field dataset.Field, derive func(model.Data) (dataset.Array, bool)) *column {
+func (t *modelFrame) derived(field dataset.Field, derive func(model.Data) (dataset.Array, bool)) *column {
 	if c := t.column(field.Name); c != nil {
 		return c
 	}
 	c := &column{field: field, derive: derive}
 	c.data, _ = derive(t.data())
 	if x, ok := t.stored[field.Name]; ok && field.Kind == dataset.Groups {
-		if a, err := plain(field.Name, x); err == nil {
+		if a, err := toArray(field.Name, x); err == nil {
 			c.data = a
 		}
 	}
@@ -28,7 +28,7 @@ func (t *table) derived(field dataset.Field, derive func(model.Data) (dataset.Ar
 	return c
 }
 
-func (t *table) data() model.Data {
+func (t *modelFrame) data() model.Data {
 	data := model.Data{}
 	for _, c := range t.columns {
 		data[c.field.Name] = c.data
@@ -38,19 +38,19 @@ func (t *table) data() model.Data {
 
 // complete adds to other rows the columns that are made of theirs, and those that only say how the run's rows were observed, such as weights. Where they lack
 // a value, binding them says so.
-func (t *table) complete(rows model.Data) (model.Data, error) {
+func (t *modelFrame) complete(rows model.Data) (model.Data, error) {
 	rows = maps.Clone(rows)
 	n := 0
 	for _, c := range t.columns {
 		x, ok := lookUp(rows, c.field.Name)
-		if c.trials != "" && (!ok || blank(c.field.Name, x)) {
+		if c.trials != "" && (!ok || allMissing(c.field.Name, x)) {
 			return nil, fmt.Errorf("the rows to predict have no values of %s, and their numbers of trials are %s: give any values that add up to "+
 				"the trials, such as 0 successes", c.field.Name, c.trials)
 		}
 		if c.needed && !ok {
-			return nil, fmt.Errorf("the rows to predict have no column %q, which the formula needs%s", c.field.Name, meant(c.field.Name, rows))
+			return nil, fmt.Errorf("the rows to predict have no column %q, which the formula needs%s", c.field.Name, didYouMean(c.field.Name, rows))
 		}
-		if a, err := plain(c.field.Name, x); ok && err == nil && len(a.Shape) == 1 {
+		if a, err := toArray(c.field.Name, x); ok && err == nil && len(a.Shape) == 1 {
 			n = a.Shape[0]
 		}
 	}
@@ -60,15 +60,15 @@ func (t *table) complete(rows model.Data) (model.Data, error) {
 				rows[c.field.Name] = a
 			}
 		} else if !there && !c.field.Optional && n > 0 {
-			rows[c.field.Name] = someRows(c.data, make([]int, n))
+			rows[c.field.Name] = selectRows(c.data, make([]int, n))
 		}
 	}
 	return rows, nil
 }
 
-// blank reports whether a column has no value in any row.
-func blank(name string, x any) bool {
-	a, err := plain(name, x)
+// allMissing reports whether a column has no value in any row.
+func allMissing(name string, x any) bool {
+	a, err := toArray(name, x)
 	if err != nil || len(a.Shape) != 1 || a.Shape[0] == 0 {
 		return false
 	}
@@ -77,8 +77,8 @@ func blank(name string, x any) bool {
 	return !slices.Contains(present, true)
 }
 
-// taken returns a column of data as a field takes it.
-func taken(data model.Data, field dataset.Field) (dataset.Array, bool) {
+// bindColumn returns a column of data as a field takes it.
+func bindColumn(data model.Data, field dataset.Field) (dataset.Array, bool) {
 	x, ok := lookUp(data, field.Name)
 	if !ok {
 		return dataset.Array{}, false
@@ -90,8 +90,8 @@ func taken(data model.Data, field dataset.Field) (dataset.Array, bool) {
 	return bound.Columns[0].Values(), true
 }
 
-// joined returns the function that makes a column of names from those of some others: Graz:1a.
-func (t *table) joined(names []string) func(model.Data) (dataset.Array, bool) {
+// interaction returns the function that makes a column of names from those of some others: Graz:1a.
+func (t *modelFrame) interaction(names []string) func(model.Data) (dataset.Array, bool) {
 	return func(data model.Data) (out dataset.Array, ok bool) {
 		for k, name := range names {
 			a, ok := t.column(name).groupsIn(data)
@@ -99,7 +99,7 @@ func (t *table) joined(names []string) func(model.Data) (dataset.Array, bool) {
 				return out, false
 			}
 			if len(names) == 1 { // numbers, which keep their order
-				return taken(data, dataset.Field{Name: name})
+				return bindColumn(data, dataset.Field{Name: name})
 			}
 			if k == 0 {
 				out = dataset.Array{Shape: a.Shape, Text: make([]string, len(a.I64))}

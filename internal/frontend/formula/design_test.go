@@ -55,7 +55,7 @@ func TestDesigns(t *testing.T) {
 	for _, want := range r.Matrices {
 		t.Run(want.Formula, func(t *testing.T) {
 			f, b := built(t, "y ~ "+want.Formula, r.Data)
-			names, columns := matrix(t, b, terms(f.statements[0].right).common, r.Other, len(want.Rows))
+			names, columns := matrix(t, b, parseTerms(f.statements[0].right).fixed, r.Other, len(want.Rows))
 			if len(columns) != len(want.Names) {
 				t.Fatalf("columns %q, want %q", names, want.Names)
 			}
@@ -72,7 +72,7 @@ func TestDesigns(t *testing.T) {
 
 // matrix returns what each coefficient of some terms is multiplied by, in the run's rows and in so many others that there are n. What groups' slopes are
 // multiplied by, and the moments that priors are made of, have to be the same.
-func matrix(t *testing.T, b *builder, terms list, other map[string]any, n int) (names []string, columns [][]float64) {
+func matrix(t *testing.T, b *builder, terms termList, other map[string]any, n int) (names []string, columns [][]float64) {
 	t.Helper()
 	evaluate := func(code string) []float64 {
 		x, _ := tensor.Static(eval.Constant(func(trace tensor.Value) tensor.Value {
@@ -89,13 +89,13 @@ func matrix(t *testing.T, b *builder, terms list, other map[string]any, n int) (
 	if terms.has(nil) {
 		names, columns = append(names, "Intercept"), append(columns, slices.Repeat([]float64{1}, n))
 	}
-	for _, e := range b.effects(terms, &predictor{}) {
+	for _, e := range b.codeTerms(terms, &linearPredictor{}) {
 		for cell := range e.sd {
 			one := make([]float64, len(e.sd))
 			one[cell] = 1
 			shape := strings.Trim(strings.Join(strings.Fields(fmt.Sprint(e.shape())), ", "), "[]")
-			x := evaluate(e.ofRows("zero.Add(tensor.Lift(" + slice(one) + ").Reshape(" + shape + "))"))
-			if own := evaluate(e.ofCell(cell)); !slices.EqualFunc(x, own, func(a, b float64) bool { return math.Abs(a-b) < 1e-12 }) {
+			x := evaluate(e.contribution("zero.Add(tensor.Lift(" + slice(one) + ").Reshape(" + shape + "))"))
+			if own := evaluate(e.designColumn(cell)); !slices.EqualFunc(x, own, func(a, b float64) bool { return math.Abs(a-b) < 1e-12 }) {
 				t.Errorf("%s is %v as a slope of groups, and %v", e.label(cell), own, x)
 			}
 			if m := momentsOf(x[:b.rows]); math.Abs(m.mean-e.mean[cell]) > 1e-12 || math.Abs(m.sd-e.sd[cell]) > 1e-7 {

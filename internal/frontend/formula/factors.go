@@ -16,11 +16,11 @@ const (
 	treatment = "Treatment"
 	sumToZero = "Sum"
 	helmert   = "Helmert"
-	eachLevel = "" // has a coefficient
+	cellMeans = "" // has a coefficient
 )
 
-// category is a factor of a term that has names.
-type category struct {
+// factor is a factor of a term that has names.
+type factor struct {
 	*column
 	name      string
 	contrast  string
@@ -28,9 +28,9 @@ type category struct {
 }
 
 // labels returns what the coefficients are called.
-func (c category) labels() []string {
+func (c factor) labels() []string {
 	switch c.contrast {
-	case eachLevel:
+	case cellMeans:
 		return c.levels
 	case sumToZero:
 		return c.levels[:len(c.levels)-1]
@@ -39,7 +39,7 @@ func (c category) labels() []string {
 }
 
 // weights calls f for each level that the j-th coefficient counts for, with how much it does.
-func (c category) weights(j int, f func(level int, weight float64)) {
+func (c factor) weights(j int, f func(level int, weight float64)) {
 	switch {
 	case c.contrast == sumToZero:
 		f(j, 1)
@@ -56,34 +56,34 @@ func (c category) weights(j int, f func(level int, weight float64)) {
 	}
 }
 
-// ofLevels returns those weights for all levels.
-func (c category) ofLevels(j int) []float64 {
+// contrastColumn returns those weights for all levels.
+func (c factor) contrastColumn(j int) []float64 {
 	weights := make([]float64, len(c.levels))
 	c.weights(j, func(level int, w float64) { weights[level] = w })
 	return weights
 }
 
-// numeric is a factor of a term that has a number for each row, or several: the columns of a basis.
-type numeric struct {
+// covariate is a factor of a term that has a number for each row, or several: the columns of a basis.
+type covariate struct {
 	name, code string
 	labels     []string  // of a basis; nil for one number
 	values     []float64 // in the run's data, row by row; typical ones where they are inferred
 }
 
-// category returns a factor that has names; ok is false for numbers.
-func (b *builder) category(n *node) (_ category, ok bool) {
+// factor returns a factor that has names; ok is false for numbers.
+func (b *builder) factor(n *node) (_ factor, ok bool) {
 	if n.op == "column" && b.column(n.name) != nil && b.column(n.name).levels != nil {
-		return category{b.names(n), n.name, treatment, 0}, true
+		return factor{b.fixedLevels(n), n.name, treatment, 0}, true
 	}
-	if !n.is(factorCalls...) || n.is("mo") {
-		return category{}, false
+	if !n.isCall(factorCalls...) || n.isCall("mo") {
+		return factor{}, false
 	}
 	names := []string{"x", "contrast", "ref", "levels", "ordered"}
-	if n.is("T", "relevel") {
+	if n.isCall("T", "relevel") {
 		names[1], names[2] = names[2], names[1]
 	}
 	a := n.arguments(1, names...)
-	c := category{b.names(a["x"]), a["x"].name, treatment, 0}
+	c := factor{b.fixedLevels(a["x"]), a["x"].name, treatment, 0}
 	c.name = c.field.Name
 	if how := a["contrast"]; how != nil {
 		word := strings.TrimPrefix(strings.ToLower(how.name), "contr.")
@@ -94,7 +94,7 @@ func (b *builder) category(n *node) (_ category, ok bool) {
 			a["ref"] = how.args[0]
 		}
 	}
-	if n.is("S") {
+	if n.isCall("S") {
 		c.contrast = sumToZero
 	}
 	if ref := a["ref"]; ref != nil && c.contrast != treatment {
@@ -105,8 +105,8 @@ func (b *builder) category(n *node) (_ category, ok bool) {
 	return c, true
 }
 
-// groups returns some columns as one of names. Numbers that other terms calculate with get a second column for it.
-func (b *builder) groups(by ...*node) *column {
+// groupingFactor returns some columns as one of names. Numbers that other terms calculate with get a second column for it.
+func (b *builder) groupingFactor(by ...*node) *column {
 	var names []string
 	for _, n := range by {
 		names = append(names, n.column("this"))
@@ -117,12 +117,12 @@ func (b *builder) groups(by ...*node) *column {
 	} else if len(by) == 1 {
 		name = "factor(" + name + ")"
 	}
-	return b.named(b.derived(dataset.Field{Name: name, Kind: dataset.Groups}, b.joined(names)))
+	return b.withField(b.derived(dataset.Field{Name: name, Kind: dataset.Groups}, b.interaction(names)))
 }
 
-// names is groups for a column whose levels are compared: other rows can't have new ones.
-func (b *builder) names(n *node) *column {
-	c := b.groups(n)
+// fixedLevels is groups for a column whose levels are compared: other rows can't have new ones.
+func (b *builder) fixedLevels(n *node) *column {
+	c := b.groupingFactor(n)
 	c.field.Levels = c.levels
 	return c
 }
@@ -136,23 +136,23 @@ func (b *builder) level(c *column, n *node) int {
 	return i
 }
 
-// inOrder fails for names that stand in the order of their letters, where the order means something.
-func inOrder(c *column, at int, what string) {
-	if !c.ordinal() && !c.arranged() && !increasing(c.levels) && len(c.levels) > 2 {
+// requireOrdered fails for names that stand in the order of their letters, where the order means something.
+func requireOrdered(c *column, at int, what string) {
+	if !c.ordinal() && !c.hasCustomOrder() && !increasing(c.levels) && len(c.levels) > 2 {
 		fail(at, "%s needs the order of the names in %s, the lowest first: say it as in --levels '%[2]s=%s'", what, c.field.Name, strings.Join(c.levels[:min(len(c.levels), 7)], "|"))
 	}
 }
 
-// numeric returns a factor that has numbers.
-func (b *builder) numeric(n *node, p *predictor) numeric {
-	f := numeric{name: n.String()}
+// covariate returns a factor that has numbers.
+func (b *builder) covariate(n *node, p *linearPredictor) covariate {
+	f := covariate{name: n.String()}
 	switch {
-	case n.is("mo"):
+	case n.isCall("mo"):
 		return b.monotonic(n, p)
-	case n.is("me"):
-		return b.measured(n)
-	case n.is("mi"):
-		x := b.column(n.only().name)
+	case n.isCall("me"):
+		return b.measurementError(n)
+	case n.isCall("mi"):
+		x := b.column(n.soleArgument().name)
 		f.code, f.values = b.imputed[x], slices.Clone(x.numbers)
 		if f.code == "" {
 			fail(n.at, "%s can't be inferred from what is inferred from it", x.field.Name)
@@ -164,9 +164,9 @@ func (b *builder) numeric(n *node, p *predictor) numeric {
 			}
 		}
 		return f
-	case n.is("poly"):
+	case n.isCall("poly"):
 		f.code = b.polynomial(n)
-	case n.is("bs", "ns"):
+	case n.isCall("bs", "ns"):
 		f.code = b.spline(n)
 	default:
 		f.code = b.number(n)
@@ -177,16 +177,16 @@ func (b *builder) numeric(n *node, p *predictor) numeric {
 }
 
 // basis returns the factor of a matrix.
-func (b *builder) basis(name, code string, n *node) numeric {
-	f := numeric{name: name, values: b.compute(code, n), code: b.once(name+" basis", code)}
+func (b *builder) basis(name, code string, n *node) covariate {
+	f := covariate{name: name, values: b.compute(code, n), code: b.defineOnce(name+" basis", code)}
 	for k := range len(f.values) / b.rows {
 		f.labels = append(f.labels, strconv.Itoa(k+1))
 	}
 	return f
 }
 
-// spread returns the Go of what a basis is made of, and its numbers in their order, of which at least some have to differ.
-func (b *builder) spread(x, of *node, least int) (code string, sorted []float64) {
+// sortedValues returns the Go of what a basis is made of, and its numbers in their order, of which at least some have to differ.
+func (b *builder) sortedValues(x, of *node, least int) (code string, sorted []float64) {
 	code = b.number(x)
 	sorted = slices.Sorted(slices.Values(b.compute(code, x)))
 	if n := len(slices.Compact(slices.Clone(sorted))); n < least {
@@ -195,14 +195,14 @@ func (b *builder) spread(x, of *node, least int) (code string, sorted []float64)
 	return code, sorted
 }
 
-// mostColumns is how many a basis may have.
-const mostColumns = 100
+// maxBasisSize is how many a basis may have.
+const maxBasisSize = 100
 
 func (b *builder) polynomial(n *node) string {
 	a := n.arguments(1, "x", "degree", "raw")
-	degree := a.whole("degree", 1, 1, 20)
-	x, _ := b.spread(a["x"], n, degree+1)
-	if a.yes("raw") {
+	degree := a.integer("degree", 1, 1, 20)
+	x, _ := b.sortedValues(a["x"], n, degree+1)
+	if a.boolean("raw") {
 		return fmt.Sprintf("regress.Powers(%s, %d)", x, degree)
 	}
 	centres, squares := regress.Recurrence(b.compute(x, n), degree)
@@ -212,17 +212,17 @@ func (b *builder) polynomial(n *node) string {
 // spline returns the Go of bs() or ns(). Knots are at quantiles of the column, as in R.
 func (b *builder) spline(n *node) string {
 	names, degree := []string{"x", "df", "knots", "degree", "intercept"}, 3
-	if n.is("ns") {
+	if n.isCall("ns") {
 		names, degree = names[:3], 1 // for the count of knots
 	}
 	a := n.arguments(1, names...)
-	degree = a.whole("degree", degree, 1, 10)
+	degree = a.integer("degree", degree, 1, 10)
 	least := degree
-	if a.yes("intercept") {
+	if a.boolean("intercept") {
 		least++
 	}
-	x, sorted := b.spread(a["x"], n, 2)
-	knots, inner := []float64{sorted[0], sorted[len(sorted)-1]}, a.whole("df", least, least, mostColumns)-least
+	x, sorted := b.sortedValues(a["x"], n, 2)
+	knots, inner := []float64{sorted[0], sorted[len(sorted)-1]}, a.integer("df", least, least, maxBasisSize)-least
 	if given := a["knots"]; given != nil {
 		for _, k := range given.elements() {
 			knots = append(knots, k.constant())
@@ -237,7 +237,7 @@ func (b *builder) spline(n *node) string {
 	if slices.Sort(knots); knots[1] <= sorted[0] || knots[len(knots)-2] >= sorted[len(sorted)-1] {
 		fail(n.at, "the knots of %s have to lie between %v and %v, the ends of %s: give fewer, or others with knots = c(…)", n, sorted[0], sorted[len(sorted)-1], a["x"])
 	}
-	if n.is("ns") {
+	if n.isCall("ns") {
 		return fmt.Sprintf("regress.NaturalSpline(%s, %s)", x, slice(knots))
 	}
 	code := fmt.Sprintf("regress.BSpline(%s, %d, %s)", x, degree, slice(knots))
@@ -247,36 +247,36 @@ func (b *builder) spline(n *node) string {
 	return code
 }
 
-func (b *builder) monotonic(n *node, p *predictor) numeric {
-	c := b.names(n.arguments(1, "x", "levels")["x"])
+func (b *builder) monotonic(n *node, p *linearPredictor) covariate {
+	c := b.fixedLevels(n.arguments(1, "x", "levels")["x"])
 	name := "mo(" + n.args[0].name + ")"
-	if inOrder(c, n.at, name); len(c.levels) < 3 {
+	if requireOrdered(c, n.at, name); len(c.levels) < 3 {
 		fail(n.at, "%s has %s, and mo() needs 3: take the column itself", n.args[0], count(len(c.levels), "level"))
 	}
 	site := p.prefix + "steps_" + name
-	code := fmt.Sprintf("regress.Monotonic(c, %q, %s)", site, c.code())
-	if b.known[code] == "" {
-		b.told = append(b.told, told{site, "Dirichlet(1, …)", "each step's share of the whole effect", ""})
+	code := fmt.Sprintf("regress.Monotonic(c, %q, %s)", site, c.expr())
+	if b.defined[code] == "" {
+		b.summaries = append(b.summaries, priorSummary{site, "Dirichlet(1, …)", "each step's share of the whole effect", ""})
 	}
-	return numeric{name: name, code: b.once(name+" steps", code), values: c.numbers}
+	return covariate{name: name, code: b.defineOnce(name+" steps", code), values: c.numbers}
 }
 
-func (b *builder) measured(n *node) numeric {
+func (b *builder) measurementError(n *node) covariate {
 	a := n.arguments(2, "x", "sdx")
 	x, errors := b.number(a["x"]), b.number(a["sdx"])
-	f := numeric{name: "me(" + a["x"].String() + ")", values: b.compute(x, a["x"])}
+	f := covariate{name: "me(" + a["x"].String() + ")", values: b.compute(x, a["x"])}
 	b.require(errors, a["sdx"], positive, "the standard deviation of an error")
-	if f.code = b.known[f.name]; f.code != "" {
+	if f.code = b.defined[f.name]; f.code != "" {
 		return f
 	}
 	m := momentsOf(f.values)
 	if m.sd == 0 {
 		fail(n.at, "%s is %v in all rows", a["x"], m.mean)
 	}
-	width := exact(b.rounded(wide * m.sd))
-	mean := b.declare(parameter{name: "mean_" + f.name, prior: fmt.Sprintf("dist.Normal(%s, %s)", exact(b.near(m.mean, m.sd)), width), about: "the mean of the true values", intercept: true})
-	sd := b.declare(parameter{name: "sd_" + f.name, prior: "dist.HalfNormal(" + width + ")", about: "their standard deviation", takes: positive, unit: m.sd})
-	f.code = b.let("true "+a["x"].String(), "regress.Measured(c, %q, %s, %s, %s, %s)", "true_"+a["x"].String(), x, errors, mean, sd)
-	b.known[f.name] = f.code
+	width := formatNumber(b.rounded(priorWidth * m.sd))
+	mean := b.declare(parameter{name: "mean_" + f.name, prior: fmt.Sprintf("dist.Normal(%s, %s)", formatNumber(b.roundToWidth(m.mean, m.sd)), width), description: "the mean of the true values", intercept: true})
+	sd := b.declare(parameter{name: "sd_" + f.name, prior: "dist.HalfNormal(" + width + ")", description: "their standard deviation", support: positive, unit: m.sd})
+	f.code = b.define("true "+a["x"].String(), "regress.Measured(c, %q, %s, %s, %s, %s)", "true_"+a["x"].String(), x, errors, mean, sd)
+	b.defined[f.name] = f.code
 	return f
 }

@@ -8,27 +8,27 @@ import (
 	"github.com/drey-sampler/drey/internal/text/spelling"
 )
 
-// domain is the numbers that an outcome or a parameter may be, as messages say it.
-type domain string
+// support is the numbers that an outcome or a parameter may be, as messages say it.
+type support string
 
 const (
-	anyNumber   domain = ""
-	positive    domain = "above 0"
-	nonNegative domain = "0 or more"
-	proportion  domain = "between 0 and 1"
-	fromZero    domain = "from 0 to below 1"
-	zeroToOne   domain = "from 0 to 1"
-	aboveOne    domain = "above 1"
-	counts      domain = "a whole number from 0 on"
-	binary      domain = "0 or 1"
-	angles      domain = "an angle from -π to π"
-	categories  domain = "a category"
+	realLine      support = ""
+	positive      support = "above 0"
+	nonNegative   support = "0 or more"
+	proportion    support = "between 0 and 1"
+	rightOpenUnit support = "from 0 to below 1"
+	closedUnit    support = "from 0 to 1"
+	aboveOne      support = "above 1"
+	counts        support = "a whole number from 0 on"
+	binary        support = "0 or 1"
+	angles        support = "an angle from -π to π"
+	categories    support = "a category"
 )
 
-// whole reports whether the numbers are whole ones.
-func (d domain) whole() bool { return d == counts || d == binary }
+// isInteger reports whether the numbers are whole ones.
+func (d support) isInteger() bool { return d == counts || d == binary }
 
-func (d domain) has(x float64) bool {
+func (d support) contains(x float64) bool {
 	switch d {
 	case positive:
 		return x > 0
@@ -36,9 +36,9 @@ func (d domain) has(x float64) bool {
 		return x >= 0
 	case proportion:
 		return x > 0 && x < 1
-	case fromZero:
+	case rightOpenUnit:
 		return x >= 0 && x < 1
-	case zeroToOne:
+	case closedUnit:
 		return x >= 0 && x <= 1
 	case aboveOne:
 		return x > 1
@@ -54,9 +54,9 @@ func (d domain) has(x float64) bool {
 
 // family is a distribution of the outcome, whose location follows from the terms.
 type family struct {
-	names string // that of brms, then others
-	links string // the first is the default
-	takes domain
+	names   string // that of brms, then others
+	links   string // the first is the default
+	support support
 	// code is its Go. MU is the location; ODDS the same as log odds, of ordered categories those of staying below each of the CUTS, and RISING those of passing it; ETA the
 	// terms' sum. TRIALS, DEC, BASELINE and other parameters in capitals are what they say.
 	code string
@@ -71,10 +71,10 @@ func (f *family) has(word string) bool {
 
 // Links for what is any number, what is positive, and a probability.
 const (
-	ofAny         = "identity log inverse softplus squareplus"
-	ofPositive    = "log identity inverse sqrt softplus squareplus"
-	ofOrdered     = "logit probit probit_approx cloglog cauchit softit"
-	ofProbability = ofOrdered + " identity log"
+	realLinks        = "identity log inverse softplus squareplus"
+	positiveLinks    = "log identity inverse sqrt softplus squareplus"
+	ordinalLinks     = "logit probit probit_approx cloglog cauchit softit"
+	probabilityLinks = ordinalLinks + " identity log"
 )
 
 const (
@@ -85,72 +85,72 @@ const (
 )
 
 var families = []family{
-	{"gaussian normal", ofAny, anyNumber, "dist.Normal(MU, SIGMA)"},
-	{"student t", ofAny, anyNumber, "dist.StudentT(NU, MU, SIGMA)"},
-	{"skew_normal", ofAny, anyNumber, "regress.SkewNormal(MU, SIGMA, ALPHA)"},
-	{"laplace", ofAny, anyNumber, "dist.Laplace(MU, SIGMA)"},
-	{"asym_laplace asymmetriclaplace", ofAny, anyNumber, "dist.AsymmetricLaplaceQuantile(MU, SIGMA, QUANTILE)"},
-	{"exgaussian", ofAny, anyNumber, "dist.ExGaussian(MU.Sub(BETA), SIGMA, BETA.Reciprocal())"},
+	{"gaussian normal", realLinks, realLine, "dist.Normal(MU, SIGMA)"},
+	{"student t", realLinks, realLine, "dist.StudentT(NU, MU, SIGMA)"},
+	{"skew_normal", realLinks, realLine, "regress.SkewNormal(MU, SIGMA, ALPHA)"},
+	{"laplace", realLinks, realLine, "dist.Laplace(MU, SIGMA)"},
+	{"asym_laplace asymmetriclaplace", realLinks, realLine, "dist.AsymmetricLaplaceQuantile(MU, SIGMA, QUANTILE)"},
+	{"exgaussian", realLinks, realLine, "dist.ExGaussian(MU.Sub(BETA), SIGMA, BETA.Reciprocal())"},
 	{"von_mises", "tan_half identity", angles, "dist.VonMises(MU, KAPPA)"},
-	{"gen_extreme_value", ofAny, anyNumber, "dist.GeneralizedExtremeValue(MU, SIGMA, XI)"},
+	{"gen_extreme_value", realLinks, realLine, "dist.GeneralizedExtremeValue(MU, SIGMA, XI)"},
 	{"lognormal", "identity inverse", positive, "dist.LogNormal(MU, SIGMA)"},
 	{"shifted_lognormal", "identity inverse", positive, "regress.ShiftedLogNormal(MU, SIGMA, NDT)"},
 	{"wiener", "identity log softplus squareplus", positive, "regress.Wiener(DEC, MU, BS, NDT, BIAS)"},
-	{"frechet", ofPositive, positive, "regress.Frechet(MU, NU)"},
+	{"frechet", positiveLinks, positive, "regress.Frechet(MU, NU)"},
 	{"cox", "log", positive, "regress.Cox(MU, BASELINE)"},
-	{"gamma", ofPositive, positive, gamma},
-	{"exponential", ofPositive, nonNegative, "dist.Exponential(MU.Reciprocal())"},
-	{"weibull", ofPositive, positive, "dist.Weibull(MU.Div(SHAPE.Reciprocal().Add(1).Lgamma().Exp()), SHAPE)"},
-	{"inverse.gaussian wald", ofPositive + " inverse_squared 1/mu^2", positive, "dist.Wald(MU, SHAPE)"},
-	{"beta", ofProbability, proportion, beta},
-	{"zero_inflated_beta", ofProbability, fromZero, "regress.ZeroInflated(" + beta + ", ZI)"},
-	{"zero_one_inflated_beta", ofProbability, zeroToOne, "regress.ZeroOneInflated(" + beta + ", ZOI, COI)"},
-	{"xbeta", ofProbability, zeroToOne, "regress.ExtendedBeta(ODDS.Sigmoid(), PHI, KAPPA)"},
-	{"bernoulli binary logistic", ofProbability, binary, "dist.BernoulliLogits(ODDS)"},
-	{"binomial", ofProbability, counts, "dist.BinomialLogits(TRIALS, ODDS)"},
-	{"beta_binomial", ofProbability, counts, betaBinomial},
-	{"poisson", ofPositive, counts, "dist.Poisson(MU)"},
-	{"negbinomial negativebinomial nbinom", ofPositive, counts, negativeBinomial},
-	{"geometric", ofPositive, counts, "dist.NegativeBinomial2(MU, 1)"},
-	{"zero_inflated_poisson", ofPositive, counts, "dist.ZeroInflatedLogits(dist.Poisson(MU), ZI)"},
-	{"zero_inflated_negbinomial zero_inflated_negativebinomial", ofPositive, counts, "dist.ZeroInflatedLogits(" + negativeBinomial + ", ZI)"},
-	{"zero_inflated_binomial", ofProbability, counts, "dist.ZeroInflatedLogits(dist.BinomialLogits(TRIALS, ODDS), ZI)"},
-	{"zero_inflated_beta_binomial", ofProbability, counts, "dist.ZeroInflatedLogits(" + betaBinomial + ", ZI)"},
-	{"hurdle_poisson", ofPositive, counts, "dist.HurdleLogits(dist.Poisson(MU), HU)"},
-	{"hurdle_negbinomial hurdle_negativebinomial", ofPositive, counts, "dist.HurdleLogits(" + negativeBinomial + ", HU)"},
-	{"hurdle_gamma", ofPositive, nonNegative, "dist.HurdleLogits(" + gamma + ", HU)"},
+	{"gamma", positiveLinks, positive, gamma},
+	{"exponential", positiveLinks, nonNegative, "dist.Exponential(MU.Reciprocal())"},
+	{"weibull", positiveLinks, positive, "dist.Weibull(MU.Div(SHAPE.Reciprocal().Add(1).Lgamma().Exp()), SHAPE)"},
+	{"inverse.gaussian wald", positiveLinks + " inverse_squared 1/mu^2", positive, "dist.Wald(MU, SHAPE)"},
+	{"beta", probabilityLinks, proportion, beta},
+	{"zero_inflated_beta", probabilityLinks, rightOpenUnit, "regress.ZeroInflated(" + beta + ", ZI)"},
+	{"zero_one_inflated_beta", probabilityLinks, closedUnit, "regress.ZeroOneInflated(" + beta + ", ZOI, COI)"},
+	{"xbeta", probabilityLinks, closedUnit, "regress.ExtendedBeta(ODDS.Sigmoid(), PHI, KAPPA)"},
+	{"bernoulli binary logistic", probabilityLinks, binary, "dist.BernoulliLogits(ODDS)"},
+	{"binomial", probabilityLinks, counts, "dist.BinomialLogits(TRIALS, ODDS)"},
+	{"beta_binomial", probabilityLinks, counts, betaBinomial},
+	{"poisson", positiveLinks, counts, "dist.Poisson(MU)"},
+	{"negbinomial negativebinomial nbinom", positiveLinks, counts, negativeBinomial},
+	{"geometric", positiveLinks, counts, "dist.NegativeBinomial2(MU, 1)"},
+	{"zero_inflated_poisson", positiveLinks, counts, "dist.ZeroInflatedLogits(dist.Poisson(MU), ZI)"},
+	{"zero_inflated_negbinomial zero_inflated_negativebinomial", positiveLinks, counts, "dist.ZeroInflatedLogits(" + negativeBinomial + ", ZI)"},
+	{"zero_inflated_binomial", probabilityLinks, counts, "dist.ZeroInflatedLogits(dist.BinomialLogits(TRIALS, ODDS), ZI)"},
+	{"zero_inflated_beta_binomial", probabilityLinks, counts, "dist.ZeroInflatedLogits(" + betaBinomial + ", ZI)"},
+	{"hurdle_poisson", positiveLinks, counts, "dist.HurdleLogits(dist.Poisson(MU), HU)"},
+	{"hurdle_negbinomial hurdle_negativebinomial", positiveLinks, counts, "dist.HurdleLogits(" + negativeBinomial + ", HU)"},
+	{"hurdle_gamma", positiveLinks, nonNegative, "dist.HurdleLogits(" + gamma + ", HU)"},
 	{"hurdle_lognormal", "identity inverse", nonNegative, "dist.HurdleLogits(dist.LogNormal(MU, SIGMA), HU)"},
-	{"cumulative ordinal", ofOrdered, categories, "regress.Cumulative(ODDS)"},
-	{"hurdle_cumulative", ofOrdered, categories, "regress.HurdleCumulative(ODDS, HU)"},
-	{"sratio", ofOrdered, categories, "regress.Stopping(ODDS)"},
-	{"cratio", ofOrdered, categories, "regress.Stopping(RISING.Neg())"},
-	{"acat", ofOrdered, categories, "regress.Adjacent(RISING)"},
+	{"cumulative ordinal", ordinalLinks, categories, "regress.Cumulative(ODDS)"},
+	{"hurdle_cumulative", ordinalLinks, categories, "regress.HurdleCumulative(ODDS, HU)"},
+	{"sratio", ordinalLinks, categories, "regress.Stopping(ODDS)"},
+	{"cratio", ordinalLinks, categories, "regress.Stopping(RISING.Neg())"},
+	{"acat", ordinalLinks, categories, "regress.Adjacent(RISING)"},
 	{"categorical", "logit", categories, "regress.Categories(ETA)"},
 	{multinomial, "logit", counts, "TRIALS"}, // whole.go has these
 	{dirichletMultinomial, "logit", counts, "TRIALS, PHI"},
 	{dirichlet, "logit", proportion, "PHI"},
-	{logisticNormal, "identity", anyNumber, "dist.Normal(MU, SIGMA)"},
+	{logisticNormal, "identity", realLine, "dist.Normal(MU, SIGMA)"},
 }
 
 // quicker is the Go of families that is quicker with a link.
 var quicker = map[string]string{"cumulative logit": "dist.OrderedLogistic(ETA, CUTS)", "cumulative probit": "dist.OrderedProbit(ETA, CUTS)"}
 
-// normal reports whether the family is that of plain normal errors.
-func (f *family) normal() bool { return f.code == families[0].code }
+// isGaussian reports whether the family is that of plain normal errors.
+func (f *family) isGaussian() bool { return f.code == families[0].code }
 
-// other is a parameter of a family besides its location.
-type other struct {
-	name, about string
-	prior       string // "": a half Student t that is as wide as the outcome; belowAll: any number up to the least outcome
-	takes       domain
-	middle      float64 // of its formula, where it has one
+// distParam is a parameter of a family besides its location.
+type distParam struct {
+	name, description string
+	prior             string // "": a half Student t that is as wide as the outcome; belowAll: any number up to the least outcome
+	support           support
+	centre            float64 // of its formula, where it has one
 }
 
-// others have the names of brms and the priors of Bambi, most of which auxiliary replaces.
-var others = []other{
+// distParams have the names of brms and the priors of Bambi, most of which auxiliary replaces.
+var distParams = []distParam{
 	{"sigma", "the scale of the errors", "", positive, 0},
 	{"nu", "degrees of freedom: the fewer, the more outliers", "dist.Gamma(2, 0.1)", positive, 2},
-	{"alpha", "the skewness", "dist.Normal(0, 4)", anyNumber, 0},
+	{"alpha", "the skewness", "dist.Normal(0, 4)", realLine, 0},
 	{"beta", "the mean of the exponential part", "", positive, 0},
 	{"shape", "the shape: the larger, the less spread", "dist.HalfCauchy(1)", positive, 0},
 	{"phi", "the precision: the larger, the less spread", "dist.HalfCauchy(1)", positive, 0},
@@ -160,7 +160,7 @@ var others = []other{
 	{"hu", "the share of zeros", "dist.Beta(2, 2)", proportion, 0},
 	{"zoi", "the share of zeros and ones", "dist.Beta(2, 2)", proportion, 0},
 	{"coi", "the share of ones among those", "dist.Beta(2, 2)", proportion, 0},
-	{"xi", "how heavy the upper tail is", "dist.Normal(0, 0.5)", anyNumber, 0},
+	{"xi", "how heavy the upper tail is", "dist.Normal(0, 0.5)", realLine, 0},
 	{"ndt", "the time that passes in any case", belowAll, positive, 0},
 	{"bs", "how far the boundaries are apart", "dist.Gamma(1, 1)", positive, 0},
 	{"bias", "where between them it begins", "dist.Beta(2, 2)", proportion, 0},
@@ -168,8 +168,8 @@ var others = []other{
 
 const belowAll = "below all"
 
-// namesakes are parameters that are something else in one family.
-var namesakes = map[string]other{
+// familyOverrides are parameters that are something else in one family.
+var familyOverrides = map[string]distParam{
 	"frechet nu":  {"nu", "the shape: the larger, the less spread", "dist.Truncated(dist.Gamma(2, 0.1), 1, nil)", aboveOne, 1},
 	"xbeta kappa": {"kappa", "how far the distribution reaches beyond 0 and 1", "dist.Exponential(2)", positive, -1},
 }
@@ -177,14 +177,14 @@ var namesakes = map[string]other{
 // gates are parameters that families take as log odds.
 var gates = []string{"zi", "hu", "zoi", "coi"}
 
-func otherNames() (names []string) {
-	for _, o := range others {
+func distParamNames() (names []string) {
+	for _, o := range distParams {
 		names = append(names, o.name)
 	}
 	return names
 }
 
-func isOther(name string) bool { return slices.Contains(otherNames(), name) }
+func isDistParam(name string) bool { return slices.Contains(distParamNames(), name) }
 
 // links make a location of the terms' sum, and oddsLinks log odds.
 var (
@@ -232,4 +232,6 @@ func (f *family) linkOf(asked *node) string {
 	return n.word()
 }
 
-func halfT(scale float64) string { return "dist.Folded(dist.StudentT(4, 0, " + exact(scale) + "))" }
+func halfT(scale float64) string {
+	return "dist.Folded(dist.StudentT(4, 0, " + formatNumber(scale) + "))"
+}

@@ -17,9 +17,9 @@ type laplace struct{ mode, sd map[string][]float64 }
 func laplaceOf(t *testing.T, text string, data model.Data) laplace {
 	t.Helper()
 	_, b := built(t, text, data)
-	if p := b.current.mean; p != nil && p.ident != "" {
+	if p := b.current.mean; p != nil && p.value != "" {
 		b.library["*model.Context.Deterministic"] = (*model.Context).Deterministic
-		b.line(`c.Deterministic("eta", %s)`, p.ident)
+		b.line(`c.Deterministic("eta", %s)`, p.value)
 	}
 	bound := b.bound()
 	m, err := model.FunctionOn(bound.Fields, bound.Function).New(model.F64, "m", bound.Data)

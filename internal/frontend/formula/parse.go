@@ -11,13 +11,13 @@ import (
 
 // node is an expression of a formula: a column, a number, a text, or an operator or function of others.
 type node struct {
-	op        string // "column", "number", "text", "call", or an operator
-	name      string // of a column or function; the text
-	value     float64
-	args      []*node
-	key       string // of an argument that is given by its name: df in df = 4
-	at        int    // where it begins, in characters
-	bracketed bool
+	op            string // "column", "number", "text", "call", or an operator
+	name          string // of a column or function; the text
+	value         float64
+	args          []*node
+	key           string // of an argument that is given by its name: df in df = 4
+	at            int    // where it begins, in characters
+	parenthesised bool
 }
 
 // String writes the expression as the output names it.
@@ -50,22 +50,22 @@ func (n *node) String() string {
 
 // operand is String with the brackets that it had.
 func (n *node) operand() string {
-	if n.bracketed {
+	if n.parenthesised {
 		return "(" + n.String() + ")"
 	}
 	return n.String()
 }
 
-// is reports whether n is a call of one of some functions.
-func (n *node) is(names ...string) bool { return n.op == "call" && slices.Contains(names, n.name) }
+// isCall reports whether n is a call of one of some functions.
+func (n *node) isCall(names ...string) bool { return n.op == "call" && slices.Contains(names, n.name) }
 
-// mistake is an error at a place of a formula, or at none: -1.
-type mistake struct {
+// formulaError is an error at a place of a formula, or at none: -1.
+type formulaError struct {
 	at      int
 	message string
 }
 
-func fail(at int, format string, args ...any) { panic(&mistake{at, fmt.Sprintf(format, args...)}) }
+func fail(at int, format string, args ...any) { panic(&formulaError{at, fmt.Sprintf(format, args...)}) }
 
 // parser reads a part of a formula's text, up to the end of text. Mistakes are panics with a *mistake.
 type parser struct {
@@ -74,11 +74,11 @@ type parser struct {
 	depth int
 }
 
-// deepest is how many brackets and signs may stand around a term: no formula has as many, and the stack has room for them.
-const deepest = 200
+// maxDepth is how many brackets and signs may stand around a term: no formula has as many, and the stack has room for them.
+const maxDepth = 200
 
-// levels are the operators between two expressions, those that bind least first.
-var levels = [][]string{{"||", "|"}, {"&"}, {"==", "!=", "<=", ">=", "<", ">"}, {"+", "-"}, {"*", "/"}, {"%in%"}, {":"}}
+// precedence are the operators between two expressions, those that bind least first.
+var precedence = [][]string{{"||", "|"}, {"&"}, {"==", "!=", "<=", ">=", "<", ">"}, {"+", "-"}, {"*", "/"}, {"%in%"}, {":"}}
 
 func (p *parser) space() {
 	for p.at < len(p.text) && unicode.IsSpace(p.text[p.at]) {
@@ -96,8 +96,8 @@ func (p *parser) accept(text string) bool {
 	return true
 }
 
-// whole reads an expression that goes to the end.
-func (p *parser) whole(hint string) *node {
+// parseAll reads an expression that goes to the end.
+func (p *parser) parseAll(hint string) *node {
 	n := p.expression(0)
 	if p.space(); p.at < len(p.text) {
 		fail(p.at, "%q can't stand here: %s", string(p.text[p.at]), hint)
@@ -107,34 +107,34 @@ func (p *parser) whole(hint string) *node {
 
 // expression reads an expression whose operators bind at least as much as those of a level.
 func (p *parser) expression(level int) *node {
-	if level == len(levels) {
-		return p.signed()
+	if level == len(precedence) {
+		return p.unary()
 	}
 	x := p.expression(level + 1)
 	for {
 		p.space()
 		at := p.at
-		i := slices.IndexFunc(levels[level], p.accept)
+		i := slices.IndexFunc(precedence[level], p.accept)
 		if i < 0 {
 			return x
 		}
-		x = &node{op: levels[level][i], args: []*node{x, p.expression(level + 1)}, at: at}
+		x = &node{op: precedence[level][i], args: []*node{x, p.expression(level + 1)}, at: at}
 	}
 }
 
-func (p *parser) signed() *node {
+func (p *parser) unary() *node {
 	p.space()
 	at := p.at
-	if p.depth++; p.depth > deepest {
-		fail(at, "there are more than %d brackets around this", deepest)
+	if p.depth++; p.depth > maxDepth {
+		fail(at, "there are more than %d brackets around this", maxDepth)
 	}
 	defer func() { p.depth-- }()
 	if p.accept("-") {
-		return &node{op: "-", args: []*node{p.signed()}, at: at}
+		return &node{op: "-", args: []*node{p.unary()}, at: at}
 	}
 	x := p.primary()
 	if p.accept("^") || p.accept("**") {
-		return &node{op: "^", args: []*node{x, p.signed()}, at: at}
+		return &node{op: "^", args: []*node{x, p.unary()}, at: at}
 	}
 	return x
 }
@@ -151,7 +151,7 @@ func (p *parser) primary() *node {
 		if !p.accept(")") {
 			fail(p.at, "a ')' is missing for a '(' before")
 		}
-		x.bracketed = true
+		x.parenthesised = true
 		return x
 	case c == '`' || c == '"' || c == '\'':
 		end := slices.Index(p.text[at+1:], c)
@@ -170,7 +170,7 @@ func (p *parser) primary() *node {
 	case !unicode.IsLetter(c) && c != '_':
 		fail(at, "%q can't stand here: a term is a column, a function of one, or (… | group)", string(c))
 	}
-	return p.named()
+	return p.nameOrCall()
 }
 
 func (p *parser) number() *node {
@@ -184,8 +184,8 @@ func (p *parser) number() *node {
 	return &node{op: "number", value: x, at: at}
 }
 
-// named reads a column, or a function with its arguments.
-func (p *parser) named() *node {
+// nameOrCall reads a column, or a function with its arguments.
+func (p *parser) nameOrCall() *node {
 	at := p.at
 	for p.at < len(p.text) && (unicode.IsLetter(p.text[p.at]) || unicode.IsDigit(p.text[p.at]) || strings.ContainsRune("_.", p.text[p.at])) {
 		p.at++

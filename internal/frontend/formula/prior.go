@@ -13,34 +13,34 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// wide is the width of a default prior in standard deviations of the outcome, as in rstanarm and Bambi.
-const wide = 2.5
+// priorWidth is the width of a default prior in standard deviations of the outcome, as in rstanarm and Bambi.
+const priorWidth = 2.5
 
-// rules say how wide the priors of a predictor are.
-type rules struct {
-	middle, unit float64 // the predictor's typical value, and its scale
+// priorScale say how wide the priors of a predictor are.
+type priorScale struct {
+	centre, unit float64 // the predictor's typical value, and its scale
 	bounded      bool    // the link lets the mean leave the family's range, as the identity does for a probability
 
 	// The rest is for Bambi's priors. odds are its rules for log odds: 1 for a difference, and for a standard deviation of a column.
-	odds bool
-	// level is the width of the intercept's prior, and groups that of the standard deviation of groups' own. 0: as wide as the slopes make them.
-	level, groups float64
+	logOdds bool
+	// interceptWidth is the width of the intercept's prior, and groups that of the standard deviation of groups' own. 0: as wide as the slopes make them.
+	interceptWidth, groupWidth float64
 }
 
 // slope returns the width of the autoscaled prior of an effect's coefficient. That of a column without data is as wide as the outcome.
-func (r rules) slope(e *effect, cell int) float64 {
-	return wide * r.unit * e.inflation[cell] / cmp.Or(e.scale[cell], 1)
+func (r priorScale) slope(e *codedTerm, cell int) float64 {
+	return priorWidth * r.unit * e.inflation[cell] / cmp.Or(e.scale[cell], 1)
 }
 
 // parameter is one that is to be declared.
 type parameter struct {
-	name    string
-	also    []string // other names that a prior may be asked for by, the nearest first
-	prior   string   // its Go, unless another is asked for
-	about   string
-	takes   domain
-	context string  // the Go of its plates, "" for none
-	unit    float64 // its size, 0 for about 1
+	name        string
+	aliases     []string // other names that a prior may be asked for by, the nearest first
+	prior       string   // its Go, unless another is asked for
+	description string
+	support     support
+	context     string  // the Go of its plates, "" for none
+	unit        float64 // its size, 0 for about 1
 
 	intercept bool     // its prior is for the middle of the data
 	centre    []string // the Go of the other terms there
@@ -49,11 +49,11 @@ type parameter struct {
 	dims      string
 }
 
-// told is a prior as drey check tells it.
-type told struct{ name, prior, about, code string }
+// priorSummary is a prior as drey check tells it.
+type priorSummary struct{ name, prior, description, code string }
 
-// askedFor returns the prior that was asked for by the first of some names, nil for none. The last one that is given counts.
-func (b *builder) askedFor(names ...string) *node {
+// userPrior returns the prior that was asked for by the first of some names, nil for none. The last one that is given counts.
+func (b *builder) userPrior(names ...string) *node {
 	var found *node
 	for _, name := range names {
 		for i, a := range slices.Backward(b.priors) {
@@ -69,19 +69,19 @@ func (b *builder) askedFor(names ...string) *node {
 
 // priorOf returns the Go of a parameter's prior; fixed says that it is that of a number, which the parameter is.
 func (b *builder) priorOf(p parameter) (code string, fixed bool) {
-	if slices.ContainsFunc(b.told, func(t told) bool { return t.name == p.name }) {
+	if slices.ContainsFunc(b.summaries, func(t priorSummary) bool { return t.name == p.name }) {
 		fail(-1, "two parameters would be called %s: leave one of the terms out, or give its column another name", p.name)
 	}
 	code, text := p.prior, ""
-	if n := b.askedFor(append([]string{p.name}, p.also...)...); n != nil && n.is("constant") {
-		x := n.only().constant()
-		if p.context != "" || p.sorted > 0 || !p.takes.has(x) {
-			fail(n.at, "%s can't be fixed at %v: it has to be a single parameter, and %s", p.name, x, p.takes)
+	if n := b.userPrior(append([]string{p.name}, p.aliases...)...); n != nil && n.isCall("constant") {
+		x := n.soleArgument().constant()
+		if p.context != "" || p.sorted > 0 || !p.support.contains(x) {
+			fail(n.at, "%s can't be fixed at %v: it has to be a single parameter, and %s", p.name, x, p.support)
 		}
-		b.told = append(b.told, told{p.name, exact(x), p.about, ""})
+		b.summaries = append(b.summaries, priorSummary{p.name, formatNumber(x), p.description, ""})
 		return lifted(x), true
 	} else if n != nil {
-		code = b.distribution(n, p.takes)
+		code = b.distribution(n, p.support)
 	}
 	text = strings.NewReplacer("dist.", "", "[]float64{", "[", "}", "]", "tensor.Lift(", "(", "nil", "∞").Replace(code)
 	if i := strings.Index(text, ").Reshape"); i >= 0 {
@@ -90,7 +90,7 @@ func (b *builder) priorOf(p parameter) (code string, fixed bool) {
 	if rest, ok := strings.CutPrefix(text, "Folded(StudentT(4, 0, "); ok {
 		text = "HalfStudentT(4, " + strings.TrimSuffix(rest, ")")
 	}
-	b.told = append(b.told, told{p.name, text, p.about, code})
+	b.summaries = append(b.summaries, priorSummary{p.name, text, p.description, code})
 	return code, false
 }
 
@@ -101,36 +101,36 @@ func (b *builder) declare(p parameter) string {
 	if p.context != "" {
 		context = p.context
 	}
-	if p.sorted > 0 && !located(prior) {
-		fail(-1, "the prior of %s is one of %s", p.name, locatedPriors)
+	if p.sorted > 0 && !isLocationScale(prior) {
+		fail(-1, "the prior of %s is one of %s", p.name, locationScalePriors)
 	}
-	shifted := p.intercept && located(prior)
+	shifted := p.intercept && isLocationScale(prior)
 	if p.sorted > 0 {
 		prior = fmt.Sprintf("dist.Sorted(%s, %d)", prior, p.sorted)
 	}
 	const small, large = 0.1, 1000 // chains start between -2 and 2, and find their way from there to what is of such a size
 	switch {
 	case fixed:
-		return b.let(p.name, "%s", prior)
+		return b.define(p.name, "%s", prior)
 	case shifted:
-		return b.let(p.name, "regress.Intercept(%s, %q, %s, %s%s)", context, p.name, prior, b.middle(p), p.dims)
+		return b.define(p.name, "regress.Intercept(%s, %q, %s, %s%s)", context, p.name, prior, b.centringShift(p), p.dims)
 	case p.unit != 0 && (p.unit < small || p.unit > large):
-		return b.let(p.name, "regress.InUnits(%s, %q, %s, 1e%d)", context, p.name, prior, exponent(p.unit))
+		return b.define(p.name, "regress.InUnits(%s, %q, %s, 1e%d)", context, p.name, prior, exponent(p.unit))
 	}
-	return b.let(p.name, "%s.Sample(%q, %s%s)", context, p.name, prior, p.dims)
+	return b.define(p.name, "%s.Sample(%q, %s%s)", context, p.name, prior, p.dims)
 }
 
-const locatedPriors = "Normal, StudentT, Cauchy, Laplace, Logistic"
+const locationScalePriors = "Normal, StudentT, Cauchy, Laplace, Logistic"
 
-// located reports whether the Go of a prior is that of one with a location and a scale.
-func located(prior string) bool {
-	return slices.ContainsFunc(strings.Split(locatedPriors, ", "), func(name string) bool { return strings.HasPrefix(prior, "dist."+name+"(") })
+// isLocationScale reports whether the Go of a prior is that of one with a location and a scale.
+func isLocationScale(prior string) bool {
+	return slices.ContainsFunc(strings.Split(locationScalePriors, ", "), func(name string) bool { return strings.HasPrefix(prior, "dist."+name+"(") })
 }
 
 // simplex declares so many shares of a whole, and returns their variable. Their prior is Dirichlet's, with one concentration for all or one for each.
 func (b *builder) simplex(name, about string, n int, dims string) string {
 	weights, text := slices.Repeat([]float64{1}, n), "Dirichlet(1)"
-	if asked := b.askedFor(name); asked != nil {
+	if asked := b.userPrior(name); asked != nil {
 		args := asked.args
 		if len(args) == 1 {
 			args = args[0].elements()
@@ -143,18 +143,18 @@ func (b *builder) simplex(name, about string, n int, dims string) string {
 		}
 		text = asked.String()
 	}
-	b.told = append(b.told, told{name, text, about, ""})
-	return b.let(name, "c.Sample(%q, dist.Dirichlet(%s)%s)", name, slice(weights), dims)
+	b.summaries = append(b.summaries, priorSummary{name, text, about, ""})
+	return b.define(name, "c.Sample(%q, dist.Dirichlet(%s)%s)", name, slice(weights), dims)
 }
 
-// middle returns the Go of what the other terms add to an intercept in the middle of the data.
-func (b *builder) middle(p parameter) string {
+// centringShift returns the Go of what the other terms add to an intercept in the middle of the data.
+func (b *builder) centringShift(p parameter) string {
 	if p.centre == nil {
 		return "0"
 	}
 	code := p.centre[0]
 	if len(p.centre) > 1 {
-		code = b.let(strings.TrimSuffix(p.name, "Intercept")+" middle", "%s // the terms in the middle of the data", code)
+		code = b.define(strings.TrimSuffix(p.name, "Intercept")+" middle", "%s // the terms in the middle of the data", code)
 		for _, part := range p.centre[1:] {
 			b.line("%s = %[1]s.Add(%s)", code, part)
 		}
@@ -173,7 +173,7 @@ var priorFamilies = []struct{ name, takes string }{
 }
 
 // distribution returns the Go of a prior that was asked for. What the parameter can't be is cut off, as in brms.
-func (b *builder) distribution(n *node, takes domain) string {
+func (b *builder) distribution(n *node, takes support) string {
 	name := strings.NewReplacer("_", "", "inv_", "inverse", "double_exponential", "laplace").Replace(strings.ToLower(n.name))
 	var names []string
 	for _, f := range priorFamilies {
@@ -185,20 +185,20 @@ func (b *builder) distribution(n *node, takes domain) string {
 		}
 		var args []string
 		for _, a := range n.args {
-			args = append(args, exact(a.constant()))
+			args = append(args, formatNumber(a.constant()))
 		}
 		code := fmt.Sprintf("dist.%s(%s)", f.name, strings.Join(args, ", "))
 		if f.name == "HalfStudentT" {
 			code = fmt.Sprintf("dist.Folded(dist.StudentT(%s, 0, %s))", args[0], args[1])
 		}
-		return b.within(code, n, takes)
+		return b.truncateToSupport(code, n, takes)
 	}
 	fail(n.at, "%s is no prior: there are %s, and constant(x)", n, strings.Join(names, ", "))
 	return ""
 }
 
-// within returns a distribution without what a parameter can't be.
-func (b *builder) within(code string, n *node, takes domain) string {
+// truncateToSupport returns a distribution without what a parameter can't be.
+func (b *builder) truncateToSupport(code string, n *node, takes support) string {
 	defer func() {
 		if r := recover(); r != nil {
 			if e, ok := r.(*tensor.Error); ok {
@@ -226,23 +226,23 @@ func (b *builder) within(code string, n *node, takes domain) string {
 	return code
 }
 
-// concentration returns that of the prior of correlations.
-func (b *builder) concentration(name, about string) float64 {
+// lkjConcentration returns that of the prior of correlations.
+func (b *builder) lkjConcentration(name, about string) float64 {
 	x := 1.0
-	if n := b.askedFor(name, "cor"); n != nil {
-		if !strings.EqualFold(n.name, "lkj") || n.op != "call" || !(n.only().constant() > 0) {
+	if n := b.userPrior(name, "cor"); n != nil {
+		if !strings.EqualFold(n.name, "lkj") || n.op != "call" || !(n.soleArgument().constant() > 0) {
 			fail(n.at, "the prior of %s is LKJ(x), with x above 0", name)
 		}
-		x = n.only().constant()
+		x = n.soleArgument().constant()
 	}
-	b.told = append(b.told, told{name, "LKJ(" + exact(x) + ")", about, ""})
+	b.summaries = append(b.summaries, priorSummary{name, "LKJ(" + formatNumber(x) + ")", about, ""})
 	return x
 }
 
-// refuseUnused fails for a prior of what the model doesn't have.
-func (b *builder) refuseUnused() {
+// rejectUnusedPriors fails for a prior of what the model doesn't have.
+func (b *builder) rejectUnusedPriors() {
 	var names []string
-	for _, t := range b.told {
+	for _, t := range b.summaries {
 		names = append(names, t.name)
 	}
 	for i, a := range b.priors {
@@ -256,11 +256,11 @@ func (b *builder) refuseUnused() {
 	}
 }
 
-// inWords says the families and the priors, a line each.
-func (b *builder) inWords() []string {
-	lines := slices.Clone(b.described)
-	for _, t := range b.told {
-		lines = append(lines, fmt.Sprintf("%s ~ %s: %s%s", t.name, t.prior, t.about, b.bulk(t.code)))
+// describePriors says the families and the priors, a line each.
+func (b *builder) describePriors() []string {
+	lines := slices.Clone(b.descriptions)
+	for _, t := range b.summaries {
+		lines = append(lines, fmt.Sprintf("%s ~ %s: %s%s", t.name, t.prior, t.description, b.centralInterval(t.code)))
 	}
 	return lines
 }
@@ -279,8 +279,8 @@ func (b *builder) quantiles(code string, probabilities ...float64) []float64 {
 	return q
 }
 
-// bulk says where most of a prior lies; "" where it has no quantiles.
-func (b *builder) bulk(code string) string {
+// centralInterval says where most of a prior lies; "" where it has no quantiles.
+func (b *builder) centralInterval(code string) string {
 	if code == "" {
 		return ""
 	}
@@ -288,6 +288,6 @@ func (b *builder) bulk(code string) string {
 	if q == nil {
 		return ""
 	}
-	short := writer{digits: 2}
-	return fmt.Sprintf("; 90 %% from %s to %s", exact(short.near(q[0], min(math.Abs(q[0]), q[1]-q[0]))), exact(short.near(q[1], min(math.Abs(q[1]), q[1]-q[0]))))
+	short := program{digits: 2}
+	return fmt.Sprintf("; 90 %% from %s to %s", formatNumber(short.roundToWidth(q[0], min(math.Abs(q[0]), q[1]-q[0]))), formatNumber(short.roundToWidth(q[1], min(math.Abs(q[1]), q[1]-q[0]))))
 }

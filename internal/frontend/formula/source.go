@@ -46,7 +46,7 @@ func (f *Formula) Source(data model.Data, file string, table bool) (Source, erro
 	}
 	if table {
 		for _, c := range b.columns {
-			c.ordered = c.ordered || c.arranged() && c.field.Levels != nil // a CSV file doesn't carry their order
+			c.ordered = c.ordered || c.hasCustomOrder() && c.field.Levels != nil // a CSV file doesn't carry their order
 			if _, err := c.tag(); err != nil {
 				return Source{}, err
 			}
@@ -55,7 +55,7 @@ func (f *Formula) Source(data model.Data, file string, table bool) (Source, erro
 	}
 	body, options := strings.Join(b.lines, "\n"), ""
 	if rate := f.TargetAccept(); rate != 0 {
-		options = ", drey.TargetAccept(" + exact(rate) + ")"
+		options = ", drey.TargetAccept(" + formatNumber(rate) + ")"
 	}
 	w.WriteString("// This model began as a formula. Change it as you like, then: drey run .\n//\n")
 	for line := range strings.Lines(f.Text) {
@@ -106,7 +106,7 @@ func (c *column) tag() (string, error) {
 }
 
 // csv writes the columns as they were given.
-func (t *table) csv() []byte {
+func (t *modelFrame) csv() []byte {
 	var out bytes.Buffer
 	w := csv.NewWriter(&out)
 	cells := make([]string, len(t.columns))

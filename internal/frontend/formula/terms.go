@@ -33,12 +33,12 @@ func (t term) times(u term) term {
 	return out
 }
 
-// list is a sum of terms, each once.
-type list []term
+// termList is a sum of terms, each once.
+type termList []term
 
-func (l list) has(t term) bool { return slices.ContainsFunc(l, t.same) }
+func (l termList) has(t term) bool { return slices.ContainsFunc(l, t.same) }
 
-func (l list) plus(m list) list {
+func (l termList) plus(m termList) termList {
 	out := slices.Clone(l)
 	for _, t := range m {
 		if !out.has(t) {
@@ -48,47 +48,47 @@ func (l list) plus(m list) list {
 	return out
 }
 
-func (l list) minus(m list) list {
+func (l termList) minus(m termList) termList {
 	return slices.DeleteFunc(slices.Clone(l), func(t term) bool { return m.has(t) })
 }
 
-func (l list) times(m list) list {
-	var out list
+func (l termList) times(m termList) termList {
+	var out termList
 	for _, t := range l {
 		for _, u := range m {
-			out = out.plus(list{t.times(u)})
+			out = out.plus(termList{t.times(u)})
 		}
 	}
 	return out
 }
 
-// varying are terms whose coefficients differ by group.
-type varying struct {
-	terms      list
+// randomEffect are terms whose coefficients differ by group.
+type randomEffect struct {
+	terms      termList
 	by         term // its columns together say the group
 	correlated bool
 	at         int
 }
 
-// sum is the right side of a formula.
-type sum struct {
-	common  list
-	groups  []varying
-	offsets []*node
-	smooths []*node // s(), t2() and gp()
-	series  *node   // ar()
+// rightSide is the right side of a formula.
+type rightSide struct {
+	fixed          termList
+	random         []randomEffect
+	offsets        []*node
+	smooths        []*node // s(), t2() and gp()
+	autoregression *node   // ar()
 }
 
-// terms returns the sum that an expression stands for. The intercept is there unless it is taken away.
-func terms(n *node) sum {
-	s := sum{common: list{nil}}
+// parseTerms returns the sum that an expression stands for. The intercept is there unless it is taken away.
+func parseTerms(n *node) rightSide {
+	s := rightSide{fixed: termList{nil}}
 	s.add(n, true)
-	slices.SortStableFunc(s.common, func(a, b term) int { return len(a) - len(b) })
+	slices.SortStableFunc(s.fixed, func(a, b term) int { return len(a) - len(b) })
 	return s
 }
 
 // add adds what stands between the signs of a sum, or takes it away.
-func (s *sum) add(n *node, plus bool) {
+func (s *rightSide) add(n *node, plus bool) {
 	switch {
 	case (n.op == "+" || n.op == "-") && len(n.args) == 2:
 		s.add(n.args[0], plus)
@@ -99,58 +99,58 @@ func (s *sum) add(n *node, plus bool) {
 		if !plus {
 			fail(n.at, "what differs by group can't be taken away")
 		}
-		if !n.bracketed {
+		if !n.parenthesised {
 			fail(n.at, "what differs by group stands in brackets: y ~ x + (1 | g)")
 		}
-		s.vary(n)
-	case n.is("offset", "s", "t2", "gp", "ar") && !plus:
+		s.addRandomEffect(n)
+	case n.isCall("offset", "s", "t2", "gp", "ar") && !plus:
 		fail(n.at, "%s can't be taken away", n)
-	case n.is("offset"):
-		s.offsets = append(s.offsets, n.only())
-	case n.is("s", "t2", "gp"):
+	case n.isCall("offset"):
+		s.offsets = append(s.offsets, n.soleArgument())
+	case n.isCall("s", "t2", "gp"):
 		s.smooths = append(s.smooths, n)
-	case n.is("ar"):
-		s.series = n
+	case n.isCall("ar"):
+		s.autoregression = n
 	default:
 		l := expand(n)
 		if n.op == "number" && n.value == 0 {
-			l, plus = list{nil}, !plus
+			l, plus = termList{nil}, !plus
 		}
 		if plus {
-			s.common = s.common.plus(l)
+			s.fixed = s.fixed.plus(l)
 		} else {
-			s.common = s.common.minus(l)
+			s.fixed = s.fixed.minus(l)
 		}
 	}
 }
 
-// vary adds (terms | group). a/b stands for a, and for b within a.
-func (s *sum) vary(n *node) {
-	inner := terms(n.args[0])
-	if len(inner.groups) > 0 || len(inner.offsets) > 0 || len(inner.smooths) > 0 || inner.series != nil {
+// addRandomEffect adds (terms | group). a/b stands for a, and for b within a.
+func (s *rightSide) addRandomEffect(n *node) {
+	inner := parseTerms(n.args[0])
+	if len(inner.random) > 0 || len(inner.offsets) > 0 || len(inner.smooths) > 0 || inner.autoregression != nil {
 		fail(n.at, "before | stand columns alone")
 	}
-	if len(inner.common) == 0 {
+	if len(inner.fixed) == 0 {
 		fail(n.at, "nothing is left that could differ by group")
 	}
 	for _, by := range expand(n.args[1]) {
 		for _, f := range by {
-			if f.op != "column" && !(f.is("mm") && len(by) == 1) {
+			if f.op != "column" && !(f.isCall("mm") && len(by) == 1) {
 				fail(f.at, "after | stands a column that says the group, not %s", f)
 			}
 		}
 		if len(by) == 0 {
 			fail(n.at, "after | stands a column that says the group")
 		}
-		s.groups = append(s.groups, varying{inner.common, by, n.op == "|", n.at})
+		s.random = append(s.random, randomEffect{inner.fixed, by, n.op == "|", n.at})
 	}
 }
 
 // expand returns the terms that an expression of operators stands for.
-func expand(n *node) list {
+func expand(n *node) termList {
 	switch n.op {
 	case "column", "call":
-		return list{{n}}
+		return termList{{n}}
 	case "text":
 		fail(n.at, "%s is a text: a column whose name has blanks is written in backticks, `%s`", n, n.name)
 	case "|", "||":
@@ -159,7 +159,7 @@ func expand(n *node) list {
 		if n.value != 1 && n.value != 0 {
 			fail(n.at, "the numbers 0 and 1 say whether there is an intercept; I(…) has arithmetic")
 		}
-		return list{nil}
+		return termList{nil}
 	case "+":
 		return expand(n.args[0]).plus(expand(n.args[1]))
 	case "-":
@@ -177,7 +177,7 @@ func expand(n *node) list {
 		for _, t := range a {
 			all = all.times(t)
 		}
-		return a.plus(list{all}.times(expand(n.args[1])))
+		return a.plus(termList{all}.times(expand(n.args[1])))
 	case "^":
 		a, power := expand(n.args[0]), n.args[1]
 		if n.args[0].op == "column" { // R takes it for the column itself, which nobody means

@@ -9,11 +9,11 @@ import (
 // What a reader has to know of a formula's factors to read its coefficients: events, reference levels, and cells without data.
 
 // noteEvent records what the probability of a binary outcome is of, or the category that the others are compared with.
-func (b *builder) noteEvent(o *outcome) {
+func (b *builder) noteEvent(o *response) {
 	switch c := o.column; {
-	case o.family.takes == binary && c.levels != nil:
+	case o.family.support == binary && c.levels != nil:
 		b.events[c.field.Name] = c.levels[1]
-	case o.family.takes == binary:
+	case o.family.support == binary:
 		b.events[c.field.Name] = "1"
 	case o.family.name() == "categorical":
 		b.references[c.field.Name] = c.levels[0]
@@ -22,8 +22,8 @@ func (b *builder) noteEvent(o *outcome) {
 
 // noteReferences records the reference levels of an effect's treatment contrasts, by column. Where terms differ in them, the later ones are recorded by
 // their coefficients' name.
-func (b *builder) noteReferences(e *effect, prefix string) {
-	for _, c := range e.names {
+func (b *builder) noteReferences(e *codedTerm, prefix string) {
+	for _, c := range e.factors {
 		if c.contrast != treatment {
 			continue
 		}
@@ -36,10 +36,10 @@ func (b *builder) noteReferences(e *effect, prefix string) {
 }
 
 // noteEmptyCells adds a note if no row has a level of an effect's factor, or a combination of the levels of several.
-func (b *builder) noteEmptyCells(e *effect) {
+func (b *builder) noteEmptyCells(e *codedTerm) {
 	var columns []*column
 	var names []string
-	for _, c := range e.names {
+	for _, c := range e.factors {
 		columns, names = append(columns, c.column), append(names, c.name)
 	}
 	cells, n := cellsOf(b.rows, columns...)

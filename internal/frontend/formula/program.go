@@ -9,12 +9,12 @@ import (
 	"unicode"
 )
 
-// writer collects the body of a model's function in Go.
-type writer struct {
-	lines  []string
-	idents map[string]bool
-	known  map[string]string // the variables of expressions that several terms have
-	digits int
+// program collects the body of a model's function in Go.
+type program struct {
+	lines   []string
+	idents  map[string]bool
+	defined map[string]string // the variables of expressions that several terms have
+	digits  int
 }
 
 // reserved are the names that the function has, or its file, and Go's keywords.
@@ -22,26 +22,26 @@ const reserved = "c d dist drey gp model regress tensor nil float64 main Model R
 	"break case chan const continue default defer else fallthrough for func go goto if import interface map package range return select struct switch type var"
 
 // ident returns a variable's name that is like a text, and not taken.
-func (w *writer) ident(text string) string {
+func (w *program) ident(text string) string {
 	name := camel(text)
 	if first := []rune(name + "0")[0]; unicode.IsLetter(first) {
 		name = string(unicode.ToLower(first)) + name[len(string(first)):]
 	} else {
 		name = "b" + name
 	}
-	return w.free(name)
+	return w.uniqueName(name)
 }
 
 // exported is ident for a field or a function.
-func (w *writer) exported(text string) string {
+func (w *program) exported(text string) string {
 	name := camel(text)
 	if name == "" || !unicode.IsUpper([]rune(name)[0]) {
 		name = "X" + name
 	}
-	return w.free(name)
+	return w.uniqueName(name)
 }
 
-func (w *writer) free(name string) string {
+func (w *program) uniqueName(name string) string {
 	out := name
 	for n := 2; w.idents[out] || slices.Contains(strings.Fields(reserved), out); n++ {
 		out = name + strconv.Itoa(n)
@@ -60,12 +60,12 @@ func camel(text string) string {
 	return b.String()
 }
 
-func (w *writer) line(format string, args ...any) {
+func (w *program) line(format string, args ...any) {
 	w.lines = append(w.lines, fmt.Sprintf(format, args...))
 }
 
 // comment begins a paragraph.
-func (w *writer) comment(format string, args ...any) {
+func (w *program) comment(format string, args ...any) {
 	if len(w.lines) > 0 {
 		w.line("")
 	}
@@ -82,23 +82,23 @@ func oneLine(text string) string {
 	}, text)
 }
 
-// let gives an expression a variable, and returns that.
-func (w *writer) let(name, format string, args ...any) string {
+// define gives an expression a variable, and returns that.
+func (w *program) define(name, format string, args ...any) string {
 	ident := w.ident(name)
 	w.line("%s := %s", ident, fmt.Sprintf(format, args...))
 	return ident
 }
 
-// once is let for what has a variable already if it was there before.
-func (w *writer) once(name, code string) string {
-	if w.known[code] == "" {
-		w.known[code] = w.let(name, "%s", code)
+// defineOnce is let for what has a variable already if it was there before.
+func (w *program) defineOnce(name, code string) string {
+	if w.defined[code] == "" {
+		w.defined[code] = w.define(name, "%s", code)
 	}
-	return w.known[code]
+	return w.defined[code]
 }
 
-// exact writes a number with all its digits.
-func exact(x float64) string {
+// formatNumber writes a number with all its digits.
+func formatNumber(x float64) string {
 	if x == math.Trunc(x) && math.Abs(x) < 1e9 {
 		return strconv.Itoa(int(x))
 	}
@@ -107,7 +107,7 @@ func exact(x float64) string {
 
 // lifted writes a number as a tensor.Value.
 func lifted(x float64) string {
-	text := exact(x)
+	text := formatNumber(x)
 	if !strings.ContainsAny(text, ".e") {
 		text += ".0"
 	}
@@ -115,10 +115,10 @@ func lifted(x float64) string {
 }
 
 // rounded returns x with the digits of a prior.
-func (w *writer) rounded(x float64) float64 { return w.near(x, x) }
+func (w *program) rounded(x float64) float64 { return w.roundToWidth(x, x) }
 
-// near rounds x at the place of the last digit that a prior has of a width.
-func (w *writer) near(x, width float64) float64 {
+// roundToWidth rounds x at the place of the last digit that a prior has of a width.
+func (w *program) roundToWidth(x, width float64) float64 {
 	if width == 0 {
 		width = x
 	}
@@ -141,7 +141,7 @@ func exponent(x float64) int {
 func slice(x []float64) string {
 	texts := make([]string, len(x))
 	for i, v := range x {
-		texts[i] = exact(v)
+		texts[i] = formatNumber(v)
 	}
 	return "[]float64{" + strings.Join(texts, ", ") + "}"
 }
@@ -150,7 +150,7 @@ func slice(x []float64) string {
 func array(x []float64, shape []int) string {
 	switch {
 	case slices.Min(x) == slices.Max(x):
-		return exact(x[0])
+		return formatNumber(x[0])
 	case len(shape) == 1:
 		return slice(x)
 	}

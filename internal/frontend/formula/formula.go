@@ -13,8 +13,8 @@ type Formula struct {
 	Text       string // as it was written
 	statements []statement
 	families   []*node // one for all outcomes, or one for each
-	priors     []asked
-	orders     []order
+	priors     []priorSpec
+	orders     []levelOrder
 	centring   string // how groups are sampled: centred or noncentred; "" for what the data suggest
 	defaults   string // the rule for default priors; "" where the text names none
 	digits     int    // that priors are written with
@@ -32,15 +32,15 @@ const (
 // statement is what has a ~: an outcome with its terms, or a parameter with its own.
 type statement struct{ left, right *node }
 
-// asked is a prior that was asked for.
-type asked struct {
+// priorSpec is a prior that was asked for.
+type priorSpec struct {
 	name  string
 	at    int
 	prior *node
 }
 
-// order has the names of a column in their order.
-type order struct {
+// levelOrder has the names of a column in their order.
+type levelOrder struct {
 	column string
 	at     int
 	levels []string
@@ -136,29 +136,29 @@ func (f *Formula) line(p *parser) {
 			fail(at, "a prior is written NAME ~ DISTRIBUTION, as in price ~ Normal(0, 1); the rules for default priors are autoscale and bambi")
 		}
 		p.at += tilde + 1
-		f.priors = append(f.priors, asked{strings.TrimSpace(name), at + len("prior "), p.whole("a prior is one distribution")})
+		f.priors = append(f.priors, priorSpec{strings.TrimSpace(name), at + len("prior "), p.parseAll("a prior is one distribution")})
 	case word == "levels":
 		f.orders = append(f.orders, readOrder(p, rest))
 	case tilde < 0:
 		fail(at, "a formula has a ~ between the outcome and what it depends on: y ~ x; other lines begin with family, prior or levels")
 	default:
-		left := (&parser{text: p.text[:at+tilde], at: at}).whole("before ~ stands the outcome; write `a name` with blanks in backticks")
+		left := (&parser{text: p.text[:at+tilde], at: at}).parseAll("before ~ stands the outcome; write `a name` with blanks in backticks")
 		p.at += tilde + 1
-		f.statements = append(f.statements, statement{left, p.whole("terms are added with +; write `a name` with blanks in backticks")})
+		f.statements = append(f.statements, statement{left, p.parseAll("terms are added with +; write `a name` with blanks in backticks")})
 	}
 }
 
 // readOrder reads the text after the word levels: taste = bad|fair|good, or with c("bad", …) for names that have a | or a semicolon.
-func readOrder(p *parser, text string) order {
+func readOrder(p *parser, text string) levelOrder {
 	name, rest, ok := strings.Cut(text, "=")
 	at := p.at + len("levels ")
-	o, all := order{column: strings.Trim(name, " `"), at: at}, strings.Split(rest, "|")
+	o, all := levelOrder{column: strings.Trim(name, " `"), at: at}, strings.Split(rest, "|")
 	for i := range all {
 		all[i] = strings.TrimSpace(all[i])
 	}
 	if strings.HasPrefix(all[0], "c(") {
 		p.at, all = at+len([]rune(name))+1, nil
-		for _, n := range p.whole("levels are one list").elements() {
+		for _, n := range p.parseAll("levels are one list").elements() {
 			all = append(all, n.word())
 		}
 	}
@@ -177,7 +177,7 @@ func readOrder(p *parser, text string) order {
 // recovered, deferred, makes an error of a mistake, which shows its line and points at the place.
 func (f *Formula) recovered(err *error) {
 	r := recover()
-	m, ok := r.(*mistake)
+	m, ok := r.(*formulaError)
 	switch {
 	case r == nil:
 	case !ok:
@@ -208,7 +208,7 @@ func (f *Formula) recovered(err *error) {
 func (f *Formula) TargetAccept() float64 {
 	var narrows func(n *node) bool
 	narrows = func(n *node) bool {
-		return n.op == "|" || n.op == "||" || n.is("s", "t2", "gp", "me") || slices.ContainsFunc(n.args, narrows)
+		return n.op == "|" || n.op == "||" || n.isCall("s", "t2", "gp", "me") || slices.ContainsFunc(n.args, narrows)
 	}
 	if slices.ContainsFunc(f.statements, func(s statement) bool { return narrows(s.right) }) {
 		return 0.95

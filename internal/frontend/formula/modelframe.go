@@ -34,40 +34,40 @@ type column struct {
 	derive func(model.Data) (dataset.Array, bool) // makes it of other columns, if the data have them; nil for one of the data
 }
 
-// code returns the column in Go.
-func (c *column) code() string { return "d." + c.ident }
+// expr returns the column in Go.
+func (c *column) expr() string { return "d." + c.ident }
 
 func (c *column) partial() bool { return c.field.Kind == dataset.Partial }
 
-// where names a row for messages.
-func (c *column) where(i int) string {
+// rowName names a row for messages.
+func (c *column) rowName(i int) string {
 	if c.data.Place != nil {
 		return c.data.Place(i)
 	}
 	return fmt.Sprintf("row %d", i+1)
 }
 
-// table has the columns of a formula.
-type table struct {
-	guesses []string // notes on columns whose type is not evident
-	columns []*column
-	rows    int
-	omitted string // says which rows were left out, "" for none
+// modelFrame has the columns of a formula.
+type modelFrame struct {
+	typeNotes []string // notes on columns whose type is not evident
+	columns   []*column
+	rows      int
+	omitted   string // says which rows were left out, "" for none
 	// stored are the data of an unversioned run, else nil. They have its derived factors too, whose levels may since be sorted in another way.
 	stored  model.Data
 	dropped *model.DroppedRows
 }
 
-func (t *table) column(name string) *column {
+func (t *modelFrame) column(name string) *column {
 	if i := slices.IndexFunc(t.columns, func(c *column) bool { return c.field.Name == name }); i >= 0 {
 		return t.columns[i]
 	}
 	return nil
 }
 
-// readTable finds the formula's columns in the data. Rows in which one of them has no value are left out, as in R.
-func readTable(all uses, data model.Data, float tensor.DType) *table {
-	t := &table{}
+// readModelFrame finds the formula's columns in the data. Rows in which one of them has no value are left out, as in R.
+func readModelFrame(all columnUses, data model.Data, float tensor.DType) *modelFrame {
+	t := &modelFrame{}
 	var gaps []string
 	var keep []bool
 	for _, u := range all {
@@ -87,7 +87,7 @@ func readTable(all uses, data model.Data, float tensor.DType) *table {
 			c.data.Spelled = sync.OnceValues(c.data.Spelled)
 		}
 		if note := typeNote(u, c); note != "" {
-			t.guesses = append(t.guesses, note)
+			t.typeNotes = append(t.typeNotes, note)
 		}
 		t.columns = append(t.columns, c)
 	}
@@ -106,7 +106,7 @@ func readTable(all uses, data model.Data, float tensor.DType) *table {
 		t.omitted = fmt.Sprintf("%s without a value in %s left out", count(len(keep)-t.rows, "row"), strings.Join(gaps, " or "))
 		t.dropped = &model.DroppedRows{Count: len(keep) - t.rows, Of: len(keep), Columns: gaps}
 		for _, c := range t.columns {
-			c.data = someRows(c.data, rows)
+			c.data = selectRows(c.data, rows)
 		}
 	}
 	bind(t.columns, float)
@@ -114,12 +114,12 @@ func readTable(all uses, data model.Data, float tensor.DType) *table {
 }
 
 // arrayOf returns a column of the data, with NaN or an empty text where a value is missing.
-func arrayOf(u *use, data model.Data) dataset.Array {
+func arrayOf(u *columnUse, data model.Data) dataset.Array {
 	x, ok := lookUp(data, u.name)
 	if !ok {
-		fail(u.at, "the data have no column %q%s", u.name, meant(u.name, data))
+		fail(u.at, "the data have no column %q%s", u.name, didYouMean(u.name, data))
 	}
-	a, err := plain(u.name, x)
+	a, err := toArray(u.name, x)
 	if err != nil {
 		fail(u.at, "%v", err)
 	}
@@ -129,7 +129,7 @@ func arrayOf(u *use, data model.Data) dataset.Array {
 	return a
 }
 
-func plain(name string, x any) (dataset.Array, error) {
+func toArray(name string, x any) (dataset.Array, error) {
 	x = model.Data{name: x}.Plain()[name]
 	err, failed := x.(error)
 	if gaps := new(dataset.MissingError); errors.As(err, &gaps) {
@@ -165,7 +165,7 @@ func lookUp(data model.Data, name string) (any, bool) {
 	return found[0], true
 }
 
-func meant(name string, data model.Data) string {
+func didYouMean(name string, data model.Data) string {
 	names := slices.Sorted(maps.Keys(data))
 	if near := spelling.Nearest(name, names); near != "" && len(name) > 2 {
 		return fmt.Sprintf(": is %q meant?", near)
@@ -186,9 +186,9 @@ func markMissing(a dataset.Array, keep []bool) (found bool) {
 	return found
 }
 
-// someRows returns some rows of a column.
-func someRows(a dataset.Array, rows []int) dataset.Array {
-	a.F64, a.I64, a.Bool, a.Text, a.Called = some(a.F64, rows), some(a.I64, rows), some(a.Bool, rows), some(a.Text, rows), some(a.Called, rows)
+// selectRows returns some rows of a column.
+func selectRows(a dataset.Array, rows []int) dataset.Array {
+	a.F64, a.I64, a.Bool, a.Text, a.Called = gather(a.F64, rows), gather(a.I64, rows), gather(a.Bool, rows), gather(a.Text, rows), gather(a.Called, rows)
 	a.Spelled = spelledRows(a.Spelled, rows)
 	place := a.Place
 	a.Shape, a.Place = []int{len(rows)}, func(i int) string {
@@ -200,7 +200,7 @@ func someRows(a dataset.Array, rows []int) dataset.Array {
 	return a
 }
 
-func some[T any](x []T, rows []int) []T {
+func gather[T any](x []T, rows []int) []T {
 	if x == nil {
 		return nil
 	}
@@ -212,22 +212,22 @@ func some[T any](x []T, rows []int) []T {
 }
 
 // fieldOf says what the model gets of a column: names, days or numbers. A run's copy of its data has the field that the data had.
-func fieldOf(u *use, a dataset.Array) dataset.Field {
-	f := dataset.Field{Name: u.name, Optional: u.outcome && !u.needed, Levels: u.levels, Index: u.shares}
+func fieldOf(u *columnUse, a dataset.Array) dataset.Field {
+	f := dataset.Field{Name: u.name, Optional: u.isResponse && !u.needed, Levels: u.levels, Index: u.sharedIndex}
 	texts := a.Text
 	if texts == nil {
 		texts = a.Called
 	}
 	date := a.Done != nil && a.Done.Date || areDates(texts)
 	switch {
-	case u.asNames == u.times || u.levels != nil || u.shares != "":
+	case u.asFactor == u.count || u.levels != nil || u.sharedIndex != "":
 		f.Kind = dataset.Groups
-	case date && u.asNames > 0:
+	case date && u.asFactor > 0:
 		fail(u.at, "the dates in %s are numbers in one term and names in another: give the table a second column of them", u.name)
 	case date:
 		f.Scaling.Date = true
 	case a.Text != nil || a.Groups != nil || a.Bool != nil || a.Words[1] != "" || declaredCategorical(a):
-		refuseSlips(u, a)
+		rejectStrayText(u, a)
 		f.Kind = dataset.Groups
 	case u.partial:
 		f.Kind = dataset.Partial
@@ -254,8 +254,8 @@ func areNumbers(texts []string) bool {
 	})
 }
 
-// refuseSlips fails for a column of many numbers and a few words: it would have a coefficient for each number.
-func refuseSlips(u *use, a dataset.Array) {
+// rejectStrayText fails for a column of many numbers and a few words: it would have a coefficient for each number.
+func rejectStrayText(u *columnUse, a dataset.Array) {
 	if a.Categories != nil {
 		return
 	}
@@ -273,7 +273,7 @@ func refuseSlips(u *use, a dataset.Array) {
 	}
 	if len(words) > 0 && len(numbers) > max(manyValues, len(words)) {
 		c := column{data: a}
-		fail(u.at, "%s has numbers, but %q in %s: correct that or leave it empty; factor(%[1]s) takes all as names", u.name, a.Text[first], c.where(first))
+		fail(u.at, "%s has numbers, but %q in %s: correct that or leave it empty; factor(%[1]s) takes all as names", u.name, a.Text[first], c.rowName(first))
 	}
 }
 

@@ -15,15 +15,15 @@ const (
 	logisticNormal       = "logistic_normal"
 )
 
-// whole reports whether a family is one of those.
-func (f *family) whole() bool {
+// isCompositional reports whether a family is one of those.
+func (f *family) isCompositional() bool {
 	return slices.Contains([]string{multinomial, dirichletMultinomial, dirichlet, logisticNormal}, f.name())
 }
 
-// ofWhole returns the formula's family if it is one of those, else "".
-func (f *Formula) ofWhole() string {
+// compositionalFamily returns the formula's family if it is one of those, else "".
+func (f *Formula) compositionalFamily() string {
 	for _, n := range f.families {
-		if name := findFamily(n).name(); findFamily(n).whole() && !n.is("mixture") {
+		if name := findFamily(n).name(); findFamily(n).isCompositional() && !n.isCall("mixture") {
 			if len(f.families) > 1 {
 				fail(n.at, "family %s is for a formula without other outcomes", name)
 			}
@@ -35,7 +35,7 @@ func (f *Formula) ofWhole() string {
 
 // partsOf returns the outcomes that the left side of such a formula has. Those of logistic_normal are logarithms of ratios, which are normal together.
 func partsOf(left *node, family string) []*node {
-	if !left.is("cbind") || len(left.args) < 2 {
+	if !left.isCall("cbind") || len(left.args) < 2 {
 		fail(left.at, "family %s is for several columns that make up a whole: cbind(a, b, c) ~ …", family)
 	}
 	parts, _ := left.split()
@@ -49,13 +49,13 @@ func partsOf(left *node, family string) []*node {
 	return ratios
 }
 
-// whole writes columns that make up a whole, each given those before it.
-func (b *builder) whole(all []*outcome) {
+// emitCompositional writes columns that make up a whole, each given those before it.
+func (b *builder) emitCompositional(all []*response) {
 	first, last := all[0], all[len(all)-1]
 	if last.statement != first.statement {
 		fail(last.node.at, "family %s is for a formula without other outcomes", first.family.name())
 	}
-	b.described = append(b.described, fmt.Sprintf("%s: family %s, each column against %s", first.statement, first.family.name(), first.node))
+	b.descriptions = append(b.descriptions, fmt.Sprintf("%s: family %s, each column against %s", first.statement, first.family.name(), first.node))
 	b.comment("The family is %s. Each column has its own terms, against %s.", first.family.name(), first.node)
 	columns := first.statement
 	if columns.op == "|" {
@@ -67,20 +67,20 @@ func (b *builder) whole(all []*outcome) {
 		b.current = o
 		p := b.locations(o)[0]
 		if !b.bambi {
-			p.rules = b.logRatio(p, o.column.numbers, first.column.numbers, o.family.takes.whole())
+			p.scale = b.logRatioScale(p, o.column.numbers, first.column.numbers, o.family.support.isInteger())
 		}
-		b.common(p, true)
-		odds = append(odds, b.rest(p))
+		b.declareFixedEffects(p, true)
+		odds = append(odds, b.completePredictor(p))
 	}
 	words := map[string]string{"TRIALS": lifted(1)}
 	b.current, first.prefix = first, ""
-	b.otherParameters(first, words)
-	b.amounts(first, words)
-	b.requireWhole(all, words["TRIALS"])
+	b.declareDistParams(first, words)
+	b.applyAdditionTerms(first, words)
+	b.requireTotal(all, words["TRIALS"])
 	b.comment("Each column takes its part of what those before it have left.")
-	left, part := b.let("left", "%s", words["TRIALS"]), "regress.Count"
+	left, part := b.define("left", "%s", words["TRIALS"]), "regress.Count"
 	if first.family.has("phi") {
-		level := b.let("level", "regress.Concentration(%s, %s)", words["PHI"], strings.Join(odds, ", "))
+		level := b.define("level", "regress.Concentration(%s, %s)", words["PHI"], strings.Join(odds, ", "))
 		for i := range odds {
 			odds[i] += ".Add(" + level + ")"
 		}
@@ -93,8 +93,8 @@ func (b *builder) whole(all []*outcome) {
 	b.observe(last, "regress.Rest("+left+")", false)
 }
 
-// requireWhole fails unless columns add up to a total in each row. Shares may have been rounded, as long as something is left for the last one.
-func (b *builder) requireWhole(all []*outcome, total string) {
+// requireTotal fails unless columns add up to a total in each row. Shares may have been rounded, as long as something is left for the last one.
+func (b *builder) requireTotal(all []*response, total string) {
 	const rounding = 0.02
 	for i, left := range b.compute(total, all[0].node) {
 		want := left
@@ -103,7 +103,7 @@ func (b *builder) requireWhole(all []*outcome, total string) {
 		}
 		last := all[len(all)-1].column
 		if math.Abs(left-last.numbers[i]) > rounding || left <= 0 && all[0].family.name() == dirichlet {
-			fail(all[0].node.at, "the columns of %s add up to %.4g in %s, not to %v", all[0].statement, want-left+last.numbers[i], last.where(i), want)
+			fail(all[0].node.at, "the columns of %s add up to %.4g in %s, not to %v", all[0].statement, want-left+last.numbers[i], last.rowName(i), want)
 		}
 	}
 }

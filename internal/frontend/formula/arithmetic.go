@@ -43,8 +43,8 @@ func (b *builder) number(n *node) string {
 	case len(n.args) == 1:
 		return b.number(n.args[0]) + ".Neg()"
 	case comparisons[n.op] != "" && n.args[1].op == "text":
-		c := b.names(n.args[0])
-		return fmt.Sprintf("%s.%s(%d).Float()", c.code(), comparisons[n.op], b.level(c, n.args[1]))
+		c := b.fixedLevels(n.args[0])
+		return fmt.Sprintf("%s.%s(%d).Float()", c.expr(), comparisons[n.op], b.level(c, n.args[1]))
 	case comparisons[n.op] != "":
 		return fmt.Sprintf("%s.%s(%s).Float()", b.number(n.args[0]), comparisons[n.op], b.operand(n.args[1]))
 	case n.op == "^" && n.args[1].String() == "2":
@@ -58,17 +58,17 @@ func (b *builder) number(n *node) string {
 // operand is number for an argument of a method, which may be a number as it is.
 func (b *builder) operand(n *node) string {
 	if n.op == "number" {
-		return exact(n.value)
+		return formatNumber(n.value)
 	}
 	return b.number(n)
 }
 
-// affirmations are the second of two names that stand for 0 and 1.
-var affirmations = strings.Fields("true t yes y ja j wahr oui vrai si sí sì upper")
+// trueLabels are the second of two names that stand for 0 and 1.
+var trueLabels = strings.Fields("true t yes y ja j wahr oui vrai si sí sì upper")
 
 func (b *builder) columnNumber(n *node) string {
-	if p := b.current.parameter(n.name); p != nil && p.ident != "" {
-		return p.ident
+	if p := b.current.nonlinearParam(n.name); p != nil && p.value != "" {
+		return p.value
 	} else if p != nil {
 		fail(n.at, "%s is a parameter of the curve, and can't stand in the terms of one", n.name)
 	}
@@ -80,37 +80,37 @@ func (b *builder) columnNumber(n *node) string {
 	case c.levels == nil && c.partial():
 		fail(n.at, "%s has values that are inferred: write mi(%[1]s), as a term of its own or in a product with :", n.name)
 	case c.levels == nil:
-		return c.code()
-	case len(c.levels) == 2 && slices.Contains(affirmations, strings.ToLower(c.levels[0])): // as Stata's 1 Yes, 2 No
+		return c.expr()
+	case len(c.levels) == 2 && slices.Contains(trueLabels, strings.ToLower(c.levels[0])): // as Stata's 1 Yes, 2 No
 		c.field.Levels = c.levels
-		return c.code() + ".Eq(0).Float()"
-	case len(c.levels) != 2 || !slices.Contains(affirmations, strings.ToLower(c.levels[1])):
+		return c.expr() + ".Eq(0).Float()"
+	case len(c.levels) != 2 || !slices.Contains(trueLabels, strings.ToLower(c.levels[1])):
 		fail(n.at, "%s has names, as %q, and no numbers; %[1]s == '%[2]s' is 1 where it has that one", n.name, c.levels[0])
 	}
 	c.field.Levels = c.levels
-	return c.code() + ".Float()"
+	return c.expr() + ".Float()"
 }
 
 func (b *builder) function(n *node) string {
 	if method, ok := functions[n.name]; ok {
-		return b.number(n.only()) + method
+		return b.number(n.soleArgument()) + method
 	}
 	if divides, ok := scalings[n.name]; ok {
-		x := b.number(n.only())
-		m := momentsOf(b.compute(x, n.only()))
+		x := b.number(n.soleArgument())
+		m := momentsOf(b.compute(x, n.soleArgument()))
 		if !divides {
-			return fmt.Sprintf("%s.Sub(%s)", x, exact(m.mean))
+			return fmt.Sprintf("%s.Sub(%s)", x, formatNumber(m.mean))
 		} else if m.sd == 0 {
-			fail(n.at, "%s is %v in all rows, and can't be scaled", n.only(), m.mean)
+			fail(n.at, "%s is %v in all rows, and can't be scaled", n.soleArgument(), m.mean)
 		}
-		return fmt.Sprintf("%s.Sub(%s).Div(%s)", x, exact(m.mean), exact(m.sd*math.Sqrt(float64(b.rows)/float64(b.rows-1))))
+		return fmt.Sprintf("%s.Sub(%s).Div(%s)", x, formatNumber(m.mean), formatNumber(m.sd*math.Sqrt(float64(b.rows)/float64(b.rows-1))))
 	}
 	if method := operators[n.name]; method != "" {
 		a := n.arguments(2, "x", "y")
 		return fmt.Sprintf("%s.%s(%s)", b.number(a["x"]), method, b.operand(a["y"]))
 	}
 	terms := slices.Concat(factorCalls, strings.Fields("poly bs ns me mi s t2 gp ar offset"))
-	if n.is(terms...) {
+	if n.isCall(terms...) {
 		fail(n.at, "%s() is a term of its own, and can't stand here", n.name)
 	}
 	all := slices.Concat(slices.Sorted(maps.Keys(functions)), slices.Sorted(maps.Keys(scalings)), terms)
@@ -124,26 +124,26 @@ func (b *builder) function(n *node) string {
 // compute returns what Go that has no parameters makes of the run's data, row by row. It has to be finite; of is the term that it is for.
 func (b *builder) compute(code string, of *node) []float64 {
 	for _, c := range b.columns {
-		if c.ident != "" && c.code() == code {
+		if c.ident != "" && c.expr() == code {
 			return c.numbers
 		}
 	}
-	for _, p := range b.current.parameters {
+	for _, p := range b.current.nonlinearParams {
 		if mentions(of, p.name) {
 			fail(of.at, "%s has the parameter %s, where only columns can stand", of, p.name)
 		}
 	}
-	x := b.evaluated(code, b.rows, func(ident string) []float64 {
+	x := b.evalRows(code, b.rows, func(ident string) []float64 {
 		return b.columns[slices.IndexFunc(b.columns, func(c *column) bool { return c.ident == ident })].numbers
 	})
 	if i := slices.IndexFunc(x, func(v float64) bool { return math.IsNaN(v) || math.IsInf(v, 0) }); i >= 0 {
-		fail(of.at, "%s is %v in %s: leave the row out, or write another term", of, x[i], b.columns[0].where(i/(len(x)/b.rows)))
+		fail(of.at, "%s is %v in %s: leave the row out, or write another term", of, x[i], b.columns[0].rowName(i/(len(x)/b.rows)))
 	}
 	return x
 }
 
-// evaluated returns what Go makes of some rows.
-func (b *builder) evaluated(code string, rows int, numbers func(ident string) []float64) []float64 {
+// evalRows returns what Go makes of some rows.
+func (b *builder) evalRows(code string, rows int, numbers func(ident string) []float64) []float64 {
 	x, _ := tensor.Static(eval.Constant(func(trace tensor.Value) tensor.Value {
 		s := scope{library: b.library, column: func(ident string) any { return tensor.In(trace, tensor.Lift(numbers(ident))) }}
 		v := tensor.In(trace, s.value(expressionOf(code)))

@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// effect is a term with what the data say of it: an array of coefficients, with a dimension for each factor that has names, and a last one for a basis. No
+// codedTerm is a term with what the data say of it: an array of coefficients, with a dimension for each factor that has names, and a last one for a basis. No
 // design matrix is made of it: rows look their coefficients up.
-type effect struct {
-	name    string
-	at      int
-	names   []category
-	numbers []numeric // which multiply the coefficient
-	basis   *numeric
+type codedTerm struct {
+	name       string
+	at         int
+	factors    []factor
+	covariates []covariate // which multiply the coefficient
+	basis      *covariate
 	// Of each coefficient's column of the design matrix.
 	mean, sd []float64
 	sumSD    float64 // of the sum of those columns
@@ -24,55 +24,55 @@ type effect struct {
 	centred          bool
 }
 
-// effects returns those of a sum of terms. As in R, a factor has contrasts where an earlier term has the rest of its term, and else a coefficient for each
+// codeTerms returns those of a sum of terms. As in R, a factor has contrasts where an earlier term has the rest of its term, and else a coefficient for each
 // level. Where there is no intercept, the first factor has all levels in its place.
-func (b *builder) effects(terms list, p *predictor) []*effect {
-	var out []*effect
+func (b *builder) codeTerms(terms termList, p *linearPredictor) []*codedTerm {
+	var out []*codedTerm
 	whole := !terms.has(nil)
 	for k, t := range terms {
 		if len(t) == 0 {
 			continue
 		}
-		e := &effect{at: t[0].at}
+		e := &codedTerm{at: t[0].at}
 		var names []string
 		for i, f := range t {
-			c, ok := b.category(f)
+			c, ok := b.factor(f)
 			if !ok {
-				x := b.numeric(f, p)
+				x := b.covariate(f, p)
 				names = append(names, x.name)
-				b.times(e, x)
+				b.multiply(e, x)
 				continue
 			}
 			if whole || len(t) > 1 && !slices.ContainsFunc(terms[:k], t.without(i).within) {
-				c.contrast = eachLevel
+				c.contrast = cellMeans
 			}
 			if whole = false; len(c.labels()) == 0 {
 				fail(f.at, "%s is %q in all rows: there is nothing to compare", c.name, c.levels[0])
 			}
-			names, e.names = append(names, c.name), append(e.names, c)
+			names, e.factors = append(names, c.name), append(e.factors, c)
 		}
 		e.name = strings.Join(names, ":")
-		out = append(out, b.measure(e))
+		out = append(out, b.withMoments(e))
 		b.noteReferences(e, p.prefix)
 	}
 	return out
 }
 
-// ofLevelsAlone reports whether an effect has a coefficient for each level, or each combination of levels, and nothing else: its columns add up to 1.
-func (e *effect) ofLevelsAlone() bool {
-	return e.numbers == nil && e.basis == nil && !slices.ContainsFunc(e.names, func(c category) bool { return c.contrast != eachLevel })
+// isCellMeans reports whether an effect has a coefficient for each level, or each combination of levels, and nothing else: its columns add up to 1.
+func (e *codedTerm) isCellMeans() bool {
+	return e.covariates == nil && e.basis == nil && !slices.ContainsFunc(e.factors, func(c factor) bool { return c.contrast != cellMeans })
 }
 
-// times multiplies an effect by numbers. Two bases make one, of all products.
-func (b *builder) times(e *effect, x numeric) {
+// multiply multiplies an effect by numbers. Two bases make one, of all products.
+func (b *builder) multiply(e *codedTerm, x covariate) {
 	switch {
 	case x.labels == nil:
-		e.numbers = append(e.numbers, x)
+		e.covariates = append(e.covariates, x)
 	case e.basis == nil:
 		e.basis = &x
 	default:
-		a, both := e.basis, numeric{name: e.basis.name + ":" + x.name}
-		both.code = b.once(both.name+" basis", fmt.Sprintf("regress.Cross(%s, %s)", a.code, x.code))
+		a, both := e.basis, covariate{name: e.basis.name + ":" + x.name}
+		both.code = b.defineOnce(both.name+" basis", fmt.Sprintf("regress.Cross(%s, %s)", a.code, x.code))
 		for _, first := range a.labels {
 			for _, second := range x.labels {
 				both.labels = append(both.labels, first+","+second)
@@ -88,8 +88,8 @@ func (b *builder) times(e *effect, x numeric) {
 }
 
 // axes returns the names of the elements of each dimension.
-func (e *effect) axes() (labels [][]string) {
-	for _, c := range e.names {
+func (e *codedTerm) axes() (labels [][]string) {
+	for _, c := range e.factors {
 		labels = append(labels, c.labels())
 	}
 	if e.basis != nil {
@@ -98,15 +98,15 @@ func (e *effect) axes() (labels [][]string) {
 	return labels
 }
 
-func (e *effect) shape() (shape []int) {
+func (e *codedTerm) shape() (shape []int) {
 	for _, labels := range e.axes() {
 		shape = append(shape, len(labels))
 	}
 	return shape
 }
 
-// place returns the index of a coefficient along each dimension.
-func (e *effect) place(cell int) []int {
+// multiIndex returns the index of a coefficient along each dimension.
+func (e *codedTerm) multiIndex(cell int) []int {
 	place := e.shape()
 	for k := len(place) - 1; k >= 0; k-- {
 		place[k], cell = cell%place[k], cell/place[k]
@@ -115,9 +115,9 @@ func (e *effect) place(cell int) []int {
 }
 
 // label names a coefficient: price, or variant[b].
-func (e *effect) label(cell int) string {
+func (e *codedTerm) label(cell int) string {
 	var parts []string
-	for k, i := range e.place(cell) {
+	for k, i := range e.multiIndex(cell) {
 		parts = append(parts, e.axes()[k][i])
 	}
 	if parts == nil {
@@ -126,23 +126,23 @@ func (e *effect) label(cell int) string {
 	return e.name + "[" + strings.Join(parts, ",") + "]"
 }
 
-// mostCells is how many coefficients a term may have: more are a slip, such as a column of customers' numbers.
-const mostCells = 100_000
+// maxCoefficients is how many coefficients a term may have: more are a slip, such as a column of customers' numbers.
+const maxCoefficients = 100_000
 
-// measure computes the moments of the columns that a design matrix would have, from sums for each combination of levels.
-func (b *builder) measure(e *effect) *effect {
+// withMoments computes the moments of the columns that a design matrix would have, from sums for each combination of levels.
+func (b *builder) withMoments(e *codedTerm) *codedTerm {
 	width := 1
 	if e.basis != nil {
 		width = len(e.basis.labels)
 	}
 	cells := width
-	for _, c := range e.names {
-		if cells *= len(c.levels); cells > mostCells {
-			fail(e.at, "%s has more than %d coefficients: (1 | %s) has one for each that occurs", e.name, mostCells, e.name)
+	for _, c := range e.factors {
+		if cells *= len(c.levels); cells > maxCoefficients {
+			fail(e.at, "%s has more than %d coefficients: (1 | %s) has one for each that occurs", e.name, maxCoefficients, e.name)
 		}
 	}
 	x := e.product(b.rows)
-	if e.names == nil && e.basis == nil { // numbers far from 0 keep their digits this way
+	if e.factors == nil && e.basis == nil { // numbers far from 0 keep their digits this way
 		m := momentsOf(x)
 		e.mean, e.sd, e.sumSD = []float64{m.mean}, []float64{m.sd}, m.sd
 		return e
@@ -150,7 +150,7 @@ func (b *builder) measure(e *effect) *effect {
 	sums, squares := make([]float64, cells), make([]float64, cells)
 	for i, v := range x {
 		cell := 0
-		for _, c := range e.names {
+		for _, c := range e.factors {
 			cell = cell*len(c.levels) + int(c.numbers[i])
 		}
 		for k := range width {
@@ -162,17 +162,17 @@ func (b *builder) measure(e *effect) *effect {
 			squares[cell*width+k] += float64(w * w)
 		}
 	}
-	e.mean, e.sd = e.contrasted(sums, squares, float64(b.rows), false)
-	_, sd := e.contrasted(sums, squares, float64(b.rows), true)
+	e.mean, e.sd = e.columnMoments(sums, squares, float64(b.rows), false)
+	_, sd := e.columnMoments(sums, squares, float64(b.rows), true)
 	e.sumSD = sd[0]
 	return e
 }
 
-// contrasted returns the moments of the columns, given the sums and the sums of squares for each combination of levels. With added those of a factor's
+// columnMoments returns the moments of the columns, given the sums and the sums of squares for each combination of levels. With added those of a factor's
 // coefficients are added up to one.
-func (e *effect) contrasted(sums, squares []float64, rows float64, added bool) (mean, sd []float64) {
+func (e *codedTerm) columnMoments(sums, squares []float64, rows float64, added bool) (mean, sd []float64) {
 	outer := 1
-	for _, c := range e.names {
+	for _, c := range e.factors {
 		levels, n, weights := len(c.levels), len(c.labels()), c.weights
 		if added {
 			total := make([]float64, levels)
@@ -203,13 +203,13 @@ func (e *effect) contrasted(sums, squares []float64, rows float64, added bool) (
 }
 
 // plates returns the Go of a Context with a plate for each dimension of an effect. Later plates stand further left.
-func (e *effect) plates() string {
+func (e *codedTerm) plates() string {
 	code := "c"
 	if e.basis != nil {
 		code += fmt.Sprintf(".Plate(%q, %d, model.Coords(%s))", fmt.Sprintf("%s_basis%d", e.basis.name, len(e.basis.labels)), len(e.basis.labels), quoted(e.basis.labels))
 	}
-	for _, c := range slices.Backward(e.names) {
-		name := c.name + "_" + map[string]string{treatment: "compared", sumToZero: "sum", helmert: "helmert", eachLevel: "level"}[c.contrast]
+	for _, c := range slices.Backward(e.factors) {
+		name := c.name + "_" + map[string]string{treatment: "compared", sumToZero: "sum", helmert: "helmert", cellMeans: "level"}[c.contrast]
 		if c.contrast == treatment && c.reference > 0 {
 			name += fmt.Sprint(c.reference)
 		}
@@ -218,17 +218,17 @@ func (e *effect) plates() string {
 	return code
 }
 
-// ofRows returns the Go of what each row has of an effect, given that of its coefficients.
-func (e *effect) ofRows(code string) string {
+// contribution returns the Go of what each row has of an effect, given that of its coefficients.
+func (e *codedTerm) contribution(code string) string {
 	var at []string
-	for axis, c := range e.names {
+	for axis, c := range e.factors {
 		switch c.contrast {
 		case treatment:
 			code = fmt.Sprintf("regress.Treatment(%s, %d, %d)", code, axis, c.reference)
 		case sumToZero, helmert:
 			code = fmt.Sprintf("regress.%s(%s, %d)", c.contrast, code, axis)
 		}
-		at = append(at, c.code())
+		at = append(at, c.expr())
 	}
 	if at != nil {
 		code += ".At(" + strings.Join(at, ", ") + ")"
@@ -238,28 +238,28 @@ func (e *effect) ofRows(code string) string {
 	} else if e.basis != nil {
 		code = e.basis.code + ".Dot(" + code + ")"
 	}
-	for _, f := range e.numbers {
+	for _, f := range e.covariates {
 		code += ".Mul(" + f.code + ")"
 	}
 	return code
 }
 
-// ofCell returns the Go of the column that one coefficient has in the design matrix.
-func (e *effect) ofCell(cell int) string {
+// designColumn returns the Go of the column that one coefficient has in the design matrix.
+func (e *codedTerm) designColumn(cell int) string {
 	var factors []string
-	place := e.place(cell)
-	for k, c := range e.names {
-		weights := c.ofLevels(place[k])
-		if c.contrast == treatment || c.contrast == eachLevel {
-			factors = append(factors, fmt.Sprintf("%s.Eq(%d).Float()", c.code(), slices.Index(weights, 1)))
+	place := e.multiIndex(cell)
+	for k, c := range e.factors {
+		weights := c.contrastColumn(place[k])
+		if c.contrast == treatment || c.contrast == cellMeans {
+			factors = append(factors, fmt.Sprintf("%s.Eq(%d).Float()", c.expr(), slices.Index(weights, 1)))
 		} else {
-			factors = append(factors, fmt.Sprintf("tensor.Lift(%s).At(%s)", slice(weights), c.code()))
+			factors = append(factors, fmt.Sprintf("tensor.Lift(%s).At(%s)", slice(weights), c.expr()))
 		}
 	}
 	if e.basis != nil {
-		factors = append(factors, fmt.Sprintf("%s.Take(%d, 1)", e.basis.code, place[len(e.names)]))
+		factors = append(factors, fmt.Sprintf("%s.Take(%d, 1)", e.basis.code, place[len(e.factors)]))
 	}
-	for _, f := range e.numbers {
+	for _, f := range e.covariates {
 		factors = append(factors, f.code)
 	}
 	code := factors[0]
