@@ -17,7 +17,8 @@ func Powers(x tensor.Value, degree int) tensor.Value {
 	return tensor.Stack(1, columns...)
 }
 
-// Recurrence returns what Poly takes to be orthonormal over the numbers x, which have more different values than the degree (Kennedy & Gentle 1980, p. 343).
+// Recurrence returns the coefficients of the three-term recurrence with which Poly is orthonormal over x (Kennedy &
+// Gentle 1980, p. 343). x must have more distinct values than the degree.
 func Recurrence(x []float64, degree int) (centres, squares []float64) {
 	before, p := make([]float64, len(x)), slices.Repeat([]float64{1}, len(x))
 	for k := 0; ; k++ {
@@ -35,7 +36,8 @@ func Recurrence(x []float64, degree int) (centres, squares []float64) {
 	}
 }
 
-// Poly returns orthogonal polynomials of x from degree 1 on, [rows, len(centres)], as R's poly does. Recurrence has the other arguments.
+// Poly returns the orthogonal polynomials of x from degree 1 up, with shape [rows, len(centres)], as R's poly does.
+// Recurrence computes centres and squares.
 func Poly(x tensor.Value, centres, squares []float64) tensor.Value {
 	var columns []any
 	before, p := tensor.Lift(0.0), tensor.Lift(1.0)
@@ -46,18 +48,20 @@ func Poly(x tensor.Value, centres, squares []float64) tensor.Value {
 	return tensor.Stack(1, columns...)
 }
 
-// BSpline returns the B-splines of a degree at x, [rows, len(knots) + degree - 1]. The knots increase; the first and last are the boundaries, beyond which the
-// outer polynomials go on. R's bs is this without the first column.
+// BSpline returns the B-spline basis of the given degree at x, with shape [rows, len(knots) + degree - 1]. The knots
+// must increase. The first and last are the boundary knots, beyond which the outer polynomials are extrapolated. R's bs
+// is this basis without its first column.
 func BSpline(x tensor.Value, degree int, knots []float64) tensor.Value {
 	n := len(knots)
 	if degree < 0 || n < 2 || !slices.IsSorted(knots) || knots[0] == knots[1] || knots[n-2] == knots[n-1] {
-		tensor.Fail("regress.BSpline", "degree %d with knots %v: want both boundaries, and increasing knots between them", degree, knots)
+		tensor.Fail("regress.BSpline", "degree %d with knots %v: want both boundaries, and increasing knots between them",
+			degree, knots)
 	}
 	x = x.ExpandDims(1)
 	low, high := slices.Clone(knots[:n-1]), slices.Clone(knots[1:])
 	low[0], high[n-2] = math.Inf(-1), math.Inf(1)
 	b := x.Ge(low).And(x.Lt(high)).Float()
-	for d := 1; d <= degree; d++ { // Cox and de Boor: each function of the degree before has a share in two
+	for d := 1; d <= degree; d++ { // the Cox-de Boor recursion
 		m := n + d - 2
 		from, inverse := make([]float64, m), make([]float64, m)
 		for j := range m {
@@ -71,8 +75,8 @@ func BSpline(x tensor.Value, degree int, knots []float64) tensor.Value {
 	return b
 }
 
-// straight returns cubic B-splines that go on as straight lines beyond the boundaries.
-func straight(x tensor.Value, knots []float64) tensor.Value {
+// linearTails returns cubic B-splines that are extrapolated linearly beyond the boundary knots.
+func linearTails(x tensor.Value, knots []float64) tensor.Value {
 	n := len(knots)
 	left, right := make([]float64, n+2), make([]float64, n+2) // slopes at the boundaries
 	left[1], right[n+1] = 3/(knots[1]-knots[0]), 3/(knots[n-1]-knots[n-2])
@@ -81,9 +85,10 @@ func straight(x tensor.Value, knots []float64) tensor.Value {
 	return BSpline(x.Clamp(knots[0], knots[n-1]), 3, knots).Add(below.Mul(left)).Add(above.Mul(right))
 }
 
-// NaturalSpline returns a basis of the cubic splines that are straight beyond the boundaries and 0 at the first one, [rows, len(knots) - 1]: that of R's ns.
+// NaturalSpline returns the natural cubic spline basis of R's ns, with shape [rows, len(knots) - 1]. The splines are
+// linear beyond the boundary knots and 0 at the first one.
 func NaturalSpline(x tensor.Value, knots []float64) tensor.Value {
-	b := straight(x, knots)
+	b := linearTails(x, knots)
 	n := len(knots)
 	m := n + 2
 	left, right := make([]float64, m), make([]float64, m) // second derivatives at the boundaries
@@ -93,9 +98,10 @@ func NaturalSpline(x tensor.Value, knots []float64) tensor.Value {
 	}
 	left[0], left[1], left[2] = bend(knots[1]-knots[0], knots[min(2, n-1)]-knots[0])
 	right[m-1], right[m-2], right[m-3] = bend(knots[n-1]-knots[n-2], knots[n-1]-knots[max(0, n-3)])
-	// Two reflections turn these into the first two axes. The other axes then are combinations that have none.
-	first := mirror(left[1:], 0)
-	second := mirror(first(right[1:]), 1)
+	// Two Householder reflections rotate these constraints onto the first two axes. The other axes then span the
+	// splines whose second derivatives vanish at the boundaries.
+	first := householder(left[1:], 0)
+	second := householder(first(right[1:]), 1)
 	weights := make([]float64, m-3, m*(m-3))
 	for j := range m - 1 {
 		axis := make([]float64, m-1)
@@ -105,8 +111,8 @@ func NaturalSpline(x tensor.Value, knots []float64) tensor.Value {
 	return b.MatMul(tensor.Lift(weights).Reshape(m, m-3))
 }
 
-// mirror returns Householder's reflection that leaves x without elements after the k-th, with LINPACK's sign.
-func mirror(x []float64, k int) func([]float64) []float64 {
+// householder returns the Householder reflection that zeroes the elements of x after the k-th, with LINPACK's sign.
+func householder(x []float64, k int) func([]float64) []float64 {
 	v := append(make([]float64, k), x[k:]...)
 	length := math.Sqrt(dot(v, v))
 	if v[k] < 0 {
@@ -129,19 +135,22 @@ func dot(x, y []float64) (sum float64) {
 	return sum
 }
 
-// Smooth returns the part of a penalised cubic spline of k ≥ 4 functions that is not a straight line, [rows, k - 2]. With standard normal coefficients its
-// slope is a random walk (Eilers & Marx 1996; as a mixed model in Wood 2017, section 5.8), and its mean square from low to high is about 1. Beyond these it
-// goes on straight. The columns are nearly orthogonal there, the smoothest first.
+// Smooth returns the penalised part of a cubic P-spline with k ≥ 4 basis functions, with shape [rows, k - 2]; the
+// linear part is left out. With standard normal coefficients its slope is a random walk (Eilers & Marx 1996; as a mixed
+// model in Wood 2017, section 5.8), and its mean square on [low, high] is about 1. Outside that interval it is linear.
+// The columns are nearly orthogonal on the interval, the smoothest first.
 func Smooth(x tensor.Value, low, high float64, k int) tensor.Value {
 	if k < 4 || !(low < high) {
-		tensor.Fail("regress.Smooth", "%d functions from %v to %v: want at least 4, and the lower bound first", k, low, high)
+		tensor.Fail("regress.Smooth", "%d functions from %v to %v: want at least 4, and the lower bound first", k, low,
+			high)
 	}
 	knots := make([]float64, k-2)
 	for i := range knots {
 		knots[i] = float64(i) / float64(k-3)
 	}
 	at := func(j int) float64 { return knots[min(max(j-3, 0), k-3)] }
-	place, root, line := make([]float64, k), make([]float64, k), make([]float64, k) // Greville's abscissas; the roots of the functions' integrals
+	// Greville abscissae; square roots of the basis functions' integrals
+	place, root, line := make([]float64, k), make([]float64, k), make([]float64, k)
 	for j := range k {
 		place[j], root[j] = (at(j+1)+at(j+2)+at(j+3))/3, math.Sqrt((at(j+4)-at(j))/4)
 		line[j] = root[j] * (place[j] - 0.5)
@@ -158,19 +167,20 @@ func Smooth(x tensor.Value, low, high float64, k int) tensor.Value {
 		}
 		kinks[i], total = kink, total+dot(kink, kink)
 	}
-	orthogonal(kinks)
+	orthogonalise(kinks)
 	var weights []float64
 	for j := range k {
 		for _, kink := range kinks {
 			weights = append(weights, kink[j]/root[j]/math.Sqrt(total))
 		}
 	}
-	return straight(x.Sub(low).Div(high-low), knots).MatMul(tensor.Lift(weights).Reshape(k, k-2))
+	return linearTails(x.Sub(low).Div(high-low), knots).MatMul(tensor.Lift(weights).Reshape(k, k-2))
 }
 
-// orthogonal rotates vectors among themselves until they are orthogonal, the longest first (Hestenes 1958). Independent normal coefficients stay so.
-func orthogonal(vectors [][]float64) {
-	const sweeps = 12 // each squares the error, once that is small
+// orthogonalise applies one-sided Jacobi rotations (Hestenes 1958) until the vectors are orthogonal, and sorts them by
+// decreasing length. Rotations keep independent normal coefficients independent.
+func orthogonalise(vectors [][]float64) {
+	const sweeps = 12 // convergence is quadratic
 	for range sweeps {
 		for i, a := range vectors {
 			for _, b := range vectors[:i] {

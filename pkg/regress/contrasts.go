@@ -6,7 +6,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Treatment returns the effects of all levels of a factor: 0 for the reference level, and b for the others. The levels are an axis of b.
+// Treatment applies treatment contrasts (R's contr.treatment) along an axis of b. It returns the effects of all levels
+// of the factor: 0 for the reference level, and b for the others.
 func Treatment(b tensor.Value, axis, reference int) tensor.Value {
 	shape := slices.Clone(b.Shape())
 	n := shape[axis]
@@ -21,12 +22,12 @@ func Treatment(b tensor.Value, axis, reference int) tensor.Value {
 	return tensor.Concat(axis, b.Slice(axis, 0, reference), zero, b.Slice(axis, reference, n))
 }
 
-// Sum is Treatment for effects that add up to 0: the last level has what the others leave (R's contr.sum).
+// Sum applies sum-to-zero contrasts (R's contr.sum): the effect of the last level is minus the sum of b.
 func Sum(b tensor.Value, axis int) tensor.Value {
 	return tensor.Concat(axis, b, b.Sum(axis).Neg().ExpandDims(axis))
 }
 
-// Helmert is Treatment for coefficients that compare each level with the mean of those before it (R's contr.helmert).
+// Helmert applies Helmert contrasts (R's contr.helmert), which compare each level with the mean of the earlier ones.
 func Helmert(b tensor.Value, axis int) tensor.Value {
 	n := b.Dim(axis)
 	weights := make([]float64, n*(n+1))
@@ -40,7 +41,7 @@ func Helmert(b tensor.Value, axis int) tensor.Value {
 	return b.SwapAxes(axis, last).MatMul(tensor.Lift(weights).Reshape(n, n+1)).SwapAxes(axis, last)
 }
 
-// Cross returns the products of each column of a matrix with each of another one, row by row: the basis of their interaction.
-func Cross(a, b tensor.Value) tensor.Value {
+// TensorProduct returns the row-wise Kronecker product of two bases, which is the basis of their interaction.
+func TensorProduct(a, b tensor.Value) tensor.Value {
 	return a.ExpandDims(2).Mul(b.ExpandDims(1)).Reshape(a.Dim(0), a.Dim(1)*b.Dim(1))
 }

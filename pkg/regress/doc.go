@@ -1,3 +1,11 @@
-// Package regress has the parts of regressions: contrasts, polynomials and splines, intercepts, links, and predictors that are monotonic or measured with an
-// error. Formulas are made of them, and so are the models that drey init --formula writes.
+// Package regress provides the building blocks of regression models. Formulas compile to calls of this package, and
+// drey init --formula prints those calls.
+//
+//   - Contrasts turn coefficients into the effects of a factor's levels: [Treatment], [Sum], [Helmert].
+//   - Bases expand a covariate: [Poly], [BSpline], [NaturalSpline], the penalised spline [Smooth], [TensorProduct].
+//   - Sample sites: [Intercept] with centred predictors, [Monotonic] effects, [MeasurementError].
+//   - Inverse links return log odds, which stay accurate in the tails: [Probit], [Cloglog], [Cauchit].
+//   - Families: ordinal, zero-inflated, compositional, survival, reaction-time and mixture distributions.
+//
+// Contrasts and bases agree with R's model.matrix. Families are parameterised as in brms (Bürkner 2017).
 package regress

@@ -48,7 +48,7 @@ func TestDraws(t *testing.T) {
 	}{
 		"frechet": {func(n of) dist.Distribution { return regress.Frechet(n(2), n(5)) }, 0.1, 100, [2]float64{}, 1},
 		"shifted": {func(n of) dist.Distribution { return regress.ShiftedLogNormal(n(0), n(0.5), n(1)) }, 1, 30, [2]float64{}, 1},
-		"share":   {func(n of) dist.Distribution { return regress.Share(n(0.6), n(1), n(0.5), n(0.2)) }, 0, 0.6, [2]float64{}, 1},
+		"share":   {func(n of) dist.Distribution { return regress.ConditionalDirichlet(n(0.6), n(1), n(0.5), n(0.2)) }, 0, 0.6, [2]float64{}, 1},
 		"cox": {func(n of) dist.Distribution {
 			return regress.Cox(n(1.5), n(1).Mul([]float64{0.1, 0.4, 0.05, 0.15, 0.3}), []float64{1, 2, 5})
 		}, 1, 61, [2]float64{}, 1},
@@ -61,7 +61,7 @@ func TestDraws(t *testing.T) {
 		// Beta(2, 3) has 6u² - 8u³ + 3u⁴ below u, and 4v³ - 3v⁴ above 1 - v.
 		"extended": {func(n of) dist.Distribution { return regress.ExtendedBeta(n(0.4), n(5), n(0.5)) }, 0, 1, [2]float64{67.0 / 256, 13.0 / 256}, 1},
 		"mixture": {func(n of) dist.Distribution {
-			return regress.Mixture(regress.Categories(n(1)), dist.Gamma(n(3), n(1)), dist.Exponential(n(2)))
+			return regress.Mixture(regress.MultinomialLogit(n(1)), dist.Gamma(n(3), n(1)), dist.Exponential(n(2)))
 		}, 0, 30, [2]float64{}, 1},
 		"zeros": {func(n of) dist.Distribution { return regress.ZeroInflated(dist.Beta(n(2), n(3)), n(-math.Log(3))) }, 0, 1, [2]float64{0.25, 0}, 1},
 	} {

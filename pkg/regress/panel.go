@@ -7,15 +7,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// panel is the distribution of all rows of several series.
+// panel is the joint distribution of the rows of several series.
 type panel struct {
 	by                           model.Groups
 	time, mean, coefficients, sd tensor.Value
-	initial                      tensor.Value // [groups, lags]: the errors before a group's first row, the latest first
+	initial                      tensor.Value // [groups, lags]: the residuals before a group's first row, latest first
 }
 
-// Panel is Autoregressive with a series for each group: ar(time, group) of brms. The rows of a group are in order of time; those of other groups may stand
-// between them. Predictions of a group whose rows are all later than those of the run go on from its last errors.
+// Panel is Autoregressive with one series per group: brms's ar(time, group). The rows of a group must be in time order,
+// but groups may be interleaved. If all new rows of a group are later than its fitted rows, predictions continue from
+// its last residuals.
 func Panel(by model.Groups, time, mean, coefficients, sd tensor.Value) dist.Distribution {
 	initial := tensor.In(coefficients, tensor.Full(0.0, by.Len(), coefficients.Dim(0)))
 	return panel{by, time, mean.BroadcastTo(by.Dim(0)), coefficients, sd.BroadcastTo(by.Dim(0)), initial}
@@ -25,9 +26,9 @@ func (panel) Batch() []int             { return nil }
 func (d panel) Event() []int           { return []int{d.by.Dim(0)} }
 func (panel) Support() dist.Constraint { return dist.RealVector }
 
-// walk goes through the rows. It keeps the latest values of each group, [groups, lags], and each row adds what next makes of these and of its x. It returns
-// what is kept at the end, what each row found, and what it added.
-func (d panel) walk(kept, x tensor.Value, next func(found, x tensor.Value) tensor.Value) (end, found, added tensor.Value) {
+// scan visits the rows in order, carrying each group's lagged values in kept, [groups, lags]. Each row pushes next(its
+// group's lags, its x). scan returns the final lags, the lags that each row found and the value that it pushed.
+func (d panel) scan(kept, x tensor.Value, next func(found, x tensor.Value) tensor.Value) (end, found, added tensor.Value) {
 	type row struct{ Group, X tensor.Value }
 	type result struct{ Found, Added tensor.Value }
 	lags := kept.Dim(1)
@@ -40,13 +41,13 @@ func (d panel) walk(kept, x tensor.Value, next func(found, x tensor.Value) tenso
 	return end, out.Found, out.Added
 }
 
-func itself(_, x tensor.Value) tensor.Value { return x }
+func pushInput(_, x tensor.Value) tensor.Value { return x }
 
-// LogProb walks the places of the errors, not the errors: that depends on the data alone, and is done once.
+// LogProb scans the indices of the residuals instead of their values. That depends only on the data, so it runs once.
 func (d panel) LogProb(x tensor.Value) tensor.Value {
 	rows, n := d.by.Dim(0), d.initial.Size()
 	places := tensor.In(x, tensor.Iota(tensor.I32, 0, rows+n))
-	_, before, _ := d.walk(places.Slice(0, rows, rows+n).Reshape(d.initial.Shape()...), places.Slice(0, 0, rows), itself)
+	_, before, _ := d.scan(places.Slice(0, rows, rows+n).Reshape(d.initial.Shape()...), places.Slice(0, 0, rows), pushInput)
 	errors := x.Sub(d.mean)
 	expected := tensor.Concat(0, errors, d.initial.Reshape(n)).At(before).Dot(d.coefficients)
 	return dist.Normal(expected, d.sd).LogProb(errors).Sum()
@@ -61,17 +62,18 @@ func (d panel) Sample(k rng.Key, sample ...int) tensor.Value {
 
 func (d panel) Mean() tensor.Value { return d.path(tensor.ZerosLike(d.mean)) }
 
-// path returns the rows that some noise makes.
+// path returns the series that result from the given innovations.
 func (d panel) path(noise tensor.Value) tensor.Value {
-	_, _, errors := d.walk(d.initial, noise, func(found, noise tensor.Value) tensor.Value { return found.Dot(d.coefficients).Add(noise) })
+	_, _, errors := d.scan(d.initial, noise, func(found, noise tensor.Value) tensor.Value { return found.Dot(d.coefficients).Add(noise) })
 	return errors.Add(d.mean)
 }
 
-// Given has groups go on from the last errors of x, unless they have a row that is no later than those. New groups follow the old ones.
+// Given continues each group from its last residuals in x, unless one of its new rows is not later than those. New
+// groups are numbered after the old ones.
 func (d panel) Given(old dist.Distribution, x tensor.Value) dist.Distribution {
 	was := old.(panel)
 	zeros := tensor.In(x, tensor.Full(0.0, d.by.Len()))
-	last, _, _ := was.walk(d.initial, x.Sub(was.mean), itself)
+	last, _, _ := was.scan(d.initial, x.Sub(was.mean), pushInput)
 	until := zeros.Scatter(0, was.by.Value, was.time)
 	overlaps := zeros.ScatterAdd(0, d.by.Value, d.time.Le(until.At(d.by.Value)).Float()).Gt(0.0)
 	d.initial = tensor.Select(overlaps.ExpandDims(-1), 0.0, last)

@@ -6,8 +6,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Intercept declares the intercept of a regression whose other terms add up to centre in the middle of the data. The prior is that of their sum, as in brms and
-// Bambi, and chains sample that: it hardly depends on the slopes. The prior has a location and a scale, or is dist.Sorted of such a one, for thresholds.
+// Intercept declares the intercept of a regression whose other terms sum to centre when all predictors are at their
+// means. As in brms and Bambi, the prior applies to intercept + centre. That sum is what is sampled, because it is
+// nearly uncorrelated with the slopes. The prior must be a location-scale distribution or, for thresholds, dist.Sorted
+// of one.
 func Intercept(c *model.Context, name string, prior dist.Distribution, centre any, opts ...model.SiteOption) tensor.Value {
 	base, whole := prior, func(d dist.Distribution) dist.Distribution { return d }
 	if s, ok := prior.(dist.SortedDist); ok {
@@ -15,31 +17,35 @@ func Intercept(c *model.Context, name string, prior dist.Distribution, centre an
 	}
 	family, ok := dist.LocScaleOf(base)
 	if !ok {
-		tensor.Fail("regress.Intercept", "site %q: the prior has no location and scale: declare it with Sample", name)
+		tensor.Fail("regress.Intercept",
+			"site %q: the prior is not a location-scale distribution: declare it with Sample", name)
 	}
 	loc, scale := family.LocScale()
 	shift := loc.Sub(centre)
-	return c.SampleAs(shifted{whole(family.WithLocScale(0.0, scale)), shift, 1}, name, whole(family.WithLocScale(shift, scale)), opts...)
+	return c.SampleAs(affineReparam{whole(family.WithLocScale(0.0, scale)), shift, 1}, name,
+		whole(family.WithLocScale(shift, scale)), opts...)
 }
 
-// shifted has a site sampled as its difference from something, in multiples of a unit.
-type shifted struct {
+// affineReparam samples a site x as (x - by) / unit.
+type affineReparam struct {
 	base dist.Distribution
 	by   tensor.Value
 	unit float64
 }
 
-func (r shifted) Reparam(s *model.Site) tensor.Value {
+func (r affineReparam) Reparam(s *model.Site) tensor.Value {
 	return s.Auxiliary(s.Name+"_base", r.base, func(x tensor.Value) tensor.Value { return x.Sub(r.by).Div(r.unit) }).Mul(r.unit).Add(r.by)
 }
 
-// InUnits is Sample for a parameter whose size is far from 1, where chains start: they sample it in multiples of unit.
-func InUnits(c *model.Context, name string, prior dist.Distribution, unit float64) tensor.Value {
+// SampleRescaled is Sample for a parameter whose magnitude is far from 1, the scale of the initial values. It is
+// sampled in multiples of unit.
+func SampleRescaled(c *model.Context, name string, prior dist.Distribution, unit float64) tensor.Value {
 	return c.SampleAs(model.ExplicitReparam{Transform: dist.AffineTransform(0.0, 1/unit)}, name, prior)
 }
 
-// Monotonic returns numbers that grow from 0 at the first level of x to their count less 1 at the last one, in steps that are inferred: mo() of brms (Bürkner &
-// Charpentier 2020). The site has each step's share of the whole way, and is called as the level that it leads to.
+// Monotonic returns the covariate of a monotonic effect (Bürkner & Charpentier 2020), brms's mo(). It rises from 0 at
+// the first level of x to the number of levels minus 1 at the last. The site is the simplex of step sizes, each
+// labelled with the level that it leads to.
 func Monotonic(c *model.Context, name string, x model.Groups) tensor.Value {
 	n := x.Len() - 1
 	if n < 2 {
@@ -50,9 +56,10 @@ func Monotonic(c *model.Context, name string, x model.Groups) tensor.Value {
 	return Treatment(steps.Cumsum(0).Mul(float64(n)), 0, 0).At(x)
 }
 
-// Measured returns the true values of x, which was measured with normal errors of a known standard deviation: me() of brms. They are normal with a mean and a
-// standard deviation of their own. The site has them given x, which leaves chains no funnel; a factor has the density of x alone.
-func Measured(c *model.Context, name string, x tensor.Value, errors any, mean, sd tensor.Value) tensor.Value {
+// MeasurementError returns the latent true values of x, which was measured with normal errors of known standard
+// deviation: brms's me(). The true values are normal with the given mean and sd. The site holds them conditional on x,
+// which avoids a funnel, and a factor adds the marginal density of x.
+func MeasurementError(c *model.Context, name string, x tensor.Value, errors any, mean, sd tensor.Value) tensor.Value {
 	noise := tensor.Lift(errors).Square()
 	all := sd.Square().Add(noise)
 	signal := sd.Square().Div(all)

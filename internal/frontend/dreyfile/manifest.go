@@ -10,11 +10,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// What a manifest begins with.
+// The format's name and versions, and the name of the manifest's entry.
 const (
 	formatName    = "drey program"
 	firstVersion  = 1
-	formatVersion = 2 // has points, or discrete sites that chains draw
+	formatVersion = 2 // adds point estimates and sampled discrete sites
 	manifestName  = "manifest.json"
 )
 
@@ -65,16 +65,16 @@ type program struct {
 	entry
 }
 
-// entry is an entry of the archive.
+// entry refers to an entry of the archive.
 type entry struct {
 	File   string `json:"file"`
 	SHA256 string `json:"sha256"`
 }
 
-// modelName is what a model's name may be: part of the name of a directory.
+// modelName matches valid model names, which become part of a directory name.
 var modelName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
-// parseManifest reads manifest.json and checks what it says about itself.
+// parseManifest parses manifest.json and checks its format, version and model name.
 func parseManifest(text []byte) (*manifest, error) {
 	var head struct {
 		Format  string `json:"format"`
@@ -87,7 +87,8 @@ func parseManifest(text []byte) (*manifest, error) {
 	case head.Format != formatName:
 		return nil, fmt.Errorf("%s: the format is %q, want %q: not a program file", manifestName, head.Format, formatName)
 	case head.Version > formatVersion:
-		return nil, fmt.Errorf("the file has version %d of the format, this drey reads version %d: get a newer drey", head.Version, formatVersion)
+		return nil, fmt.Errorf("the file has version %d of the format, this drey reads version %d: get a newer drey",
+			head.Version, formatVersion)
 	case head.Version < firstVersion:
 		return nil, fmt.Errorf("the file has version %d of the format, this drey reads version %d: export the model again", head.Version, formatVersion)
 	}
@@ -96,25 +97,27 @@ func parseManifest(text []byte) (*manifest, error) {
 		return nil, fmt.Errorf("%s: %w", manifestName, err)
 	}
 	if !modelName.MatchString(m.Model) {
-		return nil, fmt.Errorf("%s: the model's name is %q: want letters, digits, '.', '_' and '-', at most 64", manifestName, m.Model)
+		return nil, fmt.Errorf("%s: the model's name is %q: want letters, digits, '.', '_' and '-', at most 64",
+			manifestName, m.Model)
 	}
 	return m, nil
 }
 
-// describe returns the manifest as the model package has it, without the columns.
-func (m *manifest) describe() (model.Manifest, error) {
-	out := model.Manifest{Model: m.Model, Float: m.Float, Dimension: m.Dimension, Coords: m.Coords, Unavailable: m.Unavailable}
+// modelManifest converts the manifest to package model's type, without the columns.
+func (m *manifest) modelManifest() (model.Manifest, error) {
+	out := model.Manifest{Model: m.Model, Float: m.Float, Dimension: m.Dimension, Coords: m.Coords,
+		Unavailable: m.Unavailable}
 	for _, s := range m.Sites {
 		info := model.SiteInfo{
 			Name: s.Name, Kind: s.Kind, DType: s.DType, Shape: s.Shape, Dims: s.Dims,
 			Distribution: s.Distribution, Constraint: s.Constraint, Offset: s.Offset,
 			Drawn: s.Drawn, Lowest: s.Lowest, Values: s.Values, Point: s.Point && s.Kind == model.Latent,
 		}
-		if _, err := size(s.Shape); err != nil {
+		if _, err := numElements(s.Shape); err != nil {
 			return out, fmt.Errorf("site %q: %w", s.Name, err)
 		}
 		if s.Kind == model.Latent {
-			n, err := size(s.UnconstrainedShape)
+			n, err := numElements(s.UnconstrainedShape)
 			if err != nil {
 				return out, fmt.Errorf("site %q: %w", s.Name, err)
 			}
@@ -125,8 +128,8 @@ func (m *manifest) describe() (model.Manifest, error) {
 	return out, nil
 }
 
-// size returns the number of elements of a shape.
-func size(shape []int) (int, error) {
+// numElements returns the number of elements of a shape.
+func numElements(shape []int) (int, error) {
 	n := 1
 	for _, d := range shape {
 		if d < 0 || d > 0 && n > math.MaxInt32/d {
@@ -143,7 +146,7 @@ func (c *column) layout() (tensor.DType, int, error) {
 	if dtype == tensor.Invalid {
 		return dtype, 0, fmt.Errorf("data %q: unknown dtype %q", c.Name, c.DType)
 	}
-	n, err := size(c.Shape)
+	n, err := numElements(c.Shape)
 	if err != nil {
 		return dtype, 0, fmt.Errorf("data %q: %w", c.Name, err)
 	}

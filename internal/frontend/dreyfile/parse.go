@@ -20,7 +20,7 @@ import (
 // archive is the zip archive of a program file.
 type archive map[string]*zip.File
 
-// Parse returns the model that a program file's content holds.
+// Parse returns the model in the content of a program file.
 func Parse(content []byte) (*model.Model, error) {
 	a, err := open(content)
 	if err != nil {
@@ -38,7 +38,7 @@ func Parse(content []byte) (*model.Model, error) {
 	if m.Language == model.NumPyro || m.Language == model.PyMC { // other exporters get the advice for any Python model
 		p.Language = m.Language
 	}
-	if p.Manifest, err = m.describe(); err != nil {
+	if p.Manifest, err = m.modelManifest(); err != nil {
 		return nil, err
 	}
 	if p.Columns, err = a.columns(m.Columns); err != nil {
@@ -58,44 +58,44 @@ func Parse(content []byte) (*model.Model, error) {
 func open(content []byte) (archive, error) {
 	z, err := zip.NewReader(bytes.NewReader(content), int64(len(content)))
 	if err != nil {
-		return nil, fmt.Errorf("not a program file, or one that is cut off: %w", err)
+		return nil, fmt.Errorf("not a program file, or a truncated one: %w", err)
 	}
 	a := archive{}
 	for _, f := range z.File {
 		if a[f.Name] != nil {
-			return nil, fmt.Errorf("the entry %q is there twice", f.Name)
+			return nil, fmt.Errorf("the entry %q occurs twice", f.Name)
 		}
 		a[f.Name] = f
 	}
 	return a, nil
 }
 
-// read returns the content of an entry of at most most bytes.
-func (a archive) read(name string, most int64) ([]byte, error) {
+// read returns the content of an entry, which may have at most limit bytes.
+func (a archive) read(name string, limit int64) ([]byte, error) {
 	f := a[name]
 	if f == nil {
-		return nil, fmt.Errorf("the entry %q is missing: the file is not whole", name)
+		return nil, fmt.Errorf("the entry %q is missing: the file is incomplete", name)
 	}
-	if f.UncompressedSize64 > uint64(most) {
-		return nil, fmt.Errorf("the entry %q has %d bytes, more than the %d that are read", name, f.UncompressedSize64, most)
+	if f.UncompressedSize64 > uint64(limit) {
+		return nil, fmt.Errorf("the entry %q has %d bytes, more than the limit of %d", name, f.UncompressedSize64, limit)
 	}
 	r, err := f.Open()
 	if err != nil {
 		return nil, fmt.Errorf("the entry %q: %w", name, err)
 	}
-	text, err := io.ReadAll(io.LimitReader(r, most+1))
+	text, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err = errors.Join(err, r.Close()); err != nil {
 		return nil, fmt.Errorf("the entry %q is damaged: %w", name, err)
 	}
-	if int64(len(text)) > most {
-		return nil, fmt.Errorf("the entry %q has more than the %d bytes that are read", name, most)
+	if int64(len(text)) > limit {
+		return nil, fmt.Errorf("the entry %q exceeds the limit of %d bytes", name, limit)
 	}
 	return text, nil
 }
 
-// checked is read for an entry whose digest the manifest has.
-func (a archive) checked(e entry, most int64) ([]byte, error) {
-	text, err := a.read(e.File, most)
+// readVerified is like read, and checks the entry's digest against the manifest.
+func (a archive) readVerified(e entry, limit int64) ([]byte, error) {
+	text, err := a.read(e.File, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +106,7 @@ func (a archive) checked(e entry, most int64) ([]byte, error) {
 	return text, nil
 }
 
-// npyHeader is more than the header of a .npy file of a plain array takes.
+// npyHeader is an upper bound on the header size of a .npy file with a plain dtype.
 const npyHeader = 64 << 10
 
 // columns reads the data.
@@ -120,9 +120,9 @@ func (a archive) columns(list []column) ([]model.Column, error) {
 			return nil, err
 		}
 		if left -= int64(n) * int64(dtype.Size()); left < 0 {
-			return nil, fmt.Errorf("the data have more than the %d bytes that are read", int64(maxData))
+			return nil, fmt.Errorf("the data exceed the limit of %d bytes", int64(maxData))
 		}
-		text, err := a.checked(c.entry, int64(n)*int64(dtype.Size())+npyHeader)
+		text, err := a.readVerified(c.entry, int64(n)*int64(dtype.Size())+npyHeader)
 		if err != nil {
 			return nil, fmt.Errorf("data %q: %w", c.Name, err)
 		}
@@ -139,11 +139,12 @@ func (a archive) columns(list []column) ([]model.Column, error) {
 	return out, nil
 }
 
-// Encode returns an array that was read from a file as the column that a manifest describes, whose elements it must have.
+// Encode converts an array read from a file to the column that a manifest describes. Shape and type must match.
 func Encode(c model.ColumnInfo, x *datafile.Column) (model.Column, error) {
 	dtype := tensor.ParseDType(c.DType)
 	if !slices.Equal(x.Shape, c.Shape) || (x.F64 != nil) != dtype.IsFloat() || (x.Bool != nil) != (dtype == tensor.Bool) {
-		return model.Column{}, fmt.Errorf("data %q: %s of shape %v, the manifest says %s", c.Name, x.Kind(), x.Shape, tensor.FormatShape(dtype, c.Shape))
+		return model.Column{}, fmt.Errorf("data %q: %s of shape %v, the manifest says %s", c.Name, x.Kind(), x.Shape,
+			tensor.FormatShape(dtype, c.Shape))
 	}
 	a := tensor.NewArray(dtype, c.Shape)
 	for i := range a.Bits {
@@ -156,7 +157,8 @@ func Encode(c model.ColumnInfo, x *datafile.Column) (model.Column, error) {
 			a.Bits[i] = uint64(x.I64[i])
 		case x.I64 != nil:
 			a.Bits[i] = uint64(uint32(x.I64[i]))
-			if back := int64(int32(a.Bits[i])); dtype == tensor.I32 && back != x.I64[i] || dtype == tensor.U32 && int64(a.Bits[i]) != x.I64[i] {
+			if back := int64(int32(a.Bits[i])); dtype == tensor.I32 && back != x.I64[i] ||
+				dtype == tensor.U32 && int64(a.Bits[i]) != x.I64[i] {
 				return model.Column{}, fmt.Errorf("data %q: %d does not fit %s", c.Name, x.I64[i], dtype)
 			}
 		}
@@ -164,7 +166,7 @@ func Encode(c model.ColumnInfo, x *datafile.Column) (model.Column, error) {
 	return model.ColumnOf(c.Name, a), nil
 }
 
-// programs reads the programs, those that every file has and those that one may have.
+// programs reads the required and the optional programs.
 func (a archive) programs(m *manifest, p *model.Imported) error {
 	known := map[string]bool{}
 	for _, f := range []struct {
@@ -174,7 +176,8 @@ func (a archive) programs(m *manifest, p *model.Imported) error {
 	}{
 		{"log_density", &p.LogDensity, false}, {"constrain", &p.Constrain, false},
 		{"unconstrain", &p.Unconstrain, true}, {"site_log_density", &p.SiteLogDensity, true},
-		{"predictive", &p.Predictive, true}, {"prior", &p.Prior, true}, {"data_check", &p.DataCheck, true}, {"start", &p.Start, true},
+		{"predictive", &p.Predictive, true}, {"prior", &p.Prior, true}, {"data_check", &p.DataCheck, true},
+		{"start", &p.Start, true},
 	} {
 		known[f.name] = true
 		from, ok := m.Programs[f.name]
@@ -182,7 +185,7 @@ func (a archive) programs(m *manifest, p *model.Imported) error {
 			continue
 		}
 		if !ok {
-			return fmt.Errorf("%s names no program %q: the file is not whole", manifestName, f.name)
+			return fmt.Errorf("%s names no program %q: the file is incomplete", manifestName, f.name)
 		}
 		var err error
 		if *f.to, err = a.program(from); err != nil {
@@ -191,14 +194,15 @@ func (a archive) programs(m *manifest, p *model.Imported) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Programs)) {
 		if !known[name] {
-			return fmt.Errorf("%s names the program %q, which this drey does not know: get a newer drey", manifestName, name)
+			return fmt.Errorf("%s names the program %q, which this drey does not know: get a newer drey", manifestName,
+				name)
 		}
 	}
 	return nil
 }
 
 func (a archive) program(from program) (*tensor.Func, error) {
-	text, err := a.checked(from.entry, maxProgram)
+	text, err := a.readVerified(from.entry, maxProgram)
 	if err != nil {
 		return nil, err
 	}

@@ -217,7 +217,7 @@ func TestRefused(t *testing.T) {
 		{"values", replace(`"offset"`, `"lowest": 2147483640, "values": 9, "offset"`), "has 9 values from 2147483640 on"},
 		{"huge site", replace(`"shape": []`, `"shape": [65536, 65536]`), `site "x": the shape [65536 65536]`},
 		{"negative", replace(`"shape": [2]`, `"shape": [-2]`), `data "y": the shape [-2]`},
-		{"huge data", replace(`"shape": [2]`, `"shape": [2147483647]`), "more than the"},
+		{"huge data", replace(`"shape": [2]`, `"shape": [2147483647]`), "exceed the limit"},
 		{"dtype", replace(`"y", "dtype": "f64"`, `"y", "dtype": "f16"`), `unknown dtype "f16"`},
 		{"shape", replace(`"shape": [2]`, `"shape": [1]`), "numbers of shape [2], the manifest says f64[1]"},
 		{"integers", replace(`"y", "dtype": "f64"`, `"y", "dtype": "i64"`), "the manifest says i64[2]"},

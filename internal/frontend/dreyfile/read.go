@@ -11,14 +11,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// Extension ends the name of a program file.
+// Extension is the file name extension of program files.
 const Extension = ".drey"
 
-// Named reports whether a word on a command line is the path of a program file.
+// Named reports whether a command-line argument is the path of a program file.
 func Named(word string) bool { return strings.EqualFold(filepath.Ext(word), Extension) }
 
-// Limits of what is read, in bytes. They are far beyond what a model needs and stop a damaged or hostile file from taking
-// all memory; the arrays, which the manifest says the sizes of, fit the 4 GiB that a wasm module can address.
+// Size limits in bytes. They are far above what models need, and keep a corrupt or hostile file from exhausting memory.
+// The arrays, whose sizes the manifest declares, must fit in the 4 GiB that a wasm module can address.
 const (
 	maxFile     = 4 << 30
 	maxManifest = 16 << 20
@@ -29,7 +29,7 @@ const (
 // File is a program file.
 type File struct {
 	Model   *model.Model
-	Content []byte // of the file, to keep a copy
+	Content []byte // the file's bytes, so that a run can store a copy
 }
 
 // Read reads a program file. Errors name the file and what is wrong with it.

@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// arguments are those of a call by their names.
+// arguments holds the arguments of a call by parameter name.
 type arguments map[string]*node
 
-// arguments matches those of a call with the names that the function has for them, of which the first ones are needed.
+// arguments matches the arguments of a call to a function's parameter names as R does: named ones first, then by
+// position. The first needed parameters are required.
 func (n *node) arguments(needed int, names ...string) arguments {
 	out, next := arguments{}, 0
 	for _, a := range n.args {
@@ -44,10 +45,10 @@ func (n *node) arguments(needed int, names ...string) arguments {
 	return out
 }
 
-// soleArgument returns the argument of a function that takes one.
+// soleArgument returns the argument of a function that takes exactly one.
 func (n *node) soleArgument() *node { return n.arguments(1, "x")["x"] }
 
-// split returns a call's arguments without a name, and those with one of some names.
+// split returns a call's positional arguments, and its named arguments, which must be among names.
 func (n *node) split(names ...string) (plain []*node, named arguments) {
 	rest := *n
 	rest.args = nil
@@ -64,19 +65,19 @@ func (n *node) split(names ...string) (plain []*node, named arguments) {
 	return plain, rest.arguments(0, names...)
 }
 
-// integer returns an argument that is a whole number in a range.
+// integer returns an integer argument in [least, most], or otherwise if it is absent.
 func (a arguments) integer(name string, otherwise, least, most int) int {
 	n := a[name]
 	if n == nil {
 		return otherwise
 	}
 	if n.op != "number" || n.value != math.Trunc(n.value) || n.value < float64(least) || n.value > float64(most) {
-		fail(n.at, "%s is %s: want a whole number from %d to %d", name, n, least, most)
+		fail(n.at, "%s is %s: want an integer from %d to %d", name, n, least, most)
 	}
 	return int(n.value)
 }
 
-// boolean returns an argument that is TRUE or FALSE.
+// boolean returns an argument that is TRUE or FALSE; an absent one is false.
 func (a arguments) boolean(name string) bool {
 	n := a[name]
 	if n == nil {
@@ -89,18 +90,18 @@ func (a arguments) boolean(name string) bool {
 	return word[0] == 't'
 }
 
-// constant returns a number that is written out.
+// constant returns the value of a numeric literal, which may be negated.
 func (n *node) constant() float64 {
 	if n.op == "-" && len(n.args) == 1 {
 		return -n.args[0].constant()
 	}
 	if n.op != "number" {
-		fail(n.at, "%s is no number", n)
+		fail(n.at, "%s is not a number", n)
 	}
 	return n.value
 }
 
-// elements returns those of c(…), or n itself.
+// elements returns the elements of c(…) or cbind(…), or n itself.
 func (n *node) elements() []*node {
 	if n.isCall("c", "cbind") {
 		return n.args
@@ -108,7 +109,7 @@ func (n *node) elements() []*node {
 	return []*node{n}
 }
 
-// word returns a text, or a name or number that stands for one.
+// word returns the value of a string literal, or the text of a bare name or number.
 func (n *node) word() string {
 	if n.op == "text" {
 		return n.name
@@ -116,7 +117,7 @@ func (n *node) word() string {
 	return n.String()
 }
 
-// column returns the name of a column that has to stand there by itself.
+// column returns the name of the column that n must be. of names the context for the error.
 func (n *node) column(of string) string {
 	if n.op != "column" {
 		fail(n.at, "%s takes a column, not %s", of, n)
@@ -124,7 +125,7 @@ func (n *node) column(of string) string {
 	return n.name
 }
 
-// summands returns what stands between the plus signs of a sum.
+// summands returns the operands of a sum.
 func (n *node) summands() []*node {
 	if n.op == "+" && len(n.args) == 2 {
 		return append(n.args[0].summands(), n.args[1].summands()...)

@@ -6,52 +6,24 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// Autoscaled default priors. rstanarm centres the intercept's prior at the mean of a Gaussian outcome and scales all priors by its standard deviation
-// (Gabry & Goodrich, "Prior Distributions for rstanarm Models"). Here the same holds for every family and link: the mean and the standard deviation are
-// those of the working response, which is the outcome on the scale of the linear predictor, less the offsets.
+// Autoscaled default priors. rstanarm centres the intercept's prior at the mean of a Gaussian response and scales all
+// priors by its standard deviation (Gabry & Goodrich, "Prior Distributions for rstanarm Models"). Here that rule is
+// extended to every family and link by using the working response: the response on the scale of the linear predictor,
+// minus the offsets.
 
-// linkFunction maps a family's mean to the scale of the linear predictor.
-type linkFunction struct {
-	apply func(mean tensor.Value) tensor.Value // nil for the identity
-	// unitless links give a step of 1 a meaning, such as a factor of e, whatever the units of the outcome. Their priors have a scale of at least 1.
-	unitless bool
-	// hasPole links have a pole, near which effects are as large as the linear predictor itself.
-	hasPole bool
-}
-
-func linkFunctionOf(name string) linkFunction {
-	type value = tensor.Value
-	odds := func(p value) value { return p.Div(p.Neg().Add(1)) }
-	softplusInverse := func(y value) value { return y.Add(y.Neg().Expm1().Neg().Log()) }
-	probit := linkFunction{apply: func(p value) value { return dist.Normal(0.0, 1.0).ICDF(p) }, unitless: true}
-	inverseSquared := linkFunction{apply: func(y value) value { return y.Square().Reciprocal() }, hasPole: true}
-	return map[string]linkFunction{
-		"log":        {apply: value.Log, unitless: true},
-		"sqrt":       {apply: value.Sqrt},
-		"inverse":    {apply: value.Reciprocal, hasPole: true},
-		"softplus":   {apply: softplusInverse, unitless: true},
-		"squareplus": {apply: func(y value) value { return y.Sub(y.Reciprocal()) }, unitless: true, hasPole: true},
-		"logit":      {apply: func(p value) value { return odds(p).Log() }, unitless: true},
-		"cloglog":    {apply: func(p value) value { return p.Neg().Log1p().Neg().Log() }, unitless: true},
-		"cauchit":    {apply: func(p value) value { return p.Sub(0.5).Mul(math.Pi).Tan() }, unitless: true, hasPole: true},
-		"softit":     {apply: func(p value) value { return softplusInverse(odds(p)) }, unitless: true, hasPole: true},
-		"tan_half":   {apply: func(y value) value { return y.Div(2).Tan() }, unitless: true, hasPole: true},
-		"probit":     probit, "probit_approx": probit, "inverse_squared": inverseSquared, "1/mu^2": inverseSquared,
-	}[name]
-}
-
-// mapValues returns f of each number, with the same bits on every machine, and NaN where that is not finite. A nil f is the identity.
+// mapValues applies f to each value, with the same bits on every machine. Results that are not finite become NaN. A nil
+// f is the identity.
 func mapValues(x []float64, f func(tensor.Value) tensor.Value) []float64 {
 	out := slices.Clone(x)
 	if f == nil {
 		return out
 	}
-	distinct := slices.Compact(slices.Sorted(slices.Values(slices.DeleteFunc(slices.Clone(x), math.IsNaN)))) // counts have few
+	// few, for counts
+	distinct := slices.Compact(slices.Sorted(slices.Values(slices.DeleteFunc(slices.Clone(x), math.IsNaN))))
 	if len(distinct) == 0 {
 		return out
 	}
@@ -65,8 +37,8 @@ func mapValues(x []float64, f func(tensor.Value) tensor.Value) []float64 {
 	return out
 }
 
-// scaleFromWorkingResponse returns the rules for a predictor whose working response is z, before its offsets are subtracted. NaN marks rows that say nothing of it. The
-// scale is at least floor.
+// scaleFromWorkingResponse returns the prior scale of a linear predictor whose working response, before offsets are
+// subtracted, is z. NaN marks uninformative rows. The unit is at least floor.
 func (b *builder) scaleFromWorkingResponse(p *linearPredictor, z []float64, floor float64) priorScale {
 	if !slices.ContainsFunc(z, func(x float64) bool { return x == x }) {
 		z = b.constantColumn(0)
@@ -84,11 +56,12 @@ func (b *builder) scaleFromWorkingResponse(p *linearPredictor, z []float64, floo
 
 func (b *builder) constantColumn(x float64) []float64 { return slices.Repeat([]float64{x}, b.rows) }
 
-// autoscale returns the rules for the linear predictor of an outcome's location.
+// autoscale returns the prior scale of the linear predictor of a response's location.
 func (b *builder) autoscale(o *response) priorScale {
 	link, y := linkFunctionOf(o.link), o.column.numbers
 	switch name := o.family.name(); {
-	case o.family.support == categories || o.family.isCompositional() && name != logisticNormal: // thresholds, and logRatio, have the level
+	case o.family.support == categories || o.family.isCompositional() && name != logisticNormal:
+		// thresholds or logRatioScale set the level
 		return b.scaleFromWorkingResponse(o.mean, nil, 1)
 	case name == "cox": // the baseline hazard integrates to 1 over the range of the times
 		events := b.uncensoredFraction(o) * slices.Max(y) / momentsOf(y).mean
@@ -115,25 +88,27 @@ func (b *builder) autoscale(o *response) priorScale {
 		r.unit = max(r.unit, math.Abs(r.centre))
 	}
 	if o.additions["cens"] != nil { // censored values vary less than the true ones
-		const fewest = 0.05 // then the standard deviation of a normal outcome is a seventh of the true one
+		const fewest = 0.05 // a normal response then shows a seventh of its true standard deviation
 		r.unit /= max(b.uncensoredFraction(o), fewest)
 	}
 	return r
 }
 
-// rowMeans returns what each row says of the family's mean by itself, and for an identity or square root link the least scale that priors may have: that of
-// the noise that the family is known to have. With inside, counts are moved away from the bounds at which a link is infinite.
+// rowMeans returns each row's own estimate of the family's mean. For an identity or square root link, floor is the
+// smallest scale that priors may have: that of the family's known noise. With inside, counts are moved away from the
+// bounds at which the link is infinite.
 func (b *builder) rowMeans(o *response, inside bool) (means []float64, floor float64) {
 	means, f := slices.Clone(o.column.numbers), o.family
 	for i, y := range means {
-		if y == 0 && (f.has("hu") || f.has("zi") && !f.support.isInteger()) { // the location is that of the other rows
+		if y == 0 && (f.has("hu") || f.has("zi") && !f.support.isInteger()) {
+			// structural zeros say nothing about the location
 			means[i] = math.NaN()
 		}
 	}
 	switch se := o.additions["se"]; {
 	case f.support.isInteger():
 		return b.rates(o, means, inside)
-	case f.name() == "shifted_lognormal": // the shift may be nearly all of the outcome
+	case f.name() == "shifted_lognormal": // the shift may be nearly all of the response
 		shift := max(0, slices.Min(slices.DeleteFunc(slices.Clone(means), math.IsNaN))-momentsOf(means).sd)
 		for i := range means {
 			means[i] -= shift
@@ -141,7 +116,7 @@ func (b *builder) rowMeans(o *response, inside bool) (means []float64, floor flo
 		return mapValues(means, tensor.Value.Log), 1
 	case strings.HasSuffix(f.name(), "lognormal"):
 		return mapValues(means, tensor.Value.Log), 0
-	case o.link == "tan_half": // single angles near π would be far out
+	case o.link == "tan_half": // single angles near π would be extreme
 		direction, _ := circularMoments(means)
 		return b.constantColumn(direction), 0
 	case se != nil && !inside: // a few studies may agree better than their standard errors suggest
@@ -160,7 +135,7 @@ func (b *builder) rates(o *response, y []float64, inside bool) (means []float64,
 	if inside {
 		return shrunkRates(y, sizes, o.family.has("odds")), 0
 	}
-	variances := make([]float64, len(y)) // of Poisson counts, and about those of binomial ones
+	variances := make([]float64, len(y)) // exact for Poisson counts, approximate for binomial ones
 	for i, size := range sizes {
 		if !(size > 0) {
 			size = math.NaN()
@@ -176,8 +151,9 @@ func (b *builder) rates(o *response, y []float64, inside bool) (means []float64,
 	return y, floor
 }
 
-// shrunkRates returns counts divided by their sizes, as posterior means under a conjugate prior that has the pooled rate and is worth one event. So large
-// counts keep their rates, and the zeros of rare events get the pooled one. With bounded the sizes are trials, and the rarer of success and failure is the event.
+// shrunkRates returns counts divided by their sizes, as posterior means under a conjugate prior that has the pooled
+// rate and is worth one event. Large counts keep their rates, and the zeros of rare events get the pooled rate. With
+// bounded, the sizes are trials and the event is the rarer of success and failure.
 func shrunkRates(counts, sizes []float64, bounded bool) []float64 {
 	const half = 0.5 // Jeffreys' prior: the pooled rate is inside the bounds even if all counts are 0
 	events, total := half, 0.0
@@ -201,10 +177,12 @@ func shrunkRates(counts, sizes []float64, bounded bool) []float64 {
 	return out
 }
 
-// logRatioScale returns the rules for the log odds of one category against the reference, given their counts or shares in each row.
+// logRatioScale returns the prior scale for the log odds of a category against the reference category, given their
+// counts (if whole) or proportions in each row.
 func (b *builder) logRatioScale(p *linearPredictor, category, reference []float64, whole bool) priorScale {
 	if whole {
-		category, reference = shrunkRates(category, b.constantColumn(1), false), shrunkRates(reference, b.constantColumn(1), false)
+		category, reference = shrunkRates(category, b.constantColumn(1), false),
+			shrunkRates(reference, b.constantColumn(1), false)
 	}
 	ratios := make([]float64, b.rows)
 	for i := range ratios {
@@ -213,7 +191,7 @@ func (b *builder) logRatioScale(p *linearPredictor, category, reference []float6
 	return b.scaleFromWorkingResponse(p, mapValues(ratios, tensor.Value.Log), 1)
 }
 
-// indicator returns 1 for the rows in which a column has one of some numbers, and 0 for the others.
+// indicator returns 1 for the rows in which the column has one of the given values, and 0 for the others.
 func (c *column) indicator(of ...float64) []float64 {
 	out := make([]float64, len(c.numbers))
 	for i, x := range c.numbers {
@@ -224,7 +202,7 @@ func (c *column) indicator(of ...float64) []float64 {
 	return out
 }
 
-// uncensoredFraction returns the share of an outcome's rows that are censored neither on the left nor on the right. At least one row counts.
+// uncensoredFraction returns the fraction of rows that are neither left- nor right-censored, counting at least one.
 func (b *builder) uncensoredFraction(o *response) float64 {
 	n := o.additions["cens"]
 	if n == nil {
@@ -235,7 +213,7 @@ func (b *builder) uncensoredFraction(o *response) float64 {
 	return float64(max(1, len(observed))) / float64(b.rows)
 }
 
-// circularMoments returns the mean direction of some angles and their mean resultant length, which is 1 if all are the same.
+// circularMoments returns the mean direction of angles and their mean resultant length, which is 1 if all are equal.
 func circularMoments(angles []float64) (direction, length float64) {
 	sine, cosine := momentsOf(mapValues(angles, tensor.Value.Sin)).mean, momentsOf(mapValues(angles, tensor.Value.Cos)).mean
 	direction = mapValues([]float64{sine}, func(s tensor.Value) tensor.Value { return s.Atan2(cosine) })[0]
@@ -245,12 +223,13 @@ func circularMoments(angles []float64) (direction, length float64) {
 // rms returns the root mean square.
 func (m moments) rms() float64 { return math.Sqrt(float64(m.mean*m.mean) + float64(m.sd*m.sd)) }
 
-// nonlinearScale returns the rules for the terms of a nonlinear formula's parameter. The data don't say how large that is, so they follow from its prior.
+// nonlinearScale returns the prior scale for the terms of a nonlinear parameter. The data do not reveal its size, so
+// the scale is derived from the user's prior.
 func (b *builder) nonlinearScale(prior *node) priorScale {
 	if prior.isCall("constant") {
 		return priorScale{centre: prior.soleArgument().constant(), unit: 1}
 	}
-	q := b.quantiles(b.distribution(prior, realLine), 0.05, 0.5, 0.95)
+	q := quantiles(b.distribution(prior, realLine), 0.05, 0.5, 0.95)
 	if q == nil {
 		return priorScale{unit: 1}
 	}

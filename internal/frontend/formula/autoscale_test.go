@@ -7,6 +7,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -23,6 +24,22 @@ type row struct {
 }
 
 func (r row) logistic() float64 { u := r.Float64(); return math.Log(u / (1 - u)) }
+
+// firstPassage simulates a diffusion between 0 and separation. It returns the response time, negated if the lower
+// boundary is hit first. Crossings within a step are drawn with the probability of a Brownian bridge.
+func (r row) firstPassage(drift, separation, nonDecisionTime, bias float64) float64 {
+	dt := separation * separation / 2000
+	for x, t := bias*separation, nonDecisionTime+dt/2; ; t += dt {
+		next := x + drift*dt + math.Sqrt(dt)*r.NormFloat64()
+		switch u := r.Float64(); {
+		case u < math.Exp(-2*x*next/dt):
+			return -t
+		case u < math.Exp(-2*(separation-x)*(separation-next)/dt):
+			return t
+		}
+		x = next
+	}
+}
 
 // ordinal returns how many of some thresholds are below a latent value.
 func ordinal(latent float64, thresholds ...float64) float64 {
@@ -59,6 +76,15 @@ var farFromOne = []struct {
 	{"y | cens(-(y == 0)) ~ x", func(r row) float64 { return max(0, -25+10*r.x+10*r.NormFloat64()) }, at{"Intercept": {-25}, "x": {10}, "sigma": {10}}},
 	{"y ~ a * exp(b * x); a ~ 0 + factor(g); b ~ 1; prior a ~ Normal(500, 50); prior b ~ Normal(0, 1)",
 		func(r row) float64 { return (480+40*r.g)*math.Exp(0.2*r.x) + 100*r.NormFloat64() }, at{"a_g": {480, 520}}},
+	// The baseline hazard integrates to 1 between the outer knots, 0 and 1.02 times the censoring time.
+	{"y | cens(y == 5000) ~ x + g; family cox",
+		func(r row) float64 { return min(5000, r.ExpFloat64()/math.Exp(-3+r.x-6*r.g)) },
+		at{"Intercept": {math.Log(5100) - 3}, "x": {1}, "g": {-6}}},
+	// Reaction times in milliseconds, then in hours.
+	{"abs(y) | dec(y > 0) ~ g; family wiener", func(r row) float64 { return r.firstPassage(0.03-0.08*r.g, 50, 300, 0.4) },
+		at{"Intercept": {0.03}, "g": {-0.08}, "bs": {50}, "ndt": {300}, "bias": {0.4}}},
+	{"abs(y) | dec(y > 0) ~ x; family wiener", func(r row) float64 { return r.firstPassage(60+40*r.x, 0.025, 1e-4, 0.5) },
+		at{"Intercept": {60}, "x": {40}, "bs": {0.025}, "ndt": {1e-4}, "bias": {0.5}}},
 }
 
 func simulated(rows int, y func(row) float64) model.Data {
@@ -78,7 +104,7 @@ func simulated(rows int, y func(row) float64) model.Data {
 
 // TestRecovery: default priors let the data find parameters of any size.
 func TestRecovery(t *testing.T) {
-	const most = 4 // standard deviations: of some 70 figures one is further off in one try of 200
+	const most = 4 // standard deviations: one of about 80 estimates is further off once in 200 seeds
 	for _, c := range farFromOne {
 		t.Run(c.formula, func(t *testing.T) {
 			fit := laplaceOf(t, c.formula, simulated(400, c.y))
@@ -177,6 +203,14 @@ func TestEveryLink(t *testing.T) {
 	}
 }
 
+// releasedNames maps functions of package regress to the deprecated aliases that the released versions printed.
+var releasedNames = strings.NewReplacer(
+	"StoppingRatio(", "Stopping(", "AdjacentCategory(", "Adjacent(", "MeasurementError(", "Measured(",
+	"MultinomialLogit(", "Categories(", "ConditionalMultinomial(", "Count(", "ConditionalDirichlet(", "Share(",
+	"ConditionalDirichletMultinomial(", "DispersedCount(", "Remainder(", "Rest(", "TensorProduct(", "Cross(",
+	"OrderedIntercepts(", "Intercepts(", "SampleRescaled(", "InUnits(",
+)
+
 // TestUnversioned: the formula of a run that names no rule for priors is the model that it was in the released versions, which wrote the digests of its Go.
 func TestUnversioned(t *testing.T) {
 	golden, err := os.ReadFile("testdata/unversioned.txt")
@@ -198,7 +232,7 @@ func TestUnversioned(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		code := strings.Join(b.lines, "\n")
+		code := releasedNames.Replace(regexp.MustCompile(`(?m)(^| )// .*$`).ReplaceAllString(b.source(), ""))
 		if got := fmt.Sprintf("%.8x", sha256.Sum256([]byte(code))); got != want || f.Stored() != text {
 			t.Errorf("%s has become\n%s", text, code)
 		}

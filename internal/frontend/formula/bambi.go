@@ -1,15 +1,14 @@
 package formula
 
 import (
-	"math"
 	"slices"
 	"strings"
 )
 
-// Bambi's default priors (Capretto et al. 2022), which "prior bambi" asks for. Runs that were stored without a rule have them and are resumed by comparing
-// programs, so no number here may change.
+// Bambi's default priors (Capretto et al. 2022), selected by "prior bambi". Stored runs that name no rule use them, and
+// resuming a run compares programs, so no number here may change.
 
-// bambiScale returns the rules for the priors of an outcome's terms.
+// bambiScale returns the prior scale of the linear predictor of a response's location.
 func (o *response) bambiScale() priorScale {
 	y, name := o.column.numbers, o.family.name()
 	if name == "bernoulli" || name == "binomial" {
@@ -19,7 +18,8 @@ func (o *response) bambiScale() priorScale {
 	}
 	m := o.spread()
 	switch {
-	case o.family.support == categories || o.family.has("odds") || name == "wiener" || name == "cox": // the terms are not in the outcome's units
+	case o.family.support == categories || o.family.has("odds") || name == "wiener" || name == "cox":
+		// the terms are not in the response's units
 	case o.link == "identity":
 		return priorScale{centre: m.mean, unit: m.sd}
 	case o.link == "log" && o.family.support != counts && momentsOf(y).mean > 0:
@@ -28,7 +28,7 @@ func (o *response) bambiScale() priorScale {
 	return priorScale{unit: 1}
 }
 
-// bambiSlope returns the width of the prior of an effect's coefficient.
+// bambiSlope returns the prior standard deviation of one coefficient of a term.
 func (r priorScale) bambiSlope(e *codedTerm, cell int) float64 {
 	sd := e.sd[cell]
 	if r.logOdds && e.basis == nil {
@@ -45,20 +45,19 @@ func (r priorScale) bambiSlope(e *codedTerm, cell int) float64 {
 	return priorWidth * r.unit / sd
 }
 
-// bambiDistParam is auxiliary by Bambi's rule.
-func (b *builder) bambiDistParam(o *response, p distParam) (_ distParam, unit float64) {
-	switch p.prior {
-	case belowAll:
-		least := slices.Min(slices.DeleteFunc(slices.Clone(o.column.numbers), math.IsNaN))
-		p.prior, p.centre = "dist.Uniform(0, "+formatNumber(least)+")", logarithms(least / 2)[0]
-	case "":
+// bambiDistParam is autoscaleDistParam under Bambi's rule.
+func (b *builder) bambiDistParam(o *response, d distParam) (prior expr, centre, unit float64) {
+	switch d.prior {
+	case belowMinimum:
+		return call("dist.Uniform", 0, o.minimum()), logarithms(o.minimum() / 2)[0], 0
+	case responseScale:
 		unit = o.spread().sd
-		p.prior, p.centre = halfT(b.rounded(unit)), logarithms(unit)[0]
+		return halfT(4, b.rounded(unit)), logarithms(unit)[0], unit
 	}
-	return p, unit
+	return d.fixedPrior(), d.centre, 0
 }
 
-// bambiNonlinearScale is curveRules by Bambi's rule.
+// bambiNonlinearScale is nonlinearScale under Bambi's rule.
 func bambiNonlinearScale(prior *node) priorScale {
 	scaled := []string{"normal", "studentt", "student_t", "cauchy", "halfnormal"}
 	if prior.op == "call" && slices.Contains(scaled, strings.ToLower(prior.name)) && len(prior.args) > 0 {

@@ -1,79 +1,81 @@
 package formula
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 )
 
-// censoringLabels are what cens() takes, as brms does. Their numbers are their places less 1.
+// censoringLabels are the labels that cens() accepts, as in brms. The code of a label is its index minus 1.
 var censoringLabels = []string{"left", "none", "right", "interval"}
 
 const intervalCensored = 2
 
-// censored returns the Go of a distribution whose true values may be smaller than the outcome, or larger, or between it and another column.
-func (b *builder) censored(o *response, code string) string {
+// censored wraps a distribution for cens(): the true value may lie below the response, above it, or between it and
+// another column.
+func (b *builder) censored(o *response, d expr) expr {
 	n := o.additions["cens"]
 	if n == nil {
-		return code
+		return d
 	}
 	a := n.arguments(1, "x", "y2")
-	marks, of := b.censoringCodes(a["x"])
-	for i, mark := range of {
-		if !slices.Contains([]float64{-1, 0, 1, intervalCensored}, mark) {
-			fail(a["x"].at, "%s is %v in %s, and a mark of cens() is 0, 1 for right, -1 for left, or 2 for an interval", a["x"], mark, o.column.rowName(i))
+	indicator, codes := b.censoringCodes(a["x"])
+	for i, code := range codes {
+		if !slices.Contains([]float64{-1, 0, 1, intervalCensored}, code) {
+			fail(a["x"].at, "%s is %v in %s, but cens() takes 0 (observed), 1 (right), -1 (left) or 2 (interval)",
+				a["x"], code, o.column.rowName(i))
 		}
 	}
-	switch least, most := slices.Min(of), slices.Max(of); {
+	switch least, most := slices.Min(codes), slices.Max(codes); {
 	case most == intervalCensored && a["y2"] == nil:
-		fail(n.at, "%s marks an interval in %s: cens(%[1]s, upper) names the column of its upper end", a["x"], o.column.rowName(slices.Index(of, most)))
+		fail(n.at, "%s marks %s as interval-censored: name the column of upper bounds, as in cens(%[1]s, upper)",
+			a["x"], o.column.rowName(slices.Index(codes, most)))
 	case most == intervalCensored:
-		return fmt.Sprintf("dist.Marked(%s, %s, %s)", code, marks, b.upperBounds(o, a["y2"], of))
+		return call("dist.Marked", d, indicator, b.upperBounds(o, a["y2"], codes))
 	case least < 0 && most > 0:
-		return fmt.Sprintf("dist.Marked(%s, %s, nil)", code, marks)
+		return call("dist.Marked", d, indicator, nil)
 	case least < 0:
-		return fmt.Sprintf("dist.LeftCensored(%s, %s.Lt(0))", code, marks)
+		return call("dist.LeftCensored", d, method(indicator, "Lt", 0))
 	}
-	return fmt.Sprintf("dist.RightCensored(%s, %s.Gt(0))", code, marks)
+	return call("dist.RightCensored", d, method(indicator, "Gt", 0))
 }
 
-// censoringCodes returns the Go of the numbers of sides, and these of each row.
-func (b *builder) censoringCodes(n *node) (code string, rows []float64) {
+// censoringCodes returns the censoring indicator as numeric codes: an expression, and its value in each row.
+func (b *builder) censoringCodes(n *node) (indicator expr, rows []float64) {
 	c := b.column(n.name)
-	if n.op != "column" || c == nil || !slices.ContainsFunc(c.levels, func(level string) bool { return slices.Contains(censoringLabels, level) }) {
-		code = b.number(n)
-		return code, b.compute(code, n)
+	isLabel := func(level string) bool { return slices.Contains(censoringLabels, level) }
+	if n.op != "column" || c == nil || !slices.ContainsFunc(c.levels, isLabel) {
+		indicator = b.number(n)
+		return indicator, b.compute(indicator, n)
 	}
-	var numbers []float64
+	var codes []float64
 	for _, level := range c.levels {
-		if !slices.Contains(censoringLabels, level) {
+		if !isLabel(level) {
 			fail(n.at, "%s has %q: cens() takes %s", n, level, strings.Join(censoringLabels, ", "))
 		}
-		numbers = append(numbers, float64(slices.Index(censoringLabels, level)-1))
+		codes = append(codes, float64(slices.Index(censoringLabels, level)-1))
 	}
 	for _, level := range c.numbers {
-		rows = append(rows, numbers[int(level)])
+		rows = append(rows, codes[int(level)])
 	}
-	return fmt.Sprintf("tensor.Lift(%s).At(%s)", slice(numbers), b.fixedLevels(n).expr()), rows
+	return call("tensor.Lift", codes).then("At", b.fixedLevels(n).expr()), rows
 }
 
-// upperBounds returns the Go of the intervals' upper ends. Other rows need none.
-func (b *builder) upperBounds(o *response, n *node, marks []float64) string {
-	var code string
-	var ends []float64
+// upperBounds returns the upper bounds of the interval-censored rows. They may be missing in other rows.
+func (b *builder) upperBounds(o *response, n *node, codes []float64) (upper expr) {
+	var values []float64
 	if c := b.column(n.name); n.op == "column" && c != nil && c.partial() {
-		code, ends = c.expr()+".Fill(0.0)", c.numbers
+		upper, values = method(c.expr(), "Fill", floatLiteral(0)), c.numbers
 	} else {
-		code = b.number(n)
-		ends = b.compute(code, n)
+		upper = b.number(n)
+		values = b.compute(upper, n)
 	}
 	if o.column.field.Scaling.Log {
-		code, ends = code+".Log()", logarithms(ends...)
+		upper, values = method(upper, "Log"), logarithms(values...)
 	}
-	for i, end := range ends {
-		if marks[i] == intervalCensored && !(end > o.column.numbers[i]) {
-			fail(n.at, "%s is not above %s in %s, whose value lies between them", n, o.node, o.column.rowName(i))
+	for i, bound := range values {
+		if codes[i] == intervalCensored && !(bound > o.column.numbers[i]) {
+			fail(n.at, "%s is not above %s in %s, which is interval-censored", n, o.node, o.column.rowName(i))
 		}
 	}
-	return code
+	return upper
 }

@@ -5,14 +5,16 @@ import (
 	"slices"
 )
 
-// Groups are sampled centred where their own rows say more of them than the other groups do, and non-centred otherwise (Papaspiliopoulos, Roberts & Sköld
-// 2007). An analysis of variance of what least squares leave tells which. The wrong choice has a tenth to a hundredth of the effective draws a second, and the
-// same posterior.
+// The choice between the centred and the non-centred parameterisation of random effects. Centring is better when a
+// group's own rows are more informative about its effect than the population distribution is (Papaspiliopoulos, Roberts
+// & Sköld 2007). An analysis of variance of the least squares residuals decides. The wrong choice samples the same
+// posterior, with 10 to 100 times fewer effective draws per second.
 
-// residuals are what is left of an outcome, about on the scale of its terms.
+// residuals holds the unexplained part of a response, roughly on the scale of the linear predictor.
 type residuals []float64
 
-// sweep takes out of each cell's rows their mean, or with x their slope along it. It returns how much of the sum of squares that was, and of how many cells.
+// sweep removes from the rows of each cell their mean or, if x is given, their regression on x. It returns the
+// explained sum of squares and the degrees of freedom used.
 func (r residuals) sweep(cells []int, n int, x []float64) (explained, used float64) {
 	rows, means, both, squares := make([]float64, n), make([]float64, n), make([]float64, n), make([]float64, n)
 	for i, v := range x {
@@ -30,7 +32,7 @@ func (r residuals) sweep(cells []int, n int, x []float64) (explained, used float
 		squares[cells[i]] += float64(along(i) * along(i))
 	}
 	for k := range n {
-		if squares[k] > 1e-20*means[k]*means[k] { // else x is the same in all of its rows, but for rounding
+		if squares[k] > 1e-20*means[k]*means[k] { // otherwise x is constant in the cell, up to rounding
 			explained, used, both[k] = explained+both[k]*both[k]/squares[k], used+1, both[k]/squares[k]
 		} else {
 			both[k] = 0
@@ -42,7 +44,7 @@ func (r residuals) sweep(cells []int, n int, x []float64) (explained, used float
 	return explained, used
 }
 
-// cellsOf returns the place of each row among the combinations of some columns' levels, and how many there are.
+// cellsOf returns each row's cell in the cross-classification by some factors, and the number of cells.
 func cellsOf(rows int, columns ...*column) (cells []int, n int) {
 	cells, n = make([]int, rows), 1
 	for _, c := range columns {
@@ -54,7 +56,8 @@ func cellsOf(rows int, columns ...*column) (cells []int, n int) {
 	return cells, n
 }
 
-// residualsOf returns those of the current outcome after the common terms; nil where a predictor is not that of its location.
+// residualsOf returns the residuals of the current response after the fixed effects, or nil unless p predicts its
+// location.
 func (b *builder) residualsOf(p *linearPredictor) residuals {
 	o := b.current
 	if p != o.mean || o.column.partial() || o.number != "" {
@@ -92,7 +95,7 @@ func (b *builder) residualsOf(p *linearPredictor) residuals {
 	return r
 }
 
-// preferCentred reports whether the data leave no doubt that the groups of a column differ, in each of their own effects.
+// preferCentred reports whether the data show clearly that the groups differ in every one of their random effects.
 func (b *builder) preferCentred(p *linearPredictor, by *column, effects []*codedTerm) bool {
 	r := b.residualsOf(p)
 	if r == nil || by.field.Index != "" {
@@ -124,7 +127,8 @@ func (b *builder) preferCentred(p *linearPredictor, by *column, effects []*coded
 	left := momentsOf(r).sd
 	noise := left * left * float64(b.rows) / free
 	for i, sum := range sums {
-		// Fisher's F is 1 + what the groups' rows say over what the others do; without differences it is 1 ± √(2/groups).
+		// F is 1 + the ratio of the information in a group's rows to that in the population distribution. If the groups
+		// do not differ, it is 1 ± √(2/groups).
 		f := sum / (counts[i] - 1) / noise
 		if !(free > 0 && f > 2.5 && (f-1)*math.Sqrt((counts[i]-1)/2) > 6) {
 			return false
@@ -133,7 +137,7 @@ func (b *builder) preferCentred(p *linearPredictor, by *column, effects []*coded
 	return true
 }
 
-// nestedIn reports whether each group of a column lies in one of another's.
+// nestedIn reports whether each level of inner occurs with only one level of outer.
 func nestedIn(inner, outer *column) bool {
 	in := make([]float64, len(inner.levels))
 	for i, level := range inner.numbers {
@@ -145,7 +149,7 @@ func nestedIn(inner, outer *column) bool {
 	return true
 }
 
-// product returns that of an effect's numbers in each row.
+// product returns the product of the term's covariates in each row.
 func (e *codedTerm) product(rows int) []float64 {
 	x := slices.Repeat([]float64{1}, rows)
 	for _, f := range e.covariates {
@@ -156,7 +160,7 @@ func (e *codedTerm) product(rows int) []float64 {
 	return x
 }
 
-// column returns what a coefficient of an effect without a basis is multiplied by in each row.
+// column returns the values of one column of the design matrix. The term must have no basis.
 func (e *codedTerm) column(cell, rows int) []float64 {
 	x := e.product(rows)
 	for k, c := range e.factors {

@@ -7,25 +7,25 @@ import (
 	"strings"
 )
 
-// codedTerm is a term with what the data say of it: an array of coefficients, with a dimension for each factor that has names, and a last one for a basis. No
-// design matrix is made of it: rows look their coefficients up.
+// codedTerm is a term whose factors have been coded with contrasts. Its coefficients form an array with a dimension for
+// each factor and a last one for a basis. No design matrix is built: each row indexes that array.
 type codedTerm struct {
 	name       string
 	at         int
 	factors    []factor
-	covariates []covariate // which multiply the coefficient
+	covariates []covariate // their product multiplies the coefficient
 	basis      *covariate
-	// Of each coefficient's column of the design matrix.
+	// The moments of each coefficient's column of the design matrix.
 	mean, sd []float64
 	sumSD    float64 // of the sum of those columns
-	// For autoscaled priors: see setScales. A scale is the root mean square of a column, about its mean if it is centred; an inflation is the root of its
-	// variance inflation factor.
+	// For autoscaled priors; see setScales. scale is the root mean square of a column, about its mean if it is centred,
+	// and inflation is the square root of its variance inflation factor.
 	scale, inflation []float64
 	centred          bool
 }
 
-// codeTerms returns those of a sum of terms. As in R, a factor has contrasts where an earlier term has the rest of its term, and else a coefficient for each
-// level. Where there is no intercept, the first factor has all levels in its place.
+// codeTerms codes a list of terms by R's rule: a factor gets contrasts if an earlier term contains the rest of its
+// term, and otherwise one coefficient per level. Without an intercept, the first factor gets all its levels.
 func (b *builder) codeTerms(terms termList, p *linearPredictor) []*codedTerm {
 	var out []*codedTerm
 	whole := !terms.has(nil)
@@ -47,7 +47,7 @@ func (b *builder) codeTerms(terms termList, p *linearPredictor) []*codedTerm {
 				c.contrast = cellMeans
 			}
 			if whole = false; len(c.labels()) == 0 {
-				fail(f.at, "%s is %q in all rows: there is nothing to compare", c.name, c.levels[0])
+				fail(f.at, "%s is %q in all rows: a factor needs at least two levels", c.name, c.levels[0])
 			}
 			names, e.factors = append(names, c.name), append(e.factors, c)
 		}
@@ -58,12 +58,13 @@ func (b *builder) codeTerms(terms termList, p *linearPredictor) []*codedTerm {
 	return out
 }
 
-// isCellMeans reports whether an effect has a coefficient for each level, or each combination of levels, and nothing else: its columns add up to 1.
+// isCellMeans reports whether the term has exactly one coefficient per combination of levels, so that its columns sum
+// to 1.
 func (e *codedTerm) isCellMeans() bool {
 	return e.covariates == nil && e.basis == nil && !slices.ContainsFunc(e.factors, func(c factor) bool { return c.contrast != cellMeans })
 }
 
-// multiply multiplies an effect by numbers. Two bases make one, of all products.
+// multiply multiplies a term by a covariate. Two bases are combined into their tensor product.
 func (b *builder) multiply(e *codedTerm, x covariate) {
 	switch {
 	case x.labels == nil:
@@ -72,7 +73,7 @@ func (b *builder) multiply(e *codedTerm, x covariate) {
 		e.basis = &x
 	default:
 		a, both := e.basis, covariate{name: e.basis.name + ":" + x.name}
-		both.code = b.defineOnce(both.name+" basis", fmt.Sprintf("regress.Cross(%s, %s)", a.code, x.code))
+		both.expr = b.defineOnce(both.name+" basis", call("regress.TensorProduct", a.expr, x.expr))
 		for _, first := range a.labels {
 			for _, second := range x.labels {
 				both.labels = append(both.labels, first+","+second)
@@ -87,7 +88,7 @@ func (b *builder) multiply(e *codedTerm, x covariate) {
 	}
 }
 
-// axes returns the names of the elements of each dimension.
+// axes returns the labels along each dimension of the coefficients.
 func (e *codedTerm) axes() (labels [][]string) {
 	for _, c := range e.factors {
 		labels = append(labels, c.labels())
@@ -126,10 +127,10 @@ func (e *codedTerm) label(cell int) string {
 	return e.name + "[" + strings.Join(parts, ",") + "]"
 }
 
-// maxCoefficients is how many coefficients a term may have: more are a slip, such as a column of customers' numbers.
+// maxCoefficients limits the size of a term. More suggest a mistake, such as a column of customer numbers.
 const maxCoefficients = 100_000
 
-// withMoments computes the moments of the columns that a design matrix would have, from sums for each combination of levels.
+// withMoments computes the moments of the term's design matrix columns from sums over each combination of levels.
 func (b *builder) withMoments(e *codedTerm) *codedTerm {
 	width := 1
 	if e.basis != nil {
@@ -138,11 +139,12 @@ func (b *builder) withMoments(e *codedTerm) *codedTerm {
 	cells := width
 	for _, c := range e.factors {
 		if cells *= len(c.levels); cells > maxCoefficients {
-			fail(e.at, "%s has more than %d coefficients: (1 | %s) has one for each that occurs", e.name, maxCoefficients, e.name)
+			fail(e.at, "%s has more than %d coefficients: (1 | %s) has one only for each combination that occurs", e.name,
+				maxCoefficients, e.name)
 		}
 	}
 	x := e.product(b.rows)
-	if e.factors == nil && e.basis == nil { // numbers far from 0 keep their digits this way
+	if e.factors == nil && e.basis == nil { // two passes keep the precision of values far from 0
 		m := momentsOf(x)
 		e.mean, e.sd, e.sumSD = []float64{m.mean}, []float64{m.sd}, m.sd
 		return e
@@ -168,8 +170,8 @@ func (b *builder) withMoments(e *codedTerm) *codedTerm {
 	return e
 }
 
-// columnMoments returns the moments of the columns, given the sums and the sums of squares for each combination of levels. With added those of a factor's
-// coefficients are added up to one.
+// columnMoments returns the moments of the columns, given sums and sums of squares for each combination of levels. With
+// added, the columns of each factor are summed into one.
 func (e *codedTerm) columnMoments(sums, squares []float64, rows float64, added bool) (mean, sd []float64) {
 	outer := 1
 	for _, c := range e.factors {
@@ -202,69 +204,70 @@ func (e *codedTerm) columnMoments(sums, squares []float64, rows float64, added b
 	return mean, sd
 }
 
-// plates returns the Go of a Context with a plate for each dimension of an effect. Later plates stand further left.
-func (e *codedTerm) plates() string {
-	code := "c"
+// plates returns a context with a plate for each dimension of the coefficients. Later plates are outer dimensions.
+func (e *codedTerm) plates() expr {
+	var context expr = rootContext()
 	if e.basis != nil {
-		code += fmt.Sprintf(".Plate(%q, %d, model.Coords(%s))", fmt.Sprintf("%s_basis%d", e.basis.name, len(e.basis.labels)), len(e.basis.labels), quoted(e.basis.labels))
+		context = labelledPlate(context, fmt.Sprintf("%s_basis%d", e.basis.name, len(e.basis.labels)), e.basis.labels)
 	}
+	suffixes := map[string]string{treatment: "compared", sumToZero: "sum", helmert: "helmert", cellMeans: "level"}
 	for _, c := range slices.Backward(e.factors) {
-		name := c.name + "_" + map[string]string{treatment: "compared", sumToZero: "sum", helmert: "helmert", cellMeans: "level"}[c.contrast]
+		name := c.name + "_" + suffixes[c.contrast]
 		if c.contrast == treatment && c.reference > 0 {
 			name += fmt.Sprint(c.reference)
 		}
-		code += fmt.Sprintf(".Plate(%q, %d, model.Coords(%s))", name, len(c.labels()), quoted(c.labels()))
+		context = labelledPlate(context, name, c.labels())
 	}
-	return code
+	return context
 }
 
-// contribution returns the Go of what each row has of an effect, given that of its coefficients.
-func (e *codedTerm) contribution(code string) string {
-	var at []string
+// contribution returns what the term adds to the linear predictor of each row, given its coefficients.
+func (e *codedTerm) contribution(x expr) expr {
+	var indices []expr
 	for axis, c := range e.factors {
 		switch c.contrast {
 		case treatment:
-			code = fmt.Sprintf("regress.Treatment(%s, %d, %d)", code, axis, c.reference)
+			x = call("regress.Treatment", x, axis, c.reference)
 		case sumToZero, helmert:
-			code = fmt.Sprintf("regress.%s(%s, %d)", c.contrast, code, axis)
+			x = call("regress."+c.contrast, x, axis)
 		}
-		at = append(at, c.expr())
+		indices = append(indices, c.expr())
 	}
-	if at != nil {
-		code += ".At(" + strings.Join(at, ", ") + ")"
+	if indices != nil {
+		x = method(x, "At", indices)
 	}
-	if e.basis != nil && at != nil {
-		code += ".Mul(" + e.basis.code + ").Sum(1)"
+	if e.basis != nil && indices != nil {
+		x = method(x, "Mul", e.basis.expr).then("Sum", 1)
 	} else if e.basis != nil {
-		code = e.basis.code + ".Dot(" + code + ")"
+		x = method(e.basis.expr, "Dot", x)
 	}
 	for _, f := range e.covariates {
-		code += ".Mul(" + f.code + ")"
+		x = method(x, "Mul", f.expr)
 	}
-	return code
+	return x
 }
 
-// designColumn returns the Go of the column that one coefficient has in the design matrix.
-func (e *codedTerm) designColumn(cell int) string {
-	var factors []string
-	place := e.multiIndex(cell)
+// designColumn returns the column of the design matrix that belongs to one coefficient.
+func (e *codedTerm) designColumn(cell int) expr {
+	var operands []expr
+	index := e.multiIndex(cell)
 	for k, c := range e.factors {
-		weights := c.contrastColumn(place[k])
+		weights := c.contrastColumn(index[k])
 		if c.contrast == treatment || c.contrast == cellMeans {
-			factors = append(factors, fmt.Sprintf("%s.Eq(%d).Float()", c.expr(), slices.Index(weights, 1)))
+			operands = append(operands, method(c.expr(), "Eq", slices.Index(weights, 1)).then("Float"))
 		} else {
-			factors = append(factors, fmt.Sprintf("tensor.Lift(%s).At(%s)", slice(weights), c.expr()))
+			operands = append(operands, call("tensor.Lift", weights).then("At", c.expr()))
 		}
 	}
 	if e.basis != nil {
-		factors = append(factors, fmt.Sprintf("%s.Take(%d, 1)", e.basis.code, place[len(e.factors)]))
+		operands = append(operands, method(e.basis.expr, "Take", index[len(e.factors)], 1))
 	}
 	for _, f := range e.covariates {
-		factors = append(factors, f.code)
+		operands = append(operands, f.expr)
 	}
-	code := factors[0]
-	for _, f := range factors[1:] {
-		code += ".Mul(" + f + ")"
+	product := operands[0]
+	for _, x := range operands[1:] {
+		product = method(product, "Mul", x)
 	}
-	return code
+	return product
 }

@@ -7,21 +7,22 @@ import (
 
 // The scale of a column of the design matrix, by which the prior of its coefficient is divided.
 //
-// rstanarm takes the column's standard deviation. That is too large where columns are collinear: in y ~ g * year the coefficient of g is the difference in the
-// year 0. So the standard deviation is divided by the root of the column's variance inflation factor, which leaves that of the part of the column that the
-// others don't explain. A least squares coefficient is at most sd(y) over that, under any coding of the same model.
+// rstanarm uses the column's standard deviation. That is too large for collinear columns: in y ~ g * year the
+// coefficient of g is the difference in the year 0. So the standard deviation is divided by the square root of the
+// column's variance inflation factor (VIF), which gives the residual standard deviation of the column given the others.
+// A least squares coefficient is at most sd(y) divided by that, under any coding of the same model.
 
 const (
-	// maxVIFColumns is how many columns are compared with each other: the cost is cubic, a third of a second for these.
+	// maxVIFColumns limits the columns that get a VIF. The cost is cubic: a third of a second at this limit.
 	maxVIFColumns = 1000
-	// maxCrossProducts bounds the cost of the cross products, to about half a second. Beyond it they are of a subset of the rows.
+	// maxCrossProducts limits the cost of the cross products to about half a second. Beyond it, rows are subsampled.
 	maxCrossProducts = 3e8
-	// aliasTolerance is the unexplained share of a column's variance below which it is rounding error.
+	// aliasTolerance is the unexplained fraction of a column's variance below which the column is aliased.
 	aliasTolerance = 1e-11
 )
 
-// setScales sets the scales of some effects. If the design spans a constant they are those of centred columns, except in levels, the effect that stands in
-// for the intercept, if there is one.
+// setScales sets the scales and inflations of some terms. If the design spans a constant, columns are centred first,
+// except those of levels, the cell-means term that replaces the intercept (nil if there is none).
 func (b *builder) setScales(effects []*codedTerm, constant bool, levels *codedTerm) {
 	for _, e := range effects {
 		e.centred, e.scale = constant && e != levels, slices.Clone(e.sd)
@@ -46,10 +47,10 @@ func (b *builder) setScales(effects []*codedTerm, constant bool, levels *codedTe
 	if constant && levels == nil {
 		rank, columns = rank+1, columns+1
 	}
-	if rank >= rows && rank < columns { // more coefficients than rows: only the priors tell them apart
+	if rank >= rows && rank < columns { // more coefficients than rows: only the priors identify them
 		return
 	}
-	chance := float64(rows) / float64(max(1, rows-rank+1)) // the factor that unrelated columns have
+	chance := float64(rows) / float64(max(1, rows-rank+1)) // the VIF expected of independent columns
 	for _, e := range compared {
 		for i := range e.inflation {
 			e.inflation[i] = math.Sqrt(max(1, factors[i]/chance))
@@ -58,16 +59,17 @@ func (b *builder) setScales(effects []*codedTerm, constant bool, levels *codedTe
 	}
 }
 
-// entry is an element of a row of the design matrix that is not known to be 0.
+// entry is a structural nonzero in a row of the design matrix.
 type entry struct {
 	column int
 	value  float64
 }
 
-// sparseRows returns a function that appends the entries of an effect in a row, counting its columns from first, and how many it appends at most.
+// sparseRows returns a function that appends the term's entries in a row, numbering its columns from first, and the
+// largest number of entries that it appends.
 func (e *codedTerm) sparseRows(first, rows int) (appendRow func(to []entry, row int) []entry, most int) {
 	x, shape, most := e.product(rows), e.shape(), 1
-	ofLevel := make([][][]entry, len(e.factors)) // by factor and level: the coefficients that count for it
+	ofLevel := make([][][]entry, len(e.factors)) // by factor and level: the nonzero contrast weights
 	for k, c := range e.factors {
 		ofLevel[k] = make([][]entry, len(c.levels))
 		for j := range shape[k] {
@@ -92,7 +94,7 @@ func (e *codedTerm) sparseRows(first, rows int) (appendRow func(to []entry, row 
 			if e.basis != nil {
 				value = float64(value * e.basis.values[row*width+j])
 			}
-			if e.centred && e.factors == nil { // numbers far from 0 keep their digits this way
+			if e.centred && e.factors == nil { // centring first keeps the precision of values far from 0
 				value -= e.mean[cell]
 			}
 			to = append(to, entry{first + cell, value})
@@ -102,8 +104,8 @@ func (e *codedTerm) sparseRows(first, rows int) (appendRow func(to []entry, row 
 	return func(to []entry, row int) []entry { return expand(to, row, 0, entry{0, x[row]}) }, most * width
 }
 
-// crossProducts returns the lower triangle of the mean cross products of the effects' columns, about their means where they are centred, and the number of
-// rows that these are of.
+// crossProducts returns the lower triangle of X'X/n for the terms' columns, centred where the terms are, and n, the
+// number of rows used.
 func crossProducts(effects []*codedTerm, columns, rows int) (products [][]float64, used int) {
 	var parts []func([]entry, int) []entry
 	var centred []bool
@@ -120,7 +122,7 @@ func crossProducts(effects []*codedTerm, columns, rows int) (products [][]float6
 	share := max(2*maxCrossProducts/float64(most*most), rowsPerColumn*float64(columns)) / float64(rows)
 	var row []entry
 	for i := range rows {
-		// Multiples of the golden ratio are spread evenly, and have no period in common with a designed experiment.
+		// Multiples of the golden ratio are equidistributed and share no period with a designed experiment.
 		if _, u := math.Modf(float64(i) * math.Phi); u >= share {
 			continue
 		}
@@ -128,7 +130,7 @@ func crossProducts(effects []*codedTerm, columns, rows int) (products [][]float6
 		for _, part := range parts {
 			row = part(row, i)
 		}
-		for k, a := range row { // in the order of their columns
+		for k, a := range row { // sorted by column
 			means[a.column] += a.value
 			for _, c := range row[:k+1] {
 				products[a.column][c.column] += float64(a.value * c.value)
@@ -146,8 +148,9 @@ func crossProducts(effects []*codedTerm, columns, rows int) (products [][]float6
 	return products, used
 }
 
-// varianceInflation returns the variance inflation factor of each column, the diagonal of the inverse correlation matrix, and the rank. A column that earlier
-// ones determine is left out, as R's lm does, and has the factor 1. It overwrites the cross products with the Cholesky factor of the correlations.
+// varianceInflation returns the VIF of each column, which is the diagonal of the inverse correlation matrix, and the
+// rank. As in R's lm, a column that is aliased with earlier ones is dropped; its VIF is 1. The cross products in l are
+// overwritten with the Cholesky factor of the correlation matrix.
 func varianceInflation(l [][]float64) (factors []float64, rank int) {
 	dot := func(a, b []float64) (sum float64) {
 		for i, x := range a {
@@ -170,7 +173,7 @@ func varianceInflation(l [][]float64) (factors []float64, rank int) {
 		}
 	}
 	factors = slices.Repeat([]float64{1}, len(l))
-	x := make([]float64, len(l)) // a column of the factor's inverse
+	x := make([]float64, len(l)) // a column of the inverse Cholesky factor
 	for j := range l {
 		if l[j][j] == 0 {
 			continue

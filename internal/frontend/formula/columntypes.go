@@ -8,9 +8,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
-// Whether a column is numeric or categorical, where its file leaves doubt, and the notes that say what was decided.
+// Deciding whether a column is numeric or categorical when its file leaves doubt, and reporting the decision.
 
-// manyValues is more distinct values than a rating scale has.
+// manyValues is a number of distinct values that rating scales do not exceed.
 const manyValues = 10
 
 // declaredCategorical reports whether a column is a factor because its file says so. A Stata variable of many numbers
@@ -31,7 +31,8 @@ func beginsWithNumber(text string) bool {
 	return text != "" && text[0] >= '0' && text[0] <= '9'
 }
 
-// countDistinct returns how many distinct texts satisfy a condition, and how many don't. Empty ones are missing.
+// countDistinct counts the distinct strings that satisfy a condition and those that do not. Empty strings are missing
+// values and are skipped.
 func countDistinct(texts []string, holds func(string) bool) (yes, no int) {
 	seen := map[string]bool{"": true}
 	for _, text := range texts {
@@ -47,7 +48,7 @@ func countDistinct(texts []string, holds func(string) bool) (yes, no int) {
 	return yes, no
 }
 
-// typeNote says how a column was read whose type is a guess; "" if it isn't.
+// typeNote says how a column was read if its type was guessed, and returns "" otherwise.
 func typeNote(u *columnUse, c *column) string {
 	a := c.data
 	switch {
@@ -74,19 +75,19 @@ func typeNote(u *columnUse, c *column) string {
 // of its data counts too: it has the order that the run was fitted with.
 func (c *column) ordinal() bool { return c.ordered || c.data.Ordinal || c.data.Groups != nil }
 
-// hasCustomOrder reports whether the column's file has its categories in an order that somebody chose.
+// hasCustomOrder reports whether the file lists the column's categories in an order other than alphabetical.
 func (c *column) hasCustomOrder() bool {
 	return c.data.Categories != nil && !slices.IsSorted(c.data.Categories)
 }
 
-// increasing reports whether levels are numbers in their order. A file's categories may have 10 before 2.
+// increasing reports whether levels are numbers in increasing order. A file may list 10 before 2.
 func increasing(levels []string) bool {
 	sorted := slices.Clone(levels)
 	dataset.SortGroups(sorted, nil)
 	return areNumbers(levels) && slices.Equal(levels, sorted)
 }
 
-// spelledRows returns the Spelled of some rows of a column.
+// spelledRows restricts a column's Spelled function to some rows.
 func spelledRows(spelled func() ([]string, error), rows []int) func() ([]string, error) {
 	if spelled == nil {
 		return nil
@@ -97,8 +98,8 @@ func spelledRows(spelled func() ([]string, error), rows []int) func() ([]string,
 	}
 }
 
-// groupsIn returns the column in other rows as groups that are named like those of the run's rows: 1.10 alone says
-// nothing of whether there is a 1.1, and a run's copy of a numeric column has no spellings.
+// groupsIn returns the column of new data as a factor whose levels are named as in the fitted data. New data alone
+// cannot tell whether 1.10 differs from a 1.1, and a run's copy of a numeric column keeps no spellings.
 func (c *column) groupsIn(data dataset.Data) (dataset.Array, bool) {
 	x, _ := lookUp(data, c.field.Name)
 	if a, ok := x.(dataset.Array); ok {

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 )
 
-// Families of columns that make up a whole: cbind(a, b, c) ~ x. As with categories, the terms are those of each column against the first.
+// The families of compositional responses, whose columns sum to a total: cbind(a, b, c) ~ x. As in the categorical
+// family, each column has a linear predictor relative to the first.
 const (
 	multinomial          = "multinomial"
 	dirichletMultinomial = "dirichlet_multinomial"
@@ -15,17 +15,17 @@ const (
 	logisticNormal       = "logistic_normal"
 )
 
-// isCompositional reports whether a family is one of those.
+// isCompositional reports whether the family is one of them.
 func (f *family) isCompositional() bool {
 	return slices.Contains([]string{multinomial, dirichletMultinomial, dirichlet, logisticNormal}, f.name())
 }
 
-// compositionalFamily returns the formula's family if it is one of those, else "".
+// compositionalFamily returns the name of the formula's family if it is compositional, and "" otherwise.
 func (f *Formula) compositionalFamily() string {
 	for _, n := range f.families {
 		if name := findFamily(n).name(); findFamily(n).isCompositional() && !n.isCall("mixture") {
 			if len(f.families) > 1 {
-				fail(n.at, "family %s is for a formula without other outcomes", name)
+				fail(n.at, "family %s cannot be combined with other responses", name)
 			}
 			return name
 		}
@@ -33,10 +33,11 @@ func (f *Formula) compositionalFamily() string {
 	return ""
 }
 
-// partsOf returns the outcomes that the left side of such a formula has. Those of logistic_normal are logarithms of ratios, which are normal together.
+// partsOf returns the responses on the left side of a compositional formula. Those of logistic_normal are the additive
+// log ratios, which are multivariate normal.
 func partsOf(left *node, family string) []*node {
 	if !left.isCall("cbind") || len(left.args) < 2 {
-		fail(left.at, "family %s is for several columns that make up a whole: cbind(a, b, c) ~ …", family)
+		fail(left.at, "family %s needs several columns that sum to a total: cbind(a, b, c) ~ …", family)
 	}
 	parts, _ := left.split()
 	if family != logisticNormal {
@@ -44,25 +45,27 @@ func partsOf(left *node, family string) []*node {
 	}
 	var ratios []*node
 	for _, n := range parts[1:] {
-		ratios = append(ratios, &node{op: "call", name: "log", at: n.at, args: []*node{{op: "/", args: []*node{n, parts[0]}, at: n.at}}})
+		ratios = append(ratios,
+			&node{op: "call", name: "log", at: n.at, args: []*node{{op: "/", args: []*node{n, parts[0]}, at: n.at}}})
 	}
 	return ratios
 }
 
-// emitCompositional writes columns that make up a whole, each given those before it.
+// emitCompositional emits the columns of a compositional response, each conditional on the earlier ones.
 func (b *builder) emitCompositional(all []*response) {
 	first, last := all[0], all[len(all)-1]
 	if last.statement != first.statement {
-		fail(last.node.at, "family %s is for a formula without other outcomes", first.family.name())
+		fail(last.node.at, "family %s cannot be combined with other responses", first.family.name())
 	}
-	b.descriptions = append(b.descriptions, fmt.Sprintf("%s: family %s, each column against %s", first.statement, first.family.name(), first.node))
-	b.comment("The family is %s. Each column has its own terms, against %s.", first.family.name(), first.node)
+	b.descriptions = append(b.descriptions,
+		fmt.Sprintf("%s: family %s, each column against %s", first.statement, first.family.name(), first.node))
+	b.comment("Family %s. Each column has its own linear predictor, relative to %s.", first.family.name(), first.node)
 	columns := first.statement
 	if columns.op == "|" {
 		columns = columns.args[0]
 	}
 	b.references[columns.String()] = first.node.String()
-	odds := []string{lifted(0)}
+	odds := []expr{lifted(0)}
 	for _, o := range all[1:] {
 		b.current = o
 		p := b.locations(o)[0]
@@ -72,29 +75,28 @@ func (b *builder) emitCompositional(all []*response) {
 		b.declareFixedEffects(p, true)
 		odds = append(odds, b.completePredictor(p))
 	}
-	words := map[string]string{"TRIALS": lifted(1)}
+	in := familyInputs{"trials": lifted(1)}
 	b.current, first.prefix = first, ""
-	b.declareDistParams(first, words)
-	b.applyAdditionTerms(first, words)
-	b.requireTotal(all, words["TRIALS"])
-	b.comment("Each column takes its part of what those before it have left.")
-	left, part := b.define("left", "%s", words["TRIALS"]), "regress.Count"
+	b.declareDistParams(first, in)
+	b.applyAdditionTerms(first, in)
+	b.requireTotal(all, in["trials"])
+	b.comment("Each column is observed conditionally on the total that the earlier ones leave.")
+	left, conditional := b.define("left", in["trials"]), first.family.likelihood.(direct).function
 	if first.family.has("phi") {
-		level := b.define("level", "regress.Concentration(%s, %s)", words["PHI"], strings.Join(odds, ", "))
+		level := b.define("level", call("regress.Concentration", in["phi"], odds))
 		for i := range odds {
-			odds[i] += ".Add(" + level + ")"
+			odds[i] = method(odds[i], "Add", level)
 		}
-		part = map[string]string{dirichlet: "regress.Share", dirichletMultinomial: "regress.DispersedCount"}[first.family.name()]
 	}
 	for i, o := range all[:len(all)-1] {
-		taken := b.observe(o, fmt.Sprintf("%s(%s, %s)", part, left, strings.Join(odds[i:], ", ")), true)
-		b.line("%s = %[1]s.Sub(%s)", left, taken)
+		b.update(left, "Sub", b.observe(o, call(conditional, left, odds[i:]), true))
 	}
-	b.observe(last, "regress.Rest("+left+")", false)
+	b.observe(last, call("regress.Remainder", left), false)
 }
 
-// requireTotal fails unless columns add up to a total in each row. Shares may have been rounded, as long as something is left for the last one.
-func (b *builder) requireTotal(all []*response, total string) {
+// requireTotal fails unless the columns sum to total in every row. Proportions may be rounded, provided that a positive
+// remainder is left for the last column.
+func (b *builder) requireTotal(all []*response, total expr) {
 	const rounding = 0.02
 	for i, left := range b.compute(total, all[0].node) {
 		want := left
@@ -103,7 +105,8 @@ func (b *builder) requireTotal(all []*response, total string) {
 		}
 		last := all[len(all)-1].column
 		if math.Abs(left-last.numbers[i]) > rounding || left <= 0 && all[0].family.name() == dirichlet {
-			fail(all[0].node.at, "the columns of %s add up to %.4g in %s, not to %v", all[0].statement, want-left+last.numbers[i], last.rowName(i), want)
+			fail(all[0].node.at, "the columns of %s add up to %.4g in %s, not to %v", all[0].statement,
+				want-left+last.numbers[i], last.rowName(i), want)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// derived returns a column that is made of others, which is added the first time.
+// derived returns a column that is computed from others, adding it to the model frame on first use.
 func (t *modelFrame) derived(field dataset.Field, derive func(model.Data) (dataset.Array, bool)) *column {
 	if c := t.column(field.Name); c != nil {
 		return c
@@ -36,8 +36,8 @@ func (t *modelFrame) data() model.Data {
 	return data
 }
 
-// complete adds to other rows the columns that are made of theirs, and those that only say how the run's rows were observed, such as weights. Where they lack
-// a value, binding them says so.
+// complete prepares new data for prediction. It adds the derived columns, and fills in those that only describe how the
+// fitted rows were observed, such as weights. Missing values are reported later, when the columns are bound.
 func (t *modelFrame) complete(rows model.Data) (model.Data, error) {
 	rows = maps.Clone(rows)
 	n := 0
@@ -48,7 +48,8 @@ func (t *modelFrame) complete(rows model.Data) (model.Data, error) {
 				"the trials, such as 0 successes", c.field.Name, c.trials)
 		}
 		if c.needed && !ok {
-			return nil, fmt.Errorf("the rows to predict have no column %q, which the formula needs%s", c.field.Name, didYouMean(c.field.Name, rows))
+			return nil, fmt.Errorf("the rows to predict have no column %q, which the formula needs%s", c.field.Name,
+				didYouMean(c.field.Name, rows))
 		}
 		if a, err := toArray(c.field.Name, x); ok && err == nil && len(a.Shape) == 1 {
 			n = a.Shape[0]
@@ -66,7 +67,7 @@ func (t *modelFrame) complete(rows model.Data) (model.Data, error) {
 	return rows, nil
 }
 
-// allMissing reports whether a column has no value in any row.
+// allMissing reports whether a column is missing in every row.
 func allMissing(name string, x any) bool {
 	a, err := toArray(name, x)
 	if err != nil || len(a.Shape) != 1 || a.Shape[0] == 0 {
@@ -77,7 +78,7 @@ func allMissing(name string, x any) bool {
 	return !slices.Contains(present, true)
 }
 
-// bindColumn returns a column of data as a field takes it.
+// bindColumn returns a column of data, converted as the field specifies.
 func bindColumn(data model.Data, field dataset.Field) (dataset.Array, bool) {
 	x, ok := lookUp(data, field.Name)
 	if !ok {
@@ -90,7 +91,7 @@ func bindColumn(data model.Data, field dataset.Field) (dataset.Array, bool) {
 	return bound.Columns[0].Values(), true
 }
 
-// interaction returns the function that makes a column of names from those of some others: Graz:1a.
+// interaction returns a function that derives a factor from the combined levels of some columns: Graz:1a.
 func (t *modelFrame) interaction(names []string) func(model.Data) (dataset.Array, bool) {
 	return func(data model.Data) (out dataset.Array, ok bool) {
 		for k, name := range names {
@@ -98,7 +99,7 @@ func (t *modelFrame) interaction(names []string) func(model.Data) (dataset.Array
 			if !ok || k > 0 && len(a.I64) != len(out.Text) {
 				return out, false
 			}
-			if len(names) == 1 { // numbers, which keep their order
+			if len(names) == 1 { // a numeric column keeps its numeric order
 				return bindColumn(data, dataset.Field{Name: name})
 			}
 			if k == 0 {

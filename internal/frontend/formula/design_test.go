@@ -2,12 +2,11 @@ package formula
 
 import (
 	"encoding/json"
-	"fmt"
 	"math"
 	"os"
+	"reflect"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/drey-sampler/drey/pkg/model"
@@ -74,15 +73,16 @@ func TestDesigns(t *testing.T) {
 // multiplied by, and the moments that priors are made of, have to be the same.
 func matrix(t *testing.T, b *builder, terms termList, other map[string]any, n int) (names []string, columns [][]float64) {
 	t.Helper()
-	evaluate := func(code string) []float64 {
+	zero := variable{"zero", reflect.TypeFor[tensor.Value]()}
+	evaluate := func(e expr) []float64 {
 		x, _ := tensor.Static(eval.Constant(func(trace tensor.Value) tensor.Value {
-			s := scope{library: b.library, values: map[string]any{"zero": trace}, column: func(ident string) any { return continued(b, ident, other, n, trace) }}
-			for _, line := range b.lines {
-				if regexp.MustCompile(`^\w+Basis\d* := `).MatchString(line) {
-					s.run(statementsOf(line))
+			s := scope{variables: map[string]any{"zero": trace}, column: func(c *column) any { return continued(c, other, n, trace) }}
+			for _, line := range b.body {
+				if regexp.MustCompile(`^\w+Basis\d*$`).MatchString(line.target) {
+					s.run([]stmt{line})
 				}
 			}
-			return s.value(expressionOf(code)).(tensor.Value)
+			return e.eval(&s).(tensor.Value)
 		}))
 		return x
 	}
@@ -93,8 +93,7 @@ func matrix(t *testing.T, b *builder, terms termList, other map[string]any, n in
 		for cell := range e.sd {
 			one := make([]float64, len(e.sd))
 			one[cell] = 1
-			shape := strings.Trim(strings.Join(strings.Fields(fmt.Sprint(e.shape())), ", "), "[]")
-			x := evaluate(e.contribution("zero.Add(tensor.Lift(" + slice(one) + ").Reshape(" + shape + "))"))
+			x := evaluate(e.contribution(method(zero, "Add", call("tensor.Lift", one).then("Reshape", e.shape()))))
 			if own := evaluate(e.designColumn(cell)); !slices.EqualFunc(x, own, func(a, b float64) bool { return math.Abs(a-b) < 1e-12 }) {
 				t.Errorf("%s is %v as a slope of groups, and %v", e.label(cell), own, x)
 			}
@@ -108,8 +107,7 @@ func matrix(t *testing.T, b *builder, terms termList, other map[string]any, n in
 }
 
 // continued returns a column with other rows after its own, n in all.
-func continued(b *builder, ident string, other map[string]any, n int, trace tensor.Value) tensor.Value {
-	c := b.columns[slices.IndexFunc(b.columns, func(c *column) bool { return c.ident == ident })]
+func continued(c *column, other map[string]any, n int, trace tensor.Value) tensor.Value {
 	x := slices.Clone(c.numbers)
 	for i := 0; len(x) < n; i++ {
 		switch v := other[c.field.Name].([]any)[i].(type) {

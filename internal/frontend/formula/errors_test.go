@@ -17,41 +17,41 @@ func few() model.Data {
 	}
 }
 
-// mistakes are formulas with what is said of them.
-var mistakes = [][2]string{
+// badFormulas pairs invalid formulas with a part of their error message.
+var badFormulas = [][2]string{
 	{"y ~ x; family dirichlet", "cbind(a, b, c)"}, {"cbind(little, some) ~ x; family dirichlet", "add up to 0.35 in row 1"}, {"y ~ x; family wiener", "y | dec(choice)"},
 	{"cbind(x, y) | trials(4) ~ 1; family multinomial", "add up to 2 in row 1, not to 4"}, {"y | dec(x) ~ 1", "x is 3 in row 2"}, {"g ~ x; family hurdle_cumulative", "three categories"},
-	{"y ~ x; family mixture", "mixture(gaussian, gaussian)"}, {"y ~ x; family mixture(gaussian)", "has 1 component"}, {"y ~ x; family mixture(gaussian, poisson)", "not of gaussian and poisson"},
+	{"y ~ x; family mixture", "mixture(gaussian, gaussian)"}, {"y ~ x; family mixture(gaussian)", "has 1 component"}, {"y ~ x; family mixture(gaussian, poisson)", "families: gaussian and poisson"},
 	{"y ~ x; mu3 ~ 1; family mixture(gaussian, nmix = 2)", "there is no mu3"}, {"y ~ x; nu1 ~ 1; family mixture(gaussian, student)", "gaussian has no parameter nu1"},
 	{"y ~ x; theta1 + theta2 ~ x; family mixture(gaussian, student)", "one theta out"}, {"three ~ x; family mixture(cumulative, nmix = 2)" + ordered, "can't be in a mixture"},
-	{"y ~ x; family mixture(gaussian, student); prior theta ~ Dirichlet(1, 2, 3)", "1 or 2 numbers"}, {"y | cens(x - 1) ~ 1", "names the column of its upper end"},
+	{"y ~ x; family mixture(gaussian, student); prior theta ~ Dirichlet(1, 2, 3)", "1 or 2 numbers"}, {"y | cens(x - 1) ~ 1", "name the column of upper bounds"},
 	{"y | cens(x - 1, price) ~ 1", "price is not above y in row 2"}, {"y ~ ar(x, g)", "before of its g"}, {"y ~ ar(y, 2)", "p = 2"},
-	{"y = x", "has a ~ between"}, {"y ~ ", "ends where a term is expected"}, {"y ~ x +", "ends where a term"}, {"y ~ (x", "')' is missing"}, {"y ~ x) + 1", "can't stand here"},
-	{"y ~ prize", `no column "prize": is "price" meant?`}, {"y ~ lgo(x)", "no function lgo"}, {"y ~ log(g)", `g has names, as "a"`}, {"y ~ 2", "I(…) has arithmetic"},
+	{"y = x", "has a ~ between"}, {"y ~ ", "ends where a term is expected"}, {"y ~ x +", "ends where a term"}, {"y ~ (x", "')' is missing"}, {"y ~ x) + 1", "unexpected"},
+	{"y ~ prize", `no column "prize": did you mean "price"?`}, {"y ~ lgo(x)", "unknown function lgo"}, {"y ~ log(g)", `g is a factor, with levels such as "a"`}, {"y ~ 2", "put arithmetic in I(…)"},
 	{"y ~ one", `one is "a" in all rows`}, {"y ~ same", "same is 3 in all rows"}, {"same ~ x", "same is 3 in all rows"}, {"y ~ (1 | one)", `one is "a" in all rows`},
-	{"three ~ x", "three has names, 3 of them"}, {"y ~ (x | 1)", "a column that says the group"}, {"y ~ (1 | log(x))", "not log(x)"}, {"y ~ (0 | g)", "nothing is left"},
-	{"y ~ (1 + (1 | g) | g)", "columns alone"}, {"y ~ x - (1 | g)", "can't be taken away"}, {"y ~ offset()", "offset takes one column"}, {"y | foo(x) ~ x", "not foo(x)"},
-	{"y ~ x + 1 | g", "stands in brackets"}, {"y ~ x:(1 | g)", "a term of its own"}, {"y ~ x^2", "I(x^2) is the power"}, {"y ~ (x + g)^2.5", "I(x^2) is a square"},
-	{"y ~ x; family poison", "no family poison: is poisson meant?"}, {"y ~ x; family poisson(logit)", "has the link log or"}, {"y ~ x; prior x = 3", "NAME ~ DISTRIBUTION"},
-	{"y ~ x; prior x ~ Norm(0, 1)", "Norm(0, 1) is no prior"}, {"y ~ x; prior x ~ Normal(0)", "Normal takes 2 numbers"}, {"y ~ x; prior x ~ Normal(0, -1)", "prior Normal(0, -1): "},
+	{"three ~ x", "three has 3 categories"}, {"y ~ (x | 1)", "a grouping column must follow"}, {"y ~ (1 | log(x))", "not log(x)"}, {"y ~ (0 | g)", "has no terms"},
+	{"y ~ (1 + (1 | g) | g)", "only ordinary terms"}, {"y ~ x - (1 | g)", "cannot be removed"}, {"y ~ offset()", "offset takes one column"}, {"y | foo(x) ~ x", "not foo(x)"},
+	{"y ~ x + 1 | g", "needs parentheses"}, {"y ~ x:(1 | g)", "a term of its own"}, {"y ~ x^2", "I(x^2) is the power"}, {"y ~ (x + g)^2.5", "I(x^2) is a square"},
+	{"y ~ x; family poison", "unknown family poison: did you mean poisson?"}, {"y ~ x; family poisson(logit)", "has the link log or"}, {"y ~ x; prior x = 3", "NAME ~ DISTRIBUTION"},
+	{"y ~ x; prior x ~ Norm(0, 1)", "unknown prior Norm(0, 1)"}, {"y ~ x; prior x ~ Normal(0)", "Normal takes 2 numbers"}, {"y ~ x; prior x ~ Normal(0, -1)", "prior Normal(0, -1): "},
 	{"y ~ price; prior b_prize ~ Normal(0, 1)", "no parameter b_prize"}, {"y ~ x; prior sigma ~ constant(-1)", "sigma can't be fixed at -1"},
-	{"y ~ (1 + x | g); prior cor ~ Normal(0, 1)", "cor_g is LKJ(x)"}, {"y ~ log(x, 2)", "log takes one column"}, {"y ~ x\nfoo", "begin with family, prior or levels"},
-	{"y ~ `x", "a second ` is missing"}, {"y ~ x $ g", "can't stand here"}, {"y ~ log(x | g)", "can't stand in a function"}, {"y ~ .", "name the columns"},
+	{"y ~ (1 + x | g); prior cor ~ Normal(0, 1)", "cor_g must be LKJ(x)"}, {"y ~ log(x, 2)", "log takes one column"}, {"y ~ x\nfoo", "begin with family, prior or levels"},
+	{"y ~ `x", "the closing ` is missing"}, {"y ~ x $ g", "unexpected"}, {"y ~ log(x | g)", "not allowed inside a function"}, {"y ~ .", "name the columns"},
 	{"y ~ 'x'", "in backticks"}, {"y ~ log(x)", "log(x) is -Inf in row 3"}, {"y ~ gap + log(x)", "log(x) is -Inf in row 3"}, {"y ~ short", `"short" has 2 rows`},
-	{"price ~ x; family poisson", "price is 0.5 in row 1, and an outcome of family poisson is a whole number"}, {"x ~ y; family gamma", "x is 0 in row 3"},
+	{"price ~ x; family poisson", "price is 0.5 in row 1, but a response of family poisson must be a non-negative integer"}, {"x ~ y; family gamma", "x is 0 in row 3"},
 	{"y ~ x; family binomial", "y | trials(n)"}, {"y | trials(x) ~ 1", "y is 3 in row 3, more than its 0 trials"}, {"y | weights(price) ~ 1", "price is -1 in row 4"},
-	{"y | trials(x) ~ 1; family poisson", "trials() is not for y"}, {"y | trunc(lb = 2) ~ x", "y is 1 in row 1, beyond the bound 2"}, {"y | cens(x) ~ 1", "x is 3 in row 2"},
-	{"three ~ x; family cumulative", "--levels 'three=a|b|c'"}, {"three ~ x; levels three = a|b", `no group is called "c"`}, {"y ~ x; levels g = a|b", "no column g that levels"},
+	{"y | trials(x) ~ 1; family poisson", "trials() is not supported for y"}, {"y | trunc(lb = 2) ~ x", "y is 1 in row 1, beyond the bound 2"}, {"y | cens(x) ~ 1", "x is 3 in row 2"},
+	{"three ~ x; family cumulative", "--levels 'three=a|b|c'"}, {"three ~ x; levels three = a|b", `no group is called "c"`}, {"y ~ x; levels g = a|b", "levels are given for g, but"},
 	{"y ~ mo(three)", "mo(three) needs the order"}, {"y ~ x; zi ~ g", "family gaussian has no parameter zi"}, {"y ~ x; y ~ g", "y has two formulas"},
-	{"y ~ poly(x, 4)", "poly(x, 4) needs 5 different values of x"}, {"y ~ bs(x, dof = 4)", "bs has no argument dof"}, {"y ~ ns(x, knots = 7)", "between 0 and 3, the ends of x"},
-	{"y ~ s(x, k = 2)", "k is 2: want a whole number from 4"}, {"y ~ s(x):g", "s() is a term of its own"}, {"y ~ relevel(g, 'c')", `g has no level "c"`},
-	{"y ~ C(g, contr.poly)", "no contrast contr.poly"}, {"y ~ a * exp(x); a ~ 1", "--prior 'a ~ Normal(1, 1)'"}, {"y ~ ar(x)", "x in row 3 is not after the one before"},
-	{"y ~ " + strings.Repeat("(", 300), "more than 200 brackets"}, {"1 ~ x", "before ~ stands a column"},
+	{"y ~ poly(x, 4)", "poly(x, 4) needs 5 distinct values of x"}, {"y ~ bs(x, dof = 4)", "bs has no argument dof"}, {"y ~ ns(x, knots = 7)", "between 0 and 3, the range of x"},
+	{"y ~ s(x, k = 2)", "k is 2: want an integer from 4"}, {"y ~ s(x):g", "s() must be a term of its own"}, {"y ~ relevel(g, 'c')", `g has no level "c"`},
+	{"y ~ C(g, contr.poly)", "unknown contrast contr.poly"}, {"y ~ a * exp(x); a ~ 1", "--prior 'a ~ Normal(1, 1)'"}, {"y ~ ar(x)", "x in row 3 is not after the one before"},
+	{"y ~ " + strings.Repeat("(", 300), "more than 200 deep"}, {"1 ~ x", "must contain a column"},
 }
 
-// TestMistakes: what is wrong with a formula is told with the place, the term and the column.
-func TestMistakes(t *testing.T) {
-	for _, c := range mistakes {
+// TestErrors checks that errors name the position, the term and the column.
+func TestErrors(t *testing.T) {
+	for _, c := range badFormulas {
 		f, err := Read(c[0])
 		if err == nil {
 			_, err = f.New(model.F64, "m", few())
@@ -68,7 +68,7 @@ func TestMistakes(t *testing.T) {
 
 // FuzzFormula: whatever is written is a model or an error, and never a panic.
 func FuzzFormula(f *testing.F) {
-	for _, c := range mistakes {
+	for _, c := range badFormulas {
 		f.Add(c[0])
 	}
 	for _, c := range features {

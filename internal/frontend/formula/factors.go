@@ -1,7 +1,6 @@
 package formula
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,15 +10,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/regress"
 )
 
-// Contrasts say what the coefficients of a factor are, by the functions of package regress.
+// The contrasts of a factor, named after the functions of package regress that apply them.
 const (
 	treatment = "Treatment"
 	sumToZero = "Sum"
 	helmert   = "Helmert"
-	cellMeans = "" // has a coefficient
+	cellMeans = "" // no contrasts: one coefficient per level
 )
 
-// factor is a factor of a term that has names.
+// factor is a categorical variable of a term, with its contrasts.
 type factor struct {
 	*column
 	name      string
@@ -27,7 +26,7 @@ type factor struct {
 	reference int
 }
 
-// labels returns what the coefficients are called.
+// labels returns the names of the factor's coefficients.
 func (c factor) labels() []string {
 	switch c.contrast {
 	case cellMeans:
@@ -38,7 +37,7 @@ func (c factor) labels() []string {
 	return slices.Delete(slices.Clone(c.levels), c.reference, c.reference+1)
 }
 
-// weights calls f for each level that the j-th coefficient counts for, with how much it does.
+// weights calls f for each nonzero element in column j of the contrast matrix.
 func (c factor) weights(j int, f func(level int, weight float64)) {
 	switch {
 	case c.contrast == sumToZero:
@@ -56,21 +55,22 @@ func (c factor) weights(j int, f func(level int, weight float64)) {
 	}
 }
 
-// contrastColumn returns those weights for all levels.
+// contrastColumn returns column j of the contrast matrix.
 func (c factor) contrastColumn(j int) []float64 {
 	weights := make([]float64, len(c.levels))
 	c.weights(j, func(level int, w float64) { weights[level] = w })
 	return weights
 }
 
-// covariate is a factor of a term that has a number for each row, or several: the columns of a basis.
+// covariate is a numeric variable of a term: one column, or the several columns of a basis.
 type covariate struct {
-	name, code string
-	labels     []string  // of a basis; nil for one number
-	values     []float64 // in the run's data, row by row; typical ones where they are inferred
+	name   string
+	expr   expr
+	labels []string  // of a basis; nil for a single column
+	values []float64 // in the model frame, row-major; typical values if they are latent
 }
 
-// factor returns a factor that has names; ok is false for numbers.
+// factor interprets n as a categorical variable; ok is false if it is numeric.
 func (b *builder) factor(n *node) (_ factor, ok bool) {
 	if n.op == "column" && b.column(n.name) != nil && b.column(n.name).levels != nil {
 		return factor{b.fixedLevels(n), n.name, treatment, 0}, true
@@ -88,7 +88,7 @@ func (b *builder) factor(n *node) (_ factor, ok bool) {
 	if how := a["contrast"]; how != nil {
 		word := strings.TrimPrefix(strings.ToLower(how.name), "contr.")
 		if c.contrast = camel(word); !slices.Contains([]string{treatment, sumToZero, helmert}, c.contrast) {
-			fail(how.at, "there is no contrast %s: there are treatment, sum and helmert", how.word())
+			fail(how.at, "unknown contrast %s: the contrasts are treatment, sum and helmert", how.word())
 		}
 		if how.op == "call" && c.contrast == treatment && len(how.args) == 1 && how.args[0].op == "text" {
 			a["ref"] = how.args[0]
@@ -105,7 +105,8 @@ func (b *builder) factor(n *node) (_ factor, ok bool) {
 	return c, true
 }
 
-// groupingFactor returns some columns as one of names. Numbers that other terms calculate with get a second column for it.
+// groupingFactor returns the interaction of some columns as a factor. A column that other terms use as a number gets a
+// categorical copy.
 func (b *builder) groupingFactor(by ...*node) *column {
 	var names []string
 	for _, n := range by {
@@ -120,14 +121,14 @@ func (b *builder) groupingFactor(by ...*node) *column {
 	return b.withField(b.derived(dataset.Field{Name: name, Kind: dataset.Groups}, b.interaction(names)))
 }
 
-// fixedLevels is groups for a column whose levels are compared: other rows can't have new ones.
+// fixedLevels is groupingFactor for a factor with fixed effects: new data cannot add levels to it.
 func (b *builder) fixedLevels(n *node) *column {
 	c := b.groupingFactor(n)
 	c.field.Levels = c.levels
 	return c
 }
 
-// level returns the place of a name among those of a column.
+// level returns the index of a named level of a column.
 func (b *builder) level(c *column, n *node) int {
 	i := slices.Index(c.levels, n.word())
 	if i < 0 {
@@ -136,14 +137,15 @@ func (b *builder) level(c *column, n *node) int {
 	return i
 }
 
-// requireOrdered fails for names that stand in the order of their letters, where the order means something.
+// requireOrdered fails if the order of a factor's levels matters but is merely alphabetical.
 func requireOrdered(c *column, at int, what string) {
 	if !c.ordinal() && !c.hasCustomOrder() && !increasing(c.levels) && len(c.levels) > 2 {
-		fail(at, "%s needs the order of the names in %s, the lowest first: say it as in --levels '%[2]s=%s'", what, c.field.Name, strings.Join(c.levels[:min(len(c.levels), 7)], "|"))
+		fail(at, "%s needs the order of the levels of %s, lowest first, as in --levels '%[2]s=%s'", what, c.field.Name,
+			strings.Join(c.levels[:min(len(c.levels), 7)], "|"))
 	}
 }
 
-// covariate returns a factor that has numbers.
+// covariate interprets n as a numeric variable.
 func (b *builder) covariate(n *node, p *linearPredictor) covariate {
 	f := covariate{name: n.String()}
 	switch {
@@ -153,9 +155,9 @@ func (b *builder) covariate(n *node, p *linearPredictor) covariate {
 		return b.measurementError(n)
 	case n.isCall("mi"):
 		x := b.column(n.soleArgument().name)
-		f.code, f.values = b.imputed[x], slices.Clone(x.numbers)
-		if f.code == "" {
-			fail(n.at, "%s can't be inferred from what is inferred from it", x.field.Name)
+		f.expr, f.values = b.imputed[x], slices.Clone(x.numbers)
+		if f.expr == nil {
+			fail(n.at, "the imputation model of %s is circular", x.field.Name)
 		}
 		mean := momentsOf(f.values).mean
 		for i, v := range f.values {
@@ -165,55 +167,56 @@ func (b *builder) covariate(n *node, p *linearPredictor) covariate {
 		}
 		return f
 	case n.isCall("poly"):
-		f.code = b.polynomial(n)
+		f.expr = b.polynomial(n)
 	case n.isCall("bs", "ns"):
-		f.code = b.spline(n)
+		f.expr = b.spline(n)
 	default:
-		f.code = b.number(n)
-		f.values = b.compute(f.code, n)
+		f.expr = b.number(n)
+		f.values = b.compute(f.expr, n)
 		return f
 	}
-	return b.basis(n.name+"("+n.args[0].String()+")", f.code, n)
+	return b.basis(n.name+"("+n.args[0].String()+")", f.expr, n)
 }
 
-// basis returns the factor of a matrix.
-func (b *builder) basis(name, code string, n *node) covariate {
-	f := covariate{name: name, values: b.compute(code, n), code: b.defineOnce(name+" basis", code)}
+// basis returns the covariate whose columns are those of a matrix.
+func (b *builder) basis(name string, matrix expr, n *node) covariate {
+	f := covariate{name: name, values: b.compute(matrix, n), expr: b.defineOnce(name+" basis", matrix)}
 	for k := range len(f.values) / b.rows {
 		f.labels = append(f.labels, strconv.Itoa(k+1))
 	}
 	return f
 }
 
-// sortedValues returns the Go of what a basis is made of, and its numbers in their order, of which at least some have to differ.
-func (b *builder) sortedValues(x, of *node, least int) (code string, sorted []float64) {
-	code = b.number(x)
-	sorted = slices.Sorted(slices.Values(b.compute(code, x)))
-	if n := len(slices.Compact(slices.Clone(sorted))); n < least {
-		fail(of.at, "%s needs %d different values of %s, which has %d", of, least, x, n)
+// sortedValues returns x, the argument of the basis function in, with its values in increasing order. It fails if
+// fewer than minDistinct of them are distinct.
+func (b *builder) sortedValues(x, in *node, minDistinct int) (e expr, sorted []float64) {
+	e = b.number(x)
+	sorted = slices.Sorted(slices.Values(b.compute(e, x)))
+	if n := len(slices.Compact(slices.Clone(sorted))); n < minDistinct {
+		fail(in.at, "%s needs %d distinct values of %s, which has %d", in, minDistinct, x, n)
 	}
-	return code, sorted
+	return e, sorted
 }
 
-// maxBasisSize is how many a basis may have.
+// maxBasisSize limits the number of columns of a basis.
 const maxBasisSize = 100
 
-func (b *builder) polynomial(n *node) string {
+func (b *builder) polynomial(n *node) expr {
 	a := n.arguments(1, "x", "degree", "raw")
 	degree := a.integer("degree", 1, 1, 20)
 	x, _ := b.sortedValues(a["x"], n, degree+1)
 	if a.boolean("raw") {
-		return fmt.Sprintf("regress.Powers(%s, %d)", x, degree)
+		return call("regress.Powers", x, degree)
 	}
 	centres, squares := regress.Recurrence(b.compute(x, n), degree)
-	return fmt.Sprintf("regress.Poly(%s, %s, %s)", x, slice(centres), slice(squares))
+	return call("regress.Poly", x, centres, squares)
 }
 
-// spline returns the Go of bs() or ns(). Knots are at quantiles of the column, as in R.
-func (b *builder) spline(n *node) string {
+// spline returns the basis of bs() or ns(). As in R, the default knots are at quantiles of the column.
+func (b *builder) spline(n *node) expr {
 	names, degree := []string{"x", "df", "knots", "degree", "intercept"}, 3
 	if n.isCall("ns") {
-		names, degree = names[:3], 1 // for the count of knots
+		names, degree = names[:3], 1 // only used to count the knots
 	}
 	a := n.arguments(1, names...)
 	degree = a.integer("degree", degree, 1, 10)
@@ -235,48 +238,59 @@ func (b *builder) spline(n *node) string {
 		knots = append(knots, sorted[i]+float64((place-float64(i))*(sorted[i+1]-sorted[i])))
 	}
 	if slices.Sort(knots); knots[1] <= sorted[0] || knots[len(knots)-2] >= sorted[len(sorted)-1] {
-		fail(n.at, "the knots of %s have to lie between %v and %v, the ends of %s: give fewer, or others with knots = c(…)", n, sorted[0], sorted[len(sorted)-1], a["x"])
+		fail(n.at, "the knots of %s must lie between %v and %v, the range of %s: use fewer, or set knots = c(…)", n,
+			sorted[0], sorted[len(sorted)-1], a["x"])
 	}
 	if n.isCall("ns") {
-		return fmt.Sprintf("regress.NaturalSpline(%s, %s)", x, slice(knots))
+		return call("regress.NaturalSpline", x, knots)
 	}
-	code := fmt.Sprintf("regress.BSpline(%s, %d, %s)", x, degree, slice(knots))
+	basis := call("regress.BSpline", x, degree, knots)
 	if least == degree {
-		code += fmt.Sprintf(".Slice(1, 1, %d)", len(knots)+degree-1)
+		return basis.then("Slice", 1, 1, len(knots)+degree-1)
 	}
-	return code
+	return basis
 }
 
+// monotonic returns mo(x), a monotonic effect of an ordered factor (Bürkner & Charpentier 2020).
 func (b *builder) monotonic(n *node, p *linearPredictor) covariate {
 	c := b.fixedLevels(n.arguments(1, "x", "levels")["x"])
 	name := "mo(" + n.args[0].name + ")"
 	if requireOrdered(c, n.at, name); len(c.levels) < 3 {
-		fail(n.at, "%s has %s, and mo() needs 3: take the column itself", n.args[0], count(len(c.levels), "level"))
+		fail(n.at, "%s has %s, but mo() needs at least 3: use the column itself", n.args[0], count(len(c.levels), "level"))
 	}
 	site := p.prefix + "steps_" + name
-	code := fmt.Sprintf("regress.Monotonic(c, %q, %s)", site, c.expr())
-	if b.defined[code] == "" {
-		b.summaries = append(b.summaries, priorSummary{site, "Dirichlet(1, …)", "each step's share of the whole effect", ""})
+	steps := call("regress.Monotonic", rootContext(), site, c.expr())
+	if b.defined[steps.String()] == nil {
+		b.summaries = append(b.summaries,
+			priorSummary{site, "Dirichlet(1, …)", "each step's share of the total effect", nil})
 	}
-	return covariate{name: name, code: b.defineOnce(name+" steps", code), values: c.numbers}
+	return covariate{name: name, expr: b.defineOnce(name+" steps", steps), values: c.numbers}
 }
 
+// measurementError returns me(x, sdx), the latent true values of a covariate with known measurement error.
 func (b *builder) measurementError(n *node) covariate {
 	a := n.arguments(2, "x", "sdx")
 	x, errors := b.number(a["x"]), b.number(a["sdx"])
 	f := covariate{name: "me(" + a["x"].String() + ")", values: b.compute(x, a["x"])}
-	b.require(errors, a["sdx"], positive, "the standard deviation of an error")
-	if f.code = b.defined[f.name]; f.code != "" {
+	b.require(errors, a["sdx"], positive, "the standard deviation of a measurement error")
+	if f.expr = b.defined[f.name]; f.expr != nil {
 		return f
 	}
 	m := momentsOf(f.values)
 	if m.sd == 0 {
 		fail(n.at, "%s is %v in all rows", a["x"], m.mean)
 	}
-	width := formatNumber(b.rounded(priorWidth * m.sd))
-	mean := b.declare(parameter{name: "mean_" + f.name, prior: fmt.Sprintf("dist.Normal(%s, %s)", formatNumber(b.roundToWidth(m.mean, m.sd)), width), description: "the mean of the true values", intercept: true})
-	sd := b.declare(parameter{name: "sd_" + f.name, prior: "dist.HalfNormal(" + width + ")", description: "their standard deviation", support: positive, unit: m.sd})
-	f.code = b.define("true "+a["x"].String(), "regress.Measured(c, %q, %s, %s, %s, %s)", "true_"+a["x"].String(), x, errors, mean, sd)
-	b.defined[f.name] = f.code
+	width := b.rounded(priorWidth * m.sd)
+	mean := b.declare(parameter{
+		name: "mean_" + f.name, prior: call("dist.Normal", b.roundToWidth(m.mean, m.sd), width),
+		description: "mean of the true values", intercept: true,
+	})
+	sd := b.declare(parameter{
+		name: "sd_" + f.name, prior: call("dist.HalfNormal", width),
+		description: "standard deviation of the true values", support: positive, unit: m.sd,
+	})
+	site := "true_" + a["x"].String()
+	f.expr = b.define(site, call("regress.MeasurementError", rootContext(), site, x, errors, mean, sd))
+	b.defined[f.name] = f.expr
 	return f
 }

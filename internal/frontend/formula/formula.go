@@ -8,18 +8,19 @@ import (
 	"unicode"
 )
 
-// Formula is a formula that was read, with what is said of it.
+// Formula is a parsed formula together with its family, priors and other settings.
 type Formula struct {
 	Text       string // as it was written
 	statements []statement
-	families   []*node // one for all outcomes, or one for each
+	families   []*node // one for all responses, or one for each
 	priors     []priorSpec
 	orders     []levelOrder
-	centring   string // how groups are sampled: centred or noncentred; "" for what the data suggest
-	defaults   string // the rule for default priors; "" where the text names none
-	digits     int    // that priors are written with
-	// unversioned marks the formula of a run that was stored before runs named their rule. It keeps the meaning that it had then: Bambi's priors, pi is
-	// always the constant, and by of a smooth is always a factor.
+	centring   string            // the parameterisation of random effects: "centred", "noncentred" or "" (automatic)
+	defaults   string            // the rule for default priors; "" if the text names none
+	digits     significantDigits // of default priors
+	// unversioned marks the formula of a run that was stored before runs named their rule for default priors. It keeps
+	// the meaning that it had then: the priors are Bambi's, pi is always the constant, and the by variable of a smooth
+	// is always a factor.
 	unversioned bool
 }
 
@@ -29,28 +30,29 @@ const (
 	bambiPriors      = "bambi"
 )
 
-// statement is what has a ~: an outcome with its terms, or a parameter with its own.
+// statement is a line with a ~: a response or a parameter on the left, its terms on the right.
 type statement struct{ left, right *node }
 
-// priorSpec is a prior that was asked for.
+// priorSpec is a prior given by the user.
 type priorSpec struct {
 	name  string
 	at    int
 	prior *node
 }
 
-// levelOrder has the names of a column in their order.
+// levelOrder is the user's order of the levels of a column.
 type levelOrder struct {
 	column string
 	at     int
 	levels []string
 }
 
-// priorDigits is how many digits the numbers of a prior have: people read them, and a ten-thousandth of a prior's width changes no answer.
+// priorDigits is the number of significant digits in default priors. People read them, and a ten-thousandth of a
+// prior's width changes no result.
 const priorDigits = 4
 
-// Read reads a formula. More of them, and what else is said, follow in lines of their own or after a semicolon: "sigma ~ x", "family poisson",
-// "prior price ~ Normal(0, 1)", "prior bambi", "levels taste = bad|fair|good".
+// Read parses a formula. Further statements follow on their own lines or after a semicolon: "sigma ~ x", "family
+// poisson", "prior price ~ Normal(0, 1)", "prior bambi", "levels taste = bad|fair|good".
 func Read(text string) (_ *Formula, err error) {
 	f := &Formula{Text: strings.TrimSpace(text), digits: priorDigits}
 	defer f.recovered(&err)
@@ -61,12 +63,12 @@ func Read(text string) (_ *Formula, err error) {
 		at = end + 1
 	}
 	if len(f.statements) == 0 {
-		fail(-1, "a formula has a ~ between the outcome and what it depends on: y ~ x")
+		fail(-1, "a formula has a ~ between the response and its predictors: y ~ x")
 	}
 	return f, nil
 }
 
-// ReadStored reads the text that a run keeps of its formula.
+// ReadStored parses the formula of a stored run.
 func ReadStored(text string) (*Formula, error) {
 	f, err := Read(text)
 	if err == nil && f.defaults == "" {
@@ -75,7 +77,8 @@ func ReadStored(text string) (*Formula, error) {
 	return f, err
 }
 
-// Stored returns the text that a run keeps: it names the rule for default priors, so that the run keeps these when the default changes.
+// Stored returns the text to store with a run. It names the rule for default priors, so that the run keeps its priors
+// if the default changes.
 func (f *Formula) Stored() string {
 	if f.defaults == "" {
 		return f.Text + "\nprior " + autoscaledPriors
@@ -83,14 +86,16 @@ func (f *Formula) Stored() string {
 	return f.Text
 }
 
-// Unversioned reports whether the formula is that of a run which has Bambi's priors without saying so.
+// Unversioned reports whether the formula comes from a stored run that uses Bambi's priors implicitly.
 func (f *Formula) Unversioned() bool { return f.unversioned }
 
-// endOf returns where a statement ends: at a semicolon or the end of a line, unless that ends with a plus. A comment goes to the end of its line.
+// endOf returns the end of the statement that starts at at: a semicolon, or the end of a line that does not end with a
+// plus. A comment extends to the end of its line.
 func endOf(text []rune, at int) int {
 	var quote, last rune
 	line, _, _ := strings.Cut(string(text[at:]), "\n")
-	names := strings.HasPrefix(strings.TrimSpace(line), "levels ") && !strings.Contains(line, "c(") // which may have an apostrophe, or end with a plus
+	// levels may contain an apostrophe or end with a plus
+	names := strings.HasPrefix(strings.TrimSpace(line), "levels ") && !strings.Contains(line, "c(")
 	for i := at; i < len(text); i++ {
 		switch c := text[i]; {
 		case c == '\n' && (last != '+' || quote != 0 || names), c == ';' && quote == 0:
@@ -107,7 +112,7 @@ func endOf(text []rune, at int) int {
 	return len(text)
 }
 
-// line reads a statement.
+// line parses one statement.
 func (f *Formula) line(p *parser) {
 	p.space()
 	at, line := p.at, strings.TrimSpace(string(p.text[p.at:]))
@@ -118,7 +123,8 @@ func (f *Formula) line(p *parser) {
 	tilde := slices.Index(p.text[at:], '~')
 	switch {
 	case line == "" || line[0] == '#':
-	case slices.Contains([]string{"centred", "noncentred"}, strings.NewReplacer("-", "", "centered", "centred").Replace(line)):
+	case slices.Contains([]string{"centred", "noncentred"},
+		strings.NewReplacer("-", "", "centered", "centred").Replace(line)):
 		f.centring = strings.NewReplacer("-", "", "centered", "centred").Replace(line)
 	case word == "family":
 		p.at += len(word)
@@ -128,7 +134,8 @@ func (f *Formula) line(p *parser) {
 		if p.space(); p.at < len(p.text) {
 			fail(p.at, "a family is written as poisson, or with its link as bernoulli(probit)")
 		}
-	case word == "prior" && slices.Contains([]string{autoscaledPriors, bambiPriors}, strings.ToLower(strings.TrimSpace(rest))):
+	case word == "prior" && slices.Contains([]string{autoscaledPriors, bambiPriors},
+		strings.ToLower(strings.TrimSpace(rest))):
 		f.defaults = strings.ToLower(strings.TrimSpace(rest))
 	case word == "prior":
 		name, _, ok := strings.Cut(rest, "~")
@@ -136,19 +143,23 @@ func (f *Formula) line(p *parser) {
 			fail(at, "a prior is written NAME ~ DISTRIBUTION, as in price ~ Normal(0, 1); the rules for default priors are autoscale and bambi")
 		}
 		p.at += tilde + 1
-		f.priors = append(f.priors, priorSpec{strings.TrimSpace(name), at + len("prior "), p.parseAll("a prior is one distribution")})
+		f.priors = append(f.priors,
+			priorSpec{strings.TrimSpace(name), at + len("prior "), p.parseAll("a prior is one distribution")})
 	case word == "levels":
 		f.orders = append(f.orders, readOrder(p, rest))
 	case tilde < 0:
-		fail(at, "a formula has a ~ between the outcome and what it depends on: y ~ x; other lines begin with family, prior or levels")
+		fail(at, "a formula has a ~ between the response and its predictors: y ~ x; other lines begin with family, prior or levels")
 	default:
-		left := (&parser{text: p.text[:at+tilde], at: at}).parseAll("before ~ stands the outcome; write `a name` with blanks in backticks")
+		left := (&parser{text: p.text[:at+tilde],
+			at: at}).parseAll("the response comes before ~; put `a name` with spaces in backticks")
 		p.at += tilde + 1
-		f.statements = append(f.statements, statement{left, p.parseAll("terms are added with +; write `a name` with blanks in backticks")})
+		f.statements = append(f.statements,
+			statement{left, p.parseAll("terms are added with +; put `a name` with spaces in backticks")})
 	}
 }
 
-// readOrder reads the text after the word levels: taste = bad|fair|good, or with c("bad", …) for names that have a | or a semicolon.
+// readOrder parses the text after "levels": taste = bad|fair|good, or c("bad", …) for levels that contain a | or a
+// semicolon.
 func readOrder(p *parser, text string) levelOrder {
 	name, rest, ok := strings.Cut(text, "=")
 	at := p.at + len("levels ")
@@ -174,7 +185,7 @@ func readOrder(p *parser, text string) levelOrder {
 	return o
 }
 
-// recovered, deferred, makes an error of a mistake, which shows its line and points at the place.
+// recovered, when deferred, turns a formulaError panic into an error that quotes the line with a caret.
 func (f *Formula) recovered(err *error) {
 	r := recover()
 	m, ok := r.(*formulaError)
@@ -190,7 +201,7 @@ func (f *Formula) recovered(err *error) {
 		lead := []rune(before[strings.LastIndexByte(before, '\n')+1:])
 		after, _, _ = strings.Cut(after, "\n")
 		trail := []rune(after)
-		const before80, after80 = 44, 24 // so that the line is not broken
+		const before80, after80 = 44, 24 // so that a terminal does not wrap the line
 		if len(lead)+len(trail) > before80+after80 {
 			if len(lead) > before80 {
 				lead = append([]rune("…"), lead[len(lead)-before80:]...)
@@ -203,8 +214,8 @@ func (f *Formula) recovered(err *error) {
 	}
 }
 
-// TargetAccept returns what NUTS should adapt its steps to, 0 for what it does by itself. Standard deviations that may be near 0 need shorter steps: some runs
-// have a few divergences otherwise.
+// TargetAccept returns the target acceptance rate that the model needs, or 0 for the default. Standard deviations that
+// may be near 0 form a funnel and need smaller steps; otherwise some runs have a few divergences.
 func (f *Formula) TargetAccept() float64 {
 	var narrows func(n *node) bool
 	narrows = func(n *node) bool {
@@ -216,7 +227,7 @@ func (f *Formula) TargetAccept() float64 {
 	return 0
 }
 
-// Name returns what the model is called: as its first outcome.
+// Name returns the name of the model, which is that of its first response.
 func (f *Formula) Name() string {
 	n := f.statements[0].left
 	for len(n.args) > 0 {

@@ -1,72 +1,69 @@
 package formula
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 )
 
-// distributionOf writes the model of an outcome, and returns the Go of its distribution, with what is said of it.
-func (b *builder) distributionOf(o *response) string {
+// distributionOf declares the parameters of a response and returns its distribution, truncated and censored as its
+// addition terms ask.
+func (b *builder) distributionOf(o *response) expr {
 	if o.components != nil {
 		return b.censored(o, b.truncated(o, b.mixture(o)))
 	}
 	return b.censored(o, b.truncated(o, b.familyOf(o, b.emitPredictors(o))))
 }
 
-// familyOf returns the Go of an outcome's family, given that of its words.
-func (b *builder) familyOf(o *response, words map[string]string) string {
-	b.applyAdditionTerms(o, words)
-	code := cmp.Or(quicker[o.family.name()+" "+o.link], o.family.code)
+// familyOf returns the distribution of a response's family for the given inputs.
+func (b *builder) familyOf(o *response, in familyInputs) expr {
+	b.applyAdditionTerms(o, in)
 	if o.mean != nil && o.mean.autoregression != nil {
-		code = b.autoregressive(o, words)
+		return b.autoregressive(o, in)
 	}
-	var pairs []string
-	for word, code := range words { // none begins with another
-		pairs = append(pairs, word, code)
-	}
-	return strings.NewReplacer(pairs...).Replace(code)
+	return o.family.likelihoodFor(o.link).build(in)
 }
 
-// applyAdditionTerms puts trials, decisions, exposures and known errors into the words of a family.
-func (b *builder) applyAdditionTerms(o *response, words map[string]string) {
+// applyAdditionTerms adds trials(), dec(), rate() and se() to the inputs of a likelihood.
+func (b *builder) applyAdditionTerms(o *response, in familyInputs) {
 	if n := o.additions["trials"]; n != nil {
-		words["TRIALS"] = b.number(n.soleArgument())
-		b.require(words["TRIALS"], n.soleArgument(), counts, "a number of trials")
+		in["trials"] = b.number(n.soleArgument())
+		b.require(in["trials"], n.soleArgument(), counts, "a number of trials")
 		for _, c := range b.columns {
 			if mentions(n, c.field.Name) && mentions(n, o.column.field.Name) {
 				c.trials = n.soleArgument().String()
 			}
 		}
-		for i, trials := range b.compute(words["TRIALS"], n) {
+		for i, trials := range b.compute(in["trials"], n) {
 			if y := o.column.numbers[i]; y > trials {
 				fail(n.at, "%s is %v in %s, more than its %v trials", o.node, y, o.column.rowName(i), trials)
 			}
 		}
 	}
 	if n := o.additions["dec"]; n != nil {
-		words["DEC"] = b.number(n.soleArgument())
-		b.require(words["DEC"], n.soleArgument(), binary, "a decision")
+		in["dec"] = b.number(n.soleArgument())
+		b.require(in["dec"], n.soleArgument(), binary, "a decision")
 	}
 	if n := o.additions["rate"]; n != nil {
 		exposure := b.number(n.soleArgument())
-		b.require(exposure, n.soleArgument(), positive, "what a rate is of")
-		words["MU"] += ".Mul(" + exposure + ")"
-		words["SHAPE"] += ".Mul(" + exposure + ")" // as a sum of so many counts has it, and brms
+		b.require(exposure, n.soleArgument(), positive, "an exposure")
+		in["mu"] = method(in["mu"], "Mul", exposure)
+		if in["shape"] != nil { // as for a sum of negative binomial counts, and as in brms
+			in["shape"] = method(in["shape"], "Mul", exposure)
+		}
 	}
 	if n := o.additions["se"]; n != nil {
 		x := n.arguments(1, "x", "sigma")["x"]
-		known := b.number(x)
-		if b.require(known, x, positive, "a standard error"); words["SIGMA"] != "" {
-			known += ".Square().Add(" + words["SIGMA"] + ".Square()).Sqrt()"
+		scale := b.number(x)
+		if b.require(scale, x, positive, "a standard error"); in["sigma"] != nil {
+			scale = method(scale, "Square").then("Add", method(in["sigma"], "Square")).then("Sqrt")
 		}
-		words["SIGMA"] = known
+		in["sigma"] = scale
 	}
 }
 
-// autoregressive returns the family's Go for errors that follow those before them.
-func (b *builder) autoregressive(o *response, words map[string]string) string {
+// autoregressive returns the distribution of a Gaussian response with autoregressive residuals, ar().
+func (b *builder) autoregressive(o *response, in familyInputs) expr {
 	n := o.mean.autoregression
 	a := n.arguments(1, "time", "gr", "p")
 	time, remedy := b.column(a["time"].column("ar")), "; ar("+a["time"].String()+", group) has a series for each group"
@@ -78,7 +75,8 @@ func (b *builder) autoregressive(o *response, words map[string]string) string {
 	}
 	for i, now := range time.numbers {
 		if before, ok := latest[groups[i]]; ok && !(now > before) {
-			fail(n.at, "ar() takes rows in order, and %s in %s is not after the one before%s", a["time"], time.rowName(i), remedy)
+			fail(n.at, "ar() needs the rows in time order, but %s in %s is not after the one before%s", a["time"],
+				time.rowName(i), remedy)
 		}
 		latest[groups[i]] = now
 	}
@@ -86,25 +84,27 @@ func (b *builder) autoregressive(o *response, words map[string]string) string {
 	for i := range lags {
 		lags[i] = fmt.Sprint(i + 1)
 	}
-	prior := "dist.Uniform(-1, 1)"
-	if len(lags) > 1 { // whose coefficients may be larger
-		prior = "dist.Normal(0, 1)"
+	prior := call("dist.Uniform", -1, 1)
+	if len(lags) > 1 { // stationary coefficients may then exceed 1
+		prior = call("dist.Normal", 0, 1)
 	}
-	ar := b.declare(parameter{name: o.prefix + "ar", prior: prior, description: "how much of an earlier error stays", context: fmt.Sprintf("c.Plate(%q, %d, model.Coords(%s))", o.prefix+"lag", len(lags), quoted(lags))})
-	if words["LAGS"] = ar; by != nil {
-		words["GROUPS"], words["TIME"] = by.expr(), time.expr()+".Float()"
-		return "regress.Panel(GROUPS, TIME, MU, LAGS, SIGMA)"
+	ar := b.declare(parameter{
+		name: o.prefix + "ar", prior: prior, description: "autoregressive coefficients of the residuals",
+		plates: labelledPlate(rootContext(), o.prefix+"lag", lags),
+	})
+	if by != nil {
+		return call("regress.Panel", by.expr(), method(time.expr(), "Float"), in["mu"], ar, in["sigma"])
 	}
-	words["ROWS"] = time.expr() + ".Dim(0)"
-	return "regress.Autoregressive(ROWS, MU, LAGS, SIGMA)"
+	return call("regress.Autoregressive", method(time.expr(), "Dim", 0), in["mu"], ar, in["sigma"])
 }
 
-func (b *builder) truncated(o *response, code string) string {
+// truncated wraps a distribution for trunc().
+func (b *builder) truncated(o *response, d expr) expr {
 	n := o.additions["trunc"]
 	if n == nil {
-		return code
+		return d
 	}
-	a, bounds := n.arguments(0, "lb", "ub"), []string{"nil", "nil"}
+	a, bounds := n.arguments(0, "lb", "ub"), [2]expr{}
 	for k, name := range []string{"lb", "ub"} {
 		if a[name] == nil {
 			continue
@@ -119,57 +119,65 @@ func (b *builder) truncated(o *response, code string) string {
 	if len(a) == 0 {
 		fail(n.at, "trunc needs a bound: trunc(lb = 0), or ub")
 	}
-	return fmt.Sprintf("dist.Truncated(%s, %s, %s)", code, bounds[0], bounds[1])
+	return call("dist.Truncated", d, bounds[0], bounds[1])
 }
 
-// observe writes the site of an outcome. With kept it gets a variable, which is returned.
-func (b *builder) observe(o *response, distribution string, kept bool) string {
-	context := "c"
-	if i := slices.IndexFunc(b.columns, func(c *column) bool { return !c.field.Optional }); i >= 0 && (o.mean == nil || o.mean.autoregression == nil) {
+// observe emits the observed site of a response. With keep it returns a variable that holds the site's value, and
+// otherwise nil.
+func (b *builder) observe(o *response, distribution expr, keep bool) expr {
+	var context expr = rootContext()
+	i := slices.IndexFunc(b.columns, func(c *column) bool { return !c.field.Optional })
+	if i >= 0 && (o.mean == nil || o.mean.autoregression == nil) {
 		plate := "row"
 		for b.column(plate) != nil {
 			plate += "_"
 		}
-		context = fmt.Sprintf("c.Plate(%q, %s.Dim(0))", plate, b.columns[i].expr())
+		context = method(context, "Plate", plate, method(b.columns[i].expr(), "Dim", 0))
 	}
 	if n := o.additions["weights"]; n != nil {
 		weights := b.number(n.soleArgument())
 		b.require(weights, n.soleArgument(), nonNegative, "a weight")
-		context += ".Scale(" + weights + ")"
+		context = method(context, "Scale", weights)
 	}
-	name, method := o.column.field.Name, "Observe"
-	if slices.ContainsFunc(b.summaries, func(t priorSummary) bool { return t.name == name }) {
-		name += "_observed" // it is a term of another outcome, too
+	name, verb := o.column.field.Name, "Observe"
+	if slices.ContainsFunc(b.summaries, func(s priorSummary) bool { return s.name == name }) {
+		name += "_observed" // the column is also a predictor of another response
 	}
 	if o.column.partial() {
-		method = "Impute"
+		verb = "Impute"
 	}
-	code := fmt.Sprintf("%s.%s(%q, %s, %s)", context, method, name, distribution, o.column.expr())
-	if kept {
-		return b.define(name, "%s", code)
+	site := method(context, verb, name, distribution, o.column.expr())
+	if keep {
+		return b.define(name, site)
 	}
-	b.line("%s", code)
-	return ""
+	b.emit(site)
+	return nil
 }
 
-// multivariateNormal writes normal outcomes whose errors are correlated, each given those before it: so each is a column of its own, in predictions too.
+// multivariateNormal emits Gaussian responses with correlated residuals. Each is conditioned on the earlier ones, so
+// that it remains a site of its own, also in predictions.
 func (b *builder) multivariateNormal(all []*response) {
-	var names, errors []string
-	var words []map[string]string
+	var names []string
+	var inputs []familyInputs
 	for _, o := range all {
-		names, words = append(names, o.baseName()), append(words, b.emitPredictors(o))
+		names, inputs = append(names, o.baseName()), append(inputs, b.emitPredictors(o))
 	}
-	b.comment("The errors are correlated: each outcome is normal, given the errors of those before it.")
+	b.comment("Correlated residuals: each response is normal, conditional on the residuals of the earlier ones.")
 	name := "cor_" + strings.Join(names, "_")
-	factor := b.define("factor", "c.Correlation(%q, %s, %s)", name, formatNumber(b.lkjConcentration(name, "how the errors go together")), quoted(names))
+	concentration := b.lkjConcentration(name, "correlations of the residuals")
+	cholesky := b.define("factor", method(rootContext(), "Correlation", name, concentration, names))
+	var residuals []expr // standardised
 	for j, o := range all {
-		mean, sigma := words[j]["MU"], words[j]["SIGMA"]
-		for i, e := range errors {
-			mean += fmt.Sprintf(".Add(%s.Mul(%s.At(%d).At(%d)).Mul(%s))", sigma, factor, j, i, e)
+		mu := inputs[j]["mu"]
+		loading := func(i int) *callExpr {
+			return method(inputs[j]["sigma"], "Mul", method(cholesky, "At", j).then("At", i))
 		}
-		mean, sigma = b.define(names[j]+" mean", "%s", mean), b.define(names[j]+" sd", "%s.Mul(%s.At(%d).At(%[3]d))", sigma, factor, j)
-		if y := b.observe(o, fmt.Sprintf("dist.Normal(%s, %s)", mean, sigma), j < len(all)-1); y != "" {
-			errors = append(errors, b.define(names[j]+" error", "%s.Sub(%s).Div(%s)", y, mean, sigma))
+		for i, r := range residuals {
+			mu = method(mu, "Add", loading(i).then("Mul", r))
+		}
+		mean, sd := b.define(names[j]+" mean", mu), b.define(names[j]+" sd", loading(j))
+		if y := b.observe(o, call("dist.Normal", mean, sd), j < len(all)-1); y != nil {
+			residuals = append(residuals, b.define(names[j]+" error", method(y, "Sub", mean).then("Div", sd)))
 		}
 	}
 }

@@ -1,19 +1,20 @@
 package formula
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// A mixture has an outcome of its own for each component, with the same column. Parameters have the component's number, as in brms: mu1, sigma2, theta2.
+// Finite mixtures. Each component is a response of its own on the same column. As in brms, parameters carry the
+// component's number: mu1, sigma2, theta2.
 
-// maxComponents is how many a mixture may have: their numbers have one digit.
+// maxComponents keeps component numbers to one digit.
 const maxComponents = 9
 
-// componentsOf returns the families of mixture(gaussian, student) or mixture(gaussian, nmix = 3), and whether their intercepts may be put in order.
+// componentsOf returns the families of mixture(gaussian, student) or mixture(gaussian, nmix = 3), and whether the user
+// allows their intercepts to be ordered.
 func componentsOf(n *node) (all []*node, ordered bool) {
 	if len(n.args) == 0 || n.args[0].key != "" {
 		fail(n.at, "a mixture names its families: mixture(gaussian, gaussian)")
@@ -21,28 +22,29 @@ func componentsOf(n *node) (all []*node, ordered bool) {
 	plain, named := n.split("nmix", "order")
 	for _, f := range plain {
 		if f.isCall("mixture") {
-			fail(f.at, "a mixture's components are no mixtures: name them all in one")
+			fail(f.at, "mixtures cannot be nested: list all components in one mixture()")
 		}
 		all = append(all, slices.Repeat([]*node{f}, named.integer("nmix", 1, 1, maxComponents))...)
 	}
 	if len(all) < 2 || len(all) > maxComponents {
-		fail(n.at, "%s has %s: want 2 to %d, as in mixture(gaussian, gaussian)", n, count(len(all), "component"), maxComponents)
+		fail(n.at, "%s has %s: want 2 to %d, as in mixture(gaussian, gaussian)", n, count(len(all), "component"),
+			maxComponents)
 	}
 	order := named["order"]
 	return all, order == nil || order.word() == "mu" || order.word() != "none" && named.boolean("order")
 }
 
-// isComponentParam reports whether a name is that of a component's parameter.
+// isComponentParam reports whether name is a parameter of one component, such as sigma2.
 func isComponentParam(name string) bool {
 	stem := strings.TrimRight(name, "123456789")
 	return len(stem) == len(name)-1 && (stem == "mu" || stem == "theta" || isDistParam(stem))
 }
 
-// inspectMixture is inspect for each component. The mixture itself takes after the first one.
+// inspectMixture calls inspect for each component. The mixture takes its column, family and link from the first.
 func (b *builder) inspectMixture(o *response) {
 	all, _ := componentsOf(o.familySpec)
 	if o.nonlinear != nil {
-		fail(o.node.at, "a mixture takes sums of terms, and no curve")
+		fail(o.node.at, "a mixture cannot have a nonlinear formula")
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.componentParams)) {
 		if int(name[len(name)-1]-'0') > len(all) {
@@ -51,8 +53,10 @@ func (b *builder) inspectMixture(o *response) {
 	}
 	for k, f := range all {
 		part := *o
-		part.familySpec, part.number, part.componentParams, part.components, part.distParams = f, strconv.Itoa(k+1), nil, nil, map[string]*linearPredictor{}
-		if family := findFamily(f); family.support == categories || family.isCompositional() || family.has("dec") || family.has("baseline") {
+		part.familySpec, part.number, part.componentParams, part.components, part.distParams = f, strconv.Itoa(k+1), nil,
+			nil, map[string]*linearPredictor{}
+		if family := findFamily(f); family.support == categories || family.isCompositional() || family.has("dec") ||
+			family.has("baseline") {
 			fail(f.at, "family %s can't be in a mixture", family.name())
 		}
 		part.mean = o.componentPredictor("mu", part.number, o.mean)
@@ -62,14 +66,16 @@ func (b *builder) inspectMixture(o *response) {
 			}
 		}
 		if b.inspect(&part); k > 0 && part.family.support.isInteger() != o.components[0].family.support.isInteger() {
-			fail(f.at, "a mixture is of counts or of measurements, not of %s and %s", o.components[0].family.name(), part.family.name())
+			fail(f.at, "a mixture cannot combine discrete and continuous families: %s and %s",
+				o.components[0].family.name(), part.family.name())
 		}
 		o.components = append(o.components, &part)
 	}
 	o.column, o.family, o.link = o.components[0].column, o.components[0].family, o.components[0].link
 }
 
-// componentPredictor returns a component's terms of a parameter: those of its number, or else a copy of those of all; nil for none.
+// componentPredictor returns a component's linear predictor for a parameter: its own, or else a copy of the shared one,
+// all. It returns nil if there is neither.
 func (o *response) componentPredictor(name, number string, all *linearPredictor) *linearPredictor {
 	if p := o.componentParams[name+number]; p != nil || all == nil {
 		return p
@@ -79,75 +85,76 @@ func (o *response) componentPredictor(name, number string, all *linearPredictor)
 	return &p
 }
 
-// mixture writes the components of an outcome, and returns the Go of its distribution.
-func (b *builder) mixture(o *response) string {
-	var names, codes []string
+// mixture declares the components of a mixture response and returns its distribution.
+func (b *builder) mixture(o *response) expr {
+	var names []string
 	for _, part := range o.components {
 		part.prefix, names = o.prefix, append(names, "mu"+part.number)
 	}
 	if b.needsOrdering(o) {
-		b.comment("%s is a mixture. The order of its components is that of their levels in the middle of the data.", o.node)
+		b.comment("%s is a mixture. Its intercepts are ordered to prevent label switching.", o.node)
 		b.orderedIntercepts(o, names)
 	}
+	var components []expr
 	for _, part := range o.components {
-		codes = append(codes, b.define(o.prefix+"component"+part.number, "%s", b.familyOf(part, b.emitPredictors(part))))
+		components = append(components,
+			b.define(o.prefix+"component"+part.number, b.familyOf(part, b.emitPredictors(part))))
 	}
 	b.current = o
-	b.comment("Each row is of one of the components, and nobody knows of which.")
-	return fmt.Sprintf("regress.Mixture(%s, %s)", b.mixingWeights(o, names), strings.Join(codes, ", "))
+	b.comment("Each row belongs to one unobserved component, which the likelihood marginalises out.")
+	return call("regress.Mixture", b.mixingWeights(o, names), components)
 }
 
-// needsOrdering reports whether nothing but an order tells the components apart. Without one, chains would each number them in their own way.
+// needsOrdering reports whether the components are exchangeable. Without an ordering constraint, each chain would then
+// label them differently.
 func (b *builder) needsOrdering(o *response) bool {
 	_, ordered := componentsOf(o.familySpec)
 	return ordered && !slices.ContainsFunc(o.components, func(part *response) bool {
 		name := o.prefix + "mu" + part.number + "_Intercept"
-		return part.family != o.family || part.link != o.link || !part.mean.fixed.has(nil) || b.userPrior(name, "b_"+name) != nil
+		return part.family != o.family || part.link != o.link || !part.mean.fixed.has(nil) ||
+			b.userPrior(name, "b_"+name) != nil
 	})
 }
 
-// orderedIntercepts declares the components' slopes, and then their intercepts in one site.
+// orderedIntercepts declares the slopes of all components, and then their intercepts as one ordered vector.
 func (b *builder) orderedIntercepts(o *response, names []string) {
-	var centres []string
+	var shifts []expr
 	width := 0.0
 	for _, part := range o.components {
 		b.current = part
 		p := b.locations(part)[0]
 		b.declareFixedEffects(p, false)
-		centres, width = append(centres, b.centringShift(parameter{name: p.prefix + "Intercept", centre: p.centre})), max(width, p.interceptWidth())
-	}
-	r, name := o.components[0].mean.scale, o.prefix+"Intercept"
-	prior, _ := b.priorOf(parameter{name: name, aliases: []string{"b_" + name}, prior: b.interceptPrior(r, width), description: "the components' levels in the middle of the data, in order", context: "c"})
-	if !isLocationScale(prior) {
-		fail(-1, "the prior of %s is one of %s", name, locationScalePriors)
-	}
-	b.line("c.Plate(%q, %d, model.Coords(%s))", o.prefix+"component", len(names), quoted(names))
-	all := b.define(name, "regress.Intercepts(c, %q, %s, %s, tensor.Stack(0, %s), model.Dims(%q))", name, prior, formatNumber(b.rounded(r.unit)), strings.Join(floating(centres), ", "), o.prefix+"component")
-	for k, part := range o.components {
-		part.mean.summands, part.mean.done = slices.Insert(part.mean.summands, 0, fmt.Sprintf("%s.At(%d)", all, k)), true
-	}
-}
-
-// floating writes zeros as floats.
-func floating(codes []string) []string {
-	for i, code := range codes {
-		if code == "0" {
-			codes[i] = "0.0"
+		var shift expr = floatLiteral(0)
+		if p.centre != nil {
+			shift = b.centringShift(parameter{name: p.prefix + "Intercept", centre: p.centre})
 		}
+		shifts, width = append(shifts, shift), max(width, p.interceptWidth())
 	}
-	return codes
+	scale, name, plate := o.components[0].mean.scale, o.prefix+"Intercept", o.prefix+"component"
+	prior, _ := b.priorOf(parameter{
+		name: name, aliases: []string{"b_" + name}, prior: b.interceptPrior(scale, width),
+		description: "ordered intercepts of the components, with centred predictors", plates: rootContext(),
+	})
+	requireLocationScale(name, prior)
+	b.emit(labelledPlate(rootContext(), plate, names))
+	all := b.define(name, call("regress.OrderedIntercepts", rootContext(), name, prior, b.rounded(scale.unit),
+		call("tensor.Stack", 0, shifts), call("model.Dims", plate)))
+	for k, part := range o.components {
+		part.mean.summands, part.mean.done = slices.Insert(part.mean.summands, 0, expr(method(all, "At", k))), true
+	}
 }
 
-// mixingWeights returns the Go of the distribution that says a row's component. With formulas, theta2 ~ x, these are log odds against the components without one.
-func (b *builder) mixingWeights(o *response, names []string) string {
-	odds, given := slices.Repeat([]string{lifted(0)}, len(names)), 0
+// mixingWeights returns the distribution of a row's component. A formula such as theta2 ~ x models log odds against
+// the components that have no formula.
+func (b *builder) mixingWeights(o *response, names []string) expr {
+	odds, given := slices.Repeat([]expr{lifted(0)}, len(names)), 0
 	for k, part := range o.components {
 		p := o.componentParams["theta"+part.number]
 		if p == nil {
 			continue
 		}
 		if given++; given == len(names) {
-			fail(p.at, "the shares add up to 1: leave the formula of one theta out")
+			fail(p.at, "the mixing weights sum to 1: leave the formula of one theta out")
 		}
 		p.prefix, p.scale = o.prefix+p.name+"_", priorScale{unit: 1, logOdds: true, interceptWidth: 1.5, groupWidth: 1}
 		if !b.bambi {
@@ -157,11 +164,13 @@ func (b *builder) mixingWeights(o *response, names []string) string {
 		odds[k] = b.completePredictor(p)
 	}
 	if given == 0 {
-		b.line("c.Plate(%q, %d, model.Coords(%s))", o.prefix+"component", len(names), quoted(names))
-		return "dist.Categorical(" + b.simplex(o.prefix+"theta", "the components' shares", len(names), fmt.Sprintf(", model.Dims(%q)", o.prefix+"component")) + ")"
+		plate := o.prefix + "component"
+		b.emit(labelledPlate(rootContext(), plate, names))
+		return call("dist.Categorical",
+			b.simplex(o.prefix+"theta", "mixing weights", len(names), call("model.Dims", plate)))
 	}
 	for k := 1; k < len(odds) && o.componentParams["theta1"] != nil; k++ {
-		odds[k] += ".Sub(" + odds[0] + ")"
+		odds[k] = method(odds[k], "Sub", odds[0])
 	}
-	return "regress.Categories(" + strings.Join(odds[1:], ", ") + ")"
+	return call("regress.MultinomialLogit", odds[1:])
 }

@@ -2,6 +2,7 @@ package formula
 
 import (
 	"math"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -17,9 +18,11 @@ type laplace struct{ mode, sd map[string][]float64 }
 func laplaceOf(t *testing.T, text string, data model.Data) laplace {
 	t.Helper()
 	_, b := built(t, text, data)
-	if p := b.current.mean; p != nil && p.value != "" {
-		b.library["*model.Context.Deterministic"] = (*model.Context).Deterministic
-		b.line(`c.Deterministic("eta", %s)`, p.value)
+	if p := b.current.mean; p != nil && p.value != nil {
+		b.emit(&callExpr{
+			name: "Deterministic", receiver: rootContext(), args: toExprs([]any{"eta", p.value}),
+			function: reflect.ValueOf((*model.Context).Deterministic),
+		})
 	}
 	bound := b.bound()
 	m, err := model.FunctionOn(bound.Fields, bound.Function).New(model.F64, "m", bound.Data)

@@ -29,7 +29,7 @@ func densities(t *testing.T, text string, data model.Data, values at) map[string
 		}
 		programs, err := model.Compile(m, model.Options{})
 		if err != nil {
-			t.Fatalf("%v in\n%s", err, strings.Join(b.lines, "\n"))
+			t.Fatalf("%v in\n%s", err, b.source())
 		}
 		return m, programs
 	}
@@ -417,7 +417,7 @@ func TestCentring(t *testing.T) {
 	} {
 		_, b := built(t, text, data)
 		var got []bool
-		for _, line := range b.lines {
+		for line := range strings.Lines(b.source()) {
 			if strings.Contains(line, "c.Vary(") {
 				got = append(got, strings.Contains(line, "Centred"))
 			}

@@ -19,23 +19,23 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// column is a column of the model's data.
+// column is a column of the model frame.
 type column struct {
 	field   dataset.Field
-	data    dataset.Array // as it was given, without the rows that are left out
-	ident   string        // of its field in Go
-	needed  bool          // for predictions of other rows
-	ordered bool          // the order of its levels was asked for
-	trials  string        // the sum that is the number of trials, if the column is part of it and of the outcome too
+	data    dataset.Array // as given, without the dropped rows
+	ident   string        // the name of its struct field in the generated Go
+	needed  bool          // new data must have it for predictions
+	ordered bool          // the user gave the order of its levels
+	trials  string        // the expression for the trials, if it contains both this column and the response
 
-	levels  []string  // of names; nil for numbers
-	numbers []float64 // as the model gets them; of names their places among the levels
+	levels  []string  // nil for a numeric column
+	numbers []float64 // as the model sees them; level indices for a factor
 
-	derive func(model.Data) (dataset.Array, bool) // makes it of other columns, if the data have them; nil for one of the data
+	derive func(model.Data) (dataset.Array, bool) // computes it from other columns; nil unless it is derived
 }
 
-// expr returns the column in Go.
-func (c *column) expr() string { return "d." + c.ident }
+// expr returns the expression that reads the column.
+func (c *column) expr() expr { return columnRef{c} }
 
 func (c *column) partial() bool { return c.field.Kind == dataset.Partial }
 
@@ -47,13 +47,14 @@ func (c *column) rowName(i int) string {
 	return fmt.Sprintf("row %d", i+1)
 }
 
-// modelFrame has the columns of a formula.
+// modelFrame holds the columns that a formula uses, like R's model.frame.
 type modelFrame struct {
-	typeNotes []string // notes on columns whose type is not evident
+	typeNotes []string // on columns whose type was guessed
 	columns   []*column
 	rows      int
-	omitted   string // says which rows were left out, "" for none
-	// stored are the data of an unversioned run, else nil. They have its derived factors too, whose levels may since be sorted in another way.
+	omitted   string // describes the dropped rows; "" if there are none
+	// stored holds the data of an unversioned run, and is otherwise nil. It includes the run's derived factors, whose
+	// levels would now be sorted differently.
 	stored  model.Data
 	dropped *model.DroppedRows
 }
@@ -65,7 +66,7 @@ func (t *modelFrame) column(name string) *column {
 	return nil
 }
 
-// readModelFrame finds the formula's columns in the data. Rows in which one of them has no value are left out, as in R.
+// readModelFrame extracts the formula's columns from the data. As in R, rows with a missing value are dropped.
 func readModelFrame(all columnUses, data model.Data, float tensor.DType) *modelFrame {
 	t := &modelFrame{}
 	var gaps []string
@@ -82,7 +83,7 @@ func readModelFrame(all columnUses, data model.Data, float tensor.DType) *modelF
 			gaps = append(gaps, u.name)
 		}
 		if c.field = fieldOf(u, c.data); c.field.Kind != dataset.Groups {
-			c.data.Spelled = nil // which holds on to the file's text
+			c.data.Spelled = nil // releases the file's text
 		} else if c.data.Spelled != nil {
 			c.data.Spelled = sync.OnceValues(c.data.Spelled)
 		}
@@ -103,7 +104,8 @@ func readModelFrame(all columnUses, data model.Data, float tensor.DType) *modelF
 		fail(-1, "the data have no rows")
 	}
 	if gaps != nil {
-		t.omitted = fmt.Sprintf("%s without a value in %s left out", count(len(keep)-t.rows, "row"), strings.Join(gaps, " or "))
+		t.omitted = fmt.Sprintf("%s without a value in %s left out", count(len(keep)-t.rows, "row"),
+			strings.Join(gaps, " or "))
 		t.dropped = &model.DroppedRows{Count: len(keep) - t.rows, Of: len(keep), Columns: gaps}
 		for _, c := range t.columns {
 			c.data = selectRows(c.data, rows)
@@ -113,7 +115,7 @@ func readModelFrame(all columnUses, data model.Data, float tensor.DType) *modelF
 	return t
 }
 
-// arrayOf returns a column of the data, with NaN or an empty text where a value is missing.
+// arrayOf returns a column of the data, with NaN or "" for missing values.
 func arrayOf(u *columnUse, data model.Data) dataset.Array {
 	x, ok := lookUp(data, u.name)
 	if !ok {
@@ -124,7 +126,7 @@ func arrayOf(u *columnUse, data model.Data) dataset.Array {
 		fail(u.at, "%v", err)
 	}
 	if len(a.Shape) != 1 {
-		fail(u.at, "%s has %d dimensions, and a formula takes columns of a table", u.name, len(a.Shape))
+		fail(u.at, "%s has %d dimensions, but a formula takes columns of a table", u.name, len(a.Shape))
 	}
 	return a
 }
@@ -140,7 +142,8 @@ func toArray(name string, x any) (dataset.Array, error) {
 	return x.(dataset.Array), nil
 }
 
-// lookUp returns the column of a name, or the one that has it in other capitals, or with blanks in the place of _ and dots.
+// lookUp returns the column with the given name, or else the only one that matches when case, spaces, underscores, dots
+// and hyphens are ignored.
 func lookUp(data model.Data, name string) (any, bool) {
 	if x, ok := data[name]; ok {
 		return x, true
@@ -168,7 +171,7 @@ func lookUp(data model.Data, name string) (any, bool) {
 func didYouMean(name string, data model.Data) string {
 	names := slices.Sorted(maps.Keys(data))
 	if near := spelling.Nearest(name, names); near != "" && len(name) > 2 {
-		return fmt.Sprintf(": is %q meant?", near)
+		return fmt.Sprintf(": did you mean %q?", near)
 	}
 	if len(names) == 0 {
 		return ""
@@ -176,7 +179,7 @@ func didYouMean(name string, data model.Data) string {
 	return ": they have " + strings.Join(names[:min(len(names), 12)], ", ")
 }
 
-// markMissing clears the rows in which a column has no value, and reports whether there are any.
+// markMissing clears keep for the rows in which a is missing, and reports whether there are any.
 func markMissing(a dataset.Array, keep []bool) (found bool) {
 	for i := range keep {
 		if a.F64 != nil && math.IsNaN(a.F64[i]) || a.Text != nil && a.Text[i] == "" {
@@ -186,9 +189,10 @@ func markMissing(a dataset.Array, keep []bool) (found bool) {
 	return found
 }
 
-// selectRows returns some rows of a column.
+// selectRows returns the given rows of a column.
 func selectRows(a dataset.Array, rows []int) dataset.Array {
-	a.F64, a.I64, a.Bool, a.Text, a.Called = gather(a.F64, rows), gather(a.I64, rows), gather(a.Bool, rows), gather(a.Text, rows), gather(a.Called, rows)
+	a.F64, a.I64, a.Bool, a.Text, a.Called = gather(a.F64, rows), gather(a.I64, rows), gather(a.Bool, rows),
+		gather(a.Text, rows), gather(a.Called, rows)
 	a.Spelled = spelledRows(a.Spelled, rows)
 	place := a.Place
 	a.Shape, a.Place = []int{len(rows)}, func(i int) string {
@@ -211,7 +215,8 @@ func gather[T any](x []T, rows []int) []T {
 	return out
 }
 
-// fieldOf says what the model gets of a column: names, days or numbers. A run's copy of its data has the field that the data had.
+// fieldOf decides whether the model sees a column as a factor, dates or numbers. A run's copy of its data gets the same
+// field as the original.
 func fieldOf(u *columnUse, a dataset.Array) dataset.Field {
 	f := dataset.Field{Name: u.name, Optional: u.isResponse && !u.needed, Levels: u.levels, Index: u.sharedIndex}
 	texts := a.Text
@@ -223,7 +228,8 @@ func fieldOf(u *columnUse, a dataset.Array) dataset.Field {
 	case u.asFactor == u.count || u.levels != nil || u.sharedIndex != "":
 		f.Kind = dataset.Groups
 	case date && u.asFactor > 0:
-		fail(u.at, "the dates in %s are numbers in one term and names in another: give the table a second column of them", u.name)
+		fail(u.at, "the dates in %s are numeric in one term and a factor in another: add a second copy of the column",
+			u.name)
 	case date:
 		f.Scaling.Date = true
 	case a.Text != nil || a.Groups != nil || a.Bool != nil || a.Words[1] != "" || declaredCategorical(a):
@@ -254,7 +260,8 @@ func areNumbers(texts []string) bool {
 	})
 }
 
-// rejectStrayText fails for a column of many numbers and a few words: it would have a coefficient for each number.
+// rejectStrayText fails for a column of many numbers and a few words, which as a factor would get a coefficient for
+// each number.
 func rejectStrayText(u *columnUse, a dataset.Array) {
 	if a.Categories != nil {
 		return
@@ -273,11 +280,12 @@ func rejectStrayText(u *columnUse, a dataset.Array) {
 	}
 	if len(words) > 0 && len(numbers) > max(manyValues, len(words)) {
 		c := column{data: a}
-		fail(u.at, "%s has numbers, but %q in %s: correct that or leave it empty; factor(%[1]s) takes all as names", u.name, a.Text[first], c.rowName(first))
+		fail(u.at, "%s has numbers, but %q in %s: correct or clear that cell, or write factor(%[1]s)", u.name,
+			a.Text[first], c.rowName(first))
 	}
 }
 
-// bind gives columns their levels and numbers, as the model will get them.
+// bind sets the levels and numbers of columns, as the model will see them.
 func bind(columns []*column, float tensor.DType) {
 	var fields []dataset.Field
 	data := model.Data{}
@@ -286,7 +294,8 @@ func bind(columns []*column, float tensor.DType) {
 	}
 	bound, err := dataset.Bind(fields, data, float)
 	if err != nil {
-		fail(-1, "%s", strings.ReplaceAll(err.Error(), "levels= of the model's field has them all", "--levels has to name them all"))
+		fail(-1, "%s", strings.ReplaceAll(err.Error(), "levels= of the model's field has them all",
+			"--levels has to name them all"))
 	}
 	for i, c := range columns {
 		values := bound.Columns[i].Values()
@@ -294,7 +303,7 @@ func bind(columns []*column, float tensor.DType) {
 	}
 }
 
-// floats returns the numbers of a column that is bound.
+// floats returns the values of a bound column.
 func floats(a dataset.Array) []float64 {
 	if a.F64 != nil {
 		return a.F64

@@ -6,9 +6,10 @@ import (
 	"strings"
 )
 
-// What a reader has to know of a formula's factors to read its coefficients: events, reference levels, and cells without data.
+// What a reader needs to interpret the coefficients: events, reference levels and empty cells.
 
-// noteEvent records what the probability of a binary outcome is of, or the category that the others are compared with.
+// noteEvent records the event whose probability a binary response models, or the reference category of a categorical
+// response.
 func (b *builder) noteEvent(o *response) {
 	switch c := o.column; {
 	case o.family.support == binary && c.levels != nil:
@@ -20,8 +21,8 @@ func (b *builder) noteEvent(o *response) {
 	}
 }
 
-// noteReferences records the reference levels of an effect's treatment contrasts, by column. Where terms differ in them, the later ones are recorded by
-// their coefficients' name.
+// noteReferences records the reference levels of a term's treatment contrasts by column. If a later term uses another
+// reference level, it is recorded under that term's name.
 func (b *builder) noteReferences(e *codedTerm, prefix string) {
 	for _, c := range e.factors {
 		if c.contrast != treatment {
@@ -35,7 +36,7 @@ func (b *builder) noteReferences(e *codedTerm, prefix string) {
 	}
 }
 
-// noteEmptyCells adds a note if no row has a level of an effect's factor, or a combination of the levels of several.
+// noteEmptyCells adds a note if some level, or combination of levels, of a term's factors occurs in no row.
 func (b *builder) noteEmptyCells(e *codedTerm) {
 	var columns []*column
 	var names []string

@@ -9,18 +9,18 @@ import (
 	"unicode"
 )
 
-// node is an expression of a formula: a column, a number, a text, or an operator or function of others.
+// node is a node of a formula's syntax tree: a column, a number, a string, an operator or a call.
 type node struct {
 	op            string // "column", "number", "text", "call", or an operator
-	name          string // of a column or function; the text
+	name          string // of a column or function, or the value of a string
 	value         float64
 	args          []*node
-	key           string // of an argument that is given by its name: df in df = 4
-	at            int    // where it begins, in characters
+	key           string // the name of a named argument: df in df = 4
+	at            int    // offset in the formula, in runes
 	parenthesised bool
 }
 
-// String writes the expression as the output names it.
+// String returns the canonical text of the expression, which is also its name in the output.
 func (n *node) String() string {
 	switch n.op {
 	case "column":
@@ -48,7 +48,7 @@ func (n *node) String() string {
 	return n.args[0].operand() + gap + n.op + gap + n.args[1].operand()
 }
 
-// operand is String with the brackets that it had.
+// operand is String with the expression's original parentheses.
 func (n *node) operand() string {
 	if n.parenthesised {
 		return "(" + n.String() + ")"
@@ -56,10 +56,10 @@ func (n *node) operand() string {
 	return n.String()
 }
 
-// isCall reports whether n is a call of one of some functions.
+// isCall reports whether n is a call of one of the named functions.
 func (n *node) isCall(names ...string) bool { return n.op == "call" && slices.Contains(names, n.name) }
 
-// formulaError is an error at a place of a formula, or at none: -1.
+// formulaError is an error at an offset in the formula; -1 means no position.
 type formulaError struct {
 	at      int
 	message string
@@ -67,17 +67,17 @@ type formulaError struct {
 
 func fail(at int, format string, args ...any) { panic(&formulaError{at, fmt.Sprintf(format, args...)}) }
 
-// parser reads a part of a formula's text, up to the end of text. Mistakes are panics with a *mistake.
+// parser is a recursive-descent parser for text[at:]. It reports errors by panicking with a *formulaError.
 type parser struct {
 	text  []rune
 	at    int
 	depth int
 }
 
-// maxDepth is how many brackets and signs may stand around a term: no formula has as many, and the stack has room for them.
+// maxDepth limits the nesting of parentheses and signs, and with it the use of the stack.
 const maxDepth = 200
 
-// precedence are the operators between two expressions, those that bind least first.
+// precedence lists the binary operators, from the loosest binding to the tightest.
 var precedence = [][]string{{"||", "|"}, {"&"}, {"==", "!=", "<=", ">=", "<", ">"}, {"+", "-"}, {"*", "/"}, {"%in%"}, {":"}}
 
 func (p *parser) space() {
@@ -86,7 +86,7 @@ func (p *parser) space() {
 	}
 }
 
-// accept takes an operator or bracket if it is next.
+// accept consumes an operator or parenthesis if it comes next.
 func (p *parser) accept(text string) bool {
 	p.space()
 	if string(p.text[p.at:min(len(p.text), p.at+len(text))]) != text {
@@ -96,16 +96,16 @@ func (p *parser) accept(text string) bool {
 	return true
 }
 
-// parseAll reads an expression that goes to the end.
+// parseAll parses an expression that must extend to the end of the text.
 func (p *parser) parseAll(hint string) *node {
 	n := p.expression(0)
 	if p.space(); p.at < len(p.text) {
-		fail(p.at, "%q can't stand here: %s", string(p.text[p.at]), hint)
+		fail(p.at, "unexpected %q: %s", string(p.text[p.at]), hint)
 	}
 	return n
 }
 
-// expression reads an expression whose operators bind at least as much as those of a level.
+// expression parses an expression whose operators have at least the given level of precedence.
 func (p *parser) expression(level int) *node {
 	if level == len(precedence) {
 		return p.unary()
@@ -126,7 +126,7 @@ func (p *parser) unary() *node {
 	p.space()
 	at := p.at
 	if p.depth++; p.depth > maxDepth {
-		fail(at, "there are more than %d brackets around this", maxDepth)
+		fail(at, "parentheses are nested more than %d deep", maxDepth)
 	}
 	defer func() { p.depth-- }()
 	if p.accept("-") {
@@ -149,14 +149,14 @@ func (p *parser) primary() *node {
 	case p.accept("("):
 		x := p.expression(0)
 		if !p.accept(")") {
-			fail(p.at, "a ')' is missing for a '(' before")
+			fail(p.at, "a ')' is missing")
 		}
 		x.parenthesised = true
 		return x
 	case c == '`' || c == '"' || c == '\'':
 		end := slices.Index(p.text[at+1:], c)
 		if end < 0 {
-			fail(at, "a second %c is missing", c)
+			fail(at, "the closing %c is missing", c)
 		}
 		p.at += end + 2
 		if c == '`' {
@@ -166,9 +166,9 @@ func (p *parser) primary() *node {
 	case unicode.IsDigit(c) || c == '.' && at+1 < len(p.text) && unicode.IsDigit(p.text[at+1]):
 		return p.number()
 	case c == '.':
-		fail(at, "name the columns in the place of the dot: a + b + c")
+		fail(at, "the dot is not supported; name the columns: a + b + c")
 	case !unicode.IsLetter(c) && c != '_':
-		fail(at, "%q can't stand here: a term is a column, a function of one, or (… | group)", string(c))
+		fail(at, "unexpected %q: a term is a column, a function of one, or (… | group)", string(c))
 	}
 	return p.nameOrCall()
 }
@@ -179,15 +179,16 @@ func (p *parser) number() *node {
 	p.at += len(digits)
 	x, err := strconv.ParseFloat(digits, 64)
 	if err != nil {
-		fail(at, "%s is no number", string(p.text[at:max(p.at, at+1)]))
+		fail(at, "%s is not a number", string(p.text[at:max(p.at, at+1)]))
 	}
 	return &node{op: "number", value: x, at: at}
 }
 
-// nameOrCall reads a column, or a function with its arguments.
+// nameOrCall parses a column name or a function call.
 func (p *parser) nameOrCall() *node {
 	at := p.at
-	for p.at < len(p.text) && (unicode.IsLetter(p.text[p.at]) || unicode.IsDigit(p.text[p.at]) || strings.ContainsRune("_.", p.text[p.at])) {
+	for p.at < len(p.text) && (unicode.IsLetter(p.text[p.at]) || unicode.IsDigit(p.text[p.at]) ||
+		strings.ContainsRune("_.", p.text[p.at])) {
 		p.at++
 	}
 	name := string(p.text[at:p.at])

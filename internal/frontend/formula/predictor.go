@@ -2,18 +2,18 @@ package formula
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
 )
 
-// declareFixedEffects declares the coefficients that all rows share, and the intercept unless thresholds take its place.
+// declareFixedEffects declares the fixed (population-level) effects of a linear predictor. intercept is false if
+// thresholds or ordered intercepts replace its intercept.
 func (b *builder) declareFixedEffects(p *linearPredictor, intercept bool) {
 	effects := b.codeTerms(p.fixed, p)
 	for _, e := range effects {
 		if len(e.sd) == 1 && e.sd[0] == 0 && e.factors == nil && p.fixed.has(nil) {
-			fail(e.at, "%s is %v in all rows, and can't be told from the intercept", e.name, e.mean[0])
+			fail(e.at, "%s is %v in all rows, so it is collinear with the intercept", e.name, e.mean[0])
 		}
 		b.noteEmptyCells(e)
 	}
@@ -21,11 +21,11 @@ func (b *builder) declareFixedEffects(p *linearPredictor, intercept bool) {
 		effects = b.withUnpenalisedPart(effects, p, n)
 	}
 	p.fixedEffects = effects
-	var levels *codedTerm // stands in for the intercept: 0 + g
+	var levels *codedTerm // replaces the intercept, as in 0 + g
 	if !b.bambi {
 		if i := slices.IndexFunc(effects, (*codedTerm).isCellMeans); i >= 0 && !p.fixed.has(nil) {
 			levels = effects[i]
-		} else if !p.fixed.has(nil) { // the terms have to reach the outcome from 0
+		} else if !p.fixed.has(nil) { // the terms must account for the response's mean, too
 			p.scale = priorScale{unit: moments{p.scale.centre, p.scale.unit}.rms()}
 		}
 		b.setScales(effects, levels != nil || p.fixed.has(nil), levels)
@@ -42,11 +42,13 @@ func (b *builder) declareFixedEffects(p *linearPredictor, intercept bool) {
 		return
 	}
 	level := parameter{
-		name: p.prefix + "Intercept", aliases: []string{"b_" + p.prefix + "Intercept"}, description: "the level in the middle of the data", centre: p.centre, intercept: true,
+		name: p.prefix + "Intercept", aliases: []string{"b_" + p.prefix + "Intercept"},
+		description: "intercept, with centred predictors", centre: p.centre, intercept: true,
 		prior: b.interceptPrior(p.scale, p.interceptWidth()),
 	}
-	if b.current.nonlinearParam(p.name) == p { // its prior says what is known of it, as in brms
-		level.aliases, level.description, level.centre = append(level.aliases, strings.TrimSuffix(p.prefix, "_")), "a parameter of the curve", nil
+	if b.current.nonlinearParam(p.name) == p { // as in brms, a nonlinear parameter's prior is not centred
+		level.aliases, level.description, level.centre = append(level.aliases, strings.TrimSuffix(p.prefix, "_")),
+			"nonlinear parameter", nil
 	}
 	if level.centre == nil && p.scale.centre == 0 && b.userPrior(append(level.aliases, level.name)...) == nil {
 		level.intercept = false
@@ -54,53 +56,55 @@ func (b *builder) declareFixedEffects(p *linearPredictor, intercept bool) {
 	p.summands = slices.Insert(p.summands, 0, b.declare(level))
 }
 
-// interceptPrior returns the Go of an intercept's prior.
-func (b *builder) interceptPrior(r priorScale, width float64) string {
-	return fmt.Sprintf("dist.Normal(%s, %s)", formatNumber(b.roundToWidth(r.centre, r.unit)), formatNumber(b.rounded(width)))
+// interceptPrior returns the default prior of an intercept.
+func (b *builder) interceptPrior(s priorScale, width float64) expr {
+	return call("dist.Normal", b.roundToWidth(s.centre, s.unit), b.rounded(width))
 }
 
-// interceptWidth returns the width of the intercept's prior.
+// interceptWidth returns the prior standard deviation of the intercept.
 func (p *linearPredictor) interceptWidth() float64 {
 	return cmp.Or(p.scale.interceptWidth, p.defaultWidth())
 }
 
-// defaultWidth returns the width of a level's prior. By Bambi's rule the slopes' priors widen it by how far the data are from 0.
+// defaultWidth returns the default prior standard deviation of an intercept. Under Bambi's rule, the slopes' priors
+// widen it according to how far the predictors are from 0.
 func (p *linearPredictor) defaultWidth() float64 {
 	return math.Sqrt(float64(priorWidth*priorWidth*p.scale.unit*p.scale.unit) + p.slopeVariance)
 }
 
-// coefficients returns the parameter of an effect, without its prior.
+// coefficients describes the sample site of a term's coefficients, without its prior.
 func (b *builder) coefficients(p *linearPredictor, e *codedTerm) parameter {
 	name := p.prefix + e.name
 	out := parameter{name: name, aliases: []string{"b_" + name, p.prefix + "b"}, description: e.describe()}
-	if o := b.current; o.number != "" && p == o.mean { // of all components
+	if o := b.current; o.number != "" && p == o.mean { // names that cover all components of a mixture
 		out.aliases = append(out.aliases, o.prefix+e.name, o.prefix+"b")
 	}
 	if e.shape() != nil {
-		out.context = e.plates()
+		out.plates = e.plates()
 	}
 	return out
 }
 
-// declareCellMeans declares the coefficients of a factor that stands in for the intercept. Like the intercept's, their default prior is for the centre of the data.
+// declareCellMeans declares the coefficients of a factor that replaces the intercept. Like the intercept's, their
+// default prior applies with centred predictors.
 func (b *builder) declareCellMeans(p *linearPredictor, e *codedTerm) {
 	level, widths := b.coefficients(p, e), make([]float64, len(e.sd))
 	for i := range widths {
 		widths[i] = b.rounded(p.scale.slope(e, i))
 	}
-	level.prior = fmt.Sprintf("dist.Normal(%s, %s)", formatNumber(b.roundToWidth(p.scale.centre, p.scale.unit)), array(widths, e.shape()))
-	if b.current.nonlinearParam(p.name) == p { // the prior of a curve's parameter is that of each level
+	level.prior = call("dist.Normal", b.roundToWidth(p.scale.centre, p.scale.unit), array(widths, e.shape()))
+	if b.current.nonlinearParam(p.name) == p { // a nonlinear parameter's prior applies to each level
 		level.aliases = append(level.aliases, p.prefix+"Intercept", strings.TrimSuffix(p.prefix, "_"))
 	}
 	if b.userPrior(append(level.aliases, level.name)...) == nil {
-		level.intercept, level.centre, level.description = true, p.centre, level.description+", in the middle of the data"
+		level.intercept, level.centre, level.description = true, p.centre, level.description+", with centred predictors"
 	} else {
 		level.unit = p.scale.unit
 	}
 	p.summands = slices.Insert(p.summands, 0, e.contribution(b.declare(level)))
 }
 
-// declareSlopes declares the coefficients of an effect.
+// declareSlopes declares the coefficients of a term.
 func (b *builder) declareSlopes(p *linearPredictor, e *codedTerm) {
 	slope, widths, means := b.coefficients(p, e), make([]float64, len(e.sd)), make([]float64, len(e.sd))
 	asked := b.userPrior(append(slope.aliases, slope.name)...) != nil
@@ -113,48 +117,50 @@ func (b *builder) declareSlopes(p *linearPredictor, e *codedTerm) {
 			p.slopeVariance += float64(width * width * e.mean[i] * e.mean[i])
 		}
 		widths[i], means[i] = b.rounded(width), b.roundToWidth(e.mean[i], e.sd[i]/inflation)
-		slope.unit = min(slope.unit, widths[i]/inflation/priorWidth) // chains start with independent coefficients, which don't cancel
+		slope.unit = min(slope.unit, widths[i]/inflation/priorWidth) // initial values are independent, so do not cancel
 	}
 	if p.scale.bounded { // start with slopes near 0, where every row's mean is as valid as the intercept's
 		slope.unit /= 100
 	}
-	slope.prior = "dist.Normal(0, " + array(widths, e.shape()) + ")"
-	ident := b.declare(slope)
-	p.summands = append(p.summands, e.contribution(ident))
+	slope.prior = call("dist.Normal", 0, array(widths, e.shape()))
+	coefficients := b.declare(slope)
+	p.summands = append(p.summands, e.contribution(coefficients))
 	if slices.Min(means) == 0 && slices.Max(means) == 0 {
 		return
 	}
-	centre := fmt.Sprintf("%s.Mul(%s)", ident, array(means, e.shape()))
+	centre := method(coefficients, "Mul", array(means, e.shape()))
 	if e.shape() != nil {
-		centre += ".Sum()"
+		centre = centre.then("Sum")
 	}
 	p.centre = append(p.centre, centre)
 }
 
-// describe says what an effect's coefficients are.
+// describe says what the term's coefficients mean.
 func (e *codedTerm) describe() string {
 	switch n := len(e.factors) + len(e.covariates); {
 	case e.basis != nil:
-		return "the weights of a basis"
+		return "basis coefficients"
 	case n > 1:
-		return "an interaction"
+		return "interaction"
 	case e.factors == nil:
-		return "the change for 1 more"
+		return "slope"
 	}
 	c := e.factors[0]
 	return map[string]string{
-		treatment: "the difference from " + c.levels[c.reference], sumToZero: "the difference from the mean of all levels",
-		helmert: "a level against those before it", cellMeans: "each level's own",
+		treatment: "difference from " + c.levels[c.reference], sumToZero: "difference from the mean of all levels",
+		helmert: "each level against the earlier ones", cellMeans: "one coefficient per level",
 	}[c.contrast]
 }
 
-// completePredictor declares what else a predictor has, and adds all up. It returns the variable of the sum.
-func (b *builder) completePredictor(p *linearPredictor) string {
+// completePredictor declares the smooths and random effects of a linear predictor, adds its offsets, and returns the
+// sum of all its terms.
+func (b *builder) completePredictor(p *linearPredictor) expr {
 	for _, n := range p.smooths {
-		b.comment("%s: a curve that bends as much as the data ask for.", n)
 		if n.isCall("gp") {
+			b.comment("%s: a Gaussian process, approximated by basis functions.", n)
 			b.declareGP(p, n)
 		} else {
+			b.comment("%s: a penalised spline, whose smoothness is estimated from the data.", n)
 			b.declarePenalisedPart(p, n)
 		}
 	}
@@ -162,87 +168,107 @@ func (b *builder) completePredictor(p *linearPredictor) string {
 		b.declareRandomEffects(p, g)
 	}
 	for _, n := range p.offsets {
-		code := b.number(n)
-		b.compute(code, n)
-		p.summands = append(p.summands, code)
+		offset := b.number(n)
+		b.compute(offset, n)
+		p.summands = append(p.summands, offset)
 	}
-	switch {
-	case p.summands == nil:
-		p.value = lifted(0)
-	case len(p.summands) == 1 && b.idents[p.summands[0]]:
-		p.value = p.summands[0]
-	default:
-		b.line("")
-		p.value = b.define(p.prefix+"eta", "%s", p.summands[0])
-		for _, part := range p.summands[1:] {
-			b.line("%s = %[1]s.Add(%s)", p.value, part)
-		}
-	}
+	p.value = b.sum(p.prefix+"eta", p.summands)
 	return p.value
 }
 
-// maxRandomEffects is how many numbers a group may have of its own.
+// sum returns the sum of some expressions, in a new variable named after hint unless it is 0 or a variable already.
+func (b *builder) sum(hint string, summands []expr) expr {
+	if len(summands) == 0 {
+		return lifted(0)
+	}
+	if v, ok := summands[0].(variable); ok && len(summands) == 1 {
+		return v
+	}
+	b.blankLine()
+	total := b.define(hint, summands[0])
+	for _, x := range summands[1:] {
+		b.update(total, "Add", x)
+	}
+	return total
+}
+
+// maxRandomEffects limits the number of random coefficients per group.
 const maxRandomEffects = 50
 
-// declareRandomEffects declares what differs by group.
+// declareRandomEffects declares the random intercept and slopes of one grouping factor.
 func (b *builder) declareRandomEffects(p *linearPredictor, g randomEffect) {
 	by, options := b.grouping(g)
 	groups := cmp.Or(by.field.Index, by.field.Name)
 	if len(by.levels) < 2 {
-		fail(g.at, "%s is %q in all rows: there are no groups that could differ", groups, by.levels[0])
+		fail(g.at, "%s is %q in all rows: a grouping factor needs at least two levels", groups, by.levels[0])
 	}
-	effects := b.codeTerms(g.terms, p)
-	way, why := map[string]string{"centred": "model.Centred()", "noncentred": "model.Standardised()"}[b.centring], ""
-	if way == "" && b.preferCentred(p, by, effects) {
-		way, why = "model.Centred()", " Groups differ clearly, and are sampled centred."
-	} else if way == "" {
-		why = " Groups may hardly differ: Vary samples them non-centred, as far as their rows say little."
-	}
-	b.comment("What differs by %s.%s", groups, why)
-	parts, widths, first := b.randomCoefficients(p, g, effects)
+	terms := b.codeTerms(g.terms, p)
+	parameterisation, why := b.parameterisation(p, by, terms)
+	b.comment("Random effects by %s.%s", groups, why)
+	coefficients, widths, first := b.randomCoefficients(p, g, terms)
 	name := p.prefix + groups
-	if slices.ContainsFunc(b.summaries, func(t priorSummary) bool { return t.name == "sd_"+name }) { // (1 | g) + (0 + x | g)
+	if slices.ContainsFunc(b.summaries, func(s priorSummary) bool { return s.name == "sd_"+name }) {
+		// (1 | g) + (0 + x | g)
 		name += "_" + first
 	}
 	prior, _ := b.priorOf(parameter{
-		name: "sd_" + name, aliases: []string{"sd"}, prior: "dist.HalfNormal(" + array(widths, []int{len(widths)}) + ")", description: "how much the groups differ", support: positive, context: "c",
+		name: "sd_" + name, aliases: []string{"sd"}, prior: call("dist.HalfNormal", array(widths, []int{len(widths)})),
+		description: "standard deviation of the random effects", support: positive, plates: rootContext(),
 	})
-	if len(parts) > 1 && !g.correlated {
-		options = append(options, "model.Uncorrelated()")
-	} else if len(parts) > 1 {
-		if x := b.lkjConcentration("cor_"+name, "how their effects go together"); x != 1 {
-			options = append(options, "model.LKJ("+formatNumber(x)+")")
+	if len(coefficients) > 1 && !g.correlated {
+		options = append(options, call("model.Uncorrelated"))
+	} else if len(coefficients) > 1 {
+		if x := b.lkjConcentration("cor_"+name, "correlations of the random effects"); x != 1 {
+			options = append(options, call("model.LKJ", x))
 		}
 	}
-	if way != "" {
-		options = append(options, way)
+	if parameterisation != nil {
+		options = append(options, parameterisation)
 	}
 	if name != groups {
-		options = append(options, fmt.Sprintf("model.Called(%q)", name))
+		options = append(options, call("model.Called", name))
 	}
-	p.summands = append(p.summands, b.define("by "+name, "c.Vary(%s, %s, %s)", by.expr(), prior, strings.Join(append(parts, options...), ", ")))
+	effects := b.define("by "+name, method(rootContext(), "Vary", by.expr(), prior, coefficients, options))
+	p.summands = append(p.summands, effects)
 }
 
-// randomCoefficients returns the Go of the numbers that each group has of its own, the widths of the priors of their standard deviations, and the first one's name.
-func (b *builder) randomCoefficients(p *linearPredictor, g randomEffect, effects []*codedTerm) (parts []string, widths []float64, first string) {
+// parameterisation returns the option of Context.Vary that selects the centred or non-centred parameterisation, or
+// nil for Vary's default. why explains a choice that was made from the data.
+func (b *builder) parameterisation(p *linearPredictor, by *column, terms []*codedTerm) (option expr, why string) {
+	switch {
+	case b.centring == "centred":
+		return call("model.Centred"), ""
+	case b.centring == "noncentred":
+		return call("model.Standardised"), ""
+	case b.preferCentred(p, by, terms):
+		return call("model.Centred"), " The groups clearly differ, so the parameterisation is centred."
+	}
+	return nil, " The groups may barely differ, so Vary non-centres those with little data."
+}
+
+// randomCoefficients returns the random intercept and slopes as options of Context.Vary, the scales of the priors of
+// their standard deviations, and the name of the first.
+func (b *builder) randomCoefficients(p *linearPredictor, g randomEffect, effects []*codedTerm) (parts []expr, widths []float64, first string) {
 	if g.terms.has(nil) {
-		parts, widths, first = []string{"model.Level()"}, []float64{b.rounded(cmp.Or(p.scale.groupWidth, p.defaultWidth()))}, "Intercept"
+		parts, widths, first = []expr{call("model.Level")},
+			[]float64{b.rounded(cmp.Or(p.scale.groupWidth, p.defaultWidth()))}, "Intercept"
 	}
 	if !b.bambi {
 		b.setScales(effects, g.terms.has(nil), nil)
 	}
 	for _, e := range effects {
 		if first = cmp.Or(first, e.name); len(parts)+len(e.sd) > maxRandomEffects {
-			fail(e.at, "%s has %d coefficients for each group: for a column of groups write (1 | a:b)", e.name, len(e.sd))
+			fail(e.at, "%s has %d coefficients for each group: for nested groups write (1 | a:b)", e.name, len(e.sd))
 		}
 		for cell, sd := range e.sd {
-			parts = append(parts, fmt.Sprintf("model.Slope(%q, %s)", e.label(cell), e.designColumn(cell)))
+			parts = append(parts, call("model.Slope", e.label(cell), e.designColumn(cell)))
 			if b.bambi {
 				widths = append(widths, b.rounded(cmp.Or(p.scale.groupWidth, priorWidth*p.scale.unit)/cmp.Or(sd, 1)))
 				continue
 			}
 			width := p.scale.slope(e, cell)
-			if widths = append(widths, b.rounded(width)); g.terms.has(nil) { // a group's intercept is where its columns are 0, which may be far from the data
+			if widths = append(widths, b.rounded(width)); g.terms.has(nil) {
+				// the random intercept applies at 0, perhaps far from the data
 				widths[0] = b.rounded(moments{width * e.mean[cell], widths[0]}.rms())
 			}
 		}
@@ -250,16 +276,17 @@ func (b *builder) randomCoefficients(p *linearPredictor, g randomEffect, effects
 	return parts, widths, first
 }
 
-// grouping returns the column of a term's groups, and for mm() the Go of the others that a row is in.
-func (b *builder) grouping(g randomEffect) (by *column, options []string) {
+// grouping returns the grouping factor of a random effect. For a multi-membership term, mm(), it also returns the
+// options that add the other memberships.
+func (b *builder) grouping(g randomEffect) (by *column, options []expr) {
 	if !g.by[0].isCall("mm") {
 		return b.groupingFactor(g.by...), nil
 	}
 	members, named := g.by[0].split("weights")
-	shares := slices.Repeat([]string{formatNumber(1 / float64(len(members)))}, len(members))
+	shares := slices.Repeat([]expr{numberLiteral(1 / float64(len(members)))}, len(members))
 	if w := named["weights"]; w != nil {
 		if len(w.elements()) != len(members) {
-			fail(w.at, "mm() has %d columns of groups: want as many weights, cbind(…)", len(members))
+			fail(w.at, "mm() has %d grouping columns and needs as many weights: cbind(…)", len(members))
 		}
 		total := w.elements()[0]
 		for _, n := range w.elements()[1:] {
@@ -272,7 +299,7 @@ func (b *builder) grouping(g randomEffect) (by *column, options []string) {
 		}
 	}
 	for i, m := range members[1:] {
-		options = append(options, fmt.Sprintf("model.AlsoIn(%s, %s)", b.groupingFactor(m).expr(), shares[i+1]))
+		options = append(options, call("model.AlsoIn", b.groupingFactor(m).expr(), shares[i+1]))
 	}
 	return b.groupingFactor(members[0]), options
 }

@@ -13,46 +13,53 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// priorWidth is the width of a default prior in standard deviations of the outcome, as in rstanarm and Bambi.
+// priorWidth is the width of a default prior in standard deviations of the response, as in rstanarm and Bambi.
 const priorWidth = 2.5
 
-// priorScale say how wide the priors of a predictor are.
+// priorScale determines the default priors of a linear predictor.
 type priorScale struct {
-	centre, unit float64 // the predictor's typical value, and its scale
-	bounded      bool    // the link lets the mean leave the family's range, as the identity does for a probability
+	centre, unit float64 // the linear predictor's typical value and its scale
+	bounded      bool    // the link can take the mean out of its range, as the identity can a probability
 
-	// The rest is for Bambi's priors. odds are its rules for log odds: 1 for a difference, and for a standard deviation of a column.
+	// The other fields are for Bambi's priors. logOdds selects its rule for log odds: a prior standard deviation of 1
+	// for a contrast, and for one standard deviation of a covariate.
 	logOdds bool
-	// interceptWidth is the width of the intercept's prior, and groups that of the standard deviation of groups' own. 0: as wide as the slopes make them.
+	// interceptWidth and groupWidth are the scales of the priors of the intercept and of the random effects' standard
+	// deviations. 0 selects defaultWidth.
 	interceptWidth, groupWidth float64
 }
 
-// slope returns the width of the autoscaled prior of an effect's coefficient. That of a column without data is as wide as the outcome.
+// slope returns the autoscaled prior standard deviation of one coefficient of a term. A column without data gets the
+// width of the response.
 func (r priorScale) slope(e *codedTerm, cell int) float64 {
 	return priorWidth * r.unit * e.inflation[cell] / cmp.Or(e.scale[cell], 1)
 }
 
-// parameter is one that is to be declared.
+// parameter describes a sample site that is about to be declared.
 type parameter struct {
 	name        string
-	aliases     []string // other names that a prior may be asked for by, the nearest first
-	prior       string   // its Go, unless another is asked for
+	aliases     []string // other names under which the user may set its prior, the most specific first
+	prior       expr     // the default
 	description string
 	support     support
-	context     string  // the Go of its plates, "" for none
-	unit        float64 // its size, 0 for about 1
+	plates      expr    // the context with its plates; nil for a scalar
+	options     []expr  // site options
+	unit        float64 // its order of magnitude; 0 means about 1
 
-	intercept bool     // its prior is for the middle of the data
-	centre    []string // the Go of the other terms there
-	threshold bool     // which are taken from it, not added
-	sorted    int      // for thresholds: how many
-	dims      string
+	intercept bool   // the prior applies with all predictors at their means
+	centre    []expr // what the other terms contribute there
+	threshold bool   // those contributions are subtracted, not added
+	sorted    int    // the number of ordered thresholds; 0 for other parameters
 }
 
-// priorSummary is a prior as drey check tells it.
-type priorSummary struct{ name, prior, description, code string }
+// priorSummary is a prior as drey check reports it.
+type priorSummary struct {
+	name, prior, description string
+	distribution             expr // nil if no interval is reported
+}
 
-// userPrior returns the prior that was asked for by the first of some names, nil for none. The last one that is given counts.
+// userPrior returns the user's prior for the first of the names that has one, or nil. Among several priors for one
+// name, the last wins.
 func (b *builder) userPrior(names ...string) *node {
 	var found *node
 	for _, name := range names {
@@ -67,68 +74,86 @@ func (b *builder) userPrior(names ...string) *node {
 	return found
 }
 
-// priorOf returns the Go of a parameter's prior; fixed says that it is that of a number, which the parameter is.
-func (b *builder) priorOf(p parameter) (code string, fixed bool) {
-	if slices.ContainsFunc(b.summaries, func(t priorSummary) bool { return t.name == p.name }) {
-		fail(-1, "two parameters would be called %s: leave one of the terms out, or give its column another name", p.name)
+// priorOf returns the prior of a parameter: the user's if there is one, otherwise the default. If the user has fixed
+// the parameter with constant(), it returns that value and fixed is true.
+func (b *builder) priorOf(p parameter) (prior expr, fixed bool) {
+	if slices.ContainsFunc(b.summaries, func(s priorSummary) bool { return s.name == p.name }) {
+		fail(-1, "two parameters would be called %s: remove one of the terms or rename its column", p.name)
 	}
-	code, text := p.prior, ""
+	prior = p.prior
 	if n := b.userPrior(append([]string{p.name}, p.aliases...)...); n != nil && n.isCall("constant") {
 		x := n.soleArgument().constant()
-		if p.context != "" || p.sorted > 0 || !p.support.contains(x) {
-			fail(n.at, "%s can't be fixed at %v: it has to be a single parameter, and %s", p.name, x, p.support)
+		if p.plates != nil || p.sorted > 0 || !p.support.contains(x) {
+			fail(n.at, "%s can't be fixed at %v: it must be %s", p.name, x,
+				strings.TrimSpace("a scalar "+string(p.support)))
 		}
-		b.summaries = append(b.summaries, priorSummary{p.name, formatNumber(x), p.description, ""})
+		b.summaries = append(b.summaries, priorSummary{p.name, formatNumber(x), p.description, nil})
 		return lifted(x), true
 	} else if n != nil {
-		code = b.distribution(n, p.support)
+		prior = b.distribution(n, p.support)
 	}
-	text = strings.NewReplacer("dist.", "", "[]float64{", "[", "}", "]", "tensor.Lift(", "(", "nil", "∞").Replace(code)
-	if i := strings.Index(text, ").Reshape"); i >= 0 {
-		text = strings.Replace(text[:i], "([", "[", 1) + ")"
-	}
-	if rest, ok := strings.CutPrefix(text, "Folded(StudentT(4, 0, "); ok {
-		text = "HalfStudentT(4, " + strings.TrimSuffix(rest, ")")
-	}
-	b.summaries = append(b.summaries, priorSummary{p.name, text, p.description, code})
-	return code, false
+	b.summaries = append(b.summaries, priorSummary{p.name, priorText(prior), p.description, prior})
+	return prior, false
 }
 
-// declare writes the site of a parameter, and returns its variable.
-func (b *builder) declare(p parameter) string {
+// priorText formats a prior for people: Normal(0, [2.5, 5]). Arrays are flattened.
+func priorText(e expr) string {
+	c, ok := e.(*callExpr)
+	if !ok {
+		return strings.NewReplacer("[]float64{", "[", "}", "]", "nil", "∞").Replace(e.String())
+	}
+	switch c.name {
+	case "Reshape", "tensor.Lift":
+		return priorText(c.operands()[0])
+	case "dist.Folded": // see halfT
+		t := c.args[0].(*callExpr)
+		return fmt.Sprintf("HalfStudentT(%s, %s)", t.args[0], t.args[2])
+	}
+	return strings.TrimPrefix(c.name, "dist.") + "(" + joinExprs(c.args, priorText) + ")"
+}
+
+// halfT returns a half Student t distribution.
+func halfT(df, scale float64) expr { return call("dist.Folded", call("dist.StudentT", df, 0, scale)) }
+
+// declare emits the sample site of a parameter and returns its variable.
+func (b *builder) declare(p parameter) expr {
 	prior, fixed := b.priorOf(p)
-	context := "c"
-	if p.context != "" {
-		context = p.context
-	}
-	if p.sorted > 0 && !isLocationScale(prior) {
-		fail(-1, "the prior of %s is one of %s", p.name, locationScalePriors)
-	}
-	shifted := p.intercept && isLocationScale(prior)
+	context := cmp.Or(p.plates, expr(rootContext()))
+	centred := p.intercept && isLocationScale(prior)
 	if p.sorted > 0 {
-		prior = fmt.Sprintf("dist.Sorted(%s, %d)", prior, p.sorted)
+		requireLocationScale(p.name, prior)
+		prior = call("dist.Sorted", prior, p.sorted)
 	}
-	const small, large = 0.1, 1000 // chains start between -2 and 2, and find their way from there to what is of such a size
+	const small, large = 0.1, 1000 // chains start in (-2, 2), from where they reach parameters of these sizes
 	switch {
 	case fixed:
-		return b.define(p.name, "%s", prior)
-	case shifted:
-		return b.define(p.name, "regress.Intercept(%s, %q, %s, %s%s)", context, p.name, prior, b.centringShift(p), p.dims)
+		return b.define(p.name, prior)
+	case centred:
+		return b.define(p.name, call("regress.Intercept", context, p.name, prior, b.centringShift(p), p.options))
 	case p.unit != 0 && (p.unit < small || p.unit > large):
-		return b.define(p.name, "regress.InUnits(%s, %q, %s, 1e%d)", context, p.name, prior, exponent(p.unit))
+		return b.define(p.name, call("regress.SampleRescaled", context, p.name, prior, powerOfTen(exponent(p.unit))))
 	}
-	return b.define(p.name, "%s.Sample(%q, %s%s)", context, p.name, prior, p.dims)
+	return b.define(p.name, method(context, "Sample", p.name, prior, p.options))
 }
 
 const locationScalePriors = "Normal, StudentT, Cauchy, Laplace, Logistic"
 
-// isLocationScale reports whether the Go of a prior is that of one with a location and a scale.
-func isLocationScale(prior string) bool {
-	return slices.ContainsFunc(strings.Split(locationScalePriors, ", "), func(name string) bool { return strings.HasPrefix(prior, "dist."+name+"(") })
+// isLocationScale reports whether a prior belongs to a location-scale family.
+func isLocationScale(prior expr) bool {
+	return slices.ContainsFunc(strings.Split(locationScalePriors, ", "), func(name string) bool {
+		return asCall(prior, "dist."+name) != nil
+	})
 }
 
-// simplex declares so many shares of a whole, and returns their variable. Their prior is Dirichlet's, with one concentration for all or one for each.
-func (b *builder) simplex(name, about string, n int, dims string) string {
+func requireLocationScale(name string, prior expr) {
+	if !isLocationScale(prior) {
+		fail(-1, "the prior of %s must be one of %s", name, locationScalePriors)
+	}
+}
+
+// simplex declares a simplex of size n and returns its variable. Its prior is a Dirichlet distribution with one
+// concentration for all elements or one for each.
+func (b *builder) simplex(name, about string, n int, options ...expr) expr {
 	weights, text := slices.Repeat([]float64{1}, n), "Dirichlet(1)"
 	if asked := b.userPrior(name); asked != nil {
 		args := asked.args
@@ -136,69 +161,90 @@ func (b *builder) simplex(name, about string, n int, dims string) string {
 			args = args[0].elements()
 		}
 		if !strings.EqualFold(asked.name, "dirichlet") || len(args) != 1 && len(args) != n || slices.ContainsFunc(args, func(a *node) bool { return !(a.constant() > 0) }) {
-			fail(asked.at, "the prior of %s is Dirichlet(x), with 1 or %d numbers above 0", name, n)
+			fail(asked.at, "the prior of %s must be Dirichlet(x), with 1 or %d numbers above 0", name, n)
 		}
 		for i := range weights {
 			weights[i] = args[i%len(args)].constant()
 		}
 		text = asked.String()
 	}
-	b.summaries = append(b.summaries, priorSummary{name, text, about, ""})
-	return b.define(name, "c.Sample(%q, dist.Dirichlet(%s)%s)", name, slice(weights), dims)
+	b.summaries = append(b.summaries, priorSummary{name, text, about, nil})
+	return b.define(name, method(rootContext(), "Sample", name, call("dist.Dirichlet", weights), options))
 }
 
-// centringShift returns the Go of what the other terms add to an intercept in the middle of the data.
-func (b *builder) centringShift(p parameter) string {
+// centringShift returns what the other terms add to an intercept when all predictors are at their means.
+func (b *builder) centringShift(p parameter) expr {
 	if p.centre == nil {
-		return "0"
+		return numberLiteral(0)
 	}
-	code := p.centre[0]
+	shift := p.centre[0]
 	if len(p.centre) > 1 {
-		code = b.define(strings.TrimSuffix(p.name, "Intercept")+" middle", "%s // the terms in the middle of the data", code)
-		for _, part := range p.centre[1:] {
-			b.line("%s = %[1]s.Add(%s)", code, part)
+		total := b.define(strings.TrimSuffix(p.name, "Intercept")+" middle", shift)
+		b.body[len(b.body)-1].comment = "the terms at the means of the predictors"
+		for _, x := range p.centre[1:] {
+			b.update(total, "Add", x)
 		}
+		shift = total
 	}
 	if p.threshold {
-		code += ".Neg()"
+		return method(shift, "Neg")
 	}
-	return code
+	return shift
 }
 
-// priorFamilies are the distributions that a prior may name, with their numbers.
+// centralInterval describes the central 90 % interval of a prior, or returns "" if its quantiles are unknown.
+func centralInterval(prior expr) string {
+	if prior == nil {
+		return ""
+	}
+	q := quantiles(prior, 0.05, 0.95)
+	if q == nil {
+		return ""
+	}
+	short := func(x float64) string {
+		return formatNumber(significantDigits(2).roundToWidth(x, min(math.Abs(x), q[1]-q[0])))
+	}
+	return fmt.Sprintf("; 90 %% from %s to %s", short(q[0]), short(q[1]))
+}
+
+// priorFamilies lists the distributions that a prior may name, with their parameters.
 var priorFamilies = []struct{ name, takes string }{
-	{"Normal", "mean, sd"}, {"StudentT", "df, mean, scale"}, {"Cauchy", "median, scale"}, {"Laplace", "mean, scale"}, {"Logistic", "mean, scale"},
-	{"HalfNormal", "sd"}, {"HalfStudentT", "df, scale"}, {"HalfCauchy", "scale"}, {"Exponential", "rate"}, {"Gamma", "shape, rate"},
-	{"InverseGamma", "shape, scale"}, {"LogNormal", "mean, sd"}, {"Weibull", "scale, shape"}, {"Uniform", "low, high"}, {"Beta", "a, b"},
+	{"Normal", "mean, sd"}, {"StudentT", "df, mean, scale"}, {"Cauchy", "median, scale"}, {"Laplace", "mean, scale"},
+	{"Logistic", "mean, scale"},
+	{"HalfNormal", "sd"}, {"HalfStudentT", "df, scale"}, {"HalfCauchy", "scale"}, {"Exponential", "rate"},
+	{"Gamma", "shape, rate"},
+	{"InverseGamma", "shape, scale"}, {"LogNormal", "mean, sd"}, {"Weibull", "scale, shape"}, {"Uniform", "low, high"},
+	{"Beta", "a, b"},
 }
 
-// distribution returns the Go of a prior that was asked for. What the parameter can't be is cut off, as in brms.
-func (b *builder) distribution(n *node, takes support) string {
-	name := strings.NewReplacer("_", "", "inv_", "inverse", "double_exponential", "laplace").Replace(strings.ToLower(n.name))
+// distribution compiles a prior given by the user. As in brms, it is truncated to the parameter's support.
+func (b *builder) distribution(n *node, takes support) expr {
+	name := strings.NewReplacer("_", "", "inv_", "inverse", "double_exponential",
+		"laplace").Replace(strings.ToLower(n.name))
 	var names []string
 	for _, f := range priorFamilies {
 		if names = append(names, f.name); n.op != "call" || !strings.EqualFold(f.name, name) {
 			continue
 		}
 		if len(n.args) != strings.Count(f.takes, ",")+1 || slices.ContainsFunc(n.args, func(a *node) bool { return a.key != "" }) {
-			fail(n.at, "%s takes %s, without names: %[1]s(%[3]s)", f.name, count(strings.Count(f.takes, ",")+1, "number"), f.takes)
+			fail(n.at, "%s takes %s, without names: %[1]s(%[3]s)", f.name, count(strings.Count(f.takes, ",")+1, "number"),
+				f.takes)
 		}
-		var args []string
-		for _, a := range n.args {
-			args = append(args, formatNumber(a.constant()))
-		}
-		code := fmt.Sprintf("dist.%s(%s)", f.name, strings.Join(args, ", "))
 		if f.name == "HalfStudentT" {
-			code = fmt.Sprintf("dist.Folded(dist.StudentT(%s, 0, %s))", args[0], args[1])
+			return truncateToSupport(halfT(n.args[0].constant(), n.args[1].constant()), n, takes)
 		}
-		return b.truncateToSupport(code, n, takes)
+		var args []expr
+		for _, a := range n.args {
+			args = append(args, numberLiteral(a.constant()))
+		}
+		return truncateToSupport(call("dist."+f.name, args), n, takes)
 	}
-	fail(n.at, "%s is no prior: there are %s, and constant(x)", n, strings.Join(names, ", "))
-	return ""
+	fail(n.at, "unknown prior %s: the priors are %s, and constant(x)", n, strings.Join(names, ", "))
+	return nil
 }
 
-// truncateToSupport returns a distribution without what a parameter can't be.
-func (b *builder) truncateToSupport(code string, n *node, takes support) string {
+// truncateToSupport truncates a prior that extends beyond a support. n is its source, for errors.
+func truncateToSupport(prior expr, n *node, takes support) expr {
 	defer func() {
 		if r := recover(); r != nil {
 			if e, ok := r.(*tensor.Error); ok {
@@ -207,39 +253,39 @@ func (b *builder) truncateToSupport(code string, n *node, takes support) string 
 			panic(r)
 		}
 	}()
-	d := (&scope{library: b.library}).value(expressionOf(code)).(dist.Distribution)
+	d := prior.eval(&scope{}).(dist.Distribution)
 	reaches := func(x float64) bool {
 		in, _ := tensor.Static(eval.Constant(func(t tensor.Value) tensor.Value { return d.Support().Check(tensor.In(t, x)).Float() }))
 		return in[0] != 0
 	}
 	const beside = 1e-9
-	switch {
-	case takes == positive && strings.HasPrefix(code, "dist.Normal(0, "):
-		return strings.Replace(code, "Normal(0, ", "HalfNormal(", 1)
+	switch normal := asCall(prior, "dist.Normal"); {
+	case takes == positive && normal != nil && normal.args[0] == numberLiteral(0):
+		return call("dist.HalfNormal", normal.args[1])
 	case takes == positive && reaches(-beside):
-		return fmt.Sprintf("dist.Truncated(%s, 0, nil)", code)
+		return call("dist.Truncated", prior, 0, nil)
 	case takes == aboveOne && reaches(1-beside):
-		return fmt.Sprintf("dist.Truncated(%s, 1, nil)", code)
+		return call("dist.Truncated", prior, 1, nil)
 	case takes == proportion && (reaches(-beside) || reaches(1+beside)):
-		return fmt.Sprintf("dist.Truncated(%s, 0, 1)", code)
+		return call("dist.Truncated", prior, 0, 1)
 	}
-	return code
+	return prior
 }
 
-// lkjConcentration returns that of the prior of correlations.
+// lkjConcentration returns the concentration of the LKJ prior of a correlation matrix.
 func (b *builder) lkjConcentration(name, about string) float64 {
 	x := 1.0
 	if n := b.userPrior(name, "cor"); n != nil {
 		if !strings.EqualFold(n.name, "lkj") || n.op != "call" || !(n.soleArgument().constant() > 0) {
-			fail(n.at, "the prior of %s is LKJ(x), with x above 0", name)
+			fail(n.at, "the prior of %s must be LKJ(x), with x above 0", name)
 		}
 		x = n.soleArgument().constant()
 	}
-	b.summaries = append(b.summaries, priorSummary{name, "LKJ(" + formatNumber(x) + ")", about, ""})
+	b.summaries = append(b.summaries, priorSummary{name, "LKJ(" + formatNumber(x) + ")", about, nil})
 	return x
 }
 
-// rejectUnusedPriors fails for a prior of what the model doesn't have.
+// rejectUnusedPriors fails if the user gave a prior for a parameter that the model lacks.
 func (b *builder) rejectUnusedPriors() {
 	var names []string
 	for _, t := range b.summaries {
@@ -250,24 +296,24 @@ func (b *builder) rejectUnusedPriors() {
 			continue
 		}
 		if near := spelling.Nearest(a.name, names); near != "" && near != a.name && len(a.name) > 2 {
-			fail(a.at, "there is no parameter %s that a prior could be for: is %s meant?", a.name, near)
+			fail(a.at, "the model has no parameter %s to set a prior for: did you mean %s?", a.name, near)
 		}
-		fail(a.at, "there is no parameter %s that a prior could be for: there are %s", a.name, strings.Join(names, ", "))
+		fail(a.at, "the model has no parameter %s to set a prior for: it has %s", a.name, strings.Join(names, ", "))
 	}
 }
 
-// describePriors says the families and the priors, a line each.
+// describePriors returns one line for each response's family and one for each prior.
 func (b *builder) describePriors() []string {
 	lines := slices.Clone(b.descriptions)
 	for _, t := range b.summaries {
-		lines = append(lines, fmt.Sprintf("%s ~ %s: %s%s", t.name, t.prior, t.description, b.centralInterval(t.code)))
+		lines = append(lines, fmt.Sprintf("%s ~ %s: %s%s", t.name, t.prior, t.description, centralInterval(t.distribution)))
 	}
 	return lines
 }
 
-// quantiles returns some of a prior; nil where it has several numbers, or no quantile function.
-func (b *builder) quantiles(code string, probabilities ...float64) []float64 {
-	d := (&scope{library: b.library}).value(expressionOf(code)).(dist.Distribution)
+// quantiles returns quantiles of a prior, or nil if it is not scalar or has no quantile function.
+func quantiles(prior expr, probabilities ...float64) []float64 {
+	d := prior.eval(&scope{}).(dist.Distribution)
 	inverse, ok := d.(dist.ICDF)
 	if !ok || len(d.Batch()) > 0 {
 		return nil
@@ -277,17 +323,4 @@ func (b *builder) quantiles(code string, probabilities ...float64) []float64 {
 		return nil
 	}
 	return q
-}
-
-// centralInterval says where most of a prior lies; "" where it has no quantiles.
-func (b *builder) centralInterval(code string) string {
-	if code == "" {
-		return ""
-	}
-	q := b.quantiles(code, 0.05, 0.95)
-	if q == nil {
-		return ""
-	}
-	short := program{digits: 2}
-	return fmt.Sprintf("; 90 %% from %s to %s", formatNumber(short.roundToWidth(q[0], min(math.Abs(q[0]), q[1]-q[0]))), formatNumber(short.roundToWidth(q[1], min(math.Abs(q[1]), q[1]-q[0]))))
 }

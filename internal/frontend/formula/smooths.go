@@ -2,26 +2,27 @@ package formula
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 )
 
-// smooth is s(x) or t2(x, z).
+// smooth is a penalised spline, s(x) or t2(x, z). In its mixed-model form (Wood 2017, section 5.8), the null space of
+// the penalty becomes fixed effects and the rest becomes normal coefficients with an unknown standard deviation.
 type smooth struct {
 	covariates []*node
-	by         []factor // the factor whose levels have a curve each, if any
-	byNumeric  *node    // the number that the curve is multiplied by, nil for none
+	by         []factor // a factor whose levels each get a curve, if any
+	byNumeric  *node    // a covariate that multiplies the curve, or nil
 	k          int
 }
 
-// smooth reads one. As in mgcv, by is a factor or a number.
+// smooth interprets a call of s() or t2(). As in mgcv, the by variable is a factor or numeric.
 func (b *builder) smooth(n *node) smooth {
 	of, named := n.split("k", "by")
 	if len(of) > 2 {
 		fail(n.at, "%s() takes one column or two", n.name)
 	}
-	s := smooth{covariates: of, k: named.integer("k", []int{10, 5}[len(of)-1], 4, maxBasisSize/len(of)/len(of))} // as mgcv has them
+	// mgcv's defaults
+	s := smooth{covariates: of, k: named.integer("k", []int{10, 5}[len(of)-1], 4, maxBasisSize/len(of)/len(of))}
 	if g := named["by"]; g != nil && b.unversioned {
 		s.by = []factor{{b.fixedLevels(g), g.name, cellMeans, 0}}
 	} else if g != nil {
@@ -34,12 +35,13 @@ func (b *builder) smooth(n *node) smooth {
 	return s
 }
 
-// smoothTerm returns the effect that is the product of some factors with the smooth's by.
+// smoothTerm returns the term that multiplies some covariates with the smooth's by variable.
 func (b *builder) smoothTerm(s smooth, at int, factors ...covariate) *codedTerm {
 	e := &codedTerm{factors: s.by, at: at}
 	if s.byNumeric != nil {
-		code := b.number(s.byNumeric)
-		factors = append(slices.Clone(factors), covariate{name: s.byNumeric.String(), code: code, values: b.compute(code, s.byNumeric)})
+		by := b.number(s.byNumeric)
+		factors = append(slices.Clone(factors),
+			covariate{name: s.byNumeric.String(), expr: by, values: b.compute(by, s.byNumeric)})
 	}
 	var names []string
 	for _, f := range factors {
@@ -53,8 +55,8 @@ func (b *builder) smoothTerm(s smooth, at int, factors ...covariate) *codedTerm 
 	return e
 }
 
-// withUnpenalisedPart adds the slopes of a smooth to some effects, unless the formula has them: its penalty leaves straight lines free. A curve that multiplies a
-// number is not centred, so that number has a coefficient too.
+// withUnpenalisedPart appends the linear part of a smooth, which its penalty leaves free, unless the formula already
+// has those terms. A smooth with a numeric by variable is not centred, so that variable gets a coefficient too.
 func (b *builder) withUnpenalisedPart(effects []*codedTerm, p *linearPredictor, n *node) []*codedTerm {
 	if n.isCall("gp") {
 		return effects
@@ -86,23 +88,26 @@ func (b *builder) withUnpenalisedPart(effects []*codedTerm, p *linearPredictor, 
 	return effects
 }
 
-// centred returns a column of a smooth less its mean.
-func (b *builder) centred(x, of *node) covariate {
-	code, sorted := b.sortedValues(x, of, 4)
+// centred returns a covariate of a smooth minus its mean.
+func (b *builder) centred(x, in *node) covariate {
+	e, sorted := b.sortedValues(x, in, 4)
 	m := momentsOf(sorted)
-	code += ".Sub(" + formatNumber(b.roundToWidth(m.mean, m.sd)) + ")"
-	return covariate{name: x.String(), code: code, values: b.compute(code, x)}
+	e = method(e, "Sub", b.roundToWidth(m.mean, m.sd))
+	return covariate{name: x.String(), expr: e, values: b.compute(e, x)}
 }
 
-// declarePenalisedPart declares the rest of a smooth. That of two columns has a part for the bends along each, for how these change along the other, and for both.
+// declarePenalisedPart declares the penalised part of a smooth. A tensor product of two covariates has five components:
+// a smooth of each, each smooth times the other covariate, and the product of both smooths.
 func (b *builder) declarePenalisedPart(p *linearPredictor, n *node) {
 	s := b.smooth(n)
 	of, k := s.covariates, s.k
 	var bases, lines []covariate
 	for _, x := range of {
-		code, sorted := b.sortedValues(x, n, 4)
-		bases = append(bases, b.basis("s("+x.String()+")", fmt.Sprintf("regress.Smooth(%s, %s, %s, %d)", code, formatNumber(sorted[0]), formatNumber(sorted[len(sorted)-1]), k), n))
-		lines = append(lines, covariate{name: x.String(), code: b.number(&node{op: "call", name: "scale", args: []*node{x}})})
+		e, sorted := b.sortedValues(x, n, 4)
+		bases = append(bases, b.basis("s("+x.String()+")", call("regress.Smooth", e, sorted[0], sorted[len(sorted)-1], k),
+			n))
+		lines = append(lines, covariate{name: x.String(),
+			expr: b.number(&node{op: "call", name: "scale", args: []*node{x}})})
 	}
 	parts := [][]covariate{{bases[0]}}
 	if len(of) == 2 {
@@ -114,42 +119,54 @@ func (b *builder) declarePenalisedPart(p *linearPredictor, n *node) {
 		if s.byNumeric != nil {
 			unit /= cmp.Or(momentsOf(e.covariates[len(e.covariates)-1].values).rms(), 1)
 		}
-		sd := b.declare(parameter{name: "sd_" + name, aliases: []string{"sds"}, prior: halfT(b.rounded(priorWidth * unit)), description: "how much the curve bends", support: positive, unit: unit})
-		weights := b.define(name+" weights", "%s.Sample(%q, dist.Normal(0, 1))", e.plates(), name)
-		p.summands = append(p.summands, e.contribution(weights+".Mul("+sd+")"))
+		sd := b.declare(parameter{
+			name: "sd_" + name, aliases: []string{"sds"}, prior: halfT(4, b.rounded(priorWidth*unit)),
+			description: "wiggliness of the smooth", support: positive, unit: unit,
+		})
+		weights := b.define(name+" weights", method(e.plates(), "Sample", name, call("dist.Normal", 0, 1)))
+		p.summands = append(p.summands, e.contribution(method(weights, "Mul", sd)))
 	}
 }
 
-// declareGP declares a Gaussian process with a squared exponential kernel, by basis functions (Riutort-Mayol et al. 2023).
+// declareGP declares a Gaussian process with a squared exponential kernel, in the Hilbert space approximation
+// (Riutort-Mayol et al. 2023).
 func (b *builder) declareGP(p *linearPredictor, n *node) {
 	of, named := n.split("k", "c")
 	if len(of) > 2 {
 		fail(n.at, "gp() takes one column or two")
 	}
-	beyond := 2.0 // the domain in ranges of the data: room for long lengths, and for forecasts
+	beyond := 2.0 // the boundary factor c: leaves room for long length scales and for forecasts
 	if c := named["c"]; c != nil {
 		if beyond = c.constant(); !(beyond > 1) {
-			fail(c.at, "c is %v: want more than 1, the domain in ranges of the data", beyond)
+			fail(c.at, "c is %v: the boundary factor must be above 1", beyond)
 		}
 	}
-	var codes, names []string
+	var inputs []expr
+	var names []string
 	var low, high []float64
 	longest := 0.0
 	for _, x := range of {
-		code, sorted := b.sortedValues(x, n, 4)
+		e, sorted := b.sortedValues(x, n, 4)
 		span := sorted[len(sorted)-1] - sorted[0]
 		margin := float64(span * (beyond - 1) / 2)
-		codes, names, longest = append(codes, code), append(names, x.String()), max(longest, span)
-		low, high = append(low, b.roundToWidth(sorted[0]-margin, margin)), append(high, b.roundToWidth(sorted[len(sorted)-1]+margin, margin))
+		inputs, names, longest = append(inputs, e), append(names, x.String()), max(longest, span)
+		low, high = append(low, b.roundToWidth(sorted[0]-margin, margin)),
+			append(high, b.roundToWidth(sorted[len(sorted)-1]+margin, margin))
 	}
-	name, x := p.prefix+"gp("+strings.Join(names, ":")+")", codes[0]
+	name, x := p.prefix+"gp("+strings.Join(names, ":")+")", inputs[0]
 	if len(of) > 1 {
-		x = "tensor.Stack(1, " + strings.Join(codes, ", ") + ")"
+		x = call("tensor.Stack", 1, inputs)
 	}
-	sd := b.declare(parameter{name: "sd_" + name, prior: halfT(b.rounded(p.scale.unit)), description: "how far the curve goes up and down", support: positive, unit: p.scale.unit})
+	sd := b.declare(parameter{
+		name: "sd_" + name, prior: halfT(4, b.rounded(p.scale.unit)),
+		description: "marginal standard deviation of the Gaussian process", support: positive, unit: p.scale.unit,
+	})
 	length := b.declare(parameter{
-		name: "length_" + name, prior: "dist.InverseGamma(3, " + formatNumber(b.rounded(longest/2)) + ")", description: "over what distance it changes", support: positive, unit: longest / 4,
+		name: "length_" + name, prior: call("dist.InverseGamma", 3, b.rounded(longest/2)),
+		description: "length scale of the Gaussian process", support: positive, unit: longest / 4,
 	})
 	k := named.integer("k", []int{30, 12}[len(of)-1], 2, maxBasisSize/len(of)/len(of))
-	p.summands = append(p.summands, b.define(name, "gp.HilbertSpace(c, %q, gp.SquaredExponential(%s).Scale(%s), %s, gp.Within(%s, %s, %d))", name, length, sd, x, slice(low), slice(high), k))
+	kernel := call("gp.SquaredExponential", length).then("Scale", sd)
+	process := call("gp.HilbertSpace", rootContext(), name, kernel, x, call("gp.Within", low, high, k))
+	p.summands = append(p.summands, b.define(name, process))
 }

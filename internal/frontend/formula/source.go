@@ -14,15 +14,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Source is a formula as a program in Go.
+// Source is a formula's model as a Go program.
 type Source struct {
 	Main []byte // main.go, not yet formatted
-	// Table is a CSV file for it, which is called File; nil where it reads the data's own. Why says how they differ, after a colon.
+	// Table is the CSV file named File that the program reads, or nil if it reads the original data file. Why says how
+	// the two differ; it starts with a colon.
 	Table     []byte
 	File, Why string
 }
 
-// Source writes the model that the formula has for some data, whose file has a name. With table it gets a table of its own in any case.
+// Source prints the model for the given data, which come from the named file. With table, the program always gets a CSV
+// file of its own.
 func (f *Formula) Source(data model.Data, file string, table bool) (Source, error) {
 	b, err := f.build(data, tensor.F64)
 	if err != nil {
@@ -36,7 +38,7 @@ func (f *Formula) Source(data model.Data, file string, table bool) (Source, erro
 		if err != nil {
 			return Source{}, err
 		}
-		fields += fmt.Sprintf("%s %s `drey:%q`\n", c.ident, map[dataset.Kind]string{dataset.Numbers: "tensor.Value", dataset.Groups: "model.Groups", dataset.Partial: "model.Partial"}[c.field.Kind], tag)
+		fields += fmt.Sprintf("%s %s `drey:%q`\n", c.ident, c.expr().goType(), tag)
 		if c.derive != nil {
 			out.Why = strings.TrimPrefix(out.Why+"; a column "+c.field.Name+" added", "; ")
 		}
@@ -46,18 +48,19 @@ func (f *Formula) Source(data model.Data, file string, table bool) (Source, erro
 	}
 	if table {
 		for _, c := range b.columns {
-			c.ordered = c.ordered || c.hasCustomOrder() && c.field.Levels != nil // a CSV file doesn't carry their order
+			// a CSV file cannot carry the order of levels
+			c.ordered = c.ordered || c.hasCustomOrder() && c.field.Levels != nil
 			if _, err := c.tag(); err != nil {
 				return Source{}, err
 			}
 		}
 		out.Table, out.File = b.csv(), "rows.csv"
 	}
-	body, options := strings.Join(b.lines, "\n"), ""
+	body, options := b.source(), ""
 	if rate := f.TargetAccept(); rate != 0 {
 		options = ", drey.TargetAccept(" + formatNumber(rate) + ")"
 	}
-	w.WriteString("// This model began as a formula. Change it as you like, then: drey run .\n//\n")
+	w.WriteString("// This model was generated from the formula below. Edit it freely, then: drey run .\n//\n")
 	for line := range strings.Lines(f.Text) {
 		fmt.Fprintf(&w, "//\t%s\n", strings.TrimSpace(oneLine(line)))
 	}
@@ -65,32 +68,34 @@ func (f *Formula) Source(data model.Data, file string, table bool) (Source, erro
 	for _, name := range b.packages() {
 		fmt.Fprintf(&w, "%q\n", module+"/pkg/"+name)
 	}
-	fmt.Fprintf(&w, ")\n\n// Rows are the data: a field a column.\ntype Rows struct {\n%s}\n\n", fields)
-	fmt.Fprintf(&w, "// Model declares the parameters with their priors, adds the terms up, and observes the outcome.\nfunc Model(c *model.Context, d Rows) {\n%s\n}\n\n", body)
+	fmt.Fprintf(&w, ")\n\n// Rows holds the data, with one field per column.\ntype Rows struct {\n%s}\n\n", fields)
+	fmt.Fprintf(&w, "// Model declares the parameters and their priors, builds the linear predictor and observes the response.\nfunc Model(c *model.Context, d Rows) {\n%s\n}\n\n", body)
 	fmt.Fprintf(&w, "func main() { drey.Main(Model, drey.Name(%q), drey.DataFile(%q)%s) }\n", f.Name(), out.File, options)
 	out.Main = []byte(w.String())
 	return out, nil
 }
 
-// packages returns the names of drey's packages that the model's data and function use.
+// packages returns the names of the drey packages that the generated program imports.
 func (b *builder) packages() []string {
-	body := statementsOf(strings.Join(b.lines, "\n"))
 	numbers := slices.ContainsFunc(b.columns, func(c *column) bool { return c.field.Kind == dataset.Numbers })
 	return slices.DeleteFunc([]string{"dist", "gp", "model", "regress", "tensor"}, func(name string) bool {
-		return name != "model" && !(name == "tensor" && numbers) && !slices.ContainsFunc(body, func(a assignment) bool { return a.value.mentions(name) })
+		return name != "model" && !(name == "tensor" && numbers) &&
+			!slices.ContainsFunc(b.body, func(s stmt) bool { return usesPackage(s.value, name) })
 	})
 }
 
 const module = "github.com/drey-sampler/drey"
 
-// tag returns that of a column's field.
+// tag returns the struct tag of a column's field.
 func (c *column) tag() (string, error) {
 	f := c.field
 	if strings.ContainsAny(f.Name, ",`") {
-		return "", fmt.Errorf("a field in Go can't name the column %q, which has a comma or a backtick: give the table one with another name", f.Name)
+		return "", fmt.Errorf("a Go struct tag cannot name the column %q, which has a comma or a backtick: rename it",
+			f.Name)
 	}
 	parts := []string{f.Name}
-	for option, has := range map[string]bool{"optional": f.Optional, "date": f.Scaling.Date, "log": f.Scaling.Log, "groups=" + f.Index: f.Index != ""} {
+	for option, has := range map[string]bool{"optional": f.Optional, "date": f.Scaling.Date, "log": f.Scaling.Log,
+		"groups=" + f.Index: f.Index != ""} {
 		if has {
 			parts = append(parts, option)
 		}
@@ -100,12 +105,13 @@ func (c *column) tag() (string, error) {
 	if f.Levels != nil && plain {
 		parts = append(parts, "levels="+strings.Join(f.Levels, "|"))
 	} else if c.ordered {
-		return "", fmt.Errorf("a field in Go can't list the levels of %q, which have commas or backticks: give them other names", f.Name)
+		return "", fmt.Errorf("a Go struct tag cannot list the levels of %q, which have commas or backticks: rename them",
+			f.Name)
 	}
 	return strings.Join(parts, ","), nil
 }
 
-// csv writes the columns as they were given.
+// csv returns the model frame as a CSV file, with the values as they were given.
 func (t *modelFrame) csv() []byte {
 	var out bytes.Buffer
 	w := csv.NewWriter(&out)
@@ -116,7 +122,7 @@ func (t *modelFrame) csv() []byte {
 				cells[k] = c.cell(row)
 			}
 		}
-		_ = w.Write(cells) // to memory
+		_ = w.Write(cells) // writing to memory cannot fail
 	}
 	w.Flush()
 	return out.Bytes()

@@ -43,7 +43,7 @@ func TestSource(t *testing.T) {
 			t.Fatal(err)
 		}
 		fmt.Fprintln(&want, i, digest(t, m))
-		head, own, _ := strings.Cut(string(source.Main), "// Rows are")
+		head, own, _ := strings.Cut(string(source.Main), "// Rows holds")
 		own, _, _ = strings.Cut(own, "func main()")
 		for _, name := range []string{"dist", "gp", "regress", "tensor"} {
 			if uses := regexp.MustCompile(`\b` + name + `\.[A-Z]`).MatchString(own); uses != strings.Contains(head, "pkg/"+name) {

@@ -6,31 +6,32 @@ import (
 	"strings"
 )
 
-// response is what a formula explains, with what is said of it.
+// response is the left side of a formula together with everything that models it.
 type response struct {
 	node            *node
-	additions       map[string]*node // trials(n), weights(w), … by their names
+	additions       map[string]*node // addition terms by name: trials(n), weights(w), …
 	family          *family
 	link            string
-	mean            *linearPredictor            // nil where that is not linear
-	nonlinear       *node                       // the arithmetic of one that is not
-	nonlinearParams []*linearPredictor          // of the curve
-	distParams      map[string]*linearPredictor // of the family's other parameters
-	multivariate    bool                        // it is one of mvbind()
-	statement       *node                       // the left side that it stands on
-	prefix          string                      // of its parameters' names, where there are several outcomes
-	familySpec      *node                       // its family, nil for what the data suggest
+	mean            *linearPredictor            // nil in a nonlinear formula
+	nonlinear       *node                       // the right side of a nonlinear formula
+	nonlinearParams []*linearPredictor          // the parameters of that right side
+	distParams      map[string]*linearPredictor // distributional parameters that have a formula
+	multivariate    bool                        // it is part of an mvbind()
+	statement       *node                       // the whole left side
+	prefix          string                      // of its parameters' names, if there are several responses
+	familySpec      *node                       // the family as the user wrote it; nil for the default
 
-	componentParams map[string]*linearPredictor // of a mixture: the parameters of its components that have terms of their own
+	componentParams map[string]*linearPredictor // parameters of single mixture components that have a formula
 	components      []*response
-	number          string // of a component, from 1
+	number          string // of a mixture component, from 1
 
 	interpretation interpretation
 	column         *column
 	scale          priorScale
 }
 
-// baseName returns what the names of an outcome's parameters have of it. A ratio of logistic_normal is called as its upper column.
+// baseName returns the name from which the response's parameter names are formed. A log ratio of logistic_normal is
+// named after its numerator.
 func (o *response) baseName() string {
 	if o.family.name() == logisticNormal {
 		return o.node.args[0].args[0].String()
@@ -38,28 +39,31 @@ func (o *response) baseName() string {
 	return o.column.field.Name
 }
 
-// linearPredictor is a sum of terms.
+// linearPredictor is the sum of terms that models one parameter.
 type linearPredictor struct {
 	rightSide
-	name string // of the parameter, "" for an outcome's location
+	name string // of the parameter; "" for the response's location
 	at   int
 
-	prefix        string // of the names of its coefficients
+	prefix        string // of its coefficients' names
 	scale         priorScale
-	value         string       // of its variable in Go
-	fixedEffects  []*codedTerm // of those that all rows share
-	summands      []string     // that are added up
-	centre        []string     // what these are in the middle of the data
-	slopeVariance float64      // the variance that the priors of slopes give that
-	done          bool         // what all rows share is declared
+	value         expr         // the complete sum, once it is emitted
+	fixedEffects  []*codedTerm // once they are declared
+	summands      []expr       // the contributions of the terms so far
+	centre        []expr       // the same with all predictors at their means
+	slopeVariance float64      // the prior variance of the sum of those
+	done          bool         // the fixed effects are declared
 }
 
-// responses sorts a formula's statements. What has a ~ is a parameter of the outcome before it, if that has one of the name, and else another outcome.
+// responses groups the formula's statements by response. A statement models a parameter of the preceding response if
+// that has a parameter of this name, and otherwise starts a new response.
 func (f *Formula) responses(isColumn func(name string) bool) []*response {
 	var all, last []*response
 	mixed := slices.ContainsFunc(f.families, func(n *node) bool { return n.isCall("mixture") })
 	isParameter := func(n *node) bool {
-		return n.op == "column" && last != nil && (isDistParam(n.name) || mixed && isComponentParam(n.name) || !isColumn(n.name) && mentions(last[0].nonlinear, n.name))
+		return n.op == "column" && last != nil &&
+			(isDistParam(n.name) || mixed && isComponentParam(n.name) ||
+				!isColumn(n.name) && mentions(last[0].nonlinear, n.name))
 	}
 	for _, s := range f.statements {
 		if names := s.left.summands(); isParameter(names[0]) {
@@ -72,7 +76,8 @@ func (f *Formula) responses(isColumn func(name string) bool) []*response {
 		all = append(all, last...)
 	}
 	if len(f.families) > 1 && len(f.families) != len(all) {
-		fail(f.families[0].at, "there are %d families for %s: give one for all, or one for each", len(f.families), count(len(all), "outcome"))
+		fail(f.families[0].at, "there are %d families for %s: give one for all, or one for each", len(f.families),
+			count(len(all), "response"))
 	}
 	for i, o := range all {
 		if o.nonlinearParams == nil {
@@ -82,13 +87,13 @@ func (f *Formula) responses(isColumn func(name string) bool) []*response {
 			o.familySpec = f.families[min(i, len(f.families)-1)]
 		}
 		if len(o.componentParams) > 0 && !o.familySpec.isCall("mixture") {
-			fail(o.node.at, "%s is of family %s, which has no components with numbers", o.node, o.familySpec)
+			fail(o.node.at, "%s is of family %s, which is not a mixture", o.node, o.familySpec)
 		}
 	}
 	return imputedFirst(all)
 }
 
-// add gives parameters of an outcome their terms.
+// add gives the named parameters of a response a linear predictor.
 func (o *response) add(names []*node, right *node, mixed bool) {
 	for _, n := range names {
 		p := &linearPredictor{rightSide: parseTerms(right), name: n.column("the left side"), at: n.at}
@@ -106,7 +111,7 @@ func (o *response) add(names []*node, right *node, mixed bool) {
 	}
 }
 
-// nonlinearParam returns the one of a curve that has a name, nil for none.
+// nonlinearParam returns the nonlinear parameter with the given name, or nil.
 func (o *response) nonlinearParam(name string) *linearPredictor {
 	if i := slices.IndexFunc(o.nonlinearParams, func(p *linearPredictor) bool { return p.name == name }); i >= 0 {
 		return o.nonlinearParams[i]
@@ -118,22 +123,23 @@ func mentions(n *node, name string) bool {
 	return n.op == "column" && n.name == name || slices.ContainsFunc(n.args, func(a *node) bool { return mentions(a, name) })
 }
 
-// additionTerms are what can be said of an outcome.
+// additionTerms are brms's addition terms, which follow the | on the left side.
 var additionTerms = []string{"trials", "weights", "cens", "trunc", "rate", "se", "dec", "mi"}
 
-// responsesOf reads the left side of a statement: wins | trials(games). whole is the family if its columns make up a whole.
+// responsesOf interprets the left side of a statement, such as wins | trials(games). whole names the family if it is
+// compositional.
 func responsesOf(s statement, whole string) (out []*response) {
 	left, said := s.left, map[string]*node{}
 	if left.op == "|" {
 		for _, n := range left.args[1].summands() {
 			if !n.isCall(additionTerms...) {
-				fail(n.at, "of an outcome can be said %s(), not %s", strings.Join(additionTerms, "(), "), n)
+				fail(n.at, "the addition terms are %s(), not %s", strings.Join(additionTerms, "(), "), n)
 			}
 			said[n.name] = n
 		}
 		left = left.args[0]
 	}
-	if whole == "" && left.isCall("cbind", "p", "prop", "proportion") { // successes with the failures, as lme4 has them, or with the trials, as Bambi does
+	if whole == "" && left.isCall("cbind", "p", "prop", "proportion") { // successes and failures (lme4) or trials (Bambi)
 		a := left.arguments(2, "successes", "others")
 		y, n := a["successes"], a["others"]
 		if left.isCall("cbind") && n.op == "-" && len(n.args) == 2 && n.args[1].String() == y.String() {
@@ -150,12 +156,14 @@ func responsesOf(s statement, whole string) (out []*response) {
 		nodes, _ = left.split()
 	}
 	for _, n := range nodes {
-		out = append(out, &response{node: n, additions: said, nonlinear: s.right, distParams: map[string]*linearPredictor{}, componentParams: map[string]*linearPredictor{}, multivariate: len(nodes) > 1, statement: s.left})
+		out = append(out, &response{node: n, additions: said, nonlinear: s.right,
+			distParams: map[string]*linearPredictor{}, componentParams: map[string]*linearPredictor{},
+			multivariate: len(nodes) > 1, statement: s.left})
 	}
 	return out
 }
 
-// predictors returns all sums of terms that an outcome has.
+// predictors returns all linear predictors of a response.
 func (o *response) predictors() []*linearPredictor {
 	all := slices.Clone(o.nonlinearParams)
 	if o.mean != nil {
@@ -172,7 +180,7 @@ func (o *response) predictors() []*linearPredictor {
 	return all
 }
 
-// factors returns all expressions in the terms of a sum, but for its groups.
+// factors returns the variables of all terms, except the grouping factors.
 func (s *rightSide) factors() []*node {
 	all := slices.Concat(slices.Concat(s.fixed...), s.offsets, s.smooths)
 	for _, g := range s.random {
@@ -184,7 +192,8 @@ func (s *rightSide) factors() []*node {
 	return all
 }
 
-// imputedFirst puts outcomes whose missing values are inferred before those that may depend on them. What has mi() and no formula gets one with an intercept.
+// imputedFirst moves responses with imputed values before those that may depend on them. A column in mi() that has no
+// formula gets an intercept-only Gaussian model.
 func imputedFirst(all []*response) []*response {
 	var first, rest []*response
 	for _, o := range all {
@@ -202,7 +211,9 @@ func imputedFirst(all []*response) []*response {
 				}
 				x := n.soleArgument()
 				i := slices.IndexFunc(first, func(o *response) bool { return o.node.String() == x.column("mi") })
-				needed := &response{node: x, additions: map[string]*node{"mi": n}, mean: &linearPredictor{rightSide: rightSide{fixed: termList{nil}}}, familySpec: &node{op: "column", name: "gaussian"}}
+				needed := &response{node: x, additions: map[string]*node{"mi": n},
+					mean:       &linearPredictor{rightSide: rightSide{fixed: termList{nil}}},
+					familySpec: &node{op: "column", name: "gaussian"}}
 				if i >= 0 && (!slices.Contains(first, o) || i < slices.Index(first, o)) {
 					continue
 				} else if i >= 0 {

@@ -2,10 +2,10 @@ package formula
 
 import "slices"
 
-// term is a product of columns, or of functions of them. Without any it is the intercept.
+// term is an interaction of variables: columns or functions of columns. The empty term is the intercept.
 type term []*node
 
-// same reports whether two terms are products of the same, in any order.
+// same reports whether two terms have the same variables, in any order.
 func (t term) same(u term) bool {
 	return len(t) == len(u) && t.within(u)
 }
@@ -14,15 +14,15 @@ func (t term) has(f *node) bool {
 	return slices.ContainsFunc(t, func(g *node) bool { return g.String() == f.String() })
 }
 
-// within reports whether u has all factors of t.
+// within reports whether u contains all variables of t.
 func (t term) within(u term) bool {
 	return !slices.ContainsFunc(t, func(f *node) bool { return !u.has(f) })
 }
 
-// without returns the term without one of its factors.
+// without returns the term without its i-th variable.
 func (t term) without(i int) term { return slices.Delete(slices.Clone(t), i, i+1) }
 
-// times returns the product of two terms, in which nothing stands twice.
+// times returns the interaction of two terms, without duplicate variables.
 func (t term) times(u term) term {
 	out := slices.Clone(t)
 	for _, f := range u {
@@ -33,7 +33,7 @@ func (t term) times(u term) term {
 	return out
 }
 
-// termList is a sum of terms, each once.
+// termList is an ordered set of terms.
 type termList []term
 
 func (l termList) has(t term) bool { return slices.ContainsFunc(l, t.same) }
@@ -62,15 +62,15 @@ func (l termList) times(m termList) termList {
 	return out
 }
 
-// randomEffect are terms whose coefficients differ by group.
+// randomEffect is (terms | by): terms whose coefficients vary by group.
 type randomEffect struct {
 	terms      termList
-	by         term // its columns together say the group
+	by         term // the interaction of its columns is the grouping factor
 	correlated bool
 	at         int
 }
 
-// rightSide is the right side of a formula.
+// rightSide holds the terms on the right side of a formula, by kind.
 type rightSide struct {
 	fixed          termList
 	random         []randomEffect
@@ -79,7 +79,7 @@ type rightSide struct {
 	autoregression *node   // ar()
 }
 
-// parseTerms returns the sum that an expression stands for. The intercept is there unless it is taken away.
+// parseTerms expands the right side of a formula. The intercept is included unless it is removed.
 func parseTerms(n *node) rightSide {
 	s := rightSide{fixed: termList{nil}}
 	s.add(n, true)
@@ -87,7 +87,7 @@ func parseTerms(n *node) rightSide {
 	return s
 }
 
-// add adds what stands between the signs of a sum, or takes it away.
+// add adds the terms of n, or removes them if plus is false.
 func (s *rightSide) add(n *node, plus bool) {
 	switch {
 	case (n.op == "+" || n.op == "-") && len(n.args) == 2:
@@ -97,14 +97,14 @@ func (s *rightSide) add(n *node, plus bool) {
 		s.add(n.args[0], !plus)
 	case n.op == "|" || n.op == "||":
 		if !plus {
-			fail(n.at, "what differs by group can't be taken away")
+			fail(n.at, "a random effect cannot be removed")
 		}
 		if !n.parenthesised {
-			fail(n.at, "what differs by group stands in brackets: y ~ x + (1 | g)")
+			fail(n.at, "a random effect needs parentheses: y ~ x + (1 | g)")
 		}
 		s.addRandomEffect(n)
 	case n.isCall("offset", "s", "t2", "gp", "ar") && !plus:
-		fail(n.at, "%s can't be taken away", n)
+		fail(n.at, "%s cannot be removed", n)
 	case n.isCall("offset"):
 		s.offsets = append(s.offsets, n.soleArgument())
 	case n.isCall("s", "t2", "gp"):
@@ -124,40 +124,40 @@ func (s *rightSide) add(n *node, plus bool) {
 	}
 }
 
-// addRandomEffect adds (terms | group). a/b stands for a, and for b within a.
+// addRandomEffect adds (terms | group). The nested grouping a/b stands for a and a:b.
 func (s *rightSide) addRandomEffect(n *node) {
 	inner := parseTerms(n.args[0])
 	if len(inner.random) > 0 || len(inner.offsets) > 0 || len(inner.smooths) > 0 || inner.autoregression != nil {
-		fail(n.at, "before | stand columns alone")
+		fail(n.at, "only ordinary terms are allowed before |")
 	}
 	if len(inner.fixed) == 0 {
-		fail(n.at, "nothing is left that could differ by group")
+		fail(n.at, "the random effect has no terms")
 	}
 	for _, by := range expand(n.args[1]) {
 		for _, f := range by {
 			if f.op != "column" && !(f.isCall("mm") && len(by) == 1) {
-				fail(f.at, "after | stands a column that says the group, not %s", f)
+				fail(f.at, "a grouping column must follow |, not %s", f)
 			}
 		}
 		if len(by) == 0 {
-			fail(n.at, "after | stands a column that says the group")
+			fail(n.at, "a grouping column must follow |")
 		}
 		s.random = append(s.random, randomEffect{inner.fixed, by, n.op == "|", n.at})
 	}
 }
 
-// expand returns the terms that an expression of operators stands for.
+// expand expands the operators of Wilkinson-Rogers notation into terms.
 func expand(n *node) termList {
 	switch n.op {
 	case "column", "call":
 		return termList{{n}}
 	case "text":
-		fail(n.at, "%s is a text: a column whose name has blanks is written in backticks, `%s`", n, n.name)
+		fail(n.at, "%s is a string: write a column name with spaces in backticks, `%s`", n, n.name)
 	case "|", "||":
-		fail(n.at, "what differs by group is a term of its own, in brackets: y ~ x + (1 | g)")
+		fail(n.at, "a random effect must be a term of its own, in parentheses: y ~ x + (1 | g)")
 	case "number":
 		if n.value != 1 && n.value != 0 {
-			fail(n.at, "the numbers 0 and 1 say whether there is an intercept; I(…) has arithmetic")
+			fail(n.at, "only 0 and 1 are terms (they remove or add the intercept); put arithmetic in I(…)")
 		}
 		return termList{nil}
 	case "+":
@@ -180,11 +180,11 @@ func expand(n *node) termList {
 		return a.plus(termList{all}.times(expand(n.args[1])))
 	case "^":
 		a, power := expand(n.args[0]), n.args[1]
-		if n.args[0].op == "column" { // R takes it for the column itself, which nobody means
+		if n.args[0].op == "column" { // R silently takes x^2 for x, which nobody intends
 			fail(n.at, "%s would be %s itself: I(%[1]s) is the power", n, n.args[0])
 		}
 		if power.op != "number" || power.value < 1 || power.value > 10 || power.value != float64(int(power.value)) {
-			fail(n.at, "(a + b)^2 has all products of two; I(x^2) is a square")
+			fail(n.at, "(a + b)^2 expands to all two-way interactions; I(x^2) is a square")
 		}
 		out := a
 		for range int(power.value) - 1 {
@@ -192,6 +192,6 @@ func expand(n *node) termList {
 		}
 		return out
 	}
-	fail(n.at, "%s can't stand between terms: I(…) has arithmetic and comparisons", n.op)
+	fail(n.at, "%s cannot join terms: put arithmetic and comparisons in I(…)", n.op)
 	return nil
 }

@@ -6,38 +6,38 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// columnUse is how a formula uses a column of the data.
+// columnUse records how a formula uses a column of the data.
 type columnUse struct {
 	name        string
 	at          int
-	count       int // that it stands in the formula
-	asFactor    int // of these: as groups, or as a factor
+	count       int // occurrences in the formula
+	asFactor    int // occurrences as a factor or grouping factor
 	isResponse  bool
-	needed      bool     // other rows need it for their predictions
-	partial     bool     // rows in which it has no value are kept
-	logged      bool     // the outcome is its logarithm
-	sharedIndex string   // the name of the groups that it has in common with other columns
-	levels      []string // in the order that was asked for
+	needed      bool     // new data must have it for predictions
+	partial     bool     // rows in which it is missing are kept
+	logged      bool     // the response is its logarithm
+	sharedIndex string   // names the levels that it shares with other columns of an mm()
+	levels      []string // in the user's order
 }
 
-// columnUses are those of all columns, in the order in which they first stand.
+// columnUses lists the uses of all columns, in order of first occurrence.
 type columnUses []*columnUse
 
-// interpretation says what words mean that may be read in two ways.
+// interpretation resolves the ambiguous parts of a formula.
 type interpretation struct {
-	piColumn bool // pi is a column, and not the constant
-	byFactor bool // by = x of a smooth is a factor even if x has numbers
+	piColumn bool // pi is a column, not the constant
+	byFactor bool // the by variable of a smooth is a factor even if it is numeric
 }
 
-// interpret returns how a formula is read for some data. As in R a column hides the constant pi. One that is spelled otherwise, such as PI, only does
-// where pi is a factor of a term by itself, which the constant would not be.
-func (f *Formula) interpret(outcomes []*response, data model.Data) interpretation {
+// interpret resolves the ambiguities for the given data. As in R, a column hides the constant pi. One with another
+// spelling, such as PI, does so only if pi is a variable of a term, which the constant could not be.
+func (f *Formula) interpret(responses []*response, data model.Data) interpretation {
 	if f.unversioned {
 		return interpretation{byFactor: true}
 	}
 	_, exact := data["pi"]
 	_, similar := lookUp(data, "pi")
-	return interpretation{piColumn: exact || similar && slices.ContainsFunc(outcomes, func(o *response) bool {
+	return interpretation{piColumn: exact || similar && slices.ContainsFunc(responses, func(o *response) bool {
 		return slices.ContainsFunc(o.expressions(), func(n *node) bool { return n.op == "column" && n.name == "pi" })
 	})}
 }
@@ -51,12 +51,12 @@ func (all *columnUses) of(n *node) *columnUse {
 	return (*all)[i]
 }
 
-// factorCalls are the functions that take a column as names.
+// factorCalls are the functions that treat a column as a factor.
 var factorCalls = []string{"factor", "as.factor", "ordered", "C", "S", "T", "relevel", "mo"}
 
-// usesOf finds the columns of a formula.
-func usesOf(outcomes []*response, r interpretation) (all columnUses) {
-	for _, o := range outcomes {
+// usesOf finds the columns that a formula uses.
+func usesOf(responses []*response, r interpretation) (all columnUses) {
+	for _, o := range responses {
 		o.interpretation = r
 		for _, n := range o.expressions() {
 			all.find(n, o)
@@ -70,7 +70,7 @@ func usesOf(outcomes []*response, r interpretation) (all columnUses) {
 			}
 		}
 	}
-	for _, o := range outcomes {
+	for _, o := range responses {
 		var own columnUses
 		own.find(o.node, o)
 		for _, u := range all {
@@ -87,7 +87,7 @@ func usesOf(outcomes []*response, r interpretation) (all columnUses) {
 	return all
 }
 
-// expressions returns all that an outcome's formulas have, but for groups.
+// expressions returns all expressions in a response's formulas, except the grouping factors.
 func (o *response) expressions() []*node {
 	all := []*node{o.node}
 	for _, name := range additionTerms {
@@ -104,7 +104,7 @@ func (o *response) expressions() []*node {
 	return all
 }
 
-// find notes the columns in an expression.
+// find records the columns in an expression.
 func (all *columnUses) find(n *node, o *response) {
 	switch {
 	case n.op == "column":
@@ -131,14 +131,14 @@ func (all *columnUses) find(n *node, o *response) {
 				by = expand(a["gr"])
 			}
 			if len(by) != 1 || len(by[0]) == 0 || slices.ContainsFunc(by[0], func(f *node) bool { return f.op != "column" }) {
-				fail(a["gr"].at, "the series of ar() are those of a column, or of a:b; the number of lags is p = 2")
+				fail(a["gr"].at, "ar() groups its series by a column or by a:b; set the order with p = 2")
 			}
 			all.groups(by[0], o)
 		}
 	case n.isCall("cens"):
 		a := n.arguments(1, "x", "y2")
 		if all.find(a["x"], o); a["y2"] != nil && a["y2"].op == "column" {
-			all.of(a["y2"]).partial = true // rows that are no intervals have no upper end
+			all.of(a["y2"]).partial = true // only interval-censored rows have an upper bound
 		} else if a["y2"] != nil {
 			all.find(a["y2"], o)
 		}
@@ -146,14 +146,15 @@ func (all *columnUses) find(n *node, o *response) {
 		for _, a := range n.args {
 			if a.key == "by" && a.op == "column" && o.interpretation.byFactor {
 				all.of(a).asFactor++
-			} else if !slices.Contains([]string{"raw", "sigma", "intercept", "bs"}, a.key) { // which are words
+			} else if !slices.Contains([]string{"raw", "sigma", "intercept", "bs"}, a.key) {
+				// these are options, not columns
 				all.find(a, o)
 			}
 		}
 	}
 }
 
-// groups notes the columns after a |.
+// groups records the columns of a grouping factor.
 func (all *columnUses) groups(by term, o *response) {
 	for _, n := range by {
 		if n.op == "column" {
@@ -176,7 +177,7 @@ func (all *columnUses) groups(by term, o *response) {
 	}
 }
 
-// membersName returns what the groups are called that the columns of mm() have in common.
+// membersName returns the name of the grouping factor that the columns of an mm() share.
 func membersName(members []*node) string {
 	name := "mm"
 	for _, m := range members {

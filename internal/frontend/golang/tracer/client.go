@@ -8,27 +8,27 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// Files read files of data for a program.
+// Files holds the functions with which drey reads data files on behalf of a program.
 type Files struct {
 	Read  func(path string) (model.Data, error)
 	Parse func(name string, content []byte) (model.Data, error)
 }
 
-// Client has the model of another process.
+// Client is a proxy for the model of another process.
 type Client struct {
 	Description
 	Function model.Function
 	conn     *conn
 }
 
-// ErrNone says that a program ended without a model.
+// ErrNone reports that a program exited without serving a model.
 var ErrNone = errors.New("the program has ended without a model")
 
-// Connect asks a program for its model. The error wraps ErrNone where the program has ended.
+// Connect asks a program for its model. The error wraps ErrNone if the program has exited.
 func Connect(r io.Reader, w io.Writer, files Files) (*Client, error) {
 	c := &Client{conn: newConn(r, w)}
-	c.conn.serve = func(question *message) (*message, error) { return c.file(question, files) }
-	m, err := c.conn.ask(&message{Ask: askModel})
+	c.conn.serve = func(request *message) (*message, error) { return c.file(request, files) }
+	m, err := c.conn.roundTrip(&message{Request: requestModel})
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNone, err)
 	}
@@ -40,20 +40,20 @@ func Connect(r io.Reader, w io.Writer, files Files) (*Client, error) {
 	return c, nil
 }
 
-func (c *Client) file(question *message, files Files) (*message, error) {
-	if question.Ask != askFile {
-		return nil, fmt.Errorf("drey is asked for %q", question.Ask)
+func (c *Client) file(request *message, files Files) (*message, error) {
+	if request.Request != requestFile {
+		return nil, fmt.Errorf("unknown request %q to drey", request.Request)
 	}
 	var data model.Data
 	var err error
-	if question.Parse {
-		content, e := question.blob(0)
+	if request.Parse {
+		content, e := request.blob(0)
 		if e != nil {
 			return nil, e
 		}
-		data, err = files.Parse(question.Path, content)
+		data, err = files.Parse(request.Path, content)
 	} else {
-		data, err = files.Read(question.Path)
+		data, err = files.Read(request.Path)
 	}
 	if err != nil {
 		return nil, err
@@ -63,18 +63,18 @@ func (c *Client) file(question *message, files Files) (*message, error) {
 	return m, nil
 }
 
-// Load returns the data that the model has in code.
+// Load returns the data that the program provides in code.
 func (c *Client) Load() (model.Data, error) {
-	m, err := c.conn.ask(&message{Ask: askData})
+	m, err := c.conn.roundTrip(&message{Request: requestData})
 	if err != nil {
 		return nil, err
 	}
 	return c.conn.data(m)
 }
 
-// Trace has the program trace its model.
+// Trace asks the program to trace its model.
 func (c *Client) Trace(t model.Task) (*model.Traced, error) {
-	m, err := c.conn.ask(&message{Ask: askTask, Task: &t})
+	m, err := c.conn.roundTrip(&message{Request: requestTask, Task: &t})
 	if err != nil {
 		return nil, err
 	}

@@ -10,21 +10,21 @@ import (
 	"sync"
 )
 
-// What a message asks for; an answer asks for nothing.
+// The kinds of request. A response has none.
 const (
-	askModel = "model" // of the program: what Main was given
-	askData  = "data"  // likewise: those that the model has in code
-	askTask  = "task"  // likewise: a model.Task
-	askPlace = "place" // of either: where element Index of an Array is that was sent as Key
-	askFile  = "file"  // of drey: a file of data, or Content as one called Path
+	requestModel = "model" // to the program: the arguments of Main
+	requestData  = "data"  // to the program: the data that it provides in code
+	requestTask  = "task"  // to the program: perform a model.Task
+	requestPlace = "place" // to either side: the position in its file of element Index of the array Key
+	requestFile  = "file"  // to drey: read the data file Path, or parse blob 0 under that name
 
-	askSpelled = "spelled" // of either: what Spelled returns of an Array that was sent as Key
+	requestSpelled = "spelled" // to either side: the result of Spelled for the array Key
 )
 
-// message is a question or an answer. Large parts travel beside the JSON, as blobs.
+// message is a request or a response. Large parts follow the JSON as blobs.
 type message struct {
-	Ask     string       `json:"ask,omitempty"`
-	Problem *string      `json:"problem,omitempty"` // of an answer: an error
+	Request string       `json:"ask,omitempty"`
+	Problem *string      `json:"problem,omitempty"` // the error, in a response
 	Model   *Description `json:"model,omitempty"`
 	Task    *task        `json:"task,omitempty"`
 	Traced  *traced      `json:"traced,omitempty"`
@@ -40,41 +40,41 @@ type message struct {
 	blobs [][]byte
 }
 
-// add adds a blob and returns its number.
-func (m *message) add(b []byte) int {
+// addBlob appends a blob and returns its index.
+func (m *message) addBlob(b []byte) int {
 	m.blobs = append(m.blobs, b)
 	return len(m.blobs) - 1
 }
 
-// blob returns a blob by its number.
+// blob returns the blob with the given index.
 func (m *message) blob(i int) ([]byte, error) {
 	if i < 0 || i >= len(m.blobs) {
-		return nil, fmt.Errorf("a message without its part %d", i)
+		return nil, fmt.Errorf("message has no blob %d", i)
 	}
 	return m.blobs[i], nil
 }
 
-// conn is a process's end of the two pipes. While one side waits for an answer it serves what the other one asks, so that there is one
-// conversation, whose questions nest.
+// conn is one process's end of the two pipes. While a side waits for a response it serves the other side's requests, so
+// requests nest like function calls.
 type conn struct {
-	mu     sync.Mutex // one question at a time
+	mu     sync.Mutex // allows one outgoing request at a time
 	r      *bufio.Reader
 	w      *bufio.Writer
 	serve  func(*message) (*message, error)
-	places []func(int) string // of the Arrays that were sent
+	places []func(int) string // the Place functions of the arrays sent
 
-	spellers []func() ([]string, error) // likewise
+	spellers []func() ([]string, error) // their Spelled functions
 }
 
 func newConn(r io.Reader, w io.Writer) *conn {
 	return &conn{r: bufio.NewReaderSize(r, 1<<16), w: bufio.NewWriterSize(w, 1<<16)}
 }
 
-// ask returns the answer to a question.
-func (c *conn) ask(question *message) (*message, error) {
+// roundTrip sends a request and returns its response.
+func (c *conn) roundTrip(request *message) (*message, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err := c.send(question); err != nil {
+	if err := c.send(request); err != nil {
 		return nil, err
 	}
 	for {
@@ -83,8 +83,8 @@ func (c *conn) ask(question *message) (*message, error) {
 			return nil, err
 		}
 		switch {
-		case m.Ask != "":
-			if err := c.answer(m); err != nil {
+		case m.Request != "":
+			if err := c.respond(m); err != nil {
 				return nil, err
 			}
 		case m.Problem != nil:
@@ -95,17 +95,17 @@ func (c *conn) ask(question *message) (*message, error) {
 	}
 }
 
-// answer answers a question.
-func (c *conn) answer(question *message) error {
+// respond handles a request and sends the response.
+func (c *conn) respond(request *message) error {
 	var m *message
 	var err error
-	switch question.Ask {
-	case askPlace:
-		m, err = c.place(question)
-	case askSpelled:
-		m, err = c.spelled(question)
+	switch request.Request {
+	case requestPlace:
+		m, err = c.place(request)
+	case requestSpelled:
+		m, err = c.spelled(request)
 	default:
-		m, err = c.serve(question)
+		m, err = c.serve(request)
 	}
 	if err != nil {
 		text := err.Error()
@@ -114,20 +114,20 @@ func (c *conn) answer(question *message) error {
 	return c.send(m)
 }
 
-// place says where an element is of an Array that was sent.
-func (c *conn) place(question *message) (*message, error) {
-	if question.Key < 0 || question.Key >= len(c.places) {
-		return nil, fmt.Errorf("an array %d that was never sent", question.Key)
+// place returns the position in its file of an element of an array that was sent.
+func (c *conn) place(request *message) (*message, error) {
+	if request.Key < 0 || request.Key >= len(c.places) {
+		return nil, fmt.Errorf("array %d was never sent", request.Key)
 	}
-	return &message{Text: c.places[question.Key](question.Index)}, nil
+	return &message{Text: c.places[request.Key](request.Index)}, nil
 }
 
-// spelled says how the file spells the numbers of an Array that was sent.
-func (c *conn) spelled(question *message) (*message, error) {
-	if question.Key < 0 || question.Key >= len(c.spellers) {
-		return nil, fmt.Errorf("an array %d that was never sent", question.Key)
+// spelled returns the original text of the numbers of an array that was sent.
+func (c *conn) spelled(request *message) (*message, error) {
+	if request.Key < 0 || request.Key >= len(c.spellers) {
+		return nil, fmt.Errorf("array %d was never sent", request.Key)
 	}
-	texts, err := c.spellers[question.Key]()
+	texts, err := c.spellers[request.Key]()
 	return &message{Texts: texts}, err
 }
 

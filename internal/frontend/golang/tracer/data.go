@@ -11,20 +11,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// column is a column of data as it travels.
+// column is the wire form of a data column.
 type column struct {
 	Name    string    `json:"name"`
-	Problem *string   `json:"problem,omitempty"` // why it can't be used; nothing else then, unless some elements are missing
-	Missing bool      `json:"missing,omitempty"` // the others are here
+	Problem *string   `json:"problem,omitempty"` // why it is unusable; the only other field unless Missing
+	Missing bool      `json:"missing,omitempty"` // some elements are missing; the rest are included
 	Shape   []int     `json:"shape"`
 	Kind    string    `json:"kind,omitempty"` // f64, i64, bool or text, "" for no elements
-	Blob    int       `json:"blob"`           // of the elements of all kinds but text
+	Blob    int       `json:"blob"`           // holds the elements, unless they are text
 	Text    []string  `json:"text,omitempty"`
 	Called  []string  `json:"called,omitempty"`
 	Groups  []string  `json:"groups,omitempty"`
 	Done    string    `json:"done,omitempty"`
 	Words   [2]string `json:"words"`
-	Place   *int      `json:"place,omitempty"` // for askPlace
+	Place   *int      `json:"place,omitempty"` // for requestPlace
 	Note    string    `json:"note,omitempty"`
 	About   string    `json:"about,omitempty"`
 	NaN     *string   `json:"nan,omitempty"` // model.Array.NotNumber
@@ -32,7 +32,7 @@ type column struct {
 	Categories []string `json:"categories,omitzero"`
 	Ordinal    bool     `json:"ordinal,omitempty"`
 	Bytewise   bool     `json:"bytewise,omitempty"`
-	Spelled    *int     `json:"spelled,omitempty"` // for askSpelled
+	Spelled    *int     `json:"spelled,omitempty"` // for requestSpelled
 }
 
 // addData adds data to a message.
@@ -51,25 +51,26 @@ func (c *conn) addData(m *message, data model.Data) {
 		} else {
 			a = plain[name].(model.Array)
 		}
-		out := column{Name: name, Problem: textOf(err), Missing: missing, Shape: a.Shape, Text: a.Text, Called: a.Called, Groups: a.Groups, Words: a.Words, Note: a.Note, About: a.About, NaN: textOf(a.NotNumber)}
+		out := column{Name: name, Problem: textOf(err), Missing: missing, Shape: a.Shape, Text: a.Text, Called: a.Called,
+			Groups: a.Groups, Words: a.Words, Note: a.Note, About: a.About, NaN: textOf(a.NotNumber)}
 		out.Categories, out.Ordinal, out.Bytewise = a.Categories, a.Ordinal, a.Bytewise
 		if a.Done != nil {
 			out.Done = a.Done.String()
 		}
-		c.offer(&out, a)
+		c.register(&out, a)
 		switch {
 		case a.F64 != nil:
 			b := make([]byte, 0, 8*len(a.F64))
 			for _, x := range a.F64 {
 				b = binary.LittleEndian.AppendUint64(b, math.Float64bits(x))
 			}
-			out.Kind, out.Blob = "f64", m.add(b)
+			out.Kind, out.Blob = "f64", m.addBlob(b)
 		case a.I64 != nil:
 			b := make([]byte, 0, 8*len(a.I64))
 			for _, x := range a.I64 {
 				b = binary.LittleEndian.AppendUint64(b, uint64(x))
 			}
-			out.Kind, out.Blob = "i64", m.add(b)
+			out.Kind, out.Blob = "i64", m.addBlob(b)
 		case a.Bool != nil:
 			b := make([]byte, len(a.Bool))
 			for i, x := range a.Bool {
@@ -77,14 +78,14 @@ func (c *conn) addData(m *message, data model.Data) {
 					b[i] = 1
 				}
 			}
-			out.Kind, out.Blob = "bool", m.add(b)
+			out.Kind, out.Blob = "bool", m.addBlob(b)
 		}
 		m.Data = append(m.Data, out)
 	}
 }
 
-// offer keeps the functions of an array that is sent, which the other process calls by their keys.
-func (c *conn) offer(out *column, a model.Array) {
+// register records the callbacks of an array that is being sent, so that the other process can call them by key.
+func (c *conn) register(out *column, a model.Array) {
 	if a.Place != nil {
 		key := len(c.places)
 		c.places, out.Place = append(c.places, a.Place), &key
@@ -119,16 +120,17 @@ func (c *conn) data(m *message) (model.Data, error) {
 			data[x.Name] = errorOf(x.Problem)
 			continue
 		}
-		a := model.Array{Shape: x.Shape, Text: x.Text, Called: x.Called, Groups: x.Groups, Words: x.Words, Note: x.Note, About: x.About, NotNumber: errorOf(x.NaN)}
+		a := model.Array{Shape: x.Shape, Text: x.Text, Called: x.Called, Groups: x.Groups, Words: x.Words, Note: x.Note,
+			About: x.About, NotNumber: errorOf(x.NaN)}
 		var err error
 		if a.Done, err = model.ParseTransform(x.Done); err != nil {
 			return nil, err
 		}
 		if x.Place != nil {
-			a.Place = c.placeThere(*x.Place)
+			a.Place = c.remotePlace(*x.Place)
 		}
 		if a.Categories, a.Ordinal, a.Bytewise = x.Categories, x.Ordinal, x.Bytewise; x.Spelled != nil {
-			a.Spelled = c.spelledThere(*x.Spelled)
+			a.Spelled = c.remoteSpelled(*x.Spelled)
 		}
 		if err := x.elements(m, &a); err != nil {
 			return nil, err
@@ -140,7 +142,7 @@ func (c *conn) data(m *message) (model.Data, error) {
 	return data, nil
 }
 
-// elements reads the numbers of a column.
+// elements decodes the numeric or boolean elements of a column.
 func (x *column) elements(m *message, a *model.Array) error {
 	if x.Kind == "" {
 		return nil
@@ -166,15 +168,15 @@ func (x *column) elements(m *message, a *model.Array) error {
 			a.Bool[i] = b[i] != 0
 		}
 	default:
-		return fmt.Errorf("a column %q of %s", x.Name, x.Kind)
+		return fmt.Errorf("column %q has unknown kind %s", x.Name, x.Kind)
 	}
 	return nil
 }
 
-// spelledThere asks the other process how a file spells the numbers of a column.
-func (c *conn) spelledThere(key int) func() ([]string, error) {
+// remoteSpelled returns a Spelled function that calls the other process.
+func (c *conn) remoteSpelled(key int) func() ([]string, error) {
 	return func() ([]string, error) {
-		m, err := c.ask(&message{Ask: askSpelled, Key: key})
+		m, err := c.roundTrip(&message{Request: requestSpelled, Key: key})
 		if err != nil {
 			return nil, err
 		}
@@ -182,10 +184,10 @@ func (c *conn) spelledThere(key int) func() ([]string, error) {
 	}
 }
 
-// placeThere asks the other process where elements are.
-func (c *conn) placeThere(key int) func(int) string {
+// remotePlace returns a Place function that calls the other process.
+func (c *conn) remotePlace(key int) func(int) string {
 	return func(i int) string {
-		m, err := c.ask(&message{Ask: askPlace, Key: key, Index: i})
+		m, err := c.roundTrip(&message{Request: requestPlace, Key: key, Index: i})
 		if err != nil {
 			return fmt.Sprintf("element %d", i)
 		}

@@ -7,18 +7,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// Protocol is the version of what the two processes say to each other.
+// Protocol is the version of the protocol between the two processes.
 const Protocol = 1
 
-// Description is what a program gave to drey.Main.
+// Description holds the arguments that a program passed to drey.Main.
 type Description struct {
 	Protocol   int              `json:"protocol"`
 	Drey       string           `json:"drey"` // the version that it was built with
 	Program    string           `json:"program"`
-	ImportPath string           `json:"import_path,omitempty"` // "" for a file that is no package
+	ImportPath string           `json:"import_path,omitempty"` // "" for a single file outside a package
 	Model      string           `json:"model"`
 	Data       model.DataStruct `json:"data"`
-	Problem    string           `json:"problem,omitempty"` // what is wrong with the options
+	Problem    string           `json:"problem,omitempty"` // the error in the options, if any
 	DataFile   string           `json:"data_file,omitempty"`
 	DataFunc   bool             `json:"data_func,omitempty"`
 	Precision  model.Precision  `json:"precision"`
@@ -33,16 +33,17 @@ type Description struct {
 	Overwrite bool              `json:"overwrite,omitempty"`
 }
 
-// SetRun sets what the options say of runs.
+// SetRun records the run settings of the program's options.
 func (d *Description) SetRun(r settings.Run) {
 	d.Settings, d.Seed, d.Workers, d.Mass, d.Init = r.Texts(), r.Seed, r.Workers, r.InverseMassMatrix, r.Init
 	d.MaxTime, d.Dir, d.Overwrite = r.MaxTime, r.Dir, r.Overwrite
 }
 
-// Run returns what SetRun was given.
+// Run returns the settings that SetRun recorded.
 func (d *Description) Run() (settings.Run, error) {
 	r := settings.Run{
-		Seed: d.Seed, Workers: d.Workers, InverseMassMatrix: d.Mass, Init: d.Init, MaxTime: d.MaxTime, Dir: d.Dir, Overwrite: d.Overwrite,
+		Seed: d.Seed, Workers: d.Workers, InverseMassMatrix: d.Mass, Init: d.Init, MaxTime: d.MaxTime, Dir: d.Dir,
+		Overwrite: d.Overwrite,
 	}
 	return r, r.SetTexts(d.Settings)
 }

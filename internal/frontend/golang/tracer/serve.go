@@ -12,14 +12,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// PipesVariable tells a program the numbers of its ends of the pipes, "3,4": what it reads and what it writes.
+// PipesVariable is the environment variable that holds a program's file descriptors for reading and writing: "3,4".
 const PipesVariable = "DREY_TRACER"
 
-// Mark is in the executable of each program that only traces its model, and of no other that a user has.
+// Mark occurs in the executable of every program that only traces its model, and in no other user program.
 const Mark = "this program only traces its model, for the drey that starts it"
 
-// drey is the process that started this one.
-var drey = sync.OnceValues(func() (*conn, error) {
+// parent returns the connection to the drey process that started this one.
+var parent = sync.OnceValues(func() (*conn, error) {
 	in, out, _ := strings.Cut(os.Getenv(PipesVariable), ",")
 	read, err := strconv.Atoi(in)
 	if err != nil {
@@ -29,75 +29,76 @@ var drey = sync.OnceValues(func() (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := os.Unsetenv(PipesVariable); err != nil { // not for what this program starts
+	if err := os.Unsetenv(PipesVariable); err != nil { // child processes must not inherit it
 		return nil, err
 	}
-	return newConn(os.NewFile(uintptr(read), "questions"), os.NewFile(uintptr(write), "answers")), nil
+	return newConn(os.NewFile(uintptr(read), "requests"), os.NewFile(uintptr(write), "responses")), nil
 })
 
-// Serve traces a model for drey until drey has ended. data are those that the model has in code.
+// Serve answers drey's requests until drey closes the connection. data returns the data that the program provides in
+// code.
 func Serve(d *Description, f model.Function, data func() (model.Data, error)) error {
-	c, err := drey()
+	c, err := parent()
 	if err != nil {
 		return err
 	}
 	return c.serveModel(d, f, data)
 }
 
-// ServeOn is Serve for a given connection.
+// ServeOn is like Serve, but uses the given connection.
 func ServeOn(r io.Reader, w io.Writer, d *Description, f model.Function, data func() (model.Data, error)) error {
 	return newConn(r, w).serveModel(d, f, data)
 }
 
 func (c *conn) serveModel(d *Description, f model.Function, data func() (model.Data, error)) error {
-	c.serve = func(question *message) (*message, error) {
+	c.serve = func(request *message) (*message, error) {
 		out := &message{}
-		switch question.Ask {
-		case askModel:
+		switch request.Request {
+		case requestModel:
 			out.Model = d
-		case askData:
+		case requestData:
 			given, err := data()
 			if err != nil {
 				return nil, err
 			}
 			c.addData(out, given)
-		case askTask:
-			t, err := f.Trace(*question.Task)
+		case requestTask:
+			t, err := f.Trace(*request.Task)
 			if err != nil {
 				return nil, err
 			}
 			return out, addTraced(out, t)
 		default:
-			return nil, fmt.Errorf("a program that traces its model is asked for %q", question.Ask)
+			return nil, fmt.Errorf("unknown request %q to the model's program", request.Request)
 		}
 		return out, nil
 	}
 	for {
-		question, err := c.receive()
+		request, err := c.receive()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		if err := c.answer(question); err != nil {
+		if err := c.respond(request); err != nil {
 			return err
 		}
 	}
 }
 
-// ReadData has drey read a file of data, or parse its content, unless that is nil.
+// ReadData asks drey to read a data file or, if content is not nil, to parse content under that name.
 func ReadData(path string, content []byte) (model.Data, error) {
-	c, err := drey()
+	c, err := parent()
 	if err != nil {
 		return nil, err
 	}
-	question := &message{Ask: askFile, Path: path}
+	request := &message{Request: requestFile, Path: path}
 	if content != nil {
-		question.Parse = true
-		question.add(content)
+		request.Parse = true
+		request.addBlob(content)
 	}
-	m, err := c.ask(question)
+	m, err := c.roundTrip(request)
 	if err != nil {
 		return nil, err
 	}

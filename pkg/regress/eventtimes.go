@@ -10,21 +10,21 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/special"
 )
 
-// Frechet returns Fréchet's distribution with a mean and a shape above 1, as brms has it.
+// Frechet returns the Fréchet distribution parameterised by its mean and a shape above 1, as in brms.
 func Frechet(mean, shape tensor.Value) dist.Distribution {
 	scale := mean.Div(tensor.Sub(1.0, shape.Reciprocal()).Lgamma().Exp())
 	return dist.GeneralizedExtremeValue(scale, scale.Div(shape), shape.Reciprocal())
 }
 
-// ShiftedLogNormal returns the distribution of a time that is log-normal after a wait.
+// ShiftedLogNormal returns the distribution of wait plus a log-normal time.
 func ShiftedLogNormal(loc, scale, wait tensor.Value) dist.Distribution {
 	return dist.Transformed(dist.LogNormal(loc, scale), dist.AffineTransform(wait, 1.0))
 }
 
-// numbers has the shapes of a distribution of single numbers.
-type numbers struct{ batch []int }
+// univariate implements the shape methods of a univariate distribution.
+type univariate struct{ batch []int }
 
-func numbersOf(parameters ...tensor.Value) (n numbers) {
+func univariateOf(parameters ...tensor.Value) (n univariate) {
 	for _, p := range parameters {
 		batch, ok := tensor.BroadcastShapes(n.batch, p.Shape())
 		if !ok {
@@ -35,10 +35,10 @@ func numbersOf(parameters ...tensor.Value) (n numbers) {
 	return n
 }
 
-func (n numbers) Batch() []int { return n.batch }
-func (numbers) Event() []int   { return nil }
+func (n univariate) Batch() []int { return n.batch }
+func (univariate) Event() []int   { return nil }
 
-// bisect returns where a function that rises from low to high reaches a level, for each element of that.
+// bisect solves f(x) = level elementwise for a function that increases on [low, high].
 func bisect(f func(tensor.Value) tensor.Value, level tensor.Value, low, high float64) tensor.Value {
 	const halvings = 40
 	type bracket struct{ Low, Width, Count tensor.Value }
@@ -51,30 +51,32 @@ func bisect(f func(tensor.Value) tensor.Value, level tensor.Value, low, high flo
 	return end.Low.Add(end.Width.Mul(0.5))
 }
 
-// cox has hazards that are multiples of one baseline.
+// cox is a proportional hazards distribution.
 type cox struct {
-	numbers
+	univariate
 	ratio, shares tensor.Value
 	knots         []float64
 }
 
-// Cox returns the distribution of a time whose hazard is a ratio times a baseline: cubic M-splines with shares that add up to 1, two more than there are knots. So
-// brms has it (Brilleman et al. 2020). Before the first knot there is no hazard; after the last one it is the baseline's mean between them.
+// Cox returns the distribution of a survival time whose hazard is ratio times a baseline hazard. As in brms (Brilleman
+// et al. 2020), the baseline is a sum of len(knots) + 2 cubic M-splines whose weights, shares, sum to 1. The hazard is
+// 0 before the first knot. After the last knot the baseline equals its mean between the knots.
 func Cox(ratio, shares tensor.Value, knots []float64) dist.Distribution {
-	return cox{numbersOf(ratio), ratio, shares, knots}
+	return cox{univariateOf(ratio), ratio, shares, knots}
 }
 
 func (d cox) Support() dist.Constraint               { return dist.GreaterThanEq(d.knots[0]) }
 func (d cox) ExpandTo(batch []int) dist.Distribution { d.batch = batch; return d }
 func (d cox) ends() (first, last float64)            { return d.knots[0], d.knots[len(d.knots)-1] }
 
-// spline returns one of a degree at times of any shape, which are moved between the outer knots.
+// spline evaluates a spline at times of any shape, which are clamped to the boundary knots.
 func (d cox) spline(t tensor.Value, degree int, weights tensor.Value) tensor.Value {
 	return BSpline(t.Clamp(d.ends()).Reshape(t.Size()), degree, d.knots).MatMul(weights).Reshape(t.Shape()...)
 }
 
-// risk returns the integral of the baseline up to a time. That of an M-spline is the sum of the B-splines of one degree more that follow it.
-func (d cox) risk(t tensor.Value) tensor.Value {
+// cumulativeHazard returns the integral of the baseline hazard up to t. The integral of an M-spline is the sum of the
+// later B-splines of the next higher degree.
+func (d cox) cumulativeHazard(t tensor.Value) tensor.Value {
 	first, last := d.ends()
 	return d.spline(t, 4, Treatment(d.shares.Cumsum(0), 0, 0)).Add(t.Sub(last).Max(0.0).Div(last - first))
 }
@@ -90,28 +92,32 @@ func (d cox) LogProb(t tensor.Value) tensor.Value {
 	return tensor.Select(t.Ge(first), baseline.Log().Add(d.ratio.Log()).Add(d.LogSF(t)), math.Inf(-1))
 }
 
-func (d cox) LogSF(t tensor.Value) tensor.Value  { return d.risk(t).Mul(d.ratio).Neg() }
+func (d cox) LogSF(t tensor.Value) tensor.Value  { return d.cumulativeHazard(t).Mul(d.ratio).Neg() }
 func (d cox) LogCDF(t tensor.Value) tensor.Value { return special.Log1mExp(d.LogSF(t).Neg()) }
 func (d cox) CDF(t tensor.Value) tensor.Value    { return d.LogSF(t).Expm1().Neg() }
 
 func (d cox) Sample(k rng.Key, sample ...int) tensor.Value {
 	first, last := d.ends()
 	risk := k.Uniform(slices.Concat(sample, d.batch)...).Log().Neg().Div(d.ratio)
-	return tensor.Select(risk.Lt(1.0), bisect(d.risk, risk, first, last), risk.Sub(1.0).Mul(last-first).Add(last))
+	return tensor.Select(risk.Lt(1.0), bisect(d.cumulativeHazard, risk, first, last),
+		risk.Sub(1.0).Mul(last-first).Add(last))
 }
 
-// wiener is a diffusion as it is seen from the boundary that it has reached: that is the upper one, and it began a part w of the way below it.
+// wiener is a diffusion, reflected so that it ends at the upper boundary. It starts a fraction w of the separation
+// below that boundary.
 type wiener struct {
-	numbers
+	univariate
 	drift, apart, wait, w tensor.Value
 }
 
-// Wiener returns the distribution of the time that a decision takes, which is a diffusion between two boundaries after a wait (Ratcliff 1978). It begins at a part
-// bias of the way from the lower one. upper is 1 where it ended at the upper boundary, else 0. The density is that of the time and that end together; draws are
-// times, given the end.
+// Wiener returns the first-passage time distribution of the drift-diffusion model (Ratcliff 1978). apart is the
+// boundary separation, wait the non-decision time, and bias the starting point as a fraction of the separation from the
+// lower boundary. upper is 1 where the upper boundary was hit, and otherwise 0. The density is that of the time and the
+// boundary jointly; draws are times conditional on the boundary.
 func Wiener(upper, drift, apart, wait, bias tensor.Value) dist.Distribution {
 	up := upper.Gt(0.0)
-	return wiener{numbersOf(upper, drift, apart, wait, bias), tensor.Select(up, drift, drift.Neg()), apart, wait, tensor.Select(up, tensor.Sub(1.0, bias), bias)}
+	return wiener{univariateOf(upper, drift, apart, wait, bias), tensor.Select(up, drift, drift.Neg()), apart, wait,
+		tensor.Select(up, tensor.Sub(1.0, bias), bias)}
 }
 
 func (d wiener) Support() dist.Constraint               { return dist.Positive }
@@ -119,14 +125,15 @@ func (d wiener) ExpandTo(batch []int) dist.Distribution { d.batch = batch; retur
 
 func (d wiener) LogProb(t tensor.Value) tensor.Value {
 	after := t.Gt(d.wait)
-	return tensor.Select(after, special.LogFirstPassage(tensor.Select(after, t.Sub(d.wait), 1.0), d.apart, d.w, d.drift), math.Inf(-1))
+	return tensor.Select(after, special.LogFirstPassage(tensor.Select(after, t.Sub(d.wait), 1.0), d.apart, d.w, d.drift),
+		math.Inf(-1))
 }
 
-// Sample inverts the distribution function of Blurton, Kesselmeier & Gondan (2012), in which the boundaries are 1 apart.
+// Sample inverts the distribution function of Blurton, Kesselmeier & Gondan (2012), for a separation of 1.
 func (d wiener) Sample(k rng.Key, sample ...int) tensor.Value {
-	const longest, reflections = 5.0, 14 // a part of 10⁻¹⁰ takes longer; later terms are smaller than that
+	const longest, reflections = 5.0, 14 // the tail beyond longest, and later terms, are below 10⁻¹⁰
 	v, normal := d.drift.Mul(d.apart).Abs(), dist.Normal(0.0, 1.0)
-	passed := func(x tensor.Value) tensor.Value { // but for a factor
+	passed := func(x tensor.Value) tensor.Value { // the CDF, up to a factor
 		sum, root := tensor.ZerosLike(x), x.Sqrt()
 		for j := range reflections {
 			far, sign := d.w.Add(float64(j)), 1.0
