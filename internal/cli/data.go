@@ -24,11 +24,9 @@ func ReadData(path string) (model.Data, error) {
 
 // dataFile is a file of data, and what decides how it is read.
 type dataFile struct {
-	path string // "" for none
-	how  datafile.Options
-	// bytewise numbers the groups of data that are read in parts as older runs did: see shards.Bytewise.
-	bytewise bool
-	memory   int64 // bytes that the rows may take, 0: what is free
+	path   string // "" for none
+	how    datafile.Options
+	memory int64 // bytes that the rows may take, 0: what is free
 }
 
 // add defines --data and its flags.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -57,12 +58,16 @@ func (f function) bind(in inputs) (plan.Model, error) {
 
 // bindParts is bind for data that don't fit in memory.
 func (f function) bindParts(in inputs) (plan.Model, error) {
-	out, err := f.bindMany(in.precision, in.data)
+	out, err := fitted.BindOutOfCore(f.ofParts(in.precision), in.data.path, in.data.how, in.data.memory)
 	out.DataSource = filepath.Base(in.data.path)
 	if schema := new(model.SchemaError); err != nil && !errors.As(err, &schema) {
 		err = usage("--data: %w", err)
 	}
 	return out, err
+}
+
+func (f function) ofParts(precision model.Precision) fitted.PartsModel {
+	return func(parts model.Parts) (*model.Model, error) { return f.NewOfParts(precision, f.Name, parts) }
 }
 
 func (f function) rebind(run *store.Run, dir string, precision model.Precision) (plan.Model, error) {
@@ -71,7 +76,7 @@ func (f function) rebind(run *store.Run, dir string, precision model.Precision) 
 	var data model.Data
 	for _, kept := range run.Files {
 		if kept.Name == store.DataFilesFile && m.NewOfParts != nil {
-			many, err := m.reopenMany(precision, dir)
+			many, err := fitted.ReopenOutOfCore(f.ofParts(precision), dir)
 			many.DataSource = kept.Source
 			return many, asUsage(err)
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -30,7 +31,7 @@ func TestListsFitTerminals(t *testing.T) {
 		{Worker: "worker-ijklmnop", SinceMillis: 130_000, Packs: 1, Draining: true}, {Worker: "worker-qrstuvwx", Draining: true, SinceMillis: 900}, {Worker: "w"}, {Worker: "v"},
 		{Worker: "worker-stuvwxyz", Draining: true, SinceMillis: 60_000},
 	}
-	sums := summing([]transport.HeldRows{{Worker: "v", Rate: 2}, {Worker: "v"}, {Worker: "w", Held: 3}})
+	sums := progress.Reducers([]transport.HeldRows{{Worker: "v", Rate: 2}, {Worker: "v"}, {Worker: "w", Held: 3}})
 	for _, c := range []struct {
 		name        string
 		print       func(b *strings.Builder, most int) error

@@ -38,7 +38,7 @@ func (c *command) watch() *cobra.Command {
 // clusterDisplay returns what shows a run on a cluster: a table that is redrawn on a terminal, lines elsewhere.
 func clusterDisplay(w io.Writer, asJSON bool) func(progress.Run) {
 	if asJSON {
-		return func(p progress.Run) { _ = jsonLine(w, statusLineOf(p)) }
+		return func(p progress.Run) { _ = jsonLine(w, progress.NewStatusJSON(p)) }
 	}
 	if file, ok := w.(*os.File); ok && term.IsTerminal(int(file.Fd())) && os.Getenv("TERM") != "dumb" {
 		return progress.NewLive(file, terminalSize(file)).Update

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
@@ -27,11 +27,11 @@ func (c *command) workers() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				sums := summing(holdings(cmd.Context(), conn, workers))
+				reducers := progress.Reducers(holdings(cmd.Context(), conn, workers))
 				switch {
 				case asJSON:
 					for i := range workers {
-						if err := jsonLine(c.Out, workerLineOf(&workers[i], sums)); err != nil {
+						if err := jsonLine(c.Out, progress.NewWorkerJSON(&workers[i], reducers)); err != nil {
 							return err
 						}
 					}
@@ -42,7 +42,7 @@ func (c *command) workers() *cobra.Command {
 					_, err := fmt.Fprintf(c.Out, "the cluster has no workers: %s worker --cluster %s starts one\n", c.Name, natsclient.Redacted(f.address()))
 					return err
 				}
-				return listWorkers(c.Out, workers, sums, lineLength(c.Out))
+				return listWorkers(c.Out, workers, reducers, lineLength(c.Out))
 			})
 		},
 	}
@@ -71,58 +71,15 @@ func holdings(ctx context.Context, conn *client.Client, workers []transport.Work
 	return rows
 }
 
-// summing returns the workers that take part in passes over rows, which is work for who has no packs, too.
-func summing(rows []transport.HeldRows) map[transport.PartyID]bool {
-	out := map[transport.PartyID]bool{}
-	for _, x := range rows {
-		out[x.Worker] = out[x.Worker] || x.Rate > 0
-	}
-	return out
-}
-
-// workerLine is a worker as drey workers --json prints it.
-type workerLine struct {
-	Worker       transport.PartyID `json:"worker"`
-	Host         string            `json:"host"`
-	Class        string            `json:"class"`
-	Slots        uint32            `json:"slots"`
-	Packs        uint32            `json:"packs"`
-	LeapfrogRate store.Float       `json:"leapfrogs_per_second"`
-	Silent       float64           `json:"silent_seconds"`
-	Draining     bool              `json:"draining"`
-	State        string            `json:"state"`
-}
-
-func workerLineOf(w *transport.WorkerSummary, sums map[transport.PartyID]bool) workerLine {
-	return workerLine{
-		w.Worker, w.Host, w.Class, w.Slots, w.Packs, store.Float(w.LeapfrogRate), float64(w.SinceMillis) / 1000, w.Draining, workerState(w, sums),
-	}
-}
-
-// workerState says in a word what a worker does.
-func workerState(w *transport.WorkerSummary, sums map[transport.PartyID]bool) string {
-	switch {
-	case w.HasEnded():
-		return "ended"
-	case w.Lost():
-		return "lost"
-	case w.Draining:
-		return "draining"
-	case w.Packs > 0 || sums[w.Worker]:
-		return "busy"
-	}
-	return "idle"
-}
-
 // listWorkers writes a line for each worker. Of one that is lost or has ended it says for how long.
-func listWorkers(w io.Writer, workers []transport.WorkerSummary, sums map[transport.PartyID]bool, most int) error {
+func listWorkers(w io.Writer, workers []transport.WorkerSummary, reducers map[transport.PartyID]bool, most int) error {
 	columns := []column{
 		{name: "worker"}, {name: "state"}, {name: "packs", right: true}, {name: "slots", right: true}, {name: "leapfrogs/s", right: true, spare: 1},
 		{name: "host", spare: 2}, {name: "class", spare: 3},
 	}
 	for i := range workers {
 		x := &workers[i]
-		state := workerState(x, sums)
+		state := progress.WorkerState(x, reducers)
 		if x.Lost() {
 			state += " " + age(time.Duration(x.SinceMillis)*time.Millisecond)
 		}

@@ -9,15 +9,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// blocks keeps the blocks of a run, and those that are unfinished: *store.BlockWriter, where its methods are described, or
-// *memoryBlocks.
+// blocks stores a run's blocks of draws, including unfinished ones. *store.BlockWriter implements it and documents the
+// methods; *memoryBlocks is the in-memory version.
 type blocks interface {
 	sink.Blocks
 	Unfinished(pack uint32, index uint64, previous [sha256.Size]byte) ([]byte, error)
 	DropStates() error
 }
 
-// timed has the run's description say how long the run has taken, whenever it is written, and with the ledger while the run goes on.
+// timed records the elapsed time in the run's description on every update, and periodically with the ledger.
 type timed struct {
 	blocks
 	seconds func() store.Seconds
@@ -26,7 +26,7 @@ type timed struct {
 	noted time.Time
 }
 
-// timesEvery is the least time between two notes of the run's times with the ledger, which is written down each second.
+// timesEvery is the minimum interval between timing updates. The ledger is written once a second.
 const timesEvery = time.Second / 2
 
 func newTimed(k blocks, seconds func() store.Seconds) *timed {
@@ -44,7 +44,7 @@ func (k *timed) Update(change func(*store.Run)) error {
 	})
 }
 
-// SetLedger says what the ledger has.
+// SetLedger stores the ledger, and the timings if they are due.
 func (k *timed) SetLedger(l store.Ledger) error {
 	if err := k.blocks.SetLedger(l); err != nil {
 		return err
@@ -58,5 +58,5 @@ func (k *timed) SetLedger(l store.Ledger) error {
 	return k.Update(func(*store.Run) {})
 }
 
-// Close does nothing: who opened what keeps the draws closes it.
+// Close does nothing: whoever opened the underlying store closes it.
 func (k *timed) Close() error { return nil }

@@ -12,8 +12,8 @@ import (
 )
 
 // recordPriorCheck checks the draws in a run directory for prior-data conflict, and records the result in run.json. The
-// plan has the model's programs, which whoever reads the directory later may not be able to trace. before is the run as
-// this process found it: one that was complete already stays untouched.
+// plan has the model's programs, which a later reader may be unable to trace. before is the run as this process found
+// it: one that was already complete stays untouched.
 func recordPriorCheck(ctx context.Context, p *plan.Plan, w *store.BlockWriter, before *store.Run) error {
 	if before.State == store.Done && before.Settings.Draws >= w.Run().Settings.Draws {
 		return nil
@@ -23,14 +23,14 @@ func recordPriorCheck(ctx context.Context, p *plan.Plan, w *store.BlockWriter, b
 		return err
 	}
 	check := loo.CheckPriors(ctx, p.Model, p.Bundle, d)
-	if err := d.Close(); err != nil || ctx.Err() != nil { // an interrupted check is made up for by the next summary
+	if err := d.Close(); err != nil || ctx.Err() != nil { // the next summary repeats an interrupted check
 		return err
 	}
 	return w.Update(func(run *store.Run) { run.PriorCheck = check })
 }
 
-// recordEvidence adds the bridge sampling estimate to the description of a run that has ended. before is the run as this
-// process found it: one that was complete already stays untouched.
+// recordEvidence adds the bridge sampling estimate to the description of a finished run. See recordPriorCheck for
+// before.
 func recordEvidence(p *plan.Plan, w *store.BlockWriter, before *store.Run) error {
 	if !p.HasEvidence() || before.State == store.Done && before.Settings.Draws >= w.Run().Settings.Draws {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// cuts are the blocks that chains were within when the run was interrupted: the draws of a block that is cut off are read like
-// others, and whoever goes on with the run goes on within it.
+// cuts holds the partial blocks that chains were in when the run was interrupted. Their draws are readable like any
+// others, and a resumed run continues in the middle of them.
 type cuts struct {
 	blocks blocks
 
@@ -42,7 +42,7 @@ func (c *cuts) Kept(pack transport.PackID, index uint64, previous transport.Dige
 	return x, err
 }
 
-// write stores the blocks that follow what the ledger has.
+// write stores the partial blocks that directly follow the ledger's heads.
 func (c *cuts) write(l store.Ledger) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -61,7 +61,7 @@ func (c *cuts) write(l store.Ledger) error {
 	return c.blocks.Write(blocks)
 }
 
-// blockOf returns an unfinished block as the store has it, with the draws that there are of all its chains.
+// blockOf converts a partial block for the store, keeping the draws that all its chains have.
 func blockOf(x *worker.Cut) (store.Block, error) {
 	raw, err := x.Encode()
 	if err != nil {

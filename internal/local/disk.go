@@ -13,23 +13,24 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// patience is how long what a new run writes need not outlive a power failure: it is as soon made again.
+// patience is how long a new run may defer fsync. Work lost to a power failure in that time is quickly redone.
 const patience = time.Second
 
-// disk decides when the files of a run directory are made durable. Those of a new run wait from its first file on until patience is over, or
-// the run: then all are, at once, and what follows is whenever it is asked for. A run that goes on has more to lose: its files never wait.
+// disk decides when the files of a run directory are synced. A new run defers syncing from its first file until
+// syncDelay has passed or the run ends; then all files are synced together, and later requests immediately. A resumed
+// run has more to lose, and never defers.
 type disk struct {
 	store.FS
 	dir  string
-	file func(path string) error // makes one durable by its name
+	file func(path string) error // syncs a file by its path
 
-	mu    sync.Mutex // guards the fields below, and is held while all files are made durable
+	mu    sync.Mutex // guards the fields below; held while all files are synced
 	timer *time.Timer
 	waits bool
-	err   error // of files that waited: it is not known what of them is on disk
+	err   error // from syncing the deferred files, whose state on disk is then unknown
 }
 
-// newDisk returns that of a run, over the operating system's files where fsys is nil.
+// newDisk returns the disk of a run. A nil fsys means the operating system's files.
 func newDisk(fsys store.FS, dir string) *disk {
 	if fsys == nil {
 		fsys = store.OS{}
@@ -40,7 +41,7 @@ func newDisk(fsys store.FS, dir string) *disk {
 // Create implements store.FS.
 func (d *disk) Create(path string) (store.File, error) {
 	d.mu.Lock()
-	if d.timer == nil { // what was removed before, to make room for the run, does not come back
+	if d.timer == nil { // earlier removals, which made room for the run, were not deferred
 		d.waits, d.timer = true, time.AfterFunc(patience, func() { _ = d.settle() })
 	}
 	d.mu.Unlock()
@@ -51,7 +52,7 @@ func (d *disk) Create(path string) (store.File, error) {
 	return patientFile{f, d}, nil
 }
 
-// Rename implements store.FS. A file keeps its name while all are made durable, which finds them by it.
+// Rename implements store.FS. It waits for flush, which finds files by name.
 func (d *disk) Rename(from, to string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -63,7 +64,7 @@ func (d *disk) SyncDir(dir string) error {
 	return d.durable(func() error { return d.FS.SyncDir(dir) })
 }
 
-// sync makes a file or directory durable that is not written by way of store.FS.
+// sync syncs a file or directory that is not written through store.FS.
 func (d *disk) sync(f *os.File) error { return d.durable(f.Sync) }
 
 type patientFile struct {
@@ -73,7 +74,7 @@ type patientFile struct {
 
 func (f patientFile) Sync() error { return f.disk.durable(f.File.Sync) }
 
-// durable calls sync, unless that waits.
+// durable calls sync, unless syncing is deferred.
 func (d *disk) durable(sync func() error) error {
 	d.mu.Lock()
 	waits, err := d.waits, d.err
@@ -84,7 +85,7 @@ func (d *disk) durable(sync func() error) error {
 	return sync()
 }
 
-// settle makes all durable that has waited.
+// settle syncs everything that was deferred.
 func (d *disk) settle() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -95,10 +96,11 @@ func (d *disk) settle() error {
 	return d.err
 }
 
-// sideBySide is how many files are made durable at once, which takes a disk about as long as one; each takes a thread.
+// sideBySide is how many files are synced at once. A disk takes about as long for many as for one, but each needs a
+// thread.
 const sideBySide = 64
 
-// syncAll makes all files of the directory durable, then their names.
+// syncAll syncs all files of the directory, and then the directory entries.
 func (d *disk) syncAll() error {
 	entries, err := os.ReadDir(d.dir)
 	if err != nil {
@@ -125,7 +127,8 @@ func (d *disk) syncAll() error {
 	return nil
 }
 
-// syncFile makes a file durable that others may have open, unless it was removed meanwhile, or is one that a run can't have written.
+// syncFile syncs a file that others may have open. It skips one that was removed meanwhile, or that the run cannot have
+// written.
 func syncFile(path string) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {

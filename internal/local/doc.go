@@ -1,6 +1,7 @@
-// Package local makes a whole run on this machine: a coordinator with its sink and a worker in one process, which decide and keep what
-// those of a cluster do; with progress, interruption, resumption and extension.
+// Package local runs a model on this machine. A coordinator, its sink and a worker share one process, and make the same
+// decisions and store the same files as on a cluster. The package handles progress, interruption, resumption and
+// extension.
 //
-// Chains take turns in blocks of some tenths of a second on a thread a core, so that all of them move on together; which thread
-// makes which block, and when a run is interrupted and resumed, changes no bit of the draws.
+// Chains are scheduled in blocks of a few tenths of a second, on one thread per core, so that all advance together. The
+// draws do not depend on which thread makes a block, or on when a run is interrupted and resumed.
 package local

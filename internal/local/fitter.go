@@ -19,24 +19,24 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Fitter samples one model with one data set after another, each on the thread that asks and without a coordinator or files. What was traced or
-// compiled for one is used for all that it fits. It is safe for concurrent use.
+// Fitter samples one model with many data sets, each on the calling thread, without a coordinator or files. Traced and
+// compiled programs are reused for every data set that they suit. It is safe for concurrent use.
 type Fitter struct {
 	cfg    plan.Config
 	checks loo.PriorChecks
 
-	mu       sync.Mutex // guards what follows, and tracing
+	mu       sync.Mutex // guards the fields below, and tracing
 	series   *plan.Series
 	compiled map[string]*shared // by plan.Member.Code
 }
 
-// shared is a compiled program, and the starts that it knows.
+// shared is a program that is compiled on first use, with the chain starts that it was compiled for.
 type shared struct {
 	program func() (*chain.Program, error)
 	starts  []chain.Start
 }
 
-// NewFitter returns a Fitter of runs with a configuration, which has a seed. Their draws are as plan.Series says.
+// NewFitter returns a Fitter for a configuration, which must have a seed. plan.Series describes the draws.
 func NewFitter(cfg plan.Config) (*Fitter, error) {
 	if cfg.Traits().Likelihood != settings.FullLikelihood {
 		return nil, fmt.Errorf("--kernel %s is for a single large data set", cfg.Kernel)
@@ -56,7 +56,7 @@ func (f *Fitter) Config() plan.Config { return f.cfg }
 // Concurrency implements refit.Fitter.
 func (f *Fitter) Concurrency() int { return f.cfg.Threads() }
 
-// Close frees the programs, once no Fit is under way.
+// Close frees the programs. No Fit may be under way.
 func (f *Fitter) Close() (err error) {
 	for _, s := range f.compiled {
 		if p, e := s.program(); e == nil {
@@ -99,7 +99,7 @@ func share(p *plan.Plan) *shared {
 	}), p.Starts}
 }
 
-// prepare returns the plan of a model, and its program if there is room to keep that.
+// prepare returns the plan of a model, and its cached program; nil if the cache is full.
 func (f *Fitter) prepare(bind func() (plan.Model, error)) (p plan.Member, _ *shared, _ error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -116,7 +116,7 @@ func (f *Fitter) prepare(bind func() (plan.Model, error)) (p plan.Member, _ *sha
 	return p, f.compiled[p.Code], nil
 }
 
-// sample runs all chains of a plan to their end, on a program that knows starts like its own.
+// sample runs all chains of a plan to completion, on a program that was compiled for equivalent starts.
 func sample(ctx context.Context, p plan.Member, program *chain.Program, starts []chain.Start) (_ results.Draws, err error) {
 	w, err := program.NewWorker()
 	if err != nil {
@@ -158,7 +158,7 @@ func sample(ctx context.Context, p plan.Member, program *chain.Program, starts [
 	return mem, nil
 }
 
-// decide takes the decision that all chains wait for.
+// decide makes the pooled warmup decision that all chains are waiting for.
 func decide(program *chain.Program, chains []*chain.Chain, pooling adapt.Pooling) error {
 	reports := make([]adapt.Report, len(chains))
 	for i, c := range chains {
@@ -171,7 +171,7 @@ func decide(program *chain.Program, chains []*chain.Chain, pooling adapt.Pooling
 	return err
 }
 
-// inMemory is a sink of a program's draws.
+// inMemory is a chain sink that keeps draws in memory.
 type inMemory struct {
 	to      *results.Memory
 	program *chain.Program

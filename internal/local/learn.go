@@ -16,21 +16,26 @@ import (
 )
 
 const (
-	// learningSteps and learningDraws are those of docs/inference/variational-inference.md, where the flow's time counts against the chains'.
+	// learningSteps and learningDraws are those of docs/inference/variational-inference.md, which counts the time to
+	// train the flow against the sampler's.
 	learningSteps = 20_000
 	learningDraws = 1000
-	// worthAFlow is by how much its ELBO has to be above that of the best normal distribution. Funnels gain 0.9 to 2; where a matrix will do it is 0.2 at most.
+	// worthAFlow is how far a flow's ELBO must exceed that of the best normal approximation. Funnels gain 0.9 to 2, and
+	// posteriors that a mass matrix suits at most 0.2.
 	worthAFlow = 0.5
-	// closeFlow is the efficiency of its weighted draws from which on a flow is taken without a trial. One that is further off can be worse than none.
+	// closeFlow is the importance sampling efficiency from which a flow is accepted without a trial. A poorer flow can
+	// be worse than none.
 	closeFlow = 0.25
-	// trialDraws are those of each chain of a trial, in which a flow has to give dearFlow times the ESS per leapfrog step: its steps cost more.
+	// trialDraws is the length of a trial's chains. With the flow they must reach minFlowSpeedup times the ESS per
+	// leapfrog step, because its steps cost more.
 	trialDraws, dearFlow = 500, 1.5
-	// widestFlow is the most parameters that one is learnt for: the autoregressive one has 6 times their square, and then takes half a minute.
+	// widestFlow is the largest dimension for which a flow is trained. The autoregressive flow has 6 d² weights, and
+	// then takes half a minute.
 	widestFlow = 200
 )
 
-// Learn returns the configuration of a run that is to learn its transport with the flow that it has learnt, or with none where a matrix fits as well. Any other
-// it returns as it is.
+// Learn implements --transport learn. It trains a normalising flow for NeuTra, and returns cfg with that flow, or with
+// none if a mass matrix does as well. Other configurations are returned unchanged.
 func Learn(ctx context.Context, cfg plan.Config, m plan.Model) (_ plan.Config, err error) {
 	if !cfg.Learns() {
 		return cfg, nil
@@ -45,7 +50,7 @@ func Learn(ctx context.Context, cfg plan.Config, m plan.Model) (_ plan.Config, e
 		}
 	}
 	note, tell := "", m.Notice
-	m.Notice = nil // the run itself has the same to say
+	m.Notice = nil // the run itself will give the same notices
 	if cfg.Transport, note, err = learn(ctx, cfg, m); err != nil {
 		return cfg, fmt.Errorf("--transport %s: %w", plan.Learn, err)
 	}
@@ -55,7 +60,8 @@ func Learn(ctx context.Context, cfg plan.Config, m plan.Model) (_ plan.Config, e
 	return cfg, nil
 }
 
-// learn returns a flow, or none, and says why. The coupling flow comes first: it stays right in the neck of a funnel. The autoregressive one is for bends.
+// learn returns a flow, or none, and the reason. It tries the coupling flow first, which stays accurate in the neck of
+// a funnel, and then the autoregressive one, which suits curved posteriors.
 func learn(ctx context.Context, cfg plan.Config, m plan.Model) (flow plan.Document, note string, err error) {
 	if m.Rows != nil {
 		return flow, "", &plan.InputError{Err: errors.New("the rows don't fit in memory: leave it out")}
@@ -90,7 +96,7 @@ func learn(ctx context.Context, cfg plan.Config, m plan.Model) (flow plan.Docume
 		if gain > worthAFlow+math.Hypot(float64(normal.LossError), float64(f.LossError)) {
 			return keep(ctx, fit, m, f, gain)
 		}
-		if gain > best { // as NaN is not
+		if gain > best { // false for NaN
 			best = gain
 		}
 	}
@@ -100,7 +106,8 @@ func learn(ctx context.Context, cfg plan.Config, m plan.Model) (flow plan.Docume
 	return flow, fmt.Sprintf("none, since a mass matrix fits as well: a flow adds %.1f to the ELBO of the best normal distribution", max(0, best)), nil
 }
 
-// keep returns the flow that a fit has found, which gains something over the best normal distribution, unless it is rough and chains are no faster in it.
+// keep returns a trained flow whose ELBO exceeds the normal approximation's by gain, unless the flow is inaccurate and
+// a trial shows no speed-up.
 func keep(ctx context.Context, fit plan.Config, m plan.Model, f *results.Fit, gain float64) (flow plan.Document, note string, err error) {
 	if flow, err = plan.ReadTransport(fit.Dir); err != nil {
 		return flow, "", err
@@ -111,7 +118,7 @@ func keep(ctx context.Context, fit plan.Config, m plan.Model, f *results.Fit, ga
 	}
 	var yields [2]float64
 	for i, transport := range []plan.Document{{}, flow} {
-		trial := plan.Config{Run: settings.Run{Settings: settings.Default(), Seed: new(^*fit.Seed)}} // the run's own draws choose nothing
+		trial := plan.Config{Run: settings.Run{Settings: settings.Default(), Seed: new(^*fit.Seed)}} // independent of the run's own draws
 		trial.Precision, trial.InitStrategy, trial.Reduce, trial.Engine, trial.Draws = fit.Precision, fit.InitStrategy, fit.Reduce, fit.Engine, trialDraws
 		trial.Transport = transport
 		s, err := read(ctx, trial, m, func(d results.Draws) (*results.Summary, error) { return results.Summarise(d, 0.9) })
@@ -126,7 +133,7 @@ func keep(ctx context.Context, fit plan.Config, m plan.Model, f *results.Fit, ga
 	return flow, note, nil
 }
 
-// read makes a run, and returns what a function makes of its draws.
+// read runs a configuration, and returns a function of its draws.
 func read[T any](ctx context.Context, cfg plan.Config, m plan.Model, of func(results.Draws) (*T, error)) (*T, error) {
 	r, err := Run(ctx, cfg, m, nil)
 	if r == nil {

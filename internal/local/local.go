@@ -22,29 +22,28 @@ import (
 	bus "github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
-// Parties of a run of this machine.
+// Names of the parties of a local run.
 const (
 	coordinatorName = "coordinator"
 	workerName      = "worker"
 	runnerName      = "runner"
 )
 
-// What a worker does at once, and holds, at most.
+// Limits on the worker's concurrency and buffers.
 const (
 	mostSlots     = 256
-	uncommitted   = 8 << 20 // bytes of blocks, over all packs, that are made and not in the ledger
-	fewestPending = 4       // blocks that may be, a thread
+	uncommitted   = 8 << 20 // bytes of finished blocks that are not yet in the ledger, over all packs
+	fewestPending = 4       // such blocks per thread
 	mostPending   = 64
-	backlogBytes  = 32 << 20 // of blocks of all packs, about, that are being made or are not in the ledger
-	stateDraws    = 128      // as long as a chain's state is at most, about
-	mostFigures   = 1 << 15  // numbers of a draw of all chains whose R-hat is followed: it takes up to 2 kB of each
+	backlogBytes  = 32 << 20 // approximate size of all blocks in progress or not yet in the ledger
+	stateDraws    = 128      // approximate bound on the size of a chain's state, in draws
+	mostFigures   = 1 << 15  // elements of all chains with a live R-hat; each takes up to 2 kB
 )
 
-// linger is how long draws may be in memory alone while more are made.
+// linger is how long draws may stay unwritten while more are being made.
 const linger = time.Second
 
-// running is a run of this machine while it goes on: a coordinator with its sink, and one worker, over a transport in memory. What
-// they decide and keep is what those of a cluster do.
+// running is a local run in progress: a coordinator with its sink and one worker, connected by an in-memory transport.
 type running struct {
 	plan     *plan.Plan
 	blocks   blocks
@@ -55,13 +54,13 @@ type running struct {
 
 	bus     *bus.Bus
 	id      transport.RunID
-	outcome *outcome           // nil where nothing outlives the process
+	outcome *outcome           // nil for a run in memory
 	stored  *store.BlockWriter // likewise
-	faulty  chan error         // what keeps draws from being stored
+	faulty  chan error         // receives the first storage error
 	row     int                // bytes of a draw
 }
 
-// begin returns a run that has yet to go on.
+// begin returns a run that has not started yet.
 func begin(p *plan.Plan, k blocks, m shell.Machine, events func(Progress)) *running {
 	run := k.Run()
 	w := newWatch(p, taken(&run, m))
@@ -71,14 +70,14 @@ func begin(p *plan.Plan, k blocks, m shell.Machine, events func(Progress)) *runn
 	}
 }
 
-// run runs the chains to their end, and has what keeps the draws say how it went. The error is what ended the run before.
+// run runs the chains to completion, and records the final state. The error says why the run ended early.
 func (r *running) run(ctx context.Context, run *store.Run) (store.State, error) {
 	state, err := r.sample(ctx, run)
 	r.watch.end()
-	if state == store.Done { // who interrupts it is not to wait
-		_ = r.blocks.DropStates() // states that stay only take room
+	if state == store.Done { // an interrupted run should not wait for this
+		_ = r.blocks.DropStates() // leftover states only waste space
 	}
-	if kept := r.blocks.Run(); kept.State == state { // it was done, or failed, as the ledger has it
+	if kept := r.blocks.Run(); kept.State == state { // the ledger has recorded it already
 		return state, err
 	}
 	if kept := r.note(state, err); kept != nil && err == nil {
@@ -87,7 +86,7 @@ func (r *running) run(ctx context.Context, run *store.Run) (store.State, error) 
 	return state, err
 }
 
-// note writes down where the run was ended from outside, with the blocks that chains were within if they can go on there.
+// note records the state of a run that was ended from outside, with the partial blocks if it can be resumed.
 func (r *running) note(state store.State, cause error) error {
 	var ledger store.Ledger
 	var ending sink.Ending
@@ -119,7 +118,7 @@ func (r *running) note(state store.State, cause error) error {
 	return errors.Join(problems...)
 }
 
-// sample runs the chains to their end. The error is what ended the run before.
+// sample runs the chains to completion. The error says why the run ended early.
 func (r *running) sample(ctx context.Context, run *store.Run) (state store.State, err error) {
 	if r.bus, err = bus.New(transport.DefaultLimits()); err != nil {
 		return store.Failed, err
@@ -149,7 +148,7 @@ func (r *running) sample(ctx context.Context, run *store.Run) (state store.State
 	return r.follow(ctx, ends)
 }
 
-// stopped returns the state of a run that an error has ended, if it is one.
+// stopped returns the state of a run that ended with err, which may be nil.
 func (r *running) stopped(ctx context.Context, err error) (store.State, error) {
 	switch {
 	case ctx.Err() != nil:
@@ -160,9 +159,9 @@ func (r *running) stopped(ctx context.Context, err error) (store.State, error) {
 	return store.Done, nil
 }
 
-// coordinate is the coordinator, until ctx ends.
+// coordinate runs the coordinator until ctx ends.
 func (r *running) coordinate(ctx context.Context, leads chan<- struct{}) error {
-	log := slog.New(slog.DiscardHandler) // what keeps the run from its end Faulty is told
+	log := slog.New(slog.DiscardHandler) // fatal errors are reported through Faulty
 	faulty := func(_ transport.RunID, err error) { r.fault(err) }
 	s, err := sink.New(sink.Config{
 		Path:   func(transport.RunID) string { return r.plan.Config.Dir },
@@ -183,7 +182,7 @@ func (r *running) coordinate(ctx context.Context, leads chan<- struct{}) error {
 	return sh.Alone(ctx)
 }
 
-// fault ends the run where draws, or what is decided about them, can't be stored.
+// fault ends the run because draws or decisions cannot be stored.
 func (r *running) fault(err error) {
 	select {
 	case r.faulty <- err:
@@ -191,7 +190,7 @@ func (r *running) fault(err error) {
 	}
 }
 
-// connect returns a connection of the coordinator or the worker.
+// connect returns a connection for the coordinator or the worker.
 func (r *running) connect() transport.Transport {
 	if r.outcome == nil {
 		return r.bus.Connect()
@@ -199,7 +198,7 @@ func (r *running) connect() transport.Transport {
 	return keeping{r.bus.Connect(), r.outcome}
 }
 
-// checked is a machine that tells of commands that could not be kept, with what they refer to.
+// checked is a state machine that syncs the objects that a command refers to before logging it, and reports failures.
 type checked struct {
 	shell.Machine
 	outcome *outcome
@@ -221,8 +220,8 @@ func (c checked) Propose(ctx context.Context, cmd coordinator.Command) (coordina
 	return out, err
 }
 
-// begin submits the run, or has it go on to the draws that it is to have, and then says so in its description, so that this never has
-// draws that the machine does not know of; done says that there is nothing to do.
+// begin submits the run, or resumes it to its target number of draws. The description is updated only afterwards, so it
+// never claims draws that the state machine does not know of. done means that there is nothing to do.
 func (r *running) begin(ctx context.Context, conn transport.Transport, run *store.Run) (done bool, err error) {
 	state, known := stateOf(r.machine)
 	if known {
@@ -250,12 +249,12 @@ func (r *running) begin(ctx context.Context, conn transport.Transport, run *stor
 	return state.Status == coordinator.Done, err
 }
 
-// wants reports whether there are draws to make of a run that the machine knows.
+// wants reports whether a run that the state machine knows needs more draws.
 func (r *running) wants(state *coordinator.RunState) bool {
 	return state.Status != coordinator.Done || uint64(r.plan.Config.Draws) > state.Draws
 }
 
-// submit makes the run known to the machine.
+// submit registers the run with the state machine.
 func (r *running) submit(ctx context.Context, conn transport.Transport, run *store.Run) error {
 	m, err := r.plan.Manifest(run)
 	if err != nil {
@@ -276,7 +275,7 @@ func (r *running) submit(ctx context.Context, conn transport.Transport, run *sto
 	return err
 }
 
-// goOn has a run that the machine knows go on.
+// goOn resumes or extends a run that the state machine knows.
 func (r *running) goOn(ctx context.Context, conn transport.Transport, state *coordinator.RunState) error {
 	command := transport.Command{Party: runnerName, Incarnation: uint64(time.Now().UnixNano())}
 	if state.Status == coordinator.Failed || state.Status == coordinator.Stopped {
@@ -293,7 +292,7 @@ func (r *running) goOn(ctx context.Context, conn transport.Transport, state *coo
 	return nil
 }
 
-// stateOf returns how the run of a machine is; false if it has none.
+// stateOf returns the state of the machine's only run; known is false if it has none.
 func stateOf(machine shell.Machine) (state coordinator.RunState, known bool) {
 	machine.View(func(m *coordinator.Machine) {
 		if runs := m.Runs(); len(runs) > 0 {
@@ -303,7 +302,7 @@ func stateOf(machine shell.Machine) (state coordinator.RunState, known bool) {
 	return state, known
 }
 
-// follow runs the worker until the run has ended, or is ended from outside.
+// follow runs the worker until the run finishes or is stopped.
 func (r *running) follow(ctx context.Context, ends transport.Subscription) (store.State, error) {
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var work sync.WaitGroup
@@ -337,7 +336,7 @@ func (r *running) follow(ctx context.Context, ends transport.Subscription) (stor
 	return state, err
 }
 
-// timer returns what says that a run's MaxTime has passed since the call, and a function that ends it.
+// timer returns a channel that fires after limit, or never if that is 0, and a function that stops it.
 func timer(limit time.Duration) (late <-chan time.Time, end func()) {
 	if limit <= 0 {
 		return nil, func() {}
@@ -346,7 +345,7 @@ func timer(limit time.Duration) (late <-chan time.Time, end func()) {
 	return t.C, func() { t.Stop() }
 }
 
-// next returns the next message of a kind; nil if ctx ends before.
+// next returns the next message of type M, or nil if ctx ends first.
 func next[M transport.Message](ctx context.Context, from transport.Subscription) (none M) {
 	for {
 		q, err := from.Next(ctx)
@@ -364,21 +363,21 @@ func next[M transport.Message](ctx context.Context, from transport.Subscription)
 // slots returns how many packs are advanced at once.
 func slots(p *plan.Plan) int { return min(p.Config.Threads(), p.Packs(), mostSlots) }
 
-// pending returns how many blocks of each pack may be made and not in the ledger. Where there are many packs they take turns, and one
-// block of each is enough to go on while others are stored.
+// pending returns how many uncommitted blocks each pack may have. Many packs share the threads, and then one block each
+// keeps the worker busy while others are stored.
 func (r *running) pending(s *coordinator.Spec) int {
 	packs := int(s.Packs)
 	bytes := r.plan.Width() * int(s.BlockDraws) * r.row * packs
 	return max((fewestPending*slots(r.plan)+packs-1)/packs, min(mostPending, uncommitted/max(1, bytes)))
 }
 
-// backlog returns how many blocks of all packs may be, with their chains' states.
+// backlog returns how many uncommitted blocks, with their chains' states, all packs may have together.
 func (r *running) backlog(s *coordinator.Spec) int {
 	bytes := r.plan.Width() * (int(s.BlockDraws) + stateDraws) * r.row
 	return max(fewestPending*slots(r.plan), backlogBytes/max(1, bytes))
 }
 
-// worker returns what the worker is told.
+// worker returns the worker's configuration.
 func (r *running) worker() worker.Config {
 	p := r.plan
 	own := p.Job()

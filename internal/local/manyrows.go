@@ -7,20 +7,20 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
-// A run of nuts that reads many rows in each step, and takes long, has a quicker sister.
+// A long NUTS run that reads many rows in each step is told about the surrogate kernel.
 const (
-	slowAfter = 15 * time.Second // of sampling: before, nobody knows how long the rest takes
+	slowAfter = 15 * time.Second // of sampling; earlier estimates of the remaining time are unreliable
 	slowLeft  = time.Minute
 	manyRows  = 10_000
 )
 
-// slow reports whether a run will take so long yet that it is worth to begin anew.
+// slow reports whether so much of a run remains that a restart is worthwhile.
 func slow(p *Progress) bool {
 	seconds, share := p.Status.Seconds, p.Share()
 	return seconds >= slowAfter.Seconds() && seconds*(1-share) > slowLeft.Seconds()*share
 }
 
-// manyRowsNote says how to draw the same with fewer passes over the rows; "" where no kernel does.
+// manyRowsNote suggests a kernel that needs fewer passes over the rows; "" if there is none.
 func manyRowsNote(p *plan.Plan) string {
 	if !p.Config.Traits().SuggestsSurrogate || p.Model.Rows != nil {
 		return ""

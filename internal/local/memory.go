@@ -9,7 +9,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// memoryBlocks keeps the blocks of a run in memory. Each pack has one lineage, for the coordinator does not outlive the worker.
+// memoryBlocks keeps a run's blocks in memory. Each pack has a single lineage, because the coordinator does not outlive
+// the worker.
 type memoryBlocks struct {
 	mu     sync.Mutex // guards the fields below
 	memory *results.Memory
@@ -40,7 +41,7 @@ func (k *memoryBlocks) Run() store.Run {
 	return *k.memory.Run()
 }
 
-// Update changes it.
+// Update changes the run's description.
 func (k *memoryBlocks) Update(change func(*store.Run)) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -48,7 +49,7 @@ func (k *memoryBlocks) Update(change func(*store.Run)) error {
 	return nil
 }
 
-// Needs reports whether a block is not kept yet.
+// Needs reports whether a block is still missing.
 func (k *memoryBlocks) Needs(pack uint32, index uint64, _ [sha256.Size]byte) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -56,7 +57,7 @@ func (k *memoryBlocks) Needs(pack uint32, index uint64, _ [sha256.Size]byte) boo
 	return h == nil || index >= h.blocks
 }
 
-// Write keeps blocks, each pack's in their order.
+// Write stores blocks, which must be in order within each pack.
 func (k *memoryBlocks) Write(blocks []store.Block) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -95,16 +96,16 @@ func (k *memoryBlocks) State(pack uint32, digest [sha256.Size]byte) ([]byte, err
 	return nil, fmt.Errorf("pack %d has no block %x", pack, digest[:8])
 }
 
-// Lose does nothing: what is in memory can be read.
+// Lose does nothing: blocks in memory are always readable.
 func (k *memoryBlocks) Lose(uint32, [sha256.Size]byte) {}
 
-// Unfinished returns nil: nobody goes on with a run in memory.
+// Unfinished returns nil: a run in memory cannot be resumed.
 func (k *memoryBlocks) Unfinished(uint32, uint64, [sha256.Size]byte) ([]byte, error) { return nil, nil }
 
-// DropStates does nothing: there is one state of each pack.
+// DropStates does nothing: only the last state of each pack is kept.
 func (k *memoryBlocks) DropStates() error { return nil }
 
-// Has reports whether a block is the last that is kept of its pack.
+// Has reports whether a block is the last one of its pack.
 func (k *memoryBlocks) Has(pack uint32, digest [sha256.Size]byte) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -112,14 +113,14 @@ func (k *memoryBlocks) Has(pack uint32, digest [sha256.Size]byte) bool {
 	return h != nil && h.digest == digest
 }
 
-// Ledger returns what SetLedger has set last.
+// Ledger returns the last ledger that was set.
 func (k *memoryBlocks) Ledger() store.Ledger {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.ledger
 }
 
-// SetLedger takes the number of draws that count; what was made beyond them is left out.
+// SetLedger sets the number of committed draws, and hides any beyond it.
 func (k *memoryBlocks) SetLedger(l store.Ledger) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// open opens the files of a run to go on with it. Where they are damaged, or do not fit together, as in a copy that was made while the
-// run went on, it goes on from the last decisions whose blocks are whole, and what is lost is made again, with the same bits.
+// open opens a run's files to resume it. If they are damaged or inconsistent, as in a copy taken during the run, it
+// rolls back to the last decisions whose blocks are intact. The lost draws are recomputed bit for bit.
 func open(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journal, error) {
 	w, j, err := openWhole(p, dir)
 	if err == nil || !store.IsDamaged(err) || !store.HasBlocks(dir) {
@@ -45,7 +45,8 @@ func open(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journal, e
 	return nil, nil, errors.Join(reason, err, w.Close())
 }
 
-// hold has readers see all draws that there are until the ledger has them again. A stop rule reads by the ledger.
+// hold keeps all stored draws visible to readers until the ledger has them again. Runs with a stopping rule are exempt,
+// since the rule reads by the ledger.
 func hold(j shell.Machine, w *store.BlockWriter) {
 	state, known := stateOf(j)
 	if !known || state.Spec.CheckEvery > 0 {
@@ -56,8 +57,7 @@ func hold(j shell.Machine, w *store.BlockWriter) {
 	w.Hold(uint64(blocks))
 }
 
-// openWhole opens the files of a run if they are whole. A log that lacks its end, which a crash may have cut off, gets the blocks that
-// are stored.
+// openWhole opens a run's files if they are intact. If a crash truncated the log, the stored blocks are added to it.
 func openWhole(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journal, error) {
 	w, err := store.OpenBlocks(dir, p.Packs(), store.Options{})
 	if err != nil {
@@ -97,7 +97,8 @@ func openWhole(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journ
 	return w, j, nil
 }
 
-// standing returns an error unless all blocks are stored that readers don't have yet, and each pack can go on from its last.
+// standing returns an error unless all blocks that readers don't have yet are stored, and each pack can resume from its
+// last.
 func standing(m *coordinator.Machine, w *store.BlockWriter) error {
 	stored, read := w.Stored(), w.Ledger().Heads
 	for _, run := range m.Runs() {
@@ -115,8 +116,8 @@ func standing(m *coordinator.Machine, w *store.BlockWriter) error {
 	return nil
 }
 
-// wholeAt returns a function that reports whether all blocks of a machine are stored, and each pack can go on from its last. It is asked
-// of one machine again and again while that gets more blocks.
+// wholeAt returns a function that reports whether all of a machine's blocks are stored, and each pack can resume from
+// its last. The function is incremental: call it repeatedly on one machine as that gains blocks.
 func wholeAt(w *store.BlockWriter) func(*coordinator.Machine) bool {
 	stored, seen, lost := w.Stored(), map[uint32]int{}, false
 	return func(m *coordinator.Machine) bool {
@@ -137,7 +138,8 @@ func wholeAt(w *store.BlockWriter) func(*coordinator.Machine) bool {
 	}
 }
 
-// adopt enters blocks into the ledger that are stored and follow those that it has. class is the replay class of a run that has none yet.
+// adopt commits stored blocks that follow the ledger's last ones. class is the replay class for a run that has none
+// yet.
 func adopt(j shell.Machine, w *store.BlockWriter, class string) error {
 	state, known := stateOf(j)
 	if !known || state.Status != coordinator.Running {
@@ -153,7 +155,7 @@ func adopt(j shell.Machine, w *store.BlockWriter, class string) error {
 			s, _ := m.Standing(coordinator.Tenure{Run: state.Run, Pack: uint32(i)})
 			previous := [32]byte(s.Prev)
 			if s.Blocks == 0 {
-				previous = [32]byte{} // as the store has it
+				previous = [32]byte{} // the store's convention
 			}
 			stored[i] = w.After(uint32(i), uint64(s.Blocks), previous, fits(&state))
 			more = more || len(stored[i]) > 0
@@ -187,8 +189,8 @@ func adopt(j shell.Machine, w *store.BlockWriter, class string) error {
 	return err
 }
 
-// fits returns a function that reports whether a block has the draws that a run has in its place: a run whose log was lost may have been
-// extended, and is cut into other blocks now.
+// fits returns a function that reports whether a block matches the run's block layout. A run whose log was lost may
+// have been extended, which changes the layout.
 func fits(run *coordinator.RunState) func(*store.Block) bool {
 	firsts := make([]int64, len(run.Warmup)+1)
 	for i, s := range run.Warmup {
@@ -202,7 +204,8 @@ func fits(run *coordinator.RunState) func(*store.Block) bool {
 	}
 }
 
-// following returns the blocks that are stored after a grant, up to the first that a decision of warmup waits for: it needs a report.
+// following returns ledger entries for the stored blocks after a grant, up to the next warmup barrier, which needs a
+// report.
 func following(m shell.Machine, g coordinator.Grant, digests [][32]byte) (out []coordinator.Entry) {
 	m.View(func(m *coordinator.Machine) {
 		previous := g.Prev

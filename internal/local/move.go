@@ -14,8 +14,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// move has the run go over to this version of drey, where another has made its draws until now. Nobody works on it: leases that there are
-// those of a process that was killed.
+// move migrates a run that another version of drey began to this one. No worker is active: any leases belong to a
+// process that was killed.
 func (r *running) move(ctx context.Context) error {
 	var release *coordinator.Release
 	var move *coordinator.Move
@@ -44,8 +44,7 @@ func (r *running) move(ctx context.Context) error {
 	return nil
 }
 
-// within returns how many draws there are of the block of sampling that a pack was stopped within, of its chain that has fewest and of
-// that with most.
+// within returns the smallest and largest number of draws that a pack's chains have in its partial sampling block.
 func (r *running) within(m *coordinator.Machine, pack uint32) (least, most uint64, err error) {
 	s, _ := m.Standing(coordinator.Tenure{Run: coordinator.RunID(r.id), Pack: pack})
 	cut, err := r.cuts.Kept(transport.PackID(pack), uint64(s.Blocks), transport.Digest(s.Prev))
@@ -55,7 +54,7 @@ func (r *running) within(m *coordinator.Machine, pack uint32) (least, most uint6
 	return uint64(slices.Min(cut.Have)), uint64(slices.Max(cut.Have)), nil
 }
 
-// makers returns the versions that have made the run, where there were several.
+// makers returns the versions that contributed draws, if there were several.
 func (r *running) makers() []store.Maker {
 	var ending sink.Ending
 	r.machine.View(func(m *coordinator.Machine) { _, ending, _ = shell.LedgerOf(m, coordinator.RunID(r.id)) })

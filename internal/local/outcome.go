@@ -17,23 +17,25 @@ import (
 	bus "github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
-// outcome is the bucket of what a coordinator keeps by digest beside its log: reports and metrics of pooled warmup. It is a file of the
-// run directory, of records: the digest, the length u32 little-endian, the bytes.
+// outcome is the coordinator's content-addressed store beside its log, for the reports and mass matrices of pooled
+// warmup. It is an append-only file in the run directory. A record is the digest, the length (u32, little-endian) and
+// the bytes.
 type outcome struct {
-	bus.Objects // what the file has
+	bus.Objects // the file's contents
 	file        *os.File
-	durable     func(*os.File) error // as of a coordinator.Journal
+	durable     func(*os.File) error // as for coordinator.Journal
 
 	mu    sync.Mutex // guards the fields below
 	size  int64
-	dirty bool // what was put is not certain to be on disk
+	dirty bool // some records may not be synced
 }
 
 var _ transport.Objects = (*outcome)(nil)
 
 const outcomeHead = len(transport.Digest{}) + 4
 
-// openOutcome opens the bucket of a run directory, or makes it. What a crash has cut off, or not written, nothing refers to.
+// openOutcome opens or creates the store of a run directory. It drops a torn record at the end, to which nothing can
+// refer.
 func openOutcome(dir string, durable func(*os.File) error) (*outcome, error) {
 	f, err := os.OpenFile(filepath.Join(dir, store.OutcomeFile), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
@@ -61,7 +63,7 @@ func openOutcome(dir string, durable func(*os.File) error) (*outcome, error) {
 	return o, nil
 }
 
-// cut drops what of the file is no whole record.
+// cut truncates the file after its last complete record.
 func (o *outcome) cut() error {
 	if err := o.file.Truncate(o.size); err != nil {
 		return err
@@ -88,10 +90,10 @@ func (o *outcome) Put(ctx context.Context, data []byte) (transport.Digest, error
 	return o.Objects.Put(context.WithoutCancel(ctx), data)
 }
 
-// Delete implements transport.Objects. The file keeps what it has: it is small.
+// Delete implements transport.Objects. It does nothing, since the file is small.
 func (o *outcome) Delete(context.Context, transport.Digest) error { return nil }
 
-// has reports whether all is here that packs wait for by a machine: the reports of warmup that are to be judged, and metrics.
+// has reports whether the store has all that the machine's packs wait for: pending warmup reports, and mass matrices.
 func (o *outcome) has(m *coordinator.Machine) bool {
 	there := func(p *transport.Payload) bool { return p.Size == 0 || len(p.Inline) > 0 || o.Has(p.Digest) }
 	for _, run := range m.Runs() {
@@ -121,7 +123,7 @@ func (o *outcome) has(m *coordinator.Machine) bool {
 	return true
 }
 
-// sync makes durable what was put.
+// sync makes all records durable.
 func (o *outcome) sync() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -137,13 +139,13 @@ func (o *outcome) sync() error {
 
 func (o *outcome) close() error { return o.file.Close() }
 
-// keeping is a transport whose Outcome outlives the process.
+// keeping is a transport whose Outcome bucket is persistent.
 type keeping struct {
 	transport.Transport
 	outcome transport.Objects
 }
 
-// Direct implements transport.Direct, which what it is made of is.
+// Direct implements transport.Direct, as the wrapped transport does.
 func (k keeping) Direct() {}
 
 // Objects returns the large payloads of a bucket.

@@ -13,19 +13,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// eventEvery is the time between two events. Tests shorten it.
+// eventEvery is the interval between progress events. Tests shorten it.
 var eventEvery = 100 * time.Millisecond
 
-// Progress is how far a run has come. A callback may keep it, and leaves it as it is.
+// Progress is a snapshot of a run's progress. A callback may keep it, but must not modify it.
 type Progress struct {
-	// Status is what the coordinator says of the run once a second, with its chains and their draws as they are now, whether or not the
-	// ledger has them. Its Seconds are those since the chains began.
+	// Status is the coordinator's status, which is updated once a second, with the chains' current counts including
+	// uncommitted draws. Its Seconds count from the start of the chains.
 	Status *transport.RunStatus
-	Shares []float64     // of each chain's transitions, those of warmup too, that are done
-	Fit    *chain.Status // of the first chain of a fit; nil where the run samples
+	Shares []float64     // completed fraction of each chain's transitions, including warmup
+	Fit    *chain.Status // of the first chain of a variational fit; nil for a sampler
 }
 
-// Share returns the part of all transitions that is done.
+// Share returns the completed fraction of all transitions.
 func (p *Progress) Share() float64 {
 	sum := 0.0
 	for _, x := range p.Shares {
@@ -34,14 +34,14 @@ func (p *Progress) Share() float64 {
 	return sum / float64(max(1, len(p.Shares)))
 }
 
-// progress tells a callback how a run goes.
+// progress reports a run's progress to a callback.
 type progress struct {
 	events   func(Progress)
-	said     atomic.Pointer[transport.RunStatus] // by the coordinator, last
+	said     atomic.Pointer[transport.RunStatus] // the coordinator's latest
 	began    time.Time
 	stopping atomic.Bool
 	warned   bool // of a straggler
-	advised  bool // about many rows, if there was something to say
+	advised  bool // the surrogate kernel has been considered
 }
 
 func newProgress(events func(Progress)) *progress {
@@ -50,7 +50,7 @@ func newProgress(events func(Progress)) *progress {
 	return p
 }
 
-// watch sends events until the function it returns is called, which sends the last one.
+// watch sends events until end is called, which sends the last one.
 func (p *progress) watch(r *running) (end func()) {
 	if p.events == nil {
 		return func() {}
@@ -88,7 +88,7 @@ func (p *progress) watch(r *running) (end func()) {
 	}
 }
 
-// listen keeps what the coordinator says of the run, until ctx ends.
+// listen keeps the coordinator's latest status until ctx ends.
 func (p *progress) listen(ctx context.Context, r *running) {
 	live, err := r.bus.Connect().Subscribe(ctx, transport.Filter{Channel: transport.Progress, Run: r.id})
 	if err != nil {
@@ -100,7 +100,7 @@ func (p *progress) listen(ctx context.Context, r *running) {
 	}
 }
 
-// warn tells once of a chain that the run may wait for in vain, and of a kernel that would take less time.
+// warn gives each of two notices at most once: of a straggling chain, and of a faster kernel.
 func (p *progress) warn(now *Progress, chains []course, of *plan.Plan) {
 	cfg := &of.Config
 	if cfg.Notice == nil || cfg.Fits() {
@@ -118,7 +118,7 @@ func (p *progress) warn(now *Progress, chains []course, of *plan.Plan) {
 	}
 }
 
-// now returns how far the run is, given its chains.
+// now returns the run's current progress.
 func (p *progress) now(r *running, chains []course, last bool) Progress {
 	s := *p.said.Load()
 	out := Progress{Status: &s, Shares: make([]float64, len(chains))}
@@ -127,7 +127,7 @@ func (p *progress) now(r *running, chains []course, last bool) Progress {
 	if r.plan.Config.Fits() {
 		out.Fit = &chains[0].Status
 	}
-	s.NestedRHat = math.NaN() // no two chains begin at the same place
+	s.NestedRHat = math.NaN() // chains do not share initial values
 	thin, all, warm := int64(r.plan.Config.Thin), true, true
 	for i := range chains {
 		x := &chains[i]
@@ -140,7 +140,7 @@ func (p *progress) now(r *running, chains []course, last bool) Progress {
 		all, warm = all && x.Transitions == x.all, warm && x.Warm
 	}
 	s.Seconds, s.Sampling = time.Since(p.began).Seconds(), float64(r.watch.seconds().Sampling)
-	if left := secondsLeft(chains, s.Seconds); r.plan.Config.StopRule().Every == 0 || !(s.SecondsLeft < left) { // else the rule may hold before
+	if left := secondsLeft(chains, s.Seconds); r.plan.Config.StopRule().Every == 0 || !(s.SecondsLeft < left) { // a stopping rule may end the run sooner
 		s.SecondsLeft = left
 	}
 	switch {
@@ -161,7 +161,7 @@ func (p *progress) now(r *running, chains []course, last bool) Progress {
 	return out
 }
 
-// merged returns what the coordinator said of chains, with what they say themselves.
+// merged combines the coordinator's view of the chains with their own, more recent counts.
 func merged(said []transport.ChainStatus, chains []course) []transport.ChainStatus {
 	out := make([]transport.ChainStatus, len(chains))
 	for i := range out {
@@ -172,23 +172,23 @@ func merged(said []transport.ChainStatus, chains []course) []transport.ChainStat
 	}
 	for i := range out {
 		x, c := &chains[i], &out[i]
-		if x.StepSize > 0 { // else the worker has not had it
+		if x.StepSize > 0 { // otherwise the worker has not loaded the chain
 			c.StepSize, c.Leapfrogs = x.StepSize, uint64(x.Leapfrogs)
 		}
-		if x.Warm && x.Leapfrogs > 0 { // divergences of warmup are no sign of anything
+		if x.Warm && x.Leapfrogs > 0 { // divergences during warmup are expected
 			c.Divergences = uint32(x.Divergences)
 		}
 	}
 	return out
 }
 
-// course is how far a chain has come.
+// course is the progress of one chain.
 type course struct {
 	chain.Status
-	first, all int64 // transitions that were done before the run went on, and that it is to make; Transitions are not more
+	first, all int64 // transitions done before resuming, and the target, which caps Transitions
 }
 
-// courses returns how far all chains are. The worker knows nothing of those that had all their draws before the run went on.
+// courses returns the progress of all chains. The worker does not load those that were complete before resuming.
 func (r *running) courses() []course {
 	state, _ := stateOf(r.machine)
 	var blocks uint32
@@ -196,17 +196,17 @@ func (r *running) courses() []course {
 	out := make([]course, r.plan.Config.Chains)
 	for i := range out {
 		s, known := r.watch.status(i)
-		all := s.Warmup + int64(state.Draws)*int64(r.plan.Config.Thin) // a stop rule may have held before what was asked for
+		all := s.Warmup + int64(state.Draws)*int64(r.plan.Config.Thin) // a stopping rule may have lowered the target
 		if !known && state.Packs[i/r.plan.Width()].Blocks >= blocks {
 			s.Warm, s.Transitions = true, all
 		}
-		s.Transitions = min(s.Transitions, all) // a last block may go beyond
+		s.Transitions = min(s.Transitions, all) // the last block may overshoot
 		out[i] = course{s, r.watch.first(i), all}
 	}
 	return out
 }
 
-// steps returns how many leapfrog steps the chain takes a transition in its phase.
+// steps returns the chain's mean number of leapfrog steps per transition in its current phase.
 func (c *course) steps() float64 {
 	n := c.Transitions
 	if c.Warm {
@@ -215,8 +215,9 @@ func (c *course) steps() float64 {
 	return float64(c.Leapfrogs) / float64(max(1, n))
 }
 
-// secondsLeft estimates how long chains go on that have moved for so many seconds, from what their transitions of this phase took. They take
-// turns, so that the work of all counts, but none ends before its own is done. It is NaN where nothing is known, or left.
+// secondsLeft extrapolates the remaining time from the cost of transitions in the current phase. Chains share the
+// threads, so their total work counts, but the longest chain is a lower bound. It is NaN if unknown or if no work
+// remains.
 func secondsLeft(chains []course, elapsed float64) float64 {
 	work, longest, spent, begun := 0.0, 0.0, 0.0, 0
 	for i := range chains {

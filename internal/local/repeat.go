@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Repeater makes runs of one chain of one model, each on the thread that asks, in memory. Those that differ in their seeds and starting values alone
-// are traced and compiled once. It is safe for concurrent use.
+// Repeater makes single-chain runs of one model, in memory and on the calling thread. Runs that differ only in seed and
+// initial values share one compiled program. It is safe for concurrent use.
 type Repeater struct {
 	Model   plan.Model
 	Tracing sync.Locker // held while the model is traced
@@ -22,13 +22,14 @@ type Repeater struct {
 	made map[string]*repeated // by Config.Kind; Tracing guards it
 }
 
-// repeated is what the runs of a kind share.
+// repeated is what runs of the same kind share.
 type repeated struct {
 	*plan.Plan
 	program func() (*chain.Program, error)
 }
 
-// Run returns the draws that the function Run has with a configuration of one chain and a seed. It tells which part of the work is done.
+// Run returns the same draws as the function Run, for a configuration with one chain and a seed. It reports the
+// completed fraction to done.
 func (r *Repeater) Run(ctx context.Context, cfg plan.Config, done func(share float64)) (_ results.Draws, err error) {
 	first, start, err := r.prepare(cfg)
 	if err != nil {
@@ -77,7 +78,7 @@ func (r *Repeater) Run(ctx context.Context, cfg plan.Config, done func(share flo
 	return mem, nil
 }
 
-// prepare returns what a run shares with others, and where it begins.
+// prepare returns a run's shared program and its start.
 func (r *Repeater) prepare(cfg plan.Config) (*repeated, chain.Start, error) {
 	r.Tracing.Lock()
 	defer r.Tracing.Unlock()
@@ -100,7 +101,7 @@ func (r *Repeater) prepare(cfg plan.Config) (*repeated, chain.Start, error) {
 	return r.made[kind], p.Starts[0], nil
 }
 
-// Close frees the programs, once no Run is under way.
+// Close frees the programs. No Run may be under way.
 func (r *Repeater) Close() (err error) {
 	for _, first := range r.made {
 		if p, e := first.program(); e == nil {

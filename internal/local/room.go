@@ -9,16 +9,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// What a chain takes of memory, as measured on models of 10 and 89 parameters: its state and what is known of it while it runs.
+// Memory per chain, for its state and live diagnostics, as measured on models of 10 and 89 parameters.
 const (
 	chainBytes     = 12 << 10
 	parameterBytes = 750
 )
 
-// freeMemory tells what a run may take.
+// freeMemory returns the memory available to a run. Tests replace it.
 var freeMemory = freemem.Bytes
 
-// checkMemory returns an error where the chains of a run don't fit in this machine's memory, nor the draws where they are kept there.
+// checkMemory returns an error if the chains, or the draws of a run without a directory, don't fit in memory.
 func checkMemory(p *plan.Plan, run *store.Run) error {
 	free := float64(freeMemory())
 	chains := float64(p.Config.Chains)

@@ -15,15 +15,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Result is what a run left.
+// Result is the outcome of a run.
 type Result struct {
 	Draws results.Draws
 	State store.State
 }
 
-// Run samples a model. events, which may be nil, is told of the progress a few times a second and at the end, from one
-// goroutine at a time. When ctx is cancelled, chains stop within some milliseconds, what they have drawn is kept, and the
-// error wraps context.Cause(ctx). The Result is nil only where nothing was kept; else its Draws are the caller's to close.
+// Run samples a model. events, which may be nil, receives the progress a few times a second and at the end, from one
+// goroutine at a time. When ctx is cancelled, chains stop within milliseconds, their draws are kept, and the error
+// wraps context.Cause(ctx). The Result is nil only if nothing was kept; otherwise the caller must close its Draws.
 func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progress)) (*Result, error) {
 	if err := cfg.CheckTrajectory(); err != nil {
 		return nil, &plan.InputError{Err: err}
@@ -76,20 +76,19 @@ func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progres
 	return write(ctx, p, files{w, j, d}, events)
 }
 
-// trace returns the plan of a run, and has it told that the model is being traced.
+// trace returns the plan of a run, and reports the stage meanwhile.
 func trace(cfg plan.Config, m plan.Model) (*plan.Plan, error) {
 	defer Stage(cfg.Stage, "tracing the model")()
 	return plan.New(cfg, m)
 }
 
-// Resume goes on with the run in dir, made by the same model, data and program, from where its chains are to its last draw.
-// The draws are those of a run that never stopped. Otherwise as Run.
+// Resume continues the run in dir, which must have the same model, data and program. The draws are those of an
+// uninterrupted run. In other respects it is like Run.
 func Resume(ctx context.Context, dir string, m plan.Model, events func(Progress)) (*Result, error) {
 	return GoOn(ctx, dir, More{}, m, events)
 }
 
-// Extend adds draws kept draws a chain to the run in dir, after those it lacks: the draws are those of one longer run.
-// Otherwise as Resume.
+// Extend is Resume with additional draws per chain. The draws are those of a single longer run.
 func Extend(ctx context.Context, dir string, draws int, m plan.Model, events func(Progress)) (*Result, error) {
 	if draws < 1 {
 		return nil, fmt.Errorf("extend by %d draws: want at least 1", draws)
@@ -97,15 +96,15 @@ func Extend(ctx context.Context, dir string, draws int, m plan.Model, events fun
 	return GoOn(ctx, dir, More{Draws: draws}, m, events)
 }
 
-// More is what a run that goes on is told.
+// More are the options of Continue.
 type More struct {
-	Draws   int                                   // kept draws a chain, besides those that it lacks
-	MaxTime time.Duration                         // as in Config, from now on
+	Draws   int                                   // to add to each chain, beyond the run's target
+	MaxTime time.Duration                         // as in plan.Config, counted from now
 	Stage   func(text string, took time.Duration) // likewise
 	Figures bool                                  // likewise
 }
 
-// GoOn is Resume, or with more draws Extend.
+// GoOn implements Resume and Extend.
 func GoOn(ctx context.Context, dir string, more More, m plan.Model, events func(Progress)) (*Result, error) {
 	run, err := store.ReadRun(dir)
 	if err == nil {
@@ -127,14 +126,14 @@ func GoOn(ctx context.Context, dir string, more More, m plan.Model, events func(
 		return nil, fmt.Errorf("%s can't be resumed: %w", dir, err)
 	}
 	d := newDisk(nil, dir)
-	if err := d.syncAll(); err != nil { // a process that was killed may have left files that waited
+	if err := d.syncAll(); err != nil { // a killed process may have left unsynced files
 		return nil, err
 	}
 	w, j, err := open(p, dir)
 	if err != nil {
 		return nil, err
 	}
-	// What the machine says of the draws counts: a stop rule may have held before those that were asked for.
+	// The state machine's target takes precedence: a stopping rule may have lowered it.
 	if state, known := stateOf(j); known {
 		p.Config.Draws = int(state.Draws)
 	}
@@ -142,14 +141,14 @@ func GoOn(ctx context.Context, dir string, more More, m plan.Model, events func(
 	return write(ctx, p, files{w, j, d}, events)
 }
 
-// files are those of a run directory.
+// files are the open files of a run directory.
 type files struct {
 	blocks  *store.BlockWriter
 	journal *coordinator.Journal
 	disk    *disk
 }
 
-// write runs the chains of a run directory from where they are, and opens its draws.
+// write runs the chains of a run directory from their current states, and opens its draws.
 func write(ctx context.Context, p *plan.Plan, f files, events func(Progress)) (*Result, error) {
 	w := f.blocks
 	run := w.Run()
@@ -178,7 +177,7 @@ func write(ctx context.Context, p *plan.Plan, f files, events func(Progress)) (*
 	return result, cause
 }
 
-// add adds the times of a run's parts; before is zero for a new run.
+// add adds the timings of two sessions of a run.
 func add(a, b store.Seconds) store.Seconds {
 	return store.Seconds{Trace: a.Trace + b.Trace, Compile: a.Compile + b.Compile, Warmup: a.Warmup + b.Warmup, Sampling: a.Sampling + b.Sampling, Total: a.Total + b.Total}
 }

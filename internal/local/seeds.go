@@ -9,9 +9,9 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
-// RunSeeds samples a model once for each seed, in memory and on the calling thread, and hands each run's draws to use.
-// The model is traced and compiled once. The draws and checks are those of Run with the same seed, for kernels whose plan
-// does not depend on the seed and that keep all rows in their program, such as nuts.
+// RunSeeds samples a model once for each seed, in memory and on the calling thread, and passes each run's draws to use.
+// The model is traced and compiled once. The draws and checks are those of Run with the same seed, for kernels such as
+// nuts whose plan does not depend on the seed and whose program has all rows.
 func RunSeeds(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64, use func(results.Draws) error) (err error) {
 	p, err := plan.New(cfg, m)
 	if err != nil {

@@ -13,14 +13,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Where a solver of differential equations gives up the density is NaN, and trajectories that come there diverge: no step size helps. So it is tried beyond
-// draws whose transitions diverged, as seen from others.
+// Where an ODE solver gives up, the density is NaN and trajectories diverge at any step size. To detect that, the
+// solver is run at points extrapolated from regular draws through divergent ones.
 const (
-	solverDraws = 16 // of each sort
-	beyond      = 2  // how far, in distances between draws
+	solverDraws = 16 // divergent and regular, each
+	beyond      = 2  // extrapolation factor
 )
 
-// solverNote says which solver gives up near divergent transitions and what to do, "" where none does, or what it takes to know is not there.
+// solverNote says which solver gives up near divergent transitions, and what to do. It is "" if none does, or if that
+// cannot be determined.
 func solverNote(p *plan.Plan, d results.Draws) (note string, err error) {
 	watch, err := model.WatchSolvers(p.Bundle.SiteLogDensity)
 	if watch == nil || err != nil || p.Bundle.Unconstrain == nil {
@@ -63,7 +64,7 @@ func solverNote(p *plan.Plan, d results.Draws) (note string, err error) {
 	return "", nil
 }
 
-// drawsOfBoth returns draws whose transitions diverged, and others: chain and number of each.
+// drawsOfBoth returns some divergent and some regular draws, each as chain and index.
 func drawsOfBoth(d results.Draws) (apart, others [][2]int, err error) {
 	stat, err := d.Stat("diverging", store.Sampling)
 	if err != nil {
@@ -86,7 +87,7 @@ func drawsOfBoth(d results.Draws) (apart, others [][2]int, err error) {
 	return apart, others, nil
 }
 
-// tellOfSolvers tells Config.Notice of a solver that gives up near divergent transitions. What keeps it from knowing is no fault of the run.
+// tellOfSolvers passes solverNote to Config.Notice. A failure of the diagnosis does not fail the run.
 func tellOfSolvers(p *plan.Plan, r *Result) {
 	if p.Config.Notice == nil || r == nil {
 		return

@@ -8,20 +8,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// quiet is how long something may take without a word.
+// quiet is how long a stage may take before it is shown.
 const quiet = time.Second
 
-// longProgram is the number of operations from which on a program is likely to have a loop written out: those of the examples have some
-// hundreds, or thousands.
+// longProgram is the number of operations that suggests an unrolled loop. The examples have hundreds or thousands.
 const longProgram = 20_000
 
-// Stage has tell, which may be nil, told what is being done and for how long, if that takes long, until the function that it returns is
-// called: then of nothing.
+// Stage reports a slow task and its duration to tell, which may be nil, until end is called. It then reports an empty
+// text.
 func Stage(tell func(text string, took time.Duration), text string) (end func()) {
 	return StageOf(tell, func() string { return text })
 }
 
-// StageOf is Stage with a text that changes below its first line.
+// StageOf is Stage for a text that changes below its first line.
 func StageOf(tell func(text string, took time.Duration), text func() string) (end func()) {
 	if tell == nil {
 		return func() {}
@@ -53,7 +52,7 @@ func StageOf(tell func(text string, took time.Duration), text func() string) (en
 	}
 }
 
-// compiling says what is compiled, with a hint, in a line of its own, where that is much.
+// compiling describes the compilation, with a hint on a second line if the program is large.
 func compiling(p *plan.Plan) string {
 	n := operations(p.Run.LogDensity.Body)
 	text := fmt.Sprintf("compiling %d operations", n)
@@ -63,7 +62,7 @@ func compiling(p *plan.Plan) string {
 	return text
 }
 
-// operations returns how many operations a region has, with those inside loops and branches.
+// operations counts a region's operations, including those inside loops and branches.
 func operations(r *tensor.Region) int {
 	n := len(r.Nodes)
 	for _, node := range r.Nodes {

@@ -7,15 +7,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// A chain that started where next to nothing of the posterior is, and where the density is rough, creeps: its trajectories have hundreds of steps where
-// those of the others have some. Warmup begins with long ones, so that the first transitions say nothing.
+// A chain that starts far in the tails, where the density is rough, straggles: its trajectories have hundreds of steps
+// while the others have a few. All trajectories are long early in warmup, so the first transitions are ignored.
 const (
 	stragglerAfter = 100  // transitions
-	stragglerSteps = 50.0 // times as many steps a transition as half of the chains have at the most
+	stragglerSteps = 50.0 // times the median chain's steps per transition
 )
 
-// straggler returns the chain that takes the most steps a transition, and how many times those of the others, where that is so many that the run
-// had better begin anew; ok is false where there is none.
+// straggler returns the chain with the most steps per transition, and their ratio to the median chain's. ok reports
+// whether the ratio justifies a restart.
 func straggler(chains []course) (chain int, times float64, ok bool) {
 	var all []float64
 	most, steps := -1, 0.0
@@ -37,7 +37,7 @@ func straggler(chains []course) (chain int, times float64, ok bool) {
 	return most, times, times >= stragglerSteps
 }
 
-// stragglerNote says what to do about such a chain, given where the run's chains start.
+// stragglerNote gives advice on a straggler, given the run's initialisation strategy.
 func stragglerNote(chain int, times float64, from string) string {
 	start := model.InitPrior
 	if from == string(start) {

@@ -14,19 +14,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// watch sees the chains of a run while the worker advances them.
+// watch observes and times the chains while the worker advances them.
 type watch struct {
 	plan   *plan.Plan
-	before store.Seconds                 // of a run that goes on
+	before store.Seconds                 // timings of earlier sessions
 	moving chan struct{}                 // closed once the program is compiled
-	chains []atomic.Pointer[chain.Chain] // nil until the worker has one
-	firsts []atomic.Int64                // transitions that each had done before
+	chains []atomic.Pointer[chain.Chain] // nil until the worker loads the chain
+	firsts []atomic.Int64                // transitions done in earlier sessions
 
-	making atomic.Int64  // packs that make a block, or wait to
+	making atomic.Int64  // packs that are making a block, or waiting to
 	mu     sync.Mutex    // guards the fields below
 	took   time.Duration // of compiling
-	began  time.Time     // when the chains did
-	ended  time.Time     // likewise, zero while they move
+	began  time.Time     // when the chains started
+	ended  time.Time     // when they stopped; zero while they run
 }
 
 var _ worker.Watcher = (*watch)(nil)
@@ -35,7 +35,7 @@ func newWatch(p *plan.Plan, before store.Seconds) *watch {
 	return &watch{plan: p, before: before, moving: make(chan struct{}), chains: make([]atomic.Pointer[chain.Chain], p.Config.Chains), firsts: make([]atomic.Int64, p.Config.Chains)}
 }
 
-// taken returns the times that a run has taken before it goes on.
+// taken returns the timings of a run's earlier sessions.
 func taken(run *store.Run, machine shell.Machine) store.Seconds {
 	if run.State != store.Running {
 		return run.Seconds
@@ -49,8 +49,9 @@ func taken(run *store.Run, machine shell.Machine) store.Seconds {
 	return untilKilled(run.Seconds, ending.Seconds)
 }
 
-// untilKilled returns the times of a run that was killed. They were noted before its last draws: what they lack is in those of the machine's
-// clock, which ticks twice a second and is in the log with the draws. That one counts compiling as warmup.
+// untilKilled returns the timings of a killed run. The recorded ones predate its last draws, so the difference comes
+// from the state machine's clock, which ticks twice a second and is logged with the draws. That clock counts
+// compilation as warmup.
 func untilKilled(noted, clock store.Seconds) store.Seconds {
 	compile := max(0, clock.Compile-noted.Compile)
 	noted.Compile, noted.Total = noted.Compile+compile, noted.Total+compile
@@ -64,7 +65,7 @@ func untilKilled(noted, clock store.Seconds) store.Seconds {
 func (w *watch) Compiled(took time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.began.IsZero() { // else the worker had dropped the program meanwhile
+	if w.began.IsZero() { // otherwise this is a recompilation
 		close(w.moving)
 		w.began = time.Now()
 	}
@@ -85,14 +86,14 @@ func (w *watch) Begun(chains []*chain.Chain) {
 	}
 }
 
-// end notes that chains do not move any more.
+// end records that the chains have stopped.
 func (w *watch) end() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.ended = time.Now()
 }
 
-// status returns how far a chain is; ok is false where the worker has not had it.
+// status returns a chain's progress; ok is false if the worker has not loaded it.
 func (w *watch) status(i int) (s chain.Status, ok bool) {
 	if c := w.chains[i].Load(); c != nil {
 		return c.Status(), true
@@ -100,11 +101,11 @@ func (w *watch) status(i int) (s chain.Status, ok bool) {
 	return chain.Status{Warmup: int64(w.plan.Config.Warmup)}, false
 }
 
-// first returns how many transitions a chain had done when the worker got it.
+// first returns how many transitions a chain had when the worker loaded it.
 func (w *watch) first(i int) int64 { return w.firsts[i].Load() }
 
-// seconds returns the times of the run until now. That of all chains is shared out to warmup and sampling in proportion to the time
-// that chains spent in them.
+// seconds returns the run's timings so far. The wall time of the chains is split between warmup and sampling in
+// proportion to the time that they spent in each.
 func (w *watch) seconds() store.Seconds {
 	w.mu.Lock()
 	took, began, ended := w.took, w.began, w.ended

@@ -1,13 +1,12 @@
-package cli
+package progress
 
 import (
-	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// statusLine is a run's status as drey watch --json prints it.
-type statusLine struct {
+// StatusJSON is a run's status as drey watch --json prints it.
+type StatusJSON struct {
 	Run         transport.RunID  `json:"run"`
 	Name        string           `json:"name"`
 	State       string           `json:"state"`
@@ -29,26 +28,26 @@ type statusLine struct {
 	NestedRHat  store.Float      `json:"nested_r_hat"`
 	Leapfrogs   uint64           `json:"leapfrogs"`
 	Divergences uint64           `json:"divergences"`
-	Parameters  []parameterLine  `json:"parameters"`
-	Chains      []chainLine      `json:"chains"`
-	Points      []divergenceLine `json:"diverged"`
-	Places      []placeLine      `json:"divergence_places"`
+	Parameters  []parameterJSON  `json:"parameters"`
+	Chains      []chainJSON      `json:"chains"`
+	Points      []divergenceJSON `json:"diverged"`
+	Places      []placeJSON      `json:"divergence_places"`
 	Suspects    []uint32         `json:"suspect_chains"`
 	Timing      bool             `json:"timing_dependent"`
-	Late        []lateLine       `json:"late_decisions"`
-	Leases      []leaseLine      `json:"packs"`
-	Workers     []workerLine     `json:"workers"`
-	Rows        []rowsLine       `json:"rows,omitempty"` // where workers share passes over the rows
+	Late        []lateJSON       `json:"late_decisions"`
+	Leases      []leaseJSON      `json:"packs"`
+	Workers     []WorkerJSON     `json:"workers"`
+	Rows        []rowsJSON       `json:"rows,omitempty"` // if workers share passes over the rows
 }
 
-type rowsLine struct {
+type rowsJSON struct {
 	Worker transport.PartyID `json:"worker"`
 	Held   uint32            `json:"shards_in_memory"`
 	Of     uint32            `json:"shards"`
 	Rate   store.Float       `json:"passes_per_second"`
 }
 
-type parameterLine struct {
+type parameterJSON struct {
 	Name       string      `json:"name"`
 	Mean       store.Float `json:"mean"`
 	SD         store.Float `json:"sd"`
@@ -60,7 +59,7 @@ type parameterLine struct {
 	ESS        store.Float `json:"ess"`  // likewise
 }
 
-type chainLine struct {
+type chainJSON struct {
 	Chain       uint32      `json:"chain"`
 	Worker      string      `json:"worker"`
 	StepSize    store.Float `json:"step_size"`
@@ -71,13 +70,13 @@ type chainLine struct {
 	Divergences uint32      `json:"divergences"`
 }
 
-type divergenceLine struct {
+type divergenceJSON struct {
 	Chain    uint32                 `json:"chain"`
 	Draw     uint64                 `json:"draw"`
 	Position map[string]store.Float `json:"position"`
 }
 
-type placeLine struct {
+type placeJSON struct {
 	Parameter string      `json:"parameter"`
 	Count     uint32      `json:"divergences"`
 	Low       uint32      `json:"below_q10"`
@@ -85,14 +84,14 @@ type placeLine struct {
 	Median    store.Float `json:"median_share_below"`
 }
 
-// lateLine is a decision of warmup that was taken without some packs.
-type lateLine struct {
+// lateJSON is a warmup decision that was made without some late packs.
+type lateJSON struct {
 	Window   uint32             `json:"window"`
-	Included uint32             `json:"included"` // how many packs it was taken from
+	Included uint32             `json:"included"` // number of packs that contributed
 	Excluded []transport.PackID `json:"excluded"`
 }
 
-type leaseLine struct {
+type leaseJSON struct {
 	Pack      transport.PackID `json:"pack"`
 	Epoch     transport.Epoch  `json:"epoch"`
 	Worker    string           `json:"worker"`
@@ -100,49 +99,94 @@ type leaseLine struct {
 	Behind    uint64           `json:"behind"`
 }
 
-func statusLineOf(c progress.Run) statusLine {
+// NewStatusJSON converts a run's status.
+func NewStatusJSON(c Run) StatusJSON {
 	s := c.Status
-	out := statusLine{
-		Run: s.Run, Name: s.Name, State: s.State.String(), Text: progress.Line(c), Share: c.Share(), Error: s.Error, Notice: s.Notice, Window: s.Window, Windows: s.Windows,
+	out := StatusJSON{
+		Run: s.Run, Name: s.Name, State: s.State.String(), Text: Line(c), Share: c.Share(), Error: s.Error, Notice: s.Notice, Window: s.Window, Windows: s.Windows,
 		Transitions: s.Transitions, Committed: s.Committed, Target: s.Target,
 		Seconds: store.Float(s.Seconds), Compile: store.Float(s.Compile), Warmup: store.Float(s.Warmup), Sampling: store.Float(s.Sampling),
 		SecondsLeft: store.Float(s.SecondsLeft), ESSRate: store.Float(s.ESSRate), NestedRHat: store.Float(s.NestedRHat),
 		Leapfrogs: s.Leapfrogs, Divergences: s.Divergences,
-		Parameters: []parameterLine{}, Chains: []chainLine{}, Points: []divergenceLine{},
-		Places: []placeLine{}, Suspects: append([]uint32{}, s.Suspects...), Leases: []leaseLine{}, Workers: []workerLine{},
-		Timing: s.TimingDependent, Late: []lateLine{},
+		Parameters: []parameterJSON{}, Chains: []chainJSON{}, Points: []divergenceJSON{},
+		Places: []placeJSON{}, Suspects: append([]uint32{}, s.Suspects...), Leases: []leaseJSON{}, Workers: []WorkerJSON{},
+		Timing: s.TimingDependent, Late: []lateJSON{},
 	}
 	for _, l := range s.Late {
-		out.Late = append(out.Late, lateLine(l))
+		out.Late = append(out.Late, lateJSON(l))
 	}
 	for _, p := range s.Parameters {
-		out.Parameters = append(out.Parameters, parameterLine{
+		out.Parameters = append(out.Parameters, parameterJSON{
 			p.Name, store.Float(p.Mean), store.Float(p.SD), store.Float(p.MCSE), store.Float(p.ESS), store.Float(p.RHat), store.Float(p.NestedRHat),
 			store.Float(p.MCSE), store.Float(p.ESS),
 		})
 	}
 	for _, x := range s.Chains {
-		out.Chains = append(out.Chains, chainLine{x.Chain, x.Worker, store.Float(x.StepSize), store.Float(x.Acceptance), store.Float(x.EBFMI), store.Float(x.EBFMI), x.Leapfrogs, x.Divergences})
+		out.Chains = append(out.Chains, chainJSON{x.Chain, x.Worker, store.Float(x.StepSize), store.Float(x.Acceptance), store.Float(x.EBFMI), store.Float(x.EBFMI), x.Leapfrogs, x.Divergences})
 	}
 	for _, p := range s.Points {
 		at := map[string]store.Float{}
 		for i, name := range s.Names[:min(len(s.Names), len(p.Position))] {
 			at[name] = store.Float(p.Position[i])
 		}
-		out.Points = append(out.Points, divergenceLine{p.Chain, p.Draw, at})
+		out.Points = append(out.Points, divergenceJSON{p.Chain, p.Draw, at})
 	}
 	for _, p := range s.Places {
-		out.Places = append(out.Places, placeLine{p.Name, p.Count, p.Low, p.High, store.Float(p.Median)})
+		out.Places = append(out.Places, placeJSON{p.Name, p.Count, p.Low, p.High, store.Float(p.Median)})
 	}
 	for _, l := range s.Leases {
-		out.Leases = append(out.Leases, leaseLine{l.Lease.Pack, l.Lease.Epoch, l.Worker, l.Committed, l.Behind})
+		out.Leases = append(out.Leases, leaseJSON{l.Lease.Pack, l.Lease.Epoch, l.Worker, l.Committed, l.Behind})
 	}
 	for _, w := range c.Rows {
-		out.Rows = append(out.Rows, rowsLine{w.Worker, w.Held, w.Of, store.Float(w.Rate)})
+		out.Rows = append(out.Rows, rowsJSON{w.Worker, w.Held, w.Of, store.Float(w.Rate)})
 	}
-	sums := summing(c.Rows)
+	reducers := Reducers(c.Rows)
 	for i := range c.Workers {
-		out.Workers = append(out.Workers, workerLineOf(&c.Workers[i], sums))
+		out.Workers = append(out.Workers, NewWorkerJSON(&c.Workers[i], reducers))
 	}
 	return out
+}
+
+// Reducers returns the workers that take part in passes over rows. They are busy even if they have no packs.
+func Reducers(rows []transport.HeldRows) map[transport.PartyID]bool {
+	out := map[transport.PartyID]bool{}
+	for _, x := range rows {
+		out[x.Worker] = out[x.Worker] || x.Rate > 0
+	}
+	return out
+}
+
+// WorkerJSON is a worker as drey workers --json prints it.
+type WorkerJSON struct {
+	Worker       transport.PartyID `json:"worker"`
+	Host         string            `json:"host"`
+	Class        string            `json:"class"`
+	Slots        uint32            `json:"slots"`
+	Packs        uint32            `json:"packs"`
+	LeapfrogRate store.Float       `json:"leapfrogs_per_second"`
+	Silent       float64           `json:"silent_seconds"`
+	Draining     bool              `json:"draining"`
+	State        string            `json:"state"`
+}
+
+// NewWorkerJSON converts a worker's status. reducers is the result of Reducers.
+func NewWorkerJSON(w *transport.WorkerSummary, reducers map[transport.PartyID]bool) WorkerJSON {
+	return WorkerJSON{
+		w.Worker, w.Host, w.Class, w.Slots, w.Packs, store.Float(w.LeapfrogRate), float64(w.SinceMillis) / 1000, w.Draining, WorkerState(w, reducers),
+	}
+}
+
+// WorkerState describes a worker's activity in one word.
+func WorkerState(w *transport.WorkerSummary, reducers map[transport.PartyID]bool) string {
+	switch {
+	case w.HasEnded():
+		return "ended"
+	case w.Lost():
+		return "lost"
+	case w.Draining:
+		return "draining"
+	case w.Packs > 0 || reducers[w.Worker]:
+		return "busy"
+	}
+	return "idle"
 }

@@ -1,0 +1,80 @@
+package fitted
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// PartsModel builds a model on data of which only a part is in memory at a time.
+type PartsModel func(model.Parts) (*model.Model, error)
+
+// dataReference is what a run directory records instead of a copy of out-of-core data.
+type dataReference struct {
+	Path    string `json:"path"`
+	Sheet   string `json:"sheet,omitempty"`
+	Decimal string `json:"decimal,omitempty"`
+	Order   string `json:"order,omitempty"` // of groups: naturalOrder, or "" in older runs, which sorted them bytewise
+}
+
+const naturalOrder = "natural"
+
+// BindOutOfCore returns a model whose data do not fit in memory. memory limits the rows that are held, in bytes; 0 means
+// the free memory.
+func BindOutOfCore(build PartsModel, path string, how datafile.Options, memory int64) (plan.Model, error) {
+	return dataReference{path, how.Sheet, how.Decimal, naturalOrder}.bind(build, memory)
+}
+
+// ReopenOutOfCore returns the model of the run in dir, with the data at the path that the run recorded.
+func ReopenOutOfCore(build PartsModel, dir string) (plan.Model, error) {
+	name := filepath.Join(dir, store.DataFilesFile)
+	text, err := os.ReadFile(name)
+	if err != nil {
+		return plan.Model{}, err
+	}
+	var ref dataReference
+	if err := json.Unmarshal(text, &ref); err != nil {
+		return plan.Model{}, fmt.Errorf("%s: %w", name, err)
+	}
+	m, err := ref.bind(build, 0)
+	if err != nil {
+		return m, fmt.Errorf("the run's data must stay at their original path: %w", err)
+	}
+	return m, nil
+}
+
+func (ref dataReference) bind(build PartsModel, memory int64) (plan.Model, error) {
+	defer shards.Frugal()()
+	table, err := datafile.Options{Sheet: ref.Sheet, Decimal: ref.Decimal}.Open(ref.Path)
+	if errors.Is(err, datafile.ErrWhole) {
+		err = fmt.Errorf("%s: does not fit in memory, and its format cannot be read in parts: convert it to Parquet", ref.Path)
+	}
+	if err != nil {
+		return plan.Model{}, err
+	}
+	parts := shards.PartsOf(table)
+	if ref.Order == "" {
+		parts = shards.Bytewise(parts)
+	}
+	m, err := build(parts)
+	if err != nil {
+		return plan.Model{}, err
+	}
+	source := filepath.Base(ref.Path)
+	if ref.Path, err = filepath.Abs(ref.Path); err != nil {
+		return plan.Model{}, err
+	}
+	text, err := json.MarshalIndent(ref, "", "  ")
+	if err != nil {
+		return plan.Model{}, err
+	}
+	return plan.ManyRows(m, parts, datafile.Room(memory), plan.Document{Text: append(text, '\n'), Source: source})
+}

@@ -1,0 +1,120 @@
+// Package probe finds out which engines work on this machine, for drey doctor.
+package probe
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	"github.com/drey-sampler/drey/pkg/engine/xla"
+	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
+)
+
+// All returns a report for each engine.
+func All(ctx context.Context) []Report {
+	cores := fmt.Sprintf("%d cores, %s/%s", runtime.GOMAXPROCS(0), runtime.GOOS, runtime.GOARCH)
+	reports := []Report{
+		{Name: engines.Wasm, Works: true, Version: wasm.Generator, Devices: []string{cores}, Advice: engines.Slow(engines.Wasm)},
+		{Name: engines.Reference, Works: true, Advice: "slow by design: the other engines are tested against it"},
+	}
+	for _, platform := range slices.Backward(plugin.Platforms) {
+		reports = append(reports, inSubprocess(ctx, platform))
+	}
+	return reports
+}
+
+// Report says whether an engine works, and if not what it needs.
+type Report struct {
+	Name    string   `json:"name"`
+	Works   bool     `json:"works"`
+	Version string   `json:"version,omitempty"`
+	Devices []string `json:"devices,omitempty"`
+	Plugin  string   `json:"plugin,omitempty"`
+	Problem string   `json:"problem,omitempty"`
+	Advice  string   `json:"advice,omitempty"`
+}
+
+// timeout is enough to load a plugin and find its devices. A search for absent hardware can take much longer.
+const timeout = time.Minute
+
+// inSubprocess calls Platform through drey doctor --platform, because a plugin may crash its process.
+func inSubprocess(ctx context.Context, platform string) Report {
+	r := Report{Name: xla.Prefix + platform}
+	if err := xla.Built(); err != nil {
+		r.Problem = err.Error()
+		return r
+	}
+	path, err := plugin.Find(platform)
+	if err != nil {
+		return unavailable(platform, err)
+	}
+	r.Plugin = path
+	self, err := os.Executable()
+	if err != nil {
+		r.Problem = err.Error()
+		return r
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, self, "doctor", "--platform", platform)
+	var problems bytes.Buffer
+	cmd.Stderr = &problems
+	out, err := cmd.Output()
+	if err == nil {
+		err = json.Unmarshal(out, &r)
+	}
+	if ctx.Err() == context.DeadlineExceeded {
+		r.Problem, r.Advice = fmt.Sprintf("its plugin has found no device within %s", timeout), advice(platform)
+	} else if err != nil {
+		stderr := strings.TrimSpace(problems.String())
+		r.Problem = fmt.Sprintf("its plugin fails: %v: %s", err, stderr[strings.LastIndexByte(stderr, '\n')+1:])
+		r.Advice = advice(platform)
+	}
+	return r
+}
+
+// Platform loads the plugin of a platform and lists its devices.
+func Platform(platform string) Report {
+	info, err := xla.Describe(platform, xla.Config{})
+	if err != nil {
+		return unavailable(platform, err)
+	}
+	return Report{
+		Name: info.Name, Works: true, Version: fmt.Sprintf("PJRT %s, %s, build %s", info.API, info.Version, info.Build),
+		Devices: info.Devices, Plugin: info.Plugin,
+	}
+}
+
+func unavailable(platform string, err error) Report {
+	r := Report{Name: xla.Prefix + platform, Problem: err.Error()}
+	var missing *plugin.MissingError
+	if errors.As(err, &missing) {
+		r.Problem = "no plugin is installed"
+		r.Advice = fmt.Sprintf("drey xla install %s fetches it", platform)
+	}
+	if needs := advice(platform); needs != "" {
+		r.Advice = strings.TrimPrefix(r.Advice+"; "+needs, "; ")
+	}
+	return r
+}
+
+// advice says what a platform needs besides its plugin.
+func advice(platform string) string {
+	switch platform {
+	case "cuda":
+		return "it needs an NVIDIA GPU and a driver for CUDA 13 (580 or later)"
+	case "tpu":
+		return "it needs a TPU VM of Google Cloud"
+	}
+	return ""
+}
