@@ -12,7 +12,10 @@ theme:
     - {media: "(prefers-color-scheme: light)", scheme: default, primary: brown, accent: deep orange}
     - {media: "(prefers-color-scheme: dark)", scheme: slate, primary: brown, accent: deep orange}
 
-plugins: [search] # without a stemmer: queries match by prefix, so "distributed" would miss its own stem
+plugins:
+  # No stemmer: queries match by prefix, so "distributed" would miss its own stem.
+  - search:
+      separator: '[\s\-,:;!?=\[\]()"`/]+|\.(?!\d)|&[lg]t;' # punctuation is not part of a word
 hooks: [scripts/docs/hooks.py]
 
 markdown_extensions:

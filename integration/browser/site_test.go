@@ -3,7 +3,6 @@
 package browser
 
 import (
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -43,35 +42,36 @@ func TestSiteSearch(t *testing.T) {
 	defer server.Close()
 	p := b.open(t, server.URL, 1400, false)
 	for _, s := range searches {
-		if found := p.search(s.term); found[0] != s.page {
+		if found := p.search(s.term); slices.Index(found, s.page) != 0 {
 			t.Errorf("%q finds %v, want %s first", s.term, found, s.page)
 		}
 	}
 	if found := p.search("marginalize"); !slices.Contains(found, "reference/glossary") {
 		t.Errorf("an American spelling finds %v, want the glossary among them", found)
 	}
-	if found := p.search("pooled warmup"); strings.HasPrefix(found[0], "adr/") || strings.HasPrefix(found[0], "internals/") {
+	if found := p.search("pooled warmup"); slices.Index(found, "inference/warmup") != 0 {
 		t.Errorf("the title of a design record finds %v, want the manual first", found)
 	}
 	p.quiet(strings.TrimPrefix(server.URL, "http://"))
 }
 
-// search replaces the text of the search box by a term, and returns the pages of the results in order, at least one.
+// search replaces the text of the search box by a term, and returns the pages of the results in order.
 func (p *tab) search(term string) (pages []string) {
 	p.t.Helper()
 	const (
 		box   = `document.querySelector(".md-search__input")`
+		count = `document.querySelector(".md-search-result__meta").textContent`
 		links = `[...document.querySelectorAll(".md-search-result__item > a:first-child")]`
 	)
-	p.until(patience, `document.readyState === "complete" && !/Initializing/.test(document.querySelector(".md-search-result__meta").textContent)`)
-	p.eval(box + ".focus(); " + box + ".select(); " + links + `.forEach((a) => a.dataset.old = "yes")`)
+	p.until(patience, `document.readyState === "complete" && !/Initializing/.test(`+count+`)`)
+	p.eval(box + ".focus(); " + box + ".select(); " + count + ` = ""`)
 	if _, err := p.b.call(p.session, "Input.insertText", map[string]any{"text": term}); err != nil {
 		p.t.Fatal(err)
 	}
 	if _, err := p.b.call(p.session, "Input.dispatchKeyEvent", map[string]any{"type": "keyUp", "key": term[len(term)-1:]}); err != nil {
 		p.t.Fatal(err)
 	}
-	p.until(patience, fmt.Sprintf(`%[1]s.length > 0 && %[1]s.every((a) => !a.dataset.old)`, links))
+	p.until(patience, "/matching/.test("+count+")") // "3 matching documents", or "No matching documents"
 	for _, path := range p.eval(links + ".map((a) => a.pathname)").([]any) {
 		pages = append(pages, strings.Trim(path.(string), "/"))
 	}
