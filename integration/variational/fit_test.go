@@ -253,7 +253,7 @@ func TestGoingOn(t *testing.T) {
 			cfg := fitting(settings.Fit{Guide: guide})
 			cfg.Chains, cfg.Draws, cfg.Batch = 2, 50-more, 1+more/30
 			dir := localtest.Run(t, cfg)
-			r, err := local.GoOn(context.Background(), dir, local.More{Draws: more}, localtest.Schools(t), nil)
+			r, err := local.Continue(context.Background(), dir, local.ContinueOptions{Draws: more}, localtest.Schools(t), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -337,7 +337,7 @@ func TestLatentRows(t *testing.T) {
 func TestNoFlow(t *testing.T) {
 	cfg, notes := localtest.Config(seed), ""
 	cfg.Transport, _ = plan.ReadTransport(plan.Learn)
-	cfg, err := local.Learn(context.Background(), cfg, plan.Model{Model: lineAround(3).model(t), Notice: func(line string) { notes += line }})
+	cfg, err := local.LearnTransport(context.Background(), cfg, plan.Model{Model: lineAround(3).model(t), Notice: func(line string) { notes += line }})
 	if err != nil || cfg.Transport.Text != nil || !strings.Contains(notes, "a mass matrix fits as well") {
 		t.Errorf("a transport of %d bytes after %q: %v", len(cfg.Transport.Text), notes, err)
 	}

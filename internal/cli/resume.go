@@ -14,7 +14,7 @@ import (
 )
 
 func (c *command) resume() *cobra.Command {
-	o, cluster, more := &outputFlags{}, c.cluster(), local.More{}
+	o, cluster, more := &outputFlags{}, c.cluster(), local.ContinueOptions{}
 	cmd := &cobra.Command{
 		Use: "resume DIR [flags]", Short: "Resume an interrupted run", Args: arguments("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -29,7 +29,7 @@ func (c *command) resume() *cobra.Command {
 			show := c.display(*o)
 			more.Stage, more.Figures = show.stage, show.figures
 			return c.goOn(args[0], "resume", *o, func(m plan.Model, update func(local.Progress)) (*local.Result, error) {
-				return local.GoOn(cmd.Context(), args[0], more, m, update)
+				return local.Continue(cmd.Context(), args[0], more, m, update)
 			})
 		},
 	}
@@ -41,7 +41,7 @@ func (c *command) resume() *cobra.Command {
 }
 
 func (c *command) extend() *cobra.Command {
-	o, cluster, more := &outputFlags{}, c.cluster(), local.More{}
+	o, cluster, more := &outputFlags{}, c.cluster(), local.ContinueOptions{}
 	cmd := &cobra.Command{
 		Use: "extend DIR --draws N [flags]", Short: "Add draws to a run, exactly as if it had been longer", Args: arguments("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -60,7 +60,7 @@ func (c *command) extend() *cobra.Command {
 			show := c.display(*o)
 			more.Stage, more.Figures = show.stage, show.figures
 			return c.goOn(args[0], "extend", *o, func(m plan.Model, update func(local.Progress)) (*local.Result, error) {
-				return local.GoOn(cmd.Context(), args[0], more, m, update)
+				return local.Continue(cmd.Context(), args[0], more, m, update)
 			})
 		},
 	}

@@ -116,7 +116,7 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o sampl
 	}
 	model.Notice = c.notes(flags.output)
 	if cluster.url != "" {
-		if cfg, err = local.Learn(ctx, cfg, model); err != nil {
+		if cfg, err = local.LearnTransport(ctx, cfg, model); err != nil {
 			return err
 		}
 		return c.sampleThere(ctx, cluster, there{cfg, model, *terms, flags.output})

@@ -9,48 +9,48 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// blocks stores a run's blocks of draws, including unfinished ones. *store.BlockWriter implements it and documents the
+// blockStore stores a run's blocks of draws, including unfinished ones. *store.BlockWriter implements it and documents the
 // methods; *memoryBlocks is the in-memory version.
-type blocks interface {
+type blockStore interface {
 	sink.Blocks
 	Unfinished(pack uint32, index uint64, previous [sha256.Size]byte) ([]byte, error)
 	DropStates() error
 }
 
-// timed records the elapsed time in the run's description on every update, and periodically with the ledger.
-type timed struct {
-	blocks
+// timedStore records the elapsed time in the run's description on every update, and periodically with the ledger.
+type timedStore struct {
+	blockStore
 	seconds func() store.Seconds
 
 	mu    sync.Mutex // guards the field below
 	noted time.Time
 }
 
-// timesEvery is the minimum interval between timing updates. The ledger is written once a second.
-const timesEvery = time.Second / 2
+// timingInterval is the minimum interval between timing updates. The ledger is written once a second.
+const timingInterval = time.Second / 2
 
-func newTimed(k blocks, seconds func() store.Seconds) *timed {
-	return &timed{blocks: k, seconds: seconds, noted: time.Now()}
+func newTimedStore(k blockStore, seconds func() store.Seconds) *timedStore {
+	return &timedStore{blockStore: k, seconds: seconds, noted: time.Now()}
 }
 
 // Update changes the run's description.
-func (k *timed) Update(change func(*store.Run)) error {
+func (k *timedStore) Update(change func(*store.Run)) error {
 	k.mu.Lock()
 	k.noted = time.Now()
 	k.mu.Unlock()
-	return k.blocks.Update(func(r *store.Run) {
+	return k.blockStore.Update(func(r *store.Run) {
 		change(r)
 		r.Seconds = k.seconds()
 	})
 }
 
 // SetLedger stores the ledger, and the timings if they are due.
-func (k *timed) SetLedger(l store.Ledger) error {
-	if err := k.blocks.SetLedger(l); err != nil {
+func (k *timedStore) SetLedger(l store.Ledger) error {
+	if err := k.blockStore.SetLedger(l); err != nil {
 		return err
 	}
 	k.mu.Lock()
-	due := time.Since(k.noted) >= timesEvery
+	due := time.Since(k.noted) >= timingInterval
 	k.mu.Unlock()
 	if !due {
 		return nil
@@ -59,4 +59,4 @@ func (k *timed) SetLedger(l store.Ledger) error {
 }
 
 // Close does nothing: whoever opened the underlying store closes it.
-func (k *timed) Close() error { return nil }
+func (k *timedStore) Close() error { return nil }

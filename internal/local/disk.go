@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// patience is how long a new run may defer fsync. Work lost to a power failure in that time is quickly redone.
-const patience = time.Second
+// syncDelay is how long a new run may defer fsync. Work lost to a power failure in that time is quickly redone.
+const syncDelay = time.Second
 
 // disk decides when the files of a run directory are synced. A new run defers syncing from its first file until
 // syncDelay has passed or the run ends; then all files are synced together, and later requests immediately. A resumed
@@ -24,10 +24,10 @@ type disk struct {
 	dir  string
 	file func(path string) error // syncs a file by its path
 
-	mu    sync.Mutex // guards the fields below; held while all files are synced
-	timer *time.Timer
-	waits bool
-	err   error // from syncing the deferred files, whose state on disk is then unknown
+	mu        sync.Mutex // guards the fields below; held while all files are synced
+	timer     *time.Timer
+	deferring bool
+	err       error // from syncing the deferred files, whose state on disk is then unknown
 }
 
 // newDisk returns the disk of a run. A nil fsys means the operating system's files.
@@ -42,14 +42,14 @@ func newDisk(fsys store.FS, dir string) *disk {
 func (d *disk) Create(path string) (store.File, error) {
 	d.mu.Lock()
 	if d.timer == nil { // earlier removals, which made room for the run, were not deferred
-		d.waits, d.timer = true, time.AfterFunc(patience, func() { _ = d.settle() })
+		d.deferring, d.timer = true, time.AfterFunc(syncDelay, func() { _ = d.flush() })
 	}
 	d.mu.Unlock()
 	f, err := d.FS.Create(path)
 	if err != nil {
 		return nil, err
 	}
-	return patientFile{f, d}, nil
+	return deferredFile{f, d}, nil
 }
 
 // Rename implements store.FS. It waits for flush, which finds files by name.
@@ -61,23 +61,23 @@ func (d *disk) Rename(from, to string) error {
 
 // SyncDir implements store.FS.
 func (d *disk) SyncDir(dir string) error {
-	return d.durable(func() error { return d.FS.SyncDir(dir) })
+	return d.syncOrDefer(func() error { return d.FS.SyncDir(dir) })
 }
 
 // sync syncs a file or directory that is not written through store.FS.
-func (d *disk) sync(f *os.File) error { return d.durable(f.Sync) }
+func (d *disk) sync(f *os.File) error { return d.syncOrDefer(f.Sync) }
 
-type patientFile struct {
+type deferredFile struct {
 	store.File
 	disk *disk
 }
 
-func (f patientFile) Sync() error { return f.disk.durable(f.File.Sync) }
+func (f deferredFile) Sync() error { return f.disk.syncOrDefer(f.File.Sync) }
 
-// durable calls sync, unless syncing is deferred.
-func (d *disk) durable(sync func() error) error {
+// syncOrDefer calls sync, unless syncing is deferred.
+func (d *disk) syncOrDefer(sync func() error) error {
 	d.mu.Lock()
-	waits, err := d.waits, d.err
+	waits, err := d.deferring, d.err
 	d.mu.Unlock()
 	if waits || err != nil {
 		return err
@@ -85,20 +85,20 @@ func (d *disk) durable(sync func() error) error {
 	return sync()
 }
 
-// settle syncs everything that was deferred.
-func (d *disk) settle() error {
+// flush syncs everything that was deferred.
+func (d *disk) flush() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.waits {
+	if d.deferring {
 		d.timer.Stop()
-		d.waits, d.err = false, d.syncAll()
+		d.deferring, d.err = false, d.syncAll()
 	}
 	return d.err
 }
 
-// sideBySide is how many files are synced at once. A disk takes about as long for many as for one, but each needs a
+// parallelSyncs is how many files are synced at once. A disk takes about as long for many as for one, but each needs a
 // thread.
-const sideBySide = 64
+const parallelSyncs = 64
 
 // syncAll syncs all files of the directory, and then the directory entries.
 func (d *disk) syncAll() error {
@@ -106,8 +106,8 @@ func (d *disk) syncAll() error {
 	if err != nil {
 		return err
 	}
-	errs := make([]error, sideBySide)
-	for some := range slices.Chunk(entries, sideBySide) {
+	errs := make([]error, parallelSyncs)
+	for some := range slices.Chunk(entries, parallelSyncs) {
 		var files sync.WaitGroup
 		for i, e := range some {
 			if e.Type().IsRegular() {

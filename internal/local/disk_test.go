@@ -88,14 +88,14 @@ func TestDiskWaits(t *testing.T) {
 			check("room was made", "run", d.SyncDir(dir))
 			check("the run begins", "", errors.Join(put(t, d, "a"), put(t, d, "b"), put(t, d, "a")))
 			if ends {
-				check("the run ends", "a b run parent", d.settle())
+				check("the run ends", "a b run parent", d.flush())
 			} else {
-				time.Sleep(patience)
+				time.Sleep(syncDelay)
 				synctest.Wait()
 				check("the second is over", "a b run parent", nil)
 				check("it goes on", "c.tmp run", put(t, d, "c"))
 			}
-			check("once more", "", d.settle())
+			check("once more", "", d.flush())
 		})
 	}
 }
@@ -107,11 +107,11 @@ func TestDiskFails(t *testing.T) {
 	if err := put(t, d, "a"); err != nil {
 		t.Fatal(err)
 	}
-	if err := d.settle(); !errors.Is(err, s.err) {
+	if err := d.flush(); !errors.Is(err, s.err) {
 		t.Error(err)
 	}
 	s.err = nil
-	if put(t, d, "b") == nil || d.settle() == nil {
+	if put(t, d, "b") == nil || d.flush() == nil {
 		t.Error("it is forgotten")
 	}
 }

@@ -4,9 +4,9 @@ import "time"
 
 // QuickEvents has events come so often that a short run has many, and returns what undoes it.
 func QuickEvents() (undo func()) {
-	old := eventEvery
-	eventEvery = 5 * time.Millisecond
-	return func() { eventEvery = old }
+	old := eventInterval
+	eventInterval = 5 * time.Millisecond
+	return func() { eventInterval = old }
 }
 
 // SetFreeMemory replaces what the system says is free, and returns what undoes it.
@@ -25,7 +25,7 @@ var (
 )
 
 // Keep decides whether a run takes the flow that it has learnt.
-var Keep = keep
+var Keep = acceptFlow
 
 // Programs returns how many the Fitter keeps.
 func (f *Fitter) Programs() int { return len(f.compiled) }

@@ -27,11 +27,11 @@ type Fitter struct {
 
 	mu       sync.Mutex // guards the fields below, and tracing
 	series   *plan.Series
-	compiled map[string]*shared // by plan.Member.Code
+	compiled map[string]*lazyProgram // by plan.Member.Code
 }
 
-// shared is a program that is compiled on first use, with the chain starts that it was compiled for.
-type shared struct {
+// lazyProgram is a program that is compiled on first use, with the chain starts that it was compiled for.
+type lazyProgram struct {
 	program func() (*chain.Program, error)
 	starts  []chain.Start
 }
@@ -45,7 +45,7 @@ func NewFitter(cfg plan.Config) (*Fitter, error) {
 		cfg.Kernel = string(chain.NUTS)
 	}
 	cfg.Batch, cfg.ShareRows, cfg.SaveWarmup = max(1, cfg.Batch), plan.No, false
-	f := &Fitter{cfg: cfg, series: plan.NewSeries(cfg), compiled: map[string]*shared{}}
+	f := &Fitter{cfg: cfg, series: plan.NewSeries(cfg), compiled: map[string]*lazyProgram{}}
 	f.checks.Tracing = &f.mu
 	return f, nil
 }
@@ -74,7 +74,7 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (_ re
 	}
 	own := s == nil
 	if own {
-		s = share(p.Plan)
+		s = compileLazily(p.Plan)
 	}
 	program, err := s.program()
 	if err != nil {
@@ -93,14 +93,14 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (_ re
 	return d, nil
 }
 
-func share(p *plan.Plan) *shared {
-	return &shared{sync.OnceValues(func() (*chain.Program, error) {
+func compileLazily(p *plan.Plan) *lazyProgram {
+	return &lazyProgram{sync.OnceValues(func() (*chain.Program, error) {
 		return chain.Compile(p.Engine, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts)
 	}), p.Starts}
 }
 
 // prepare returns the plan of a model, and its cached program; nil if the cache is full.
-func (f *Fitter) prepare(bind func() (plan.Model, error)) (p plan.Member, _ *shared, _ error) {
+func (f *Fitter) prepare(bind func() (plan.Model, error)) (p plan.Member, _ *lazyProgram, _ error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	m, err := bind()
@@ -111,7 +111,7 @@ func (f *Fitter) prepare(bind func() (plan.Model, error)) (p plan.Member, _ *sha
 		return p, nil, err
 	}
 	if f.compiled[p.Code] == nil && len(f.compiled) < plan.MostKept {
-		f.compiled[p.Code] = share(p.Plan)
+		f.compiled[p.Code] = compileLazily(p.Plan)
 	}
 	return p, f.compiled[p.Code], nil
 }
@@ -132,7 +132,7 @@ func sample(ctx context.Context, p plan.Member, program *chain.Program, starts [
 	for {
 		for pack := range slices.Chunk(chains, p.Batch) {
 			for slices.ContainsFunc(pack, func(c *chain.Chain) bool { return !c.Done(goal.Draws) && !c.Waiting() }) {
-				if err := errors.Join(w.Advance(pack, goal, inMemory{mem, program}), context.Cause(ctx)); err != nil {
+				if err := errors.Join(w.Advance(pack, goal, memorySink{mem, program}), context.Cause(ctx)); err != nil {
 					return nil, err
 				}
 			}
@@ -171,13 +171,13 @@ func decide(program *chain.Program, chains []*chain.Chain, pooling adapt.Pooling
 	return err
 }
 
-// inMemory is a chain sink that keeps draws in memory.
-type inMemory struct {
+// memorySink is a chain sink that keeps draws in memory.
+type memorySink struct {
 	to      *results.Memory
 	program *chain.Program
 }
 
-func (k inMemory) Append(b *chain.Batch) error {
+func (k memorySink) Append(b *chain.Batch) error {
 	block := store.Block{Chain: b.Chain, Chains: 1, Phase: store.Sampling, Draws: b.Len}
 	if b.Warmup {
 		block.Phase = store.Warmup

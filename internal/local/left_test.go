@@ -9,7 +9,7 @@ import (
 // TestSecondsLeft: chains take turns, so that the work of all is shared by as many as move at once; but none is quicker for it than it is alone.
 func TestSecondsLeft(t *testing.T) {
 	// 500 of 1000 draws, in so many seconds of its own after one of warmup.
-	half := func(took time.Duration) course {
+	half := func(took time.Duration) chainProgress {
 		c := at(1500, 7)
 		c.WarmupTime, c.SampleTime = time.Second, took
 		return c
@@ -17,16 +17,16 @@ func TestSecondsLeft(t *testing.T) {
 	before := half(time.Second) // of which 400 were made before the run went on
 	before.WarmupTime, before.first = 0, 1400
 	for name, c := range map[string]struct {
-		chains  []course
+		chains  []chainProgress
 		elapsed float64
 		want    float64
 	}{
-		"two at once":         {[]course{half(2 * time.Second), half(2 * time.Second), half(2 * time.Second), half(2 * time.Second)}, 6, 4},
-		"one is slow":         {[]course{at(2000, 7), at(2000, 7), half(9 * time.Second)}, 10, 9},
-		"one has yet to move": {[]course{half(time.Second), at(0, 0)}, 2, 2},
-		"it went on":          {[]course{before}, 1, 5},
-		"nothing has moved":   {[]course{at(0, 0)}, 1, math.NaN()},
-		"nothing is left":     {[]course{at(2000, 7)}, 1, math.NaN()},
+		"two at once":         {[]chainProgress{half(2 * time.Second), half(2 * time.Second), half(2 * time.Second), half(2 * time.Second)}, 6, 4},
+		"one is slow":         {[]chainProgress{at(2000, 7), at(2000, 7), half(9 * time.Second)}, 10, 9},
+		"one has yet to move": {[]chainProgress{half(time.Second), at(0, 0)}, 2, 2},
+		"it went on":          {[]chainProgress{before}, 1, 5},
+		"nothing has moved":   {[]chainProgress{at(0, 0)}, 1, math.NaN()},
+		"nothing is left":     {[]chainProgress{at(2000, 7)}, 1, math.NaN()},
 	} {
 		if got := secondsLeft(c.chains, c.elapsed); !(math.Abs(got-c.want) < 1e-9) && !(math.IsNaN(got) && math.IsNaN(c.want)) {
 			t.Errorf("%s: %v s, want %v", name, got, c.want)

@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// eventEvery is the interval between progress events. Tests shorten it.
-var eventEvery = 100 * time.Millisecond
+// eventInterval is the interval between progress events. Tests shorten it.
+var eventInterval = 100 * time.Millisecond
 
 // Progress is a snapshot of a run's progress. A callback may keep it, but must not modify it.
 type Progress struct {
@@ -34,24 +34,24 @@ func (p *Progress) Share() float64 {
 	return sum / float64(max(1, len(p.Shares)))
 }
 
-// progress reports a run's progress to a callback.
-type progress struct {
+// progressReporter reports a run's progress to a callback.
+type progressReporter struct {
 	events   func(Progress)
-	said     atomic.Pointer[transport.RunStatus] // the coordinator's latest
+	latest   atomic.Pointer[transport.RunStatus] // the coordinator's latest
 	began    time.Time
 	stopping atomic.Bool
 	warned   bool // of a straggler
 	advised  bool // the surrogate kernel has been considered
 }
 
-func newProgress(events func(Progress)) *progress {
-	p := &progress{events: events}
-	p.said.Store(&transport.RunStatus{ESSRate: math.NaN(), SecondsLeft: math.NaN(), NestedRHat: math.NaN()})
+func newProgressReporter(events func(Progress)) *progressReporter {
+	p := &progressReporter{events: events}
+	p.latest.Store(&transport.RunStatus{ESSRate: math.NaN(), SecondsLeft: math.NaN(), NestedRHat: math.NaN()})
 	return p
 }
 
 // watch sends events until end is called, which sends the last one.
-func (p *progress) watch(r *running) (end func()) {
+func (p *progressReporter) watch(r *session) (end func()) {
 	if p.events == nil {
 		return func() {}
 	}
@@ -63,19 +63,19 @@ func (p *progress) watch(r *running) (end func()) {
 	parts.Go(func() {
 		select {
 		case <-life.Done():
-		case <-r.watch.moving:
+		case <-r.monitor.started:
 			p.began = time.Now()
 		}
 		compiled()
-		t := time.NewTicker(eventEvery)
+		t := time.NewTicker(eventInterval)
 		defer t.Stop()
 		for {
 			select {
 			case <-life.Done():
-				p.events(p.now(r, r.courses(), true))
+				p.events(p.now(r, r.chainProgress(), true))
 				return
 			case <-t.C:
-				chains := r.courses()
+				chains := r.chainProgress()
 				now := p.now(r, chains, false)
 				p.events(now)
 				p.warn(&now, chains, r.plan)
@@ -89,19 +89,19 @@ func (p *progress) watch(r *running) (end func()) {
 }
 
 // listen keeps the coordinator's latest status until ctx ends.
-func (p *progress) listen(ctx context.Context, r *running) {
+func (p *progressReporter) listen(ctx context.Context, r *session) {
 	live, err := r.bus.Connect().Subscribe(ctx, transport.Filter{Channel: transport.Progress, Run: r.id})
 	if err != nil {
 		return // the run matters more than its display
 	}
 	defer live.Close()
 	for s := next[*transport.RunStatus](ctx, live); s != nil; s = next[*transport.RunStatus](ctx, live) {
-		p.said.Store(s)
+		p.latest.Store(s)
 	}
 }
 
 // warn gives each of two notices at most once: of a straggling chain, and of a faster kernel.
-func (p *progress) warn(now *Progress, chains []course, of *plan.Plan) {
+func (p *progressReporter) warn(now *Progress, chains []chainProgress, of *plan.Plan) {
 	cfg := &of.Config
 	if cfg.Notice == nil || cfg.Fits() {
 		return
@@ -119,10 +119,10 @@ func (p *progress) warn(now *Progress, chains []course, of *plan.Plan) {
 }
 
 // now returns the run's current progress.
-func (p *progress) now(r *running, chains []course, last bool) Progress {
-	s := *p.said.Load()
+func (p *progressReporter) now(r *session, chains []chainProgress, last bool) Progress {
+	s := *p.latest.Load()
 	out := Progress{Status: &s, Shares: make([]float64, len(chains))}
-	s.Chains, s.Leases, s.Notice = merged(s.Chains, chains), nil, "" // the one worker is this process
+	s.Chains, s.Leases, s.Notice = mergeStatus(s.Chains, chains), nil, "" // the one worker is this process
 	s.Committed, s.Target, s.Divergences = 0, 0, 0
 	if r.plan.Config.Fits() {
 		out.Fit = &chains[0].Status
@@ -131,15 +131,15 @@ func (p *progress) now(r *running, chains []course, last bool) Progress {
 	thin, all, warm := int64(r.plan.Config.Thin), true, true
 	for i := range chains {
 		x := &chains[i]
-		s.Target += uint64((x.all - x.Warmup) / thin)
+		s.Target += uint64((x.target - x.Warmup) / thin)
 		if x.Warm {
 			s.Committed += uint64((x.Transitions - x.Warmup) / thin)
 		}
 		s.Divergences += uint64(s.Chains[i].Divergences)
-		out.Shares[i] = float64(x.Transitions) / float64(max(1, x.all))
-		all, warm = all && x.Transitions == x.all, warm && x.Warm
+		out.Shares[i] = float64(x.Transitions) / float64(max(1, x.target))
+		all, warm = all && x.Transitions == x.target, warm && x.Warm
 	}
-	s.Seconds, s.Sampling = time.Since(p.began).Seconds(), float64(r.watch.seconds().Sampling)
+	s.Seconds, s.Sampling = time.Since(p.began).Seconds(), float64(r.monitor.seconds().Sampling)
 	if left := secondsLeft(chains, s.Seconds); r.plan.Config.StopRule().Every == 0 || !(s.SecondsLeft < left) { // a stopping rule may end the run sooner
 		s.SecondsLeft = left
 	}
@@ -161,8 +161,8 @@ func (p *progress) now(r *running, chains []course, last bool) Progress {
 	return out
 }
 
-// merged combines the coordinator's view of the chains with their own, more recent counts.
-func merged(said []transport.ChainStatus, chains []course) []transport.ChainStatus {
+// mergeStatus combines the coordinator's view of the chains with their own, more recent counts.
+func mergeStatus(said []transport.ChainStatus, chains []chainProgress) []transport.ChainStatus {
 	out := make([]transport.ChainStatus, len(chains))
 	for i := range out {
 		out[i] = transport.ChainStatus{Chain: uint32(i), StepSize: math.NaN(), Acceptance: math.NaN(), EBFMI: math.NaN()}
@@ -182,32 +182,32 @@ func merged(said []transport.ChainStatus, chains []course) []transport.ChainStat
 	return out
 }
 
-// course is the progress of one chain.
-type course struct {
+// chainProgress is the progress of one chain.
+type chainProgress struct {
 	chain.Status
-	first, all int64 // transitions done before resuming, and the target, which caps Transitions
+	first, target int64 // transitions done before resuming, and the target, which caps Transitions
 }
 
-// courses returns the progress of all chains. The worker does not load those that were complete before resuming.
-func (r *running) courses() []course {
+// chainProgress returns the progress of all chains. The worker does not load those that were complete before resuming.
+func (r *session) chainProgress() []chainProgress {
 	state, _ := stateOf(r.machine)
 	var blocks uint32
 	r.machine.View(func(m *coordinator.Machine) { blocks = m.Blocks(state.Run) })
-	out := make([]course, r.plan.Config.Chains)
+	out := make([]chainProgress, r.plan.Config.Chains)
 	for i := range out {
-		s, known := r.watch.status(i)
+		s, known := r.monitor.status(i)
 		all := s.Warmup + int64(state.Draws)*int64(r.plan.Config.Thin) // a stopping rule may have lowered the target
 		if !known && state.Packs[i/r.plan.Width()].Blocks >= blocks {
 			s.Warm, s.Transitions = true, all
 		}
 		s.Transitions = min(s.Transitions, all) // the last block may overshoot
-		out[i] = course{s, r.watch.first(i), all}
+		out[i] = chainProgress{s, r.monitor.first(i), all}
 	}
 	return out
 }
 
 // steps returns the chain's mean number of leapfrog steps per transition in its current phase.
-func (c *course) steps() float64 {
+func (c *chainProgress) steps() float64 {
 	n := c.Transitions
 	if c.Warm {
 		n -= c.Warmup
@@ -218,7 +218,7 @@ func (c *course) steps() float64 {
 // secondsLeft extrapolates the remaining time from the cost of transitions in the current phase. Chains share the
 // threads, so their total work counts, but the longest chain is a lower bound. It is NaN if unknown or if no work
 // remains.
-func secondsLeft(chains []course, elapsed float64) float64 {
+func secondsLeft(chains []chainProgress, elapsed float64) float64 {
 	work, longest, spent, begun := 0.0, 0.0, 0.0, 0
 	for i := range chains {
 		c := &chains[i]
@@ -227,7 +227,7 @@ func secondsLeft(chains []course, elapsed float64) float64 {
 			took, from = c.SampleTime, max(c.first, c.Warmup)
 		}
 		if c.Transitions > from {
-			own := took.Seconds() / float64(c.Transitions-from) * float64(c.all-c.Transitions)
+			own := took.Seconds() / float64(c.Transitions-from) * float64(c.target-c.Transitions)
 			work, longest, begun = work+own, max(longest, own), begun+1
 		}
 		spent += (c.WarmupTime + c.SampleTime).Seconds()

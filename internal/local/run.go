@@ -28,7 +28,7 @@ func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progres
 	if err := cfg.CheckTrajectory(); err != nil {
 		return nil, &plan.InputError{Err: err}
 	}
-	cfg, err := Learn(ctx, cfg, m)
+	cfg, err := LearnTransport(ctx, cfg, m)
 	if err != nil {
 		return nil, err
 	}
@@ -54,11 +54,11 @@ func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progres
 			return nil, errors.New("a stop rule needs a run directory, from which it reads the draws")
 		}
 		mem := results.NewMemory(run)
-		state, err := begin(p, newMemoryBlocks(mem, p.Packs()), new(coordinator.Volatile), events).run(ctx, &run)
+		state, err := newSession(p, newMemoryBlocks(mem, p.Packs()), new(coordinator.Volatile), events).run(ctx, &run)
 		result := &Result{mem, state}
 		if err == nil {
 			mem.Run().PriorCheck = loo.CheckPriors(ctx, p.Model, p.Bundle, mem)
-			tellOfSolvers(p, result)
+			diagnoseSolvers(p, result)
 			mem.Run().Evidence = evidence.Estimate(p, mem)
 		}
 		return result, err
@@ -67,13 +67,13 @@ func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progres
 	cfg.Files.FS = d
 	w, err := store.CreateBlocks(cfg.Dir, run, copies, p.Packs(), cfg.Overwrite, cfg.Files)
 	if err != nil {
-		return nil, errors.Join(err, d.settle())
+		return nil, errors.Join(err, d.flush())
 	}
 	j, err := coordinator.OpenJournal(cfg.Dir, d.sync)
 	if err != nil {
-		return nil, errors.Join(err, d.settle(), w.Close())
+		return nil, errors.Join(err, d.flush(), w.Close())
 	}
-	return write(ctx, p, files{w, j, d}, events)
+	return runOnDisk(ctx, p, runFiles{w, j, d}, events)
 }
 
 // trace returns the plan of a run, and reports the stage meanwhile.
@@ -85,7 +85,7 @@ func trace(cfg plan.Config, m plan.Model) (*plan.Plan, error) {
 // Resume continues the run in dir, which must have the same model, data and program. The draws are those of an
 // uninterrupted run. In other respects it is like Run.
 func Resume(ctx context.Context, dir string, m plan.Model, events func(Progress)) (*Result, error) {
-	return GoOn(ctx, dir, More{}, m, events)
+	return Continue(ctx, dir, ContinueOptions{}, m, events)
 }
 
 // Extend is Resume with additional draws per chain. The draws are those of a single longer run.
@@ -93,19 +93,19 @@ func Extend(ctx context.Context, dir string, draws int, m plan.Model, events fun
 	if draws < 1 {
 		return nil, fmt.Errorf("extend by %d draws: want at least 1", draws)
 	}
-	return GoOn(ctx, dir, More{Draws: draws}, m, events)
+	return Continue(ctx, dir, ContinueOptions{Draws: draws}, m, events)
 }
 
-// More are the options of Continue.
-type More struct {
+// ContinueOptions are the options of Continue.
+type ContinueOptions struct {
 	Draws   int                                   // to add to each chain, beyond the run's target
 	MaxTime time.Duration                         // as in plan.Config, counted from now
 	Stage   func(text string, took time.Duration) // likewise
 	Figures bool                                  // likewise
 }
 
-// GoOn implements Resume and Extend.
-func GoOn(ctx context.Context, dir string, more More, m plan.Model, events func(Progress)) (*Result, error) {
+// Continue implements Resume and Extend.
+func Continue(ctx context.Context, dir string, more ContinueOptions, m plan.Model, events func(Progress)) (*Result, error) {
 	run, err := store.ReadRun(dir)
 	if err == nil {
 		err = run.Changed(dir)
@@ -129,7 +129,7 @@ func GoOn(ctx context.Context, dir string, more More, m plan.Model, events func(
 	if err := d.syncAll(); err != nil { // a killed process may have left unsynced files
 		return nil, err
 	}
-	w, j, err := open(p, dir)
+	w, j, err := openRepaired(p, dir)
 	if err != nil {
 		return nil, err
 	}
@@ -138,32 +138,32 @@ func GoOn(ctx context.Context, dir string, more More, m plan.Model, events func(
 		p.Config.Draws = int(state.Draws)
 	}
 	p.Config.Draws += more.Draws
-	return write(ctx, p, files{w, j, d}, events)
+	return runOnDisk(ctx, p, runFiles{w, j, d}, events)
 }
 
-// files are the open files of a run directory.
-type files struct {
+// runFiles are the open files of a run directory.
+type runFiles struct {
 	blocks  *store.BlockWriter
 	journal *coordinator.Journal
 	disk    *disk
 }
 
-// write runs the chains of a run directory from their current states, and opens its draws.
-func write(ctx context.Context, p *plan.Plan, f files, events func(Progress)) (*Result, error) {
+// runOnDisk runs the chains of a run directory from their current states, and opens its draws.
+func runOnDisk(ctx context.Context, p *plan.Plan, f runFiles, events func(Progress)) (*Result, error) {
 	w := f.blocks
 	run := w.Run()
-	r := begin(p, w, f.journal, events)
+	r := newSession(p, w, f.journal, events)
 	r.stored = w
 	var state store.State
 	var cause error
-	if r.outcome, cause = openOutcome(w.Dir(), f.disk.sync); cause == nil {
+	if r.objects, cause = openObjectFile(w.Dir(), f.disk.sync); cause == nil {
 		state, cause = r.run(ctx, &run)
-		cause = errors.Join(cause, r.outcome.close())
+		cause = errors.Join(cause, r.objects.close())
 	}
 	if cause == nil {
 		cause = errors.Join(recordPriorCheck(ctx, p, w, &run), recordEvidence(p, w, &run))
 	}
-	if err := errors.Join(f.journal.Close(), f.disk.settle(), w.Close()); err != nil {
+	if err := errors.Join(f.journal.Close(), f.disk.flush(), w.Close()); err != nil {
 		return nil, errors.Join(cause, err)
 	}
 	draws, err := results.OpenOwn(w.Dir())
@@ -172,12 +172,12 @@ func write(ctx context.Context, p *plan.Plan, f files, events func(Progress)) (*
 	}
 	result := &Result{draws, state}
 	if cause == nil {
-		tellOfSolvers(p, result)
+		diagnoseSolvers(p, result)
 	}
 	return result, cause
 }
 
-// add adds the timings of two sessions of a run.
-func add(a, b store.Seconds) store.Seconds {
+// addSeconds adds the timings of two sessions of a run.
+func addSeconds(a, b store.Seconds) store.Seconds {
 	return store.Seconds{Trace: a.Trace + b.Trace, Compile: a.Compile + b.Compile, Warmup: a.Warmup + b.Warmup, Sampling: a.Sampling + b.Sampling, Total: a.Total + b.Total}
 }

@@ -574,7 +574,7 @@ func TestFigures(t *testing.T) {
 		return local.Run(ctx, cfg, localtest.Schools(t), events)
 	})
 	run(func(ctx context.Context, events func(local.Progress)) (*local.Result, error) {
-		return local.GoOn(ctx, cfg.Dir, local.More{Figures: true}, localtest.Schools(t), events)
+		return local.Continue(ctx, cfg.Dir, local.ContinueOptions{Figures: true}, localtest.Schools(t), events)
 	})
 }
 

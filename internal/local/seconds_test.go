@@ -74,7 +74,7 @@ func TestMaxTime(t *testing.T) {
 		}
 		r.Draws.Close()
 		cfg.MaxTime *= 2
-		r, err = local.GoOn(context.Background(), cfg.Dir, local.More{MaxTime: cfg.MaxTime}, localtest.Schools(t), nil)
+		r, err = local.Continue(context.Background(), cfg.Dir, local.ContinueOptions{MaxTime: cfg.MaxTime}, localtest.Schools(t), nil)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -21,7 +21,7 @@ func RunSeeds(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64
 	if err != nil {
 		return err
 	}
-	compiled, err := share(p).program()
+	compiled, err := compileLazily(p).program()
 	if err != nil {
 		return err
 	}

@@ -16,8 +16,8 @@ import (
 // Where an ODE solver gives up, the density is NaN and trajectories diverge at any step size. To detect that, the
 // solver is run at points extrapolated from regular draws through divergent ones.
 const (
-	solverDraws = 16 // divergent and regular, each
-	beyond      = 2  // extrapolation factor
+	solverDraws   = 16 // divergent and regular, each
+	extrapolation = 2  // extrapolation factor
 )
 
 // solverNote says which solver gives up near divergent transitions, and what to do. It is "" if none does, or if that
@@ -27,8 +27,8 @@ func solverNote(p *plan.Plan, d results.Draws) (note string, err error) {
 	if watch == nil || err != nil || p.Bundle.Unconstrain == nil {
 		return "", err
 	}
-	apart, others, err := drawsOfBoth(d)
-	if len(apart) == 0 || len(others) == 0 || err != nil {
+	divergent, regular, err := divergentAndRegular(d)
+	if len(divergent) == 0 || len(regular) == 0 || err != nil {
 		return "", err
 	}
 	at, err := fitted.NewPositions(p, d)
@@ -43,15 +43,15 @@ func solverNote(p *plan.Plan, d results.Draws) (note string, err error) {
 	for i, c := range p.Model.Columns {
 		err = errors.Join(err, ends.Put(1+i, c.Bytes))
 	}
-	for i, from := range apart {
-		other := others[i%len(others)]
+	for i, from := range divergent {
+		other := regular[i%len(regular)]
 		x, err1 := at.At(from[0], from[1])
 		y, err2 := at.At(other[0], other[1])
 		if err = errors.Join(err, err1, err2); err != nil {
 			return "", err
 		}
 		for k := range x {
-			x[k] += beyond * (x[k] - y[k])
+			x[k] += extrapolation * (x[k] - y[k])
 		}
 		position := tensor.ArrayOf(watch.In[0].DType, watch.In[0].Shape, x)
 		if err = errors.Join(ends.Put(0, engine.Bytes(position)), ends.Run()); err != nil {
@@ -64,8 +64,8 @@ func solverNote(p *plan.Plan, d results.Draws) (note string, err error) {
 	return "", nil
 }
 
-// drawsOfBoth returns some divergent and some regular draws, each as chain and index.
-func drawsOfBoth(d results.Draws) (apart, others [][2]int, err error) {
+// divergentAndRegular returns some divergent and some regular draws, each as chain and index.
+func divergentAndRegular(d results.Draws) (divergent, regular [][2]int, err error) {
 	stat, err := d.Stat("diverging", store.Sampling)
 	if err != nil {
 		return nil, nil, err
@@ -77,18 +77,18 @@ func drawsOfBoth(d results.Draws) (apart, others [][2]int, err error) {
 	for c, draws := range chains {
 		for i, diverged := range draws {
 			switch {
-			case diverged != 0 && len(apart) < solverDraws:
-				apart = append(apart, [2]int{c, i})
-			case diverged == 0 && len(others) < solverDraws && i%max(1, len(draws)/4) == 0:
-				others = append(others, [2]int{c, i})
+			case diverged != 0 && len(divergent) < solverDraws:
+				divergent = append(divergent, [2]int{c, i})
+			case diverged == 0 && len(regular) < solverDraws && i%max(1, len(draws)/4) == 0:
+				regular = append(regular, [2]int{c, i})
 			}
 		}
 	}
-	return apart, others, nil
+	return divergent, regular, nil
 }
 
-// tellOfSolvers passes solverNote to Config.Notice. A failure of the diagnosis does not fail the run.
-func tellOfSolvers(p *plan.Plan, r *Result) {
+// diagnoseSolvers passes solverNote to Config.Notice. A failure of the diagnosis does not fail the run.
+func diagnoseSolvers(p *plan.Plan, r *Result) {
 	if p.Config.Notice == nil || r == nil {
 		return
 	}

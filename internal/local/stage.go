@@ -8,8 +8,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// quiet is how long a stage may take before it is shown.
-const quiet = time.Second
+// stageDelay is how long a stage may take before it is shown.
+const stageDelay = time.Second
 
 // longProgram is the number of operations that suggests an unrolled loop. The examples have hundreds or thousands.
 const longProgram = 20_000
@@ -28,7 +28,7 @@ func StageOf(tell func(text string, took time.Duration), text func() string) (en
 	began, stop, stopped := time.Now(), make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(stopped)
-		t := time.NewTicker(eventEvery)
+		t := time.NewTicker(eventInterval)
 		defer t.Stop()
 		told := false
 		for {
@@ -39,7 +39,7 @@ func StageOf(tell func(text string, took time.Duration), text func() string) (en
 				}
 				return
 			case <-t.C:
-				if took := time.Since(began); took >= quiet {
+				if took := time.Since(began); took >= stageDelay {
 					tell(text(), took)
 					told = true
 				}

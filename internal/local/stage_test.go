@@ -14,14 +14,14 @@ import (
 func TestStages(t *testing.T) {
 	var told []string
 	tell := func(text string, took time.Duration) {
-		if text != "" && took < quiet {
+		if text != "" && took < stageDelay {
 			t.Errorf("%s is told after %v", text, took)
 		}
 		told = append(told, text)
 	}
 	Stage(tell, "short")()
 	end := Stage(tell, "long")
-	time.Sleep(quiet + 3*eventEvery)
+	time.Sleep(stageDelay + 3*eventInterval)
 	end()
 	if n := len(told); n < 2 || told[0] != "long" || told[n-1] != "" {
 		t.Errorf("told %q", told)

@@ -16,7 +16,7 @@ const (
 
 // straggler returns the chain with the most steps per transition, and their ratio to the median chain's. ok reports
 // whether the ratio justifies a restart.
-func straggler(chains []course) (chain int, times float64, ok bool) {
+func straggler(chains []chainProgress) (chain int, times float64, ok bool) {
 	var all []float64
 	most, steps := -1, 0.0
 	for i := range chains {
@@ -25,7 +25,7 @@ func straggler(chains []course) (chain int, times float64, ok bool) {
 			continue
 		}
 		all = append(all, c.steps())
-		if c.Transitions < c.all && c.steps() > steps {
+		if c.Transitions < c.target && c.steps() > steps {
 			most, steps = i, c.steps()
 		}
 	}

@@ -8,8 +8,8 @@ import (
 )
 
 // at returns a chain of 1000 transitions of warmup and 1000 of sampling that has made so many, with so many steps each in its phase.
-func at(transitions, steps int64) course {
-	c := course{Status: chain.Status{Warm: transitions >= 1000, Transitions: transitions, Warmup: 1000, Leapfrogs: steps * transitions}, all: 2000}
+func at(transitions, steps int64) chainProgress {
+	c := chainProgress{Status: chain.Status{Warm: transitions >= 1000, Transitions: transitions, Warmup: 1000, Leapfrogs: steps * transitions}, target: 2000}
 	if c.Warm {
 		c.Leapfrogs = steps * (transitions - 1000)
 	}
@@ -20,18 +20,18 @@ func at(transitions, steps int64) course {
 func TestStraggler(t *testing.T) {
 	quick := at(1200, 7)
 	for name, c := range map[string]struct {
-		chains []course
+		chains []chainProgress
 		want   int // -1: none
 	}{
-		"one creeps":            {[]course{quick, at(100, 900), quick, at(0, 0)}, 1},
-		"half of them":          {[]course{quick, at(120, 900), at(110, 950), quick}, 2},
-		"the others are done":   {[]course{at(2000, 7), at(1300, 1000)}, 1},
-		"it is done":            {[]course{quick, at(2000, 1000)}, -1},
-		"it has only begun":     {[]course{quick, at(60, 900)}, -1},
-		"all take many":         {[]course{at(1200, 500), at(900, 1000)}, -1},
-		"alone":                 {[]course{at(900, 1000)}, -1},
-		"no trajectories":       {[]course{at(900, 0), at(900, 0)}, -1},
-		"nothing has begun yet": {make([]course, 4), -1},
+		"one creeps":            {[]chainProgress{quick, at(100, 900), quick, at(0, 0)}, 1},
+		"half of them":          {[]chainProgress{quick, at(120, 900), at(110, 950), quick}, 2},
+		"the others are done":   {[]chainProgress{at(2000, 7), at(1300, 1000)}, 1},
+		"it is done":            {[]chainProgress{quick, at(2000, 1000)}, -1},
+		"it has only begun":     {[]chainProgress{quick, at(60, 900)}, -1},
+		"all take many":         {[]chainProgress{at(1200, 500), at(900, 1000)}, -1},
+		"alone":                 {[]chainProgress{at(900, 1000)}, -1},
+		"no trajectories":       {[]chainProgress{at(900, 0), at(900, 0)}, -1},
+		"nothing has begun yet": {make([]chainProgress, 4), -1},
 	} {
 		got, times, ok := straggler(c.chains)
 		if ok != (c.want >= 0) || ok && (got != c.want || times < stragglerSteps) {

@@ -17,10 +17,10 @@ import (
 	bus "github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
-// outcome is the coordinator's content-addressed store beside its log, for the reports and mass matrices of pooled
+// objectFile is the coordinator's content-addressed store beside its log, for the reports and mass matrices of pooled
 // warmup. It is an append-only file in the run directory. A record is the digest, the length (u32, little-endian) and
 // the bytes.
-type outcome struct {
+type objectFile struct {
 	bus.Objects // the file's contents
 	file        *os.File
 	durable     func(*os.File) error // as for coordinator.Journal
@@ -30,32 +30,32 @@ type outcome struct {
 	dirty bool // some records may not be synced
 }
 
-var _ transport.Objects = (*outcome)(nil)
+var _ transport.Objects = (*objectFile)(nil)
 
-const outcomeHead = len(transport.Digest{}) + 4
+const recordHeader = len(transport.Digest{}) + 4
 
-// openOutcome opens or creates the store of a run directory. It drops a torn record at the end, to which nothing can
+// openObjectFile opens or creates the store of a run directory. It drops a torn record at the end, to which nothing can
 // refer.
-func openOutcome(dir string, durable func(*os.File) error) (*outcome, error) {
+func openObjectFile(dir string, durable func(*os.File) error) (*objectFile, error) {
 	f, err := os.OpenFile(filepath.Join(dir, store.OutcomeFile), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
 		return nil, err
 	}
-	o := &outcome{file: f, durable: durable}
+	o := &objectFile{file: f, durable: durable}
 	b, err := io.ReadAll(f)
 	at := 0
-	for err == nil && len(b)-at >= outcomeHead {
+	for err == nil && len(b)-at >= recordHeader {
 		name := transport.Digest(b[at:])
-		end := at + outcomeHead + int(binary.LittleEndian.Uint32(b[at+len(name):]))
-		if end > len(b) || transport.DigestOf(b[at+outcomeHead:end]) != name {
+		end := at + recordHeader + int(binary.LittleEndian.Uint32(b[at+len(name):]))
+		if end > len(b) || transport.DigestOf(b[at+recordHeader:end]) != name {
 			break
 		}
-		_, err = o.Objects.Put(context.Background(), b[at+outcomeHead:end])
+		_, err = o.Objects.Put(context.Background(), b[at+recordHeader:end])
 		at = end
 	}
 	o.size = int64(at)
 	if err == nil {
-		err = o.cut()
+		err = o.truncate()
 	}
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
@@ -63,8 +63,8 @@ func openOutcome(dir string, durable func(*os.File) error) (*outcome, error) {
 	return o, nil
 }
 
-// cut truncates the file after its last complete record.
-func (o *outcome) cut() error {
+// truncate truncates the file after its last complete record.
+func (o *objectFile) truncate() error {
 	if err := o.file.Truncate(o.size); err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (o *outcome) cut() error {
 }
 
 // Put implements transport.Objects. The object is on disk after the next sync.
-func (o *outcome) Put(ctx context.Context, data []byte) (transport.Digest, error) {
+func (o *objectFile) Put(ctx context.Context, data []byte) (transport.Digest, error) {
 	name := transport.DigestOf(data)
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -84,17 +84,17 @@ func (o *outcome) Put(ctx context.Context, data []byte) (transport.Digest, error
 	record = append(record, data...)
 	o.dirty = true
 	if _, err := o.file.Write(record); err != nil {
-		return name, transport.Errorf(transport.Unavailable, "put", "%w", errors.Join(err, o.cut()))
+		return name, transport.Errorf(transport.Unavailable, "put", "%w", errors.Join(err, o.truncate()))
 	}
 	o.size += int64(len(record))
 	return o.Objects.Put(context.WithoutCancel(ctx), data)
 }
 
 // Delete implements transport.Objects. It does nothing, since the file is small.
-func (o *outcome) Delete(context.Context, transport.Digest) error { return nil }
+func (o *objectFile) Delete(context.Context, transport.Digest) error { return nil }
 
 // has reports whether the store has all that the machine's packs wait for: pending warmup reports, and mass matrices.
-func (o *outcome) has(m *coordinator.Machine) bool {
+func (o *objectFile) has(m *coordinator.Machine) bool {
 	there := func(p *transport.Payload) bool { return p.Size == 0 || len(p.Inline) > 0 || o.Has(p.Digest) }
 	for _, run := range m.Runs() {
 		for _, report := range m.Reports(run) {
@@ -124,7 +124,7 @@ func (o *outcome) has(m *coordinator.Machine) bool {
 }
 
 // sync makes all records durable.
-func (o *outcome) sync() error {
+func (o *objectFile) sync() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if !o.dirty {
@@ -137,19 +137,19 @@ func (o *outcome) sync() error {
 	return nil
 }
 
-func (o *outcome) close() error { return o.file.Close() }
+func (o *objectFile) close() error { return o.file.Close() }
 
-// keeping is a transport whose Outcome bucket is persistent.
-type keeping struct {
+// persistentTransport is a transport whose Outcome bucket is persistent.
+type persistentTransport struct {
 	transport.Transport
 	outcome transport.Objects
 }
 
 // Direct implements transport.Direct, as the wrapped transport does.
-func (k keeping) Direct() {}
+func (k persistentTransport) Direct() {}
 
 // Objects returns the large payloads of a bucket.
-func (k keeping) Objects(b transport.Bucket) transport.Objects {
+func (k persistentTransport) Objects(b transport.Bucket) transport.Objects {
 	if b == transport.Outcome {
 		return k.outcome
 	}

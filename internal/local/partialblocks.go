@@ -11,26 +11,26 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// cuts holds the partial blocks that chains were in when the run was interrupted. Their draws are readable like any
+// partialBlocks holds the partial blocks that chains were in when the run was interrupted. Their draws are readable like any
 // others, and a resumed run continues in the middle of them.
-type cuts struct {
-	blocks blocks
+type partialBlocks struct {
+	blocks blockStore
 
 	mu   sync.Mutex // guards the field below
 	made []*worker.Cut
 }
 
-var _ worker.Cuts = (*cuts)(nil)
+var _ worker.Cuts = (*partialBlocks)(nil)
 
 // Keep implements worker.Cuts.
-func (c *cuts) Keep(x *worker.Cut) {
+func (c *partialBlocks) Keep(x *worker.Cut) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.made = append(c.made, x)
 }
 
 // Kept implements worker.Cuts.
-func (c *cuts) Kept(pack transport.PackID, index uint64, previous transport.Digest) (*worker.Cut, error) {
+func (c *partialBlocks) Kept(pack transport.PackID, index uint64, previous transport.Digest) (*worker.Cut, error) {
 	raw, err := c.blocks.Unfinished(uint32(pack), index, previous)
 	if raw == nil || err != nil {
 		return nil, err
@@ -43,7 +43,7 @@ func (c *cuts) Kept(pack transport.PackID, index uint64, previous transport.Dige
 }
 
 // write stores the partial blocks that directly follow the ledger's heads.
-func (c *cuts) write(l store.Ledger) error {
+func (c *partialBlocks) write(l store.Ledger) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var blocks []store.Block

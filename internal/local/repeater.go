@@ -19,11 +19,11 @@ type Repeater struct {
 	Model   plan.Model
 	Tracing sync.Locker // held while the model is traced
 
-	made map[string]*repeated // by Config.Kind; Tracing guards it
+	made map[string]*sharedPlan // by Config.Kind; Tracing guards it
 }
 
-// repeated is what runs of the same kind share.
-type repeated struct {
+// sharedPlan is what runs of the same kind share.
+type sharedPlan struct {
 	*plan.Plan
 	program func() (*chain.Program, error)
 }
@@ -64,7 +64,7 @@ func (r *Repeater) Run(ctx context.Context, cfg plan.Config, done func(share flo
 		if c.Waiting() {
 			err = decide(program, alone, first.Chain.Pooling(1))
 		} else {
-			err = w.Advance(alone, goal, inMemory{mem, program})
+			err = w.Advance(alone, goal, memorySink{mem, program})
 		}
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("interrupted: %w", context.Cause(ctx))
@@ -79,7 +79,7 @@ func (r *Repeater) Run(ctx context.Context, cfg plan.Config, done func(share flo
 }
 
 // prepare returns a run's shared program and its start.
-func (r *Repeater) prepare(cfg plan.Config) (*repeated, chain.Start, error) {
+func (r *Repeater) prepare(cfg plan.Config) (*sharedPlan, chain.Start, error) {
 	r.Tracing.Lock()
 	defer r.Tracing.Unlock()
 	kind, err := cfg.Kind()
@@ -95,9 +95,9 @@ func (r *Repeater) prepare(cfg plan.Config) (*repeated, chain.Start, error) {
 		return nil, chain.Start{}, err
 	}
 	if r.made == nil {
-		r.made = map[string]*repeated{}
+		r.made = map[string]*sharedPlan{}
 	}
-	r.made[kind] = &repeated{p, share(p).program}
+	r.made[kind] = &sharedPlan{p, compileLazily(p).program}
 	return r.made[kind], p.Starts[0], nil
 }
 

@@ -14,9 +14,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// move migrates a run that another version of drey began to this one. No worker is active: any leases belong to a
+// migrate migrates a run that another version of drey began to this one. No worker is active: any leases belong to a
 // process that was killed.
-func (r *running) move(ctx context.Context) error {
+func (r *session) migrate(ctx context.Context) error {
 	var release *coordinator.Release
 	var move *coordinator.Move
 	var broken error
@@ -24,7 +24,7 @@ func (r *running) move(ctx context.Context) error {
 		w, _ := m.Worker(workerName)
 		release = &coordinator.Release{Worker: workerName, Leases: w.Held}
 		move = m.MoveTo(coordinator.RunID(r.id), worker.Class(r.plan.Engine, build.Drey()), func(pack uint32) (least, most uint64) {
-			least, most, err := r.within(m, pack)
+			least, most, err := r.partialDraws(m, pack)
 			broken = errors.Join(broken, err)
 			return least, most
 		})
@@ -44,8 +44,8 @@ func (r *running) move(ctx context.Context) error {
 	return nil
 }
 
-// within returns the smallest and largest number of draws that a pack's chains have in its partial sampling block.
-func (r *running) within(m *coordinator.Machine, pack uint32) (least, most uint64, err error) {
+// partialDraws returns the smallest and largest number of draws that a pack's chains have in its partial sampling block.
+func (r *session) partialDraws(m *coordinator.Machine, pack uint32) (least, most uint64, err error) {
 	s, _ := m.Standing(coordinator.Tenure{Run: coordinator.RunID(r.id), Pack: pack})
 	cut, err := r.cuts.Kept(transport.PackID(pack), uint64(s.Blocks), transport.Digest(s.Prev))
 	if err != nil || cut == nil || cut.Content.Warmup {
@@ -55,7 +55,7 @@ func (r *running) within(m *coordinator.Machine, pack uint32) (least, most uint6
 }
 
 // makers returns the versions that contributed draws, if there were several.
-func (r *running) makers() []store.Maker {
+func (r *session) makers() []store.Maker {
 	var ending sink.Ending
 	r.machine.View(func(m *coordinator.Machine) { _, ending, _ = shell.LedgerOf(m, coordinator.RunID(r.id)) })
 	return ending.MadeBy

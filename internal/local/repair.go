@@ -13,10 +13,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// open opens a run's files to resume it. If they are damaged or inconsistent, as in a copy taken during the run, it
+// openRepaired opens a run's files to resume it. If they are damaged or inconsistent, as in a copy taken during the run, it
 // rolls back to the last decisions whose blocks are intact. The lost draws are recomputed bit for bit.
-func open(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journal, error) {
-	w, j, err := openWhole(p, dir)
+func openRepaired(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journal, error) {
+	w, j, err := openIntact(p, dir)
 	if err == nil || !store.IsDamaged(err) || !store.HasBlocks(dir) {
 		return w, j, err
 	}
@@ -27,16 +27,16 @@ func open(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journal, e
 	if w, err = store.OpenBlocks(dir, p.Packs(), store.Options{}); err != nil {
 		return nil, nil, errors.Join(reason, err)
 	}
-	kept, err := openOutcome(dir, (*os.File).Sync)
+	kept, err := openObjectFile(dir, (*os.File).Sync)
 	if err == nil {
-		whole := wholeAt(w)
+		whole := resumable(w)
 		err = coordinator.MendJournal(dir, func(m *coordinator.Machine) bool { return whole(m) && kept.has(m) })
 		err = errors.Join(err, kept.close())
 	}
 	if err == nil {
 		if j, err = coordinator.OpenJournal(dir, (*os.File).Sync); err == nil {
-			if err = adopt(j, w, ""); err == nil {
-				hold(j, w)
+			if err = commitStored(j, w, ""); err == nil {
+				holdDraws(j, w)
 				return w, j, nil
 			}
 			err = errors.Join(err, j.Close())
@@ -45,9 +45,9 @@ func open(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journal, e
 	return nil, nil, errors.Join(reason, err, w.Close())
 }
 
-// hold keeps all stored draws visible to readers until the ledger has them again. Runs with a stopping rule are exempt,
+// holdDraws keeps all stored draws visible to readers until the ledger has them again. Runs with a stopping rule are exempt,
 // since the rule reads by the ledger.
-func hold(j shell.Machine, w *store.BlockWriter) {
+func holdDraws(j shell.Machine, w *store.BlockWriter) {
 	state, known := stateOf(j)
 	if !known || state.Spec.CheckEvery > 0 {
 		return
@@ -57,8 +57,8 @@ func hold(j shell.Machine, w *store.BlockWriter) {
 	w.Hold(uint64(blocks))
 }
 
-// openWhole opens a run's files if they are intact. If a crash truncated the log, the stored blocks are added to it.
-func openWhole(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journal, error) {
+// openIntact opens a run's files if they are intact. If a crash truncated the log, the stored blocks are added to it.
+func openIntact(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journal, error) {
 	w, err := store.OpenBlocks(dir, p.Packs(), store.Options{})
 	if err != nil {
 		return nil, nil, err
@@ -78,13 +78,13 @@ func openWhole(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journ
 		err = fmt.Errorf("%s has draws, but no coordinator.log that records them", dir)
 	}
 	if err == nil {
-		err = adopt(j, w, "")
+		err = commitStored(j, w, "")
 	}
 	if err == nil {
-		var kept *outcome
-		if kept, err = openOutcome(dir, (*os.File).Sync); err == nil {
+		var kept *objectFile
+		if kept, err = openObjectFile(dir, (*os.File).Sync); err == nil {
 			j.View(func(m *coordinator.Machine) {
-				if err = standing(m, w); err == nil && !kept.has(m) {
+				if err = checkResumable(m, w); err == nil && !kept.has(m) {
 					err = fmt.Errorf("%s lacks what its coordinator.log refers to", kept.file.Name())
 				}
 			})
@@ -97,9 +97,9 @@ func openWhole(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journ
 	return w, j, nil
 }
 
-// standing returns an error unless all blocks that readers don't have yet are stored, and each pack can resume from its
+// checkResumable returns an error unless all blocks that readers don't have yet are stored, and each pack can resume from its
 // last.
-func standing(m *coordinator.Machine, w *store.BlockWriter) error {
+func checkResumable(m *coordinator.Machine, w *store.BlockWriter) error {
 	stored, read := w.Stored(), w.Ledger().Heads
 	for _, run := range m.Runs() {
 		state, _ := m.Run(run)
@@ -116,9 +116,9 @@ func standing(m *coordinator.Machine, w *store.BlockWriter) error {
 	return nil
 }
 
-// wholeAt returns a function that reports whether all of a machine's blocks are stored, and each pack can resume from
+// resumable returns a function that reports whether all of a machine's blocks are stored, and each pack can resume from
 // its last. The function is incremental: call it repeatedly on one machine as that gains blocks.
-func wholeAt(w *store.BlockWriter) func(*coordinator.Machine) bool {
+func resumable(w *store.BlockWriter) func(*coordinator.Machine) bool {
 	stored, seen, lost := w.Stored(), map[uint32]int{}, false
 	return func(m *coordinator.Machine) bool {
 		goesOn := true
@@ -138,9 +138,9 @@ func wholeAt(w *store.BlockWriter) func(*coordinator.Machine) bool {
 	}
 }
 
-// adopt commits stored blocks that follow the ledger's last ones. class is the replay class for a run that has none
+// commitStored commits stored blocks that follow the ledger's last ones. class is the replay class for a run that has none
 // yet.
-func adopt(j shell.Machine, w *store.BlockWriter, class string) error {
+func commitStored(j shell.Machine, w *store.BlockWriter, class string) error {
 	state, known := stateOf(j)
 	if !known || state.Status != coordinator.Running {
 		return nil
@@ -157,7 +157,7 @@ func adopt(j shell.Machine, w *store.BlockWriter, class string) error {
 			if s.Blocks == 0 {
 				previous = [32]byte{} // the store's convention
 			}
-			stored[i] = w.After(uint32(i), uint64(s.Blocks), previous, fits(&state))
+			stored[i] = w.After(uint32(i), uint64(s.Blocks), previous, matchesLayout(&state))
 			more = more || len(stored[i]) > 0
 		}
 	})
@@ -176,7 +176,7 @@ func adopt(j shell.Machine, w *store.BlockWriter, class string) error {
 	commit, release := &coordinator.Commit{}, &coordinator.Release{Worker: workerName}
 	for _, g := range out.Grants {
 		release.Leases = append(release.Leases, g.Tenure)
-		commit.Entries = append(commit.Entries, following(j, g, stored[g.Pack])...)
+		commit.Entries = append(commit.Entries, entriesAfter(j, g, stored[g.Pack])...)
 	}
 	for len(commit.Entries) > 0 {
 		n := min(len(commit.Entries), coordinator.MaxBatch)
@@ -189,9 +189,9 @@ func adopt(j shell.Machine, w *store.BlockWriter, class string) error {
 	return err
 }
 
-// fits returns a function that reports whether a block matches the run's block layout. A run whose log was lost may
+// matchesLayout returns a function that reports whether a block matches the run's block layout. A run whose log was lost may
 // have been extended, which changes the layout.
-func fits(run *coordinator.RunState) func(*store.Block) bool {
+func matchesLayout(run *coordinator.RunState) func(*store.Block) bool {
 	firsts := make([]int64, len(run.Warmup)+1)
 	for i, s := range run.Warmup {
 		firsts[i+1] = firsts[i] + int64(s.Draws)
@@ -204,9 +204,9 @@ func fits(run *coordinator.RunState) func(*store.Block) bool {
 	}
 }
 
-// following returns ledger entries for the stored blocks after a grant, up to the next warmup barrier, which needs a
+// entriesAfter returns ledger entries for the stored blocks after a grant, up to the next warmup barrier, which needs a
 // report.
-func following(m shell.Machine, g coordinator.Grant, digests [][32]byte) (out []coordinator.Entry) {
+func entriesAfter(m shell.Machine, g coordinator.Grant, digests [][32]byte) (out []coordinator.Entry) {
 	m.View(func(m *coordinator.Machine) {
 		previous := g.Prev
 		for i, digest := range digests {

@@ -26,7 +26,7 @@ type head struct {
 	state  []byte
 }
 
-var _ blocks = (*memoryBlocks)(nil)
+var _ blockStore = (*memoryBlocks)(nil)
 
 func newMemoryBlocks(m *results.Memory, packs int) *memoryBlocks {
 	k := &memoryBlocks{memory: m, heads: map[uint32]*head{}}

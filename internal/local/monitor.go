@@ -14,29 +14,29 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// watch observes and times the chains while the worker advances them.
-type watch struct {
-	plan   *plan.Plan
-	before store.Seconds                 // timings of earlier sessions
-	moving chan struct{}                 // closed once the program is compiled
-	chains []atomic.Pointer[chain.Chain] // nil until the worker loads the chain
-	firsts []atomic.Int64                // transitions done in earlier sessions
+// monitor observes and times the chains while the worker advances them.
+type monitor struct {
+	plan    *plan.Plan
+	before  store.Seconds                 // timings of earlier sessions
+	started chan struct{}                 // closed once the program is compiled
+	chains  []atomic.Pointer[chain.Chain] // nil until the worker loads the chain
+	firsts  []atomic.Int64                // transitions done in earlier sessions
 
-	making atomic.Int64  // packs that are making a block, or waiting to
-	mu     sync.Mutex    // guards the fields below
-	took   time.Duration // of compiling
-	began  time.Time     // when the chains started
-	ended  time.Time     // when they stopped; zero while they run
+	making      atomic.Int64  // packs that are making a block, or waiting to
+	mu          sync.Mutex    // guards the fields below
+	compileTime time.Duration // of compiling
+	began       time.Time     // when the chains started
+	ended       time.Time     // when they stopped; zero while they run
 }
 
-var _ worker.Watcher = (*watch)(nil)
+var _ worker.Watcher = (*monitor)(nil)
 
-func newWatch(p *plan.Plan, before store.Seconds) *watch {
-	return &watch{plan: p, before: before, moving: make(chan struct{}), chains: make([]atomic.Pointer[chain.Chain], p.Config.Chains), firsts: make([]atomic.Int64, p.Config.Chains)}
+func newMonitor(p *plan.Plan, before store.Seconds) *monitor {
+	return &monitor{plan: p, before: before, started: make(chan struct{}), chains: make([]atomic.Pointer[chain.Chain], p.Config.Chains), firsts: make([]atomic.Int64, p.Config.Chains)}
 }
 
-// taken returns the timings of a run's earlier sessions.
-func taken(run *store.Run, machine shell.Machine) store.Seconds {
+// earlierSeconds returns the timings of a run's earlier sessions.
+func earlierSeconds(run *store.Run, machine shell.Machine) store.Seconds {
 	if run.State != store.Running {
 		return run.Seconds
 	}
@@ -62,24 +62,24 @@ func untilKilled(noted, clock store.Seconds) store.Seconds {
 }
 
 // Compiled implements worker.Watcher.
-func (w *watch) Compiled(took time.Duration) {
+func (w *monitor) Compiled(took time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.began.IsZero() { // otherwise this is a recompilation
-		close(w.moving)
+		close(w.started)
 		w.began = time.Now()
 	}
-	w.took += took
+	w.compileTime += took
 }
 
 // Making implements worker.Watcher.
-func (w *watch) Making(change int) { w.making.Add(int64(change)) }
+func (w *monitor) Making(change int) { w.making.Add(int64(change)) }
 
 // busy reports whether blocks are being made.
-func (w *watch) busy() bool { return w.making.Load() > 0 }
+func (w *monitor) busy() bool { return w.making.Load() > 0 }
 
 // Begun implements worker.Watcher.
-func (w *watch) Begun(chains []*chain.Chain) {
+func (w *monitor) Begun(chains []*chain.Chain) {
 	for _, c := range chains {
 		w.firsts[c.Index()].Store(c.Status().Transitions)
 		w.chains[c.Index()].Store(c)
@@ -87,14 +87,14 @@ func (w *watch) Begun(chains []*chain.Chain) {
 }
 
 // end records that the chains have stopped.
-func (w *watch) end() {
+func (w *monitor) end() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.ended = time.Now()
 }
 
 // status returns a chain's progress; ok is false if the worker has not loaded it.
-func (w *watch) status(i int) (s chain.Status, ok bool) {
+func (w *monitor) status(i int) (s chain.Status, ok bool) {
 	if c := w.chains[i].Load(); c != nil {
 		return c.Status(), true
 	}
@@ -102,13 +102,13 @@ func (w *watch) status(i int) (s chain.Status, ok bool) {
 }
 
 // first returns how many transitions a chain had when the worker loaded it.
-func (w *watch) first(i int) int64 { return w.firsts[i].Load() }
+func (w *monitor) first(i int) int64 { return w.firsts[i].Load() }
 
 // seconds returns the run's timings so far. The wall time of the chains is split between warmup and sampling in
 // proportion to the time that they spent in each.
-func (w *watch) seconds() store.Seconds {
+func (w *monitor) seconds() store.Seconds {
 	w.mu.Lock()
-	took, began, ended := w.took, w.began, w.ended
+	took, began, ended := w.compileTime, w.began, w.ended
 	w.mu.Unlock()
 	now := time.Now()
 	if ended.IsZero() {
@@ -128,5 +128,5 @@ func (w *watch) seconds() store.Seconds {
 			out.Warmup, out.Sampling = store.Float(all*share), store.Float(all*(1-share))
 		}
 	}
-	return add(w.before, out)
+	return addSeconds(w.before, out)
 }

@@ -20,23 +20,23 @@ const (
 	// train the flow against the sampler's.
 	learningSteps = 20_000
 	learningDraws = 1000
-	// worthAFlow is how far a flow's ELBO must exceed that of the best normal approximation. Funnels gain 0.9 to 2, and
+	// minELBOGain is how far a flow's ELBO must exceed that of the best normal approximation. Funnels gain 0.9 to 2, and
 	// posteriors that a mass matrix suits at most 0.2.
-	worthAFlow = 0.5
-	// closeFlow is the importance sampling efficiency from which a flow is accepted without a trial. A poorer flow can
+	minELBOGain = 0.5
+	// goodEfficiency is the importance sampling efficiency from which a flow is accepted without a trial. A poorer flow can
 	// be worse than none.
-	closeFlow = 0.25
+	goodEfficiency = 0.25
 	// trialDraws is the length of a trial's chains. With the flow they must reach minFlowSpeedup times the ESS per
 	// leapfrog step, because its steps cost more.
-	trialDraws, dearFlow = 500, 1.5
-	// widestFlow is the largest dimension for which a flow is trained. The autoregressive flow has 6 d² weights, and
+	trialDraws, minFlowSpeedup = 500, 1.5
+	// maxFlowDimension is the largest dimension for which a flow is trained. The autoregressive flow has 6 d² weights, and
 	// then takes half a minute.
-	widestFlow = 200
+	maxFlowDimension = 200
 )
 
-// Learn implements --transport learn. It trains a normalising flow for NeuTra, and returns cfg with that flow, or with
+// LearnTransport implements --transport learn. It trains a normalising flow for NeuTra, and returns cfg with that flow, or with
 // none if a mass matrix does as well. Other configurations are returned unchanged.
-func Learn(ctx context.Context, cfg plan.Config, m plan.Model) (_ plan.Config, err error) {
+func LearnTransport(ctx context.Context, cfg plan.Config, m plan.Model) (_ plan.Config, err error) {
 	if !cfg.Learns() {
 		return cfg, nil
 	}
@@ -51,7 +51,7 @@ func Learn(ctx context.Context, cfg plan.Config, m plan.Model) (_ plan.Config, e
 	}
 	note, tell := "", m.Notice
 	m.Notice = nil // the run itself will give the same notices
-	if cfg.Transport, note, err = learn(ctx, cfg, m); err != nil {
+	if cfg.Transport, note, err = trainFlow(ctx, cfg, m); err != nil {
 		return cfg, fmt.Errorf("--transport %s: %w", plan.Learn, err)
 	}
 	if tell != nil {
@@ -60,9 +60,9 @@ func Learn(ctx context.Context, cfg plan.Config, m plan.Model) (_ plan.Config, e
 	return cfg, nil
 }
 
-// learn returns a flow, or none, and the reason. It tries the coupling flow first, which stays accurate in the neck of
+// trainFlow returns a flow, or none, and the reason. It tries the coupling flow first, which stays accurate in the neck of
 // a funnel, and then the autoregressive one, which suits curved posteriors.
-func learn(ctx context.Context, cfg plan.Config, m plan.Model) (flow plan.Document, note string, err error) {
+func trainFlow(ctx context.Context, cfg plan.Config, m plan.Model) (flow plan.Document, note string, err error) {
 	if m.Rows != nil {
 		return flow, "", &plan.InputError{Err: errors.New("the rows don't fit in memory: leave it out")}
 	}
@@ -72,11 +72,11 @@ func learn(ctx context.Context, cfg plan.Config, m plan.Model) (flow plan.Docume
 	if err != nil {
 		return flow, "", err
 	}
-	if n := p.Bundle.Manifest.Dimension; n > widestFlow {
+	if n := p.Bundle.Manifest.Dimension; n > maxFlowDimension {
 		return flow, fmt.Sprintf("none, since a flow of %d parameters takes long: drey fit --guide coupling makes one, for --transport", n), nil
 	}
 	fit.Guide = svi.GuideMultivariate
-	normal, err := read(ctx, fit, m, results.FitOf)
+	normal, err := runAndRead(ctx, fit, m, results.FitOf)
 	if err != nil {
 		return flow, "", err
 	}
@@ -88,32 +88,32 @@ func learn(ctx context.Context, cfg plan.Config, m plan.Model) (flow plan.Docume
 	best := math.Inf(-1)
 	for _, bent := range []settings.Fit{{Guide: svi.GuideCoupling}, {Guide: svi.GuideIAF, Steps: learningSteps}} {
 		fit.Guide, fit.Steps, fit.Dir = bent.Guide, bent.Steps, filepath.Join(dir, bent.Guide, plan.Learn)
-		f, err := read(ctx, fit, m, results.FitOf)
+		f, err := runAndRead(ctx, fit, m, results.FitOf)
 		if err != nil {
 			return flow, "", err
 		}
 		gain := float64(normal.Loss - f.Loss)
-		if gain > worthAFlow+math.Hypot(float64(normal.LossError), float64(f.LossError)) {
-			return keep(ctx, fit, m, f, gain)
+		if gain > minELBOGain+math.Hypot(float64(normal.LossError), float64(f.LossError)) {
+			return acceptFlow(ctx, fit, m, f, gain)
 		}
 		if gain > best { // false for NaN
 			best = gain
 		}
 	}
-	if best < -worthAFlow {
+	if best < -minELBOGain {
 		return flow, "none, since no flow was found that is as good as the best normal distribution", nil
 	}
 	return flow, fmt.Sprintf("none, since a mass matrix fits as well: a flow adds %.1f to the ELBO of the best normal distribution", max(0, best)), nil
 }
 
-// keep returns a trained flow whose ELBO exceeds the normal approximation's by gain, unless the flow is inaccurate and
+// acceptFlow returns a trained flow whose ELBO exceeds the normal approximation's by gain, unless the flow is inaccurate and
 // a trial shows no speed-up.
-func keep(ctx context.Context, fit plan.Config, m plan.Model, f *results.Fit, gain float64) (flow plan.Document, note string, err error) {
+func acceptFlow(ctx context.Context, fit plan.Config, m plan.Model, f *results.Fit, gain float64) (flow plan.Document, note string, err error) {
 	if flow, err = plan.ReadTransport(fit.Dir); err != nil {
 		return flow, "", err
 	}
 	note = fmt.Sprintf("a flow (%s), which adds %.1f to the ELBO of the best normal distribution", f.Guide, gain)
-	if f.Efficiency >= closeFlow {
+	if f.Efficiency >= goodEfficiency {
 		return flow, note, nil
 	}
 	var yields [2]float64
@@ -121,20 +121,20 @@ func keep(ctx context.Context, fit plan.Config, m plan.Model, f *results.Fit, ga
 		trial := plan.Config{Run: settings.Run{Settings: settings.Default(), Seed: new(^*fit.Seed)}} // independent of the run's own draws
 		trial.Precision, trial.InitStrategy, trial.Reduce, trial.Engine, trial.Draws = fit.Precision, fit.InitStrategy, fit.Reduce, fit.Engine, trialDraws
 		trial.Transport = transport
-		s, err := read(ctx, trial, m, func(d results.Draws) (*results.Summary, error) { return results.Summarise(d, 0.9) })
+		s, err := runAndRead(ctx, trial, m, func(d results.Draws) (*results.Summary, error) { return results.Summarise(d, 0.9) })
 		if err != nil {
 			return flow, "", err
 		}
 		yields[i] = s.MinESS() / float64(s.Leapfrogs)
 	}
-	if ratio := yields[1] / yields[0]; ratio < dearFlow {
+	if ratio := yields[1] / yields[0]; ratio < minFlowSpeedup {
 		return plan.Document{}, fmt.Sprintf("none, since the flow is rough: in a trial it gave %.2g times the ESS per leapfrog step", ratio), nil
 	}
 	return flow, note, nil
 }
 
-// read runs a configuration, and returns a function of its draws.
-func read[T any](ctx context.Context, cfg plan.Config, m plan.Model, of func(results.Draws) (*T, error)) (*T, error) {
+// runAndRead runs a configuration, and returns a function of its draws.
+func runAndRead[T any](ctx context.Context, cfg plan.Config, m plan.Model, of func(results.Draws) (*T, error)) (*T, error) {
 	r, err := Run(ctx, cfg, m, nil)
 	if r == nil {
 		return nil, err

@@ -31,63 +31,63 @@ const (
 
 // Limits on the worker's concurrency and buffers.
 const (
-	mostSlots     = 256
-	uncommitted   = 8 << 20 // bytes of finished blocks that are not yet in the ledger, over all packs
-	fewestPending = 4       // such blocks per thread
-	mostPending   = 64
-	backlogBytes  = 32 << 20 // approximate size of all blocks in progress or not yet in the ledger
-	stateDraws    = 128      // approximate bound on the size of a chain's state, in draws
-	mostFigures   = 1 << 15  // elements of all chains with a live R-hat; each takes up to 2 kB
+	maxSlots            = 256
+	maxUncommittedBytes = 8 << 20 // bytes of finished blocks that are not yet in the ledger, over all packs
+	minPending          = 4       // such blocks per thread
+	maxPending          = 64
+	backlogBytes        = 32 << 20 // approximate size of all blocks in progress or not yet in the ledger
+	stateDraws          = 128      // approximate bound on the size of a chain's state, in draws
+	maxLiveElements     = 1 << 15  // elements of all chains with a live R-hat; each takes up to 2 kB
 )
 
 // linger is how long draws may stay unwritten while more are being made.
 const linger = time.Second
 
-// running is a local run in progress: a coordinator with its sink and one worker, connected by an in-memory transport.
-type running struct {
+// session is a local run in progress: a coordinator with its sink and one worker, connected by an in-memory transport.
+type session struct {
 	plan     *plan.Plan
-	blocks   blocks
-	cuts     *cuts
+	blocks   blockStore
+	cuts     *partialBlocks
 	machine  shell.Machine
-	progress *progress
-	watch    *watch
+	progress *progressReporter
+	monitor  *monitor
 
-	bus     *bus.Bus
-	id      transport.RunID
-	outcome *outcome           // nil for a run in memory
-	stored  *store.BlockWriter // likewise
-	faulty  chan error         // receives the first storage error
-	row     int                // bytes of a draw
+	bus       *bus.Bus
+	id        transport.RunID
+	objects   *objectFile        // nil for a run in memory
+	stored    *store.BlockWriter // likewise
+	storeErr  chan error         // receives the first storage error
+	drawBytes int                // bytes of a draw
 }
 
-// begin returns a run that has not started yet.
-func begin(p *plan.Plan, k blocks, m shell.Machine, events func(Progress)) *running {
+// newSession returns a run that has not started yet.
+func newSession(p *plan.Plan, k blockStore, m shell.Machine, events func(Progress)) *session {
 	run := k.Run()
-	w := newWatch(p, taken(&run, m))
-	return &running{
-		plan: p, blocks: newTimed(k, w.seconds), cuts: &cuts{blocks: k}, machine: m, progress: newProgress(events), watch: w,
-		faulty: make(chan error, 1), row: run.Schema.RowBytes(),
+	w := newMonitor(p, earlierSeconds(&run, m))
+	return &session{
+		plan: p, blocks: newTimedStore(k, w.seconds), cuts: &partialBlocks{blocks: k}, machine: m, progress: newProgressReporter(events), monitor: w,
+		storeErr: make(chan error, 1), drawBytes: run.Schema.RowBytes(),
 	}
 }
 
 // run runs the chains to completion, and records the final state. The error says why the run ended early.
-func (r *running) run(ctx context.Context, run *store.Run) (store.State, error) {
+func (r *session) run(ctx context.Context, run *store.Run) (store.State, error) {
 	state, err := r.sample(ctx, run)
-	r.watch.end()
+	r.monitor.end()
 	if state == store.Done { // an interrupted run should not wait for this
 		_ = r.blocks.DropStates() // leftover states only waste space
 	}
 	if kept := r.blocks.Run(); kept.State == state { // the ledger has recorded it already
 		return state, err
 	}
-	if kept := r.note(state, err); kept != nil && err == nil {
+	if kept := r.recordEnd(state, err); kept != nil && err == nil {
 		return store.Failed, kept
 	}
 	return state, err
 }
 
-// note records the state of a run that was ended from outside, with the partial blocks if it can be resumed.
-func (r *running) note(state store.State, cause error) error {
+// recordEnd records the state of a run that was ended from outside, with the partial blocks if it can be resumed.
+func (r *session) recordEnd(state store.State, cause error) error {
 	var ledger store.Ledger
 	var ending sink.Ending
 	known := false
@@ -119,7 +119,7 @@ func (r *running) note(state store.State, cause error) error {
 }
 
 // sample runs the chains to completion. The error says why the run ended early.
-func (r *running) sample(ctx context.Context, run *store.Run) (state store.State, err error) {
+func (r *session) sample(ctx context.Context, run *store.Run) (state store.State, err error) {
 	if r.bus, err = bus.New(transport.DefaultLimits()); err != nil {
 		return store.Failed, err
 	}
@@ -149,7 +149,7 @@ func (r *running) sample(ctx context.Context, run *store.Run) (state store.State
 }
 
 // stopped returns the state of a run that ended with err, which may be nil.
-func (r *running) stopped(ctx context.Context, err error) (store.State, error) {
+func (r *session) stopped(ctx context.Context, err error) (store.State, error) {
 	switch {
 	case ctx.Err() != nil:
 		return store.Interrupted, fmt.Errorf("interrupted: %w", context.Cause(ctx))
@@ -160,20 +160,20 @@ func (r *running) stopped(ctx context.Context, err error) (store.State, error) {
 }
 
 // coordinate runs the coordinator until ctx ends.
-func (r *running) coordinate(ctx context.Context, leads chan<- struct{}) error {
+func (r *session) coordinate(ctx context.Context, leads chan<- struct{}) error {
 	log := slog.New(slog.DiscardHandler) // fatal errors are reported through Faulty
 	faulty := func(_ transport.RunID, err error) { r.fault(err) }
 	s, err := sink.New(sink.Config{
 		Path:   func(transport.RunID) string { return r.plan.Config.Dir },
 		Open:   func(transport.RunID, *transport.Manifest) (sink.Blocks, error) { return r.blocks, nil },
-		Linger: linger, Busy: r.watch.busy, Figures: r.plan.Config.Figures && r.row/8*r.plan.Config.Chains <= mostFigures,
+		Linger: linger, Busy: r.monitor.busy, Figures: r.plan.Config.Figures && r.drawBytes/8*r.plan.Config.Chains <= maxLiveElements,
 		Faulty: faulty, Log: log,
 	})
 	if err != nil {
 		return err
 	}
 	sh, err := shell.New(shell.Config{
-		Name: coordinatorName, Machine: checked{r.machine, r.outcome, r.fault}, Transport: r.connect(), Sink: s, Decide: warmup.Decide,
+		Name: coordinatorName, Machine: syncingMachine{r.machine, r.objects, r.fault}, Transport: r.connect(), Sink: s, Decide: warmup.Decide,
 		OnLead: func() { close(leads) }, Faulty: faulty, Log: log,
 	})
 	if err != nil {
@@ -183,29 +183,29 @@ func (r *running) coordinate(ctx context.Context, leads chan<- struct{}) error {
 }
 
 // fault ends the run because draws or decisions cannot be stored.
-func (r *running) fault(err error) {
+func (r *session) fault(err error) {
 	select {
-	case r.faulty <- err:
+	case r.storeErr <- err:
 	default: // one is enough
 	}
 }
 
 // connect returns a connection for the coordinator or the worker.
-func (r *running) connect() transport.Transport {
-	if r.outcome == nil {
+func (r *session) connect() transport.Transport {
+	if r.objects == nil {
 		return r.bus.Connect()
 	}
-	return keeping{r.bus.Connect(), r.outcome}
+	return persistentTransport{r.bus.Connect(), r.objects}
 }
 
-// checked is a state machine that syncs the objects that a command refers to before logging it, and reports failures.
-type checked struct {
+// syncingMachine is a state machine that syncs the objects that a command refers to before logging it, and reports failures.
+type syncingMachine struct {
 	shell.Machine
-	outcome *outcome
+	outcome *objectFile
 	fault   func(error)
 }
 
-func (c checked) Propose(ctx context.Context, cmd coordinator.Command) (coordinator.Result, error) {
+func (c syncingMachine) Propose(ctx context.Context, cmd coordinator.Command) (coordinator.Result, error) {
 	var out coordinator.Result
 	var err error
 	if c.outcome != nil {
@@ -222,25 +222,25 @@ func (c checked) Propose(ctx context.Context, cmd coordinator.Command) (coordina
 
 // begin submits the run, or resumes it to its target number of draws. The description is updated only afterwards, so it
 // never claims draws that the state machine does not know of. done means that there is nothing to do.
-func (r *running) begin(ctx context.Context, conn transport.Transport, run *store.Run) (done bool, err error) {
+func (r *session) begin(ctx context.Context, conn transport.Transport, run *store.Run) (done bool, err error) {
 	state, known := stateOf(r.machine)
 	if known {
 		r.id = transport.RunID(state.Run)
-		if r.wants(&state) {
-			err = r.move(ctx)
+		if r.needsDraws(&state) {
+			err = r.migrate(ctx)
 		}
 		if err == nil {
-			err = r.goOn(ctx, conn, &state)
+			err = r.resume(ctx, conn, &state)
 		}
 	} else if err = r.submit(ctx, conn, run); err == nil && r.stored != nil && !r.stored.Fresh() { // its log was lost
-		err = adopt(r.machine, r.stored, worker.Class(r.plan.Engine, build.Drey()))
-		hold(r.machine, r.stored)
+		err = commitStored(r.machine, r.stored, worker.Class(r.plan.Engine, build.Drey()))
+		holdDraws(r.machine, r.stored)
 	}
 	if err == nil && (known || run.State != store.Running) {
 		makers, now := r.makers(), version.Of(r.plan.Engine)
 		err = r.blocks.Update(func(run *store.Run) {
 			run.Settings.Draws, run.State, run.Error, run.StoppedAfter = r.plan.Config.Draws, store.Running, "", ""
-			if !version.SameBits(run.Versions, now) && (!known || r.wants(&state)) {
+			if !version.SameBits(run.Versions, now) && (!known || r.needsDraws(&state)) {
 				run.Versions, run.Digest, run.MadeBy = now, r.plan.Bundle.Digest, makers
 			}
 		})
@@ -249,13 +249,13 @@ func (r *running) begin(ctx context.Context, conn transport.Transport, run *stor
 	return state.Status == coordinator.Done, err
 }
 
-// wants reports whether a run that the state machine knows needs more draws.
-func (r *running) wants(state *coordinator.RunState) bool {
+// needsDraws reports whether a run that the state machine knows needs more draws.
+func (r *session) needsDraws(state *coordinator.RunState) bool {
 	return state.Status != coordinator.Done || uint64(r.plan.Config.Draws) > state.Draws
 }
 
 // submit registers the run with the state machine.
-func (r *running) submit(ctx context.Context, conn transport.Transport, run *store.Run) error {
+func (r *session) submit(ctx context.Context, conn transport.Transport, run *store.Run) error {
 	m, err := r.plan.Manifest(run)
 	if err != nil {
 		return err
@@ -275,8 +275,8 @@ func (r *running) submit(ctx context.Context, conn transport.Transport, run *sto
 	return err
 }
 
-// goOn resumes or extends a run that the state machine knows.
-func (r *running) goOn(ctx context.Context, conn transport.Transport, state *coordinator.RunState) error {
+// resume resumes or extends a run that the state machine knows.
+func (r *session) resume(ctx context.Context, conn transport.Transport, state *coordinator.RunState) error {
 	command := transport.Command{Party: runnerName, Incarnation: uint64(time.Now().UnixNano())}
 	if state.Status == coordinator.Failed || state.Status == coordinator.Stopped {
 		if _, err := transport.Ask[*transport.Done](ctx, conn, &transport.Resume{Command: command, Run: r.id}); err != nil {
@@ -303,7 +303,7 @@ func stateOf(machine shell.Machine) (state coordinator.RunState, known bool) {
 }
 
 // follow runs the worker until the run finishes or is stopped.
-func (r *running) follow(ctx context.Context, ends transport.Subscription) (store.State, error) {
+func (r *session) follow(ctx context.Context, ends transport.Subscription) (store.State, error) {
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var work sync.WaitGroup
 	broken := make(chan error, 1)
@@ -321,7 +321,7 @@ func (r *running) follow(ctx context.Context, ends transport.Subscription) (stor
 		}
 	case err = <-broken:
 		state = store.Failed
-	case err = <-r.faulty:
+	case err = <-r.storeErr:
 		state = store.Failed
 		// The worker need not wait for the ledger to take its last blocks.
 		err = errors.Join(err, transport.Send(ctx, r.bus.Connect(), &transport.RunEnd{Run: r.id, State: transport.Failed}))
@@ -361,32 +361,32 @@ func next[M transport.Message](ctx context.Context, from transport.Subscription)
 }
 
 // slots returns how many packs are advanced at once.
-func slots(p *plan.Plan) int { return min(p.Config.Threads(), p.Packs(), mostSlots) }
+func slots(p *plan.Plan) int { return min(p.Config.Threads(), p.Packs(), maxSlots) }
 
 // pending returns how many uncommitted blocks each pack may have. Many packs share the threads, and then one block each
 // keeps the worker busy while others are stored.
-func (r *running) pending(s *coordinator.Spec) int {
+func (r *session) pending(s *coordinator.Spec) int {
 	packs := int(s.Packs)
-	bytes := r.plan.Width() * int(s.BlockDraws) * r.row * packs
-	return max((fewestPending*slots(r.plan)+packs-1)/packs, min(mostPending, uncommitted/max(1, bytes)))
+	bytes := r.plan.Width() * int(s.BlockDraws) * r.drawBytes * packs
+	return max((minPending*slots(r.plan)+packs-1)/packs, min(maxPending, maxUncommittedBytes/max(1, bytes)))
 }
 
 // backlog returns how many uncommitted blocks, with their chains' states, all packs may have together.
-func (r *running) backlog(s *coordinator.Spec) int {
-	bytes := r.plan.Width() * (int(s.BlockDraws) + stateDraws) * r.row
-	return max(fewestPending*slots(r.plan), backlogBytes/max(1, bytes))
+func (r *session) backlog(s *coordinator.Spec) int {
+	bytes := r.plan.Width() * (int(s.BlockDraws) + stateDraws) * r.drawBytes
+	return max(minPending*slots(r.plan), backlogBytes/max(1, bytes))
 }
 
 // worker returns the worker's configuration.
-func (r *running) worker() worker.Config {
+func (r *session) worker() worker.Config {
 	p := r.plan
 	own := p.Job()
 	packs := p.Packs()
 	state, _ := stateOf(r.machine)
 	return worker.Config{
 		Name: workerName, Version: build.Drey(), Slots: slots(p), Packs: min(packs, plan.MostPacks), Uncommitted: r.pending(&state.Spec),
-		Backlog: r.backlog(&state.Spec), Cuts: r.cuts, Engine: p.Engine, Lanes: p.Chain.Batch > 0, Local: func(transport.Digest) *job.Job { return own }, Watcher: r.watch,
-		Own: true, Stored: r.outcome != nil,
+		Backlog: r.backlog(&state.Spec), Cuts: r.cuts, Engine: p.Engine, Lanes: p.Chain.Batch > 0, Local: func(transport.Digest) *job.Job { return own }, Watcher: r.monitor,
+		Own: true, Stored: r.objects != nil,
 		Log: slog.New(slog.DiscardHandler),
 	}
 }
