@@ -3,6 +3,7 @@
 package drey
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -85,4 +86,38 @@ func loadModel(in *fitted.Inputs) (m plan.Model, err error) {
 	}
 	return m, fmt.Errorf("the model %s cannot be rebuilt from %s: use the commands of the program that made the run",
 		in.Info.Model, in.Name)
+}
+
+// attach makes predictive draws or a pointwise log likelihood part of a run, for an export or a report.
+func attach(run *fitted.Run, include []*Posterior) error {
+	seen := map[string]bool{}
+	for _, p := range include {
+		role := p.asRun().Role()
+		switch fitted.KindOf(p.draws.Run()) {
+		case fitted.Sampled:
+			return errors.New("the draws to include are a posterior sample, not predictive draws")
+		case fitted.FromPrior:
+			role = store.PriorPredictive
+		case fitted.Pointwise:
+			role = store.LogLikelihood
+		case fitted.Predictions:
+			if role != store.PosteriorPredictive {
+				role = store.Predictions
+			}
+		}
+		if seen[role] {
+			return fmt.Errorf("two sets of draws to include are both %s", role)
+		}
+		seen[role] = true
+		run.Attach(p.draws, p.model, role)
+	}
+	return nil
+}
+
+// probOrDefault checks the probability of an interval, for which 0 means 0.9.
+func probOrDefault(prob float64) (float64, error) {
+	if !(prob >= 0 && prob < 1) {
+		return 0, fmt.Errorf("intervals of probability %v: want more than 0 and less than 1", prob)
+	}
+	return cmp.Or(prob, 0.9), nil
 }

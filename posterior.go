@@ -4,7 +4,6 @@ package drey
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -32,7 +31,8 @@ type Posterior struct {
 
 func newPosterior(d results.Draws, m plan.Model) *Posterior { return &Posterior{draws: d, model: m} }
 
-// Open opens the draws of a run directory.
+// Open opens the draws of a run directory. Methods that need the model rebuild it from the directory's copy of a formula, a
+// Stan program or a program file; for a model written in Go they fail.
 func Open(dir string) (*Posterior, error) {
 	d, err := results.Open(dir)
 	if err != nil {
@@ -99,42 +99,42 @@ func (p *Posterior) SampleStats(name string) Array {
 	return Array{a, p}
 }
 
-// Predict draws the model's observations given each draw of the posterior: the posterior predictive distribution. The
-// draws must have been made by Sample.
+// Predict draws the model's observations given each draw of the posterior: the posterior predictive distribution. It needs
+// the model: see Open.
 func (p *Posterior) Predict(ctx context.Context) (*Posterior, error) {
-	if p.model.Model == nil {
-		return nil, errNoModel
-	}
-	d, err := predict.Posterior(ctx, p.draws, p.model, nil)
+	m, err := p.asRun().Traceable()
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return p.derive(d, p.model, store.PosteriorPredictive), nil
+	d, err := predict.Posterior(ctx, p.draws, m, nil)
+	if err != nil {
+		return nil, fmt.Errorf("drey: %w", err)
+	}
+	return p.derive(d, m, store.PosteriorPredictive), nil
 }
 
 // PredictRows draws observations for other rows of data than the draws were made with, of the same groups or, with the option NewGroups, of
 // new ones too. What data leave out is that of the model, but for columns with an element a row; a column that is to be predicted has to be
-// optional, and may be left out. The draws must have been made by Sample.
+// optional, and may be left out. It needs the model: see Open.
 func (p *Posterior) PredictRows(ctx context.Context, data Data, options ...Option) (*Posterior, error) {
-	if p.model.Model == nil {
-		return nil, errNoModel
+	m, err := p.asRun().Traceable()
+	if err != nil {
+		return nil, fmt.Errorf("drey: %w", err)
 	}
 	s, err := newSettings(options)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
 	rows := predict.NewRows{Draw: s.newGroups}
-	if rows.Model.Model, err = p.model.WithRows(data, s.newGroups); err != nil {
+	if rows.Model.Model, err = m.WithRows(data, s.newGroups); err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	d, err := predict.Posterior(ctx, p.draws, p.model, &rows)
+	d, err := predict.Posterior(ctx, p.draws, m, &rows)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
 	return p.derive(d, rows.Model, store.Predictions), nil
 }
-
-var errNoModel = errors.New("drey: draws opened from a directory have no model to predict with: use its program's predict command")
 
 // Array is the draws of one site: chains × draws × the site's shape. Draws on disk are read when they are asked for.
 type Array struct {

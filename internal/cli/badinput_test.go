@@ -243,7 +243,7 @@ var badInput = []struct {
 	{"run schools --out good.json/run", 1, []string{"good.json/run"}},
 	{"summary a b", 2, []string{"unexpected argument \"b\""}},
 	{"summary nowhere", 2, []string{"nowhere", "no such directory"}},
-	{"predict nowhere", 2, []string{"nowhere", "--cluster URL says of which"}},
+	{"predict nowhere", 2, []string{"nowhere", "add --cluster URL"}},
 	{"worker --cluster nats://127.0.0.1:4222 --nats nats://127.0.0.1:4222", 2, []string{"--nats is an older name of --cluster"}},
 	{"export --sites mu", 2, []string{"unknown flag --sites", `did you mean "--save"?`}},
 	{"summary --save mu", 2, []string{"unknown flag --save", `did you mean "--sites"?`}},

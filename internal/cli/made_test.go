@@ -64,7 +64,7 @@ func TestPredictionsAreNoRun(t *testing.T) {
 func TestPriorHasADirectory(t *testing.T) {
 	call := inForest(t)
 	lines := strings.Split(strings.TrimSpace(call(cli.ExitDone, "predict wood --prior --data trees.csv --to expected.csv")), "\n")
-	match := regexp.MustCompile(`^\S+ plot (runs/wood-prior-\S+) draws them`).FindStringSubmatch(lines[len(lines)-1])
+	match := regexp.MustCompile(`^\S+ plot (runs/wood-prior-\S+) plots them`).FindStringSubmatch(lines[len(lines)-1])
 	if match == nil {
 		t.Fatalf("the last line is %q", lines[len(lines)-1])
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/view/modelgraph"
+	"github.com/drey-sampler/drey/internal/view/runplot"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -46,7 +47,7 @@ func (c *command) graph() *cobra.Command {
 
 // drawModel writes the graph of a model to a file, or prints it.
 func (c *command) drawModel(m *Model, in inputs, format string, file pictureFile) error {
-	if err := file.check(); err != nil {
+	if err := runplot.CheckPath(file.to); err != nil {
 		return err
 	}
 	bound, err := c.bound(m, in, outputFlags{})

@@ -9,67 +9,35 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/drey-sampler/drey/internal/text/screen"
 )
 
-// column is a column of a list for people.
+// column is a column of a printed table.
 type column struct {
 	name  string
 	cells []string
-	right bool // aligned there: a number
-	spare int  // where a terminal is too narrow the columns with the largest go first; 0: it stays
+	right bool // right-aligned, for numbers
+	spare int  // on a narrow terminal, columns with the highest value are dropped first; 0 for never
 }
 
-// printTable writes columns side by side, in lines of at most so many characters where columns can be spared; 0: of any length.
-func printTable(w io.Writer, columns []column, most int) error {
-	widths := make([]int, len(columns))
-	length := 0
-	for i, c := range columns {
-		widths[i] = utf8.RuneCountInString(c.name)
-		for _, cell := range c.cells {
-			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
-		}
-		length += gap(columns, i) + widths[i]
+// printTable writes columns side by side. It drops optional ones until lines fit in limit characters, unless that is 0.
+func printTable(w io.Writer, columns []column, limit int) error {
+	var layout []screen.Column
+	for _, c := range columns {
+		layout = append(layout, screen.Column{Name: c.name, Cells: c.cells, Right: c.right})
 	}
-	if most > 0 && length > most {
-		first := slices.MaxFunc(columns, func(a, b column) int { return a.spare - b.spare })
-		if first.spare > 0 {
-			return printTable(w, slices.DeleteFunc(slices.Clone(columns), func(c column) bool { return c.name == first.name }), most)
-		}
+	text := screen.Table(layout)
+	tooLong := func(line string) bool { return limit > 0 && utf8.RuneCountInString(line) > limit }
+	first := slices.MaxFunc(columns, func(a, b column) int { return a.spare - b.spare })
+	if first.spare > 0 && slices.ContainsFunc(strings.Split(text, "\n"), tooLong) {
+		return printTable(w, slices.DeleteFunc(slices.Clone(columns), func(c column) bool { return c.name == first.name }), limit)
 	}
-	var b strings.Builder
-	for row := -1; row < len(columns[0].cells); row++ {
-		line := ""
-		for i, c := range columns {
-			cell := c.name
-			if row >= 0 {
-				cell = c.cells[row]
-			}
-			fill := strings.Repeat(" ", widths[i]-utf8.RuneCountInString(cell))
-			if c.right {
-				cell = fill + cell
-			} else {
-				cell += fill
-			}
-			line += strings.Repeat(" ", gap(columns, i)) + cell
-		}
-		b.WriteString(strings.TrimRight(line, " ") + "\n")
-	}
-	_, err := io.WriteString(w, b.String())
+	_, err := io.WriteString(w, text)
 	return err
 }
 
-// gap returns how many spaces stand before a column.
-func gap(columns []column, i int) int {
-	switch {
-	case i == 0:
-		return 0
-	case columns[i].right:
-		return 1
-	}
-	return 2
-}
-
-// lineLength returns how long lines may be: as a terminal has them, 0 for any length elsewhere.
+// lineLength returns the width of w if it is a terminal, and otherwise 0.
 func lineLength(w io.Writer) int {
 	file, ok := w.(*os.File)
 	if !ok || !terminal(file) {
@@ -79,7 +47,7 @@ func lineLength(w io.Writer) int {
 	return columns
 }
 
-// age says in one unit how long something has been so.
+// age formats a duration in its largest unit.
 func age(d time.Duration) string {
 	switch {
 	case d < time.Minute:

@@ -1,6 +1,7 @@
 package export
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -132,7 +133,7 @@ func (e *collector) sampled(ctx context.Context) error {
 		if err := e.derived(child); err != nil {
 			return err
 		}
-		if name == store.Predictions && fitted.Keeps(child.Info, store.DataFile) {
+		if name == store.Predictions && (child.Dir == "" || fitted.Keeps(child.Info, store.DataFile)) {
 			later = child
 		}
 	}
@@ -307,4 +308,21 @@ func dimension(t *fitted.Table, i, n int) string {
 		}
 	}
 	return ""
+}
+
+// Float64s reads the numbers of a variable of Groups. It returns nil for text.
+func Float64s(v arviz.Variable) ([]float64, error) {
+	if v.Write == nil {
+		return nil, nil
+	}
+	var raw bytes.Buffer
+	if err := v.Write(&raw); err != nil {
+		return nil, err
+	}
+	dtype := v.DType.Type()
+	values := make([]float64, raw.Len()/dtype.Size())
+	for i := range values {
+		values[i] = dtype.Float(raw.Next(dtype.Size()))
+	}
+	return values, nil
 }

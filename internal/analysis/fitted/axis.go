@@ -36,7 +36,7 @@ func (t *Table) Axis(name string) ([]float64, error) {
 		return nil, Invalidf("--x: %w", err)
 	}
 	if transform := TransformOf(col); transform != nil {
-		if values, _ = Untransformed(col, transform); values == nil { // dates
+		if values, _ = Untransformed(col, transform); values == nil || transform.Date {
 			values = Original(col)
 		}
 	}

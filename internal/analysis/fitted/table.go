@@ -162,3 +162,14 @@ func Untransformed(col *datafile.Column, transform *model.Transform) (values []f
 	}
 	return values, words
 }
+
+// Values returns a model's column in the units of the data; for a factor, the indices of its levels.
+func Values(c model.Column) []float64 {
+	x := c.Array().Float64s()
+	if c.Transform != nil {
+		for i := range x {
+			x[i] = c.Transform.Back(0, x[i])
+		}
+	}
+	return x
+}

@@ -52,3 +52,11 @@ func Bytes[T ~int | ~int64 | ~uint64 | ~float64](n T) string {
 	}
 	return fmt.Sprintf("%.*f %s", digits, x, units[unit])
 }
+
+// List joins names as a sentence does: "a, b and c".
+func List(names []string) string {
+	if n := len(names); n > 1 {
+		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
+	}
+	return strings.Join(names, "")
+}

@@ -1,7 +1,10 @@
 // Package spelling finds the word that a misspelt one stands for.
 package spelling
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+)
 
 // Nearest returns the candidate that word most likely misspells, or "": at most a third of its letters differ, or it is
 // the beginning of one candidate alone.
@@ -42,4 +45,12 @@ func editDistance(a, b string) int {
 		}
 	}
 	return row[len(b)]
+}
+
+// DidYouMean returns a clause for an error message that suggests the Nearest candidate, or "".
+func DidYouMean(word string, candidates []string) string {
+	if near := Nearest(word, candidates); near != "" {
+		return fmt.Sprintf("; did you mean %q?", near)
+	}
+	return ""
 }

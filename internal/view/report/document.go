@@ -1,4 +1,3 @@
-// Package report writes text, pictures and tables as one HTML file, which needs nothing beside it.
 package report
 
 import (
@@ -9,29 +8,29 @@ import (
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
 
-// Document is a page. Whatever stands in it is text, also where it looks like HTML.
+// Document is a report. All its strings are plain text, which HTML escapes.
 type Document struct {
-	Title string
-	Below string // a line below the title
-	Parts []Part
-	Open  bool // folded parts are shown, as on paper
+	Title    string
+	Subtitle string
+	Sections []Section
+	Expanded bool // collapsed blocks are open, for printing
 }
 
-// Part is what stands below a heading.
-type Part struct {
+// Section is a heading with its content.
+type Section struct {
 	Heading string
 	Blocks  []Block
 }
 
-// Block is a paragraph, a warning, a picture, a table, code, or what is folded.
+// Block is a paragraph, a list of warnings, a plot, a table, code, or a collapsed group of blocks.
 type Block struct {
 	Text     string
 	Warnings []string
 	Picture  *canvas.Picture
 	Table    *Table
 	Code     string
-	Fold     string // what the reader opens to see Folded
-	Folded   []Block
+	Summary  string // the label of Details
+	Details  []Block
 }
 
 // Table is a table whose first column has names, and the others numbers.
@@ -40,8 +39,8 @@ type Table struct {
 	Rows   [][]string
 }
 
-// wide is how wide pictures are: a column of text.
-const wide = 720
+// plotWidth is the width of the text column, in CSS pixels.
+const plotWidth = 720
 
 var style = `:root{color-scheme:light dark;` + canvas.Light.Variables() + `;--good:#1a7f4b}
 @media screen and (prefers-color-scheme:dark){:root{` + canvas.Dark.Variables() + `;--good:#4cc38a}}
@@ -73,12 +72,12 @@ func (d *Document) HTML() string {
 	b.WriteString("<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n")
 	b.WriteString(`<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">` + "\n")
 	b.WriteString("<title>" + escaped(d.Title) + "</title>\n<style>\n" + style + "</style>\n</head>\n<body>\n<main>\n<h1>" + escaped(d.Title) + "</h1>\n")
-	if d.Below != "" {
-		b.WriteString(`<p class="below">` + escaped(d.Below) + "</p>\n")
+	if d.Subtitle != "" {
+		b.WriteString(`<p class="below">` + escaped(d.Subtitle) + "</p>\n")
 	}
-	for _, part := range d.Parts {
-		b.WriteString("<section>\n<h2>" + escaped(part.Heading) + "</h2>\n")
-		d.blocks(&b, part.Blocks)
+	for _, section := range d.Sections {
+		b.WriteString("<section>\n<h2>" + escaped(section.Heading) + "</h2>\n")
+		d.blocks(&b, section.Blocks)
 		b.WriteString("</section>\n")
 	}
 	b.WriteString("</main>\n</body>\n</html>\n")
@@ -99,7 +98,7 @@ func (d *Document) blocks(b *strings.Builder, all []Block) {
 			}
 			b.WriteString("</ul>\n")
 		case block.Picture != nil:
-			b.WriteString("<div class=\"picture\">\n" + block.Picture.SVG(wide, canvas.Page) + "</div>\n")
+			b.WriteString("<div class=\"picture\">\n" + block.Picture.SVG(plotWidth, canvas.Page) + "</div>\n")
 		case block.Table != nil:
 			block.Table.html(b)
 		case block.Code != "":
@@ -108,13 +107,13 @@ func (d *Document) blocks(b *strings.Builder, all []Block) {
 				b.WriteString(escaped(strings.TrimSuffix(line, "\n")) + "\n")
 			}
 			b.WriteString("</pre>\n")
-		case len(block.Folded) > 0:
+		case len(block.Details) > 0:
 			b.WriteString("<details")
-			if d.Open {
+			if d.Expanded {
 				b.WriteString(" open")
 			}
-			b.WriteString("><summary>" + escaped(block.Fold) + "</summary>\n")
-			d.blocks(b, block.Folded)
+			b.WriteString("><summary>" + escaped(block.Summary) + "</summary>\n")
+			d.blocks(b, block.Details)
 			b.WriteString("</details>\n")
 		}
 	}

@@ -11,9 +11,9 @@ import (
 func TestHTML(t *testing.T) {
 	const evil = `<img src=x onerror="alert(1)">&`
 	drawn := canvas.Picture{Name: evil, Draw: func(c *canvas.Canvas) { c.Text(0, 20, evil, canvas.Font{Whole: evil + "…"}) }}
-	d := Document{Title: evil, Below: evil, Parts: []Part{{Heading: evil, Blocks: []Block{
+	d := Document{Title: evil, Subtitle: evil, Sections: []Section{{Heading: evil, Blocks: []Block{
 		{Text: evil}, {Warnings: []string{evil}}, {Picture: &drawn}, {Code: evil + "\nb"}, {},
-		{Fold: evil, Folded: []Block{{Table: &Table{Header: []string{evil}, Rows: [][]string{{evil}}}}}},
+		{Summary: evil, Details: []Block{{Table: &Table{Header: []string{evil}, Rows: [][]string{{evil}}}}}},
 	}}}}
 	page := d.HTML()
 	if strings.Contains(page, "<img") || strings.Count(page, "&lt;img") < 13 {
@@ -27,7 +27,7 @@ func TestHTML(t *testing.T) {
 	if strings.Contains(page, "<details open") {
 		t.Error("what is folded is open")
 	}
-	if d.Open = true; !strings.Contains(d.HTML(), "<details open") {
+	if d.Expanded = true; !strings.Contains(d.HTML(), "<details open") {
 		t.Error("on paper nobody can open what is folded")
 	}
 }

@@ -1,0 +1,103 @@
+//go:build !dreytrace
+
+package drey
+
+import (
+	"context"
+	"io"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/analysis/effects"
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/view/runplot"
+)
+
+// EffectOptions are the options of Posterior.Effects. Values are written as in the data: "2.5", "Linz" or "2024-03-31".
+type EffectOptions struct {
+	// Values are those that the column is set to. By default they are all levels of a factor, or round numbers over the
+	// range of a numeric column.
+	Values []string
+	// By is another column. The effect is computed for each of its levels, or for its quartiles.
+	By string
+	// At holds other columns at one value in all rows.
+	At map[string]string
+	// FittedGroups keeps each row's group-level effects. By default they are 0, as with re_formula = NA in brms.
+	FittedGroups bool
+	// Prob is the probability of the credible intervals; 0 means 0.9.
+	Prob float64
+}
+
+// Effects are the average marginal effects of one column. They print as the tables of drey effects.
+type Effects struct {
+	Values []ExpectedValue // by outcome, then value of By, then value of the column
+	Slopes []Slope         // only for a numeric column with many values, and without EffectOptions.Values
+	Notes  []string        // say which effect this is: how groups and mediators were treated
+
+	result *effects.Result
+}
+
+// ExpectedValue is the expected response, averaged over the rows, if all of them had one value in the column.
+type ExpectedValue struct {
+	Outcome  string // orders, log(sales), or P(taste = good)
+	By       string // value of EffectOptions.By, if there is one
+	Value    string
+	Expected Estimate
+	Change   Estimate // from the first value, for which it is zero
+}
+
+// Slope is the average change of the expected response if the column is increased by Step in every row.
+type Slope struct {
+	Outcome, By string // as in ExpectedValue
+	Step        float64
+	Change      Estimate
+}
+
+// Estimate is a posterior mean with its central credible interval.
+type Estimate struct{ Mean, Low, High float64 }
+
+// Effects computes the average marginal effect of a column, as drey effects does: it sets the column to the same value in
+// every row, and averages the expected response over the rows, for each draw. The model must be a Formula.
+func (p *Posterior) Effects(ctx context.Context, column string, o EffectOptions) (*Effects, error) {
+	out := new(Effects)
+	err := p.analyse(func(run *fitted.Run) error {
+		prob, err := probOrDefault(o.Prob)
+		if err != nil {
+			return err
+		}
+		out.result, err = effects.Compute(ctx, run, effects.Options{
+			Of: column, Values: o.Values, By: o.By, At: o.At, FittedGroups: o.FittedGroups, Prob: prob, Curve: true,
+		})
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	values, slopes := out.result.Estimates()
+	for _, v := range values {
+		out.Values = append(out.Values, ExpectedValue{v.Outcome, v.By, v.Value, estimateOf(v.Expected), estimateOf(v.Change)})
+	}
+	for _, s := range slopes {
+		out.Slopes = append(out.Slopes, Slope{s.Outcome, s.By, s.Step, estimateOf(s.Change)})
+	}
+	out.Notes = out.result.Notes()
+	return out, nil
+}
+
+func estimateOf(i *effects.Interval) Estimate {
+	if i == nil {
+		return Estimate{}
+	}
+	return Estimate{float64(i.Mean), float64(i.Low), float64(i.High)}
+}
+
+// String returns the tables and the notes.
+func (e *Effects) String() string { return e.result.Tables() + strings.Join(e.Notes, "\n") + "\n" }
+
+// MarshalJSON returns the object that drey effects --json prints.
+func (e *Effects) MarshalJSON() ([]byte, error) { return e.result.MarshalJSON() }
+
+// WriteCSV writes Values as one table.
+func (e *Effects) WriteCSV(w io.Writer) error { return e.result.WriteCSV(w) }
+
+// Plot returns the expected response against the column, with its credible intervals.
+func (e *Effects) Plot() *Plot { return &Plot{figure: runplot.Effects(e.result)} }

@@ -1,0 +1,227 @@
+package effects
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/analysis/predict"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// G-computation: the expected outcomes after an intervention, averaged over the rows, for each posterior draw.
+
+// Change is an intervention on all rows of a table. Values are in the units of the data; factor levels are their indices.
+type Change struct {
+	Set map[string]float64
+	Add map[string]float64
+}
+
+// Outcome is the expected value of an observed column, or the probability of one of its categories, averaged over the rows.
+type Outcome struct {
+	Column   string
+	Category int           // -1: it has none
+	Draws    [][][]float64 // changes × chains × draws
+}
+
+// Averages are the outcomes after each of several changes, and how they were computed.
+type Averages struct {
+	Outcomes  []Outcome
+	Rows      int
+	Draws     int      // that were used, of all chains
+	AllDraws  int      // that the run has
+	Zeroed    []string // grouping factors whose group-level effects are set to 0
+	Fitted    []string // those whose effects are included: of the row's own group, or of the one that a change names
+	Nested    []string // columns that are constant within a named group, and took that group's value
+	Mediators []string // outcomes that were simulated, since other outcomes depend on them
+}
+
+const (
+	// Long tables thin the draws, never the rows: that adds Monte Carlo error, but no bias. maxTerms is how many rows
+	// times draws a change may cost, a fraction of a second of a core. With minDraws the error of a mean is 5 % of its
+	// posterior standard deviation.
+	maxTerms, minDraws = 50_000_000, 400
+
+	// mediatorDraws is how often mediators are simulated for each row and posterior draw. The simulation adds about
+	// 1/mediatorDraws to the posterior variance of an average, whatever the number of rows: 2.5 % to an interval.
+	mediatorDraws = 20
+)
+
+// Average returns the expected outcomes of a formula's run after each change, averaged over all rows. Group-level effects
+// are set to 0 (re_formula = NA in brms), except those of groups that the changes name; with fittedGroups each row keeps
+// those of its own group. The result for one change does not depend on the values of the others.
+func Average(ctx context.Context, d results.Draws, m plan.Model, changes []Change, fittedGroups bool) (*Averages, error) {
+	p, err := predict.Bind(d, m)
+	if err != nil {
+		return nil, err
+	}
+	in, err := newIntervention(m.Model, p.Bundle, changes, fittedGroups)
+	if err != nil {
+		return nil, err
+	}
+	a := averager{p: p, in: in, changes: len(changes), repeats: 1}
+	if a.program, err = in.program(); err != nil {
+		return nil, err
+	}
+	if len(in.mediators) > 0 {
+		a.repeats = mediatorDraws
+	}
+	out := in.describe()
+	chains, wanted := p.Chains, max(minDraws, maxTerms/(out.Rows*a.repeats))
+	a.draws = min(p.Draws, (wanted+chains-1)/chains)
+	out.Draws, out.AllDraws = chains*a.draws, chains*p.Draws
+	for _, result := range a.program.Out {
+		for k := range tensor.NumElements(result.Shape) {
+			o := Outcome{Column: result.Name, Category: k, Draws: make([][][]float64, len(changes))}
+			if len(result.Shape) == 0 {
+				o.Category = -1
+			}
+			for i := range o.Draws {
+				for range chains {
+					o.Draws[i] = append(o.Draws[i], make([]float64, a.draws))
+				}
+			}
+			out.Outcomes = append(out.Outcomes, o)
+		}
+	}
+	return out, chain.Parallel(chains, func(_, c int) error { return a.chain(ctx, c, out.Outcomes) })
+}
+
+// averager runs the program of an intervention for each draw and change.
+type averager struct {
+	p                       *predict.Bound
+	in                      *intervention
+	program                 *tensor.Func
+	changes, draws, repeats int // draws of each chain
+}
+
+// Parameters of the program: those of model.Expectations, then the change.
+const (
+	latentParam = iota
+	seedParam
+	chainParam
+	drawParam
+	firstColumn
+)
+
+// chain fills in the outcomes' draws of chain c.
+func (a *averager) chain(ctx context.Context, c int, outcomes []Outcome) (err error) {
+	e, err := chain.NewEvaluator(a.p.Engine, a.program)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, e.Close()) }()
+	err = errors.Join(e.Put(seedParam, binary.LittleEndian.AppendUint64(nil, a.p.Seed)), e.Put(chainParam, word(c)))
+	for i, column := range a.in.m.Columns {
+		err = errors.Join(err, e.Put(firstColumn+i, column.Bytes))
+	}
+	for t := 0; t < a.draws && err == nil; t++ {
+		draw := t * a.p.Draws / a.draws
+		err = a.putLatent(e, c, draw)
+		for i := 0; i < a.changes*a.repeats && err == nil; i++ {
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			// All changes get the same random numbers, so that their differences have less noise.
+			change, key := i/a.repeats, draw*a.repeats+i%a.repeats
+			err = errors.Join(e.Put(drawParam, word(key)), e.Put(len(a.program.In)-1, a.in.encoded[change]), e.Run())
+			rest := outcomes
+			for k := range a.program.Out {
+				for raw := e.Raw(k); len(raw) > 0; raw, rest = raw[8:], rest[1:] {
+					rest[0].Draws[change][c][t] += tensor.F64.Float(raw) / float64(a.repeats)
+				}
+			}
+		}
+		chain.Advance(ctx, 1/float64(a.draws*a.p.Chains))
+	}
+	return err
+}
+
+// putLatent puts a posterior draw into the program.
+func (a *averager) putLatent(e *chain.Evaluator, c, draw int) error {
+	param := a.program.In[latentParam]
+	values := make([]float64, param.Shape[0])
+	rest := values
+	for _, site := range a.p.Latent {
+		n := tensor.NumElements(site.Shape()[2:])
+		if n > len(rest) {
+			return fmt.Errorf("the run's site %q has more elements than the model's", site.Site().Name)
+		}
+		if err := site.Draw(rest[:n], c, draw); err != nil {
+			return err
+		}
+		rest = rest[n:]
+	}
+	return e.Put(latentParam, encode(param.DType, values))
+}
+
+func word(n int) []byte { return binary.LittleEndian.AppendUint32(nil, uint32(n)) }
+
+// encode returns numbers as engines take them.
+func encode(dtype tensor.DType, values []float64) []byte {
+	out := make([]byte, 0, len(values)*dtype.Size())
+	for _, x := range values {
+		if dtype == tensor.F32 {
+			out = binary.LittleEndian.AppendUint32(out, math.Float32bits(float32(x)))
+		} else {
+			out = binary.LittleEndian.AppendUint64(out, math.Float64bits(x))
+		}
+	}
+	return out
+}
+
+// program traces the averages after a change. Its last parameter has two numbers for each changed column: the value that
+// it is set to, and what is added to it where that is NaN.
+func (in *intervention) program() (*tensor.Func, error) {
+	changed := in.changed()
+	params := append(slices.Clone(in.f.In), tensor.Param{Name: "change", DType: tensor.F64, Shape: []int{2 * len(changed)}})
+	var names []string
+	f, err := tensor.Trace("effects", in.m.Float, params, func(args []tensor.Value) (out []tensor.Value) {
+		change, args := args[len(args)-1], slices.Clone(args[:len(args)-1])
+		columns, observed := args[firstColumn:], in.f.ApplyWith(nil, args...)
+		put := func(column int, v tensor.Value) {
+			columns[column] = v.Convert(columns[column].DType()).BroadcastTo(in.m.Columns[column].Shape...)
+		}
+		for _, o := range in.outcomes { // imputed values change along with the known ones
+			put(o.column, observed[o.first+valueResult])
+		}
+		for k, column := range changed {
+			v := change.At(2 * k)
+			if in.add[column] != nil {
+				v = tensor.Select(v.IsNaN(), columns[column].Convert(tensor.F64).Add(change.At(2*k+1)), v)
+			}
+			put(column, v)
+		}
+		for _, o := range in.mediators {
+			draw := in.f.ApplyWith(nil, args...)[o.first+drawResult]
+			if put(o.column, draw); o.logOf >= 0 {
+				put(o.logOf, draw.Exp())
+			}
+		}
+		all := in.f.ApplyWith(nil, args...)
+		for _, o := range in.outcomes {
+			if in.set[o.column] == nil {
+				weights := observed[o.first+weightResult].Convert(tensor.F64)
+				out = append(out, all[o.first+meanResult].Convert(tensor.F64).Mul(weights).Sum(-1).Div(weights.Sum()))
+				names = append(names, in.m.Columns[o.column].Name)
+			}
+		}
+		if len(out) == 0 {
+			tensor.Fail("", "the formula has no outcome besides the columns that are changed")
+		}
+		return out
+	})
+	if err != nil {
+		return nil, err
+	}
+	for i, name := range names {
+		f.Out[i].Name = name
+	}
+	return f, nil
+}

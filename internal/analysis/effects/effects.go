@@ -1,0 +1,216 @@
+// Package effects computes the average marginal effects of a formula's predictors.
+//
+// The method is g-computation (Robins 1986), as in avg_predictions and avg_comparisons of R's marginaleffects. One
+// column is set to the same value in every row, the other columns stay as observed, and the expected response is
+// averaged over the rows. Doing so for each posterior draw gives the posterior of the average, and differences between
+// values give that of the effect. For a numeric column there is also a slope: the finite difference for one step up
+// from each row's own value.
+//
+// In a multilevel model the group-level effects are set to 0 by default (re_formula = NA in brms). Responses that
+// other formulas use as predictors are mediators; they are simulated, which gives the total effect.
+package effects
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Options select the effect. Values are written as in the data: a number, a factor level or a date.
+type Options struct {
+	Of           string            // the column that is varied
+	Values       []string          // its values; nil for all levels, or round numbers over its range
+	By           string            // a column to condition on: each of its levels, or its quartiles
+	At           map[string]string // other columns, held at one value in all rows
+	FittedGroups bool              // keep each row's group-level effects
+	Prob         float64           // of the central credible intervals
+	Curve        bool              // also evaluate a fine grid, which only a plot needs
+}
+
+// Result has the expected responses on a grid of values.
+type Result struct {
+	*Averages
+	Prob float64
+
+	grid
+	columns []model.Column
+}
+
+// Compute returns the marginal effect of a column of a run that was fitted from a formula.
+func Compute(ctx context.Context, run *fitted.Run, o Options) (*Result, error) {
+	if err := run.RequirePosterior(); err != nil {
+		return nil, err
+	}
+	if !run.IsFormula() {
+		return nil, fitted.Invalidf("effects: %s was not fitted from a formula: "+
+			"use %s predict --data FILE to predict the rows you want to compare", run.Name, run.Command)
+	}
+	m, err := run.Model()
+	if err != nil {
+		return nil, err
+	}
+	g, err := newGrid(m, o)
+	if err != nil {
+		return nil, err
+	}
+	ctx, end := run.Busy(ctx, "computing effects")
+	defer end()
+	averages, err := Average(ctx, run.Draws, m, g.changes(), o.FittedGroups)
+	if errors.Is(err, ErrChange) {
+		return nil, fitted.Invalidf("effects: %w", err)
+	} else if err != nil {
+		return nil, fmt.Errorf("effects: %w", err)
+	}
+	return &Result{Averages: averages, Prob: o.Prob, grid: g, columns: m.Columns}, nil
+}
+
+// Of returns the name of the varied column.
+func (r *Result) Of() string { return r.of.Name }
+
+// By returns the name of the conditioning column, or "".
+func (r *Result) By() string { return r.by.Name }
+
+// Interval is a posterior mean with its central credible interval.
+type Interval struct {
+	Mean store.Float `json:"mean"`
+	Low  store.Float `json:"low"`
+	High store.Float `json:"high"`
+}
+
+// Estimate is the expected response at one value or, if it has a Step, a slope.
+type Estimate struct {
+	Outcome  string    `json:"outcome"`
+	By       string    `json:"by,omitempty"`
+	Value    string    `json:"value,omitempty"`
+	Step     float64   `json:"step,omitempty"`
+	Expected *Interval `json:"expected,omitempty"` // nil for a slope
+	Change   *Interval `json:"change,omitempty"`   // from the first value, for which it is nil; or for one Step
+}
+
+// Estimates returns the expected responses by outcome, value of By and value of Of, and the slopes, if there are any.
+func (r *Result) Estimates() (values, slopes []Estimate) {
+	for _, o := range r.Outcomes {
+		v, s := r.estimates(o)
+		values, slopes = append(values, v...), append(slopes, s...)
+	}
+	return values, slopes
+}
+
+func (r *Result) estimates(o Outcome) (values, slopes []Estimate) {
+	for k, by := range r.by.values {
+		draws, base := r.block(o, k), Estimate{Outcome: r.name(o)}
+		if r.by.Name != "" {
+			base.By = r.by.label(by)
+		}
+		for i, x := range r.of.values {
+			e := base
+			if e.Value, e.Expected = r.of.label(x), r.interval(draws[i], nil); i > 0 {
+				e.Change = r.interval(draws[i], draws[0])
+			}
+			values = append(values, e)
+		}
+		if r.step != 0 {
+			base.Step, base.Change = r.step, r.interval(draws[len(draws)-1], draws[len(draws)-2])
+			slopes = append(slopes, base)
+		}
+	}
+	return values, slopes
+}
+
+// name returns an outcome's label: orders, log(sales), P(taste = good).
+func (r *Result) name(o Outcome) string {
+	i := slices.IndexFunc(r.columns, func(c model.Column) bool { return c.Name == o.Column })
+	if i < 0 {
+		return o.Column
+	}
+	switch c := r.columns[i]; {
+	case c.Groups != nil && o.Category < 0:
+		return fmt.Sprintf("P(%s = %s)", o.Column, c.Groups[1])
+	case c.Groups != nil:
+		return fmt.Sprintf("P(%s = %s)", o.Column, c.Groups[o.Category])
+	case c.Transform != nil && c.Transform.Log:
+		return "log(" + o.Column + ")"
+	}
+	return o.Column
+}
+
+// block returns an outcome's draws for the k-th value of By, in the order of grid.changes.
+func (r *Result) block(o Outcome, k int) [][][]float64 {
+	n := len(o.Draws) / len(r.by.values)
+	return o.Draws[k*n:][:n]
+}
+
+// interval summarises draws, or their differences from baseline if that is not nil.
+func (r *Result) interval(draws, baseline [][]float64) *Interval {
+	var all []float64
+	sum := 0.0
+	for c, chain := range draws {
+		for t, x := range chain {
+			if baseline != nil {
+				x -= baseline[c][t]
+			}
+			all, sum = append(all, x), sum+x
+		}
+	}
+	quantile := func(p float64) store.Float { return store.Float(diag.Quantile([][]float64{all}, p)) }
+	return &Interval{store.Float(sum / float64(len(all))), quantile((1 - r.Prob) / 2), quantile((1 + r.Prob) / 2)}
+}
+
+// Curves are the expected responses along the varied column, for a plot.
+type Curves struct {
+	Title  string
+	X      []float64
+	Levels []string // labels of X, if the column is a factor
+	Dates  bool     // X is in days since 1970
+	Series []Curve  // for each outcome and each value of By
+}
+
+// Curve has an interval for each of Curves.X.
+type Curve struct {
+	Name   string
+	Points []Interval
+}
+
+// Curves returns the result on the fine grid, if there is one, and otherwise at the values of the table.
+func (r *Result) Curves() Curves {
+	out, first := Curves{X: r.of.values, Dates: r.of.isDate()}, 0
+	if r.curve != nil {
+		out.X, first = r.curve, len(r.of.values)
+	} else if r.of.Groups != nil {
+		out.X = nil
+		for i, x := range r.of.values {
+			out.X, out.Levels = append(out.X, float64(i)), append(out.Levels, r.of.label(x))
+		}
+	}
+	var responses []string
+	for _, o := range r.Outcomes {
+		responses = append(responses, o.Column)
+		for k, by := range r.by.values {
+			c := Curve{Name: r.name(o)}
+			if r.by.Name != "" && len(r.Outcomes) == 1 {
+				c.Name = r.by.Name + " " + r.by.label(by)
+			} else if r.by.Name != "" {
+				c.Name += ", " + r.by.label(by)
+			}
+			for _, draws := range r.block(o, k)[first:][:len(out.X)] {
+				c.Points = append(c.Points, *r.interval(draws, nil))
+			}
+			out.Series = append(out.Series, c)
+		}
+	}
+	if len(r.Outcomes) == 1 {
+		responses[0] = r.name(r.Outcomes[0])
+	}
+	level := map[string]string{
+		noGroups: "on average", populationLevel: "population level", fittedGroups: "fitted groups", namedGroups: "named groups",
+	}[r.level()]
+	out.Title = fmt.Sprintf("%s, %s, with %.4g %% intervals", strings.Join(slices.Compact(responses), ", "), level, 100*r.Prob)
+	return out
+}

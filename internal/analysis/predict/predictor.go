@@ -1,0 +1,379 @@
+package predict
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/version"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// Posterior returns predictive draws in memory, a draw for each draw of d, which m made: for its own data, or for those of rows, if it is
+// not nil.
+func Posterior(ctx context.Context, d results.Draws, m plan.Model, rows *NewRows) (results.Draws, error) {
+	p, err := newPosterior(d, m, rows, false)
+	if err != nil {
+		return nil, err
+	}
+	if rows != nil {
+		m.Model = rows.Model.Model
+	}
+	return p.inMemory(ctx, m)
+}
+
+// Prior returns draws of all sites of a model from its prior, in memory.
+func Prior(ctx context.Context, m plan.Model, chains, draws int, seed uint64) (results.Draws, error) {
+	p, err := newPrior(m, engines.Auto, chains, draws, seed)
+	if err != nil {
+		return nil, err
+	}
+	return p.inMemory(ctx, m)
+}
+
+// Bound is a posterior sample with its compiled model, for other programs that run once per draw.
+type Bound struct {
+	Engine        engine.Engine
+	Bundle        *model.Bundle
+	Latent        []results.Array // the draws of the latent sites, in the order of the manifest
+	Chains, Draws int
+	Seed          uint64
+}
+
+// Bind compiles a model, and checks that it is the one that made the draws.
+func Bind(d results.Draws, m plan.Model) (*Bound, error) {
+	p, err := newPosterior(d, m, nil, false)
+	if err != nil {
+		return nil, err
+	}
+	return &Bound{p.engine, p.bundle, p.posterior, p.from.Chains, p.from.Draws, p.seed}, nil
+}
+
+func (p *predictor) inMemory(ctx context.Context, m plan.Model) (results.Draws, error) {
+	mem := results.NewMemory(p.describe(m))
+	if err := p.run(ctx, func() chain.Sink { return mem }); err != nil {
+		return nil, err
+	}
+	p.tell(m.Notice)
+	mem.Run().State = store.Done
+	return mem, nil
+}
+
+// predictor makes predictive draws: program is model.Bundle.Predictive, with the posterior's draws as positions, or Prior.
+type predictor struct {
+	engine    engine.Engine
+	bundle    *model.Bundle
+	program   *tensor.Func
+	columns   []model.Column
+	sites     []store.Site
+	posterior []results.Array // of the latent sites; nil for the prior
+	from      store.Settings
+	seed      uint64
+	first     int // transition number of draw 0
+	step      int // transitions a draw
+	*drawn
+}
+
+func newPosterior(d results.Draws, m plan.Model, rows *NewRows, likely bool) (*predictor, error) {
+	run := d.Run()
+	eng, err := engines.Open(run.Settings.Engine, 0)
+	if err != nil {
+		return nil, err
+	}
+	options := plan.OptionsOf(run)
+	options.MostLikely = likely
+	b, err := model.Compile(m.Model, options)
+	if err != nil {
+		return nil, err
+	}
+	if err := m.CheckAgainst(run, b, version.Of(eng)); err != nil {
+		return nil, fmt.Errorf("predictive draws can't be made: %w", err)
+	}
+	columns := m.Columns
+	if rows != nil {
+		columns = rows.Columns
+		if b, err = model.CompilePredictions(rows.Model.Model, drawnSites(run, &b.Manifest), rows.Draw); err != nil {
+			return nil, err
+		}
+		tell(m, b)
+	}
+	if rows != nil && b.Predictive != nil && b.TakesRun() {
+		columns = slices.Concat(columns, m.Columns)
+	}
+	if b.Predictive == nil {
+		return nil, fmt.Errorf("predictive draws can't be made: %s", b.Manifest.Unavailable["predictive"])
+	}
+	p := &predictor{engine: eng, bundle: b, program: b.Predictive, columns: columns, from: run.Settings, seed: run.Seed}
+	p.from.Draws = d.Len(store.Sampling)
+	p.first, p.step = run.Settings.Warmup+run.Settings.Thin-1, run.Settings.Thin
+	for _, site := range b.Manifest.Sites {
+		if site.Kind != model.Latent && site.Kind != model.Auxiliary {
+			continue
+		}
+		a, err := d.Site(site.Name, store.Sampling)
+		if err != nil {
+			return nil, fmt.Errorf("predictive draws need the latent site %q, which the run did not store", site.Name)
+		}
+		p.posterior = append(p.posterior, a)
+	}
+	if err := p.describeSites(); err != nil || rows == nil {
+		return p, err
+	}
+	rows.Complete.label(p.sites)
+	return p, nil
+}
+
+// tell notices what predictions may not be.
+func tell(m plan.Model, b *model.Bundle) {
+	for _, note := range b.Notes {
+		if m.Notice != nil {
+			m.Notice(note)
+		}
+	}
+}
+
+// drawnSites returns what a run stores, by name.
+func drawnSites(run *store.Run, m *model.Manifest) map[string]model.SiteInfo {
+	out := map[string]model.SiteInfo{}
+	for _, s := range run.Schema.Sites {
+		out[s.Name] = model.SiteInfo{Name: s.Name, Shape: s.Shape, Dims: s.Dims}
+	}
+	for _, s := range m.Sites { // of a fit: what it found is needed, whether it was stored or not
+		if s.Point {
+			out[s.Name] = s
+		}
+	}
+	return out
+}
+
+func newPrior(m plan.Model, engineName string, chains, draws int, seed uint64) (*predictor, error) {
+	if chains < 1 || draws < 0 {
+		return nil, fmt.Errorf("%d chains of %d prior draws", chains, draws)
+	}
+	eng, err := engines.Open(engineName, 0)
+	if err != nil {
+		return nil, err
+	}
+	b, err := model.CompilePrior(m.Model)
+	if err != nil {
+		return nil, err
+	}
+	p := &predictor{engine: eng, bundle: b, program: b.Prior, columns: m.Columns, seed: seed, step: 1}
+	p.from = store.Settings{Chains: chains, Draws: draws, Thin: 1}
+	return p, p.describeSites()
+}
+
+// describeSites lists the sites that are stored.
+func (p *predictor) describeSites() error {
+	p.drawn = newDrawn(p.bundle, p.program)
+	for _, out := range p.results {
+		site := p.bundle.Manifest.Site(out.Name)
+		kind := store.Predictive
+		if site.Kind != model.Observed && !site.Generated {
+			kind = plan.KindOf(site.Kind)
+		}
+		info := *site
+		info.Shape, info.DType = out.Shape, out.DType.String()
+		p.sites = append(p.sites, plan.SiteOf(&p.bundle.Manifest, info, kind))
+	}
+	if len(p.sites) == 0 {
+		return errors.New("the model observes nothing: there is nothing to predict")
+	}
+	return nil
+}
+
+// describe returns the description of the predictive draws as a run.
+func (p *predictor) describe(m plan.Model) store.Run {
+	return store.Run{
+		Format: store.FormatVersion, Model: m.Name, Program: m.Program, Seed: p.seed, Versions: version.Of(p.engine), Digest: p.program.Digest(),
+		Settings: store.Settings{
+			Chains: p.from.Chains, Draws: p.from.Draws, Thin: p.from.Thin, Precision: string(m.Precision()), Engine: p.engine.Name(),
+		},
+		Schema: store.Schema{Sites: p.sites}, State: store.Running, Created: time.Now().UTC().Format(time.RFC3339),
+	}
+}
+
+// nameColumns adds the names that columns of a matrix have as elements of a plate, by which pictures find them, to the first site: what is predicted
+// need not have that plate.
+func (p *predictor) nameColumns(data []model.Column) {
+	site := &p.sites[0]
+	for _, c := range data {
+		if names, ok := p.bundle.Manifest.Coords[c.Name]; ok && len(c.Shape) == 2 && !slices.Contains(site.Dims, c.Name) {
+			site.Coords = maps.Clone(site.Coords)
+			if site.Coords == nil {
+				site.Coords = map[string][]string{}
+			}
+			site.Coords[c.Name] = names
+		}
+	}
+}
+
+// run makes the draws, chains on all cores, each of which appends to what to returns.
+func (p *predictor) run(ctx context.Context, to func() chain.Sink) error {
+	return chain.Parallel(p.from.Chains, func(_, i int) error {
+		t, err := p.newThread()
+		if err != nil {
+			return err
+		}
+		return errors.Join(t.chain(ctx, i, to()), t.close())
+	})
+}
+
+// predictBatch is the number of draws handed over at a time.
+const predictBatch = 256
+
+// predictThread makes the draws of a chain.
+type predictThread struct {
+	p           *predictor
+	draw        *chain.Evaluator
+	unconstrain *chain.Evaluator // nil for the prior
+	values      [][]float64      // of the latent sites
+	bytes       [][]byte         // the same, as the program takes them
+	batch       chain.Batch
+}
+
+func (p *predictor) newThread() (*predictThread, error) {
+	t := &predictThread{p: p}
+	var err error
+	if t.draw, err = chain.NewEvaluator(p.engine, p.program); err != nil {
+		return nil, err
+	}
+	put := func(e *chain.Evaluator, first int) {
+		for i, c := range p.columns {
+			err = errors.Join(err, e.Put(first+i, c.Bytes))
+		}
+	}
+	put(t.draw, len(p.program.In)-len(p.columns))
+	if p.posterior != nil && p.bundle.Unconstrain == nil {
+		t.room(p.program.In)
+	} else if p.posterior != nil {
+		var compileErr error
+		if t.unconstrain, compileErr = chain.NewEvaluator(p.engine, p.bundle.Unconstrain); compileErr != nil {
+			return nil, errors.Join(compileErr, t.close())
+		}
+		put(t.unconstrain, len(p.posterior))
+		t.room(p.bundle.Unconstrain.In)
+	}
+	for i := range p.sites {
+		t.batch.Values = append(t.batch.Values, make([]byte, 0, predictBatch*p.sites[i].Size()*p.sites[i].DType.Size()))
+	}
+	if err != nil {
+		return nil, errors.Join(err, t.close())
+	}
+	return t, nil
+}
+
+// room makes room for a draw of each latent site, as the first parameters of a program take them.
+func (t *predictThread) room(in []tensor.Param) {
+	for i := range t.p.posterior {
+		t.values = append(t.values, make([]float64, tensor.NumElements(in[i].Shape)))
+		t.bytes = append(t.bytes, make([]byte, engine.SizeOf(in[i])))
+	}
+}
+
+func (t *predictThread) close() error {
+	err := t.draw.Close()
+	if t.unconstrain != nil {
+		err = errors.Join(err, t.unconstrain.Close())
+	}
+	return err
+}
+
+// chain makes the draws of chain c.
+func (t *predictThread) chain(ctx context.Context, c int, to chain.Sink) error {
+	b := &t.batch
+	b.Chain = c
+	for d := range t.p.from.Draws {
+		if err := ctx.Err(); err != nil {
+			return context.Cause(ctx)
+		}
+		if err := t.one(c, d); err != nil {
+			return err
+		}
+		for i := range b.Values {
+			b.Values[i] = append(b.Values[i], t.draw.Raw(i)...)
+		}
+		if b.Len++; b.Len < predictBatch && d < t.p.from.Draws-1 {
+			continue
+		}
+		chain.Advance(ctx, float64(b.Len)/float64(t.p.from.Draws*t.p.from.Chains))
+		if err := to.Append(b); err != nil {
+			return err
+		}
+		b.First, b.Len = b.First+int64(b.Len), 0
+		for i := range b.Values {
+			b.Values[i] = b.Values[i][:0]
+		}
+	}
+	return nil
+}
+
+// one makes draw d of chain c.
+func (t *predictThread) one(c, d int) error {
+	key := 0 // parameter of the key's seed
+	if t.p.posterior != nil {
+		if err := t.position(c, d); err != nil {
+			return err
+		}
+		if key = 1; t.unconstrain == nil {
+			key = len(t.p.posterior)
+		}
+	}
+	var words [16]byte
+	binary.LittleEndian.PutUint64(words[:], t.p.seed)
+	binary.LittleEndian.PutUint32(words[8:], uint32(c))
+	binary.LittleEndian.PutUint32(words[12:], uint32(t.p.first+d*t.p.step))
+	err := errors.Join(t.draw.Put(key, words[:8]), t.draw.Put(key+1, words[8:12]), t.draw.Put(key+2, words[12:]))
+	if err == nil {
+		err = t.draw.Run()
+	}
+	if err == nil {
+		err = t.p.inspect(t.draw)
+	}
+	return err
+}
+
+// position puts the posterior's draw into the program: on unconstrained space, or as it is for other rows.
+func (t *predictThread) position(c, d int) error {
+	to, in := t.unconstrain, t.p.program.In
+	if to == nil {
+		to = t.draw
+	} else {
+		in = t.p.bundle.Unconstrain.In
+	}
+	for i, a := range t.p.posterior {
+		if err := a.Draw(t.values[i], c, d); err != nil {
+			return err
+		}
+		size := in[i].DType.Size()
+		for k, x := range t.values[i] {
+			bits := tensor.EncodeFloat(in[i].DType, x)
+			if size == 4 {
+				binary.LittleEndian.PutUint32(t.bytes[i][4*k:], uint32(bits))
+			} else {
+				binary.LittleEndian.PutUint64(t.bytes[i][8*k:], bits)
+			}
+		}
+		if err := to.Put(i, t.bytes[i]); err != nil {
+			return err
+		}
+	}
+	if t.unconstrain == nil {
+		return nil
+	}
+	if err := t.unconstrain.Run(); err != nil {
+		return err
+	}
+	return t.draw.Put(0, t.unconstrain.Raw(0))
+}
