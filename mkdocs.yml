@@ -11,6 +11,7 @@ theme:
   palette:
     - {media: "(prefers-color-scheme: light)", scheme: default, primary: brown, accent: deep orange}
     - {media: "(prefers-color-scheme: dark)", scheme: slate, primary: brown, accent: deep orange}
+extra_css: [site.css]
 
 plugins:
   # No stemmer: queries match by prefix, so "distributed" would miss its own stem.

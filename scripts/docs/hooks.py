@@ -46,4 +46,5 @@ def on_page_markdown(markdown: str, page: Any, config: Any, **_: Any) -> str:
             log.warning("%s links to %s, which does not exist", page.file.src_uri, match["path"])
         return match["text"]
 
-    return CODE_OR_LINK.sub(unlink, markdown)
+    # MkDocs takes a page's title only from its first element, which in a generated page is a comment.
+    return CODE_OR_LINK.sub(unlink, re.sub(r"\A<!--.*-->\s*", "", markdown))
