@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"regexp"
@@ -39,5 +40,21 @@ func TestRecord(t *testing.T) {
 func TestCPUModel(t *testing.T) {
 	if got := cpuModel("model\t\t: 1\nmodel name\t: AMD EPYC 7763\nstepping\t: 1\n"); got != "AMD EPYC 7763" {
 		t.Errorf("got %q", got)
+	}
+}
+
+// TestStanPrograms: the one benchmark in Python prints the markers and the columns that the manual has.
+func TestStanPrograms(t *testing.T) {
+	script, err := os.ReadFile("../../peers/stan_programs.py")
+	if err != nil {
+		t.Fatal(err)
+	}
+	header := regexp.MustCompile(`manual = \["(.*?)"`).FindSubmatch(script)
+	markers := regexp.MustCompile(`"(<!-- table.*?)", \*manual, "(.*?)"`).FindSubmatch(script)
+	if header == nil || markers == nil {
+		t.Fatal("the script prints no marked table")
+	}
+	if err := benchtable.Check("../../../docs", fmt.Sprintf("%s\n%s\n%s\n", markers[1], header[1], markers[2])); err != nil {
+		t.Error(err)
 	}
 }
