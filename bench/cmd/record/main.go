@@ -42,12 +42,24 @@ func record(docs string, command []string, out io.Writer) error {
 	}
 	cpuinfo, _ := os.ReadFile("/proc/cpuinfo") // only Linux has it
 	caption := fmt.Sprintf("Command: `%s`. Hardware: %d cores of %s, %s/%s.",
-		strings.Join(command, " "), runtime.NumCPU(), cpuModel(string(cpuinfo)), runtime.GOOS, runtime.GOARCH)
+		commandLine(command), runtime.NumCPU(), cpuModel(string(cpuinfo)), runtime.GOOS, runtime.GOARCH)
 	names, err := benchtable.Record(docs, output.String(), caption)
 	if err == nil {
 		_, err = fmt.Fprintf(out, "\nRecorded in %s: %s\n", docs, strings.Join(names, ", "))
 	}
 	return err
+}
+
+// commandLine returns a command as one would type it into a shell.
+func commandLine(command []string) string {
+	plain := regexp.MustCompile(`^[\w./,:=-]+$`)
+	words := make([]string, len(command))
+	for i, word := range command {
+		if words[i] = word; !plain.MatchString(word) {
+			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		}
+	}
+	return strings.Join(words, " ")
 }
 
 // cpuModel returns the CPU's name from the text of /proc/cpuinfo.

@@ -37,6 +37,12 @@ func TestRecord(t *testing.T) {
 	}
 }
 
+func TestCommandLine(t *testing.T) {
+	if got, want := commandLine([]string{"./a", "-models", "^(b|c)$", "it's", ""}), `./a -models '^(b|c)$' 'it'\''s' ''`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestCPUModel(t *testing.T) {
 	if got := cpuModel("model\t\t: 1\nmodel name\t: AMD EPYC 7763\nstepping\t: 1\n"); got != "AMD EPYC 7763" {
 		t.Errorf("got %q", got)
