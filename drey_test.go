@@ -120,7 +120,7 @@ func TestSummary(t *testing.T) {
 	if s.Parameter("nu") != nil {
 		t.Error("there is a parameter nu")
 	}
-	if len(s.Advice) == 0 || !strings.Contains(strings.Join(s.Advice, "\n"), "50 draws a chain") {
+	if len(s.Advice) == 0 || !strings.Contains(strings.Join(s.Advice, "\n"), "50 draws per chain") {
 		t.Errorf("50 draws a chain are few: %q", s.Advice)
 	}
 }

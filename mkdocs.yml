@@ -36,6 +36,7 @@ validation:
   anchors: warn
 
 not_in_nav: /adr/
+exclude_docs: "*.go"
 
 nav:
   - Home: index.md

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey"
+	"github.com/drey-sampler/drey/docs"
 	"github.com/drey-sampler/drey/examples/annotation"
 	"github.com/drey-sampler/drey/examples/ar2"
 	"github.com/drey-sampler/drey/examples/baseball"
@@ -88,6 +89,7 @@ func program() *cli.Program {
 		),
 	))
 	p.Languages, p.Source = languages.All(), drey.Source()
+	p.Diagnostics = docs.Diagnostics
 	return p
 }
 

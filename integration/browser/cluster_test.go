@@ -102,11 +102,11 @@ func TestCluster(t *testing.T) {
 	p.click("nav a", "Workers")
 	p.until(noticed-time.Since(died), fmt.Sprintf(`[...document.querySelectorAll('tr')].some((r) => r.innerText.includes(%q) && r.querySelector('.badge.silent'))`, name))
 	p.click(".odd summary", name)
-	p.sees("Nothing is heard of it")
+	p.sees("No heartbeat")
 	p.quiet(hostOf(t, here))
 
 	viewer := b.open(t, c.must("page", "--link", "--viewer"), 390, true)
-	viewer.sees("You may look, not change")
+	viewer.sees("Read-only")
 	viewer.click("tbody a", "eight-schools-centred")
 	viewer.until(patience, `document.querySelector('.figures dd')`)
 	if viewer.eval(`document.querySelectorAll('.headline button').length`) != 0.0 {

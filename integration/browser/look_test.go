@@ -50,7 +50,7 @@ func TestKeyboard(t *testing.T) {
 	p.enter("theta2")
 	p.until(patience, `document.querySelector('tr.chosen').innerText.includes('theta2')`)
 	p.enter("Chain 1")
-	p.sees("perhaps in a mode of its own")
+	p.sees("possibly in a separate mode")
 }
 
 // TestPictures writes those of a cluster's page, to be looked at and for the manual.

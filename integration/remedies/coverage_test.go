@@ -21,24 +21,15 @@ const pythonCases = "../../python/tests/run/test_advice.py"
 
 // notFollowedHere has the remedies without a case in this package, each by a part of its text, with the reason.
 var notFollowedHere = map[string]string{
-	"--warmup-deadline had a say":    "a fact, no remedy",
-	"check its predictions":          "asks for a judgement of the user's",
-	"compare with a run ten times":   "asks for a judgement of the user's",
-	" (--prior)":                     "names the flag for the remedy before it",
-	"take more rows (--subsample)":   "only for runs of versions that didn't record the subsample",
-	"Try another --init, or another": noTrigger,
-	"arrived too late":               noTrigger,
-	"whose draws are exact":          noTrigger,
-	"ended warmup unlike the others": noTrigger,
-	"leave one of the two terms out": noTrigger,
-	"look further and":               noTrigger,
+	"--warmup-deadline expired":            "a fact, no remedy",
+	"check its predictions":                "asks for a judgement of the user's",
+	"use a larger subsample (--subsample)": "only for runs of versions that didn't record the subsample",
+	"widen the search":                     "tempering and smc cross between the modes of every small model that was tried",
 }
-
-const noTrigger = "no small model is known that triggers it"
 
 var (
 	// remedy finds where a message begins to say what to do: at an imperative, or at a flag.
-	remedy = regexp.MustCompile(`(?i)(^|[:;,.] |\belse )(add|bring|check|compare|declare|draw more|give|have|leave|look|raise|run|sample|set|subtract|take|truncate|try|use|widen|write)\b|--[a-z]`)
+	remedy = regexp.MustCompile(`(?i)(^|[:;,.] |\botherwise )(add|assign|check|compare|constrain|declare|draw more|give|increase|non-centre|omit|raise|remove|reparameterise|rescale|run|sample|set|subtract|truncate|try|use|widen|write)\b|--[a-z]`)
 	verb   = regexp.MustCompile(`%(\[\d\])?[.\d]*[a-z]`)
 )
 

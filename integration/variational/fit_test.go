@@ -153,7 +153,7 @@ func TestMeanField(t *testing.T) {
 	l = lineAround(0.7)
 	s = run(t, fitting(settings.Fit{Importance: 20}), l.model(t))
 	expect(t, s, 0, l.mean[0], l.sd[0])
-	advises(t, s, "importance has corrected")
+	advises(t, s, "resampling has corrected")
 }
 
 // TestOutside: with rows outside of the program there is no second derivative, and differences do.
@@ -172,7 +172,7 @@ func TestSubsampled(t *testing.T) {
 	expect(t, s, 0, l.mean[0], l.sd[0])
 	expect(t, s, 1, l.mean[1], l.sd[1])
 	reaches(t, s.Fit, l.evidence)
-	advises(t, s, "can't be told from subsamples")
+	advises(t, s, "can't be estimated from subsamples")
 }
 
 // TestManyRows: where 5,000 steps read the rows once, a fit that ends by itself has read them often enough to be near the posterior. Its last window reads
@@ -242,7 +242,7 @@ func TestPaths(t *testing.T) {
 }
 
 func TestUnsettled(t *testing.T) {
-	advises(t, run(t, fitting(settings.Fit{GuideStart: "init", Steps: 100, Schedule: "constant", LearningRate: 0.01, Particles: 10}), lineAround(20).model(t)), "still falling after 100 steps")
+	advises(t, run(t, fitting(settings.Fit{GuideStart: "init", Steps: 100, Schedule: "constant", LearningRate: 0.01, Particles: 10}), lineAround(20).model(t)), "still decreasing after 100 steps")
 }
 
 // TestGoingOn: a fit has the same draws when it goes on from its directory, and when chains are in packs.

@@ -112,7 +112,7 @@ func TestStein(t *testing.T) {
 	if want := l.evidence - math.Log(2*math.Pi*math.E*l.sd[0]*l.sd[1]*math.Sqrt(1-l.correlation*l.correlation)); !(math.Abs(want+float64(s.Fit.Loss)) < 2/math.Sqrt(50)) {
 		t.Errorf("the points' log density is %.2f, want %.2f", -s.Fit.Loss, want)
 	}
-	advises(t, s, "repeat 50 points")
+	advises(t, s, "repeat 50 particles")
 }
 
 // TestASVGD: points that begin in one of two modes stay there, unless cycles of annealing let them spread.

@@ -44,6 +44,8 @@ type Program struct {
 	Config    plan.Config     // defaults of the flags
 	Precision model.Precision // likewise
 	Source    fs.FS           // drey's own source, with which Go models are built; may be nil
+	// Diagnostics returns sections of the guide to warnings, for drey help diagnostics. A user's program has none.
+	Diagnostics func(sections ...string) (string, error)
 
 	about formulaFlags
 	user  *store.Program // the user's program whose model this is, where that runs beside drey; nil: none

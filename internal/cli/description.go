@@ -17,7 +17,7 @@ func (c *command) help(root *cobra.Command) *cobra.Command {
 	asJSON := false
 	out := &cobra.Command{
 		Use: "help [COMMAND]", Hidden: true, RunE: func(_ *cobra.Command, args []string) error {
-			if text, ok, err := helpTopic(root, args); ok && !asJSON {
+			if text, ok, err := c.helpTopic(root, args); ok && !asJSON {
 				if err == nil {
 					_, err = io.WriteString(c.Out, text)
 				}

@@ -28,7 +28,7 @@ var tuningFlags = []string{"target-accept", "metric", "adapt", "step-size"}
 const programDefault = "drey_program_default"
 
 // helpTopic returns the text of a help topic that is not a command; ok is false if args name none.
-func helpTopic(root *cobra.Command, args []string) (text string, ok bool, err error) {
+func (c *command) helpTopic(root *cobra.Command, args []string) (text string, ok bool, err error) {
 	var b strings.Builder
 	switch {
 	case slices.Equal(args, []string{"all"}):
@@ -40,6 +40,11 @@ func helpTopic(root *cobra.Command, args []string) (text string, ok bool, err er
 		listKernels(&b, root.Name())
 	case len(args) == 2 && args[0] == "kernel":
 		err = describeKernel(&b, args[1])
+	case len(args) > 0 && args[0] == "diagnostics" && c.Diagnostics != nil:
+		if text, err = c.Diagnostics(args[1:]...); err != nil {
+			err = usage("help diagnostics: %v", err)
+		}
+		return text, true, err
 	default:
 		return "", false, nil
 	}

@@ -19,10 +19,10 @@ func TestLoo(t *testing.T) {
 		want   []string
 	}{
 		{"loo " + runs + "counts", cli.ExitDone, []string{"30 observations of hires, 120 draws", "\nelpd_loo    -249.87  29.82\n", "\nhires[13]      0.73    -15.37        57\n"}},
-		{"loo " + runs + "effects", cli.ExitDone, []string{"… and 13 more, which --json has"}},
+		{"loo " + runs + "effects", cli.ExitDone, []string{"… and 13 more, listed by --json"}},
 		{"loo " + runs + "counts --json", cli.ExitDone, []string{`"site":"hires","n_data_points":30,"n_samples":120,"elpd_loo":-249.87`, `{"name":"hires[0]","elpd_loo":-10.19`}},
 		{"compare " + runs + "counts " + runs + "effects/ " + runs + "dispersed", cli.ExitDone, []string{
-			"\neffects      -95.90  16.19       0.00   0.00    1.00   2.86     23\n", "effects predicts best:", "8.4 times its error, dse."}},
+			"\neffects      -95.90  16.19       0.00   0.00    1.00   2.86     23\n", "effects predicts best:", "8.4 times its standard error, dse."}},
 		{"compare " + runs + "counts " + runs + "effects --json", cli.ExitDone, []string{`{"models":[{"run":"` + runs + `effects","rank":0,`, `"weight":1,`}},
 		{"compare " + runs + "counts " + runs + "effects --site hires,y", cli.ExitDone, []string{"effects predicts best:"}},
 		{"compare " + runs + "counts " + runs + "effects --site hires", cli.ExitUsage, []string{`does not observe "hires": it has y`}},

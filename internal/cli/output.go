@@ -160,7 +160,8 @@ func (c *command) report(d results.Draws, dir string, how reporting) error {
 	}
 	c.summed = strings.Join(append([]string{summary.About(s) + ", in " + cmp.Or(how.run, dir)}, summary.Notes(s)...), "\n")
 	if how.json {
-		s.HPDI, s.Advice = how.hpdi, summary.Notes(s)
+		s.HPDI = how.hpdi
+		summary.Annotate(s)
 		text, err := json.Marshal(s)
 		if err == nil {
 			_, err = fmt.Fprintf(c.Out, "%s\n", text)
@@ -192,7 +193,7 @@ func (c *command) report(d results.Draws, dir string, how reporting) error {
 	if how.to == "" {
 		return summary.Table(c.Out, s, how.view)
 	}
-	for _, sentence := range summary.Notes(s) {
+	for _, sentence := range summary.NotesWithHelp(s) {
 		c.note(sentence)
 	}
 	return export.WriteFile(how.to, func(w io.Writer) error { return summary.WriteFile(w, how.fileFormat(), s, how.view) })

@@ -44,7 +44,7 @@ func fail(w http.ResponseWriter, err error) {
 func answer(w http.ResponseWriter, status int, v any) {
 	text, err := json.Marshal(v)
 	if err != nil {
-		status, text = http.StatusInternalServerError, []byte(`{"error":"the answer can't be written"}`)
+		status, text = http.StatusInternalServerError, []byte(`{"error":"the response can't be encoded"}`)
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
@@ -123,7 +123,7 @@ func (s *Server) overview(w http.ResponseWriter, r *http.Request) error {
 func runOf(r *http.Request) (transport.RunID, error) {
 	id := r.PathValue("run")
 	if !transport.IsToken(id) {
-		return "", transport.Errorf(transport.Invalid, "page", "%q is no run", id)
+		return "", transport.Errorf(transport.Invalid, "page", "%q is not a run ID", id)
 	}
 	return transport.RunID(id), nil
 }
@@ -142,7 +142,7 @@ func (s *Server) run(w http.ResponseWriter, r *http.Request) error {
 
 func (s *Server) order(w http.ResponseWriter, r *http.Request) error {
 	if !visitor(r).Change {
-		return transport.Errorf(transport.Refused, "page", "your link lets you look at runs, not change them")
+		return transport.Errorf(transport.Refused, "page", "your link is read-only")
 	}
 	id, err := runOf(r)
 	var o Order
@@ -156,7 +156,7 @@ func (s *Server) order(w http.ResponseWriter, r *http.Request) error {
 	if err := s.cfg.Source.Order(r.Context(), id, o); err != nil {
 		return err
 	}
-	s.cfg.Log.Info("asked for on the page", "run", string(id), "order", o.Do, "by", o.By)
+	s.cfg.Log.Info("requested on the dashboard", "run", string(id), "order", o.Do, "by", o.By)
 	answer(w, http.StatusOK, struct{}{})
 	return nil
 }

@@ -319,7 +319,7 @@ func (c *Cluster) Order(ctx context.Context, run transport.RunID, o Order) error
 	defer c.run(run).status.stale()
 	switch o.Do {
 	case Stop:
-		return c.client.Stop(ctx, run, "stopped by "+cmp.Or(o.By, "a user")+", on the page", o.Wait)
+		return c.client.Stop(ctx, run, "stopped by "+cmp.Or(o.By, "a user")+", on the dashboard", o.Wait)
 	case Resume:
 		return c.client.Resume(ctx, run, 0)
 	case Extend:
@@ -327,5 +327,5 @@ func (c *Cluster) Order(ctx context.Context, run transport.RunID, o Order) error
 	case Remove:
 		return c.client.Remove(ctx, run, false)
 	}
-	return transport.Errorf(transport.Invalid, "page", "there is no order %q: want %s, %s, %s or %s", o.Do, Stop, Resume, Extend, Remove)
+	return transport.Errorf(transport.Invalid, "page", "unknown action %q: want %s, %s, %s or %s", o.Do, Stop, Resume, Extend, Remove)
 }

@@ -73,7 +73,7 @@ const (
 )
 
 // errShut is what somebody hears whose key opens nothing.
-var errShut = errors.New("this link was used already, or is too old: ask for another one (drey page)")
+var errShut = errors.New("this link has expired or was already used: ask for a new one (drey page)")
 
 // issue makes a ticket, and returns its key.
 func (d *Doors) issue(ctx context.Context, what string, who Visitor, life time.Duration) (key string, err error) {

@@ -324,7 +324,7 @@ func (f *Folder) Order(ctx context.Context, id transport.RunID, o Order) error {
 		return err
 	}
 	if s, _, _ := k.own.last(); s == nil || s.State.Ended() || o.Do != Stop {
-		return transport.Errorf(transport.Invalid, "page", "this page can stop the run that its own drey makes, no more: for others call drey resume, extend or rm")
+		return transport.Errorf(transport.Invalid, "page", "a local dashboard can only stop the run that started it: use drey resume, extend or rm")
 	}
 	k.own.stop()
 	return nil

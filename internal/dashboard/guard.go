@@ -32,7 +32,7 @@ func (s *Server) allow(listen string) error {
 	}
 	u, err := url.Parse(s.url)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return fmt.Errorf("%q is no address of a page: want https://HOST", s.url)
+		return fmt.Errorf("%q is not a valid dashboard URL: want https://HOST", s.url)
 	}
 	s.url = strings.TrimSuffix(s.url, "/")
 	s.hosts = map[string]bool{"localhost": true, strings.ToLower(host): true, strings.ToLower(hostname()): true, strings.ToLower(u.Hostname()): true}
@@ -50,11 +50,11 @@ func (s *Server) guard(next http.Handler) http.Handler {
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		h.Set("Cache-Control", "no-cache")
 		if !s.meant(r.Host) {
-			fail(w, transport.Errorf(transport.Refused, "page", "this page is not that of %q: use its address, %s, or start drey with --page-url", r.Host, s.url))
+			fail(w, transport.Errorf(transport.Refused, "page", "this dashboard does not serve the host %q: use its address, %s, or start drey with --page-url", r.Host, s.url))
 			return
 		}
 		if err := origins.Check(r); err != nil {
-			fail(w, transport.Errorf(transport.Refused, "page", "another site asks for this: %w", err))
+			fail(w, transport.Errorf(transport.Refused, "page", "cross-origin request refused: %w", err))
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -95,7 +95,7 @@ func (s *Server) inside(next func(http.ResponseWriter, *http.Request) error) htt
 		if s.cfg.Doors != nil {
 			var err error
 			if who, err = s.cfg.Doors.Visitor(r.Context(), key(r)); errors.Is(err, errShut) {
-				answer(w, http.StatusUnauthorized, problem{"this page needs a link: drey page makes one"})
+				answer(w, http.StatusUnauthorized, problem{"this dashboard needs a sign-in link: drey page creates one"})
 				return
 			} else if err != nil {
 				fail(w, err)

@@ -55,11 +55,11 @@ func oddChains(s *transport.RunStatus) []Odd {
 	most := len(fractions) > 0 && median(fractions) < diag.MinEBFMI // then none of them is odd
 	for i := range s.Chains {
 		if c := &s.Chains[i]; c.EBFMI < diag.MinEBFMI && !most {
-			reasons[c.Chain] = append(reasons[c.Chain], fmt.Sprintf("its E-BFMI is %.2f, below %g: the momentum can't reach the energies of the tails", c.EBFMI, diag.MinEBFMI))
+			reasons[c.Chain] = append(reasons[c.Chain], fmt.Sprintf("its E-BFMI is %.2f, below %g: it may explore the tails poorly", c.EBFMI, diag.MinEBFMI))
 		}
 	}
 	for _, chain := range s.Suspects {
-		reasons[chain] = append(reasons[chain], "it ended warmup unlike the others, perhaps in a mode of its own")
+		reasons[chain] = append(reasons[chain], "it ended warmup at an outlying log density, possibly in a separate mode")
 	}
 	out := []Odd{}
 	for chain, why := range reasons {
@@ -103,7 +103,7 @@ func (q *quantity) compare(chains []transport.ChainStatus, reasons map[uint32][]
 		if q.log {
 			others = math.Exp(middle)
 		}
-		reasons[chains[i].Chain] = append(reasons[chains[i].Chain], fmt.Sprintf("its %s: %s, of others %s", q.name, number(x), number(others)))
+		reasons[chains[i].Chain] = append(reasons[chains[i].Chain], fmt.Sprintf("%s: %s, against a median of %s", q.name, number(x), number(others)))
 	}
 }
 
@@ -144,16 +144,16 @@ func oddWorkers(all []Worker) []Odd {
 		w := &all[i]
 		var why []string
 		if w.Silent > silentTime && !w.Draining {
-			text := fmt.Sprintf("nothing is heard of it for %.0f s", w.Silent)
+			text := fmt.Sprintf("no heartbeat for %.0f s", w.Silent)
 			if w.Packs > 0 {
-				text += ": other workers take its packs over once its leases have expired"
+				text += ": its packs are reassigned when its leases expire"
 			}
 			why = append(why, text)
 		} else if w.Packs > 0 && w.Rate > 0 && speed(w) < slow*usual {
-			why = append(why, fmt.Sprintf("it makes %s leapfrog steps a second and core, others %s", number(math.Round(speed(w))), number(math.Round(usual))))
+			why = append(why, fmt.Sprintf("%s leapfrog steps per second per core, against a median of %s", number(math.Round(speed(w))), number(math.Round(usual))))
 		}
 		if w.Lost > 0 {
-			why = append(why, fmt.Sprintf("packs that others took over from it: %d", w.Lost))
+			why = append(why, fmt.Sprintf("packs reassigned to other workers: %d", w.Lost))
 		}
 		if len(why) > 0 {
 			out = append(out, Odd{Worker: w.Name, Why: why})

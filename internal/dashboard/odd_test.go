@@ -67,9 +67,9 @@ func TestOddWorkers(t *testing.T) {
 		t.Errorf("workers that are alike: %v", odd)
 	}
 	for want, change := range map[string]func(*Worker){
-		"nothing is heard of it for 7 s": func(w *Worker) { w.Silent = 7 },
+		"no heartbeat for 7 s": func(w *Worker) { w.Silent = 7 },
 		"100000":                         func(w *Worker) { w.Rate = 2e5 },
-		"others took over from it: 3":    func(w *Worker) { w.Lost = 3 },
+		"reassigned to other workers: 3":    func(w *Worker) { w.Lost = 3 },
 	} {
 		all := fleet()
 		change(&all[2])

@@ -60,7 +60,7 @@ func pictured(r *http.Request, d *store.Reader, l *reel) (p canvas.Picture, err 
 		}
 		return plot.Energy(x[0]), nil
 	default:
-		return p, transport.Errorf(transport.NotFound, "page", "there is no picture %q: want ranks, density, pairs or energy", kind)
+		return p, transport.Errorf(transport.NotFound, "page", "unknown plot %q: want ranks, density, pairs or energy", kind)
 	}
 }
 

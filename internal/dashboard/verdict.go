@@ -57,7 +57,7 @@ func judge(ctx context.Context, dir string, live *History) (*verdict, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &verdict{advice: summary.Notes(s), history: new(History)}
+	out := &verdict{advice: summary.NotesWithHelp(s), history: new(History)}
 	for i := range s.Parameters {
 		if p := &s.Parameters[i]; !p.Fixed {
 			out.parameters = append(out.parameters, transport.ParameterStatus{
@@ -143,5 +143,5 @@ func adviceNow(run *store.Run, x *transport.RunStatus, chains int) []string {
 		s.Parameters = append(s.Parameters, out)
 	}
 	slices.SortStableFunc(s.Parameters, func(a, b results.Parameter) int { return cmp.Compare(a.Site, b.Site) }) // those of a site follow one another
-	return summary.Advice(s)
+	return summary.AdviceWithHelp(s)
 }

@@ -32,7 +32,8 @@ type Bound struct {
 	// Events and References are for the fields of Model.
 	Events, References map[string]string
 
-	Dropped *DroppedRows // for Model.Dropped
+	Dropped    *DroppedRows // for Model.Dropped
+	EmptyCells []string     // for Model.EmptyCells
 }
 
 // DroppedRows says how many rows of the data were left out because they have missing values.
@@ -59,7 +60,7 @@ func (f Function) made(name string, float tensor.DType, data Data) (*Model, erro
 	m.complete, m.likelihood = b.Complete, b.Likelihood
 	m.derive, m.Priors, m.Terms = b.Derive, b.Priors, b.Terms
 	m.Events, m.References = b.Events, b.References
-	m.Dropped = b.Dropped
+	m.Dropped, m.EmptyCells = b.Dropped, b.EmptyCells
 	m.Language, m.NonCentred = b.Language, b.NonCentred
 	if m.Unnormalised = b.Unnormalised; b.Normalised != nil {
 		m.normalised = FunctionOn(b.Fields, b.Normalised).bound(name, float, &m.data).program

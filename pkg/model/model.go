@@ -28,6 +28,8 @@ type Model struct {
 	Events, References map[string]string
 	// Dropped says which rows of its data such a model left out; nil for none.
 	Dropped *DroppedRows
+	// EmptyCells has a note for each term with a factor level, or a combination of levels, that no row has.
+	EmptyCells []string
 	// Unnormalised names priors that the model's text shows not to integrate to 1.
 	Unnormalised UnnormalisedPriors
 

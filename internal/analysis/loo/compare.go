@@ -26,12 +26,12 @@ func (e *Estimate) unlike(other *Estimate) string {
 	if n, m := len(e.Elements), len(other.Elements); n != m {
 		why := ""
 		if min(n, m) == 1 {
-			why = "; a whole vector is one, as gp.Marginal and MultivariateNormal have it"
+			why = "; gp.Marginal and MultivariateNormal count a whole vector as one observation"
 		}
-		return fmt.Sprintf("the observations of the first are %d (%s), of the second %d (%s)%s", n, e.Site.Name, m, other.Site.Name, why)
+		return fmt.Sprintf("the numbers of observations differ: %d (%s) and %d (%s)%s", n, e.Site.Name, m, other.Site.Name, why)
 	}
 	if len(e.Observed)/e.Site.Size() != len(other.Observed)/other.Site.Size() {
-		return fmt.Sprintf("an observation has %d numbers in the first (%s) and %d in the second (%s)",
+		return fmt.Sprintf("an observation has %d elements in the first (%s) and %d in the second (%s)",
 			len(e.Observed)/e.Site.Size(), e.Site.Name, len(other.Observed)/other.Site.Size(), other.Site.Name)
 	}
 	narrow := e.Site.DType == store.F32 || other.Site.DType == store.F32
@@ -40,7 +40,7 @@ func (e *Estimate) unlike(other *Estimate) string {
 		for i := range x {
 			same := x[i] == y[i] || narrow && float32(x[i]) == float32(y[i])
 			if !same && !math.IsNaN(x[i]) && !math.IsNaN(y[i]) {
-				return fmt.Sprintf("they observe other data: %s = %.6g in the first, %s = %.6g in the second (a model of the logarithm has another density than one of the number itself)",
+				return fmt.Sprintf("they observe different data: %s = %.6g in the first, %s = %.6g in the second (the densities of y and log(y) are not comparable)",
 					e.Labels()[k], x[i], other.Labels()[k], y[i])
 			}
 		}

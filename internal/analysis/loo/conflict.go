@@ -152,7 +152,7 @@ func (k *priorChecker) possible() error {
 	case k.total < fewestChecked:
 		return fmt.Errorf("the run has fewer than %d draws", fewestChecked)
 	case k.bundle.Unconstrain == nil || !hasPrior:
-		return errors.New("the model's log density does not tell the prior from the likelihood")
+		return errors.New("the model's log density does not separate the prior from the likelihood")
 	case !hasLikelihood:
 		return errors.New("the model has no likelihood")
 	case len(k.priors) == 0:

@@ -224,7 +224,7 @@ func (e *evaluation) observed(site int) (elements []int, values []float64, err e
 		}
 	}
 	if len(elements) == 0 {
-		return nil, nil, fmt.Errorf("site %q: a mask leaves out all its observations", e.source.Sites()[site])
+		return nil, nil, fmt.Errorf("site %q: all its observations are masked", e.source.Sites()[site])
 	}
 	return elements, out[1].Float64s(), nil
 }

@@ -183,7 +183,7 @@ func TestUnlike(t *testing.T) {
 		other *loo.Estimate
 		want  string
 	}{
-		{of(0.1, 0.7), ""}, {of(0.1), "first are 2 (y), of the second 1 (y); a whole vector is one"}, {of(0.1, 0.8), "y[Linz] = 0.7"}, {estimate(t, "counts"), "30 (hires)"},
+		{of(0.1, 0.7), ""}, {of(0.1), "differ: 2 (y) and 1 (y); gp.Marginal and MultivariateNormal count a whole vector as one"}, {of(0.1, 0.8), "y[Linz] = 0.7"}, {estimate(t, "counts"), "30 (hires)"},
 	} {
 		_, err := loo.Compare([]string{"a", "b"}, []*loo.Estimate{first, c.other})
 		if (err == nil) != (c.want == "") || err != nil && !(strings.Contains(err.Error(), c.want) && strings.Contains(err.Error(), "a and b")) {

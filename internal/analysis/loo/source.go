@@ -55,7 +55,7 @@ func fromModel(m plan.Model, run *store.Run, check bool) (*Source, error) {
 	}
 	f, err := b.LogLikelihood(m.Model)
 	if err != nil {
-		return nil, fmt.Errorf("the model has no log likelihood by observation: %w", err)
+		return nil, fmt.Errorf("the model has no pointwise log likelihood: %w", err)
 	}
 	return &Source{manifest: &b.Manifest, program: f, columns: m.Columns, data: m.AllColumns, masked: m.File.Whole}, nil
 }

@@ -20,6 +20,8 @@ type Halving struct {
 	// Averted counts the transitions that did not diverge, but would have in a single step without halving.
 	Averted int   `json:"averted_divergences"`
 	Neck    *Neck `json:"neck"` // nil where none is found
+	// Spike locates the averted divergences. It is nil unless they cause a warning, cluster somewhere, and Neck is nil.
+	Spike *Spike `json:"spike,omitempty"`
 
 	draws int        // of all chains
 	marks []drawSpot // the transitions that Averted counts
@@ -73,7 +75,7 @@ func (h *Halving) Warns() bool {
 func (h *Halving) Symptom() string {
 	n := h.Neck
 	if n == nil {
-		return fmt.Sprintf("%d transitions would have diverged without step halving", h.Averted)
+		return fmt.Sprintf("%d transitions would have diverged without step halving, %s", h.Averted, h.where())
 	}
 	side := "below"
 	if n.Side == "high" {
@@ -81,6 +83,20 @@ func (h *Halving) Symptom() string {
 	}
 	return fmt.Sprintf("%.0f %% of the transitions with %s %s %.3g needed halved steps (%.1f %% of all did), and no draw is %[3]s %.3[6]g",
 		100*float64(n.Share), n.Label, side, float64(n.From), 100*float64(h.Transitions)/float64(h.draws), float64(n.Limit))
+}
+
+// where locates the averted divergences: in a range of a parameter if they cluster there, and otherwise in the run.
+func (h *Halving) where() string {
+	s := h.Spike
+	if s == nil {
+		return fmt.Sprintf("the first at draw %d of chain %d (they cluster in no parameter)", h.marks[0].draw, h.marks[0].chain)
+	}
+	digits := 3
+	for digits < 15 && fmt.Sprintf("%.*g", digits, float64(s.From)) == fmt.Sprintf("%.*g", digits, float64(s.To)) {
+		digits++
+	}
+	return fmt.Sprintf("%d of them starting or ending with %s between %.*g and %.*g (%.1f %% of the draws)",
+		s.Transitions, s.Label, digits, float64(s.From), digits, float64(s.To), 100*float64(s.Mass))
 }
 
 // Marked returns the draws of a chain whose transitions are the reason for the warning, ascending; none without one.
@@ -131,12 +147,15 @@ func HalvingOf(d Draws) (*Halving, error) {
 		h.draws += len(chain)
 	}
 	h.Averted, search.size = len(h.marks), max(fewestInTail, h.draws/tailPart)
-	if h.draws < 10*search.size || float64(h.Transitions) < leastShare*float64(search.size) {
-		return h, nil // there are no tails, or no tail can reach leastShare: the parameters need not be read
-	}
-	search.meanDensity, search.rate = search.meanDensity/float64(h.draws), float64(h.Transitions)/float64(h.draws)
 	var err error
-	h.Neck, err = search.run(d, h.draws)
+	// With too few draws there are no tails, and with too few halved transitions no tail can reach leastShare.
+	if h.draws >= 10*search.size && float64(h.Transitions) >= leastShare*float64(search.size) {
+		search.meanDensity, search.rate = search.meanDensity/float64(h.draws), float64(h.Transitions)/float64(h.draws)
+		h.Neck, err = search.run(d)
+	}
+	if err == nil && h.Neck == nil && h.Warns() {
+		h.Spike, err = h.findSpike(d)
+	}
 	return h, err
 }
 
@@ -149,7 +168,24 @@ type neckSearch struct {
 }
 
 // run returns the tail with the highest score among those that are necks, or nil.
-func (s neckSearch) run(d Draws, draws int) (best *Neck, err error) {
+func (s neckSearch) run(d Draws) (best *Neck, err error) {
+	for _, site := range d.Run().Schema.Sites {
+		if site.Kind == store.Latent {
+			s.tails += 2 * site.Size()
+		}
+	}
+	err = eachLatent(d, func(name, label string, draws [][]float64) {
+		for _, sign := range []float64{1, -1} {
+			if n := s.tail(draws, sign); n != nil && (best == nil || n.score > best.score) {
+				best, n.Parameter, n.Label = n, name, label
+			}
+		}
+	})
+	return best, err
+}
+
+// eachLatent calls visit with the draws, by chain, of every element of the latent sites.
+func eachLatent(d Draws, visit func(name, label string, draws [][]float64)) error {
 	var elements []store.Element
 	var names, labels []string
 	for _, site := range d.Run().Schema.Sites {
@@ -160,22 +196,18 @@ func (s neckSearch) run(d Draws, draws int) (best *Neck, err error) {
 			}
 		}
 	}
-	s.tails = 2 * len(elements)
-	together := max(1, heldBytes/(8*draws))
-	for first := 0; first < len(elements); first += together {
-		some, err := d.Elements(context.Background(), store.Sampling, len(s.halved[0]), elements[first:min(first+together, len(elements))])
+	draws := d.Len(store.Sampling)
+	batch := max(1, heldBytes/(8*draws*d.Run().Settings.Chains))
+	for first := 0; first < len(elements); first += batch {
+		some, err := d.Elements(context.Background(), store.Sampling, draws, elements[first:min(first+batch, len(elements))])
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for i, x := range some {
-			for _, sign := range []float64{1, -1} {
-				if n := s.tail(x, sign); n != nil && (best == nil || n.score > best.score) {
-					best, n.Parameter, n.Label = n, names[first+i], labels[first+i]
-				}
-			}
+			visit(names[first+i], labels[first+i], x)
 		}
 	}
-	return best, nil
+	return nil
 }
 
 // tail returns the lower (sign 1) or upper (sign -1) tail of a parameter if it is a neck, or nil.
@@ -214,11 +246,7 @@ func (s neckSearch) tail(draws [][]float64, sign float64) *Neck {
 // unlikely reports whether a tail has more halved transitions than any of the tails would by accident: the Chernoff
 // bound of the binomial distribution, with Bonferroni's correction.
 func (s neckSearch) unlikely(share float64) bool {
-	divergence := share * math.Log(share/s.rate)
-	if share < 1 {
-		divergence += (1 - share) * math.Log((1-share)/(1-s.rate))
-	}
-	return share > s.rate && float64(2*s.size)*divergence >= math.Log(float64(s.tails)/neckChance)
+	return share > s.rate && float64(2*s.size)*bernoulliKL(share, s.rate) >= math.Log(float64(s.tails)/neckChance)
 }
 
 // smallest returns where the n smallest values of sign·draws are, ascending, without NaN. It takes linear time for

@@ -11,5 +11,5 @@ func (s *Summary) PriorCheck() *store.PriorCheck {
 	if check := s.Run.CurrentPriorCheck(s.Draws); check != nil {
 		return check
 	}
-	return store.UncheckedPriors(s.Draws, "the run records no check of these draws")
+	return store.UncheckedPriors(s.Draws, "no check is stored for these draws")
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -38,10 +39,14 @@ type Summary struct {
 	Superchains int         // of a run of many short chains, whose R-hat is the nested one; else 0
 	Parameters  []Parameter // without those of a reparametrisation's auxiliary sites, unless Settings.Save names them
 	Notice      string      // says, if chains have unequal numbers of draws, that the common prefix is used
-	Cause       string      // what in the model or the data is behind a run that has gone badly, with what to do, where that is known
 	Alone       bool        // the draws are not kept
 	HPDI        bool        // whether MarshalJSON writes the intervals of highest density
 	Advice      []string    // for MarshalJSON: what people are told beside the parameters, a sentence each
+
+	// Cause is the problem in the model or the data that explains bad diagnostics. It is zero if none is known.
+	Cause message.Warning
+	// Warnings are for MarshalJSON: the entries of Advice that are warnings, with their kinds.
+	Warnings []message.Warning
 
 	rejoined   []int       // chains that warmup suspected, and whose draws are like the others'
 	acceptance [][]float64 // of each draw, for kernels that reject whole trajectories; else nil
@@ -355,12 +360,15 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 	if s.Superchains > 0 {
 		superchains = s.Superchains
 	}
-	var priorCheck, dropped any
+	var priorCheck, dropped, emptyCells any
 	if c := s.PriorCheck(); c != nil {
 		priorCheck = c
 	}
 	if run.Schema.SampleStats && run.DroppedRows != nil {
 		dropped = run.DroppedRows
+	}
+	if run.Schema.SampleStats && len(run.EmptyCells) > 0 {
+		emptyCells = run.EmptyCells
 	}
 	ebfmi := make([]store.Float, len(s.EBFMI))
 	for i, x := range s.EBFMI {
@@ -376,9 +384,9 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 		{"leapfrogs", s.Leapfrogs}, {"warmup_leapfrogs", run.Counts.WarmupLeapfrogs}, {"seconds", run.Seconds}, {"ess_per_second", store.Float(s.ESSRate())}, {"bfmi", ebfmi}, {"ebfmi", ebfmi},
 		{"warmup_transitions", s.Transitions()}, {"suspect_chains", append([]int{}, s.Suspects()...)}, {"divergence_places", s.places()},
 		{"timing_dependent", run.TimingDependent}, {"late_decisions", append([]store.LateDecision{}, s.Late()...)},
-		{"advice", append([]string{}, s.Advice...)},
+		{"advice", append([]string{}, s.Advice...)}, {"warnings", append([]message.Warning{}, s.Warnings...)},
 		{"events", unlessEmpty(run.Events)}, {"reference_levels", unlessEmpty(run.ReferenceLevels)},
-		{"prior_data_conflict", priorCheck}, {"dropped_rows", dropped},
+		{"prior_data_conflict", priorCheck}, {"dropped_rows", dropped}, {"empty_cells", emptyCells},
 		{"surrogate", corrected}, {"subsampled", subsampled}, {"fit", fit},
 		{"tempering", tempered}, {"superchains", superchains}, {"halving", halving},
 	} {

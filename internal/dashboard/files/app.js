@@ -47,9 +47,9 @@ function outside(why) {
   if (view.close) view.close();
   view = {};
   main.replaceChildren(h('section.card.outside', {},
-    h('h1', {}, 'This page needs a link'), h('p', {}, why[0].toUpperCase() + why.slice(1) + '.'),
-    h('p', {}, 'Who has credentials of the cluster makes one:'), h('pre', {}, 'drey page'),
-    h('p', {}, 'For a colleague who may look at runs, and not change them:'), h('pre', {}, 'drey page --link --viewer')));
+    h('h1', {}, 'Sign-in link required'), h('p', {}, why[0].toUpperCase() + why.slice(1) + '.'),
+    h('p', {}, 'Anyone with credentials for the cluster can create one:'), h('pre', {}, 'drey page'),
+    h('p', {}, 'For read-only access:'), h('pre', {}, 'drey page --link --viewer')));
 }
 
 async function share() {
@@ -57,16 +57,16 @@ async function share() {
   try {
     link = (await api('link', { body: {} })).link;
   } catch (e) {
-    await ask('There is no link', [/** @type {Error} */ (e).message], [{ value: '', text: 'Close' }]);
+    await ask('The link could not be created', [/** @type {Error} */ (e).message], [{ value: '', text: 'Close' }]);
     return;
   }
   const field = h('input', { readonly: true, value: link, 'aria-label': 'Link' });
   field.addEventListener('focus', () => field.select());
   const copy = h('button', { type: 'button', onclick: async () => {
     field.select();
-    await navigator.clipboard.writeText(link).then(() => say(copy, 'Copied'), () => say(copy, 'Copy it by hand'));
+    await navigator.clipboard.writeText(link).then(() => say(copy, 'Copied'), () => say(copy, 'Copy it manually'));
   } }, 'Copy');
-  await ask('A link to look at runs', ['It opens this page for one person, who can look and change nothing. It is good for once, within 15 minutes.', h('div.field', {}, field, copy)], [{ value: '', text: 'Close' }]);
+  await ask('Read-only link', ['It gives one person read-only access to this dashboard. It works once, within 15 minutes.', h('div.field', {}, field, copy)], [{ value: '', text: 'Close' }]);
 }
 
 async function begin() {
@@ -87,14 +87,14 @@ async function begin() {
         updates();
         outside(e.message);
       } else if (!signal.aborted) {
-        trouble(`${/** @type {Error} */ (e).message}. The page shows what it last knew, and goes on by itself.`);
+        trouble(`${/** @type {Error} */ (e).message}. Showing the last known state; reconnecting automatically.`);
       }
       return;
     }
-    trouble(last.age > 6 ? `No coordinator leads the cluster just now. This is how it was ${duration(last.age)} ago.` : '');
+    trouble(last.age > 6 ? `The cluster has no leader at the moment. Showing its state from ${duration(last.age)} ago.` : '');
     say($('place'), last.place);
     $('to-workers').hidden = last.here;
-    say($('role'), last.you.change ? last.you.name : 'You may look, not change');
+    say($('role'), last.you.change ? last.you.name : 'Read-only');
     $('share').hidden = !last.doors || !last.you.change;
     const going = last.runs.filter((/** @type {any} */ r) => !r.ended).length;
     document.title = going ? `${count(going, 'run')} · drey` : 'drey';

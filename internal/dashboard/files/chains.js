@@ -15,7 +15,7 @@ const LEFT = 8;
 /** @param {(chain: number) => void} pick is called with a chain whose draws are wanted */
 export function chains(pick) {
   const canvas = h('canvas', { role: 'img', 'aria-label': 'A dot for each chain' });
-  const odd = h('ul.odd', { 'aria-label': 'Chains unlike the others' });
+  const odd = h('ul.odd', { 'aria-label': 'Outlying chains' });
   const about = h('p.about', { 'aria-live': 'polite' });
   const some = h('p.about');
   const element = h('div.chains', {}, odd, canvas, about, some);
@@ -142,10 +142,10 @@ export function chains(pick) {
       list(odd, r.odd.slice(0, most), (o) => String(o.chain), (o) => h('li', {}, h('button', { type: 'button', onclick: () => tell(o.chain) }, 'Chain ' + o.chain)), (e, o) => set(e.firstElementChild, { title: sentence(o.why) }));
       odd.hidden = r.odd.length === 0;
       canvas.hidden = !r.chains.chain;
-      if (!r.chains.chain) say(about, r.ended ? 'No chain has draws.' : 'Chains are here once they have draws.');
-      else if (chosen === null) say(about, r.odd.length ? 'These chains are unlike the others. Choose one to see why.' : 'Chains look alike. Choose a dot to see more of its chain.');
+      if (!r.chains.chain) say(about, r.ended ? 'No chain has draws.' : 'Chains appear once they have draws.');
+      else if (chosen === null) say(about, r.odd.length ? 'These chains are outliers. Select one to see why.' : 'No outlying chains. Select a dot for details.');
       const n = r.chains.chain ? r.chains.chain.length : 0;
-      say(some, n && n < r.of ? `Here are ${whole(n)} of ${whole(r.of)} chains.` : '');
+      say(some, n && n < r.of ? `Showing ${whole(n)} of ${whole(r.of)} chains.` : '');
       draw();
     },
     close: () => sizes.disconnect(),

@@ -165,6 +165,6 @@ export function chart(o) {
  */
 export function picture(into, text) {
   const parsed = new DOMParser().parseFromString(text, 'image/svg+xml').documentElement;
-  if (parsed.nodeName !== 'svg') throw new Error('the picture can\'t be read');
+  if (parsed.nodeName !== 'svg') throw new Error('the plot can\'t be read');
   into.replaceChildren(document.importNode(parsed, true));
 }

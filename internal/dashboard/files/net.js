@@ -31,11 +31,11 @@ export async function api(path, { body, text, signal } = {}) {
     });
   } catch (e) {
     if (signal && signal.aborted) throw e;
-    throw new Problem(0, 'drey does not answer');
+    throw new Problem(0, 'drey is not responding');
   }
   if (reply.ok) return text ? reply.text() : reply.json();
   const why = await reply.json().catch(() => ({}));
-  throw new Problem(reply.status, why.error || 'drey answers ' + reply.status);
+  throw new Problem(reply.status, why.error || 'HTTP status ' + reply.status);
 }
 
 /** Enters by the link that the page was opened with, if there is one. A link is good for once, and stays in no history. */

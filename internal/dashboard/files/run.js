@@ -32,7 +32,7 @@ export function run(main, id, trouble) {
 
   const title = h('h1', {}, id);
   const badge = h('span.badge');
-  const bar = h('span.bar.wide', { role: 'progressbar', 'aria-label': 'Done' }, h('span'));
+  const bar = h('span.bar.wide', { role: 'progressbar', 'aria-label': 'Progress' }, h('span'));
   const far = h('p.far');
   const buttons = h('div.buttons');
   const figures = h('dl.figures');
@@ -44,14 +44,14 @@ export function run(main, id, trouble) {
   const search = h('input', { type: 'search', placeholder: 'Find a parameter', 'aria-label': 'Find a parameter', list: 'parameters', autocomplete: 'off' });
   const options = h('datalist', { id: 'parameters' });
   const more = h('p.about');
-  const trace = chart({ label: 'Draws in their order, a line for each chain', height: 230, format: number, x: amount });
+  const trace = chart({ label: 'Trace plot, one line per chain', height: 230, format: number, x: amount });
   const traceTitle = h('h2', {}, 'Draws');
   const traceNote = h('p.about');
   const ranks = h('div.picture');
   const pairs = h('div.picture');
   const energy = h('div.picture');
   const density = h('div.picture');
-  const other = h('select', { 'aria-label': 'Beside' });
+  const other = h('select', { 'aria-label': 'Against' });
   const dots = chains((chain) => {
     traced = [chain, ...traced.filter((c) => c !== chain)].slice(0, 4);
     draws.now();
@@ -61,8 +61,8 @@ export function run(main, id, trouble) {
   const log = h('ol.log');
 
   const chainsCard = card('Chains', 'half', dots.element);
-  const makers = card('Workers', 'half', h('div.scroll', {}, h('table.nodes', {}, h('thead', {}, h('tr', {}, ...['Worker', 'Packs', 'Chains', 'Acceptance', 'Behind'].map((t, i) => h(i ? 'th.number' : 'th', { scope: 'col' }, t)))), nodes)), h('h2.second', {}, 'What happened'), log);
-  const waiting = h('p.none', {}, 'Asking for ' + id + '…');
+  const makers = card('Workers', 'half', h('div.scroll', {}, h('table.nodes', {}, h('thead', {}, h('tr', {}, ...['Worker', 'Packs', 'Chains', 'Acceptance', 'Behind'].map((t, i) => h(i ? 'th.number' : 'th', { scope: 'col' }, t)))), nodes)), h('h2.second', {}, 'Events'), log);
+  const waiting = h('p.none', {}, 'Loading ' + id + '…');
   const all = h('div', { hidden: true },
     h('div.headline.run', {}, h('div', {}, title, badge), buttons), h('div.progress', {}, bar, far), figures, notes,
     h('div.grid', {},
@@ -70,7 +70,7 @@ export function run(main, id, trouble) {
       h('section.card.third', { 'aria-label': 'Parameters' }, h('h2', {}, 'Parameters'), search, options,
         h('div.scroll', {}, h('table.parameters', {}, h('thead', {}, h('tr', {}, ...['', 'mean', 'sd', 'ESS', 'R-hat'].map((t) => h('th.number', { scope: 'col' }, t)))), body), more)),
       h('section.card.twothirds', { 'aria-label': 'Draws' }, traceTitle, trace.element, traceNote, ranks),
-      h('section.card.half', { 'aria-label': 'Pairs' }, h('h2', {}, 'Pairs, with divergences'), h('label.beside', {}, 'Beside ', other), pairs), card('Energy', 'half', energy, h('h2.second', {}, 'Density'), density),
+      h('section.card.half', { 'aria-label': 'Pairs' }, h('h2', {}, 'Pairs, with divergences'), h('label.beside', {}, 'Against ', other), pairs), card('Energy', 'half', energy, h('h2.second', {}, 'Density'), density),
       chainsCard, makers));
   main.append(waiting, all);
 
@@ -106,22 +106,22 @@ export function run(main, id, trouble) {
       if (order.do === 'remove') location.hash = '#/';
       else updates.now();
     } catch (e) {
-      await ask('That was not done', [/** @type {Error} */ (e).message], [{ value: '', text: 'Close' }]);
+      await ask('The request failed', [/** @type {Error} */ (e).message], [{ value: '', text: 'Close' }]);
     }
   }
 
   /** The buttons that fit how a run is. @param {any} r */
   function orders(r) {
     const each = Math.round(r.target / Math.max(1, r.of));
-    const field = () => h('input', { type: 'number', min: each + 1, step: 1, value: 2 * each, 'aria-label': 'Draws of each chain' });
+    const field = () => h('input', { type: 'number', min: each + 1, step: 1, value: 2 * each, 'aria-label': 'Draws per chain' });
     const can = {
-      stop: () => order({ do: 'stop' }, 'Stop this run?', ['What it has drawn is kept, and it can be resumed.'], 'Stop'),
-      resume: () => order({ do: 'resume' }, 'Resume this run?', ['It goes on from where it was stopped.'], 'Resume'),
+      stop: () => order({ do: 'stop' }, 'Stop this run?', ['Its draws are kept, and it can be resumed.'], 'Stop'),
+      resume: () => order({ do: 'resume' }, 'Resume this run?', ['It continues from where it stopped.'], 'Resume'),
       extend: () => {
         const draws = field();
-        return order({ do: 'extend', draws: () => Number(draws.value) }, 'Draw more?', [`Each chain is to have ${count(each, 'draw')}. How many do you want?`, h('div.field', {}, draws)], 'Draw more');
+        return order({ do: 'extend', draws: () => Number(draws.value) }, 'Draw more?', [`The target is ${count(each, 'draw')} per chain. Enter the new target.`, h('div.field', {}, draws)], 'Draw more');
       },
-      remove: () => order({ do: 'remove' }, 'Remove this run?', ['Its draws are deleted from all coordinators, for good.'], 'Remove'),
+      remove: () => order({ do: 'remove' }, 'Remove this run?', ['Its draws are permanently deleted from all coordinators.'], 'Remove'),
     };
     const names = { stop: 'Stop', resume: 'Resume', extend: 'Draw more', remove: 'Remove' };
     list(buttons, may ? r.orders : [], (k) => k, (k) => h('button', { type: 'button', onclick: () => can[/** @type {keyof can} */ (k)]() }, names[/** @type {keyof names} */ (k)]), () => {});
@@ -144,7 +144,7 @@ export function run(main, id, trouble) {
     const rate = r.sampling > 0 ? r.committed / r.sampling : null;
     list(figures, /** @type {[string, string, string][]} */ ([
       ['R-hat', ratio(r.rhat), r.rhat === null ? '' : r.rhat > (r.rule.rhat || 1.01) ? 'bad' : 'good'], ['Nested R-hat', ratio(r.nested), ''],
-      ['ESS', amount(r.ess), ''], ['ESS a second', amount(r.ess_rate), ''], ['Draws a second', amount(rate), ''],
+      ['ESS', amount(r.ess), ''], ['ESS per second', amount(r.ess_rate), ''], ['Draws per second', amount(rate), ''],
       ['Divergences', amount(r.divergences), r.divergences ? 'bad' : ''], ['Leapfrog steps', amount(r.leapfrogs), ''],
     ]).filter(([name, text]) => name !== 'Nested R-hat' || text !== '–'), ([name]) => name, ([name]) => h('div', {}, h('dt', {}, name), h('dd')), (e, [, text, tone]) => {
       say(e.lastElementChild, text);
@@ -157,7 +157,7 @@ export function run(main, id, trouble) {
     const known = r.parameters.filter((/** @type {any} */ p) => !p.name.startsWith('stat:'));
     const rows = known.slice(0, SHOWN);
     more.hidden = known.length <= SHOWN;
-    say(more, `and ${count(known.length - SHOWN, 'other parameter')} that are no worse: find them by name`);
+    say(more, `and ${count(known.length - SHOWN, 'other parameter')} with no worse diagnostics: search by name`);
     list(body, rows, (p) => p.name, (p) => h('tr', {}, h('th', { scope: 'row' }, h('button.plain', { type: 'button', onclick: () => choose(p.name) }, p.name)), ...Array.from({ length: 4 }, () => h('td.number'))), (e, p) => {
       [number(p.mean), number(p.sd), amount(p.ess), ratio(p.rhat)].forEach((t, i) => say(e.children[i + 1], t));
       e.lastElementChild.classList.toggle('bad', p.rhat > 1.01);
@@ -168,10 +168,10 @@ export function run(main, id, trouble) {
     await frame();
     dots.show(r);
     await frame();
-    list(nodes, r.nodes, (n) => n.worker, (n) => h('tr', {}, h('th', { scope: 'row' }, n.worker || 'nobody'), ...Array.from({ length: 4 }, () => h('td.number'))), (e, n) => {
+    list(nodes, r.nodes, (n) => n.worker, (n) => h('tr', {}, h('th', { scope: 'row' }, n.worker || 'unassigned'), ...Array.from({ length: 4 }, () => h('td.number'))), (e, n) => {
       [n.packs, n.chains || '–', number(n.acceptance), n.behind || ''].forEach((t, i) => say(e.children[i + 1], t));
       e.classList.toggle('bad', silent.has(n.worker) || !n.worker);
-      e.title = silent.has(n.worker) ? 'Nothing is heard of it' : '';
+      e.title = silent.has(n.worker) ? 'No heartbeat' : '';
     });
     makers.hidden = r.nodes.length + r.events.length === 0;
     chainsCard.className = makers.hidden ? 'card' : 'card half';
@@ -185,7 +185,7 @@ export function run(main, id, trouble) {
     const less = (/** @type {(number|null)[]} */ all) => all.map((v) => (v === null ? null : Math.max(v - 1, 1e-4)));
     const own = (/** @type {'rhat'|'ess'} */ of) => x.parameters.map((/** @type {any} */ p, /** @type {number} */ i) => ({ name: p.name, values: of === 'rhat' ? less(p.rhat || []) : p.ess || [], ink: 'series-' + (i % SERIES) }));
     const nested = (x.nested || []).some((/** @type {number|null} */ v) => v !== null) ? [{ name: 'nested, largest', values: less(x.nested), ink: 'muted', dash: true }] : [];
-    rhats.show(draws, [...own('rhat'), ...nested, { name: 'largest', values: less(x.rhat || []), ink: 'text', wide: true }], [{ value: (r.rule.rhat || 1.01) - 1, text: r.rule.rhat ? 'stops at ' + r.rule.rhat : 'wanted: 1.01' }]);
+    rhats.show(draws, [...own('rhat'), ...nested, { name: 'largest', values: less(x.rhat || []), ink: 'text', wide: true }], [{ value: (r.rule.rhat || 1.01) - 1, text: r.rule.rhat ? 'stops at ' + r.rule.rhat : 'threshold: 1.01' }]);
     await frame();
     esses.show(draws, [...own('ess'), { name: 'smallest', values: x.ess || [], ink: 'text', wide: true }], r.rule.ess ? [{ value: r.rule.ess, text: 'stops at ' + amount(r.rule.ess) }] : []);
   }
@@ -202,7 +202,7 @@ export function run(main, id, trouble) {
       say(traceTitle, t.name);
       const length = Math.max(0, ...t.values.map((/** @type {any[]} */ v) => v.length));
       trace.show(Array.from({ length }, (_, i) => i * t.step), t.chains.map((/** @type {number} */ c, /** @type {number} */ i) => ({ name: 'chain ' + c, values: t.values[i], ink: 'series-' + (i % SERIES) })));
-      say(traceNote, t.draws ? [t.step > 1 ? `One draw in ${whole(t.step)}` : 'All draws', t.chains.length < t.of ? `${t.chains.length} of ${count(t.of, 'chain')}` : ''].filter(Boolean).join(', ') : 'There are draws here once all chains have some.');
+      say(traceNote, t.draws ? [t.step > 1 ? `One draw in ${whole(t.step)}` : 'All draws', t.chains.length < t.of ? `${t.chains.length} of ${count(t.of, 'chain')}` : ''].filter(Boolean).join(', ') : 'The trace appears once all chains have draws.');
       if (t.draws > 3) {
         await pictures(signal, wanted, chosen);
         drawn = at;
@@ -239,7 +239,7 @@ export function run(main, id, trouble) {
   const updates = repeat(async (signal) => {
     try {
       await show(await api(path, { signal }));
-      if (now.age > 6) trouble(`No coordinator leads the cluster just now. This is how the run was ${duration(now.age)} ago.`);
+      if (now.age > 6) trouble(`The cluster has no leader at the moment. Showing the run as of ${duration(now.age)} ago.`);
     } catch (e) {
       if (signal.aborted) return;
       if (e instanceof Problem && e.status === 404) {
@@ -247,7 +247,7 @@ export function run(main, id, trouble) {
         updates();
         draws();
       } else if (!(e instanceof Problem)) throw e;
-      else if (!now) say(waiting, `Asking for ${id}… ${e.message}`);
+      else if (!now) say(waiting, `Loading ${id}… ${e.message}`);
     }
   }, 1000);
 

@@ -15,8 +15,8 @@ export function badge(r) {
 /** @param {Element} main */
 export function runs(main) {
   const body = h('tbody');
-  const none = h('p.none', { hidden: true }, 'There are no runs yet. ', h('code', {}, 'drey submit MODEL'), ' begins one.');
-  const heads = ['Run', 'State', 'By', 'Draws', 'Chains', 'Workers', 'Left', 'Began', 'Disk'];
+  const none = h('p.none', { hidden: true }, 'There are no runs yet. ', h('code', {}, 'drey submit MODEL'), ' starts one.');
+  const heads = ['Run', 'State', 'By', 'Draws', 'Chains', 'Workers', 'Time left', 'Started', 'Disk'];
   const table = h('table.runs', {}, h('thead', {}, h('tr', {}, ...heads.map((t, i) => h(i > 2 ? 'th.number' : 'th', { scope: 'col' }, t)))), body);
   const summary = h('p.summary');
   main.append(h('div.headline', {}, h('h1', {}, 'Runs'), summary), h('section.card', {}, table, none));
@@ -51,7 +51,7 @@ export function runs(main) {
       none.hidden = all.length > 0;
       table.hidden = all.length === 0;
       table.classList.toggle('here', o.here);
-      say(summary, all.length ? (going.length ? count(going.length, 'run') + ' under way' : 'Nothing is under way') + (o.here ? '' : ', ' + count(o.workers.length, 'worker')) : '');
+      say(summary, all.length ? (going.length ? count(going.length, 'run') + ' in progress' : 'No runs in progress') + (o.here ? '' : ', ' + count(o.workers.length, 'worker')) : '');
     },
   };
 }

@@ -12,7 +12,7 @@ export function doing(w) {
 /** @param {Element} main */
 export function workers(main) {
   const body = h('tbody');
-  const odd = h('ul.odd', { 'aria-label': 'Workers unlike the others' });
+  const odd = h('ul.odd', { 'aria-label': 'Outlying workers' });
   const heads = ['Worker', 'State', 'Runs', 'Packs', 'Leapfrogs/s', 'Lost', 'Taken over', 'Machine'];
   const table = h('table.workers', {}, h('thead', {}, h('tr', {}, ...heads.map((t, i) => h(i > 2 && i < 7 ? 'th.number' : 'th', { scope: 'col' }, t)))), body);
   const none = h('p.none', { hidden: true }, 'There are no workers: ', h('code', {}, 'drey worker'), ' starts one.');
@@ -43,12 +43,12 @@ export function workers(main) {
     /** @param {any} o */
     overview(o) {
       list(body, o.workers, (w) => w.name, make, update);
-      list(odd, o.odd, (x) => x.worker, (x) => h('li', {}, h('details', {}, h('summary', {}, h('b', {}, x.worker), ' is unlike the others'), h('p'))),
+      list(odd, o.odd, (x) => x.worker, (x) => h('li', {}, h('details', {}, h('summary', {}, h('b', {}, x.worker), ' needs attention'), h('p'))),
         (e, x) => say(e.querySelector('p'), sentence(x.why)));
       none.hidden = o.workers.length > 0;
       table.hidden = o.workers.length === 0;
       const busy = o.workers.filter((/** @type {any} */ w) => doing(w) === 'busy');
-      say(summary, o.workers.length ? `${busy.length} of ${o.workers.length} busy, ${amount(busy.reduce((/** @type {number} */ sum, /** @type {any} */ w) => sum + (w.rate || 0), 0))} leapfrog steps a second` : '');
+      say(summary, o.workers.length ? `${busy.length} of ${o.workers.length} busy, ${amount(busy.reduce((/** @type {number} */ sum, /** @type {any} */ w) => sum + (w.rate || 0), 0))} leapfrog steps per second` : '');
     },
   };
 }

@@ -86,7 +86,8 @@ var below = map[string][]string{
 	".":                      {"internal/cli"},
 
 	"examples": {"pkg/gp", "pkg/network", "pkg/ode", ".", "bench/recipe"},
-	"cmd":      {"examples", "internal/daemon", "internal/cli/languages"},
+	"docs":     {"internal/text"}, // the pages that drey help shows
+	"cmd":      {"docs", "examples", "internal/daemon", "internal/cli/languages"},
 	"deploy":   {"deploy/manifests"},
 
 	"deploy/manifests": {},

@@ -166,7 +166,7 @@ func (b *builder) bound() *model.Bound {
 		out.Notes = []string{b.omitted}
 		out.Dropped = b.dropped
 	}
-	out.Notes = append(out.Notes, b.emptyCells...)
+	out.Notes, out.EmptyCells = append(out.Notes, b.emptyCells...), b.emptyCells
 	out.Notes = append(out.Notes, b.typeNotes...)
 	return out
 }

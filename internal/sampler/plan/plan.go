@@ -189,7 +189,7 @@ func (p *Plan) Outline() (store.Run, error) {
 		Digest: p.Bundle.Digest, Settings: p.Config.recorded(p.Engine.Name(), string(p.Model.Precision()), p.Batch),
 		Defaults: maps.Clone(p.reasons), Schema: schema, State: store.Running, Created: p.Began.UTC().Format(time.RFC3339), SubsampleOf: p.subsampleOf(),
 		Events: p.Model.Events, ReferenceLevels: p.Model.References,
-		ColumnNames: store.ByCoords, DroppedRows: (*store.DroppedRows)(p.Model.Dropped),
+		ColumnNames: store.ByCoords, DroppedRows: (*store.DroppedRows)(p.Model.Dropped), EmptyCells: p.Model.EmptyCells,
 		Normalised: p.Config.keepsConstants() && p.Model.DropsConstants(),
 	}, err
 }

@@ -45,9 +45,9 @@ func TestRender(t *testing.T) {
 		"w1         1      2       0.5        0.8          1M      2  silent for 9.00 s",
 		"w2         0      0         -          -           0      0  draining",
 		"rows in memory: w0 50 %, 12 passes/s; w1 50 %, 0 passes/s\n",
-		"divergences gather where tau is small (14 of 17 begin below its 10 % quantile), mu is large (9 of 17 begin above its 90 % quantile)\n" +
+		"divergences cluster where tau is small (14 of 17 start below its 10 % quantile), mu is large (9 of 17 start above its 90 % quantile)\n" +
 			"diverged: chain 3, draw 90, from mu = 2, tau = 0.02\ndiverged: chain 1, draw 17",
-		"\nended warmup unlike the others, perhaps in a mode of their own: chains 1, 3\nwindow 2 of warmup was decided by 7 packs, without late ones: 0, 4\nchain",
+		"\noutlying log density after warmup, possibly a separate mode: chains 1, 3\nwarmup window 2 adapted from 7 packs, excluding late packs: 0, 4\nchain",
 		"    0        0.25         0.8       -            0            0\n    1        0.25",
 	} {
 		if !strings.Contains(text, want) {
@@ -145,7 +145,7 @@ func TestLines(t *testing.T) {
 	l.Update(c)
 	c.Status.Notice, c.Status.State = "", transport.Complete
 	l.Update(c)
-	if n := strings.Count(b.String(), "\n"); n != 11 || strings.Count(b.String(), "leapfrogs 3M\n") != 1 || strings.Count(b.String(), "no worker") != 1 || strings.Count(b.String(), "gather") != 1 || !strings.Contains(b.String(), "schools (r1): done") {
+	if n := strings.Count(b.String(), "\n"); n != 11 || strings.Count(b.String(), "leapfrogs 3M\n") != 1 || strings.Count(b.String(), "no worker") != 1 || strings.Count(b.String(), "cluster") != 1 || !strings.Contains(b.String(), "schools (r1): done") {
 		t.Errorf("%d lines, want 11:\n%s", n, b.String())
 	}
 }

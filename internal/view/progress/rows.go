@@ -62,7 +62,7 @@ func parameterRows(r *Run, columns int) []string {
 		if begun == 0 {
 			return nil
 		}
-		return []string{fmt.Sprintf("parameters: nothing is known until all chains have draws (%d have some)", begun)}
+		return []string{fmt.Sprintf("parameters: no estimates until all chains have draws (%d have some)", begun)}
 	}
 	shown := worst(s.Parameters)
 	names, rows := []string{"worst parameters"}, []string{fmt.Sprintf(" %9s %9s %9s %8s %6s", "mean", "sd", "mcse_mean", "ess_mean", "r_hat")}
@@ -122,12 +122,12 @@ func nodes(r *Run) []*node {
 		if l.Worker == "" && r.Status.State.Ended() {
 			continue // nobody needs it
 		}
-		n := at(cmp.Or(l.Worker, "(nobody)"))
+		n := at(cmp.Or(l.Worker, "(unassigned)"))
 		n.packs++
 		n.lag = math.Max(n.lag, float64(l.Behind))
 	}
 	for _, ch := range r.Status.Chains {
-		n := at(cmp.Or(ch.Worker, "(nobody)"))
+		n := at(cmp.Or(ch.Worker, "(unassigned)"))
 		n.chains++
 		n.step += (ch.StepSize - n.step) / float64(n.chains)
 		n.acceptance += (ch.Acceptance - n.acceptance) / float64(n.chains)
@@ -200,7 +200,7 @@ func heldRows(r *Run) string {
 	title := "rows in memory: "
 	for _, w := range r.Rows[:min(len(r.Rows), mostWorkers)] {
 		if w.Of == 0 { // what they share is no rows
-			title, all = "replicas move on: ", append(all, fmt.Sprintf("%s, %s rounds/s", w.Worker, metric(w.Rate)))
+			title, all = "replicas run on: ", append(all, fmt.Sprintf("%s, %s rounds/s", w.Worker, metric(w.Rate)))
 			continue
 		}
 		all = append(all, fmt.Sprintf("%s %.0f %%, %s passes/s", w.Worker, 100*float64(w.Held)/float64(w.Of), metric(w.Rate)))
@@ -218,7 +218,7 @@ func divergenceRows(s *transport.RunStatus) []string {
 		where = append(where, summary.Tail(p.Name, int(p.Count), int(p.Low), int(p.High)))
 	}
 	if len(where) > 0 {
-		lines = append(lines, "divergences gather where "+strings.Join(where, ", "))
+		lines = append(lines, "divergences cluster where "+strings.Join(where, ", "))
 	}
 	for i, p := range slices.Backward(s.Points) {
 		if len(s.Points)-i > mostDivergences {
@@ -242,14 +242,14 @@ func suspectRows(s *transport.RunStatus) []string {
 	if len(s.Suspects) == 0 {
 		return nil
 	}
-	return []string{"ended warmup unlike the others, perhaps in a mode of their own: chains " + phrase.Some(s.Suspects, mostChains)}
+	return []string{"outlying log density after warmup, possibly a separate mode: chains " + phrase.Some(s.Suspects, mostChains)}
 }
 
 // lateRows say which packs the decisions of warmup did without.
 func lateRows(s *transport.RunStatus) []string {
 	var lines []string
 	for _, l := range s.Late {
-		lines = append(lines, fmt.Sprintf("window %d of warmup was decided by %s, without late ones: %s", l.Window, summary.Count(l.Included, "pack"), phrase.Some(l.Excluded, mostChains)))
+		lines = append(lines, fmt.Sprintf("warmup window %d adapted from %s, excluding late packs: %s", l.Window, summary.Count(l.Included, "pack"), phrase.Some(l.Excluded, mostChains)))
 	}
 	return lines
 }

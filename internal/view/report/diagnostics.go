@@ -16,7 +16,7 @@ import (
 func diagnostics(s *results.Summary) []Block {
 	priors := summary.PriorCheck(s)
 	dropped := "Note: " + summary.DroppedRows(s) // the section on the data has it
-	if notes := slices.DeleteFunc(summary.Notes(s), func(note string) bool { return note == dropped }); len(notes) > 0 {
+	if notes := slices.DeleteFunc(summary.NotesWithHelp(s), func(note string) bool { return note == dropped }); len(notes) > 0 {
 		out := []Block{{Text: "The diagnostics found problems:"}, {Warnings: notes}}
 		if priors != "" {
 			out = append(out, Block{Text: priors})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/diag"
@@ -32,42 +33,68 @@ const (
 	atAWall = 0.2
 )
 
-// Advice returns a sentence for each thing that is wrong with a run: what it is, and what to do. What follows from another thing is not
-// said again, so that no two sentences ask for different things.
-func Advice(s *results.Summary) []string {
-	all := []string{unknown(s)}
-	if s.Fit != nil {
-		all = fitAdvice(s)
-	} else if s.Run.Schema.SampleStats && s.Cause != "" {
-		all = append(all, s.Cause, symptoms(s), single(s), timing(s))
-	} else if s.Run.Schema.SampleStats { // predictive draws are no chain
-		centred := apart(s) != "" // which the sentence on divergences then says
-		apart, cut := divergences(s), depth(s)
-		first := ""
-		switch {
-		case divergenceRate(s) >= manyDivergences || s.Divergences > 0 && centred:
-			first = "the divergences"
-		case cut != "":
-			first = "the trajectories"
-		case neck(s) != "":
-			first = "the narrow region"
-		}
-		mixed, far := mixing(s, first), lost(s)
-		if far != "" { // the others may be well
-			cut, mixed = "", far
-		}
-		if fixed := unadapted(s); fixed != "" {
-			apart, cut, mixed = "", "", fixed
-		}
-		all = append(all, apart, neck(s), rejections(s), cut, single(s), misfit(s), approximate(s), ladder(s), lagged(s), mixed)
-		if apart == "" && mixed == "" {
-			all = append(all, energy(s))
-		}
-		all = append(all, timing(s))
+// Advice returns the texts of Warnings.
+func Advice(s *results.Summary) []string { return texts(Warnings(s)) }
+
+func texts(warnings []message.Warning) (all []string) {
+	for _, w := range warnings {
+		all = append(all, w.Text)
 	}
-	all = append(all, priorConflict(s))
+	return all
+}
+
+// Warnings returns one warning for each problem of a run, with its remedy. A symptom of another problem gets no remedy
+// of its own, so that no two warnings give conflicting advice.
+func Warnings(s *results.Summary) []message.Warning {
+	all := []message.Warning{warn(message.NonFiniteDraws, unknown(s))}
+	switch {
+	case s.Fit != nil:
+		all = fitAdvice(s)
+	case !s.Run.Schema.SampleStats: // predictive draws are not a Markov chain
+	case s.Cause.Text != "":
+		all = append(all, s.Cause, warn(s.Cause.Kind, symptoms(s)), warn(message.RHat, single(s)),
+			warn(message.WarmupDeadline, timing(s)))
+	default:
+		all = append(all, samplerWarnings(s)...)
+	}
+	all = append(all, warn(message.PriorDataConflict, priorConflict(s)))
 	all = append(all, evidenceAdvice(s)...)
-	return slices.DeleteFunc(all, func(sentence string) bool { return sentence == "" })
+	return slices.DeleteFunc(all, func(w message.Warning) bool { return w.Text == "" })
+}
+
+func warn(kind message.Kind, text string) message.Warning {
+	return message.Warning{Kind: kind, Text: text}
+}
+
+// samplerWarnings returns the warnings about an MCMC run without a known cause in the data. Some may have no text.
+func samplerWarnings(s *results.Summary) []message.Warning {
+	diverged, saturated := divergences(s), depth(s)
+	first := "" // the problem that explains poor mixing
+	switch {
+	case divergenceRate(s) >= manyDivergences || s.Divergences > 0 && apart(s) != "":
+		first = "the divergences"
+	case saturated != "":
+		first = "the truncated trajectories"
+	case neck(s) != "":
+		first = "the narrow region"
+	}
+	mixed := mixing(s, first)
+	if stuck := lost(s); stuck != "" { // the other chains may be fine
+		saturated, mixed = "", warn(message.StuckChains, stuck)
+	}
+	if text := unadapted(s); text != "" {
+		diverged, saturated, mixed = "", "", warn(message.PoorAdaptation, text)
+	}
+	all := []message.Warning{
+		warn(message.Divergences, diverged), warn(message.StepHalving, neck(s)), warn(message.LowAcceptance, rejections(s)),
+		warn(message.TreeDepth, saturated), warn(message.RHat, single(s)),
+		warn(message.Subsampling, misfit(s)), warn(message.Subsampling, approximate(s)),
+		warn(message.Tempering, ladder(s)), warn(message.Tempering, lagged(s)), mixed,
+	}
+	if diverged == "" && mixed.Text == "" {
+		all = append(all, warn(message.EBFMI, energy(s)))
+	}
+	return append(all, warn(message.WarmupDeadline, timing(s)))
 }
 
 // part returns which part of a run's draws so many are.
@@ -105,10 +132,10 @@ func unknown(s *results.Summary) string {
 	}
 	var parts []string
 	if len(nans) > 0 {
-		parts = append(parts, fmt.Sprintf("NaN in some draws, so that nothing can be said of it: %s; a logarithm or root of a negative number is NaN, as is 0/0", list(nans)))
+		parts = append(parts, fmt.Sprintf("some draws are NaN, so there is no summary for %s; typical causes are 0/0 and the log or root of a negative number", list(nans)))
 	}
 	if len(infinite) > 0 {
-		parts = append(parts, fmt.Sprintf("infinite in some draws, and so without a mean: %s; the logarithm of 0 is infinite, as is 1/0", list(infinite)))
+		parts = append(parts, fmt.Sprintf("some draws are infinite, so there is no mean for %s; typical causes are 1/0 and log(0)", list(infinite)))
 	}
 	if len(parts) == 0 {
 		return ""
@@ -130,7 +157,7 @@ func single(s *results.Summary) string {
 	if s.Run.Settings.Chains > 1 {
 		return ""
 	}
-	return "One chain has nothing to be compared with: there is no R-hat, and it may have missed a part of the posterior; run several (--chains 4)."
+	return "There is only one chain: R-hat can't be computed, and the chain may have missed part of the posterior; run several (--chains 4)."
 }
 
 func divergences(s *results.Summary) string {
@@ -141,7 +168,7 @@ func divergences(s *results.Summary) string {
 	var do []string
 	switch most := 0.99; {
 	case set.Gibbs != "" && set.Traits().GradientFree: // the settings are not of the kernel that diverged
-		do = append(do, fmt.Sprintf("give the * to a kernel with gradients and run again with --target-accept %v", most))
+		do = append(do, fmt.Sprintf("assign the * block to a gradient-based kernel and run again with --target-accept %v", most))
 	case set.StepSize > 0: // which no target changes
 		do = append(do, fmt.Sprintf("run again with --step-size %.2g", set.StepSize/2))
 	case set.ShortenSteps: // which has brought the rate above the target
@@ -152,18 +179,18 @@ func divergences(s *results.Summary) string {
 	if apart := apart(s); apart != "" && set.StepSize == 0 {
 		do = []string{apart} // smaller steps only come nearer to the neck of the funnel
 	} else if divergenceRate(s) >= atAWall && set.StepSize > 0 {
-		do = append(do, "leave --step-size out")
+		do = append(do, "omit --step-size")
 	} else if divergenceRate(s) >= atAWall && !longSteps(set) {
-		return fmt.Sprintf("%s diverged, so many as where the density ends or jumps, which no step size helps: %s, or use --kernel slice.",
+		return fmt.Sprintf("%s diverged, which suggests a hard boundary or a discontinuity in the density that no step size can fix: %s, or use --kernel slice.",
 			Count(s.Divergences, "transition"), constrain(s))
 	} else if len(do) == 0 {
-		do = append(do, "give its parameters narrower priors")
+		do = append(do, "use narrower priors")
 	}
 	where, there := gathered(s), ""
 	if where != "" {
-		where, there = ", most where "+where, " there"
+		where, there = ", mostly where "+where, " there"
 	}
-	return fmt.Sprintf("%s diverged%s: the density is too steep%s for the step size, and the draws may miss a part of it; %s.",
+	return fmt.Sprintf("%s diverged%s: the curvature%s is too high for the step size, so the draws may be biased; %s.",
 		Count(s.Divergences, "transition"), where, there, strings.Join(do, ", or "))
 }
 
@@ -206,7 +233,7 @@ func Tail(name string, count, low, high int) string {
 	if count > mostCounted { // a running summary looks at some only
 		share = fmt.Sprintf("%.0f %%", 100*float64(n)/float64(count))
 	}
-	return fmt.Sprintf("%s is %s (%s begin %s)", name, size, share, where)
+	return fmt.Sprintf("%s is %s (%s start %s)", name, size, share, where)
 }
 
 // mostCounted is up to how many divergences are given as numbers, not as shares.
@@ -224,8 +251,8 @@ func timing(s *results.Summary) string {
 			packs[p] = true
 		}
 	}
-	return fmt.Sprintf("--warmup-deadline had a say: %s of warmup did without %s that came late, so that the run can't be repeated bit for bit; the draws of all chains count.",
-		Count(len(late), "decision"), Count(len(packs), "pack"))
+	return fmt.Sprintf("--warmup-deadline expired: %s excluded %s, so the run is not exactly reproducible; the draws of all chains are valid.",
+		Count(len(late), "adaptation window"), Count(len(packs), "late pack"))
 }
 
 // numbers writes the first of some numbers and how many there are more.
@@ -260,9 +287,9 @@ func approximate(s *results.Summary) string {
 		if more == "" {
 			more = " Compare with --kernel surrogate, whose draws are exact."
 		}
-		return fmt.Sprintf("The draws are those of an approximation, and %s compared with all rows can't say how far they are off.%s", Count(c.Weighed, "draw"), more)
+		return fmt.Sprintf("The draws are approximate, and reweighting %s with the full data gives no reliable estimate of the bias.%s", Count(c.Weighed, "draw"), more)
 	}
-	return fmt.Sprintf("The draws are those of an approximation: all rows, asked for %s, move no mean by more than %.2g sd.%s", Count(c.Weighed, "draw"), c.Shift, more)
+	return fmt.Sprintf("The draws are approximate: reweighting %s with the full data shifts no mean by more than %.2g sd.%s", Count(c.Weighed, "draw"), c.Shift, more)
 }
 
 // enough says which subsample would have a variance of about 1: it falls as the rows grow more. Of a plate that has no more rows, all are to be read. By nuts, for
@@ -271,15 +298,15 @@ func enough(run *store.Run, variance float64) string {
 	plate, size, _ := strings.Cut(run.Settings.Subsample, "=")
 	m, err := strconv.Atoi(size)
 	if err != nil {
-		return "take more rows (--subsample), or --kernel nuts, which reads all"
+		return "use a larger subsample (--subsample), or --kernel nuts, which reads all data"
 	}
 	need := float64(m) * variance
 	unit := math.Pow(10, math.Floor(math.Log10(need))-1)
 	need = math.Ceil(need/unit) * unit
 	if all := run.SubsampleOf; all > 0 && need >= float64(all) || need >= 1e9 {
-		return "use --kernel nuts, which reads all rows"
+		return "use --kernel nuts, which reads all data"
 	}
-	return fmt.Sprintf("take more rows, --subsample %s=%.0f, or --kernel nuts, which reads all", plate, need)
+	return fmt.Sprintf("use a larger subsample (--subsample %s=%.0f), or --kernel nuts, which reads all data", plate, need)
 }
 
 // misfit says where an expansion is a bad stand-in for the rows.
@@ -288,9 +315,9 @@ func misfit(s *results.Summary) string {
 	switch {
 	case c == nil:
 	case c.Accepted < minAccepted:
-		return fmt.Sprintf("All rows accepted %.2g %% of what their expansion proposed, so that draws repeat each other: use --kernel nuts.", 100*c.Accepted)
+		return fmt.Sprintf("Only %.2g %% of the surrogate's proposals were accepted, so many draws are repeated: use --kernel nuts.", 100*c.Accepted)
 	case c.ParetoK > maxParetoK:
-		return fmt.Sprintf("The expansion of the rows may miss a part of the posterior (Pareto k %.2f, above %g): compare with --kernel nuts.", c.ParetoK, maxParetoK)
+		return fmt.Sprintf("The surrogate likelihood may miss part of the posterior (Pareto k %.2f, above %g): compare with --kernel nuts.", c.ParetoK, maxParetoK)
 	}
 	return ""
 }
@@ -305,8 +332,8 @@ func energy(s *results.Summary) string {
 	if len(low) == 0 || few(s) {
 		return ""
 	}
-	do := cmp.Or(apart(s), heavy(s), "write parameters that share a scale non-centred, or run with a longer --warmup")
-	return fmt.Sprintf("E-BFMI is below %g in chain %s: the momentum can't reach the energies of the tails; %s.", minEBFMI, list(low), do)
+	do := cmp.Or(apart(s), heavy(s), "non-centre the parameters that share a scale, or run with a longer --warmup")
+	return fmt.Sprintf("E-BFMI is below %g in chain %s: the sampler may explore the tails poorly; %s.", minEBFMI, list(low), do)
 }
 
 // deepest is the most that --max-tree-depth can be.
@@ -318,7 +345,7 @@ const allSaturated = 0.9
 func depth(s *results.Summary) string {
 	set := &s.Run.Settings
 	if s.Cut > 0 {
-		return fmt.Sprintf("%s ended a trajectory before its length, %.4g: the step size is so small that it takes more leapfrog steps than hmc makes; set a shorter --trajectory-length, use --kernel nuts, or bring the parameters to similar scales.",
+		return fmt.Sprintf("%s hit hmc's limit on leapfrog steps before the trajectory length of %.4g, because the step size is very small; set a shorter --trajectory-length, use --kernel nuts, or rescale the parameters to similar scales.",
 			Count(s.Cut, "draw"), set.TrajectoryLength)
 	}
 	if s.Saturated == 0 || part(s, s.Saturated) < manySaturated {
@@ -329,15 +356,15 @@ func depth(s *results.Summary) string {
 	switch {
 	case do != "":
 	case latents(s) > 1 && set.Metric != metric && set.Metric != string(adapt.MetricDense):
-		do = "use --metric " + adapt.MetricKind(metric).Name() + ", for parameters that are correlated"
+		do = "use --metric " + adapt.MetricKind(metric).Name() + ", which adapts to correlated parameters"
 	case set.MaxTreeDepth >= settings.Default().MaxTreeDepth && part(s, s.Saturated) > allSaturated && set.Warmup > 0 && set.StepSize == 0:
-		do = fmt.Sprintf("chains may have arrived too late for the metric: run with a longer warmup (--warmup %d)", 2*max(set.Warmup, settings.Default().Warmup))
+		do = fmt.Sprintf("the chains may have converged too late to adapt the metric: run with a longer warmup (--warmup %d)", 2*max(set.Warmup, settings.Default().Warmup))
 	case set.MaxTreeDepth < deepest:
 		do = "raise --max-tree-depth"
 	default:
-		do = "bring the parameters to similar scales"
+		do = "rescale the parameters to similar scales"
 	}
-	return fmt.Sprintf("%s reached the largest tree depth, %d: trajectories are cut short, which costs efficiency; %s.",
+	return fmt.Sprintf("%s hit the maximum tree depth of %d: trajectories are truncated, which reduces efficiency; %s.",
 		Count(s.Saturated, "draw"), set.MaxTreeDepth, do)
 }
 

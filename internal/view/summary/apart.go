@@ -70,7 +70,7 @@ func heavy(s *results.Summary) string {
 	if worst == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s has heavy tails (sd %.3g, and 90 %% of its draws from %.3g to %.3g): give it lighter ones, as of %s",
+	return fmt.Sprintf("%s has heavy tails (sd %.3g, and 90 %% of its draws from %.3g to %.3g): use a lighter-tailed prior, such as %s",
 		worst.Label, worst.SD, worst.QLow, worst.QHigh, priorOf(s, worst.Site, "StudentT", lightTails))
 }
 
@@ -88,7 +88,7 @@ func variance(x []float64) (out float64) {
 // symptoms says what a cause that is known has led to.
 func symptoms(s *results.Summary) string {
 	if text := symptomList(s); text != "" {
-		return "That is why " + text + "."
+		return "As a result, " + text + "."
 	}
 	return ""
 }
@@ -100,7 +100,7 @@ func symptomList(s *results.Summary) string {
 		parts = append(parts, Count(s.Divergences, "transition")+" diverged")
 	}
 	if part(s, s.Saturated) >= manySaturated {
-		parts = append(parts, Count(s.Saturated, "draw")+" reached the largest tree depth")
+		parts = append(parts, Count(s.Saturated, "draw")+" hit the maximum tree depth")
 	}
 	if names := failing(s, func(p *results.Parameter) bool { return p.RHat > maxRHat }); names != "" {
 		parts = append(parts, fmt.Sprintf("R-hat is above %g for %s", maxRHat, names))

@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -27,7 +28,7 @@ func Explain(s *results.Summary, d results.Draws, data func() Data) error {
 		return nil
 	}
 	given := data()
-	if s.Cause = decided(s, &given); s.Cause != "" || !troubled(s) {
+	if s.Cause = warn(message.Separation, decided(s, &given)); s.Cause.Text != "" || !troubled(s) {
 		return nil
 	}
 	if s.Tempered != nil { // jumps between modes correlate parameters that the data tell apart
@@ -40,7 +41,7 @@ func Explain(s *results.Summary, d results.Draws, data func() Data) error {
 	if err != nil || len(ties) == 0 {
 		return err
 	}
-	s.Cause = tied(s, ties, predictorsOf(&given))
+	s.Cause = warn(message.Collinearity, tied(s, ties, predictorsOf(&given)))
 	return nil
 }
 
@@ -72,23 +73,23 @@ func troubled(s *results.Summary) bool {
 // tied says why two parameters can't be told apart, or hardly. The first tie is the strongest.
 func tied(s *results.Summary, ties []results.Tie, x []predictor) string {
 	names := func(t *results.Tie) string {
-		return fmt.Sprintf("%s and %s are correlated by %.4f", t.A.Label, t.B.Label, t.Correlation)
+		return fmt.Sprintf("%s and %s have a correlation of %.4f", t.A.Label, t.B.Label, t.Correlation)
 	}
 	for i := range ties {
 		t := &ties[i]
 		if far := farFrom0(x, t); far != nil {
-			return fmt.Sprintf("%s is far from 0, from %s to %s, so that %s: %s.", far.name, far.text(far.low), far.text(far.high), names(t), centre(s, far.name))
+			return fmt.Sprintf("%s is far from 0 (from %s to %s), so %s: %s.", far.name, far.text(far.low), far.text(far.high), names(t), centre(s, far.name))
 		}
 		if level, effects := levelAndEffects(s, t); level != "" {
-			return fmt.Sprintf("The data know the sums of %s and %s, and not each (%s): %s.", level, effects, names(t), identify(s, level, effects))
+			return fmt.Sprintf("The data identify only the sums of %s and %s (%s): %s.", level, effects, names(t), identify(s, level, effects))
 		}
 	}
 	for _, d := range dependent(x) {
 		if i := slices.IndexFunc(ties, func(t results.Tie) bool { return d.ties(&t) }); i >= 0 {
-			return fmt.Sprintf("%s follows from %s, so that the data can't tell their effects apart (%s): leave one of them out.", d.name, list(d.from), names(&ties[i]))
+			return fmt.Sprintf("%s is collinear with %s, so their effects are not identified (%s): remove one of them.", d.name, list(d.from), names(&ties[i]))
 		}
 	}
-	return fmt.Sprintf("The data hardly tell %s from %s: the two are correlated by %.4f. A column that is far from 0 does that (subtract its mean), and so do terms that say the same (leave one out).",
+	return fmt.Sprintf("%s and %s are only weakly identified: their correlation is %.4f. Typical causes are a predictor far from 0 (subtract its mean) and redundant terms (remove one).",
 		ties[0].A.Label, ties[0].B.Label, ties[0].Correlation)
 }
 

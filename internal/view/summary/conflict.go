@@ -34,7 +34,7 @@ func priorConflict(s *results.Summary) string {
 	}
 	return fmt.Sprintf("Prior-data conflict: the prior of %s pulls %s %s and the data pull it %s "+
 		"(power-scaling sensitivities %.2f and %.2f)%s. "+
-		"Unless the prior is what you know, widen it or move it to the scale of the data%s.",
+		"Unless the prior reflects real knowledge, widen it or move it to the scale of the data%s.",
 		worst.Site, worst.Parameter, byPrior, byData, worst.Prior, worst.Likelihood, others, how)
 }
 
@@ -69,5 +69,5 @@ func DroppedRows(s *results.Summary) string {
 	if d.Count == 1 {
 		were = "was"
 	}
-	return fmt.Sprintf("%d of %d rows %s left out for missing values in %s.", d.Count, d.Of, were, strings.Join(d.Columns, " or "))
+	return fmt.Sprintf("%d of %d rows %s dropped because of missing values in %s.", d.Count, d.Of, were, strings.Join(d.Columns, " or "))
 }

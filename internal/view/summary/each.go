@@ -11,6 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/screen"
 )
 
@@ -93,7 +94,7 @@ func (e *Each) WriteJSON(w io.Writer) error {
 			fits = append(fits, fit{File: f.Name, Error: problemOf(f)})
 		case f.Summary != nil:
 			s := *f.Summary
-			s.Advice = Notes(&s)
+			Annotate(&s)
 			fits = append(fits, fit{File: f.Name, Summary: &s})
 		}
 	}
@@ -112,6 +113,7 @@ const eachRows, eachProblems = 10, 3
 func (e *Each) Table(w io.Writer) error {
 	lines := append([]string{""}, e.across()...)
 	var troubled []string
+	var warnings []message.Warning // of the fits that are shown
 	fitted := 0
 	for _, f := range e.Fits {
 		if f.Summary != nil {
@@ -119,10 +121,16 @@ func (e *Each) Table(w io.Writer) error {
 		}
 		if problem := problemOf(f); problem != "" {
 			troubled = append(troubled, screen.Printable(f.Name+": "+problem))
+			if f.Summary != nil && len(troubled) <= eachProblems {
+				warnings = append(warnings, Warnings(f.Summary)...)
+			}
 		}
 	}
 	for _, line := range troubled[:min(len(troubled), eachProblems)] {
 		lines = append(append(lines, ""), screen.Wrap(line, screen.Columns)...)
+	}
+	if len(warnings) > 0 {
+		lines = append(lines, screen.Wrap(message.HelpLine(warnings...), screen.Columns)...)
 	}
 	if notes := slices.Concat(e.priorNotes(), e.codingNotes()); len(notes) > 0 {
 		lines = append(lines, "")
@@ -166,7 +174,7 @@ func (e *Each) across() []string {
 	if len(labels) == 0 {
 		return nil
 	}
-	lines := []string{fmt.Sprintf("%-22s %5s %9s %9s %9s %10s %10s", "means of", "files", "least", "median", "largest", "least ess", "most r_hat")}
+	lines := []string{fmt.Sprintf("%-22s %5s %9s %9s %9s %10s %10s", "means of", "files", "min", "median", "max", "min ess", "max r_hat")}
 	for _, label := range labels[:min(len(labels), eachRows)] {
 		s := all[label]
 		slices.Sort(s.means)

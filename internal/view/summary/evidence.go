@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -27,15 +28,19 @@ func logEvidence(t *results.Tempered) string {
 }
 
 // evidenceAdvice returns the warnings about the log evidence and the weights of modes; some may be "".
-func evidenceAdvice(s *results.Summary) []string {
+func evidenceAdvice(s *results.Summary) []message.Warning {
 	t := s.Tempered
 	if t == nil || math.IsNaN(t.LogEvidence) {
 		return nil
 	}
+	all := []message.Warning{warn(message.Tempering, misweighted(t))}
 	if s.Alone { // tables of many data sets have no evidence
-		return []string{misweighted(t)}
+		return all
 	}
-	return append([]string{misweighted(t), unreliableEvidence(s)}, unnormalisedPriors(t.Bridge)...)
+	for _, text := range append([]string{unreliableEvidence(s)}, unnormalisedPriors(t.Bridge)...) {
+		all = append(all, warn(message.LogEvidence, text))
+	}
+	return all
 }
 
 // misweighted names the mode that the draws represent worst.
@@ -50,8 +55,8 @@ func misweighted(t *results.Tempered) string {
 		return ""
 	}
 	m := slices.MaxFunc(wrong, func(a, b store.ModeMass) int { return cmp.Compare(a.Mass-a.Draws, b.Mass-b.Draws) })
-	return fmt.Sprintf("The mode near %s has %.0f %% of the posterior mass but %.0f %% of the draws, so means and intervals are off "+
-		"(the log evidence counts its mass). Chains jump only between modes that the search before the run found: "+
+	return fmt.Sprintf("The mode near %s has %.0f %% of the posterior mass but %.0f %% of the draws, so means and intervals are biased "+
+		"(the log evidence does include its mass). Chains jump only between the modes found by the initial search: "+
 		"run again without --transport or --each, or with a longer --warmup.", m.Near, 100*m.Mass, 100*m.Draws)
 }
 
@@ -60,7 +65,7 @@ func unreliableEvidence(s *results.Summary) string {
 	t := s.Tempered
 	switch {
 	case !t.Bridged():
-		why := "the model is needed for it: drey summary does it where it has the model"
+		why := "it needs the model: drey summary computes it when the model is available"
 		if t.Bridge != nil {
 			why = t.Bridge.Unavailable
 		}
@@ -69,16 +74,16 @@ func unreliableEvidence(s *results.Summary) string {
 		if !s.Run.Normalised && slices.ContainsFunc(s.Run.Files, stan) {
 			constants = ", and it lacks the constants that ~ drops"
 		}
-		return fmt.Sprintf("The log evidence is the sampler's own estimate, which can be off by far more than its error%s; "+
+		return fmt.Sprintf("The log evidence is the sampler's own estimate, which can be off by far more than its standard error%s; "+
 			"bridge sampling was not possible (%s).", constants, why)
 	case t.Bridge.Inconsistent:
-		return "The mean gradient of the log density over the draws is not 0: unless the density has jumps, the draws miss a part of the " +
-			"posterior, such as the neck of a funnel, and the log evidence is off. Non-centre hierarchical parameters, or compare tempering with smc."
+		return "The mean gradient of the log density over the draws is not 0: unless the density has jumps, the draws miss part of the " +
+			"posterior, such as the neck of a funnel, and the log evidence is biased. Non-centre hierarchical parameters, or compare tempering with smc."
 	case !(t.Error <= maxBridgeError):
-		return "The log evidence may be off by more than its error, because the posterior is too far from normal for bridge " +
+		return "The log evidence may be off by more than its standard error, because the posterior is too far from normal for bridge " +
 			"sampling with so few draws: run again with ten times the --draws, or non-centre hierarchical parameters."
 	case s.Divergences > 0 || slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.RHat > maxRHat }):
-		return "The log evidence is estimated from these draws: while they have divergences or a high R-hat, it may be off by more than its error."
+		return "The log evidence is estimated from these draws: while they have divergences or a high R-hat, it may be off by more than its standard error."
 	}
 	return ""
 }

@@ -44,7 +44,7 @@ func WriteFile(w io.Writer, format string, s *results.Summary, v View) error {
 		return writeCSV(w, header, table)
 	}
 	run := [][]any{{strings.Join(about(s, &v), " ")}}
-	for _, sentence := range Notes(s) {
+	for _, sentence := range NotesWithHelp(s) {
 		run = append(run, []any{sentence})
 	}
 	return xlsx.Write(w, []xlsx.Sheet{{Name: "summary", Header: header, Names: true, Rows: xlsx.Table(table)}, {Name: "run", Rows: xlsx.Table(run)}})

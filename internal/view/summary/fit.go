@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/svi"
 )
 
@@ -26,6 +27,8 @@ const (
 	heaviestShare, chanceRepeats = 0.005, 10
 	// fewCandidates is the --importance below which long repeats may also come from a rough guide with light tails.
 	fewCandidates = 20
+	// enoughForK draws always give an estimate of Pareto k, unless the weights are degenerate.
+	enoughForK = 100
 )
 
 // chained reports whether the draws are those of chains, which may mix badly: a fit's are independent, unless importance chooses them, and several fits may differ.
@@ -34,61 +37,105 @@ func chained(s *results.Summary) bool {
 	return s.Run.Schema.SampleStats && (s.Fit == nil || set.Guide != svi.GuideDelta && (set.Importance > 1 || set.Chains > 1))
 }
 
-// fitAdvice is Advice of a fit.
-func fitAdvice(s *results.Summary) []string {
-	f := s.Fit
-	switch set := &s.Run.Settings; {
-	case rose(s): // all else that is wrong follows from that
-		return []string{fmt.Sprintf("The fit has diverged: its loss has risen, since the steps were too long. Don't use these numbers: try --learning-rate %.2g.", set.LearningRate/5)}
-	case f.Outside < 1:
-	case f.Guide == svi.GuideLaplace:
-		return []string{"There are no draws: where the search ended, the density is not curved downwards in all directions. A model with levels often has no mode: try --guide pathfinder or multivariate."}
-	case set.LearningRate == 0:
-		return []string{"The fit has failed: the density is finite at none of its draws. Try another --init, or another --guide."}
-	default:
-		return []string{"The fit has failed: the density is finite at none of its draws. Try a smaller --learning-rate, or another --init."}
+// fitAdvice returns the warnings about a variational fit. Some may have no text.
+func fitAdvice(s *results.Summary) []message.Warning {
+	if text := fitFailure(s); text != "" { // every other problem follows from it
+		return []message.Warning{warn(message.VariationalConvergence, text)}
 	}
-	all := []string{unknown(s), unsettled(s)}
+	f := s.Fit
+	all := []message.Warning{warn(message.NonFiniteDraws, unknown(s)), warn(message.VariationalConvergence, unsettled(s))}
 	if float64(f.Skipped) > manySkipped*float64(f.Steps) || f.Outside > manySkipped {
-		all = append(all, fmt.Sprintf("The density or its gradient was not finite in %d of %s and at %.0f %% of the draws: the guide reaches where the model can't be. To keep it out, %s.",
-			f.Skipped, Count(f.Steps, "step"), 100*f.Outside, constrain(s)))
+		all = append(all, warn(message.VariationalConvergence, fmt.Sprintf(
+			"The log density or its gradient was not finite in %d of %s and at %.0f %% of the draws: "+
+				"the guide extends beyond the model's support. To prevent that, %s.",
+			f.Skipped, Count(f.Steps, "step"), 100*f.Outside, constrain(s))))
 	}
 	if s.Run.Settings.Chains > 1 && slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.RHat > maxRHat }) {
-		all = append(all, "The fits of the chains differ (r_hat): the posterior has several modes, or they need more --steps.")
+		all = append(all, warn(message.VariationalConvergence,
+			"The independent fits disagree (r_hat): the posterior is multimodal, or they need more --steps."))
 	}
-	return append(all, trust(s))
+	return append(all, warn(message.VariationalAccuracy, trust(s)))
+}
+
+// fitFailure explains a fit whose results are useless, or returns "".
+func fitFailure(s *results.Summary) string {
+	switch set := &s.Run.Settings; {
+	case rose(s):
+		return fmt.Sprintf("The optimiser has diverged: the loss increased because the learning rate is too large. "+
+			"Don't use these results: try --learning-rate %.2g.", set.LearningRate/5)
+	case s.Fit.Outside < 1:
+		return ""
+	case s.Fit.Guide == svi.GuideLaplace:
+		return "There are no draws: the Hessian is not negative definite where the optimiser stopped. " +
+			"Multilevel models often have no mode: try --guide pathfinder or multivariate."
+	case set.LearningRate == 0:
+		return "The fit has failed: the log density is not finite at any of its draws. Try another --init, or another --guide."
+	}
+	return "The fit has failed: the log density is not finite at any of its draws. Try a smaller --learning-rate, or another --init."
 }
 
 // unsettled says what to do about a search that has not come to an end.
 func unsettled(s *results.Summary) string {
 	f, set := s.Fit, &s.Run.Settings
 	switch {
+	case stalled(s):
+		return fmt.Sprintf("The loss did not decrease beyond its noise in %s, so the learning rate may be too small: try a --learning-rate above %g.",
+			Count(f.Steps, "step"), set.LearningRate)
 	case f.Settled:
 		return ""
 	case f.Guide == svi.GuideCoupling:
-		return fmt.Sprintf("The chain that the flow learns from was still on its way after %s: take more --steps.", Count(f.Steps, "step"))
+		return fmt.Sprintf("The chain that trains the flow had not converged after %s: increase --steps.", Count(f.Steps, "step"))
 	case set.Optimiser != svi.LBFGS:
-		return fmt.Sprintf("The loss was still falling after %s: take more --steps, or a larger --learning-rate than %g.", Count(f.Steps, "step"), set.LearningRate)
+		return fmt.Sprintf("The loss was still decreasing after %s: increase --steps, or use a --learning-rate above %g.", Count(f.Steps, "step"), set.LearningRate)
 	case f.Guide == svi.GuidePathfinder:
-		return fmt.Sprintf("A path was cut off after %s, or none found a guide: take more --steps, or another --init.", Count(set.Steps, "step"))
+		return fmt.Sprintf("A Pathfinder path did not converge in %s, or none gave an approximation: increase --steps, or try another --init.", Count(set.Steps, "step"))
 	case f.Steps >= set.Steps:
-		return fmt.Sprintf("No mode was reached in %s: take more --steps. A model with levels often has none: try --guide pathfinder.", Count(f.Steps, "step"))
+		return fmt.Sprintf("No mode was reached in %s: increase --steps. Multilevel models often have none: try --guide pathfinder.", Count(f.Steps, "step"))
 	}
-	return "The search ended where there is no mode: the density rises without end, as in many models with levels, or it has an edge. Don't use these numbers: try --guide pathfinder."
+	return "The optimiser did not stop at a mode: the density is unbounded, as in many multilevel models, or highest at a boundary. Don't use these results: try --guide pathfinder."
 }
 
-// lostAgain is how far above its least a loss is where it has risen by more than the noise of a round.
-const lostAgain = 10
+const (
+	// lostAgain is the smallest rise of the loss above its minimum that matters.
+	lostAgain = 10
+	// A rise within noiseSDs standard deviations of the loss may be Monte Carlo noise.
+	noiseSDs = 4
+	// smallLearningRate is the smallest default, that of normalising flows.
+	smallLearningRate = 0.005
+)
 
-// rose reports whether a fit by stochastic gradients has ended worse than it began, or has lost again as much for each of its parameters.
+// lossSD returns the standard deviation of one estimate of the loss at the final guide.
+func lossSD(s *results.Summary) float64 {
+	return float64(s.Fit.LossError) * math.Sqrt(float64(s.Draws))
+}
+
+// rose reports whether a stochastic optimiser has diverged: the loss ended above its first value, or rose from its
+// minimum by lostAgain per parameter.
+//
+// Far from the optimum the loss is very noisy, so a fit that hardly moves also ends well above its minimum. That noise
+// is no divergence. A guide whose scale has exploded is as noisy, but it takes a large learning rate, and the loss then
+// grows by a multiple or overflows.
 func rose(s *results.Summary) bool {
-	f := s.Fit
-	if len(f.Losses) == 0 || s.Run.Settings.LearningRate == 0 || !f.Weighed && f.Skipped == 0 {
+	f, rate := s.Fit, s.Run.Settings.LearningRate
+	if len(f.Losses) == 0 || rate == 0 || !f.Weighed && f.Skipped == 0 {
 		return false
 	}
-	last := f.Losses[len(f.Losses)-1]
-	lost := float64(last - slices.Min(f.Losses))
-	return lost > lostAgain && last > f.Losses[0] || f.Weighed && lost > lostAgain*math.Max(lostAgain, float64(len(s.Parameters)))
+	last, minimum := f.Losses[len(f.Losses)-1], slices.Min(f.Losses)
+	rise := float64(last - minimum)
+	overflowed := float64(f.Skipped) > manySkipped*float64(f.Steps)
+	if !overflowed && rise <= noiseSDs*lossSD(s) && (rate < smallLearningRate || rise < math.Abs(float64(minimum))) {
+		return false
+	}
+	return rise > lostAgain && last > f.Losses[0] ||
+		f.Weighed && rise > lostAgain*math.Max(lostAgain, float64(len(s.Parameters)))
+}
+
+// stalled reports whether a small learning rate left a noisy loss where it started. A plateau schedule mistakes that
+// for convergence.
+func stalled(s *results.Summary) bool {
+	f, rate := s.Fit, s.Run.Settings.LearningRate
+	return f.Weighed && len(f.Losses) > 1 && rate > 0 && rate < smallLearningRate &&
+		lossSD(s) > lostAgain && float64(f.Losses[0]-f.Losses[len(f.Losses)-1]) < lossSD(s)
 }
 
 // trust says whether the guide can be taken for the posterior.
@@ -99,15 +146,17 @@ func trust(s *results.Summary) string {
 	case f.Guide == svi.GuideDelta:
 		return ""
 	case svi.Config(set.Fit).Atoms():
-		return fmt.Sprintf("The draws repeat %d points, which have no weights to tell how near the posterior they are. With many parameters they lie too close together: --guide stein is wider.", set.Particles)
+		return fmt.Sprintf("The draws repeat %d particles, which have no importance weights to check their accuracy. In high dimensions they underestimate the variance: --guide stein does so less.", set.Particles)
 	case !f.Weighed:
-		return "How near the posterior the guide is can't be told from subsamples: check its predictions."
+		return "The accuracy of the guide can't be estimated from subsamples: check its predictions."
+	case math.IsNaN(k) && s.Draws >= enoughForK && f.Efficiency < evenGuide: // the other weights have underflowed
+		return "A few draws have all the importance weight: the guide is far from the posterior, so don't trust it. " + richer(f.Guide)
 	case math.IsNaN(k):
-		return "There are too few draws to tell how near the posterior the guide is: take more --draws."
+		return "There are too few draws to estimate the accuracy of the guide: increase --draws."
 	case k > mostK && f.Efficiency >= evenGuide:
-		return fmt.Sprintf("Pareto k is %.2f, but nearly all weights are even: the guide can be trusted, except far out in the tails.", k)
+		return fmt.Sprintf("Pareto k is %.2f, but nearly all importance weights are equal: the guide can be trusted, except far out in the tails.", k)
 	case f.Efficiency < evenGuide && k > math.Min(mostK, 1-1/math.Log10(float64(s.Draws))):
-		return fmt.Sprintf("Pareto k is %.2f: the guide misses a part of the posterior, so don't trust its intervals. %s", k, richer(f.Guide))
+		return fmt.Sprintf("Pareto k is %.2f: the guide misses part of the posterior, so don't trust its intervals. %s", k, richer(f.Guide))
 	case heavyWeights(s) && set.Importance >= fewCandidates:
 		return fmt.Sprintf("Pareto k is %.2f, but one resampled draw repeats %d times: the importance weights have a heavy tail, so don't trust the intervals. %s",
 			k, f.Repeats, richer(f.Guide))
@@ -115,16 +164,16 @@ func trust(s *results.Summary) string {
 		return fmt.Sprintf("Pareto k is %.2f, but one resampled draw repeats %d times, so the intervals may be too narrow. Try --importance %d, or sample with drey run.",
 			k, f.Repeats, 10*set.Importance)
 	case set.Importance > 1 && s.MinESS() < essPerChain:
-		return fmt.Sprintf("Pareto k is %.2f, but a few draws have such weights that they repeat, and leave an ess_bulk of %.0f. Try --importance %d, or sample with drey run.", k, s.MinESS(), 10*set.Importance)
+		return fmt.Sprintf("Pareto k is %.2f, but a few heavily weighted draws repeat, which leaves an ess_bulk of %.0f. Try --importance %d, or sample with drey run.", k, s.MinESS(), 10*set.Importance)
 	case set.Importance > 1:
-		return fmt.Sprintf("Pareto k is %.2f: importance has corrected the draws, and they can be trusted as far as ess_bulk says.", k)
+		return fmt.Sprintf("Pareto k is %.2f: importance resampling has corrected the draws, and they can be trusted to the precision that ess_bulk implies.", k)
 	case f.Efficiency >= closeGuide:
-		return fmt.Sprintf("Pareto k is %.2f and the weights are even: the guide can be trusted, unless the posterior has other modes.", k)
+		return fmt.Sprintf("Pareto k is %.2f and the importance weights are nearly equal: the guide can be trusted, unless the posterior has other modes.", k)
 	case k > finiteVariance:
-		return fmt.Sprintf("Pareto k is %.2f: the guide is rough, so don't trust its intervals. --importance %.0f or more may correct its draws, and reports whether it did.",
+		return fmt.Sprintf("Pareto k is %.2f: the guide is only a rough approximation, so don't trust its intervals. --importance %.0f or more may correct its draws, and reports whether it did.",
 			k, math.Max(fewCandidates, math.Ceil(4/float64(f.Efficiency))))
 	}
-	return fmt.Sprintf("Pareto k is %.2f: the guide is rough. --importance %.0f or more can correct its draws.", k, math.Ceil(4/float64(f.Efficiency)))
+	return fmt.Sprintf("Pareto k is %.2f: the guide is only a rough approximation. --importance %.0f or more can correct its draws.", k, math.Ceil(4/float64(f.Efficiency)))
 }
 
 // heavyWeights reports whether a single candidate dominates the draws after importance resampling.
@@ -138,7 +187,7 @@ func richer(guide string) string {
 	case svi.GuideIAF, svi.GuideBNAF:
 		return "Sample with drey run."
 	case svi.GuideCoupling:
-		return "drey run --transport samples the posterior with its help."
+		return "drey run --transport samples the posterior with this flow as a transport map."
 	case svi.GuideDAIS:
 		return "Try more --annealing steps, or sample with drey run."
 	case svi.GuideMultivariate:

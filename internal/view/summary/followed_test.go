@@ -92,22 +92,22 @@ func TestFollowed(t *testing.T) {
 		// conflict says that one warning must remain: separated data pull against any prior that limits the effect.
 		conflict bool
 	}{
-		{name: "correlated slopes", bad: slopes, advice: `sample ab non-centred: model.With(f, model.NonCentred("ab")) in the place of the model f`, good: model.With(slopes, model.NonCentred("ab"))},
-		{name: "a predictor that decides", bad: logistic(wide), advice: "year decides bought late, which is 0 up to 2009 and 1 from 2010 on", good: logistic(narrow), conflict: true},
-		{name: "a shop where nobody buys", bad: byShop(wide), advice: "the data set no limit to a[C]", good: byShop(narrow)},
+		{name: "correlated slopes", bad: slopes, advice: `sample ab non-centred: model.With(f, model.NonCentred("ab")) instead of the model f`, good: model.With(slopes, model.NonCentred("ab"))},
+		{name: "a predictor that decides", bad: logistic(wide), advice: "year perfectly predicts bought late, which is 0 up to 2009 and 1 from 2010 on", good: logistic(narrow), conflict: true},
+		{name: "a shop where nobody buys", bad: byShop(wide), advice: "only the prior bounds a[C]", good: byShop(narrow)},
 		{name: "a level beside a level for each shop", bad: func(c *model.Context, d visits) {
 			line(c, d, number(c, "a", wide).Add(c.Plate("shop", d.Shop.Len()).Sample("b", wide).At(d.Shop)))
-		}, advice: "The data know the sums of a and b, and not each", good: func(c *model.Context, d visits) {
+		}, advice: "The data identify only the sums of a and b", good: func(c *model.Context, d visits) {
 			line(c, d, number(c, "a", wide).Add(c.Sample("b", dist.ZeroSumNormal(10, d.Shop.Len())).At(d.Shop)))
 		}},
 		{name: "two columns that say the same", bad: func(c *model.Context, d visits) {
 			line(c, d, number(c, "a", wide).Add(number(c, "b", wide).Mul(d.X)).Add(number(c, "b2", wide).Mul(d.Double)))
-		}, advice: "follows from", good: func(c *model.Context, d visits) {
+		}, advice: "is collinear with", good: func(c *model.Context, d visits) {
 			line(c, d, number(c, "a", wide).Add(number(c, "b", wide).Mul(d.X)))
 		}},
 		{name: "a column far from 0", bad: func(c *model.Context, d visits) {
 			line(c, d, number(c, "a", dist.Normal(0, 1e6)).Add(number(c, "b", wide).Mul(d.Year)))
-		}, advice: "year is far from 0, from 2000 to 2019, so that a and b are correlated by -1.0000: subtract its mean (centre in the tag of its field)", good: func(c *model.Context, d visits) {
+		}, advice: "year is far from 0 (from 2000 to 2019), so a and b have a correlation of -1.0000: subtract its mean (add centre to its field's tag)", good: func(c *model.Context, d visits) {
 			line(c, d, number(c, "a", dist.Normal(0, 1e6)).Add(number(c, "b", wide).Mul(d.Year.Sub(2009.5))))
 		}},
 		{name: "heavy tails", bad: func(c *model.Context, _ visits) { c.Plate("of", 6).Sample("x", dist.Cauchy(0, 1)) },

@@ -38,12 +38,12 @@ func nonCentre(s *results.Summary, sites []*store.Site) string {
 			own = append(own, site.NonCentred)
 		}
 		if len(site.Shape) > 1 {
-			correlated = " (of correlated effects mu + L @ z, with their Cholesky factor L)"
+			correlated = " (for correlated effects, mu + L @ z with their Cholesky factor L)"
 		}
 	}
 	switch languageOf(s) {
 	case model.Go:
-		return fmt.Sprintf("sample %s non-centred: model.With(f, model.NonCentred(%s)) in the place of the model f", list(names), strings.Join(quoted, ", "))
+		return fmt.Sprintf("sample %s non-centred: model.With(f, model.NonCentred(%s)) instead of the model f", list(names), strings.Join(quoted, ", "))
 	case model.Formula:
 		return `sample the groups non-centred: add "; noncentred" to the formula`
 	case model.Stan:
@@ -60,17 +60,17 @@ func nonCentre(s *results.Summary, sites []*store.Site) string {
 func constrain(s *results.Summary) string {
 	switch languageOf(s) {
 	case model.Go:
-		return "give variables distributions that end there (HalfNormal, Truncated)"
+		return "use distributions with that boundary (HalfNormal, Truncated)"
 	case model.Formula:
 		return "use a link that keeps the mean within its range (log, logit)"
 	case model.Stan:
 		return "declare the bounds of the parameters (<lower=…, upper=…>)"
 	case model.NumPyro:
-		return "give variables distributions that end there (dist.HalfNormal, dist.TruncatedNormal)"
+		return "use distributions with that boundary (dist.HalfNormal, dist.TruncatedNormal)"
 	case model.PyMC:
-		return "give variables distributions that end there (pm.HalfNormal, pm.Truncated)"
+		return "use distributions with that boundary (pm.HalfNormal, pm.Truncated)"
 	}
-	return "give variables priors or constraints that end there"
+	return "use priors or constraints with that boundary"
 }
 
 // priorOf writes a prior, given as Go names it, in the model's language. A formula's names its parameter.
@@ -104,7 +104,7 @@ const (
 func centre(s *results.Summary, column string) string {
 	switch languageOf(s) {
 	case model.Go:
-		return "subtract its mean (centre in the tag of its field)"
+		return "subtract its mean (add centre to its field's tag)"
 	case model.Formula:
 		return fmt.Sprintf("subtract its mean, with center(%s) in the formula", column)
 	}
@@ -116,7 +116,7 @@ func identify(s *results.Summary, intercept, effects string) string {
 	how := "ZeroSumNormal"
 	switch languageOf(s) {
 	case model.Formula:
-		return "leave one of the two terms out"
+		return "remove one of the two terms"
 	case model.Stan:
 		how = "sum_to_zero_vector"
 	case model.NumPyro:
@@ -124,5 +124,5 @@ func identify(s *results.Summary, intercept, effects string) string {
 	case model.PyMC:
 		how = "pm.ZeroSumNormal"
 	}
-	return fmt.Sprintf("leave %s out, or have %s sum to 0 (%s)", intercept, effects, how)
+	return fmt.Sprintf("remove %s, or constrain %s to sum to 0 (%s)", intercept, effects, how)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
@@ -53,7 +54,7 @@ func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 		b.WriteByte('\n')
 	}
 	if hopeless := unfit(e); hopeless != "" {
-		wrap(&b, hopeless)
+		wrapWarning(&b, hopeless)
 		_, err := io.WriteString(w, b.String())
 		return err
 	}
@@ -65,7 +66,7 @@ func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 				largest = i
 			}
 		}
-		wrap(&b, fmt.Sprintf("Every pareto_k is below %.2g (%s has the largest, %s): elpd_loo can be relied on.", e.LOO.GoodK, names[largest], two(k[largest])))
+		wrap(&b, fmt.Sprintf("Every pareto_k is below %.2g (%s has the largest, %s): elpd_loo is reliable.", e.LOO.GoodK, names[largest], two(k[largest])))
 		_, err := io.WriteString(w, b.String())
 		return err
 	}
@@ -83,10 +84,10 @@ func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 	}
 	align(&b, rows)
 	if more := len(bad) - mostBad; more > 0 {
-		fmt.Fprintf(&b, "… and %d more, which --json has\n", more)
+		fmt.Fprintf(&b, "… and %d more, listed by --json\n", more)
 	}
 	b.WriteByte('\n')
-	wrap(&b, badObservations(e, len(bad)))
+	wrapWarning(&b, badObservations(e, len(bad)))
 	_, err := io.WriteString(w, b.String())
 	return err
 }
@@ -95,11 +96,11 @@ func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 func unfit(e *loo.Estimate) string {
 	switch {
 	case e.LOO.GoodK < leastGoodK:
-		return fmt.Sprintf("Too few draws to rely on elpd_loo: %d, want at least %d, better %d.", e.Draws, leastDraws, enoughDraws)
+		return fmt.Sprintf("Too few draws for a reliable elpd_loo: %d; use at least %d, preferably %d.", e.Draws, leastDraws, enoughDraws)
 	case len(e.Elements) == 1:
-		return fmt.Sprintf("%s is a single observation: there are no others to predict it from, and elpd_loo says little.", e.Site.Name)
+		return fmt.Sprintf("%s is a single observation: there are no others to predict it from, so elpd_loo is not meaningful.", e.Site.Name)
 	case e.Guide != "":
-		return fmt.Sprintf("The draws are from the guide %s, so elpd_loo is only as good as that: drey summary says how good, and drey run samples the posterior. "+
+		return fmt.Sprintf("The draws are from the guide %s, so elpd_loo is only as accurate as that approximation: drey summary checks it, and drey run samples the posterior. "+
 			"pareto_k is above %.2g for %d of %s.", e.Guide, e.LOO.GoodK, len(e.Bad()), Count(len(e.Elements), "observation"))
 	}
 	return ""
@@ -107,15 +108,15 @@ func unfit(e *loo.Estimate) string {
 
 // badObservations says what to do about observations whose pareto_k is too large.
 func badObservations(e *loo.Estimate, bad int) string {
-	have, them, right := "have", "them", "Are the numbers"
+	have, them, right := "have", "them", "Are the values"
 	if bad == 1 {
-		have, them, right = "has", "it", "Is the number"
+		have, them, right = "has", "it", "Is the value"
 	}
-	out := fmt.Sprintf("%d of %s %s a pareto_k above %.2g: elpd_loo can't be relied on there, for the posterior would be another one without %s. "+
-		"%s right? If so, a distribution with heavier tails (StudentT, NegativeBinomial2) may expect %s, or fewer parameters for each observation.",
-		bad, Count(len(e.Elements), "observation"), have, e.LOO.GoodK, them, right, them)
+	out := fmt.Sprintf("%d of %s %s a pareto_k above %.2g: elpd_loo is unreliable there, because removing %s would change the posterior too much. "+
+		"%s correct? If so, try a likelihood with heavier tails (StudentT, NegativeBinomial2), or fewer parameters per observation.",
+		bad, Count(len(e.Elements), "observation"), have, e.LOO.GoodK, them, right)
 	if e.LOO.GoodK < fullGoodK {
-		out += fmt.Sprintf(" With %d draws up to %.1f would do.", enoughDraws, fullGoodK)
+		out += fmt.Sprintf(" With %d draws the threshold would be %.1f.", enoughDraws, fullGoodK)
 	}
 	return out
 }
@@ -145,7 +146,7 @@ func Comparison(w io.Writer, names []string, estimates []*loo.Estimate, compared
 		wrap(&b, weightsNote)
 	}
 	if unsure > 0 {
-		wrap(&b, "bad_k is how many observations an elpd_loo can't be relied on for: drey loo DIR names them.")
+		wrapWarning(&b, "bad_k counts the observations with a high pareto_k, for which elpd_loo is unreliable: drey loo DIR lists them.")
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
@@ -174,14 +175,20 @@ func verdict(best, next string, c diag.Comparison) string {
 	case c.ELPDDiff < small:
 		return fmt.Sprintf("%s and %s predict about equally well: a difference below %d is small.", best, next, small)
 	case c.ELPDDiff < clear*c.SEDiff:
-		return fmt.Sprintf("Whether %s or %s predicts better is not clear: elpd_diff is less than twice its error, dse.", best, next)
+		return fmt.Sprintf("Whether %s or %s predicts better is not clear: elpd_diff is less than twice its standard error, dse.", best, next)
 	}
-	return fmt.Sprintf("%s predicts best: the elpd_diff of %s is %.1f times its error, dse.", best, next, c.ELPDDiff/c.SEDiff)
+	return fmt.Sprintf("%s predicts best: the elpd_diff of %s is %.1f times its standard error, dse.", best, next, c.ELPDDiff/c.SEDiff)
 }
 
 // wrap writes a text in lines of a terminal.
 func wrap(b *strings.Builder, text string) {
 	b.WriteString(strings.Join(screen.Wrap(text, screen.Columns), "\n") + "\n")
+}
+
+// wrapWarning writes a warning about PSIS-LOO, and the command that explains it.
+func wrapWarning(b *strings.Builder, text string) {
+	wrap(b, text)
+	wrap(b, message.HelpLine(warn(message.LOO, text)))
 }
 
 // two writes a number with two decimals, or fewer where it is large.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -20,35 +21,39 @@ func few(s *results.Summary) bool { return s.Draws < essPerChain && s.Superchain
 
 // mixing says whether the draws of the chains are enough, in one sentence: what keeps chains apart explains a large R-hat, and that a
 // small effective sample size. first is what is to be seen to before, if anything is.
-func mixing(s *results.Summary, first string) string {
+func mixing(s *results.Summary, first string) message.Warning {
 	if few(s) {
-		return fmt.Sprintf("%s a chain can't tell whether chains have mixed: R-hat and effective sample sizes mean little below %d; %s.",
-			Count(s.Draws, "draw"), essPerChain, lengthen(s, float64(10*essPerChain-s.Draws)))
+		return warn(message.ESS, fmt.Sprintf("Only %s per chain: R-hat and ESS are unreliable with fewer than %d; %s.",
+			Count(s.Draws, "draw"), essPerChain, lengthen(s, float64(10*essPerChain-s.Draws))))
 	}
-	if apart := modes(s); apart != "" {
-		return apart
+	if text := modes(s); text != "" {
+		return warn(message.Multimodality, text)
 	}
-	unmixed := failing(s, func(p *results.Parameter) bool { return p.RHat > maxRHat })
-	short, least := short(s)
-	switch {
-	case unmixed == "" && short == "":
-		return suspects(s)
-	case unmixed == "":
-		text := fmt.Sprintf("The effective sample size is below %g for %s: means and quantiles are uncertain; ", wanted(s), short)
-		if first != "" {
-			return text + "see to " + first + " first."
-		}
-		if do := apart(s); do != "" && slow(s, least) {
-			text += do + ", or "
-		}
-		return text + lengthen(s, more(s, least)) + "."
+	if names := failing(s, func(p *results.Parameter) bool { return p.RHat > maxRHat }); names != "" {
+		return warn(message.RHat, highRHat(s, names, first))
 	}
-	text := fmt.Sprintf("The chains have not mixed, R-hat is above %g for %s", maxRHat, unmixed)
+	names, least := short(s)
+	if names == "" {
+		return warn(message.Multimodality, suspects(s))
+	}
+	remedy := lengthen(s, more(s, least))
+	if first != "" {
+		remedy = "address " + first + " first"
+	} else if do := apart(s); do != "" && slow(s, least) {
+		remedy = do + ", or " + remedy
+	}
+	return warn(message.ESS, fmt.Sprintf("The effective sample size is below %g for %s: means and quantiles may be unreliable; %s.",
+		wanted(s), names, remedy))
+}
+
+// highRHat returns the warning about the named parameters. first is as for mixing.
+func highRHat(s *results.Summary, names, first string) string {
+	text := fmt.Sprintf("The chains have not mixed, R-hat is above %g for %s", maxRHat, names)
 	if list := s.Suspects(); len(list) > 0 {
-		text += fmt.Sprintf("; %s ended warmup unlike the others (%s)", Count(len(list), "chain"), numbers(list))
+		text += fmt.Sprintf("; %s ended warmup at an outlying log density (%s)", Count(len(list), "chain"), numbers(list))
 	}
 	if first != "" {
-		return text + ": see to " + first + " first."
+		return text + ": address " + first + " first."
 	}
 	if do := cmp.Or(apart(s), heavy(s)); do != "" {
 		return text + ": " + do + "."
@@ -59,7 +64,7 @@ func mixing(s *results.Summary, first string) string {
 // lengthen says how to come to so many draws more of each chain. One chain is to be run again in any case.
 func lengthen(s *results.Summary, more float64) string {
 	if s.Run.Settings.Chains == 1 {
-		return fmt.Sprintf("run longer, too (--draws %.0f)", float64(s.Draws)+more)
+		return fmt.Sprintf("run longer as well (--draws %.0f)", float64(s.Draws)+more)
 	}
 	if languageOf(s) != model.Go || s.Alone { // whose callers, such as Python, may have no way to extend a run
 		return fmt.Sprintf("draw more (--draws %.0f)", float64(s.Draws)+more)
@@ -92,7 +97,7 @@ func modes(s *results.Summary) string {
 	if others > 0 {
 		name += fmt.Sprintf(" (and of %s)", Count(others, "other parameter"))
 	}
-	return fmt.Sprintf("The chains are in different modes of %s and none crosses (%s): more draws will not help, for the starts decide how many chains each mode has; where modes mean the same, with labels or signs swapped, have the model fix an order or a sign; else %s.",
+	return fmt.Sprintf("The chains are in different modes of %s (%s): more draws will not help, because the initial values decide the weight of each mode; if the modes differ only by label switching or a sign, constrain the order or the sign; otherwise %s.",
 		name, list(where), crossing(s))
 }
 
@@ -105,9 +110,9 @@ func crossing(s *results.Summary) string {
 		return "use --kernel tempering or smc, which weight the modes that they find"
 	}
 	if s.Run.Settings.Traits().Tempering == settings.SequentialTempering {
-		return fmt.Sprintf("look further and closer (--reference wide --reach %g, and a larger --population)", 10*s.Run.Settings.Reach)
+		return fmt.Sprintf("widen the search (--reference wide --reach %g, and a larger --population)", 10*s.Run.Settings.Reach)
 	}
-	return fmt.Sprintf("look further and on a finer ladder (--reach %g, and more --replicas)", 10*s.Run.Settings.Reach)
+	return fmt.Sprintf("widen the search and use more temperatures (--reach %g, and more --replicas)", 10*s.Run.Settings.Reach)
 }
 
 // mostTempered is about how many parameters a ladder holds for.
@@ -142,10 +147,10 @@ func ladder(s *results.Summary) string {
 		return ""
 	}
 	if s.Run.Settings.Traits().Tempering == settings.SequentialTempering {
-		return fmt.Sprintf("The draws descend from %s, too few to find all modes and their weights: run again with a larger --population and as many --draws, or with a --reach nearer to the priors'.",
-			Count(s.Tempered.Arrivals, "first particle"))
+		return fmt.Sprintf("The draws descend from %s, too few to find all modes and their weights: run again with a larger --population and as many --draws, or with a --reach closer to the scale of the priors.",
+			Count(s.Tempered.Arrivals, "initial particle"))
 	}
-	return fmt.Sprintf("%s came down the whole ladder of replicas, too few to find all modes and their weights: run again with more --replicas, or with more --draws.",
+	return fmt.Sprintf("%s travelled from the hottest replica to the posterior, too few to find all modes and their weights: run again with more --replicas, or with more --draws.",
 		Count(s.Tempered.Arrivals, "draw"))
 }
 
@@ -154,7 +159,7 @@ func lagged(s *results.Summary) string {
 	if s.Tempered == nil || !s.Tempered.Lagged {
 		return ""
 	}
-	return "The particles fell behind on their way, so the draws may miss a part of the posterior, and the log evidence be too low: narrower priors help most, then a larger --population."
+	return "The particles lagged behind the tempering schedule, so the draws may miss part of the posterior and the log evidence may be too low: narrower priors help most, then a larger --population."
 }
 
 // lost names chains that never came near the others, and says how to start elsewhere.
@@ -175,7 +180,7 @@ func lost(s *results.Summary) string {
 	if len(l.Chains) > 1 {
 		is, are = "are", "their draws are"
 	}
-	return fmt.Sprintf("%s %s stuck far from the posterior, where the log density is %s and not %s: %s no part of it; run again from other starts (--init %s), or with narrower priors.",
+	return fmt.Sprintf("%s %s stuck far from the posterior mass, at a log density of %s instead of %s: %s not valid; run again with other initial values (--init %s), or with narrower priors.",
 		strings.ToUpper(which[:1])+which[1:], is, density(l.Theirs), density(l.Other), are, start)
 }
 
@@ -201,7 +206,7 @@ func suspects(s *results.Summary) string {
 	if len(list) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s ended warmup unlike the others (%s): they may be in a mode of their own; compare their draws with the others', and run again with another seed or a longer --warmup.",
+	return fmt.Sprintf("%s ended warmup at an outlying log density (%s), possibly in a separate mode; compare the traces, and run again with another seed or a longer --warmup.",
 		Count(len(list), "chain"), numbers(list))
 }
 

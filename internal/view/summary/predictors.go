@@ -212,7 +212,7 @@ func decided(s *results.Summary, d *Data) string {
 				continue
 			}
 			if how := x.decides(o); how != "" {
-				return fmt.Sprintf("%s, so that the data set no limit to the effect of %s: %s is as far from 0 as its prior lets it be (%s). Give it a narrower one: %s is wide for a standardised column.",
+				return fmt.Sprintf("Separation: %s, so only the prior bounds the effect of %s (%s = %s). Use a narrower prior: %s is weakly informative for a standardised predictor.",
 					how, x.name, widest.Label, spreadOf(widest), priorOf(s, widest.Site, "Normal", weakPrior))
 			}
 		}
@@ -245,7 +245,7 @@ func (x *predictor) decides(o *loo.Observation) string {
 		switch a, b := x.values[under], x.values[over]; {
 		case a > b:
 		case a < b:
-			return fmt.Sprintf("%s decides %s, which is %d up to %s and %d from %s on", x.name, o.Site.Name, 1-above, x.text(under), above, x.text(over))
+			return fmt.Sprintf("%s perfectly predicts %s, which is %d up to %s and %d from %s on", x.name, o.Site.Name, 1-above, x.text(under), above, x.text(over))
 		case x.values[x.high] > a:
 			return fmt.Sprintf("%s is always %d where %s is above %s", o.Site.Name, above, x.name, x.text(under))
 		default:
@@ -282,7 +282,7 @@ func decidedGroups(s *results.Summary, d *Data, o *loo.Observation) string {
 			}
 		}
 		if len(those) > 0 {
-			return fmt.Sprintf("In some groups %s is the same in all rows, so that the data set no limit to %s (%s): give %s a narrower prior, such as %s, or one around a mean that is a variable.",
+			return fmt.Sprintf("Separation: %s is constant within some groups, so only the prior bounds %s (%s): give %s a narrower prior, such as %s, or a hierarchical one.",
 				o.Site.Name, elements(those), spreadOf(those[0]), those[0].Site, priorOf(s, those[0].Site, "Normal", weakPrior))
 		}
 	}

@@ -50,7 +50,7 @@ func TestRejectedTail(t *testing.T) {
 		return v, advice
 	}
 	for seed := uint64(2); seed < 2+*shortChainSeeds; seed++ {
-		if _, advice := sample(funnel(true), seed); !strings.Contains(advice, "where v is") || strings.Contains(advice, "in a mode") {
+		if _, advice := sample(funnel(true), seed); !strings.Contains(advice, "where v is") || strings.Contains(advice, "separate mode") {
 			t.Errorf("seed %d, centred: the advice is %q", seed, advice)
 		}
 		if v, advice := sample(funnel(false), seed); advice != "" || math.Abs(v.SD-sd) > 4*v.MCSESD {

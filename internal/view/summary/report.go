@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/screen"
 )
 
@@ -34,8 +35,8 @@ func Table(w io.Writer, s *results.Summary, v View) error {
 	}
 	above = append(above, "")
 	if s.Draws == 0 {
-		below = append(below, "draws 0: not every chain has a draw on disk.")
-	} else if advice := Advice(s); len(advice) > 0 {
+		below = append(below, "No summary yet: some chains have no stored draws.")
+	} else if advice := AdviceWithHelp(s); len(advice) > 0 {
 		below = append(below, "")
 		for _, sentence := range advice {
 			below = append(below, screen.Wrap(sentence, columns)...)
@@ -75,6 +76,30 @@ func Notes(s *results.Summary) []string {
 	return all
 }
 
+// Annotate stores the notes and the warnings in s, for its JSON.
+func Annotate(s *results.Summary) {
+	if s.Advice = Notes(s); s.Draws > 0 {
+		s.Warnings = Warnings(s)
+	}
+}
+
+// NotesWithHelp is Notes for people: after any warnings, it names the command that explains them.
+func NotesWithHelp(s *results.Summary) []string {
+	if s.Draws == 0 {
+		return preamble(s)
+	}
+	return append(preamble(s), AdviceWithHelp(s)...)
+}
+
+// AdviceWithHelp is Advice for people: after any warnings, it names the command that explains them.
+func AdviceWithHelp(s *results.Summary) []string {
+	warnings := Warnings(s)
+	if len(warnings) == 0 {
+		return nil
+	}
+	return append(texts(warnings), message.HelpLine(warnings...))
+}
+
 // preamble returns the notes on which draws and which rows of the data a summary is of.
 func preamble(s *results.Summary) (all []string) {
 	if s.Notice != "" {
@@ -82,6 +107,11 @@ func preamble(s *results.Summary) (all []string) {
 	}
 	if dropped := DroppedRows(s); dropped != "" {
 		all = append(all, "Note: "+dropped)
+	}
+	if s.Run.Schema.SampleStats {
+		for _, note := range s.Run.EmptyCells {
+			all = append(all, "Note: "+note+".")
+		}
 	}
 	return all
 }

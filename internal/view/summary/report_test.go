@@ -9,8 +9,10 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/drey-sampler/drey/docs"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -76,7 +78,7 @@ func TestNaN(t *testing.T) {
 	s.Parameters[2].NaNs, s.Parameters[3].NaNs = 12, 4000
 	for _, chains := range []bool{true, false} {
 		s.Run.Schema.SampleStats = chains
-		if a := summary.Advice(s); len(a) != 1 || !strings.HasPrefix(a[0], "NaN in some draws, so that nothing can be said of it: vast (12 of 4000), a rather long name[0,1] (4000 of 4000);") {
+		if a := summary.Advice(s); len(a) != 1 || !strings.HasPrefix(a[0], "Some draws are NaN, so there is no summary for vast (12 of 4000), a rather long name[0,1] (4000 of 4000);") {
 			t.Errorf("%q", a)
 		}
 	}
@@ -106,61 +108,63 @@ func TestAdvice(t *testing.T) {
 			s.Parameters[2].Begins = diag.Place{Count: 20, High: 3}
 			s.Parameters[3].Begins = s.Parameters[0].Begins         // a function of mu
 			s.Parameters[4].Begins = diag.Place{Count: 20, Low: 20} // of an auxiliary site
-		}, []string{"20 transitions diverged, most where tiny is large (75 % begin above its 90 % quantile), mu is small (12 of 20 begin below its 10 % quantile): the density is too steep there"}},
+		}, []string{"20 transitions diverged, mostly where tiny is large (75 % start above its 90 % quantile), mu is small (12 of 20 start below its 10 % quantile): the curvature there is too high"}},
 		{"suspects whose chains are apart", func(s *results.Summary) {
 			s.Run.Warmup, s.Parameters[0].RHat = &store.Warmed{Suspects: []int{3}}, 1.5
-		}, []string{"The chains have not mixed, R-hat is above 1.01 for mu; 1 chain ended warmup unlike the others (3)"}},
+		}, []string{"The chains have not mixed, R-hat is above 1.01 for mu; 1 chain ended warmup at an outlying log density (3)"}},
 		{"R-hat and ESS", func(s *results.Summary) { s.Parameters[0].RHat, s.Parameters[0].ESSBulk = 1.5, 2 },
 			[]string{"R-hat is above 1.01 for mu: run longer", "--draws 2000"}},
 		{"a funnel", func(s *results.Summary) {
 			s.Divergences, s.Saturated, s.EBFMI[0], s.Parameters[0].RHat = 300, 20, 0.1, 1.5
 			s.Run.Schema.Sites = append(s.Run.Schema.Sites, store.Site{Name: "mu", Kind: store.Latent}, store.Site{Name: "theta", Kind: store.Latent, Shape: []int{8}, Centred: true})
-		}, []string{"sample theta non-centred: model.With(f, model.NonCentred(\"theta\")) in the place of the model f", "not mixed, R-hat is above 1.01 for mu: see to the divergences first."}},
+		}, []string{"sample theta non-centred: model.With(f, model.NonCentred(\"theta\")) instead of the model f", "not mixed, R-hat is above 1.01 for mu: address the divergences first."}},
 		{"cut trajectories, and too few draws", func(s *results.Summary) { s.Saturated, s.Parameters[0].ESSBulk = 2000, 30 },
-			[]string{"2000 draws reached the largest tree depth", "for mu: means and quantiles are uncertain; see to the trajectories first."}},
-		{"one chain", func(s *results.Summary) { s.Run.Settings.Chains, s.EBFMI = 1, s.EBFMI[:1] }, []string{"One chain has nothing to be compared with"}},
+			[]string{"2000 draws hit the maximum tree depth", "for mu: means and quantiles may be unreliable; address the truncated trajectories first."}},
+		{"one chain", func(s *results.Summary) { s.Run.Settings.Chains, s.EBFMI = 1, s.EBFMI[:1] }, []string{"There is only one chain"}},
 		{"four draws", func(s *results.Summary) {
 			s.Draws, s.Parameters[0].RHat, s.Parameters[0].ESSBulk, s.EBFMI[0] = 4, 1.5, 16, 0.1
 		},
-			[]string{"4 draws a chain can't tell", "extend DIR --draws 996"}},
+			[]string{"Only 4 draws per chain", "extend DIR --draws 996"}},
 		{"modes", func(s *results.Summary) {
 			s.Run.Warmup = &store.Warmed{Suspects: []int{3}}
 			for i := range 3 {
 				s.Parameters[i].RHat, s.Parameters[i].ESSBulk = 1.74, 5
 			}
 			s.Parameters[1].Modes = []diag.Mode{{Chains: []int{0, 2, 3}, Median: -50.01}, {Chains: []int{1}, Median: 50}}
-		}, []string{"different modes of tiny and none crosses (chains 0, 2, 3 near -50, chain 1 near 50): more draws will not help"}},
+		}, []string{"different modes of tiny (chains 0, 2, 3 near -50, chain 1 near 50): more draws will not help"}},
 		{"a lost chain", func(s *results.Summary) {
 			s.Lost, s.Saturated, s.Parameters[0].RHat = &results.Lost{Chains: []int{1}, Theirs: -119574.2, Other: -158.6}, 1000, 2
-		}, []string{"Chain 1 is stuck far from the posterior, where the log density is -119574 and not -159: its draws are no part of it; run again from other starts (--init prior)"}},
+		}, []string{"Chain 1 is stuck far from the posterior mass, at a log density of -119574 instead of -159: its draws are not valid; run again with other initial values (--init prior)"}},
 		{"a chain whose density overflows", func(s *results.Summary) {
 			s.Lost = &results.Lost{Chains: []int{2}, Theirs: -4.4475502e29, Other: -32992}
-		}, []string{"where the log density is -4.45e+29 and not -32992"}},
+		}, []string{"at a log density of -4.45e+29 instead of -32992"}},
 		{"lost chains", func(s *results.Summary) {
 			s.Lost, s.Run.Settings.InitStrategy = &results.Lost{Chains: []int{1, 2}, Theirs: -1e4, Other: 20}, "prior"
-		}, []string{"Chains 1, 2 are stuck far from the posterior, where the log density is -10000 and not 20: their draws are no part of it; run again from other starts (--init median)"}},
-		{"a cut trajectory", func(s *results.Summary) { s.Cut, s.Run.Settings.TrajectoryLength = 5, 6.2832 }, []string{"5 draws ended a trajectory before its length, 6.283:"}},
+		}, []string{"Chains 1, 2 are stuck far from the posterior mass, at a log density of -10000 instead of 20: their draws are not valid; run again with other initial values (--init median)"}},
+		{"a cut trajectory", func(s *results.Summary) { s.Cut, s.Run.Settings.TrajectoryLength = 5, 6.2832 }, []string{"5 draws hit hmc's limit on leapfrog steps before the trajectory length of 6.283,"}},
 		{"divergences of a step size that is set", func(s *results.Summary) { s.Divergences, s.Run.Settings.StepSize = 1, 0.5 }, []string{"--step-size 0.25"}},
-		{"suspects", func(s *results.Summary) { s.Run.Warmup = &store.Warmed{Transitions: 500, Suspects: []int{3, 5}} }, []string{"2 chains ended warmup unlike the others (3, 5)"}},
+		{"suspects", func(s *results.Summary) { s.Run.Warmup = &store.Warmed{Transitions: 500, Suspects: []int{3, 5}} }, []string{"2 chains ended warmup at an outlying log density (3, 5)"}},
 		{"a deadline", func(s *results.Summary) {
 			s.Run.TimingDependent = true
 			s.Run.Warmup = &store.Warmed{Late: []store.LateDecision{{Window: 2, Included: 6, Excluded: []int{1, 3}}, {Window: 4, Included: 7, Excluded: []int{3}}}}
-		}, []string{"--warmup-deadline", "2 decisions of warmup did without 2 packs", "can't be repeated"}},
+		}, []string{"--warmup-deadline", "2 adaptation windows excluded 2 late packs", "not exactly reproducible"}},
 		{"R-hat", func(s *results.Summary) { s.Parameters[0].RHat = 1.011 }, []string{"R-hat", "mu:", "--warmup 2000 --draws 2000"}},
 		{"infinite R-hat", func(s *results.Summary) { s.Parameters[0].RHat = math.Inf(1) }, []string{"R-hat", "mu"}},
 		{"bulk ESS", func(s *results.Summary) { s.Parameters[0].ESSBulk = 200 }, []string{"below 400", "mu", "--draws 1200"}},
 		{"tail ESS", func(s *results.Summary) { s.Parameters[3].ESSTail = 399 }, []string{"below 400", "a rather long name[0,1]"}},
 		{"E-BFMI", func(s *results.Summary) { s.EBFMI[2] = 0.29 }, []string{"E-BFMI", "chain 2 (0.29)"}},
-		{"tree depth", func(s *results.Summary) { s.Saturated = 40 }, []string{"40 draws reached the largest tree depth, 10", "--metric dense-grad"}},
-		{"the largest tree depth that there is", func(s *results.Summary) { s.Saturated, s.Run.Settings.MaxTreeDepth = 40, 20 }, []string{"largest tree depth, 20: trajectories are cut short, which costs efficiency; use --metric dense-grad"}},
+		{"tree depth", func(s *results.Summary) { s.Saturated = 40 }, []string{"40 draws hit the maximum tree depth of 10", "--metric dense-grad"}},
+		{"the largest tree depth that there is", func(s *results.Summary) { s.Saturated, s.Run.Settings.MaxTreeDepth = 40, 20 }, []string{"maximum tree depth of 20: trajectories are truncated, which reduces efficiency; use --metric dense-grad"}},
 		{"tree depth in all draws", func(s *results.Summary) { s.Saturated, s.Run.Settings.Metric = s.Draws*s.Run.Settings.Chains, "dense" }, []string{"longer warmup (--warmup 2000)"}},
 		{"tree depth with a dense metric", func(s *results.Summary) { s.Saturated, s.Run.Settings.Metric = 40, "dense" }, []string{"raise --max-tree-depth"}},
 		{"a funnel in Python", func(s *results.Summary) {
 			s.Divergences, s.Run.Files = 30, []store.Input{{Role: "program"}}
 			s.Run.Schema.Sites = append(s.Run.Schema.Sites, store.Site{Name: "theta", Kind: store.Latent, Shape: []int{8}, Centred: true})
 		}, []string{"write theta non-centred, with a standard normal z: mu + tau * z."}},
-		{"a wall", func(s *results.Summary) { s.Divergences = 2000 }, []string{"where the density ends or jumps"}},
-		{"a cause", func(s *results.Summary) { s.Divergences, s.Cause = 5, "The prior is too wide." }, []string{"The prior is too wide.", "That is why 5 transitions diverged."}},
+		{"a wall", func(s *results.Summary) { s.Divergences = 2000 }, []string{"a hard boundary or a discontinuity"}},
+		{"a cause", func(s *results.Summary) {
+			s.Divergences, s.Cause = 5, message.Warning{Kind: message.Separation, Text: "The prior is too wide."}
+		}, []string{"The prior is too wide.", "As a result, 5 transitions diverged."}},
 		{"many", func(s *results.Summary) {
 			for i := range s.Parameters {
 				s.Parameters[i].RHat = 1.5
@@ -178,6 +182,11 @@ func TestAdvice(t *testing.T) {
 		for _, want := range c.want {
 			if !strings.Contains(all, want) {
 				t.Errorf("%s: %q does not say %q", c.name, got[0], want)
+			}
+		}
+		for _, w := range summary.Warnings(s) {
+			if _, err := docs.Diagnostics(w.Kind.Section()); err != nil {
+				t.Errorf("%s: %v", c.name, err)
 			}
 		}
 		s.Run.Schema.SampleStats = false

@@ -25,15 +25,15 @@ func unadapted(s *results.Summary) string {
 	case set.Warmup > 0 && modes(s) != "": // without warmup, chains that don't move look like modes
 		return ""
 	case s.Run.Like != "":
-		remedy = "the metric and the starts of the earlier run may not suit these data; leave --like out"
+		remedy = "the metric and initial values of the earlier run may not suit these data; omit --like"
 	case set.Warmup < shortWarmup && set.StepSize == 0:
-		remedy = "warmup was too short to find the posterior and adapt the sampler; leave --warmup out"
+		remedy = "warmup was too short to find the posterior and adapt the sampler; omit --warmup"
 	case fixed && given:
-		remedy = "the metric that was given may not suit these data; leave --inverse-mass-matrix and --metric out"
+		remedy = "the given metric may not suit these data; omit --inverse-mass-matrix and --metric"
 	default:
 		return ""
 	}
-	return fmt.Sprintf("The chains move badly (%s): %s.", symptomList(s), remedy)
+	return fmt.Sprintf("The chains mix poorly (%s): %s.", symptomList(s), remedy)
 }
 
 // struggling reports whether a run has more wrong with it than being short.

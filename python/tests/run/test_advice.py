@@ -59,7 +59,7 @@ def test_a_wall_in_numpyro(numpyro):
 
     follow(
         bad,
-        advice="give variables distributions that end there (dist.HalfNormal, dist.TruncatedNormal)",
+        advice="use distributions with that boundary (dist.HalfNormal, dist.TruncatedNormal)",
         good=lambda: numpyro.sample("x", dist.HalfNormal(1)),
         name="x",
         mean=np.sqrt(2 / np.pi),
@@ -83,7 +83,7 @@ def test_a_wall_in_pymc():
         pm.HalfNormal("x", 1)
     follow(
         bad,
-        advice="give variables distributions that end there (pm.HalfNormal, pm.Truncated)",
+        advice="use distributions with that boundary (pm.HalfNormal, pm.Truncated)",
         good=good,
         name="x",
         mean=np.sqrt(2 / np.pi),
@@ -96,7 +96,7 @@ def test_heavy_tails_in_pymc():
         pm.Cauchy("x", 0, 1, shape=6)
     with pm.Model() as good:
         pm.StudentT("x", nu=4, shape=6)
-    follow(bad, advice='give it lighter ones, as of pm.StudentT("x", nu=4, …)', good=good, name="x[0]", mean=0)
+    follow(bad, advice='use a lighter-tailed prior, such as pm.StudentT("x", nu=4, …)', good=good, name="x[0]", mean=0)
 
 
 def test_a_wall_in_jax(numpyro, tmp_path):
@@ -110,15 +110,15 @@ def test_a_wall_in_jax(numpyro, tmp_path):
     bad, good = str(tmp_path / "bad.drey"), str(tmp_path / "good.drey")
     log_density(density, {"x": ((), "real")}, path=bad)
     log_density(density, {"x": ((), "positive")}, path=good)
-    follow(bad, advice="give variables priors or constraints that end there", good=good, name="x", mean=1)
+    follow(bad, advice="use priors or constraints with that boundary", good=good, name="x", mean=1)
 
 
 @pytest.mark.parametrize(
     ("said", "here"),
     [
         ("use --kernel 'gibbs(tempering: a b)', which", 'use kernel="gibbs(tempering: a b)", which'),
-        ("from other starts (--init prior), or", 'from other starts (init="prior"), or'),
-        ("take more rows, --subsample row=4100, or", 'take more rows, subsample="row=4100", or'),
+        ("with other initial values (--init prior), or", 'with other initial values (init="prior"), or'),
+        ("a larger subsample (--subsample row=4100), or", 'a larger subsample (subsample="row=4100"), or'),
         ("drey run --transport samples the posterior", "drey.sample(transport=…) samples the posterior"),
     ],
 )

@@ -52,7 +52,7 @@ def test_log_density():
     assert np.array_equal(post.constant_data["y"], y)
     with pytest.raises(AttributeError, match="no observed_data: .* the log density as a whole"):
         post.observed_data
-    with pytest.raises(drey.Error, match="no log likelihood by observation"):
+    with pytest.raises(drey.Error, match="no pointwise log likelihood"):
         post.log_likelihood
 
 
@@ -71,5 +71,5 @@ def test_discrete_sites():
     y = np.arange(20) % 2 * 3.0
     post = drey.sample(model, y, chains=2, draws=50, seed=1, progress=False)
     assert np.array_equal(post.observed_data["y"], y)
-    with pytest.raises(drey.Error, match="no log likelihood by observation"):
+    with pytest.raises(drey.Error, match="no pointwise log likelihood"):
         post.log_likelihood

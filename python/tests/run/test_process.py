@@ -96,7 +96,7 @@ def test_terminal(tmp_path):
     lines = text.decode().split("\r\n")
     assert re.search(r"\rdone: 100 % of 1 chain, 0 divergences, [0-9.]+ s *$", lines[0])
     assert all(len(row) < 60 for line in lines for row in line.split("\r"))
-    assert " ".join(lines[1:]).startswith("One chain has nothing to be compared with: there is no R-hat")
+    assert " ".join(lines[1:]).startswith("There is only one chain: R-hat can't be computed")
 
 
 def read(terminal):

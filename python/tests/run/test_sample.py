@@ -114,7 +114,7 @@ def test_flags_in_messages_are_options(said, here):
 def test_notes_are_shown_once(capfd):
     drey.sample("eight-schools", chains=1, draws=200, seed=1)
     said = capfd.readouterr()
-    assert said.out == "" and said.err.count("One chain has nothing to be compared with") == 1
+    assert said.out == "" and said.err.count("There is only one chain") == 1
     assert "%" not in said.err  # progress is for terminals
 
 

@@ -1,0 +1,60 @@
+package message
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+// Kinds of warnings about a run. Each has a section in docs/workflow/diagnostics.md: see Kind.Section.
+const (
+	RHat                   Kind = "r_hat"
+	ESS                    Kind = "ess"
+	Divergences            Kind = "divergences"
+	StepHalving            Kind = "step_halving"
+	TreeDepth              Kind = "tree_depth"
+	EBFMI                  Kind = "e_bfmi"
+	LowAcceptance          Kind = "low_acceptance"
+	Multimodality          Kind = "multimodality"
+	StuckChains            Kind = "stuck_chains"
+	PoorAdaptation         Kind = "poor_adaptation"
+	WarmupDeadline         Kind = "warmup_deadline"
+	NonFiniteDraws         Kind = "non_finite_draws"
+	Separation             Kind = "separation"
+	Collinearity           Kind = "collinearity"
+	PriorDataConflict      Kind = "prior_data_conflict"
+	Tempering              Kind = "tempering"
+	LogEvidence            Kind = "log_evidence"
+	Subsampling            Kind = "subsampling"
+	VariationalConvergence Kind = "variational_convergence"
+	VariationalAccuracy    Kind = "variational_accuracy"
+	LOO                    Kind = "loo"
+)
+
+// Section returns the anchor of the section of the diagnostics guide that explains warnings of this kind.
+func (k Kind) Section() string { return strings.ReplaceAll(string(k), "_", "-") }
+
+// Warning describes one problem with a run, and its remedy.
+type Warning struct {
+	Kind Kind
+	Text string
+}
+
+// MarshalJSON writes the kind, its section and the text.
+func (w Warning) MarshalJSON() ([]byte, error) {
+	return json.Marshal(map[string]string{"kind": string(w.Kind), "section": w.Kind.Section(), "text": w.Text})
+}
+
+// HelpLine returns a line with the command that explains the warnings, or "" if there are none.
+func HelpLine(warnings ...Warning) string {
+	var sections []string
+	for _, w := range warnings {
+		if section := w.Kind.Section(); !slices.Contains(sections, section) {
+			sections = append(sections, section)
+		}
+	}
+	if len(sections) == 0 {
+		return ""
+	}
+	return "For details: drey help diagnostics " + strings.Join(sections, " ")
+}
