@@ -49,7 +49,7 @@ type PlotOptions struct {
 type Plot struct {
 	Dark bool // render light marks on a dark background
 
-	figure canvas.Picture
+	figure canvas.Figure
 }
 
 // Plot plots the draws, as drey plot does. Plots of predictions make the posterior predictive draws that they need.
@@ -72,7 +72,7 @@ func (p *Posterior) Plot(ctx context.Context, o PlotOptions) (*Plot, error) {
 	return out, nil
 }
 
-func (p *Plot) theme() *canvas.Look {
+func (p *Plot) theme() *canvas.Theme {
 	if p.Dark {
 		return canvas.Dark
 	}

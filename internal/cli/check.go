@@ -17,7 +17,7 @@ func (c *command) check() *cobra.Command {
 	checked := func(cmd *cobra.Command, m *Model) error {
 		in.precision, in.asked = model.Precision(precision), cmd.Flags().Changed("precision")
 		if graph {
-			return c.drawModel(m, in, "dot", pictureFile{})
+			return c.drawModel(m, in, "dot", plotFile{})
 		}
 		return c.checkModel(cmd.Context(), m, in, cfg)
 	}

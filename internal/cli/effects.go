@@ -19,7 +19,7 @@ type effectFlags struct {
 	effects.Options
 	at   []string
 	json bool
-	file pictureFile
+	file plotFile
 }
 
 func (c *command) effects() *cobra.Command {
@@ -44,7 +44,7 @@ func (c *command) effects() *cobra.Command {
 				case err == nil && toCSV:
 					return export.WriteFile(f.file.to, r.WriteCSV)
 				case err == nil && f.Curve:
-					return c.writePicture(runplot.Effects(r), f.file)
+					return c.writePlot(runplot.Effects(r), f.file)
 				}
 				return err
 			})

@@ -22,7 +22,7 @@ func (c *command) model() *cobra.Command {
 }
 
 func (c *command) graph() *cobra.Command {
-	in, format, file := inputs{precision: model.F64}, "svg", pictureFile{}
+	in, format, file := inputs{precision: model.F64}, "svg", plotFile{}
 	draw := func(m *Model) error { return c.drawModel(m, in, format, file) }
 	cmd := &cobra.Command{
 		Use: c.useLine("graph"), Short: "Draw the model's graph of sites and dependencies", Args: arguments("MODEL"),
@@ -46,7 +46,7 @@ func (c *command) graph() *cobra.Command {
 }
 
 // drawModel writes the graph of a model to a file, or prints it.
-func (c *command) drawModel(m *Model, in inputs, format string, file pictureFile) error {
+func (c *command) drawModel(m *Model, in inputs, format string, file plotFile) error {
 	if err := runplot.CheckPath(file.to); err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (c *command) drawModel(m *Model, in inputs, format string, file pictureFile
 	if format == "dot" {
 		return c.writeText(file.to, s.DOT(bound.Name))
 	}
-	return c.writePicture(modelgraph.Picture(s), file)
+	return c.writePlot(modelgraph.Draw(s), file)
 }
 
 // writeText writes a text to a file, or prints it where none is named.

@@ -17,7 +17,7 @@ import (
 )
 
 func (c *command) plot() *cobra.Command {
-	o, file, cluster := runplot.Options{Kind: runplot.Interval, Sort: summary.Model, Prob: defaultProb}, pictureFile{}, c.cluster()
+	o, file, cluster := runplot.Options{Kind: runplot.Interval, Sort: summary.Model, Prob: defaultProb}, plotFile{}, c.cluster()
 	cmd := &cobra.Command{
 		Use: "plot [DIR] [flags]", Short: "Plot a run's parameters, chains or predictions", Args: optional("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -32,7 +32,7 @@ func (c *command) plot() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return c.writePicture(p, file)
+				return c.writePlot(p, file)
 			})
 		},
 	}
@@ -48,13 +48,13 @@ func (c *command) plot() *cobra.Command {
 	return cmd
 }
 
-// pictureFile has the flags that say where a plot goes and how it looks.
-type pictureFile struct {
+// plotFile has the flags that say where a plot goes and how it looks.
+type plotFile struct {
 	to    string // "" for standard output
 	theme string
 }
 
-func (f *pictureFile) add(flags *pflag.FlagSet) {
+func (f *plotFile) add(flags *pflag.FlagSet) {
 	f.theme = "light"
 	flags.Var(&choice{&f.theme, []string{"light", "dark"}}, "look", "colour theme")
 	flags.StringVar(&f.to, "to", "", "`file` to write, .svg or .png (default: text on a terminal, SVG if the output is redirected)")
@@ -63,8 +63,8 @@ func (f *pictureFile) add(flags *pflag.FlagSet) {
 // The range of widths of a plot on a terminal, in columns.
 const minPlotColumns, maxPlotColumns = 40, 120
 
-// writePicture writes a plot to the named file, or else as text on a terminal, or else as SVG.
-func (c *command) writePicture(p canvas.Picture, f pictureFile) error {
+// writePlot writes a plot to the named file, or else as text on a terminal, or else as SVG.
+func (c *command) writePlot(p canvas.Figure, f plotFile) error {
 	theme := canvas.Light
 	if f.theme == "dark" {
 		theme = canvas.Dark

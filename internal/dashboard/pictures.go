@@ -32,12 +32,12 @@ func (s *Server) draw(w http.ResponseWriter, r *http.Request) error {
 		}
 		w.Header().Set("Content-Type", "image/svg+xml")
 		w.Header().Set("Cache-Control", "no-store")
-		_, _ = w.Write([]byte(p.SVG(float64(min(max(width, narrowest), widest)), canvas.Page))) // a browser that is gone needs no answer
+		_, _ = w.Write([]byte(p.SVG(float64(min(max(width, narrowest), widest)), canvas.Inherited))) // a browser that is gone needs no answer
 		return nil
 	})
 }
 
-func pictured(r *http.Request, d *store.Reader, l *reel) (p canvas.Picture, err error) {
+func pictured(r *http.Request, d *store.Reader, l *reel) (p canvas.Figure, err error) {
 	names := r.URL.Query()["parameter"]
 	switch kind := r.PathValue("kind"); kind {
 	case "ranks", "density", "pairs":

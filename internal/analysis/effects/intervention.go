@@ -13,10 +13,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// intervention says what some changes mean for the columns of a formula's model. Columns are known by their indices.
+// intervention resolves some changes into new values for the columns of a formula's model, which it refers to by index.
 //
-// A column of groups changes only if the changes name a whole group. So rows never move between nested groups: with
-// (1 | feed:tank), a row whose feed is changed stays in its tank.
+// A grouping column changes only if the changes name a whole group. So rows never move between nested groups: with (1 |
+// feed:tank), a row whose feed is changed stays in its tank.
 type intervention struct {
 	m         *model.Model
 	changes   int
@@ -43,7 +43,7 @@ func newIntervention(m *model.Model, b *model.Bundle, changes []Change, fittedGr
 		m: m, changes: len(changes), set: map[int][]float64{}, add: map[int][]float64{}, numbers: map[int][]float64{},
 		groupings: groupingsOf(m, &b.Manifest),
 	}
-	in.take(changes)
+	in.record(changes)
 	if err := in.trace(b); err != nil { // at the population level, to see which columns count there
 		return nil, err
 	}
@@ -95,8 +95,8 @@ func (in *intervention) values(column int) []float64 {
 	return in.numbers[column]
 }
 
-// take notes the columns that the changes name.
-func (in *intervention) take(changes []Change) {
+// record stores the values that the changes give to columns.
+func (in *intervention) record(changes []Change) {
 	for column, c := range in.m.Columns {
 		origin := 0.0
 		if c.Transform != nil { // of a term: dates, which count from the first one
@@ -191,7 +191,7 @@ func (in *intervention) resolveGroups() error {
 			if !in.isSet(column) {
 				err = in.derive(column)
 			} else if !slices.Contains(in.nested, column) && (in.groups(column) || in.labelsGroups(column)) {
-				err = in.follow(column)
+				err = in.propagate(column)
 			}
 			if err != nil {
 				return err
@@ -255,9 +255,9 @@ func (in *intervention) rowWith(columns []int, change int) int {
 	return -1
 }
 
-// follow gives the columns that are constant within the groups of a changed column the values of the named group: a
-// class brings its school and its teacher's age along.
-func (in *intervention) follow(group int) error {
+// propagate sets the columns that are constant within the groups of a changed column to the named group's values:
+// naming a class also sets its school and its teacher's age.
+func (in *intervention) propagate(group int) error {
 	first := slices.Repeat([]int{-1}, len(in.m.Columns[group].Groups)) // row of each group
 	of := in.values(group)
 	for row, g := range slices.Backward(of) {
@@ -290,7 +290,7 @@ func (in *intervention) follow(group int) error {
 	return nil
 }
 
-// setting writes the values that a change gives to some columns: feed=new, tank=3.
+// setting formats the values that a change gives to some columns: feed=new, tank=3.
 func (in *intervention) setting(columns []int, change int) string {
 	var parts []string
 	for _, column := range columns {

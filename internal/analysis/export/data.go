@@ -15,19 +15,19 @@ import (
 type runData struct {
 	Observed map[string]array `json:"observed_data"`
 	Constant map[string]array `json:"constant_data"`
-	Note     string           `json:"note,omitempty"` // why it isn't known what the sites observed
+	Note     string           `json:"note,omitempty"` // why the observations are unknown
 }
 
 // array is an array of data in JSON.
 type array struct {
 	Shape  []int               `json:"shape"`
-	DType  store.DType         `json:"dtype,omitempty"` // none for text
+	DType  store.DType         `json:"dtype,omitempty"` // absent for text
 	Dims   []string            `json:"dims,omitempty"`
 	Coords map[string][]string `json:"coords,omitempty"`
 	Values any                 `json:"values"` // row-major
 }
 
-// arrayOf returns a column as it was given: groups by their names, numbers without what the model did to them.
+// arrayOf returns a column as the user gave it: factors as their labels, and numbers untransformed.
 func arrayOf(col *datafile.Column) (array, error) {
 	done, err := model.ParseTransform(col.Done)
 	switch {
@@ -49,10 +49,10 @@ func arrayOf(col *datafile.Column) (array, error) {
 	return array{Shape: dimensions(col.Shape), DType: store.Bool, Values: col.Bool}, nil
 }
 
-// dimensions returns a shape that is [] in JSON where it has no dimensions.
+// dimensions copies a shape so that an empty one is [] in JSON, not null.
 func dimensions(shape []int) []int { return append([]int{}, shape...) }
 
-// floats returns numbers as JSON has them.
+// floats converts values to the type that encodes NaN and infinities in JSON.
 func floats(x []float64) []store.Float {
 	out := make([]store.Float, len(x))
 	for i := range x {

@@ -1,5 +1,9 @@
 // Package export writes a run for other programs: its draws as a table (CSV, JSON, Parquet, NumPy or Excel), its data
-// as JSON, or all of it as the groups of ArviZ's InferenceData, in netCDF or Zarr.
+// as JSON, or everything as ArviZ's InferenceData, in netCDF or Zarr.
+//
+// Groups maps a run to the InferenceData schema: posterior and sample_stats, their warmup counterparts, log_likelihood,
+// the prior and predictive groups, observed_data and constant_data. Draws are streamed from the run as they are
+// written.
 package export
 
 import (
@@ -72,12 +76,12 @@ func WriteTable(w io.Writer, run *fitted.Run, o Options) error {
 func tableWriter(run *fitted.Run, o Options) (func(io.Writer) error, error) {
 	sel := store.Selection{Sites: o.Sites, Stats: o.Stats, Names: o.Names}
 	if o.Stats && !run.Info.Schema.SampleStats {
-		return nil, fitted.Invalidf("--stats: %s has predictive draws, which no sampler made: leave it out", run.Name)
+		return nil, fitted.Invalidf("--stats: %s has predictive draws, which have no sampler statistics", run.Name)
 	}
 	if o.Warmup {
 		sel.Phase = store.Warmup
 		if !run.Info.Settings.SaveWarmup {
-			return nil, fitted.Invalidf("--phase warmup: %s has no warmup draws: they are stored where the run has --save-warmup", run.Name)
+			return nil, fitted.Invalidf("--phase warmup: %s has no warmup draws: they are only stored with --save-warmup", run.Name)
 		}
 	}
 	r, err := run.Reader()
@@ -105,7 +109,7 @@ func tableWriter(run *fitted.Run, o Options) (func(io.Writer) error, error) {
 	}, nil
 }
 
-// writeWorkbook writes a workbook of draws.
+// writeWorkbook writes the draws as an Excel workbook.
 func writeWorkbook(w io.Writer, r *store.Reader, sel store.Selection) error {
 	names, rows, err := r.Table(sel)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 )
 
-// WriteFile writes a file whole or not at all.
+// WriteFile writes a file atomically, through a temporary file beside it.
 func WriteFile(path string, write func(io.Writer) error) error {
 	temp := path + ".tmp"
 	out, err := os.Create(temp)
@@ -26,11 +26,11 @@ func WriteFile(path string, write func(io.Writer) error) error {
 	return nil
 }
 
-// writeFolder writes a folder whole or not at all, in the place of an earlier one of its kind.
+// writeFolder is WriteFile for a Zarr store. It replaces an existing path only if that is a Zarr store too.
 func writeFolder(path string, write func(dir string) error) error {
 	if _, err := os.Lstat(path); err == nil {
 		if _, err := os.Stat(filepath.Join(path, ".zgroup")); err != nil {
-			return fitted.Invalidf("--to %s: there is something else of that name: remove it, or choose another one", path)
+			return fitted.Invalidf("--to %s: it exists and is not a Zarr store: remove it, or choose another name", path)
 		}
 	}
 	temp := path + ".tmp"

@@ -19,8 +19,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Groups returns everything that is known of a run as the groups of ArviZ's InferenceData. They read their draws from
-// the run, which has to stay open. sites limits the posterior to some sites.
+// Groups returns a run as the groups of ArviZ's InferenceData. They read their draws from the run, which has to stay
+// open. sites limits the posterior to some sites.
 func Groups(ctx context.Context, run *fitted.Run, sites []string) ([]arviz.Group, error) {
 	e := &collector{run: run, sites: sites}
 	if notice := run.Draws.Notice(store.Sampling); notice != "" {
@@ -65,7 +65,7 @@ type collector struct {
 	groups []arviz.Group
 }
 
-// noteRenamed says once what the groups have under other names.
+// noteRenamed lists, in one note, the variables and dimensions that had to be renamed.
 func (e *collector) noteRenamed() {
 	var all []string
 	for _, g := range e.groups {
@@ -80,7 +80,7 @@ func (e *collector) noteRenamed() {
 	}
 }
 
-// add adds a group of the draws of some sites, if it has any.
+// add adds a group with the selected sites of the given kinds, unless there are none.
 func (e *collector) add(name string, r *store.Reader, sel store.Selection, kinds ...store.Kind) error {
 	arrays, err := r.Selected(sel)
 	if err != nil {
@@ -101,10 +101,10 @@ func (e *collector) add(name string, r *store.Reader, sel store.Selection, kinds
 	return nil
 }
 
-// drawnKinds are the sites that a posterior has.
-var drawnKinds = []store.Kind{store.Latent, store.Deterministic, store.Discrete, store.Auxiliary}
+// posteriorKinds are the kinds of sites in a posterior.
+var posteriorKinds = []store.Kind{store.Latent, store.Deterministic, store.Discrete, store.Auxiliary}
 
-// sampled collects the groups of a run of chains.
+// sampled collects the groups of a posterior sample.
 func (e *collector) sampled(ctx context.Context) error {
 	r, err := e.run.Reader()
 	if err != nil {
@@ -140,9 +140,9 @@ func (e *collector) sampled(ctx context.Context) error {
 	return e.data(later)
 }
 
-// phase collects the draws of a phase, and the sampler's statistics of them.
+// phase collects the draws and sampler statistics of one phase.
 func (e *collector) phase(r *store.Reader, prefix string, phase store.Phase) error {
-	if err := e.add(prefix+"posterior", r, store.Selection{Sites: e.sites, Phase: phase}, drawnKinds...); err != nil {
+	if err := e.add(prefix+"posterior", r, store.Selection{Sites: e.sites, Phase: phase}, posteriorKinds...); err != nil {
 		return err
 	}
 	stats := arviz.Group{Name: prefix + "sample_stats"}
@@ -157,7 +157,7 @@ func (e *collector) phase(r *store.Reader, prefix string, phase store.Phase) err
 	return nil
 }
 
-// derived collects draws that were made from a run or a model.
+// derived collects predictive draws, draws from the prior, or a pointwise log likelihood.
 func (e *collector) derived(run *fitted.Run) error {
 	r, err := run.Reader()
 	if err != nil {
@@ -166,7 +166,7 @@ func (e *collector) derived(run *fitted.Run) error {
 	role := run.Role()
 	switch fitted.KindOf(run.Info) {
 	case fitted.FromPrior:
-		return errors.Join(e.add("prior", r, store.Selection{}, drawnKinds...), e.add("prior_predictive", r, store.Selection{}, store.Predictive))
+		return errors.Join(e.add("prior", r, store.Selection{}, posteriorKinds...), e.add("prior_predictive", r, store.Selection{}, store.Predictive))
 	case fitted.Predictions:
 		if role != store.PosteriorPredictive {
 			role = store.Predictions
@@ -176,13 +176,13 @@ func (e *collector) derived(run *fitted.Run) error {
 	if role != store.LogLikelihood {
 		role = "posterior"
 	}
-	return e.add(role, r, store.Selection{}, drawnKinds...)
+	return e.add(role, r, store.Selection{}, posteriorKinds...)
 }
 
-// maxLikelihoods is the largest pointwise log likelihood, in numbers, that an export computes unasked.
+// maxLikelihoods is the size of the largest pointwise log likelihood that an export computes by itself.
 const maxLikelihoods = 1e8
 
-// likelihood collects the pointwise log likelihood: what drey loo --keep stored, or else computed now.
+// likelihood collects the pointwise log likelihood, which it computes unless drey loo --keep has stored it.
 func (e *collector) likelihood(ctx context.Context) (err error) {
 	var pointwise *fitted.Run
 	if e.run.Has(store.LogLikelihood) {
@@ -206,7 +206,7 @@ func (e *collector) likelihood(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	return e.add("log_likelihood", r, store.Selection{}, drawnKinds...)
+	return e.add("log_likelihood", r, store.Selection{}, posteriorKinds...)
 }
 
 // computeLikelihood writes the pointwise log likelihood to a temporary directory, unless it is too large.
@@ -220,7 +220,7 @@ func (e *collector) computeLikelihood(ctx context.Context, s *loo.Source) (*fitt
 		n += len(o.Values)
 	}
 	if float64(n*run.Draws.Len(store.Sampling)*run.Info.Settings.Chains) > maxLikelihoods {
-		return nil, fmt.Errorf("it has more than %.0e numbers: %s loo %s --keep makes it", maxLikelihoods, run.Command, run.Name)
+		return nil, fmt.Errorf("it has more than %.0e numbers: %s loo %s --keep computes it", maxLikelihoods, run.Command, run.Name)
 	}
 	dir, err := run.TempDir("drey-export-")
 	if err != nil {
@@ -233,7 +233,7 @@ func (e *collector) computeLikelihood(ctx context.Context, s *loo.Source) (*fitt
 	return run.Adopt(d, plan.Model{}, store.LogLikelihood), nil
 }
 
-// data collects what was observed, and the rest of the data, also that of later rows that were predicted.
+// data collects observed_data and constant_data, and the data of predictions for new rows, which may be nil.
 func (e *collector) data(later *fitted.Run) error {
 	t, err := e.run.Table()
 	if err != nil {
@@ -259,7 +259,7 @@ func (e *collector) data(later *fitted.Run) error {
 	return nil
 }
 
-// constant adds a group of the columns that no site observed: numbers, and names and dates as texts.
+// constant adds a group with the columns that no site observes. Factors and dates become text.
 func (e *collector) constant(name string, t *fitted.Table) {
 	g := arviz.Group{Name: name}
 	for i := range t.Columns {
@@ -283,7 +283,7 @@ func (e *collector) constant(name string, t *fitted.Table) {
 	}
 }
 
-// cellText returns what a column of names or dates has in each row.
+// cellText returns a function that formats a row of a factor or date column.
 func cellText(col *datafile.Column) func(i int) string {
 	if col.Groups != nil {
 		return col.Text
@@ -292,7 +292,8 @@ func cellText(col *datafile.Column) func(i int) string {
 	return func(i int) string { return dates.Text(days[i]) }
 }
 
-// dimension returns the name of a column's dimension: that of the sites, where only one is as long; else "".
+// dimension names dimension i, of length n, of a column. The first dimension takes the name of the observed sites'
+// dimension of that length, if there is exactly one. Otherwise the result is "".
 func dimension(t *fitted.Table, i, n int) string {
 	found := map[string]bool{}
 	for _, o := range t.Observed {

@@ -20,12 +20,12 @@ import (
 type Complete struct {
 	Rows    []int    // their indices
 	Of      int      // rows of the table
-	Lacking []string // the columns that the others lack
+	Missing []string // the columns in which the other rows have missing values
 }
 
-// CompleteCases returns the rows of a table that a formula's model can predict: as in the run, those without a value in
-// one of its predictors are left out. Empty cells in columns that only say how rows were observed, such as weights, don't
-// matter, and such columns are left out.
+// CompleteCases returns the rows of a table that a formula's model can predict. As in the fit, rows with a missing
+// predictor are dropped. Columns that only say how rows were observed, such as weights, are dropped instead if they
+// have missing values.
 func CompleteCases(m *model.Model, table model.Data) (model.Data, Complete, error) {
 	var c Complete
 	var keep []bool
@@ -35,7 +35,7 @@ func CompleteCases(m *model.Model, table model.Data) (model.Data, Complete, erro
 		if err, _ := data[name].(error); !errors.As(err, &gaps) || len(gaps.Known.Shape) != 1 {
 			continue
 		}
-		i := slices.IndexFunc(m.Columns, func(c model.Column) bool { return letters(c.Name) == letters(name) })
+		i := slices.IndexFunc(m.Columns, func(c model.Column) bool { return normalisedName(c.Name) == normalisedName(name) })
 		switch a := gaps.Known; {
 		case i < 0 || slices.ContainsFunc(fitted.Values(m.Columns[i]), math.IsNaN): // the model imputes it
 		case !slices.Contains(m.Terms, m.Columns[i].Name):
@@ -45,11 +45,11 @@ func CompleteCases(m *model.Model, table model.Data) (model.Data, Complete, erro
 				keep = slices.Repeat([]bool{true}, a.Shape[0])
 			}
 			if data[name] = a; dropMissing(a, m.Columns[i].Groups, keep) {
-				c.Lacking = append(c.Lacking, name)
+				c.Missing = append(c.Missing, name)
 			}
 		}
 	}
-	if c.Lacking == nil {
+	if c.Missing == nil {
 		return data, c, nil
 	}
 	for row, kept := range keep {
@@ -58,7 +58,7 @@ func CompleteCases(m *model.Model, table model.Data) (model.Data, Complete, erro
 		}
 	}
 	if c.Of = len(keep); c.Rows == nil {
-		err := fmt.Errorf("no row to predict has a value in %s, which the formula needs", strings.Join(c.Lacking, " and "))
+		err := fmt.Errorf("no row to predict has a value in %s, which the formula needs", strings.Join(c.Missing, " and "))
 		if _, why := m.WithRows(table, true); why != nil { // the formula knows what it needs the column for
 			err = fmt.Errorf("%w: %w", err, why)
 		}
@@ -86,8 +86,8 @@ func dropMissing(a dataset.Array, levels []string, keep []bool) (found bool) {
 	return found
 }
 
-// letters returns a column's name as formulas compare it.
-func letters(name string) string {
+// normalisedName returns a column's name in the form in which formulas compare names.
+func normalisedName(name string) string {
 	return strings.Map(func(r rune) rune {
 		if strings.ContainsRune(" _.-", r) {
 			return -1

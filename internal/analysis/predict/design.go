@@ -7,10 +7,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// Design says how the elements of a site were observed, in the model's units. What doesn't apply is nil.
+// Design has the weights and censoring of a site's observations, in the model's units. Fields that do not apply are
+// nil.
 type Design struct {
 	Weights      []float64
-	Lower, Upper []float64 // of the intervals that censored values stand for; equal for the others
+	Lower, Upper []float64 // bounds of censored values; equal for exact ones
 }
 
 // DesignOf returns the weights and the censoring of an observed site.

@@ -16,9 +16,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Run draws from the posterior predictive distribution, a draw for each draw of the run in dir, or from the prior
-// predictive one, as many, and stores them in the run directory to, "" for one inside dir, in the place of earlier ones. The draws
-// are the same whenever they are made, and those of a run that was extended begin with those of the run before.
+// Run makes a posterior or prior predictive draw for each draw of the run in dir. It stores them in the directory to,
+// or if that is "" in a subdirectory of dir, replacing earlier ones. The draws are reproducible, and those of an
+// extended run begin with those of the original.
 func Run(ctx context.Context, dir, to string, m plan.Model, prior bool) (results.Draws, error) {
 	if prior {
 		return inDirectory(ctx, dir, cmp.Or(to, filepath.Join(dir, store.PriorPredictive)), m, nil, fromPrior)
@@ -26,12 +26,12 @@ func Run(ctx context.Context, dir, to string, m plan.Model, prior bool) (results
 	return inDirectory(ctx, dir, cmp.Or(to, filepath.Join(dir, store.PosteriorPredictive)), m, nil, fromPosterior)
 }
 
-// MostLikely is Run with the most probable values of discrete sites that were summed out, given each draw of the run, in the place of draws.
+// MostLikely is Run, but marginalised discrete sites take their most probable values given each draw.
 func MostLikely(ctx context.Context, dir, to string, m plan.Model) (results.Draws, error) {
 	return inDirectory(ctx, dir, cmp.Or(to, filepath.Join(dir, store.PosteriorPredictive)), m, nil, mostLikely)
 }
 
-// source says what predictions are made from.
+// source says what predictions are drawn from.
 type source int
 
 const (
@@ -40,17 +40,16 @@ const (
 	mostLikely
 )
 
-// Rows draws predictions for other rows of data than the run in dir had. m is the run's model, and rows the same with the others. With newRows
-// what belongs to a row or a group that the run hadn't is drawn from the model.
+// Rows is Run for new rows of data. m is the run's model, and rows has the same model with the new data.
 func Rows(ctx context.Context, dir, to string, m plan.Model, rows NewRows) (results.Draws, error) {
 	return inDirectory(ctx, dir, cmp.Or(to, filepath.Join(dir, store.Predictions)), m, &rows, fromPosterior)
 }
 
-// NewRows are a run's model with other rows of data.
+// NewRows is a run's model bound to new rows of data.
 type NewRows struct {
 	plan.Model
-	Draw     bool     // latent values of rows that the run hadn't from the model
-	Complete Complete // which rows of a table they are
+	Draw     bool     // draw the latent values of unseen rows and groups from the model
+	Complete Complete // which rows of the user's table these are
 }
 
 func inDirectory(ctx context.Context, dir, to string, m plan.Model, rows *NewRows, from source) (results.Draws, error) {
@@ -77,7 +76,7 @@ func inDirectory(ctx context.Context, dir, to string, m plan.Model, rows *NewRow
 	}
 	d := directory{path: to, run: p.describe(of)}
 	d.run.Program, d.run.Files = posterior.Run().Program, nil
-	apart := filepath.Dir(filepath.Clean(to)) != filepath.Clean(dir) // from the run, which has its data
+	apart := filepath.Dir(filepath.Clean(to)) != filepath.Clean(dir) // not inside the run, which has the data
 	if rows != nil || apart {
 		if err := d.keep(of, p); err != nil {
 			return nil, err
@@ -86,7 +85,7 @@ func inDirectory(ctx context.Context, dir, to string, m plan.Model, rows *NewRow
 	return p.store(ctx, d, m.Notice)
 }
 
-// PriorIn stores as many draws of all sites of a model from its prior in the run directory to. It needs no run.
+// PriorIn stores draws of all sites from a model's prior in the directory to. It needs no run.
 func PriorIn(ctx context.Context, to string, m plan.Model, chains, draws int, seed uint64) (results.Draws, error) {
 	p, err := newPrior(m, engines.Auto, chains, draws, seed)
 	if err != nil {
@@ -107,7 +106,7 @@ type directory struct {
 	copies []store.Copy
 }
 
-// keep adds copies of the data, for pictures of what is predicted by what is known, and of what tells which of them were observed.
+// keep adds copies of the data and of the log likelihood program, with which plots find predictors and responses.
 func (d *directory) keep(m plan.Model, p *predictor) error {
 	if len(m.DataColumns()) == 0 {
 		return nil
@@ -117,18 +116,18 @@ func (d *directory) keep(m plan.Model, p *predictor) error {
 		return err
 	}
 	d.run.Files, d.copies = []store.Input{data}, []store.Copy{written}
-	p.nameColumns(m.Columns)
+	p.labelMatrixColumns(m.Columns)
 	b := p.bundle
-	if b.LogDensity == nil { // of the prior, or of other rows
+	if b.LogDensity == nil { // the prior, or new rows
 		if b, err = model.Compile(m.Model, plan.Config{}.ModelOptions(nil)); err != nil {
-			return nil // what is to be predicted isn't there yet
+			return nil // new rows may lack the response
 		}
 	}
 	d.run.Files, d.copies = m.KeepLikelihood(b, d.run.Files, d.copies)
 	return nil
 }
 
-// store makes the draws and writes them, in the place of earlier ones.
+// store makes the draws and writes them, replacing earlier ones.
 func (p *predictor) store(ctx context.Context, to directory, notice func(line string)) (results.Draws, error) {
 	w, err := store.Create(to.path, to.run, to.copies, true, store.Options{})
 	if err != nil {
@@ -140,7 +139,7 @@ func (p *predictor) store(ctx context.Context, to directory, notice func(line st
 	if cause != nil {
 		state = store.Failed
 	} else {
-		p.tell(notice)
+		p.reportNaN(notice)
 	}
 	finished := w.Finish(state, cause, func(r *store.Run) { r.Seconds.Total = store.Float(time.Since(begin).Seconds()) })
 	if err := errors.Join(cause, finished, w.Close()); err != nil {

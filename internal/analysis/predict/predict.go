@@ -105,7 +105,7 @@ func (p *Predictions) bind(run *fitted.Run, o Options) (*NewRows, error) {
 	}
 	if c := p.complete; c.Rows != nil {
 		run.Notef("No prediction for %d of %d rows, which have no value in %s.",
-			c.Of-len(c.Rows), c.Of, strings.Join(c.Lacking, " or "))
+			c.Of-len(c.Rows), c.Of, strings.Join(c.Missing, " or "))
 	}
 	for _, note := range p.Predicted.Notes {
 		run.Notef("%s", note)

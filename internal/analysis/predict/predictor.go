@@ -20,8 +20,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Posterior returns predictive draws in memory, a draw for each draw of d, which m made: for its own data, or for those of rows, if it is
-// not nil.
+// Posterior returns, in memory, a predictive draw for each draw of d, which was sampled from m. They are for m's own
+// data, or for rows if that is not nil.
 func Posterior(ctx context.Context, d results.Draws, m plan.Model, rows *NewRows) (results.Draws, error) {
 	p, err := newPosterior(d, m, rows, false)
 	if err != nil {
@@ -65,12 +65,12 @@ func (p *predictor) inMemory(ctx context.Context, m plan.Model) (results.Draws, 
 	if err := p.run(ctx, func() chain.Sink { return mem }); err != nil {
 		return nil, err
 	}
-	p.tell(m.Notice)
+	p.reportNaN(m.Notice)
 	mem.Run().State = store.Done
 	return mem, nil
 }
 
-// predictor makes predictive draws: program is model.Bundle.Predictive, with the posterior's draws as positions, or Prior.
+// predictor runs a predictive program: model.Bundle.Predictive for each posterior draw, or model.Bundle.Prior.
 type predictor struct {
 	engine    engine.Engine
 	bundle    *model.Bundle
@@ -81,8 +81,8 @@ type predictor struct {
 	from      store.Settings
 	seed      uint64
 	first     int // transition number of draw 0
-	step      int // transitions a draw
-	*drawn
+	step      int // transitions per draw
+	*validator
 }
 
 func newPosterior(d results.Draws, m plan.Model, rows *NewRows, likely bool) (*predictor, error) {
@@ -103,10 +103,10 @@ func newPosterior(d results.Draws, m plan.Model, rows *NewRows, likely bool) (*p
 	columns := m.Columns
 	if rows != nil {
 		columns = rows.Columns
-		if b, err = model.CompilePredictions(rows.Model.Model, drawnSites(run, &b.Manifest), rows.Draw); err != nil {
+		if b, err = model.CompilePredictions(rows.Model.Model, storedSites(run, &b.Manifest), rows.Draw); err != nil {
 			return nil, err
 		}
-		tell(m, b)
+		reportNotes(m, b)
 	}
 	if rows != nil && b.Predictive != nil && b.TakesRun() {
 		columns = slices.Concat(columns, m.Columns)
@@ -134,8 +134,8 @@ func newPosterior(d results.Draws, m plan.Model, rows *NewRows, likely bool) (*p
 	return p, nil
 }
 
-// tell notices what predictions may not be.
-func tell(m plan.Model, b *model.Bundle) {
+// reportNotes passes on the compiler's notes about the predictions.
+func reportNotes(m plan.Model, b *model.Bundle) {
 	for _, note := range b.Notes {
 		if m.Notice != nil {
 			m.Notice(note)
@@ -143,13 +143,13 @@ func tell(m plan.Model, b *model.Bundle) {
 	}
 }
 
-// drawnSites returns what a run stores, by name.
-func drawnSites(run *store.Run, m *model.Manifest) map[string]model.SiteInfo {
+// storedSites returns the sites that a run stores, by name.
+func storedSites(run *store.Run, m *model.Manifest) map[string]model.SiteInfo {
 	out := map[string]model.SiteInfo{}
 	for _, s := range run.Schema.Sites {
 		out[s.Name] = model.SiteInfo{Name: s.Name, Shape: s.Shape, Dims: s.Dims}
 	}
-	for _, s := range m.Sites { // of a fit: what it found is needed, whether it was stored or not
+	for _, s := range m.Sites { // the point estimates of a fit are needed even if they were not stored
 		if s.Point {
 			out[s.Name] = s
 		}
@@ -176,7 +176,7 @@ func newPrior(m plan.Model, engineName string, chains, draws int, seed uint64) (
 
 // describeSites lists the sites that are stored.
 func (p *predictor) describeSites() error {
-	p.drawn = newDrawn(p.bundle, p.program)
+	p.validator = newValidator(p.bundle, p.program)
 	for _, out := range p.results {
 		site := p.bundle.Manifest.Site(out.Name)
 		kind := store.Predictive
@@ -204,9 +204,9 @@ func (p *predictor) describe(m plan.Model) store.Run {
 	}
 }
 
-// nameColumns adds the names that columns of a matrix have as elements of a plate, by which pictures find them, to the first site: what is predicted
-// need not have that plate.
-func (p *predictor) nameColumns(data []model.Column) {
+// labelMatrixColumns stores the labels of matrix columns, which come from a plate of the same name, with the first
+// site. Plots look columns up by label, and the predicted sites need not have that plate.
+func (p *predictor) labelMatrixColumns(data []model.Column) {
 	site := &p.sites[0]
 	for _, c := range data {
 		if names, ok := p.bundle.Manifest.Coords[c.Name]; ok && len(c.Shape) == 2 && !slices.Contains(site.Dims, c.Name) {
@@ -219,7 +219,7 @@ func (p *predictor) nameColumns(data []model.Column) {
 	}
 }
 
-// run makes the draws, chains on all cores, each of which appends to what to returns.
+// run makes the draws of all chains in parallel. Each chain appends to a sink from to.
 func (p *predictor) run(ctx context.Context, to func() chain.Sink) error {
 	return chain.Parallel(p.from.Chains, func(_, i int) error {
 		t, err := p.newThread()
@@ -256,14 +256,14 @@ func (p *predictor) newThread() (*predictThread, error) {
 	}
 	put(t.draw, len(p.program.In)-len(p.columns))
 	if p.posterior != nil && p.bundle.Unconstrain == nil {
-		t.room(p.program.In)
+		t.allocate(p.program.In)
 	} else if p.posterior != nil {
 		var compileErr error
 		if t.unconstrain, compileErr = chain.NewEvaluator(p.engine, p.bundle.Unconstrain); compileErr != nil {
 			return nil, errors.Join(compileErr, t.close())
 		}
 		put(t.unconstrain, len(p.posterior))
-		t.room(p.bundle.Unconstrain.In)
+		t.allocate(p.bundle.Unconstrain.In)
 	}
 	for i := range p.sites {
 		t.batch.Values = append(t.batch.Values, make([]byte, 0, predictBatch*p.sites[i].Size()*p.sites[i].DType.Size()))
@@ -274,8 +274,8 @@ func (p *predictor) newThread() (*predictThread, error) {
 	return t, nil
 }
 
-// room makes room for a draw of each latent site, as the first parameters of a program take them.
-func (t *predictThread) room(in []tensor.Param) {
+// allocate makes buffers for one draw of each latent site, which are the first parameters of a program.
+func (t *predictThread) allocate(in []tensor.Param) {
 	for i := range t.p.posterior {
 		t.values = append(t.values, make([]float64, tensor.NumElements(in[i].Shape)))
 		t.bytes = append(t.bytes, make([]byte, engine.SizeOf(in[i])))
@@ -298,7 +298,7 @@ func (t *predictThread) chain(ctx context.Context, c int, to chain.Sink) error {
 		if err := ctx.Err(); err != nil {
 			return context.Cause(ctx)
 		}
-		if err := t.one(c, d); err != nil {
+		if err := t.predictDraw(c, d); err != nil {
 			return err
 		}
 		for i := range b.Values {
@@ -319,11 +319,11 @@ func (t *predictThread) chain(ctx context.Context, c int, to chain.Sink) error {
 	return nil
 }
 
-// one makes draw d of chain c.
-func (t *predictThread) one(c, d int) error {
-	key := 0 // parameter of the key's seed
+// predictDraw makes draw d of chain c.
+func (t *predictThread) predictDraw(c, d int) error {
+	key := 0 // index of the seed among the program's parameters
 	if t.p.posterior != nil {
-		if err := t.position(c, d); err != nil {
+		if err := t.putPosition(c, d); err != nil {
 			return err
 		}
 		if key = 1; t.unconstrain == nil {
@@ -344,8 +344,8 @@ func (t *predictThread) one(c, d int) error {
 	return err
 }
 
-// position puts the posterior's draw into the program: on unconstrained space, or as it is for other rows.
-func (t *predictThread) position(c, d int) error {
+// putPosition gives the program a posterior draw: unconstrained for the run's own rows, and as it is for new ones.
+func (t *predictThread) putPosition(c, d int) error {
 	to, in := t.unconstrain, t.p.program.In
 	if to == nil {
 		to = t.draw

@@ -10,24 +10,24 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// drawn watches the draws of a predictive program for values that are none.
-type drawn struct {
+// validator checks predictive draws for NaN and for values that their site's type cannot hold.
+type validator struct {
 	bundle  *model.Bundle
-	results []tensor.Param // of the program, that are sites
-	largest []tensor.Param // those after them: see model.Bundle.Drawn
-	missing []atomic.Int64 // draws of each site that have a NaN; random sites of floats alone are counted
+	results []tensor.Param // the outputs that are sites
+	largest []tensor.Param // the outputs after those: see model.Bundle.Drawn
+	missing []atomic.Int64 // by site, the draws with a NaN; only random floating-point sites are counted
 	total   atomic.Int64
 }
 
-func newDrawn(b *model.Bundle, program *tensor.Func) *drawn {
-	d := &drawn{bundle: b}
+func newValidator(b *model.Bundle, program *tensor.Func) *validator {
+	d := &validator{bundle: b}
 	d.results, d.largest = b.Drawn(program)
 	d.missing = make([]atomic.Int64, len(d.results))
 	return d
 }
 
-// inspect looks at a draw. An error says that a site can't hold what was drawn.
-func (d *drawn) inspect(draw *chain.Evaluator) error {
+// inspect checks one draw. It fails if a site cannot hold a value.
+func (d *validator) inspect(draw *chain.Evaluator) error {
 	d.total.Add(1)
 	for i, out := range d.results {
 		site := d.bundle.Manifest.Site(out.Name)
@@ -43,8 +43,8 @@ func (d *drawn) inspect(draw *chain.Evaluator) error {
 	return nil
 }
 
-// tell tells notice, which may be nil, of draws that are NaN.
-func (d *drawn) tell(notice func(line string)) {
+// reportNaN tells notice, which may be nil, how many draws have NaN.
+func (d *validator) reportNaN(notice func(line string)) {
 	for i, out := range d.results {
 		if n := d.missing[i].Load(); n > 0 && notice != nil {
 			site := d.bundle.Manifest.Site(out.Name)

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/image/math/fixed"
 )
 
-// text writes letters of Go's own font, which has those of Latin, Greek and Cyrillic; others are taken from the machine's fonts.
+// text draws with the Go font, which covers Latin, Greek and Cyrillic, and falls back to the system's fonts.
 func (r *raster) text(s *shape, colour color.Color) {
 	size := fixed.Int26_6(s.font.Size * r.scale * 64)
 	var glyphs []glyph
@@ -36,16 +36,16 @@ func (r *raster) text(s *shape, colour color.Color) {
 	r.fill(colour)
 }
 
-// glyph is a letter as a font draws it, in pixels of the image.
+// glyph is the outline of a character, in image pixels.
 type glyph struct {
 	outline     sfnt.Segments
 	advance, at float64
 }
 
-// curved is into how many lines a curve is parted: letters are some ten pixels high.
-const curved = 4
+// curveSegments is how many straight segments approximate a curve; glyphs are only about ten pixels high.
+const curveSegments = 4
 
-// glyph adds the outline of a letter.
+// glyph adds a glyph's outline to the areas to fill.
 func (r *raster) glyph(g glyph, x, y float64) {
 	var outline []Point
 	end := func() {
@@ -65,22 +65,22 @@ func (r *raster) glyph(g glyph, x, y float64) {
 			outline = append(outline, to[0])
 		case sfnt.SegmentOpLineTo:
 			outline = append(outline, to[0])
-		case sfnt.SegmentOpQuadTo: // as a cubic one
+		case sfnt.SegmentOpQuadTo: // elevated to a cubic
 			a := outline[len(outline)-1]
 			third := func(p Point) Point { return Point{(p.X + 2*to[0].X) / 3, (p.Y + 2*to[0].Y) / 3} }
-			outline = append(outline, bent(a, third(a), third(to[1]), to[1])...)
+			outline = append(outline, flattenCubic(a, third(a), third(to[1]), to[1])...)
 		case sfnt.SegmentOpCubeTo:
-			outline = append(outline, bent(outline[len(outline)-1], to[0], to[1], to[2])...)
+			outline = append(outline, flattenCubic(outline[len(outline)-1], to[0], to[1], to[2])...)
 		}
 	}
 	end()
 }
 
-// bent returns points of a cubic Bézier curve after its first.
-func bent(a, b, c, d Point) []Point {
-	out := make([]Point, curved)
+// flattenCubic returns points along a cubic Bézier curve, without the first.
+func flattenCubic(a, b, c, d Point) []Point {
+	out := make([]Point, curveSegments)
 	for i := range out {
-		t := float64(i+1) / curved
+		t := float64(i+1) / curveSegments
 		u := 1 - t
 		p, q, r, s := u*u*u, 3*u*u*t, 3*u*t*t, t*t*t
 		out[i] = Point{p*a.X + q*b.X + r*c.X + s*d.X, p*a.Y + q*b.Y + r*c.Y + s*d.Y}
@@ -88,16 +88,17 @@ func bent(a, b, c, d Point) []Point {
 	return out
 }
 
-// regular is Go's font.
+// regular is the Go Regular font.
 var regular = sync.OnceValue(func() *sfnt.Font {
 	f, err := sfnt.Parse(goregular.TTF)
 	if err != nil {
-		panic(err) // it is a part of the program
+		panic(err) // the font is embedded
 	}
 	return f
 })
 
-// glyphOf finds a letter in Go's font, then in those of the machine; without any it is the box that fonts have for such letters.
+// glyphOf looks for a character in the Go font, then in the system's fonts. If none has it, it returns the
+// missing-glyph box.
 func glyphOf(letter rune, size fixed.Int26_6) glyph {
 	g, ok := glyphIn(regular(), letter, size)
 	if ok {
@@ -111,7 +112,7 @@ func glyphOf(letter rune, size fixed.Int26_6) glyph {
 	return g
 }
 
-// glyphIn returns the letter as a font has it; ok is false of the font's box for letters that it hasn't.
+// glyphIn returns a font's glyph for a character; ok is false if that is the missing-glyph box.
 func glyphIn(f *sfnt.Font, letter rune, size fixed.Int26_6) (g glyph, ok bool) {
 	if f == nil {
 		return g, false
@@ -122,7 +123,7 @@ func glyphIn(f *sfnt.Font, letter rune, size fixed.Int26_6) (g glyph, ok bool) {
 		return g, false
 	}
 	outline, err := f.LoadGlyph(&b, index, size, nil)
-	if err != nil { // a coloured picture
+	if err != nil { // a colour bitmap, such as an emoji
 		return g, false
 	}
 	g.outline = slices.Clone(outline)
@@ -131,10 +132,10 @@ func glyphIn(f *sfnt.Font, letter rune, size fixed.Int26_6) (g glyph, ok bool) {
 	return g, err == nil && index != 0
 }
 
-// mostFonts is how many of a machine's fonts are looked into.
-const mostFonts = 300
+// maxFonts is how many system fonts are searched.
+const maxFonts = 300
 
-// systemFonts returns what reads the machine's fonts, each when it is first asked for.
+// systemFonts returns a lazy loader for each system font.
 var systemFonts = sync.OnceValue(func() (out []func() *sfnt.Font) {
 	home, _ := os.UserHomeDir()
 	folders := []string{"/usr/share/fonts", "/usr/local/share/fonts", filepath.Join(home, ".fonts"), filepath.Join(home, ".local/share/fonts")}
@@ -145,8 +146,8 @@ var systemFonts = sync.OnceValue(func() (out []func() *sfnt.Font) {
 		folders = []string{filepath.Join(os.Getenv("SystemRoot"), "Fonts")}
 	}
 	for _, folder := range folders {
-		_ = filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error { // without such fonts there are boxes
-			if err == nil && !d.IsDir() && slices.Contains([]string{".ttf", ".otf", ".ttc"}, strings.ToLower(filepath.Ext(path))) && len(out) < mostFonts {
+		_ = filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error { // on errors, missing glyphs are drawn as boxes
+			if err == nil && !d.IsDir() && slices.Contains([]string{".ttf", ".otf", ".ttc"}, strings.ToLower(filepath.Ext(path))) && len(out) < maxFonts {
 				out = append(out, sync.OnceValue(func() *sfnt.Font { return readFont(path) }))
 			}
 			return nil
@@ -155,7 +156,8 @@ var systemFonts = sync.OnceValue(func() (out []func() *sfnt.Font) {
 	return out
 })
 
-// readFont returns the first font of a file, nil where that isn't readable. The file stays open, since letters are read when they are needed.
+// readFont returns the first font in a file, or nil if it is unreadable. The file stays open, since glyphs are read on
+// demand.
 func readFont(path string) *sfnt.Font {
 	file, err := os.Open(path)
 	if err != nil {

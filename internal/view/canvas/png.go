@@ -12,15 +12,16 @@ import (
 	"golang.org/x/image/vector"
 )
 
-// PNG writes the picture, so many pixels wide before it is magnified; 0: Width. Two pixels for one look sharp on today's screens.
-func (p Picture) PNG(w io.Writer, width, magnified float64, look *Look) error {
+// PNG writes the figure, width pixels wide (0 means Width) and then magnified. A factor of 2 suits high-density
+// screens.
+func (p Figure) PNG(w io.Writer, width, magnified float64, look *Theme) error {
 	if width <= 0 {
 		width = Width
 	}
-	c := p.drawn(width, false)
+	c := p.render(width, false)
 	size := image.Rect(0, 0, int(math.Ceil(magnified*c.Width)), int(math.Ceil(magnified*c.Height)))
 	out := &raster{image: image.NewRGBA(size), scale: magnified, mask: &vector.Rasterizer{}}
-	draw.Draw(out.image, size, image.NewUniform(parsed(look.Paper, 1)), image.Point{}, draw.Src)
+	draw.Draw(out.image, size, image.NewUniform(parseColour(look.Background, 1)), image.Point{}, draw.Src)
 	for i := range c.shapes {
 		out.draw(&c.shapes[i], look)
 	}
@@ -30,26 +31,26 @@ func (p Picture) PNG(w io.Writer, width, magnified float64, look *Look) error {
 	return nil
 }
 
-// parsed returns the colour that #rrggbb means.
-func parsed(text string, alpha float64) color.Color {
+// parseColour parses #rrggbb.
+func parseColour(text string, alpha float64) color.Color {
 	var c color.NRGBA
 	if _, err := fmt.Sscanf(text, "#%02x%02x%02x", &c.R, &c.G, &c.B); err != nil {
-		panic("picture: " + text + " is no colour of a PNG")
+		panic("canvas: " + text + " is not a #rrggbb colour")
 	}
 	c.A = uint8(math.Round(255 * alpha))
 	return c
 }
 
-// raster draws shapes, each as the area that it covers.
+// raster draws shapes by filling polygons.
 type raster struct {
 	image *image.RGBA
 	scale float64
 	mask  *vector.Rasterizer
-	areas [][]Point // of the shape that is drawn, in pixels of the image
+	areas [][]Point // of the current shape, in image pixels
 }
 
-func (r *raster) draw(s *shape, look *Look) {
-	colour := parsed(look.colour(s.Ink), s.Alpha)
+func (r *raster) draw(s *shape, look *Theme) {
+	colour := parseColour(look.colour(s.Ink), s.Alpha)
 	switch {
 	case s.text != "":
 		r.text(s, colour)
@@ -58,7 +59,7 @@ func (r *raster) draw(s *shape, look *Look) {
 			r.disc(p, s.dots+max(1, s.Width)/2)
 			r.fill(colour)
 			r.disc(p, s.dots-max(1, s.Width)/2)
-			r.fill(parsed(look.Paper, 1))
+			r.fill(parseColour(look.Background, 1))
 		}
 	case s.dots > 0:
 		for _, p := range s.parts[0] {
@@ -84,7 +85,7 @@ func (r *raster) draw(s *shape, look *Look) {
 	}
 }
 
-// area adds an area to those that are to be filled.
+// area adds a polygon to fill.
 func (r *raster) area(corners ...Point) {
 	scaled := make([]Point, len(corners))
 	for i, p := range corners {
@@ -93,7 +94,7 @@ func (r *raster) area(corners ...Point) {
 	r.areas = append(r.areas, scaled)
 }
 
-// disc adds a circle, as a polygon whose corners are off by less than a tenth of a pixel.
+// disc adds a circle, as a polygon that deviates by less than a tenth of a pixel.
 func (r *raster) disc(at Point, radius float64) {
 	if radius <= 0 {
 		return
@@ -107,8 +108,8 @@ func (r *raster) disc(at Point, radius float64) {
 	r.area(corners...)
 }
 
-// stroke adds the area of a line: a rectangle for each step, with its corners in the order of a disc's, and discs where lines that one can see the ends of
-// meet.
+// stroke adds the outline of a polyline: a rectangle for each segment, with the same winding as a disc, and discs for
+// the joins of thick lines.
 func (r *raster) stroke(line []Point, width float64) {
 	for i := 1; i < len(line); i++ {
 		a, b := line[i-1], line[i]
@@ -124,7 +125,7 @@ func (r *raster) stroke(line []Point, width float64) {
 	}
 }
 
-// dashes parts a line.
+// dashes splits a polyline into dashes.
 func dashes(line []Point, on, off float64) (out [][]Point) {
 	left, drawn := on, true
 	for i := 1; i < len(line); i++ {
@@ -153,7 +154,7 @@ func btoi(b bool) int {
 	return 0
 }
 
-// fill fills the areas that were added, once where they lie on one another.
+// fill fills the union of the added polygons.
 func (r *raster) fill(colour color.Color) {
 	box := image.Rectangle{}
 	for _, area := range r.areas {

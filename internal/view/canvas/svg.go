@@ -10,16 +10,16 @@ import (
 	"github.com/drey-sampler/drey/internal/text/screen"
 )
 
-// SVG returns the picture, so many pixels wide; 0: Width.
-func (p Picture) SVG(width float64, look *Look) string {
+// SVG returns the figure, width pixels wide; 0 means Width.
+func (p Figure) SVG(width float64, look *Theme) string {
 	if width <= 0 {
 		width = Width
 	}
-	c := p.drawn(width, false)
+	c := p.render(width, false)
 	var b strings.Builder
 	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" width="%.0f" height="%.0f" viewBox="0 0 %.0[1]f %.0[2]f" font-family="Helvetica,Arial,sans-serif" font-size="%[3]g" role="img" aria-label="%[4]s">`+"\n",
-		c.Width, math.Ceil(c.Height), Letter, escaped(p.Name))
-	fmt.Fprintf(&b, `<rect width="100%%" height="100%%" fill="%s"/>`+"\n", look.Paper)
+		c.Width, math.Ceil(c.Height), FontSize, escaped(p.Title))
+	fmt.Fprintf(&b, `<rect width="100%%" height="100%%" fill="%s"/>`+"\n", look.Background)
 	for i := range c.shapes {
 		c.shapes[i].svg(&b, look)
 		b.WriteByte('\n')
@@ -30,11 +30,11 @@ func (p Picture) SVG(width float64, look *Look) string {
 
 func escaped(text string) string {
 	var b strings.Builder
-	_ = xml.EscapeText(&b, []byte(text)) // a Builder has no errors
+	_ = xml.EscapeText(&b, []byte(text)) // a Builder never fails
 	return b.String()
 }
 
-func (s *shape) svg(b *strings.Builder, look *Look) {
+func (s *shape) svg(b *strings.Builder, look *Theme) {
 	colour := look.colour(s.Ink)
 	alpha := func(of string) {
 		if s.Alpha < 1 {
@@ -45,12 +45,12 @@ func (s *shape) svg(b *strings.Builder, look *Look) {
 	case s.text != "":
 		s.letters(b, colour)
 	case s.ring:
-		fmt.Fprintf(b, `<g fill="%s" stroke="%s" stroke-width="%s">`, look.Paper, colour, short(max(1, s.Width)))
+		fmt.Fprintf(b, `<g fill="%s" stroke="%s" stroke-width="%s">`, look.Background, colour, short(max(1, s.Width)))
 		for _, p := range s.parts[0] {
 			fmt.Fprintf(b, `<circle cx="%s" cy="%s" r="%s"/>`, short(p.X), short(p.Y), short(s.dots))
 		}
 		b.WriteString(`</g>`)
-	case s.dots > 0: // lines of no length with round ends are shorter than circles
+	case s.dots > 0: // zero-length lines with round caps take fewer bytes than circles
 		fmt.Fprintf(b, `<path stroke="%s" stroke-width="%s" stroke-linecap="round"`, colour, short(2*s.dots))
 		alpha("stroke-opacity")
 		b.WriteString(` d="`)
@@ -72,7 +72,8 @@ func (s *shape) svg(b *strings.Builder, look *Look) {
 	}
 }
 
-// path writes the parts, with steps from one point to the next, which are shorter than places. Places are rounded, not steps, so that no error adds up.
+// path writes path data in relative coordinates, which are shorter. It rounds positions, not offsets, so errors do not
+// accumulate.
 func (s *shape) path(b *strings.Builder, end string) {
 	b.WriteString(` d="`)
 	for _, part := range s.parts {
@@ -95,7 +96,7 @@ func (s *shape) path(b *strings.Builder, end string) {
 	b.WriteString(`"/>`)
 }
 
-// step writes a number, with a space before it where it would else be a part of the last one.
+// step writes an offset, with a space before it where the syntax needs one.
 func step(b *strings.Builder, x float64, apart bool) {
 	text := tenths(x)
 	if apart && text[0] != '-' {
@@ -104,11 +105,11 @@ func step(b *strings.Builder, x float64, apart bool) {
 	b.WriteString(text)
 }
 
-// short returns a number of pixels with at most one digit after the point.
+// short formats pixels with at most one decimal.
 func short(x float64) string { return tenths(math.Round(10 * x)) }
 
 func tenths(x float64) string {
-	return strconv.FormatFloat(x/10+0, 'f', -1, 64) // + 0: not -0
+	return strconv.FormatFloat(x/10+0, 'f', -1, 64) // adding 0 turns -0 into 0
 }
 
 func (s *shape) letters(b *strings.Builder, colour string) {
@@ -117,15 +118,15 @@ func (s *shape) letters(b *strings.Builder, colour string) {
 	if s.font.Anchor != Begin {
 		fmt.Fprintf(b, ` text-anchor="%s"`, []string{"start", "middle", "end"}[s.font.Anchor])
 	}
-	if s.font.Size != Letter {
+	if s.font.Size != FontSize {
 		fmt.Fprintf(b, ` font-size="%s"`, short(s.font.Size))
 	}
 	if s.font.Bold {
 		b.WriteString(` font-weight="bold"`)
 	}
 	b.WriteByte('>')
-	if s.font.Whole != "" && s.font.Whole != s.text {
-		b.WriteString("<title>" + escaped(screen.Printable(s.font.Whole)) + "</title>")
+	if s.font.Tooltip != "" && s.font.Tooltip != s.text {
+		b.WriteString("<title>" + escaped(screen.Printable(s.font.Tooltip)) + "</title>")
 	}
 	b.WriteString(escaped(s.text) + "</text>")
 }

@@ -7,16 +7,16 @@ import (
 	"github.com/drey-sampler/drey/internal/text/screen"
 )
 
-// A letter of a terminal has that many pixels, and 2 × 4 dots of Braille.
+// A character cell has this size in pixels, and 2 × 4 Braille dots.
 const (
 	cellWidth  = 8.0
-	cellHeight = Line
+	cellHeight = LineHeight
 	dot        = 4.0
 )
 
-// Terminal returns the picture as lines of so many letters, with colours or without.
-func (p Picture) Terminal(columns int, coloured bool) string {
-	c := p.drawn(cellWidth*float64(columns), true)
+// Terminal returns the figure as lines of at most columns characters, with or without ANSI colours.
+func (p Figure) Terminal(columns int, coloured bool) string {
+	c := p.render(cellWidth*float64(columns), true)
 	t := newCells(int(math.Ceil(c.Width/cellWidth)), int(math.Ceil(c.Height/cellHeight)))
 	for i := range c.shapes {
 		t.draw(&c.shapes[i])
@@ -24,11 +24,11 @@ func (p Picture) Terminal(columns int, coloured bool) string {
 	return t.text(coloured)
 }
 
-// cells are the letters of a terminal.
+// cells is a grid of character cells.
 type cells struct {
 	columns, rows int
-	dots          []uint8 // of Braille, by cell
-	letters       []rune  // in their place; 0: none
+	dots          []uint8 // Braille pattern of each cell
+	letters       []rune  // shown instead of the pattern, unless 0
 	inks          []Ink
 }
 
@@ -37,14 +37,14 @@ func newCells(columns, rows int) *cells {
 	return &cells{columns, rows, make([]uint8, n), make([]rune, n), make([]Ink, n)}
 }
 
-// covered stands behind a letter that takes two columns.
-const covered = -1
+// wideTail marks the second cell of a double-width character.
+const wideTail = -1
 
 func (t *cells) draw(s *shape) {
 	switch {
 	case s.text != "":
 		t.write(s)
-	case s.Ink == Faint || s.Ink == Paper: // nothing that one would see between letters
+	case s.Ink == Faint || s.Ink == Background: // too faint for a terminal
 	case s.dots >= 3:
 		letter := '●'
 		if s.ring {
@@ -68,7 +68,7 @@ func (t *cells) draw(s *shape) {
 	}
 }
 
-// set writes a letter into a cell.
+// set puts a character into a cell.
 func (t *cells) set(column, row int, letter rune, ink Ink) bool {
 	if column < 0 || column >= t.columns || row < 0 || row >= t.rows {
 		return false
@@ -77,10 +77,10 @@ func (t *cells) set(column, row int, letter rune, ink Ink) bool {
 	return true
 }
 
-// dots of Braille by column and row: Unicode, chapter 21.1.
+// braille has the bit of each dot, by column and row (Unicode Standard, section 21.1).
 var braille = [2][4]uint8{{1, 2, 4, 64}, {8, 16, 32, 128}}
 
-// dot sets one, counted in dots.
+// dot sets the dot at a position in dots.
 func (t *cells) dot(x, y int, ink Ink) {
 	if x < 0 || y < 0 || x >= 2*t.columns || y >= 4*t.rows {
 		return
@@ -105,7 +105,7 @@ func (t *cells) line(part []Point, s *shape) {
 	}
 }
 
-// fill sets the dots within an area, of a pale one every other.
+// fill sets the dots inside a polygon; for a translucent one, every other dot.
 func (t *cells) fill(corners []Point, s *shape) {
 	for y := range 4 * t.rows {
 		for x := range 2 * t.columns {
@@ -116,7 +116,7 @@ func (t *cells) fill(corners []Point, s *shape) {
 	}
 }
 
-// inside tells by how many edges are to the left of a point.
+// inside is the even-odd test for a point in a polygon.
 func inside(p Point, corners []Point) (in bool) {
 	for i, a := range corners {
 		b := corners[(i+1)%len(corners)]
@@ -132,25 +132,25 @@ func (t *cells) write(s *shape) {
 	at := s.parts[0][0]
 	column := int(math.Round(at.X/cellWidth - float64(width)*float64(s.font.Anchor)/2))
 	column = max(0, min(column, t.columns-width))
-	row := int((at.Y - Letter/3) / cellHeight) // of the letters' middle
+	row := int((at.Y - FontSize/3) / cellHeight) // at the middle of the characters
 	for _, letter := range s.text {
 		n := screen.Width(string(letter))
 		if n == 0 || !t.set(column, row, letter, s.Ink) {
 			continue
 		}
 		if n == 2 {
-			t.set(column+1, row, covered, s.Ink)
+			t.set(column+1, row, wideTail, s.Ink)
 		}
 		column += n
 	}
 }
 
-// colours of terminals by ink: SGR. Text has the terminal's own, so that it can be read on any.
-var colours = map[Ink]string{Muted: "2", Warn: "1;31", First: "34", First + 1: "33", First + 2: "32", First + 3: "35", First + 4: "36", First + 5: "31"}
+// colours are the SGR codes of the inks. Text keeps the terminal's own colour, so it is readable on any background.
+var colours = map[Ink]string{Muted: "2", Warn: "1;31", FirstSeries: "34", FirstSeries + 1: "33", FirstSeries + 2: "32", FirstSeries + 3: "35", FirstSeries + 4: "36", FirstSeries + 5: "31"}
 
 func colourOf(ink Ink) string {
-	if ink >= First {
-		ink = First + (ink-First)%6
+	if ink >= FirstSeries {
+		ink = FirstSeries + (ink-FirstSeries)%6
 	}
 	return colours[ink]
 }
@@ -164,7 +164,7 @@ func (t *cells) text(coloured bool) string {
 			at := row*t.columns + column
 			letter := t.letters[at]
 			switch {
-			case letter == covered:
+			case letter == wideTail:
 				continue
 			case letter == 0 && t.dots[at] > 0:
 				letter = '\u2800' + rune(t.dots[at])

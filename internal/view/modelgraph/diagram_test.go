@@ -48,7 +48,7 @@ func TestLayout(t *testing.T) {
 				}
 			}
 			for _, b := range l.boxes {
-				if in := slices.Contains(l.graph.Sites[i].Plates, b.name); in != a.meets(b.place) {
+				if in := slices.Contains(l.graph.Sites[i].Plates, b.name); in != a.meets(b.extent) {
 					t.Errorf("%d sites: %d and the plate %s: in it %v, drawn so %v", n, i, b.name, in, !in)
 				}
 			}
@@ -73,13 +73,13 @@ func TestArrows(t *testing.T) {
 		"a long way": {site("a", ""), site("b", "", "a"), site("c", "", "b"), site("d", "", "a", "c")},
 	} {
 		l := layOut(&model.Structure{Sites: sites, Plates: []model.PlateInfo{{Name: "year", Size: 2}, {Name: "left"}, {Name: "right"}, {Name: "one"}, {Name: "two"}}})
-		u := untangling{layout: l}
+		u := localSearch{layout: l}
 		for i, parents := range l.parent {
 			for _, p := range parents {
 				u.arrows = append(u.arrows, arrow{p, i})
 			}
 		}
-		if bad := int(u.tangle() / crossing); bad > 0 {
+		if bad := int(u.cost() / crossing); bad > 0 {
 			t.Errorf("%s: %d crossings", name, bad)
 		}
 	}
@@ -91,7 +91,7 @@ func TestSVG(t *testing.T) {
 	g.Sites[3].Name = `<script>"a"&b`
 	g.Sites[4].Kind, g.Sites[5].Kind, g.Sites[6].Kind = model.Observed, model.Deterministic, model.FactorSite
 	g.Sites = slices.DeleteFunc(g.Sites, func(s model.StructureSite) bool { return slices.Contains(s.Parents, "site_3") })
-	svg, texts := Picture(g).SVG(0, canvas.Light), []string{}
+	svg, texts := Draw(g).SVG(0, canvas.Light), []string{}
 	for d := xml.NewDecoder(strings.NewReader(svg)); ; {
 		token, err := d.Token()
 		if errors.Is(err, io.EOF) {

@@ -7,45 +7,45 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// perRow is how many sites stand beside one another at most.
+// perRow is the largest number of sites in a row.
 const perRow = 8
 
-// unit is the width of a site in columns: two, so that one can stand below the middle of two others.
+// unit is the width of a site in columns. It is two, so that a site can be centred below two others.
 const unit = 2
 
-// place is where a site or a plate stands: columns from x on, and rows from top to bottom, both included.
-type place struct {
+// extent is the area of a site or plate: its columns from x on, and its rows from top to bottom inclusive.
+type extent struct {
 	x, width    int
 	top, bottom int
 }
 
-// box is a plate with its place.
+// box is a plate with its extent.
 type box struct {
-	place
+	extent
 	name  string
-	depth int // of plates around it
-	inner int // of plates within it, one in another
+	depth int // number of enclosing plates
+	inner int // nesting depth of the plates inside it
 }
 
-// group is what stands in a plate, or in none.
+// group is the content of a plate, or of the top level.
 type group struct {
 	name   string
 	sites  []int
 	plates []*group
-	box    int // of the plate
+	box    int // index of the plate's box
 }
 
-// layout is a graph with a place for each site, which stands below those that it depends on.
+// layout gives each site of a graph a position below its parents.
 type layout struct {
 	graph  *model.Structure
-	sites  []place
+	sites  []extent
 	boxes  []box
 	parent [][]int // indices of each site's parents
-	width  int     // columns
+	width  int     // in columns
 }
 
 func layOut(g *model.Structure) *layout {
-	l := &layout{graph: g, sites: make([]place, len(g.Sites)), parent: make([][]int, len(g.Sites))}
+	l := &layout{graph: g, sites: make([]extent, len(g.Sites)), parent: make([][]int, len(g.Sites))}
 	index := map[string]int{}
 	root := &group{}
 	for i, s := range g.Sites {
@@ -55,13 +55,13 @@ func layOut(g *model.Structure) *layout {
 		}
 		root.at(s.Plates).add(i)
 	}
-	l.rows()
+	l.assignRows()
 	l.width = l.pack(root, 0).width
-	l.untangle(root)
+	l.reduceCrossings(root)
 	return l
 }
 
-// at returns the group of plates within a group.
+// at returns the nested group for a path of plates.
 func (g *group) at(plates []string) *group {
 	if len(plates) == 0 {
 		return g
@@ -75,8 +75,8 @@ func (g *group) at(plates []string) *group {
 
 func (g *group) add(site int) { g.sites = append(g.sites, site) }
 
-// rows gives each site a row: below its parents, and no more than perRow in one.
-func (l *layout) rows() {
+// assignRows gives each site a row below its parents, with at most perRow sites in a row.
+func (l *layout) assignRows() {
 	level := make([]int, len(l.sites))
 	levels := 0
 	for i, parents := range l.parent {
@@ -99,46 +99,46 @@ func (l *layout) rows() {
 	}
 }
 
-// child is a site or a plate that pack finds a column for.
+// child is a site or a plate that pack positions.
 type child struct {
-	place
-	site  int // -1: plate
+	extent
+	site  int // -1 for a plate
 	group *group
-	first int // the box of the plate; those within it follow
+	first int // index of the plate's box; those nested in it follow
 }
 
-// pack gives what a group has columns from 0 on, and returns the place of all. What it moves later, it moves with all that is inside.
-func (l *layout) pack(g *group, depth int) place {
+// pack gives a group's children columns from 0 on, and returns their joint extent. Children move with their content.
+func (l *layout) pack(g *group, depth int) extent {
 	var children []child
 	for _, i := range g.sites {
-		children = append(children, child{place: l.sites[i], site: i})
+		children = append(children, child{extent: l.sites[i], site: i})
 	}
 	for _, p := range g.plates {
 		first := len(l.boxes)
 		p.box = first
 		l.boxes = append(l.boxes, box{name: p.name, depth: depth})
 		at := l.pack(p, depth+1)
-		l.boxes[first].place = at
+		l.boxes[first].extent = at
 		for _, b := range l.boxes[first+1:] {
 			l.boxes[first].inner = max(l.boxes[first].inner, b.depth-depth)
 		}
-		children = append(children, child{place: at, site: -1, group: p, first: first})
+		children = append(children, child{extent: at, site: -1, group: p, first: first})
 	}
 	slices.SortStableFunc(children, func(a, b child) int { return cmp.Or(cmp.Compare(a.top, b.top), cmp.Compare(b.width, a.width)) })
-	all := place{top: len(l.sites), bottom: 0}
-	var placed []place
+	all := extent{top: len(l.sites), bottom: 0}
+	var placed []extent
 	for _, c := range children {
-		x := free(placed, c.place, l.wish(c))
+		x := nearestFree(placed, c.extent, l.preferredColumn(c))
 		l.move(c, x)
 		c.x = x
-		placed = append(placed, c.place)
+		placed = append(placed, c.extent)
 		all.width, all.top, all.bottom = max(all.width, x+c.width), min(all.top, c.top), max(all.bottom, c.bottom)
 	}
 	return all
 }
 
-// wish returns the column below the middle of the parents of what a child has.
-func (l *layout) wish(c child) int {
+// preferredColumn returns the mean column of the parents of a child's sites.
+func (l *layout) preferredColumn(c child) int {
 	sum, n := 0, 0
 	var add func(g *group)
 	add = func(g *group) {
@@ -162,11 +162,11 @@ func (l *layout) wish(c child) int {
 	return max(0, (2*sum+n)/(2*n)-(c.width-unit)/2)
 }
 
-// free returns the column nearest to x where a place of such a size meets none of the others.
-func free(others []place, p place, x int) int {
+// nearestFree returns the column nearest to x where p overlaps none of the others.
+func nearestFree(others []extent, p extent, x int) int {
 	fits := func(x int) bool {
-		return x >= 0 && !slices.ContainsFunc(others, func(o place) bool {
-			return place{x, p.width, p.top, p.bottom}.meets(o)
+		return x >= 0 && !slices.ContainsFunc(others, func(o extent) bool {
+			return extent{x, p.width, p.top, p.bottom}.meets(o)
 		})
 	}
 	for d := 0; ; d++ {
@@ -179,7 +179,7 @@ func free(others []place, p place, x int) int {
 	}
 }
 
-// move moves a child, with all that is in it, x columns to the right.
+// move shifts a child and its content x columns to the right.
 func (l *layout) move(c child, x int) {
 	if c.site >= 0 {
 		l.sites[c.site].x += x

@@ -10,15 +10,15 @@ import (
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
 
-// Parameter is an element of a site with its draws: chains × draws.
+// Parameter is a scalar parameter with its draws: chains × draws.
 type Parameter struct {
 	Name  string
 	Draws [][]float64
-	// Chains are the numbers that these chains have in their run, where they are only some of it; nil: 0, 1, …
+	// Chains are the indices of these chains in their run, if they are a subset; nil means 0, 1, …
 	Chains []int
 }
 
-// numbers returns what some of the chains of Draws are called.
+// numbers returns the run's indices for some chains of Draws.
 func (p *Parameter) numbers(chains []int) []int {
 	if p.Chains == nil {
 		return chains
@@ -30,8 +30,8 @@ func (p *Parameter) numbers(chains []int) []int {
 	return out
 }
 
-// mostChains is how many chains a picture tells apart.
-const mostChains = 8
+// maxChains is how many chains a plot distinguishes.
+const maxChains = 8
 
 // Sizes in pixels.
 const (
@@ -39,9 +39,9 @@ const (
 	apart     = 14.0 // between panels
 )
 
-// unlike returns the chains that a picture shows, in order: all, or if there are too many, those whose draws are least like the others', by how far their mean rank
-// is from the middle.
-func unlike(all []Parameter, most int) []int {
+// shownChains returns the chains to plot, in order. If there are too many, it picks the outliers: those whose mean rank
+// is furthest from the middle.
+func shownChains(all []Parameter, most int) []int {
 	n := 0
 	for _, p := range all {
 		n = max(n, len(p.Draws))
@@ -69,7 +69,7 @@ func unlike(all []Parameter, most int) []int {
 	return chains
 }
 
-// ranksOf returns the rank of each draw among those of all chains, from 0 to 1; equal ones have the mean of theirs.
+// ranksOf returns each draw's rank among the draws of all chains, scaled to [0, 1]. Ties get their average rank.
 func ranksOf(draws [][]float64) [][]float64 {
 	type place struct {
 		x           float64
@@ -98,14 +98,14 @@ func ranksOf(draws [][]float64) [][]float64 {
 	return out
 }
 
-// colourOf is that of the i-th series of a picture.
-func colourOf(i int) canvas.Ink { return canvas.First + canvas.Ink(i) }
+// colourOf returns the colour of the i-th series.
+func colourOf(i int) canvas.Ink { return canvas.FirstSeries + canvas.Ink(i) }
 
-// legend names chains at the top of a picture by their colours, and what a mark means, and returns where the rest begins. What is left out of the picture is said.
+// legend draws the key of the chains' colours and of a mark, says if chains are left out, and returns its bottom.
 func legend(c *canvas.Canvas, chains []int, of int, mark string) (bottom float64) {
-	y, x := canvas.Line-gap(c, 2)-2, c.Width-rightEdge
+	y, x := canvas.LineHeight-gap(c, 2)-2, c.Width-rightEdge
 	word := func(text string, ink canvas.Ink) {
-		c.Text(x, y, text, canvas.Font{Ink: ink, Size: small, Anchor: canvas.End, Bold: ink >= canvas.First || ink == canvas.Warn})
+		c.Text(x, y, text, canvas.Font{Ink: ink, Size: small, Anchor: canvas.End, Bold: ink >= canvas.FirstSeries || ink == canvas.Warn})
 		x -= c.Measure(text, small) + 8
 	}
 	if mark != "" {
@@ -116,7 +116,7 @@ func legend(c *canvas.Canvas, chains []int, of int, mark string) (bottom float64
 			word(strconv.Itoa(chains[i]), colourOf(i))
 		}
 		if of > len(chains) {
-			word(fmt.Sprintf("of %d chains those least like the others:", of), canvas.Muted)
+			word(fmt.Sprintf("most atypical of %d chains:", of), canvas.Muted)
 		} else {
 			word("chain", canvas.Muted)
 		}
@@ -124,11 +124,11 @@ func legend(c *canvas.Canvas, chains []int, of int, mark string) (bottom float64
 	if x == c.Width-rightEdge {
 		return gap(c, 4)
 	}
-	return canvas.Line + gap(c, 4)
+	return canvas.LineHeight + gap(c, 4)
 }
 
-// title writes the name of what is drawn above a panel, and returns where the panel begins.
+// title draws a panel's title, and returns the top of the panel.
 func title(c *canvas.Canvas, x, y, width float64, name string) float64 {
-	c.Text(x, y+canvas.Line-3, c.Cut(name, canvas.Letter, width), canvas.Font{Bold: true, Whole: name})
-	return y + canvas.Line + gap(c, 4)
+	c.Text(x, y+canvas.LineHeight-3, c.Truncate(name, canvas.FontSize, width), canvas.Font{Bold: true, Tooltip: name})
+	return y + canvas.LineHeight + gap(c, 4)
 }

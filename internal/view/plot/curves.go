@@ -7,36 +7,38 @@ import (
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
 
-// Series are intervals along an axis.
+// Series is a sequence of intervals along the x axis.
 type Series struct {
 	Name   string
 	X      []float64
 	Points []Interval
 }
 
-// Across is what goes from left to right. Groups are the names of the places 0, 1, …, nil where there are numbers: days since 1970 where Dates is set.
-type Across struct {
+// XAxis describes the x axis. Groups label the categories 0, 1, …, and are nil for a numeric axis. With Dates, values
+// are days since 1970.
+type XAxis struct {
 	Name   string
 	Groups []string
 	Dates  bool
 }
 
-// axis returns the one for some places.
-func (x Across) axis(from, to float64, places []float64) axis {
+// axis returns an axis that covers the given values.
+func (x XAxis) axis(from, to float64, places []float64) axis {
 	if x.Groups != nil {
-		return named(from, to, x.Groups)
+		return categoricalAxis(from, to, x.Groups)
 	}
 	out := axisOf(from, to, places)
 	out.days = x.Dates
 	return out
 }
 
-// besideOther is how far intervals of a group are from one another.
-const besideOther = 12.0
+// dodge is the offset between the intervals of different series in one category, in pixels.
+const dodge = 12.0
 
-// Curves returns a picture with a band for each series, and dots where something was observed. Between groups there is nothing, and each has a line of its own.
-func Curves(x Across, y string, all []Series) canvas.Picture {
-	return canvas.Picture{Name: y + " by " + x.Name, Draw: func(c *canvas.Canvas) {
+// Curves plots a band for each series, with points for observed values. On a categorical axis it draws separate
+// intervals instead of bands.
+func Curves(x XAxis, y string, all []Series) canvas.Figure {
+	return canvas.Figure{Title: y + " by " + x.Name, Draw: func(c *canvas.Canvas) {
 		var places, values []float64
 		for _, s := range all {
 			for i, p := range s.Points {
@@ -49,9 +51,9 @@ func Curves(x Across, y string, all []Series) canvas.Picture {
 			if x.Groups == nil {
 				s.band(c, p, colourOf(i))
 			} else {
-				aside = besideOther * (float64(i) - float64(len(all)-1)/2)
+				aside = dodge * (float64(i) - float64(len(all)-1)/2)
 				s.lines(c, p, colourOf(i), aside)
-				aside += besideOther / 2
+				aside += dodge / 2
 			}
 			var dots []canvas.Point
 			for k, point := range s.Points {
@@ -67,7 +69,7 @@ func Curves(x Across, y string, all []Series) canvas.Picture {
 	}}
 }
 
-// observedInk is the colour of what was observed: that of its series where there are several.
+// observedInk returns the colour of observed values: that of their series, if there are several.
 func observedInk(series, i int) canvas.Ink {
 	if series == 1 {
 		return canvas.Text
@@ -75,38 +77,38 @@ func observedInk(series, i int) canvas.Ink {
 	return colourOf(i)
 }
 
-// legendOf names several series by their colours, above the frame, and returns where that begins.
+// legendOf draws the key of several series, and returns the top of the frame below it.
 func legendOf(c *canvas.Canvas, all []Series) float64 {
-	y := canvas.Line + gap(c, 6)
+	y := canvas.LineHeight + gap(c, 6)
 	if len(all) < 2 {
 		return y
 	}
 	x := 0.0
 	for i, s := range all {
-		if width := c.Measure(s.Name, canvas.Letter) + 16; x > 0 && x+width > c.Width {
-			x, y = 0, y+canvas.Line
+		if width := c.Measure(s.Name, canvas.FontSize) + 16; x > 0 && x+width > c.Width {
+			x, y = 0, y+canvas.LineHeight
 		}
-		c.Text(x, y+canvas.Line-4-gap(c, 2), s.Name, canvas.Font{Ink: colourOf(i), Bold: true})
-		x += c.Measure(s.Name, canvas.Letter) + 16
+		c.Text(x, y+canvas.LineHeight-4-gap(c, 2), s.Name, canvas.Font{Ink: colourOf(i), Bold: true})
+		x += c.Measure(s.Name, canvas.FontSize) + 16
 	}
-	return y + canvas.Line
+	return y + canvas.LineHeight
 }
 
-// frame draws two axes with their names, and returns the panel between them.
-func frame(c *canvas.Canvas, x Across, y string, xs, ys []float64, top float64) panel {
-	p := panel{y: axisOf(top+lower(c, 340), top, ys)}
-	p.x = x.axis(numbersRoom(c, p.y), c.Width-rightEdge, xs)
-	p.below(c)
-	p.beside(c)
-	c.Text(0, canvas.Line-2, c.Cut(y, canvas.Letter, c.Width), canvas.Font{Bold: true})
+// frame draws two labelled axes, and returns their panel.
+func frame(c *canvas.Canvas, x XAxis, y string, xs, ys []float64, top float64) panel {
+	p := panel{y: axisOf(top+panelHeight(c, 340), top, ys)}
+	p.x = x.axis(yLabelWidth(c, p.y), c.Width-rightEdge, xs)
+	p.drawXAxis(c)
+	p.drawYAxis(c)
+	c.Text(0, canvas.LineHeight-2, c.Truncate(y, canvas.FontSize, c.Width), canvas.Font{Bold: true})
 	if x.Name != "" {
-		c.Text((p.left()+p.right())/2, p.bottom()+2*canvas.Line, x.Name, canvas.Font{Anchor: canvas.Middle})
-		c.Reach(p.bottom() + 2*canvas.Line + gap(c, 6))
+		c.Text((p.left()+p.right())/2, p.bottom()+2*canvas.LineHeight, x.Name, canvas.Font{Anchor: canvas.Middle})
+		c.Extend(p.bottom() + 2*canvas.LineHeight + gap(c, 6))
 	}
 	return p
 }
 
-// means returns the intervals from left to right. Those of the same place are one, their mean.
+// means returns the intervals sorted by x, averaging those with the same x.
 func (s *Series) means() (places []float64, intervals []Interval) {
 	order := make([]int, 0, len(s.X))
 	for i, p := range s.Points {
@@ -127,7 +129,7 @@ func (s *Series) means() (places []float64, intervals []Interval) {
 	return places, intervals
 }
 
-// lines draws each interval by itself, so many pixels beside its place.
+// lines draws each interval separately, offset by some pixels.
 func (s *Series) lines(c *canvas.Canvas, p panel, ink canvas.Ink, aside float64) {
 	places, intervals := s.means()
 	var lines [][]canvas.Point
@@ -143,7 +145,7 @@ func (s *Series) lines(c *canvas.Canvas, p panel, ink canvas.Ink, aside float64)
 	}
 }
 
-// band draws the intervals as one, with a line through their middle.
+// band draws the intervals as a ribbon with a centre line.
 func (s *Series) band(c *canvas.Canvas, p panel, ink canvas.Ink) {
 	places, intervals := s.means()
 	var high, middle, low []canvas.Point
@@ -158,7 +160,7 @@ func (s *Series) band(c *canvas.Canvas, p panel, ink canvas.Ink) {
 	c.Path(canvas.Style{Ink: ink, Width: 2}, middle)
 }
 
-// Scatter returns a picture with a dot for each pair of numbers, without an axis of their own for each parameter as Pairs has.
-func Scatter(x, y string, xs, ys []float64) canvas.Picture {
+// Scatter plots one point for each pair of values.
+func Scatter(x, y string, xs, ys []float64) canvas.Figure {
 	return Pairs([]Parameter{{Name: x, Draws: [][]float64{xs}}, {Name: y, Draws: [][]float64{ys}}}, nil)
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/drey-sampler/drey/internal/text/dates"
 )
 
-// dates returns places of an axis of days since 1970, and their dates: the first days of so many years or months, or Mondays, or days, the finer the more.
-func (a axis) dates(finer int) (all []tick) {
+// dateTicks returns ticks for an axis of days since 1970: at years, months, Mondays or days. A larger finer gives more.
+func (a axis) dateTicks(finer int) (all []tick) {
 	months := []int{12000, 6000, 2400, 1200, 600, 240, 120, 60, 24, 12, 6, 3, 2, 1}
 	if finer < len(months) {
 		return a.months(months[finer])
@@ -27,7 +27,7 @@ func (a axis) dates(finer int) (all []tick) {
 	return all
 }
 
-// months returns the first days of every so many months.
+// months returns ticks on the first day of every step-th month.
 func (a axis) months(step int) (all []tick) {
 	form := "2006-01"
 	if step >= 12 {
@@ -47,7 +47,7 @@ func (a axis) months(step int) (all []tick) {
 	return all
 }
 
-// hours returns times of less than some days.
+// hours returns ticks for an axis that spans only a few days.
 func (a axis) hours(finer int) (all []tick) {
 	minutes := []float64{720, 360, 180, 60, 30, 15, 5, 1}
 	step := minutes[min(finer, len(minutes)-1)]
@@ -62,7 +62,7 @@ func (a axis) hours(finer int) (all []tick) {
 	return all
 }
 
-// monthOf returns the year and the month, from 0, of a day since 1970.
+// monthOf returns the year and the zero-based month of a day since 1970.
 func monthOf(day float64) (year, month int) {
 	t := time.Unix(int64(day*86400), 0).UTC()
 	return t.Year(), int(t.Month()) - 1

@@ -8,10 +8,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 
-// Energy returns a picture of the energies of draws, chains × draws, about their mean, and of how they change from one draw to the next (Betancourt 2016). Where
-// changes are much smaller, chains reach the tails slowly: their E-BFMI is low.
-func Energy(energies [][]float64) canvas.Picture {
-	return canvas.Picture{Name: "Energies and their changes", Draw: func(c *canvas.Canvas) {
+// Energy plots the marginal energy distribution, centred, against the distribution of energy transitions (Betancourt
+// 2016). energies is chains × draws. Much narrower transitions mean a low E-BFMI: the chains explore the tails slowly.
+func Energy(energies [][]float64) canvas.Figure {
+	return canvas.Figure{Title: "Energy plot", Draw: func(c *canvas.Canvas) {
 		var levels, changes [][]float64
 		for _, chain := range energies {
 			mean := 0.0
@@ -31,14 +31,14 @@ func Energy(energies [][]float64) canvas.Picture {
 		low, high := bulk(a, 1)
 		low2, high2 := bulk(b, 1)
 		low, high = min(low, low2), max(high, high2)
-		top := canvas.Line + gap(c, 10)
-		p := panel{x: axisOf(4, c.Width-rightEdge, []float64{low, high}), y: share(c, top, top+lower(c, 200))}
-		p.below(c)
+		top := canvas.LineHeight + gap(c, 10)
+		p := panel{x: axisOf(4, c.Width-rightEdge, []float64{low, high}), y: unitAxis(c, top, top+panelHeight(c, 200))}
+		p.drawXAxis(c)
 		var curves []curve
 		most := 0.0
 		for _, sorted := range [][]float64{a, b} {
 			d := densityOf(sorted, low, high)
-			_, peak := ends(d.y)
+			_, peak := finiteRange(d.y)
 			curves, most = append(curves, d), max(most, peak)
 		}
 		if most > 0 {
@@ -53,29 +53,29 @@ func Energy(energies [][]float64) canvas.Picture {
 			c.Path(canvas.Style{Ink: colourOf(i), Alpha: 0.18}, slices.Concat([]canvas.Point{{X: line[0].X, Y: p.bottom()}}, line, []canvas.Point{{X: line[len(line)-1].X, Y: p.bottom()}}))
 		}
 		x := 4.0
-		for i, text := range []string{"energy of draws", "change from draw to draw"} {
-			c.Text(x, canvas.Line-2, text, canvas.Font{Ink: colourOf(i), Bold: true})
-			x += c.Measure(text, canvas.Letter) + 20
+		for i, text := range []string{"marginal energy", "energy transition"} {
+			c.Text(x, canvas.LineHeight-2, text, canvas.Font{Ink: colourOf(i), Bold: true})
+			x += c.Measure(text, canvas.FontSize) + 20
 		}
-		if text := fractions(diag.EBFMI(energies)); text != "" {
-			y := canvas.Line - 2
-			if c.Width-rightEdge-c.Measure(text, small) < x { // beside the curves there is room
-				y += canvas.Line + 4
+		if text := bfmiText(diag.EBFMI(energies)); text != "" {
+			y := canvas.LineHeight - 2
+			if c.Width-rightEdge-c.Measure(text, small) < x { // no room beside the legend
+				y += canvas.LineHeight + 4
 			}
 			c.Text(c.Width-rightEdge, y, text, canvas.Font{Ink: canvas.Muted, Size: small, Anchor: canvas.End})
 		}
 	}}
 }
 
-// fractions writes the E-BFMI of chains.
-func fractions(all []float64) string {
+// bfmiText formats the E-BFMI of the chains.
+func bfmiText(all []float64) string {
 	all = slices.DeleteFunc(slices.Clone(all), func(x float64) bool { return !finite(x) })
 	if len(all) == 0 {
 		return ""
 	}
-	low, high := ends(all)
+	low, high := finiteRange(all)
 	if len(all) == 1 {
 		return fmt.Sprintf("E-BFMI %.2f", low)
 	}
-	return fmt.Sprintf("E-BFMI of chains %.2f to %.2f", low, high)
+	return fmt.Sprintf("E-BFMI by chain: %.2f to %.2f", low, high)
 }

@@ -7,16 +7,17 @@ import (
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
 
-// mostDots is how many draws a panel has at most: more hide one another.
-const mostDots = 2000
+// maxPoints is how many draws a panel shows; more would hide each other.
+const maxPoints = 2000
 
-// Pairs returns a picture with a dot for each draw of two parameters, for each two of some. Where trajectories diverged dots stand out; diverging is as Trace has it.
-func Pairs(all []Parameter, diverging [][]float64) canvas.Picture {
-	return canvas.Picture{Name: "Pairs of " + namesOf(all), Draw: func(c *canvas.Canvas) {
+// Pairs draws a scatter plot for each pair of parameters, and highlights divergent transitions. diverging is as for
+// Trace.
+func Pairs(all []Parameter, diverging [][]float64) canvas.Figure {
+	return canvas.Figure{Title: "Pairs of " + namesOf(all), Draw: func(c *canvas.Canvas) {
 		places := diverged(all, diverging)
 		all := all
 		if len(places) > 0 {
-			all = logged(all)
+			all = logScaled(all)
 		}
 		draws := make([][]float64, len(all))
 		axes := make([]axis, len(all))
@@ -32,22 +33,23 @@ func Pairs(all []Parameter, diverging [][]float64) canvas.Picture {
 		if len(all) == 2 {
 			p := panel{x: axes[0], y: axes[1]}
 			y = title(c, 0, y-gap(c, 4), c.Width, all[1].Name)
-			p.y.from, p.y.to = y+lower(c, 380), y
-			p.x.from, p.x.to = numbersRoom(c, p.y), c.Width-rightEdge
-			p.below(c)
-			p.beside(c)
+			p.y.from, p.y.to = y+panelHeight(c, 380), y
+			p.x.from, p.x.to = yLabelWidth(c, p.y), c.Width-rightEdge
+			p.drawXAxis(c)
+			p.drawYAxis(c)
 			p.scatter(c, draws[0], draws[1], places, 1.6)
-			c.Text((p.left()+p.right())/2, p.bottom()+2*canvas.Line, c.Cut(all[0].Name, canvas.Letter, p.right()-p.left()), canvas.Font{Anchor: canvas.Middle, Bold: true})
-			c.Reach(p.bottom() + 2*canvas.Line + gap(c, 6))
+			c.Text((p.left()+p.right())/2, p.bottom()+2*canvas.LineHeight, c.Truncate(all[0].Name, canvas.FontSize, p.right()-p.left()), canvas.Font{Anchor: canvas.Middle, Bold: true})
+			c.Extend(p.bottom() + 2*canvas.LineHeight + gap(c, 6))
 			return
 		}
 		matrix(c, all, draws, axes, places, y)
 	}}
 }
 
-// logged returns parameters with the logarithms of those that are positive and reach far: trajectories diverge where these are small, in the neck of a funnel.
-func logged(all []Parameter) []Parameter {
-	const far = 20.0 // from the 0.5 % quantile to that of 99.5 %
+// logScaled takes the logarithm of positive parameters with a wide range. Divergences occur where these are small, in
+// the neck of a funnel.
+func logScaled(all []Parameter) []Parameter {
+	const far = 20.0 // ratio of the 99.5 % quantile to the 0.5 % quantile
 	out := slices.Clone(all)
 	for i, p := range all {
 		sorted := pooled(p.Draws)
@@ -64,7 +66,7 @@ func logged(all []Parameter) []Parameter {
 	return out
 }
 
-// diverged returns the places of divergent draws among those of all chains, one after another.
+// diverged returns the indices of the divergent draws, with the chains concatenated.
 func diverged(all []Parameter, diverging [][]float64) (places []int) {
 	if len(all) == 0 {
 		return nil
@@ -81,41 +83,41 @@ func diverged(all []Parameter, diverging [][]float64) (places []int) {
 	return places
 }
 
-// scatter draws a dot for each pair of numbers, those of some places larger and above the others.
+// scatter draws points, with the marked ones larger and on top.
 func (p panel) scatter(c *canvas.Canvas, xs, ys []float64, marked []int, radius float64) {
 	var dots, marks []canvas.Point
 	n := min(len(xs), len(ys))
-	for i := 0; i < n; i += (n + mostDots - 1) / mostDots {
+	for i := 0; i < n; i += (n + maxPoints - 1) / maxPoints {
 		if finite(xs[i], ys[i]) {
 			dots = append(dots, p.point(xs[i], ys[i]))
 		}
 	}
-	for i := 0; i < len(marked); i += (len(marked) + mostDots - 1) / mostDots {
+	for i := 0; i < len(marked); i += (len(marked) + maxPoints - 1) / maxPoints {
 		if k := marked[i]; k < n && finite(xs[k], ys[k]) {
 			marks = append(marks, p.point(xs[k], ys[k]))
 		}
 	}
-	const layers = 8 // a layer has one colour however many dots lie on one another
+	const layers = 8 // overlapping points within one layer do not darken each other
 	for k := range layers {
 		var layer []canvas.Point
 		for i := k; i < len(dots); i += layers {
 			layer = append(layer, dots[i])
 		}
-		c.Dots(canvas.Style{Ink: canvas.First, Alpha: 0.3}, radius, layer...)
+		c.Dots(canvas.Style{Ink: canvas.FirstSeries, Alpha: 0.3}, radius, layer...)
 	}
 	c.Dots(canvas.Style{Ink: canvas.Warn, Alpha: 0.9}, 1.4*radius, marks...)
 }
 
-// matrix draws a panel for each two parameters, with densities on the diagonal.
+// matrix draws a scatter plot matrix with densities on the diagonal.
 func matrix(c *canvas.Canvas, all []Parameter, draws [][]float64, axes []axis, places []int, top float64) {
 	left := 0.0
 	for _, a := range axes {
 		a.from, a.to = 100, 0
-		left = max(left, numbersRoom(c, a))
+		left = max(left, yLabelWidth(c, a))
 	}
 	n := float64(len(all))
 	side := (c.Width - left - rightEdge - 8*(n-1)) / n
-	tall := lower(c, side)
+	tall := panelHeight(c, side)
 	bottom := top
 	for row := range all {
 		y := top + (tall+gap(c, 8))*float64(row)
@@ -126,26 +128,26 @@ func matrix(c *canvas.Canvas, all []Parameter, draws [][]float64, axes []axis, p
 			p.y.from, p.y.to = y+tall, y
 			bottom = p.bottom()
 			if row == column {
-				p.y = share(c, y, bottom)
+				p.y = unitAxis(c, y, bottom)
 			}
 			if row == len(all)-1 {
-				p.below(c)
+				p.drawXAxis(c)
 			} else {
-				p.ground(c)
+				p.baseline(c)
 			}
 			if row == column {
 				if sorted := pooled(all[row].Draws); len(sorted) > 0 {
 					low, high := bulk(sorted, 2)
-					p.shape(c, sorted, low, high, canvas.First)
+					p.distribution(c, sorted, low, high, canvas.FirstSeries)
 				}
-				c.Text(p.right(), y+11, c.Cut(all[row].Name, canvas.Letter, side), canvas.Font{Anchor: canvas.End, Bold: true})
+				c.Text(p.right(), y+11, c.Truncate(all[row].Name, canvas.FontSize, side), canvas.Font{Anchor: canvas.End, Bold: true})
 			} else {
 				if column == 0 {
-					p.beside(c)
+					p.drawYAxis(c)
 				}
 				p.scatter(c, draws[column], draws[row], places, 1.2)
 			}
 		}
 	}
-	c.Reach(bottom + canvas.Line + gap(c, 6))
+	c.Extend(bottom + canvas.LineHeight + gap(c, 6))
 }

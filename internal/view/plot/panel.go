@@ -11,7 +11,7 @@ var (
 	label  = canvas.Font{Ink: canvas.Muted, Size: small}
 )
 
-// panel is a part of a picture with two axes: the pixels of its ends are those of the axes.
+// panel is a rectangle of a figure, spanned by two axes.
 type panel struct {
 	x, y axis
 }
@@ -21,33 +21,33 @@ func (p panel) right() float64  { return p.x.to }
 func (p panel) top() float64    { return p.y.to }
 func (p panel) bottom() float64 { return p.y.from }
 
-// point returns the place of two numbers.
+// point converts data coordinates to pixels.
 func (p panel) point(x, y float64) canvas.Point { return canvas.Point{X: p.x.at(x), Y: p.y.at(y)} }
 
-// below draws the axis from left to right, with lines through the panel.
-func (p panel) below(c *canvas.Canvas) {
-	for _, t := range p.x.across(c) {
+// drawXAxis draws the x axis with its grid lines.
+func (p panel) drawXAxis(c *canvas.Canvas) {
+	for _, t := range p.x.xTicks(c) {
 		x := p.x.at(t.at)
 		c.Path(behind, []canvas.Point{{X: x, Y: p.top()}, {X: x, Y: p.bottom()}})
 		width, font := c.Measure(t.text, small), label
 		font.Anchor = canvas.Middle
-		const beyond = 6 // the panel's ends: others may stand there
-		c.Text(max(width/2, p.left()+width/2-beyond, min(x, c.Width-width/2, p.right()-width/2+beyond)), p.bottom()+canvas.Line-2, t.text, font)
+		const beyond = 6 // pixels that a label may overhang the panel, which may have neighbours
+		c.Text(max(width/2, p.left()+width/2-beyond, min(x, c.Width-width/2, p.right()-width/2+beyond)), p.bottom()+canvas.LineHeight-2, t.text, font)
 	}
-	p.ground(c)
-	c.Reach(p.bottom() + canvas.Line + gap(c, 2))
+	p.baseline(c)
+	c.Extend(p.bottom() + canvas.LineHeight + gap(c, 2))
 }
 
-// ground draws the line that a panel stands on. A terminal has no room for it.
-func (p panel) ground(c *canvas.Canvas) {
+// baseline draws the line below a panel. A terminal has no room for it.
+func (p panel) baseline(c *canvas.Canvas) {
 	if !c.Terminal {
 		c.Path(base, []canvas.Point{{X: p.left(), Y: p.bottom()}, {X: p.right(), Y: p.bottom()}})
 	}
 }
 
-// beside draws the axis to the left.
-func (p panel) beside(c *canvas.Canvas) {
-	for _, t := range p.y.up(c) {
+// drawYAxis draws the y axis.
+func (p panel) drawYAxis(c *canvas.Canvas) {
+	for _, t := range p.y.yTicks(c) {
 		y, font := p.y.at(t.at), label
 		font.Anchor = canvas.End
 		c.Path(behind, []canvas.Point{{X: p.left(), Y: y}, {X: p.right(), Y: y}})
@@ -55,23 +55,23 @@ func (p panel) beside(c *canvas.Canvas) {
 	}
 }
 
-// numbersRoom returns how much room the numbers beside a panel take.
-func numbersRoom(c *canvas.Canvas, y axis) (width float64) {
-	for _, t := range y.up(c) {
+// yLabelWidth returns the width of the labels of a y axis.
+func yLabelWidth(c *canvas.Canvas, y axis) (width float64) {
+	for _, t := range y.yTicks(c) {
 		width = max(width, c.Measure(t.text, small))
 	}
 	return width + 8
 }
 
-// share returns an axis from 0 to 1 that goes up. In a terminal its lower end is in the line above the bottom.
-func share(c *canvas.Canvas, top, bottom float64) axis {
+// unitAxis returns a vertical axis from 0 to 1. On a terminal it starts one row above the bottom.
+func unitAxis(c *canvas.Canvas, top, bottom float64) axis {
 	if c.Terminal {
 		bottom--
 	}
 	return axis{low: 0, high: 1, from: bottom, to: top}
 }
 
-// gap returns room between things; none in a terminal, where all stands on lines.
+// gap returns a spacing, which is 0 on a terminal, where everything is aligned to rows.
 func gap(c *canvas.Canvas, height float64) float64 {
 	if c.Terminal {
 		return 0
@@ -79,10 +79,10 @@ func gap(c *canvas.Canvas, height float64) float64 {
 	return height
 }
 
-// lower returns the height of a panel, which is lower in a terminal, a whole number of lines.
-func lower(c *canvas.Canvas, height float64) float64 {
+// panelHeight returns a panel's height. On a terminal it is smaller, and a whole number of rows.
+func panelHeight(c *canvas.Canvas, height float64) float64 {
 	if !c.Terminal {
 		return height
 	}
-	return canvas.Line * float64(int(0.6*height/canvas.Line+0.5))
+	return canvas.LineHeight * float64(int(0.6*height/canvas.LineHeight+0.5))
 }

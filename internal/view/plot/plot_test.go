@@ -47,9 +47,9 @@ func odd() []Parameter {
 }
 
 // pictures returns each kind of picture of some parameters.
-func pictures(all []Parameter) map[string]canvas.Picture {
+func pictures(all []Parameter) map[string]canvas.Figure {
 	diverging := [][]float64{{0, 1, 0}, {1, 0}}
-	out := map[string]canvas.Picture{
+	out := map[string]canvas.Figure{
 		"trace": Trace(all, diverging), "rank": Ranks(all), "pair": Pairs(all[:min(5, len(all))], diverging), "density": Density(all, 0.9),
 		"two": Pairs(all[:min(2, len(all))], nil),
 	}
@@ -62,25 +62,25 @@ func pictures(all []Parameter) map[string]canvas.Picture {
 		x = append(x, float64(i%4))
 	}
 	out["interval"] = Intervals(rows, "")
-	out["curves"] = Curves(Across{Name: "x"}, "y", []Series{{"a", x, rows}, {"b", x, rows}})
-	out["dates"] = Curves(Across{Name: "day", Dates: true}, "y", []Series{{"a", x, rows}})
-	out["crosses"] = Crosses("level", "trend", rows, rows)
-	var checked []Checked
+	out["curves"] = Curves(XAxis{Name: "x"}, "y", []Series{{"a", x, rows}, {"b", x, rows}})
+	out["dates"] = Curves(XAxis{Name: "day", Dates: true}, "y", []Series{{"a", x, rows}})
+	out["crosses"] = ErrorBars("level", "trend", rows, rows)
+	var checked []CheckData
 	var forecasts []Forecast
 	for _, p := range all {
 		set := slices.Concat(p.Draws...)
-		checked = append(checked, Checked{Name: p.Name, Observed: set, Predicted: [][]float64{set, set, set}})
-		f := Forecast{Name: p.Name, Later: []float64{100, 101, 102}, Bands: []Band{BandOf(p.Draws, 0.9), BandOf(p.Draws, 0.5), BandOf(p.Draws, 0.9)}, Actual: []float64{1, math.NaN(), 2}}
+		checked = append(checked, CheckData{Name: p.Name, Observed: set, Predicted: [][]float64{set, set, set}})
+		f := Forecast{Name: p.Name, Future: []float64{100, 101, 102}, Bands: []Band{BandOf(p.Draws, 0.9), BandOf(p.Draws, 0.5), BandOf(p.Draws, 0.9)}, Actual: []float64{1, math.NaN(), 2}}
 		for t, y := range set {
 			f.X, f.Y = append(f.X, float64(t)), append(f.Y, y)
 		}
 		forecasts = append(forecasts, f)
 	}
-	out["check"], out["forecast"] = Check("y", checked, 0.9), Forecasts(Across{Name: "day", Dates: true}, "y", forecasts, "90")
-	out["one step"] = Forecasts(Across{Name: "x"}, "y", []Forecast{{Later: []float64{1}, Bands: []Band{{1, 2, 3, 4, 5}}}}, "90")
-	out["yes or no"] = Check("y", []Checked{{Observed: []float64{0, 1, 1}, Predicted: [][]float64{{0, 1, 0}, {1, 1, 0}}}}, 0.9)
-	out["categories"] = Check("y", []Checked{{Observed: []float64{0, 2, 1}, Predicted: [][]float64{{0, 1, 0}, {1, 1, 0}}, Values: []string{"a", "<b>", "c"}}}, 0.9)
-	out["groups"] = Curves(Across{Name: "city", Groups: []string{"Graz", "<b>", "Wien", "Linz"}}, "y", []Series{{"a", x, rows}})
+	out["check"], out["forecast"] = Check("y", checked, 0.9), Forecasts(XAxis{Name: "day", Dates: true}, "y", forecasts, "90")
+	out["one step"] = Forecasts(XAxis{Name: "x"}, "y", []Forecast{{Future: []float64{1}, Bands: []Band{{1, 2, 3, 4, 5}}}}, "90")
+	out["yes or no"] = Check("y", []CheckData{{Observed: []float64{0, 1, 1}, Predicted: [][]float64{{0, 1, 0}, {1, 1, 0}}}}, 0.9)
+	out["categories"] = Check("y", []CheckData{{Observed: []float64{0, 2, 1}, Predicted: [][]float64{{0, 1, 0}, {1, 1, 0}}, Levels: []string{"a", "<b>", "c"}}}, 0.9)
+	out["groups"] = Curves(XAxis{Name: "city", Groups: []string{"Graz", "<b>", "Wien", "Linz"}}, "y", []Series{{"a", x, rows}})
 	return out
 }
 
@@ -197,7 +197,7 @@ func TestRanks(t *testing.T) {
 	for i := range far[17] {
 		far[17][i] += 9
 	}
-	if chains := unlike([]Parameter{{"a", far, nil}}, 4); len(chains) != 4 || !slices.Contains(chains, 17) {
+	if chains := shownChains([]Parameter{{"a", far, nil}}, 4); len(chains) != 4 || !slices.Contains(chains, 17) {
 		t.Errorf("chains %v are least like the others, want 17 among them", chains)
 	}
 }
@@ -216,11 +216,11 @@ func TestTicks(t *testing.T) {
 		"2000 2005 2010 2015 2020":                    {low: 10950, high: 18300, days: true, to: 300},
 		"1969-12-31 1970-01-01 1970-01-02":            {low: -1.2, high: 1.1, days: true, to: 300},
 		"2026-01-05 2026-01-12 2026-01-19 2026-01-26": {low: 20454, high: 20482, days: true, to: 400}, // Mondays
-		"Graz Wien":         named(0, 600, []string{"Graz", "Wien"}),
-		"Klagenf… Wiener …": named(0, 125, []string{"Klagenfurt", "Wiener Neustadt"}),
+		"Graz Wien":         categoricalAxis(0, 600, []string{"Graz", "Wien"}),
+		"Klagenf… Wiener …": categoricalAxis(0, 125, []string{"Klagenfurt", "Wiener Neustadt"}),
 	} {
 		var texts []string
-		for _, t := range a.across(c) {
+		for _, t := range a.xTicks(c) {
 			texts = append(texts, t.text)
 		}
 		if strings.Join(texts, " ") != want {
@@ -234,7 +234,7 @@ func TestTicks(t *testing.T) {
 			}
 			a := axis{low: 15000*float64(btoi(days)) - span/3, to: 640, days: days}
 			a.high = a.low + span
-			if all := a.across(c); len(all) < 2 || len(all) > 9 {
+			if all := a.xTicks(c); len(all) < 2 || len(all) > 9 {
 				t.Errorf("%d ticks of a span of %v, dates %v: %v", len(all), span, days, all)
 			}
 		}
@@ -250,7 +250,7 @@ func btoi(b bool) int {
 
 // TestRanksOfSomeChains: chains are called as their run calls them.
 func TestRanksOfSomeChains(t *testing.T) {
-	svg := Ranks([]Parameter{{Name: "mu", Draws: drawsOf(2, 30), Chains: []int{625, 8750}}}).SVG(600, canvas.Page)
+	svg := Ranks([]Parameter{{Name: "mu", Draws: drawsOf(2, 30), Chains: []int{625, 8750}}}).SVG(600, canvas.Inherited)
 	if strings.Count(svg, ">625<") != 2 || strings.Count(svg, ">8750<") != 2 {
 		t.Errorf("the legend and the rows don't have both numbers: %s", svg)
 	}

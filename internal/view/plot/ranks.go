@@ -9,13 +9,14 @@ import (
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
 
-// rankBins is into how many parts ranks are counted: those of bayesplot's mcmc_rank_hist.
+// rankBins is the number of bins of a rank histogram, as in bayesplot's mcmc_rank_hist.
 const rankBins = 20
 
-// Ranks returns a picture of the ranks that the draws of each chain have among those of all (Vehtari et al. 2021): where chains agree, bars reach the line.
-func Ranks(all []Parameter) canvas.Picture {
-	return canvas.Picture{Name: "Ranks of " + namesOf(all), Draw: func(c *canvas.Canvas) {
-		chains, of := unlike(all, mostChains), 0
+// Ranks plots a histogram for each chain of its draws' ranks among all draws (Vehtari et al. 2021). If the chains
+// agree, the histograms are uniform.
+func Ranks(all []Parameter) canvas.Figure {
+	return canvas.Figure{Title: "Ranks of " + namesOf(all), Draw: func(c *canvas.Canvas) {
+		chains, of := shownChains(all, maxChains), 0
 		for _, p := range all {
 			of = max(of, len(p.Draws))
 		}
@@ -30,7 +31,7 @@ func Ranks(all []Parameter) canvas.Picture {
 	}}
 }
 
-// grid draws parts of a picture beside one another, so many at most where they have room, and below.
+// grid lays out n panels in rows, with at most the given number of columns.
 func grid(c *canvas.Canvas, n, columns int, top float64, draw func(i int, left, right, top float64) (bottom float64)) {
 	const narrowest = 190
 	columns = max(1, min(columns, n, int(c.Width/narrowest)))
@@ -44,12 +45,12 @@ func grid(c *canvas.Canvas, n, columns int, top float64, draw func(i int, left, 
 		left := k * (wide + apart)
 		bottom = max(bottom, draw(i, left, left+wide, top))
 	}
-	c.Reach(bottom)
+	c.Extend(bottom)
 }
 
 func ranks(c *canvas.Canvas, p Parameter, chains []int, left, right, y float64) float64 {
 	y = title(c, left, y, right-left, p.Name)
-	all, rise := ranksOf(p.Draws), lower(c, 26)
+	all, rise := ranksOf(p.Draws), panelHeight(c, 26)
 	numbers := p.numbers(chains)
 	left += max(c.Measure("00", small), c.Measure(strconv.Itoa(slices.Max(append([]int{0}, numbers...))), small)+6)
 	for i, chain := range chains {
@@ -82,7 +83,7 @@ func ranks(c *canvas.Canvas, p Parameter, chains []int, left, right, y float64) 
 	return bottom + gap(c, apart)
 }
 
-// blocks returns bars of a terminal, of eight heights, such that together they are at most so many letters wide.
+// blocks draws a histogram with block characters of eight heights, at most columns wide.
 func blocks(counts []float64, most float64, columns int) string {
 	var b strings.Builder
 	for _, count := range counts {

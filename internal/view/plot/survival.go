@@ -21,7 +21,7 @@ type survivalCurve struct{ lower, upper, mass []float64 }
 func estimateSurvival(lower, upper, weights []float64) (s survivalCurve) {
 	type end struct {
 		x    float64
-		open int // 1 for a lower end, which sorts after an upper end at the same place
+		open int // 1 for a lower end, which sorts after an upper end of the same value
 	}
 	lower = slices.Clone(lower)
 	var all []end
@@ -57,7 +57,7 @@ func estimateSurvival(lower, upper, weights []float64) (s survivalCurve) {
 type span struct {
 	first, end int
 	weight     float64
-	right      bool // censored on that side
+	right      bool // right-censored
 }
 
 // kaplanMeier returns the product-limit probabilities of n intervals.
@@ -114,8 +114,8 @@ func selfConsistent(spans []span, n int) []float64 {
 	return mass
 }
 
-// above returns the probability of a value above each of some places, which are in order. Within an interval the data
-// don't say where its probability lies: it is spread evenly there.
+// above returns the survival function at sorted points. The data do not say where within an interval its probability
+// lies, so it is spread evenly.
 func (s survivalCurve) above(places []float64) []float64 {
 	out, k, rest := make([]float64, len(places)), 0, 1.0
 	for i, x := range places {
@@ -129,24 +129,24 @@ func (s survivalCurve) above(places []float64) []float64 {
 	return out
 }
 
-// censored reports whether any observation is.
-func (k *Checked) censored() bool { return !slices.Equal(k.Lower, k.Upper) }
+// censored reports whether any observation is censored.
+func (k *CheckData) censored() bool { return !slices.Equal(k.Lower, k.Upper) }
 
 // survival draws the estimate of the data's survival function over those of predicted data sets.
-func (k *Checked) survival(c *canvas.Canvas, p panel, left float64) float64 {
-	low, high := ends(pooled([][]float64{k.Lower, k.Upper}))
-	x := make([]float64, places)
+func (k *CheckData) survival(c *canvas.Canvas, p panel, left float64) float64 {
+	low, high := finiteRange(pooled([][]float64{k.Lower, k.Upper}))
+	x := make([]float64, gridPoints)
 	for i := range x {
-		x[i] = low + (high-low)*float64(i)/(places-1)
+		x[i] = low + (high-low)*float64(i)/(gridPoints-1)
 	}
 	p.y = axisOf(p.y.from, p.y.to, []float64{0, 1})
-	p.x = axisOf(left+numbersRoom(c, p.y), p.x.to, []float64{low, high})
-	p.below(c)
-	p.beside(c)
-	for _, set := range k.Predicted[:min(len(k.Predicted), mostSets)] {
-		c.Path(canvas.Style{Ink: canvas.First, Width: 0.8, Alpha: 0.3}, p.through(x, k.shareAbove(set, x))...)
+	p.x = axisOf(left+yLabelWidth(c, p.y), p.x.to, []float64{low, high})
+	p.drawXAxis(c)
+	p.drawYAxis(c)
+	for _, set := range k.Predicted[:min(len(k.Predicted), maxOverlays)] {
+		c.Path(canvas.Style{Ink: canvas.FirstSeries, Width: 0.8, Alpha: 0.3}, p.polyline(x, k.fractionAbove(set, x))...)
 	}
-	c.Path(canvas.Style{Ink: canvas.Text, Width: 2}, p.through(x, estimateSurvival(k.Lower, k.Upper, k.Weights).above(x))...)
+	c.Path(canvas.Style{Ink: canvas.Text, Width: 2}, p.polyline(x, estimateSurvival(k.Lower, k.Upper, k.Weights).above(x))...)
 	name := "Kaplan-Meier"
 	for i, upper := range k.Upper {
 		if upper != k.Lower[i] && finite(upper) {
@@ -154,12 +154,12 @@ func (k *Checked) survival(c *canvas.Canvas, p panel, left float64) float64 {
 		}
 	}
 	font := canvas.Font{Ink: canvas.Muted, Size: small, Anchor: canvas.Middle}
-	c.Text((p.left()+p.right())/2, p.bottom()+2*canvas.Line, "share above a value ("+name+")", font)
-	return p.bottom() + 2*canvas.Line + gap(c, 4)
+	c.Text((p.left()+p.right())/2, p.bottom()+2*canvas.LineHeight, "survival probability ("+name+")", font)
+	return p.bottom() + 2*canvas.LineHeight + gap(c, 4)
 }
 
-// shareAbove returns the weighted share of a predicted data set that is above each of some places, which are in order.
-func (k *Checked) shareAbove(set, places []float64) []float64 {
+// fractionAbove returns the weighted survival function of a replicated data set at sorted points.
+func (k *CheckData) fractionAbove(set, places []float64) []float64 {
 	out, total := make([]float64, len(places)), 0.0
 	for row, y := range set {
 		if math.IsNaN(y) {

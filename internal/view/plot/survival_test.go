@@ -54,11 +54,11 @@ func TestTurnbull(t *testing.T) {
 
 // TestWeightedCheck: a row of weight 3 counts as three, and one of weight 0 not at all.
 func TestWeightedCheck(t *testing.T) {
-	k := Checked{Observed: []float64{0, 10, 5}, Weights: []float64{3, 1, 0}}.counted()
+	k := CheckData{Observed: []float64{0, 10, 5}, Weights: []float64{3, 1, 0}}.weighted()
 	counts := k.countsIn(k.Observed)
 	wantNear(t, "counts", []float64{counts[0], counts[10], float64(len(counts))}, []float64{3, 1, 2}, 0)
 	wantNear(t, "mean", []float64{k.mean(k.Observed, []int{0, 1})}, []float64{2.5}, 0)
-	wantNear(t, "shares", k.shareAbove(k.Observed, []float64{-1, 0, 9, 10}), []float64{1, 0.25, 0.25, 0}, 0)
+	wantNear(t, "shares", k.fractionAbove(k.Observed, []float64{-1, 0, 9, 10}), []float64{1, 0.25, 0.25, 0}, 0)
 	d, mean := k.density(k.Observed, -40, 50), 0.0
 	for i, x := range d.x {
 		mean += x * d.y[i] * (d.x[1] - d.x[0])

@@ -6,11 +6,11 @@ import (
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
 
-// Trace returns a picture of the draws of parameters in their order, a line a chain, with the density of each chain beside them. diverging, of the
-// shape of draws, is not 0 where a trajectory diverged; it may be nil.
-func Trace(all []Parameter, diverging [][]float64) canvas.Picture {
-	return canvas.Picture{Name: "Traces of " + namesOf(all), Draw: func(c *canvas.Canvas) {
-		chains, of := unlike(all, mostChains), 0
+// Trace plots each parameter's draws in order, a line for each chain, with the chains' densities beside them. diverging
+// has the shape of the draws and is non-zero at divergent transitions; it may be nil.
+func Trace(all []Parameter, diverging [][]float64) canvas.Figure {
+	return canvas.Figure{Title: "Traces of " + namesOf(all), Draw: func(c *canvas.Canvas) {
+		chains, of := shownChains(all, maxChains), 0
 		for _, p := range all {
 			of = max(of, len(p.Draws))
 		}
@@ -24,8 +24,8 @@ func Trace(all []Parameter, diverging [][]float64) canvas.Picture {
 		axes := make([]axis, len(all))
 		for i, p := range all {
 			low, high := bulk(pooled(p.Draws), 2)
-			axes[i] = axisOf(lower(c, 84), 0, []float64{low, high})
-			left = max(left, numbersRoom(c, axes[i]))
+			axes[i] = axisOf(panelHeight(c, 84), 0, []float64{low, high})
+			left = max(left, yLabelWidth(c, axes[i]))
 		}
 		for i, p := range all {
 			y = title(c, left, y, c.Width-left, p.Name)
@@ -36,7 +36,7 @@ func Trace(all []Parameter, diverging [][]float64) canvas.Picture {
 			marginal(c, left+wide+6, c.Width-rightEdge, up, p, chains)
 			y = up.from + gap(c, apart)
 			if i == len(all)-1 {
-				c.Reach(y + gap(c, 6))
+				c.Extend(y + gap(c, 6))
 			}
 		}
 	}}
@@ -57,7 +57,7 @@ func longest(draws [][]float64) (n int) {
 	return n
 }
 
-// divergences returns the numbers of draws whose trajectory diverged in any chain.
+// divergences returns the indices of the draws at which any chain diverged.
 func divergences(diverging [][]float64) (at []int) {
 	for t := range longest(diverging) {
 		for _, chain := range diverging {
@@ -71,11 +71,11 @@ func divergences(diverging [][]float64) (at []int) {
 }
 
 func trace(c *canvas.Canvas, p panel, of Parameter, chains, diverged []int, last bool) {
-	p.beside(c)
+	p.drawYAxis(c)
 	if last {
-		p.below(c)
+		p.drawXAxis(c)
 	} else {
-		p.ground(c)
+		p.baseline(c)
 	}
 	for i, chain := range chains {
 		if chain < len(of.Draws) {
@@ -86,7 +86,7 @@ func trace(c *canvas.Canvas, p panel, of Parameter, chains, diverged []int, last
 	for _, t := range diverged {
 		x := p.x.at(float64(t))
 		if n := len(marks); n > 0 && x-marks[n-1][0].X < 1 {
-			continue // the same mark
+			continue // would overlap the previous mark
 		}
 		marks = append(marks, []canvas.Point{{X: x, Y: p.bottom() - 6}, {X: x, Y: p.bottom()}})
 	}
@@ -95,8 +95,8 @@ func trace(c *canvas.Canvas, p panel, of Parameter, chains, diverged []int, last
 	}
 }
 
-// line returns the parts of a line through numbers. Where several fall on the same pixel it has the least and the largest, so that nothing that one would see
-// is lost; where one is none, there is a gap.
+// line returns a polyline through values, with gaps at missing ones. Of several values in one pixel column it keeps the
+// minimum and the maximum, which looks the same.
 func (p panel) line(numbers []float64) (parts [][]canvas.Point) {
 	var part []canvas.Point
 	end := func() {
@@ -117,7 +117,7 @@ func (p panel) line(numbers []float64) (parts [][]canvas.Point) {
 			}
 			n++
 		}
-		if n == first { // no number
+		if n == first { // only missing values
 			end()
 			first++
 			continue
@@ -132,7 +132,7 @@ func (p panel) line(numbers []float64) (parts [][]canvas.Point) {
 	return parts
 }
 
-// marginal draws the densities of chains along an axis that goes up.
+// marginal draws the density of each chain along a vertical axis.
 func marginal(c *canvas.Canvas, left, right float64, up axis, of Parameter, chains []int) {
 	var curves []curve
 	most := 0.0
@@ -143,7 +143,7 @@ func marginal(c *canvas.Canvas, left, right float64, up axis, of Parameter, chai
 			draws = pooled(of.Draws[chain : chain+1])
 		}
 		d := densityOf(draws, low, high)
-		_, peak := ends(d.y)
+		_, peak := finiteRange(d.y)
 		curves, most = append(curves, d), max(most, peak)
 	}
 	across := axis{low: 0, high: most, from: left, to: right}

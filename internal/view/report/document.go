@@ -26,7 +26,7 @@ type Section struct {
 type Block struct {
 	Text     string
 	Warnings []string
-	Picture  *canvas.Picture
+	Figure   *canvas.Figure
 	Table    *Table
 	Code     string
 	Summary  string // the label of Details
@@ -97,8 +97,8 @@ func (d *Document) blocks(b *strings.Builder, all []Block) {
 				b.WriteString("<li>" + escaped(text) + "</li>\n")
 			}
 			b.WriteString("</ul>\n")
-		case block.Picture != nil:
-			b.WriteString("<div class=\"picture\">\n" + block.Picture.SVG(plotWidth, canvas.Page) + "</div>\n")
+		case block.Figure != nil:
+			b.WriteString("<div class=\"picture\">\n" + block.Figure.SVG(plotWidth, canvas.Inherited) + "</div>\n")
 		case block.Table != nil:
 			block.Table.html(b)
 		case block.Code != "":

@@ -10,9 +10,9 @@ import (
 // TestHTML: whatever stands in a page is text, and what is folded is there.
 func TestHTML(t *testing.T) {
 	const evil = `<img src=x onerror="alert(1)">&`
-	drawn := canvas.Picture{Name: evil, Draw: func(c *canvas.Canvas) { c.Text(0, 20, evil, canvas.Font{Whole: evil + "…"}) }}
+	drawn := canvas.Figure{Title: evil, Draw: func(c *canvas.Canvas) { c.Text(0, 20, evil, canvas.Font{Tooltip: evil + "…"}) }}
 	d := Document{Title: evil, Subtitle: evil, Sections: []Section{{Heading: evil, Blocks: []Block{
-		{Text: evil}, {Warnings: []string{evil}}, {Picture: &drawn}, {Code: evil + "\nb"}, {},
+		{Text: evil}, {Warnings: []string{evil}}, {Figure: &drawn}, {Code: evil + "\nb"}, {},
 		{Summary: evil, Details: []Block{{Table: &Table{Header: []string{evil}, Rows: [][]string{{evil}}}}}},
 	}}}}
 	page := d.HTML()

@@ -23,7 +23,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-func figure(p canvas.Picture) Block { return Block{Picture: &p} }
+func figure(p canvas.Figure) Block { return Block{Figure: &p} }
 
 // question names what is observed and what is estimated, and shows the model graph.
 func (b *builder) question() []Block {
@@ -50,7 +50,7 @@ func (b *builder) question() []Block {
 		return out
 	}
 	if g, err := model.StructureOf(b.model); err == nil {
-		out = append(out, figure(modelgraph.Picture(g)), Block{Text: "Arrows point from a variable to those that depend on it. " +
+		out = append(out, figure(modelgraph.Draw(g)), Block{Text: "Arrows point from a variable to those that depend on it. " +
 			"Observed variables are grey. A box (a plate) encloses variables that are repeated, once for each row or group."})
 	}
 	return out

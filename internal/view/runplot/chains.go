@@ -19,7 +19,7 @@ var defaultCount = map[string]int{Trace: 6, Rank: 8, Pair: 4, Density: 12}
 // maxPairs is how many parameters fit side by side in a pair plot.
 const maxPairs = 8
 
-func ofChains(ctx context.Context, run *fitted.Run, o Options) (canvas.Picture, error) {
+func ofChains(ctx context.Context, run *fitted.Run, o Options) (canvas.Figure, error) {
 	switch {
 	case !run.Info.Schema.SampleStats && o.Kind != Density && o.Kind != Pair:
 		return invalid("--kind %s: the draws of %s are not from Markov chains: use --kind density", o.Kind, run.Name)
@@ -31,15 +31,15 @@ func ofChains(ctx context.Context, run *fitted.Run, o Options) (canvas.Picture, 
 	}
 	diverging, err := statistic(run, "diverging")
 	if err != nil {
-		return canvas.Picture{}, err
+		return canvas.Figure{}, err
 	}
 	selected, err := selectForChains(run, o)
 	if err != nil {
-		return canvas.Picture{}, err
+		return canvas.Figure{}, err
 	}
 	parameters, err := DrawsOf(ctx, run.Draws, selected)
 	if err != nil {
-		return canvas.Picture{}, err
+		return canvas.Figure{}, err
 	}
 	switch o.Kind {
 	case Trace:
@@ -107,13 +107,13 @@ func DrawsOf(ctx context.Context, d results.Draws, parameters []*results.Paramet
 }
 
 // lossCurve plots the loss by step. Losses of the first tenth of the steps are dropped if they would flatten the rest.
-func lossCurve(run *fitted.Run) (canvas.Picture, error) {
+func lossCurve(run *fitted.Run) (canvas.Figure, error) {
 	if run.Info.Settings.Guide == "" {
 		return invalid("--kind %s is for the results of drey fit: --kind %s shows chains", Loss, Trace)
 	}
 	f, err := results.FitOf(run.Draws)
 	if err != nil {
-		return canvas.Picture{}, err
+		return canvas.Figure{}, err
 	}
 	if len(f.Losses) == 0 {
 		return invalid("--kind %s: the fit has no finite loss", Loss)

@@ -24,7 +24,7 @@ const (
 )
 
 // predictiveCheck plots a check of one site. run is replicated data, or a run that has some.
-func predictiveCheck(ctx context.Context, run *fitted.Run, o Options) (p canvas.Picture, err error) {
+func predictiveCheck(ctx context.Context, run *fitted.Run, o Options) (p canvas.Figure, err error) {
 	owner, err := run.DataOwner()
 	if err != nil {
 		return p, err
@@ -46,7 +46,7 @@ func predictiveCheck(ctx context.Context, run *fitted.Run, o Options) (p canvas.
 	if err != nil {
 		return p, err
 	}
-	panels := []plot.Checked{whole}
+	panels := []plot.CheckData{whole}
 	if o.X != "" {
 		if panels, err = splitByGroup(data, whole, o.X); err != nil {
 			return p, err
@@ -54,7 +54,7 @@ func predictiveCheck(ctx context.Context, run *fitted.Run, o Options) (p canvas.
 	}
 	if len(panels) > maxPanels {
 		run.Notef("The plot shows the %d largest of %d groups.", maxPanels, len(panels))
-		slices.SortStableFunc(panels, func(a, b plot.Checked) int { return len(b.Observed) - len(a.Observed) })
+		slices.SortStableFunc(panels, func(a, b plot.CheckData) int { return len(b.Observed) - len(a.Observed) })
 		panels = panels[:maxPanels]
 	}
 	return plot.Check(site, panels, o.Prob), nil
@@ -73,18 +73,18 @@ func checkedSite(data *fitted.Table, replicated *store.Run, named []string) (str
 }
 
 // checkOf returns a site's observations, weights, censoring and replicates, in the units of the data.
-func checkOf(run *fitted.Inputs, data *fitted.Table, replicated results.Draws, site string) (c plot.Checked, err error) {
+func checkOf(run *fitted.Inputs, data *fitted.Table, replicated results.Draws, site string) (c plot.CheckData, err error) {
 	design, err := designOf(run, site)
 	if err != nil {
 		return c, err
 	}
 	col, observed := data.Response(site)
-	c = plot.Checked{Observed: observed, Weights: design.Weights, Lower: design.Lower, Upper: design.Upper}
+	c = plot.CheckData{Observed: observed, Weights: design.Weights, Lower: design.Lower, Upper: design.Upper}
 	if c.Predicted, err = thinnedReplicates(replicated, site, len(observed)); err != nil {
 		return c, err
 	}
 	if col != nil {
-		c.Values = col.Groups
+		c.Levels = col.Groups
 	}
 	transform := predict.ResponseTransform(col)
 	if transform == nil {
@@ -134,7 +134,7 @@ func thinnedReplicates(d results.Draws, site string, size int) ([][]float64, err
 }
 
 // splitByGroup splits a check by the levels of a factor, or the values of an integer column.
-func splitByGroup(data *fitted.Table, whole plot.Checked, name string) ([]plot.Checked, error) {
+func splitByGroup(data *fitted.Table, whole plot.CheckData, name string) ([]plot.CheckData, error) {
 	col := data.Columns.Get(name)
 	if col == nil || len(col.Shape) != 1 || col.Shape[0] != len(whole.Observed) {
 		return nil, fitted.Invalidf("--x %s: want a grouping column with a value for each of the %d observations (columns: %s)",
@@ -156,9 +156,9 @@ func splitByGroup(data *fitted.Table, whole plot.Checked, name string) ([]plot.C
 	for row := range whole.Observed {
 		rows[groupOf(row)] = append(rows[groupOf(row)], row)
 	}
-	panels := make([]plot.Checked, len(groups))
+	panels := make([]plot.CheckData, len(groups))
 	for i, group := range groups {
-		panels[i] = whole.Of(rows[group])
+		panels[i] = whole.Subset(rows[group])
 		panels[i].Name = group
 	}
 	return panels, nil

@@ -28,7 +28,7 @@ func CheckPath(path string) error {
 }
 
 // Save writes a plot to a file: as PNG if its name ends in .png, and otherwise as SVG.
-func Save(path string, p canvas.Picture, theme *canvas.Look) error {
+func Save(path string, p canvas.Figure, theme *canvas.Theme) error {
 	if err := CheckPath(path); err != nil {
 		return err
 	}
@@ -40,12 +40,12 @@ func Save(path string, p canvas.Picture, theme *canvas.Look) error {
 }
 
 // WriteSVG writes a plot as a standalone SVG image.
-func WriteSVG(w io.Writer, p canvas.Picture, theme *canvas.Look) error {
-	_, err := io.WriteString(w, p.Framed(margin).SVG(canvas.Width+2*margin, theme))
+func WriteSVG(w io.Writer, p canvas.Figure, theme *canvas.Theme) error {
+	_, err := io.WriteString(w, p.WithMargin(margin).SVG(canvas.Width+2*margin, theme))
 	return err
 }
 
 // WritePNG writes a plot as a PNG image.
-func WritePNG(w io.Writer, p canvas.Picture, theme *canvas.Look) error {
-	return p.Framed(margin).PNG(w, canvas.Width+2*margin, pngScale, theme)
+func WritePNG(w io.Writer, p canvas.Figure, theme *canvas.Theme) error {
+	return p.WithMargin(margin).PNG(w, canvas.Width+2*margin, pngScale, theme)
 }

@@ -21,14 +21,14 @@ const MaxParameters = 100
 
 const firstParameters = "The plot shows the first %d of %d parameters: choose others with --sites."
 
-func intervals(run *fitted.Run, o Options) (canvas.Picture, error) {
+func intervals(run *fitted.Run, o Options) (canvas.Figure, error) {
 	s, err := run.Summarise(o.Prob)
 	if err != nil {
-		return canvas.Picture{}, err
+		return canvas.Figure{}, err
 	}
 	selected, err := selectSites(s, o.Sites)
 	if err != nil {
-		return canvas.Picture{}, err
+		return canvas.Figure{}, err
 	}
 	if o.Sort != summary.Model {
 		summary.Sort(s, selected, o.Sort)
@@ -82,19 +82,19 @@ func BySite(parameters []*results.Parameter) (sites [][]*results.Parameter) {
 }
 
 // siteAgainstSite plots the elements of one site against those of another, such as random slopes against intercepts.
-func siteAgainstSite(run *fitted.Run, o Options) (canvas.Picture, error) {
+func siteAgainstSite(run *fitted.Run, o Options) (canvas.Figure, error) {
 	if len(o.Sites) != 1 || o.Sites[0] == o.X {
 		return invalid("--x %s is a site of the run: name the other one with --sites", o.X)
 	}
 	s, err := run.Summarise(o.Prob)
 	if err != nil {
-		return canvas.Picture{}, err
+		return canvas.Figure{}, err
 	}
 	var axes [2][]plot.Interval
 	for i, site := range []string{o.X, o.Sites[0]} {
 		selected, err := selectSites(s, []string{site})
 		if err != nil {
-			return canvas.Picture{}, err
+			return canvas.Figure{}, err
 		}
 		axes[i] = IntervalsOf(s, selected)
 		for k, p := range selected {
@@ -107,11 +107,11 @@ func siteAgainstSite(run *fitted.Run, o Options) (canvas.Picture, error) {
 		return invalid("--x: %s has %s, and %s has %s: want the same number",
 			o.X, summary.Count(len(axes[0]), "element"), o.Sites[0], summary.Count(len(axes[1]), "element"))
 	}
-	return plot.Crosses(o.X, o.Sites[0], axes[0], axes[1]), nil
+	return plot.ErrorBars(o.X, o.Sites[0], axes[0], axes[1]), nil
 }
 
 // scatter plots the draws of one parameter against those of another.
-func scatter(ctx context.Context, run *fitted.Run, x store.Element, o Options) (canvas.Picture, error) {
+func scatter(ctx context.Context, run *fitted.Run, x store.Element, o Options) (canvas.Figure, error) {
 	if len(o.Sites) != 1 {
 		return invalid("--x %s is a parameter: name the other one with --sites", o.X)
 	}
@@ -121,11 +121,11 @@ func scatter(ctx context.Context, run *fitted.Run, x store.Element, o Options) (
 	}
 	draws, err := run.Draws.Elements(ctx, store.Sampling, run.Draws.Len(store.Sampling), []store.Element{x, y})
 	if err != nil {
-		return canvas.Picture{}, err
+		return canvas.Figure{}, err
 	}
 	diverging, err := statistic(run, "diverging")
 	if err != nil {
-		return canvas.Picture{}, err
+		return canvas.Figure{}, err
 	}
 	return plot.Pairs([]plot.Parameter{{Name: o.X, Draws: draws[0]}, {Name: o.Sites[0], Draws: draws[1]}}, diverging), nil
 }

@@ -25,12 +25,12 @@ const (
 
 // rowAxis is the x axis of a plot of rows.
 type rowAxis struct {
-	plot.Across
+	plot.XAxis
 	values []float64 // for each row
 	thin   int       // one row in this many is shown
 }
 
-func againstColumn(ctx context.Context, run *fitted.Run, o Options) (p canvas.Picture, err error) {
+func againstColumn(ctx context.Context, run *fitted.Run, o Options) (p canvas.Figure, err error) {
 	owner, err := run.DataOwner()
 	if err != nil {
 		return p, err
@@ -42,7 +42,7 @@ func againstColumn(ctx context.Context, run *fitted.Run, o Options) (p canvas.Pi
 	if owner.Info.Schema.Site(o.X) != nil && data.Columns.Get(o.X) == nil {
 		return siteAgainstSite(run, o)
 	}
-	x := rowAxis{Across: plot.Across{Name: o.X, Dates: data.IsDate(o.X)}}
+	x := rowAxis{XAxis: plot.XAxis{Name: o.X, Dates: data.IsDate(o.X)}}
 	if x.values, err = data.Axis(o.X); err != nil {
 		return p, err
 	}
@@ -65,7 +65,7 @@ func againstColumn(ctx context.Context, run *fitted.Run, o Options) (p canvas.Pi
 }
 
 // curves plots the sites that have one or more elements for each row.
-func curves(ctx context.Context, run *fitted.Run, data *fitted.Table, x rowAxis, o Options) (p canvas.Picture, err error) {
+func curves(ctx context.Context, run *fitted.Run, data *fitted.Table, x rowAxis, o Options) (p canvas.Figure, err error) {
 	s, err := run.Summarise(o.Prob)
 	if err != nil {
 		return p, err
@@ -100,7 +100,7 @@ func curves(ctx context.Context, run *fitted.Run, data *fitted.Table, x rowAxis,
 	if len(all) == 0 {
 		return invalid("--x: no site of the run has an element for each of the %d rows of %s", rows, o.X)
 	}
-	return plot.Curves(x.Across, strings.Join(names, ", "), all), nil
+	return plot.Curves(x.XAxis, strings.Join(names, ", "), all), nil
 }
 
 // untransform converts a predicted site's quantiles and observations to the units of the data. Transforms are
@@ -137,7 +137,7 @@ func seriesOf(site []*results.Parameter, x rowAxis) []plot.Series {
 }
 
 // ForecastOf plots predictions for later rows after their history. run is those predictions, or a run that has some.
-func ForecastOf(ctx context.Context, run *fitted.Run, o forecast.Options, prob float64) (p canvas.Picture, err error) {
+func ForecastOf(ctx context.Context, run *fitted.Run, o forecast.Options, prob float64) (p canvas.Figure, err error) {
 	history, err := run.Parent(store.Predictions)
 	if err != nil {
 		return p, err
@@ -161,7 +161,7 @@ func ForecastOf(ctx context.Context, run *fitted.Run, o forecast.Options, prob f
 	}
 	panels := make([]plot.Forecast, len(f.Series))
 	for i, s := range f.Series {
-		panels[i] = plot.Forecast{Name: s.Name, X: s.Past, Y: s.Observed, Later: s.Future, Actual: s.Actual}
+		panels[i] = plot.Forecast{Name: s.Name, X: s.Past, Y: s.Observed, Future: s.Future, Actual: s.Actual}
 		draws, err := f.Draws.Elements(ctx, store.Sampling, f.Draws.Len(store.Sampling), s.Elements)
 		if err != nil {
 			return p, err
@@ -170,6 +170,6 @@ func ForecastOf(ctx context.Context, run *fitted.Run, o forecast.Options, prob f
 			panels[i].Bands = append(panels[i].Bands, plot.BandOf(d, prob))
 		}
 	}
-	x := plot.Across{Name: f.Time, Dates: f.Dates}
+	x := plot.XAxis{Name: f.Time, Dates: f.Dates}
 	return plot.Forecasts(x, f.Site, panels, strconv.FormatFloat(100*prob, 'g', 3, 64)), nil
 }

@@ -71,7 +71,7 @@ func (o Options) Validate() error {
 }
 
 // Draw returns a plot of a run, or of predictive draws. The plot stays valid after the run is closed.
-func Draw(ctx context.Context, run *fitted.Run, o Options) (canvas.Picture, error) {
+func Draw(ctx context.Context, run *fitted.Run, o Options) (canvas.Figure, error) {
 	switch o.Kind {
 	case Forecast:
 		return ForecastOf(ctx, run, forecast.Options{Sites: o.Sites, Time: o.X}, o.Prob)
@@ -81,7 +81,7 @@ func Draw(ctx context.Context, run *fitted.Run, o Options) (canvas.Picture, erro
 		return lossCurve(run)
 	}
 	if err := run.RequireDraws(); err != nil {
-		return canvas.Picture{}, err
+		return canvas.Figure{}, err
 	}
 	if o.Kind != Interval {
 		return ofChains(ctx, run, o)
@@ -96,8 +96,8 @@ func Draw(ctx context.Context, run *fitted.Run, o Options) (canvas.Picture, erro
 }
 
 // invalid returns no plot and a usage error.
-func invalid(format string, args ...any) (canvas.Picture, error) {
-	return canvas.Picture{}, fitted.Invalidf(format, args...)
+func invalid(format string, args ...any) (canvas.Figure, error) {
+	return canvas.Figure{}, fitted.Invalidf(format, args...)
 }
 
 // replicates returns the posterior predictive draws of a run's own rows.
@@ -113,7 +113,7 @@ func replicates(ctx context.Context, run *fitted.Run, o Options) (*fitted.Run, e
 }
 
 // Effects plots marginal effects: a curve with a band, or intervals, for each outcome and each conditioning value.
-func Effects(r *effects.Result) canvas.Picture {
+func Effects(r *effects.Result) canvas.Figure {
 	curves := r.Curves()
 	var all []plot.Series
 	for _, c := range curves.Series {
@@ -124,5 +124,5 @@ func Effects(r *effects.Result) canvas.Picture {
 		}
 		all = append(all, s)
 	}
-	return plot.Curves(plot.Across{Name: r.Of(), Dates: curves.Dates, Groups: curves.Levels}, curves.Title, all)
+	return plot.Curves(plot.XAxis{Name: r.Of(), Dates: curves.Dates, Groups: curves.Levels}, curves.Title, all)
 }

@@ -2,30 +2,30 @@ package modelgraph
 
 import "math"
 
-// mostCompared bounds how many pairs of arrows are compared to lay a graph out: some tens of milliseconds.
-const mostCompared = 10_000_000
+// maxComparisons limits the pairs of edges that a layout compares, to some tens of milliseconds of work.
+const maxComparisons = 10_000_000
 
-// A crossing costs more than any detour, and an arrow through a site as much.
+// crossing is the cost of an edge crossing, or of an edge through a site. It exceeds that of any detour.
 const crossing = 1000.0
 
-// arrow is a line from the middle of a site to that of another, in columns and rows.
+// arrow is an edge between the centres of two sites, in columns and rows.
 type arrow struct {
 	from, to int
 }
 
-// untangle moves sites and plates sideways, or exchanges two of them, each within the plate around it, as long as fewer arrows cross or
-// they are shorter.
-func (l *layout) untangle(root *group) {
+// reduceCrossings shifts or swaps sites and plates, each within its enclosing plate, for as long as that lowers the
+// cost.
+func (l *layout) reduceCrossings(root *group) {
 	var arrows []arrow
 	for i, parents := range l.parent {
 		for _, p := range parents {
 			arrows = append(arrows, arrow{p, i})
 		}
 	}
-	u := untangling{layout: l, arrows: arrows, left: mostCompared / max(1, len(arrows)*(len(arrows)+len(l.sites)))}
-	u.cost = u.tangle()
+	u := localSearch{layout: l, arrows: arrows, left: maxComparisons / max(1, len(arrows)*(len(arrows)+len(l.sites)))}
+	u.cost = u.evaluate()
 	for better := true; better && u.left > 0; {
-		better = u.group(root, 0, l.width+unit) // room for an arrow beside the others
+		better = u.group(root, 0, l.width+unit) // leaves room for an edge beside the others
 	}
 	all := l.children(root)
 	first := l.width
@@ -39,15 +39,15 @@ func (l *layout) untangle(root *group) {
 	}
 }
 
-type untangling struct {
+type localSearch struct {
 	*layout
 	arrows []arrow
 	cost   float64
-	left   int // how many layouts may still be tried
+	left   int // remaining layouts to try
 }
 
-// group tries all that can be moved in a group, which has columns from x on, and says whether something was.
-func (u *untangling) group(g *group, x, width int) (better bool) {
+// group tries every move within a group that starts at column x, and reports whether one was kept.
+func (u *localSearch) group(g *group, x, width int) (better bool) {
 	all := u.children(g)
 	for i := range all {
 		for to := x; to+all[i].width <= x+width; to++ {
@@ -65,25 +65,25 @@ func (u *untangling) group(g *group, x, width int) (better bool) {
 	return better
 }
 
-// children returns what a group has, where it is now.
+// children returns a group's children with their current extents.
 func (l *layout) children(g *group) (all []child) {
 	for _, i := range g.sites {
-		all = append(all, child{place: l.sites[i], site: i})
+		all = append(all, child{extent: l.sites[i], site: i})
 	}
 	for _, p := range g.plates {
-		all = append(all, child{place: l.boxes[p.box].place, site: -1, group: p, first: p.box})
+		all = append(all, child{extent: l.boxes[p.box].extent, site: -1, group: p, first: p.box})
 	}
 	return all
 }
 
-// try puts child i at column x, and j, if it is another, at y. They stay there if that is better.
-func (u *untangling) try(all []child, i, j, x, y int) bool {
+// try moves child i to column x, and child j, if it is another, to y. It keeps the move if the cost falls.
+func (u *localSearch) try(all []child, i, j, x, y int) bool {
 	before, other := all[i].x, all[j].x
 	all[i].x = x
 	if j != i {
 		all[j].x = y
 	}
-	if u.left == 0 || x == before || meets(all, i) || meets(all, j) {
+	if u.left == 0 || x == before || overlaps(all, i) || overlaps(all, j) {
 		all[i].x, all[j].x = before, other
 		return false
 	}
@@ -92,7 +92,7 @@ func (u *untangling) try(all []child, i, j, x, y int) bool {
 	if j != i {
 		u.move(all[j], y-other)
 	}
-	cost := u.tangle()
+	cost := u.evaluate()
 	if cost < u.cost-1e-9 {
 		u.cost = cost
 		return true
@@ -105,22 +105,22 @@ func (u *untangling) try(all []child, i, j, x, y int) bool {
 	return false
 }
 
-// meets reports whether a child is upon another, or outside.
-func meets(all []child, i int) bool {
+// overlaps reports whether child i overlaps another.
+func overlaps(all []child, i int) bool {
 	for j, c := range all {
-		if j != i && all[i].meets(c.place) {
+		if j != i && all[i].meets(c.extent) {
 			return true
 		}
 	}
 	return false
 }
 
-func (p place) meets(o place) bool {
+func (p extent) meets(o extent) bool {
 	return p.x < o.x+o.width && o.x < p.x+p.width && p.top <= o.bottom && o.top <= p.bottom
 }
 
-// tangle returns what is bad about the arrows: how many cross, or lead through a site, and how far they go sideways.
-func (u *untangling) tangle() float64 {
+// evaluate adds up edge crossings, edges through sites, and the horizontal lengths of edges.
+func (u *localSearch) evaluate() float64 {
 	sum := 0.0
 	for i, a := range u.arrows {
 		sum += math.Abs(float64(u.sites[a.to].x - u.sites[a.from].x))
@@ -138,14 +138,14 @@ func (u *untangling) tangle() float64 {
 	return sum
 }
 
-// at returns the column of an arrow at a row.
-func (u *untangling) at(a arrow, row float64) float64 {
+// at returns the column where an edge passes a row.
+func (u *localSearch) at(a arrow, row float64) float64 {
 	from, to := u.sites[a.from], u.sites[a.to]
 	return float64(from.x) + float64(to.x-from.x)*(row-float64(from.top))/float64(to.top-from.top)
 }
 
-// cross reports whether two arrows do that begin and end at different sites.
-func (u *untangling) cross(a, b arrow) bool {
+// cross reports whether two edges without a common end intersect.
+func (u *localSearch) cross(a, b arrow) bool {
 	if a.from == b.from || a.to == b.to {
 		return false
 	}

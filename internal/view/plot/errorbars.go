@@ -8,15 +8,15 @@ import (
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
 
-// Crosses returns a picture of two quantities of each of some things: their medians and intervals, one quantity from left to right and one upwards. Names stand where
-// they have room, those of what lies furthest out first.
-func Crosses(x, y string, xs, ys []Interval) canvas.Picture {
-	return canvas.Picture{Name: y + " by " + x, Draw: func(c *canvas.Canvas) {
+// ErrorBars is a scatter plot of medians with intervals in both directions. Points are labelled where there is room,
+// the outermost first.
+func ErrorBars(x, y string, xs, ys []Interval) canvas.Figure {
+	return canvas.Figure{Title: y + " by " + x, Draw: func(c *canvas.Canvas) {
 		var across, up []float64
 		for i := range xs {
 			across, up = append(across, xs[i].Low, xs[i].High), append(up, ys[i].Low, ys[i].High)
 		}
-		p := frame(c, Across{Name: x}, y, across, up, canvas.Line+gap(c, 6))
+		p := frame(c, XAxis{Name: x}, y, across, up, canvas.LineHeight+gap(c, 6))
 		var lines [][]canvas.Point
 		var dots []canvas.Point
 		var names []string
@@ -31,13 +31,13 @@ func Crosses(x, y string, xs, ys []Interval) canvas.Picture {
 		if len(dots) == 0 {
 			return
 		}
-		c.Path(canvas.Style{Ink: canvas.First, Width: 1.2, Alpha: 0.35}, lines...)
-		c.Dots(canvas.Style{Ink: canvas.First}, 4, slices.Clone(dots)...)
+		c.Path(canvas.Style{Ink: canvas.FirstSeries, Width: 1.2, Alpha: 0.35}, lines...)
+		c.Dots(canvas.Style{Ink: canvas.FirstSeries}, 4, slices.Clone(dots)...)
 		labels(c, p, dots, names)
 	}}
 }
 
-// labels writes names beside dots, as far as they have room between those that were written before them.
+// labels draws names beside points, skipping those that would overlap earlier ones.
 func labels(c *canvas.Canvas, p panel, dots []canvas.Point, names []string) {
 	type box struct{ left, top, right, bottom float64 }
 	var taken []box
@@ -52,17 +52,17 @@ func labels(c *canvas.Canvas, p panel, dots []canvas.Point, names []string) {
 	far := func(i int) float64 { return math.Hypot(dots[i].X-middle.X, dots[i].Y-middle.Y) }
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(far(b), far(a)) })
 	for _, i := range order {
-		name := c.Cut(names[i], small, 140)
+		name := c.Truncate(names[i], small, 140)
 		width := c.Measure(name, small)
 		for _, left := range []float64{dots[i].X + 7, dots[i].X - 7 - width} {
-			b := box{left, dots[i].Y - canvas.Line/2, left + width, dots[i].Y + canvas.Line/2 - 2}
+			b := box{left, dots[i].Y - canvas.LineHeight/2, left + width, dots[i].Y + canvas.LineHeight/2 - 2}
 			if b.left < p.left() || b.right > c.Width || slices.ContainsFunc(taken, func(o box) bool {
 				return b.left < o.right && o.left < b.right && b.top < o.bottom && o.top < b.bottom
 			}) {
 				continue
 			}
 			taken = append(taken, b)
-			c.Text(left, dots[i].Y+4, name, canvas.Font{Size: small, Whole: names[i]})
+			c.Text(left, dots[i].Y+4, name, canvas.Font{Size: small, Tooltip: names[i]})
 			break
 		}
 	}

@@ -11,45 +11,45 @@ import (
 
 // Sizes in pixels.
 const (
-	letters   = 13.0
-	under     = 11.0 // size of what stands below a name
-	narrowest = 90.0
-	widest    = 190.0
-	aside     = 26.0 // between sites beside one another
-	border    = 11.0 // from a plate's frame to what it has, for each plate within it
-	label     = 15.0 // a line of a plate's name
-	arrowhead = 7.0
+	letters     = 13.0
+	captionSize = 11.0 // font size of captions
+	narrowest   = 90.0
+	widest      = 190.0
+	aside       = 26.0 // gap between neighbouring sites
+	border      = 11.0 // padding of a plate, for each nesting level
+	label       = 15.0 // line height of a plate's label
+	arrowhead   = 7.0
 )
 
-// page is a layout with sizes.
+// page is a layout with sizes in pixels.
 type page struct {
 	*layout
 	canvas *canvas.Canvas
 	node   float64 // width of a site
 	height float64 // of a site
 	margin float64
-	spread float64 // from a column to the next
-	step   float64 // from a row to the next
+	spread float64 // distance between columns
+	step   float64 // distance between rows
 }
 
-// Picture draws the graph: plates are boxes, observed sites are filled, deterministic ones dashed.
-func Picture(g *model.Structure) canvas.Picture {
+// Draw draws the graph: plates are boxes, observed sites are filled, and deterministic sites are dashed.
+func Draw(g *model.Structure) canvas.Figure {
 	l := layOut(g)
-	return canvas.Picture{Name: "What depends on what", Draw: func(c *canvas.Canvas) {
+	return canvas.Figure{Title: "Model graph", Draw: func(c *canvas.Canvas) {
 		p := page{layout: l, canvas: c, node: narrowest, height: 40, margin: 24}
-		nested := 0.0 // plates around a site at most
+		nested := 0.0 // deepest nesting of plates
 		for _, s := range g.Sites {
-			p.node = min(widest, max(p.node, max(c.Measure(screen.Printable(s.Name), letters), c.Measure(caption(s), under))+26))
+			p.node = min(widest, max(p.node, max(c.Measure(screen.Printable(s.Name), letters), c.Measure(caption(s), captionSize))+26))
 			nested = max(nested, float64(len(s.Plates)))
 		}
 		p.spread = p.node + aside + 2*border*nested
 		p.step = p.height + 56 + (border+label)*nested
-		if c.Terminal { // whose letters stand on lines
-			p.height, p.margin = 4*canvas.Line, 0
-			p.step = p.height + 2*canvas.Line*(1+nested)
+		if c.Terminal { // text must fall on character rows
+			p.height, p.margin = 4*canvas.LineHeight, 0
+			p.step = p.height + 2*canvas.LineHeight*(1+nested)
 		}
 		c.Width = 2*p.margin + p.spread*float64(max(unit, p.width))/unit
-		c.Reach(2*p.margin + p.step*float64(p.lastRow()+1))
+		c.Extend(2*p.margin + p.step*float64(p.lastRow()+1))
 		for _, x := range p.boxes {
 			p.plate(x)
 		}
@@ -71,7 +71,7 @@ func (p *page) lastRow() (last int) {
 	return last
 }
 
-// centre returns the middle of a site that begins at column x.
+// centre returns the centre of a site that starts at column x.
 func (p *page) centre(x, row int) (cx, cy float64) {
 	return p.margin + p.spread*(float64(x)/unit+0.5), p.margin + p.step*(float64(row)+0.5)
 }
@@ -89,12 +89,12 @@ func (p *page) plate(x box) {
 			text = fmt.Sprintf("%s: %d", x.name, info.Size)
 		}
 	}
-	p.text(right-7, bottom-5, text, right-left-14, canvas.Font{Ink: canvas.Muted, Size: under, Anchor: canvas.End})
+	p.text(right-7, bottom-5, text, right-left-14, canvas.Font{Ink: canvas.Muted, Size: captionSize, Anchor: canvas.End})
 }
 
-// rounded returns a rectangle with round corners.
+// rounded returns a rectangle with rounded corners.
 func rounded(left, top, right, bottom, radius float64) (out []canvas.Point) {
-	const steps = 8 // of a corner
+	const steps = 8 // per corner
 	for corner, at := range []canvas.Point{{X: right - radius, Y: bottom - radius}, {X: left + radius, Y: bottom - radius}, {X: left + radius, Y: top + radius}, {X: right - radius, Y: top + radius}} {
 		for i := range steps + 1 {
 			sin, cos := math.Sincos(math.Pi / 2 * (float64(corner) + float64(i)/steps))
@@ -104,14 +104,14 @@ func rounded(left, top, right, bottom, radius float64) (out []canvas.Point) {
 	return append(out, out[0])
 }
 
-// edge draws an arrow from the lower edge of a site to the upper one of another.
+// edge draws an arrow from the bottom of one site to the top of another.
 func (p *page) edge(from, to int) {
 	x1, y1 := p.centre(p.sites[from].x, p.sites[from].top)
 	x2, y2 := p.centre(p.sites[to].x, p.sites[to].top)
 	y1, y2 = y1+p.height/2, y2-p.height/2-1
 	bend := min((y2-y1)/2, 0.6*p.step)
 	line := make([]canvas.Point, 41)
-	for i := range line { // a Bézier curve that begins and ends straight down
+	for i := range line { // a Bézier curve with vertical tangents at both ends
 		t := float64(i) / float64(len(line)-1)
 		u := 1 - t
 		line[i] = canvas.Point{X: u*u*(u+3*t)*x1 + t*t*(t+3*u)*x2, Y: u*u*u*y1 + 3*u*u*t*(y1+bend) + 3*u*t*t*(y2-bend) + t*t*t*y2}
@@ -130,13 +130,13 @@ func (p *page) site(i int, s model.StructureSite) {
 	x, y := p.centre(p.sites[i].x, p.sites[i].top)
 	inset, radius := 0.0, p.height/2
 	if p.canvas.Terminal {
-		inset, radius = canvas.Line-4, 4 // from the lines of its letters
+		inset, radius = canvas.LineHeight-4, 4 // relative to the character rows
 	}
 	if s.Kind == model.FactorSite {
 		radius = 0
 	}
 	outline := rounded(x-p.node/2, y-p.height/2+inset, x+p.node/2, y+p.height/2-inset, radius)
-	fill := canvas.Paper
+	fill := canvas.Background
 	if s.Kind == model.Observed {
 		fill = canvas.Faint
 	}
@@ -144,13 +144,13 @@ func (p *page) site(i int, s model.StructureSite) {
 	p.canvas.Path(canvas.Style{Ink: canvas.Text, Width: 1, Dashed: s.Kind == model.Deterministic}, outline)
 	between := 14.0
 	if p.canvas.Terminal {
-		between = canvas.Line
+		between = canvas.LineHeight
 	}
 	p.text(x, y-1, s.Name, p.node-14, canvas.Font{Size: letters, Anchor: canvas.Middle, Bold: s.Kind == model.Observed})
-	p.text(x, y-1+between, caption(s), p.node-14, canvas.Font{Ink: canvas.Muted, Size: under, Anchor: canvas.Middle})
+	p.text(x, y-1+between, caption(s), p.node-14, canvas.Font{Ink: canvas.Muted, Size: captionSize, Anchor: canvas.Middle})
 }
 
-// caption says what a site is, below its name.
+// caption returns the text below a site's name.
 func caption(s model.StructureSite) string {
 	if s.Distribution != "" {
 		return s.Distribution
@@ -158,8 +158,8 @@ func caption(s model.StructureSite) string {
 	return string(s.Kind)
 }
 
-// text writes a text as far as it has room. Whoever points at it reads the rest.
+// text draws a text truncated to a width, with the full text as a tooltip.
 func (p *page) text(x, y float64, text string, width float64, f canvas.Font) {
-	f.Whole = text
-	p.canvas.Text(x, y, p.canvas.Cut(text, f.Size, width), f)
+	f.Tooltip = text
+	p.canvas.Text(x, y, p.canvas.Truncate(text, f.Size, width), f)
 }

@@ -10,16 +10,16 @@ import (
 )
 
 // sample has each thing that a canvas knows.
-var sample = Picture{Name: `a "sample"`, Draw: func(c *Canvas) {
+var sample = Figure{Title: `a "sample"`, Draw: func(c *Canvas) {
 	c.Width = 160
 	c.Text(0, 12, "a<b\x1b", Font{})
-	c.Text(160, 12, "right", Font{Anchor: End, Ink: Muted, Whole: "on the right"})
-	c.Rect(Style{Ink: First}, 16, 16, 48, 48)
+	c.Text(160, 12, "right", Font{Anchor: End, Ink: Muted, Tooltip: "on the right"})
+	c.Rect(Style{Ink: FirstSeries}, 16, 16, 48, 48)
 	c.Path(Style{Ink: Warn, Width: 2}, []Point{{64, 24}, {96, 24}, {96.04, 24}, {96, 40}})
 	c.Path(Style{Ink: Text, Width: 1, Dashed: true}, []Point{{104, 40}, {152, 40}})
 	c.Dots(Style{Ink: Text}, 4, Point{136, 24})
 	c.Rings(Style{Ink: Text}, 4, Point{152, 24})
-	c.Reach(48)
+	c.Extend(48)
 }}
 
 func TestSVG(t *testing.T) {
@@ -32,7 +32,7 @@ func TestSVG(t *testing.T) {
 			t.Errorf("no %s in %s", want, got)
 		}
 	}
-	if page := sample.SVG(0, Page); !strings.Contains(page, `fill="var(--series-0,#0072b2)"`) || !strings.Contains(Dark.Variables(), "--series-0:#4ba3dc") {
+	if page := sample.SVG(0, Inherited); !strings.Contains(page, `fill="var(--series-0,#0072b2)"`) || !strings.Contains(Dark.Variables(), "--series-0:#4ba3dc") {
 		t.Errorf("a page can't choose the colours of %s", page)
 	}
 }
@@ -47,10 +47,10 @@ func TestPNG(t *testing.T) {
 		t.Fatalf("%v, %v", got.Bounds(), err)
 	}
 	for at, want := range map[image.Point]string{
-		{1, 95}: Light.Paper, {64, 64}: Light.Series[0], {33, 33}: Light.Series[0], {160, 48}: Light.Warn, {192, 70}: Light.Warn, {160, 60}: Light.Paper,
-		{272, 48}: Light.Text, {304, 48}: Light.Paper, {304, 40}: Light.Text,
+		{1, 95}: Light.Background, {64, 64}: Light.Series[0], {33, 33}: Light.Series[0], {160, 48}: Light.Warn, {192, 70}: Light.Warn, {160, 60}: Light.Background,
+		{272, 48}: Light.Text, {304, 48}: Light.Background, {304, 40}: Light.Text,
 	} {
-		if have := color.NRGBAModel.Convert(got.At(at.X, at.Y)); have != parsed(want, 1) {
+		if have := color.NRGBAModel.Convert(got.At(at.X, at.Y)); have != parseColour(want, 1) {
 			t.Errorf("%v is %v, want %s", at, have, want)
 		}
 	}
