@@ -6,15 +6,15 @@ import (
 	"math"
 )
 
-// IsNull reports whether an element is missing.
+// IsNull reports whether element i is null.
 func (a *Array) IsNull(i int) bool {
 	return a.Valid != nil && a.Valid[i>>3]>>(i&7)&1 == 0 || a.Type.Kind == Null
 }
 
-// Bool returns an element of a column of truth values.
+// Bool returns element i of a boolean array.
 func (a *Array) Bool(i int) bool { return a.Values[i>>3]>>(i&7)&1 != 0 }
 
-// Float returns an element of a column of floating-point numbers.
+// Float returns element i of a floating-point array.
 func (a *Array) Float(i int) float64 {
 	switch size := a.Type.Bits / 8; size {
 	case 8:
@@ -25,9 +25,10 @@ func (a *Array) Float(i int) float64 {
 	return Half(binary.LittleEndian.Uint16(a.Values[2*i:]))
 }
 
-// Half returns the number that 16 bits stand for.
+// Half converts an IEEE 754 half-precision number.
 func Half(half uint16) float64 {
-	sign, exponent, fraction := 1-2*float64(half>>15), int(half>>10&31), float64(half&1023) // IEEE 754, section 3.4: 1, 5 and 10 bits
+	// IEEE 754, section 3.4: 1, 5 and 10 bits
+	sign, exponent, fraction := 1-2*float64(half>>15), int(half>>10&31), float64(half&1023)
 	switch {
 	case exponent == 31 && fraction > 0:
 		return math.NaN()
@@ -39,8 +40,8 @@ func Half(half uint16) float64 {
 	return sign * math.Ldexp(1024+fraction, exponent-25)
 }
 
-// Integer returns an element of a column of integers, or the index of an element in a dictionary. Unsigned ones of 64 bits that are too
-// large come back negative.
+// Integer returns element i of an integer array, or the index of a dictionary-encoded element. Unsigned 64-bit values
+// above MaxInt64 wrap around to negative ones.
 func (a *Array) Integer(i int) int64 {
 	t := a.Type
 	if t.Indices != nil {
@@ -50,13 +51,14 @@ func (a *Array) Integer(i int) int64 {
 	return integer(a.Values[i*size:(i+1)*size], t.Unsigned)
 }
 
-// Fixed returns the bytes of an element of a type whose elements have one size.
+// Fixed returns the bytes of an element of a fixed-width type.
 func (a *Array) Fixed(i int) []byte {
 	size := a.Type.Bits / 8
 	return a.Values[i*size : (i+1)*size]
 }
 
-// offsetSize returns the bytes that each offset of lists, text or bytes has; 0 of other types, and of dictionaries' columns.
+// offsetSize returns the size in bytes of an offset of a list, string or binary type. It is 0 for other types and for
+// dictionary-encoded ones.
 func (a *Array) offsetSize() int {
 	switch {
 	case a.Type.Indices != nil:
@@ -69,9 +71,9 @@ func (a *Array) offsetSize() int {
 	return 0
 }
 
-var errRange = errors.New("damaged: an element leads out of the file")
+var errRange = errors.New("damaged: an offset is out of bounds")
 
-// span returns where an element of lists, text or bytes begins and ends, among so many.
+// span returns the range of a list, string or binary element, checked against the given size.
 func (a *Array) span(i, all int) (from, to int, err error) {
 	size := a.offsetSize()
 	x, y := integer(a.Offsets[i*size:(i+1)*size], false), integer(a.Offsets[(i+1)*size:(i+2)*size], false)
@@ -81,7 +83,7 @@ func (a *Array) span(i, all int) (from, to int, err error) {
 	return int(x), int(y), nil
 }
 
-// List returns which elements of its child the i-th list of a column has.
+// List returns the range of the child array that list i occupies.
 func (a *Array) List(i int) (from, to int, err error) {
 	if a.Type.Kind == FixedList {
 		return i * a.Type.Size, (i + 1) * a.Type.Size, nil
@@ -89,7 +91,7 @@ func (a *Array) List(i int) (from, to int, err error) {
 	return a.span(i, a.Children[0].Len)
 }
 
-// Text returns an element of a column of text.
+// Text returns element i of a string array.
 func (a *Array) Text(i int) (string, error) {
 	switch {
 	case a.Type.Indices != nil:
@@ -105,8 +107,8 @@ func (a *Array) Text(i int) (string, error) {
 	return string(a.Values[from:to]), err
 }
 
-// view returns an element of a column of views: 4 bytes with its length, then its text if that has at most 12 bytes, else the first four, the
-// number of a buffer and where it is there.
+// view returns an element in the binary view layout: a 4-byte length, then the string itself if it has at most 12
+// bytes, and otherwise a 4-byte prefix, a buffer index and an offset.
 func (a *Array) view(i int) (string, error) {
 	v := a.Values[16*i : 16*(i+1)]
 	n := u32(v, 0)
@@ -114,8 +116,8 @@ func (a *Array) view(i int) (string, error) {
 		return string(v[4 : 4+n]), nil
 	}
 	buffer, from := u32(v, 8), u32(v, 12)
-	if buffer >= len(a.more) || from > len(a.more[buffer])-n {
+	if buffer >= len(a.dataBuffers) || from > len(a.dataBuffers[buffer])-n {
 		return "", errRange
 	}
-	return string(a.more[buffer][from : from+n]), nil
+	return string(a.dataBuffers[buffer][from : from+n]), nil
 }

@@ -5,28 +5,28 @@ import (
 	"slices"
 )
 
-// dictionary has the values that the indices of a column stand for.
+// dictionary holds the values of a dictionary-encoded column.
 type dictionary struct {
-	words []string // of text
-	other []Array  // of other types, one after another
-	gaps  []int    // the places of values that are null
+	words []string // string values
+	other []Array  // values of other types, one array per dictionary batch
+	gaps  []int    // the indices of null values
 	size  int
 }
 
-// translate gives columns, and elements of lists, their dictionaries.
-func (r *Reader) translate(a *Array) {
+// attachDictionaries gives dictionary-encoded arrays, including nested ones, their dictionaries.
+func (r *Reader) attachDictionaries(a *Array) {
 	if a.Type.Indices != nil {
-		d := r.words[a.Type.dictionary]
+		d := r.dictionaries[a.Type.dictionary]
 		a.Words, a.entries = d.words, d.other
-		a.leaveOut(d.gaps)
+		a.markNull(d.gaps)
 	}
 	for i := range a.Children {
-		r.translate(&a.Children[i])
+		r.attachDictionaries(&a.Children[i])
 	}
 }
 
-// leaveOut makes elements null whose place in the dictionary is one of these: a null may be among its values.
-func (a *Array) leaveOut(gaps []int) {
+// markNull marks the elements whose index refers to a null dictionary value as null.
+func (a *Array) markNull(gaps []int) {
 	if len(gaps) == 0 {
 		return
 	}
@@ -42,7 +42,7 @@ func (a *Array) leaveOut(gaps []int) {
 	}
 }
 
-// Entry returns where element i of a column is: itself, or the value in its dictionary that it stands for.
+// Entry returns the array and index that hold the value of element i, resolving dictionary encoding.
 func (a *Array) Entry(i int) (in *Array, at int, err error) {
 	if a.Type.Indices == nil || a.Type.IsText() {
 		return a, i, nil
@@ -58,12 +58,12 @@ func (a *Array) Entry(i int) (in *Array, at int, err error) {
 	return nil, 0, errRange
 }
 
-// Entries returns the values of a dictionary that is not of text, in their order; Words has those of one that is.
+// Entries returns the values of a non-string dictionary, in order. Those of a string dictionary are in Words.
 func (a *Array) Entries() []Array { return a.entries }
 
-// dictionary takes one, or more values for one.
+// dictionary reads a dictionary batch, which replaces a dictionary or is a delta to it.
 func (r *Reader) dictionary(message, body []byte) error {
-	head, err := headOf(message, dictionaryMessage)
+	head, err := messageHeader(message, dictionaryMessage)
 	if err != nil {
 		return err
 	}
@@ -80,17 +80,17 @@ func (r *Reader) dictionary(message, body []byte) error {
 	}
 	var d dictionary
 	if head.number(2, 1, 0) != 0 {
-		d = r.words[number]
+		d = r.dictionaries[number]
 	}
 	if err := d.add(a); err != nil {
 		return fmt.Errorf("dictionary %d: %w", number, err)
 	}
-	r.words[number] = d
+	r.dictionaries[number] = d
 	return nil
 }
 
-// add adds values. What others have of the dictionary stays as it is. Of structures, lists and nulls alone none is taken: nobody asks for them, and a damaged
-// file may claim any number.
+// add appends values without changing the arrays that share the dictionary. Struct, list and null values are ignored:
+// no caller needs them, and a corrupt file may claim any number.
 func (d *dictionary) add(a Array) error {
 	if a.Type.Bits == 0 && !a.Type.IsText() {
 		return nil
@@ -117,7 +117,7 @@ func (d *dictionary) add(a Array) error {
 	return nil
 }
 
-// typeOf returns a copy of the type of the column whose dictionary has a number.
+// typeOf returns a copy of the type of the column with the given dictionary ID.
 func typeOf(fields []Field, dictionary int64) *Type {
 	for i := range fields {
 		t := fields[i].Type

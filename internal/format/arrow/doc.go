@@ -1,5 +1,9 @@
-// Package arrow reads and writes Arrow IPC files and reads streams (arrow.apache.org/docs/format/Columnar.html).
+// Package arrow reads and writes the Arrow IPC file format, and reads the IPC streaming format
+// (arrow.apache.org/docs/format/Columnar.html).
 //
-// It is what drey's programs need of the format, in a thirtieth of the code that the Arrow project's library brings along; tests compare the
-// two. Columns of all types are read, as the bytes that the format has for them; written are those that drey's own files have.
+// A stream is a schema followed by dictionary batches and record batches; a file adds a footer that locates them. Each
+// message has FlatBuffers metadata and a body with the buffers of its arrays: validity bitmaps, offsets and values.
+//
+// The package implements what drey needs, in a thirtieth of the code of the Arrow project's library, against which it
+// is tested. It reads arrays of all types, as raw buffers, and writes the types that drey's own files use.
 package arrow

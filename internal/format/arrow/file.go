@@ -8,28 +8,28 @@ import (
 	"math"
 )
 
-// File is a file or a stream whose batches are read one at a time, in any order.
+// File gives random access to the record batches of a file or stream.
 type File struct {
 	Schema *Schema
 	Rows   []int // of each batch
 
 	r       io.ReaderAt
 	size    int64
-	reader  Reader // has the dictionaries so far
+	reader  Reader // holds the dictionaries so far
 	batches []batchAt
 }
 
-// batchAt is a batch that is not read yet.
+// batchAt locates a record batch that has not been read yet.
 type batchAt struct {
-	message    []byte
-	body, size int64
-	words      map[int64]dictionary // a stream may replace them
+	message      []byte
+	body, size   int64
+	dictionaries map[int64]dictionary // a stream may replace them
 }
 
-// OpenFile reads what a file of so many bytes says of its batches, and its dictionaries. room is that of Open.
+// OpenFile reads the batch metadata and the dictionaries of a file of the given size. room is as for Open.
 func OpenFile(r io.ReaderAt, size int64, room func(int64) error) (f *File, err error) {
-	defer damage(&err)
-	f = &File{r: r, size: size, reader: Reader{room: room, words: map[int64]dictionary{}}}
+	defer recoverCorrupt(&err)
+	f = &File{r: r, size: size, reader: Reader{room: room, dictionaries: map[int64]dictionary{}}}
 	head := make([]byte, len(Magic))
 	if _, err := r.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
@@ -40,7 +40,7 @@ func OpenFile(r io.ReaderAt, size int64, room func(int64) error) (f *File, err e
 	return f, f.stream()
 }
 
-// blocks finds the batches of a file by its footer.
+// blocks locates the batches of a file from its footer.
 func (f *File) blocks() error {
 	tail := make([]byte, 4+len(Magic))
 	end := f.size - int64(len(tail))
@@ -78,7 +78,7 @@ func (f *File) blocks() error {
 	return nil
 }
 
-// stream finds the batches of a stream, which follow one another.
+// stream locates the batches of a stream by reading its messages in sequence.
 func (f *File) stream() error {
 	for at := int64(0); ; {
 		next, err := f.take(at)
@@ -92,7 +92,7 @@ func (f *File) stream() error {
 	}
 }
 
-// take takes the message at an offset, and returns where the next one begins; io.EOF where none is.
+// take processes the message at an offset and returns the offset of the next, or io.EOF at the end.
 func (f *File) take(at int64) (next int64, err error) {
 	b := batchAt{}
 	if b.message, b.body, err = f.message(at); err != nil {
@@ -103,7 +103,7 @@ func (f *File) take(at int64) (next int64, err error) {
 	}
 	switch root(b.message).number(1, 1, 0) {
 	case schemaMessage:
-		t, err := headOf(b.message, schemaMessage)
+		t, err := messageHeader(b.message, schemaMessage)
 		if err == nil {
 			f.Schema, err = readSchema(t)
 		}
@@ -113,24 +113,24 @@ func (f *File) take(at int64) (next int64, err error) {
 	case dictionaryMessage:
 		body, err := f.body(&b)
 		if err == nil && f.Schema != nil {
-			f.reader.words = maps.Clone(f.reader.words)
+			f.reader.dictionaries = maps.Clone(f.reader.dictionaries)
 			err = f.reader.dictionary(b.message, body)
 		}
 		if err != nil {
 			return 0, err
 		}
 	case batchMessage:
-		t, err := headOf(b.message, batchMessage)
+		t, err := messageHeader(b.message, batchMessage)
 		if err != nil {
 			return 0, err
 		}
-		b.words = f.reader.words
+		b.dictionaries = f.reader.dictionaries
 		f.Rows, f.batches = append(f.Rows, int(t.number(0, 8, 0))), append(f.batches, b)
 	}
 	return b.body + b.size, nil
 }
 
-// message returns the metadata of the message at an offset, and where its body begins.
+// message returns the metadata of the message at an offset, and the offset of its body.
 func (f *File) message(at int64) (b []byte, body int64, err error) {
 	if at == f.size {
 		return nil, 0, io.EOF
@@ -143,7 +143,7 @@ func (f *File) message(at int64) (b []byte, body int64, err error) {
 		return nil, 0, err
 	}
 	n, body := int64(u32(head, 0)), at+4
-	if n == math.MaxUint32 { // a mark, which files before version 0.15 of the format don't have
+	if n == math.MaxUint32 { // the continuation marker, absent before format version 0.15
 		n, body = int64(binary.LittleEndian.Uint32(head[4:])), at+8
 	}
 	if n == 0 {
@@ -166,9 +166,9 @@ func (f *File) body(b *batchAt) ([]byte, error) {
 	return out, err
 }
 
-// Batch reads a batch. Any number of goroutines may call it at once.
+// Batch reads a record batch. It is safe for concurrent use.
 func (f *File) Batch(i int) (b *Batch, err error) {
-	defer damage(&err)
+	defer recoverCorrupt(&err)
 	at := &f.batches[i]
 	body, err := f.body(at)
 	if err != nil {
@@ -177,9 +177,9 @@ func (f *File) Batch(i int) (b *Batch, err error) {
 	if b, err = f.Schema.batch(at.message, body, f.reader.room); err != nil {
 		return nil, err
 	}
-	words := Reader{words: at.words}
+	words := Reader{dictionaries: at.dictionaries}
 	for i := range b.Columns {
-		words.translate(&b.Columns[i])
+		words.attachDictionaries(&b.Columns[i])
 	}
 	return b, nil
 }

@@ -8,24 +8,24 @@ import (
 	"math"
 )
 
-// Magic is what a file begins and ends with; a stream does not.
+// Magic starts and ends a file, but not a stream.
 const Magic = "ARROW1"
 
-// Reader reads the batches of a file or of a stream, whose bytes are in memory: values stay there unless they are compressed.
+// Reader reads the record batches of a file or stream in memory. Arrays alias that memory unless they are compressed.
 type Reader struct {
 	Schema *Schema
 
-	data    []byte
-	batches []int // where the messages of a file begin; what is left of them
-	stream  []byte
-	room    func(int64) error
-	words   map[int64]dictionary // by their numbers
+	data         []byte
+	batches      []int // the offsets of a file's unread batches
+	stream       []byte
+	room         func(int64) error
+	dictionaries map[int64]dictionary // by dictionary ID
 }
 
-// Open begins to read. room is asked before something is unpacked that takes as many bytes; nil: there is room for all.
+// Open reads the schema. If room is not nil, it must approve the size of each buffer before that is decompressed.
 func Open(data []byte, room func(int64) error) (r *Reader, err error) {
-	defer damage(&err)
-	r = &Reader{data: data, room: room, words: map[int64]dictionary{}}
+	defer recoverCorrupt(&err)
+	r = &Reader{data: data, room: room, dictionaries: map[int64]dictionary{}}
 	if bytes.HasPrefix(data, []byte(Magic)) {
 		return r, r.file()
 	}
@@ -34,14 +34,14 @@ func Open(data []byte, room func(int64) error) (r *Reader, err error) {
 	if err != nil {
 		return nil, err
 	}
-	t, err := headOf(message, schemaMessage)
+	t, err := messageHeader(message, schemaMessage)
 	if err == nil {
 		r.Schema, err = readSchema(t)
 	}
 	return r, err
 }
 
-// file reads the footer, and the dictionaries.
+// file reads the footer and the dictionaries.
 func (r *Reader) file() error {
 	end := len(r.data) - 4 - len(Magic)
 	if end < len(Magic) || !bytes.HasSuffix(r.data, []byte(Magic)) {
@@ -73,7 +73,7 @@ func (r *Reader) file() error {
 	return nil
 }
 
-// blocks returns where the messages begin that a list of a footer has.
+// blocks returns the offsets in one of the footer's vectors of Blocks.
 func blocks(footer table, slot int) []int {
 	at, n := footer.vector(slot, 24)
 	out := make([]int, n)
@@ -83,7 +83,7 @@ func blocks(footer table, slot int) []int {
 	return out
 }
 
-// at returns a message of a file.
+// at returns the message at an offset of a file.
 func (r *Reader) at(offset int) (message, body []byte, err error) {
 	if offset < 0 || offset > len(r.data) {
 		return nil, nil, errShort
@@ -97,8 +97,8 @@ func (r *Reader) at(offset int) (message, body []byte, err error) {
 
 var errShort = errors.New("it ends inside a message")
 
-// next cuts a message off a stream: a mark, the length of its metadata, these, its body. Before version 0.15 of the format there was no mark. It
-// returns io.EOF at the end.
+// next cuts an encapsulated message off a stream: the continuation marker (since format version 0.15), the length of
+// the metadata, the metadata and the body. It returns io.EOF at the end.
 func next(stream *[]byte) (message, body []byte, err error) {
 	b := *stream
 	if len(b) >= 4 && binary.LittleEndian.Uint32(b) == math.MaxUint32 {
@@ -129,9 +129,9 @@ func next(stream *[]byte) (message, body []byte, err error) {
 	return message, b[:size], nil
 }
 
-// Next returns the next batch, or io.EOF.
+// Next returns the next record batch, or io.EOF.
 func (r *Reader) Next() (b *Batch, err error) {
-	defer damage(&err)
+	defer recoverCorrupt(&err)
 	var message, body []byte
 	if r.stream == nil {
 		if len(r.batches) == 0 {
@@ -157,7 +157,7 @@ func (r *Reader) Next() (b *Batch, err error) {
 		return nil, err
 	}
 	for i := range b.Columns {
-		r.translate(&b.Columns[i])
+		r.attachDictionaries(&b.Columns[i])
 	}
 	return b, nil
 }

@@ -13,23 +13,23 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// BodyLen returns the bytes of the body that belongs to a message.
+// BodyLen returns the length of a message's body.
 func BodyLen(message []byte) (n int64, err error) {
-	defer damage(&err)
+	defer recoverCorrupt(&err)
 	return root(message).number(3, 8, 0), nil
 }
 
-// Batch reads rows from a message with its body, in which their values stay.
+// Batch decodes a record batch from a message and its body, which the arrays alias.
 func (s *Schema) Batch(message, body []byte) (b *Batch, err error) {
-	defer damage(&err)
+	defer recoverCorrupt(&err)
 	return s.batch(message, body, nil)
 }
 
-// headOf returns what a message of that type has.
-func headOf(message []byte, want int64) (table, error) {
+// messageHeader returns the header of a message, which must be of the wanted type.
+func messageHeader(message []byte, want int64) (table, error) {
 	m := root(message)
 	if got := m.number(1, 1, 0); got != want {
-		return table{}, fmt.Errorf("a message of type %d where one of type %d is to be", got, want)
+		return table{}, fmt.Errorf("a message of type %d where type %d was expected", got, want)
 	}
 	t, ok := m.table(2)
 	if !ok {
@@ -38,9 +38,9 @@ func headOf(message []byte, want int64) (table, error) {
 	return t, nil
 }
 
-// batch reads rows. room is asked before something is unpacked.
+// batch decodes a record batch. room approves each decompression.
 func (s *Schema) batch(message, body []byte, room func(int64) error) (*Batch, error) {
-	t, err := headOf(message, batchMessage)
+	t, err := messageHeader(message, batchMessage)
 	if err != nil {
 		return nil, err
 	}
@@ -59,9 +59,10 @@ func (s *Schema) batch(message, body []byte, room func(int64) error) (*Batch, er
 	return out, nil
 }
 
-// loader returns one for the arrays that t has, a batch's table in a message.
+// loader returns a loader for the RecordBatch table t.
 func (s *Schema) loader(t table, message, body []byte, room func(int64) error) *loader {
-	l := &loader{t: t, body: body, big: s.big, old: root(message).number(0, 2, 0) < version, room: room, codec: -1}
+	l := &loader{t: t, body: body, bigEndian: s.bigEndian, old: root(message).number(0, 2, 0) < version, room: room,
+		codec: -1}
 	if packed, ok := t.table(3); ok {
 		l.codec = packed.number(0, 1, 0)
 	}
@@ -71,28 +72,29 @@ func (s *Schema) loader(t table, message, body []byte, room func(int64) error) *
 	return l
 }
 
-// loader takes the arrays of a batch, which follow one another without their types.
+// loader reads the arrays of a record batch, whose field nodes and buffers are flattened in pre-order.
 type loader struct {
 	t           table
 	body        []byte
-	big         bool // numbers are big-endian
-	old         bool // of a version before 1.0 of the format, in which unions can be null
+	bigEndian   bool // the data are big-endian
+	old         bool // before format version 1.0, in which unions have a validity bitmap
 	room        func(int64) error
-	codec       int64 // by which buffers are compressed; -1: none
-	nodes       int   // where the next array's length stands
+	codec       int64 // the buffers' compression; -1 for none
+	nodes       int   // the position of the next field node
 	nodesLeft   int
-	buffers     int // where the next buffer's place stands
+	buffers     int // the position of the next buffer
 	buffersLeft int
-	counts      int // where the next view's number of buffers stands
+	counts      int // the position of the next variadic buffer count
 	countsLeft  int
 }
 
-// array takes the next array, of that type, with those below it.
+// array reads the next array and its children.
 func (l *loader) array(t *Type) (Array, error) {
 	if l.nodesLeft == 0 {
 		return Array{}, errors.New("it is missing")
 	}
-	a := Array{Type: t, Len: int(integer(l.t.b[l.nodes:l.nodes+8], false)), Nulls: int(integer(l.t.b[l.nodes+8:l.nodes+16], false))}
+	a := Array{Type: t, Len: int(integer(l.t.b[l.nodes:l.nodes+8], false)),
+		Nulls: int(integer(l.t.b[l.nodes+8:l.nodes+16], false))}
 	l.nodes, l.nodesLeft = l.nodes+16, l.nodesLeft-1
 	if a.Len < 0 || a.Nulls < 0 || a.Nulls > a.Len {
 		return a, fmt.Errorf("%d of %d elements are null", a.Nulls, a.Len)
@@ -124,7 +126,7 @@ func (l *loader) array(t *Type) (Array, error) {
 	return a, nil
 }
 
-// fill takes the buffers of an array of a type.
+// fill reads the buffers of an array.
 func (l *loader) fill(a *Array, t *Type, views int) error {
 	var err error
 	take := func(bits int) (b []byte) {
@@ -159,7 +161,7 @@ func (l *loader) fill(a *Array, t *Type, views int) error {
 	case BinaryView, TextView:
 		a.Values = take(0)
 		for ; views > 0 && err == nil; views-- {
-			a.more = append(a.more, take(0))
+			a.dataBuffers = append(a.dataBuffers, take(0))
 		}
 	default:
 		a.Values = take(t.Bits)
@@ -167,18 +169,18 @@ func (l *loader) fill(a *Array, t *Type, views int) error {
 	if err != nil {
 		return err
 	}
-	return a.whole(t)
+	return a.checkSizes(t)
 }
 
-// whole returns an error if buffers of an array of a type are too short for its elements.
-func (a *Array) whole(t *Type) error {
+// checkSizes returns an error if an array's buffers are too short for its length.
+func (a *Array) checkSizes(t *Type) error {
 	if a.Nulls == 0 {
 		a.Valid = nil
 	} else if 8*len(a.Valid) < a.Len {
-		return errors.New("it is not known which elements are null")
+		return errors.New("its validity bitmap is too short")
 	}
 	if size := a.offsetSize(); size > 0 && a.Len > 0 && len(a.Offsets)/size <= a.Len {
-		return fmt.Errorf("%d bytes for the places of %d elements", len(a.Offsets), a.Len)
+		return fmt.Errorf("%d bytes of offsets for %d elements", len(a.Offsets), a.Len)
 	}
 	if t.Bits > 0 && 8*len(a.Values)/t.Bits < a.Len {
 		return fmt.Errorf("%d bytes for %d elements", len(a.Values), a.Len)
@@ -186,10 +188,10 @@ func (a *Array) whole(t *Type) error {
 	return nil
 }
 
-// buffer takes the next buffer, which holds numbers of that many bits.
+// buffer reads the next buffer, whose values have the given number of bits.
 func (l *loader) buffer(bits int) ([]byte, error) {
 	if l.buffersLeft == 0 {
-		return nil, errors.New("it has less than its type wants")
+		return nil, errors.New("it has fewer buffers than its type needs")
 	}
 	from, n := integer(l.t.b[l.buffers:l.buffers+8], false), integer(l.t.b[l.buffers+8:l.buffers+16], false)
 	l.buffers, l.buffersLeft = l.buffers+16, l.buffersLeft-1
@@ -197,16 +199,16 @@ func (l *loader) buffer(bits int) ([]byte, error) {
 		return nil, nil
 	}
 	if from < 0 || n < 0 || from > int64(len(l.body))-n {
-		return nil, errors.New("its values are not all in the file")
+		return nil, errors.New("a buffer extends beyond the message body")
 	}
 	b := l.body[from : from+n : from+n]
 	if l.codec >= 0 {
 		var err error
-		if b, err = l.unpack(b); err != nil {
+		if b, err = l.decompress(b); err != nil {
 			return nil, err
 		}
 	}
-	if size := bits / 8; l.big && size > 1 {
+	if size := bits / 8; l.bigEndian && size > 1 {
 		b = slices.Clone(b)
 		for at := 0; at+size <= len(b); at += size {
 			slices.Reverse(b[at : at+size])
@@ -215,29 +217,29 @@ func (l *loader) buffer(bits int) ([]byte, error) {
 	return b, nil
 }
 
-// mostGrowth is how many bytes one compressed byte can stand for at most, in zstd: a block of 128 KiB that is one byte repeated takes four. What claims
-// more is damaged, and asks for no memory.
-const mostGrowth = 1 << 16
+// maxExpansion is zstd's highest compression ratio: a 128 KiB block of one repeated byte takes four bytes. A buffer
+// that claims more is corrupt, and is rejected before memory is allocated.
+const maxExpansion = 1 << 16
 
-// unzstd decompresses zstd; it is for several goroutines at a time.
+// unzstd is a zstd decoder that is safe for concurrent use.
 var unzstd = sync.OnceValue(func() *zstd.Decoder {
 	d, err := zstd.NewReader(nil, zstd.WithDecodeAllCapLimit(true))
 	if err != nil {
-		panic(err) // options that contradict each other, and there are none
+		panic(err) // only for conflicting options
 	}
 	return d
 })
 
-// unpack returns the content of a compressed buffer, whose size stands before it.
-func (l *loader) unpack(b []byte) ([]byte, error) {
+// decompress decompresses a buffer, which is prefixed with its uncompressed length.
+func (l *loader) decompress(b []byte) ([]byte, error) {
 	if len(b) < 8 {
 		return nil, errors.New("a compressed buffer without a size")
 	}
 	size := int64(binary.LittleEndian.Uint64(b))
-	if b = b[8:]; size == -1 { // it did not get smaller
+	if b = b[8:]; size == -1 { // stored uncompressed
 		return b, nil
 	}
-	if size < 0 || size > mostGrowth*int64(len(b)) {
+	if size < 0 || size > maxExpansion*int64(len(b)) {
 		return nil, fmt.Errorf("%d bytes can't be compressed to %d", size, len(b))
 	}
 	if l.room != nil {

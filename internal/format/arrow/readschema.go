@@ -6,31 +6,31 @@ import (
 	"slices"
 )
 
-// What a message has, as the format numbers it.
+// The members of the MessageHeader union.
 const (
 	schemaMessage     = 1
 	dictionaryMessage = 2
 	batchMessage      = 3
 )
 
-// version is that of the metadata that is written, 1.0 of the format, as it numbers them.
+// version is the MetadataVersion that is written, that of format version 1.0.
 const version = 4
 
-// deepest is how deep lists and structures may stand in each other: a damaged file could have them stand in themselves.
-const deepest = 64
+// maxDepth limits the nesting of types. In a corrupt file a field could contain itself.
+const maxDepth = 64
 
 // readSchema reads a schema.
 func readSchema(t table) (s *Schema, err error) {
-	defer damage(&err)
-	s = &Schema{Meta: t.metadata(2), big: t.number(0, 2, 0) != 0}
-	left := len(t.b) / 8 // no field takes less
-	s.Fields, err = readFields(t.tables(1), deepest, &left)
+	defer recoverCorrupt(&err)
+	s = &Schema{Meta: t.metadata(2), bigEndian: t.number(0, 2, 0) != 0}
+	left := len(t.b) / 8 // a field takes at least 8 bytes
+	s.Fields, err = readFields(t.tables(1), maxDepth, &left)
 	return s, err
 }
 
 func readFields(all []table, depth int, left *int) ([]Field, error) {
 	if *left -= len(all); depth == 0 || *left < 0 {
-		return nil, errors.New("damaged schema: it has no end")
+		return nil, errors.New("damaged schema: its fields are cyclic or nested too deeply")
 	}
 	out := make([]Field, len(all))
 	for i, t := range all {
@@ -39,7 +39,7 @@ func readFields(all []table, depth int, left *int) ([]Field, error) {
 		f.Type.Kind = Kind(t.number(2, 1, 0))
 		about, ok := t.table(3)
 		if !ok || f.Type.Kind == None || f.Type.Kind > LargeListView {
-			return nil, fmt.Errorf("column %q has a type that the format did not have in 2025", f.Name)
+			return nil, fmt.Errorf("column %q has an unknown type", f.Name)
 		}
 		err := f.Type.read(about)
 		if err != nil {
@@ -71,7 +71,7 @@ func readFields(all []table, depth int, left *int) ([]Field, error) {
 	return out, nil
 }
 
-// read takes what the format says of a type of its kind.
+// read reads the parameters of a type whose kind is set.
 func (t *Type) read(about table) error {
 	switch t.Kind {
 	case Int:
@@ -115,5 +115,5 @@ func (t *Type) read(about table) error {
 	return nil
 }
 
-// perSecond returns how many units of time a second has: 0 is a second, and each of the next is a thousandth of the one before.
+// perSecond returns the units per second of a TimeUnit: seconds, milliseconds, microseconds or nanoseconds.
 func perSecond(unit int64) int64 { return [...]int64{1, 1e3, 1e6, 1e9}[unit&3] }

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Kind is what a type is, as the format numbers its types.
+// Kind identifies a type, numbered as in the format's Type union.
 type Kind uint8
 
 // The kinds of types.
@@ -40,8 +40,10 @@ const (
 )
 
 var kindNames = [...]string{
-	"none", "null", "int", "float", "binary", "text", "bool", "decimal", "date", "time", "timestamp", "interval", "list", "struct", "union",
-	"fixed_size_binary", "fixed_size_list", "map", "duration", "large_binary", "large_text", "large_list", "run_end_encoded",
+	"none", "null", "int", "float", "binary", "text", "bool", "decimal", "date", "time", "timestamp", "interval", "list",
+	"struct", "union",
+	"fixed_size_binary", "fixed_size_list", "map", "duration", "large_binary", "large_text", "large_list",
+	"run_end_encoded",
 	"binary_view", "text_view", "list_view", "large_list_view",
 }
 
@@ -53,20 +55,20 @@ func (k Kind) String() string {
 	return fmt.Sprintf("type %d", uint8(k))
 }
 
-// Type is the type of a column, or of the elements of lists.
+// Type is the type of a column or of a list's elements.
 type Type struct {
 	Kind     Kind
-	Bits     int     // that an element takes; 0 of kinds that have no fixed number of them
+	Bits     int     // the bit width; 0 if it is not fixed
 	Unsigned bool    // of Int
-	Second   int64   // of Timestamp, Date, Time and Duration: the units in a second; 0 of a Date in days
-	Zone     string  // of Timestamp: where people read it on the clock; its numbers are of UTC then. "" for a time of no known place
-	Scale    int     // of Decimal: numbers are 10^Scale times as large
-	Size     int     // of FixedList: its elements
-	Fields   []Field // what lists and structures are of
-	Indices  *Type   // of a dictionary's column: of the numbers that it has in the place of values of this type
-	Ordered  bool    // of a dictionary's column: its values are ordered categories
+	Second   int64   // of Timestamp, Date, Time and Duration: units per second; 0 for a Date in days
+	Zone     string  // of Timestamp: the time zone for display, with values in UTC; "" if naive
+	Scale    int     // of Decimal: the stored integer is the value times 10^Scale
+	Size     int     // of FixedList: its length
+	Fields   []Field // the children of lists and structs
+	Indices  *Type   // the index type, if the column is dictionary-encoded
+	Ordered  bool    // the dictionary's values are ordered categories
 
-	dictionary int64 // its number
+	dictionary int64 // the dictionary ID
 	dense      bool  // of Union
 }
 
@@ -84,18 +86,18 @@ func (t *Type) String() string {
 	return name
 }
 
-// IsText reports whether Array.Text has the elements of a type, if they are no indices.
+// IsText reports whether the type is one of the string types.
 func (t *Type) IsText() bool { return t.Kind == Text || t.Kind == LargeText || t.Kind == TextView }
 
 // Elem returns the type of a list's elements.
 func (t *Type) Elem() *Type { return &t.Fields[0].Type }
 
-// ListOf returns the type of lists of one length.
+// ListOf returns a fixed-size list type.
 func ListOf(size int, elem Type) Type {
 	return Type{Kind: FixedList, Size: size, Fields: []Field{{Name: "item", Type: elem}}}
 }
 
-// LargeListOf returns the type of lists of any length.
+// LargeListOf returns a variable-size list type with 64-bit offsets.
 func LargeListOf(elem Type) Type {
 	return Type{Kind: LargeList, Fields: []Field{{Name: "item", Type: elem}}}
 }
@@ -107,10 +109,10 @@ type Field struct {
 	Meta Metadata
 }
 
-// Metadata are texts with names, in the order of the file.
+// Metadata holds custom key-value pairs, in the order of the file.
 type Metadata [][2]string
 
-// Get returns the text of a name.
+// Get returns the value of a key.
 func (m Metadata) Get(name string) (text string, ok bool) {
 	for _, pair := range m {
 		if pair[0] == name {
@@ -125,25 +127,25 @@ type Schema struct {
 	Fields []Field
 	Meta   Metadata
 
-	big bool // numbers are big-endian
+	bigEndian bool // the data are big-endian
 }
 
-// Array is a column of a batch, or the elements of its lists.
+// Array is a column of a record batch, or the child of a nested array.
 type Array struct {
 	Type     *Type
 	Len      int
-	Nulls    int      // how many elements are missing
-	Valid    []byte   // a bit an element, 0 of those that are missing; nil if none is
-	Offsets  []byte   // of text, bytes and lists: where each begins and the last one ends; little-endian, of 8 bytes in large ones, else of 4
-	Values   []byte   // little-endian; of Bool a bit an element, the first in the lowest place; of text all bytes; of a dictionary's column its indices
+	Nulls    int      // the null count
+	Valid    []byte   // the validity bitmap; nil if there are no nulls
+	Offsets  []byte   // of strings, binaries and lists: Len+1 little-endian offsets of 4 bytes (8 if large)
+	Values   []byte   // little-endian values, a bitmap for Bool, the bytes of strings, or dictionary indices
 	Children []Array  // the elements of all lists
-	Words    []string // of a dictionary's column of text: what indices stand for; Entry has that of other types
+	Words    []string // the values of a string dictionary; see Entry for other types
 
-	more    [][]byte // of a view: where long texts lie
-	entries []Array  // of a dictionary's column that is not of text: what indices stand for, one after another
+	dataBuffers [][]byte // the data buffers of a view array
+	entries     []Array  // the values of a non-string dictionary
 }
 
-// Batch is some rows of a file.
+// Batch is a record batch.
 type Batch struct {
 	Rows    int
 	Columns []Array

@@ -8,15 +8,15 @@ import (
 	"math"
 )
 
-// Writer writes a file.
+// Writer writes an IPC file.
 type Writer struct {
 	w      io.Writer
 	schema *Schema
 	at     int64     // bytes written
-	blocks [][]int64 // of the footer: where each batch begins, the size of its metadata, that of its body
+	blocks [][]int64 // the footer's Blocks: offset, metadata length and body length of each batch
 }
 
-// NewWriter begins a file with columns of numbers, truth values or large text, and lists of them: a Type has no other kinds here.
+// NewWriter starts a file. It supports only numeric, boolean and large string columns, and lists of them.
 func NewWriter(w io.Writer, schema *Schema) (*Writer, error) {
 	f := &Writer{w: w, schema: schema}
 	b := &builder{}
@@ -30,7 +30,7 @@ func NewWriter(w io.Writer, schema *Schema) (*Writer, error) {
 	return f, err
 }
 
-// write writes bytes, and zeros up to a multiple of align.
+// write writes bytes and pads them to a multiple of align.
 func (f *Writer) write(b []byte, align int) error {
 	if len(b) == 0 {
 		return nil
@@ -44,7 +44,7 @@ func (f *Writer) write(b []byte, align int) error {
 	return err
 }
 
-// message writes the metadata of one, and returns how many bytes these take.
+// message writes a message's metadata and returns its length.
 func (f *Writer) message(b []byte) (int64, error) {
 	from := f.at
 	head := binary.LittleEndian.AppendUint32(nil, math.MaxUint32)
@@ -53,7 +53,7 @@ func (f *Writer) message(b []byte) (int64, error) {
 	return f.at - from, err
 }
 
-// Write writes a batch. Nothing in it may be null.
+// Write writes a record batch, which must have no nulls.
 func (f *Writer) Write(batch *Batch) error {
 	if len(batch.Columns) != len(f.schema.Fields) {
 		return fmt.Errorf("arrow: %d columns for a schema of %d", len(batch.Columns), len(f.schema.Fields))
@@ -68,7 +68,7 @@ func (f *Writer) Write(batch *Batch) error {
 	var visit func(a *Array)
 	visit = func(a *Array) {
 		lengths = append(lengths, []int64{int64(a.Len), 0})
-		add(nil) // which are not null
+		add(nil) // an empty validity bitmap
 		switch a.Type.Kind {
 		case LargeText, LargeList:
 			add(a.Offsets)
@@ -98,7 +98,7 @@ func (f *Writer) Write(batch *Batch) error {
 	return err
 }
 
-// Close ends the file; it does not close what it was written to.
+// Close writes the footer. It does not close the underlying writer.
 func (f *Writer) Close() error {
 	if err := f.write([]byte{255, 255, 255, 255, 0, 0, 0, 0}, 8); err != nil {
 		return err
@@ -119,7 +119,7 @@ func (f *Writer) Close() error {
 	return f.write(append(footer, Magic...), 1)
 }
 
-// message ends a buffer as a message that has a table, and before a body of a size.
+// message finishes the buffer as a Message with the given header and body length.
 func (b *builder) message(kind int64, about int, body int64) []byte {
 	b.open()
 	b.set(0, 2, version)
@@ -165,7 +165,7 @@ func (b *builder) field(f *Field) (int, error) {
 			b.set(1, 1, 1)
 		}
 	case Float:
-		b.set(0, 2, int64(t.Bits/32)) // 0, 1 and 2 of 16, 32 and 64 bits
+		b.set(0, 2, int64(t.Bits/32)) // Precision: 0, 1 and 2 for 16, 32 and 64 bits
 	case FixedList:
 		b.set(0, 4, int64(t.Size))
 	case Bool, LargeText, LargeList:

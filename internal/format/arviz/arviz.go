@@ -1,4 +1,6 @@
-// Package arviz writes groups of arrays with named dimensions as ArviZ and xarray read them: netCDF-4 and Zarr.
+// Package arviz writes groups of labelled arrays in the InferenceData schema of ArviZ (Kumar et al. 2019), as netCDF-4
+// or Zarr. A group, such as posterior or sample_stats, is an xarray dataset: variables with named dimensions, and
+// coordinates that label the elements of each dimension.
 package arviz
 
 import (
@@ -16,8 +18,8 @@ import (
 type Group struct {
 	Name      string
 	Variables []Variable
-	Coords    map[string][]string // names of the elements of dimensions; others have numbers from 0
-	Renamed   []string            // says which variables and dimensions couldn't keep their names
+	Coords    map[string][]string // labels by dimension; other dimensions are numbered from 0
+	Renamed   []string            // notes on variables and dimensions that had to be renamed
 }
 
 // Variable is an array in row-major order.
@@ -26,19 +28,20 @@ type Variable struct {
 	DType store.DType
 	Shape []int
 	Dims  []string
-	Texts []string                // in the place of numbers
-	Write func(w io.Writer) error // writes its elements, little-endian, a Bool a byte
+	Texts []string                // the elements of a string variable
+	Write func(w io.Writer) error // writes the elements, little-endian, one byte per Bool
 }
 
-// The first dimensions of draws.
+// The leading dimensions of draws.
 var drawn = []string{"chain", "draw"}
 
-// Add adds an array that a site describes, whose first dimensions have names of their own.
+// Add adds the variable of a site, with the given leading dimensions.
 func (g *Group) Add(site store.Site, first []string, shape []int, write func(io.Writer) error) {
-	g.Put(Variable{Name: site.Name, DType: site.DType, Shape: shape, Dims: slices.Concat(first, site.Dims), Write: write}, len(first), site)
+	g.Put(Variable{Name: site.Name, DType: site.DType, Shape: shape, Dims: slices.Concat(first, site.Dims), Write: write},
+		len(first), site)
 }
 
-// AddDraws adds arrays of a run, all draws of them.
+// AddDraws adds variables with all draws of a run.
 func (g *Group) AddDraws(arrays []*store.Array) {
 	for _, a := range arrays {
 		shape, site := a.Shape(), a.Site()
@@ -61,7 +64,7 @@ func (g *Group) AddDraws(arrays []*store.Array) {
 	}
 }
 
-// Floats returns what writes numbers.
+// Floats returns a Write function for the given values.
 func Floats(x []float64) func(io.Writer) error {
 	return func(w io.Writer) error {
 		b := make([]byte, 0, 8*len(x))
@@ -73,13 +76,14 @@ func Floats(x []float64) func(io.Writer) error {
 	}
 }
 
-// dimensions returns the dimensions of a group in order, each with its coordinates as a variable: names, or numbers from 0.
+// dimensions returns a group's dimensions in order, each as its coordinate variable: labels, or integers from 0.
 func (g *Group) dimensions() (out []Variable, err error) {
 	lengths := map[string]int{}
 	for _, v := range g.Variables {
 		for i, dim := range v.Dims {
 			if n, ok := lengths[dim]; ok && n != v.Shape[i] {
-				return nil, fmt.Errorf("export: the dimension %s of %s has the lengths %d and %d", dim, g.Name, n, v.Shape[i])
+				return nil, fmt.Errorf("export: the dimension %s of %s has the lengths %d and %d", dim, g.Name, n,
+					v.Shape[i])
 			}
 			lengths[dim] = v.Shape[i]
 		}
@@ -102,7 +106,7 @@ func (g *Group) dimensions() (out []Variable, err error) {
 	return out, nil
 }
 
-// byOrder compares dimensions by where variables have them first.
+// byOrder orders dimensions by their first occurrence in the variables.
 func byOrder(all []Variable) func(a, b string) int {
 	at := map[string]int{}
 	for _, v := range all {

@@ -8,18 +8,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Arrays and dimensions share one namespace in netCDF and Zarr: an array that is called like a dimension is taken for
-// its coordinates, or is lost. An array keeps its name unless that is chain or draw; a dimension gives way, and is
-// called after its array as ArviZ does.
+// Variables and dimensions share one namespace in netCDF and Zarr: a variable named like a dimension is mistaken for
+// its coordinates, or lost. A variable keeps its name unless that is chain or draw. A conflicting dimension is renamed
+// after its variable, as ArviZ does.
 
-// renamedPrefix begins the name of a site called chain or draw, as in CSV files.
+// renamedPrefix is prepended to a site called chain or draw, as in CSV files.
 const renamedPrefix = "site:"
 
-// Put adds a variable under a name that is free. The first fixed of its dimensions keep their names. site has the
+// Put adds a variable under an unused name. Its first fixed dimensions keep their names, and site supplies the
 // coordinates of the others.
 func (g *Group) Put(v Variable, fixed int, site store.Site) {
 	wanted := v.Dims
-	v.Name, v.Dims = g.free(v.Name), slices.Clone(wanted[:fixed])
+	v.Name, v.Dims = g.uniqueName(v.Name), slices.Clone(wanted[:fixed])
 	g.evict(v.Name)
 	for i, n := range v.Shape[fixed:] {
 		asked := ""
@@ -43,13 +43,13 @@ func (g *Group) Put(v Variable, fixed int, site store.Site) {
 	g.Variables = append(g.Variables, v)
 }
 
-// clean returns a name without what a folder can't be called.
+// clean replaces the characters that a folder name cannot contain.
 func clean(name string) string {
 	return strings.TrimLeft(strings.NewReplacer("/", "_", `\`, "_").Replace(name), ".")
 }
 
-// free returns the name of an array as files have it, unlike those that the group has.
-func (g *Group) free(asked string) string {
+// uniqueName returns a valid variable name that the group does not use yet.
+func (g *Group) uniqueName(asked string) string {
 	name := clean(asked)
 	if slices.Contains(drawn, name) {
 		name = renamedPrefix + name
@@ -69,12 +69,12 @@ func (g *Group) note(what, asked, name string) {
 	}
 }
 
-// has reports whether an array has a name.
+// has reports whether a variable has the given name.
 func (g *Group) has(name string) bool {
 	return slices.ContainsFunc(g.Variables, func(v Variable) bool { return v.Name == name })
 }
 
-// fits reports whether a dimension can have a length and coordinates: no array has it with others.
+// fits reports whether a dimension's length and coordinates agree with all variables that use it.
 func (g *Group) fits(dim string, n int, names []string) bool {
 	if names != nil && g.Coords[dim] != nil && !slices.Equal(names, g.Coords[dim]) {
 		return false
@@ -85,7 +85,7 @@ func (g *Group) fits(dim string, n int, names []string) bool {
 	})
 }
 
-// dimensionOf returns a free name for dimension i of an array.
+// dimensionOf returns an unused name for dimension i of a variable.
 func (g *Group) dimensionOf(array string, i, n int, names []string) string {
 	dim := fmt.Sprintf("%s_dim_%d", array, i)
 	for g.has(dim) || !g.fits(dim, n, names) {
@@ -104,7 +104,7 @@ func (g *Group) label(dim string, names []string) {
 	g.Coords[dim] = names
 }
 
-// evict renames the dimension, if there is one, whose name an array is about to get.
+// evict renames the dimension, if any, whose name a variable is about to take.
 func (g *Group) evict(name string) {
 	for _, v := range g.Variables {
 		i := slices.Index(v.Dims, name)

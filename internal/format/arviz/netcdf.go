@@ -8,18 +8,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// types are those of HDF5 by drey's. netCDF has no truth values: xarray makes some of bytes with the attribute dtype.
+// types maps drey's dtypes to HDF5's. netCDF has no booleans: xarray restores them from bytes with a dtype attribute.
 var types = map[store.DType]hdf5.Type{
-	store.F64: hdf5.F64, store.F32: hdf5.F32, store.I64: hdf5.I64, store.U64: hdf5.U64, store.I32: hdf5.I32, store.U32: hdf5.U32, store.Bool: hdf5.I8,
+	store.F64: hdf5.F64, store.F32: hdf5.F32, store.I64: hdf5.I64, store.U64: hdf5.U64, store.I32: hdf5.I32,
+	store.U32: hdf5.U32, store.Bool: hdf5.I8,
 }
 
-// WriteNetCDF writes a netCDF-4 file. Its attributes are texts by their names.
+// WriteNetCDF writes a netCDF-4 file with the given string attributes.
 func WriteNetCDF(w io.Writer, groups []Group, attributes [][2]string) error {
 	root := &hdf5.Group{}
 	for _, a := range attributes {
 		root.Attributes = append(root.Attributes, hdf5.Attribute{Name: a[0], Value: a[1]})
 	}
-	dimensions := 0 // numbers are those of the whole file
+	dimensions := 0 // dimension IDs are global to the file
 	for i := range groups {
 		g, err := groups[i].hdf5(&dimensions)
 		if err != nil {

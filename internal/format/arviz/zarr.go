@@ -16,7 +16,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// WriteZarr writes a directory in Zarr's format 2, which all versions of its libraries read. A chunk is an array, or a chain of one. None is compressed: the digits of draws are noise.
+// WriteZarr writes a directory in Zarr format 2, which all library versions read. A chunk is a whole array or one chain
+// of it. Chunks are not compressed, since the digits of draws are noise.
 func WriteZarr(dir string, groups []Group, attributes [][2]string) error {
 	z := &zarr{dir: dir, metadata: map[string]any{}}
 	about := map[string]string{}
@@ -46,10 +47,10 @@ func WriteZarr(dir string, groups []Group, attributes [][2]string) error {
 
 type zarr struct {
 	dir      string
-	metadata map[string]any // of all files, which are read at once
+	metadata map[string]any // the consolidated metadata
 }
 
-// json writes a file of metadata.
+// json writes a metadata file.
 func (z *zarr) json(path string, value any) error {
 	text, err := json.MarshalIndent(value, "", "    ")
 	if err != nil {
@@ -61,11 +62,13 @@ func (z *zarr) json(path string, value any) error {
 
 func (z *zarr) group(name string, about map[string]string) error {
 	prefix := strings.TrimPrefix(name+"/", "/")
-	return errors.Join(os.MkdirAll(filepath.Join(z.dir, name), 0o777), z.json(prefix+".zgroup", map[string]int{"zarr_format": 2}), z.json(prefix+".zattrs", about))
+	return errors.Join(os.MkdirAll(filepath.Join(z.dir, name), 0o777),
+		z.json(prefix+".zgroup", map[string]int{"zarr_format": 2}), z.json(prefix+".zattrs", about))
 }
 
-// numpy are NumPy's names of the types.
-var numpy = map[store.DType]string{store.F64: "<f8", store.F32: "<f4", store.I32: "<i4", store.I64: "<i8", store.U32: "<u4", store.U64: "<u8", store.Bool: "|b1"}
+// numpy maps dtypes to NumPy's type strings.
+var numpy = map[store.DType]string{store.F64: "<f8", store.F32: "<f4", store.I32: "<i4", store.I64: "<i8",
+	store.U32: "<u4", store.U64: "<u8", store.Bool: "|b1"}
 
 func (z *zarr) array(group string, v Variable) error {
 	folder := group + "/" + v.Name
@@ -78,7 +81,8 @@ func (z *zarr) array(group string, v Variable) error {
 	if v.Texts != nil {
 		dtype, write = fixed(v.Texts)
 	}
-	c := &chunked{dir: filepath.Join(z.dir, filepath.FromSlash(folder)), rest: strings.Repeat(".0", max(0, len(v.Shape)-1)), size: math.MaxInt64}
+	c := &chunked{dir: filepath.Join(z.dir, filepath.FromSlash(folder)),
+		rest: strings.Repeat(".0", max(0, len(v.Shape)-1)), size: math.MaxInt64}
 	for i, n := range v.Shape {
 		chunks[i] = max(1, n)
 	}
@@ -90,7 +94,8 @@ func (z *zarr) array(group string, v Variable) error {
 	}
 	err := errors.Join(
 		z.json(folder+"/.zarray", map[string]any{
-			"zarr_format": 2, "shape": append([]int{}, v.Shape...), "chunks": chunks, "dtype": dtype, "order": "C", "compressor": nil, "fill_value": nil, "filters": nil,
+			"zarr_format": 2, "shape": append([]int{}, v.Shape...), "chunks": chunks, "dtype": dtype, "order": "C",
+			"compressor": nil, "fill_value": nil, "filters": nil,
 		}),
 		z.json(folder+"/.zattrs", map[string][]string{"_ARRAY_DIMENSIONS": append([]string{}, v.Dims...)}))
 	if err != nil {
@@ -99,11 +104,11 @@ func (z *zarr) array(group string, v Variable) error {
 	return errors.Join(write(c), c.close())
 }
 
-// chunked writes a file for each so many bytes.
+// chunked splits its input into chunk files of a fixed size.
 type chunked struct {
-	dir, rest string // of a file's name, after its number
+	dir, rest string // rest follows the chunk index in a file's name
 	size      int64
-	n, left   int64 // files begun, and what the last one lacks
+	n, left   int64 // files started; bytes that the last one still needs
 	file      *os.File
 }
 
@@ -136,7 +141,7 @@ func (c *chunked) close() error {
 	return err
 }
 
-// fixed returns NumPy's type of texts, which are all as long as the longest, and what writes them.
+// fixed returns NumPy's fixed-width string type for some strings, and a function that writes them.
 func fixed(texts []string) (dtype string, write func(io.Writer) error) {
 	longest := 1
 	for _, text := range texts {

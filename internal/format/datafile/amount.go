@@ -7,29 +7,32 @@ import (
 	"unicode"
 )
 
-// amount is a number as people write it in a cell.
+// amount is a number as people format it in a cell, with separators and a unit.
 type amount struct {
-	digits  string // with the marks between them, and a minus
-	unit    string // what stands beside them, "" for nothing: €, %, kg
-	account bool   // it is in parentheses, as accounts write what is negative
+	digits        string // including separators and a minus sign
+	unit          string // a prefix or suffix such as €, % or kg; may be empty
+	parenthesised bool   // in parentheses, the accounting notation for negative numbers
 }
 
-// currencies are the codes that may stand before a number: other words there, as in "Room 12", make a name of it.
-var currencies = []string{"AUD", "BRL", "CAD", "CHF", "CNY", "CZK", "DKK", "EUR", "GBP", "HUF", "INR", "JPY", "NOK", "NZD", "PLN", "RON", "SEK", "USD", "ZAR"}
+// currencies are the ISO 4217 codes that may precede a number. Any other prefix, as in "Room 12", makes the cell a
+// label.
+var currencies = []string{"AUD", "BRL", "CAD", "CHF", "CNY", "CZK", "DKK", "EUR", "GBP", "HUF", "INR", "JPY", "NOK",
+	"NZD", "PLN", "RON", "SEK", "USD", "ZAR"}
 
-// money reports whether a unit is one of money.
-func money(unit string) bool {
+// isCurrency reports whether a unit is a currency code or symbol.
+func isCurrency(unit string) bool {
 	return slices.Contains(currencies, unit) || strings.ContainsFunc(unit, func(r rune) bool { return unicode.Is(unicode.Sc, r) })
 }
 
-// scales stand for a power of 10 beside a number.
-var scales = []string{"k", "K", "M", "mn", "Mio", "Mio.", "million", "Tsd", "Tsd.", "Mrd", "Mrd.", "bn", "billion", "thousand"}
+// multipliers are the suffixes that stand for a power of 10.
+var multipliers = []string{"k", "K", "M", "mn", "Mio", "Mio.", "million", "Tsd", "Tsd.", "Mrd", "Mrd.", "bn", "billion",
+	"thousand"}
 
-// amountIn reads a cell that has one number: 19,90 €, $1,234.50, −5 %, (12.00 €), 3 kg.
-func amountIn(cell string) (a amount, ok bool) {
+// parseAmount parses a cell that holds one number: 19,90 €, $1,234.50, −5 %, (12.00 €), 3 kg.
+func parseAmount(cell string) (a amount, ok bool) {
 	s := strings.TrimSpace(cell)
 	if inner, found := strings.CutPrefix(s, "("); found && strings.HasSuffix(inner, ")") {
-		a.account, s = true, strings.TrimSpace(strings.TrimSuffix(inner, ")"))
+		a.parenthesised, s = true, strings.TrimSpace(strings.TrimSuffix(inner, ")"))
 	}
 	digit := func(r rune) bool { return r >= '0' && r <= '9' }
 	from, to := strings.IndexFunc(s, digit), strings.LastIndexFunc(s, digit)+1
@@ -39,9 +42,9 @@ func amountIn(cell string) (a amount, ok bool) {
 	if from > 0 && (s[from-1] == '.' || s[from-1] == ',') { // .5
 		from--
 	}
-	before, minus := unsigned(s[:from])
+	before, minus := cutSign(s[:from])
 	after := strings.TrimSpace(s[to:])
-	if before != "" && after != "" || before != "" && !money(before) || !isUnit(after) || minus && a.account {
+	if before != "" && after != "" || before != "" && !isCurrency(before) || !isUnit(after) || minus && a.parenthesised {
 		return a, false
 	}
 	a.digits, a.unit = s[from:to], before+after
@@ -54,10 +57,10 @@ func amountIn(cell string) (a amount, ok bool) {
 	return a, true
 }
 
-// unsigned returns what stands before a number without its sign.
-func unsigned(before string) (rest string, minus bool) {
+// cutSign removes the sign from the prefix of a number.
+func cutSign(before string) (rest string, minus bool) {
 	rest = strings.TrimSpace(before)
-	for _, sign := range []string{"-", "−", "–", "+"} { // people type a dash, or have a minus
+	for _, sign := range []string{"-", "−", "–", "+"} { // people also type dashes for the minus sign
 		for _, cut := range []func(s, sign string) (string, bool){strings.CutPrefix, strings.CutSuffix} {
 			if cut, found := cut(rest, sign); found {
 				return strings.TrimSpace(cut), sign != "+"
@@ -67,7 +70,7 @@ func unsigned(before string) (rest string, minus bool) {
 	return rest, false
 }
 
-// isUnit reports whether a text may stand after a number.
+// isUnit reports whether s is acceptable as the suffix of a number.
 func isUnit(s string) bool {
 	const longest = 12
 	return len(s) <= longest && !strings.ContainsFunc(s, func(r rune) bool {
@@ -75,16 +78,16 @@ func isUnit(s string) bool {
 	})
 }
 
-// isGroup reports whether a mark stands between thousands alone.
-func isGroup(r rune) bool { return r == '\'' || r == '’' || unicode.IsSpace(r) }
+// isGroupSeparator reports whether r can only be a thousands separator.
+func isGroupSeparator(r rune) bool { return r == '\'' || r == '’' || unicode.IsSpace(r) }
 
-// decimalMark returns the mark before the decimals, if the number tells it: 0 if it has none, or one that may as well stand for thousands, which either
-// reports. ok is false where marks stand as in no number.
+// decimalMark returns the decimal mark if the number reveals it, and otherwise 0. either reports a single mark that
+// could also be a thousands separator. ok is false if the marks fit no number.
 func (a amount) decimalMark() (mark byte, either, ok bool) {
 	whole := strings.TrimPrefix(a.digits, "-")
 	last := strings.LastIndexAny(whole, ".,")
 	if last < 0 {
-		return 0, false, inGroups(whole)
+		return 0, false, validGrouping(whole)
 	}
 	mark = whole[last]
 	other := ".,"[boolByte(mark == '.')]
@@ -92,22 +95,23 @@ func (a amount) decimalMark() (mark byte, either, ok bool) {
 	case n > 1 && strings.IndexByte(whole, other) >= 0:
 		return 0, false, false
 	case n > 1: // 1,234,567
-		return other, false, inGroups(whole)
+		return other, false, validGrouping(whole)
 	}
 	before, after := whole[:last], whole[last+1:]
-	if strings.ContainsFunc(after, isGroup) || strings.IndexByte(before, other) >= 0 && strings.ContainsFunc(before, isGroup) {
+	if strings.ContainsFunc(after, isGroupSeparator) ||
+		strings.IndexByte(before, other) >= 0 && strings.ContainsFunc(before, isGroupSeparator) {
 		return 0, false, false
 	}
-	grouped := strings.IndexByte(before, other) >= 0 || strings.ContainsFunc(before, isGroup)
+	grouped := strings.IndexByte(before, other) >= 0 || strings.ContainsFunc(before, isGroupSeparator)
 	either = !grouped && len(after) == 3 && len(before) > 0 && len(before) < 4 && before[0] != '0'
 	if either {
 		return 0, true, true
 	}
-	return mark, false, inGroups(before)
+	return mark, false, validGrouping(before)
 }
 
-// inGroups reports whether marks stand between thousands, if there are any.
-func inGroups(whole string) bool {
+// validGrouping reports whether all separators in an integer part lie between groups of three digits.
+func validGrouping(whole string) bool {
 	groups := strings.FieldsFunc(whole, func(r rune) bool { return r < '0' || r > '9' })
 	for i, g := range groups {
 		if len(groups) > 1 && len(g) != 3 && (i > 0 || len(g) > 3) {
@@ -117,21 +121,21 @@ func inGroups(whole string) bool {
 	return true
 }
 
-// value returns the number, whose decimals come after that mark.
+// value returns the number, given its decimal mark.
 func (a amount) value(mark byte) (float64, error) {
 	number := strings.Map(func(r rune) rune {
 		switch {
 		case r == rune(mark):
 			return '.'
-		case r == '.' || r == ',' || isGroup(r):
+		case r == '.' || r == ',' || isGroupSeparator(r):
 			return -1
 		}
 		return r
 	}, a.digits)
-	if a.account {
+	if a.parenthesised {
 		number = "-" + number
 	}
-	switch a.unit { // a power of 10, so that 12 % is 0.12 to the bit
+	switch a.unit { // as an exponent, so that 12 % is exactly the double 0.12
 	case "%":
 		number += "e-2"
 	case "‰":

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// parseZip reads the one file that an archive holds.
+// parseZip reads a zip archive that holds a single data file.
 func (o Options) parseZip(file string, data []byte) (Columns, error) {
 	z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
@@ -27,7 +27,7 @@ func (o Options) parseZip(file string, data []byte) (Columns, error) {
 	if found == nil {
 		return nil, fmt.Errorf("%s: the archive has no files", file)
 	}
-	k, err := o.kindOf(found.Name)
+	k, err := o.formatByName(found.Name)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
@@ -41,12 +41,12 @@ func (o Options) parseZip(file string, data []byte) (Columns, error) {
 	return k.parse(file, content)
 }
 
-// unzip returns the content of a file of an archive.
+// unzip returns the content of an archive entry.
 func unzip(path string, f *zip.File) ([]byte, error) {
 	r, err := f.Open()
 	if err != nil {
 		return nil, fmt.Errorf("%s: %s can't be unpacked: %w", path, f.Name, err)
 	}
 	defer r.Close()
-	return unpack(path, "zip", r, int64(f.CompressedSize64))
+	return decompress(path, "zip", r, int64(f.CompressedSize64))
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/arrow"
 )
 
-// parseArrow reads an Arrow IPC file or stream, or what Encode wrote.
+// parseArrow reads an Arrow IPC file or stream, including the output of Encode.
 func parseArrow(path string, data []byte) (Columns, error) {
 	room := &budget{path: path, free: freeMemory()}
 	r, err := arrow.Open(data, room.take)
@@ -21,8 +21,8 @@ func parseArrow(path string, data []byte) (Columns, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: not an Arrow file: %w", path, err)
 	}
-	t := newTable(r.Schema)
-	t.room = room.take
+	t := newArrowTable(r.Schema)
+	t.reserve = room.take
 	for {
 		b, err := r.Next()
 		if errors.Is(err, io.EOF) {
@@ -44,7 +44,7 @@ func parseArrow(path string, data []byte) (Columns, error) {
 	return cols, nil
 }
 
-// errorsIn names the file in the errors of columns.
+// errorsIn prefixes the columns' errors with the file's path.
 func (cs Columns) errorsIn(path string) {
 	for i := range cs {
 		if cs[i].Err != nil {
@@ -53,20 +53,20 @@ func (cs Columns) errorsIn(path string) {
 	}
 }
 
-// table collects Arrow batches into columns.
-type table struct {
-	schema *arrow.Schema
-	room   func(int64) error // asked before nulls are made of nothing
-	copied bool              // the file is what Encode writes: one row, shapes in the metadata
-	before int               // rows of the file, which count in messages
-	rows   int
-	fields []int // the positions in schema of cols
-	cols   Columns
-	dims   [][]int // of each column: the lengths of its lists, outermost first; -1 before the first
+// arrowTable collects Arrow record batches into columns.
+type arrowTable struct {
+	schema  *arrow.Schema
+	reserve func(int64) error // approves allocations for columns of the Null type
+	copied  bool              // written by Encode: one row, with the shapes in the metadata
+	before  int               // earlier rows of the file, for row numbers in messages
+	rows    int
+	fields  []int // the index in schema of each column
+	cols    Columns
+	dims    [][]int // per column, the lengths of its lists, outermost first; -1 until known
 }
 
-func newTable(schema *arrow.Schema) *table {
-	t := &table{schema: schema}
+func newArrowTable(schema *arrow.Schema) *arrowTable {
+	t := &arrowTable{schema: schema}
 	_, t.copied = schema.Meta.Get(copyKey)
 	seen := map[string]bool{}
 	for i := range schema.Fields {
@@ -90,12 +90,12 @@ func newTable(schema *arrow.Schema) *table {
 	return t
 }
 
-// pandasIndex reports whether pandas made a column of that name for a table's index.
+// pandasIndex reports whether name is that of a column in which pandas stores an unnamed index.
 func pandasIndex(name string) bool {
 	return strings.HasPrefix(name, "__index_level_") && strings.HasSuffix(name, "__")
 }
 
-// arrowType makes the empty slice that elements of a type go to and returns its axes' lengths after those given.
+// arrowType allocates the slice for elements of type t, and appends the lengths of its list dimensions to dims.
 func (c *Column) arrowType(t *arrow.Type, dims []int) ([]int, error) {
 	switch t.Kind {
 	case arrow.FixedList, arrow.List, arrow.LargeList:
@@ -135,24 +135,26 @@ func (c *Column) arrowType(t *arrow.Type, dims []int) ([]int, error) {
 	return nil, fmt.Errorf("the type %s can't be read: make it numbers, booleans or text, or leave the column out", t)
 }
 
-// noteTimes says what the numbers of times are that nothing in them tells. Of time zones each computer has another list, and data are the same on all.
+// noteTimes adds a note on the unit of durations or on a time zone. Timestamps are not converted from UTC: time zone
+// databases differ between machines, and the data must be the same on all.
 func (c *Column) noteTimes(t *arrow.Type) {
 	switch {
 	case t == nil:
 	case t.Kind == arrow.Duration:
-		c.Note = fmt.Sprintf("column %s of the data: durations are numbers of %s", c.Name, map[int64]string{1: "seconds", 1e3: "milliseconds", 1e6: "microseconds", 1e9: "nanoseconds"}[t.Second])
+		c.Note = fmt.Sprintf("column %s of the data: durations are numbers of %s", c.Name,
+			map[int64]string{1: "seconds", 1e3: "milliseconds", 1e6: "microseconds", 1e9: "nanoseconds"}[t.Second])
 	case t.Zone != "" && !slices.Contains([]string{"UTC", "Etc/UTC", "+00:00", "Z"}, t.Zone):
-		c.Note = fmt.Sprintf("column %s of the data: times are those of UTC, not of %s", c.Name, t.Zone)
+		c.Note = fmt.Sprintf("column %s of the data: times are in UTC, not in %s", c.Name, t.Zone)
 	}
 }
 
-func (t *table) add(b *arrow.Batch) {
+func (t *arrowTable) add(b *arrow.Batch) {
 	for k, i := range t.fields {
 		if t.cols[k].Err != nil {
 			continue
 		}
-		if b.Columns[i].Type.Kind == arrow.Null { // takes no place in the file, and may have any length
-			if err := t.room(16 * int64(b.Rows)); err != nil {
+		if b.Columns[i].Type.Kind == arrow.Null { // takes no space in the file, so may claim any length
+			if err := t.reserve(16 * int64(b.Rows)); err != nil {
 				t.cols[k].unusable(err)
 				continue
 			}
@@ -167,21 +169,21 @@ func (t *table) add(b *arrow.Batch) {
 	t.rows += b.Rows
 }
 
-// nullsOf says what to do about missing elements of lists, which no model infers.
-const nullsOf = "lists have to be whole; leave the row out, or write what is missing"
+// nullInListHint is the remedy for nulls inside lists, which no model can impute.
+const nullInListHint = "lists must be complete; remove the row or fill in the missing values"
 
-// span is some elements of an array, from the first on, up to the one before end.
+// span is the half-open range [from, end) of an array's elements.
 type span struct{ from, end int }
 
-// appendArrow appends elements of an array; dims are the lengths of the lists below it, per the number of its
-// elements in a row of the table, and row names the row of an element.
+// appendArrow appends a span of an array. dims are the lengths of its nested lists, per is the number of its elements
+// in a table row, and row maps an element to its row number.
 func (c *Column) appendArrow(a *arrow.Array, of span, dims []int, per int, row func(at, per int) int) error {
 	for i := of.from; a.Nulls > 0 && i < of.end; i++ {
 		if !a.IsNull(i) {
 			continue
 		}
 		if len(dims) > 0 {
-			return fmt.Errorf("row %d is null: %s", row(i-of.from, per), nullsOf)
+			return fmt.Errorf("row %d is null: %s", row(i-of.from, per), nullInListHint)
 		}
 		c.gaps = append(c.gaps, c.Len()+i-of.from)
 	}
@@ -198,7 +200,7 @@ func (c *Column) appendArrow(a *arrow.Array, of span, dims []int, per int, row f
 			dims[0] = end - start
 		}
 		if end-start != dims[0] {
-			return fmt.Errorf("row %d has a list of %d elements where those before it have %d: the lists of a column must be of one length",
+			return fmt.Errorf("row %d has a list of %d elements where those before it have %d: all lists in a column must have the same length",
 				row(i-of.from, per), end-start, dims[0])
 		}
 		if i == of.from {
@@ -211,8 +213,8 @@ func (c *Column) appendArrow(a *arrow.Array, of span, dims []int, per int, row f
 
 func (c *Column) appendLeaf(a *arrow.Array, of span, row func(int) int) error {
 	for i := of.from; i < of.end; i++ {
-		if a.Nulls > 0 && a.IsNull(i) { // what the file has in its place may be anything
-			c.nothing()
+		if a.Nulls > 0 && a.IsNull(i) { // the value in a null slot is undefined
+			c.appendZero()
 			continue
 		}
 		in, at, err := a.Entry(i)
@@ -226,7 +228,7 @@ func (c *Column) appendLeaf(a *arrow.Array, of span, row func(int) int) error {
 	return nil
 }
 
-// appendValue appends an element that is there. An error goes on after the name of its row.
+// appendValue appends a non-null element. Its error is phrased to follow "row N".
 func (c *Column) appendValue(a *arrow.Array, i int) error {
 	switch t := a.Type; t.Kind {
 	case arrow.Text, arrow.LargeText, arrow.TextView:
@@ -260,7 +262,7 @@ func (c *Column) appendValue(a *arrow.Array, i int) error {
 }
 
 // columns returns the columns with their shapes.
-func (t *table) columns() (Columns, error) {
+func (t *arrowTable) columns() (Columns, error) {
 	for k := range t.cols {
 		c := &t.cols[k]
 		if c.Err != nil {
@@ -272,13 +274,14 @@ func (t *table) columns() (Columns, error) {
 		}
 		if !t.copied {
 			c.place = rowPlace(c.Name, c.Shape, t.before)
-			c.nulls(t.before)
+			c.markNulls(t.before)
 			continue
 		}
 		shape, _ := t.schema.Fields[t.fields[k]].Meta.Get(shapeKey)
 		c.Shape = nil
 		if err := json.Unmarshal([]byte(shape), &c.Shape); err != nil || !sizeIs(c.Shape, c.Len()) {
-			return nil, fmt.Errorf("damaged copy of data: column %s has %d elements for the shape %s", c.Name, c.Len(), quote(shape))
+			return nil, fmt.Errorf("damaged copy of data: column %s has %d elements for the shape %s", c.Name, c.Len(),
+				quote(shape))
 		}
 		c.Done, _ = t.schema.Fields[t.fields[k]].Meta.Get(doneKey)
 		if names, ok := t.schema.Fields[t.fields[k]].Meta.Get(groupsKey); ok {
@@ -290,7 +293,7 @@ func (t *table) columns() (Columns, error) {
 	return t.cols, nil
 }
 
-// sizeIs reports whether an array of that shape has n elements.
+// sizeIs reports whether an array of the given shape has n elements.
 func sizeIs(shape []int, n int) bool {
 	size := 1
 	for _, d := range shape {
@@ -302,7 +305,7 @@ func sizeIs(shape []int, n int) bool {
 	return size == n
 }
 
-// rowPlace names the elements of a table's column, rows counted from 1; so many come before it.
+// rowPlace returns a function that names the elements of a column in messages. Rows count from before+1.
 func rowPlace(name string, shape []int, before int) func(int) string {
 	per := 1
 	for _, d := range shape[1:] {

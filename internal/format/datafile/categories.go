@@ -9,10 +9,10 @@ import (
 	"github.com/drey-sampler/drey/internal/format/arrow"
 )
 
-// The categories that files carry, in their order: Arrow's dictionaries, which pandas and R write to Feather and
-// Parquet, Stata's value labels, and the member "_categories" of a JSON object.
+// Categories that files declare, in their order: Arrow's dictionaries, which pandas and R write to Feather and Parquet,
+// Stata's value labels, and the member "_categories" of a JSON object.
 
-// addCategories makes the column a categorical one, and appends the categories that it doesn't have yet.
+// addCategories marks the column as categorical and appends the categories that are new.
 func (c *Column) addCategories(names []string) {
 	if c.Categories == nil {
 		c.Categories = []string{}
@@ -31,8 +31,8 @@ func (c *Column) addCategories(names []string) {
 	}
 }
 
-// hasOrder reports whether the order of a field's dictionary is one of categories. That of polars' Categorical, unlike
-// its Enum, is the order in which the values happened to be seen.
+// hasOrder reports whether the order of a field's dictionary is meaningful. In polars' Categorical, unlike its Enum, it
+// is merely the order of first occurrence.
 func hasOrder(f *arrow.Field) bool {
 	return !slices.ContainsFunc(f.Meta, func(pair [2]string) bool { return strings.HasPrefix(pair[0], "_PL_CATEGORICAL") })
 }
@@ -59,8 +59,8 @@ func (c *Column) addDictionary(f *arrow.Field, a *arrow.Array) {
 	c.addCategories(names)
 }
 
-// addValueLabels makes a Stata variable a categorical one, in the order of its codes, if any value has a label.
-// names are those of the values that occur, and get the other labels too.
+// addValueLabels makes a Stata variable categorical, in the order of its codes, if any of its values has a label. names
+// holds the values that occur; the remaining labels are added to it.
 func (c *Column) addValueLabels(labels map[int]string, names map[float64]string) {
 	labelled := false
 	for x, name := range names {
@@ -83,8 +83,8 @@ func (c *Column) addValueLabels(labels map[int]string, names map[float64]string)
 // it: {"size": {"names": ["small", "large"], "ordered": true}}.
 const categoriesKey = "_categories"
 
-// declareCategories gives columns the categories that the value of categoriesKey has. Like any member that begins
-// with _, one of another form is a comment.
+// declareCategories applies the value of categoriesKey to the columns. A value of another form is a comment, like any
+// member whose name begins with _.
 func (cs Columns) declareCategories(text []byte) {
 	var declared map[string]struct {
 		Names   []string `json:"names"`

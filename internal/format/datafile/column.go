@@ -1,5 +1,3 @@
-// Package datafile reads the files that users keep their data in (JSON, CSV, Excel, Parquet, Arrow, Stata, NumPy) into named columns,
-// with errors that name the file and the place.
 package datafile
 
 import (
@@ -10,8 +8,8 @@ import (
 	"time"
 )
 
-// Column is one named array of a data file, row-major. Exactly one of the slices is not nil. A column that can't be used stands for an
-// error, so that a model that doesn't need it can have the others.
+// Column is one named array of a data file, in row-major order. Exactly one of the four value slices is non-nil. An
+// unusable column carries its error in Err, so that a model that does not need it can use the others.
 type Column struct {
 	Name    string
 	Shape   []int // empty for a scalar
@@ -20,37 +18,38 @@ type Column struct {
 	Bool    []bool
 	Strings []string
 
-	Words  [2]string // what the file has for false and true
-	Called []string  // the names or dates that numbers stand for, as Stata has them; else nil
-	Groups []string  // the names that 0, 1, … stand for, in a run's copy of its data
-	Done   string    // what was done with the numbers of such a copy, as its model says it
+	Words  [2]string // the file's words for false and true
+	Called []string  // the labels or dates that the numbers stand for, as in Stata; or nil
+	Groups []string  // the level names of the codes 0, 1, …, in a run's copy of its data
+	Done   string    // the transform that the model applied to the numbers of such a copy
 
-	Categories []string                 // of a column that the file declares categorical, in order; empty if they have none; else nil
-	Ordinal    bool                     // the file declares them ordered
-	Spelled    func() ([]string, error) // reads the numbers as the file spells them; nil where values say it all
+	Categories []string                 // in order, if the file declares the column categorical; empty if it gives no order
+	Ordinal    bool                     // the file declares the categories ordered
+	Spelled    func() ([]string, error) // returns the original text of the numbers; nil if the values suffice
 
-	Err error // why it has no elements: some are missing, say; nil for a column that can be used
-	// Partial is the column with NaN, or an empty text, for elements that are missing, where that is all that Err says; else nil. Truth values are 1 and 0.
+	Err error // why the column has no elements, such as missing values; nil if it is usable
+	// Partial is set if missing values are the only reason for Err. It is the column with NaN or "" in their place;
+	// booleans become 1 and 0.
 	Partial *Column
-	Note    string // what who gave the data should know of how they were read
-	About   string // and of the table that they are in
+	Note    string // for the user, on how the column was read
+	About   string // for the user, on how its table was read
 
 	File string // the path it was read from, for messages
-	Line int    // where it begins, from 1; 0 in binary files
+	Line int    // where the column begins, from 1; 0 in binary files
 
-	gaps   []int // the places of missing elements, while a binary file is read
-	partly bool  // empty texts are missing ones
+	gaps       []int // indices of missing elements, while a binary file is being read
+	hasMissing bool  // "" and NaN mark missing values
 
-	workbook bool               // it is of one, where a number that is a text has marks of its own
-	place    func(i int) string // names an element, nil for its index
+	workbook bool               // from a workbook, where numbers stored as text have their own separators
+	place    func(i int) string // names an element in messages; nil to use its index
 	comma    bool               // its numbers have a decimal comma
-	decimal  string             // the mark that they were said to have
+	decimal  string             // the decimal mark that the user gave
 }
 
-// Columns are the columns of one file in its order, with names that differ.
+// Columns holds the columns of one file, in its order. Their names are distinct.
 type Columns []Column
 
-// Get returns the column of that name, or nil.
+// Get returns the column with the given name, or nil.
 func (cs Columns) Get(name string) *Column {
 	for i := range cs {
 		if cs[i].Name == name {
@@ -72,7 +71,7 @@ func (cs Columns) Names() []string {
 // Len returns the number of elements.
 func (c *Column) Len() int { return len(c.F64) + len(c.I64) + len(c.Bool) + len(c.Strings) }
 
-// Kind says what the elements are, in words for messages: numbers, integers, booleans or text.
+// Kind returns the element type as messages name it: numbers, integers, booleans or text.
 func (c *Column) Kind() string {
 	switch {
 	case c.I64 != nil:
@@ -87,7 +86,7 @@ func (c *Column) Kind() string {
 
 // Place names the i-th element for a message: "schools.csv: column y, row 3 (line 4)", "schools.json: y[2]".
 func (c *Column) Place(i int) string {
-	if c.place != nil && c.File == "" { // of several files
+	if c.place != nil && c.File == "" { // joined from several files
 		return c.place(i)
 	}
 	if c.place != nil {
@@ -100,7 +99,7 @@ func (c *Column) Place(i int) string {
 	return c.File + ": " + name
 }
 
-// unusable makes the column one that stands for an error.
+// unusable replaces the column's content with an error.
 func (c *Column) unusable(err error) {
 	*c = Column{Name: c.Name, Shape: []int{0}, F64: []float64{}, Line: c.Line, Err: err}
 }
@@ -118,7 +117,7 @@ func Index(shape []int, i int) string {
 	return "[" + strings.Join(idx, ",") + "]"
 }
 
-// Text returns element i as the file has it, or about so: a number in its shortest form, a group by its name.
+// Text returns element i as text: a number in its shortest form, a level by its name.
 func (c *Column) Text(i int) string {
 	switch {
 	case c.Strings != nil:
@@ -129,7 +128,7 @@ func (c *Column) Text(i int) string {
 		return c.Words[boolByte(c.Bool[i])]
 	case c.Bool != nil:
 		return strconv.FormatBool(c.Bool[i])
-	case c.F64 != nil && c.partly && c.F64[i] != c.F64[i]:
+	case c.F64 != nil && c.hasMissing && c.F64[i] != c.F64[i]:
 		return ""
 	case c.F64 != nil && c.Words[1] != "" && c.F64[i] == c.F64[i]:
 		return c.Words[int(c.F64[i])]
@@ -141,8 +140,8 @@ func (c *Column) Text(i int) string {
 	return strconv.FormatFloat(c.F64[i], 'g', -1, 64)
 }
 
-// Float64s returns the elements as numbers; booleans are 0 and 1, integers round beyond 2^53. Text that doesn't stand for numbers is an error that
-// names its first element that is none.
+// Float64s returns the elements as floats. Booleans become 0 and 1, and integers beyond 2^53 are rounded. For
+// non-numeric text, the error names the first offending element.
 func (c *Column) Float64s() ([]float64, error) {
 	switch {
 	case c.Err != nil:
@@ -167,7 +166,7 @@ func (c *Column) Float64s() ([]float64, error) {
 	return out, nil
 }
 
-// dateText writes a time since 1970 as files of text have it: without an hour where it is midnight.
+// dateText formats a Unix time in ISO 8601 style, without the time of day at midnight.
 func dateText(seconds, nanoseconds int64) string {
 	at := time.Unix(seconds, nanoseconds).UTC()
 	if seconds%86400 == 0 && nanoseconds == 0 {
@@ -176,8 +175,8 @@ func dateText(seconds, nanoseconds int64) string {
 	return at.Format("2006-01-02 15:04:05.999999999")
 }
 
-// nothing appends an element that stands in the place of a missing one.
-func (c *Column) nothing() {
+// appendZero appends a placeholder for a missing element.
+func (c *Column) appendZero() {
 	switch {
 	case c.I64 != nil:
 		c.I64 = append(c.I64, 0)
@@ -190,17 +189,17 @@ func (c *Column) nothing() {
 	}
 }
 
-// clockText writes a time since midnight. fastparquet has durations as such, of more than a day.
+// clockText formats a time of day. fastparquet stores durations this way, so it may exceed 24 hours.
 func clockText(seconds, nanoseconds int64) string {
 	return fmt.Sprintf("%02d%s", seconds/3600, time.Unix(seconds%3600, nanoseconds).UTC().Format(":04:05.999999999"))
 }
 
-// inSeconds calls write with a time that has so many units in a second.
+// inSeconds splits a time with perSecond units per second into seconds and nanoseconds, and formats it with write.
 func inSeconds(x, perSecond int64, write func(seconds, nanoseconds int64) string) string {
 	return write(x/perSecond, x%perSecond*(1e9/perSecond))
 }
 
-// quote shortens a cell for a message.
+// quote quotes a cell for a message, truncating long ones.
 func quote(s string) string {
 	const most = 40
 	if r := []rune(s); len(r) > most {
@@ -209,7 +208,7 @@ func quote(s string) string {
 	return strconv.Quote(s)
 }
 
-// canonicalNaN is the bits that every NaN has in a copy: those of machines differ.
+// canonicalNaN is the bit pattern of every NaN in a run's copy of its data. Machines produce different ones.
 const canonicalNaN = 0x7ff8000000000000
 
 func canonicalBits(x float64) uint64 {

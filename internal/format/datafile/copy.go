@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/internal/format/arrow"
 )
 
-// Metadata of a copy: the schema has copyKey with the version of this layout, a field shapeKey with its column's shape, groupsKey with
-// the names of groups, and doneKey with Column.Done.
+// The metadata of a run's copy of its data. The schema has copyKey, whose value is the layout's version. A field has
+// shapeKey for its shape, groupsKey for its level names, and doneKey for Column.Done.
 const (
 	copyKey     = "drey-data"
 	copyVersion = "1"
@@ -19,8 +19,8 @@ const (
 	doneKey     = "done"
 )
 
-// Encode writes columns as an Arrow IPC file of one row, a LargeList with all elements of a column, so that columns of
-// any shapes stand side by side. NaNs are made canonical. Read and Decode give the same columns back.
+// Encode writes columns as an Arrow IPC file with a single row. Each column is one LargeList of all its elements, so
+// the columns may have different shapes. NaNs are made canonical. Read and Decode return the same columns.
 func Encode(w io.Writer, cols Columns) error {
 	schema := &arrow.Schema{Meta: arrow.Metadata{{copyKey, copyVersion}}, Fields: make([]arrow.Field, len(cols))}
 	batch := &arrow.Batch{Rows: 1, Columns: make([]arrow.Array, len(cols))}
@@ -91,7 +91,7 @@ func (c *Column) arrow() arrow.Array {
 	return a
 }
 
-// Decode reads what Encode wrote. name is the file's, for messages.
+// Decode reads the output of Encode. name is the file's name in messages.
 func Decode(r io.Reader, name string) (Columns, error) {
 	data, err := io.ReadAll(r)
 	if err != nil {

@@ -18,7 +18,7 @@ func (o Options) parseCSV(path string, data []byte) (Columns, error) {
 		return nil, err
 	}
 	if how.separator == ' ' {
-		data = singleSpaces(data)
+		data = collapseSpaces(data)
 	}
 	last, start := how.lastOf(data)
 	return withoutTotal(last, func(all bool) (Columns, error) {
@@ -30,50 +30,54 @@ func (o Options) parseCSV(path string, data []byte) (Columns, error) {
 	})
 }
 
-// table reads the table that the text is, of so many bytes.
+// table reads the text, which has size bytes, as a table.
 func (t csvText) table(size int64) (Columns, error) {
 	return t.textTable(size).read(t.rowNames)
 }
 
-// textTable returns the table before it is read.
+// textTable returns the table, ready to be read.
 func (t csvText) textTable(size int64) *textTable {
-	return &textTable{path: t.path, comma: t.comma, thousands: t.thousands, size: size, large: t.file != nil, open: func() (nextRow, pieces) {
-		text := t
-		return text.all(0), text.piece
-	}}
+	return &textTable{path: t.path, comma: t.comma, thousands: t.thousands, size: size, large: t.file != nil,
+		open: func() (nextRow, chunkSource) {
+			text := t
+			return text.all(0), text.chunk
+		}}
 }
 
-// textTable makes columns of rows of text.
+// textTable converts rows of text cells into typed columns.
 type textTable struct {
 	path      string
 	comma     bool // numbers have a decimal comma
-	thousands byte // mark that numbers may have for thousands, 0 for none
-	open      func() (header nextRow, rows pieces)
-	size      int64 // of the text, 0 where there is none
-	large     bool  // nobody has found yet that the memory is enough
+	thousands byte // the thousands separator; 0 for none
+	open      func() (header nextRow, rows chunkSource)
+	size      int64 // of the text in bytes; 0 for a worksheet
+	large     bool  // memory must still be checked as columns grow
 
-	names   []string
-	kinds   []textKind
-	cols    Columns
-	gaps    []gap
-	room    int   // rows that columns have room for
-	joined  int64 // the bytes of the rows so far
-	unnamed bool  // a column without a name has values
-	header  int   // its line
-	named   []int // columns whose texts are kept, though they are numbers
+	names    []string
+	kinds    []textKind
+	cols     Columns
+	gaps     []gap
+	capacity int   // the columns' capacity in rows
+	joined   int64 // bytes merged so far
+	unnamed  bool  // an unnamed column has values
+	header   int   // the header's line
+	keepText []int // columns that keep their text although it is numeric
 
-	workbook bool // which has numbers as such, and not as texts
-	some     bool // these are some rows of a table: others tell whether texts stand for true and false
-	above    int  // rows that were read elsewhere, which count in messages
-	rows     int
-	lines    lineRuns
-	empty    []int // the lines of the last rows, if they are empty
+	workbook bool // a worksheet, whose cells have types
+	// displayed is like open, with numbers as the worksheet displays them. It is nil unless that differs from their values.
+	displayed func() (nextRow, chunkSource)
+
+	partial bool // only part of a table, so true and false are not yet converted
+	above   int  // earlier rows, for row numbers in messages
+	rows    int
+	lines   lineRuns
+	empty   []int // the lines of trailing empty rows
 }
 
-// pieces returns about so many bytes of the rows below the header at each call, and nil at the end. They may be in the buffer.
-type pieces func(size int, buffer *[]byte) func() rows
+// chunkSource returns the next chunk of about size bytes below the header, or nil at the end. The chunk may use buffer.
+type chunkSource func(size int, buffer *[]byte) func() rowReader
 
-// read reads the table; with rowNames its rows begin with a cell that the header has no name for.
+// read reads the table. With rowNames, each row begins with a cell that has no header.
 func (t *textTable) read(rowNames bool) (Columns, error) {
 	if err := t.readHeader(rowNames); err != nil {
 		return nil, err
@@ -87,12 +91,15 @@ func (t *textTable) read(rowNames bool) (Columns, error) {
 		}
 	}
 	open := t.open
-	t.open = nil // what names elements later has no use for the text
+	if t.workbook {
+		open = t.displayed
+	}
+	t.open, t.displayed = nil, nil // the columns refer to t, and must not keep the text alive through it
 	return t.columns(open), nil
 }
 
 // firstRow returns the first row that has cells.
-func (t *textTable) firstRow() (row []string, line int, rows pieces, err error) {
+func (t *textTable) firstRow() (row []string, line int, rows chunkSource, err error) {
 	next, rows := t.open()
 	for len(row) == 0 && err == nil {
 		row, line, err = next()
@@ -126,7 +133,8 @@ func (t *textTable) readHeader(rowNames bool) error {
 	case 0:
 		return atLine(t.path, line, "the columns have no names")
 	case numbers:
-		return atLine(t.path, line, "the first line must name the columns, but column %d is the number %s", number+1, strings.TrimSpace(row[number]))
+		return atLine(t.path, line, "the first line must name the columns, but column %d is the number %s", number+1,
+			strings.TrimSpace(row[number]))
 	}
 	t.kinds, t.cols, t.gaps = make([]textKind, len(t.names)), make(Columns, len(t.names)), make([]gap, len(t.names))
 	first := make(map[string]int, len(t.names))
@@ -142,7 +150,7 @@ func (t *textTable) readHeader(rowNames bool) error {
 			first[name] = i
 		}
 	}
-	for _, k := range t.named {
+	for _, k := range t.keepText {
 		if k < len(t.kinds) && t.kinds[k] == textInt {
 			t.kinds[k] = textWords
 		}
@@ -150,7 +158,7 @@ func (t *textTable) readHeader(rowNames bool) error {
 	return nil
 }
 
-// fail notes why column k can't be used; the first reason stays.
+// fail records why column k is unusable. The first error wins.
 func (t *textTable) fail(k int, err error) {
 	if c := &t.cols[k]; c.Err == nil {
 		*c = Column{Err: err}
@@ -158,7 +166,7 @@ func (t *textTable) fail(k int, err error) {
 	t.kinds[k] = textUnusable
 }
 
-// parseFloat reads a number as people write it. What only Go takes for one is an error: the label 11_2, the code 0x1F.
+// parseFloat is strconv.ParseFloat without Go's own syntax, so that the label 11_2 and the code 0x1F are not numbers.
 func parseFloat(s string) (float64, error) {
 	if strings.ContainsAny(s, "_xX") {
 		return 0, strconv.ErrSyntax
@@ -166,8 +174,8 @@ func parseFloat(s string) (float64, error) {
 	return strconv.ParseFloat(s, 64)
 }
 
-// columns returns the columns that were read. reopen returns the same rows anew, for Column.Spelled; nil: nothing does.
-func (t *textTable) columns(reopen func() (nextRow, pieces)) Columns {
+// columns returns the columns that were read. reopen, if not nil, returns the same rows again, for Column.Spelled.
+func (t *textTable) columns(reopen func() (nextRow, chunkSource)) Columns {
 	out := make(Columns, 0, len(t.cols))
 	for k := range t.cols {
 		if t.kinds[k] == textUnread {
@@ -176,23 +184,24 @@ func (t *textTable) columns(reopen func() (nextRow, pieces)) Columns {
 		c := t.cols[k]
 		c.Name, c.Shape, c.Line = t.names[k], []int{t.rows}, t.header
 		if g := t.gaps[k]; g.count > 0 && c.Err == nil {
-			c.Err = atLine(t.path, g.line, "row %d, column %s: the cell is missing (%s), %s", g.row, c.Name, quote(g.cell), missingOf(g.count, t.above+t.rows))
+			c.Err = atLine(t.path, g.line, "row %d, column %s: the cell is missing (%s), %s", g.row, c.Name,
+				quote(g.cell), missingOf(g.count, t.above+t.rows))
 		}
 		c.place = func(i int) string {
 			return fmt.Sprintf("column %s, row %d (line %d)", c.Name, t.above+i+1, t.lines.line(i))
 		}
-		if c.F64 != nil && reopen != nil && !t.workbook {
+		if c.F64 != nil && reopen != nil {
 			c.Spelled = t.speller(k, reopen)
 		}
 		if c.Strings != nil {
 			c.workbook = t.workbook
 			c.comma, c.decimal = t.comma, map[byte]string{'.': Comma, ',': Point}[t.thousands]
 		}
-		if c.Err != nil && (c.F64 != nil || c.Strings != nil) { // the elements that there are
+		if c.Err != nil && (c.F64 != nil || c.Strings != nil) { // keep the elements that are present
 			partial := c
-			partial.Err, partial.partly, c.Partial = nil, true, &partial
+			partial.Err, partial.hasMissing, c.Partial = nil, true, &partial
 		}
-		if known := c.known(); known.Strings != nil && !t.some {
+		if known := c.known(); known.Strings != nil && !t.partial {
 			known.toBool("true", "false")
 		}
 		if c.Err != nil {
@@ -209,13 +218,14 @@ func (t *textTable) columns(reopen func() (nextRow, pieces)) Columns {
 	return out
 }
 
-// toBool makes a column of two words, in any case, one of booleans and reports whether it did. One with gaps is one of 0, 1 and NaN.
+// toBool converts a text column to booleans if it holds only the two words, in any case, and reports whether it did.
+// With missing values the result is 0, 1 and NaN.
 func (c *Column) toBool(yes, no string) bool {
 	b := make([]bool, len(c.Strings))
 	words := [2]string{no, yes}
 	var gaps []int
 	for i, s := range c.Strings {
-		if s == "" && c.partly {
+		if s == "" && c.hasMissing {
 			gaps = append(gaps, i)
 			continue
 		}
@@ -225,7 +235,7 @@ func (c *Column) toBool(yes, no string) bool {
 		}
 		words[boolByte(b[i])] = s
 	}
-	if c.Bool, c.Words, c.Strings = b, words, nil; c.partly {
+	if c.Bool, c.Words, c.Strings = b, words, nil; c.hasMissing {
 		c.toFloats()
 	}
 	for _, i := range gaps {

@@ -77,7 +77,7 @@ func told(cols Columns, err error) string {
 }
 
 func TestPiecesGiveWhatOneGives(t *testing.T) {
-	defer func(first, others int) { firstPiece, pieceSize = first, others }(firstPiece, pieceSize)
+	defer func(first, others int) { firstChunkSize, chunkSize = first, others }(firstChunkSize, chunkSize)
 	rng := rand.New(rand.NewPCG(5, 6))
 	tables := 0
 	for range 1500 {
@@ -89,7 +89,7 @@ func TestPiecesGiveWhatOneGives(t *testing.T) {
 			data = append(data, []string{row, row, row, row, row, row, row, ",", "", "99999999999999999999,1", "1,2,3"}[rng.IntN(11)]+"\n"...)
 		}
 		read := func(first, others int) string {
-			firstPiece, pieceSize = first, others
+			firstChunkSize, chunkSize = first, others
 			cols, err := Options{}.parseCSV("d.csv", data)
 			if err == nil {
 				tables++

@@ -12,24 +12,24 @@ import (
 	"slices"
 )
 
-// A Delta table is a folder of Parquet files with a log of them (github.com/delta-io/delta, PROTOCOL.md). What is deleted or changed stays in files that
-// the log no longer counts: to read them all would bring it back.
+// A Delta Lake table is a folder of Parquet files with a transaction log (github.com/delta-io/delta, PROTOCOL.md).
+// Deleted and updated rows stay on disk in files that the log has removed, so reading all files would bring them back.
 
-// current returns those of some files that hold rows of their table now: all, unless it is a Delta table.
-func current(files []string) ([]string, error) {
+// liveFiles drops the files that the transaction log of a Delta table has removed. Other files are kept.
+func liveFiles(files []string) ([]string, error) {
 	tables := map[string]map[string]bool{}
 	for _, file := range files {
-		root := rootOf(file)
+		root := tableRoot(file)
 		if _, known := tables[root]; known {
 			continue
 		}
 		var err error
-		if tables[root], err = counted(root); err != nil {
+		if tables[root], err = replayLog(root); err != nil {
 			return nil, err
 		}
 	}
 	now := slices.DeleteFunc(slices.Clone(files), func(file string) bool {
-		table := tables[rootOf(file)]
+		table := tables[tableRoot(file)]
 		return table != nil && !table[filepath.Clean(file)]
 	})
 	if len(now) == 0 {
@@ -38,8 +38,8 @@ func current(files []string) ([]string, error) {
 	return now, nil
 }
 
-// rootOf returns the folder of the table that a file is of: the first above it that is no partition.
-func rootOf(file string) string {
+// tableRoot returns the folder of a file's table: its first ancestor that is not a partition.
+func tableRoot(file string) string {
 	dir := filepath.Dir(file)
 	for {
 		if _, _, part := partition(filepath.Base(dir)); !part {
@@ -49,10 +49,10 @@ func rootOf(file string) string {
 	}
 }
 
-// counted returns the files that the log of a Delta table counts, nil of another table.
-func counted(dir string) (map[string]bool, error) {
+// replayLog returns the files in the current snapshot of a Delta table, or nil if dir is not one.
+func replayLog(dir string) (map[string]bool, error) {
 	log := filepath.Join(dir, "_delta_log")
-	commits, _ := filepath.Glob(filepath.Join(log, "*.json")) // the pattern is none that could be wrong
+	commits, _ := filepath.Glob(filepath.Join(log, "*.json")) // the pattern is valid
 	if len(commits) == 0 {
 		return nil, nil
 	}
@@ -60,19 +60,19 @@ func counted(dir string) (map[string]bool, error) {
 	for version := range commits {
 		text, err := os.ReadFile(filepath.Join(log, fmt.Sprintf("%020d.json", version)))
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, deltaError(dir, "the first part of its log is no longer there")
+			return nil, deltaError(dir, "its log no longer starts at version 0")
 		} else if err != nil {
 			return nil, fmt.Errorf("%s: can't be read: %w", dir, err)
 		}
-		if err := commit(dir, text, files); err != nil {
+		if err := applyCommit(dir, text, files); err != nil {
 			return nil, err
 		}
 	}
 	return files, nil
 }
 
-// commit adds a part of the log of a table.
-func commit(dir string, text []byte, files map[string]bool) error {
+// applyCommit applies the add and remove actions of one commit.
+func applyCommit(dir string, text []byte, files map[string]bool) error {
 	type file struct {
 		Path           string
 		DeletionVector json.RawMessage
@@ -99,5 +99,5 @@ func commit(dir string, text []byte, files map[string]bool) error {
 }
 
 func deltaError(dir, why string) error {
-	return fmt.Errorf("%s: is a Delta table, and %s: save it as Parquet files of its own", dir, why)
+	return fmt.Errorf("%s: is a Delta table, and %s: export it as plain Parquet files", dir, why)
 }

@@ -8,30 +8,31 @@ import (
 	"strings"
 )
 
-// dialect says how a CSV file is written.
+// dialect describes how a CSV file is written.
 type dialect struct {
 	separator rune
 	comma     bool // numbers have a decimal comma
-	thousands byte // mark that numbers may have for thousands, 0 for none
+	thousands byte // the thousands separator; 0 for none
 	single    bool // there is one column
-	rowNames  bool // rows begin with a name that the header has none for, as R's write.table writes them
+	rowNames  bool // rows begin with a name that has no header, as from R's write.table
 }
 
-// separators are those that files have: RFC 4180's, that of languages with a decimal comma (R's write.csv2, Excel), tabs and bars. Spaces
-// are one where none of these is (R's write.table).
+// separators are the field separators in use: RFC 4180's comma, the semicolon of locales with a decimal comma (R's
+// write.csv2, Excel), the tab and the bar. A space is tried only if none of these occurs (R's write.table).
 var separators = []rune{',', ';', '\t', '|'}
 
-// dialectOf finds out how a file is written: its separator from the header and the row after it, its decimal mark from all cells. The
-// error names the line of what can be read in two ways.
+// dialectOf infers a file's dialect: the separator from the header and the first row, and the decimal mark from all
+// cells. An ambiguity is an error that names the line.
 func (o Options) dialectOf(path string, data []byte) (dialect, error) {
-	found := inHeader(data)
+	found := headerSeparators(data)
 	if len(found) > 1 || len(found) == 1 && found[0] == '|' {
 		found = slices.DeleteFunc(found, func(s rune) bool {
 			names, row := twoRows(data, s)
 			return len(names) != len(row) && !hasRowNames(data, s)
 		})
-		if len(found) > 1 || len(found) == 0 && len(inHeader(data)) > 1 {
-			return dialect{}, atLine(path, 1, "the header has commas, semicolons or tabs side by side: put names that hold one in double quotes, so that the other separates columns")
+		if len(found) > 1 || len(found) == 0 && len(headerSeparators(data)) > 1 {
+			return dialect{}, atLine(path, 1,
+				"the header has more than one kind of separator (comma, semicolon, tab): put names that contain one in double quotes")
 		}
 	}
 	d := dialect{separator: ','}
@@ -44,8 +45,8 @@ func (o Options) dialectOf(path string, data []byte) (dialect, error) {
 	switch {
 	case len(found) > 0:
 		d.separator = found[0]
-	case spaced(data):
-		d.separator, data = ' ', singleSpaces(data)
+	case spaceSeparated(data):
+		d.separator, data = ' ', collapseSpaces(data)
 	default:
 		if d.single = true; o.Decimal == Comma {
 			d.separator = ';'
@@ -53,7 +54,7 @@ func (o Options) dialectOf(path string, data []byte) (dialect, error) {
 		if o.Decimal != "" {
 			return d, nil
 		}
-		return d, oneColumn(path, data)
+		return d, checkSingleColumn(path, data)
 	}
 	d.rowNames = hasRowNames(data, d.separator)
 	if d.separator == ',' || o.Decimal != "" {
@@ -64,10 +65,10 @@ func (o Options) dialectOf(path string, data []byte) (dialect, error) {
 	return d, err
 }
 
-// hasRowNames reports whether the row below the header begins with a name that the header has none for. A number there may as well be a
-// decimal comma too many, so that among commas only what R writes counts.
+// hasRowNames reports whether the first row begins with a name that has no header. An extra number could also come from
+// a decimal comma, so with commas as separators only R's exact format is accepted.
 func hasRowNames(data []byte, separator rune) bool {
-	c := dialect{separator: separator}.cut(data)
+	c := dialect{separator: separator}.split(data)
 	names, _, err := c.next()
 	if err != nil {
 		return false
@@ -84,17 +85,18 @@ func hasRowNames(data []byte, separator rune) bool {
 	return quoted || !hasNumber(row[:1])
 }
 
-// spaced reports whether spaces separate columns.
-func spaced(data []byte) bool {
-	data = singleSpaces(data[:min(len(data), 1<<16)])
+// spaceSeparated reports whether spaces separate the columns.
+func spaceSeparated(data []byte) bool {
+	data = collapseSpaces(data[:min(len(data), 1<<16)])
 	names, row := twoRows(data, ' ')
 	return len(row) > 1 && len(names) == len(row) || hasRowNames(data, ' ')
 }
 
-// singleSpaces leaves one of several spaces outside quotes, and none where a line begins or ends.
-func singleSpaces(data []byte) []byte {
+// collapseSpaces replaces runs of spaces outside quotes with one space, and trims spaces from each line.
+func collapseSpaces(data []byte) []byte {
 	has := func(s string) bool { return bytes.Contains(data, []byte(s)) }
-	if !has("  ") && !has("\n ") && !has(" \n") && !has(" \r") && !bytes.HasPrefix(data, []byte{' '}) && !bytes.HasSuffix(data, []byte{' '}) {
+	if !has("  ") && !has("\n ") && !has(" \n") && !has(" \r") && !bytes.HasPrefix(data, []byte{' '}) &&
+		!bytes.HasSuffix(data, []byte{' '}) {
 		return data
 	}
 	out := make([]byte, 0, len(data))
@@ -116,15 +118,15 @@ func singleSpaces(data []byte) []byte {
 	return out
 }
 
-// inHeader returns the separators that the first line has outside quotes.
-func inHeader(data []byte) (found []rune) {
+// headerSeparators returns the separators that occur outside quotes in the first line.
+func headerSeparators(data []byte) (found []rune) {
 	quoted, begun := false, false
 	for _, c := range string(data[:min(len(data), 1<<16)]) {
 		switch {
 		case c == '"':
 			quoted = !quoted
 		case quoted:
-		case c == '\n' && begun: // lines before that are empty
+		case c == '\n' && begun: // skips leading empty lines
 			return found
 		case slices.Contains(separators, c) && !slices.Contains(found, c):
 			found = append(found, c)
@@ -134,9 +136,9 @@ func inHeader(data []byte) (found []rune) {
 	return found
 }
 
-// twoRows returns the header and the row after it, as a separator cuts them; what it can't cut is nil.
+// twoRows returns the header and the first row, split at a separator. A row that fails to parse is nil.
 func twoRows(data []byte, separator rune) (names, row []string) {
-	c := dialect{separator: separator}.cut(data)
+	c := dialect{separator: separator}.split(data)
 	names, _, err := c.next()
 	if names = slices.Clone(names); err == nil {
 		row, _, err = c.next()
@@ -147,93 +149,99 @@ func twoRows(data []byte, separator rune) (names, row []string) {
 	return names, row
 }
 
-// oneColumn refuses a file whose header names one column where a cell has a comma: it can be a decimal comma, or a second column.
-func oneColumn(path string, data []byte) error {
+// checkSingleColumn rejects a file with one header field if a row has a comma that could be a decimal comma or a
+// separator.
+func checkSingleColumn(path string, data []byte) error {
 	if bytes.IndexByte(data, ',') < 0 {
 		return nil
 	}
 	text := csvText{dialect: dialect{separator: ','}, path: path, data: data}
-	for next := text.all(pieceSize); ; {
+	for next := text.all(chunkSize); ; {
 		row, line, err := next()
 		if err != nil {
-			return nil // who reads the file says what is wrong with it
+			return nil // the parser reports it later
 		}
 		if len(row) != 2 {
 			continue
 		}
-		if text := strings.Join(row, ","); decimal(text, ',') {
-			return atLine(path, line, "%s is a number with a decimal comma, or the cells of two columns, of which line 1 names one: name both, or --decimal comma says that it is a number", quote(text))
+		if text := strings.Join(row, ","); hasDecimalMark(text, ',') {
+			return atLine(path, line,
+				"%s could be a number with a decimal comma, or two columns of which line 1 names one: name both, or pass --decimal comma", quote(text))
 		}
 	}
 }
 
-// marked is the first number with a decimal mark.
-type marked struct {
-	line int // 0 where there is none
+// markExample is the first number in a file that has a given decimal mark.
+type markExample struct {
+	line int // 0 if there is none
 	text string
 }
 
-// decimalComma reports whether numbers have a decimal comma. Both marks in one file are an error: a point may stand for thousands. So are
-// commas that may all stand for thousands, but for files with semicolons, which have them since their commas are decimal.
+// decimalComma reports whether numbers have a decimal comma. A file with both marks is an error, since a point may
+// separate thousands. So is one whose commas could all separate thousands, unless its separator is the semicolon, which
+// implies a decimal comma.
 func decimalComma(path string, data []byte, separator rune) (bool, error) {
 	if bytes.IndexByte(data, ',') < 0 {
 		return false, nil
 	}
-	var comma, point marked
+	var comma, point markExample
 	thousands := separator != ';'
 	text := csvText{dialect: dialect{separator: separator}, path: path, data: data}
-	for piece := text.piece(firstPiece, nil); piece != nil; piece = text.piece(pieceSize, nil) {
+	for piece := text.chunk(firstChunkSize, nil); piece != nil; piece = text.chunk(chunkSize, nil) {
 		for next := piece().next; ; {
 			row, line, err := next()
 			if errors.Is(err, io.EOF) {
 				break
 			}
-			if err != nil { // who reads the file says what is wrong with it
-				return comma.decides(path, thousands)
+			if err != nil { // the parser reports it later
+				return comma.isDecimal(path, thousands)
 			}
 			for _, cell := range row {
-				if number := withBothMarks(strings.TrimSpace(cell)); decimal(number, ',') {
+				if number := withBothMarks(strings.TrimSpace(cell)); hasDecimalMark(number, ',') {
 					comma.note(line, cell)
 					thousands = thousands && mayBeThousands(number)
-				} else if decimal(number, '.') {
+				} else if hasDecimalMark(number, '.') {
 					point.note(line, cell)
 				}
 				line += strings.Count(cell, "\n")
 			}
 			if comma.line > 0 && point.line > 0 {
-				return false, atLine(path, max(comma.line, point.line), "%s has a decimal comma (line %d) and %s a decimal point (line %d): --decimal comma or --decimal point says which it is, and the other stands for thousands",
+				return false, atLine(path, max(comma.line, point.line),
+					"%s has a decimal comma (line %d) and %s a decimal point (line %d): --decimal comma or --decimal point says which it is; the other then separates thousands",
 					quote(comma.text), comma.line, quote(point.text), point.line)
 			}
 		}
-		if comma.line > 0 && !thousands && bytes.IndexByte(text.data, '.') < 0 || comma.line == 0 && bytes.IndexByte(text.data, ',') < 0 {
-			break // the rest can't change it
+		if comma.line > 0 && !thousands && bytes.IndexByte(text.data, '.') < 0 ||
+			comma.line == 0 && bytes.IndexByte(text.data, ',') < 0 {
+			break // the rest cannot change the result
 		}
 	}
-	return comma.decides(path, thousands)
+	return comma.isDecimal(path, thousands)
 }
 
-func (m *marked) note(line int, cell string) {
+func (m *markExample) note(line int, cell string) {
 	if m.line == 0 {
 		m.line, m.text = line, strings.Clone(cell)
 	}
 }
 
-// decides reports whether the first comma is a decimal one.
-func (m *marked) decides(path string, thousands bool) (bool, error) {
+// isDecimal reports whether the commas of a file, of which m is the first, are decimal commas.
+func (m *markExample) isDecimal(path string, thousands bool) (bool, error) {
 	if thousands && m.line > 0 {
-		return false, atLine(path, m.line, "the comma of %s may be a decimal one, or stand for thousands: --decimal comma or --decimal point says which it is", quote(m.text))
+		return false, atLine(path, m.line,
+			"the comma of %s could be a decimal comma or a thousands separator: --decimal comma or --decimal point says which it is", quote(m.text))
 	}
 	return m.line > 0, nil
 }
 
-// mayBeThousands reports whether the comma of a number can stand for thousands: 1,234 and not 0,123 or 1,5.
+// mayBeThousands reports whether a number's comma could separate thousands: 1,234, but not 0,123 or 1,5.
 func mayBeThousands(cell string) bool {
 	whole, rest, _ := strings.Cut(strings.TrimLeft(cell, "+-"), ",")
 	return len(rest) == 3 && len(whole) > 0 && len(whole) < 4 && whole[0] != '0'
 }
 
-// decimal reports whether a cell is a number with a decimal mark.
-func decimal(cell string, mark rune) bool {
+// hasDecimalMark reports whether a cell is a number with the given decimal mark.
+func hasDecimalMark(cell string, mark rune) bool {
 	whole, rest, found := strings.Cut(cell, string(mark))
 	if !found {
 		return false

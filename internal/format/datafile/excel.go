@@ -17,23 +17,45 @@ import (
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
-// An .xlsx file (ECMA-376, part 1, section 18) is a zip archive of XML: a workbook names its sheets, whose cells hold numbers, texts,
-// or the places of texts that all sheets share.
+// An .xlsx file (SpreadsheetML: ECMA-376, part 1, section 18) is a zip archive of XML parts. The workbook lists its
+// worksheets, whose cells hold numbers, inline strings or indices into the shared string table.
 
-// excel is what is read of a workbook before its sheets.
+// excel holds the workbook-level parts, which are read before the worksheets.
 type excel struct {
-	path   string
-	files  map[string]*zip.File
-	shared []string
-	styles []shown // what each cell style makes of a number
-	epoch  time.Time
+	path     string
+	files    map[string]*zip.File
+	shared   []string
+	styles   []formatKind // by cell style index
+	decimals []int        // by cell style index: see fixedDecimals
+	epoch    time.Time
 }
 
-// excelRow is a row of a sheet with its line, from 1.
+// excelRow is a worksheet row with its row number, from 1.
 type excelRow struct {
-	line  int
-	cells []string
-	codes []int // cells of text that is a number written otherwise than numbers are: 1.10
+	line   int
+	cells  []string
+	codes  []int // columns whose text cells hold a number in a non-canonical form: 1.10
+	padded []paddedCell
+}
+
+// paddedCell is a numeric cell whose number format displays trailing zeros, such as 1.1 in the format 0.00.
+type paddedCell struct {
+	column int
+	text   string
+}
+
+// displayed returns the row's cells with each number in its shortest form, or padded as its format displays it.
+func (r excelRow) displayed() []string {
+	cells := slices.Clone(r.cells)
+	for i, cell := range cells {
+		if x, err := parseFloat(cell); err == nil { // Excel stores 1.1 as 1.1000000000000001
+			cells[i] = strconv.FormatFloat(x, 'f', -1, 64)
+		}
+	}
+	for _, p := range r.padded {
+		cells[p.column] = p.text
+	}
+	return cells
 }
 
 func (o Options) parseExcel(file string, data []byte) (Columns, error) {
@@ -63,7 +85,7 @@ func (o Options) parseExcel(file string, data []byte) (Columns, error) {
 	return cols, err
 }
 
-// table returns the rows of the sheet that was asked for, or of the one with a table, and what who gave the data should know of others.
+// table returns the rows of the wanted sheet, or of the only one with a table, and a note about ignored sheets.
 func (x *excel) table(wanted string, names, places []string) (rows []excelRow, about string, err error) {
 	found := ""
 	for i, place := range places {
@@ -78,7 +100,7 @@ func (x *excel) table(wanted string, names, places []string) (rows []excelRow, a
 		case len(sheet) == 0:
 		case found == "":
 			rows, found = sheet, names[i]
-		case hasTable(sheet) != hasTable(rows): // one of them has remarks alone
+		case hasTable(sheet) != hasTable(rows): // one of them has only remarks
 			other := names[i]
 			if hasTable(sheet) {
 				rows, found, other = sheet, other, found
@@ -91,12 +113,12 @@ func (x *excel) table(wanted string, names, places []string) (rows []excelRow, a
 	return rows, about, nil
 }
 
-// hasTable reports whether a row of a sheet has several cells.
+// hasTable reports whether some row of a sheet has several cells.
 func hasTable(rows []excelRow) bool {
 	return slices.ContainsFunc(rows, func(r excelRow) bool { return filled(r.cells) > 1 })
 }
 
-// excelTable makes columns of the rows of a sheet.
+// excelTable converts the rows of a sheet to columns.
 func excelTable(file string, rows []excelRow) (Columns, error) {
 	if rows = rows[excelHeader(rows):]; len(rows) < 2 {
 		return excelRows(file, rows)
@@ -110,44 +132,48 @@ func excelTable(file string, rows []excelRow) (Columns, error) {
 	})
 }
 
-// excelRows makes columns of a row of names and those below it. Between rows of several cells an empty one is space.
+// excelRows converts a header row and the rows below it to columns.
 func excelRows(file string, rows []excelRow) (Columns, error) {
 	width := 0
 	for _, r := range rows {
-		width = max(width, len(r.cells)) // what has no name is left out
+		width = max(width, len(r.cells)) // unnamed columns are dropped later
 	}
-	for i := range rows {
-		if short := width - len(rows[i].cells); short > 0 {
-			rows[i].cells = append(rows[i].cells, make([]string, short)...)
-		}
+	t := &textTable{path: file, workbook: true}
+	for i, r := range rows {
+		rows[i].cells = append(r.cells, make([]string, width-len(r.cells))...)
+		t.keepText = append(t.keepText, r.codes...)
 	}
-	var named []int
-	for _, r := range rows {
-		named = append(named, r.codes...)
+	t.open = excelSource(rows, func(r excelRow) []string { return r.cells })
+	if slices.ContainsFunc(rows, func(r excelRow) bool { return r.padded != nil }) {
+		t.displayed = excelSource(rows, excelRow.displayed)
 	}
-	t := &textTable{path: file, named: named, workbook: true, open: func() (nextRow, pieces) {
+	return t.read(false)
+}
+
+// excelSource returns a function that opens rows for reading. Empty rows are skipped, unless there is only one column.
+func excelSource(rows []excelRow, cellsOf func(excelRow) []string) func() (nextRow, chunkSource) {
+	return func() (nextRow, chunkSource) {
 		i, after := 0, 0
-		return inOnePiece(func() ([]string, int, error) {
+		return singleChunk(func() ([]string, int, error) {
 			if i == len(rows) {
 				return nil, 0, io.EOF
 			}
 			if r := rows[i]; after == 0 || r.line <= after || filled(rows[0].cells) > 1 {
 				i, after = i+1, r.line+1
-				return r.cells, r.line, nil
+				return cellsOf(r), r.line, nil
 			}
-			gap := after // rows without cells: one stands for all
+			gap := after // one empty row stands for a run of them
 			after = rows[i].line
-			return make([]string, width), gap, nil
+			return make([]string, len(rows[0].cells)), gap, nil
 		})
-	}}
-	return t.read(false)
+	}
 }
 
-// excelHeader returns the row that names the columns.
+// excelHeader returns the index of the header row.
 func excelHeader(rows []excelRow) int {
 	var head [][]string
 	var at []int
-	for i, r := range rows[:min(len(rows), mostAbove)] {
+	for i, r := range rows[:min(len(rows), headerSearchRows)] {
 		if i > 0 && r.line > rows[i-1].line+1 {
 			head, at = append(head, nil), append(at, i)
 		}
@@ -159,7 +185,7 @@ func excelHeader(rows []excelRow) int {
 	return at[headerRow(head)]
 }
 
-// tokens calls start for each element of an XML file, and text for the characters in it. A file that isn't there has none.
+// tokens streams an XML part of the archive to the callbacks. A missing part has no tokens.
 func (x *excel) tokens(name string, start func(e xml.StartElement), text func(s string), end func(name string)) error {
 	f := x.files[name]
 	if f == nil {
@@ -202,7 +228,7 @@ func attribute(e xml.StartElement, name string) string {
 	return ""
 }
 
-// workbook returns the names of the sheets that are shown, and their files.
+// workbook returns the names of the visible sheets and the paths of their parts.
 func (x *excel) workbook() (names, places []string, err error) {
 	if x.files["xl/workbook.xml"] == nil {
 		return nil, nil, fmt.Errorf("%s: not an .xlsx file: it has no workbook", x.path)
@@ -239,17 +265,19 @@ func (x *excel) workbook() (names, places []string, err error) {
 	if err := x.readStyles(); err != nil {
 		return nil, nil, err
 	}
-	return names, places, x.sharedTexts()
+	return names, places, x.readSharedStrings()
 }
 
-// readStyles finds out what the cell styles make of numbers.
+// readStyles reads the number format of each cell style.
 func (x *excel) readStyles() error {
-	formats := map[string]shown{}
+	formats := map[string]formatKind{}
+	codes := map[string]string{"2": "0.00", "4": "#,##0.00"} // the built-in formats with fixed decimals
 	inCells := false
 	return x.tokens("xl/styles.xml", func(e xml.StartElement) {
 		switch e.Name.Local {
 		case "numFmt":
-			formats[attribute(e, "numFmtId")] = formatOf(attribute(e, "formatCode"))
+			id, code := attribute(e, "numFmtId"), attribute(e, "formatCode")
+			formats[id], codes[id] = formatOf(code), code
 		case "cellXfs":
 			inCells = true
 		case "xf":
@@ -259,15 +287,15 @@ func (x *excel) readStyles() error {
 				if n, err := strconv.Atoi(id); err == nil && !known {
 					format = builtInFormat(n)
 				}
-				x.styles = append(x.styles, format)
+				x.styles, x.decimals = append(x.styles, format), append(x.decimals, fixedDecimals(codes[id]))
 			}
 		}
 	}, nil, func(name string) { inCells = inCells && name != "cellXfs" })
 }
 
-func (x *excel) sharedTexts() error {
+func (x *excel) readSharedStrings() error {
 	var b strings.Builder
-	in, phonetic := false, false // the text of an item, and how it is spoken
+	in, phonetic := false, false // in a text run; in a phonetic run, which is skipped
 	return x.tokens("xl/sharedStrings.xml", func(e xml.StartElement) {
 		in, phonetic = e.Name.Local == "t", phonetic || e.Name.Local == "rPh"
 	}, func(s string) {
@@ -287,7 +315,7 @@ func (x *excel) sharedTexts() error {
 	})
 }
 
-// sheet returns the rows that have cells with values.
+// sheet returns the non-empty rows of a worksheet.
 func (x *excel) sheet(place string) ([]excelRow, error) {
 	var rows []excelRow
 	var problem error
@@ -324,7 +352,7 @@ func (x *excel) sheet(place string) ([]excelRow, error) {
 			if text != "" && len(rows) > 0 && problem == nil {
 				r := &rows[len(rows)-1]
 				cells += max(0, column+1-len(r.cells))
-				if cells > most { // a cell far to the right takes little in the file
+				if cells > most { // a cell far to the right is cheap in the file, not in memory
 					if problem = fits(x.path, 16*int64(cells)); problem != nil {
 						return
 					}
@@ -333,8 +361,10 @@ func (x *excel) sheet(place string) ([]excelRow, error) {
 				if more := column + 1 - len(r.cells); more > 0 {
 					r.cells = append(r.cells, make([]string, more)...)
 				}
-				if r.cells[column] = text; isTextCell(kind) && isOwn(text) {
+				if r.cells[column] = text; isTextCell(kind) && isNonCanonical(text) {
 					r.codes = append(r.codes, column)
+				} else if shown := x.padded(kind, style, text); shown != "" {
+					r.padded = append(r.padded, paddedCell{column, shown})
 				}
 			}
 			column++
@@ -349,10 +379,11 @@ func (x *excel) sheet(place string) ([]excelRow, error) {
 	return rows, errors.Join(problem, err)
 }
 
-// isOwn reports whether a text is a number written otherwise than numbers are: 1.10, or 1.250, which may be 1250.
-func isOwn(text string) bool {
+// isNonCanonical reports whether text is a number in another than its shortest form, such as 1.10, or an ambiguous one,
+// such as 1.250.
+func isNonCanonical(text string) bool {
 	x, err := parseFloat(text)
-	a, ok := amountIn(text)
+	a, ok := parseAmount(text)
 	if err != nil || !ok || isCode(text) {
 		return false
 	}
@@ -360,25 +391,25 @@ func isOwn(text string) bool {
 	return either || strconv.FormatFloat(x, 'f', -1, 64) != text
 }
 
-// isTextCell reports whether a cell of that type has text.
+// isTextCell reports whether a cell of the given type holds a string.
 func isTextCell(kind string) bool { return kind == "s" || kind == "str" || kind == "inlineStr" }
 
-// mostColumns is what a sheet can have.
-const mostColumns = 16384
+// maxColumns is the width limit of a worksheet.
+const maxColumns = 16384
 
-// columnOf returns the column of a cell from 0: that of AB7 is 27.
+// columnOf returns the zero-based column of an A1-style reference: 27 for AB7.
 func columnOf(place string) int {
 	n := 0
 	for _, c := range place {
-		if c < 'A' || c > 'Z' || n > mostColumns {
+		if c < 'A' || c > 'Z' || n > maxColumns {
 			break
 		}
 		n = 26*n + int(c-'A') + 1
 	}
-	return min(max(n, 1), mostColumns) - 1
+	return min(max(n, 1), maxColumns) - 1
 }
 
-// text returns the value of a cell as a CSV file has it.
+// text returns the value of a cell as a CSV file would have it.
 func (x *excel) text(kind, style, value string) string {
 	switch kind {
 	case "s":
@@ -391,7 +422,8 @@ func (x *excel) text(kind, style, value string) string {
 	case "", "n":
 		i, err := strconv.Atoi(style)
 		days, number := strconv.ParseFloat(value, 64)
-		if err == nil && i >= 0 && i < len(x.styles) && x.styles[i] != asNumber && number == nil && days >= 0 && days < 1e7 {
+		if err == nil && i >= 0 && i < len(x.styles) && x.styles[i] != asNumber && number == nil && days >= 0 &&
+			days < 1e7 {
 			return timeText(x.epoch, days, x.styles[i])
 		}
 	}

@@ -71,6 +71,26 @@ func TestExcelTimes(t *testing.T) {
 	}
 }
 
+// TestExcelPaddedNumbers checks that numeric cells are spelled as their formats display them, unless that rounds.
+func TestExcelPaddedNumbers(t *testing.T) {
+	sheet := `<row r="1"><c r="A1" t="str"><v>plot</v></c></row>`
+	for i, c := range [][2]string{{"0", "1.1000000000000001"}, {"1", "1.1000000000000001"}, {"1", "1.234"}, {"2", "2"}, {"3", "2.5"}} {
+		sheet += fmt.Sprintf(`<row r="%d"><c r="A%[1]d" s="%s"><v>%s</v></c></row>`, i+2, c[0], c[1])
+	}
+	cols, err := Options{}.parseExcel("d.xlsx", workbook(t, []string{"0.00", "#,##0.0", "0.00%"}, sheet))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := cols.Get("plot")
+	got, err := c.spellings()
+	if want := []string{"1.1", "1.10", "1.234", "2.0", "2.5"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("spelled %q, %v, want %q", got, err, want)
+	}
+	if want := []float64{1.1, 1.1, 1.234, 2, 2.5}; !slices.Equal(c.F64, want) {
+		t.Errorf("values %v, want %v", c.F64, want)
+	}
+}
+
 // TestExcelCodes: a number in a cell of text is a name as well, as it is written.
 func TestExcelCodes(t *testing.T) {
 	row := func(line int, code, version string) string {

@@ -3,21 +3,22 @@ package datafile
 import (
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
 
-// shown is what a number format (ECMA-376, part 1, 18.8.30 and 18.8.31) makes of a number.
-type shown int
+// formatKind says how a number format (ECMA-376, part 1, 18.8.30 and 18.8.31) displays a number.
+type formatKind int
 
 const (
-	asNumber shown = iota
-	asDate         // with a time of the day or without
-	asClock        // the time of the day alone
+	asNumber formatKind = iota
+	asDate              // with or without a time of day
+	asClock             // a time of day
 )
 
-// builtInFormats are those that files have no codes for: dates and times, the later ones in East Asia.
-func builtInFormat(id int) shown {
+// builtInFormat classifies the built-in formats, for which files have no format code. IDs from 27 up are East Asian.
+func builtInFormat(id int) formatKind {
 	switch {
 	case id >= 18 && id <= 21, id >= 32 && id <= 35:
 		return asClock
@@ -27,9 +28,10 @@ func builtInFormat(id int) shown {
 	return asNumber
 }
 
-// formatOf reads a format code, of which the first section is for positive numbers. A time that passes a day, [h]:mm, stays a number of days.
-func formatOf(code string) shown {
-	var marks []rune // without texts in quotes or after \, blanks as wide as a character, fillings, colours and conditions
+// formatOf classifies a format code by its first section, which applies to positive numbers. Elapsed time, [h]:mm,
+// stays a number of days.
+func formatOf(code string) formatKind {
+	var marks []rune // without literals, padding, fills, colours and conditions
 	runes := []rune(strings.ToLower(code))
 	for i := 0; i < len(runes) && runes[i] != ';'; i++ {
 		switch c := runes[i]; c {
@@ -53,7 +55,7 @@ func formatOf(code string) shown {
 	switch {
 	case strings.HasPrefix(string(marks), "general"):
 		return asNumber
-	case has("yd"), has("m") && !has("hs0#?"): // mmm is a month, mm:ss a time that has passed
+	case has("yd"), has("m") && !has("hs0#?"): // mmm is a month, but mm:ss is elapsed time
 		return asDate
 	case has("h"):
 		return asClock
@@ -61,8 +63,34 @@ func formatOf(code string) shown {
 	return asNumber
 }
 
-// timeText writes a number of days since an epoch as files of text have it, to the millisecond: Excel's numbers tell no more.
-func timeText(epoch time.Time, days float64, as shown) string {
+// fixedDecimals returns the number of decimals that a plain format code such as 0.00 always displays, and 0 for any
+// other code.
+func fixedDecimals(code string) int {
+	decimals, ok := strings.CutPrefix(strings.TrimPrefix(code, "#,##"), "0.")
+	if !ok || strings.Trim(decimals, "0") != "" {
+		return 0
+	}
+	return len(decimals)
+}
+
+// padded returns the text of a numeric cell as its format displays it if that only adds trailing zeros, and otherwise
+// "". A workbook stores the value alone, so the format is the only trace of a typed 1.10. A format that rounds is
+// ignored, since it would merge different values.
+func (x *excel) padded(kind, style, value string) string {
+	i, err := strconv.Atoi(style)
+	if err != nil || i < 0 || i >= len(x.decimals) || x.decimals[i] == 0 || kind != "" && kind != "n" {
+		return ""
+	}
+	number, err := parseFloat(value)
+	text := strconv.FormatFloat(number, 'f', x.decimals[i], 64)
+	if back, _ := parseFloat(text); err != nil || back != number || !strings.HasSuffix(text, "0") {
+		return ""
+	}
+	return text
+}
+
+// timeText formats a serial date, in days since epoch, to the millisecond, which is Excel's resolution.
+func timeText(epoch time.Time, days float64, as formatKind) string {
 	whole := math.Floor(days)
 	at := epoch.AddDate(0, 0, int(whole)).Add(time.Duration(math.Round((days-whole)*86400e3)) * time.Millisecond)
 	if as == asClock && whole == 0 {

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// partsOf returns the files of a folder, or those that a pattern such as part-*.csv names, in the order of the numbers in their names; nil
-// for a file.
+// partsOf returns the files in a folder, or those that match a pattern such as part-*.csv, in natural order. For a
+// single file it returns nil.
 func partsOf(path string) ([]string, error) {
 	info, err := os.Stat(path)
 	var parts []string
@@ -32,11 +32,11 @@ func partsOf(path string) ([]string, error) {
 			return nil, fmt.Errorf("%s: no such files", path)
 		}
 	}
-	slices.SortFunc(parts, func(a, b string) int { return strings.Compare(ordered(a), ordered(b)) })
-	return current(parts)
+	slices.SortFunc(parts, func(a, b string) int { return strings.Compare(sortKey(a), sortKey(b)) })
+	return liveFiles(parts)
 }
 
-// filesIn returns the files of a folder, and of those in it that are partitions.
+// filesIn returns the files in a folder and in its partition subfolders.
 func filesIn(path string) (files []string, err error) {
 	entries, err := os.ReadDir(path)
 	if err != nil {
@@ -62,13 +62,13 @@ func filesIn(path string) (files []string, err error) {
 	return files, nil
 }
 
-// hidden reports whether a name is one of those that systems and Spark leave beside data.
+// hidden reports whether name is that of a metadata file of the operating system or of Spark.
 func hidden(name string) bool {
 	return strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_")
 }
 
-// ordered returns a name with its numbers in 20 digits, so that part-10 comes after part-2.
-func ordered(name string) string {
+// sortKey pads the numbers in a name to 20 digits, so that part-10 sorts after part-2.
+func sortKey(name string) string {
 	var b strings.Builder
 	for name != "" {
 		rest := strings.TrimLeft(name, "0123456789")
@@ -85,7 +85,7 @@ func ordered(name string) string {
 	return b.String()
 }
 
-// readParts reads a table that lies in several files.
+// readParts reads a table that is split over several files.
 func (o Options) readParts(path string, files []string) (Columns, error) {
 	size := int64(0)
 	for _, file := range files {
@@ -112,13 +112,13 @@ func (o Options) readParts(path string, files []string) (Columns, error) {
 	}
 	out := make(Columns, len(names))
 	for i, name := range names {
-		out[i] = joined(name, files, parts)
+		out[i] = concatColumn(name, files, parts)
 	}
 	return out, nil
 }
 
-// joined returns the column of a name with the rows of all parts. Where some are missing in one, so they are in the whole.
-func joined(name string, files []string, parts []Columns) Column {
+// concatColumn concatenates the named column of all parts. Missing values in any part are missing in the result.
+func concatColumn(name string, files []string, parts []Columns) Column {
 	var gap error
 	whole := make([]Columns, len(parts))
 	for i := range parts {
@@ -128,23 +128,23 @@ func joined(name string, files []string, parts []Columns) Column {
 			gap = cmp.Or(gap, c.Err)
 		}
 	}
-	out := joinedWhole(name, files, alike(name, whole, gap != nil))
-	out.partly = gap != nil
+	out := concatComplete(name, files, unifyTypes(name, whole, gap != nil))
+	out.hasMissing = gap != nil
 	if partial := out; gap != nil {
 		if out.unusable(gap); partial.Err == nil {
 			out.Partial = &partial
 		}
 	}
-	out.parseTexts()
+	out.inferNumbers()
 	return out
 }
 
-// alike returns the columns of a name in parts so that they are of one kind, as far as they can be. What has no element is as the others, and all are texts
-// where one is; with gaps truth values are numbers.
-func alike(name string, parts []Columns, gaps bool) []Columns {
+// unifyTypes converts the named column of all parts to a common type where possible. An all-missing part takes the type
+// of the others, text in any part makes all of them text, and with gaps booleans become numbers.
+func unifyTypes(name string, parts []Columns, gaps bool) []Columns {
 	out := slices.Clone(parts)
 	var all []*Column
-	var like *Column // the first that has elements, or texts
+	var like *Column // the first text column, or else the first with values
 	for i := range parts {
 		c := parts[i].Get(name)
 		if c == nil || c.Err != nil {
@@ -155,13 +155,13 @@ func alike(name string, parts []Columns, gaps bool) []Columns {
 		if all = append(all, c); gaps && c.Bool != nil {
 			c.toFloats()
 		}
-		if !c.void() && c.Len() > 0 && (like == nil || like.Strings == nil && c.Strings != nil) {
+		if !c.allMissing() && c.Len() > 0 && (like == nil || like.Strings == nil && c.Strings != nil) {
 			like = c
 		}
 	}
 	for _, c := range all {
-		if like != nil && c.void() {
-			c.voidAs(like)
+		if like != nil && c.allMissing() {
+			c.takeTypeOf(like)
 		} else if like != nil && like.Strings != nil && c.Strings == nil && c.Len() > 0 {
 			c.toText()
 		}
@@ -169,11 +169,11 @@ func alike(name string, parts []Columns, gaps bool) []Columns {
 	return out
 }
 
-// append appends the rows of another column: its numbers as floats or as they are, and its categories.
+// append appends the rows and categories of another column, converting numbers to floats if floats is set.
 func (c *Column) append(other *Column, floats bool) {
 	c.Shape[0] += other.Shape[0]
 	if floats {
-		values, _ := other.Float64s() // of numbers, which are no error
+		values, _ := other.Float64s() // cannot fail for numbers
 		c.F64 = append(c.F64, values...)
 	} else {
 		c.I64 = append(c.I64, other.I64...)
@@ -185,10 +185,11 @@ func (c *Column) append(other *Column, floats bool) {
 	}
 }
 
-// spellAs gives the rows of some parts the names that their numbers stand for, or their spelling.
+// spellAs gives a concatenated column the labels or the original number text of its parts.
 func (c *Column) spellAs(parts []*Column) {
 	var err error
-	if slices.ContainsFunc(parts, func(c *Column) bool { return c.Called != nil }) { // each may have other numbers for them
+	if slices.ContainsFunc(parts, func(c *Column) bool { return c.Called != nil }) {
+		// each part may use other codes for the labels
 		c.Called, err = joinedSpeller(parts)()
 	} else if c.F64 != nil && slices.ContainsFunc(parts, func(c *Column) bool { return c.Spelled != nil || c.I64 != nil }) {
 		c.Spelled = joinedSpeller(parts)
@@ -198,13 +199,13 @@ func (c *Column) spellAs(parts []*Column) {
 	}
 }
 
-func joinedWhole(name string, files []string, parts []Columns) Column {
+func concatComplete(name string, files []string, parts []Columns) Column {
 	out := Column{Name: name}
 	var all []*Column
 	for i := range parts {
 		c := parts[i].Get(name)
 		if c == nil {
-			out.unusable(fmt.Errorf("%s: has no column %s, as other parts have", files[i], name))
+			out.unusable(fmt.Errorf("%s: has no column %s, unlike other parts", files[i], name))
 			return out
 		}
 		if c.Err != nil {
@@ -222,9 +223,10 @@ func joinedWhole(name string, files []string, parts []Columns) Column {
 		return parts[0][slices.Index(parts[0].Names(), name)]
 	}
 	first := all[0]
-	out.Words, out.Shape, out.comma, out.decimal = first.Words, append([]int{0}, first.Shape[1:]...), first.comma, first.decimal
+	out.Words, out.Shape, out.comma, out.decimal = first.Words, append([]int{0}, first.Shape[1:]...), first.comma,
+		first.decimal
 	floats := slices.ContainsFunc(all, func(c *Column) bool { return c.F64 != nil })
-	ends := make([]int, len(all)) // the number of elements up to the end of each part
+	ends := make([]int, len(all)) // cumulative numbers of elements
 	for i, c := range all {
 		number := c.F64 != nil || c.I64 != nil
 		if c.Kind() != first.Kind() && !(number && (first.F64 != nil || first.I64 != nil)) {
@@ -232,7 +234,8 @@ func joinedWhole(name string, files []string, parts []Columns) Column {
 			return out
 		}
 		if !slices.Equal(c.Shape[1:], first.Shape[1:]) {
-			out.unusable(fmt.Errorf("%s: a row of %s has the shape %v, and %v in %s", c.File, name, c.Shape[1:], first.Shape[1:], first.File))
+			out.unusable(fmt.Errorf("%s: a row of %s has the shape %v, and %v in %s", c.File, name, c.Shape[1:],
+				first.Shape[1:], first.File))
 			return out
 		}
 		out.append(c, floats && number)

@@ -9,12 +9,12 @@ import (
 	"unicode/utf8"
 )
 
-// maxAxes bounds how deep arrays may be nested.
+// maxAxes limits the nesting depth of arrays.
 const maxAxes = 32
 
-// parseJSON reads an object of columns, or the rows that pandas and many others write: an array of objects, or one in each line. It
-// scans the text itself: encoding/json knows no NaN, gives no lines, and makes an interface value of every number of what can be a
-// matrix of a million rows.
+// parseJSON reads an object of columns, or records as pandas and many others write them: an array of objects, or one
+// object per line. It has its own scanner because encoding/json rejects NaN, reports no lines, and boxes every number
+// of what may be a matrix with a million rows.
 func parseJSON(path string, data []byte) (Columns, error) {
 	p := &jsonParser{path: path, begin: map[string]int{}, data: decodeText(data)}
 	if p.peek() == '[' {
@@ -26,13 +26,13 @@ func parseJSON(path string, data []byte) (Columns, error) {
 			return p.records()
 		}
 		if c == '[' {
-			return nil, p.fail(`the rows have no names of columns: write objects, [{"y": 1}, {"y": 2}], as pandas' to_json(orient="records") does`)
+			return nil, p.fail(`the rows have no column names: write objects, [{"y": 1}, {"y": 2}], as pandas' to_json(orient="records") does`)
 		}
 	}
 	return p.object()
 }
 
-// parseJSONLines reads a row from each line.
+// parseJSONLines reads one record per line.
 func parseJSONLines(path string, data []byte) (Columns, error) {
 	return (&jsonParser{path: path, data: decodeText(data)}).records()
 }
@@ -42,15 +42,15 @@ type jsonParser struct {
 	data  []byte
 	pos   int
 	cols  Columns
-	begin map[string]int // the line of each
+	begin map[string]int // the line of each column
 
 	series     []jsonSeries
 	categories []byte // the value of categoriesKey
 
-	counted, lines int // the newlines before counted
+	counted, lines int // lines is the number of newlines before offset counted
 }
 
-// line returns the line of the position, from 1.
+// line returns the current line, from 1.
 func (p *jsonParser) line() int {
 	to := min(p.pos, len(p.data))
 	if to < p.counted {
@@ -77,7 +77,7 @@ func (p *jsonParser) peek() byte {
 	return 0
 }
 
-// found names what stands at the position, for messages.
+// found describes the next token, for messages.
 func (p *jsonParser) found() string {
 	if p.peek(); p.pos >= len(p.data) {
 		return "the end of the file"
@@ -96,7 +96,7 @@ func (p *jsonParser) object() (Columns, error) {
 	if err := p.members(p.column); err != nil {
 		return nil, err
 	}
-	if p.peek() == '{' { // rows, one in each line
+	if p.peek() == '{' { // JSON Lines
 		return parseJSONLines(p.path, p.data)
 	}
 	if p.pos < len(p.data) {
@@ -107,7 +107,7 @@ func (p *jsonParser) object() (Columns, error) {
 	return p.cols, nil
 }
 
-// members calls member at the name of each member of the object that begins here.
+// members calls member at the name of each member of the object that starts here.
 func (p *jsonParser) members(member func() error) error {
 	p.pos++
 	for first := true; ; first = false {
@@ -161,19 +161,19 @@ func (p *jsonParser) column() error {
 		return err
 	}
 	if name == "" {
-		return p.fail("a column has the empty name")
+		return p.fail("a column has an empty name")
 	}
 	if first, ok := p.begin[name]; ok {
-		return p.fail("the name %s is there twice, first in line %d: remove one", quote(name), first)
+		return p.fail("the name %s occurs twice, first in line %d: remove one", quote(name), first)
 	}
 	p.begin[name] = line
-	return p.named(name, line)
+	return p.namedValue(name, line)
 }
 
-// named reads the value of a column.
-func (p *jsonParser) named(name string, line int) error {
+// namedValue reads the value of a column.
+func (p *jsonParser) namedValue(name string, line int) error {
 	start := p.pos
-	b := &jsonBuilder{name: name, room: p.numbers()}
+	b := &jsonBuilder{name: name, capacity: p.estimateSize()}
 	if err := p.orSkip(b, func() error { return p.value(b, 0) }); err != nil {
 		return err
 	}
@@ -184,8 +184,8 @@ func (p *jsonParser) named(name string, line int) error {
 	return nil
 }
 
-// numbers returns how many numbers the arrays that begin here have; at a text or an object it stops counting.
-func (p *jsonParser) numbers() int {
+// estimateSize counts the numbers in the arrays that start here, up to the first string or object.
+func (p *jsonParser) estimateSize() int {
 	n, open := 1, 0
 	for _, c := range p.data[p.pos:] {
 		switch c {
@@ -205,15 +205,15 @@ func (p *jsonParser) numbers() int {
 	return n
 }
 
-// unusable is an error of a column alone: the rest of the file can be read.
-type unusable struct{ error }
+// columnError is an error that affects only one column: the rest of the file can be read.
+type columnError struct{ error }
 
-// orSkip reads a value. One that no column can have is the builder's error, and is left out.
+// orSkip calls read to read a value. After a columnError it records the error in b and skips the value.
 func (p *jsonParser) orSkip(b *jsonBuilder, read func() error) error {
 	start := p.pos
 	if b.err == nil {
 		err := read()
-		if bad := (unusable{}); !errors.As(err, &bad) {
+		if bad := (columnError{}); !errors.As(err, &bad) {
 			return err
 		}
 		b.err = err
@@ -244,7 +244,7 @@ func (p *jsonParser) text() (string, error) {
 	return "", p.fail("a string without its closing quote")
 }
 
-// word reads a number or a bare word; it is empty if none stands here.
+// word reads a number or a literal name. It returns "" if there is none.
 func (p *jsonParser) word() string {
 	start := p.pos
 	for ; p.pos < len(p.data); p.pos++ {
@@ -264,7 +264,7 @@ func (p *jsonParser) value(b *jsonBuilder, depth int) error {
 	case c == '{' && depth == 0:
 		return p.values(b)
 	case c == '{':
-		return unusable{p.fail("%s is an object: a column is a number, or an array of numbers", b.here())}
+		return columnError{p.fail("%s is an object: a column is a number, or an array of numbers", b.here())}
 	case p.pos >= len(p.data):
 		return p.fail("the file ends inside %s", b.here())
 	}
@@ -297,7 +297,7 @@ func (p *jsonParser) wrap(err error) error {
 	if err == nil {
 		return nil
 	}
-	return unusable{p.fail("%v", err)}
+	return columnError{p.fail("%v", err)}
 }
 
 func (p *jsonParser) array(b *jsonBuilder, depth int) error {
@@ -330,7 +330,7 @@ func (p *jsonParser) array(b *jsonBuilder, depth int) error {
 	}
 }
 
-// skip reads any value and forgets it.
+// skip discards any value.
 func (p *jsonParser) skip(depth int) error {
 	if depth > maxAxes {
 		return p.fail("a comment is nested more than %d deep", maxAxes)
@@ -351,7 +351,7 @@ func (p *jsonParser) skip(depth int) error {
 	for {
 		switch c := p.peek(); c {
 		case ']', '}':
-			if c != open+2 { // in ASCII a closing bracket stands two after its opening one
+			if c != open+2 { // in ASCII a closing bracket comes two after its opening one
 				return p.fail("%c closes %c", c, open)
 			}
 			p.pos++

@@ -11,27 +11,29 @@ import (
 
 // jsonBuilder collects the elements of one column.
 type jsonBuilder struct {
-	name  string
-	index []int // of the element being read
-	shape []int // the length of each axis, -1 until the first array of it is closed
-	axes  int   // the depth of the elements plus 1, 0 before the first
-	col   Column
-	room  int   // elements that the column may have, about
-	err   error // why there is no column
-	gaps  []int // the places of missing values among all
-	gap   error // why the first of them is one
-	rows  int   // in which the column is, where a file has rows
-	last  int   // the last of these, from 1
+	name     string
+	index    []int // of the element being read
+	shape    []int // the length of each axis; -1 until its first array ends
+	axes     int   // the depth of the elements plus 1; 0 before the first
+	col      Column
+	capacity int   // the estimated number of elements
+	err      error // why the column is unusable
+	gaps     []int // the indices of missing values
+	gap      error // describes the first of them
+	rows     int   // the number of records that have the column
+	last     int   // the last such record, from 1
+
+	texts numberTexts
 }
 
-// missing takes note of a missing value, which first describes.
+// missing records a missing value. first is called to describe the first one.
 func (b *jsonBuilder) missing(first func() error) {
 	if b.gaps = append(b.gaps, len(b.gaps)+b.col.Len()); len(b.gaps) == 1 {
 		b.gap = first()
 	}
 }
 
-// skip takes note of the rows up to another one that the column isn't in.
+// skip records missing values for the records before row that lack the column.
 func (b *jsonBuilder) skip(row int) {
 	for ; b.last < row; b.last++ {
 		b.gaps = append(b.gaps, len(b.gaps)+b.col.Len())
@@ -49,7 +51,7 @@ func (b *jsonBuilder) here() string {
 // enter begins an array whose elements are at depth+1.
 func (b *jsonBuilder) enter(depth int) error {
 	if b.axes != 0 && depth >= b.axes-1 {
-		return fmt.Errorf("%s is an array where the elements before it are single values: the arrays of a column must be of one shape", b.here())
+		return fmt.Errorf("%s is an array where the elements before it are single values: all arrays in a column must have the same shape", b.here())
 	}
 	if depth == len(b.shape) {
 		b.shape = append(b.shape, -1)
@@ -64,25 +66,25 @@ func (b *jsonBuilder) leave(depth, n int) error {
 		b.shape[depth] = n
 	}
 	if b.shape[depth] != n {
-		return fmt.Errorf("%s has %d elements where the arrays before it have %d: the arrays of a column must be of one shape", b.here(), n, b.shape[depth])
+		return fmt.Errorf("%s has %d elements where the arrays before it have %d: all arrays in a column must have the same shape", b.here(), n, b.shape[depth])
 	}
 	return nil
 }
 
-// leaf checks that an element may stand at depth.
+// leaf checks that a scalar is allowed at depth.
 func (b *jsonBuilder) leaf(depth int) error {
 	if b.axes == 0 {
 		b.axes = depth + 1
 	}
 	if b.axes != depth+1 || len(b.shape) > depth {
-		return fmt.Errorf("%s is a single value where other elements are arrays: the arrays of a column must be of one shape", b.here())
+		return fmt.Errorf("%s is a single value where other elements are arrays: all arrays in a column must have the same shape", b.here())
 	}
 	return nil
 }
 
 func (b *jsonBuilder) column() Column {
 	if b.err == nil && b.col.Strings != nil {
-		b.textToNumbers() // R writes a vector of -Inf as text alone
+		b.textToNumbers() // R writes -Inf as a string
 	}
 	if b.err == nil && len(b.gaps) > 0 {
 		size := 1
@@ -98,15 +100,16 @@ func (b *jsonBuilder) column() Column {
 		}
 		switch {
 		case c.I64 != nil:
-			c.I64 = spread(c.I64, b.gaps)
+			c.I64 = insertZeros(c.I64, b.gaps)
 		case c.Bool != nil:
-			c.Bool = spread(c.Bool, b.gaps)
+			c.Bool = insertZeros(c.Bool, b.gaps)
 		case c.Strings != nil:
-			c.Strings = spread(c.Strings, b.gaps)
+			c.Strings = insertZeros(c.Strings, b.gaps)
 		default:
-			c.F64 = spread(c.F64, b.gaps)
+			c.F64 = insertZeros(c.F64, b.gaps)
 		}
-		c.withGaps(b.gaps, err)
+		c.markMissing(b.gaps, err)
+		b.texts.attach(c.Partial)
 		return c
 	}
 	if b.err != nil {
@@ -119,14 +122,15 @@ func (b *jsonBuilder) column() Column {
 	if c.F64 == nil && c.I64 == nil && c.Bool == nil && c.Strings == nil {
 		c.F64 = []float64{}
 	}
+	b.texts.attach(&c)
 	return c
 }
 
 func (b *jsonBuilder) mixed(what string) error {
-	return fmt.Errorf("%s is %s, but the column holds %s: a column is of one kind", b.here(), what, b.col.Kind())
+	return fmt.Errorf("%s is %s, but the column holds %s: a column must have a single type", b.here(), what, b.col.Kind())
 }
 
-// addText adds a string; among numbers those that stand for numbers JSON has no words for are accepted.
+// addText adds a string. Among numbers, only the names of non-finite values are accepted.
 func (b *jsonBuilder) addText(s string) error {
 	c := &b.col
 	switch {
@@ -136,7 +140,7 @@ func (b *jsonBuilder) addText(s string) error {
 		c.Strings = append(c.Strings, s)
 		return nil
 	}
-	x, ok := special(s)
+	x, ok := nonFinite(s)
 	if !ok {
 		return b.mixed("the text " + quote(s))
 	}
@@ -144,8 +148,8 @@ func (b *jsonBuilder) addText(s string) error {
 	return nil
 }
 
-// special returns the number that "nan", "inf" or "-inf" stands for.
-func special(s string) (float64, bool) {
+// nonFinite returns the value of "nan", "inf" or "-inf".
+func nonFinite(s string) (float64, bool) {
 	switch strings.ToLower(strings.TrimPrefix(s, "+")) {
 	case "nan":
 		return math.NaN(), true
@@ -178,9 +182,10 @@ func (b *jsonBuilder) addWord(w string) error {
 	if c.Strings != nil && !b.textToNumbers() {
 		return b.mixed("the number " + w)
 	}
+	b.texts.add(len(b.gaps)+c.Len(), w)
 	if isInt && c.F64 == nil {
 		if c.I64 == nil {
-			c.I64 = make([]int64, 0, b.room)
+			c.I64 = make([]int64, 0, b.capacity)
 		}
 		c.I64 = append(c.I64, integer)
 		return nil
@@ -189,11 +194,11 @@ func (b *jsonBuilder) addWord(w string) error {
 	return nil
 }
 
-// float adds a number that is no integer; integers before it become numbers too.
+// float adds a float, converting earlier integers.
 func (b *jsonBuilder) float(x float64) {
 	c := &b.col
 	if c.F64 == nil {
-		c.F64 = make([]float64, 0, max(b.room, 2*len(c.I64)))
+		c.F64 = make([]float64, 0, max(b.capacity, 2*len(c.I64)))
 		for _, i := range c.I64 {
 			c.F64 = append(c.F64, float64(i))
 		}
@@ -202,43 +207,45 @@ func (b *jsonBuilder) float(x float64) {
 	c.F64 = append(c.F64, x)
 }
 
-// textToNumbers turns a column of nothing but "nan" and the like into one of numbers.
+// textToNumbers converts a column that has only "nan" and the like to numbers.
 func (b *jsonBuilder) textToNumbers() bool {
-	if slices.ContainsFunc(b.col.Strings, func(s string) bool { _, ok := special(s); return !ok }) {
+	if slices.ContainsFunc(b.col.Strings, func(s string) bool { _, ok := nonFinite(s); return !ok }) {
 		return false
 	}
 	for _, s := range b.col.Strings {
-		x, _ := special(s)
+		x, _ := nonFinite(s)
 		b.float(x)
 	}
 	b.col.Strings = nil
 	return true
 }
 
-// jsonNumber parses a number by JSON's grammar, NaN and Infinity included.
+// jsonNumber parses a number by JSON's grammar, extended with NaN and Infinity.
 func jsonNumber(w string) (x float64, integer int64, isInt bool, err error) {
 	switch w {
 	case "NaN", "Infinity", "-Infinity":
-		x, _ = special(w)
+		x, _ = nonFinite(w)
 		return x, 0, false, nil
 	}
 	digits := strings.TrimPrefix(w, "-")
-	if digits == "" || digits[0] < '0' || digits[0] > '9' || strings.ContainsAny(w, "xXpP_iInN") || len(digits) > 1 && digits[0] == '0' && digits[1] >= '0' && digits[1] <= '9' {
+	if digits == "" || digits[0] < '0' || digits[0] > '9' || strings.ContainsAny(w, "xXpP_iInN") ||
+		len(digits) > 1 && digits[0] == '0' && digits[1] >= '0' && digits[1] <= '9' {
 		return 0, 0, false, fmt.Errorf("%s is not a JSON value", quote(w))
 	}
 	if !strings.ContainsAny(w, ".eE") {
 		if integer, err = strconv.ParseInt(w, 10, 64); errors.Is(err, strconv.ErrSyntax) {
 			return 0, 0, false, fmt.Errorf("%s is not a JSON value", quote(w))
 		} else if err != nil {
-			return 0, 0, false, fmt.Errorf("the integer %s has more than 64 bits: write it as a number with a point or an exponent", w)
+			return 0, 0, false,
+				fmt.Errorf("the integer %s has more than 64 bits: write it as a number with a point or an exponent", w)
 		}
-		if w == "-0" { // an integer has no sign of zero
+		if w == "-0" { // integers have no negative zero
 			return math.Copysign(0, -1), 0, false, nil
 		}
 		return float64(integer), integer, true, nil
 	}
 	if x, err = strconv.ParseFloat(w, 64); err != nil {
-		return 0, 0, false, fmt.Errorf("%s is not a number that 64 bits can hold", quote(w))
+		return 0, 0, false, fmt.Errorf("%s is out of range for a 64-bit float", quote(w))
 	}
 	return x, 0, false, nil
 }

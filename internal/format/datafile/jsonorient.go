@@ -8,13 +8,14 @@ import (
 	"github.com/drey-sampler/drey/internal/text/dates"
 )
 
-// The layouts that pandas' to_json has for a table, by its option orient, next to an object of columns and an array of rows:
+// The layouts that pandas' to_json has for a table, by its option orient, next to an object of columns and an array of
+// rows:
 //
 //	split: {"columns": ["y"], "index": [0], "data": [[28]]}
 //	index: {"0": {"y": 28}}
 //	table: {"schema": {…, "primaryKey": ["index"]}, "data": [{"index": 0, "y": 28}]}
 
-// oriented reads a table in one of these layouts; ok is false for others.
+// oriented reads a table in one of these layouts. ok is false for any other.
 func (p *jsonParser) oriented() (cols Columns, ok bool, err error) {
 	start := p.pos
 	defer func() {
@@ -44,7 +45,7 @@ func (p *jsonParser) oriented() (cols Columns, ok bool, err error) {
 		p.pos = at["data"]
 		r := p.rows()
 		err = r.each(func() error { return p.members(r.member) })
-		cols = slices.DeleteFunc(r.columns(), func(c Column) bool { return c.Name == "index" }) // which counts the rows, unless it has a name
+		cols = slices.DeleteFunc(r.columns(), func(c Column) bool { return c.Name == "index" }) // pandas' unnamed index
 	case first.isRow(names):
 		p.pos = start
 		r := p.rows()
@@ -65,21 +66,23 @@ func (p *jsonParser) oriented() (cols Columns, ok bool, err error) {
 	return cols, true, err
 }
 
-// series is an object in an object: a row with the names of columns, or a column with those of rows.
-type series struct {
+// nestedObject summarises an object inside the top-level object: either a row keyed by column or a column keyed by row.
+type nestedObject struct {
 	names          []string
-	texts, numbers bool // among its values; truth values count as numbers
+	texts, numbers bool // the types of its values; booleans count as numbers
 }
 
-// isRow reports whether the first of several, with those names, is a row: a column isn't of two kinds, and has no number for a name, but for a year.
-func (s series) isRow(names []string) bool {
+// isRow reports whether s, the first of the top-level members with the given names, is a row. A column does not mix
+// types, and its name is not a number, except for a year.
+func (s nestedObject) isRow(names []string) bool {
 	year := func(name string) bool { return len(name) == 4 && (name[0] == '1' || name[0] == '2') }
-	return s.texts && s.numbers || len(s.names) > 0 && labels(names) && !labels(s.names) && !slices.ContainsFunc(names, year)
+	return s.texts && s.numbers ||
+		len(s.names) > 0 && areRowLabels(names) && !areRowLabels(s.names) && !slices.ContainsFunc(names, year)
 }
 
-// outline returns where the values of the object begin that is here, by name, and the first of them, if that is an object. It has nothing for what can't
-// be read.
-func (p *jsonParser) outline() (at map[string]int, first series) {
+// outline returns the offset of each member of the object that starts here, and a summary of the first if that is an
+// object. It returns nothing if the object is invalid or plainly holds columns.
+func (p *jsonParser) outline() (at map[string]int, first nestedObject) {
 	at = map[string]int{}
 	err := p.members(func() error {
 		name, err := p.name()
@@ -105,18 +108,18 @@ func (p *jsonParser) outline() (at map[string]int, first series) {
 			})
 		}
 		if len(at) == 1 && !slices.Contains([]string{"columns", "index", "data", "schema"}, name) {
-			return p.fail("columns") // as most files have them: the rest can't change it
+			return p.fail("columns") // the common case: stop early
 		}
 		return p.skip(0)
 	})
 	if err != nil {
-		return nil, series{}
+		return nil, nestedObject{}
 	}
 	return at, first
 }
 
-// labels reports whether all names are those of rows: numbers or dates.
-func labels(names []string) bool {
+// areRowLabels reports whether all names are integers or dates.
+func areRowLabels(names []string) bool {
 	return !slices.ContainsFunc(names, func(name string) bool {
 		_, number := strconv.Atoi(name)
 		_, date := dates.Days(name, dates.MonthDay)
@@ -124,7 +127,7 @@ func labels(names []string) bool {
 	})
 }
 
-// split reads the names of the columns at a position, and the rows at another.
+// split reads the "split" layout, given the offsets of its column names and its rows.
 func (p *jsonParser) split(names, data int) (Columns, error) {
 	p.pos = names
 	line := p.line()
@@ -135,7 +138,7 @@ func (p *jsonParser) split(names, data int) (Columns, error) {
 		if p.peek() == '"' {
 			name, err = p.text()
 		} else if name = p.word(); name == "" {
-			err = p.fail("the names of columns are no texts: pandas writes columns with several names each with orient=\"records\"")
+			err = p.fail("the column names are not strings: write a pandas MultiIndex with orient=\"records\"")
 		}
 		columns = append(columns, name)
 		return err

@@ -2,7 +2,7 @@ package datafile
 
 import "fmt"
 
-// jsonRows collects the columns of a file that has row after row.
+// jsonRows collects the columns of a file of records.
 type jsonRows struct {
 	*jsonParser
 	order  []*jsonBuilder
@@ -14,7 +14,7 @@ func (p *jsonParser) rows() *jsonRows {
 	return &jsonRows{jsonParser: p, byName: map[string]*jsonBuilder{}}
 }
 
-// member reads a name of the row's object, and its value.
+// member reads one member of a record.
 func (r *jsonRows) member() error {
 	r.peek()
 	line := r.line()
@@ -25,7 +25,7 @@ func (r *jsonRows) member() error {
 	return r.cell(name, line)
 }
 
-// cell reads the row's value of a column.
+// cell reads the current record's value of a column.
 func (r *jsonRows) cell(name string, line int) error {
 	b := r.byName[name]
 	if b == nil {
@@ -62,7 +62,7 @@ func (r *jsonRows) columns() Columns {
 	return cols
 }
 
-// each calls read at each element of the array that begins here, for a row each.
+// each calls read for each element of the array that starts here, advancing the row.
 func (r *jsonRows) each(read func() error) error {
 	r.pos++
 	for ; ; r.row++ {
@@ -84,7 +84,7 @@ func (r *jsonRows) each(read func() error) error {
 	}
 }
 
-// records reads rows: objects in an array, or one after the other.
+// records reads an array of objects or a sequence of objects.
 func (p *jsonParser) records() (Columns, error) {
 	r := p.rows()
 	object := func() error {

@@ -6,11 +6,11 @@ import (
 	"strconv"
 )
 
-// jsonSeries is a column that is an object of the rows' names and values, as pandas' to_json writes it.
+// jsonSeries is a column stored as an object keyed by row label, as pandas' to_json writes by default.
 type jsonSeries struct {
 	column  int
-	rows    uint64 // a hash of the rows' names
-	numbers bool   // which are numbers
+	rows    uint64 // a hash of the row labels
+	numbers bool   // all labels are integers
 }
 
 var rowSeed = maphash.MakeSeed()
@@ -46,16 +46,19 @@ func (p *jsonParser) values(b *jsonBuilder) error {
 	return p.wrap(b.leave(0, n))
 }
 
-// checkSeries makes sure that columns that name their rows name the same ones. A single one whose rows are no numbers is something else.
+// checkSeries verifies that all such columns have the same row labels. A single object with non-integer keys is not a
+// column.
 func (p *jsonParser) checkSeries() {
 	for _, s := range p.series {
 		c := &p.cols[s.column]
 		switch {
 		case c.Err != nil:
 		case len(p.series) == 1 && !s.numbers:
-			c.unusable(fmt.Errorf("%s:%d: %s is an object: a column is a number, or an array of numbers", p.path, c.Line, c.Name))
+			c.unusable(fmt.Errorf("%s:%d: %s is an object: a column is a number, or an array of numbers", p.path, c.Line,
+				c.Name))
 		case s.rows != p.series[0].rows:
-			c.unusable(fmt.Errorf("%s:%d: %s has other rows, or in another order, than %s", p.path, c.Line, c.Name, p.cols[p.series[0].column].Name))
+			c.unusable(fmt.Errorf("%s:%d: %s has different rows, or a different row order, from %s", p.path, c.Line,
+				c.Name, p.cols[p.series[0].column].Name))
 		}
 	}
 }

@@ -5,29 +5,33 @@ import (
 	"strconv"
 )
 
-// Stan writes a tuple as an object, {"1": 3, "2": [1, 2]}, and an array of tuples as an array of these. Each part becomes a column: t.1 and t.2.
+// Stan writes a tuple as an object, {"1": 3, "2": [1, 2]}, and an array of tuples as an array of such objects. Each
+// slot becomes a column: t.1 and t.2.
 
-// fewParts is how many a tuple of single numbers may have. With more it is a column of pandas whose index begins at 1.
-const fewParts = 8
+// maxScalarSlots limits the size of a tuple of scalars. A longer one is a pandas column whose index starts at 1.
+const maxScalarSlots = 8
 
-// tuple adds the parts of a value that was read as the column c, if it is a tuple.
+// tuple adds a column for each slot of the value text, already read as c, if it is a tuple.
 func (p *jsonParser) tuple(c Column, text []byte) {
-	if first := bytes.TrimLeft(text, "[ \t\r\n"); !bytes.HasPrefix(first, []byte("{")) || !bytes.HasPrefix(bytes.TrimLeft(first[1:], " \t\r\n"), []byte(`"1"`)) {
+	if first := bytes.TrimLeft(text, "[ \t\r\n"); !bytes.HasPrefix(first, []byte("{")) ||
+		!bytes.HasPrefix(bytes.TrimLeft(first[1:], " \t\r\n"), []byte(`"1"`)) {
 		return
 	}
 	var parts []*bytes.Buffer
-	if own := (&jsonParser{data: text}); !own.parts(&parts) || c.Err == nil && len(parts) > fewParts {
+	if own := (&jsonParser{data: text}); !own.parts(&parts) || c.Err == nil && len(parts) > maxScalarSlots {
 		return
 	}
 	for i, part := range parts {
-		own, name := &jsonParser{path: p.path, begin: p.begin, data: part.Bytes(), lines: c.Line - 1}, c.Name+"."+strconv.Itoa(i+1)
-		if _, there := p.begin[name]; !there && own.named(name, c.Line) == nil {
+		own, name := &jsonParser{path: p.path, begin: p.begin, data: part.Bytes(), lines: c.Line - 1},
+			c.Name+"."+strconv.Itoa(i+1)
+		if _, there := p.begin[name]; !there && own.namedValue(name, c.Line) == nil {
 			p.begin[name], p.cols = c.Line, append(p.cols, own.cols...)
 		}
 	}
 }
 
-// parts reads arrays of objects, and writes each member with these arrays around it. It reports whether all objects have the members "1", "2" and so on.
+// parts splits nested arrays of objects into one JSON text per slot, with the same nesting. It reports whether all
+// objects have the members "1", "2" and so on.
 func (p *jsonParser) parts(out *[]*bytes.Buffer) bool {
 	const most = 1000
 	var before []byte // brackets and commas since the last object

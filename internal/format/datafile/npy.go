@@ -34,7 +34,7 @@ func parseNPZ(path string, data []byte) (Columns, error) {
 		return nil, fmt.Errorf("%s: not an .npz archive: %w", path, err)
 	}
 	size := int64(0)
-	for _, f := range z.File { // which are no larger than they say: the zip package sees to it
+	for _, f := range z.File { // archive/zip enforces the declared sizes
 		size += int64(min(f.UncompressedSize64, uint64(math.MaxInt64-size)))
 	}
 	if err := fits(path, size); err != nil {
@@ -45,7 +45,7 @@ func parseNPZ(path string, data []byte) (Columns, error) {
 	for _, f := range z.File {
 		name := strings.TrimSuffix(f.Name, ".npy")
 		if seen[name] {
-			return nil, fmt.Errorf("%s: the array %s is there twice", path, quote(name))
+			return nil, fmt.Errorf("%s: the array %s occurs twice", path, quote(name))
 		}
 		seen[name] = true
 		c, err := npzEntry(f)
@@ -98,7 +98,7 @@ func npyArray(data []byte) (Column, error) {
 		n *= d
 	}
 	if len(body) != n*size {
-		return Column{}, fmt.Errorf("%d bytes of data for the shape %v of %s, which takes %d: the file is damaged or cut off", len(body), h.shape, h.descr, n*size)
+		return Column{}, fmt.Errorf("%d bytes of data for the shape %v of %s, which takes %d: the file is corrupt or truncated", len(body), h.shape, h.descr, n*size)
 	}
 	c := Column{Shape: h.shape}
 	at := func(i int) int { return i }
@@ -119,12 +119,12 @@ func npySplit(data []byte) (string, []byte, error) {
 		return "", nil, fmt.Errorf(".npy version %d can't be read: save it with numpy.save", v)
 	} else if v >= 2 {
 		if len(data) < 12 {
-			return "", nil, errors.New("the header is cut off")
+			return "", nil, errors.New("the header is truncated")
 		}
 		length, start = int(binary.LittleEndian.Uint32(data[8:])), 12
 	}
 	if length > len(data)-start {
-		return "", nil, errors.New("the header is cut off")
+		return "", nil, errors.New("the header is truncated")
 	}
 	return string(data[start : start+length]), data[start+length:], nil
 }
@@ -132,7 +132,7 @@ func npySplit(data []byte) (string, []byte, error) {
 // npyParseHeader parses the Python dict literal {'descr': '<f8', 'fortran_order': False, 'shape': (2, 3), }.
 func npyParseHeader(s string) (npyHeader, error) {
 	var h npyHeader
-	bad := fmt.Errorf("the header %s is not one of a plain array", quote(s))
+	bad := fmt.Errorf("the header %s does not describe a plain array", quote(s))
 	value := func(key string) (string, bool) {
 		_, rest, ok := strings.Cut(s, "'"+key+"':")
 		return strings.TrimSpace(rest), ok
@@ -173,7 +173,7 @@ func npyParseHeader(s string) (npyHeader, error) {
 	return h, nil
 }
 
-// npyType takes a type descriptor apart: f, i, u or b; bytes; byte order.
+// npyType parses a type descriptor into its kind (f, i, u or b), size in bytes and byte order.
 func npyType(descr string) (kind byte, size int, order binary.ByteOrder, err error) {
 	bad := fmt.Errorf("the type %s can't be read: save the array as float64, int64 or bool (numpy's astype)", quote(descr))
 	if len(descr) != 3 {

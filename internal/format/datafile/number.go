@@ -5,26 +5,26 @@ import (
 	"math/bits"
 )
 
-// integerIn reads an integer that text begins with, and returns where it ends; 0 if that takes package strconv.
-func integerIn(text string) (x int64, end int) {
-	if len(text) < ahead {
+// scanInt parses the integer at the start of text and returns its end. end is 0 if it needs package strconv.
+func scanInt(text string) (x int64, end int) {
+	if len(text) < lookahead {
 		return slowInteger(text)
 	}
 	sign := int(boolByte(text[0] == '-'))
 	rest := text[sign:]
-	if len(rest) < ahead-1 { // never, but so the compiler knows it
+	if len(rest) < lookahead-1 { // never true: eliminates bounds checks
 		return 0, 0
 	}
-	a := load(rest)
-	n := first(others(a))
-	x = int64(value(a, n))
+	a := load8(rest)
+	n := firstSet(nonDigits(a))
+	x = int64(digitsValue(a, n))
 	if n == 8 {
-		b := load(rest[8:])
-		m := first(others(b))
+		b := load8(rest[8:])
+		m := firstSet(nonDigits(b))
 		if m == 8 {
 			return slowInteger(text)
 		}
-		x = x*int64(powers[m&15]) + int64(value(b, m))
+		x = x*int64(powers[m&15]) + int64(digitsValue(b, m))
 		n += m
 	}
 	if n == 0 {
@@ -34,7 +34,7 @@ func integerIn(text string) (x int64, end int) {
 }
 
 func slowInteger(text string) (int64, int) {
-	digits, _, end := oneByOne(text, 0)
+	digits, _, end := scanDigits(text, 0)
 	switch {
 	case digits > math.MaxInt64:
 		return 0, 0
@@ -44,77 +44,78 @@ func slowInteger(text string) (int64, int) {
 	return int64(digits), end
 }
 
-// floatIn reads a number that text begins with, correctly rounded, and returns where it ends; 0 if that takes package strconv. Of a number
-// with a mark among its first eight characters and at most 19 digits it takes eight at a time, with few branches: a processor can't foresee
-// where a number ends.
-func floatIn(text string, mark byte) (x float64, end int) {
-	if len(text) < ahead {
+// scanFloat parses the number at the start of text, correctly rounded, and returns its end. end is 0 if it needs
+// package strconv. A number of at most 19 digits whose mark is among its first eight characters is parsed eight digits
+// at a time (SWAR), with few branches, because the CPU cannot predict where a number ends.
+func scanFloat(text string, mark byte) (x float64, end int) {
+	if len(text) < lookahead {
 		return slowFloat(text, mark)
 	}
 	sign := int(boolByte(text[0] == '-'))
 	rest := text[sign:]
-	if len(rest) < ahead-1 { // never, but so the compiler knows it
+	if len(rest) < lookahead-1 { // never true: eliminates bounds checks
 		return 0, 0
 	}
-	a := load(rest)
-	at := others(a)
+	a := load8(rest)
+	at := nonDigits(a)
 	if at == 0 {
 		return slowFloat(text, mark)
 	}
-	at &= -at // the first that is no digit
-	whole := first(at)
+	at &= -at // the first non-digit
+	whole := firstSet(at)
 	if (a^uint64(mark^'0')*0x0101010101010101)&(at<<1-at>>7) != 0 {
 		if end = sign + whole; whole == 0 || text[end]|0x20 == 'e' {
 			return slowFloat(text, mark)
 		}
-		return signed(float64(int64(value(a, whole))), sign), end
+		return signed(float64(int64(digitsValue(a, whole))), sign), end
 	}
 	below := at>>7 - 1
-	a = a&below | load(rest[1:])&^below // as if there were no mark
-	if stop := others(a); stop != 0 {
-		n := first(stop)
+	a = a&below | load8(rest[1:])&^below // as if there were no mark
+	if stop := nonDigits(a); stop != 0 {
+		n := firstSet(stop)
 		if end = sign + n + 1; n == 0 || text[end]|0x20 == 'e' {
 			return slowFloat(text, mark)
 		}
-		return signed(float64(int64(value(a, n)))/tens[(n-whole)&15], sign), end
+		return signed(float64(int64(digitsValue(a, n)))/tens[(n-whole)&15], sign), end
 	}
-	digits, n := value(a, 8), 8
-	if b := load(rest[9:]); others(b) != 0 {
-		n = first(others(b))
-		digits = digits*powers[n&15] + value(b, n)
+	digits, n := digitsValue(a, 8), 8
+	if b := load8(rest[9:]); nonDigits(b) != 0 {
+		n = firstSet(nonDigits(b))
+		digits = digits*powers[n&15] + digitsValue(b, n)
 	} else {
-		c := load(rest[17:])
-		m := first(others(c))
+		c := load8(rest[17:])
+		m := firstSet(nonDigits(c))
 		if m > 3 {
 			return slowFloat(text, mark)
 		}
-		digits = (digits*1e8+value(b, 8))*powers[m&15] + value(c, m)
+		digits = (digits*1e8+digitsValue(b, 8))*powers[m&15] + digitsValue(c, m)
 		n += m
 	}
 	end = sign + 9 + n
 	power := whole - 8 - n
 	if text[end]|0x20 != 'e' {
-		if x, ok := rounded(digits, &fives[(power+mostPower)&127]); ok {
+		if x, ok := mulPow10(digits, &fives[(power+maxPower)&127]); ok {
 			return signed(x, sign), end
 		}
 	}
-	return inFull(text, digits, power, end)
+	return finishFloat(text, digits, power, end)
 }
 
 func slowFloat(text string, mark byte) (float64, int) {
-	digits, power, end := oneByOne(text, mark)
+	digits, power, end := scanDigits(text, mark)
 	if end == 0 {
 		return 0, 0
 	}
-	return inFull(text, digits, power, end)
+	return finishFloat(text, digits, power, end)
 }
 
-// inFull returns the number whose digits text has up to end, with its exponent and its sign, and where it ends; 0 if that takes package strconv.
-func inFull(text string, digits uint64, power, end int) (float64, int) {
+// finishFloat applies the exponent and the sign to digits, which text has up to end. It returns the number and its end,
+// or 0 if it needs package strconv.
+func finishFloat(text string, digits uint64, power, end int) (float64, int) {
 	if end < len(text) && text[end]|0x20 == 'e' {
-		power, end = exponent(text, end, power)
+		power, end = scanExponent(text, end, power)
 	}
-	x, ok := scaled(digits, power)
+	x, ok := timesPow10(digits, power)
 	if !ok {
 		return 0, 0
 	}
@@ -125,8 +126,8 @@ func signed(x float64, sign int) float64 {
 	return math.Float64frombits(math.Float64bits(x) | uint64(sign)<<63)
 }
 
-// oneByOne reads a number of at most 19 digits: digits times 10^power. Its exponent is left.
-func oneByOne(text string, mark byte) (digits uint64, power, end int) {
+// scanDigits parses at most 19 digits, one at a time, as digits × 10^power. It stops before an exponent.
+func scanDigits(text string, mark byte) (digits uint64, power, end int) {
 	start := 0
 	if text != "" && (text[0] == '-' || text[0] == '+') {
 		start = 1
@@ -151,8 +152,8 @@ func oneByOne(text string, mark byte) (digits uint64, power, end int) {
 	return digits, power, end
 }
 
-// exponent adds the exponent that begins at an e to power, and returns where it ends: there if it is none.
-func exponent(text string, at, power int) (sum, end int) {
+// scanExponent adds the exponent that starts at text[at] to power and returns its end, or at if there is none.
+func scanExponent(text string, at, power int) (sum, end int) {
 	start := at + 1
 	if start < len(text) && (text[start] == '-' || text[start] == '+') {
 		start++
@@ -170,28 +171,28 @@ func exponent(text string, at, power int) (sum, end int) {
 	return power + e, end
 }
 
-// Eight characters at a time.
+// SWAR (SIMD within a register): eight characters in a uint64.
 
-// ahead is how many bytes floatIn looks at, if that is the fast way.
-const ahead = 26
+// lookahead is the number of bytes that the fast path of scanFloat reads.
+const lookahead = 26
 
-// load returns the eight characters that text begins with, the first one lowest, as digits: 0 to 9, and more for other characters.
-func load(text string) uint64 {
+// load8 returns the first eight characters of text, little-endian, with digits mapped to 0 to 9 and others to more.
+func load8(text string) uint64 {
 	_ = text[7]
 	b := uint64(text[0]) | uint64(text[1])<<8 | uint64(text[2])<<16 | uint64(text[3])<<24 |
 		uint64(text[4])<<32 | uint64(text[5])<<40 | uint64(text[6])<<48 | uint64(text[7])<<56
 	return b ^ 0x3030303030303030
 }
 
-// others marks the characters that are no digits in their highest bits. Those behind the first may be wrong.
-func others(b uint64) uint64 { return (b + 0x7676767676767676 | b) & 0x8080808080808080 }
+// nonDigits sets the high bit of each byte that is not a digit. Bytes after the first such may be wrong.
+func nonDigits(b uint64) uint64 { return (b + 0x7676767676767676 | b) & 0x8080808080808080 }
 
-// first returns the number of characters below the first mark, 8 without any.
-func first(marks uint64) int { return bits.TrailingZeros64(marks) / 8 }
+// firstSet returns the index of the first marked byte, or 8 if there is none.
+func firstSet(marks uint64) int { return bits.TrailingZeros64(marks) / 8 }
 
-// value returns the number that the first n digits of b are: pairs of them are joined, then fours, then all eight.
-func value(b uint64, n int) uint64 {
-	b <<= 64 - 8*n // zeros come first
+// digitsValue returns the value of the first n digits of b by combining pairs, then fours, then all eight.
+func digitsValue(b uint64, n int) uint64 {
+	b <<= 64 - 8*n // pads with leading zeros
 	b = b * (10<<8 + 1) >> 8 & 0x00ff00ff00ff00ff
 	b = b * (100<<16 + 1) >> 16 & 0x0000ffff0000ffff
 	return b * (10000<<32 + 1) >> 32

@@ -24,7 +24,7 @@ func parseParquet(path string, data []byte) (cols Columns, err error) {
 	return cols, nil
 }
 
-// parquetColumns reads the columns of a file in some of its row groups. Of names nil means all.
+// parquetColumns reads the named columns, or all if names is nil, from the row groups [from, to).
 func parquetColumns(f *parquet.File, from, to int, names []string) (cols Columns) {
 	before := int64(0)
 	for _, group := range f.Groups[:from] {
@@ -49,21 +49,21 @@ func parquetColumns(f *parquet.File, from, to int, names []string) (cols Columns
 		if err != nil {
 			c.unusable(fmt.Errorf("column %s: %w", name, err))
 		} else {
-			c.noteTimes(p.was)
+			c.noteTimes(p.arrowType)
 			c.place = rowPlace(name, c.Shape, p.before)
-			c.nulls(p.before)
+			c.markNulls(p.before)
 		}
 		cols = append(cols, c)
 	}
 	return cols
 }
 
-// parquetSize returns the bytes that the values of a file take in memory, by its metadata: what repeats takes next to nothing in the file.
+// parquetSize estimates a file's size in memory from its metadata. Repeated values take almost no space on disk.
 func parquetSize(f *parquet.File) int64 {
 	size := int64(0)
 	for _, group := range f.Groups {
 		for _, c := range group.Chunks {
-			if max(c.Values, c.Uncompressed/8) > 1<<50 || size > 1<<60 { // damaged or forged: the sum would pass 64 bits
+			if max(c.Values, c.Uncompressed/8) > 1<<50 || size > 1<<60 { // corrupt or hostile: the sum would overflow
 				return math.MaxInt64
 			}
 			size += max(0, c.Uncompressed, 8*c.Values)
@@ -75,10 +75,10 @@ func parquetSize(f *parquet.File) int64 {
 func newParquetLeaf(leaf *parquet.Leaf, field *arrow.Field) *parquetLeaf {
 	p := &parquetLeaf{Leaf: leaf, lens: make([]int, leaf.MaxRep), open: make([]int, leaf.MaxRep)}
 	if field != nil {
-		p.was = &field.Type
+		p.arrowType = &field.Type
 	}
 	if field != nil && field.Type.Indices != nil {
-		// Writers keep the order of a dictionary of texts. Of other values they make a new one, in the order of the rows.
+		// Writers keep the order of a string dictionary. For other types they build a new one, in row order.
 		p.sorted = field.Type.IsText() && hasOrder(field)
 		p.col.Categories, p.col.Ordinal = []string{}, p.sorted && field.Type.Ordered
 	}
@@ -88,7 +88,7 @@ func newParquetLeaf(leaf *parquet.Leaf, field *arrow.Field) *parquetLeaf {
 	return p
 }
 
-// read reads the values of leaf i of a file in some row groups.
+// read reads leaf column i from the row groups [from, to).
 func (p *parquetLeaf) read(f *parquet.File, i, from, to int) error {
 	values := int64(0)
 	for _, group := range f.Groups[from:to] {
@@ -112,32 +112,32 @@ func (p *parquetLeaf) read(f *parquet.File, i, from, to int) error {
 	return nil
 }
 
-// parquetLeaf collects a leaf column. Its repetition levels say where lists begin: a value of level 0 begins a row, one
-// of level r a new element of the list at depth r (Melnik et al. 2010, Dremel, section 4).
+// parquetLeaf assembles a leaf column. Its repetition levels say where lists begin: level 0 starts a row, and level r a
+// new element of the list at depth r (Melnik et al. 2010, Dremel, section 4).
 type parquetLeaf struct {
 	*parquet.Leaf
-	was    *arrow.Type                        // of the column before it was written, where the file says it; else nil
-	take   func(x *parquet.Page, i int) error // adds value i of a page
-	room   int                                // of values that there will be
-	number []byte                             // has one for a while
-	sorted bool                               // the pages' dictionaries are the column's categories, in order
-	words  *parquet.Page                      // the last of them
-	col    Column
-	rows   int
-	before int   // rows of the file, which count in messages
-	lens   []int // the length of the lists at each depth, -1 before the first has ended
-	open   []int // elements so far of the list open at each depth
+	arrowType  *arrow.Type                        // the column's Arrow type, if the file records it
+	decode     func(x *parquet.Page, i int) error // appends value i of a page
+	capacity   int                                // the expected number of values
+	number     []byte                             // scratch space for one value
+	sorted     bool                               // the dictionary pages list the categories in order
+	dictionary *parquet.Page                      // the latest dictionary page
+	col        Column
+	rows       int
+	before     int   // earlier rows of the file, for row numbers in messages
+	lens       []int // the list length at each depth; -1 until the first list ends
+	open       []int // the elements so far of the open list at each depth
 }
 
-// page takes the values of a page, after their levels were checked.
+// page appends the values of a data page, checking their levels.
 func (p *parquetLeaf) page(x *parquet.Page) error {
-	if p.sorted && x.Dictionary != nil && x.Dictionary != p.words {
+	if p.sorted && x.Dictionary != nil && x.Dictionary != p.dictionary {
 		names := make([]string, len(x.Dictionary.Texts))
 		for i, text := range x.Dictionary.Texts {
 			names[i] = string(text)
 		}
 		p.col.addCategories(names)
-		p.words = x.Dictionary
+		p.dictionary = x.Dictionary
 	}
 	value := 0
 	for i := range max(x.N, len(x.Def)) {
@@ -150,13 +150,13 @@ func (p *parquetLeaf) page(x *parquet.Page) error {
 		}
 		if x.Def != nil && x.Def[i] != uint32(p.MaxDef) {
 			if p.MaxRep > 0 {
-				return fmt.Errorf("row %d holds a null or an empty list: %s", p.before+p.rows, nullsOf)
+				return fmt.Errorf("row %d holds a null or an empty list: %s", p.before+p.rows, nullInListHint)
 			}
 			p.col.gaps = append(p.col.gaps, p.col.Len())
-			p.col.nothing()
+			p.col.appendZero()
 			continue
 		}
-		if err := p.take(x, value); err != nil {
+		if err := p.decode(x, value); err != nil {
 			return err
 		}
 		value++
@@ -164,7 +164,7 @@ func (p *parquetLeaf) page(x *parquet.Page) error {
 	return nil
 }
 
-// level takes note of the repetition level of the next value.
+// level processes the repetition level of the next value.
 func (p *parquetLeaf) level(rep int) error {
 	if rep < 0 || rep > p.MaxRep || rep > 0 && p.rows == 0 {
 		return fmt.Errorf("row %d: damaged file: repetition level %d", p.before+p.rows, rep)
@@ -185,7 +185,7 @@ func (p *parquetLeaf) level(rep int) error {
 	return nil
 }
 
-// closeFrom ends the lists at depth and below.
+// closeFrom ends the open lists at depth and below.
 func (p *parquetLeaf) closeFrom(depth int) error {
 	if p.rows == 0 {
 		return nil
@@ -195,7 +195,7 @@ func (p *parquetLeaf) closeFrom(depth int) error {
 			p.lens[k] = p.open[k]
 		}
 		if p.lens[k] != p.open[k] {
-			return fmt.Errorf("row %d has a list of %d elements where those before it have %d: the lists of a column must be of one length", p.before+p.rows, p.open[k], p.lens[k])
+			return fmt.Errorf("row %d has a list of %d elements where those before it have %d: all lists in a column must have the same length", p.before+p.rows, p.open[k], p.lens[k])
 		}
 	}
 	return nil

@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/parquet"
 )
 
-// arrowFields returns the fields that columns were, by name, where an Arrow library wrote the file: Parquet itself has no
+// arrowFields returns the original Arrow fields by name, if an Arrow library wrote the file. Parquet itself has no
 // durations, time zones or categories.
 func arrowFields(f *parquet.File) map[string]*arrow.Field {
 	text, err := base64.StdEncoding.DecodeString(f.Texts["ARROW:schema"])
@@ -31,23 +31,25 @@ func arrowFields(f *parquet.File) map[string]*arrow.Field {
 	return out
 }
 
-// begin makes the empty slice that the leaf's values go to, so many by the file's metadata, which parseParquet has found to fit in memory.
+// begin allocates the column for the given number of values, which parseParquet has checked against free memory.
 func (p *parquetLeaf) begin(values int) error {
 	if len(p.Path) > 1 && len(p.Path) != 1+2*p.MaxRep && len(p.Path) != p.MaxRep {
 		return errors.New("a structure can't be read: store each of its values as a column of its own")
 	}
-	p.room = values
-	if p.take = p.meant(); p.take == nil {
-		return fmt.Errorf("the type %s (%s) can't be read: make it numbers, booleans or text, or leave the column out", p.Type, p.Meaning)
+	p.capacity = values
+	if p.decode = p.decoder(); p.decode == nil {
+		return fmt.Errorf("the type %s (%s) can't be read: make it numbers, booleans or text, or leave the column out",
+			p.Type, p.LogicalType)
 	}
 	return nil
 }
 
-// meant returns what takes values of the leaf's meaning, nil if it can't be read, and has a column of their kind begun.
-func (p *parquetLeaf) meant() func(x *parquet.Page, i int) error {
-	switch p.Meaning {
+// decoder allocates the column and returns the function that appends values of the leaf's logical type, or nil if that
+// type is unsupported.
+func (p *parquetLeaf) decoder() func(x *parquet.Page, i int) error {
+	switch p.LogicalType {
 	case "", "Null", "String", "Enum", "Int":
-		return p.plain()
+		return p.physicalDecoder()
 	case "Decimal":
 		return p.decimals()
 	case "Float16":
@@ -63,7 +65,7 @@ func (p *parquetLeaf) meant() func(x *parquet.Page, i int) error {
 			return p.texts(func(b []byte) string { return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:]) }, 16)
 		}
 	case "Time", "Timestamp":
-		write := map[string]func(int64, int64) string{"Time": clockText, "Timestamp": dateText}[p.Meaning]
+		write := map[string]func(int64, int64) string{"Time": clockText, "Timestamp": dateText}[p.LogicalType]
 		if p.Second > 0 && p.Type == parquet.Int64 {
 			return p.texts(func(b []byte) string { return inSeconds(int64(binary.LittleEndian.Uint64(b)), p.Second, write) }, 8)
 		}
@@ -74,8 +76,8 @@ func (p *parquetLeaf) meant() func(x *parquet.Page, i int) error {
 	return nil
 }
 
-// plain is meant for values that are what their type says.
-func (p *parquetLeaf) plain() func(x *parquet.Page, i int) error {
+// physicalDecoder is decoder for a leaf whose physical type says everything.
+func (p *parquetLeaf) physicalDecoder() func(x *parquet.Page, i int) error {
 	c := &p.col
 	switch p.Type {
 	case parquet.Double:
@@ -83,14 +85,15 @@ func (p *parquetLeaf) plain() func(x *parquet.Page, i int) error {
 	case parquet.Float:
 		return p.floats(func(b []byte) float64 { return float64(math.Float32frombits(binary.LittleEndian.Uint32(b))) }, 4)
 	case parquet.Int32, parquet.Int64:
-		c.I64 = make([]int64, 0, p.room)
+		c.I64 = make([]int64, 0, p.capacity)
 		return p.integer
-	case parquet.Int96: // times, of which Hive and Spark have no others: nanoseconds of the day, and the day
+	case parquet.Int96: // legacy timestamps of Hive and Spark: nanoseconds of the day, then the Julian day
 		return p.texts(func(b []byte) string {
-			return dateText((int64(binary.LittleEndian.Uint32(b[8:]))-julian1970)*86400, int64(binary.LittleEndian.Uint64(b)))
+			return dateText((int64(binary.LittleEndian.Uint32(b[8:]))-julian1970)*86400,
+				int64(binary.LittleEndian.Uint64(b)))
 		}, 12)
 	case parquet.Boolean:
-		c.Bool = make([]bool, 0, p.room)
+		c.Bool = make([]bool, 0, p.capacity)
 		return func(x *parquet.Page, i int) error {
 			c.Bool = append(c.Bool, x.Fixed[i] != 0)
 			return nil
@@ -108,28 +111,28 @@ func (p *parquetLeaf) plain() func(x *parquet.Page, i int) error {
 	return nil
 }
 
-// julian1970 is 1 January 1970 in the days that astronomers count.
+// julian1970 is the Julian day number of 1 January 1970.
 const julian1970 = 2440588
 
-// floats takes values of so many bytes that of makes numbers of.
+// floats returns a decoder for values of size bytes, which of converts to floats.
 func (p *parquetLeaf) floats(of func(b []byte) float64, size int) func(x *parquet.Page, i int) error {
-	p.col.F64 = make([]float64, 0, p.room)
+	p.col.F64 = make([]float64, 0, p.capacity)
 	return func(x *parquet.Page, i int) error {
 		p.col.F64 = append(p.col.F64, of(x.Fixed[size*i:]))
 		return nil
 	}
 }
 
-// texts is floats for what is a text.
+// texts is like floats, for values that become strings.
 func (p *parquetLeaf) texts(of func(b []byte) string, size int) func(x *parquet.Page, i int) error {
-	p.col.Strings = make([]string, 0, p.room)
+	p.col.Strings = make([]string, 0, p.capacity)
 	return func(x *parquet.Page, i int) error {
 		p.col.Strings = append(p.col.Strings, of(x.Fixed[size*i:size*(i+1)]))
 		return nil
 	}
 }
 
-// integer takes value i of a page.
+// integer appends value i of a page.
 func (p *parquetLeaf) integer(x *parquet.Page, i int) error {
 	if p.Type == parquet.Int32 {
 		v := binary.LittleEndian.Uint32(x.Fixed[4*i:])
@@ -148,10 +151,12 @@ func (p *parquetLeaf) integer(x *parquet.Page, i int) error {
 	return nil
 }
 
-// decimals takes numbers with a point. Those without digits behind it are integers, as Snowflake and Oracle write all of theirs.
+// decimals returns a decoder for the DECIMAL type. Scale 0 gives integers, which is how Snowflake and Oracle store all
+// of theirs.
 func (p *parquetLeaf) decimals() func(x *parquet.Page, i int) error {
 	var bytesOf func(x *parquet.Page, i int) []byte // little-endian
-	switch size := map[parquet.Type]int{parquet.Int32: 4, parquet.Int64: 8, parquet.FixedLenByteArray: p.Length}[p.Type]; p.Type {
+	switch size := map[parquet.Type]int{parquet.Int32: 4, parquet.Int64: 8,
+		parquet.FixedLenByteArray: p.Length}[p.Type]; p.Type {
 	case parquet.Int32, parquet.Int64:
 		bytesOf = func(x *parquet.Page, i int) []byte { return x.Fixed[size*i : size*(i+1)] }
 	case parquet.FixedLenByteArray:
@@ -162,9 +167,9 @@ func (p *parquetLeaf) decimals() func(x *parquet.Page, i int) error {
 		return nil
 	}
 	if p.Scale == 0 {
-		p.col.I64 = make([]int64, 0, p.room)
+		p.col.I64 = make([]int64, 0, p.capacity)
 	} else {
-		p.col.F64 = make([]float64, 0, p.room)
+		p.col.F64 = make([]float64, 0, p.capacity)
 	}
 	return func(x *parquet.Page, i int) error {
 		if err := p.col.addDecimal(bytesOf(x, i), p.Scale); err != nil {
@@ -174,7 +179,7 @@ func (p *parquetLeaf) decimals() func(x *parquet.Page, i int) error {
 	}
 }
 
-// reversed returns a big-endian number as a little-endian one, until the next call.
+// reversed converts a big-endian number to little-endian. The result is valid until the next call.
 func (p *parquetLeaf) reversed(b []byte) []byte {
 	p.number = append(p.number[:0], b...)
 	slices.Reverse(p.number)

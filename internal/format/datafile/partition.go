@@ -8,17 +8,18 @@ import (
 	"strings"
 )
 
-// noPartition is what Hive calls the folder of rows without a value.
+// noPartition is Hive's folder value for null.
 const noPartition = "__HIVE_DEFAULT_PARTITION__"
 
-// partitions are columns that the folders of a table have in their names: those of sales/year=2024/city=Graz/part-0.parquet are year and city. DuckDB,
-// Spark and Arrow write tables so, and leave these columns out of the files.
+// partitions holds the columns of Hive-style partitioning, which are encoded in folder names: year and city for
+// sales/year=2024/city=Graz/part-0.parquet. DuckDB, Spark and Arrow write tables this way and omit these columns from
+// the files.
 type partitions struct {
 	files   []string
-	columns Columns // with an element for each file
+	columns Columns // one element per file
 }
 
-// partitionsOf returns the columns that the folders right above files are named after.
+// partitionsOf returns the partition columns of some files.
 func partitionsOf(files []string) partitions {
 	var names []string
 	values := map[string][]*string{} // by name, for each file
@@ -42,13 +43,13 @@ func partitionsOf(files []string) partitions {
 	return out
 }
 
-// partition returns the column and the value that a folder is named after.
+// partition parses a folder name of the form name=value.
 func partition(folder string) (name, value string, ok bool) {
 	name, value, ok = strings.Cut(folder, "=")
 	return unescape(name), unescape(value), ok && name != "" && value != ""
 }
 
-// unescape returns a text in which %20 and the like stand for what a folder's name can't have.
+// unescape decodes the percent-encoding of a folder name.
 func unescape(s string) string {
 	var b strings.Builder
 	for i := 0; i < len(s); i++ {
@@ -64,14 +65,14 @@ func unescape(s string) string {
 	return b.String()
 }
 
-// partitionColumn returns a column of what folders are called: integers, numbers or truth values where all are, as in a table of text.
+// partitionColumn converts partition values to a column, inferring its type as for a text table.
 func partitionColumn(name string, values []*string, files []string) Column {
 	c := Column{Name: name, Shape: []int{len(values)}}
 	var known []string
 	for i, value := range values {
 		switch {
 		case value == nil:
-			c.unusable(fmt.Errorf("%s: has no column %s, as the folders of other parts have", files[i], name))
+			c.unusable(fmt.Errorf("%s: has no column %s, unlike the folders of other parts", files[i], name))
 			return c
 		case *value == noPartition:
 			c.gaps = append(c.gaps, i)
@@ -79,20 +80,21 @@ func partitionColumn(name string, values []*string, files []string) Column {
 			known = append(known, *value)
 		}
 	}
-	if ints, ok := each(known, func(s string) (int64, error) { return strconv.ParseInt(s, 10, 64) }); ok {
-		c.I64 = spread(ints, c.gaps)
-	} else if numbers, ok := each(known, parseFloat); ok {
-		c.F64 = spread(numbers, c.gaps)
+	if ints, ok := parseAll(known, func(s string) (int64, error) { return strconv.ParseInt(s, 10, 64) }); ok {
+		c.I64 = insertZeros(ints, c.gaps)
+	} else if numbers, ok := parseAll(known, parseFloat); ok {
+		c.F64 = insertZeros(numbers, c.gaps)
 	} else if truths := (Column{Strings: known}); truths.toBool("true", "false") {
-		c.Bool, c.Words = spread(truths.Bool, c.gaps), truths.Words
+		c.Bool, c.Words = insertZeros(truths.Bool, c.gaps), truths.Words
 	} else {
-		c.Strings = spread(known, c.gaps)
+		c.Strings = insertZeros(known, c.gaps)
 	}
 	return c
 }
 
-// each returns what parse makes of texts, if it can do that with all and keeps different ones apart, as 1.1 and 1.10.
-func each[T comparable](texts []string, parse func(string) (T, error)) ([]T, bool) {
+// parseAll parses all texts. It fails if one does not parse, or if two different ones, such as 1.1 and 1.10, have the
+// same value.
+func parseAll[T comparable](texts []string, parse func(string) (T, error)) ([]T, bool) {
 	out, spelled := make([]T, len(texts)), map[T]string{}
 	for i, s := range texts {
 		var err error
@@ -104,19 +106,20 @@ func each[T comparable](texts []string, parse func(string) (T, error)) ([]T, boo
 	return out, true
 }
 
-// add gives the columns of file i, or of a part of it, those of its folders, unless it has them itself. Of names nil means all.
+// add appends the partition columns of file i that cols lacks, repeated over rows. If names is not nil, only those are
+// added.
 func (p partitions) add(cols Columns, i, rows int, names []string) Columns {
 	for k := range p.columns {
 		c := &p.columns[k]
 		if cols.Get(c.Name) == nil && (names == nil || slices.Contains(names, c.Name)) {
 			cols = append(cols, c.repeated(i, rows))
-			cols[len(cols)-1].in(p.files[i])
+			cols[len(cols)-1].setFile(p.files[i])
 		}
 	}
 	return cols
 }
 
-// widen gives file i of a table the columns of its folders.
+// widen adds the partition columns to file i of a table.
 func (p partitions) widen(f *tableFile, i int) {
 	if len(p.columns) == 0 {
 		return
@@ -135,7 +138,7 @@ func (p partitions) widen(f *tableFile, i int) {
 	}
 }
 
-// repeated returns a column of so many rows that all have element i.
+// repeated returns a column that repeats element i.
 func (c *Column) repeated(i, rows int) Column {
 	if c.Err != nil {
 		return *c
@@ -146,7 +149,7 @@ func (c *Column) repeated(i, rows int) Column {
 			out.gaps = append(out.gaps, out.Len())
 			out.F64 = append(out.F64, 0)
 		}
-		out.withGaps(out.gaps, fmt.Errorf("column %s: the folder has no value for it", c.Name))
+		out.markMissing(out.gaps, fmt.Errorf("column %s: the folder has no value for it", c.Name))
 		return out
 	}
 	switch {
@@ -163,7 +166,7 @@ func (c *Column) repeated(i, rows int) Column {
 	return out
 }
 
-// rows returns how many rows a table has, by the first column that can be used.
+// rows returns the number of rows of the first usable column.
 func (cs Columns) rows() int {
 	for i := range cs {
 		if c := cs[i].known(); c.Err == nil && len(c.Shape) > 0 {

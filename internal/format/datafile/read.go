@@ -14,11 +14,11 @@ import (
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
-// formats names what Read reads, for messages.
+// formats lists the supported extensions, for messages.
 const formats = ".json, .csv, .tsv, .txt, .jsonl, .parquet, .arrow, .feather, .xlsx, .dta, .npy or .npz, and then .gz or .zip if it is packed"
 
-// Read reads a data file by its name's ending. Errors name the file, the place in it and what to do; one that is a column's alone is
-// its Err.
+// Read reads a data file by its name's ending. Errors name the file, the place in it and what to do; one that is a
+// column's alone is its Err.
 //
 //   - JSON: an object of names; a value is a number, text, boolean or (nested) array of one of them, rectangular. Arrays
 //     of integers stay exact 64-bit integers. The text "nan", "inf" and "-inf" (any case) among numbers, and the bare NaN
@@ -35,10 +35,10 @@ const formats = ".json, .csv, .tsv, .txt, .jsonl, .parquet, .arrow, .feather, .x
 // What doesn't fit in the memory that is free is refused before it is read, or unpacked.
 func Read(path string) (Columns, error) { return Options{}.Read(path) }
 
-// Options decide what a file leaves open. The zero value has it found out, and what can be read in two ways is an error.
+// Options resolves what a file leaves ambiguous. With the zero value it is inferred, and a true ambiguity is an error.
 type Options struct {
-	Sheet   string // of a workbook with several
-	Decimal string // Comma or Point, which numbers in tables of text have; the other stands for thousands
+	Sheet   string // the worksheet to read
+	Decimal string // the decimal mark of text tables, Comma or Point; the other separates thousands
 }
 
 // The decimal marks.
@@ -47,7 +47,7 @@ const (
 	Point = "point"
 )
 
-// Read is the function Read with the options.
+// Read is like the function Read, with options.
 func (o Options) Read(path string) (Columns, error) {
 	if path == "-" {
 		return o.readPipe("standard input", os.Stdin)
@@ -72,13 +72,13 @@ func (o Options) readFile(path string) (Columns, error) {
 		defer f.Close()
 		return o.readPipe(path, f)
 	}
-	k, err := o.kindAt(path)
+	k, err := o.formatAt(path)
 	if err != nil {
 		return nil, err
 	}
 	if statErr == nil && k.text && !k.zipped && info.Size() >= int64(largeText) {
-		if cols, err := o.readLarge(path); !errors.Is(err, errUnusual) {
-			return named(path, cols, err)
+		if cols, err := o.readLarge(path); !errors.Is(err, errNotStreamable) {
+			return finishColumns(path, cols, err)
 		}
 	}
 	if statErr == nil {
@@ -96,7 +96,7 @@ func (o Options) readFile(path string) (Columns, error) {
 	return k.columns(path, data)
 }
 
-// readPipe reads data that have no name, and so are of the kind that they look like.
+// readPipe reads data without a file name, and detects their format from the content.
 func (o Options) readPipe(name string, r io.Reader) (Columns, error) {
 	free := freeMemory()
 	data, err := io.ReadAll(io.LimitReader(r, free/copies+1))
@@ -111,10 +111,10 @@ func (o Options) readPipe(name string, r io.Reader) (Columns, error) {
 			return nil, err
 		}
 	}
-	return kind{parse: o.parserOf(data)}.columns(name, data)
+	return fileFormat{parse: o.parserOf(data)}.columns(name, data)
 }
 
-// parserOf tells the format by what files begin with.
+// parserOf detects the format from the first bytes.
 func (o Options) parserOf(data []byte) func(path string, data []byte) (Columns, error) {
 	begins := func(s string) bool { return bytes.HasPrefix(data, []byte(s)) }
 	switch {
@@ -139,40 +139,41 @@ func (o Options) parserOf(data []byte) func(path string, data []byte) (Columns, 
 	return o.parseCSV
 }
 
-// Parse reads the content of a data file that is not on disk, such as one embedded in a program. name is the file's: it
-// tells the format, and errors begin with it.
+// Parse reads the content of a data file that is not on disk, such as one embedded in a program. The file's name
+// selects the format and prefixes errors.
 func Parse(name string, data []byte) (Columns, error) {
-	k, err := Options{}.kindOf(name)
+	k, err := Options{}.formatByName(name)
 	if err != nil {
 		return nil, err
 	}
 	return k.columns(name, data)
 }
 
-// kind is a format of data files.
-type kind struct {
+// fileFormat is a format of data files.
+type fileFormat struct {
 	parse           func(path string, data []byte) (Columns, error)
-	text            bool // a table of text
-	zipped, archive bool // with gzip; a zip archive
+	text            bool // a text table
+	zipped, archive bool // gzip-compressed; a zip archive
 }
 
-// textEndings are those of tables of text.
-var textEndings = []string{".csv", ".tsv", ".tab", ".txt", ".dat"}
+// textExtensions are the extensions of text tables.
+var textExtensions = []string{".csv", ".tsv", ".tab", ".txt", ".dat"}
 
-// kindAt is kindOf of a path on this computer. One without an ending that is not there may be a folder that is gone.
-func (o Options) kindAt(path string) (kind, error) {
-	k, err := o.kindOf(path)
+// formatAt is formatByName for a local path. A missing path without an extension is reported as missing: it may have
+// been a folder.
+func (o Options) formatAt(path string) (fileFormat, error) {
+	k, err := o.formatByName(path)
 	if _, gone := os.Stat(path); err != nil && filepath.Ext(path) == "" && errors.Is(gone, fs.ErrNotExist) {
 		err = fmt.Errorf("%s: no such file", path)
 	}
 	return k, err
 }
 
-// kindOf tells the format by a file's name.
-func (o Options) kindOf(path string) (kind, error) {
+// formatByName returns the format that a file's extension indicates.
+func (o Options) formatByName(path string) (fileFormat, error) {
 	base := strings.ToLower(filepath.Base(path))
 	plain := strings.TrimSuffix(base, ".gz")
-	k := kind{zipped: plain != base}
+	k := fileFormat{zipped: plain != base}
 	switch filepath.Ext(plain) {
 	case ".json":
 		k.parse = parseJSON
@@ -193,7 +194,7 @@ func (o Options) kindOf(path string) (kind, error) {
 	case ".zip":
 		k.parse, k.archive = o.parseZip, true
 	default:
-		if slices.Contains(textEndings, filepath.Ext(plain)) {
+		if slices.Contains(textExtensions, filepath.Ext(plain)) {
 			k.parse, k.text = o.parseCSV, true
 			break
 		}
@@ -210,7 +211,7 @@ func (o Options) kindOf(path string) (kind, error) {
 }
 
 // columns parses the content of the file at path.
-func (k kind) columns(path string, data []byte) (Columns, error) {
+func (k fileFormat) columns(path string, data []byte) (Columns, error) {
 	if k.zipped {
 		var err error
 		if data, err = gunzip(path, data); err != nil {
@@ -218,27 +219,27 @@ func (k kind) columns(path string, data []byte) (Columns, error) {
 		}
 	}
 	cols, err := k.parse(path, data)
-	return named(path, cols, err)
+	return finishColumns(path, cols, err)
 }
 
-// named returns the columns of the file at path with what they have in every format.
-func named(path string, cols Columns, err error) (Columns, error) {
+// finishColumns applies the steps that all formats share: it records the path, and converts yes/no and numeric text.
+func finishColumns(path string, cols Columns, err error) (Columns, error) {
 	if err != nil {
 		return nil, err
 	}
 	for i := range cols {
 		c := &cols[i]
-		c.in(path)
+		c.setFile(path)
 		if known := c.known(); len(known.Strings) > 0 && known.toBool("yes", "no") {
 			known.noteYes()
 		}
-		c.parseTexts()
+		c.inferNumbers()
 	}
 	return cols, nil
 }
 
-// in says which file the column is of.
-func (c *Column) in(path string) {
+// setFile records the file that the column comes from.
+func (c *Column) setFile(path string) {
 	if c.File = path; c.Partial != nil {
 		c.Partial.File = path
 	}
@@ -248,7 +249,7 @@ func (c *Column) noteYes() {
 	c.Note = fmt.Sprintf("column %s of the data: yes is taken for 1, no for 0", c.Name)
 }
 
-// atLine is an error at a line of a text file.
+// atLine returns an error at a line of a text file.
 func atLine(path string, line int, format string, args ...any) error {
 	return fmt.Errorf("%s:%d: %s", path, line, fmt.Sprintf(format, args...))
 }

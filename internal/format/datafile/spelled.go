@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 )
 
-// How a file spells its numbers matters only where they name groups, as the plots 1.1 and 1.10 do. Readers keep no
-// texts of numbers, which would double their time: Column.Spelled reads them when a model asks.
+// The original text of a number matters only if it identifies a group, as for the plots 1.1 and 1.10. Keeping all of it
+// would double the time to read a file, so Column.Spelled recovers it when a model asks.
 
-// speller returns the Spelled of column k, which reads the text again. open is called each time.
-func (t *textTable) speller(k int, open func() (nextRow, pieces)) func() ([]string, error) {
+// speller returns the Spelled function of column k, which calls open and reads the text again.
+func (t *textTable) speller(k int, open func() (nextRow, chunkSource)) func() ([]string, error) {
 	return func() ([]string, error) {
 		again := *t
 		again.open, again.cols, again.gaps = open, make(Columns, len(t.cols)), make([]gap, len(t.gaps))
@@ -22,17 +23,18 @@ func (t *textTable) speller(k int, open func() (nextRow, pieces)) func() ([]stri
 		if again.rows != t.rows {
 			return nil, fmt.Errorf("%s: the file changed while it was read", t.path)
 		}
-		return again.cols[k].Strings, nil
+		return unsignZeros(again.cols[k].Strings), nil
 	}
 }
 
-// spellings returns the elements as texts: numbers as the file spells them if that is known, else as groups are named.
+// spellings returns the elements as text. Numbers have their original text if it is known, and otherwise their level
+// name.
 func (c *Column) spellings() ([]string, error) {
 	texts := make([]string, c.Len())
 	if c.Spelled != nil && c.Called == nil {
 		spelled, err := c.Spelled()
 		for i := range spelled {
-			if c.F64 == nil || c.F64[i] == c.F64[i] || !c.partly {
+			if c.F64 == nil || c.F64[i] == c.F64[i] || !c.hasMissing {
 				texts[i] = spelled[i]
 			}
 		}
@@ -46,7 +48,7 @@ func (c *Column) spellings() ([]string, error) {
 	return texts, nil
 }
 
-// joinedSpeller returns the Spelled of the rows of several columns.
+// joinedSpeller returns the Spelled function of the concatenation of some columns.
 func joinedSpeller(parts []*Column) func() ([]string, error) {
 	return func() (all []string, err error) {
 		for _, c := range parts {
@@ -60,7 +62,7 @@ func joinedSpeller(parts []*Column) func() ([]string, error) {
 	}
 }
 
-// spellIntegers keeps the digits of integers that are about to become floats and would lose some.
+// spellIntegers preserves the digits of integers that would lose some when converted to floats.
 func (c *Column) spellIntegers() {
 	ints := c.I64
 	if !slices.ContainsFunc(ints, func(x int64) bool { return x >= 1<<53 || x <= -1<<53 }) {
@@ -73,4 +75,53 @@ func (c *Column) spellIntegers() {
 		}
 		return texts, nil
 	}
+}
+
+// numberTexts records the original text of a column's numbers while it is parsed. To stay small it keeps only texts
+// that a value does not determine, and it is empty until the first of them.
+type numberTexts struct {
+	texts []byte // each followed by a comma; empty for the other elements
+	n     int    // the number of commas
+}
+
+// add records the text of element i. Elements must be added in order.
+func (t *numberTexts) add(i int, text string) {
+	const exactDigits = 15 // a float64 holds every integer with this many digits
+	padded := text[len(text)-1] == '0' && strings.IndexByte(text, '.') >= 0
+	long := len(text) > exactDigits && strings.IndexByte(text, '.') < 0
+	if !padded && !long && strings.IndexByte(text, 'e') < 0 && strings.IndexByte(text, 'E') < 0 {
+		return
+	}
+	for ; t.n < i; t.n++ {
+		t.texts = append(t.texts, ',')
+	}
+	t.texts, t.n = append(append(t.texts, text...), ','), t.n+1
+}
+
+// attach sets the Spelled function of the column whose texts were recorded.
+func (t numberTexts) attach(c *Column) {
+	values := c.F64
+	if t.n == 0 || values == nil {
+		return
+	}
+	c.Spelled = func() ([]string, error) {
+		texts := make([]string, len(values))
+		copy(texts, strings.Split(string(t.texts), ","))
+		for i, x := range values {
+			if texts[i] == "" && x == x {
+				texts[i] = strconv.FormatFloat(x, 'f', -1, 64)
+			}
+		}
+		return unsignZeros(texts), nil
+	}
+}
+
+// unsignZeros turns -0.0 into 0.0. Rounding produces both, and they are one group.
+func unsignZeros(texts []string) []string {
+	for i, text := range texts {
+		if strings.HasPrefix(text, "-0") && strings.Trim(text[1:], "0.,") == "" {
+			texts[i] = text[1:]
+		}
+	}
+	return texts
 }

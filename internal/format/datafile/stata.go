@@ -8,17 +8,19 @@ import (
 	"math"
 )
 
-// Stata's files (help dta): versions 113 to 115 are plain structures, 117 to 119 the same between tags. Rows lie one after the other.
+// Stata's .dta files (help dta). Releases 113 to 115 are plain structures, and 117 to 119 wrap the same sections in
+// tags. Observations are stored row by row.
 
 // isStata reports whether data begin as a Stata file does.
 func isStata(data []byte) bool {
 	if bytes.HasPrefix(data, []byte("<stata_dta>")) {
 		return true
 	}
-	return len(data) > 3 && data[0] >= 113 && data[0] <= 115 && (data[1] == 1 || data[1] == 2) && data[2] == 1 && data[3] == 0
+	return len(data) > 3 && data[0] >= 113 && data[0] <= 115 && (data[1] == 1 || data[1] == 2) && data[2] == 1 &&
+		data[3] == 0
 }
 
-// stata is the header of a Stata file. Its reader stops at the first error.
+// stata reads a Stata file. After the first error it reads nothing more.
 type stata struct {
 	data    []byte
 	pos     int
@@ -29,11 +31,11 @@ type stata struct {
 
 	types          []int
 	names, formats []string
-	labelled       []string                  // the names of the variables' value labels, "" without
-	labels         map[string]map[int]string // by these names: what numbers stand for
+	labelled       []string                  // each variable's value label name, or ""
+	labels         map[string]map[int]string // the value label tables by name
 }
 
-// Types of Stata's variables in versions 117 and later; texts have their length for a type.
+// Variable types in release 117 and later. The type of a fixed-length string is its length.
 const (
 	stataDouble = 65526 + iota
 	stataFloat
@@ -58,7 +60,7 @@ func parseStata(path string, data []byte) (Columns, error) {
 		width += stataSize(t)
 	}
 	if s.err == nil && (s.rows < 0 || width > 0 && s.rows > (len(data)-s.pos)/width) {
-		s.err = errors.New("the file is cut off")
+		s.err = errors.New("the file is truncated")
 	}
 	if s.err != nil {
 		return nil, fmt.Errorf("%s: damaged Stata file: %w", path, s.err)
@@ -78,7 +80,7 @@ func parseStata(path string, data []byte) (Columns, error) {
 // take returns the next n bytes.
 func (s *stata) take(n int) []byte {
 	if s.err == nil && (n < 0 || n > len(s.data)-s.pos) {
-		s.err = errors.New("the header is cut off")
+		s.err = errors.New("the header is truncated")
 	}
 	if s.err != nil {
 		return make([]byte, max(0, min(n, 8)))
@@ -87,7 +89,7 @@ func (s *stata) take(n int) []byte {
 	return s.data[s.pos-n : s.pos]
 }
 
-// texts returns n texts that have size bytes each, and end with a zero.
+// texts returns the next n NUL-terminated strings of size bytes each.
 func (s *stata) texts(n, size int) []string {
 	all := s.take(n * size)
 	out := make([]string, n)
@@ -100,7 +102,7 @@ func (s *stata) texts(n, size int) []string {
 	return out
 }
 
-// plain reads the header of versions 113 to 115.
+// plain reads the header of releases 113 to 115.
 func (s *stata) plain() {
 	first := s.take(4)
 	s.version, s.order = int(first[0]), binary.LittleEndian
@@ -109,7 +111,7 @@ func (s *stata) plain() {
 	}
 	n := int(s.order.Uint16(s.take(2)))
 	s.rows = int(int32(s.order.Uint32(s.take(4))))
-	s.take(81 + 18) // a label and the time
+	s.take(81 + 18) // dataset label and time stamp
 	for _, t := range s.take(n) {
 		if t >= 251 { // byte, int, long, float, double
 			s.types = append(s.types, stataByte-int(t-251))
@@ -121,14 +123,14 @@ func (s *stata) plain() {
 		return
 	}
 	s.names = s.texts(n, 33)
-	s.take(2 * (n + 1)) // the order of sorting
+	s.take(2 * (n + 1)) // sortlist
 	format := 49
 	if s.version == 113 {
 		format = 12
 	}
 	s.formats = s.texts(n, format)
 	s.labelled = s.texts(n, 33)
-	s.take(81 * n) // labels of variables
+	s.take(81 * n) // variable labels
 	for s.err == nil {
 		kind, size := s.take(1)[0], s.take(4)
 		length := int(int32(s.order.Uint32(size)))
@@ -139,7 +141,7 @@ func (s *stata) plain() {
 	}
 }
 
-// tagged reads the header of versions 117 to 119.
+// tagged reads the header of releases 117 to 119.
 func (s *stata) tagged() {
 	s.order = binary.LittleEndian
 	s.tag("<stata_dta><header><release>")
@@ -171,11 +173,11 @@ func (s *stata) tagged() {
 	s.sections(n, name, format)
 }
 
-// sections reads what the header says of n variables, whose names and formats have so many bytes, and goes to the data.
+// sections reads the descriptors of n variables, whose names and formats have the given sizes, and seeks to the data.
 func (s *stata) sections(n, name, format int) {
 	at := bytes.Index(s.data, []byte("</header><map>"))
 	if at < 0 {
-		s.err = errors.New("the header is cut off")
+		s.err = errors.New("the header is truncated")
 		return
 	}
 	s.pos = at
@@ -187,7 +189,7 @@ func (s *stata) sections(n, name, format int) {
 	section := func(i int, tag string) {
 		place := s.order.Uint64(places[8*i:])
 		if place > uint64(len(s.data)) {
-			s.err = errors.New("the file is cut off")
+			s.err = errors.New("the file is truncated")
 			return
 		}
 		s.pos = int(place)
@@ -212,7 +214,7 @@ func (s *stata) sections(n, name, format int) {
 
 func (s *stata) tag(tag string) {
 	if got := s.take(len(tag)); s.err == nil && string(got) != tag {
-		s.err = fmt.Errorf("%s is not where it has to be", tag)
+		s.err = fmt.Errorf("%s is missing or misplaced", tag)
 	}
 }
 
@@ -230,7 +232,7 @@ func stataSize(t int) int {
 	return t
 }
 
-// column returns variable k. The largest values of each type stand for missing ones.
+// column returns variable k. The largest values of each type encode missing values.
 func (s *stata) column(k int, cell func(row int) []byte) Column {
 	c := Column{Name: s.names[k], Shape: []int{s.rows}}
 	t := s.types[k]
@@ -260,7 +262,7 @@ func (s *stata) column(k int, cell func(row int) []byte) Column {
 			gone = x > 100
 			c.I64 = append(c.I64, int64(x))
 		case stataStrL:
-			c.unusable(fmt.Errorf("column %s: long texts (strL) can't be read: make them numbers, or leave the column out", c.Name))
+			c.unusable(fmt.Errorf("column %s: long strings (strL) can't be read: make them numbers, or leave the column out", c.Name))
 			return c
 		default:
 			text, _, _ := bytes.Cut(b, []byte{0})
@@ -272,8 +274,9 @@ func (s *stata) column(k int, cell func(row int) []byte) Column {
 		}
 	}
 	c.place = rowPlace(c.Name, c.Shape, 0)
-	if s.name(&c, k, missing); len(missing) > 0 {
-		c.withGaps(missing, fmt.Errorf("column %s: row %d is missing, %s", c.Name, missing[0]+1, missingOf(len(missing), s.rows)))
+	if s.label(&c, k, missing); len(missing) > 0 {
+		c.markMissing(missing, fmt.Errorf("column %s: row %d is missing, %s", c.Name, missing[0]+1,
+			missingOf(len(missing), s.rows)))
 	} else if s.rows == 0 {
 		c.F64 = []float64{}
 	}

@@ -15,40 +15,41 @@ import (
 	"github.com/drey-sampler/drey/internal/format/parquet"
 )
 
-// Table is a table in one file or many, of which a part is read at a time: a row group of Parquet, a batch of Arrow, some rows of a large
-// file of text, another file as a whole. What Part returns are together the columns that Read returns. Any number of goroutines may call it at
-// once.
+// Table is a table in one or more files that is read one part at a time. A part is a Parquet row group, an Arrow record
+// batch, a segment of a large text file, or any other file as a whole. Concatenating the parts gives the columns that
+// Read returns. Part is safe for concurrent use.
 type Table struct {
 	files  []tableFile
 	names  []string
-	like   map[string]*Column // the first head of each that has elements
-	floats map[string]bool    // columns that have integers in some files and other numbers in others
-	texts  map[string]bool    // and texts in some
-	wrong  map[string]error   // columns that can't be used
+	like   map[string]*Column // the first head of each column that is not all missing
+	floats map[string]bool    // columns that are integers in some files and floats in others
+	texts  map[string]bool    // columns that are text in some files only
+	errs   map[string]error   // unusable columns
 	parts  []tablePart
 
 	mu     sync.Mutex              // guards truths
-	truths map[truthKey]*[2]string // what is no and yes in columns that have nothing else; nil for others that were looked at
+	truths map[truthKey]*[2]string // caches booleanWords
 }
 
-// truthKey is a column, and a word for yes that it may have.
+// truthKey is a column and a candidate word for true.
 type truthKey struct{ column, yes string }
 
 // tableFile is a file whose parts are read one at a time.
 type tableFile struct {
 	path  string
-	text  bool    // parts of a text, whose truth values are texts so far
+	text  bool    // a text file, whose booleans are still strings
 	rows  []int   // of each part
-	heads Columns // without rows, which show the kinds
+	heads Columns // empty columns that show the types
 	read  func(part int, names []string) (Columns, error)
 }
 
 type tablePart struct{ file, part int }
 
-// ErrWhole says that data are no table that could be read part by part.
-var ErrWhole = errors.New("no table with a row for each element")
+// ErrWhole reports that data are not a table that can be read in parts.
+var ErrWhole = errors.New("the data are not a table of equally long columns")
 
-// Open opens the table that Read reads: a file, a folder, or a pattern such as part-*.parquet. The error wraps ErrWhole if it is none.
+// Open opens the table that Read would read: a file, a folder, or a pattern such as part-*.parquet. The error wraps
+// ErrWhole if the data are not a table.
 func (o Options) Open(path string) (*Table, error) {
 	if path == "-" {
 		return nil, ErrWhole
@@ -57,7 +58,8 @@ func (o Options) Open(path string) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Table{like: map[string]*Column{}, floats: map[string]bool{}, texts: map[string]bool{}, wrong: map[string]error{}, truths: map[truthKey]*[2]string{}}
+	t := &Table{like: map[string]*Column{}, floats: map[string]bool{}, texts: map[string]bool{}, errs: map[string]error{},
+		truths: map[truthKey]*[2]string{}}
 	var folders partitions
 	if len(paths) > 1 || paths[0] != path {
 		folders = partitionsOf(paths)
@@ -73,12 +75,12 @@ func (o Options) Open(path string) (*Table, error) {
 		}
 		t.files = append(t.files, f)
 	}
-	t.agree()
+	t.unifySchemas()
 	return t, nil
 }
 
 func (o Options) openPart(path string) (tableFile, error) {
-	kind, err := o.kindAt(path)
+	kind, err := o.formatAt(path)
 	if err != nil {
 		return tableFile{}, err
 	}
@@ -100,14 +102,14 @@ func (o Options) openPart(path string) (tableFile, error) {
 	case ends(".arrow", ".feather", ".ipc"):
 		return openArrow(path, reopened(path), info.Size())
 	case kind.text && !kind.zipped && info.Size() >= int64(largeText):
-		if f, err := o.openText(path, reopened(path), info.Size()); !errors.Is(err, errUnusual) {
+		if f, err := o.openText(path, reopened(path), info.Size()); !errors.Is(err, errNotStreamable) {
 			return f, err
 		}
 	}
 	return o.openWhole(path)
 }
 
-// openWhole opens a file that has one part.
+// openWhole opens a file as a single part.
 func (o Options) openWhole(path string) (tableFile, error) {
 	all, err := o.readFile(path)
 	if err != nil {
@@ -127,7 +129,7 @@ func (o Options) openWhole(path string) (tableFile, error) {
 		}
 		out.heads = append(out.heads, c.head())
 	}
-	if out.rows == nil { // no column can be used, and who wants one learns why
+	if out.rows == nil { // no column is usable; one row lets Part report why
 		out.rows = []int{1}
 	}
 	out.read = func(_ int, names []string) (Columns, error) {
@@ -146,15 +148,15 @@ func filesAt(path string) ([]string, error) {
 	return paths, err
 }
 
-// Files returns the files that Read reads for a path: itself, those of a folder, or those of a pattern. All have to be there, with names that tell
-// their kind, and folders may have no columns in theirs.
+// Files returns the files that Read would read for a path, a folder or a pattern. All must exist and have a known
+// extension, and there must be no partition columns.
 func Files(path string) ([]string, error) {
 	paths, err := filesAt(path)
 	if folders := partitionsOf(paths); len(folders.columns) > 0 && !slices.Equal(paths, []string{path}) {
 		return nil, fmt.Errorf("%s: the column %s is in the names of its folders, and only files are stored: write the table into one file", path, folders.columns[0].Name)
 	}
 	for _, path := range paths {
-		if _, err := (Options{}).kindOf(path); err != nil {
+		if _, err := (Options{}).formatByName(path); err != nil {
 			return nil, err
 		}
 		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
@@ -164,7 +166,7 @@ func Files(path string) ([]string, error) {
 	return paths, err
 }
 
-// Size returns about how many bytes the data at path take in memory, as far as that can be told without reading them.
+// Size estimates the size in memory of the data at path, without reading them.
 func (o Options) Size(path string) (int64, error) {
 	if path == "-" {
 		return 0, nil
@@ -177,7 +179,7 @@ func (o Options) Size(path string) (int64, error) {
 	for _, path := range paths {
 		info, err := os.Stat(path)
 		if err != nil || !info.Mode().IsRegular() {
-			continue // who reads it says what is wrong
+			continue // reading reports the error
 		}
 		bytes := info.Size()
 		if ending := strings.ToLower(filepath.Ext(path)); ending == ".parquet" || ending == ".pq" {
@@ -190,7 +192,7 @@ func (o Options) Size(path string) (int64, error) {
 	return size, nil
 }
 
-// reopened is a file that is open only while it is read, since there may be thousands.
+// reopened is a file that is opened for each read, since a table may have thousands.
 type reopened string
 
 func (path reopened) ReadAt(b []byte, at int64) (int, error) {
@@ -214,7 +216,8 @@ func openParquet(path string, r io.ReaderAt, size int64) (tableFile, error) {
 	out.read = func(part int, names []string) (Columns, error) {
 		one := *f
 		if one.Groups = f.Groups[part : part+1]; parquetSize(&one) > freeMemory()/copies {
-			return nil, fmt.Errorf("%w; or write the file with smaller row groups, of 100,000 rows, say", fits(path, parquetSize(&one)))
+			return nil, fmt.Errorf("%w; or write the file with smaller row groups, of 100,000 rows, say",
+				fits(path, parquetSize(&one)))
 		}
 		cols := parquetColumns(f, part, part+1, names)
 		cols.errorsIn(path)
@@ -229,18 +232,18 @@ func openArrow(path string, r io.ReaderAt, size int64) (tableFile, error) {
 	if err != nil {
 		return tableFile{}, fmt.Errorf("%s: not an Arrow file: %w", path, err)
 	}
-	if _, copied := f.Schema.Meta.Get(copyKey); copied { // one row, which has everything
+	if _, copied := f.Schema.Meta.Get(copyKey); copied { // a run's copy: a single row
 		return tableFile{}, ErrWhole
 	}
-	out := tableFile{path: path, heads: newTable(f.Schema).cols, rows: f.Rows}
+	out := tableFile{path: path, heads: newArrowTable(f.Schema).cols, rows: f.Rows}
 	out.heads.errorsIn(path)
 	out.read = func(part int, names []string) (Columns, error) {
 		b, err := f.Batch(part)
 		if err != nil {
 			return nil, fmt.Errorf("%s: damaged Arrow file: %w", path, err)
 		}
-		t := newTable(f.Schema)
-		t.room = room
+		t := newArrowTable(f.Schema)
+		t.reserve = room
 		t.keep(names)
 		for _, n := range f.Rows[:part] {
 			t.before += n
@@ -253,8 +256,8 @@ func openArrow(path string, r io.ReaderAt, size int64) (tableFile, error) {
 	return out, nil
 }
 
-// keep leaves out all columns but those of a list; nil: none.
-func (t *table) keep(names []string) {
+// keep drops all columns but the named ones. If names is nil it drops none.
+func (t *arrowTable) keep(names []string) {
 	if names == nil {
 		return
 	}
@@ -267,8 +270,8 @@ func (t *table) keep(names []string) {
 	}
 }
 
-// agree finds the columns of all files, and what they are where files differ.
-func (t *Table) agree() {
+// unifySchemas collects the columns of all files and reconciles their types.
+func (t *Table) unifySchemas() {
 	for _, f := range t.files {
 		for _, c := range f.heads {
 			if !slices.Contains(t.names, c.Name) {
@@ -280,37 +283,38 @@ func (t *Table) agree() {
 		var first *Column
 		for _, f := range t.files {
 			c := f.heads.Get(name)
-			if first == nil && c != nil && !c.void() {
+			if first == nil && c != nil && !c.allMissing() {
 				first, t.like[name] = c, c
 			}
 			switch {
 			case c == nil:
-				t.fail(name, fmt.Errorf("%s: has no column %s, as other parts have", f.path, name))
+				t.fail(name, fmt.Errorf("%s: has no column %s, unlike other parts", f.path, name))
 			case c.Err != nil:
 				t.fail(name, c.Err)
-			case first == nil || c.void() || c.Kind() == first.Kind():
+			case first == nil || c.allMissing() || c.Kind() == first.Kind():
 			case (c.F64 != nil || c.I64 != nil) && (first.F64 != nil || first.I64 != nil):
 				t.floats[name] = true
 			case c.Strings != nil || first.Strings != nil:
 				t.texts[name] = true
 			default:
-				t.fail(name, fmt.Errorf("%s: %s holds %s, and %s in %s", f.path, name, c.Kind(), first.Kind(), t.files[0].path))
+				t.fail(name, fmt.Errorf("%s: %s holds %s, and %s in %s", f.path, name, c.Kind(), first.Kind(),
+					t.files[0].path))
 			}
 		}
 	}
 }
 
-// fail notes why a column can't be used; the first reason stays.
+// fail records why a column is unusable. The first error wins.
 func (t *Table) fail(name string, err error) {
-	if t.wrong[name] == nil {
-		t.wrong[name] = err
+	if t.errs[name] == nil {
+		t.errs[name] = err
 	}
 }
 
 // Names returns the names of the columns.
 func (t *Table) Names() []string { return t.names }
 
-// Rows returns how many rows each part has.
+// Rows returns the number of rows in each part.
 func (t *Table) Rows() []int {
 	out := make([]int, len(t.parts))
 	for i, p := range t.parts {
@@ -319,27 +323,27 @@ func (t *Table) Rows() []int {
 	return out
 }
 
-// Part reads columns of part i; of names nil means all.
+// Part reads the named columns of part i, or all if names is nil.
 func (t *Table) Part(i int, names []string) (Columns, error) {
 	if names == nil {
 		names = t.names
 	}
 	p := t.parts[i]
 	f := &t.files[p.file]
-	wanted := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return t.wrong[name] != nil })
+	wanted := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return t.errs[name] != nil })
 	cols, err := f.read(p.part, wanted)
 	if err != nil {
 		return nil, err
 	}
 	for k := range cols {
-		cols[k].in(f.path)
+		cols[k].setFile(f.path)
 		c := cols[k].known()
 		if t.floats[c.Name] && c.I64 != nil {
 			c.spellIntegers()
 			c.F64, c.I64 = appendFloats(nil, c.I64), nil
 		}
-		if like := t.like[c.Name]; like != nil && c.void() {
-			c.voidAs(like)
+		if like := t.like[c.Name]; like != nil && c.allMissing() {
+			c.takeTypeOf(like)
 		}
 		if t.texts[c.Name] && c.Strings == nil {
 			c.toText()
@@ -347,13 +351,13 @@ func (t *Table) Part(i int, names []string) (Columns, error) {
 		if len(c.Strings) == 0 {
 			continue
 		}
-		if err := t.truth(c, f.text); err != nil {
+		if err := t.inferBool(c, f.text); err != nil {
 			return nil, err
 		}
-		cols[k].parseTexts()
+		cols[k].inferNumbers()
 	}
 	for _, name := range names {
-		if err := t.wrong[name]; err != nil {
+		if err := t.errs[name]; err != nil {
 			c := Column{Name: name}
 			c.unusable(err)
 			cols = append(cols, c)
@@ -362,8 +366,8 @@ func (t *Table) Part(i int, names []string) (Columns, error) {
 	return cols, nil
 }
 
-// truth makes a column of texts one of truth values, if there are no others in any part.
-func (t *Table) truth(c *Column, text bool) error {
+// inferBool converts a text column to booleans if no part has any other words in it.
+func (t *Table) inferBool(c *Column, text bool) error {
 	for _, pair := range [][2]string{{"true", "false"}, {"yes", "no"}} {
 		if yes := pair[0] == "yes"; !yes && !text {
 			continue
@@ -372,7 +376,7 @@ func (t *Table) truth(c *Column, text bool) error {
 		if !c.toBool(pair[0], pair[1]) {
 			continue
 		}
-		words, err := t.words(c.Name, pair)
+		words, err := t.booleanWords(c.Name, pair)
 		if err != nil {
 			return err
 		}
@@ -388,8 +392,8 @@ func (t *Table) truth(c *Column, text bool) error {
 	return nil
 }
 
-// words returns what a column of texts has for two words, nil where any part has something else.
-func (t *Table) words(name string, pair [2]string) (*[2]string, error) {
+// booleanWords returns a column's spelling of a pair of words, or nil if some part contains another word.
+func (t *Table) booleanWords(name string, pair [2]string) (*[2]string, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	key := truthKey{name, pair[0]}
@@ -407,7 +411,7 @@ func (t *Table) words(name string, pair [2]string) (*[2]string, error) {
 			t.truths[key] = nil
 			return nil, nil
 		}
-		for k, word := range c.Words { // as Read has them: the last ones
+		for k, word := range c.Words { // as in Read, the last spelling wins
 			if slices.Contains(c.Bool, k == 1) || slices.Contains(c.F64, float64(k)) {
 				words[k] = word
 			}

@@ -31,7 +31,7 @@ func wholeOf(t *testing.T, table *Table, name string) Column {
 		}
 		parts, files = append(parts, cols), append(files, cols[0].File)
 	}
-	return joined(name, files, parts)
+	return concatColumn(name, files, parts)
 }
 
 // sameElements returns an error unless columns have the same elements in the same places.
@@ -177,8 +177,8 @@ func TestOpenRefuses(t *testing.T) {
 // TestStretches: a file of text that is read in stretches has what it has as a whole, wherever they end.
 func TestStretches(t *testing.T) {
 	defer func(large, head, long, first, others int, stretch int64) {
-		largeText, headText, longRow, firstPiece, pieceSize, stretchSize = large, head, long, first, others, stretch
-	}(largeText, headText, longRow, firstPiece, pieceSize, stretchSize)
+		largeText, headText, longRow, firstChunkSize, chunkSize, segmentSize = large, head, long, first, others, stretch
+	}(largeText, headText, longRow, firstChunkSize, chunkSize, segmentSize)
 	rng := rand.New(rand.NewPCG(7, 8))
 	read := 0
 	path := filepath.Join(t.TempDir(), "d.csv")
@@ -208,7 +208,7 @@ func TestStretches(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		largeText, headText, longRow, firstPiece, pieceSize, stretchSize = 1, len(text)*3/4, 1+rng.IntN(8), 1+rng.IntN(8), 1+rng.IntN(100), int64(1+rng.IntN(len(text)))
+		largeText, headText, longRow, firstChunkSize, chunkSize, segmentSize = 1, len(text)*3/4, 1+rng.IntN(8), 1+rng.IntN(8), 1+rng.IntN(100), int64(1+rng.IntN(len(text)))
 		table, err := Options{}.Open(path)
 		if err != nil {
 			t.Fatal(err)
@@ -221,7 +221,7 @@ func TestStretches(t *testing.T) {
 		}
 		for _, c := range want {
 			if err := sameElements(wholeOf(t, table, c.Name), c); err != nil {
-				t.Fatalf("%q in stretches of %d: %s: %v", text, stretchSize, c.Name, err)
+				t.Fatalf("%q in stretches of %d: %s: %v", text, segmentSize, c.Name, err)
 			}
 		}
 	}

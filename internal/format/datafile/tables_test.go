@@ -136,7 +136,7 @@ func TestUnusableColumns(t *testing.T) {
 // TestAmbiguousText: what can be read in two ways is not read.
 func TestAmbiguousText(t *testing.T) {
 	for _, c := range []struct{ file, text, want string }{
-		{"d.tsv", "x\ty\n1,234\t5\n5,678\t6\n", `d.tsv:2: the comma of "1,234" may be a decimal one, or stand for thousands`},
+		{"d.tsv", "x\ty\n1,234\t5\n5,678\t6\n", `d.tsv:2: the comma of "1,234" could be a decimal comma or a thousands separator`},
 		{"d.csv", "x,y\n1,5,2\n2,5,3\n", "row 1 has 3 cells, the header names 2 columns"},
 	} {
 		if _, err := readText(t, c.file, c.text); err == nil || !strings.Contains(err.Error(), c.want) {

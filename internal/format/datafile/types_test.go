@@ -25,7 +25,7 @@ func TestTypes(t *testing.T) {
 		"integers": {"numbers", []string{"2021", "", "2020"}, ""}, "floats": {"numbers", []string{"0.5", "0.25", "0.5"}, ""},
 		"texts": {"text", []string{"b", "", "a"}, ""}, "days": {"text", day, ""}, "date64": {"text", day, ""},
 		"ms": {"text", when, ""}, "us": {"text", when, ""}, "ns": {"text", when, ""}, "utc": {"text", when, ""},
-		"vienna": {"text", when, "times are those of UTC, not of Europe/Vienna"},
+		"vienna": {"text", when, "times are in UTC, not in Europe/Vienna"},
 		"time32": {"text", clock, ""}, "time64": {"text", clock, ""},
 		"duration": {"numbers", []string{"8.64e+10", "", "-1"}, "durations are numbers of microseconds"},
 		"half":     {"numbers", []string{"1.5", "-0.25", "+Inf"}, ""},
@@ -66,7 +66,7 @@ func TestDecimals(t *testing.T) {
 			slices.Reverse(b)
 			for _, scale := range []int{1, 2, 10, 22, 23, 38, 300, -3} {
 				c := Column{F64: []float64{}}
-				if err := c.addDecimal(b, scale); err != nil || c.F64[0] != parsed(x, scale) || math.Signbit(c.F64[0]) != (x[0] == '-') {
+				if err := c.addDecimal(b, scale); err != nil || c.F64[0] != parseDecimal(x, scale) || math.Signbit(c.F64[0]) != (x[0] == '-') {
 					t.Errorf("%s with %d digits behind the point, in %d bytes: %v (%v)", x, scale, size, c.F64, err)
 				}
 			}
@@ -82,8 +82,8 @@ func TestDecimals(t *testing.T) {
 // TestEndlessNulls: a column of nulls takes no place in an Arrow file, and may claim any length.
 func TestEndlessNulls(t *testing.T) {
 	null := arrow.Field{Name: "y", Type: arrow.Type{Kind: arrow.Null}}
-	table := newTable(&arrow.Schema{Fields: []arrow.Field{null}})
-	table.room = (&budget{path: "d.arrow", free: 1 << 30}).take
+	table := newArrowTable(&arrow.Schema{Fields: []arrow.Field{null}})
+	table.reserve = (&budget{path: "d.arrow", free: 1 << 30}).take
 	table.add(&arrow.Batch{Rows: 1 << 50, Columns: []arrow.Array{{Type: &null.Type, Len: 1 << 50, Nulls: 1 << 50}}})
 	if err := table.cols[0].Err; err == nil || !strings.Contains(err.Error(), "memory") {
 		t.Errorf("%v", err)

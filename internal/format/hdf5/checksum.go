@@ -5,7 +5,7 @@ import (
 	"math/bits"
 )
 
-// checksum is that of headers: hashlittle of Bob Jenkins' lookup3.c (2006), which is in the public domain.
+// checksum returns the checksum of a header: hashlittle from Bob Jenkins' lookup3.c (2006, public domain).
 func checksum(data []byte) uint32 {
 	a := 0xdeadbeef + uint32(len(data))
 	b, c := a, a

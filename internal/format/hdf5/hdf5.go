@@ -1,5 +1,6 @@
-// Package hdf5 writes HDF5 files as netCDF-4 has them: groups of arrays, whose dimensions are arrays, too. Sections are those of the HDF5 File Format
-// Specification, version 3.0.
+// Package hdf5 writes the subset of HDF5 that netCDF-4 uses: groups of contiguous datasets whose dimensions are
+// dimension scales. The file is laid out in one pass and then streamed, so no dataset has to be in memory. Section
+// numbers refer to the HDF5 File Format Specification, version 3.0.
 package hdf5
 
 import (
@@ -9,7 +10,7 @@ import (
 	"io"
 )
 
-// Group has arrays and other groups.
+// Group holds datasets and other groups.
 type Group struct {
 	Name       string
 	Attributes []Attribute
@@ -17,25 +18,25 @@ type Group struct {
 	Groups     []*Group
 }
 
-// Array is an array of numbers in row-major order, or of texts.
+// Array is a dataset of numbers or strings, in row-major order.
 type Array struct {
 	Name       string
 	Type       Type
 	Shape      []int
-	Dims       []*Array // the scale of each dimension; none of a scale
-	Scale      bool     // it is one of a dimension that has its name
+	Dims       []*Array // the dimension scale of each axis; none for a scale
+	Scale      bool     // it is the dimension scale of the dimension with its name
 	Attributes []Attribute
-	Texts      []string                // of the type Text
-	Write      func(w io.Writer) error // of others: writes as many bytes as the array has, little-endian
+	Texts      []string                // the elements of the type Text
+	Write      func(w io.Writer) error // for other types: writes all elements, little-endian
 }
 
-// Attribute has a text or an int64.
+// Attribute is a named string or int64.
 type Attribute struct {
 	Name  string
 	Value any
 }
 
-// Type is that of an array's elements.
+// Type is the datatype of a dataset's elements.
 type Type int
 
 // The types.
@@ -50,10 +51,11 @@ const (
 	Text
 )
 
-// size returns how many bytes an element has in an array.
+// size returns the size of an element in bytes.
 func (t Type) size() int { return []int{8, 4, 8, 8, 4, 4, 1, reference}[t] }
 
-// reference is the size of what stands for a text, or a list, in a heap: its length, the heap's address, its number there (section IV.B).
+// reference is the size of a variable-length element: its length, then the address and index of its global heap ID
+// (section IV.B).
 const reference = 4 + 8 + 4
 
 func (a *Array) bytes() int64 {
@@ -64,17 +66,17 @@ func (a *Array) bytes() int64 {
 	return n
 }
 
-// undefined is the address of what isn't there.
+// undefined is the undefined address.
 const undefined = ^uint64(0)
 
-// superblock is the size of what a file begins with (section II.A, version 2).
+// superblock is the size of the superblock (section II.A, version 2).
 const superblock = 48
 
-// Write writes a file whose root has the contents of a group.
+// Write writes a file with the given root group.
 func Write(w io.Writer, root *Group) error {
 	l := &layout{address: map[any]uint64{}}
-	l.encode(root) // for the sizes, which need no addresses
-	end := l.place()
+	l.encode(root) // computes the sizes, which do not depend on addresses
+	end := l.assignAddresses()
 	l.encode(root)
 	b := append([]byte("\x89HDF\r\n\x1a\n"), 2, 8, 8, 0)
 	for _, x := range []uint64{0, undefined, end, l.address[root]} {
@@ -111,7 +113,7 @@ func Write(w io.Writer, root *Group) error {
 	return nil
 }
 
-// padding is how many bytes follow so many for the next ones to be at a multiple of eight.
+// padding returns the number of bytes that align a size to a multiple of eight.
 func padding(n int64) int64 { return (8 - n%8) % 8 }
 
 type counter struct {
@@ -128,21 +130,21 @@ func (c *counter) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// layout is what a file has, and where.
+// layout holds the objects of a file and their addresses.
 type layout struct {
-	address map[any]uint64 // of headers by *Group and *Array, of data by dataOf, and of heaps by number
+	address map[any]uint64 // of headers by *Group or *Array, of data by dataOf, and of heaps by index
 	objects []any          // *Group or *Array, in the order of headers
 	headers [][]byte
 	heaps   []*heap
 	arrays  []*Array
-	texts   [][]byte // what stands for the texts of each array
+	texts   [][]byte // the heap references of each string dataset
 }
 
-// dataOf is the key of an array's elements.
+// dataOf is the key of a dataset's raw data.
 type dataOf struct{ *Array }
 
-// place gives everything an address, one after another, and returns where the file ends.
-func (l *layout) place() uint64 {
+// assignAddresses lays everything out in sequence and returns the end-of-file address.
+func (l *layout) assignAddresses() uint64 {
 	at := uint64(superblock)
 	for i, object := range l.objects {
 		l.address[object] = at
@@ -159,7 +161,7 @@ func (l *layout) place() uint64 {
 	return at
 }
 
-// encode makes the headers and heaps anew, with the addresses that are known.
+// encode rebuilds the object headers and heaps with the addresses known so far.
 func (l *layout) encode(root *Group) {
 	l.objects, l.headers, l.heaps, l.arrays, l.texts = nil, nil, nil, nil, nil
 	l.group(root)

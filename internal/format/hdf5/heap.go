@@ -2,22 +2,22 @@ package hdf5
 
 import "encoding/binary"
 
-// heap is a global heap collection (section III.E): texts and lists of any length, with numbers from 1 on.
+// heap is a global heap collection (section III.E). It holds variable-length strings and sequences, indexed from 1.
 type heap struct {
 	objects [][]byte
 	size    int
 }
 
 const (
-	heapHeader = 16
-	leastHeap  = 4096    // H5HG_MINSIZE
-	mostHeap   = 1 << 20 // bytes after which there is another one
-	mostInHeap = 60000   // objects, whose numbers have two bytes
+	heapHeader     = 16
+	minHeapSize    = 4096    // H5HG_MINSIZE
+	maxHeapSize    = 1 << 20 // a new collection starts after this many bytes
+	maxHeapObjects = 60000   // object indices have two bytes
 )
 
-// refer puts bytes into a heap and returns what stands for them: how many elements they are, and where.
+// refer stores bytes in a heap and returns their reference: the number of elements and the heap ID.
 func (l *layout) refer(b []byte, elements int) []byte {
-	if n := len(l.heaps); n == 0 || l.heaps[n-1].size > mostHeap || len(l.heaps[n-1].objects) == mostInHeap {
+	if n := len(l.heaps); n == 0 || l.heaps[n-1].size > maxHeapSize || len(l.heaps[n-1].objects) == maxHeapObjects {
 		l.heaps = append(l.heaps, &heap{size: heapHeader})
 	}
 	i := len(l.heaps) - 1
@@ -30,7 +30,7 @@ func (l *layout) refer(b []byte, elements int) []byte {
 }
 
 func (h *heap) bytes() []byte {
-	size := max(leastHeap, h.size+heapHeader) // with room for the object 0, which is what is free
+	size := max(minHeapSize, h.size+heapHeader) // includes object 0, the free space
 	out := append([]byte("GCOL"), 1, 0, 0, 0)
 	out = binary.LittleEndian.AppendUint64(out, uint64(size))
 	for i, object := range h.objects {

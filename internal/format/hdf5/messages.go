@@ -17,7 +17,7 @@ const (
 	attributeMessage = 0x0c
 )
 
-// messages are those of an object's header.
+// messages accumulates the messages of an object header.
 type messages struct {
 	*layout
 	b []byte
@@ -28,7 +28,7 @@ func (m *messages) add(kind byte, data []byte) {
 	m.b = append(m.b, data...)
 }
 
-// header returns the object header (section IV.A.1.b): version 2, with a size of four bytes.
+// header returns the object header (section IV.A.1.b): version 2, with a four-byte chunk size.
 func (m *messages) header() []byte {
 	out := append([]byte("OHDR"), 2, 2)
 	out = binary.LittleEndian.AppendUint32(out, uint32(len(m.b)))
@@ -36,7 +36,7 @@ func (m *messages) header() []byte {
 	return binary.LittleEndian.AppendUint32(out, checksum(out))
 }
 
-// links adds those of a group, in their order, which netCDF asks for.
+// links adds a group's link messages with their creation order, which netCDF requires.
 func (m *messages) links(g *Group) {
 	n := len(g.Arrays) + len(g.Groups)
 	info := binary.LittleEndian.AppendUint64([]byte{0, 1}, uint64(n))
@@ -64,8 +64,8 @@ const utf8 = 1
 func (m *messages) array(a *Array) {
 	m.add(dataspaceMessage, dataspace(a.Shape))
 	m.add(datatypeMessage, a.Type.datatype())
-	m.add(fillMessage, []byte{2, 2, 2, 0}) // none, for all is written
-	data := []byte{3, 1}                   // elements are together
+	m.add(fillMessage, []byte{2, 2, 2, 0}) // no fill value: all elements are written
+	data := []byte{3, 1}                   // contiguous layout
 	address := m.address[dataOf{a}]
 	if a.bytes() == 0 {
 		address = undefined
@@ -89,7 +89,7 @@ func (m *messages) array(a *Array) {
 	}
 }
 
-// attribute adds one that people gave.
+// attribute adds a user attribute.
 func (m *messages) attribute(a Attribute) {
 	switch x := a.Value.(type) {
 	case string:
@@ -101,7 +101,7 @@ func (m *messages) attribute(a Attribute) {
 	}
 }
 
-// fixed adds an attribute of a text that stands in the header, with a zero at its end.
+// fixed adds an attribute with a fixed-length, NUL-terminated string.
 func (m *messages) fixed(name, text string) {
 	const class = 3
 	m.attributeOf(name, datatype(class, 0, len(text)+1), dataspace(nil), append([]byte(text), 0))
@@ -116,7 +116,7 @@ func (m *messages) attributeOf(name string, datatype, dataspace, data []byte) {
 	m.add(attributeMessage, append(append(append(out, datatype...), dataspace...), data...))
 }
 
-// dataspace describes a shape (section IV.A.2.b, version 2); without dimensions it is a single element.
+// dataspace encodes a shape (section IV.A.2.b, version 2). Without dimensions it is scalar.
 func dataspace(shape []int) []byte {
 	out := []byte{2, byte(len(shape)), 0, byte(min(1, len(shape)))}
 	for _, n := range shape {
@@ -125,13 +125,13 @@ func dataspace(shape []int) []byte {
 	return out
 }
 
-// datatype describes a type (section IV.A.2.d, version 1).
+// datatype encodes a type (section IV.A.2.d, version 1).
 func datatype(class byte, bits uint32, size int, properties ...byte) []byte {
 	out := []byte{1<<4 | class, byte(bits), byte(bits >> 8), byte(bits >> 16)}
 	return append(binary.LittleEndian.AppendUint32(out, uint32(size)), properties...)
 }
 
-// sequence describes lists, or texts, of any length, by the type of their elements.
+// sequence encodes a variable-length sequence or string type, given its base type.
 func sequence(bits uint32, of []byte) []byte {
 	const class = 9
 	return datatype(class, bits, reference, of...)
@@ -143,7 +143,7 @@ func (t Type) datatype() []byte {
 		return datatype(0, signed<<sign, t.size(), 0, 0, byte(8*t.size()), 0)
 	}
 	switch t {
-	case F64: // IEEE 754: the sign is bit 63; 11 bits of the exponent begin at 52
+	case F64: // IEEE 754: sign at bit 63, an 11-bit exponent at bit 52
 		return datatype(1, 63<<8|0x20, 8, 0, 0, 64, 0, 52, 11, 0, 52, 0xff, 0x03, 0, 0)
 	case F32:
 		return datatype(1, 31<<8|0x20, 4, 0, 0, 32, 0, 23, 8, 0, 23, 127, 0, 0, 0)

@@ -13,7 +13,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// Codecs, as the format numbers them.
+// The values of CompressionCodec.
 const (
 	codecNone   = 0
 	codecSnappy = 1
@@ -23,37 +23,38 @@ const (
 	codecLZ4    = 7
 )
 
-// Bytes that one compressed byte can stand for at most: what claims more is damaged, and asks for no memory.
+// The highest compression ratio of each codec. A page that claims more is corrupt, and is rejected before memory is
+// allocated.
 const (
-	mostSnappy = 32
-	mostLZ4    = 256
-	mostZstd   = 1 << 16 // a block of 128 KiB that is one byte repeated takes four
+	maxSnappyRatio = 32
+	maxLZ4Ratio    = 256
+	maxZstdRatio   = 1 << 16 // a 128 KiB block of one repeated byte takes four bytes
 )
 
-// unzstd decompresses zstd; it is for several goroutines at a time.
+// unzstd is a zstd decoder that is safe for concurrent use.
 var unzstd = sync.OnceValue(func() *zstd.Decoder {
 	d, err := zstd.NewReader(nil, zstd.WithDecodeAllCapLimit(true))
 	if err != nil {
-		panic(err) // options that contradict each other, and there are none
+		panic(err) // only for conflicting options
 	}
 	return d
 })
 
-// decompress returns the content of a page, which has size bytes.
+// decompress decompresses a page to size bytes.
 func decompress(codec int64, b []byte, size int64) (out []byte, err error) {
-	if len(b) == 0 && size == 0 { // no codec's, but so a page of nulls alone may be written
+	if len(b) == 0 && size == 0 { // invalid in any codec, but some writers store all-null pages so
 		return b, nil
 	}
 	switch codec {
 	case codecNone:
 		out = b
 	case codecSnappy:
-		if n, _ := snappy.DecodedLen(b); int64(n) != size || size > mostSnappy*int64(len(b)) {
+		if n, _ := snappy.DecodedLen(b); int64(n) != size || size > maxSnappyRatio*int64(len(b)) {
 			return nil, fmt.Errorf("a page of %d bytes has %d", size, n)
 		}
 		out, err = snappy.Decode(nil, b)
 	case codecLZ4:
-		if size < 0 || size > mostLZ4*int64(len(b)) {
+		if size < 0 || size > maxLZ4Ratio*int64(len(b)) {
 			return nil, fmt.Errorf("%d bytes can't be compressed to %d", size, len(b))
 		}
 		out = make([]byte, size)
@@ -61,7 +62,7 @@ func decompress(codec int64, b []byte, size int64) (out []byte, err error) {
 		n, err = lz4.UncompressBlock(b, out)
 		out = out[:max(n, 0)]
 	case codecZstd:
-		if size < 0 || size > mostZstd*int64(len(b)) {
+		if size < 0 || size > maxZstdRatio*int64(len(b)) {
 			return nil, fmt.Errorf("%d bytes can't be compressed to %d", size, len(b))
 		}
 		out, err = unzstd().DecodeAll(b, make([]byte, 0, size))
@@ -73,7 +74,8 @@ func decompress(codec int64, b []byte, size int64) (out []byte, err error) {
 	case codecBrotli:
 		out, err = io.ReadAll(io.LimitReader(brotli.NewReader(bytes.NewReader(b)), size+1))
 	default:
-		return nil, fmt.Errorf("pages compressed by codec %d can't be read: write the file with zstd, snappy or gzip", codec)
+		return nil, fmt.Errorf("pages compressed by codec %d can't be read: write the file with zstd, snappy or gzip",
+			codec)
 	}
 	if err != nil {
 		return nil, err

@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// hybrid reads n numbers of so many bits, in runs of one number and in groups of eight that are packed.
-func hybrid(b []byte, width, n int) ([]uint32, error) {
+// decodeHybrid decodes n values of the given bit width in the RLE/bit-packing hybrid encoding.
+func decodeHybrid(b []byte, width, n int) ([]uint32, error) {
 	if width > 32 {
 		return nil, fmt.Errorf("numbers of %d bits", width)
 	}
@@ -20,7 +20,7 @@ func hybrid(b []byte, width, n int) ([]uint32, error) {
 		}
 		b = b[used:]
 		count := head >> 1
-		if head&1 == 0 { // a run
+		if head&1 == 0 { // an RLE run
 			size := (width + 7) / 8
 			if size > len(b) || count == 0 {
 				return nil, errShort
@@ -33,7 +33,7 @@ func hybrid(b []byte, width, n int) ([]uint32, error) {
 			}
 			continue
 		}
-		wanted := int(min(count, uint64(n))) * 8 // the last group may have more numbers than are wanted, and then fewer bytes
+		wanted := int(min(count, uint64(n))) * 8 // the last group may hold extra values, or be truncated
 		wanted = min(wanted, n-len(out))
 		if count == 0 || (wanted*width+7)/8 > len(b) {
 			return nil, errShort
@@ -46,7 +46,7 @@ func hybrid(b []byte, width, n int) ([]uint32, error) {
 	return out, nil
 }
 
-// unpack returns the 57 bits or more that begin at a bit, those after the end as zeros.
+// unpack returns at least 57 bits from a bit offset, padded with zeros at the end.
 func unpack(b []byte, bit int) uint64 {
 	if b = b[min(bit/8, len(b)):]; len(b) >= 8 {
 		return binary.LittleEndian.Uint64(b) >> (bit % 8)
@@ -56,8 +56,8 @@ func unpack(b []byte, bit int) uint64 {
 	return binary.LittleEndian.Uint64(last[:]) >> (bit % 8)
 }
 
-// differences reads numbers that are stored as differences (DELTA_BINARY_PACKED): all of the encoding, and what follows it.
-func differences(b []byte, n int) (out []int64, rest []byte, err error) {
+// decodeDelta decodes DELTA_BINARY_PACKED values, and also returns the bytes that follow them.
+func decodeDelta(b []byte, n int) (out []int64, rest []byte, err error) {
 	d := &decoder{in: b}
 	block, minis, total := d.uvarint(), d.uvarint(), d.uvarint()
 	value := d.int()
@@ -65,7 +65,7 @@ func differences(b []byte, n int) (out []int64, rest []byte, err error) {
 		return nil, nil, d.err
 	}
 	if block == 0 || block > 1<<20 || minis == 0 || minis > block || block%minis != 0 || block/minis%8 != 0 {
-		return nil, nil, fmt.Errorf("blocks of %d numbers in %d parts", block, minis)
+		return nil, nil, fmt.Errorf("blocks of %d values in %d miniblocks", block, minis)
 	}
 	if total != uint64(n) {
 		return nil, nil, fmt.Errorf("%d numbers where %d are wanted", total, n)
@@ -82,11 +82,11 @@ func differences(b []byte, n int) (out []int64, rest []byte, err error) {
 				break
 			}
 			if width > 64 {
-				return nil, nil, fmt.Errorf("differences of %d bits", width)
+				return nil, nil, fmt.Errorf("deltas of %d bits", width)
 			}
 			packed := d.take(uint64(each) * uint64(width) / 8)
 			for i := 0; i < each && len(out) < n && d.err == nil; i++ {
-				value += least + int64(wide(packed, i*int(width), int(width)))
+				value += least + int64(unpackWide(packed, i*int(width), int(width)))
 				out = append(out, value)
 			}
 		}
@@ -94,8 +94,8 @@ func differences(b []byte, n int) (out []int64, rest []byte, err error) {
 	return out, d.in, d.err
 }
 
-// wide returns the number of up to 64 bits that begins at a bit.
-func wide(b []byte, bit, width int) uint64 {
+// unpackWide returns the value of up to 64 bits at a bit offset.
+func unpackWide(b []byte, bit, width int) uint64 {
 	if width == 0 {
 		return 0
 	}
@@ -106,9 +106,9 @@ func wide(b []byte, bit, width int) uint64 {
 	return x << (64 - width) >> (64 - width)
 }
 
-// deltas reads integers of so many bytes that are stored as differences.
-func (p *Page) deltas(b []byte, size int) error {
-	values, _, err := differences(b, p.N)
+// decodeDeltaInts decodes DELTA_BINARY_PACKED integers of the given size in bytes.
+func (p *Page) decodeDeltaInts(b []byte, size int) error {
+	values, _, err := decodeDelta(b, p.N)
 	if err != nil {
 		return err
 	}
@@ -119,9 +119,9 @@ func (p *Page) deltas(b []byte, size int) error {
 	return nil
 }
 
-// lengths reads n texts whose lengths stand before them (DELTA_LENGTH_BYTE_ARRAY), and returns what follows them.
-func lengths(b []byte, n int) (out [][]byte, rest []byte, err error) {
-	sizes, b, err := differences(b, n)
+// decodeDeltaLength decodes n byte arrays in DELTA_LENGTH_BYTE_ARRAY, and also returns the bytes that follow them.
+func decodeDeltaLength(b []byte, n int) (out [][]byte, rest []byte, err error) {
+	sizes, b, err := decodeDelta(b, n)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -135,20 +135,20 @@ func lengths(b []byte, n int) (out [][]byte, rest []byte, err error) {
 	return out, b, nil
 }
 
-// prefixes reads texts that begin with a part of the one before (DELTA_BYTE_ARRAY).
-func (p *Page) prefixes(b []byte) error {
-	shared, b, err := differences(b, p.N)
+// decodeDeltaByteArray decodes DELTA_BYTE_ARRAY, in which each value shares a prefix with the previous one.
+func (p *Page) decodeDeltaByteArray(b []byte) error {
+	shared, b, err := decodeDelta(b, p.N)
 	if err != nil {
 		return err
 	}
-	ends, _, err := lengths(b, p.N)
+	ends, _, err := decodeDeltaLength(b, p.N)
 	if err != nil {
 		return err
 	}
 	var before []byte
 	for i, end := range ends {
 		if shared[i] < 0 || shared[i] > int64(len(before)) {
-			return errors.New("a text begins with more of the one before than that has")
+			return errors.New("a prefix is longer than the previous value")
 		}
 		before = append(before[:shared[i]:shared[i]], end...)
 		p.Texts = append(p.Texts, before)
@@ -156,9 +156,9 @@ func (p *Page) prefixes(b []byte) error {
 	return nil
 }
 
-// prefixesOf is prefixes for values that all have so many bytes.
-func (p *Page) prefixesOf(b []byte, size int) error {
-	if err := p.prefixes(b); err != nil {
+// decodeDeltaFixed is decodeDeltaByteArray for fixed-length values.
+func (p *Page) decodeDeltaFixed(b []byte, size int) error {
+	if err := p.decodeDeltaByteArray(b); err != nil {
 		return err
 	}
 	for _, x := range p.Texts {
@@ -171,8 +171,8 @@ func (p *Page) prefixesOf(b []byte, size int) error {
 	return nil
 }
 
-// join puts together values of which all first bytes come first, then all second ones, and so on (BYTE_STREAM_SPLIT).
-func join(b []byte, size int) []byte {
+// joinByteStreams decodes BYTE_STREAM_SPLIT, which stores all first bytes, then all second bytes, and so on.
+func joinByteStreams(b []byte, size int) []byte {
 	n := len(b) / size
 	out := make([]byte, len(b))
 	for k := range size {
@@ -183,8 +183,8 @@ func join(b []byte, size int) []byte {
 	return out
 }
 
-// split is the inverse of join. It writes to dst, which has the size of b.
-func split(dst, b []byte, size int) {
+// splitByteStreams is the inverse of joinByteStreams. It writes to dst, which has the size of b.
+func splitByteStreams(dst, b []byte, size int) {
 	n := len(b) / size
 	for k := range size {
 		part := dst[k*n : (k+1)*n]

@@ -7,37 +7,37 @@ import (
 	"io"
 )
 
-// File is a Parquet file that is read.
+// File is a Parquet file that is open for reading.
 type File struct {
 	Leaves []Leaf
 	Groups []Group
-	Texts  map[string]string // what the program that wrote the file says of it
+	Texts  map[string]string // the key-value metadata
 	r      io.ReaderAt
 	size   int64
 }
 
-// Group is a part of a file's rows.
+// Group is a row group.
 type Group struct {
 	Rows   int64
 	Chunks []Chunk // by leaf
 }
 
-// Chunk is a column of a group.
+// Chunk is a column chunk.
 type Chunk struct {
-	Values       int64 // and places of those that are not there
-	Uncompressed int64 // bytes of its pages
+	Values       int64 // including nulls
+	Uncompressed int64 // the total size of its pages
 	codec        int64
 	compressed   int64
-	data         int64 // offset of the first page with values
-	dictionary   int64 // offset of the page before it, 0 if there is none
+	data         int64 // the offset of the first data page
+	dictionary   int64 // the offset of the dictionary page; 0 if there is none
 }
 
 const (
 	magic     = "PAR1"
-	encrypted = "PARE" // in the place of magic
+	encrypted = "PARE" // replaces magic if the footer is encrypted
 )
 
-// Open reads what a file of so many bytes says of itself.
+// Open reads the footer of a file of the given size.
 func Open(r io.ReaderAt, size int64) (*File, error) {
 	tail := make([]byte, 8)
 	if size < int64(len(magic)+len(tail)) {
@@ -150,7 +150,7 @@ func (d *decoder) chunk() (c Chunk) {
 	return c
 }
 
-// pages returns the bytes of a chunk.
+// pages returns the bytes of a column chunk.
 func (f *File) pages(c *Chunk) ([]byte, error) {
 	from := c.data
 	if c.dictionary > 0 && c.dictionary < from {

@@ -7,18 +7,18 @@ import (
 	"math/bits"
 )
 
-// Page is a part of a column's values.
+// Page is a decoded data page or dictionary page.
 type Page struct {
-	// Def and Rep are the levels, of values and of places without one (Melnik et al. 2010, Dremel, section 4); nil where the column has no
-	// other level than 0.
+	// Def and Rep are the definition and repetition levels of all values, including nulls (Melnik et al. 2010, Dremel,
+	// section 4). They are nil if the maximum level is 0.
 	Def, Rep []uint32
-	N        int // of values that are there
-	// Fixed are the values of types whose values have one size: numbers as little-endian bytes, those of FixedLenByteArray as the file has them. A truth
-	// value has one byte, 0 or 1.
+	N        int // the number of non-null values
+	// Fixed holds the values of fixed-width types: numbers in little-endian order, FixedLenByteArray as stored, and
+	// booleans as one byte each, 0 or 1.
 	Fixed []byte
-	// Texts are the values of ByteArray.
+	// Texts holds the values of ByteArray.
 	Texts [][]byte
-	// Dictionary has the values of the dictionary page before it, in their order; nil if its group has none.
+	// Dictionary is the dictionary page of the column chunk, or nil.
 	Dictionary *Page
 }
 
@@ -27,12 +27,12 @@ type header struct {
 	kind                     int64
 	uncompressed, compressed int64
 	values, encoding         int64
-	defEncoding, repEncoding int64 // of the first version
-	defBytes, repBytes       int64 // of the second
-	plain                    bool  // the second version's values are not compressed
+	defEncoding, repEncoding int64 // of a version 1 data page
+	defBytes, repBytes       int64 // of a version 2 data page
+	plain                    bool  // the values of a version 2 page are not compressed
 }
 
-// Kinds of pages.
+// The values of PageType.
 const (
 	pageData       = 0
 	pageDictionary = 2
@@ -72,7 +72,7 @@ func (d *decoder) header() (h header) {
 	return h
 }
 
-// Read calls f with the pages of a column in a group, one after the other. What a page has is f's to keep.
+// Read calls f with each data page of a column chunk, in order. f may keep the page.
 func (f *File) Read(group, leaf int, do func(*Page) error) error {
 	c, l := &f.Groups[group].Chunks[leaf], &f.Leaves[leaf]
 	text, err := f.pages(c)
@@ -118,10 +118,10 @@ func (l *Leaf) dictionary(h *header, codec int64, body []byte) (*Page, error) {
 	return p, l.plain(p, body)
 }
 
-// page reads the levels and values of a page.
+// page decodes the levels and values of a data page.
 func (l *Leaf) page(h *header, codec int64, body []byte, dictionary *Page) (p *Page, err error) {
 	p = &Page{N: int(h.values), Dictionary: dictionary}
-	if h.kind == pageDataV2 { // levels come before what is compressed
+	if h.kind == pageDataV2 { // the levels precede the compressed data
 		if h.repBytes < 0 || h.defBytes < 0 || h.repBytes+h.defBytes > int64(len(body)) {
 			return nil, errShort
 		}
@@ -140,7 +140,7 @@ func (l *Leaf) page(h *header, codec int64, body []byte, dictionary *Page) (p *P
 	if body, err = decompress(codec, body, h.uncompressed); err != nil {
 		return nil, err
 	}
-	var parts [2][]byte // of repetition, of definition
+	var parts [2][]byte // repetition and definition levels
 	for i, x := range []struct {
 		most     int
 		encoding int64
@@ -161,7 +161,7 @@ func (l *Leaf) page(h *header, codec int64, body []byte, dictionary *Page) (p *P
 	return p, l.values(p, h.encoding, body, dictionary)
 }
 
-// prefixed splits bytes that begin with a length.
+// prefixed cuts length-prefixed data off b.
 func prefixed(b []byte) (part, rest []byte, err error) {
 	if len(b) < 4 {
 		return nil, nil, errShort
@@ -173,18 +173,18 @@ func prefixed(b []byte) (part, rest []byte, err error) {
 	return b[4 : 4+n], b[4+n:], nil
 }
 
-// levels reads levels, and counts the values that are there.
+// levels decodes the levels and counts the non-null values.
 func (p *Page) levels(l *Leaf, rep, def []byte) (err error) {
 	places := p.N
 	if l.MaxRep > 0 {
-		if p.Rep, err = hybrid(rep, bits.Len(uint(l.MaxRep)), places); err != nil {
+		if p.Rep, err = decodeHybrid(rep, bits.Len(uint(l.MaxRep)), places); err != nil {
 			return fmt.Errorf("repetition levels: %w", err)
 		}
 	}
 	if l.MaxDef == 0 {
 		return nil
 	}
-	if p.Def, err = hybrid(def, bits.Len(uint(l.MaxDef)), places); err != nil {
+	if p.Def, err = decodeHybrid(def, bits.Len(uint(l.MaxDef)), places); err != nil {
 		return fmt.Errorf("definition levels: %w", err)
 	}
 	p.N = 0
@@ -208,7 +208,7 @@ const (
 	encodingSplit           = 9
 )
 
-// values reads the values of a page.
+// values decodes the values of a page.
 func (l *Leaf) values(p *Page, encoding int64, b []byte, dictionary *Page) (err error) {
 	switch {
 	case p.N == 0:
@@ -221,7 +221,7 @@ func (l *Leaf) values(p *Page, encoding int64, b []byte, dictionary *Page) (err 
 		if b, _, err = prefixed(b); err != nil {
 			return err
 		}
-		truth, err := hybrid(b, 1, p.N)
+		truth, err := decodeHybrid(b, 1, p.N)
 		for _, x := range truth {
 			p.Fixed = append(p.Fixed, byte(x))
 		}
@@ -231,22 +231,22 @@ func (l *Leaf) values(p *Page, encoding int64, b []byte, dictionary *Page) (err 
 		if len(b) < p.N*size {
 			return errShort
 		}
-		p.Fixed = join(b[:p.N*size], size)
+		p.Fixed = joinByteStreams(b[:p.N*size], size)
 		return nil
 	case encoding == encodingDelta && (l.Type == Int32 || l.Type == Int64):
-		return p.deltas(b, l.size())
+		return p.decodeDeltaInts(b, l.size())
 	case encoding == encodingDeltaLength && l.Type == ByteArray:
-		p.Texts, _, err = lengths(b, p.N)
+		p.Texts, _, err = decodeDeltaLength(b, p.N)
 		return err
 	case encoding == encodingDeltaBytes && l.Type == ByteArray:
-		return p.prefixes(b)
+		return p.decodeDeltaByteArray(b)
 	case encoding == encodingDeltaBytes && l.Type == FixedLenByteArray:
-		return p.prefixesOf(b, l.size())
+		return p.decodeDeltaFixed(b, l.size())
 	}
 	return fmt.Errorf("values of %s in encoding %d can't be read", l.Type, encoding)
 }
 
-// plain reads values that stand one after the other.
+// plain decodes the PLAIN encoding.
 func (l *Leaf) plain(p *Page, b []byte) (err error) {
 	size := l.size()
 	switch {
@@ -281,15 +281,15 @@ func (l *Leaf) plain(p *Page, b []byte) (err error) {
 	return nil
 }
 
-// lookUp reads indices into a dictionary.
+// lookUp decodes dictionary indices.
 func (l *Leaf) lookUp(p *Page, b []byte, dictionary *Page) error {
 	if dictionary == nil {
-		return errors.New("the dictionary is not there")
+		return errors.New("the dictionary page is missing")
 	}
 	if len(b) == 0 {
 		return errShort
 	}
-	indices, err := hybrid(b[1:], int(b[0]), p.N)
+	indices, err := decodeHybrid(b[1:], int(b[0]), p.N)
 	if err != nil {
 		return err
 	}

@@ -5,10 +5,10 @@ import (
 	"fmt"
 )
 
-// Type is how values are stored.
+// Type is a physical type.
 type Type int32
 
-// The types, as the format numbers them.
+// The physical types, numbered as in the format.
 const (
 	Boolean Type = iota
 	Int32
@@ -28,35 +28,35 @@ func (t Type) String() string {
 	return names[t]
 }
 
-// size returns the bytes of a value as a page has it; 0 where the type doesn't say it.
+// size returns the size of a value in Page.Fixed, or 0 if the type does not determine it.
 func (t Type) size() int { return []int{1, 4, 8, 12, 4, 8, 0, 0}[t] }
 
-// longest is how many bytes a value of FixedLenByteArray may have. Decimals have the most, of 76 digits.
-const longest = 32
+// maxFixedLength limits the length of a FixedLenByteArray. The longest in use are decimals of 76 digits.
+const maxFixedLength = 32
 
-// Leaf is a column of values.
+// Leaf is a leaf column of the schema.
 type Leaf struct {
-	Path []string // its name, after those of the groups that it is in
+	Path []string // the names of its enclosing groups, then its own
 	Type Type
-	// Meaning is that of the values: "Int", "String", "Date" and so on; "" for what Type says.
-	Meaning        string
+	// LogicalType is "Int", "String", "Date" and so on, or "" if the column has only a physical type.
+	LogicalType    string
 	Bits           int   // of Int
-	Signed         bool  // likewise
-	Length         int   // of a value of FixedLenByteArray, in bytes
-	Scale          int   // of Decimal: the digits behind its point
-	Second         int64 // in the units of a Timestamp or a Time
-	MaxDef, MaxRep int   // levels of a value that is there, and of one in the innermost list
+	Signed         bool  // of Int
+	Length         int   // of FixedLenByteArray, in bytes
+	Scale          int   // of Decimal: the digits after the point
+	Second         int64 // of Timestamp and Time: units per second
+	MaxDef, MaxRep int   // the maximum definition and repetition levels
 }
 
-// size returns the bytes of a value; 0 of values that are not all alike, or longer than any that can be read.
+// size returns the size of a value, or 0 if it is variable or above the limit.
 func (l *Leaf) size() int {
-	if l.Type == FixedLenByteArray && l.Length <= longest {
+	if l.Type == FixedLenByteArray && l.Length <= maxFixedLength {
 		return max(0, l.Length)
 	}
 	return l.Type.size()
 }
 
-// element is an entry of the schema, which lists a tree's nodes, each before its children.
+// element is a SchemaElement. The schema lists the nodes of its tree in pre-order.
 type element struct {
 	leaf       Leaf
 	typed      bool
@@ -64,15 +64,17 @@ type element struct {
 	children   int64
 }
 
-// meanings are logical types by their field in the union LogicalType.
-var meanings = map[int]string{
-	1: "String", 2: "Map", 3: "List", 4: "Enum", 5: "Decimal", 6: "Date", 7: "Time", 8: "Timestamp", 10: "Int", 11: "Null", 12: "JSON", 13: "BSON",
+// logicalTypes names the fields of the LogicalType union.
+var logicalTypes = map[int]string{
+	1: "String", 2: "Map", 3: "List", 4: "Enum", 5: "Decimal", 6: "Date", 7: "Time", 8: "Timestamp", 10: "Int",
+	11: "Null", 12: "JSON", 13: "BSON",
 	14: "UUID", 15: "Float16", 16: "Variant", 17: "Geometry", 18: "Geography",
 }
 
-// converted are the meanings that older files have, by number; those from firstInt on are integers.
-var converted = []string{
-	"String", "Map", "Map", "List", "Enum", "Decimal", "Date", "Time", "Time", "Timestamp", "Timestamp", "Int", "Int", "Int", "Int", "Int", "Int",
+// convertedTypes names the values of the legacy ConvertedType. Those from firstInt on are integers.
+var convertedTypes = []string{
+	"String", "Map", "Map", "List", "Enum", "Decimal", "Date", "Time", "Time", "Timestamp", "Timestamp", "Int", "Int",
+	"Int", "Int", "Int", "Int",
 	"Int", "Int", "JSON", "BSON", "Interval",
 }
 
@@ -80,7 +82,7 @@ const (
 	firstTime = 7 // milliseconds and microseconds of a Time, then of a Timestamp
 	lastTime  = 10
 
-	firstInt = 11 // 8, 16, 32 and 64 bits without a sign, then with one
+	firstInt = 11 // unsigned 8, 16, 32 and 64 bits, then signed
 	lastInt  = 18
 )
 
@@ -104,15 +106,15 @@ func (d *decoder) element() (e element) {
 		case 7:
 			e.leaf.Scale = int(d.int())
 		case 10:
-			d.meaning(&e.leaf)
+			d.logicalType(&e.leaf)
 		default:
 			return false
 		}
 		return true
 	})
 	e.leaf.Path = []string{name}
-	if e.leaf.Meaning == "" && old >= 0 && old < int64(len(converted)) {
-		e.leaf.Meaning = converted[old]
+	if e.leaf.LogicalType == "" && old >= 0 && old < int64(len(convertedTypes)) {
+		e.leaf.LogicalType = convertedTypes[old]
 		if old >= firstTime && old <= lastTime {
 			e.leaf.Second = []int64{1e3, 1e6}[(old-firstTime)%2]
 		}
@@ -123,14 +125,14 @@ func (d *decoder) element() (e element) {
 	return e
 }
 
-// meaning reads a LogicalType.
-func (d *decoder) meaning(l *Leaf) {
+// logicalType reads a LogicalType.
+func (d *decoder) logicalType(l *Leaf) {
 	d.structure(func(id int, _ kind) bool {
-		l.Meaning = meanings[id]
-		if l.Meaning == "" {
-			l.Meaning = fmt.Sprintf("logical type %d", id)
+		l.LogicalType = logicalTypes[id]
+		if l.LogicalType == "" {
+			l.LogicalType = fmt.Sprintf("logical type %d", id)
 		}
-		switch l.Meaning {
+		switch l.LogicalType {
 		case "Int":
 			d.integer(l)
 		case "Time", "Timestamp":
@@ -183,7 +185,7 @@ func (d *decoder) time(l *Leaf) {
 	})
 }
 
-// leaves returns the columns of a schema, which begins with its root.
+// leaves returns the leaf columns of a schema, whose first element is the root.
 func leaves(schema []element) ([]Leaf, error) {
 	if len(schema) == 0 {
 		return nil, errors.New("it has no schema")
@@ -194,7 +196,7 @@ func leaves(schema []element) ([]Leaf, error) {
 	walk = func(parent Leaf, children int64, depth int) error {
 		for ; children > 0; children-- {
 			if next >= len(schema) || depth > maxDepth {
-				return errors.New("its schema is no tree")
+				return errors.New("its schema is not a tree")
 			}
 			e := schema[next]
 			next++

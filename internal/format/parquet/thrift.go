@@ -6,14 +6,14 @@ import (
 	"fmt"
 )
 
-// The metadata of a file and the headers of its pages are structs of Thrift in its compact protocol
-// (github.com/apache/thrift, doc/specs/thrift-compact-protocol.md).
+// A file's metadata and its page headers are Thrift structs in the compact protocol (github.com/apache/thrift,
+// doc/specs/thrift-compact-protocol.md).
 
-// kind is a type of Thrift's on the wire.
+// kind is a Thrift wire type.
 type kind byte
 
 const (
-	kindTrue   kind = 1 // a field; in a list, any truth value
+	kindTrue   kind = 1 // as a field; in a list, any boolean
 	kindFalse  kind = 2
 	kindByte   kind = 3
 	kindI16    kind = 4
@@ -27,12 +27,12 @@ const (
 	kindStruct kind = 12
 )
 
-var errShort = errors.New("it ends too soon")
+var errShort = errors.New("unexpected end of data")
 
-// maxDepth is more than structs and lists of Parquet are nested.
+// maxDepth exceeds the nesting depth of Parquet's structs and lists.
 const maxDepth = 32
 
-// decoder reads values. After an error, which it keeps, it returns zeros.
+// decoder reads Thrift values. Its first error is sticky, and later reads return zero.
 type decoder struct {
 	in    []byte
 	depth int
@@ -80,7 +80,8 @@ func (d *decoder) int() int64 {
 
 func (d *decoder) text() string { return string(d.take(d.uvarint())) }
 
-// structure reads a struct. field reads the value of a field that it knows, and leaves others, for which it returns false.
+// structure reads a struct. field must read the value of a field that it knows, and return false for others, which are
+// skipped.
 func (d *decoder) structure(field func(id int, k kind) bool) {
 	d.deeper(func() {
 		for id := 0; d.err == nil; {
@@ -107,7 +108,7 @@ func (d *decoder) list(element func(k kind)) {
 	if n == 15 {
 		n = d.uvarint()
 	}
-	if n > uint64(len(d.in)) { // each has at least a byte
+	if n > uint64(len(d.in)) { // each takes at least a byte
 		d.fail(errShort)
 	}
 	d.deeper(func() {
@@ -125,7 +126,7 @@ func (d *decoder) deeper(f func()) {
 	d.depth--
 }
 
-// skip reads a value and forgets it. A truth value is a byte in a list, and nothing in a struct, where its kind says it.
+// skip discards a value. A boolean takes a byte in a list and none in a struct, where its wire type is its value.
 func (d *decoder) skip(k kind, inList bool) {
 	switch k {
 	case kindTrue, kindFalse:
@@ -155,14 +156,14 @@ func (d *decoder) skip(k kind, inList bool) {
 			d.skip(kind(kinds&15), true)
 		}
 	default:
-		d.fail(fmt.Errorf("it has a field of the unknown kind %d", k))
+		d.fail(fmt.Errorf("it has a field of the unknown wire type %d", k))
 	}
 }
 
-// encoder writes values. Structs are written field by field, in the order of their numbers.
+// encoder writes Thrift values. The fields of a struct must be written in order of ID.
 type encoder struct {
 	out  []byte
-	last []int // the number of the last field in each open struct
+	last []int // the last field ID of each open struct
 }
 
 func (e *encoder) begin() { e.last = append(e.last, 0) }
@@ -172,7 +173,7 @@ func (e *encoder) end() {
 	e.last = e.last[:len(e.last)-1]
 }
 
-// field begins a field less than 16 after the one before it.
+// field starts a field whose ID exceeds the previous one by less than 16.
 func (e *encoder) field(id int, k kind) {
 	last := &e.last[len(e.last)-1]
 	e.out = append(e.out, byte(id-*last)<<4|byte(k))
@@ -195,7 +196,7 @@ func (e *encoder) string(s string) {
 	e.out = append(binary.AppendUvarint(e.out, uint64(len(s))), s...)
 }
 
-// structure writes a field that is a struct.
+// structure writes a struct field.
 func (e *encoder) structure(id int, fields func()) {
 	e.field(id, kindStruct)
 	e.begin()
@@ -203,7 +204,7 @@ func (e *encoder) structure(id int, fields func()) {
 	e.end()
 }
 
-// list begins a field that is a list of n elements, which follow.
+// list starts a list field. The caller writes its n elements.
 func (e *encoder) list(id int, k kind, n int) {
 	e.field(id, kindList)
 	if n < 15 {

@@ -8,25 +8,28 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Column is a column that is written: of numbers, or of truth values, each of which is there.
+// Column describes a required numeric or boolean column to write.
 type Column struct {
 	Name string
 	Type Type
-	Bits int // of integers that are not as Type says: 8 with a sign, or 32 and 64 without one; else 0
-	// Key says that rows are looked up by it, which is an integer with a sign: its least and greatest value of each row group are stored.
+	Bits int // the width of an annotated integer: 8 (signed), 32 or 64 (unsigned); otherwise 0
+	// Key marks a signed integer column by which rows are looked up. Its minimum and maximum are stored for each row
+	// group.
 	Key bool
 }
 
-// Is reports whether a leaf of a file is such a column.
+// Is reports whether a leaf of a file matches the column.
 func (c *Column) Is(l *Leaf) bool {
-	return len(l.Path) == 1 && l.Path[0] == c.Name && l.Type == c.Type && l.MaxDef == 0 && l.Bits == c.Bits && l.Signed == (c.Bits == 8)
+	return len(l.Path) == 1 && l.Path[0] == c.Name && l.Type == c.Type && l.MaxDef == 0 && l.Bits == c.Bits &&
+		l.Signed == (c.Bits == 8)
 }
 
-// pageBytes is the size of a page, of which a writer holds one before it is compressed.
+// pageBytes is the uncompressed size of a page. A writer buffers one.
 const pageBytes = 256 << 10
 
-// Writer writes a file. Random numbers do not compress, but signs and exponents do, and a byte of each value after another puts them together:
-// of normal draws a sixth is saved, at a speed that a disk has. Higher levels of compression save less here, and take longer.
+// Writer writes a Parquet file. Random mantissas do not compress, but signs and exponents do, and BYTE_STREAM_SPLIT
+// groups them. That saves a sixth on normal draws, at disk speed. Higher compression levels save less here and take
+// longer.
 type Writer struct {
 	w       io.Writer
 	at      int64
@@ -34,11 +37,11 @@ type Writer struct {
 	about   string
 	groups  []written
 	zstd    *zstd.Encoder
-	split   []byte // the page that is written
-	packed  []byte // likewise, compressed
+	split   []byte // the current page
+	packed  []byte // the same, compressed
 }
 
-// written is a row group in the file.
+// written is a row group that has been written.
 type written struct {
 	rows   int
 	chunks []writtenChunk
@@ -46,13 +49,14 @@ type written struct {
 
 type writtenChunk struct {
 	at, uncompressed, compressed int64
-	least, greatest              []byte // of a key
+	least, greatest              []byte // of a key column
 }
 
-// NewWriter begins a file in w, which it does not close. about is what its metadata say under the key "drey", unless it is
-// empty.
+// NewWriter starts a file in w, which it does not close. A non-empty about is stored in the key-value metadata as
+// "drey".
 func NewWriter(w io.Writer, columns []Column, about string) (*Writer, error) {
-	z, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithAllLitEntropyCompression(true))
+	z, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
+		zstd.WithAllLitEntropyCompression(true))
 	if err != nil {
 		return nil, err
 	}
@@ -66,8 +70,8 @@ func (w *Writer) write(b []byte) error {
 	return err
 }
 
-// Group writes a row group. values returns the values of a column, as Page.Fixed has them; it may overwrite them once it is asked for the next
-// one's.
+// Group writes a row group. values returns a column's values in the layout of Page.Fixed, and may reuse its buffer for
+// the next column.
 func (w *Writer) Group(values func(column int) ([]byte, error)) error {
 	var g written
 	for i := range w.columns {
@@ -89,7 +93,7 @@ func (w *Writer) Group(values func(column int) ([]byte, error)) error {
 	return nil
 }
 
-// chunk writes the pages of a column.
+// chunk writes the pages of a column chunk.
 func (w *Writer) chunk(c *Column, b []byte) (out writtenChunk, err error) {
 	out.at = w.at
 	size := c.Type.size()
@@ -103,7 +107,7 @@ func (w *Writer) chunk(c *Column, b []byte) (out writtenChunk, err error) {
 		switch c.Type {
 		case Float, Double:
 			w.split = append(w.split[:0], part...)
-			split(w.split, part, size)
+			splitByteStreams(w.split, part, size)
 			body = w.split
 		case Boolean:
 			w.split = append(w.split[:0], make([]byte, (len(part)+7)/8)...)
@@ -133,7 +137,7 @@ func (c *Column) encoding() int64 {
 	return encodingPlain
 }
 
-// extremes returns the least and the greatest of integers with a sign, none where there are none.
+// extremes returns the minimum and maximum of signed integers, or nil if there are none.
 func extremes(b []byte, size int) (least, greatest []byte) {
 	value := func(b []byte) int64 {
 		if size == 4 {
@@ -161,14 +165,14 @@ func pageHeader(values int, encoding int64, uncompressed, compressed int) []byte
 	e.structure(5, func() {
 		e.int(1, kindI32, int64(values))
 		e.int(2, kindI32, encoding)
-		e.int(3, kindI32, encodingRLE) // of levels, of which there are none
+		e.int(3, kindI32, encodingRLE) // of the levels, which are absent
 		e.int(4, kindI32, encodingRLE)
 	})
 	e.end()
 	return e.out
 }
 
-// Close ends the file.
+// Close writes the footer.
 func (w *Writer) Close() error {
 	var e encoder
 	e.begin()
@@ -199,7 +203,7 @@ func (w *Writer) Close() error {
 		e.end()
 	}
 	e.text(6, "drey")
-	e.list(7, kindStruct, len(w.columns)) // extremes are by the order of each type
+	e.list(7, kindStruct, len(w.columns)) // column_orders: TypeDefinedOrder
 	for range w.columns {
 		e.begin()
 		e.structure(1, func() {})
@@ -217,7 +221,7 @@ func (c *Column) schema(e *encoder) {
 	e.int(3, kindI32, 0) // required
 	e.text(4, c.Name)
 	if signed := c.Bits == 8; c.Bits > 0 {
-		e.int(6, kindI32, map[int]int64{8: 15, 32: 13, 64: 14}[c.Bits]) // for older readers
+		e.int(6, kindI32, map[int]int64{8: 15, 32: 13, 64: 14}[c.Bits]) // ConvertedType, for older readers
 		e.structure(10, func() {
 			e.structure(10, func() {
 				e.field(1, kindByte)
@@ -240,7 +244,7 @@ func (w *Writer) group(e *encoder, i int) {
 		uncompressed += c.uncompressed
 		compressed += c.compressed
 		e.begin()
-		e.int(2, kindI64, 0) // where metadata were stored once
+		e.int(2, kindI64, 0) // the deprecated file_offset
 		e.structure(3, func() { w.columns[k].metadata(e, c, g.rows) })
 		e.end()
 	}
@@ -266,7 +270,7 @@ func (c *Column) metadata(e *encoder, at *writtenChunk, rows int) {
 	e.int(9, kindI64, at.at)
 	if len(at.least) > 0 {
 		e.structure(12, func() {
-			e.int(3, kindI64, 0) // nulls
+			e.int(3, kindI64, 0) // null_count
 			e.text(5, string(at.greatest))
 			e.text(6, string(at.least))
 		})

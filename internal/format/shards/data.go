@@ -5,7 +5,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
-// DataOf returns columns of a file as a model takes them. One that can't be used is its error: it counts where the model has the column.
+// DataOf converts the columns of a file to a model's data. An unusable column becomes its error, which matters only if
+// the model uses it.
 func DataOf(columns datafile.Columns) dataset.Data {
 	data := dataset.Data{}
 	for i := range columns {
@@ -43,7 +44,7 @@ func arrayOf(c *datafile.Column) dataset.Array {
 	return a
 }
 
-// PartsOf returns a table of files as a model takes it whose data come in parts.
+// PartsOf converts a table of files to data that a model reads in parts.
 func PartsOf(t *datafile.Table) dataset.Parts { return fileParts{t} }
 
 type fileParts struct{ table *datafile.Table }
@@ -58,8 +59,8 @@ func (p fileParts) Part(i int, names []string) (dataset.Data, error) {
 	return DataOf(columns), nil
 }
 
-// Bytewise returns parts whose groups are numbered as they were before natural sorting: texts by their bytes, whatever
-// order the file has, and numbers by their values. Runs of that time without a copy of their data need it.
+// Bytewise returns parts whose levels are ordered as they were before natural sorting: strings bytewise, ignoring the
+// file's order, and numbers by value. Runs from that time that have no copy of their data need it.
 func Bytewise(parts dataset.Parts) dataset.Parts { return bytewiseParts{parts} }
 
 type bytewiseParts struct{ dataset.Parts }

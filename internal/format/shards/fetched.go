@@ -12,13 +12,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Bundle is how many shards travel together: some twenty megabytes of ten columns.
+// Bundle is the number of shards in one transfer: about 20 MB for ten columns.
 const Bundle = 16
 
-// Fetched is a table that is somewhere else. A shard is fetched when it is first read, with others of its bundle, and kept on disk; one that is damaged
-// there is fetched again.
+// Fetched is a remote table. A shard is fetched with its bundle when it is first read, and cached on disk. A shard that
+// is corrupt in the cache is fetched again.
 type Fetched struct {
-	*Kept
+	*Cached
 	fetch   func(ctx context.Context, bundle int) ([]byte, error)
 	bundles []bundle
 }
@@ -31,7 +31,7 @@ type bundle struct {
 // Bundles returns the number of bundles of a table.
 func Bundles(t Table) int { return (Count(t) + Bundle - 1) / Bundle }
 
-// Pack returns a bundle of a table: the elements of its shards, one after another, each column by column.
+// Pack serialises a bundle of a table: shard after shard, and column after column within each.
 func Pack(ctx context.Context, t Table, i int) ([]byte, error) {
 	var out []byte
 	for k := i * Bundle; k < min((i+1)*Bundle, Count(t)); k++ {
@@ -47,8 +47,8 @@ func Pack(ctx context.Context, t Table, i int) ([]byte, error) {
 	return out, nil
 }
 
-// Fetch returns the table of columns, which have no elements, whose bundles fetch returns as Pack made them. It keeps them in a file in a directory
-// until it is closed.
+// Fetch returns a remote table with the given columns, which have no elements. fetch returns a bundle as Pack
+// serialised it. The cache is a file in the given directory, which lasts until the table is closed.
 func Fetch(columns []dataset.Column, dir string, fetch func(ctx context.Context, bundle int) ([]byte, error)) (*Fetched, error) {
 	if len(columns) == 0 || len(columns[0].Shape) == 0 || columns[0].Shape[0] == 0 {
 		return nil, errors.New("a table without rows or columns")
@@ -61,13 +61,13 @@ func Fetch(columns []dataset.Column, dir string, fetch func(ctx context.Context,
 		}
 		row += c.DType.Size() * tensor.NumElements(c.Shape[1:])
 	}
-	k, err := newKept(rows, dir)
+	k, err := newCached(rows, dir)
 	if err != nil {
 		return nil, err
 	}
 	k.columns, k.shard = outlines(columns, -1), int64(min(Size, rows)*row)
 	k.sizes = rowSizes(k)
-	f := &Fetched{Kept: k, fetch: fetch}
+	f := &Fetched{Cached: k, fetch: fetch}
 	f.bundles = make([]bundle, Bundles(k))
 	return f, nil
 }
@@ -79,11 +79,11 @@ func (f *Fetched) Read(ctx context.Context, i int) (*Shard, error) {
 	}
 	again := false
 	for {
-		if err := f.have(ctx, i/Bundle, again); err != nil {
+		if err := f.ensureBundle(ctx, i/Bundle, again); err != nil {
 			return nil, err
 		}
-		s, err := f.Kept.Read(ctx, i)
-		if errors.As(err, new(damaged)) && !again {
+		s, err := f.Cached.Read(ctx, i)
+		if errors.As(err, new(checksumError)) && !again {
 			again = true
 			continue
 		}
@@ -91,8 +91,8 @@ func (f *Fetched) Read(ctx context.Context, i int) (*Shard, error) {
 	}
 }
 
-// have fetches a bundle unless it is here, or again.
-func (f *Fetched) have(ctx context.Context, i int, again bool) error {
+// ensureBundle fetches a bundle if it is not cached, or unconditionally on request.
+func (f *Fetched) ensureBundle(ctx context.Context, i int, again bool) error {
 	b := &f.bundles[i]
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -109,9 +109,10 @@ func (f *Fetched) have(ctx context.Context, i int, again bool) error {
 		return fmt.Errorf("bundle %d has %d bytes, want %d", i, len(all), want)
 	}
 	if _, err := f.file.WriteAt(all, int64(first)*f.shard); err != nil {
-		return fmt.Errorf("the rows of the data take %s on disk, and can't be written: %w", phrase.Bytes(f.shard*int64(len(f.sums))), err)
+		return fmt.Errorf("the rows of the data take %s on disk, and can't be written: %w",
+			phrase.Bytes(f.shard*int64(len(f.sums))), err)
 	}
-	for k := first; len(all) > 0 && !b.here; k++ { // once: others may read them
+	for k := first; len(all) > 0 && !b.here; k++ { // only once: others may be reading them
 		n := min(f.shard, int64(len(all)))
 		f.sums[k] = crc32.Checksum(all[:n], castagnoli)
 		all = all[n:]

@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
-// Frugal has the memory of what isn't needed any more taken back soon, while much data pass through it. Call what it returns afterwards.
+// Frugal makes the garbage collector run more often, for passes over large data. Call the result to restore it.
 func Frugal() (end func()) {
 	before := debug.SetGCPercent(20)
 	return func() {
@@ -20,11 +20,11 @@ func Frugal() (end func()) {
 	}
 }
 
-// mostParts are in memory at a time: a shard may begin in one and end in the next.
-const mostParts = 2
+// maxParts is the number of parts in memory at a time. A shard may span two.
+const maxParts = 2
 
-// OfParts returns columns that come in parts of so many rows as a table, whose shards are read when they are asked for. Whoever goes through the shards in
-// their order reads each part once.
+// OfParts returns a table over columns that come in parts with the given numbers of rows. Shards are read on demand,
+// and a sequential pass reads each part once.
 func OfParts(columns []dataset.Column, rows []int, read func(part int) ([]dataset.Column, error)) (Table, error) {
 	t := &partTable{read: read, held: map[int]*heldPart{}, columns: outlines(columns, -1)}
 	for _, n := range rows {
@@ -45,17 +45,17 @@ type partTable struct {
 	starts  []int // the first row of each part
 	rows    int
 
-	mu   sync.Mutex // guards what follows
+	mu   sync.Mutex // guards the following fields
 	held map[int]*heldPart
 	uses int
 }
 
-// heldPart is a part in memory, or on its way there.
+// heldPart is a part that is in memory or being loaded.
 type heldPart struct {
 	once    sync.Once
 	columns []dataset.Column
 	err     error
-	used    int // number of its last use
+	used    int // the time of its last use, for eviction
 }
 
 func (t *partTable) Columns() []dataset.Column { return slices.Clone(t.columns) }
@@ -65,7 +65,7 @@ func (t *partTable) part(i int) ([]dataset.Column, error) {
 	t.mu.Lock()
 	p := t.held[i]
 	if p == nil {
-		if len(t.held) >= mostParts {
+		if len(t.held) >= maxParts {
 			oldest := -1
 			for k, other := range t.held {
 				if oldest < 0 || other.used < t.held[oldest].used {
@@ -95,7 +95,8 @@ func (t *partTable) Read(ctx context.Context, i int) (*Shard, error) {
 	s := &Shard{First: first, Rows: rows, Columns: outlines(t.columns, rows)}
 	for have := 0; have < rows; {
 		at := first + have
-		number := sort.Search(len(t.starts), func(k int) bool { return t.starts[k] > at }) - 1 // the last one that begins there: others are empty
+		// the last part that starts there: earlier ones are empty
+		number := sort.Search(len(t.starts), func(k int) bool { return t.starts[k] > at }) - 1
 		columns, err := t.part(number)
 		if err != nil {
 			return nil, err

@@ -9,14 +9,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Picker is a table of which single rows can be read.
+// Picker is a table with random access to single rows.
 type Picker interface {
 	Table
-	// Pick copies the rows of the given numbers, in their order: dst has room for them in each column.
+	// Pick copies the rows with the given indices, in that order, to dst, which has room for them in each column.
 	Pick(ctx context.Context, rows []int, dst [][]byte) error
 }
 
-// rowSizes returns the bytes of a row in each column.
+// rowSizes returns the size in bytes of a row in each column.
 func rowSizes(t Table) []int {
 	columns := t.Columns()
 	out := make([]int, len(columns))
@@ -26,7 +26,7 @@ func rowSizes(t Table) []int {
 	return out
 }
 
-func (w whole) Pick(ctx context.Context, rows []int, dst [][]byte) error {
+func (w inMemory) Pick(ctx context.Context, rows []int, dst [][]byte) error {
 	for i, size := range rowSizes(w) {
 		for k, row := range rows {
 			copy(dst[i][k*size:(k+1)*size], w[i].Bytes[row*size:])
@@ -35,23 +35,23 @@ func (w whole) Pick(ctx context.Context, rows []int, dst [][]byte) error {
 	return context.Cause(ctx)
 }
 
-// atOnce is how many places of a file are asked for at a time: rows that aren't in the system's cache take a disk some 0.1 ms each, and it finds several as fast
-// as one.
-const atOnce = 8
+// concurrentReads is the number of reads in flight. A row that is not in the page cache takes a disk about 0.1 ms, and
+// a disk serves several as fast as one.
+const concurrentReads = 8
 
-// Pick implements Picker. A shard is read whole and compared with its sum before the first of its rows is taken.
-func (k *Kept) Pick(ctx context.Context, rows []int, dst [][]byte) error {
+// Pick implements Picker. A shard is read whole and its checksum verified before its first row is used.
+func (k *Cached) Pick(ctx context.Context, rows []int, dst [][]byte) error {
 	return pick(ctx, rows, func(i int) error { return k.check(ctx, i, k.Read) }, func(i int) error { return k.row(rows[i], i, dst) })
 }
 
-// Pick implements Picker. It fetches what isn't here.
+// Pick implements Picker. It fetches missing bundles.
 func (f *Fetched) Pick(ctx context.Context, rows []int, dst [][]byte) error {
 	return pick(ctx, rows, func(i int) error { return f.check(ctx, i, f.Read) }, func(i int) error { return f.row(rows[i], i, dst) })
 }
 
-// pick has the shards of rows ready, then copies the rows, several at a time.
+// pick prepares the shards of the rows, and then copies the rows concurrently.
 func pick(ctx context.Context, rows []int, ready func(shard int) error, one func(i int) error) error {
-	errs := make([]error, min(atOnce, len(rows)))
+	errs := make([]error, min(concurrentReads, len(rows)))
 	var all sync.WaitGroup
 	for w := range errs {
 		all.Go(func() {
@@ -66,8 +66,8 @@ func pick(ctx context.Context, rows []int, ready func(shard int) error, one func
 	return errors.Join(append(errs, context.Cause(ctx))...)
 }
 
-// check reads a shard whole, once.
-func (k *Kept) check(ctx context.Context, shard int, read func(context.Context, int) (*Shard, error)) error {
+// check verifies a shard, once.
+func (k *Cached) check(ctx context.Context, shard int, read func(context.Context, int) (*Shard, error)) error {
 	if k.checked[shard].Load() {
 		return nil
 	}
@@ -80,8 +80,8 @@ func (k *Kept) check(ctx context.Context, shard int, read func(context.Context, 
 	return nil
 }
 
-// row copies a row to place i of dst.
-func (k *Kept) row(row, i int, dst [][]byte) error {
+// row copies a row to index i of dst.
+func (k *Cached) row(row, i int, dst [][]byte) error {
 	shard := row / Size
 	height := min(Size, k.rows-shard*Size)
 	at := int64(shard) * k.shard

@@ -10,30 +10,30 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Size is how many rows a shard has; the last one of a table may have fewer. It is the same for all tables, so that sums over rows that are
-// added in the order of shards have the same bits wherever the rows are. A shard of ten columns has 1.3 MB: little enough that cores and
-// workers share a million rows evenly, and enough that to hand one over takes no time.
+// Size is the number of rows in a shard; a table's last shard may have fewer. It is the same for all tables, so that
+// sums in shard order have the same bits wherever the rows are. A shard of ten columns has 1.3 MB: small enough to
+// spread a million rows evenly over cores and workers, and large enough that handing one over costs little.
 const Size = 1 << 14
 
-// Table is the rows of a model's data in shards, as programs take them. Its methods may be called by any number of goroutines at once.
+// Table holds the rows of a model's data in shards, in the form that programs take. It is safe for concurrent use.
 type Table interface {
-	// Columns returns the columns without their elements: names, dtypes and shapes, whose first axis are all rows of the table.
+	// Columns returns the columns without elements: names, dtypes, and shapes whose first axis covers all rows.
 	Columns() []dataset.Column
-	// Read returns shard i of Count. The caller releases it.
+	// Read returns shard i, for i below Count. The caller must release it.
 	Read(ctx context.Context, i int) (*Shard, error)
 }
 
-// Shard is consecutive rows of a table.
+// Shard is a range of consecutive rows of a table.
 type Shard struct {
-	First int // number of the first row in the table
+	First int // the index of its first row in the table
 	Rows  int
-	// Columns are those of the table with the elements of these rows, which nobody may change.
+	// Columns holds the table's columns with the elements of these rows. They are read-only.
 	Columns []dataset.Column
 
 	release func()
 }
 
-// Release says that nobody reads the shard's elements any more: their memory may get those of another.
+// Release allows the shard's memory to be reused.
 func (s *Shard) Release() {
 	if s.release != nil {
 		s.release()
@@ -53,7 +53,7 @@ func Rows(t Table) int {
 // Count returns the number of shards of a table.
 func Count(t Table) int { return (Rows(t) + Size - 1) / Size }
 
-// Room returns how many shards of a table a reader may keep in memory; the others are to be read again.
+// Room returns how many shards of a table a reader may keep in memory. It must read the others again.
 func Room(t Table) int {
 	if k, ok := t.(interface{ Room() int }); ok {
 		return k.Room()
@@ -74,26 +74,26 @@ func DigestOf(columns []dataset.Column) Digest {
 	return Digest(h.Sum(nil))
 }
 
-// Of returns columns in memory as a table. All have a row for each element of the first axis, and equally many; others are an error.
+// Of returns a table of in-memory columns. Their first axes must all have the same length.
 func Of(columns []dataset.Column) (Table, error) {
 	for _, c := range columns {
 		if len(c.Shape) == 0 || c.Shape[0] != columns[0].Shape[0] {
-			return nil, fmt.Errorf("column %q of shape %v beside %q of shape %v: the columns of a table have a row each for the same things",
+			return nil, fmt.Errorf("column %q of shape %v beside %q of shape %v: all columns of a table must have the same number of rows",
 				c.Name, c.Shape, columns[0].Name, columns[0].Shape)
 		}
 		if want := c.DType.Size() * tensor.NumElements(c.Shape); len(c.Bytes) != want {
 			return nil, fmt.Errorf("column %q has %d bytes, want %d", c.Name, len(c.Bytes), want)
 		}
 	}
-	return whole(columns), nil
+	return inMemory(columns), nil
 }
 
-// whole is a table that is in memory.
-type whole []dataset.Column
+// inMemory is a table that is in memory.
+type inMemory []dataset.Column
 
-func (w whole) Columns() []dataset.Column { return outlines(w, -1) }
+func (w inMemory) Columns() []dataset.Column { return outlines(w, -1) }
 
-func (w whole) Read(ctx context.Context, i int) (*Shard, error) {
+func (w inMemory) Read(ctx context.Context, i int) (*Shard, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, context.Cause(ctx)
 	}
@@ -117,7 +117,7 @@ func span(t Table, i int) (first, rows int, err error) {
 	return i * Size, min(Size, Rows(t)-i*Size), nil
 }
 
-// outlines returns columns without their elements, with so many rows; -1: as many as they have.
+// outlines returns the columns without elements and with the given number of rows; -1 keeps their own.
 func outlines(columns []dataset.Column, rows int) []dataset.Column {
 	out := slices.Clone(columns)
 	for i := range out {

@@ -1,4 +1,5 @@
-// Package xlsx writes Excel's files.
+// Package xlsx writes Excel workbooks in the SpreadsheetML format of Office Open XML (ECMA-376): a zip archive with one
+// XML part per worksheet. Rows are streamed, so a sheet need not be in memory.
 package xlsx
 
 import (
@@ -16,15 +17,15 @@ import (
 	"github.com/drey-sampler/drey/internal/text/screen"
 )
 
-// Sheet is a sheet of a workbook.
+// Sheet is a worksheet.
 type Sheet struct {
 	Name   string
-	Header []string                // stays in sight; nil for none
-	Names  bool                    // the first column has names, and is as wide as these
-	Rows   iter.Seq2[[]any, error] // texts, numbers, truth values and nils; a row is read before the next one is asked for
+	Header []string                // a frozen first row; nil for none
+	Names  bool                    // the first column holds names, and is widened to fit them
+	Rows   iter.Seq2[[]any, error] // strings, numbers, booleans or nil; a row's slice may be reused
 }
 
-// Table returns the rows of a table that is in memory.
+// Table returns an iterator over rows in memory.
 func Table(rows [][]any) iter.Seq2[[]any, error] {
 	return func(yield func([]any, error) bool) {
 		for _, row := range rows {
@@ -36,13 +37,14 @@ func Table(rows [][]any) iter.Seq2[[]any, error] {
 }
 
 const (
-	mostRows    = 1 << 20 // that a sheet can have
-	mostColumns = 1 << 14
-	widestName  = 60 // letters: a longer name is cut in sight, and whole in its cell
+	maxRows      = 1 << 20 // the limit of a worksheet
+	maxColumns   = 1 << 14
+	maxNameWidth = 60 // in characters; a longer name is clipped on screen, not in its cell
 )
 
-// What a workbook has besides its sheets: ECMA-376, part 1, section 18, and part 2 for the archive. Style 1 is that of texts (number format 49): they
-// stay texts if somebody edits them, even where they look like formulas. Style 2 is that of the header.
+// The parts of a workbook other than its sheets (ECMA-376, part 1, section 18, and part 2 for the package). Style 1 is
+// for strings: with number format 49 they stay text when edited, even if they look like formulas. Style 2 is for the
+// header.
 const (
 	main         = `xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"`
 	relationship = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
@@ -65,19 +67,23 @@ const (
 func Write(w io.Writer, sheets []Sheet) error {
 	var types, names, places strings.Builder
 	for i, s := range sheets {
-		fmt.Fprintf(&types, `<Override PartName="/xl/worksheets/sheet%d.xml" ContentType="%sworksheet+xml"/>`, i+1, contentType)
+		fmt.Fprintf(&types, `<Override PartName="/xl/worksheets/sheet%d.xml" ContentType="%sworksheet+xml"/>`, i+1,
+			contentType)
 		fmt.Fprintf(&names, `<sheet name="%s" sheetId="%d" r:id="rId%[2]d"/>`, s.Name, i+1)
-		fmt.Fprintf(&places, `<Relationship Id="rId%d" Type="%s/worksheet" Target="worksheets/sheet%[1]d.xml"/>`, i+1, relationship)
+		fmt.Fprintf(&places, `<Relationship Id="rId%d" Type="%s/worksheet" Target="worksheets/sheet%[1]d.xml"/>`, i+1,
+			relationship)
 	}
 	fmt.Fprintf(&places, `<Relationship Id="rId%d" Type="%s/styles" Target="styles.xml"/>`, len(sheets)+1, relationship)
 	z := zip.NewWriter(w)
 	for _, part := range [][2]string{
-		{"[Content_Types].xml", `<Types xmlns="` + packaged + `content-types"><Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>` +
-			`<Default Extension="xml" ContentType="application/xml"/><Override PartName="/xl/workbook.xml" ContentType="` + contentType + `sheet.main+xml"/>` +
-			`<Override PartName="/xl/styles.xml" ContentType="` + contentType + `styles+xml"/>` + types.String() + `</Types>`},
+		{"[Content_Types].xml",
+			`<Types xmlns="` + packaged + `content-types"><Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>` +
+				`<Default Extension="xml" ContentType="application/xml"/><Override PartName="/xl/workbook.xml" ContentType="` + contentType + `sheet.main+xml"/>` +
+				`<Override PartName="/xl/styles.xml" ContentType="` + contentType + `styles+xml"/>` + types.String() + `</Types>`},
 		{"_rels/.rels", `<Relationships xmlns="` + packaged + `relationships"><Relationship Id="rId1" Type="` + relationship + `/officeDocument" Target="xl/workbook.xml"/></Relationships>`},
 		{"xl/workbook.xml", `<workbook ` + main + ` xmlns:r="` + relationship + `"><bookViews><workbookView/></bookViews><sheets>` + names.String() + `</sheets></workbook>`},
-		{"xl/_rels/workbook.xml.rels", `<Relationships xmlns="` + packaged + `relationships">` + places.String() + `</Relationships>`},
+		{"xl/_rels/workbook.xml.rels",
+			`<Relationships xmlns="` + packaged + `relationships">` + places.String() + `</Relationships>`},
 		{"xl/styles.xml", styles},
 	} {
 		if err := entry(z, part[0], func(b *bufio.Writer) error { b.WriteString(part[1]); return nil }); err != nil {
@@ -95,13 +101,13 @@ func Write(w io.Writer, sheets []Sheet) error {
 	return nil
 }
 
-// entry writes an XML file of the archive.
+// entry writes an XML part of the archive.
 func entry(z *zip.Writer, name string, write func(b *bufio.Writer) error) error {
 	w, err := z.Create(name)
 	if err == nil {
 		b := bufio.NewWriter(w)
 		b.WriteString(`<?xml version="1.0" encoding="UTF-8" standalone="yes"?>` + "\n")
-		err = errors.Join(write(b), b.Flush()) // which has the first error of writing
+		err = errors.Join(write(b), b.Flush()) // Flush returns the first write error
 	}
 	if err != nil {
 		return fmt.Errorf("workbook: %w", err)
@@ -123,7 +129,7 @@ func (s *Sheet) write(b *bufio.Writer) error {
 			}
 			widest = max(widest, screen.Width(row[0].(string)))
 		}
-		fmt.Fprintf(b, `<cols><col min="1" max="1" width="%d" customWidth="1"/></cols>`, min(widest+2, widestName))
+		fmt.Fprintf(b, `<cols><col min="1" max="1" width="%d" customWidth="1"/></cols>`, min(widest+2, maxNameWidth))
 	}
 	b.WriteString(`<sheetData>`)
 	n := 0
@@ -138,8 +144,8 @@ func (s *Sheet) write(b *bufio.Writer) error {
 		n++
 	}
 	for row, err := range s.Rows {
-		if n++; err == nil && n > mostRows {
-			err = fmt.Errorf("a sheet of a workbook has at most %d rows, and these are more: write a .csv or .parquet file", mostRows)
+		if n++; err == nil && n > maxRows {
+			err = fmt.Errorf("a sheet of a workbook has at most %d rows, and these are more: write a .csv or .parquet file", maxRows)
 		}
 		if err == nil {
 			err = s.row(b, n, row, textStyle)
@@ -154,22 +160,22 @@ func (s *Sheet) write(b *bufio.Writer) error {
 
 // row writes a row, its texts in a style.
 func (s *Sheet) row(b *bufio.Writer, n int, cells []any, style int) error {
-	if len(cells) > mostColumns {
-		return fmt.Errorf("a sheet of a workbook has at most %d columns, and these are %d: choose fewer, or write a .csv or .parquet file", mostColumns, len(cells))
+	if len(cells) > maxColumns {
+		return fmt.Errorf("a sheet of a workbook has at most %d columns, and these are %d: choose fewer, or write a .csv or .parquet file", maxColumns, len(cells))
 	}
 	number := strconv.Itoa(n)
 	b.WriteString(`<row r="` + number + `">`)
 	for k, cell := range cells {
 		place := letters(k) + number
 		if x, ok := cell.(float64); ok && math.IsNaN(x) {
-			continue // Excel has no such number
+			continue // Excel has no NaN or infinity
 		} else if ok && math.IsInf(x, 0) {
 			cell = strings.TrimPrefix(fmt.Sprint(x), "+")
 		}
 		switch x := cell.(type) {
 		case string:
 			fmt.Fprintf(b, `<c r="%s" s="%d" t="inlineStr"><is><t xml:space="preserve">`, place, style)
-			_ = xml.EscapeText(b, []byte(x)) // Flush has the error
+			_ = xml.EscapeText(b, []byte(x)) // Flush reports errors
 			b.WriteString(`</t></is></c>`)
 		case float64:
 			b.WriteString(`<c r="` + place + `"><v>` + strconv.FormatFloat(x, 'g', -1, 64) + `</v></c>`)
@@ -181,7 +187,7 @@ func (s *Sheet) row(b *bufio.Writer, n int, cells []any, style int) error {
 	return nil
 }
 
-// letters names a column: A to Z, AA, ….
+// letters returns a column's name: A to Z, AA, ….
 func letters(k int) string {
 	out := ""
 	for k++; k > 0; k = (k - 1) / 26 {

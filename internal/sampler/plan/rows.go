@@ -20,7 +20,7 @@ type Rows struct {
 	table  shards.Table // with the model's columns
 	room   int64        // bytes that may be in memory
 	files  Document     // where the rows came from, for the run's directory
-	kept   *shards.Kept // what passes read
+	kept   *shards.Cached // what passes read
 	digest string
 }
 
@@ -75,7 +75,7 @@ func (r *Rows) keep(m Model, cfg Config) (*surrogate.Rows, error) {
 		return nil, err
 	}
 	digests, totals := make([]shards.Digest, shards.Count(r.table)), make([][]float64, shards.Count(r.table))
-	kept, err := shards.Keep(context.Background(), r.table, dir, func(x *shards.Shard) ([]model.Column, error) {
+	kept, err := shards.Cache(context.Background(), r.table, dir, func(x *shards.Shard) ([]model.Column, error) {
 		of, err := some, error(nil)
 		if x.Rows != first.Rows { // the last one
 			of, err = newSomeRows(m, cfg, x)

@@ -5,20 +5,20 @@ import (
 	"slices"
 )
 
-// stretchSize is about how many bytes of text are a part of a Table. Tests change it.
-var stretchSize int64 = 32 << 20
+// segmentSize is the approximate size in bytes of one part of a Table of text. Tests change it.
+var segmentSize int64 = 32 << 20
 
-// stretch is a part of a large file of text.
-type stretch struct {
+// segment is one part of a large text file.
+type segment struct {
 	text csvText
 	rows int
-	// above are the rows above it.
+	// above is the number of earlier rows.
 	above int
 }
 
-// openText opens a large file of text. It goes over all of it, since the last cell may decide what a column is.
+// openText opens a large text file. It scans all of it, since even the last cell may change a column's type.
 func (o Options) openText(path string, r io.ReaderAt, size int64) (tableFile, error) {
-	text, err := o.textIn(path, r, size)
+	text, err := o.openStream(path, r, size)
 	if err != nil {
 		return tableFile{}, err
 	}
@@ -26,7 +26,7 @@ func (o Options) openText(path string, r io.ReaderAt, size int64) (tableFile, er
 	if err := t.readHeader(text.rowNames); err != nil {
 		return tableFile{}, err
 	}
-	t.some = true
+	t.partial = true
 	stretches, err := t.survey(belowHeader(text))
 	if err != nil {
 		return tableFile{}, err
@@ -35,10 +35,10 @@ func (o Options) openText(path string, r io.ReaderAt, size int64) (tableFile, er
 	for _, s := range stretches {
 		out.rows = append(out.rows, s.rows)
 	}
-	known := t.columns(nil) // without elements, but with what is wrong
+	known := t.columns(nil) // empty, but with their errors
 	for _, c := range known {
 		if k := slices.Index(t.names, c.Name); k >= 0 && t.kinds[k] < textUnusable {
-			c = Column{Name: c.Name, partly: t.gaps[k].count == t.above}
+			c = Column{Name: c.Name, hasMissing: t.gaps[k].count == t.above}
 			c.empty(t.kinds[k])
 		}
 		out.heads = append(out.heads, c)
@@ -47,7 +47,7 @@ func (o Options) openText(path string, r io.ReaderAt, size int64) (tableFile, er
 		cols, err := t.part(stretches[part], names)
 		for i := range cols {
 			if all := known.Get(cols[i].Name); cols[i].Err != nil {
-				cols[i].Err = all.Err // it counts what is missing in all rows
+				cols[i].Err = all.Err // counts the missing values of all rows
 			}
 		}
 		return cols, err
@@ -55,7 +55,7 @@ func (o Options) openText(path string, r io.ReaderAt, size int64) (tableFile, er
 	return out, nil
 }
 
-// empty gives the column the slice that elements of a kind go to.
+// empty allocates an empty slice of the given type.
 func (c *Column) empty(kind textKind) {
 	switch kind {
 	case textInt:
@@ -67,13 +67,13 @@ func (c *Column) empty(kind textKind) {
 	}
 }
 
-// belowHeader returns a text from its second row on.
+// belowHeader returns the text after its header row.
 func belowHeader(text *csvText) *csvText {
 	rest := *text
 	var buffer []byte
 	for {
 		before := rest
-		piece := rest.piece(0, &buffer) // one row
+		piece := rest.chunk(0, &buffer) // one row
 		if piece == nil {
 			return &before
 		}
@@ -83,25 +83,25 @@ func belowHeader(text *csvText) *csvText {
 	}
 }
 
-// survey goes over a text, cuts it into stretches and finds the kinds of the columns, what is missing and what is wrong.
-func (t *textTable) survey(text *csvText) (all []stretch, err error) {
+// survey scans a text, cuts it into segments, and finds each column's type, missing values and errors.
+func (t *textTable) survey(text *csvText) (all []segment, err error) {
 	for text.left > 0 {
 		var some *textTable
 		rest := *text
-		for size := stretchSize; ; size *= 2 {
+		for size := segmentSize; ; size *= 2 {
 			rest = *text
-			some = t.stretch(&rest, size)
+			some = t.nextSegment(&rest, size)
 			if err := some.scan(); err != nil {
 				return nil, err
 			}
-			if len(some.empty) == 0 || rest.left == 0 { // else rows follow, and the empty ones count
+			if len(some.empty) == 0 || rest.left == 0 { // otherwise extend it: trailing empty rows count if rows follow
 				break
 			}
 		}
 		if some.rows > 0 {
 			one := *text
 			one.left -= rest.left
-			all = append(all, stretch{one, some.rows, t.above})
+			all = append(all, segment{one, some.rows, t.above})
 		}
 		t.above += some.rows
 		t.kinds, t.gaps, t.unnamed = some.kinds, some.gaps, t.unnamed || some.unnamed
@@ -118,33 +118,33 @@ func (t *textTable) survey(text *csvText) (all []stretch, err error) {
 	return all, nil
 }
 
-// stretch returns the table of the next rows of a text, which take about so many bytes; it has the kinds and the gaps of t.
-func (t *textTable) stretch(text *csvText, size int64) *textTable {
+// nextSegment returns a table of about the next size bytes of text, starting from t's types and missing values.
+func (t *textTable) nextSegment(text *csvText, size int64) *textTable {
 	some := *t
 	some.large, some.size = false, min(size, text.left)
 	some.kinds, some.gaps, some.cols = slices.Clone(t.kinds), slices.Clone(t.gaps), slices.Clone(t.cols)
 	end := text.left - size
-	some.open = func() (nextRow, pieces) {
+	some.open = func() (nextRow, chunkSource) {
 		header := func() ([]string, int, error) { return t.names, t.header, nil }
-		return header, func(most int, buffer *[]byte) func() rows {
+		return header, func(most int, buffer *[]byte) func() rowReader {
 			if text.left <= max(0, end) {
 				return nil
 			}
-			return text.piece(most, buffer)
+			return text.chunk(most, buffer)
 		}
 	}
 	return &some
 }
 
-// part reads columns of a stretch; of names nil means all. Their elements are those that a reader of all rows has, but for the sign of a zero:
-// that reader takes -0 for an integer until a fraction comes.
-func (t *textTable) part(s stretch, names []string) (Columns, error) {
-	reopen := func() (nextRow, pieces) {
+// part reads the named columns of a segment, or all if names is nil. The values equal those of a single pass, except
+// for the sign of zero: a single pass reads -0 as an integer until it meets a fraction.
+func (t *textTable) part(s segment, names []string) (Columns, error) {
+	reopen := func() (nextRow, chunkSource) {
 		text := s.text
-		return t.stretch(&text, text.left).open()
+		return t.nextSegment(&text, text.left).open()
 	}
 	text := s.text
-	some := t.stretch(&text, text.left)
+	some := t.nextSegment(&text, text.left)
 	some.above, some.gaps = s.above, make([]gap, len(t.gaps))
 	for k, name := range t.names {
 		if names != nil && !slices.Contains(names, name) {

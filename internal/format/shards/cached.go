@@ -17,35 +17,35 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Kept is a table in a file of its own, from which shards are read as fast as the disk, or the system's cache of it, gives them.
-type Kept struct {
+// Cached is a table in a temporary file, from which shards are read at the speed of the disk or the page cache.
+type Cached struct {
 	columns []dataset.Column
 	rows    int
-	shard   int64    // bytes of one
-	sums    []uint32 // of the shards, CRC-32C
+	shard   int64    // the size of a shard in bytes
+	sums    []uint32 // the CRC-32C of each shard
 	file    *os.File
-	remove  string        // the file's name, where the system keeps it until it is closed and removed
-	free    sync.Pool     // of *[]byte, each with room for a shard
-	room    int           // shards that readers may keep
-	sizes   []int         // bytes of a row in each column
-	checked []atomic.Bool // shards of which single rows may be read
+	remove  string        // the file's name, if it can be removed only after it is closed
+	free    sync.Pool     // of *[]byte, each the size of a shard
+	room    int           // the number of shards that readers may keep in memory
+	sizes   []int         // the size of a row in each column
+	checked []atomic.Bool // shards that were verified, so that single rows may be read
 }
 
-// damaged says that a shard isn't what was written.
-type damaged struct{ error }
+// checksumError reports that a shard differs from what was written.
+type checksumError struct{ error }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Keep writes the shards of a table to a file in a directory, which is gone when the table is closed or the process ends. change makes other
-// columns of each shard's; they have its rows. nil leaves them as they are.
-func Keep(ctx context.Context, t Table, dir string, change func(*Shard) ([]dataset.Column, error)) (*Kept, error) {
+// Cache writes the shards of a table to a file in a directory. The file disappears when the table is closed or the
+// process ends. If change is not nil, it transforms each shard's columns, and must keep their rows.
+func Cache(ctx context.Context, t Table, dir string, change func(*Shard) ([]dataset.Column, error)) (*Cached, error) {
 	if Rows(t) == 0 {
 		return nil, errors.New("a table without rows or columns")
 	}
 	if change == nil {
 		change = func(s *Shard) ([]dataset.Column, error) { return s.Columns, nil }
 	}
-	k, err := newKept(Rows(t), dir)
+	k, err := newCached(Rows(t), dir)
 	if err != nil {
 		return nil, err
 	}
@@ -55,20 +55,21 @@ func Keep(ctx context.Context, t Table, dir string, change func(*Shard) ([]datas
 	return k, nil
 }
 
-func newKept(rows int, dir string) (*Kept, error) {
+func newCached(rows int, dir string) (*Cached, error) {
 	file, err := os.CreateTemp(dir, ".drey-rows-*")
 	if err != nil {
 		return nil, err
 	}
-	k := &Kept{rows: rows, sums: make([]uint32, (rows+Size-1)/Size), checked: make([]atomic.Bool, (rows+Size-1)/Size), file: file}
-	if os.Remove(file.Name()) != nil { // Windows keeps a file that is open
+	k := &Cached{rows: rows, sums: make([]uint32, (rows+Size-1)/Size), checked: make([]atomic.Bool, (rows+Size-1)/Size),
+		file: file}
+	if os.Remove(file.Name()) != nil { // Windows cannot remove an open file
 		k.remove = file.Name()
 	}
 	return k, nil
 }
 
-// Scratch returns the directory for files that are gone when drey ends. That of the system is often in memory, and is taken where nobody has a
-// home, as in containers: there it may be /, which can't be written to.
+// Scratch returns the directory for temporary files. The system's is often in memory, so it is used only if there is no
+// usable home directory: in a container that may be /, which is read-only.
 func Scratch() (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -81,9 +82,9 @@ func Scratch() (string, error) {
 	return dir, err
 }
 
-// fill writes all shards, several at a time.
-func (k *Kept) fill(ctx context.Context, t Table, change func(*Shard) ([]dataset.Column, error)) error {
-	if err := k.write(ctx, t, 0, change); err != nil { // it tells the columns
+// fill writes all shards concurrently.
+func (k *Cached) fill(ctx context.Context, t Table, change func(*Shard) ([]dataset.Column, error)) error {
+	if err := k.write(ctx, t, 0, change); err != nil { // the first shard determines the columns
 		return err
 	}
 	var next atomic.Int64
@@ -95,7 +96,7 @@ func (k *Kept) fill(ctx context.Context, t Table, change func(*Shard) ([]dataset
 				errs[w] = k.write(ctx, t, i, change)
 			}
 			if errs[w] != nil {
-				next.Add(int64(len(k.sums))) // nobody needs the others
+				next.Add(int64(len(k.sums))) // stops the other goroutines
 			}
 		})
 	}
@@ -104,7 +105,7 @@ func (k *Kept) fill(ctx context.Context, t Table, change func(*Shard) ([]dataset
 }
 
 // write writes a shard.
-func (k *Kept) write(ctx context.Context, t Table, i int, change func(*Shard) ([]dataset.Column, error)) error {
+func (k *Cached) write(ctx context.Context, t Table, i int, change func(*Shard) ([]dataset.Column, error)) error {
 	s, err := t.Read(ctx, i)
 	if err != nil {
 		return err
@@ -129,22 +130,23 @@ func (k *Kept) write(ctx context.Context, t Table, i int, change func(*Shard) ([
 	}
 	k.sums[i] = crc32.Checksum(all, castagnoli)
 	if _, err := k.file.WriteAt(all, int64(i)*k.shard); err != nil {
-		return fmt.Errorf("the rows of the data take %s on disk, and can't be written: %w", phrase.Bytes(k.shard*int64(len(k.sums))), err)
+		return fmt.Errorf("the rows of the data take %s on disk, and can't be written: %w",
+			phrase.Bytes(k.shard*int64(len(k.sums))), err)
 	}
 	return nil
 }
 
-// Hold says how many bytes of the rows readers may keep, so that they need not read them again.
-func (k *Kept) Hold(bytes int64) { k.room = int(bytes / max(1, k.shard)) }
+// Hold sets how many bytes of rows readers may keep in memory to avoid reading them again.
+func (k *Cached) Hold(bytes int64) { k.room = int(bytes / max(1, k.shard)) }
 
-// Room returns how many shards that are.
-func (k *Kept) Room() int { return min(k.room, len(k.sums)) }
+// Room returns that limit as a number of shards.
+func (k *Cached) Room() int { return min(k.room, len(k.sums)) }
 
 // Columns implements Table.
-func (k *Kept) Columns() []dataset.Column { return slices.Clone(k.columns) }
+func (k *Cached) Columns() []dataset.Column { return slices.Clone(k.columns) }
 
 // Read implements Table.
-func (k *Kept) Read(ctx context.Context, i int) (*Shard, error) {
+func (k *Cached) Read(ctx context.Context, i int) (*Shard, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, context.Cause(ctx)
 	}
@@ -162,7 +164,7 @@ func (k *Kept) Read(ctx context.Context, i int) (*Shard, error) {
 		return nil, fmt.Errorf("rows %d to %d of the data can't be read again: %w", first, first+rows-1, err)
 	}
 	if crc32.Checksum(all, castagnoli) != k.sums[i] {
-		return nil, damaged{fmt.Errorf("rows %d to %d of the data were damaged on disk, in %s: begin again, on another disk if it happens again", first, first+rows-1, k.file.Name())}
+		return nil, checksumError{fmt.Errorf("rows %d to %d of the data were damaged on disk, in %s: start again, and use another disk if it happens again", first, first+rows-1, k.file.Name())}
 	}
 	s := &Shard{First: first, Rows: rows, Columns: outlines(k.columns, rows), release: func() { k.free.Put(room) }}
 	for c := range s.Columns {
@@ -172,8 +174,8 @@ func (k *Kept) Read(ctx context.Context, i int) (*Shard, error) {
 	return s, nil
 }
 
-// Close removes the file; all shards are released before.
-func (k *Kept) Close() error {
+// Close removes the file. All shards must have been released.
+func (k *Cached) Close() error {
 	err := k.file.Close()
 	if k.remove != "" {
 		err = errors.Join(err, os.Remove(k.remove))

@@ -39,17 +39,17 @@ func TestUncertainAmounts(t *testing.T) {
 		cells []string
 		want  string
 	}{
-		{[]string{"12", "1.234 €"}, `x[1]: the mark in "1.234 €" may stand for decimals or for thousands`},
-		{[]string{"19,90 €", "19.90 €"}, `x[1]: "19.90 €" and "19,90 €" have other decimal marks`},
-		{[]string{"19,90 €", "$20"}, `x[1]: "$20" has another unit than "19,90 €"`},
-		{[]string{"0.5", "12 %"}, `x[0]: "0.5" has another unit than "12 %"`},
-		{[]string{"3 kg", "250 g"}, `x[1]: "250 g" has another unit than "3 kg"`},
-		{[]string{"5", "(12.00)"}, `x[1]: "(12.00)" may be negative, as in accounts`},
-		{[]string{"12k", "13k"}, `x[0]: "12k" is not written in full`},
+		{[]string{"12", "1.234 €"}, `x[1]: the mark in "1.234 €" could be a decimal mark or a thousands separator`},
+		{[]string{"19,90 €", "19.90 €"}, `x[1]: "19.90 €" and "19,90 €" have different decimal marks`},
+		{[]string{"19,90 €", "$20"}, `x[1]: "$20" has a different unit from "19,90 €"`},
+		{[]string{"0.5", "12 %"}, `x[0]: "0.5" has a different unit from "12 %"`},
+		{[]string{"3 kg", "250 g"}, `x[1]: "250 g" has a different unit from "3 kg"`},
+		{[]string{"5", "(12.00)"}, `x[1]: "(12.00)" could be negative, in accounting notation`},
+		{[]string{"12k", "13k"}, `x[0]: "12k" is abbreviated`},
 		{[]string{"Room 12", "Room 13"}, `x[0]: "Room 12" is not a number`},
 		{[]string{"1.2.3"}, `"1.2.3" is not a number`}, {[]string{"12-14"}, `"12-14" is not a number`}, {[]string{"about 5"}, `"about 5" is not a number`},
 		{[]string{"5", "–"}, "if it stands for a missing value, leave the cell empty"},
-		{[]string{"14:05", "15:00"}, `"14:05" is a time of the day`}, {[]string{"31.3.2024"}, `"31.3.2024" is a date`},
+		{[]string{"14:05", "15:00"}, `"14:05" is a time of day`}, {[]string{"31.3.2024"}, `"31.3.2024" is a date`},
 	} {
 		x := Column{Name: "x", Shape: []int{len(c.cells)}, Strings: c.cells}
 		if _, err := x.Float64s(); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -60,10 +60,10 @@ func TestUncertainAmounts(t *testing.T) {
 
 // TestCodes: a number that begins with zeros is a number, and a name that has them.
 func TestCodes(t *testing.T) {
-	defer func(first, others int) { firstPiece, pieceSize = first, others }(firstPiece, pieceSize)
+	defer func(first, others int) { firstChunkSize, chunkSize = first, others }(firstChunkSize, chunkSize)
 	gap := math.NaN()
 	for _, size := range []int{1, 1 << 20} {
-		firstPiece, pieceSize = size, size
+		firstChunkSize, chunkSize = size, size
 		for text, want := range map[string]struct {
 			x      []float64
 			called []string

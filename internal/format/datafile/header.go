@@ -8,23 +8,23 @@ import (
 	"github.com/drey-sampler/drey/internal/text/dates"
 )
 
-// mostAbove bounds the rows in which the header is looked for.
-const mostAbove = 30
+// headerSearchRows is the number of rows that are searched for the header.
+const headerSearchRows = 30
 
-// belowTitle empties the lines above the row that names the columns: a title, Excel's "sep=;", empty rows. Lines keep their numbers.
+// belowTitle blanks the lines above the header: a title, Excel's "sep=;", empty rows. Line numbers are preserved.
 func belowTitle(data []byte) []byte {
 	for _, s := range separators {
-		if slices.ContainsFunc(separators, func(other rune) bool { return other != s && cutsEvenly(data, other) }) {
-			continue // what looks like a title has the names, and this is a mark in the cells
+		if slices.ContainsFunc(separators, func(other rune) bool { return other != s && splitsEvenly(data, other) }) {
+			continue // the apparent title is the header, and s occurs inside cells
 		}
-		c := dialect{separator: s}.cut(data)
+		c := dialect{separator: s}.split(data)
 		var rows [][]string
 		var starts []int
-		for len(rows) < mostAbove {
+		for len(rows) < headerSearchRows {
 			start := c.at(data)
 			row, _, err := c.next()
 			if err != nil {
-				break // who reads the file says what is wrong with it
+				break // the parser reports it later
 			}
 			if bytes.HasPrefix(bytes.TrimLeft(data[start:], "\r"), []byte{'\n'}) {
 				rows, starts = append(rows, nil), append(starts, start)
@@ -39,14 +39,14 @@ func belowTitle(data []byte) []byte {
 	return data
 }
 
-// cutsEvenly reports whether a separator cuts the first two rows into as many cells, and more than one.
-func cutsEvenly(data []byte, separator rune) bool {
+// splitsEvenly reports whether a separator splits the first two rows into the same number of cells, more than one.
+func splitsEvenly(data []byte, separator rune) bool {
 	names, row := twoRows(data, separator)
 	return len(names) > 1 && len(names) == len(row)
 }
 
-// headerRow returns the row that names the columns: the first that isn't empty, unless what stands there is a title, or a few words such as "Period:" and
-// "2024", above a row of names that the rows below it go with.
+// headerRow returns the index of the header. That is the first non-empty row, unless it is a title or a few words such
+// as "Period:" and "2024" above a row of names that fits the rows below it.
 func headerRow(rows [][]string) int {
 	first := slices.IndexFunc(rows, func(row []string) bool { return filled(row) > 0 })
 	if first < 0 {
@@ -54,12 +54,12 @@ func headerRow(rows [][]string) int {
 	}
 	for k := first; k < len(rows); k++ {
 		above := rows[first:k]
-		apart := k > first && filled(rows[k-1]) == 0 // an empty row is between them
+		apart := k > first && filled(rows[k-1]) == 0 // an empty row separates them
 		most := 0
 		for _, row := range above {
 			most = max(most, filled(row))
 		}
-		if !namesColumns(rows, k, apart && most == 1) {
+		if !looksLikeHeader(rows, k, apart && most == 1) {
 			continue
 		}
 		if n := filled(rows[k]); most < 2 || 2*most <= n || apart && most < n {
@@ -70,9 +70,9 @@ func headerRow(rows [][]string) int {
 	return first
 }
 
-// namesColumns reports whether a row has several texts alone, above rows of data whose cells they name, but for the first one, which may be the row's name.
-// Below a title columns may be called by years.
-func namesColumns(rows [][]string, k int, titled bool) bool {
+// looksLikeHeader reports whether row k has only labels, at least two, and covers the cells of the data rows below it,
+// except for a leading row name. Below a title, years are accepted as labels.
+func looksLikeHeader(rows [][]string, k int, titled bool) bool {
 	row := rows[k]
 	below := slices.IndexFunc(rows[k+1:], func(row []string) bool { return filled(row) > 0 })
 	if below < 0 || filled(row) < 2 || !titled && slices.ContainsFunc(row, isValue) {
@@ -83,7 +83,7 @@ func namesColumns(rows [][]string, k int, titled bool) bool {
 	if begin < len(row) && hasNumber(row[begin:begin+1]) {
 		return false
 	}
-	others := 0 // rows with more cells: there may be a remark beside the table
+	others := 0 // rows with extra cells, which may be remarks beside the table
 	for _, data := range rows[k+1:] {
 		for i := begin + 1; i < len(data); i++ {
 			if strings.TrimSpace(data[i]) != "" && (i >= len(row) || strings.TrimSpace(row[i]) == "") {
@@ -95,15 +95,15 @@ func namesColumns(rows [][]string, k int, titled bool) bool {
 	return 2*others < len(rows)-k-1 && (titled || slices.ContainsFunc(data, isValue))
 }
 
-// isValue reports whether a cell has a number or a date.
+// isValue reports whether a cell holds a number or a date.
 func isValue(cell string) bool {
-	_, amount := amountIn(cell)
+	_, amount := parseAmount(cell)
 	_, err := dates.Days(cell, dates.DayMonth)
 	_, other := dates.Days(cell, dates.MonthDay)
 	return amount || err == nil || other == nil
 }
 
-// filled returns the number of cells that aren't empty.
+// filled returns the number of non-empty cells.
 func filled(row []string) int {
 	n := 0
 	for _, cell := range row {

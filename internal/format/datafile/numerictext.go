@@ -13,7 +13,8 @@ import (
 	"github.com/drey-sampler/drey/internal/text/dates"
 )
 
-// toNumbers makes numbers of texts that stand for some, as 01010 does, which may as well be a name: who wants names or dates has the texts.
+// toNumbers converts a text column to numbers if all its cells are numeric. The text stays in Called, because a cell
+// such as 01010 may also be a label.
 func (c *Column) toNumbers() {
 	if !slices.ContainsFunc(c.Strings, func(s string) bool { return s != "" }) {
 		return
@@ -23,14 +24,14 @@ func (c *Column) toNumbers() {
 	}
 }
 
-// isMissingCode reports whether a cell among numbers is a missing value as Stata, SAS and SPSS export it: . or .a to .z.
+// isMissingCode reports whether s is a missing-value code of Stata, SAS or SPSS: . or .a to .z.
 func isMissingCode(s string) bool {
 	return s == "." || len(s) == 2 && s[0] == '.' && s[1]|0x20 >= 'a' && s[1]|0x20 <= 'z'
 }
 
-// parseTexts makes numbers of a column of texts that stand for some. Codes for missing values among them become gaps,
-// which Called still spells: a model that takes the column as names has a group for each code.
-func (c *Column) parseTexts() {
+// inferNumbers is toNumbers with missing-value codes. They become missing values but stay in Called, so that a model
+// that uses the column as a factor gets a level for each code.
+func (c *Column) inferNumbers() {
 	known := c.known()
 	first := slices.IndexFunc(known.Strings, isMissingCode)
 	if first < 0 || known.Categories != nil {
@@ -38,7 +39,7 @@ func (c *Column) parseTexts() {
 		return
 	}
 	numbers, count := *known, 0
-	numbers.Strings, numbers.partly = slices.Clone(known.Strings), true
+	numbers.Strings, numbers.hasMissing = slices.Clone(known.Strings), true
 	for i, s := range numbers.Strings {
 		if s == "" || isMissingCode(s) {
 			numbers.Strings[i] = ""
@@ -52,11 +53,12 @@ func (c *Column) parseTexts() {
 	numbers.Called = known.Strings
 	numbers.Note = cmp.Or(numbers.Note, fmt.Sprintf("column %s of the data: %s is taken for a missing value", c.Name, code))
 	file, about := c.File, c.About
-	c.unusable(cmp.Or(c.Err, fmt.Errorf("%s: the cell is missing (%s), %s", known.Place(first), code, missingOf(count, known.Len()))))
+	c.unusable(cmp.Or(c.Err, fmt.Errorf("%s: the cell is missing (%s), %s", known.Place(first), code,
+		missingOf(count, known.Len()))))
 	c.File, c.About, c.Partial = file, about, &numbers
 }
 
-// toText is for columns whose elements are texts elsewhere.
+// toText converts the column to text, to match other parts of the table.
 func (c *Column) toText() {
 	texts, err := c.spellings()
 	if c.Spelled = nil; err != nil {
@@ -66,13 +68,14 @@ func (c *Column) toText() {
 	c.Strings, c.F64, c.I64, c.Bool, c.Called, c.Words, c.Note = texts, nil, nil, nil, nil, [2]string{}, ""
 }
 
-// numbers returns the numbers that a column of texts stands for, with NaN for missing ones, and what who gave them should know of how they were read: units are
-// left out, 12 % is 0.12, and marks are what the column as a whole shows them to be. What isn't certain is an error that names the cell.
+// numbers parses a text column, with NaN for missing cells, and returns a note for the user on how it was read. Units
+// are dropped, 12 % is 0.12, and the decimal mark is inferred from the whole column. Any ambiguity is an error that
+// names the cell.
 func (c *Column) numbers() (x []float64, note string, err error) {
 	plain := !c.workbook && !c.comma && c.decimal == ""
 	for _, s := range c.Strings {
 		number := math.NaN()
-		if s != "" || !c.partly {
+		if s != "" || !c.hasMissing {
 			number, err = parseFloat(s)
 		}
 		if err != nil || !plain {
@@ -84,11 +87,11 @@ func (c *Column) numbers() (x []float64, note string, err error) {
 	if plain {
 		return x, "", nil
 	}
-	var all []amount // as far as they are some: most texts are names
+	var all []amount // grown lazily: most text columns fail at once
 	for i, s := range c.Strings {
-		a, ok := amount{}, s == "" && c.partly
+		a, ok := amount{}, s == "" && c.hasMissing
 		if !ok {
-			if a, ok = amountIn(s); ok {
+			if a, ok = parseAmount(s); ok {
 				_, _, ok = a.decimalMark()
 			}
 		}
@@ -100,7 +103,7 @@ func (c *Column) numbers() (x []float64, note string, err error) {
 	x = make([]float64, len(all))
 	mark, err := c.decimalMark(all)
 	if err == nil {
-		err = c.oneUnit(all)
+		err = c.checkUnits(all)
 	}
 	if err != nil {
 		return nil, "", err
@@ -114,19 +117,20 @@ func (c *Column) numbers() (x []float64, note string, err error) {
 			return nil, "", c.notNumeric(i)
 		}
 		if as, err := parseFloat(strings.Replace(s, ",", ".", 1)); note == "" && x[i] != 0 && (err != nil || as != x[i]) {
-			note = fmt.Sprintf("column %s of the data: %s is taken for %s", c.Name, quote(s), strconv.FormatFloat(x[i], 'f', -1, 64))
+			note = fmt.Sprintf("column %s of the data: %s is taken for %s", c.Name, quote(s),
+				strconv.FormatFloat(x[i], 'f', -1, 64))
 		}
 	}
 	return x, note, nil
 }
 
-// decimalMark returns the mark that the numbers of a column have before their decimals: the one that was said, or that some of them tell.
+// decimalMark returns the column's decimal mark: the one that the user gave, or else the one that its cells reveal.
 func (c *Column) decimalMark(all []amount) (byte, error) {
 	known := map[string]byte{Comma: ',', Point: '.'}[c.decimal]
 	if c.comma {
 		known = ','
 	}
-	first, open := -1, -1 // the one that tells, and the first that has either mark
+	first, open := -1, -1 // a cell that reveals the mark, and the first ambiguous one
 	for i, a := range all {
 		mark, either, _ := a.decimalMark()
 		switch {
@@ -136,33 +140,35 @@ func (c *Column) decimalMark(all []amount) (byte, error) {
 		case mark == known:
 			first = max(first, i)
 		case c.decimal != "":
-			return 0, fmt.Errorf("%s: %s is not a number with a decimal %s, as --decimal says: say the other, or correct it", c.Place(i), quote(c.Strings[i]), c.decimal)
+			return 0, fmt.Errorf("%s: %s is not a number with a decimal %s, which --decimal specifies: change the flag or the cell", c.Place(i), quote(c.Strings[i]), c.decimal)
 		case first >= 0:
-			return 0, fmt.Errorf("%s: %s and %s have other decimal marks: write them alike", c.Place(i), quote(c.Strings[i]), quote(c.Strings[first]))
+			return 0, fmt.Errorf("%s: %s and %s have different decimal marks: use the same one", c.Place(i),
+				quote(c.Strings[i]), quote(c.Strings[first]))
 		default:
 			known, first = mark, i
 		}
 	}
 	if known == 0 && open >= 0 {
 		s := c.Strings[open]
-		return 0, fmt.Errorf("%s: the mark in %s may stand for decimals or for thousands: %s", c.Place(open), quote(s), c.sayMark())
+		return 0, fmt.Errorf("%s: the mark in %s could be a decimal mark or a thousands separator: %s", c.Place(open),
+			quote(s), c.decimalMarkHint())
 	}
 	return cmp.Or(known, '.'), nil
 }
 
-// sayMark says how to tell which mark the decimals have.
-func (c *Column) sayMark() string {
+// decimalMarkHint tells the user how to resolve an ambiguous decimal mark.
+func (c *Column) decimalMarkHint() string {
 	switch ending := strings.TrimSuffix(strings.ToLower(c.File), ".gz"); {
 	case strings.HasPrefix(filepath.Ext(ending), ".xls"):
 		return "it is text in the workbook: convert it to a number there"
-	case slices.Contains(textEndings, filepath.Ext(ending)):
+	case slices.Contains(textExtensions, filepath.Ext(ending)):
 		return "--decimal comma or --decimal point says which it is"
 	}
-	return "write it without marks for thousands, and with a decimal point"
+	return "write it with a decimal point and no thousands separators"
 }
 
-// oneUnit returns an error unless all numbers have the same unit. Those of money may leave it out.
-func (c *Column) oneUnit(all []amount) error {
+// checkUnits returns an error unless all numbers have the same unit. A currency may be omitted.
+func (c *Column) checkUnits(all []amount) error {
 	with := slices.IndexFunc(all, func(a amount) bool { return a.unit != "" })
 	for i, a := range all {
 		unit := ""
@@ -171,25 +177,29 @@ func (c *Column) oneUnit(all []amount) error {
 		}
 		switch {
 		case a.digits == "":
-		case slices.Contains(scales, a.unit):
-			return fmt.Errorf("%s: %s is not written in full, and %s has to hold numbers: write all its digits", c.Place(i), quote(c.Strings[i]), c.Name)
-		case a.account && !money(unit):
-			return fmt.Errorf("%s: %s may be negative, as in accounts: write it with a minus, or without parentheses", c.Place(i), quote(c.Strings[i]))
-		case a.unit != unit && (a.unit != "" || !money(unit)):
-			return fmt.Errorf("%s: %s has another unit than %s: write the numbers of %s in one unit, or without any", c.Place(i), quote(c.Strings[i]), quote(c.Strings[with]), c.Name)
+		case slices.Contains(multipliers, a.unit):
+			return fmt.Errorf("%s: %s is abbreviated, but %s has to hold numbers: write all its digits", c.Place(i),
+				quote(c.Strings[i]), c.Name)
+		case a.parenthesised && !isCurrency(unit):
+			return fmt.Errorf("%s: %s could be negative, in accounting notation: write it with a minus, or without parentheses", c.Place(i), quote(c.Strings[i]))
+		case a.unit != unit && (a.unit != "" || !isCurrency(unit)):
+			return fmt.Errorf("%s: %s has a different unit from %s: write the numbers of %s in one unit, or without any",
+				c.Place(i), quote(c.Strings[i]), quote(c.Strings[with]), c.Name)
 		}
 	}
 	return nil
 }
 
-// notNumeric says why element i can't be taken for a number, and what to do about it.
+// notNumeric returns an error that explains why element i is not a number, and what to do.
 func (c *Column) notNumeric(i int) error {
 	s := c.Strings[i]
 	if _, err := dates.Days(s, dates.MonthDay); err == nil || errors.Is(err, dates.ErrOrder) {
-		return fmt.Errorf("%s: %s is a date, and %s has to hold numbers: write days, such as those since the first one", c.Place(i), quote(s), c.Name)
+		return fmt.Errorf("%s: %s is a date, and %s has to hold numbers: write days, such as those since the first one",
+			c.Place(i), quote(s), c.Name)
 	}
 	if dates.IsClock(s) {
-		return fmt.Errorf("%s: %s is a time of the day, and %s has to hold numbers: write hours, such as 14.5", c.Place(i), quote(s), c.Name)
+		return fmt.Errorf("%s: %s is a time of day, and %s has to hold numbers: write hours, such as 14.5", c.Place(i),
+			quote(s), c.Name)
 	}
 	remedy := "correct it, or leave the column out"
 	if slices.Contains([]string{"n/a", "na", "none", "-", "--", "–", "—", ".", "?", "<na>", "#na"}, strings.ToLower(s)) {

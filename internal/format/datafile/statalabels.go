@@ -9,16 +9,17 @@ import (
 	"time"
 )
 
-// Stata keeps groups as numbers, with a table of what these are called (value labels), and times as numbers since 1960, whose unit the variable's
-// format tells (help datetime).
+// Stata stores categories as numbers with a table of value labels, and times as numbers since 1960 in a unit that the
+// variable's display format gives (help datetime).
 
-// readLabels reads the value labels, which stand behind so many bytes of data. Damaged ones are none: the numbers are there.
+// readLabels reads the value labels, which follow size bytes of data. Corrupt labels are ignored, since the numbers are
+// still usable.
 func (s *stata) readLabels(size int) {
 	s.labels = map[string]map[int]string{}
 	s.take(size)
 	tagged, name := s.version >= 117, 33
 	if tagged {
-		at := bytes.LastIndex(s.data, []byte("<value_labels>")) // the data may have anything
+		at := bytes.LastIndex(s.data, []byte("<value_labels>")) // the data may contain this text too
 		if at < s.pos {
 			return
 		}
@@ -45,7 +46,7 @@ func (s *stata) readLabels(size int) {
 	}
 }
 
-// labelSet reads a table of numbers and their texts.
+// labelSet reads a value label table.
 func (s *stata) labelSet() map[int]string {
 	n, size := int(int32(s.order.Uint32(s.take(4)))), int(int32(s.order.Uint32(s.take(4))))
 	if s.err == nil && (n < 0 || n > len(s.data)/8) {
@@ -62,12 +63,12 @@ func (s *stata) labelSet() map[int]string {
 	return out
 }
 
-// name gives the elements of variable k names, if its numbers stand for groups or for times.
-func (s *stata) name(c *Column, k int, missing []int) {
+// label sets Called for variable k if it has value labels or a date format.
+func (s *stata) label(c *Column, k int, missing []int) {
 	call := stataTime(s.formats[k])
 	var labels map[int]string
 	if call != nil {
-		c.Note = fmt.Sprintf("column %s of the data has dates, which are taken for Stata's numbers, those since 1960", c.Name)
+		c.Note = fmt.Sprintf("column %s of the data has dates, which as numbers count from 1960, as in Stata", c.Name)
 	} else if labels = s.labels[s.labelled[k]]; len(labels) > 0 {
 		call = func(x float64) string { return labels[int(x)] }
 	}
@@ -96,11 +97,11 @@ func (s *stata) name(c *Column, k int, missing []int) {
 	c.addValueLabels(labels, known)
 }
 
-// begin1960 is 1 January 1960 in days since 1970.
-const begin1960 = -3653
+// stataEpoch is 1 January 1960 in days since 1970.
+const stataEpoch = -3653
 
-// stataTime returns what writes the numbers of a format as dates, nil for a format of other numbers. Years are what they are, and numbers that can't be
-// told without more than the format, as those of business days, stay numbers.
+// stataTime returns a function that formats values of a display format as dates, or nil if it is not a date format.
+// Years stay numbers, as do values that the format alone does not determine, such as business days.
 func stataTime(format string) func(x float64) string {
 	format = strings.TrimLeft(format, "%-")
 	from := func(year, month, days int) string {
@@ -110,8 +111,8 @@ func stataTime(format string) func(x float64) string {
 	case strings.HasPrefix(format, "d"), strings.HasPrefix(format, "td"):
 		return func(x float64) string { return from(1960, 1, int(x)) }
 	case strings.HasPrefix(format, "tc"):
-		return func(x float64) string { return inSeconds(int64(x)+begin1960*86400*1e3, 1e3, dateText) }
-	case strings.HasPrefix(format, "tw"): // the first week of a year begins with it, and its last one has eight days or nine
+		return func(x float64) string { return inSeconds(int64(x)+stataEpoch*86400*1e3, 1e3, dateText) }
+	case strings.HasPrefix(format, "tw"): // week 1 starts on 1 January, and week 52 has eight or nine days
 		return func(x float64) string {
 			year := int(math.Floor(x / 52))
 			return from(1960+year, 1, 7*(int(x)-52*year))

@@ -56,7 +56,7 @@ func TestKeptIsWhatItWas(t *testing.T) {
 			t.Fatal(err)
 		}
 		dir := t.TempDir()
-		kept, err := shards.Keep(context.Background(), table, dir, nil)
+		kept, err := shards.Cache(context.Background(), table, dir, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -84,7 +84,7 @@ func TestPick(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	kept, err := shards.Keep(context.Background(), table, t.TempDir(), nil)
+	kept, err := shards.Cache(context.Background(), table, t.TempDir(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,7 +134,7 @@ func TestKeepRefuses(t *testing.T) {
 		if change == nil {
 			dir = filepath.Join(dir, "none")
 		}
-		if _, err := shards.Keep(context.Background(), table, dir, change); err == nil {
+		if _, err := shards.Cache(context.Background(), table, dir, change); err == nil {
 			t.Errorf("%s is no error", name)
 		}
 	}

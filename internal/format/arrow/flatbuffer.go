@@ -6,15 +6,15 @@ import (
 	"runtime"
 )
 
-// table is a table of a FlatBuffer, the format of Arrow's metadata (github.com/dvidelabs/flatcc, doc/binary-format.md). Its methods panic where an offset leads out of
-// the buffer; damage makes an error of that.
+// table is a table of a FlatBuffer, the encoding of Arrow's metadata (github.com/dvidelabs/flatcc,
+// doc/binary-format.md). Its methods panic if an offset is out of bounds; recoverCorrupt turns that into an error.
 type table struct {
 	b  []byte
 	at int
 }
 
-// damage returns, from functions that defer it, an error for what a damaged file made them do.
-func damage(err *error) {
+// recoverCorrupt, when deferred, converts a panic caused by corrupt metadata into an error.
+func recoverCorrupt(err *error) {
 	if p := recover(); p != nil {
 		bad, ok := p.(runtime.Error)
 		if !ok {
@@ -26,10 +26,10 @@ func damage(err *error) {
 
 func u32(b []byte, at int) int { return int(binary.LittleEndian.Uint32(b[at:])) }
 
-// root returns the table that a buffer is of.
+// root returns the root table of a buffer.
 func root(b []byte) table { return table{b, u32(b, 0)} }
 
-// field returns the place of a field, 0 if the table does not have it.
+// field returns the position of a field, or 0 if it is absent.
 func (t table) field(slot int) int {
 	places := t.at - int(int32(u32(t.b, t.at)))
 	at := 4 + 2*slot
@@ -42,7 +42,7 @@ func (t table) field(slot int) int {
 	return 0
 }
 
-// number returns a field of 1, 2, 4 or 8 bytes, or absent if the table does not have it.
+// number returns a scalar field of 1, 2, 4 or 8 bytes, or the default absent.
 func (t table) number(slot, size int, absent int64) int64 {
 	at := t.field(slot)
 	if at == 0 {
@@ -51,7 +51,7 @@ func (t table) number(slot, size int, absent int64) int64 {
 	return integer(t.b[at:at+size], false)
 }
 
-// integer returns a little-endian number of 1, 2, 4 or 8 bytes.
+// integer decodes a little-endian integer of 1, 2, 4 or 8 bytes.
 func integer(b []byte, unsigned bool) int64 {
 	x := uint64(0)
 	switch len(b) {
@@ -79,7 +79,7 @@ func (t table) table(slot int) (table, bool) {
 	return table{t.b, at + u32(t.b, at)}, true
 }
 
-// vector returns the elements of a list: the bytes from the first on, and how many there are.
+// vector returns a vector's bytes, from its first element on, and its length.
 func (t table) vector(slot, size int) (first, n int) {
 	at := t.field(slot)
 	if at == 0 {
@@ -87,7 +87,7 @@ func (t table) vector(slot, size int) (first, n int) {
 	}
 	at += u32(t.b, at)
 	n = u32(t.b, at)
-	_ = t.b[at+4 : at+4+size*n] // panics unless it is there
+	_ = t.b[at+4 : at+4+size*n] // bounds check
 	return at + 4, n
 }
 
@@ -96,7 +96,7 @@ func (t table) text(slot int) string {
 	return string(t.b[at : at+n])
 }
 
-// tables returns the tables that a list refers to.
+// tables returns the elements of a vector of tables.
 func (t table) tables(slot int) []table {
 	at, n := t.vector(slot, 4)
 	out := make([]table, n)

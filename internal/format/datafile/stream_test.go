@@ -36,8 +36,8 @@ func largeFile(rng *rand.Rand) string {
 // TestLargeFilesAreReadAlike: a file that is read piece by piece gives what one does that is in memory.
 func TestLargeFilesAreReadAlike(t *testing.T) {
 	defer func(large, head, long, first, others int) {
-		largeText, headText, longRow, firstPiece, pieceSize = large, head, long, first, others
-	}(largeText, headText, longRow, firstPiece, pieceSize)
+		largeText, headText, longRow, firstChunkSize, chunkSize = large, head, long, first, others
+	}(largeText, headText, longRow, firstChunkSize, chunkSize)
 	rng := rand.New(rand.NewPCG(7, 8))
 	path := filepath.Join(t.TempDir(), "d.csv")
 	piecewise := 0
@@ -49,11 +49,11 @@ func TestLargeFilesAreReadAlike(t *testing.T) {
 		o := Options{Decimal: []string{"", "", Comma, Point}[rng.IntN(4)]}
 		largeText = 1 << 20
 		want := told(o.Read(path))
-		largeText, headText, longRow, firstPiece, pieceSize = 1, len(text)*3/4, 1+rng.IntN(8), 1+rng.IntN(8), 1+rng.IntN(100)
+		largeText, headText, longRow, firstChunkSize, chunkSize = 1, len(text)*3/4, 1+rng.IntN(8), 1+rng.IntN(8), 1+rng.IntN(100)
 		if got := told(o.Read(path)); got != want {
 			t.Fatalf("%q:\n%s\npiece by piece:\n%s", text, want, got)
 		}
-		if _, err := o.readLarge(path); err != errUnusual {
+		if _, err := o.readLarge(path); err != errNotStreamable {
 			piecewise++
 		}
 	}

@@ -10,34 +10,35 @@ import (
 	"unsafe"
 )
 
-// nextRow returns the cells of a row and its line; the error at the end is io.EOF. Cells are good until the next call. A row without any
-// is an empty line of a file of one column.
+// nextRow returns the cells of the next row and its line, or io.EOF. The cells are valid until the next call. A row
+// without cells is an empty line in a file of one column.
 type nextRow func() (cells []string, line int, err error)
 
-// rows are those of a piece of a table. Where text isn't nil, next reads from it, and others may take rows from there before.
-type rows struct {
+// rowReader reads the rows of a chunk. If text is not nil, next reads from it, and the fast path may consume rows from
+// it directly.
+type rowReader struct {
 	next nextRow
-	text *cutter
+	text *splitter
 }
 
-// csvText is what is left to read of a CSV file: of its content in memory, or else of the file.
+// csvText is the unread part of a CSV file, either in memory (data) or on disk (file).
 type csvText struct {
 	dialect
 	path   string
 	data   []byte
 	file   io.ReaderAt
-	at     int64                   // where it begins in the file
-	left   int64                   // its size there
-	accept func(text string) error // what is wrong with a piece; nil where anything will do
-	line   int                     // the lines before it
+	at     int64                   // its offset in the file
+	left   int64                   // its size in the file
+	accept func(text string) error // validates each chunk; may be nil
+	line   int                     // the number of lines before it
 }
 
-// longRow is more than what most rows take. Tests change it.
+// longRow is a length in bytes that few rows exceed. Tests change it.
 var longRow = 1 << 12
 
-// piece takes rows of about size bytes off, which a file has in buffer until it is used again; nil where none are left. Who calls what it
-// returns reads them, as often as wanted.
-func (t *csvText) piece(size int, buffer *[]byte) func() rows {
+// chunk cuts off whole rows of about size bytes, or returns nil at the end. A chunk of a file lives in buffer until
+// that is reused. Each call of the result returns a new reader for the same rows.
+func (t *csvText) chunk(size int, buffer *[]byte) func() rowReader {
 	left := int(t.left)
 	if t.file == nil {
 		left = len(t.data)
@@ -49,33 +50,34 @@ func (t *csvText) piece(size int, buffer *[]byte) func() rows {
 	end := -1
 	for most := size + longRow; end < 0; most *= 2 {
 		var err error
-		if data, err = t.begin(min(most, left), buffer); err != nil {
-			return func() rows { return fails(err) }
+		if data, err = t.peek(min(most, left), buffer); err != nil {
+			return func() rowReader { return failingReader(err) }
 		}
 		if end = endOfRow(data, size); end < 0 && len(data) == left {
 			end = left
 		}
 	}
-	// A copy would take as much time as to find the cells. Nobody writes to data before others are read, and who keeps a cell clones it.
+	// Copying would take as long as splitting the cells. data is not written until the next chunk is read, and code
+	// that keeps a cell clones it.
 	text, line := unsafe.String(unsafe.SliceData(data), end), t.line
 	t.line += bytes.Count(data[:end], []byte{'\n'})
 	if t.file == nil {
 		t.data = t.data[end:]
 	}
 	t.at, t.left = t.at+int64(end), t.left-int64(end)
-	return func() rows {
+	return func() rowReader {
 		if t.accept != nil {
 			if err := t.accept(text); err != nil {
-				return fails(err)
+				return failingReader(err)
 			}
 		}
-		c := &cutter{dialect: t.dialect, path: t.path, text: text, line: line}
-		return rows{c.next, c}
+		c := &splitter{dialect: t.dialect, path: t.path, text: text, line: line}
+		return rowReader{c.next, c}
 	}
 }
 
-// begin returns the first n bytes.
-func (t *csvText) begin(n int, buffer *[]byte) ([]byte, error) {
+// peek returns the first n bytes.
+func (t *csvText) peek(n int, buffer *[]byte) ([]byte, error) {
 	if t.file == nil {
 		return t.data[:n], nil
 	}
@@ -92,9 +94,9 @@ func (t *csvText) begin(n int, buffer *[]byte) ([]byte, error) {
 	return data, nil
 }
 
-// endOfRow returns where the row ends that has the byte at size, or the first one; -1 where data end before.
+// endOfRow returns the end of the row that contains the byte at offset size, or -1 if data ends before that row does.
 func endOfRow(data []byte, size int) int {
-	end, open := 0, false // open: a quoted cell goes on after end
+	end, open := 0, false // open: a quoted field continues after end
 	for next := min(size, len(data)); end == 0 || open; next = end {
 		n := bytes.IndexByte(data[next:], '\n')
 		if n < 0 {
@@ -107,19 +109,19 @@ func endOfRow(data []byte, size int) int {
 	return end
 }
 
-// fails are rows that can't be read.
-func fails(err error) rows {
-	return rows{next: func() ([]string, int, error) { return nil, 0, err }}
+// failingReader returns a reader that reports err.
+func failingReader(err error) rowReader {
+	return rowReader{next: func() ([]string, int, error) { return nil, 0, err }}
 }
 
-// all returns all rows, read in pieces of that size.
+// all returns all rows, reading them in chunks of the given size.
 func (t *csvText) all(size int) nextRow {
 	var next nextRow
 	var buffer []byte
 	return func() ([]string, int, error) {
 		for {
 			if next == nil {
-				piece := t.piece(size, &buffer)
+				piece := t.chunk(size, &buffer)
 				if piece == nil {
 					return nil, 0, io.EOF
 				}
@@ -134,24 +136,24 @@ func (t *csvText) all(size int) nextRow {
 	}
 }
 
-// cutter cuts text into rows as package csv does, to which it leaves cells of several lines and errors.
-type cutter struct {
+// splitter splits text into records and fields like encoding/csv, to which it leaves multi-line fields and errors.
+type splitter struct {
 	dialect
 	path  string
 	text  string
-	line  int // the lines before text
+	line  int // the number of lines before text
 	cells []string
 }
 
-// cut returns what cuts data as the dialect has them, which nobody may change until then.
-func (d dialect) cut(data []byte) *cutter {
-	return &cutter{dialect: d, text: unsafe.String(unsafe.SliceData(data), len(data))}
+// split returns a splitter for data, which must not change while it is in use.
+func (d dialect) split(data []byte) *splitter {
+	return &splitter{dialect: d, text: unsafe.String(unsafe.SliceData(data), len(data))}
 }
 
-// at returns where the next row of data begins.
-func (c *cutter) at(data []byte) int { return len(data) - len(c.text) }
+// at returns the offset in data of the next row.
+func (c *splitter) at(data []byte) int { return len(data) - len(c.text) }
 
-func (c *cutter) next() ([]string, int, error) {
+func (c *splitter) next() ([]string, int, error) {
 	for c.text != "" {
 		c.cells = c.cells[:0]
 		text, blank := strings.CutPrefix(strings.TrimPrefix(c.text, "\r"), "\n")
@@ -160,9 +162,9 @@ func (c *cutter) next() ([]string, int, error) {
 			text = c.text
 		}
 		for more := !blank; more; {
-			cell, end := cellOf(text, byte(c.separator))
+			cell, end := nextField(text, byte(c.separator))
 			if end < 0 {
-				return c.slowly()
+				return c.slowPath()
 			}
 			c.cells = append(c.cells, cell)
 			more = end < len(text) && text[end] != '\n'
@@ -177,17 +179,18 @@ func (c *cutter) next() ([]string, int, error) {
 	return nil, 0, io.EOF
 }
 
-// cellOf returns the cell that text begins with, and where the separator or the end of the line behind it is; -1 if that takes package csv.
-func cellOf(text string, separator byte) (cell string, end int) {
+// nextField returns the first field of text and the offset of the separator or newline after it. end is -1 if the field
+// needs encoding/csv.
+func nextField(text string, separator byte) (cell string, end int) {
 	if text != "" && text[0] == '"' {
-		return inQuotes(text, separator)
+		return quotedField(text, separator)
 	}
 	for end < len(text) && text[end] != separator && text[end] != '\n' {
 		if text[end] == '"' {
 			if strings.Trim(text[:end], " ") != "" {
 				return "", -1
 			}
-			cell, after := inQuotes(text[end:], separator)
+			cell, after := quotedField(text[end:], separator)
 			return cell, end + after
 		}
 		end++
@@ -198,9 +201,9 @@ func cellOf(text string, separator byte) (cell string, end int) {
 	return cell, end
 }
 
-// inQuotes is cellOf for a cell in quotes. Blanks may stand around them.
-func inQuotes(text string, separator byte) (cell string, end int) {
-	cell, end = quoted(text)
+// quotedField is nextField for a quoted field. Spaces may surround the quotes.
+func quotedField(text string, separator byte) (cell string, end int) {
+	cell, end = unquote(text)
 	if end < 0 || strings.IndexByte(cell, '\n') >= 0 {
 		return "", -1
 	}
@@ -216,8 +219,8 @@ func inQuotes(text string, separator byte) (cell string, end int) {
 	return cell, end
 }
 
-// quoted returns the cell in quotes that text begins with, and where it ends; -1 if it doesn't.
-func quoted(text string) (cell string, end int) {
+// unquote returns the quoted field at the start of text and its end, or -1 if it is unterminated.
+func unquote(text string) (cell string, end int) {
 	twice := false
 	for end = 1; ; end += 2 {
 		i := strings.IndexByte(text[end:], '"')
@@ -237,8 +240,8 @@ func quoted(text string) (cell string, end int) {
 	return cell, end + 1
 }
 
-// slowly has package csv read a row.
-func (c *cutter) slowly() ([]string, int, error) {
+// slowPath reads a row with encoding/csv.
+func (c *splitter) slowPath() ([]string, int, error) {
 	read := func(blanks bool) (r *csv.Reader, row []string, err error) {
 		r = csv.NewReader(strings.NewReader(c.text))
 		r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = c.separator, -1, blanks
@@ -246,7 +249,7 @@ func (c *cutter) slowly() ([]string, int, error) {
 		return r, row, err
 	}
 	r, row, err := read(false)
-	if errors.Is(err, csv.ErrBareQuote) && c.separator != ' ' && c.separator != '\t' { // after a blank there may be one
+	if errors.Is(err, csv.ErrBareQuote) && c.separator != ' ' && c.separator != '\t' { // the quote may follow a space
 		if again, cells, err2 := read(true); err2 == nil {
 			r, row, err = again, cells, nil
 		}

@@ -5,21 +5,21 @@ import (
 	"encoding/binary"
 )
 
-// builder makes a FlatBuffer, from its end to its beginning: what a table refers to is written before the table. Places are counted from the end,
-// 0 is none. Tables with the same fields at the same places share the list of these.
+// builder builds a FlatBuffer back to front, so the objects that a table refers to are written before it. Offsets are
+// counted from the end, and 0 means none. Tables with the same layout share a vtable.
 type builder struct {
-	buf    []byte
-	head   int // where what is written begins in buf
-	align  int // the largest of what is written
-	fields []int
-	begin  int   // of the open table: what was written before it
-	places []int // of the lists of fields
+	buf     []byte
+	head    int // the start of the written data in buf
+	align   int // the largest alignment so far
+	fields  []int
+	begin   int   // the size when the open table was started
+	vtables []int // the offsets of the vtables
 }
 
-// at returns the place of what was written last.
+// at returns the offset of the object written last.
 func (b *builder) at() int { return len(b.buf) - b.head }
 
-// take returns n zeros before what is written.
+// take prepends n zero bytes and returns them.
 func (b *builder) take(n int) []byte {
 	if b.head < n {
 		more := max(len(b.buf), n, 1024)
@@ -30,37 +30,37 @@ func (b *builder) take(n int) []byte {
 	return b.buf[b.head : b.head+n]
 }
 
-// room writes zeros so that something of a size, a power of two, stands at a multiple of it once more bytes are before it.
-func (b *builder) room(size, more int) {
+// pad prepends zeros so that a value of the given size, a power of two, is aligned once more bytes are prepended.
+func (b *builder) pad(size, more int) {
 	b.align = max(b.align, size)
 	b.take(-(b.at() + more) & (size - 1))
 }
 
-// number writes a number of 1, 2, 4 or 8 bytes.
+// number writes a scalar of 1, 2, 4 or 8 bytes.
 func (b *builder) number(size int, x int64) {
-	b.room(size, 0)
+	b.pad(size, 0)
 	for i, place := 0, b.take(size); i < size; i++ {
 		place[i] = byte(x >> (8 * i))
 	}
 }
 
-// refer writes a reference to a place.
+// refer writes a reference to an offset.
 func (b *builder) refer(place int) {
-	b.room(4, 0)
+	b.pad(4, 0)
 	b.number(4, int64(b.at()+4-place))
 }
 
-// text writes a text.
+// text writes a string.
 func (b *builder) text(s string) int {
-	b.room(4, len(s)+1)
+	b.pad(4, len(s)+1)
 	copy(b.take(len(s)+1), s)
 	b.number(4, int64(len(s)))
 	return b.at()
 }
 
-// references writes a list of references.
+// references writes a vector of references.
 func (b *builder) references(places []int) int {
-	b.room(4, 4*len(places))
+	b.pad(4, 4*len(places))
 	for i := len(places) - 1; i >= 0; i-- {
 		b.refer(places[i])
 	}
@@ -68,10 +68,10 @@ func (b *builder) references(places []int) int {
 	return b.at()
 }
 
-// numbers writes a list of structures of as many numbers of 8 bytes.
+// numbers writes a vector of structs that consist of 64-bit integers.
 func (b *builder) numbers(x [][]int64, each int) int {
-	b.room(4, 8*each*len(x))
-	b.room(8, 8*each*len(x))
+	b.pad(4, 8*each*len(x))
+	b.pad(8, 8*each*len(x))
 	for i := len(x) - 1; i >= 0; i-- {
 		for k := each - 1; k >= 0; k-- {
 			b.number(8, x[i][k])
@@ -81,10 +81,10 @@ func (b *builder) numbers(x [][]int64, each int) int {
 	return b.at()
 }
 
-// open begins a table. Until close, set and link write its fields.
+// open starts a table. set and link write its fields until close is called.
 func (b *builder) open() { b.fields, b.begin = make([]int, 8), b.at() }
 
-// set writes a field that is a number; none if it is 0.
+// set writes a scalar field, omitting it if it is 0.
 func (b *builder) set(slot, size int, x int64) {
 	if x != 0 {
 		b.number(size, x)
@@ -92,7 +92,7 @@ func (b *builder) set(slot, size int, x int64) {
 	}
 }
 
-// link writes a field that is a reference; none if the place is 0.
+// link writes a reference field, omitting it if the offset is 0.
 func (b *builder) link(slot, place int) {
 	if place != 0 {
 		b.refer(place)
@@ -100,7 +100,7 @@ func (b *builder) link(slot, place int) {
 	}
 }
 
-// close ends a table and returns its place.
+// close ends a table and returns its offset.
 func (b *builder) close() int {
 	b.number(4, 0)
 	table := b.at()
@@ -115,10 +115,10 @@ func (b *builder) close() int {
 		list = binary.LittleEndian.AppendUint16(list, uint16(place))
 	}
 	known := 0
-	for i := len(b.places) - 1; i >= 0 && known == 0; i-- {
-		at := b.buf[len(b.buf)-b.places[i]:]
+	for i := len(b.vtables) - 1; i >= 0 && known == 0; i-- {
+		at := b.buf[len(b.buf)-b.vtables[i]:]
 		if size := int(binary.LittleEndian.Uint16(at)); bytes.Equal(at[4:size], list) {
-			known = b.places[i]
+			known = b.vtables[i]
 		}
 	}
 	if known == 0 {
@@ -126,15 +126,15 @@ func (b *builder) close() int {
 		b.number(2, int64(table-b.begin))
 		b.number(2, int64(len(list)+4))
 		known = b.at()
-		b.places = append(b.places, known)
+		b.vtables = append(b.vtables, known)
 	}
 	binary.LittleEndian.PutUint32(b.buf[len(b.buf)-table:], uint32(known-table))
 	return table
 }
 
-// finish ends the buffer, whose first table is at a place.
+// finish completes the buffer, given the offset of its root table.
 func (b *builder) finish(place int) []byte {
-	b.room(b.align, 4)
+	b.pad(b.align, 4)
 	b.refer(place)
 	return b.buf[b.head:]
 }

@@ -50,7 +50,7 @@ func TestPartial(t *testing.T) {
 
 // TestPartialTexts: so it is with names and dates, which may begin anywhere.
 func TestPartialTexts(t *testing.T) {
-	defer func(first, others int) { firstPiece, pieceSize = first, others }(firstPiece, pieceSize)
+	defer func(first, others int) { firstChunkSize, chunkSize = first, others }(firstChunkSize, chunkSize)
 	for _, c := range []struct {
 		file, text string
 		want       []string
@@ -65,7 +65,7 @@ func TestPartialTexts(t *testing.T) {
 		{"d.json", `[{"y": "Linz"}, {"x": 1}]`, []string{"Linz", ""}},
 	} {
 		for _, size := range []int{1, 1 << 20} {
-			firstPiece, pieceSize = size, size
+			firstChunkSize, chunkSize = size, size
 			cols, err := readText(t, c.file, c.text)
 			if err != nil {
 				t.Errorf("%s: %v", c.text, err)
@@ -86,7 +86,7 @@ func sameNumbers(got, want []float64) bool {
 func TestNulls(t *testing.T) {
 	gap := math.NaN()
 	whole := arrow.Field{Name: "y", Type: arrow.Type{Kind: arrow.Int, Bits: 64}}
-	table := newTable(&arrow.Schema{Fields: []arrow.Field{whole}})
+	table := newArrowTable(&arrow.Schema{Fields: []arrow.Field{whole}})
 	for range 2 {
 		values := make([]byte, 24)
 		values[0], values[16] = 7, 9

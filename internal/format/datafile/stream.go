@@ -9,48 +9,48 @@ import (
 	"unicode/utf8"
 )
 
-// Sizes in bytes: of files of text that are read piece by piece, so that they are never in memory as a whole, and of the head that shows how
-// such a file is written. Tests change them.
+// Sizes in bytes, which tests change: the size from which a text file is streamed instead of loaded whole, and the size
+// of the head from which its dialect is inferred.
 var (
 	largeText = 16 << 20
 	headText  = 4 << 20
 )
 
-// errUnusual says that a file has to be in memory as a whole: how it is written can't be told from its head.
-var errUnusual = errors.New("not written as the head says")
+// errNotStreamable reports that a file must be loaded whole, because its head does not determine its dialect.
+var errNotStreamable = errors.New("the head of the file does not determine its dialect")
 
-// readLarge reads a large table of text.
+// readLarge streams a large text table.
 func (o Options) readLarge(path string) (Columns, error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil, errUnusual // who reads all of it says why
+		return nil, errNotStreamable // the fallback reports the error
 	}
-	text, err := o.textIn(path, reopened(path), info.Size()) // Column.Spelled may read it later
+	text, err := o.openStream(path, reopened(path), info.Size()) // Column.Spelled may read it later
 	if err != nil {
 		return nil, err
 	}
 	return text.table(text.left)
 }
 
-// textIn returns the text of a file of so many bytes, once its head has shown how it is written.
-func (o Options) textIn(path string, f io.ReaderAt, size int64) (*csvText, error) {
+// openStream infers the dialect of a file from its head and returns its text, ready for streaming.
+func (o Options) openStream(path string, f io.ReaderAt, size int64) (*csvText, error) {
 	head := make([]byte, min(int64(headText), size))
 	if n, err := f.ReadAt(head, 0); n < len(head) {
-		return nil, errors.Join(errUnusual, err)
+		return nil, errors.Join(errNotStreamable, err)
 	}
 	text := &csvText{path: path, file: f, left: size}
 	if rest, found := bytes.CutPrefix(head, []byte("\ufeff")); found {
 		head, text.at, text.left = rest, int64(len(head)-len(rest)), text.left-int64(len(head)-len(rest))
 	}
 	head = head[:bytes.LastIndexByte(head, '\n')+1]
-	if !telling(head) {
-		return nil, errUnusual
+	if !isRepresentative(head) {
+		return nil, errNotStreamable
 	}
 	var err error
 	if text.dialect, err = o.dialectOf(path, head); err != nil || text.separator == ' ' {
-		return nil, errUnusual
+		return nil, errNotStreamable
 	}
-	unseen := "" // what would be a decimal mark, or a separator, that the head doesn't have
+	unseen := "" // a mark that would contradict the head's dialect
 	switch {
 	case o.Decimal != "" || text.separator == ',' && !text.single:
 	case text.comma:
@@ -60,22 +60,22 @@ func (o Options) textIn(path string, f io.ReaderAt, size int64) (*csvText, error
 	}
 	text.accept = func(piece string) error {
 		if !utf8.ValidString(piece) || unseen != "" && strings.Contains(piece, unseen) {
-			return errUnusual
+			return errNotStreamable
 		}
 		return nil
 	}
 	return text, nil
 }
 
-// telling reports whether the first lines of a file of text show how it is written: they are UTF-8 without a title, and the rows that are
-// looked at are all there, whatever separates their cells.
-func telling(head []byte) bool {
+// isRepresentative reports whether head suffices to infer the dialect: it is UTF-8, has no title, and contains all rows
+// that inference looks at, whatever the separator.
+func isRepresentative(head []byte) bool {
 	if len(head) == 0 || !bytes.Equal(head, belowTitle(decodeText(head))) {
 		return false
 	}
 	for _, s := range append([]rune{' '}, separators...) {
-		c := dialect{separator: s}.cut(head)
-		for range mostAbove {
+		c := dialect{separator: s}.split(head)
+		for range headerSearchRows {
 			if _, _, err := c.next(); err != nil {
 				break
 			}

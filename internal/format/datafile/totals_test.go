@@ -18,7 +18,7 @@ func TestTotal(t *testing.T) {
 		{"city;n;price\nLinz;3;1.500,50 €\nWien;;2,25 €\nSumme;;1.502,75 €", 2, `"Summe", has the sums`},
 		{"city,price\nLinz,1.26\nWien,2.26\nGesamt,3.5\n", 2, "has the sums"}, // rounded
 		{"city,n\nLinz,3\nTotal,3\n", 1, "has the sums"},
-		{"city,n\nLinz,3\nWien,4\nTotal,8\n", 3, `the last row of the data (line 4) is called "Total": if it is none of them, remove it`},
+		{"city,n\nLinz,3\nWien,4\nTotal,8\n", 3, `the last row of the data (line 4) is called "Total": remove it unless it is an observation`},
 		{"city,n\nTotal,3\n", 1, "is called"},
 		{"city,n\nTotal,7\nLinz,3\nWien,4\n", 3, ""},
 		{"city,n\nLinz,3\nWien,4\nTotals Ltd,7\n", 3, ""},

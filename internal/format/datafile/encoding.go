@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// decodeText returns a text file in UTF-8, without a byte order mark. Others are UTF-16, as Excel's "Unicode text" is, and Windows-1252, of
-// which Latin-1 is a part.
+// decodeText converts a text file to UTF-8 without a byte order mark. It also accepts UTF-16, which is Excel's "Unicode
+// text", and Windows-1252, which includes Latin-1.
 func decodeText(data []byte) []byte {
 	switch {
 	case bytes.HasPrefix(data, []byte("\ufeff")):
@@ -35,7 +35,7 @@ func decodeText(data []byte) []byte {
 	return out
 }
 
-// windows1252 are the characters 0x80 to 0x9f, where it differs from Latin-1.
+// windows1252 holds the characters 0x80 to 0x9f, where that encoding differs from Latin-1.
 var windows1252 = []rune("€\u0081‚ƒ„…†‡ˆ‰Š‹Œ\u008dŽ\u008f\u0090‘’“”•–—˜™š›œ\u009džŸ")
 
 func fromUTF16(data []byte, order binary.ByteOrder) []byte {
@@ -51,7 +51,7 @@ func fromUTF16(data []byte, order binary.ByteOrder) []byte {
 	return out
 }
 
-// newlines returns the text with the line ends that Unix and Windows have: old Macs ended lines with \r alone.
+// newlines converts the bare \r line endings of classic Mac OS to newlines.
 func newlines(data []byte) []byte {
 	if bytes.IndexByte(data, '\n') >= 0 || bytes.IndexByte(data, '\r') < 0 {
 		return data

@@ -35,8 +35,8 @@ func TestBothMarks(t *testing.T) {
 // What is no number is told with what to do about it.
 func TestNoNumbers(t *testing.T) {
 	for text, want := range map[string]string{
-		"x,y\n\"1,552\",1\n\"2,512\",1\n": `row 1 (line 2): the mark in "1,552" may stand for decimals or for thousands: --decimal comma or --decimal point says which it is`,
-		"x,y\n\"19,9\",1\n20.5,1\n":       `row 2 (line 3): "20.5" and "19,9" have other decimal marks: write them alike`,
+		"x,y\n\"1,552\",1\n\"2,512\",1\n": `row 1 (line 2): the mark in "1,552" could be a decimal mark or a thousands separator: --decimal comma or --decimal point says which it is`,
+		"x,y\n\"19,9\",1\n20.5,1\n":       `row 2 (line 3): "20.5" and "19,9" have different decimal marks: use the same one`,
 		"x;y\n511,6;1\n15 52,1;2\n":       `row 2 (line 3): "15 52,1" is not a number, and x has to hold numbers`,
 		"x,y\n1,1\nn/a,2\n":               `"n/a" is not a number, and x has to hold numbers: if it stands for a missing value, leave the cell empty`,
 		"x,y\n1.2.3,1\nx,2\n":             `"1.2.3" is not a number, and x has to hold numbers`,
@@ -56,7 +56,7 @@ func TestNoNumbers(t *testing.T) {
 // Numbers that are text in a workbook are converted there: --decimal is for tables of text.
 func TestTextInWorkbook(t *testing.T) {
 	c := Column{Name: "x", Shape: []int{2}, Strings: []string{"1,552", "1,677"}, File: "d.XLSX"}
-	if _, err := c.Float64s(); err == nil || !strings.Contains(err.Error(), `"1,552" may stand for decimals or for thousands: it is text in the workbook`) {
+	if _, err := c.Float64s(); err == nil || !strings.Contains(err.Error(), `"1,552" could be a decimal mark or a thousands separator: it is text in the workbook`) {
 		t.Error(err)
 	}
 }

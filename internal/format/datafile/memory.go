@@ -1,0 +1,94 @@
+package datafile
+
+import (
+	"bytes"
+	"compress/gzip"
+	"fmt"
+	"io"
+
+	"github.com/drey-sampler/drey/internal/freemem"
+	"github.com/drey-sampler/drey/internal/text/phrase"
+)
+
+// freeMemory returns the memory available for reading. Tests replace it.
+var freeMemory = freemem.Bytes
+
+// copies is the most copies of the data that exist while they are read and passed to a model.
+const copies = 3
+
+// fits returns an error if data of size bytes, uncompressed, do not fit in free memory.
+func fits(path string, size int64) error { return within(path, size, freeMemory()) }
+
+// Fits reports whether data of size bytes fit in the given memory; 0 means the free memory.
+func Fits(size, memory int64) bool { return size <= Room(memory) }
+
+// Room returns the largest data size that fits in the given memory; 0 means the free memory.
+func Room(memory int64) int64 {
+	if memory == 0 {
+		memory = freeMemory()
+	}
+	return memory / copies
+}
+
+// within is like fits, given the free memory.
+func within(path string, size, free int64) error {
+	if size > free/copies {
+		return tooLarge(path, phrase.Bytes(size), free)
+	}
+	return nil
+}
+
+func tooLarge(path, size string, free int64) error {
+	return fmt.Errorf("%s: has %s of data; reading them takes up to %d times as much memory, and %s are free: remove rows or columns, or use a larger machine",
+		path, size, copies, phrase.Bytes(free))
+}
+
+// maxExpansion guards against decompression bombs. Text data seldom compress below a hundredth, so a file that expands
+// more than this, and beyond a size that is read in a few seconds, is taken to be corrupt or hostile.
+const maxExpansion = 200
+
+var freeGrowth int64 = 1 << 30 // tests lower it
+
+// gunzip returns the content of a .gz file.
+func gunzip(path string, data []byte) ([]byte, error) {
+	z, err := gzip.NewReader(bytes.NewReader(data))
+	if err != nil {
+		return nil, fmt.Errorf("%s: not a gzip file: %w", path, err)
+	}
+	return decompress(path, "gzip", z, int64(len(data)))
+}
+
+// decompress reads r, which expands packed bytes, within the limits on memory and expansion.
+func decompress(path, kind string, r io.Reader, packed int64) ([]byte, error) {
+	free := freeMemory()
+	growth := max(freeGrowth, maxExpansion*packed)
+	most := min(free/copies, growth)
+	out, err := io.ReadAll(io.LimitReader(r, most+1))
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("%s: damaged %s file: %w", path, kind, err)
+	case int64(len(out)) <= most:
+		return out, nil
+	case most == growth:
+		return nil, fmt.Errorf("%s: grows to more than %d times its size, which suggests a corrupt or malicious file: if it is intact, unpack it first", path, maxExpansion)
+	}
+	return nil, tooLarge(path, "more than "+phrase.Bytes(most), free)
+}
+
+// budget limits the total size of a file's decompressed buffers.
+type budget struct {
+	path string
+	free int64 // when the file was opened: a query is slower than an allocation
+	size int64 // allocated so far
+}
+
+// take reserves size bytes, or returns an overrun.
+func (b *budget) take(size int64) error {
+	b.size += size
+	if err := within(b.path, b.size, b.free); err != nil {
+		return overrun{err}
+	}
+	return nil
+}
+
+type overrun struct{ error }
