@@ -10,11 +10,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// formulaFiles returns the files of a module whose model is that of a formula, and the name of the one with the data.
+// formulaFiles returns the files of a Go module for a formula's model, and the name of the data file among them.
 func (c *command) formulaFiles(dir, formula string, file dataFile) (files map[string][]byte, table string, err error) {
 	i := slices.IndexFunc(c.Languages, func(l Language) bool { return l.Extension == "."+formulaKind })
 	if i < 0 || file.path == "" {
-		return nil, "", usage("init: --formula needs the data that it is about: --data FILE")
+		return nil, "", usage("init: --formula needs data: --data FILE")
 	}
 	if strings.EqualFold(filepath.Ext(formula), c.Languages[i].Extension) && !strings.Contains(formula, "~") {
 		text, err := os.ReadFile(formula)
@@ -33,7 +33,7 @@ func (c *command) formulaFiles(dir, formula string, file dataFile) (files map[st
 	}
 	own, err := os.ReadFile(file.path)
 	table = filepath.Base(file.path)
-	whole := err == nil && file == dataFile{path: file.path} // a program reads it without being told how
+	whole := err == nil && file == dataFile{path: file.path} // a single file that needs no reading options
 	source, err := text.Source(data, table, !whole)
 	if err != nil {
 		return nil, "", asUsage(err)
@@ -46,18 +46,20 @@ func (c *command) formulaFiles(dir, formula string, file dataFile) (files map[st
 	if there, err := os.ReadFile(filepath.Join(dir, table)); err != nil {
 		files[table] = own
 	} else if !slices.Equal(there, own) {
-		return nil, "", usage("init: %s has a %s, and would get another: choose a new directory", dir, table)
+		return nil, "", usage("init: %s already has a different %s: choose a new directory", dir, table)
 	}
 	return files, table, nil
 }
 
-// Source is a model as a program in Go.
+// Source is a model as a Go program.
 type Source struct {
 	Main []byte
-	// Table is a CSV file for it, which is called File; nil where it reads the data's own. Why says how they differ, after a colon.
+	// Table is the CSV file named File that the program reads, or nil if it reads the original data file. Why says how
+	// the two differ; it starts with a colon.
 	Table     []byte
 	File, Why string
 }
 
-// Writer writes a model for some data, whose file has a name. With table the program gets a table of its own in any case.
+// Writer prints a model for the given data, which come from the named file. With table, the program always gets a
+// CSV file of its own.
 type Writer func(data model.Data, file string, table bool) (Source, error)

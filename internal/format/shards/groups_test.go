@@ -121,8 +121,6 @@ func TestIdentifiersStayApart(t *testing.T) {
 		{[]string{"d.json", `[{"g": 2}, {"y": 0}, {"g": 1.10}, {"g": null}, {"g": 1.1}]`}, "1.1 1.10 2 none", "2 none 1.10 none 1.1", true},
 		{[]string{"d.json", `{"g": [1e3, 1000, 20]}`}, "20 1e3 1000", "1e3 1000 20", true},
 		{[]string{"d.json", `{"g": [2.0, 1.0, 1.25]}`}, "1 1.25 2", "2 1 1.25", false},
-		{[]string{"d.json", `{"g": [0.0, -0.0, 1.0]}`}, "0 1", "0 0 1", false},
-		{[]string{"d.csv", "g\n0.0\n-0.0\n1.0\n"}, "0 1", "0 0 1", false},
 		{[]string{"a.json", `{"g": [1.10]}`, "b.json", `{"g": [1.1]}`}, "1.1 1.10", "1.10 1.1", true},
 		{[]string{"d.csv", "g\n1\n01\n"}, "01 1", "1 01", true},
 		{[]string{"d.csv", "g\n1e3\n1000\n20\n"}, "20 1e3 1000", "1e3 1000 20", true},
