@@ -262,7 +262,7 @@ func newSummary(s *results.Summary) *Summary {
 	out := &Summary{Draws: s.Draws, Divergences: int(s.Divergences), EBFMI: s.EBFMI, Advice: summary.Advice(s), source: s}
 	out.PriorCheck, out.DroppedRows = s.PriorCheck(), s.Run.DroppedRows
 	if f := s.Fit; f != nil {
-		out.Fit = &Fitted{f.Guide, f.Steps, f.Settled, -float64(f.Loss), float64(f.LossError), float64(f.ParetoK)}
+		out.Fit = &Fitted{f.Guide, f.Steps, f.Converged, -float64(f.Loss), float64(f.LossError), float64(f.ParetoK)}
 	}
 	for i := range s.Parameters {
 		p := &s.Parameters[i]

@@ -31,7 +31,7 @@ func (s *stage) Overview(context.Context) (*dashboard.Overview, error) {
 	return &dashboard.Overview{Runs: []dashboard.Run{r}, Workers: []dashboard.Worker{w}}, nil
 }
 
-func (s *stage) Standing(_ context.Context, id transport.RunID) (*dashboard.Standing, error) {
+func (s *stage) Detail(_ context.Context, id transport.RunID) (*dashboard.RunDetail, error) {
 	n := s.asked.Add(1)
 	out := &transport.RunStatus{
 		Run: id, Name: s.name, State: transport.Sampling, Notice: s.name, Committed: uint64(n) * uint64(s.chains), Target: uint64(s.chains) * 1000,
@@ -46,16 +46,16 @@ func (s *stage) Standing(_ context.Context, id transport.RunID) (*dashboard.Stan
 		wave := math.Sin(float64(i) + float64(n))
 		out.Chains = append(out.Chains, transport.ChainStatus{Chain: uint32(i), Worker: s.name + fmt.Sprint(i%7), StepSize: 0.1, Acceptance: 0.8 + 0.1*wave, EBFMI: 1 + 0.1*wave, Leapfrogs: uint64(1000 + 100*wave)})
 	}
-	s.history.Take(out, s.chains)
+	s.history.Record(out, s.chains)
 	events := []dashboard.Event{{At: n, Text: s.name, Detail: s.name, Party: transport.PartyID(s.name)}}
-	return &dashboard.Standing{Status: out, Chains: s.chains, Part: 0.5, Orders: []string{dashboard.Stop}, History: &s.history, Events: events, Advice: []string{s.name}}, nil
+	return &dashboard.RunDetail{Status: out, Chains: s.chains, Part: 0.5, Actions: []string{dashboard.Stop}, History: &s.history, Events: events, Advice: []string{s.name}}, nil
 }
 
 func (s *stage) Draws(transport.RunID) (*store.Reader, error) {
 	return nil, transport.Errorf(transport.Unavailable, "page", "%s", s.name)
 }
 
-func (s *stage) Order(context.Context, transport.RunID, dashboard.Order) error {
+func (s *stage) Apply(context.Context, transport.RunID, dashboard.Action) error {
 	return transport.Errorf(transport.Invalid, "page", "%s", s.name)
 }
 

@@ -74,17 +74,17 @@ func TestCoverage(t *testing.T) {
 			t.Run(x.name+"/"+kernel, func(t *testing.T) {
 				for seed := range uint64(max(1, *seeds)) {
 					s, _ := sample(t, m, kernel, seed+1)
-					off, warns := s.Tempered.LogEvidence-x.exact, says(s, "log evidence")
-					t.Logf("seed %d: off by %+.4f ± %.4f, warned %v", seed+1, off, s.Tempered.Error, warns)
+					off, warns := s.Tempering.LogEvidence-x.exact, says(s, "log evidence")
+					t.Logf("seed %d: off by %+.4f ± %.4f, warned %v", seed+1, off, s.Tempering.Error, warns)
 					if runs++; warns {
 						warned++
 					}
-					if math.Abs(off) <= 3*s.Tempered.Error {
+					if math.Abs(off) <= 3*s.Tempering.Error {
 						within++
 					} else if !warns {
 						silent++
 					}
-					if !warns && !(math.Abs(off) <= 6*s.Tempered.Error) {
+					if !warns && !(math.Abs(off) <= 6*s.Tempering.Error) {
 						t.Errorf("seed %d: no chance explains that", seed+1)
 					}
 				}
@@ -148,8 +148,8 @@ func TestModeWithoutDraws(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !says(s, "x[1] = 1.5, x[2] = 1.5, x[3] = 1.5 has 70 % of the posterior mass but 0 % of the draws") || math.Abs(s.Tempered.LogEvidence) > 4*s.Tempered.Error {
-		t.Errorf("%+v, %q", s.Tempered, summary.Advice(s))
+	if !says(s, "x[1] = 1.5, x[2] = 1.5, x[3] = 1.5 has 70 % of the posterior mass but 0 % of the draws") || math.Abs(s.Tempering.LogEvidence) > 4*s.Tempering.Error {
+		t.Errorf("%+v, %q", s.Tempering, summary.Advice(s))
 	}
 }
 
@@ -174,7 +174,7 @@ func TestConstants(t *testing.T) {
 		if got := lp.At(0, 0) + site.At(0, 0)*site.At(0, 0)/18; math.Abs(got-x.want) > 1e-12 || s.Run.Normalised != (x.want != 0) {
 			t.Errorf("%s: the constant is %v, want %v; normalised: %v", x.name, got, x.want, s.Run.Normalised)
 		}
-		if e := s.Tempered; e != nil && math.Abs(e.LogEvidence) > 4*e.Error {
+		if e := s.Tempering; e != nil && math.Abs(e.LogEvidence) > 4*e.Error {
 			t.Errorf("%s: log evidence %v ± %v, want 0", x.name, e.LogEvidence, e.Error)
 		}
 	}

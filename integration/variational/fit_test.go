@@ -111,8 +111,8 @@ func (l line) model(t *testing.T, options ...model.PlateOption) *model.Model {
 // reaches compares a fit's ELBO with the best that there is. A fit ends when a window gains less than 0.005: it may lack a few of those.
 func reaches(t *testing.T, f *results.Fit, best float64) {
 	t.Helper()
-	if gap, noise := best+float64(f.Loss), errors*float64(f.LossError)+1e-6; !(gap > -noise && gap < noise+0.02) || !f.Settled {
-		t.Errorf("ELBO %.7f ± %.7f, want %.7f; settled: %v after %d steps", -f.Loss, f.LossError, best, f.Settled, f.Steps)
+	if gap, noise := best+float64(f.Loss), errors*float64(f.LossError)+1e-6; !(gap > -noise && gap < noise+0.02) || !f.Converged {
+		t.Errorf("ELBO %.7f ± %.7f, want %.7f; settled: %v after %d steps", -f.Loss, f.LossError, best, f.Converged, f.Steps)
 	}
 }
 
@@ -218,7 +218,7 @@ func gamma(c *model.Context, _ struct{}) { c.Sample("x", dist.Gamma(5, 2)) }
 func TestModes(t *testing.T) {
 	m := localtest.Bind(t, gamma, nil)
 	for f, within := range map[settings.Fit]float64{{Guide: "delta"}: 1e-6, {Guide: "delta", Optimiser: "adam"}: 1e-3} {
-		if s := run(t, fitting(f), m); !(math.Abs(s.Parameters[0].Mean-2) < within) || !s.Fit.Settled {
+		if s := run(t, fitting(f), m); !(math.Abs(s.Parameters[0].Mean-2) < within) || !s.Fit.Converged {
 			t.Errorf("%+v: mode %v, want 2", f, s.Parameters[0].Mean)
 		}
 	}

@@ -123,8 +123,8 @@ func TestASVGD(t *testing.T) {
 	}, nil)
 	for guide, both := range map[string]bool{"svgd": false, "asvgd": true} {
 		s := run(t, fitting(settings.Fit{Guide: guide, Particles: 20}), two)
-		if sd := s.Parameters[0].SD; (sd > 2.5) != both || sd > 5 || !s.Fit.Settled { // it is 1 in a mode, and 4.1 in both
-			t.Errorf("%s: the standard deviation is %.2f; settled: %v", guide, sd, s.Fit.Settled)
+		if sd := s.Parameters[0].SD; (sd > 2.5) != both || sd > 5 || !s.Fit.Converged { // it is 1 in a mode, and 4.1 in both
+			t.Errorf("%s: the standard deviation is %.2f; settled: %v", guide, sd, s.Fit.Converged)
 		}
 	}
 }

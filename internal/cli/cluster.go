@@ -170,7 +170,7 @@ func (c *clusterFlags) pull(ctx context.Context, conn *client.Client, run transp
 		text := "fetching the run"
 		switch f := far.Load(); {
 		case f.Of > 0:
-			text += "\n" + progress.Come(f.Come, f.Of)
+			text += "\n" + progress.Transfer(f.Come, f.Of)
 		case f.Prepared != "":
 			text += "\n" + f.Prepared
 		}

@@ -231,7 +231,7 @@ func summarised(d results.Draws, dir string, prob float64) (*results.Summary, er
 	if err != nil {
 		return nil, err
 	}
-	s.Beside(observed)
+	s.SetObserved(observed)
 	return s, nil
 }
 

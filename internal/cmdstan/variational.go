@@ -154,7 +154,7 @@ func (r *run) variational() error {
 		}
 	}
 	r.printf("%d steps, ELBO %.2f, Pareto k %.2f\n", how.Steps, -float64(how.Loss), float64(how.ParetoK))
-	if !how.Settled && !a.at("iter").changed() {
+	if !how.Converged && !a.at("iter").changed() {
 		r.printf("The algorithm may not have converged.\n")
 	}
 	if r.args.at("output.diagnostic_file").value != "" {

@@ -47,7 +47,7 @@ func (p *clusterDashboard) serve(c *process, open *closers, t transport.Transpor
 	cfg := dashboard.Config{Listen: c.Page, URL: c.PageURL, Source: cluster, Place: url, Log: log}
 	host, _, _ := net.SplitHostPort(c.Page)
 	if c.Credentials != nil {
-		cfg.Doors = dashboard.NewDoors(t.Objects(transport.Outcome), false)
+		cfg.Sessions = dashboard.NewSessions(t.Objects(transport.Outcome), false)
 		if c.PageURL == "" && !loopback(host) { // otherwise a proxy terminates TLS
 			cfg.TLS = c.Credentials.PageTLS()
 		}

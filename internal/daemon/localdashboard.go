@@ -41,7 +41,7 @@ func ServePage(cfg config.OwnPage) (config.Pages, error) {
 	if listen == "" {
 		listen = config.DefaultPage
 	}
-	c := dashboard.Config{Listen: listen, Source: out.Folder, Place: place, Doors: dashboard.NewDoors(conn.Objects(transport.Outcome), true), Log: cfg.Log}
+	c := dashboard.Config{Listen: listen, Source: out.Folder, Place: place, Sessions: dashboard.NewSessions(conn.Objects(transport.Outcome), true), Log: cfg.Log}
 	out.server, err = dashboard.Serve(c)
 	if err != nil && cfg.Listen == "" {
 		c.Listen = anyPort

@@ -14,60 +14,61 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Cluster is a Source: the runs of a cluster, as one of its coordinators has them on its disk, whichever of them leads.
+// Cluster is the Source for a cluster. It reads draws from one coordinator's disk, whether or not that one is the
+// leader.
 type Cluster struct {
 	bus    transport.Transport
 	client *client.Client
 	view   sink.View
 	path   func(transport.RunID) string
 
-	fleet recent[[]transport.WorkerSummary]
-	list  recent[[]Run]
-	log   *journal
+	fleet cached[[]transport.WorkerSummary]
+	list  cached[[]Run]
+	log   *eventLog
 	mu    sync.Mutex // guards the field below
-	runs  map[transport.RunID]*followed
+	runs  map[transport.RunID]*clusterRun
 
 	life context.Context
 	end  context.CancelFunc
 	work sync.WaitGroup
 }
 
-// followed is a run that the page knows.
-type followed struct {
-	status  recent[*transport.RunStatus]
+// clusterRun is the cached state of one run.
+type clusterRun struct {
+	status  cached[*transport.RunStatus]
 	history History
 	indexes store.Indexes
 
-	mu     sync.Mutex // guards the fields below
-	run    *store.Run // nil until its directory is there
-	ended  string     // how it was when it was judged last, or is being judged
-	judged *verdict
+	mu    sync.Mutex // guards the fields below
+	run   *store.Run // nil until its directory exists
+	ended string     // state and draw count of the final summary, done or in progress
+	final *finalSummary
 }
 
-// Times of what is asked of the coordinator that leads.
+// Cache lifetimes and timeouts of requests to the leader.
 const (
-	statusTime  = 1500 * time.Millisecond // in which a run that goes on is heard of without a question
+	statusTime  = 1500 * time.Millisecond // an active run broadcasts its status within this time
 	fleetTime   = time.Second
 	listTime    = 2 * time.Second
-	answerTime  = 3 * time.Second  // that an answer may take, before the page shows what it has
-	firstTime   = 12 * time.Second // likewise where it has nothing: a coordinator that has just begun to lead reads all draws
+	answerTime  = 3 * time.Second  // timeout, after which cached data are shown
+	firstTime   = 12 * time.Second // timeout without cached data: a new leader first reads all draws
 	listenAgain = time.Second
 )
 
-// NewCluster returns the runs of the cluster that a coordinator of a name is connected to. What it knows of them is view, and their directories are at
-// path. It listens until Close.
+// NewCluster returns the Source for the coordinator with the given name. view gives the runs' manifests, and path their
+// directories. It listens for statuses until Close.
 func NewCluster(bus transport.Transport, name transport.PartyID, view sink.View, path func(transport.RunID) string) (*Cluster, error) {
 	c, err := client.New(bus, name, nil)
 	if err != nil {
 		return nil, err
 	}
 	ctx, end := context.WithCancel(context.Background())
-	out := &Cluster{bus: bus, client: c, view: view, path: path, log: newJournal(bus), runs: map[transport.RunID]*followed{}, life: ctx, end: end}
+	out := &Cluster{bus: bus, client: c, view: view, path: path, log: newEventLog(bus), runs: map[transport.RunID]*clusterRun{}, life: ctx, end: end}
 	out.work.Go(func() { out.listen(ctx) })
 	return out, nil
 }
 
-// Close ends the listening. The transport stays.
+// Close stops listening. It leaves the transport open.
 func (c *Cluster) Close() error {
 	c.end()
 	c.work.Wait()
@@ -75,7 +76,7 @@ func (c *Cluster) Close() error {
 	return nil
 }
 
-// listen takes the statuses that the coordinator that leads broadcasts, so that the history of a run is there when somebody looks at it.
+// listen records the statuses that the leader broadcasts, so that a run has a history before anyone opens it.
 func (c *Cluster) listen(ctx context.Context) {
 	for ctx.Err() == nil {
 		live, err := c.bus.Subscribe(ctx, transport.Filter{Channel: transport.Progress})
@@ -86,12 +87,12 @@ func (c *Cluster) listen(ctx context.Context) {
 			}
 			if m, bad := transport.Open(r.Envelope()); bad == nil {
 				if s, ok := m.(*transport.RunStatus); ok {
-					c.take(ctx, s)
+					c.record(ctx, s)
 				}
 			}
 		}
 		if live != nil {
-			_ = live.Close() // it is done with
+			_ = live.Close() // no longer needed
 		}
 		select {
 		case <-ctx.Done():
@@ -100,32 +101,32 @@ func (c *Cluster) listen(ctx context.Context) {
 	}
 }
 
-// mostFollowed bounds the runs whose figures are remembered; of those that nobody works on the first are forgotten.
-const mostFollowed = 256
+// maxCachedRuns bounds the cached runs; beyond it, an arbitrary one is evicted.
+const maxCachedRuns = 256
 
-// run returns what the page knows of a run.
-func (c *Cluster) run(id transport.RunID) *followed {
+// run returns the cached state of a run, creating it if needed.
+func (c *Cluster) run(id transport.RunID) *clusterRun {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f := c.runs[id]
 	if f == nil {
-		if len(c.runs) >= mostFollowed {
+		if len(c.runs) >= maxCachedRuns {
 			for other := range c.runs {
 				delete(c.runs, other)
 				break
 			}
 		}
-		f = &followed{indexes: store.Indexes{Skim: true}}
+		f = &clusterRun{indexes: store.Indexes{Skim: true}}
 		c.runs[id] = f
 	}
 	return f
 }
 
-func (c *Cluster) take(ctx context.Context, s *transport.RunStatus) {
+func (c *Cluster) record(ctx context.Context, s *transport.RunStatus) {
 	f := c.run(s.Run)
 	f.status.set(s)
 	if m, err := c.view.Manifest(ctx, s.Run); err == nil {
-		f.history.Take(s, int(m.Chains))
+		f.history.Record(s, int(m.Chains))
 	}
 }
 
@@ -133,7 +134,7 @@ func (c *Cluster) take(ctx context.Context, s *transport.RunStatus) {
 func (c *Cluster) Overview(ctx context.Context) (*Overview, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	runs, told, err := c.list.get(ctx, listTime, c.summaries)
+	runs, told, err := c.list.get(ctx, listTime, c.listRuns)
 	if err != nil {
 		return nil, err
 	}
@@ -143,19 +144,19 @@ func (c *Cluster) Overview(ctx context.Context) (*Overview, error) {
 	}
 	old := time.Since(heard)
 	out := &Overview{Runs: runs, Workers: []Worker{}, Age: max(time.Since(told), old)}
-	at := c.holders(runs)
+	at := c.runsByWorker(runs)
 	for _, w := range workers {
 		out.Workers = append(out.Workers, Worker{
 			Name: w.Worker, Host: w.Host, Class: w.Class, Slots: w.Slots, Packs: w.Packs, Rate: Number(w.LeapfrogRate),
 			Silent: (time.Duration(w.SinceMillis)*time.Millisecond + old).Seconds(), Draining: w.Draining, Runs: at[string(w.Worker)],
 		})
 	}
-	c.log.count(out.Workers)
+	c.log.countReassignments(out.Workers)
 	return out, nil
 }
 
-// holders returns which runs each worker has packs of.
-func (c *Cluster) holders(runs []Run) map[string][]transport.RunID {
+// runsByWorker returns the runs of which each worker holds packs.
+func (c *Cluster) runsByWorker(runs []Run) map[string][]transport.RunID {
 	out := map[string][]transport.RunID{}
 	for i := range runs {
 		s := c.latest(runs[i].ID)
@@ -173,7 +174,7 @@ func (c *Cluster) holders(runs []Run) map[string][]transport.RunID {
 	return out
 }
 
-// latest returns the last status that was heard of a run, nil without any.
+// latest returns the last status received for a run, or nil.
 func (c *Cluster) latest(id transport.RunID) *transport.RunStatus {
 	c.mu.Lock()
 	f := c.runs[id]
@@ -185,8 +186,8 @@ func (c *Cluster) latest(id transport.RunID) *transport.RunStatus {
 	return s
 }
 
-// summaries asks for all runs.
-func (c *Cluster) summaries(ctx context.Context) ([]Run, error) {
+// listRuns asks the leader for all runs.
+func (c *Cluster) listRuns(ctx context.Context) ([]Run, error) {
 	list, err := c.client.List(ctx)
 	if err != nil {
 		return nil, err
@@ -211,8 +212,8 @@ func (c *Cluster) summaries(ctx context.Context) ([]Run, error) {
 	return out, nil
 }
 
-// Standing implements Source.
-func (c *Cluster) Standing(ctx context.Context, run transport.RunID) (*Standing, error) {
+// Detail implements Source.
+func (c *Cluster) Detail(ctx context.Context, run transport.RunID) (*RunDetail, error) {
 	f, patience := c.run(run), answerTime
 	if _, at := f.status.last(); at.IsZero() {
 		patience = firstTime
@@ -227,22 +228,22 @@ func (c *Cluster) Standing(ctx context.Context, run transport.RunID) (*Standing,
 	if err != nil {
 		return nil, err
 	}
-	f.history.Take(s, int(m.Chains))
-	c.remember(run, m, f)
-	s, history, advice := c.advise(run, f, s, int(m.Chains))
-	return &Standing{Status: s, Chains: int(m.Chains), Width: int(m.Width), Part: part(s), Orders: ordersFor(s.State), Age: time.Since(at), History: history, Rule: m.Stop, Events: c.log.of(run), Advice: advice}, nil
+	f.history.Record(s, int(m.Chains))
+	c.backfill(run, m, f)
+	s, history, advice := c.diagnose(run, f, s, int(m.Chains))
+	return &RunDetail{Status: s, Chains: int(m.Chains), Width: int(m.Width), Part: fractionDone(s), Actions: actionsFor(s.State), Age: time.Since(at), History: history, Rule: m.Stop, Events: c.log.of(run), Advice: advice}, nil
 }
 
-// part returns which part of its warmup a run has done, or once that has ended of its draws.
-func part(s *transport.RunStatus) float64 {
+// fractionDone returns the completed share of warmup or, after it, of the draws.
+func fractionDone(s *transport.RunStatus) float64 {
 	if s.State == transport.Warming {
 		return float64(s.Window) / float64(max(1, s.Windows))
 	}
 	return float64(s.Committed) / float64(max(1, s.Target))
 }
 
-// ordersFor returns what can be done with a run in a state.
-func ordersFor(s transport.RunState) []string {
+// actionsFor returns the actions available in a state.
+func actionsFor(s transport.RunState) []string {
 	switch {
 	case s == transport.Complete:
 		return []string{Extend, Remove}
@@ -252,54 +253,55 @@ func ordersFor(s transport.RunState) []string {
 	return []string{Stop, Extend}
 }
 
-// Bounds of what is read of a run to see how it came to where it is.
+// Limits on rebuilding a history from stored draws.
 const (
-	rememberedPoints = 60
-	rememberedBytes  = 1 << 30
+	backfillPoints   = 60
+	maxBackfillBytes = 1 << 30
 )
 
-// remember reads what happened before this coordinator heard of a run, the first time that somebody looks at it.
-func (c *Cluster) remember(run transport.RunID, m *transport.Manifest, f *followed) {
+// backfill rebuilds the history from before this coordinator followed the run, when the run is first opened.
+func (c *Cluster) backfill(run transport.RunID, m *transport.Manifest, f *clusterRun) {
 	f.history.replay.Do(func() {
 		path := c.path(run)
-		if size, err := store.Size(path); err != nil || size > rememberedBytes || f.history.whole(m) {
+		if size, err := store.Size(path); err != nil || size > maxBackfillBytes || f.history.complete(m) {
 			return
 		}
 		c.work.Go(func() {
 			before := new(History)
-			if err := sink.NewFollower(path, int(m.Chains/max(1, m.Super))).Advance(c.life, rememberedPoints, func(s *transport.RunStatus) { before.Take(s, int(m.Chains)) }); err == nil {
-				f.history.Begin(before)
-			} // else the page does without
+			if err := sink.NewFollower(path, int(m.Chains/max(1, m.Super))).Advance(c.life, backfillPoints, func(s *transport.RunStatus) { before.Record(s, int(m.Chains)) }); err == nil {
+				f.history.Prepend(before)
+			} // on an error the history just starts later
 		})
 	})
 }
 
-// advise returns what the summary of a run says of it, or will say; once it has ended and is judged, with the diagnostics of its summary.
-func (c *Cluster) advise(run transport.RunID, f *followed, s *transport.RunStatus, chains int) (*transport.RunStatus, *History, []string) {
+// diagnose returns the status, history and warnings to show: provisional ones, or those of the final summary once it is
+// ready.
+func (c *Cluster) diagnose(run transport.RunID, f *clusterRun, s *transport.RunStatus, chains int) (*transport.RunStatus, *History, []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.run == nil {
-		f.run, _ = store.ReadRun(c.path(run)) // it comes with the first draws
+		f.run, _ = store.ReadRun(c.path(run)) // it is written with the first draws
 	}
 	if f.run == nil {
 		return s, &f.history, nil
 	}
 	key := fmt.Sprint(s.State, s.Committed)
 	if s.State.Ended() && f.ended != key {
-		f.ended, f.judged = key, nil
+		f.ended, f.final = key, nil
 		c.work.Go(func() {
-			v, err := judge(c.life, c.path(run), &f.history)
+			v, err := summarise(c.life, c.path(run), &f.history)
 			f.mu.Lock()
 			defer f.mu.Unlock()
-			if f.judged = v; err != nil { // it may not be all here yet
+			if f.final = v; err != nil { // replication may be incomplete: retry
 				f.ended = ""
 			}
 		})
 	}
-	if f.judged == nil || f.ended != key {
-		return s, &f.history, adviceNow(f.run, s, chains)
+	if f.final == nil || f.ended != key {
+		return s, &f.history, liveWarnings(f.run, s, chains)
 	}
-	return f.judged.apply(s), f.judged.history, f.judged.advice
+	return f.final.apply(s), f.final.history, f.final.advice
 }
 
 // Draws implements Source.
@@ -311,12 +313,12 @@ func (c *Cluster) Draws(run transport.RunID) (*store.Reader, error) {
 	return c.run(run).indexes.Open(path)
 }
 
-// Order implements Source.
-func (c *Cluster) Order(ctx context.Context, run transport.RunID, o Order) error {
+// Apply implements Source.
+func (c *Cluster) Apply(ctx context.Context, run transport.RunID, o Action) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*answerTime)
 	defer cancel()
-	defer c.list.stale()
-	defer c.run(run).status.stale()
+	defer c.list.invalidate()
+	defer c.run(run).status.invalidate()
 	switch o.Do {
 	case Stop:
 		return c.client.Stop(ctx, run, "stopped by "+cmp.Or(o.By, "a user")+", on the dashboard", o.Wait)

@@ -8,10 +8,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Bounds of what a page shows of a run, however many chains and parameters it has.
+// Limits that keep requests cheap, however many chains and parameters a run has.
 const (
-	mostChains = 32  // whose draws are read
-	mostNames  = 200 // of parameters that a search finds
+	maxChains = 32  // whose draws are read
+	maxNames  = 200 // results of a parameter search
 )
 
 // elementOf finds a parameter by its label or flat name.
@@ -29,7 +29,7 @@ func elementOf(schema *store.Schema, name string) (store.Element, error) {
 	return store.Element{}, transport.Errorf(transport.NotFound, "page", "the run stores no parameter %q", name)
 }
 
-// search returns the labels of parameters that contain a text, in the run's order, at most so many, and how many there are in all.
+// search returns the first most labels that contain text, in the run's order, and the total number of matches.
 func search(schema *store.Schema, text string, most int) (names []string, all int) {
 	names, text = []string{}, strings.ToLower(text)
 	for _, site := range schema.Sites {
@@ -47,11 +47,11 @@ func search(schema *store.Schema, text string, most int) (names []string, all in
 	return names, all
 }
 
-// chosen returns the chains that are read: those asked for, or so many spread over all.
-func chosen(wanted []int, chains, most int) []int {
+// selectChains returns the valid requested chains, or else most chains, evenly spaced.
+func selectChains(wanted []int, chains, most int) []int {
 	var out []int
 	for _, c := range wanted {
-		if c >= 0 && c < chains && !slices.Contains(out, c) && len(out) < mostChains {
+		if c >= 0 && c < chains && !slices.Contains(out, c) && len(out) < maxChains {
 			out = append(out, c)
 		}
 	}

@@ -18,42 +18,42 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Folder is a Source: runs of this machine, by their directories, and among them one that this process makes.
+// Folder is the Source for local run directories, which may include a run of this process.
 type Folder struct {
 	dir string
 
 	life context.Context
 	end  context.CancelFunc
-	work sync.WaitGroup // what reads directories
+	work sync.WaitGroup // goroutines that read directories
 
 	mu   sync.Mutex // guards the field below
-	runs map[transport.RunID]*kept
+	runs map[transport.RunID]*localRun
 }
 
-// kept is a run directory.
-type kept struct {
+// localRun is the cached state of a run directory.
+type localRun struct {
 	dir     string
 	history History
 	indexes store.Indexes
 
-	follower *sink.Follower // that of read, which runs once at a time
+	follower *sink.Follower // used only by read, which never runs concurrently
 	known    chan struct{}  // closed once the directory was read
 	knows    sync.Once
 
 	mu      sync.Mutex // guards the fields below
 	reading bool
-	at      time.Time // when it was read last, and how long that took
+	at      time.Time // time and duration of the last read
 	took    time.Duration
-	draws   int                  // that each chain has: a stop rule may have held before what was asked for
-	figures *transport.RunStatus // that the follower told last
-	judged  *verdict             // once it has ended
-	ended   string               // its state and draws when it was judged
+	draws   int                  // per chain; a stop rule may have ended the run early
+	status  *transport.RunStatus // the follower's latest status
+	final   *finalSummary        // once it has ended
+	ended   string               // state and draw count of the final summary
 
-	own *own // nil where another process makes the run, or nobody does any more
+	own *ownRun // nil unless this process is running it
 }
 
-// own is a run that this process makes.
-type own struct {
+// ownRun is a run of this process.
+type ownRun struct {
 	rule transport.StopRule
 	stop func()
 
@@ -63,32 +63,32 @@ type own struct {
 	at     time.Time
 }
 
-// NewFolder returns the runs whose directories are in dir, or the one that dir is.
+// NewFolder returns the Source for the run directories in dir, or for dir itself if it is one.
 func NewFolder(dir string) *Folder {
-	f := &Folder{dir: dir, runs: map[transport.RunID]*kept{}}
+	f := &Folder{dir: dir, runs: map[transport.RunID]*localRun{}}
 	f.life, f.end = context.WithCancel(context.Background())
 	return f
 }
 
-// Close ends what reads directories.
+// Close stops the goroutines that read directories.
 func (f *Folder) Close() error {
 	f.end()
 	f.work.Wait()
 	return nil
 }
 
-func newKept(dir string) *kept {
-	return &kept{dir: dir, follower: sink.NewFollower(dir, 0), known: make(chan struct{})}
+func newLocalRun(dir string) *localRun {
+	return &localRun{dir: dir, follower: sink.NewFollower(dir, 0), known: make(chan struct{})}
 }
 
-// Show has the folder show a run that this process makes, wherever its directory is. The function that it returns takes how the run is, and which part of it
-// is done; stop ends the run.
+// Show adds a run of this process, wherever its directory is. stop ends the run. The returned function reports its
+// status and the fraction done.
 func (f *Folder) Show(dir string, rule transport.StopRule, stop func()) func(*transport.RunStatus, float64) {
-	k, o := newKept(dir), &own{rule: rule, stop: stop}
+	k, o := newLocalRun(dir), &ownRun{rule: rule, stop: stop}
 	k.own = o
 	added := false
 	return func(s *transport.RunStatus, part float64) {
-		if !added { // its directory is there once it has a status
+		if !added { // its directory exists by the first status
 			run, err := store.ReadRun(dir)
 			if err != nil {
 				return
@@ -98,14 +98,14 @@ func (f *Folder) Show(dir string, rule transport.StopRule, stop func()) func(*tr
 			f.mu.Unlock()
 			added = true
 		}
-		k.history.Take(s, len(s.Chains))
+		k.history.Record(s, len(s.Chains))
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		o.status, o.part, o.at = s, part, time.Now()
 	}
 }
 
-// dirs returns the run directories that there are.
+// dirs lists the run directories.
 func (f *Folder) dirs() ([]string, error) {
 	if store.Exists(f.dir) {
 		return []string{f.dir}, nil
@@ -123,15 +123,15 @@ func (f *Folder) dirs() ([]string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, k := range f.runs {
-		if k.own != nil && !slices.ContainsFunc(out, func(path string) bool { return same(path, k.dir) }) {
+		if k.own != nil && !slices.ContainsFunc(out, func(path string) bool { return sameFile(path, k.dir) }) {
 			out = append(out, k.dir)
 		}
 	}
 	return out, nil
 }
 
-// same reports whether two paths are of one file.
-func same(a, b string) bool {
+// sameFile reports whether two paths name the same file.
+func sameFile(a, b string) bool {
 	x, err := os.Stat(a)
 	y, bad := os.Stat(b)
 	return err == nil && bad == nil && os.SameFile(x, y)
@@ -146,7 +146,7 @@ func (f *Folder) Overview(context.Context) (*Overview, error) {
 	out := &Overview{Runs: []Run{}, Workers: []Worker{}, Here: true}
 	for _, dir := range dirs {
 		at, _ := sink.Look(dir)
-		if at == nil { // drey ls says that it is damaged
+		if at == nil { // damaged, which drey ls reports
 			continue
 		}
 		run := at.Run
@@ -163,7 +163,7 @@ func (f *Folder) Overview(context.Context) (*Overview, error) {
 		f.mu.Lock()
 		k := f.runs[line.ID]
 		if k == nil {
-			k = newKept(dir)
+			k = newLocalRun(dir)
 			f.runs[line.ID] = k
 		}
 		f.mu.Unlock()
@@ -176,8 +176,8 @@ func (f *Folder) Overview(context.Context) (*Overview, error) {
 	return out, nil
 }
 
-// last returns how the run is, nil where that is not known.
-func (o *own) last() (s *transport.RunStatus, part float64, at time.Time) {
+// last returns the latest status, or nil.
+func (o *ownRun) last() (s *transport.RunStatus, part float64, at time.Time) {
 	if o == nil {
 		return nil, 0, at
 	}
@@ -186,8 +186,8 @@ func (o *own) last() (s *transport.RunStatus, part float64, at time.Time) {
 	return o.status, o.part, o.at
 }
 
-// run returns a run directory.
-func (f *Folder) run(ctx context.Context, id transport.RunID) (*kept, error) {
+// run returns the cached state of a run.
+func (f *Folder) run(ctx context.Context, id transport.RunID) (*localRun, error) {
 	for try := range 2 {
 		f.mu.Lock()
 		k := f.runs[id]
@@ -195,7 +195,7 @@ func (f *Folder) run(ctx context.Context, id transport.RunID) (*kept, error) {
 		if k != nil && store.Exists(k.dir) {
 			return k, nil
 		}
-		if try == 0 { // it may have come since the list was read
+		if try == 0 { // it may have been created since the last listing
 			if _, err := f.Overview(ctx); err != nil {
 				return nil, err
 			}
@@ -204,8 +204,8 @@ func (f *Folder) run(ctx context.Context, id transport.RunID) (*kept, error) {
 	return nil, transport.Errorf(transport.NotFound, "page", "%s has no run %s", f.dir, id)
 }
 
-// Standing implements Source.
-func (f *Folder) Standing(ctx context.Context, id transport.RunID) (*Standing, error) {
+// Detail implements Source.
+func (f *Folder) Detail(ctx context.Context, id transport.RunID) (*RunDetail, error) {
 	k, err := f.run(ctx, id)
 	if err != nil {
 		return nil, err
@@ -217,35 +217,35 @@ func (f *Folder) Standing(ctx context.Context, id transport.RunID) (*Standing, e
 		for i := range now.Chains {
 			now.Chains[i].Worker = "" // it is this process
 		}
-		out := &Standing{Status: &now, Age: time.Since(at), Chains: len(s.Chains), Part: part, Orders: []string{Stop}, History: &k.history, Rule: k.own.rule}
+		out := &RunDetail{Status: &now, Age: time.Since(at), Chains: len(s.Chains), Part: part, Actions: []string{Stop}, History: &k.history, Rule: k.own.rule}
 		if run, err := store.ReadRun(k.dir); err == nil {
-			out.Advice = adviceNow(run, &now, len(s.Chains))
+			out.Advice = liveWarnings(run, &now, len(s.Chains))
 		}
 		return out, nil
 	}
-	out, err := f.stored(ctx, k, id, name)
+	out, err := f.storedDetail(ctx, k, id, name)
 	if err == nil && k.own != nil {
 		out.Rule = k.own.rule
 	}
 	return out, err
 }
 
-// restTimes is how many times as long as it took to read what is new of a directory passes until that is done again.
-const restTimes = 20
+// idleFactor is the pause between reads of a directory, as a multiple of the time that the last read took.
+const idleFactor = 20
 
-// read reads what is new of the directory. What can't be read now may be there the next time.
-func (k *kept) read(ctx context.Context, at *sink.Here) {
+// read reads the new draws of the directory. After an error, the next read tries again.
+func (k *localRun) read(ctx context.Context, at *sink.Here) {
 	began, chains := time.Now(), at.Run.Settings.Chains
-	_ = k.follower.Advance(ctx, rememberedPoints, func(s *transport.RunStatus) {
-		k.history.Take(s, chains)
+	_ = k.follower.Advance(ctx, backfillPoints, func(s *transport.RunStatus) {
+		k.history.Record(s, chains)
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		k.figures = s
+		k.status = s
 	})
 	draws := 0
 	if r, err := k.indexes.Open(k.dir); err == nil {
 		draws = r.Len(store.Sampling)
-		_ = r.Close() // it was read
+		_ = r.Close() // read-only
 	}
 	key := fmt.Sprint(at.State, at.Committed)
 	k.mu.Lock()
@@ -253,9 +253,9 @@ func (k *kept) read(ctx context.Context, at *sink.Here) {
 	due := at.State.Ended() && k.ended != key
 	k.mu.Unlock()
 	if due {
-		v, err := judge(ctx, k.dir, &k.history)
+		v, err := summarise(ctx, k.dir, &k.history)
 		k.mu.Lock()
-		if k.judged = v; err == nil {
+		if k.final = v; err == nil {
 			k.ended = key
 		}
 		k.mu.Unlock()
@@ -266,15 +266,15 @@ func (k *kept) read(ctx context.Context, at *sink.Here) {
 	k.knows.Do(func() { close(k.known) })
 }
 
-// stored returns how a run is by what its directory has.
-func (f *Folder) stored(ctx context.Context, k *kept, id transport.RunID, name string) (*Standing, error) {
+// storedDetail returns the state of a run from its directory.
+func (f *Folder) storedDetail(ctx context.Context, k *localRun, id transport.RunID, name string) (*RunDetail, error) {
 	at, err := sink.Look(k.dir)
 	if err != nil {
 		return nil, err
 	}
 	chains := at.Run.Settings.Chains
 	k.mu.Lock()
-	if !k.reading && time.Since(k.at) > restTimes*k.took {
+	if !k.reading && time.Since(k.at) > idleFactor*k.took {
 		k.reading = true
 		f.work.Go(func() { k.read(f.life, at) })
 	}
@@ -282,30 +282,30 @@ func (f *Folder) stored(ctx context.Context, k *kept, id transport.RunID, name s
 	select {
 	case <-k.known:
 	case <-ctx.Done():
-	case <-time.After(answerTime): // the page shows what there is, and asks again
+	case <-time.After(answerTime): // show what is known; the client polls again
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	s, advice := transport.RunStatus{ESSRate: math.NaN(), NestedRHat: math.NaN()}, []string(nil)
-	if k.figures != nil {
-		s = *k.figures
-		advice = adviceNow(at.Run, &s, chains)
+	if k.status != nil {
+		s = *k.status
+		advice = liveWarnings(at.Run, &s, chains)
 	}
 	history := &k.history
-	if k.judged != nil && at.State.Ended() {
-		s.Parameters, history, advice = k.judged.parameters, k.judged.history, k.judged.advice
+	if k.final != nil && at.State.Ended() {
+		s.Parameters, history, advice = k.final.parameters, k.final.history, k.final.advice
 	}
 	took := at.Run.Seconds
 	s.Run, s.Name, s.State, s.Committed, s.Target, s.SecondsLeft = id, name, at.State, at.Committed, at.Target, math.NaN()
 	if all := uint64(k.draws * chains); at.State == transport.Complete && all > 0 {
 		s.Committed, s.Target = all, all
 	}
-	s.NestedRHat = math.NaN() // no two chains begin at the same place
+	s.NestedRHat = math.NaN() // no two chains share a starting point
 	s.Error, s.Seconds, s.Sampling = at.Run.Error, float64(took.Total), float64(took.Sampling)
 	if _, ess := worst(&s); s.Sampling > 0 {
 		s.ESSRate = ess / s.Sampling
 	}
-	return &Standing{Status: &s, Chains: chains, Part: at.Progress, History: history, Advice: advice}, nil
+	return &RunDetail{Status: &s, Chains: chains, Part: at.Progress, History: history, Advice: advice}, nil
 }
 
 // Draws implements Source.
@@ -317,8 +317,8 @@ func (f *Folder) Draws(id transport.RunID) (*store.Reader, error) {
 	return k.indexes.Open(k.dir)
 }
 
-// Order implements Source.
-func (f *Folder) Order(ctx context.Context, id transport.RunID, o Order) error {
+// Apply implements Source.
+func (f *Folder) Apply(ctx context.Context, id transport.RunID, o Action) error {
 	k, err := f.run(ctx, id)
 	if err != nil {
 		return err

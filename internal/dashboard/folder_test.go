@@ -46,7 +46,7 @@ func TestFolder(t *testing.T) {
 		t.Fatalf("%+v, %v", o, err)
 	}
 	id := o.Runs[0].ID
-	s, err := f.Standing(t.Context(), id)
+	s, err := f.Detail(t.Context(), id)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,10 +77,10 @@ func TestFolder(t *testing.T) {
 		t.Errorf("%d parameters, history of %v draws", len(s.Status.Parameters), c.Draws)
 	}
 	agreesWithSummary(t, dir, viewOf(s))
-	if err := f.Order(t.Context(), id, Order{Do: Remove}); transport.KindOf(err) != transport.Invalid {
+	if err := f.Apply(t.Context(), id, Action{Do: Remove}); transport.KindOf(err) != transport.Invalid {
 		t.Errorf("an order: %v", err)
 	}
-	if _, err := f.Standing(t.Context(), "nobody"); transport.KindOf(err) != transport.NotFound {
+	if _, err := f.Detail(t.Context(), "nobody"); transport.KindOf(err) != transport.NotFound {
 		t.Errorf("a run that is not there: %v", err)
 	}
 }
@@ -100,17 +100,17 @@ func TestOwn(t *testing.T) {
 		t.Fatalf("%+v, %v", o, err)
 	}
 	id := o.Runs[0].ID
-	s, err := f.Standing(t.Context(), id)
-	if err != nil || s.Rule.ESS != 400 || !slices.Equal(s.Orders, []string{Stop}) {
+	s, err := f.Detail(t.Context(), id)
+	if err != nil || s.Rule.ESS != 400 || !slices.Equal(s.Actions, []string{Stop}) {
 		t.Errorf("%+v, %v", s, err)
 	}
-	if err := f.Order(t.Context(), id, Order{Do: Stop}); err != nil || !stopped {
+	if err := f.Apply(t.Context(), id, Action{Do: Stop}); err != nil || !stopped {
 		t.Errorf("it was not stopped: %v", err)
 	}
 	over := *status
 	over.State = transport.Stopped
 	take(&over, 0.25)
-	if err := f.Order(t.Context(), id, Order{Do: Stop}); err == nil {
+	if err := f.Apply(t.Context(), id, Action{Do: Stop}); err == nil {
 		t.Error("a run that has ended is stopped")
 	}
 }
@@ -123,8 +123,8 @@ func TestReel(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	l := newReel([]int{2, 0})
-	x, err := l.show(t.Context(), r, "mu")
+	l := newTraceCache([]int{2, 0})
+	x, err := l.get(t.Context(), r, "mu")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,18 +144,18 @@ func TestReel(t *testing.T) {
 			t.Fatalf("draw %d of chain 2 is %v, want %v", 4*i, got, all[2][4*i])
 		}
 	}
-	if _, err := l.show(t.Context(), r, "nobody"); transport.KindOf(err) != transport.NotFound {
+	if _, err := l.get(t.Context(), r, "nobody"); transport.KindOf(err) != transport.NotFound {
 		t.Errorf("a parameter that is not there: %v", err)
 	}
-	whole, parts := &strand{step: 1, values: make([][]float64, 1), marked: make([][]float64, 1)}, &strand{step: 1, values: make([][]float64, 1), marked: make([][]float64, 1)}
+	whole, parts := &series{step: 1, values: make([][]float64, 1), divergent: make([][]float64, 1)}, &series{step: 1, values: make([][]float64, 1), divergent: make([][]float64, 1)}
 	diverged := make([]float64, 2500)
 	diverged[7], diverged[2001] = 1, 1
-	whole.take([][][]float64{{all[0]}, {diverged}})
+	whole.add([][][]float64{{all[0]}, {diverged}})
 	for first := 0; first < 2500; first += 100 {
-		parts.take([][][]float64{{all[0][first : first+100]}, {diverged[first : first+100]}})
+		parts.add([][][]float64{{all[0][first : first+100]}, {diverged[first : first+100]}})
 	}
-	if !slices.Equal(whole.values[0], parts.values[0]) || !slices.Equal(parts.marked[0], []float64{all[0][7], all[0][2001]}) || whole.step != parts.step {
-		t.Errorf("read in parts there are %d draws, every %d-th, and %v diverged; at once %d, every %d-th", len(parts.values[0]), parts.step, parts.marked[0], len(whole.values[0]), whole.step)
+	if !slices.Equal(whole.values[0], parts.values[0]) || !slices.Equal(parts.divergent[0], []float64{all[0][7], all[0][2001]}) || whole.step != parts.step {
+		t.Errorf("read in parts there are %d draws, every %d-th, and %v diverged; at once %d, every %d-th", len(parts.values[0]), parts.step, parts.divergent[0], len(whole.values[0]), whole.step)
 	}
 }
 
@@ -172,7 +172,7 @@ func TestSearch(t *testing.T) {
 			t.Errorf("%s is %v, %v", name, at, err)
 		}
 	}
-	if _, err := elementOf(schema, "the"); err == nil || errors.Is(err, errShut) {
+	if _, err := elementOf(schema, "the"); err == nil || errors.Is(err, errInvalidKey) {
 		t.Error("a part of a name is a parameter")
 	}
 }

@@ -8,46 +8,46 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// mostPoints bounds a history: one that is full loses every other point.
-const mostPoints = 240
+// maxPoints bounds a history: a full one drops every other point.
+const maxPoints = 240
 
-// History is how the figures of a run came about, a point for each number of draws at which it was looked at. Its methods may be called from several
-// goroutines. The zero value is empty.
+// History records a run's diagnostics as a function of the number of draws. It is safe for concurrent use, and the zero
+// value is empty.
 type History struct {
-	replay sync.Once // of what there was before the first point
+	replay sync.Once // guards the backfill from stored draws
 
 	mu     sync.Mutex // guards the fields below
 	points []point
-	every  float64 // draws that points are apart at least
+	every  float64 // minimum distance between points, in draws
 }
 
-// point is what was known when each chain had so many draws.
+// point holds the diagnostics at a number of draws per chain.
 type point struct {
 	draws, seconds    float64
 	rhat, nested, ess float64
-	parameters        map[string]figures // the worst ones
+	parameters        map[string]diagnostics // the worst ones
 }
 
-type figures struct{ rhat, ess float64 }
+type diagnostics struct{ rhat, ess float64 }
 
-// Take takes a status of a run of so many chains, unless it has no more draws than the one before.
-func (h *History) Take(s *transport.RunStatus, chains int) {
+// Record adds the status of a run with the given number of chains, unless it has too few new draws.
+func (h *History) Record(s *transport.RunStatus, chains int) {
 	if s.Committed == 0 || len(s.Parameters) == 0 {
 		return
 	}
 	draws := float64(s.Committed) / float64(max(1, chains))
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if n := len(h.points); n > 0 && draws < h.points[n-1].draws { // it was made anew
+	if n := len(h.points); n > 0 && draws < h.points[n-1].draws { // the run was restarted
 		h.points, h.every = nil, 0
 	} else if n > 0 && draws < h.points[n-1].draws+math.Max(h.every, 1e-9) {
-		if draws > h.points[n-1].draws && s.State.Ended() { // the last one counts
+		if draws > h.points[n-1].draws && s.State.Ended() { // always keep the final point
 			h.points = append(h.points, pointOf(s, draws))
 		}
 		return
 	}
 	h.points = append(h.points, pointOf(s, draws))
-	if len(h.points) <= mostPoints {
+	if len(h.points) <= maxPoints {
 		return
 	}
 	thinned := h.points[:0]
@@ -59,15 +59,15 @@ func (h *History) Take(s *transport.RunStatus, chains int) {
 	h.every = (h.points[len(thinned)-1].draws - h.points[0].draws) / float64(len(thinned)-1)
 }
 
-// whole reports whether the history goes back to the first draws, nearly.
-func (h *History) whole(m *transport.Manifest) bool {
+// complete reports whether the history reaches back to about the first draws.
+func (h *History) complete(m *transport.Manifest) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return len(h.points) > 0 && h.points[0].draws <= float64(4*m.Block)
 }
 
-// Begin puts what another history has in front of the first point.
-func (h *History) Begin(before *History) {
+// Prepend inserts the points of another history that precede the first point.
+func (h *History) Prepend(before *History) {
 	before.mu.Lock()
 	points := slices.Clone(before.points)
 	before.mu.Unlock()
@@ -82,15 +82,15 @@ func (h *History) Begin(before *History) {
 
 func pointOf(s *transport.RunStatus, draws float64) point {
 	rhat, ess := worst(s)
-	p := point{draws: draws, seconds: s.Seconds, rhat: rhat, nested: s.NestedRHat, ess: ess, parameters: map[string]figures{}}
+	p := point{draws: draws, seconds: s.Seconds, rhat: rhat, nested: s.NestedRHat, ess: ess, parameters: map[string]diagnostics{}}
 	for i := range s.Parameters {
 		x := &s.Parameters[i]
-		p.parameters[x.Name] = figures{x.RHat, x.ESS}
+		p.parameters[x.Name] = diagnostics{x.RHat, x.ESS}
 	}
 	return p
 }
 
-// worst returns the largest R-hat and the smallest effective sample size of a parameter, NaN while they are not known.
+// worst returns the largest R-hat and the smallest ESS, or NaN while they are unknown.
 func worst(s *transport.RunStatus) (rhat, ess float64) {
 	rhat, ess = math.NaN(), math.NaN()
 	for _, p := range s.Parameters {
@@ -104,7 +104,7 @@ func worst(s *transport.RunStatus) (rhat, ess float64) {
 	return rhat, ess
 }
 
-// curves are a history as the page draws it, by column.
+// curves is a history by column, as the charts take it.
 type curves struct {
 	Draws      []Number `json:"draws"`
 	Seconds    []Number `json:"seconds"`
@@ -114,14 +114,14 @@ type curves struct {
 	Parameters []curve  `json:"parameters"`
 }
 
-// curve is that of a parameter.
+// curve is the history of one parameter.
 type curve struct {
 	Name string   `json:"name"`
 	RHat []Number `json:"rhat"`
 	ESS  []Number `json:"ess"`
 }
 
-// curves returns the history, with some parameters of their own.
+// curves returns the history, with separate curves for the named parameters.
 func (h *History) curves(names []string) *curves {
 	h.mu.Lock()
 	points := slices.Clone(h.points)
@@ -131,8 +131,8 @@ func (h *History) curves(names []string) *curves {
 		out.Draws, out.Seconds = append(out.Draws, Number(p.draws)), append(out.Seconds, Number(p.seconds))
 		out.RHat, out.Nested, out.ESS = append(out.RHat, Number(p.rhat)), append(out.Nested, Number(p.nested)), append(out.ESS, Number(p.ess))
 		for i, name := range names {
-			c, x := &out.Parameters[i], figures{math.NaN(), math.NaN()}
-			if f, ok := p.parameters[name]; ok { // else it was not among the worst
+			c, x := &out.Parameters[i], diagnostics{math.NaN(), math.NaN()}
+			if f, ok := p.parameters[name]; ok { // otherwise it was not among the worst at that point
 				x = f
 			}
 			c.Name, c.RHat, c.ESS = name, append(c.RHat, Number(x.rhat)), append(c.ESS, Number(x.ess))

@@ -20,16 +20,16 @@ func TestHistory(t *testing.T) {
 	for _, n := range []int{0, 1, 2, 3, 239, 240, 241, 5000} {
 		var h History
 		for i := range n {
-			h.Take(after(10*(i+1)), 4)
-			h.Take(after(10*(i+1)), 4) // nothing new
+			h.Record(after(10*(i+1)), 4)
+			h.Record(after(10*(i+1)), 4) // nothing new
 		}
 		if n > 0 {
 			last := after(10*n + 1)
 			last.State = transport.Complete
-			h.Take(last, 4)
+			h.Record(last, 4)
 		}
 		c := h.curves([]string{"a", "nobody"})
-		if len(c.Draws) > 2*mostPoints || n > 0 && (c.Draws[0] != 10 || c.Draws[len(c.Draws)-1] != Number(10*n+1)) || n == 0 && len(c.Draws) > 0 {
+		if len(c.Draws) > 2*maxPoints || n > 0 && (c.Draws[0] != 10 || c.Draws[len(c.Draws)-1] != Number(10*n+1)) || n == 0 && len(c.Draws) > 0 {
 			t.Fatalf("%d statuses: draws %v", n, c.Draws)
 		}
 		for i, draws := range c.Draws {
@@ -47,12 +47,12 @@ func TestHistory(t *testing.T) {
 func TestBegin(t *testing.T) {
 	var h, before History
 	for _, draws := range []int{50, 60} {
-		h.Take(after(draws), 4)
+		h.Record(after(draws), 4)
 	}
 	for _, draws := range []int{10, 30, 50, 55} {
-		before.Take(after(draws), 4)
+		before.Record(after(draws), 4)
 	}
-	h.Begin(&before)
+	h.Prepend(&before)
 	if got := h.curves(nil).Draws; len(got) != 4 || got[0] != 10 || got[1] != 30 || got[2] != 50 || got[3] != 60 {
 		t.Errorf("draws %v, want 10 30 50 60", got)
 	}

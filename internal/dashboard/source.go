@@ -8,46 +8,46 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Source is what a page shows: a cluster, or runs of this machine. Its methods may be called from several goroutines.
+// Source provides the runs that the dashboard shows: a cluster's, or local ones. It is safe for concurrent use.
 type Source interface {
 	// Overview returns all runs, the latest last, and the workers.
 	Overview(ctx context.Context) (*Overview, error)
-	// Standing returns how a run is; an error of kind NotFound where there is none.
-	Standing(ctx context.Context, run transport.RunID) (*Standing, error)
-	// Draws opens what is stored of a run now, for the caller to close.
+	// Detail returns the state of a run, or an error of kind NotFound.
+	Detail(ctx context.Context, run transport.RunID) (*RunDetail, error)
+	// Draws opens the draws stored so far. The caller must close them.
 	Draws(run transport.RunID) (*store.Reader, error)
-	// Order has something done with a run.
-	Order(ctx context.Context, run transport.RunID, o Order) error
+	// Apply performs an action on a run.
+	Apply(ctx context.Context, run transport.RunID, o Action) error
 }
 
-// Overview is what a page's first view shows.
+// Overview lists the runs and the workers.
 type Overview struct {
 	Runs    []Run         `json:"runs"`
 	Workers []Worker      `json:"workers"`
-	Here    bool          `json:"here"` // they are this machine's, which has no workers to speak of
-	Age     time.Duration `json:"-"`    // since this was true: long where no coordinator leads
+	Here    bool          `json:"here"` // the runs are local, so there are no workers
+	Age     time.Duration `json:"-"`    // age of the data; large while there is no leader
 }
 
-// Run is a line of the list of runs. What is not known is NaN.
+// Run is a row of the list of runs. Unknown numbers are NaN.
 type Run struct {
 	ID          transport.RunID `json:"id"`
 	Name        string          `json:"name"`
 	Model       string          `json:"model"`
 	By          string          `json:"by"`   // who submitted it; "" where that is not known
-	Turn        uint32          `json:"turn"` // its place among the runs that wait for workers, 1 the next; 0 where it doesn't wait
+	Turn        uint32          `json:"turn"` // position in the queue for workers, from 1; 0 if not waiting
 	State       string          `json:"state"`
 	Ended       bool            `json:"ended"`
 	Chains      uint32          `json:"chains"`
 	Committed   uint64          `json:"committed"` // draws of all chains
-	Target      uint64          `json:"target"`    // of them
-	Progress    Number          `json:"progress"`  // part of its warmup, or once that has ended of its draws, that is done
+	Target      uint64          `json:"target"`    // target for Committed
+	Progress    Number          `json:"progress"`  // completed share of warmup or, after it, of the draws
 	Workers     uint32          `json:"workers"`
 	Bytes       uint64          `json:"bytes"`
 	Submitted   int64           `json:"submitted"` // ms since 1970
 	SecondsLeft Number          `json:"left"`
 }
 
-// Worker is a line of the list of workers.
+// Worker is a row of the list of workers.
 type Worker struct {
 	Name     transport.PartyID `json:"name"`
 	Host     string            `json:"host"`
@@ -55,22 +55,22 @@ type Worker struct {
 	Slots    uint32            `json:"slots"`
 	Packs    uint32            `json:"packs"`
 	Rate     Number            `json:"rate"`   // leapfrog steps per second
-	Silent   float64           `json:"silent"` // seconds since it was last heard of
+	Silent   float64           `json:"silent"` // seconds since its last heartbeat
 	Draining bool              `json:"draining"`
-	Runs     []transport.RunID `json:"runs"`  // that it has packs of
-	Lost     int               `json:"lost"`  // packs that others took over from it, since the page is served
-	Taken    int               `json:"taken"` // that it took over from others
+	Runs     []transport.RunID `json:"runs"`  // runs of which it holds packs
+	Lost     int               `json:"lost"`  // packs reassigned from it since the dashboard started
+	Taken    int               `json:"taken"` // packs reassigned to it
 }
 
-// Standing is how a run is, and how it came to that.
-type Standing struct {
+// RunDetail is the state of a run and its history.
+type RunDetail struct {
 	Status  *transport.RunStatus
 	Chains  int
-	Width   int           // chains of a pack
-	Part    float64       // of the run, or of its warmup, that is done
-	Orders  []string      // that fit how it is
-	Advice  []string      // what is wrong with it, and what to do: sentences of its summary
-	Age     time.Duration // since the status was true
+	Width   int           // chains per pack
+	Part    float64       // completed share of the run, or of its warmup
+	Actions []string      // the available actions
+	Advice  []string      // the notes and warnings of its summary
+	Age     time.Duration // age of the status
 	History *History
 	Rule    transport.StopRule
 	Events  []Event // the latest, the oldest first
@@ -85,15 +85,15 @@ type Event struct {
 	Detail string            `json:"detail"`
 }
 
-// Order is what a person wants done with a run: the JSON of a request.
-type Order struct {
+// Action is a user's request to change a run, as sent in JSON.
+type Action struct {
 	Do    string `json:"do"`    // stop, resume, extend or remove
-	Wait  bool   `json:"wait"`  // of stop: until all chains have as many draws as the foremost
-	Draws uint64 `json:"draws"` // of extend: of each chain, in all
-	By    string `json:"-"`     // who wants it; "" where nobody has a name
+	Wait  bool   `json:"wait"`  // for stop: first let all chains catch up with the leading one
+	Draws uint64 `json:"draws"` // for extend: the new total per chain
+	By    string `json:"-"`     // the user; "" without sign-in
 }
 
-// The orders.
+// Values of Action.Do.
 const (
 	Stop   = "stop"
 	Resume = "resume"

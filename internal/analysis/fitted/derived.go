@@ -99,7 +99,7 @@ func (r *Run) Summarise(prob float64) (*results.Summary, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.Beside(observed)
+	s.SetObserved(observed)
 	return s, nil
 }
 

@@ -57,7 +57,7 @@ func (in *Inputs) readTable() (t *Table, err error) {
 			return nil, err
 		}
 		t.Columns = m.AllColumns()
-		if t.Observed, err = loo.Checked(m); len(t.Observed) > 0 {
+		if t.Observed, err = loo.ObservedFromDataCheck(m); len(t.Observed) > 0 {
 			t.Unknown = nil
 		}
 	}

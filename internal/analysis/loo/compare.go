@@ -8,12 +8,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Compare compares models by the leave-one-out estimates for the same observations; names are those of the runs in errors. The result is in the
-// order of the estimates.
+// Compare compares models by their PSIS-LOO estimates for the same observations, in the order of estimates. names
+// identify the runs in errors.
 func Compare(names []string, estimates []*Estimate) ([]diag.Comparison, error) {
 	models := make([]diag.Predictive, len(estimates))
 	for i, e := range estimates {
-		if problem := estimates[0].unlike(e); problem != "" {
+		if problem := estimates[0].mismatch(e); problem != "" {
 			return nil, fmt.Errorf("%s and %s can't be compared: %s", names[0], names[i], problem)
 		}
 		models[i] = e.LOO
@@ -21,8 +21,8 @@ func Compare(names []string, estimates []*Estimate) ([]diag.Comparison, error) {
 	return diag.Compare(models...), nil
 }
 
-// unlike says how the observations of two estimates differ, or returns "".
-func (e *Estimate) unlike(other *Estimate) string {
+// mismatch describes how the observations of two estimates differ, or returns "".
+func (e *Estimate) mismatch(other *Estimate) string {
 	if n, m := len(e.Elements), len(other.Elements); n != m {
 		why := ""
 		if min(n, m) == 1 {
@@ -48,7 +48,7 @@ func (e *Estimate) unlike(other *Estimate) string {
 	return ""
 }
 
-// observed returns what was observed in the k-th observation that counts.
+// observed returns the values of the k-th unmasked observation.
 func (e *Estimate) observed(k int) []float64 {
 	n := len(e.Observed) / e.Site.Size()
 	return e.Observed[e.Elements[k]*n : (e.Elements[k]+1)*n]

@@ -12,9 +12,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Draws computes the log likelihood of all observations in each draw of a run, and keeps it as draws of the observed sites: in dir, which it
-// replaces, or in memory for "". Of a site with a mask the observations that count are one after another, in a dimension whose coordinates are
-// their numbers.
+// Draws computes the pointwise log likelihood in each draw and stores it as draws of the observed sites: in dir, which
+// it replaces, or in memory for "". A masked site is flattened to its unmasked observations, with their indices as
+// coordinates.
 func (s *Source) Draws(ctx context.Context, d results.Draws, dir string) (results.Draws, error) {
 	var places []int
 	for i := range s.Sites() {
@@ -32,7 +32,7 @@ func (s *Source) Draws(ctx context.Context, d results.Draws, dir string) (result
 			return nil, err
 		}
 		if len(elements[i]) < sites[i].Size() {
-			sites[i] = flat(sites[i], elements[i])
+			sites[i] = flatten(sites[i], elements[i])
 		}
 	}
 	run := *d.Run()
@@ -43,7 +43,7 @@ func (s *Source) Draws(ctx context.Context, d results.Draws, dir string) (result
 	run.Settings = store.Settings{Chains: e.chains, Draws: e.draws, Thin: run.Settings.Thin, Precision: run.Settings.Precision, Engine: engines.Wasm}
 	if dir == "" {
 		m := results.NewMemory(run)
-		err := e.keep(ctx, sites, elements, func() chain.Sink { return m })
+		err := e.write(ctx, sites, elements, func() chain.Sink { return m })
 		m.Run().State = store.Done
 		return m, err
 	}
@@ -51,7 +51,7 @@ func (s *Source) Draws(ctx context.Context, d results.Draws, dir string) (result
 	if err != nil {
 		return nil, err
 	}
-	state, cause := store.Done, e.keep(ctx, sites, elements, func() chain.Sink { return results.NewRowWriter(w) })
+	state, cause := store.Done, e.write(ctx, sites, elements, func() chain.Sink { return results.NewRowWriter(w) })
 	if cause != nil {
 		state = store.Failed
 	}
@@ -61,8 +61,8 @@ func (s *Source) Draws(ctx context.Context, d results.Draws, dir string) (result
 	return results.Open(dir)
 }
 
-// keep hands the log densities of some elements of each site over, each chain's in their order to a sink of its own.
-func (e *evaluation) keep(ctx context.Context, sites []store.Site, elements [][]int, to func() chain.Sink) error {
+// write sends the log densities of the given elements of each site to one sink per chain, in order.
+func (e *evaluation) write(ctx context.Context, sites []store.Site, elements [][]int, to func() chain.Sink) error {
 	sinks, batches := make([]chain.Sink, e.chains), make([]chain.Batch, e.chains)
 	for c := range batches {
 		sinks[c], batches[c] = to(), chain.Batch{Chain: c, Values: make([][]byte, len(sites))}
@@ -75,7 +75,7 @@ func (e *evaluation) keep(ctx context.Context, sites []store.Site, elements [][]
 				b.Values[i] = append(b.Values[i], raw[at*size:(at+1)*size]...)
 			}
 		}
-		if b.Len++; b.Len < drawsAtOnce && draw < e.draws-1 {
+		if b.Len++; b.Len < drawsPerTask && draw < e.draws-1 {
 			return nil
 		}
 		err := sinks[c].Append(b)
@@ -87,8 +87,8 @@ func (e *evaluation) keep(ctx context.Context, sites []store.Site, elements [][]
 	})
 }
 
-// flat returns a site of some elements of another.
-func flat(of store.Site, elements []int) store.Site {
+// flatten returns a one-dimensional site with the given elements of another.
+func flatten(of store.Site, elements []int) store.Site {
 	dim := of.Name + "_dim_0"
 	names := make([]string, len(elements))
 	for i, at := range elements {

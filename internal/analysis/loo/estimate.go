@@ -15,30 +15,30 @@ import (
 )
 
 const (
-	// held is how many log densities are in memory at once, 512 MiB of them, or in a quarter of what is free. Smoothing needs all draws of an observation, so
-	// that more observations take as many more evaluations of the model.
-	held = 64 << 20
-	// together is how many observations are estimated at a time: what one reads of a draw is near what the next one does.
-	together = 32
-	// evaluating is the share of the time for an estimate that goes to evaluations of the model, about.
-	evaluating = 0.25
-	// heldElements is how many numbers of the posterior are in memory at once, about, for their effective sample sizes.
-	heldElements = 8 << 20
+	// maxHeld is the number of log densities in memory at once: 512 MiB, or a quarter of the free memory if that is
+	// more. PSIS needs all draws of an observation, so more observations take more passes over the draws.
+	maxHeld = 64 << 20
+	// batchSize is the number of observations estimated together, for locality of memory access.
+	batchSize = 32
+	// evaluationShare is the approximate share of the time spent evaluating the model, for the progress display.
+	evaluationShare = 0.25
+	// maxHeldElements is about how many posterior values are in memory at once while computing their ESS.
+	maxHeldElements = 8 << 20
 )
 
-// Estimate is how well a model predicts each of its observations.
+// Estimate holds PSIS-LOO and WAIC for each observation of a site.
 type Estimate struct {
-	Site        store.Site // that was observed; its elements are the observations
-	Elements    []int      // the flat positions of those that count, in no mask
-	Observed    []float64  // all that was observed, NaN where it is not known
+	Site        store.Site // the observed site; its elements are the observations
+	Elements    []int      // flat indices of the unmasked observations
+	Observed    []float64  // all observed values, NaN where unknown
 	Draws       int        // of all chains
-	RelativeESS float64    // of the posterior's parameters, on average, as ArviZ takes it
+	RelativeESS float64    // mean ESS per draw over the parameters, as in ArviZ
 	LOO, WAIC   diag.Predictive
-	Guide       string // whose draws they are, if the run is a fit
+	Guide       string // the guide, if the run is a variational fit
 	Weighted    bool   // the log likelihood of each observation is multiplied by a weight
 }
 
-// Estimate estimates how well the model predicts each observation of a site, "" for the only one, from the draws of the run.
+// Estimate computes PSIS-LOO and WAIC for an observed site; "" means the only one.
 func (s *Source) Estimate(ctx context.Context, d results.Draws, site string) (*Estimate, error) {
 	at, err := s.find(site)
 	if err != nil {
@@ -62,11 +62,11 @@ func (s *Source) Estimate(ctx context.Context, d results.Draws, site string) (*E
 	if out.RelativeESS, err = relativeESS(ctx, d); err != nil {
 		return nil, err
 	}
-	out.LOO, out.WAIC, err = e.estimate(ctx, out.Elements, out.RelativeESS, max(1, max(held, int(freemem.Bytes()/4/8))/out.Draws))
+	out.LOO, out.WAIC, err = e.estimate(ctx, out.Elements, out.RelativeESS, max(1, max(maxHeld, int(freemem.Bytes()/4/8))/out.Draws))
 	return out, err
 }
 
-// estimate returns the estimates for some elements, of which it holds at most so many in memory.
+// estimate computes the estimates for some elements, holding at most most of them in memory.
 func (e *evaluation) estimate(ctx context.Context, elements []int, relativeESS float64, most int) (loo, waic diag.Predictive, err error) {
 	var loos, waics []diag.Predictive
 	for some := range slices.Chunk(elements, most) {
@@ -79,12 +79,13 @@ func (e *evaluation) estimate(ctx context.Context, elements []int, relativeESS f
 	return diag.Join(loos...), diag.Join(waics...), nil
 }
 
-// pass evaluates the model once, and returns the estimates for some elements, a share of all, together of them in each.
+// pass evaluates the model in every draw and returns the estimates for elements, in batches of batchSize. share is
+// their fraction of all the work.
 func (e *evaluation) pass(ctx context.Context, elements []int, relativeESS, share float64) (loo, waic []diag.Predictive, err error) {
 	rows := make([][]float64, e.chains*e.draws)
 	all := make([]float64, len(rows)*len(elements))
 	dtype := e.density.Out[0].DType
-	err = e.each(ctx, drawsAtOnce, share*evaluating, func(c, draw int, densities *chain.Evaluator) error {
+	err = e.each(ctx, drawsPerTask, share*evaluationShare, func(c, draw int, densities *chain.Evaluator) error {
 		at, raw := c*e.draws+draw, densities.Raw(0)
 		row := all[at*len(elements) : (at+1)*len(elements)]
 		for k, i := range elements {
@@ -96,7 +97,7 @@ func (e *evaluation) pass(ctx context.Context, elements []int, relativeESS, shar
 	if err != nil {
 		return nil, nil, err
 	}
-	n := (len(elements) + together - 1) / together
+	n := (len(elements) + batchSize - 1) / batchSize
 	loo, waic = make([]diag.Predictive, n), make([]diag.Predictive, n)
 	err = parallel(runtime.GOMAXPROCS(0), n, func(_, i int) error {
 		if err := ctx.Err(); err != nil {
@@ -104,17 +105,16 @@ func (e *evaluation) pass(ctx context.Context, elements []int, relativeESS, shar
 		}
 		some := make([][]float64, len(rows))
 		for r, row := range rows {
-			some[r] = row[i*together : min((i+1)*together, len(elements))]
+			some[r] = row[i*batchSize : min((i+1)*batchSize, len(elements))]
 		}
 		loo[i], waic[i] = diag.LOOAndWAIC([][][]float64{some}, relativeESS)
-		chain.Advance(ctx, share*(1-evaluating)/float64(n))
+		chain.Advance(ctx, share*(1-evaluationShare)/float64(n))
 		return nil
 	})
 	return loo, waic, err
 }
 
-// relativeESS returns the effective sample size of the mean over the number of draws, on average over all parameters that the model has
-// itself; 1 for a single chain.
+// relativeESS returns the ESS of the mean per draw, averaged over the non-auxiliary parameters; 1 for a single chain.
 func relativeESS(ctx context.Context, d results.Draws) (float64, error) {
 	draws, chains := d.Len(store.Sampling), d.Run().Settings.Chains
 	if chains == 1 {
@@ -129,7 +129,7 @@ func relativeESS(ctx context.Context, d results.Draws) (float64, error) {
 		}
 	}
 	sum, known := 0.0, 0
-	for some := range slices.Chunk(all, max(1, heldElements/(draws*chains))) {
+	for some := range slices.Chunk(all, max(1, maxHeldElements/(draws*chains))) {
 		values, err := d.Elements(ctx, store.Sampling, draws, some)
 		if err != nil {
 			return 0, err
@@ -153,13 +153,13 @@ func relativeESS(ctx context.Context, d results.Draws) (float64, error) {
 	return sum / float64(known) / float64(draws*chains), nil
 }
 
-// Names returns the flat names of the observations that count: y[3].
-func (e *Estimate) Names() []string { return e.those(store.FlatNames(e.Site)) }
+// Names returns the flat names of the unmasked observations: y[3].
+func (e *Estimate) Names() []string { return e.unmasked(store.FlatNames(e.Site)) }
 
-// Labels returns their names as people read them: y[Linz] where a plate has coords.
-func (e *Estimate) Labels() []string { return e.those(store.Labels(e.Site)) }
+// Labels returns their names with coordinates, if any: y[Linz].
+func (e *Estimate) Labels() []string { return e.unmasked(store.Labels(e.Site)) }
 
-func (e *Estimate) those(all []string) []string {
+func (e *Estimate) unmasked(all []string) []string {
 	out := make([]string, len(e.Elements))
 	for i, at := range e.Elements {
 		out[i] = all[at]
@@ -167,8 +167,8 @@ func (e *Estimate) those(all []string) []string {
 	return out
 }
 
-// Bad returns the observations whose estimates can't be relied on, by their places in Elements, the worst first.
-func (e *Estimate) Bad() []int {
+// HighParetoK returns the observations with an unreliable estimate, as indices into Elements, the worst first.
+func (e *Estimate) HighParetoK() []int {
 	k := e.LOO.ParetoK
 	var out []int
 	for i := range k {
@@ -176,12 +176,12 @@ func (e *Estimate) Bad() []int {
 			out = append(out, i)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b int) int { return cmp.Compare(worse(k[b]), worse(k[a])) })
+	slices.SortStableFunc(out, func(a, b int) int { return cmp.Compare(nanAsInf(k[b]), nanAsInf(k[a])) })
 	return out
 }
 
-// worse puts NaN last among large numbers.
-func worse(k float64) float64 {
+// nanAsInf makes NaN sort as the worst value.
+func nanAsInf(k float64) float64 {
 	if math.IsNaN(k) {
 		return math.Inf(1)
 	}

@@ -18,8 +18,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// drawsAtOnce is how many draws a thread takes at a time.
-const drawsAtOnce = 64
+// drawsPerTask is the number of draws that a thread takes at a time.
+const drawsPerTask = 64
 
 // evaluation computes the log densities of sites for the draws of a run.
 type evaluation struct {
@@ -35,12 +35,12 @@ type evaluation struct {
 func (s *Source) evaluation(d results.Draws, sites ...int) (*evaluation, error) {
 	places := make([]int, len(sites))
 	for i, site := range sites {
-		places[i] = resultsOfSite * site
+		places[i] = resultsPerSite * site
 	}
 	return s.evaluate(d, places)
 }
 
-// evaluate returns the evaluation of some results of the program.
+// evaluate starts an evaluation of the program's results at the given indices.
 func (s *Source) evaluate(d results.Draws, places []int) (*evaluation, error) {
 	f, err := s.results(places...)
 	if err != nil {
@@ -49,7 +49,7 @@ func (s *Source) evaluate(d results.Draws, places []int) (*evaluation, error) {
 	return s.start(d, f, runtime.GOMAXPROCS(0))
 }
 
-// start returns the evaluation of a program that takes what the source's does, on at most so many threads.
+// start starts an evaluation of f, which has the same parameters as the source's program, on at most threads threads.
 func (s *Source) start(d results.Draws, f *tensor.Func, threads int) (*evaluation, error) {
 	e := &evaluation{source: s, chains: d.Run().Settings.Chains, draws: d.Len(store.Sampling), density: f}
 	if e.draws == 0 {
@@ -62,7 +62,7 @@ func (s *Source) start(d results.Draws, f *tensor.Func, threads int) (*evaluatio
 	if e.engine, err = engines.Open(engines.Wasm, 0); err != nil {
 		return nil, err
 	}
-	n := min(threads, (e.chains*e.draws+drawsAtOnce-1)/drawsAtOnce)
+	n := min(threads, (e.chains*e.draws+drawsPerTask-1)/drawsPerTask)
 	for range n {
 		t, err := e.newThread()
 		if err != nil {
@@ -81,8 +81,8 @@ func (e *evaluation) close() error {
 	return err
 }
 
-// each calls take with the log densities of each draw, a result a site. Several threads do so at once, each with some consecutive draws of a chain.
-// It is a share of all that there is to do.
+// each calls take with the log densities of each draw, one result per site. Threads call it concurrently, each for runs
+// of consecutive draws of a chain. share is this call's fraction of all the work.
 func (e *evaluation) each(ctx context.Context, consecutive int, share float64, take func(chain, draw int, densities *chain.Evaluator) error) error {
 	parts := (e.draws + consecutive - 1) / consecutive
 	return parallel(len(e.threads), e.chains*parts, func(worker, i int) error {
@@ -105,7 +105,7 @@ func (e *evaluation) each(ctx context.Context, consecutive int, share float64, t
 	})
 }
 
-// parallel calls f for 0 … n-1 on some threads, with the number of the one that does, and returns the first error.
+// parallel calls f for 0 … n-1 on several threads, passing the thread's number, and returns the first error.
 func parallel(threads, n int, f func(worker, i int) error) error {
 	var mu sync.Mutex // guards what follows
 	var first error
@@ -131,7 +131,7 @@ func parallel(threads, n int, f func(worker, i int) error) error {
 	return first
 }
 
-// thread has a compiled program.
+// thread owns one compiled copy of the program.
 type thread struct {
 	e       *evaluation
 	program *chain.Evaluator
@@ -162,7 +162,7 @@ func (t *thread) run(c, d int) error {
 	return t.program.Run()
 }
 
-// put gives the program the values of the latent sites.
+// put passes the values of the latent sites in a draw to the program.
 func (t *thread) put(c, d int) error {
 	at := 0
 	for _, a := range t.e.latent {
@@ -193,8 +193,8 @@ func floatAt(raw []byte, dtype tensor.DType, i int) float64 {
 	return math.Float64frombits(binary.LittleEndian.Uint64(raw[8*i:]))
 }
 
-// fixed returns results that no draw changes.
-func (s *Source) fixed(eng engine.Engine, places ...int) ([]*tensor.Array, error) {
+// constants evaluates results that don't depend on the draw.
+func (s *Source) constants(eng engine.Engine, places ...int) ([]*tensor.Array, error) {
 	f, err := s.results(places...)
 	if err != nil {
 		return nil, err
@@ -206,15 +206,16 @@ func (s *Source) fixed(eng engine.Engine, places ...int) ([]*tensor.Array, error
 	return chain.Evaluate(eng, f, in)
 }
 
-// observed returns which elements of a site count, by their flat places, and what was observed, row-major: NaN where it is not known.
+// observed returns the flat indices of a site's unmasked elements, and its observed values in row-major order, NaN
+// where unknown.
 func (e *evaluation) observed(site int) (elements []int, values []float64, err error) {
-	out, err := e.source.fixed(e.engine, resultsOfSite*site+1, resultsOfSite*site+2)
+	out, err := e.source.constants(e.engine, resultsPerSite*site+1, resultsPerSite*site+2)
 	if err != nil {
 		return nil, nil, err
 	}
 	counts := out[0].Bits
 	if e.source.masked {
-		if err := e.unmask(counts, site); err != nil {
+		if err := e.inferMask(counts, site); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -229,8 +230,9 @@ func (e *evaluation) observed(site int) (elements []int, values []float64, err e
 	return elements, out[1].Float64s(), nil
 }
 
-// unmask leaves the elements of a site out of counts whose density is 1 in the first and in the last draw: a mask makes it so.
-func (e *evaluation) unmask(counts []uint64, site int) error {
+// inferMask clears counts for the elements whose log density is 0 in both the first and the last draw, as a masked
+// one's is.
+func (e *evaluation) inferMask(counts []uint64, site int) error {
 	at := slices.IndexFunc(e.density.Out, func(p tensor.Param) bool { return p.Name == e.source.Sites()[site] })
 	matters := make([]bool, len(counts))
 	for _, draw := range []int{0, e.draws - 1} {

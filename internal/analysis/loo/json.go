@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// summary is the estimate for all observations, by ArviZ's names.
+// summary holds the totals over all observations, under ArviZ's names.
 type summary struct {
 	Site         string      `json:"site"`
 	Observations int         `json:"n_data_points"`
@@ -29,11 +29,11 @@ func (e *Estimate) summary() summary {
 	}
 }
 
-// MarshalJSON returns an object with the estimates and, in rows, those of each observation.
+// MarshalJSON returns an object with the totals and, in rows, the pointwise estimates.
 func (e *Estimate) MarshalJSON() ([]byte, error) {
 	type row struct {
 		Name    string      `json:"name"`
-		Label   string      `json:"label,omitempty"` // where it is another one
+		Label   string      `json:"label,omitempty"` // if it differs from Name
 		ELPD    store.Float `json:"elpd_loo"`
 		ParetoK store.Float `json:"pareto_k"`
 		WAIC    store.Float `json:"elpd_waic"`
@@ -56,7 +56,7 @@ func (e *Estimate) MarshalJSON() ([]byte, error) {
 	}{e.summary(), store.Float(e.WAIC.ELPD), store.Float(e.WAIC.SE), store.Float(e.WAIC.EffectiveParameters), e.WAIC.Unreliable, rows})
 }
 
-// Table returns a comparison as JSON has it, the best model first.
+// Table returns a comparison in the form for JSON, the best model first.
 func Table(names []string, estimates []*Estimate, compared []diag.Comparison) any {
 	type line struct {
 		Run  string `json:"run"`

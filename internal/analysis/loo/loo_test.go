@@ -123,7 +123,7 @@ func TestArviZ(t *testing.T) {
 // TestWorstFirst: the observation with the largest pareto_k comes first, under its own number although masked ones come before it.
 func TestWorstFirst(t *testing.T) {
 	e := estimate(t, "counts")
-	bad := e.Bad()
+	bad := e.HighParetoK()
 	if len(bad) < 2 || e.Names()[bad[0]] != "hires[13]" || e.Observed[e.Elements[bad[0]]] != 57 {
 		t.Errorf("%v", bad)
 	}

@@ -10,13 +10,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Observation is what a site observed.
+// Observation holds the observed values of a site.
 type Observation struct {
 	Site   store.Site
-	Values []float64 // row-major, NaN where it is not known
+	Values []float64 // row-major, NaN where unknown
 }
 
-// Observed returns what each site of the model observed.
+// Observed returns the observed values of each site.
 func (s *Source) Observed() ([]Observation, error) {
 	eng, err := engines.Open(engines.Wasm, 0)
 	if err != nil {
@@ -24,24 +24,24 @@ func (s *Source) Observed() ([]Observation, error) {
 	}
 	out := []Observation{}
 	for i := range s.Sites() {
-		if s.given(i) {
+		if s.userComputed(i) {
 			continue
 		}
-		at := resultsOfSite*i + 2
-		values, err := s.fixed(eng, at)
+		at := resultsPerSite*i + 2
+		values, err := s.constants(eng, at)
 		if err != nil {
 			return nil, err
 		}
 		info := *s.manifest.Site(s.Sites()[i])
-		info.Shape = s.program.Out[at].Shape // of all rows, where the model takes a subsample
+		info.Shape = s.program.Out[at].Shape // the full shape, even if the model subsamples
 		out = append(out, Observation{plan.SiteOf(s.manifest, info, store.Deterministic), values[0].Float64s()})
 	}
 	return out, nil
 }
 
-// Checked returns what the sites of a model observed whose data its program file checks: of one that has no log likelihood by observation,
-// because it sums over a discrete site, say.
-func Checked(m plan.Model) ([]Observation, error) {
+// ObservedFromDataCheck returns the observed values that a program file's data check exposes. It serves models without
+// a pointwise log likelihood, such as those that marginalise a discrete site.
+func ObservedFromDataCheck(m plan.Model) ([]Observation, error) {
 	b, err := model.Compile(m.Model, plan.Config{}.ModelOptions(nil))
 	if err != nil || b.DataCheck == nil || len(b.DataCheck.Out) == 0 {
 		return nil, err
@@ -59,14 +59,14 @@ func Checked(m plan.Model) ([]Observation, error) {
 		return nil, err
 	}
 	var out []Observation
-	for i := 0; i < len(values); i += 2 { // whether it is in the support, and the value
+	for i := 0; i < len(values); i += 2 { // results come in pairs: in the support, and the value
 		info := b.Manifest.Site(b.DataCheck.Out[i].Name)
 		out = append(out, Observation{plan.SiteOf(&b.Manifest, *info, store.Deterministic), values[i+1].Float64s()})
 	}
 	return out, nil
 }
 
-// Data returns the data of the model where the run has no file of them: those that are in a program file.
+// Data returns the data embedded in a program file, for a run without a data file of its own.
 func (s *Source) Data() datafile.Columns {
 	if s.data == nil {
 		return nil
@@ -74,8 +74,8 @@ func (s *Source) Data() datafile.Columns {
 	return s.data()
 }
 
-// Observed returns what the run in dir observed, row-major by site: NaN where it is not known. A run that doesn't keep its likelihood has
-// none.
+// Observed returns the observed values of the run in dir, row-major by site, NaN where unknown. It returns nil if the
+// run doesn't store its likelihood.
 func Observed(dir string) (map[string][]float64, error) {
 	run, err := store.ReadRun(dir)
 	if err != nil || !Kept(run) {

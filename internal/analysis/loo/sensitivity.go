@@ -30,7 +30,7 @@ func (s Sensitivity) Diagnosis() string {
 	case s.Prior >= SensitivityThreshold && s.Likelihood >= SensitivityThreshold:
 		return "prior and data may disagree"
 	case s.Prior >= SensitivityThreshold:
-		return "the prior decides"
+		return "the prior dominates"
 	}
 	return ""
 }
@@ -55,7 +55,7 @@ func Sensitivities(ctx context.Context, m plan.Model, d results.Draws, priors []
 	defer e.close()
 	n := e.chains * e.draws
 	parts := [2][]float64{make([]float64, n), make([]float64, n)}
-	if err := e.each(ctx, drawsAtOnce, 1, func(c, draw int, densities *chain.Evaluator) error {
+	if err := e.each(ctx, drawsPerTask, 1, func(c, draw int, densities *chain.Evaluator) error {
 		for i, x := range densities.Results() {
 			parts[i][c*e.draws+draw] = x.Float64s()[0]
 		}

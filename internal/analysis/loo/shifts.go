@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// threshold returns the shift from which on a prior of so many elements is in conflict with the data: a two-sided test
-// with Bonferroni's correction. It is 0.98 for one element, 1.2 for three and 1.7 for a hundred.
+// threshold returns the shift from which a prior with the given number of elements conflicts with the data: a two-sided
+// test with Bonferroni's correction. It is 0.98 for one element, 1.2 for three and 1.7 for a hundred.
 func threshold(elements int) float64 {
 	return widestShift * math.Sqrt2 * math.Erfcinv(falseAlarms/float64(elements))
 }
@@ -102,7 +102,7 @@ func (k *priorChecker) values(site string, elements []int, n int) ([][]float64, 
 	return out, nil
 }
 
-// evenly returns at most so many of the numbers 0, …, n-1, evenly spaced.
+// evenly returns at most most of the numbers 0, …, n-1, evenly spaced.
 func evenly(n, most int) []int {
 	out := make([]int, min(n, most))
 	for i := range out {

@@ -1,4 +1,3 @@
-// Package loo computes the log likelihood of a run observation by observation, and what it says of models: PSIS-LOO, WAIC, comparisons.
 package loo
 
 import (
@@ -23,24 +22,24 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Source is the log likelihood of a model with its data, by observation.
+// Source is the pointwise log likelihood of a model with its data.
 type Source struct {
 	manifest *model.Manifest
 	program  *tensor.Func // of model.Bundle.LogLikelihood
 	columns  []model.Column
-	data     func() datafile.Columns // of a model that was opened; nil where the run keeps them in a file
-	masked   bool                    // masks are not known but by densities of 0: programs of models that were written elsewhere don't tell
+	data     func() datafile.Columns // nil if the run stores its data in a file
+	masked   bool                    // masks must be inferred from log densities of 0: imported programs don't declare them
 
 	evaluators *evaluatorPool // may be nil
 }
 
-// resultsOfSite is how many results that program has for a site.
-const resultsOfSite = 3
+// resultsPerSite is the number of the program's results for each site: log density, mask and observed values.
+const resultsPerSite = 3
 
-// FromModel returns the log likelihood of a model: of the one that made a run, unless that is nil.
+// FromModel returns the log likelihood of a model. If run is not nil, it checks that the model made that run.
 func FromModel(m plan.Model, run *store.Run) (*Source, error) { return fromModel(m, run, run != nil) }
 
-// FromSampled is FromModel of the model that has just made a run, so that it needs no check.
+// FromSampled is FromModel without the check, for the model that has just made run.
 func FromSampled(m plan.Model, run *store.Run) (*Source, error) { return fromModel(m, run, false) }
 
 func fromModel(m plan.Model, run *store.Run, check bool) (*Source, error) {
@@ -60,12 +59,12 @@ func fromModel(m plan.Model, run *store.Run, check bool) (*Source, error) {
 	return &Source{manifest: &b.Manifest, program: f, columns: m.Columns, data: m.AllColumns, masked: m.File.Whole}, nil
 }
 
-// Kept reports whether the directory of a run has what FromRun reads.
+// Kept reports whether a run's directory stores the likelihood that FromRun reads.
 func Kept(run *store.Run) bool {
 	return slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == store.LikelihoodFile })
 }
 
-// FromRun returns the log likelihood that the directory of a run keeps, with its data.
+// FromRun loads the log likelihood and the data stored in a run's directory.
 func FromRun(dir string, run *store.Run) (*Source, error) {
 	text, err := os.ReadFile(filepath.Join(dir, store.LikelihoodFile))
 	if err != nil {
@@ -95,7 +94,7 @@ func damaged(dir, name string) error {
 	return fmt.Errorf("%s was changed or is damaged: restore it from a copy", filepath.Join(dir, name))
 }
 
-// readColumns returns the columns that a run keeps, as a program takes them.
+// readColumns loads a run's stored columns, encoded as the program takes them.
 func readColumns(path string, infos []model.ColumnInfo) ([]model.Column, error) {
 	if len(infos) == 0 {
 		return nil, nil
@@ -120,20 +119,20 @@ func readColumns(path string, infos []model.ColumnInfo) ([]model.Column, error) 
 // Sites returns the names of the observed sites.
 func (s *Source) Sites() []string {
 	var out []string
-	for i := 0; i < len(s.program.Out); i += resultsOfSite {
+	for i := 0; i < len(s.program.Out); i += resultsPerSite {
 		out = append(out, s.program.Out[i].Name)
 	}
 	return out
 }
 
-// find returns the place of an observed site; "" means the only one.
+// find returns the index of an observed site; "" means the only one.
 func (s *Source) find(name string) (int, error) {
 	sites := s.Sites()
 	i := slices.Index(sites, name)
 	switch {
 	case i >= 0:
 		return i, nil
-	case name == "" && (len(sites) == 1 || s.given(0)):
+	case name == "" && (len(sites) == 1 || s.userComputed(0)):
 		return 0, nil
 	case name == "":
 		return 0, &SiteError{fmt.Sprintf("the model observes %s: choose one", strings.Join(sites, ", "))}
@@ -141,20 +140,21 @@ func (s *Source) find(name string) (int, error) {
 	return 0, &SiteError{fmt.Sprintf("the model does not observe %q: it has %s", name, strings.Join(sites, ", "))}
 }
 
-// given reports whether the i-th site is a log likelihood that the model computes itself, as log_lik of a Stan program is: it has no observed values.
-func (s *Source) given(i int) bool {
+// userComputed reports whether the i-th site is a log likelihood that the model computes itself, like log_lik in Stan.
+// It has no observed values.
+func (s *Source) userComputed(i int) bool {
 	info := s.manifest.Site(s.Sites()[i])
 	return info != nil && info.Kind == model.Deterministic
 }
 
-// SiteError says that a site has to be named, or another one.
+// SiteError reports a missing or unknown site name.
 type SiteError struct{ msg string }
 
 func (e *SiteError) Error() string { return e.msg }
 
 // describe returns the i-th observed site as a site whose elements are its observations.
 func (s *Source) describe(i int) store.Site {
-	out := s.program.Out[resultsOfSite*i]
+	out := s.program.Out[resultsPerSite*i]
 	site := store.Site{Name: out.Name, Shape: out.Shape, DType: store.DType(out.DType.String()), Kind: store.Deterministic}
 	if info := s.manifest.Site(out.Name); info != nil && len(info.Dims) >= len(out.Shape) {
 		site.Dims = info.Dims[:len(out.Shape)]
@@ -170,7 +170,7 @@ func (s *Source) describe(i int) store.Site {
 	return site
 }
 
-// results returns the program of some of the results, which is as long as they need.
+// results returns a program that computes only the results at the given indices.
 func (s *Source) results(places ...int) (*tensor.Func, error) {
 	f, err := tensor.TraceLike(s.program, func(args []tensor.Value) []tensor.Value {
 		in := make([]any, len(args))

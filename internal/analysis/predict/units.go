@@ -24,7 +24,7 @@ func responseCoding(m plan.Model) (transforms map[string]*model.Transform, level
 	if len(coded) == 0 {
 		return nil, nil, nil
 	}
-	observed, err := loo.Checked(m)
+	observed, err := loo.ObservedFromDataCheck(m)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -64,7 +64,7 @@ func summarise(ctx context.Context, f Fitter, bind func() (plan.Model, error), p
 		}
 		if s, err = results.Brief(d, prob); err == nil {
 			run := *s.Run // a copy, because the description is part of the draws and would keep them alive
-			s.Run, s.Alone = &run, true
+			s.Run, s.Transient = &run, true
 		}
 		return errors.Join(err, d.Close())
 	})

@@ -10,15 +10,16 @@ import (
 type Draws interface {
 	// Run returns the run's description.
 	Run() *store.Run
-	// Len returns the number of draws that every chain has in a phase: the common prefix that all results are of.
+	// Len returns the length of the shortest chain in a phase. All results use this common prefix.
 	Len(phase store.Phase) int
-	// Notice says, if chains have unequal numbers of draws in a phase, that the common prefix is used; else "".
+	// Notice returns a note if the chains have unequal lengths in a phase, and otherwise "".
 	Notice(phase store.Phase) string
 	// Site returns the draws of a site.
 	Site(name string, phase store.Phase) (Array, error)
 	// Stat returns the draws of a sample statistic, by its name in store.StatSites.
 	Stat(name string, phase store.Phase) (Array, error)
-	// Elements returns the first draws of each chain of some elements, [element][chain][draw], which costs less than one after another.
+	// Elements returns the first draws of some elements as [element][chain][draw]. It is faster than reading them one
+	// by one.
 	Elements(ctx context.Context, phase store.Phase, draws int, wanted []store.Element) ([][][]float64, error)
 	// Damage says which draws were left out because files are damaged; nil if none were.
 	Damage() error
@@ -32,7 +33,7 @@ type Array interface {
 	Site() store.Site
 	// At returns an element by chain, draw and position in the site; it panics if an index is out of range.
 	At(index ...int) float64
-	// Element returns all draws of one element, by its flat row-major position in the site: a slice a chain.
+	// Element returns the draws, by chain, of the element at a row-major index.
 	Element(element int) ([][]float64, error)
 	// Draw writes one draw of the whole site to dst, row-major; dst has the site's size.
 	Draw(dst []float64, chain, draw int) error
@@ -47,8 +48,8 @@ func Open(dir string) (Draws, error) {
 	return onDisk{r}, nil
 }
 
-// OpenOwn opens the draws of a run directory that this process has written. What an earlier one wrote it has found whole, or made again:
-// to compare all draws with their sums would tell nothing.
+// OpenOwn opens a run directory that this process has written, without verifying checksums: any older files were
+// already verified or rewritten.
 func OpenOwn(dir string) (Draws, error) {
 	r, err := store.Open(dir)
 	if err != nil {

@@ -8,23 +8,25 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Fit says how a guide was found, and how near the posterior it is. Of several chains, each a fit of its own, it has the worst.
+// Fit holds the convergence and accuracy diagnostics of a variational fit. With several chains, each an independent
+// fit, it has the worst values.
 type Fit struct {
-	Guide   string `json:"guide"`
-	Steps   int    `json:"steps"`
-	Skipped int    `json:"skipped_steps"` // whose loss or gradient was not finite
-	Settled bool   `json:"settled"`
-	// Loss is the negative ELBO, estimated from the draws, with its standard error; of a point the negative log density.
+	Guide     string `json:"guide"`
+	Steps     int    `json:"steps"`
+	Skipped   int    `json:"skipped_steps"` // whose loss or gradient was not finite
+	Converged bool   `json:"settled"`
+	// Loss is the negative ELBO estimated from the draws, with its standard error; for a point estimate, the negative
+	// log density.
 	Loss      store.Float `json:"loss"`
 	LossError store.Float `json:"loss_se"`
-	// ParetoK is the shape of the tail of the guide's importance weights. Source: Yao, Vehtari, Simpson & Gelman (2018), "Yes, but did it work?" It is NaN
-	// where there are no weights, or too few.
+	// ParetoK is the tail shape of the guide's importance weights (Yao, Vehtari, Simpson & Gelman 2018, "Yes, but did
+	// it work?"). It is NaN if there are no weights, or too few.
 	ParetoK store.Float `json:"pareto_k"`
-	// Efficiency is what a draw of the guide is worth once it is weighted, 0 to 1.
+	// Efficiency is the importance-sampling ESS per draw, from 0 to 1.
 	Efficiency store.Float `json:"efficiency"`
-	// Outside is the part of the guide's draws at which the model's density is not finite.
+	// Outside is the share of the guide's draws at which the model's log density is not finite.
 	Outside float64 `json:"outside"`
-	// Losses are the means of the first chain's rounds of steps, and Ends the steps that were done after each.
+	// Losses are the mean losses of the first chain's rounds of steps, and Ends the step counts after each round.
 	Losses []store.Float `json:"losses"`
 	Ends   []int         `json:"loss_steps"`
 
@@ -33,13 +35,13 @@ type Fit struct {
 	// among all candidates. ParetoK sees only one candidate of each draw.
 	Repeats int `json:"longest_repeat,omitempty"`
 
-	Weighed bool `json:"-"` // its draws have weights
+	HasWeights bool `json:"-"` // the draws have importance weights
 }
 
-// FitOf reads what a fit's statistics tell.
+// FitOf computes Fit from the statistics of a variational run.
 func FitOf(d Draws) (*Fit, error) {
 	nan := store.Float(math.NaN())
-	f := &Fit{Guide: d.Run().Settings.Guide, Settled: true, Loss: nan, LossError: nan, ParetoK: nan, Efficiency: nan, Losses: []store.Float{}, Ends: []int{}}
+	f := &Fit{Guide: d.Run().Settings.Guide, Converged: true, Loss: nan, LossError: nan, ParetoK: nan, Efficiency: nan, Losses: []store.Float{}, Ends: []int{}}
 	rounds, err := stats(d, store.Warmup, "loss", "fit_steps")
 	if err != nil {
 		return nil, err
@@ -54,7 +56,7 @@ func FitOf(d Draws) (*Fit, error) {
 		return f, err
 	}
 	for c, losses := range draws[0] {
-		f.Steps, f.Skipped, f.Settled = max(f.Steps, int(draws[1][c][0])), max(f.Skipped, int(draws[2][c][0])), f.Settled && draws[3][c][0] != 0
+		f.Steps, f.Skipped, f.Converged = max(f.Steps, int(draws[1][c][0])), max(f.Skipped, int(draws[2][c][0])), f.Converged && draws[3][c][0] != 0
 		finite := slices.DeleteFunc(slices.Clone(losses), func(x float64) bool { return x-x != 0 })
 		f.Outside = max(f.Outside, 1-float64(len(finite))/float64(len(losses)))
 		mean, sd := moments(finite)
@@ -62,7 +64,7 @@ func FitOf(d Draws) (*Fit, error) {
 			f.Loss, f.LossError = store.Float(mean), store.Float(sd/math.Sqrt(float64(len(finite))))
 		}
 		if weights := draws[4][c]; !math.IsNaN(weights[0]) && len(finite) > 0 {
-			f.weigh(weights, sd)
+			f.addWeights(weights, sd)
 		}
 		if d.Run().Settings.Importance > 1 {
 			f.Repeats = max(f.Repeats, longestRepeat(draws[5][c]))
@@ -83,20 +85,22 @@ func longestRepeat(moved []float64) (longest int) {
 	return longest
 }
 
-// even is the standard deviation of log weights below which they count as equal: the shape of their tail would be that of rounding errors.
-const even = 0.01
+// equalWeightsSD is the standard deviation of log weights below which they count as equal. Pareto k would then only
+// describe rounding errors.
+const equalWeightsSD = 0.01
 
-// weigh takes note of a chain's log weights, the finite ones of which have a standard deviation.
-func (f *Fit) weigh(logWeights []float64, sd float64) {
+// addWeights updates ParetoK and Efficiency with a chain's log weights. sd is the standard deviation of the finite
+// ones.
+func (f *Fit) addWeights(logWeights []float64, sd float64) {
 	smoothed, k := diag.PSIS(logWeights, 1)
 	squares := 0.0
 	for _, x := range smoothed {
 		squares += math.Exp(2 * x)
 	}
-	if sd < even {
+	if sd < equalWeightsSD {
 		k = 0
 	}
-	if f.Weighed = true; !math.IsInf(k, 0) && !math.IsNaN(k) && !(store.Float(k) <= f.ParetoK) {
+	if f.HasWeights = true; !math.IsInf(k, 0) && !math.IsNaN(k) && !(store.Float(k) <= f.ParetoK) {
 		f.ParetoK = store.Float(k)
 	}
 	if share := store.Float(1 / squares / float64(len(smoothed))); !(share >= f.Efficiency) {

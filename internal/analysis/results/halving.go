@@ -23,8 +23,8 @@ type Halving struct {
 	// Spike locates the averted divergences. It is nil unless they cause a warning, cluster somewhere, and Neck is nil.
 	Spike *Spike `json:"spike,omitempty"`
 
-	draws int        // of all chains
-	marks []drawSpot // the transitions that Averted counts
+	draws int         // of all chains
+	marks []drawIndex // the transitions that Averted counts
 }
 
 // Neck is a tail of a parameter where the chains stop because the posterior gets too narrow, and not because it ends.
@@ -40,11 +40,11 @@ type Neck struct {
 	Scale bool `json:"-"`
 
 	score float64
-	marks []drawSpot // the halved transitions that Share counts
+	marks []drawIndex // the halved transitions that Share counts
 }
 
-// drawSpot names a draw, or the transition that ended in it.
-type drawSpot struct{ chain, draw int }
+// drawIndex names a draw, or the transition that ended in it.
+type drawIndex struct{ chain, draw int }
 
 // The rule for a neck is empirical: ADR 0035 has its reasons, and make traps its error rates.
 const (
@@ -136,11 +136,11 @@ func HalvingOf(d Draws) (*Halving, error) {
 	if failed != nil {
 		return nil, failed
 	}
-	h := &Halving{Transitions: reaching(halved, 1), Steps: int(total(halved)), Abandoned: reaching(abandoned, 1)}
+	h := &Halving{Transitions: countAtLeast(halved, 1), Steps: int(total(halved)), Abandoned: countAtLeast(abandoned, 1)}
 	for c, chain := range stepError {
 		for i, x := range chain {
 			if !(x <= divergentError) && diverging[c][i] == 0 {
-				h.marks = append(h.marks, drawSpot{c, i})
+				h.marks = append(h.marks, drawIndex{c, i})
 			}
 			search.meanDensity += search.density[c][i]
 		}
@@ -197,7 +197,7 @@ func eachLatent(d Draws, visit func(name, label string, draws [][]float64)) erro
 		}
 	}
 	draws := d.Len(store.Sampling)
-	batch := max(1, heldBytes/(8*draws*d.Run().Settings.Chains))
+	batch := max(1, maxHeldBytes/(8*draws*d.Run().Settings.Chains))
 	for first := 0; first < len(elements); first += batch {
 		some, err := d.Elements(context.Background(), store.Sampling, draws, elements[first:min(first+batch, len(elements))])
 		if err != nil {
@@ -223,7 +223,7 @@ func (s neckSearch) tail(draws [][]float64, sign float64) *Neck {
 		excess += s.density[spot.chain][spot.draw] / float64(s.size)
 		for i := spot.draw; i <= spot.draw+1 && i < len(s.halved[spot.chain]); i++ {
 			if s.halved[spot.chain][i] > 0 {
-				n.marks = append(n.marks, drawSpot{spot.chain, i})
+				n.marks = append(n.marks, drawIndex{spot.chain, i})
 			}
 		}
 	}
@@ -234,7 +234,7 @@ func (s neckSearch) tail(draws [][]float64, sign float64) *Neck {
 	n.Share, n.score = store.Float(share), share+densityWeight*excess
 	if sign < 0 {
 		n.Side = "high"
-	} else if at(0) >= 0 && 2*reaching(draws, 2*at(0)) > len(draws)*len(draws[0]) { // it gets below half its median
+	} else if at(0) >= 0 && 2*countAtLeast(draws, 2*at(0)) > len(draws)*len(draws[0]) { // it gets below half its median
 		n.Scale, n.score = true, n.score+scaleBonus
 	}
 	if !(n.score >= neckScore) {
@@ -251,11 +251,11 @@ func (s neckSearch) unlikely(share float64) bool {
 
 // smallest returns where the n smallest values of sign·draws are, ascending, without NaN. It takes linear time for
 // small n: only values below the n-th smallest so far are ever sorted.
-func smallest(draws [][]float64, sign float64, n int) []drawSpot {
-	spots, bound := make([]drawSpot, 0, 2*n), math.Inf(1)
-	value := func(s drawSpot) float64 { return sign * draws[s.chain][s.draw] }
+func smallest(draws [][]float64, sign float64, n int) []drawIndex {
+	spots, bound := make([]drawIndex, 0, 2*n), math.Inf(1)
+	value := func(s drawIndex) float64 { return sign * draws[s.chain][s.draw] }
 	prune := func() {
-		slices.SortStableFunc(spots, func(a, b drawSpot) int { return cmp.Compare(value(a), value(b)) })
+		slices.SortStableFunc(spots, func(a, b drawIndex) int { return cmp.Compare(value(a), value(b)) })
 		spots = spots[:min(n, len(spots))]
 	}
 	for c, chain := range draws {
@@ -263,7 +263,7 @@ func smallest(draws [][]float64, sign float64, n int) []drawSpot {
 			if !(sign*x < bound) {
 				continue
 			}
-			if spots = append(spots, drawSpot{c, i}); len(spots) == 2*n {
+			if spots = append(spots, drawIndex{c, i}); len(spots) == 2*n {
 				prune()
 				bound = value(spots[n-1])
 			}

@@ -14,40 +14,41 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Memory keeps a run's draws. Who appends draws of a chain is alone with it; readers come later.
+// Memory holds a run's draws in memory. Each chain may have one writer at a time, and reading must wait until writing
+// has finished.
 type Memory struct {
 	run    store.Run
-	limit  int          // of draws of sampling
+	limit  int          // visible post-warmup draws per chain
 	sites  []store.Site // statistics, then sites
 	types  []scalar.Type
-	widths []int     // bytes of each in a row
-	parts  [2][]part // by phase, then chain
+	widths []int           // bytes of each in a row
+	parts  [2][]chainDraws // by phase, then chain
 }
 
-// part is the draws of a chain in a phase, in pieces one after another.
-type part struct {
-	pieces []piece
+// chainDraws holds the draws of one chain in one phase, as consecutive chunks.
+type chainDraws struct {
+	chunks []chunk
 	n      int // draws
 }
 
-// piece is some draws: a column each, elements little-endian as in a segment before packing.
-type piece struct {
+// chunk holds consecutive draws by column, little-endian, as in a segment before compression.
+type chunk struct {
 	first, n int
 	columns  [][]byte
 }
 
-// add adds a piece of n draws.
-func (p *part) add(n int, columns [][]byte) {
-	p.pieces = append(p.pieces, piece{p.n, n, columns})
+// add appends a chunk of n draws.
+func (p *chainDraws) add(n int, columns [][]byte) {
+	p.chunks = append(p.chunks, chunk{p.n, n, columns})
 	p.n += n
 }
 
-// find returns the piece that a draw is in.
-func (p *part) find(draw int) *piece {
-	return &p.pieces[sort.Search(len(p.pieces), func(i int) bool { return p.pieces[i].first > draw })-1]
+// find returns the chunk that holds a draw.
+func (p *chainDraws) find(draw int) *chunk {
+	return &p.chunks[sort.Search(len(p.chunks), func(i int) bool { return p.chunks[i].first > draw })-1]
 }
 
-// NewMemory returns room for the draws of a run.
+// NewMemory returns an empty Memory for a run.
 func NewMemory(run store.Run) *Memory {
 	m := &Memory{run: run, limit: run.Settings.Draws}
 	m.sites = append(run.Schema.StatSites(), run.Schema.Sites...)
@@ -56,7 +57,7 @@ func NewMemory(run store.Run) *Memory {
 		m.types, m.widths = append(m.types, t), append(m.widths, m.sites[i].Size()*t.Size())
 	}
 	for phase := range m.parts {
-		m.parts[phase] = make([]part, run.Settings.Chains)
+		m.parts[phase] = make([]chainDraws, run.Settings.Chains)
 	}
 	return m
 }
@@ -71,7 +72,7 @@ func (m *Memory) Append(b *chain.Batch) error {
 	return nil
 }
 
-// Add adds a block to its chains, whose columns are the memory's from then on.
+// Add appends a block to its chains, and takes ownership of its columns.
 func (m *Memory) Add(b *store.Block) {
 	for c := range b.Chains {
 		p := &m.parts[b.Phase][b.Chain+c]
@@ -84,7 +85,7 @@ func (m *Memory) Add(b *store.Block) {
 	}
 }
 
-// Limit says how many draws of sampling there are; those beyond are not shown. It is the number that the run was to have at first.
+// Limit hides post-warmup draws beyond the given number. The initial limit is Settings.Draws.
 func (m *Memory) Limit(draws int) { m.limit = draws }
 
 // Run implements Draws. The description may be changed.
@@ -196,8 +197,8 @@ func (a *memoryArray) element(chain, draw, element int) float64 {
 	return a.of(p, draw-p.first, element)
 }
 
-// of returns an element of a row of a piece.
-func (a *memoryArray) of(p *piece, row, element int) float64 {
+// of returns one element of a row of a chunk.
+func (a *memoryArray) of(p *chunk, row, element int) float64 {
 	t := a.m.types[a.i]
 	return t.Float(p.columns[a.i][row*a.m.widths[a.i]+element*t.Size():])
 }
@@ -207,8 +208,8 @@ func (a *memoryArray) Element(element int) ([][]float64, error) {
 	n := a.m.Len(a.phase)
 	for c := range out {
 		out[c] = make([]float64, 0, n)
-		for i := range a.m.parts[a.phase][c].pieces {
-			p := &a.m.parts[a.phase][c].pieces[i]
+		for i := range a.m.parts[a.phase][c].chunks {
+			p := &a.m.parts[a.phase][c].chunks[i]
 			if t, at := a.m.types[a.i], len(out[c]); min(p.n, n-at) > 0 {
 				out[c] = out[c][:min(at+p.n, n)]
 				t.Floats(out[c][at:], p.columns[a.i][element*t.Size():], a.m.widths[a.i])

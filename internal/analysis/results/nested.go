@@ -10,13 +10,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// A run of many short chains has fewer draws in each than R-hat needs, and so many in all that nested R-hat tells 1.01 from 1.
+// Nested R-hat is used when the chains are too short for R-hat, but together have enough draws to tell 1.01 from 1.
 const (
 	shortChain = 100
 	manyDraws  = 4000
 )
 
-// superchainsOf returns the number of groups of chains that began at one place, where the run is one of many short chains; else 0.
+// superchainsOf returns the number of groups of chains with a common starting point if nested R-hat applies, or 0.
 func superchainsOf(run *store.Run, draws int) int {
 	chains := run.Settings.Chains
 	given := slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == store.InitFile })
@@ -27,8 +27,9 @@ func superchainsOf(run *store.Run, draws int) int {
 	return chains / size
 }
 
-// nest gives a parameter the figures of many short chains. Those of the tails are of whether a draw is beyond the quantiles at 5 % and 95 %.
-func (p *Parameter) nest(draws [][]float64, superchains int) {
+// useNested replaces the diagnostics by their nested versions. Tail ESS is that of the indicators of the 5 % and 95 %
+// quantiles.
+func (p *Parameter) useNested(draws [][]float64, superchains int) {
 	if !(p.SD > 0) {
 		return
 	}

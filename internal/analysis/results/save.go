@@ -22,7 +22,7 @@ func (m *Memory) Save(dir string) (err error) {
 	for c := range ledger.Heads { // each chain is a pack of its own
 		head := &ledger.Heads[c]
 		for _, phase := range []store.Phase{store.Warmup, store.Sampling} {
-			for _, p := range m.parts[phase][c].pieces {
+			for _, p := range m.parts[phase][c].chunks {
 				digest := sha256.Sum256(fmt.Append(nil, c, head.Blocks)) // only has to tell the blocks apart
 				blocks = append(blocks, store.Block{
 					Pack: uint32(c), Index: head.Blocks, Previous: head.Digest, Digest: digest,

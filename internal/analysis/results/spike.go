@@ -44,11 +44,11 @@ func (h *Halving) findSpike(d Draws) (best *Spike, err error) {
 // densestRange scans ranges of one parameter for an excess of end points of the marked transitions. A range holds
 // one or more eighths of these points. Its score is the negative log of the Chernoff bound on the
 // binomial tail, with Bonferroni's correction for the ranges tried.
-func densestRange(draws [][]float64, marks []drawSpot) (best *Spike) {
-	ends := func(m drawSpot) []float64 { return draws[m.chain][max(0, m.draw-1) : m.draw+1] }
+func densestRange(draws [][]float64, marks []drawIndex) (best *Spike) {
+	ends := func(m drawIndex) []float64 { return draws[m.chain][max(0, m.draw-1) : m.draw+1] }
 	var points []float64
 	for i, m := range marks {
-		if i > 0 && marks[i-1] == (drawSpot{m.chain, m.draw - 1}) { // consecutive transitions share a point
+		if i > 0 && marks[i-1] == (drawIndex{m.chain, m.draw - 1}) { // consecutive transitions share a point
 			points = points[:len(points)-1]
 		}
 		points = append(points, ends(m)...)

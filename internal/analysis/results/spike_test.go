@@ -14,10 +14,10 @@ func TestDensestRange(t *testing.T) {
 	for i := range draws[0] {
 		draws[0][i] = r.NormFloat64()
 	}
-	var marks []drawSpot
+	var marks []drawIndex
 	for i, x := range draws[0][:3999] {
 		if math.Abs(x-0.5) < 0.005 {
-			marks = append(marks, drawSpot{0, i + 1})
+			marks = append(marks, drawIndex{0, i + 1})
 		}
 	}
 	threshold := math.Log(1 / spikeChance)

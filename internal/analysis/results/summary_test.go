@@ -35,8 +35,8 @@ func TestOddSummary(t *testing.T) {
 	if m := s.Parameters[0].Modes; len(m) != 2 || len(m[0].Chains) != 3 || m[1].Chains[0] != 0 {
 		t.Errorf("modes %v", m)
 	}
-	if s.Cut != 0 {
-		t.Errorf("nuts cut %d trajectories of hmc", s.Cut)
+	if s.Truncated != 0 {
+		t.Errorf("nuts cut %d trajectories of hmc", s.Truncated)
 	}
 
 	cfg.Kernel, cfg.TrajectoryLength, cfg.Warmup, cfg.Draws, cfg.StepSize = string(chain.HMC), 1e9, 0, 2, 1
@@ -44,7 +44,7 @@ func TestOddSummary(t *testing.T) {
 		t.Error("a trajectory of too many steps is cut in silence")
 	}
 	cfg.StepSize = 0
-	if s := summaryOf(t, cfg, plan.Model{Model: bound}); s.Cut == 0 { // those with a large step size diverge first
+	if s := summaryOf(t, cfg, plan.Model{Model: bound}); s.Truncated == 0 { // those with a large step size diverge first
 		t.Error("no trajectory was cut")
 	}
 }
@@ -83,7 +83,7 @@ func TestLostChains(t *testing.T) {
 		cfg.Warmup, cfg.Draws = 100, 100
 		cfg.Init = plan.Document{Text: []byte(`[{"x": -50}, {"x": -50}, {"x": 50}, {"x": -50}]`)}
 		s := summaryOf(t, cfg, plan.Model{Model: bound})
-		if lost := s.Lost; (lost != nil) != c.lost || lost != nil && (!slices.Equal(lost.Chains, []int{2}) || lost.Theirs > lost.Other-450) {
+		if lost := s.Stuck; (lost != nil) != c.lost || lost != nil && (!slices.Equal(lost.Chains, []int{2}) || lost.LogDensity > lost.BestLogDensity-450) {
 			t.Errorf("weight e^%v: lost chains %+v", c.weight, lost)
 		}
 		if one := s.Parameters[1]; one.SD != 0 || math.Abs(one.Mean-1) > 1e-15 {

@@ -1,4 +1,5 @@
-// Package progress shows how a run goes: a table that is redrawn in place on a terminal, plain lines elsewhere.
+// Package progress displays a run's progress. Live redraws a table in place on a terminal, and Lines writes plain lines
+// for logs. Both render the same Run: the state, the worst R-hat and ESS, the workers, and recent divergences.
 package progress
 
 import (
@@ -33,7 +34,7 @@ func (l *Live) Update(r Run) {
 	}
 }
 
-// Note writes a line that stays, above what is redrawn.
+// Note writes a permanent line above the table.
 func (l *Live) Note(line string) {
 	l.draw(func(columns, _ int) []string {
 		return strings.Split(strings.TrimSuffix(screen.Hang(line, columns), "\n"), "\n")
@@ -41,21 +42,21 @@ func (l *Live) Note(line string) {
 	l.keep()
 }
 
-// keep leaves what is on the screen there: what is drawn next stands below.
+// keep makes the current output permanent: the next draw starts below it.
 func (l *Live) keep() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.drawn = 0
 }
 
-// Stage shows what is done before chains begin, and for how long; without a text it takes that away.
+// Stage shows a preparation step, such as compiling, and its duration. An empty text clears it.
 func (l *Live) Stage(text string, took time.Duration) {
 	l.draw(func(columns, _ int) (lines []string) {
 		if text == "" {
 			return nil
 		}
 		what, hint, _ := strings.Cut(text, "\n")
-		for _, line := range []string{what + ": " + short(took), hint} {
+		for _, line := range []string{what + ": " + formatDuration(took), hint} {
 			if line != "" {
 				lines = append(lines, screen.Cut(line, columns-1))
 			}
@@ -64,7 +65,7 @@ func (l *Live) Stage(text string, took time.Duration) {
 	})
 }
 
-// draw writes the lines that render makes for a terminal in the place of those of the last time.
+// draw replaces the previous output with the lines that render returns.
 func (l *Live) draw(render func(columns, rows int) []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -82,7 +83,7 @@ func (l *Live) draw(render func(columns, rows int) []string) {
 	}
 	b.WriteString("\x1b[J") // clear what a longer table left below
 	l.drawn = len(lines)
-	// The run matters more than its display: a terminal that is gone is no reason to end it.
+	// A closed terminal must not end the run.
 	_, _ = io.WriteString(l.w, b.String())
 }
 
@@ -90,14 +91,14 @@ func (l *Live) draw(render func(columns, rows int) []string) {
 type Lines struct {
 	w io.Writer
 
-	mu    sync.Mutex // guards what follows
-	begun bool
-	state transport.RunState
-	last  float64       // seconds of the run
-	said  string        // the last notice
-	stage string        // that was told, its first line
-	hint  string        // what stood below
-	told  time.Duration // when it was, from its beginning
+	mu      sync.Mutex // guards what follows
+	begun   bool
+	state   transport.RunState
+	last    float64       // seconds of the run
+	notice  string        // the last notice
+	stage   string        // first line of the last stage that was written
+	hint    string        // its second line
+	written time.Duration // when it was written, since the stage began
 }
 
 // NewLines returns the plain display on w.
@@ -106,10 +107,10 @@ func NewLines(w io.Writer) *Lines { return &Lines{w: w} }
 // lineEvery is the time between two plain lines.
 const lineEvery = 5 * time.Second
 
-// stageEvery is the time between two lines about one thing that is done before chains begin.
+// stageEvery is the time between two lines about the same preparation step.
 const stageEvery = 4 * lineEvery
 
-// Stage writes what is done before chains begin, where it takes as long as lines are apart, and from time to time that it goes on.
+// Stage reports a preparation step once it has taken lineEvery, and then every stageEvery.
 func (l *Lines) Stage(text string, took time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -117,28 +118,28 @@ func (l *Lines) Stage(text string, took time.Duration) {
 	switch {
 	case text == "" || took < lineEvery:
 	case what != l.stage:
-		l.stage, l.hint, l.told = what, hint, took
+		l.stage, l.hint, l.written = what, hint, took
 		_, _ = fmt.Fprintln(l.w, text)
-	case took-l.told >= stageEvery:
-		line := what + ": " + short(took)
+	case took-l.written >= stageEvery:
+		line := what + ": " + formatDuration(took)
 		if hint != l.hint {
 			line += ", " + hint
 		}
-		l.hint, l.told = hint, took
+		l.hint, l.written = hint, took
 		_, _ = fmt.Fprintln(l.w, line)
 	}
 }
 
-// Update writes a line where one is due.
+// Update writes a line if one is due.
 func (l *Lines) Update(r Run) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s := r.Status
-	news := s.Notice != "" && s.Notice != l.said
+	news := s.Notice != "" && s.Notice != l.notice
 	if !s.State.Ended() && (r.brief() || l.begun && s.State == l.state && !news && s.Seconds-l.last < lineEvery.Seconds()) {
 		return
 	}
-	l.begun, l.state, l.last, l.said = true, s.State, s.Seconds, s.Notice
+	l.begun, l.state, l.last, l.notice = true, s.State, s.Seconds, s.Notice
 	_, _ = fmt.Fprintln(l.w, Line(r))
 	if news {
 		_, _ = fmt.Fprintln(l.w, s.Notice)

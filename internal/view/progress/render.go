@@ -15,25 +15,25 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Run is what is known of a run. One of this machine has Shares, and no workers to speak of; a summary follows its end.
+// Run is a snapshot of a run. A local run has Shares and no workers, and its summary follows the display.
 type Run struct {
 	local.Progress
 	Workers []transport.WorkerSummary
-	Rows    []transport.HeldRows // what workers have of the rows whose passes they share
+	Rows    []transport.HeldRows // the data that each worker holds in a data-parallel run
 }
 
-// here reports whether it is a run of this machine.
-func (r *Run) here() bool { return r.Shares != nil }
+// isLocal reports whether the run is on this machine.
+func (r *Run) isLocal() bool { return r.Shares != nil }
 
-// Share returns the part of a run that is done: of one of this machine that of its transitions, of another that of its draws.
+// Share returns the fraction done: of the transitions for a local run, and of the draws on a cluster.
 func (r *Run) Share() float64 {
-	if r.here() {
+	if r.isLocal() {
 		return r.Progress.Share()
 	}
 	return float64(r.Status.Committed) / float64(max(1, r.Status.Target))
 }
 
-// Worst returns the largest R-hat and the smallest effective sample size of a parameter's mean, NaN while they are not known.
+// Worst returns the largest R-hat and the smallest ESS of a mean, or NaN while they are unknown.
 func (r *Run) Worst() (rhat, ess float64) {
 	rhat, ess = math.NaN(), math.NaN()
 	for _, p := range r.Status.Parameters {
@@ -47,9 +47,8 @@ func (r *Run) Worst() (rhat, ess float64) {
 	return rhat, ess
 }
 
-// Render returns the lines of the view of a run, at most as many and as wide as given: how far it is, the worst parameters, what each worker
-// does, the latest divergences, and chains. What does not fit is left out from the end. A run of this machine has one line in its first second
-// and once it has ended.
+// Render returns the display within the given size: progress, the worst parameters, workers, recent divergences and
+// chains. It drops what doesn't fit from the end. A local run gets one line in its first second and once it has ended.
 func Render(r Run, columns, rows int) []string {
 	s := r.Status
 	lines := fold(headline(&r), columns-1)
@@ -66,7 +65,7 @@ func Render(r Run, columns, rows int) []string {
 		}
 		say(s.Error, s.Notice)
 		lines = append(lines, parameterRows(&r, columns-1)...)
-		if !r.here() {
+		if !r.isLocal() {
 			lines = append(lines, workerRows(&r, columns-1)...)
 		}
 		say(heldRows(&r))
@@ -82,10 +81,10 @@ func Render(r Run, columns, rows int) []string {
 	return lines
 }
 
-// brief reports whether a line is enough: a run of a second needs no commentary, nor does one whose summary follows.
-func (r *Run) brief() bool { return r.here() && (r.Status.Seconds < 1 || r.Status.State.Ended()) }
+// brief reports whether one line is enough: the run has just started, or its summary follows.
+func (r *Run) brief() bool { return r.isLocal() && (r.Status.Seconds < 1 || r.Status.State.Ended()) }
 
-// fold breaks a line that is longer than so many columns after a comma, or where there is a gap.
+// fold wraps a line that is too long, after a comma or at a double space.
 func fold(line string, columns int) []string {
 	if columns < 1 || screen.Width(line) <= columns {
 		return []string{line}
@@ -102,7 +101,7 @@ func fold(line string, columns int) []string {
 	return append([]string{strings.TrimRight(line[:at], " ")}, fold("  "+strings.TrimLeft(line[at:], " "), columns)...)
 }
 
-// Line says how far a run is, in one line.
+// Line describes a run's progress in one line.
 func Line(r Run) string {
 	if text := totals(&r); text != "" && !r.brief() && r.Fit == nil {
 		return headline(&r) + "  " + text
@@ -110,15 +109,15 @@ func Line(r Run) string {
 	return headline(&r)
 }
 
-// headline is how far a run is.
+// headline formats the state and the progress.
 func headline(r *Run) string {
 	s := r.Status
 	var out string
 	if r.Fit != nil {
 		return fitLine(r)
 	}
-	if r.here() { // what begins it has named it
-		out = fmt.Sprintf("%s: %.0f %% of %s, %s, %s", s.State, math.Floor(100*r.Share()), summary.Count(len(r.Shares), "chain"), summary.Count(int64(s.Divergences), "divergence"), short(seconds(s.Seconds)))
+	if r.isLocal() { // the start message has already named it
+		out = fmt.Sprintf("%s: %.0f %% of %s, %s, %s", s.State, math.Floor(100*r.Share()), summary.Count(len(r.Shares), "chain"), summary.Count(int64(s.Divergences), "divergence"), formatDuration(seconds(s.Seconds)))
 	} else {
 		name := string(s.Run)
 		if s.Name != "" && !strings.HasPrefix(name, s.Name+"-") {
@@ -128,15 +127,15 @@ func headline(r *Run) string {
 		if s.State == transport.Warming && s.Windows > 0 {
 			phase, part = fmt.Sprintf("%s, block %d of %d", phase, s.Window+1, s.Windows), float64(s.Window)/float64(s.Windows)
 		}
-		out = fmt.Sprintf("%s: %s  %s %d/%d draws, %s", name, phase, bar(part, barWidth), s.Committed, s.Target, short(seconds(s.Seconds)))
+		out = fmt.Sprintf("%s: %s  %s %d/%d draws, %s", name, phase, bar(part, barWidth), s.Committed, s.Target, formatDuration(seconds(s.Seconds)))
 	}
-	if s.SecondsLeft > 0 && !s.State.Ended() { // a stop rule is judged from time to time, and may have held by then
-		out += fmt.Sprintf(", %s left", short(seconds(s.SecondsLeft)))
+	if s.SecondsLeft > 0 && !s.State.Ended() { // a stop rule is checked only periodically, and may already hold
+		out += fmt.Sprintf(", %s left", formatDuration(seconds(s.SecondsLeft)))
 	}
 	return out
 }
 
-// fitLine is how far a fit is. When it will have settled nobody knows.
+// fitLine formats the progress of a variational fit, whose time to convergence is unknown.
 func fitLine(r *Run) string {
 	s, phase := r.Status, r.Status.State.String()
 	switch s.State {
@@ -146,9 +145,9 @@ func fitLine(r *Run) string {
 		phase = fmt.Sprintf("drawing %d of %d", s.Committed, s.Target)
 	}
 	if r.Fit.Steps == 0 || math.IsNaN(r.Fit.Loss) {
-		return fmt.Sprintf("%s: %s", phase, short(seconds(s.Seconds)))
+		return fmt.Sprintf("%s: %s", phase, formatDuration(seconds(s.Seconds)))
 	}
-	return fmt.Sprintf("%s: %s, loss %s, %s", phase, summary.Count(r.Fit.Steps, "step"), summary.Loss(r.Fit.Loss), short(seconds(s.Seconds)))
+	return fmt.Sprintf("%s: %s, loss %s, %s", phase, summary.Count(r.Fit.Steps, "step"), summary.Loss(r.Fit.Loss), formatDuration(seconds(s.Seconds)))
 }
 
 func seconds(x float64) time.Duration {
@@ -158,7 +157,7 @@ func seconds(x float64) time.Duration {
 	return time.Duration(math.Min(x, math.MaxInt64/2e9) * float64(time.Second))
 }
 
-// totals is what the run has come to, in one line, as far as it is known.
+// totals formats the run's known diagnostics and rates in one line.
 func totals(r *Run) string {
 	s := r.Status
 	var parts []string
@@ -168,57 +167,57 @@ func totals(r *Run) string {
 		}
 	}
 	rhat, ess := r.Worst()
-	say("R-hat", rhat, ratio)
-	say("nested R-hat", s.NestedRHat, ratio)
-	say("ESS", ess, metric)
-	say("ESS/s", s.ESSRate, metric)
-	if r.here() && s.Committed > 0 {
-		parts = append(parts, fmt.Sprintf("draws %s/%s", metric(float64(s.Committed)), metric(float64(s.Target))))
+	say("R-hat", rhat, formatRHat)
+	say("nested R-hat", s.NestedRHat, formatRHat)
+	say("ESS", ess, withSIPrefix)
+	say("ESS/s", s.ESSRate, withSIPrefix)
+	if r.isLocal() && s.Committed > 0 {
+		parts = append(parts, fmt.Sprintf("draws %s/%s", withSIPrefix(float64(s.Committed)), withSIPrefix(float64(s.Target))))
 	}
 	if s.Sampling > 0 {
-		say("draws/s", float64(s.Committed)/s.Sampling, metric)
+		say("draws/s", float64(s.Committed)/s.Sampling, withSIPrefix)
 	}
-	if !r.here() {
-		parts = append(parts, fmt.Sprintf("divergences %d", s.Divergences), steps(r))
+	if !r.isLocal() {
+		parts = append(parts, fmt.Sprintf("divergences %d", s.Divergences), leapfrogs(r))
 	}
 	return strings.Join(parts, "  ")
 }
 
-// steps says how fast the workers are that have packs of the run, and of one that has ended how many steps it took.
-func steps(r *Run) string {
+// leapfrogs formats the leapfrog rate of the run's workers, or the total once the run has ended.
+func leapfrogs(r *Run) string {
 	if r.Status.State.Ended() {
-		return "leapfrogs " + metric(float64(r.Status.Leapfrogs))
+		return "leapfrogs " + withSIPrefix(float64(r.Status.Leapfrogs))
 	}
 	var rate float64
 	at := 0
 	for _, w := range r.Workers {
 		has := func(l transport.LeaseStatus) bool { return l.Worker == string(w.Worker) }
-		if silence(w) <= silentAfter && slices.ContainsFunc(r.Status.Leases, has) { // else what it said last is of a while ago
+		if silence(w) <= silentAfter && slices.ContainsFunc(r.Status.Leases, has) { // otherwise its rate is stale
 			rate += w.LeapfrogRate
 			at++
 		}
 	}
-	return fmt.Sprintf("leapfrogs/s %s on %s", metric(rate), summary.Count(at, "worker"))
+	return fmt.Sprintf("leapfrogs/s %s on %s", withSIPrefix(rate), summary.Count(at, "worker"))
 }
 
-// amount writes a number that is large, or need not be exact; one that is not known is a dash.
-func amount(x float64) string {
+// formatAmount formats an approximate count, or a dash for NaN.
+func formatAmount(x float64) string {
 	if math.IsNaN(x) {
 		return "-"
 	}
-	return metric(x)
+	return withSIPrefix(x)
 }
 
-// ratio writes an R-hat, of which three decimals matter; one that is not known is a dash.
-func ratio(x float64) string {
+// formatRHat formats an R-hat with three decimals, or a dash for NaN.
+func formatRHat(x float64) string {
 	if math.IsNaN(x) {
 		return "-"
 	}
 	return fmt.Sprintf("%.3f", x)
 }
 
-// number writes a number in four digits, one that is not known as a dash.
-func number(x float64) string {
+// formatNumber formats x with four digits, or a dash for NaN.
+func formatNumber(x float64) string {
 	if math.IsNaN(x) {
 		return "-"
 	}
@@ -227,8 +226,8 @@ func number(x float64) string {
 
 const barWidth = 10
 
-// Come draws how many bytes have come, of so many.
-func Come(bytes, of uint64) string {
+// Transfer draws the progress of a download.
+func Transfer(bytes, of uint64) string {
 	return fmt.Sprintf("%s  %s of %s", bar(float64(bytes)/float64(of), barWidth), phrase.Bytes(bytes), phrase.Bytes(of))
 }
 
@@ -242,8 +241,8 @@ func bar(share float64, width int) string {
 	return s + strings.Repeat(" ", width-utf8.RuneCountInString(s))
 }
 
-// metric writes a positive number in at most five characters and a unit.
-func metric(x float64) string {
+// withSIPrefix formats a positive number in at most five characters and a prefix, k or M.
+func withSIPrefix(x float64) string {
 	switch {
 	case x >= 1e6:
 		return fmt.Sprintf("%.3gM", x/1e6)
@@ -253,8 +252,8 @@ func metric(x float64) string {
 	return fmt.Sprintf("%.0f", x)
 }
 
-// short writes a duration with two units at most.
-func short(d time.Duration) string {
+// formatDuration formats d with at most two units.
+func formatDuration(d time.Duration) string {
 	switch {
 	case d < 9995*time.Millisecond: // else it would be 10.00 s
 		return fmt.Sprintf("%.2f s", d.Seconds())

@@ -64,7 +64,7 @@ func selectForChains(run *fitted.Run, o Options) ([]*results.Parameter, error) {
 	}
 	limit, note := MaxParameters, firstParameters
 	if len(o.Sites) == 0 {
-		selected, limit = summary.Telling(s, o.Kind == Pair), defaultCount[o.Kind]
+		selected, limit = summary.MostDiagnostic(s, o.Kind == Pair), defaultCount[o.Kind]
 		note = "The plot shows the %d of %d parameters with the worst diagnostics: choose others with --sites."
 	}
 	switch {

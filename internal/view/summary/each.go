@@ -15,7 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/text/screen"
 )
 
-// Each is what came of fitting a model to each of many files.
+// Each holds the results of fitting one model to many files.
 type Each struct {
 	Model string
 	Seed  uint64
@@ -24,7 +24,7 @@ type Each struct {
 	Place string // of the table
 }
 
-// problemOf says what is wrong with a fit, "" if nothing is.
+// problemOf returns the error or the warnings of a fit, or "".
 func problemOf(f refit.Result) string {
 	if f.Err != nil {
 		return strings.Join(strings.Fields(f.Err.Error()), " ")
@@ -45,7 +45,7 @@ func (e *Each) Failed() (n int) {
 	return n
 }
 
-// WriteCSV writes a row for each file and parameter, and one without figures for each file that failed.
+// WriteCSV writes a row for each file and parameter, and a row with only the error for each file that failed.
 func (e *Each) WriteCSV(w io.Writer) error {
 	var columns []column
 	if i := slices.IndexFunc(e.Fits, func(f refit.Result) bool { return f.Summary != nil }); i >= 0 {
@@ -72,7 +72,7 @@ func (e *Each) WriteCSV(w io.Writer) error {
 			p := &f.Summary.Parameters[i]
 			row := []any{f.Name, p.Label}
 			for _, col := range columns {
-				row = append(row, value(&col, p))
+				row = append(row, cellValue(&col, p))
 			}
 			table = append(table, slices.Concat(row, []any{float64(f.Summary.Divergences), problem}, checks))
 		}
@@ -106,12 +106,13 @@ func (e *Each) WriteJSON(w io.Writer) error {
 	}{e.Model, e.Seed, e.Place, fits})
 }
 
-// Of so many parameters and problems the screen shows something.
+// The terminal shows at most this many parameters and problems.
 const eachRows, eachProblems = 10, 3
 
-// Table writes what fits a screen: how the parameters' means vary from file to file, the first problems, and where all of it is.
+// Table writes one screen: the range of each parameter's mean across files, the first problems, and the path of the
+// full table.
 func (e *Each) Table(w io.Writer) error {
-	lines := append([]string{""}, e.across()...)
+	lines := append([]string{""}, e.meansTable()...)
 	var troubled []string
 	var warnings []message.Warning // of the fits that are shown
 	fitted := 0
@@ -150,8 +151,9 @@ func (e *Each) Table(w io.Writer) error {
 	return err
 }
 
-// across returns a table of the least, the median and the largest mean of the first parameters, with the worst figures of any file.
-func (e *Each) across() []string {
+// meansTable returns the minimum, median and maximum mean of the first parameters, with the worst ESS and R-hat of any
+// file.
+func (e *Each) meansTable() []string {
 	type seen struct {
 		means     []float64
 		ess, rhat float64

@@ -18,23 +18,23 @@ const (
 	maxBridgeError = 0.2
 	// A mode has the wrong weight if its share of the draws is off by leastModeGap, and by modeGapErrors standard errors:
 	// there may be 32 modes to compare.
-	leastModeGap, modeGapErrors = 0.01, 4
+	minModeGap, modeGapErrors = 0.01, 4
 )
 
 // logEvidence formats the log evidence. The error is no smaller than the last digit.
-func logEvidence(t *results.Tempered) string {
+func logEvidence(t *results.Tempering) string {
 	text := fmt.Sprintf("log evidence %.2f ± %.2f", t.LogEvidence, max(t.Error, 0.01))
 	return strings.Replace(text, " -0.00 ", " 0.00 ", 1)
 }
 
-// evidenceAdvice returns the warnings about the log evidence and the weights of modes; some may be "".
-func evidenceAdvice(s *results.Summary) []message.Warning {
-	t := s.Tempered
+// evidenceWarnings returns the warnings about the log evidence and the weights of modes; some may be "".
+func evidenceWarnings(s *results.Summary) []message.Warning {
+	t := s.Tempering
 	if t == nil || math.IsNaN(t.LogEvidence) {
 		return nil
 	}
-	all := []message.Warning{warn(message.Tempering, misweighted(t))}
-	if s.Alone { // tables of many data sets have no evidence
+	all := []message.Warning{warn(message.Tempering, modeWeightWarning(t))}
+	if s.Transient { // tables of many data sets have no evidence
 		return all
 	}
 	for _, text := range append([]string{unreliableEvidence(s)}, unnormalisedPriors(t.Bridge)...) {
@@ -43,13 +43,13 @@ func evidenceAdvice(s *results.Summary) []message.Warning {
 	return all
 }
 
-// misweighted names the mode that the draws represent worst.
-func misweighted(t *results.Tempered) string {
+// modeWeightWarning names the mode that the draws under-represent most.
+func modeWeightWarning(t *results.Tempering) string {
 	if !t.Bridged() {
 		return ""
 	}
 	wrong := slices.DeleteFunc(slices.Clone(t.Bridge.Modes), func(m store.ModeMass) bool {
-		return !(math.Abs(float64(m.Mass-m.Draws)) > max(leastModeGap, modeGapErrors*float64(m.Error)))
+		return !(math.Abs(float64(m.Mass-m.Draws)) > max(minModeGap, modeGapErrors*float64(m.Error)))
 	})
 	if len(wrong) == 0 {
 		return ""
@@ -62,7 +62,7 @@ func misweighted(t *results.Tempered) string {
 
 // unreliableEvidence says why the log evidence may be further off than its error.
 func unreliableEvidence(s *results.Summary) string {
-	t := s.Tempered
+	t := s.Tempering
 	switch {
 	case !t.Bridged():
 		why := "it needs the model: drey summary computes it when the model is available"

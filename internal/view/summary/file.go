@@ -14,17 +14,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// FileFormats are the endings of files that a summary is written to.
+// FileFormats are the file extensions that WriteFile supports.
 var FileFormats = []string{"csv", "xlsx"}
 
-// WriteFile writes the parameters as a table with whole numbers, in the model's order unless the view has another one: as CSV, or as a workbook, which
-// has a sheet with what is to be known of the run, too. What is not known is an empty cell.
+// WriteFile writes the parameters at full precision, as CSV or as a workbook with a second sheet about the run. Rows
+// are in the model's order unless v sorts them. Unknown values are empty cells.
 func WriteFile(w io.Writer, format string, s *results.Summary, v View) error {
 	if v.Sort == Worst || v.Sort == "" {
 		v.Sort = Model
 	}
 	v.File = true
-	rows, err := choose(s, &v, 0)
+	rows, err := selectRows(s, &v, 0)
 	if err != nil {
 		return err
 	}
@@ -36,7 +36,7 @@ func WriteFile(w io.Writer, format string, s *results.Summary, v View) error {
 	for _, p := range rows.rows {
 		row := []any{p.Label}
 		for _, col := range columns {
-			row = append(row, value(&col, p))
+			row = append(row, cellValue(&col, p))
 		}
 		table = append(table, row)
 	}
@@ -50,8 +50,8 @@ func WriteFile(w io.Writer, format string, s *results.Summary, v View) error {
 	return xlsx.Write(w, []xlsx.Sheet{{Name: "summary", Header: header, Names: true, Rows: xlsx.Table(table)}, {Name: "run", Rows: xlsx.Table(run)}})
 }
 
-// value returns a number as a file has it: a float64, a text where that is infinite, or nil where it isn't known.
-func value(col *column, p *results.Parameter) any {
+// cellValue returns a float64, a string for an infinity, or nil for an unknown value.
+func cellValue(col *column, p *results.Parameter) any {
 	x, has := col.of(p)
 	switch {
 	case !has || math.IsNaN(x):
@@ -79,7 +79,7 @@ func writeCSV(w io.Writer, header []string, table [][]any) error {
 		}
 		b.WriteByte('\n')
 	}
-	if err := b.Flush(); err != nil { // the first that writing had
+	if err := b.Flush(); err != nil { // reports the first write error too
 		return fmt.Errorf("summary: %w", err)
 	}
 	return nil

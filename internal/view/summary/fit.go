@@ -11,11 +11,13 @@ import (
 )
 
 const (
-	// mostK is the Pareto k up to which importance weights can be trusted, given enough draws: Vehtari, Simpson, Gelman, Yao & Gabry (2024).
-	mostK = 0.7
-	// From this efficiency on a guide is as good as its weighted draws: the mean of a normal one is then off by less than half a standard deviation.
+	// maxGoodK is the largest Pareto k at which importance weights are reliable, given enough draws: Vehtari, Simpson,
+	// Gelman, Yao & Gabry (2024).
+	maxGoodK = 0.7
+	// From this importance-sampling efficiency on, reweighting gains little: the mean of a normal guide is then off by
+	// less than half a standard deviation.
 	closeGuide = 0.8
-	// The shape of a tail doesn't depend on its size: where weights differ by less than a third, a large k is about next to nothing.
+	// Pareto k is scale-free, so a large k means little when the weights differ by less than a third.
 	evenGuide   = 0.9
 	manySkipped = 0.01
 	// Below finiteVariance the weights have a finite variance. Between it and mostK the estimate of k, whose standard error
@@ -31,19 +33,20 @@ const (
 	enoughForK = 100
 )
 
-// chained reports whether the draws are those of chains, which may mix badly: a fit's are independent, unless importance chooses them, and several fits may differ.
-func chained(s *results.Summary) bool {
+// hasChainDiagnostics reports whether ESS and R-hat apply. The draws of a variational fit are independent, unless they
+// are resampled or come from several fits.
+func hasChainDiagnostics(s *results.Summary) bool {
 	set := &s.Run.Settings
 	return s.Run.Schema.SampleStats && (s.Fit == nil || set.Guide != svi.GuideDelta && (set.Importance > 1 || set.Chains > 1))
 }
 
-// fitAdvice returns the warnings about a variational fit. Some may have no text.
-func fitAdvice(s *results.Summary) []message.Warning {
+// fitWarnings returns the warnings about a variational fit. Some may have no text.
+func fitWarnings(s *results.Summary) []message.Warning {
 	if text := fitFailure(s); text != "" { // every other problem follows from it
 		return []message.Warning{warn(message.VariationalConvergence, text)}
 	}
 	f := s.Fit
-	all := []message.Warning{warn(message.NonFiniteDraws, unknown(s)), warn(message.VariationalConvergence, unsettled(s))}
+	all := []message.Warning{warn(message.NonFiniteDraws, nonFiniteWarning(s)), warn(message.VariationalConvergence, convergenceWarning(s))}
 	if float64(f.Skipped) > manySkipped*float64(f.Steps) || f.Outside > manySkipped {
 		all = append(all, warn(message.VariationalConvergence, fmt.Sprintf(
 			"The log density or its gradient was not finite in %d of %s and at %.0f %% of the draws: "+
@@ -54,13 +57,13 @@ func fitAdvice(s *results.Summary) []message.Warning {
 		all = append(all, warn(message.VariationalConvergence,
 			"The independent fits disagree (r_hat): the posterior is multimodal, or they need more --steps."))
 	}
-	return append(all, warn(message.VariationalAccuracy, trust(s)))
+	return append(all, warn(message.VariationalAccuracy, accuracyVerdict(s)))
 }
 
 // fitFailure explains a fit whose results are useless, or returns "".
 func fitFailure(s *results.Summary) string {
 	switch set := &s.Run.Settings; {
-	case rose(s):
+	case lossDiverged(s):
 		return fmt.Sprintf("The optimiser has diverged: the loss increased because the learning rate is too large. "+
 			"Don't use these results: try --learning-rate %.2g.", set.LearningRate/5)
 	case s.Fit.Outside < 1:
@@ -74,14 +77,14 @@ func fitFailure(s *results.Summary) string {
 	return "The fit has failed: the log density is not finite at any of its draws. Try a smaller --learning-rate, or another --init."
 }
 
-// unsettled says what to do about a search that has not come to an end.
-func unsettled(s *results.Summary) string {
+// convergenceWarning warns that the optimiser has not converged.
+func convergenceWarning(s *results.Summary) string {
 	f, set := s.Fit, &s.Run.Settings
 	switch {
 	case stalled(s):
 		return fmt.Sprintf("The loss did not decrease beyond its noise in %s, so the learning rate may be too small: try a --learning-rate above %g.",
 			Count(f.Steps, "step"), set.LearningRate)
-	case f.Settled:
+	case f.Converged:
 		return ""
 	case f.Guide == svi.GuideCoupling:
 		return fmt.Sprintf("The chain that trains the flow had not converged after %s: increase --steps.", Count(f.Steps, "step"))
@@ -96,8 +99,8 @@ func unsettled(s *results.Summary) string {
 }
 
 const (
-	// lostAgain is the smallest rise of the loss above its minimum that matters.
-	lostAgain = 10
+	// minLossRise is the smallest rise of the loss above its minimum that matters.
+	minLossRise = 10
 	// A rise within noiseSDs standard deviations of the loss may be Monte Carlo noise.
 	noiseSDs = 4
 	// smallLearningRate is the smallest default, that of normalising flows.
@@ -109,15 +112,15 @@ func lossSD(s *results.Summary) float64 {
 	return float64(s.Fit.LossError) * math.Sqrt(float64(s.Draws))
 }
 
-// rose reports whether a stochastic optimiser has diverged: the loss ended above its first value, or rose from its
-// minimum by lostAgain per parameter.
+// lossDiverged reports whether a stochastic optimiser has diverged: the loss ended above its first value, or rose from
+// its minimum by minLossRise per parameter.
 //
 // Far from the optimum the loss is very noisy, so a fit that hardly moves also ends well above its minimum. That noise
 // is no divergence. A guide whose scale has exploded is as noisy, but it takes a large learning rate, and the loss then
 // grows by a multiple or overflows.
-func rose(s *results.Summary) bool {
+func lossDiverged(s *results.Summary) bool {
 	f, rate := s.Fit, s.Run.Settings.LearningRate
-	if len(f.Losses) == 0 || rate == 0 || !f.Weighed && f.Skipped == 0 {
+	if len(f.Losses) == 0 || rate == 0 || !f.HasWeights && f.Skipped == 0 {
 		return false
 	}
 	last, minimum := f.Losses[len(f.Losses)-1], slices.Min(f.Losses)
@@ -126,40 +129,40 @@ func rose(s *results.Summary) bool {
 	if !overflowed && rise <= noiseSDs*lossSD(s) && (rate < smallLearningRate || rise < math.Abs(float64(minimum))) {
 		return false
 	}
-	return rise > lostAgain && last > f.Losses[0] ||
-		f.Weighed && rise > lostAgain*math.Max(lostAgain, float64(len(s.Parameters)))
+	return rise > minLossRise && last > f.Losses[0] ||
+		f.HasWeights && rise > minLossRise*math.Max(minLossRise, float64(len(s.Parameters)))
 }
 
 // stalled reports whether a small learning rate left a noisy loss where it started. A plateau schedule mistakes that
 // for convergence.
 func stalled(s *results.Summary) bool {
 	f, rate := s.Fit, s.Run.Settings.LearningRate
-	return f.Weighed && len(f.Losses) > 1 && rate > 0 && rate < smallLearningRate &&
-		lossSD(s) > lostAgain && float64(f.Losses[0]-f.Losses[len(f.Losses)-1]) < lossSD(s)
+	return f.HasWeights && len(f.Losses) > 1 && rate > 0 && rate < smallLearningRate &&
+		lossSD(s) > minLossRise && float64(f.Losses[0]-f.Losses[len(f.Losses)-1]) < lossSD(s)
 }
 
-// trust says whether the guide can be taken for the posterior.
-func trust(s *results.Summary) string {
+// accuracyVerdict says whether the guide approximates the posterior well enough, from its importance weights.
+func accuracyVerdict(s *results.Summary) string {
 	f, set := s.Fit, &s.Run.Settings
-	k := math.Max(0, float64(f.ParetoK)) // below 0 tails are bounded: as good
+	k := math.Max(0, float64(f.ParetoK)) // a negative k means bounded weights, which is as good as 0
 	switch {
 	case f.Guide == svi.GuideDelta:
 		return ""
 	case svi.Config(set.Fit).Atoms():
 		return fmt.Sprintf("The draws repeat %d particles, which have no importance weights to check their accuracy. In high dimensions they underestimate the variance: --guide stein does so less.", set.Particles)
-	case !f.Weighed:
+	case !f.HasWeights:
 		return "The accuracy of the guide can't be estimated from subsamples: check its predictions."
 	case math.IsNaN(k) && s.Draws >= enoughForK && f.Efficiency < evenGuide: // the other weights have underflowed
-		return "A few draws have all the importance weight: the guide is far from the posterior, so don't trust it. " + richer(f.Guide)
+		return "A few draws have all the importance weight: the guide is far from the posterior, so don't trust it. " + richerGuideRemedy(f.Guide)
 	case math.IsNaN(k):
 		return "There are too few draws to estimate the accuracy of the guide: increase --draws."
-	case k > mostK && f.Efficiency >= evenGuide:
+	case k > maxGoodK && f.Efficiency >= evenGuide:
 		return fmt.Sprintf("Pareto k is %.2f, but nearly all importance weights are equal: the guide can be trusted, except far out in the tails.", k)
-	case f.Efficiency < evenGuide && k > math.Min(mostK, 1-1/math.Log10(float64(s.Draws))):
-		return fmt.Sprintf("Pareto k is %.2f: the guide misses part of the posterior, so don't trust its intervals. %s", k, richer(f.Guide))
+	case f.Efficiency < evenGuide && k > math.Min(maxGoodK, 1-1/math.Log10(float64(s.Draws))):
+		return fmt.Sprintf("Pareto k is %.2f: the guide misses part of the posterior, so don't trust its intervals. %s", k, richerGuideRemedy(f.Guide))
 	case heavyWeights(s) && set.Importance >= fewCandidates:
 		return fmt.Sprintf("Pareto k is %.2f, but one resampled draw repeats %d times: the importance weights have a heavy tail, so don't trust the intervals. %s",
-			k, f.Repeats, richer(f.Guide))
+			k, f.Repeats, richerGuideRemedy(f.Guide))
 	case heavyWeights(s):
 		return fmt.Sprintf("Pareto k is %.2f, but one resampled draw repeats %d times, so the intervals may be too narrow. Try --importance %d, or sample with drey run.",
 			k, f.Repeats, 10*set.Importance)
@@ -181,8 +184,8 @@ func heavyWeights(s *results.Summary) bool {
 	return float64(s.Fit.Repeats) > math.Max(chanceRepeats, heaviestShare*float64(s.Draws))
 }
 
-// richer names what may do better than a guide.
-func richer(guide string) string {
+// richerGuideRemedy suggests a more flexible approximation than guide.
+func richerGuideRemedy(guide string) string {
 	switch guide {
 	case svi.GuideIAF, svi.GuideBNAF:
 		return "Sample with drey run."
@@ -196,7 +199,7 @@ func richer(guide string) string {
 	return "Try --guide multivariate, or sample with drey run."
 }
 
-// aboutFit says what a fit was.
+// aboutFit returns the parts of the last line of a variational fit's summary.
 func aboutFit(s *results.Summary) []string {
 	f, run := s.Fit, s.Run
 	draws := Count(s.Draws, "draw")
@@ -207,7 +210,7 @@ func aboutFit(s *results.Summary) []string {
 	switch {
 	case s.Draws == 0 || f.Outside == 1:
 		return parts
-	case s.Draws == 1 && f.Guide != svi.GuideDelta || rose(s):
+	case s.Draws == 1 && f.Guide != svi.GuideDelta || lossDiverged(s):
 		return append(parts, Count(f.Steps, "step"))
 	case f.Guide == svi.GuideDelta || svi.Config(run.Settings.Fit).Atoms():
 		return append(parts, Count(f.Steps, "step"), "log density "+Loss(-float64(f.Loss)))
@@ -215,7 +218,7 @@ func aboutFit(s *results.Summary) []string {
 	return append(parts, Count(f.Steps, "step"), fmt.Sprintf("ELBO %s ± %.2f", Loss(-float64(f.Loss)), f.LossError))
 }
 
-// Loss writes a loss, of which differences count.
+// Loss formats a loss with fixed decimals, because only its differences matter.
 func Loss(x float64) string {
 	if math.Abs(x) >= 1e9 {
 		return fmt.Sprintf("%.4g", x)
@@ -223,15 +226,15 @@ func Loss(x float64) string {
 	return fmt.Sprintf("%.2f", x)
 }
 
-// sparks is how long the picture of the loss is at most.
-const sparks = 40
+// sparklineWidth is the maximum length of the sparkline of the loss.
+const sparklineWidth = 40
 
-// lossLine draws how the loss fell, on a logarithmic scale above its least; "" where it has no course.
+// lossLine draws a sparkline of the loss, on a log scale above its minimum. It is "" for fewer than two values.
 func lossLine(f *results.Fit) string {
 	if f == nil || len(f.Losses) < 2 {
 		return ""
 	}
-	least, most, n := float64(slices.Min(f.Losses)), float64(slices.Max(f.Losses)), min(sparks, len(f.Losses))
+	least, most, n := float64(slices.Min(f.Losses)), float64(slices.Max(f.Losses)), min(sparklineWidth, len(f.Losses))
 	bars := []rune("▁▂▃▄▅▆▇█")
 	line := make([]rune, n)
 	for i := range line {

@@ -12,7 +12,8 @@ import (
 
 // This file has the advice that changes the model, in each language that models are written in.
 
-// languageOf returns that of a run's model. Runs that don't record it show it by the model text that they keep.
+// languageOf returns the language of a run's model. For runs that don't record it, it is inferred from the stored
+// files.
 func languageOf(s *results.Summary) model.Language {
 	if s.Run.Language != "" {
 		return model.Language(s.Run.Language)
@@ -73,7 +74,7 @@ func constrain(s *results.Summary) string {
 	return "use priors or constraints with that boundary"
 }
 
-// priorOf writes a prior, given as Go names it, in the model's language. A formula's names its parameter.
+// priorOf formats a prior, given by its Go name, in the model's language. In a formula it names the parameter too.
 func priorOf(s *results.Summary, site, family, args string) string {
 	switch languageOf(s) {
 	case model.Formula:
@@ -111,8 +112,8 @@ func centre(s *results.Summary, column string) string {
 	return "subtract its mean"
 }
 
-// identify says what to do about an intercept that is added to a free effect for each group.
-func identify(s *results.Summary, intercept, effects string) string {
+// identifyRemedy says how to identify an intercept that is added to a free effect for each group.
+func identifyRemedy(s *results.Summary, intercept, effects string) string {
 	how := "ZeroSumNormal"
 	switch languageOf(s) {
 	case model.Formula:

@@ -14,27 +14,27 @@ import (
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 
-// What is shown of estimates of predictions.
+// Layout and thresholds of the PSIS-LOO tables.
 const (
-	mostBad         = 10 // observations that a model predicts badly
-	nameRoom        = 20 // of a run in a comparison: all else leaves so much of 80 columns
-	observationRoom = 45 // likewise of an observation
-	clear           = 2  // standard errors from which on a difference is one
-	small           = 4  // a difference of so little matters to nobody: Sivula, Magnusson and Vehtari (2020), arXiv 2008.10296
+	maxListed       = 10 // observations with a high Pareto k that are listed
+	nameRoom        = 20 // for a run's name: what the other columns leave of 80
+	observationRoom = 45 // likewise for an observation's name
+	clearSEs        = 2  // standard errors from which a difference counts
+	smallELPDDiff   = 4  // smaller differences are negligible: Sivula, Magnusson and Vehtari (2020), arXiv 2008.10296
 
-	fullGoodK   = 0.7  // up to which a pareto_k is good with enoughDraws
+	fullGoodK   = 0.7  // the threshold for pareto_k with enoughDraws
 	enoughDraws = 2200 // see diag.Predictive.GoodK
-	leastDraws  = 100
-	leastGoodK  = 0.5 // that of leastDraws
+	minDraws    = 100
+	minGoodK    = 0.5 // the threshold with minDraws
 )
 
-// weightsNote says what is left out of weighted observations.
+// weightsNote explains how leave-one-out treats weighted observations.
 const weightsNote = "Note: the observations have weights, and each row is left out with its whole weight. If these are " +
 	"frequency weights, that leaves out all observations of the row at once: elpd_loo is too low, and its se and " +
 	"pareto_k too high. To leave out one at a time, repeat the rows instead of weighting them."
 
-// Estimate writes how well a model predicts its observations, those first for which that is not known well. place is where the run is, if it
-// has a directory.
+// Estimate writes a PSIS-LOO estimate, and the observations with the highest Pareto k. place is the run's directory, if
+// it has one.
 func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 	var b strings.Builder
 	about := fmt.Sprintf("%s of %s, %s", Count(len(e.Elements), "observation"), e.Site.Name, Count(e.Draws, "draw"))
@@ -45,20 +45,20 @@ func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 	b.WriteByte('\n')
 	align(&b, [][]string{
 		{"", "estimate", "se"},
-		{"elpd_loo", two(e.LOO.ELPD), two(e.LOO.SE)}, {"p_loo", two(e.LOO.EffectiveParameters), ""},
-		{"elpd_waic", two(e.WAIC.ELPD), two(e.WAIC.SE)}, {"p_waic", two(e.WAIC.EffectiveParameters), ""},
+		{"elpd_loo", twoDecimals(e.LOO.ELPD), twoDecimals(e.LOO.SE)}, {"p_loo", twoDecimals(e.LOO.EffectiveParameters), ""},
+		{"elpd_waic", twoDecimals(e.WAIC.ELPD), twoDecimals(e.WAIC.SE)}, {"p_waic", twoDecimals(e.WAIC.EffectiveParameters), ""},
 	})
 	b.WriteByte('\n')
 	if e.Weighted {
 		wrap(&b, weightsNote)
 		b.WriteByte('\n')
 	}
-	if hopeless := unfit(e); hopeless != "" {
+	if hopeless := unreliableLOO(e); hopeless != "" {
 		wrapWarning(&b, hopeless)
 		_, err := io.WriteString(w, b.String())
 		return err
 	}
-	bad, names, k := e.Bad(), screen.Names(e.Labels(), observationRoom), e.LOO.ParetoK
+	bad, names, k := e.HighParetoK(), screen.Names(e.Labels(), observationRoom), e.LOO.ParetoK
 	if len(bad) == 0 {
 		largest := 0
 		for i := range k {
@@ -66,7 +66,7 @@ func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 				largest = i
 			}
 		}
-		wrap(&b, fmt.Sprintf("Every pareto_k is below %.2g (%s has the largest, %s): elpd_loo is reliable.", e.LOO.GoodK, names[largest], two(k[largest])))
+		wrap(&b, fmt.Sprintf("Every pareto_k is below %.2g (%s has the largest, %s): elpd_loo is reliable.", e.LOO.GoodK, names[largest], twoDecimals(k[largest])))
 		_, err := io.WriteString(w, b.String())
 		return err
 	}
@@ -75,39 +75,39 @@ func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 	if scalar {
 		rows[0] = append(rows[0], "observed")
 	}
-	for _, i := range bad[:min(len(bad), mostBad)] {
-		row := []string{names[i], two(k[i]), two(e.LOO.Pointwise[i])}
+	for _, i := range bad[:min(len(bad), maxListed)] {
+		row := []string{names[i], twoDecimals(k[i]), twoDecimals(e.LOO.Pointwise[i])}
 		if scalar {
 			row = append(row, strconv.FormatFloat(e.Observed[e.Elements[i]], 'g', 6, 64))
 		}
 		rows = append(rows, row)
 	}
 	align(&b, rows)
-	if more := len(bad) - mostBad; more > 0 {
+	if more := len(bad) - maxListed; more > 0 {
 		fmt.Fprintf(&b, "… and %d more, listed by --json\n", more)
 	}
 	b.WriteByte('\n')
-	wrapWarning(&b, badObservations(e, len(bad)))
+	wrapWarning(&b, highParetoKWarning(e, len(bad)))
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
-// unfit says why an estimate can't be relied on, whatever its observations; "" where it may be.
-func unfit(e *loo.Estimate) string {
+// unreliableLOO says why an estimate is unreliable regardless of its Pareto k values, or returns "".
+func unreliableLOO(e *loo.Estimate) string {
 	switch {
-	case e.LOO.GoodK < leastGoodK:
-		return fmt.Sprintf("Too few draws for a reliable elpd_loo: %d; use at least %d, preferably %d.", e.Draws, leastDraws, enoughDraws)
+	case e.LOO.GoodK < minGoodK:
+		return fmt.Sprintf("Too few draws for a reliable elpd_loo: %d; use at least %d, preferably %d.", e.Draws, minDraws, enoughDraws)
 	case len(e.Elements) == 1:
 		return fmt.Sprintf("%s is a single observation: there are no others to predict it from, so elpd_loo is not meaningful.", e.Site.Name)
 	case e.Guide != "":
 		return fmt.Sprintf("The draws are from the guide %s, so elpd_loo is only as accurate as that approximation: drey summary checks it, and drey run samples the posterior. "+
-			"pareto_k is above %.2g for %d of %s.", e.Guide, e.LOO.GoodK, len(e.Bad()), Count(len(e.Elements), "observation"))
+			"pareto_k is above %.2g for %d of %s.", e.Guide, e.LOO.GoodK, len(e.HighParetoK()), Count(len(e.Elements), "observation"))
 	}
 	return ""
 }
 
-// badObservations says what to do about observations whose pareto_k is too large.
-func badObservations(e *loo.Estimate, bad int) string {
+// highParetoKWarning warns about observations with a high Pareto k.
+func highParetoKWarning(e *loo.Estimate, bad int) string {
 	have, them, right := "have", "them", "Are the values"
 	if bad == 1 {
 		have, them, right = "has", "it", "Is the value"
@@ -121,26 +121,26 @@ func badObservations(e *loo.Estimate, bad int) string {
 	return out
 }
 
-// Comparison writes how the models of some runs compare, the best one first.
+// Comparison writes a model comparison, the best model first.
 func Comparison(w io.Writer, names []string, estimates []*loo.Estimate, compared []diag.Comparison) error {
 	order := make([]int, len(names))
 	for i, c := range compared {
 		order[c.Rank] = i
 	}
-	short := screen.Names(withoutFolder(names), nameRoom)
+	short := screen.Names(trimCommonDir(names), nameRoom)
 	rows, unsure := [][]string{{"", "elpd_loo", "p_loo", "elpd_diff", "dse", "weight", "se", "bad_k"}}, 0
 	for _, i := range order {
-		e, c, bad := estimates[i], compared[i], len(estimates[i].Bad())
+		e, c, bad := estimates[i], compared[i], len(estimates[i].HighParetoK())
 		unsure += bad
 		rows = append(rows, []string{
-			short[i], two(e.LOO.ELPD), two(e.LOO.EffectiveParameters), two(c.ELPDDiff), two(c.SEDiff), two(c.Weight), two(e.LOO.SE), strconv.Itoa(bad),
+			short[i], twoDecimals(e.LOO.ELPD), twoDecimals(e.LOO.EffectiveParameters), twoDecimals(c.ELPDDiff), twoDecimals(c.SEDiff), twoDecimals(c.Weight), twoDecimals(e.LOO.SE), strconv.Itoa(bad),
 		})
 	}
 	var b strings.Builder
 	align(&b, rows)
 	b.WriteByte('\n')
 	if len(order) > 1 {
-		wrap(&b, verdict(screen.Printable(names[order[0]]), screen.Printable(names[order[1]]), compared[order[1]]))
+		wrap(&b, comparisonVerdict(screen.Printable(names[order[0]]), screen.Printable(names[order[1]]), compared[order[1]]))
 	}
 	if slices.ContainsFunc(estimates, func(e *loo.Estimate) bool { return e.Weighted }) {
 		wrap(&b, weightsNote)
@@ -152,8 +152,8 @@ func Comparison(w io.Writer, names []string, estimates []*loo.Estimate, compared
 	return err
 }
 
-// withoutFolder leaves out the folders that all paths begin with.
-func withoutFolder(paths []string) []string {
+// trimCommonDir removes the directories that all paths start with.
+func trimCommonDir(paths []string) []string {
 	common := paths[0][:strings.LastIndexByte(paths[0], '/')+1]
 	for _, path := range paths {
 		for !strings.HasPrefix(path, common) {
@@ -167,20 +167,20 @@ func withoutFolder(paths []string) []string {
 	return out
 }
 
-// verdict says what the difference between the two best models is worth.
-func verdict(best, next string, c diag.Comparison) string {
+// comparisonVerdict interprets the difference between the two best models.
+func comparisonVerdict(best, next string, c diag.Comparison) string {
 	switch {
 	case math.IsNaN(c.ELPDDiff):
 		return "An elpd_loo is NaN: the models can't be compared."
-	case c.ELPDDiff < small:
-		return fmt.Sprintf("%s and %s predict about equally well: a difference below %d is small.", best, next, small)
-	case c.ELPDDiff < clear*c.SEDiff:
+	case c.ELPDDiff < smallELPDDiff:
+		return fmt.Sprintf("%s and %s predict about equally well: a difference below %d is small.", best, next, smallELPDDiff)
+	case c.ELPDDiff < clearSEs*c.SEDiff:
 		return fmt.Sprintf("Whether %s or %s predicts better is not clear: elpd_diff is less than twice its standard error, dse.", best, next)
 	}
 	return fmt.Sprintf("%s predicts best: the elpd_diff of %s is %.1f times its standard error, dse.", best, next, c.ELPDDiff/c.SEDiff)
 }
 
-// wrap writes a text in lines of a terminal.
+// wrap writes text wrapped to the width of a terminal.
 func wrap(b *strings.Builder, text string) {
 	b.WriteString(strings.Join(screen.Wrap(text, screen.Columns), "\n") + "\n")
 }
@@ -191,16 +191,16 @@ func wrapWarning(b *strings.Builder, text string) {
 	wrap(b, message.HelpLine(warn(message.LOO, text)))
 }
 
-// two writes a number with two decimals, or fewer where it is large.
-func two(x float64) string {
+// twoDecimals formats x with two decimals, or fewer if it is large.
+func twoDecimals(x float64) string {
 	decimals := 2
 	for limit := 1e5; decimals > 0 && math.Abs(x) >= limit; limit *= 10 {
 		decimals--
 	}
-	return strings.ToLower(unsigned(strconv.FormatFloat(x, 'f', decimals, 64)))
+	return strings.ToLower(trimNegativeZero(strconv.FormatFloat(x, 'f', decimals, 64)))
 }
 
-// align writes rows whose first cells are texts and whose others are numbers, side by side.
+// align writes a table with a left-aligned first column and right-aligned numbers.
 func align(b *strings.Builder, rows [][]string) {
 	width := make([]int, len(rows[0]))
 	for _, row := range rows {

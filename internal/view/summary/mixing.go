@@ -16,64 +16,64 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// few reports whether there are too few draws for R-hat and effective sample sizes to mean something.
-func few(s *results.Summary) bool { return s.Draws < essPerChain && s.Superchains == 0 }
+// tooFewDraws reports whether the chains are too short for R-hat and ESS.
+func tooFewDraws(s *results.Summary) bool { return s.Draws < essPerChain && s.Superchains == 0 }
 
-// mixing says whether the draws of the chains are enough, in one sentence: what keeps chains apart explains a large R-hat, and that a
-// small effective sample size. first is what is to be seen to before, if anything is.
-func mixing(s *results.Summary, first string) message.Warning {
-	if few(s) {
+// mixingWarning returns the most fundamental mixing problem: multimodality explains a high R-hat, which explains a low
+// ESS. first names a problem to address before this one, or is "".
+func mixingWarning(s *results.Summary, first string) message.Warning {
+	if tooFewDraws(s) {
 		return warn(message.ESS, fmt.Sprintf("Only %s per chain: R-hat and ESS are unreliable with fewer than %d; %s.",
-			Count(s.Draws, "draw"), essPerChain, lengthen(s, float64(10*essPerChain-s.Draws))))
+			Count(s.Draws, "draw"), essPerChain, moreDrawsRemedy(s, float64(10*essPerChain-s.Draws))))
 	}
-	if text := modes(s); text != "" {
+	if text := multimodalityWarning(s); text != "" {
 		return warn(message.Multimodality, text)
 	}
 	if names := failing(s, func(p *results.Parameter) bool { return p.RHat > maxRHat }); names != "" {
 		return warn(message.RHat, highRHat(s, names, first))
 	}
-	names, least := short(s)
+	names, least := lowESS(s)
 	if names == "" {
-		return warn(message.Multimodality, suspects(s))
+		return warn(message.Multimodality, suspectsWarning(s))
 	}
-	remedy := lengthen(s, more(s, least))
+	remedy := moreDrawsRemedy(s, drawsNeeded(s, least))
 	if first != "" {
 		remedy = "address " + first + " first"
-	} else if do := apart(s); do != "" && slow(s, least) {
+	} else if do := nonCentringRemedy(s); do != "" && mixesSlowly(s, least) {
 		remedy = do + ", or " + remedy
 	}
 	return warn(message.ESS, fmt.Sprintf("The effective sample size is below %g for %s: means and quantiles may be unreliable; %s.",
-		wanted(s), names, remedy))
+		essThreshold(s), names, remedy))
 }
 
-// highRHat returns the warning about the named parameters. first is as for mixing.
+// highRHat returns the warning about the named parameters. first is as for mixingWarning.
 func highRHat(s *results.Summary, names, first string) string {
 	text := fmt.Sprintf("The chains have not mixed, R-hat is above %g for %s", maxRHat, names)
 	if list := s.Suspects(); len(list) > 0 {
-		text += fmt.Sprintf("; %s ended warmup at an outlying log density (%s)", Count(len(list), "chain"), numbers(list))
+		text += fmt.Sprintf("; %s ended warmup at an outlying log density (%s)", Count(len(list), "chain"), listInts(list))
 	}
 	if first != "" {
 		return text + ": address " + first + " first."
 	}
-	if do := cmp.Or(apart(s), heavy(s)); do != "" {
+	if do := cmp.Or(nonCentringRemedy(s), heavyTailRemedy(s)); do != "" {
 		return text + ": " + do + "."
 	}
 	return text + fmt.Sprintf(": run longer (--warmup %d --draws %d).", 2*s.Run.Settings.Warmup, 2*max(s.Run.Settings.Draws, s.Draws))
 }
 
-// lengthen says how to come to so many draws more of each chain. One chain is to be run again in any case.
-func lengthen(s *results.Summary, more float64) string {
+// moreDrawsRemedy says how to get more additional draws per chain. A single chain must be rerun in any case.
+func moreDrawsRemedy(s *results.Summary, more float64) string {
 	if s.Run.Settings.Chains == 1 {
 		return fmt.Sprintf("run longer as well (--draws %.0f)", float64(s.Draws)+more)
 	}
-	if languageOf(s) != model.Go || s.Alone { // whose callers, such as Python, may have no way to extend a run
+	if languageOf(s) != model.Go || s.Transient { // whose callers, such as Python, may have no way to extend a run
 		return fmt.Sprintf("draw more (--draws %.0f)", float64(s.Draws)+more)
 	}
 	return fmt.Sprintf("draw more (drey extend DIR --draws %.0f)", more)
 }
 
-// modes says that chains are in different modes: the parameter with the most, and how many others are so.
-func modes(s *results.Summary) string {
+// multimodalityWarning names the parameter whose chains are in the most modes, and counts the other multimodal ones.
+func multimodalityWarning(s *results.Summary) string {
 	var most *results.Parameter
 	others := -1
 	for i := range s.Parameters {
@@ -91,22 +91,22 @@ func modes(s *results.Summary) string {
 	}
 	var where []string
 	for _, m := range most.Modes {
-		where = append(where, fmt.Sprintf("%s near %.3g", chains(m), m.Median))
+		where = append(where, fmt.Sprintf("%s near %.3g", listChains(m), m.Median))
 	}
 	name := most.Label
 	if others > 0 {
 		name += fmt.Sprintf(" (and of %s)", Count(others, "other parameter"))
 	}
 	return fmt.Sprintf("The chains are in different modes of %s (%s): more draws will not help, because the initial values decide the weight of each mode; if the modes differ only by label switching or a sign, constrain the order or the sign; otherwise %s.",
-		name, list(where), crossing(s))
+		name, list(where), temperingRemedy(s))
 }
 
-// crossing says how chains come from one mode to another.
-func crossing(s *results.Summary) string {
-	if sites := fewWithModes(s); s.Tempered == nil && sites != nil {
+// temperingRemedy suggests a kernel or settings that move between modes.
+func temperingRemedy(s *results.Summary) string {
+	if sites := multimodalSites(s); s.Tempering == nil && sites != nil {
 		return fmt.Sprintf("use --kernel 'gibbs(tempering: %s)', which moves between modes", strings.Join(sites, " "))
 	}
-	if s.Tempered == nil {
+	if s.Tempering == nil {
 		return "use --kernel tempering or smc, which weight the modes that they find"
 	}
 	if s.Run.Settings.Traits().Tempering == settings.SequentialTempering {
@@ -115,11 +115,12 @@ func crossing(s *results.Summary) string {
 	return fmt.Sprintf("widen the search and use more temperatures (--reach %g, and more --replicas)", 10*s.Run.Settings.Reach)
 }
 
-// mostTempered is about how many parameters a ladder holds for.
-const mostTempered = 50
+// maxTempered is about the largest number of parameters for which parallel tempering works.
+const maxTempered = 50
 
-// fewWithModes returns the latent sites that have modes, where a ladder holds for these, but not for all; else nil.
-func fewWithModes(s *results.Summary) (sites []string) {
+// multimodalSites returns the multimodal latent sites if they are small enough to temper while the whole model is not,
+// and otherwise nil.
+func multimodalSites(s *results.Summary) (sites []string) {
 	elements := map[string]int{}
 	for i := range s.Parameters {
 		if p := &s.Parameters[i]; p.Kind == store.Latent {
@@ -132,39 +133,40 @@ func fewWithModes(s *results.Summary) (sites []string) {
 	for _, site := range sites {
 		n += elements[site]
 	}
-	if latents(s) <= mostTempered || n > mostTempered {
+	if countLatent(s) <= maxTempered || n > maxTempered {
 		return nil
 	}
 	return sites
 }
 
-// fewestArrivals tell the weights of two like modes to about a tenth.
-const fewestArrivals = 25
+// minArrivals independent draws give the weights of two similar modes to about 0.1.
+const minArrivals = 25
 
-// ladder says where few draws came from the reference of the replicas: chains may then agree, and all lack a mode.
-func ladder(s *results.Summary) string {
-	if s.Tempered == nil || few(s) || s.Tempered.Arrivals >= fewestArrivals {
+// arrivalsWarning warns that few draws originate from the reference distribution. All chains may then miss the same
+// mode.
+func arrivalsWarning(s *results.Summary) string {
+	if s.Tempering == nil || tooFewDraws(s) || s.Tempering.Arrivals >= minArrivals {
 		return ""
 	}
 	if s.Run.Settings.Traits().Tempering == settings.SequentialTempering {
 		return fmt.Sprintf("The draws descend from %s, too few to find all modes and their weights: run again with a larger --population and as many --draws, or with a --reach closer to the scale of the priors.",
-			Count(s.Tempered.Arrivals, "initial particle"))
+			Count(s.Tempering.Arrivals, "initial particle"))
 	}
 	return fmt.Sprintf("%s travelled from the hottest replica to the posterior, too few to find all modes and their weights: run again with more --replicas, or with more --draws.",
-		Count(s.Tempered.Arrivals, "draw"))
+		Count(s.Tempering.Arrivals, "draw"))
 }
 
-// lagged says where the particles of smc came to the posterior later than its stages did.
-func lagged(s *results.Summary) string {
-	if s.Tempered == nil || !s.Tempered.Lagged {
+// laggingWarning warns that the SMC particles fell behind the tempering schedule.
+func laggingWarning(s *results.Summary) string {
+	if s.Tempering == nil || !s.Tempering.Lagged {
 		return ""
 	}
 	return "The particles lagged behind the tempering schedule, so the draws may miss part of the posterior and the log evidence may be too low: narrower priors help most, then a larger --population."
 }
 
-// lost names chains that never came near the others, and says how to start elsewhere.
-func lost(s *results.Summary) string {
-	l := s.Lost
+// stuckWarning names the chains that never found the typical set, and suggests other initial values.
+func stuckWarning(s *results.Summary) string {
+	l := s.Stuck
 	if l == nil {
 		return ""
 	}
@@ -172,58 +174,58 @@ func lost(s *results.Summary) string {
 	if s.Run.Settings.InitStrategy == start {
 		start = "median"
 	}
-	// Stan's priors can't be drawn from, so that both strategies are uniform. Program files have no median.
+	// Stan's priors can't be sampled, so both strategies are uniform there. Program files have no median.
 	if l := languageOf(s); l == model.Stan || start == "median" && l != model.Go && l != model.Formula {
 		start = "FILE, with values near the other chains' draws"
 	}
-	which, is, are := chains(diag.Mode{Chains: l.Chains}), "is", "its draws are"
+	which, is, are := listChains(diag.Mode{Chains: l.Chains}), "is", "its draws are"
 	if len(l.Chains) > 1 {
 		is, are = "are", "their draws are"
 	}
 	return fmt.Sprintf("%s %s stuck far from the posterior mass, at a log density of %s instead of %s: %s not valid; run again with other initial values (--init %s), or with narrower priors.",
-		strings.ToUpper(which[:1])+which[1:], is, density(l.Theirs), density(l.Other), are, start)
+		strings.ToUpper(which[:1])+which[1:], is, formatLogDensity(l.LogDensity), formatLogDensity(l.BestLogDensity), are, start)
 }
 
-// density writes a log density without what is too small to matter.
-func density(x float64) string {
-	if math.Abs(x) >= 1e9 { // of a model whose numbers overflow
+// formatLogDensity rounds a log density to an integer.
+func formatLogDensity(x float64) string {
+	if math.Abs(x) >= 1e9 { // the model overflows
 		return strconv.FormatFloat(x, 'g', 3, 64)
 	}
 	return strconv.FormatFloat(math.Round(x), 'f', -1, 64)
 }
 
-// chains names those of a mode.
-func chains(m diag.Mode) string {
+// listChains names the chains in a mode.
+func listChains(m diag.Mode) string {
 	if len(m.Chains) == 1 {
 		return fmt.Sprintf("chain %d", m.Chains[0])
 	}
-	return "chains " + numbers(m.Chains)
+	return "chains " + listInts(m.Chains)
 }
 
-// suspects says which chains pooled warmup found unlike the others, though their draws look alike.
-func suspects(s *results.Summary) string {
+// suspectsWarning names chains whose log density was an outlier in pooled warmup, although R-hat and ESS pass.
+func suspectsWarning(s *results.Summary) string {
 	list := s.Suspects()
 	if len(list) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("%s ended warmup at an outlying log density (%s), possibly in a separate mode; compare the traces, and run again with another seed or a longer --warmup.",
-		Count(len(list), "chain"), numbers(list))
+		Count(len(list), "chain"), listInts(list))
 }
 
-// wanted returns the effective sample size from which on diagnostics are trusted.
-func wanted(s *results.Summary) float64 {
-	if s.Superchains > 0 { // whose estimates rest on no one chain: as much as is asked of four
+// essThreshold returns the ESS from which diagnostics are reliable.
+func essThreshold(s *results.Summary) float64 {
+	if s.Superchains > 0 { // nested estimates pool all chains, so the threshold of four chains applies
 		return 4 * essPerChain
 	}
 	return float64(essPerChain * s.Run.Settings.Chains)
 }
 
-// short names the parameters whose effective sample size is smaller, and returns the smallest.
-func short(s *results.Summary) (names string, least float64) {
+// lowESS names the parameters whose ESS is below the threshold, and returns the smallest such ESS.
+func lowESS(s *results.Summary) (names string, least float64) {
 	least = math.Inf(1)
 	return failing(s, func(p *results.Parameter) bool {
 		low := math.Min(p.ESSBulk, p.ESSTail)
-		if p.SD == 0 || !(low < wanted(s)) { // a constant has no error
+		if p.SD == 0 || !(low < essThreshold(s)) { // a constant has no Monte Carlo error
 			return false
 		}
 		least = math.Min(least, low)
@@ -231,14 +233,14 @@ func short(s *results.Summary) (names string, least float64) {
 	}), least
 }
 
-// slow reports whether an effective sample size would fall short even with the default number of draws.
-func slow(s *results.Summary, ess float64) bool {
+// mixesSlowly reports whether the ESS would be too low even with the default number of draws.
+func mixesSlowly(s *results.Summary, ess float64) bool {
 	return ess/float64(s.Draws*s.Run.Settings.Chains) < essPerChain/float64(settings.Default().Draws)
 }
 
-// more returns how many draws of each chain an effective sample size lacks. It is itself an estimate: a fifth more.
-func more(s *results.Summary, ess float64) float64 {
-	factor := math.Min(wanted(s)/math.Max(ess, 1), 100)
+// drawsNeeded estimates the additional draws per chain that reach the ESS threshold, with a margin of 20 %.
+func drawsNeeded(s *results.Summary, ess float64) float64 {
+	factor := math.Min(essThreshold(s)/math.Max(ess, 1), 100)
 	return roundUp(math.Ceil(1.2 * (factor - 1) * float64(s.Draws)))
 }
 
@@ -248,7 +250,7 @@ func roundUp(x float64) float64 {
 	return math.Ceil(x/unit) * unit
 }
 
-// failing names the parameters of the model's own sites for which bad holds, the worst first as in the table.
+// failing names the non-auxiliary parameters for which bad holds, the worst first as in the table.
 func failing(s *results.Summary, bad func(p *results.Parameter) bool) string {
 	var some []*results.Parameter
 	for i := range s.Parameters {

@@ -9,22 +9,22 @@ import (
 )
 
 const (
-	mostDigits     = 15  // that a float64 holds of any number
-	constantDigits = 9   // of a number without an error
-	wide           = 1e9 // numbers from here on are written with an exponent
+	maxDigits      = 15  // significant digits of a float64
+	constantDigits = 9   // significant digits of a constant
+	exponentFrom   = 1e9 // from this magnitude on, numbers have an exponent
 )
 
-// format says how numbers of one precision are written.
+// format is a precision for printing numbers.
 type format struct {
-	decimals int  // up to which numbers are known; negative where they end before the point
-	exponent bool // with one, whatever the number
+	decimals int  // the last significant digit; negative if it is before the decimal point
+	exponent bool // always use an exponent
 }
 
-// whole is the format of counts.
-var whole = format{}
+// integerFormat is the format of counts.
+var integerFormat = format{}
 
-// formatOf returns that of a parameter's mean, median and quantiles, which all have an exponent or none: up to the digit that the Monte
-// Carlo error of the mean leaves uncertain.
+// formatOf returns the format shared by a parameter's mean, median and quantiles: up to the first digit that the MCSE
+// of the mean makes uncertain.
 func formatOf(p *results.Parameter) format {
 	f := format{}
 	largest := 0.0
@@ -35,29 +35,29 @@ func formatOf(p *results.Parameter) format {
 	}
 	switch {
 	case p.MCSEMean > 0 && p.MCSEMean <= math.MaxFloat64:
-		f.decimals = -order(p.MCSEMean)
-	case p.SD > 0 && p.SD <= math.MaxFloat64: // of too few draws: two digits of their spread
-		f.decimals = 1 - order(p.SD)
+		f.decimals = -magnitude(p.MCSEMean)
+	case p.SD > 0 && p.SD <= math.MaxFloat64: // too few draws for an MCSE: two digits of the standard deviation
+		f.decimals = 1 - magnitude(p.SD)
 	case largest > 0: // a constant
-		f.decimals = constantDigits - 1 - order(largest)
+		f.decimals = constantDigits - 1 - magnitude(largest)
 		text := strconv.FormatFloat(largest, 'e', constantDigits-1, 64)
 		digits, _, _ := strings.Cut(text, "e")
 		f.decimals -= len(digits) - len(strings.TrimRight(digits, "0"))
 	}
-	f.exponent = f.long(largest)
+	f.exponent = f.needsExponent(largest)
 	return f
 }
 
-// order returns the power of ten of a positive number's first digit.
-func order(x float64) int { return int(math.Floor(math.Log10(x))) }
+// magnitude returns the decimal exponent of a positive number.
+func magnitude(x float64) int { return int(math.Floor(math.Log10(x))) }
 
-// long reports whether a number is shorter, or only readable, with an exponent.
-func (f format) long(x float64) bool {
+// needsExponent reports whether x is shorter, or only readable, with an exponent.
+func (f format) needsExponent(x float64) bool {
 	short := f.scientific(x)
-	return math.Abs(x) >= wide || math.Abs(x) < 1 && short != "0" && len(f.plain(x)) > len(short)
+	return math.Abs(x) >= exponentFrom || math.Abs(x) < 1 && short != "0" && len(f.plain(x)) > len(short)
 }
 
-// text writes a number.
+// text formats x.
 func (f format) text(x float64) string {
 	switch {
 	case math.IsNaN(x):
@@ -66,30 +66,30 @@ func (f format) text(x float64) string {
 		return strings.TrimPrefix(strconv.FormatFloat(x, 'f', -1, 64), "+")
 	case x == 0:
 		return "0"
-	case f.exponent || f.long(x):
+	case f.exponent || f.needsExponent(x):
 		return f.scientific(x)
 	}
 	return f.plain(x)
 }
 
 func (f format) plain(x float64) string {
-	return unsigned(strconv.FormatFloat(x, 'f', max(f.decimals, 0), 64))
+	return trimNegativeZero(strconv.FormatFloat(x, 'f', max(f.decimals, 0), 64))
 }
 
-// scientific writes a number with an exponent and the digits that are known of it; it is 0 where none is.
+// scientific formats the significant digits of x with an exponent, or returns "0" if there are none.
 func (f format) scientific(x float64) string {
 	if x == 0 {
 		return "0"
 	}
-	digits := order(math.Abs(x)) + f.decimals
+	digits := magnitude(math.Abs(x)) + f.decimals
 	if digits < 0 {
 		return "0"
 	}
-	return strconv.FormatFloat(x, 'e', min(digits, mostDigits-1), 64)
+	return strconv.FormatFloat(x, 'e', min(digits, maxDigits-1), 64)
 }
 
-// unsigned returns a number without the sign of a negative one that is rounded to zero.
-func unsigned(text string) string {
+// trimNegativeZero drops the sign of a number that was rounded to zero.
+func trimNegativeZero(text string) string {
 	if strings.Trim(text, "-0.") == "" {
 		return strings.TrimPrefix(text, "-")
 	}

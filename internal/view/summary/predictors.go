@@ -14,32 +14,32 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// predictor is a column of numbers that no site observed.
+// predictor is a numeric column that is not an outcome.
 type predictor struct {
 	name      string
 	values    []float64
 	mean, sd  float64
-	low, high int // where the smallest and the largest number are
-	done      *model.Transform
+	low, high int // rows of the minimum and the maximum
+	transform *model.Transform
 }
 
-// text writes a number as the data have it.
+// text formats row i on the original scale of the data.
 func (x *predictor) text(i int) string {
-	if x.done != nil {
-		return x.done.Original(i, x.values[i])
+	if x.transform != nil {
+		return x.transform.Original(i, x.values[i])
 	}
 	return strconv.FormatFloat(x.values[i], 'g', 6, 64)
 }
 
-// mostPredictors bounds what is computed of each pair of columns.
-const mostPredictors = 100
+// maxPredictors bounds the quadratic cost of the search for collinearity.
+const maxPredictors = 100
 
 // generatedName matches the columns that drey makes of arrays which a Stan or Python model computes from its data.
 var generatedName = regexp.MustCompile(`^constant_\d+$`)
 
-// predictorsOf returns the columns of numbers that vary, those of a matrix one by one.
+// predictorsOf returns the numeric columns that vary. Each column of a matrix is a predictor.
 func predictorsOf(d *Data) (out []predictor) {
-	// Columns with names of the user's come first, so that they are the ones that advice names.
+	// Columns that the user named come first, so that warnings use their names.
 	var named, unnamed []int
 	for i := range d.Columns {
 		if generatedName.MatchString(d.Columns[i].Name) {
@@ -63,9 +63,9 @@ func predictorsOf(d *Data) (out []predictor) {
 			width = c.Shape[1]
 		}
 		for k := range width {
-			x := predictor{name: c.Name, done: done}
+			x := predictor{name: c.Name, transform: done}
 			if width > 1 {
-				x.name, x.done = fmt.Sprintf("%s[%d]", c.Name, k), nil
+				x.name, x.transform = fmt.Sprintf("%s[%d]", c.Name, k), nil
 			}
 			if at >= len(named) {
 				x.name = "an unnamed predictor"
@@ -73,7 +73,7 @@ func predictorsOf(d *Data) (out []predictor) {
 			for row := k; row < len(values); row += width {
 				x.values = append(x.values, values[row])
 			}
-			if x.measure(); x.sd > 0 && len(out) < mostPredictors { // NaN is not
+			if x.measure(); x.sd > 0 && len(out) < maxPredictors { // false for NaN
 				out = append(out, x)
 			}
 		}
@@ -101,24 +101,24 @@ func (x *predictor) measure() {
 	x.sd = math.Sqrt(x.sd)
 }
 
-// dependence is that of a column on others: it is a sum of multiples of them, and of a constant.
+// dependence says that a column is a linear combination of others, plus a constant.
 type dependence struct {
-	name  string
-	from  []string
-	times []float64
+	name         string
+	from         []string
+	coefficients []float64
 }
 
-// ties reports whether a tie is what the dependence makes of effects: what one has more, the others have less by the multiples.
-func (d *dependence) ties(t *results.Tie) bool {
-	return slices.ContainsFunc(d.times, func(c float64) bool { return near(t.Slope, -c) || near(t.Slope, -1/c) })
+// explains reports whether the regression slope of a pair is the one that the dependence implies for coefficients.
+func (d *dependence) explains(t *results.CorrelatedPair) bool {
+	return slices.ContainsFunc(d.coefficients, func(c float64) bool { return near(t.Slope, -c) || near(t.Slope, -1/c) })
 }
 
 func near(x, y float64) bool { return math.Abs(x-y) <= 0.02*math.Abs(y) }
 
-// dependent finds the columns that depend on others before them, by taking from each what these have (Gram and Schmidt).
-func dependent(all []predictor) (out []dependence) {
-	const nothing = 1e-6        // of a column's length: what is left of one that depends on others, but for rounding
-	var basis, made [][]float64 // made says how each vector of the basis is a sum of the columns
+// linearDependences finds the columns that are linear combinations of earlier ones, by Gram-Schmidt orthogonalisation.
+func linearDependences(all []predictor) (out []dependence) {
+	const nothing = 1e-6        // relative norm of a residual that is only rounding error
+	var basis, made [][]float64 // made expresses each basis vector in the columns
 	for i := range all {
 		x := &all[i]
 		if len(x.values) != len(all[0].values) {
@@ -129,16 +129,16 @@ func dependent(all []predictor) (out []dependence) {
 			rest[k] = (v - x.mean) / x.sd
 		}
 		for b, v := range basis {
-			along := product(v, rest)
-			add(rest, v, -along)
-			add(parts, made[b], along)
+			along := dot(v, rest)
+			addScaled(rest, v, -along)
+			addScaled(parts, made[b], along)
 		}
-		left := math.Sqrt(product(rest, rest))
+		left := math.Sqrt(dot(rest, rest))
 		if left < nothing*math.Sqrt(float64(len(rest))) {
 			d := dependence{name: x.name}
 			for k, part := range parts {
 				if math.Abs(part) > 1e-3 {
-					d.from, d.times = append(d.from, all[k].name), append(d.times, part*x.sd/all[k].sd)
+					d.from, d.coefficients = append(d.from, all[k].name), append(d.coefficients, part*x.sd/all[k].sd)
 				}
 			}
 			out = append(out, d)
@@ -156,22 +156,23 @@ func dependent(all []predictor) (out []dependence) {
 	return out
 }
 
-func product(x, y []float64) (sum float64) {
+func dot(x, y []float64) (sum float64) {
 	for i := range x {
 		sum += x[i] * y[i]
 	}
 	return sum
 }
 
-// add adds so many times y to x.
-func add(x, y []float64, times float64) {
+// addScaled adds times·y to x.
+func addScaled(x, y []float64, times float64) {
 	for i := range x {
 		x[i] += times * y[i]
 	}
 }
 
-// farFrom0 returns the column whose mean ties a level to its effect: the level is what is expected at 0, and as the effect is larger by 1 it is smaller by the mean.
-func farFrom0(all []predictor, t *results.Tie) *predictor {
+// uncentredPredictor returns the predictor whose mean explains the correlation of an intercept and a slope: raising the
+// slope by 1 lowers the intercept by that mean.
+func uncentredPredictor(all []predictor, t *results.CorrelatedPair) *predictor {
 	for i := range all {
 		x := &all[i]
 		for _, slope := range []float64{t.Slope, t.Correlation * t.Correlation / t.Slope} {
@@ -183,15 +184,16 @@ func farFrom0(all []predictor, t *results.Tie) *predictor {
 	return nil
 }
 
-// runaway is the standard deviation of what an effect makes between the ends of a column from which on data may set it no limit: on the scale of logits and
-// logarithms 3 is a factor of 20, and what data tell anything of is known better.
-const runaway = 3
+// unboundedSD is the posterior standard deviation of an effect, over the range of its predictor, from which the data
+// may not bound it. On the log and logit scales 3 is a factor of 20, and informative data do better.
+const unboundedSD = 3
 
-// decided says that a predictor decides an outcome, so that its effect has no end but its prior's (Albert and Anderson 1984, Biometrika 71, 1).
-func decided(s *results.Summary, d *Data) string {
+// separationWarning looks for separation: a predictor that predicts a binary outcome perfectly, so that only the prior
+// bounds its effect (Albert and Anderson 1984, Biometrika 71, 1).
+func separationWarning(s *results.Summary, d *Data) string {
 	var widest *results.Parameter
 	for i := range s.Parameters {
-		if p := &s.Parameters[i]; (widest == nil || p.SD > widest.SD) && sampled(s, p) {
+		if p := &s.Parameters[i]; (widest == nil || p.SD > widest.SD) && hasPrior(s, p) {
 			widest = p
 		}
 	}
@@ -200,7 +202,7 @@ func decided(s *results.Summary, d *Data) string {
 	}
 	for i := range d.Observed {
 		o := &d.Observed[i]
-		if text := decidedGroups(s, d, o); text != "" {
+		if text := groupSeparationWarning(s, d, o); text != "" {
 			return text
 		}
 		for _, x := range predictorsOf(d) {
@@ -208,10 +210,10 @@ func decided(s *results.Summary, d *Data) string {
 			if k := slices.IndexFunc(s.Parameters, func(p results.Parameter) bool { return p.Site == x.name }); k >= 0 {
 				widest = &s.Parameters[k] // a formula's coefficient has the name of its column
 			}
-			if len(x.values) != len(o.Values) || !(widest.SD*(x.values[x.high]-x.values[x.low]) > runaway) {
+			if len(x.values) != len(o.Values) || !(widest.SD*(x.values[x.high]-x.values[x.low]) > unboundedSD) {
 				continue
 			}
-			if how := x.decides(o); how != "" {
+			if how := x.separates(o); how != "" {
 				return fmt.Sprintf("Separation: %s, so only the prior bounds the effect of %s (%s = %s). Use a narrower prior: %s is weakly informative for a standardised predictor.",
 					how, x.name, widest.Label, spreadOf(widest), priorOf(s, widest.Site, "Normal", weakPrior))
 			}
@@ -222,9 +224,9 @@ func decided(s *results.Summary, d *Data) string {
 
 func spreadOf(p *results.Parameter) string { return fmt.Sprintf("%.3g ± %.3g", p.Mean, p.SD) }
 
-// decides says how an outcome of 0 and 1 follows from x, if it does beyond some value: no row above it has a 0, and none below it a 1, or the other way round.
-func (x *predictor) decides(o *loo.Observation) string {
-	low, high := [2]int{-1, -1}, [2]int{-1, -1} // the rows with the smallest and largest x, by the outcome
+// separates describes how x separates a binary outcome, completely or quasi-completely, or returns "".
+func (x *predictor) separates(o *loo.Observation) string {
+	low, high := [2]int{-1, -1}, [2]int{-1, -1} // rows with the smallest and largest x, by outcome
 	for i, y := range o.Values {
 		if y != 0 && y != 1 {
 			return ""
@@ -255,8 +257,8 @@ func (x *predictor) decides(o *loo.Observation) string {
 	return ""
 }
 
-// decidedGroups is decided for groups all of whose outcomes are 0, or 1 where there is no more.
-func decidedGroups(s *results.Summary, d *Data, o *loo.Observation) string {
+// groupSeparationWarning looks for groups whose outcomes are all 0, or all 1 for a binary outcome.
+func groupSeparationWarning(s *results.Summary, d *Data, o *loo.Observation) string {
 	if len(o.Values) == 0 {
 		return ""
 	}
@@ -266,7 +268,7 @@ func decidedGroups(s *results.Summary, d *Data, o *loo.Observation) string {
 		if c.Groups == nil || c.Len() != len(o.Values) {
 			continue
 		}
-		all := map[string]float64{} // the outcome that all rows of a group have; NaN where they differ
+		all := map[string]float64{} // the common outcome of each group; NaN if it varies
 		for k, y := range o.Values {
 			if first, ok := all[c.Text(k)]; ok && first != y {
 				y = math.NaN()
@@ -277,13 +279,13 @@ func decidedGroups(s *results.Summary, d *Data, o *loo.Observation) string {
 		for k := range s.Parameters {
 			p := &s.Parameters[k]
 			_, group, _ := strings.Cut(strings.TrimSuffix(p.Label, "]"), "[")
-			if y, known := all[group]; known && p.Kind == store.Latent && p.SD > runaway && (y == 0 || y == 1 && most == 1) {
+			if y, known := all[group]; known && p.Kind == store.Latent && p.SD > unboundedSD && (y == 0 || y == 1 && most == 1) {
 				those = append(those, p)
 			}
 		}
 		if len(those) > 0 {
 			return fmt.Sprintf("Separation: %s is constant within some groups, so only the prior bounds %s (%s): give %s a narrower prior, such as %s, or a hierarchical one.",
-				o.Site.Name, elements(those), spreadOf(those[0]), those[0].Site, priorOf(s, those[0].Site, "Normal", weakPrior))
+				o.Site.Name, describeElements(those), spreadOf(those[0]), those[0].Site, priorOf(s, those[0].Site, "Normal", weakPrior))
 		}
 	}
 	return ""

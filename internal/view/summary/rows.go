@@ -15,21 +15,21 @@ import (
 	"github.com/drey-sampler/drey/pkg/svi"
 )
 
-// column is a column of the table. Its name is ArviZ's, and that of JSON.
+// column is a column of the table. Its name is the one in ArviZ and in the JSON.
 type column struct {
 	name   string
 	number func(p *results.Parameter) float64
-	text   func(x float64, f format) string // f is that of the parameter
-	spare  int                              // the columns with the largest go first where names need the room; 0: it stays
-	error  bool                             // it is about the error of the draws, of which a constant has none
+	text   func(x float64, f format) string // f is the parameter's format
+	spare  int                              // columns are dropped in descending order to make room for names; 0: never
+	error  bool                             // it measures Monte Carlo error, which a constant lacks
 }
 
-// of returns the number of a parameter, and whether it has one.
+// of returns the column's value for p, and whether it applies.
 func (c *column) of(p *results.Parameter) (x float64, has bool) {
 	return c.number(p), !c.error || !constant(p)
 }
 
-// cell returns what a table has of a parameter.
+// cell formats the column's value for p.
 func (c *column) cell(p *results.Parameter) string {
 	if x, has := c.of(p); has {
 		return c.text(x, formatOf(p))
@@ -37,11 +37,11 @@ func (c *column) cell(p *results.Parameter) string {
 	return ""
 }
 
-// columnsOf returns the columns of a summary; predictive draws are no chain, and have no diagnostics.
+// columnsOf returns the columns of a summary. Predictive draws have no diagnostics.
 func columnsOf(s *results.Summary) []column {
 	low, high := results.QuantileNames(s.Prob)
 	like := func(x float64, f format) string { return f.text(x) }
-	places := func(more int) func(float64, format) string { // without an exponent where the others have one
+	places := func(more int) func(float64, format) string { // chooses an exponent independently of the mean
 		return func(x float64, f format) string { return format{decimals: f.decimals + more}.text(x) }
 	}
 	out := []column{
@@ -63,8 +63,8 @@ func columnsOf(s *results.Summary) []column {
 		out[0].name = "mode"
 		return out[:1]
 	}
-	if chained(s) {
-		count := func(x float64, _ format) string { return whole.text(x) }
+	if hasChainDiagnostics(s) {
+		count := func(x float64, _ format) string { return integerFormat.text(x) }
 		three := func(x float64, _ format) string { return format{decimals: 3}.text(x) }
 		out = append(out,
 			column{name: "ess_bulk", number: func(p *results.Parameter) float64 { return p.ESSBulk }, text: count, error: true},
@@ -79,26 +79,25 @@ func columnsOf(s *results.Summary) []column {
 	return out
 }
 
-// chosen are the parameters that a table shows.
-type chosen struct {
+// selection holds the parameters that a table shows.
+type selection struct {
 	rows     []*results.Parameter
-	left     int // out, that take rows of their own
-	constant int // left out, for their sites fix them
+	left     int // omitted for lack of room
+	constant int // omitted as structural constants
 }
 
-// sorting is a way to sort the table.
-type sorting struct {
+// sortOrder is a way to sort the table.
+type sortOrder struct {
 	name string
 	by   func(a, b *results.Parameter) int
 }
 
-// sortings returns the ways besides the usual one, the worst first: the model's order, by name, and by columns, the largest first or the
-// least effective sample size. What is NaN is last.
-func sortings() []sorting {
+// sortOrders returns the alternatives to worst-first. Columns sort in descending order, except ESS. NaN comes last.
+func sortOrders() []sortOrder {
 	largest := func(of func(p *results.Parameter) float64) func(a, b *results.Parameter) int {
 		return func(a, b *results.Parameter) int { return cmp.Compare(of(b), of(a)) }
 	}
-	return []sorting{
+	return []sortOrder{
 		{Model, func(_, _ *results.Parameter) int { return 0 }},
 		{"name", func(a, b *results.Parameter) int { return cmp.Compare(a.Label, b.Label) }},
 		{"mean", largest(func(p *results.Parameter) float64 { return p.Mean })},
@@ -109,7 +108,7 @@ func sortings() []sorting {
 	}
 }
 
-// Worst is the usual order, Model that of the sites.
+// Worst is the default order, and Model the order of the model's sites.
 const (
 	Worst = "worst"
 	Model = "model"
@@ -118,14 +117,14 @@ const (
 // Orders names the ways to sort the table.
 func Orders() []string {
 	names := []string{Worst}
-	for _, o := range sortings() {
+	for _, o := range sortOrders() {
 		names = append(names, o.name)
 	}
 	return names
 }
 
-// choose returns the parameters to show: those that are named, or at most so many, unless all are asked for or there is room for all.
-func choose(s *results.Summary, v *View, most int) (out chosen, err error) {
+// selectRows returns the named parameters, or else at most most of them unless the view asks for all.
+func selectRows(s *results.Summary, v *View, most int) (out selection, err error) {
 	if out.rows, err = Named(s, v.Sites); err != nil {
 		return out, err
 	}
@@ -134,7 +133,7 @@ func choose(s *results.Summary, v *View, most int) (out chosen, err error) {
 		out.rows = slices.DeleteFunc(out.rows, func(p *results.Parameter) bool { return p.Fixed })
 		out.constant = all - len(out.rows)
 	}
-	bad := most // how many are first whatever there is no room for
+	bad := most // leading rows that are always kept
 	if !Sort(s, out.rows, v.Sort) {
 		bad = len(out.rows)
 		if i := slices.IndexFunc(out.rows, func(p *results.Parameter) bool { return badness(s, p) == 0 }); i >= 0 {
@@ -146,23 +145,23 @@ func choose(s *results.Summary, v *View, most int) (out chosen, err error) {
 	}
 	out.left = len(out.rows) - most
 	if bad < most {
-		out.rows = append(out.rows[:bad:bad], spread(out.rows[bad:], most-bad)...)
+		out.rows = append(out.rows[:bad:bad], spreadOverSites(out.rows[bad:], most-bad)...)
 	}
 	out.rows = out.rows[:most]
 	return out, nil
 }
 
-// Sort puts parameters in the order of a word of Orders, the worst first without one; named is false for that.
+// Sort sorts parameters by one of Orders. For any other word it sorts the worst first and returns false.
 func Sort(s *results.Summary, all []*results.Parameter, word string) (named bool) {
-	if i := slices.IndexFunc(sortings(), func(o sorting) bool { return o.name == word }); i >= 0 {
-		slices.SortStableFunc(all, sortings()[i].by)
+	if i := slices.IndexFunc(sortOrders(), func(o sortOrder) bool { return o.name == word }); i >= 0 {
+		slices.SortStableFunc(all, sortOrders()[i].by)
 		return true
 	}
 	slices.SortStableFunc(all, func(a, b *results.Parameter) int { return cmp.Compare(badness(s, b), badness(s, a)) })
 	return false
 }
 
-// Named returns the parameters of some sites, or single ones, in the model's order; all where none is named.
+// Named returns the parameters with the given site or element names, in the model's order; all for no names.
 func Named(s *results.Summary, names []string) ([]*results.Parameter, error) {
 	var out []*results.Parameter
 	found := map[string]bool{}
@@ -197,12 +196,12 @@ func Named(s *results.Summary, names []string) ([]*results.Parameter, error) {
 // constant reports whether all draws of a parameter are equal.
 func constant(p *results.Parameter) bool { return p.SD == 0 && p.NaNs == 0 && p.Kind != store.Discrete }
 
-// badness says how far a parameter is from what Advice asks for: more than 1 where it is, else 0.
+// badness is above 1 for a parameter that fails the R-hat or ESS threshold, growing with the failure, and otherwise 0.
 func badness(s *results.Summary, p *results.Parameter) float64 {
-	if !s.Run.Schema.SampleStats || s.Fit != nil || few(s) || p.Kind == store.Auxiliary || p.NaNs > 0 || constant(p) {
+	if !s.Run.Schema.SampleStats || s.Fit != nil || tooFewDraws(s) || p.Kind == store.Auxiliary || p.NaNs > 0 || constant(p) {
 		return 0
 	}
-	worst := math.Max(1, wanted(s)/math.Max(math.Min(p.ESSBulk, p.ESSTail), 1))
+	worst := math.Max(1, essThreshold(s)/math.Max(math.Min(p.ESSBulk, p.ESSTail), 1))
 	if p.RHat > maxRHat {
 		worst = math.Max(worst, 1+(p.RHat-1)/(maxRHat-1))
 	}
@@ -212,8 +211,8 @@ func badness(s *results.Summary, p *results.Parameter) float64 {
 	return 0
 }
 
-// spread returns so many of some parameters in their order: of small sites all, of larger ones the first, equally many of each.
-func spread(all []*results.Parameter, most int) []*results.Parameter {
+// spreadOverSites picks most parameters, in order, taking the leading elements of each site in turn.
+func spreadOverSites(all []*results.Parameter, most int) []*results.Parameter {
 	var sites [][]*results.Parameter
 	for i, p := range all {
 		if i == 0 || p.Site != all[i-1].Site {
@@ -239,12 +238,12 @@ func spread(all []*results.Parameter, most int) []*results.Parameter {
 	return out
 }
 
-// gaps are the spaces before a column: the first that the table fits with.
+// gaps are the spacings between columns; the first that fits is used.
 var gaps = []int{2, 1}
 
-// lines returns the header and a line a parameter, at most so wide: where names are long columns are left out, then names are shortened, if they may
-// be.
-func (c *chosen) lines(s *results.Summary, most int, wholeNames bool) []string {
+// lines renders the table at most most columns wide. For long names it first drops columns and then, unless wholeNames
+// is set, shortens the names.
+func (c *selection) lines(s *results.Summary, most int, wholeNames bool) []string {
 	columns := columnsOf(s)
 	cells := make([][]string, len(columns))
 	widths := make([]int, len(columns))
@@ -306,8 +305,8 @@ func (c *chosen) lines(s *results.Summary, most int, wholeNames bool) []string {
 	return lines
 }
 
-// more says what is left out, and how to see it; "" where nothing is.
-func (c *chosen) more(how string) string {
+// omitted counts the omitted rows and says how to see them, or returns "".
+func (c *selection) omitted(how string) string {
 	var parts []string
 	if c.left > 0 {
 		parts = append(parts, strconv.Itoa(c.left)+" more")
@@ -321,12 +320,12 @@ func (c *chosen) more(how string) string {
 	return fmt.Sprintf("… %s: %s", strings.Join(parts, " and "), how)
 }
 
-// Telling returns the parameters that vary, first those that say most about how the chains went: where trajectories diverge, if that is asked for, then those
-// furthest from what Advice asks for, then those with the least effective draws.
-func Telling(s *results.Summary, diverging bool) []*results.Parameter {
+// MostDiagnostic returns the non-constant parameters, the most revealing first: those where divergences cluster (if
+// diverging is set), then those that fail the thresholds most, then by ESS.
+func MostDiagnostic(s *results.Summary, diverging bool) []*results.Parameter {
 	var out []*results.Parameter
 	if diverging {
-		out = s.Gathered()
+		out = s.DivergenceClusters()
 	}
 	first := len(out)
 	for i := range s.Parameters {
@@ -343,7 +342,7 @@ func Telling(s *results.Summary, diverging bool) []*results.Parameter {
 	return out
 }
 
-// Cells returns the table of some parameters as texts, without the columns that may be spared: its header, and a row for each.
+// Cells returns the header and rows of a table as strings, without the optional columns.
 func Cells(s *results.Summary, all []*results.Parameter) (header []string, rows [][]string) {
 	header = []string{""}
 	columns := slices.DeleteFunc(columnsOf(s), func(c column) bool { return c.spare > 0 })

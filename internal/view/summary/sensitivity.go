@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/screen"
 )
 
@@ -32,8 +33,9 @@ func Sensitivities(w io.Writer, list []loo.Sensitivity, columns int) error {
 		b.WriteByte('\n')
 	}
 	if diagnosisWidth > 0 {
-		fmt.Fprintf(&b, "\nFrom %v on the posterior changes visibly with the weight of the prior, or of\n"+
-			"the data. Do the priors say what you know without the data?\n", loo.SensitivityThreshold)
+		fmt.Fprintf(&b, "\nA sensitivity of %v or more means that scaling the prior or the likelihood\n"+
+			"visibly changes the posterior. Check that the priors reflect real knowledge.\n%s\n",
+			loo.SensitivityThreshold, message.HelpLine(message.Warning{Kind: message.PriorDataConflict}))
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -1,0 +1,71 @@
+package summary
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Thresholds for the surrogate kernel. Below minAccepted, its one pass over the data per draw gains less than the ten
+// or so passes of NUTS.
+const (
+	minAccepted = 0.2
+	maxParetoK  = 0.7 // Vehtari et al. (2024), section 3
+)
+
+// maxLikelihoodVariance is the variance of the estimated log likelihood above which chains mix poorly: Dang et al.
+// (2019), section 5.
+const maxLikelihoodVariance = 2.0
+
+// subsamplingWarning reports the bias of draws made with a subsampled likelihood.
+func subsamplingWarning(s *results.Summary) string {
+	c := s.Subsampling
+	if c == nil || c.Reweighted == 0 {
+		return ""
+	}
+	more := ""
+	if c.Variance > maxLikelihoodVariance {
+		more = fmt.Sprintf(" The variance of the estimated log likelihood is %.2g, and should be about 1: %s.", c.Variance, subsampleRemedy(s.Run, c.Variance))
+	}
+	if c.ParetoK > maxParetoK || math.IsNaN(c.Shift) {
+		if more == "" {
+			more = " Compare with --kernel surrogate, whose draws are exact."
+		}
+		return fmt.Sprintf("The draws are approximate, and reweighting %s with the full data gives no reliable estimate of the bias.%s", Count(c.Reweighted, "draw"), more)
+	}
+	return fmt.Sprintf("The draws are approximate: reweighting %s with the full data shifts no mean by more than %.2g sd.%s", Count(c.Reweighted, "draw"), c.Shift, more)
+}
+
+// subsampleRemedy suggests the subsample size that brings the variance, which is inversely proportional to it, to about
+// 1. If that takes all rows, it suggests NUTS: the surrogate kernel would propose from the same poor Taylor expansion.
+func subsampleRemedy(run *store.Run, variance float64) string {
+	plate, size, _ := strings.Cut(run.Settings.Subsample, "=")
+	m, err := strconv.Atoi(size)
+	if err != nil {
+		return "use a larger subsample (--subsample), or --kernel nuts, which reads all data"
+	}
+	need := float64(m) * variance
+	unit := math.Pow(10, math.Floor(math.Log10(need))-1)
+	need = math.Ceil(need/unit) * unit
+	if all := run.SubsampleOf; all > 0 && need >= float64(all) || need >= 1e9 {
+		return "use --kernel nuts, which reads all data"
+	}
+	return fmt.Sprintf("use a larger subsample (--subsample %s=%.0f), or --kernel nuts, which reads all data", plate, need)
+}
+
+// surrogateWarning warns that the surrogate likelihood approximates the true one poorly.
+func surrogateWarning(s *results.Summary) string {
+	c := s.Surrogate
+	switch {
+	case c == nil:
+	case c.Accepted < minAccepted:
+		return fmt.Sprintf("Only %.2g %% of the surrogate's proposals were accepted, so many draws are repeated: use --kernel nuts.", 100*c.Accepted)
+	case c.ParetoK > maxParetoK:
+		return fmt.Sprintf("The surrogate likelihood may miss part of the posterior (Pareto k %.2f, above %g): compare with --kernel nuts.", c.ParetoK, maxParetoK)
+	}
+	return ""
+}
