@@ -108,7 +108,7 @@ func TestAdvice(t *testing.T) {
 			s.Parameters[2].DivergenceStarts = diag.Place{Count: 20, High: 3}
 			s.Parameters[3].DivergenceStarts = s.Parameters[0].DivergenceStarts // a function of mu
 			s.Parameters[4].DivergenceStarts = diag.Place{Count: 20, Low: 20}   // of an auxiliary site
-		}, []string{"20 transitions diverged, mostly where tiny is large (75 % start above its 90 % quantile), mu is small (12 of 20 start below its 10 % quantile): the curvature there is too high"}},
+		}, []string{"20 transitions diverged, mostly where tiny is large (75 % start above its 90th percentile), mu is small (12 of 20 start below its 10th percentile): the curvature there is too high"}},
 		{"suspects whose chains are apart", func(s *results.Summary) {
 			s.Run.Warmup, s.Parameters[0].RHat = &store.Warmed{Suspects: []int{3}}, 1.5
 		}, []string{"The chains have not mixed, R-hat is above 1.01 for mu; 1 chain ended warmup at an outlying log density (3)"}},

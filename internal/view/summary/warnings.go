@@ -225,9 +225,9 @@ func divergenceLocation(s *results.Summary) string {
 
 // DescribeTail says how many of count divergent transitions start in the low or the high tail of a parameter.
 func DescribeTail(name string, count, low, high int) string {
-	size, n, where := "small", low, "below its 10 % quantile"
+	size, n, where := "small", low, "below its 10th percentile"
 	if high > low {
-		size, n, where = "large", high, "above its 90 % quantile"
+		size, n, where = "large", high, "above its 90th percentile"
 	}
 	share := fmt.Sprintf("%d of %d", n, count)
 	if count > maxCounted { // a live summary sees only a sample of them
