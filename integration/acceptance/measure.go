@@ -107,7 +107,7 @@ func sample(t survey.Target, id identity, figures []posteriors.Figure) (run, err
 		}
 	}
 	cfg := t.Config(uint64(id.Seed))
-	cfg.Chain.TargetAcceptanceRate, cfg.Chain.ShortenSteps, cfg.Chain.Warmup = id.Rate, id.Rate == 0, id.Warmup
+	cfg.Chain.TargetAccept, cfg.Chain.ShortenSteps, cfg.Chain.Warmup = id.Rate, id.Rate == 0, id.Warmup
 	cfg.Chains, cfg.Draws, cfg.MostDraws = id.Chains, id.Draws, id.Draws
 	cfg.Needs = sampling.Precision{RHat: math.Inf(1)} // so many draws, however good
 	r, err := sampling.Sample(m, cfg, quantities)

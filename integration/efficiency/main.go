@@ -129,7 +129,7 @@ func sample(t survey.Target, w way, seed uint64) (figures, error) {
 	if w == before {
 		choices.Metric, choices.Adapt, choices.ShortenSteps = string(adapt.MetricDraws), plan.AdaptPerChain, true
 		choices.HalveSteps = plan.No
-		choices.TargetAccept = chain.NUTS.TargetAcceptanceRate()
+		choices.TargetAccept = chain.NUTS.DefaultTargetAccept()
 	}
 	p, err := plan.New(choices, plan.Model{Model: m})
 	if err != nil {

@@ -207,7 +207,7 @@ func TestPosteriors(t *testing.T) {
 			}
 		}
 		cfg := sampling.DefaultConfig(seed)
-		cfg.Chain.TargetAcceptanceRate = 0.95
+		cfg.Chain.TargetAccept = 0.95
 		run, err := sampling.Sample(f.Model, cfg, quantities)
 		if err != nil {
 			t.Fatal(err)

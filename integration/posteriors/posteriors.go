@@ -74,7 +74,7 @@ func (p Posterior) Config(seed uint64) sampling.Config {
 		c.Chain.Metric = p.Metric
 	}
 	if p.TargetAccept != 0 {
-		c.Chain.TargetAcceptanceRate = p.TargetAccept
+		c.Chain.TargetAccept = p.TargetAccept
 	}
 	return c
 }

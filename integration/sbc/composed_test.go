@@ -138,7 +138,7 @@ func composed(t *testing.T, c Case, main kernels.AnyKernel, blocks []kernels.Blo
 	if err != nil {
 		t.Fatal(err)
 	}
-	g, err := chain.GibbsOf(main, blocks, b)
+	g, err := chain.NewGibbs(main, blocks, b)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,7 +30,7 @@ func slowFunnel(t *testing.T) (*simulator, *fleet) {
 	cfg, seed := plan.DefaultConfig(), c.Chain.Seed
 	cfg.Engine, cfg.Seed, cfg.Chains, cfg.Batch = engines.Wasm, &seed, c.Chains, 1
 	cfg.Metric, cfg.HalveSteps = string(c.Chain.Metric), plan.No
-	cfg.Warmup, cfg.TargetAccept, cfg.Draws = c.Chain.Warmup, c.Chain.TargetAcceptanceRate, (ranked*c.Thin+c.Chains-1)/c.Chains
+	cfg.Warmup, cfg.TargetAccept, cfg.Draws = c.Chain.Warmup, c.Chain.TargetAccept, (ranked*c.Thin+c.Chains-1)/c.Chains
 	f.describe(cfg, c.Model, time.Second)
 	return s, f
 }

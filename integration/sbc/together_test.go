@@ -22,7 +22,7 @@ func funnel(c *model.Context, d numbers) {
 // pooledFunnel is a case of chains that adapt together.
 func pooledFunnel(t *testing.T) Case {
 	cfg := config(chain.NUTS)
-	cfg.Pooled, cfg.Warmup, cfg.TargetAcceptanceRate = true, 100, 0.9
+	cfg.Pooled, cfg.Warmup, cfg.TargetAccept = true, 100, 0.9
 	return Case{Model: bind(t, "funnel", funnel, model.Data{"y": make([]float64, 3)}), Chain: cfg, Chains: 16, Quantities: quantities("v")}
 }
 

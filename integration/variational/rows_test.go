@@ -44,7 +44,7 @@ func TestRowsOnDisk(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		m, err := plan.ManyRows(outline, parts, 1<<10, plan.Document{Text: []byte("{}")})
+		m, err := plan.OutOfCore(outline, parts, 1<<10, plan.Document{Text: []byte("{}")})
 		if err != nil {
 			t.Fatal(err)
 		}

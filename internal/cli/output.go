@@ -105,7 +105,7 @@ func (c *command) busyOf(o outputFlags, text func() string) (end func()) {
 
 // busyWith is busy with something that tells chain.Advance how far it is, given the context.
 func (c *command) busyWith(ctx context.Context, text string) (told context.Context, end func()) {
-	ctx, share := chain.WithShare(ctx)
+	ctx, share := chain.WithProgress(ctx)
 	return ctx, c.busyOf(outputFlags{}, func() string {
 		if done := share(); done > 0 {
 			return fmt.Sprintf("%s\n%.0f %% done", text, math.Floor(100*done))

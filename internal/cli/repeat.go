@@ -73,7 +73,7 @@ func saidAgain(d *settings.Definition, s *settings.Settings, differs bool) bool 
 		return s.Traits().Has(d.Name) && s.HalveSteps == plan.No
 	case "target-accept":
 		if !s.Traits().Has("shorten-steps") {
-			return s.TargetAccept > 0 && s.TargetAccept != s.Traits().TargetAcceptance
+			return s.TargetAccept > 0 && s.TargetAccept != s.Traits().TargetAccept
 		}
 		return s.TargetAccept > 0 && !s.ShortenSteps
 	case "adapt":

@@ -95,7 +95,7 @@ func (c *command) goOn(dir, verb string, o outputFlags, run func(plan.Model, fun
 	show := c.display(o)
 	show.begin(fmt.Sprintf("%s: %s %s", m.Name, verb, dir))
 	if stored, err := store.ReadRun(dir); err == nil {
-		if notice := plan.OlderNotice(stored, verb == "extend"); notice != "" {
+		if notice := plan.VersionNotice(stored, verb == "extend"); notice != "" {
 			c.note(notice)
 		}
 	}

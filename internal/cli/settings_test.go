@@ -165,7 +165,7 @@ func own(c chain.Config) chain.Config {
 			reflect.ValueOf(d.Field(&s)).Elem().SetZero()
 		}
 	}
-	c.Kernels, c.TargetAcceptanceRate = s.Kernels, cmp.Or(c.TargetAcceptanceRate, c.Kernel.TargetAcceptanceRate())
+	c.Kernels, c.TargetAccept = s.Kernels, cmp.Or(c.TargetAccept, c.Kernel.DefaultTargetAccept())
 	return c
 }
 

@@ -53,7 +53,7 @@ func TestSubsampleIsAllRows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := []string{note, "row: 100 rows → sums"}; !slices.Equal(report.Notes, want) {
+	if want := []string{note, "row: 100 rows → sufficient statistics"}; !slices.Equal(report.Notes, want) {
 		t.Errorf("notes %q, want %q", report.Notes, want)
 	}
 	total, kinds := 0.0, map[model.Kind]int{}

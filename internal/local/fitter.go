@@ -42,7 +42,7 @@ func NewFitter(cfg plan.Config) (*Fitter, error) {
 		return nil, fmt.Errorf("--kernel %s is for a single large data set", cfg.Kernel)
 	}
 	if cfg.Kernel == plan.KernelAuto {
-		cfg.Kernel = string(chain.NUTS)
+		cfg.Kernel = settings.Default().Kernel
 	}
 	cfg.Batch, cfg.ShareRows, cfg.SaveWarmup = max(1, cfg.Batch), plan.No, false
 	f := &Fitter{cfg: cfg, series: plan.NewSeries(cfg), compiled: map[string]*lazyProgram{}}
@@ -83,7 +83,7 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (_ re
 	if own {
 		defer func(first *chain.Program) { err = errors.Join(err, first.Close()) }(program)
 	}
-	program = program.On(p.Run.Bundle, p.Run.Columns)
+	program = program.WithData(p.Run.Bundle, p.Run.Columns)
 	defer func() { err = errors.Join(err, program.Close()) }()
 	d, err := sample(ctx, p, program, s.starts)
 	if err != nil {
@@ -110,7 +110,7 @@ func (f *Fitter) prepare(bind func() (plan.Model, error)) (p plan.Member, _ *laz
 	if p, err = f.series.Plan(m); err != nil {
 		return p, nil, err
 	}
-	if f.compiled[p.Code] == nil && len(f.compiled) < plan.MostKept {
+	if f.compiled[p.Code] == nil && len(f.compiled) < plan.MaxCached {
 		f.compiled[p.Code] = compileLazily(p.Plan)
 	}
 	return p, f.compiled[p.Code], nil

@@ -86,7 +86,7 @@ func inParts[D any](t *testing.T, fn func(*model.Context, D), path string) plan.
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := plan.ManyRows(m, parts, 1<<20, plan.Document{Text: []byte("{}"), Source: "visits"})
+	out, err := plan.OutOfCore(m, parts, 1<<20, plan.Document{Text: []byte("{}"), Source: "visits"})
 	if err != nil {
 		t.Fatal(err)
 	}

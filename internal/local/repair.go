@@ -169,7 +169,7 @@ func commitStored(j shell.Machine, w *store.BlockWriter, class string) error {
 	if _, err := ask(&coordinator.Register{Worker: workerName, Incarnation: now, Class: class}); err != nil {
 		return err
 	}
-	out, err := ask(&coordinator.Acquire{Worker: workerName, Incarnation: now, Number: 1, Want: plan.MostPacks})
+	out, err := ask(&coordinator.Acquire{Worker: workerName, Incarnation: now, Number: 1, Want: plan.MaxPacks})
 	if err != nil {
 		return err
 	}

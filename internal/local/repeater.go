@@ -46,7 +46,7 @@ func (r *Repeater) Run(ctx context.Context, cfg plan.Config, done func(share flo
 	if err != nil {
 		return nil, err
 	}
-	program, run.Seed = program.Seeded(*cfg.Seed), *cfg.Seed
+	program, run.Seed = program.WithSeed(*cfg.Seed), *cfg.Seed
 	defer func() { err = errors.Join(err, program.Close()) }()
 	w, err := program.NewWorker()
 	if err != nil {
@@ -82,7 +82,7 @@ func (r *Repeater) Run(ctx context.Context, cfg plan.Config, done func(share flo
 func (r *Repeater) prepare(cfg plan.Config) (*sharedPlan, chain.Start, error) {
 	r.Tracing.Lock()
 	defer r.Tracing.Unlock()
-	kind, err := cfg.Kind()
+	kind, err := cfg.CacheKey()
 	if err != nil {
 		return nil, chain.Start{}, err
 	}

@@ -453,7 +453,7 @@ func TestRefusals(t *testing.T) {
 		"init site":     {func(c *plan.Config) { c.Init.Text = []byte(`{"nu": 1}`) }, `"nu"`},
 		"init list":     {func(c *plan.Config) { c.Init.Text = []byte(`[{}, {}, {}]`) }, "length 3"},
 		"mass text":     {func(c *plan.Config) { c.InverseMassMatrix.Text = []byte("[]") }, "inverse mass matrix"},
-		"mass site":     {func(c *plan.Config) { c.InverseMassMatrix.Text = []byte(`{"theta": [1]}`) }, `"theta" is no latent site`},
+		"mass site":     {func(c *plan.Config) { c.InverseMassMatrix.Text = []byte(`{"theta": [1]}`) }, `"theta" is not a latent site`},
 		"mass size":     {func(c *plan.Config) { c.InverseMassMatrix.Text = []byte(`{"mu": [1, 2]}`) }, "2 variances, want 1"},
 		"mass sign":     {func(c *plan.Config) { c.InverseMassMatrix.Text = []byte(`{"mu": [0]}`) }, "not positive"},
 		"mass asymmetric": {func(c *plan.Config) {

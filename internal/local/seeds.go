@@ -27,7 +27,7 @@ func RunSeeds(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64
 	}
 	defer func() { err = errors.Join(err, compiled.Close()) }()
 	for _, run.Seed = range seeds {
-		program := compiled.Seeded(run.Seed)
+		program := compiled.WithSeed(run.Seed)
 		d, err := sample(ctx, plan.Member{Plan: p, Outlined: run}, program, p.Starts)
 		if err == nil {
 			d.Run().PriorCheck = loo.CheckPriors(ctx, p.Model, p.Bundle, d)

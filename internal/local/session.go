@@ -384,7 +384,7 @@ func (r *session) worker() worker.Config {
 	packs := p.Packs()
 	state, _ := stateOf(r.machine)
 	return worker.Config{
-		Name: workerName, Version: build.Drey(), Slots: slots(p), Packs: min(packs, plan.MostPacks), Uncommitted: r.pending(&state.Spec),
+		Name: workerName, Version: build.Drey(), Slots: slots(p), Packs: min(packs, plan.MaxPacks), Uncommitted: r.pending(&state.Spec),
 		Backlog: r.backlog(&state.Spec), Cuts: r.cuts, Engine: p.Engine, Lanes: p.Chain.Batch > 0, Local: func(transport.Digest) *job.Job { return own }, Watcher: r.monitor,
 		Own: true, Stored: r.objects != nil,
 		Log: slog.New(slog.DiscardHandler),

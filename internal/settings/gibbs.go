@@ -49,7 +49,7 @@ func (s *Settings) SetKernel(text string) error {
 		case !slices.Contains(b.Sites, rest):
 			others = append(others, b.Kernel+": "+strings.Join(b.Sites, " "))
 		case len(b.Sites) > 1 || b.Kernel == Discrete || b.Kernel == Own:
-			return fmt.Errorf("%s: %s: the %s stands alone, for the real numbers that no other block has", b.Kernel, strings.Join(b.Sites, " "), rest)
+			return fmt.Errorf("%s: %s: the %s must stand alone, for the continuous sites in no other block", b.Kernel, strings.Join(b.Sites, " "), rest)
 		default:
 			s.Kernel = b.Kernel
 		}

@@ -1,111 +1,111 @@
 package settings
 
-// StandardTargetAcceptance is the target acceptance rate of kernels that have no optimum of their own.
-const StandardTargetAcceptance = 0.9
+// StandardTargetAccept is the target acceptance rate of kernels that have no optimum of their own.
+const StandardTargetAccept = 0.9
 
-// stanTargetAcceptance is the default of Stan's adapt_delta.
-const stanTargetAcceptance = 0.8
+// stanTargetAccept is the default of Stan's adapt_delta.
+const stanTargetAccept = 0.8
 
 // kernelTable has one row for each kernel, in the order of --help. It is the only place that knows how kernels differ:
 // other code asks for a trait, never for a name. Package chain has the implementation of each row.
 var kernelTable = []KernelTraits{
 	{
 		Name: "nuts", Summary: "No-U-Turn sampler",
-		Settings:         []string{"max-tree-depth", "shorten-steps", "halve-steps", "share-rows"},
-		TargetAcceptance: StandardTargetAcceptance, PooledMetricTarget: stanTargetAcceptance, UsesModelTarget: true,
+		Settings:     []string{"max-tree-depth", "shorten-steps", "halve-steps", "share-rows"},
+		TargetAccept: StandardTargetAccept, PooledMetricTarget: stanTargetAccept, UsesModelTarget: true,
 		ShortensSteps: true, Metric: CorrelatedMetric, Gibbs: true, GibbsPadding: 16,
-		Trajectory: TreeTrajectory, DivergesBelow: stanTargetAcceptance, SuggestsSurrogate: true,
+		Trajectory: TreeTrajectory, DivergesBelow: stanTargetAccept, SuggestsSurrogate: true,
 	},
 	{
 		Name: "hmc", Summary: "Hamiltonian Monte Carlo with a fixed integration time",
-		Settings:         []string{"trajectory-length", "trajectory-jitter", "shorten-steps", "share-rows"},
-		TargetAcceptance: StandardTargetAcceptance, ShortensSteps: true, Gibbs: true,
-		Trajectory: FixedTrajectory, DivergesBelow: stanTargetAcceptance,
+		Settings:     []string{"trajectory-length", "trajectory-jitter", "shorten-steps", "share-rows"},
+		TargetAccept: StandardTargetAccept, ShortensSteps: true, Gibbs: true,
+		Trajectory: FixedTrajectory, DivergesBelow: stanTargetAccept,
 	},
 	{
 		Name: "mala", Summary: "Metropolis-adjusted Langevin algorithm",
-		Settings:         []string{"share-rows"},
-		TargetAcceptance: 0.574, // Roberts & Rosenthal (1998)
-		Gibbs:            true, NoBlockSums: true,
+		Settings:     []string{"share-rows"},
+		TargetAccept: 0.574, // Roberts & Rosenthal (1998)
+		Gibbs:        true, NoBlockSums: true,
 	},
 	{
 		Name: "slice", Summary: "slice sampler, without gradients",
-		Settings:         []string{"max-expansions", "share-rows"},
-		TargetAcceptance: 0.5, // as many expansions as contractions: Tibbits, Groendyke, Haran & Liechty (2014)
-		GradientFree:     true, Gibbs: true,
+		Settings:     []string{"max-expansions", "share-rows"},
+		TargetAccept: 0.5, // as many expansions as contractions: Tibbits, Groendyke, Haran & Liechty (2014)
+		GradientFree: true, Gibbs: true,
 	},
 	{
 		Name: "hmcecs", Summary: "HMC with energy-conserving subsampling, for large data",
 		Settings: []string{
 			"max-tree-depth", "trajectory-length", "trajectory-jitter", "shorten-steps", "subsample", "blocks", "proxy", "inner",
 		},
-		TargetAcceptance: StandardTargetAcceptance,
+		TargetAccept: StandardTargetAccept,
 		// In regressions with 2 to 54 columns, rates of 0.55 to 0.65 gave the highest ESS per gradient, 1.4 times that of 0.9.
 		LargeSubsampleTarget: 0.6,
 		Likelihood:           SubsampledLikelihood, DivergesBelow: 1,
 	},
 	{
 		Name: "surrogate", Summary: "NUTS on a Taylor surrogate, corrected on all rows, for large data",
-		Settings:         []string{"max-tree-depth", "shorten-steps", "transitions"},
-		TargetAcceptance: StandardTargetAcceptance, ShortensSteps: true,
+		Settings:     []string{"max-tree-depth", "shorten-steps", "transitions"},
+		TargetAccept: StandardTargetAccept, ShortensSteps: true,
 		Likelihood: SurrogateLikelihood, Trajectory: TreeTrajectory,
 	},
 	{
 		Name: "barker", Summary: "Barker proposal",
-		Settings:         []string{"share-rows"},
-		TargetAcceptance: 0.4, // as in NumPyro's BarkerMH
-		Metric:           CorrelatedMetric, Gibbs: true, NoBlockSums: true, NoDivergenceCheck: true,
+		Settings:     []string{"share-rows"},
+		TargetAccept: 0.4, // as in NumPyro's BarkerMH
+		Metric:       CorrelatedMetric, Gibbs: true, NoBlockSums: true, NoDivergenceCheck: true,
 	},
 	{
 		Name: "mams", Summary: "Metropolis-adjusted microcanonical sampler",
-		Settings:         []string{"share-rows"},
-		TargetAcceptance: StandardTargetAcceptance, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory,
+		Settings:     []string{"share-rows"},
+		TargetAccept: StandardTargetAccept, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory,
 	},
 	{
 		Name: "tempering", Summary: "parallel tempering, for multimodal posteriors",
-		Settings:         []string{"max-tree-depth", "replicas", "spread-replicas", "reach"},
-		TargetAcceptance: StandardTargetAcceptance, Metric: GradientMetric, Tempering: ParallelTempering,
+		Settings:     []string{"max-tree-depth", "replicas", "spread-replicas", "reach"},
+		TargetAccept: StandardTargetAccept, Metric: GradientMetric, Tempering: ParallelTempering,
 		Population: true, Gibbs: true, NoBlockSums: true, Trajectory: TreeTrajectory,
 	},
 	{
 		Name: "smc", Summary: "sequential Monte Carlo with adaptive tempering",
-		Settings:         []string{"max-tree-depth", "reach", "reference", "population"},
-		TargetAcceptance: StandardTargetAcceptance, Metric: GradientMetric, Tempering: SequentialTempering,
+		Settings:     []string{"max-tree-depth", "reach", "reference", "population"},
+		TargetAccept: StandardTargetAccept, Metric: GradientMetric, Tempering: SequentialTempering,
 		Population: true, Gibbs: true, NoBlockSums: true, Trajectory: TreeTrajectory,
 	},
 	{
 		Name: "elliptical", Summary: "elliptical slice sampler, without gradients",
-		TargetAcceptance: StandardTargetAcceptance, NoStepSize: true, Metric: NoMetric, GradientFree: true,
+		TargetAccept: StandardTargetAccept, NoStepSize: true, Metric: NoMetric, GradientFree: true,
 		Gibbs: true, NoDivergenceCheck: true,
 	},
 	{
 		Name: "sa", Summary: "sample-adaptive MCMC, without gradients",
-		Settings:         []string{"walkers"},
-		TargetAcceptance: StandardTargetAcceptance, NoStepSize: true, Metric: NoMetric, GradientFree: true,
+		Settings:     []string{"walkers"},
+		TargetAccept: StandardTargetAccept, NoStepSize: true, Metric: NoMetric, GradientFree: true,
 		Population: true, Gibbs: true, NoBlockSums: true, NoDivergenceCheck: true,
 	},
 	{
 		Name: "aies", Summary: "affine-invariant ensemble sampler, without gradients",
-		Settings:         []string{"walkers", "move"},
-		TargetAcceptance: 0.25, Metric: NoMetric, GradientFree: true, Population: true, Gibbs: true, NoDivergenceCheck: true,
+		Settings:     []string{"walkers", "move"},
+		TargetAccept: 0.25, Metric: NoMetric, GradientFree: true, Population: true, Gibbs: true, NoDivergenceCheck: true,
 	},
 	{
 		Name: "ess", Summary: "ensemble slice sampler, without gradients",
-		Settings:         []string{"max-expansions", "walkers", "direction"},
-		TargetAcceptance: 0.5, Metric: NoMetric, GradientFree: true, Population: true, Gibbs: true, NoDivergenceCheck: true,
+		Settings:     []string{"max-expansions", "walkers", "direction"},
+		TargetAccept: 0.5, Metric: NoMetric, GradientFree: true, Population: true, Gibbs: true, NoDivergenceCheck: true,
 	},
 	{
 		Name: "mixedhmc", Summary: "mixed HMC, for discrete and continuous parameters",
-		Settings:         []string{"trajectory-length", "trajectory-jitter", "discrete-updates"},
-		TargetAcceptance: StandardTargetAcceptance, Gibbs: true, MovesDiscrete: true,
+		Settings:     []string{"trajectory-length", "trajectory-jitter", "discrete-updates"},
+		TargetAccept: StandardTargetAccept, Gibbs: true, MovesDiscrete: true,
 	},
 	{
 		Name: "chees", Summary: "ChEES-HMC, for many chains in lockstep",
-		TargetAcceptance: 0.8, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory,
+		TargetAccept: 0.8, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory,
 	},
 	{
 		Name: "laps", Summary: "late-adjusted parallel sampler, for many short chains",
-		TargetAcceptance: StandardTargetAcceptance, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory,
+		TargetAccept: StandardTargetAccept, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory,
 	},
 	{Name: FitKernel, Settings: []string{"share-rows"}, Variational: true},
 }

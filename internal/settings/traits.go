@@ -16,8 +16,8 @@ type KernelTraits struct {
 	// Variational marks an approximation that is fitted during warmup and then drawn from. It has the settings of Fit.
 	Variational bool
 
-	// TargetAcceptance is the default target acceptance rate of step size adaptation; 0 if nothing is adapted.
-	TargetAcceptance float64
+	// TargetAccept is the default target acceptance rate of step size adaptation; 0 if nothing is adapted.
+	TargetAccept float64
 	// PooledMetricTarget, unless 0, replaces it under the metrics that all chains estimate together.
 	PooledMetricTarget float64
 	// LargeSubsampleTarget, unless 0, replaces it if the subsample is so large that the posterior is nearly Gaussian.

@@ -138,7 +138,7 @@ func (a *averager) chain(ctx context.Context, c int, outcomes []Outcome) (err er
 				}
 			}
 		}
-		chain.Advance(ctx, 1/float64(a.draws*a.p.Chains))
+		chain.AddProgress(ctx, 1/float64(a.draws*a.p.Chains))
 	}
 	return err
 }

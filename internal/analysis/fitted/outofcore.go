@@ -76,5 +76,5 @@ func (ref dataReference) bind(build PartsModel, memory int64) (plan.Model, error
 	if err != nil {
 		return plan.Model{}, err
 	}
-	return plan.ManyRows(m, parts, datafile.Room(memory), plan.Document{Text: append(text, '\n'), Source: source})
+	return plan.OutOfCore(m, parts, datafile.Room(memory), plan.Document{Text: append(text, '\n'), Source: source})
 }

@@ -108,7 +108,7 @@ func (e *evaluation) pass(ctx context.Context, elements []int, relativeESS, shar
 			some[r] = row[i*batchSize : min((i+1)*batchSize, len(elements))]
 		}
 		loo[i], waic[i] = diag.LOOAndWAIC([][][]float64{some}, relativeESS)
-		chain.Advance(ctx, share*(1-evaluationShare)/float64(n))
+		chain.AddProgress(ctx, share*(1-evaluationShare)/float64(n))
 		return nil
 	})
 	return loo, waic, err

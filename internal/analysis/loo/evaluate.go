@@ -99,7 +99,7 @@ func (e *evaluation) each(ctx context.Context, consecutive int, share float64, t
 			if err != nil {
 				return err
 			}
-			chain.Advance(ctx, share/float64(e.chains*e.draws))
+			chain.AddProgress(ctx, share/float64(e.chains*e.draws))
 		}
 		return nil
 	})

@@ -36,7 +36,7 @@ func TestPasses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, most := range []int{1, 7} {
-		ctx, share := chain.WithShare(context.Background())
+		ctx, share := chain.WithProgress(context.Background())
 		if got, _, err := e.estimate(ctx, elements, 0.9, most); err != nil || len(got.Pointwise) != 30 || !reflect.DeepEqual(got.Pointwise, want.Pointwise) || got.ELPD != want.ELPD {
 			t.Errorf("%d at a time: %v, want %v (%v)", most, got, want, err)
 		}

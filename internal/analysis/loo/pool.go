@@ -48,7 +48,7 @@ func (p *evaluatorPool) put(f *tensor.Func, e *chain.Evaluator) error {
 	digest := fmt.Sprint(f.Digest())
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.size >= plan.MostKept {
+	if p.size >= plan.MaxCached {
 		return e.Close()
 	}
 	if p.idle == nil {

@@ -46,7 +46,7 @@ func TestPosteriorPredictive(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer posterior.Close()
-	watched, share := chain.WithShare(ctx)
+	watched, share := chain.WithProgress(ctx)
 	inMemory, err := predict.Posterior(watched, posterior, m, nil)
 	if done := share(); err != nil || math.Abs(done-1) > 1e-9 {
 		t.Fatalf("%v is done at the end, want 1 (%v)", done, err)

@@ -307,7 +307,7 @@ func (t *predictThread) chain(ctx context.Context, c int, to chain.Sink) error {
 		if b.Len++; b.Len < predictBatch && d < t.p.from.Draws-1 {
 			continue
 		}
-		chain.Advance(ctx, float64(b.Len)/float64(t.p.from.Draws*t.p.from.Chains))
+		chain.AddProgress(ctx, float64(b.Len)/float64(t.p.from.Draws*t.p.from.Chains))
 		if err := to.Append(b); err != nil {
 			return err
 		}

@@ -88,7 +88,7 @@ func (w *worker) share(r *run, g *transport.Grant) (*sharing, error) {
 func (s *sharing) open(threads int) error {
 	j, lost := s.run.job, func(p mapreduce.Peer, err error) { s.skipPeer(p.(*peer).name, err) }
 	if n := s.run.spread(); n > 0 {
-		own, err := chain.NewReplicas(s.w.cfg.Engine, j.Bundle, j.Columns, threads)
+		own, err := chain.NewReplicaRunner(s.w.cfg.Engine, j.Bundle, j.Columns, threads)
 		if err != nil {
 			return err
 		}

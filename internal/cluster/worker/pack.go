@@ -73,7 +73,7 @@ func (p *pack) checkWarmupEnd(over bool) error {
 // totals sums the counts of all started chains over warmup and sampling.
 func (p *pack) totals() (leapfrogs, divergences int64) {
 	for _, c := range p.chains {
-		if !c.Begun() {
+		if !c.Started() {
 			continue
 		}
 		t := c.Totals()
@@ -180,7 +180,7 @@ func (p *pack) decide(raw []byte) error {
 // reached reports whether all chains have reached the end of the block at a cursor.
 func (p *pack) reached(at *cursor, g chain.Goal) bool {
 	for _, c := range p.chains {
-		if at.sampling() && !c.Done(g.Draws) || !at.sampling() && (!c.Begun() || c.Totals().Transitions < uint64(g.Warmup)) {
+		if at.sampling() && !c.Done(g.Draws) || !at.sampling() && (!c.Started() || c.Totals().Transitions < uint64(g.Warmup)) {
 			return false
 		}
 	}

@@ -76,7 +76,7 @@ func (m *blockInProgress) cut(l *lease, previous transport.Digest) *Cut {
 	made := m.block
 	for _, c := range m.chains {
 		var state []byte
-		if c.Begun() {
+		if c.Started() {
 			state = c.AppendState(nil)
 		}
 		made.content.States = append(made.content.States, transport.EndState{Bytes: state})

@@ -89,14 +89,14 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 	}
 	cfg := r.job.Config
 	if r.batchSize = int(manifest.Width); !w.cfg.Lanes && r.job.Bundle.Surrogate == nil { // with a surrogate, chains share passes over the rows
-		r.batchSize = chain.Abreast(r.job.Columns, r.batchSize)
+		r.batchSize = chain.BatchWidth(r.job.Columns, r.batchSize)
 	}
 	cfg.Batch = r.batchSize
 	var told string
 	if about, err := store.ParseDescription(manifest.About); err == nil { // otherwise there is no run directory whose schema the draws must match
 		r.weight = float64(about.Priority.Share()) / float64(store.Normal.Share())
 		told = fmt.Sprint(about.Schema.Stats)
-		cfg.Tells = func(name string) bool {
+		cfg.KeepStatistic = func(name string) bool {
 			return slices.ContainsFunc(about.Schema.Stats, func(s store.Site) bool { return s.Name == name })
 		}
 	}
@@ -107,7 +107,7 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 		if r.sharing.rows != nil {
 			cfg.Pass = r.sharing
 		} else {
-			cfg.Errands = r.sharing
+			cfg.ReplicaMap = r.sharing
 		}
 	}
 	if err := w.program(r, cfg, told); err != nil {
@@ -117,7 +117,7 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 }
 
 // spread returns the number of replicas per chain that are moved outside the chain's program.
-func (r *run) spread() int { return r.job.Config.SpreadOver(r.job.Bundle.Manifest.Dimension) }
+func (r *run) spread() int { return r.job.Config.ConcurrentReplicas(r.job.Bundle.Manifest.Dimension) }
 
 // shares reports whether the chains delegate work outside their program.
 func (r *run) shares() bool { return r.job.Bundle.Surrogate != nil || r.spread() > 0 }
@@ -147,7 +147,7 @@ func (w *worker) program(r *run, cfg chain.Config, told string) (err error) {
 	r.releaseProgram = func() error { return w.programs.release(k) }
 	p, err := k.program()
 	if err == nil {
-		r.program, r.job.Starts = p.On(r.job.Bundle, r.job.Columns), k.starts
+		r.program, r.job.Starts = p.WithData(r.job.Bundle, r.job.Columns), k.starts
 	}
 	return err
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/drey-sampler/drey/internal/settings"
 )
 
 // Formula is a parsed formula together with its family, priors and other settings.
@@ -222,7 +224,7 @@ func (f *Formula) TargetAccept() float64 {
 		return n.op == "|" || n.op == "||" || n.isCall("s", "t2", "gp", "me") || slices.ContainsFunc(n.args, narrows)
 	}
 	if slices.ContainsFunc(f.statements, func(s statement) bool { return narrows(s.right) }) {
-		return 0.95
+		return settings.FunnelTargetAccept
 	}
 	return 0
 }

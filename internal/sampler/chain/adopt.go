@@ -11,18 +11,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// refresher computes anew what chains' states hold of the density. It is traced and compiled for the first chain that needs it.
+// refresher recomputes the density values cached in chain states. It is traced and compiled on first use.
 type refresher struct {
-	trace func() (*tensor.Func, error) // of kernels.Spec.Refresh
+	trace func() (*tensor.Func, error) // traces kernels.Spec.Refresh
 
 	mu  sync.Mutex // guards the field below
 	exe *compiled.Func
 }
 
-// Adopt has chains go on whose states another version of drey has left, in which the model's program was another. They keep their
-// places, their adaptation and their counters; what the states hold of the density at those places is computed anew. A transition that
-// was under way begins again, from where its trajectory had come: what was built of it was a transition of a smaller tree.
-// On an engine that keeps bits a chain between transitions whose program has not changed makes the draws that it would have made.
+// Adopt prepares chains for resuming from checkpoints of another drey version, whose compiled model may differ. The
+// chains keep their positions, adaptation and counters, and the cached densities are recomputed. A transition in
+// progress restarts from its current proposal, which is a valid transition of a smaller tree. On a bit-reproducible
+// engine, a chain between transitions whose program has not changed continues with identical draws.
 func (p *Program) Adopt(chains []*Chain) (err error) {
 	exe, err := p.refresher.compile(p)
 	if err != nil {
@@ -34,8 +34,8 @@ func (p *Program) Adopt(chains []*Chain) (err error) {
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	l := p.layout
-	var answers answering
-	answers.init(p, 1, questions{-1, slices.Index(l.kernel, l.values), len(l.kernel), len(l.kernel) + 1})
+	var answers responder
+	answers.init(p, 1, requestLayout{-1, slices.Index(l.kernel, l.values), len(l.kernel), len(l.kernel) + 1})
 	for _, c := range chains {
 		if !c.started {
 			continue
@@ -61,15 +61,15 @@ func (r *refresher) compile(p *Program) (*compiled.Func, error) {
 	return r.exe, err
 }
 
-// close frees the program, where it was compiled.
+// close frees the program if it was compiled.
 func (r *refresher) close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.exe.Close()
 }
 
-// adopt gives a chain the results of the refresher's program for its state.
-func (c *Chain) adopt(s engine.Session, answers *answering) error {
+// adopt runs the refresher's program on a chain's state.
+func (c *Chain) adopt(s engine.Session, answers *responder) error {
 	l := c.p.layout
 	for k, i := range l.kernel {
 		if err := s.Put(k, c.part(i)); err != nil {
@@ -79,8 +79,8 @@ func (c *Chain) adopt(s engine.Session, answers *answering) error {
 	if err := s.Run(); err != nil {
 		return err
 	}
-	if l.asksAlways() {
-		if _, err := answers.ask(s); err != nil {
+	if l.externalRows() {
+		if _, err := answers.serve(s); err != nil {
 			return err
 		}
 		if err := s.Run(); err != nil {
@@ -95,8 +95,8 @@ func (c *Chain) adopt(s engine.Session, answers *answering) error {
 	clear(c.part(l.running))
 	c.home = nil
 	for _, i := range []int{l.logDensity, l.gradient} {
-		if firstBad(c.p.floats(c, i)) >= 0 {
-			return fmt.Errorf("chain %d: an earlier version of drey has left it where the model's density or its gradient is not finite now: begin the run anew", c.index)
+		if firstNonFinite(c.p.floats(c, i)) >= 0 {
+			return fmt.Errorf("chain %d: the model's density or its gradient is no longer finite where an earlier version of drey stopped it: start the run again", c.index)
 		}
 	}
 	return nil

@@ -12,20 +12,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/scalar"
 )
 
-// raised is the standard target with a density that is e⁵⁰⁰⁰ times as large: an energy of one and an energy of the other have nothing to
-// do with each other.
+// raised is the standard target with its density multiplied by e⁵⁰⁰⁰, so that stale energies would be obviously wrong.
 func raised(c *model.Context, _ struct{}) {
 	c.Sample("x", normal2())
 	c.Factor("constant", 5000.0)
 }
 
-// elsewhere is a target that has no density where the standard one has its mass.
+// elsewhere is a target with zero density where the standard one has its mass.
 func elsewhere(c *model.Context, _ struct{}) {
 	x := c.Sample("x", normal2())
 	c.Factor("bound", x.Sub(1e6).Log().Sum())
 }
 
-// trail is the log densities of draws.
+// trail records the log densities of draws.
 type trail []float64
 
 func (x *trail) Append(b *chain.Batch) error {
@@ -33,9 +32,9 @@ func (x *trail) Append(b *chain.Batch) error {
 	return nil
 }
 
-// TestAdopt: a chain goes on in a program whose density is another, from between transitions and from within one, and moves there as
-// chains do. Where nothing has changed the draws after a transition are those of
-// a chain that was not adopted.
+// TestAdopt checks that a chain resumes and mixes under a program with a different density, from between transitions
+// and from within one. If nothing has changed, the draws after a transition equal those of a chain that was not
+// adopted.
 func TestAdopt(t *testing.T) {
 	for _, kernel := range []chain.Kernel{chain.NUTS, chain.HMC} {
 		cfg := chain.DefaultConfig()

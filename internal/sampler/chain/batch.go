@@ -16,42 +16,42 @@ const (
 	transformValues
 )
 
-// Batch is draws of a chain, one after another. Its slices have Len elements or more.
+// Batch holds consecutive draws of one chain. Its slices have room for at least Len draws.
 type Batch struct {
 	Chain  int
 	Warmup bool
-	First  int64 // number of the first one, counted from 0 in each phase, kept draws only
+	First  int64 // index of the first draw among the kept draws of its phase
 	Len    int
 
-	Stats  [][]byte // of Program.Statistics: elements of their types, little-endian; NaN or 0 for what the kernel does not have
-	Values [][]byte // a site of Program.Sites each: its elements, row-major, a draw after another
+	Stats  [][]byte // per Program.Statistics, little-endian; NaN or 0 if the kernel lacks the statistic
+	Values [][]byte // per Program.Sites, draw by draw, each row-major
 }
 
-// rows is a worker's memory for draws: those of all lanes as the session has them, and of one lane. Where the engine can set results
-// aside, a goroutine hands them over while the session makes the next ones.
-type rows struct {
+// drawBuffers is a worker's memory for draws, both interleaved by lane as in the session and for a single lane. If the
+// engine can snapshot results, a goroutine delivers them while the session computes the next ones.
+type drawBuffers struct {
 	positions []byte
 	count     [4]byte
-	stats     [][]byte // as the program has them
-	values    [][]byte // of each site
-	sizes     []int    // of their elements
-	batch     Batch    // of a lane
+	stats     [][]byte // in the program's layout
+	values    [][]byte // per site
+	sizes     []int    // element size per site
+	batch     Batch    // one lane's draws
 
-	look    func(result int, buffer []byte) ([]byte, error) // at what the session has
-	results []int                                           // of the run program, which hold draws
-	keeper  engine.Keeper
-	handed  []handed   // what is being handed over
-	busy    chan error // its end; nil: nothing is on its way
+	look       func(result int, buffer []byte) ([]byte, error) // reads a result of the session
+	results    []int                                           // results of the run program that hold draws
+	keeper     engine.Keeper
+	deliveries []delivery // the delivery in progress
+	busy       chan error // its outcome; nil if none is in progress
 }
 
-// handed is the draws of a lane in the session's buffers.
-type handed struct {
+// delivery describes one lane's draws in the session's buffers.
+type delivery struct {
 	lane, chain, rows int
 	warmup            bool
 	first             int64
 }
 
-func (r *rows) init(p *Program, run engine.Session) {
+func (r *drawBuffers) init(p *Program, run engine.Session) {
 	n, lanes, l := p.capacity, p.lanes(), p.layout
 	b := &r.batch
 	r.stats = make([][]byte, len(l.stats))
@@ -81,22 +81,22 @@ func (r *rows) init(p *Program, run engine.Session) {
 	r.keeper, _ = run.(engine.Keeper)
 }
 
-// drain hands the draws in the session's buffers to the sink, a lane after another, and empties the buffers. It may return
-// before they are handed over; handOver waits for that.
+// drain delivers the buffered draws to the sink, lane by lane, and empties the buffers. Delivery may still be in
+// progress when it returns: see awaitDelivery.
 func (w *Worker) drain() error {
-	if w.counters.mostRows() == 0 {
+	if w.counters.maxRows() == 0 {
 		return nil
 	}
-	if err := w.handOver(); err != nil {
+	if err := w.awaitDelivery(); err != nil {
 		return err
 	}
-	r, most := &w.rows, w.counters.mostRows()
-	w.take()
+	r, most := &w.rows, w.counters.maxRows()
+	w.planDelivery()
 	if r.keeper == nil {
-		if err := w.read(r.look, most); err != nil {
+		if err := w.deliver(r.look, most); err != nil {
 			return err
 		}
-		return w.counters.empty(w.run, w.p.layout)
+		return w.counters.resetRows(w.run, w.p.layout)
 	}
 	if err := r.keeper.Keep(r.results); err != nil {
 		return err
@@ -104,12 +104,12 @@ func (w *Worker) drain() error {
 	busy := make(chan error, 1)
 	r.busy = busy
 	kept := func(result int, buffer []byte) ([]byte, error) { return buffer, r.keeper.Kept(result, buffer) }
-	go func() { busy <- Guard(func() error { return w.read(kept, most) }) }()
-	return w.counters.empty(w.run, w.p.layout)
+	go func() { busy <- Guard(func() error { return w.deliver(kept, most) }) }()
+	return w.counters.resetRows(w.run, w.p.layout)
 }
 
-// handOver waits until all draws that were drained are handed over.
-func (w *Worker) handOver() error {
+// awaitDelivery waits until all drained draws have reached the sink.
+func (w *Worker) awaitDelivery() error {
 	if w.rows.busy == nil {
 		return nil
 	}
@@ -118,32 +118,32 @@ func (w *Worker) handOver() error {
 	return err
 }
 
-// take notes what the buffers hold, and counts it.
-func (w *Worker) take() {
+// planDelivery records what the buffers hold and advances the chains' draw counts.
+func (w *Worker) planDelivery() {
 	r := &w.rows
-	r.handed = r.handed[:0]
+	r.deliveries = r.deliveries[:0]
 	for lane, c := range w.members {
 		if c == nil || w.counters.row(lane) == 0 {
 			continue
 		}
-		h := handed{lane: lane, chain: c.index, rows: w.counters.row(lane), warmup: !c.Warm()}
+		h := delivery{lane: lane, chain: c.index, rows: w.counters.row(lane), warmup: !c.Warm()}
 		kept := &c.kept
 		if h.warmup {
 			kept = &c.keptWarmup
 		}
 		h.first = *kept
 		*kept += int64(h.rows)
-		r.handed = append(r.handed, h)
+		r.deliveries = append(r.deliveries, h)
 	}
 }
 
-// read reads the first rows of all lanes and hands to the sink what take has noted.
-func (w *Worker) read(look func(result int, buffer []byte) ([]byte, error), count int) error {
+// deliver reads the first count rows of all lanes, and sends the planned deliveries to the sink.
+func (w *Worker) deliver(look func(result int, buffer []byte) ([]byte, error), count int) error {
 	if err := w.readAll(look, count); err != nil {
 		return err
 	}
 	b := &w.rows.batch
-	for _, h := range w.rows.handed {
+	for _, h := range w.rows.deliveries {
 		b.Chain, b.Warmup, b.Len, b.First = h.chain, h.warmup, h.rows, h.first
 		w.readLane(b, h.lane)
 		if err := w.sink.Append(b); err != nil {
@@ -153,7 +153,7 @@ func (w *Worker) read(look func(result int, buffer []byte) ([]byte, error), coun
 	return nil
 }
 
-// readAll reads the statistics and transforms the positions of the first rows of all lanes.
+// readAll reads the statistics of the first count rows of all lanes, and constrains their positions.
 func (w *Worker) readAll(look func(result int, buffer []byte) ([]byte, error), count int) error {
 	l, r := w.p.layout, &w.rows
 	var err error
@@ -174,7 +174,7 @@ func (w *Worker) readAll(look func(result int, buffer []byte) ([]byte, error), c
 	return r.transform(w.transform, count)
 }
 
-// readLane takes the draws of a lane out of what readAll has read.
+// readLane extracts one lane's draws from what readAll has read.
 func (w *Worker) readLane(b *Batch, lane int) {
 	l, r, n := w.p.layout, &w.rows, w.lanes.width
 	for i, at := range l.stats {
@@ -184,10 +184,10 @@ func (w *Worker) readLane(b *Batch, lane int) {
 		switch has, wants := l.params[at].DType, w.p.statistics[i].Type; {
 		case has != wants:
 			widen(b.Stats[i][:b.Len*wants.Size()], r.stats[i][lane*has.Size():], n)
-		case n == 1: // its draws are all there are
+		case n == 1: // a single lane needs no copy
 			b.Stats[i] = r.stats[i]
 		default:
-			collect(b.Stats[i][:b.Len*has.Size()], r.stats[i], lane, n, has.Size())
+			gatherLane(b.Stats[i][:b.Len*has.Size()], r.stats[i], lane, n, has.Size())
 		}
 	}
 	if n == 1 {
@@ -195,19 +195,19 @@ func (w *Worker) readLane(b *Batch, lane int) {
 		return
 	}
 	for i, v := range b.Values {
-		collect(v[:len(v)/w.p.capacity*b.Len], r.values[i], lane, n, r.sizes[i])
+		gatherLane(v[:len(v)/w.p.capacity*b.Len], r.values[i], lane, n, r.sizes[i])
 	}
 }
 
-// widen fills dst, of type f64, with every step-th element of others of type f32.
+// widen converts every step-th f32 element of raw to an f64 element of dst.
 func widen(dst, raw []byte, step int) {
 	for at := 0; at < len(dst); at += 8 {
 		binary.LittleEndian.PutUint64(dst[at:], math.Float64bits(scalar.F32.Float(raw[at/2*step:])))
 	}
 }
 
-// transform maps the first count of the positions to values of sites.
-func (r *rows) transform(s engine.Session, count int) error {
+// transform maps the first count unconstrained positions to site values.
+func (r *drawBuffers) transform(s engine.Session, count int) error {
 	if err := s.Put(transformPositions, r.positions); err != nil {
 		return err
 	}

@@ -16,9 +16,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/scalar"
 )
 
-// TestCallsChangeNoBit: the draws of a chain, those of warmup too, are the same however many ticks a call makes, however
-// long slices are, and with which other chains it shares its workers.
-func TestCallsChangeNoBit(t *testing.T) {
+// TestDrawsIndependentOfScheduling checks that a chain's draws, including warmup, do not depend on the ticks per call,
+// the slice length, or the other chains on its workers.
+func TestDrawsIndependentOfScheduling(t *testing.T) {
 	const draws = 1500 // more than a worker's buffers hold
 	f := schoolsFixture(t, func(c *chain.Config) { c.SaveWarmup = true; c.Warmup = 300 })
 	alone := func(index int, ticks int32, slice time.Duration) string {
@@ -64,7 +64,7 @@ func TestCallsChangeNoBit(t *testing.T) {
 	}
 }
 
-// TestEnginesAgree: a short run has the same bits on the direct evaluator.
+// TestEnginesAgree checks that a short run has the same bits on the direct evaluator.
 func TestEnginesAgree(t *testing.T) {
 	for _, kernel := range []chain.Kernel{chain.NUTS, chain.HMC} {
 		var digests []string
@@ -82,7 +82,7 @@ func TestEnginesAgree(t *testing.T) {
 	}
 }
 
-// TestThin: thinned draws are every so many-th of the others, and extending a chain goes on where it ended.
+// TestThin checks that thinning keeps every k-th draw, and that an extended chain continues where it ended.
 func TestThin(t *testing.T) {
 	every := func(thin, draws int, steps ...int) [][]byte {
 		f := schoolsFixture(t, func(c *chain.Config) { c.Warmup = 60; c.Thin = thin })
@@ -104,7 +104,7 @@ func TestThin(t *testing.T) {
 	}
 }
 
-// TestNothingAllocates: slices with whole windows of warmup, full buffers and changes of chain allocate nothing.
+// TestNothingAllocates checks slices that include whole warmup windows, full buffers and switches between chains.
 func TestNothingAllocates(t *testing.T) {
 	f := schoolsFixture(t, func(c *chain.Config) { c.Warmup = 20_000; c.SaveWarmup = true })
 	w := f.worker(t)
@@ -117,7 +117,7 @@ func TestNothingAllocates(t *testing.T) {
 	t.Error(found)
 }
 
-// allocated runs packs through warmup and beyond, and says where something was allocated.
+// allocated runs packs through warmup and beyond, and reports where they allocated.
 func allocated(t *testing.T, w *chain.Worker, packs [][]*chain.Chain) (found string) {
 	t.Helper()
 	goal := chain.Goal{Draws: 1 << 20, Slice: 3 * time.Millisecond}
@@ -156,7 +156,8 @@ func (n *counter) Append(b *chain.Batch) error {
 	return nil
 }
 
-// TestGivenParameters: a given step size is that of all transitions, and the unit metric keeps the given matrix.
+// TestGivenParameters checks that a given step size is used for all transitions, and that the unit metric keeps a given
+// matrix.
 func TestGivenParameters(t *testing.T) {
 	variances := []float64{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}
 	f := schoolsFixture(t, func(c *chain.Config) {
@@ -185,7 +186,7 @@ func TestGivenParameters(t *testing.T) {
 	}
 }
 
-// TestParametersAreFrozen: no sampling transition has another step size or metric than the first.
+// TestParametersAreFrozen checks that the step size and the metric do not change after warmup.
 func TestParametersAreFrozen(t *testing.T) {
 	f := schoolsFixture(t, func(c *chain.Config) { c.Warmup = 150 })
 	w, c, r := f.worker(t), f.program.NewChain(0, f.start), f.recorder(t)
@@ -202,27 +203,27 @@ func TestParametersAreFrozen(t *testing.T) {
 	}
 }
 
-// tellings keeps a statistic of draws.
-type tellings struct {
+// statRecorder records one statistic of the draws.
+type statRecorder struct {
 	at  int
 	all []float64
 }
 
-func (x *tellings) Append(b *chain.Batch) error {
+func (x *statRecorder) Append(b *chain.Batch) error {
 	out := make([]float64, b.Len)
 	scalar.I32.Floats(out, b.Stats[x.at], 4)
 	x.all = append(x.all, out...)
 	return nil
 }
 
-// TestTells: a run that has not all that its kernel tells now has the rest as it was.
-func TestTells(t *testing.T) {
+// TestKeepStatistic checks that omitting some of a kernel's statistics leaves the others unchanged.
+func TestKeepStatistic(t *testing.T) {
 	told := func(name string, at int, tells func(string) bool) []float64 {
-		f := schoolsFixture(t, func(c *chain.Config) { c.Kernel, c.Warmup, c.Tells = chain.Slice, 50, tells })
+		f := schoolsFixture(t, func(c *chain.Config) { c.Kernel, c.Warmup, c.KeepStatistic = chain.Slice, 50, tells })
 		if all := f.program.Statistics(); all[at].Name != name {
 			t.Fatalf("statistic %d of %v is not %s", at, all, name)
 		}
-		x := &tellings{at: at}
+		x := &statRecorder{at: at}
 		finish(t, f.worker(t), f.program.NewChain(0, f.start), 50, time.Hour, x)
 		return x.all
 	}

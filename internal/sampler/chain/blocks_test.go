@@ -9,11 +9,12 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 )
 
-// blocks are goals one after another: ends of windows of a warmup of 90 draws, places within them, the end of warmup, sampling.
+// blocks is a sequence of goals for a warmup of 90 draws: window ends, points within windows, the end of warmup, and
+// sampling.
 var blocks = []chain.Goal{{Warmup: 10}, {Warmup: 11}, {Warmup: 47}, {Warmup: 81}, {Warmup: 90}, {Draws: 5}, {Draws: 40}}
 
-// TestBlocks: a chain that is run block by block, each with the state that the one before left, makes the draws of one that is
-// run at once; its state after each block is the same for calls of any length and in packs.
+// TestBlocks checks that a chain run block by block, from checkpoints, makes the same draws as an uninterrupted one.
+// Its state after each block must not depend on call length or packing.
 func TestBlocks(t *testing.T) {
 	const chains = 3
 	config := func(batch int) *fixture {
@@ -40,7 +41,7 @@ func TestBlocks(t *testing.T) {
 		for _, g := range blocks {
 			g.Slice = time.Hour
 			for i, c := range x.chains {
-				if fresh := f.program.NewChain(i, f.start); c.Begun() {
+				if fresh := f.program.NewChain(i, f.start); c.Started() {
 					if err := fresh.RestoreState(chain.CheckpointVersion, c.AppendState(nil)); err != nil {
 						t.Fatal(err)
 					}

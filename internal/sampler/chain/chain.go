@@ -11,28 +11,29 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Chain is a chain between slices. One goroutine at a time may use it; Status may be called at any time.
+// Chain is the state of a chain between time slices. It is not safe for concurrent use, except for Status.
 type Chain struct {
 	p     *Program
 	index int
 	start Start
 
 	started bool
-	window  int // of warmup; len(c.windows()) while sampling
-	// decision is the last one of pooled warmup, nil before the first.
+	window  int // current warmup window; len(c.windows()) while sampling
+	// decision is the latest decision of pooled warmup; nil before the first.
 	decision        *adapt.Decision
-	parts           [][]byte // what layout.state names
-	warmupLeapfrogs int64    // when warmup ended
-	// earlierDivergences are those before sampling; in warmup those before the windows that shorten judges.
+	parts           [][]byte // the arrays listed in layout.state
+	warmupLeapfrogs int64    // total at the end of warmup
+	// earlierDivergences is the total before sampling or, during warmup, before the windows that reduceStepSize
+	// inspects.
 	earlierDivergences int64
-	// Draws handed to the sink.
+	// Draws delivered to the sink.
 	keptWarmup, kept int64
 	home             any // the worker whose session holds the same state as parts
 
 	status status
 }
 
-// NewChain returns the chain of a global index before its start.
+// NewChain returns an unstarted chain with the given global index.
 func (p *Program) NewChain(index int, start Start) *Chain {
 	c := &Chain{p: p, index: index, start: start, parts: make([][]byte, len(p.layout.state))}
 	total := 0
@@ -54,20 +55,20 @@ func (c *Chain) Index() int { return c.index }
 // Warm reports whether warmup is over.
 func (c *Chain) Warm() bool { return c.started && c.window == len(c.windows()) }
 
-// Done reports whether a chain outside Advance has made the given number of kept draws.
+// Done reports whether the chain has made the given number of kept draws. It must not be called during Advance.
 func (c *Chain) Done(draws int) bool {
 	return c.Warm() && c.kept >= int64(draws) && !c.isRunning()
 }
 
-// Totals are counts over the transitions of a chain that are done.
+// Totals are counts over a chain's completed transitions.
 type Totals struct {
-	WarmupLeapfrogs, Leapfrogs     int64 // Leapfrogs are those of sampling
-	WarmupDivergences, Divergences int64 // Divergences are those of sampling
-	Kept                           int64 // draws of sampling handed to the sink
+	WarmupLeapfrogs, Leapfrogs     int64 // Leapfrogs counts sampling only
+	WarmupDivergences, Divergences int64 // Divergences counts sampling only
+	Kept                           int64 // post-warmup draws delivered to the sink
 	Transitions                    uint64
 }
 
-// Totals returns the counts of a chain outside Advance.
+// Totals returns the chain's counts. It must not be called during Advance.
 func (c *Chain) Totals() Totals {
 	t := Totals{
 		WarmupLeapfrogs: c.number(c.p.layout.leapfrogs), WarmupDivergences: c.number(c.p.layout.divergences),
@@ -80,7 +81,7 @@ func (c *Chain) Totals() Totals {
 	return t
 }
 
-// part returns the bytes of a part of the chain's state by its index in layout.params.
+// part returns the bytes of one array of the chain's state, by its index in layout.params.
 func (c *Chain) part(param int) []byte { return c.parts[c.p.layout.part(param)] }
 
 func (c *Chain) number(param int) int64 {
@@ -103,17 +104,17 @@ func floatBytes(d tensor.DType, x float64) []byte {
 	return engine.Bytes(tensor.ArrayOf(d, nil, []float64{x}))
 }
 
-// Status is how far a chain has come.
+// Status is a chain's progress.
 type Status struct {
 	Warm        bool
-	Transitions int64         // done, those of warmup included
-	Warmup      int64         // transitions of warmup, as planned now
-	Divergences int64         // of the phase
-	Leapfrogs   int64         // of the phase
-	StepSize    float64       // of the next transition; 0 where there is none
-	Steps       int64         // of a fit's optimiser
-	Loss        float64       // of a fit that has made steps
-	WarmupTime  time.Duration // spent in slices
+	Transitions int64         // completed, including warmup
+	Warmup      int64         // currently planned warmup transitions
+	Divergences int64         // in the current phase
+	Leapfrogs   int64         // in the current phase
+	StepSize    float64       // for the next transition; 0 if the kernel has none
+	Steps       int64         // optimiser steps of a fit
+	Loss        float64       // of a fit, once it has made steps
+	WarmupTime  time.Duration // time spent in slices
 	SampleTime  time.Duration
 }
 
@@ -127,7 +128,7 @@ type status struct {
 	warmupTime, sampleTime                      atomic.Int64
 }
 
-// Status returns how far the chain has come.
+// Status returns the chain's progress.
 func (c *Chain) Status() Status {
 	s := &c.status
 	return Status{
@@ -138,15 +139,15 @@ func (c *Chain) Status() Status {
 	}
 }
 
-// tellDivergences sets how many there were in the phase, of so many in all.
-func (c *Chain) tellDivergences(all int64) {
+// setDivergences publishes the divergences of the current phase, given the overall total.
+func (c *Chain) setDivergences(all int64) {
 	if c.status.warm.Load() {
 		all -= c.earlierDivergences
 	}
 	c.status.divergences.Store(all)
 }
 
-// refreshStatus sets the status of a chain outside Advance.
+// refreshStatus publishes the status from the saved state, outside Advance.
 func (c *Chain) refreshStatus() {
 	t := c.Totals()
 	c.status.transitions.Store(int64(t.Transitions))
@@ -166,8 +167,8 @@ func (c *Chain) refreshStatus() {
 
 func (s *status) setStepSize(x float64) { s.stepSize.Store(math.Float64bits(x)) }
 
-// Begun reports whether the chain has a state.
-func (c *Chain) Begun() bool { return c.started }
+// Started reports whether the chain has been initialised or restored.
+func (c *Chain) Started() bool { return c.started }
 
-// Window returns the number of the warmup window the chain is in; that after the last one means sampling.
+// Window returns the index of the current warmup window. One past the last window means sampling.
 func (c *Chain) Window() int { return c.window }

@@ -9,19 +9,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/fields"
 )
 
-// CheckpointVersion is the version of what AppendState writes; RestoreState reads this one alone.
+// CheckpointVersion is the format version that AppendState writes, and the only one that RestoreState reads.
 const CheckpointVersion uint32 = 3
 
-// AppendState appends a started chain's state to dst: all that the chain needs to go on, in this program, as if it had
-// never stopped. The format, little-endian: the window u32, the totals of warmup's leapfrogs, of divergences up to where
-// they are counted anew, and of draws handed over in warmup and after it, i64 each, the length u32 and bytes of the last
-// decision of pooled warmup, the number of parts u32, and each part's length u32 and bytes. Parts that are layout.sparse lack the zeros at their
-// end.
+// AppendState appends a started chain's checkpoint to dst: everything it needs to resume under this program as if it
+// had never stopped.
+//
+// The format is little-endian: the window, u32; four i64 totals (warmup leapfrog steps, earlierDivergences, and draws
+// delivered during and after warmup); the latest pooled decision, as a u32 length and bytes; the number of parts, u32;
+// and each part, as a u32 length and bytes. Trailing zeros of layout.sparse parts are omitted.
 func (c *Chain) AppendState(dst []byte) []byte {
 	if !c.started {
 		panic("chain: AppendState of a chain that has not begun")
 	}
-	size := 64 // what stands before the parts where no decision does
+	size := 64 // the header's size without a decision
 	parts := slices.Clone(c.parts)
 	for k, part := range parts {
 		if c.p.layout.sparse(k) {
@@ -48,11 +49,11 @@ func (c *Chain) AppendState(dst []byte) []byte {
 	return dst
 }
 
-// RestoreState gives a chain that has not begun the state that AppendState wrote. An error says that it was written by
-// another program, or is damaged; the chain is then as it was.
+// RestoreState restores an unstarted chain from a checkpoint written by AppendState. If the checkpoint is corrupt or
+// belongs to another program, it returns an error and leaves the chain unchanged.
 func (c *Chain) RestoreState(version uint32, state []byte) error {
 	if version != CheckpointVersion {
-		return fmt.Errorf("chain %d: the checkpoint has version %d, this program reads %d: go on with the version that wrote it", c.index, version, CheckpointVersion)
+		return fmt.Errorf("chain %d: the checkpoint has version %d, this program reads %d: resume with the version that wrote it", c.index, version, CheckpointVersion)
 	}
 	d := fields.Reader(state)
 	var window, length, parts int
@@ -64,18 +65,18 @@ func (c *Chain) RestoreState(version uint32, state []byte) error {
 	d.Int(&length)
 	decision, ok := c.p.parseDecision(d.Next(length))
 	d.Int(&parts)
-	if d.Err != nil || !ok || !c.p.fits(window, decision) || parts != len(c.parts) || min(totals[0], totals[1], totals[2], totals[3]) < 0 {
-		return c.foreign()
+	if d.Err != nil || !ok || !c.p.validWindow(window, decision) || parts != len(c.parts) || min(totals[0], totals[1], totals[2], totals[3]) < 0 {
+		return c.errMismatch()
 	}
 	fresh := make([][]byte, parts)
 	for k := range fresh {
 		d.Int(&length)
 		if fresh[k] = d.Next(length); d.Err != nil || len(fresh[k]) > len(c.parts[k]) || len(fresh[k]) < len(c.parts[k]) && !c.p.layout.sparse(k) {
-			return c.foreign()
+			return c.errMismatch()
 		}
 	}
 	if len(d.In) != 0 {
-		return c.foreign()
+		return c.errMismatch()
 	}
 	for k, part := range fresh {
 		clear(c.parts[k][copy(c.parts[k], part):])
@@ -88,6 +89,6 @@ func (c *Chain) RestoreState(version uint32, state []byte) error {
 	return nil
 }
 
-func (c *Chain) foreign() error {
-	return fmt.Errorf("chain %d: the checkpoint does not fit the program: it was written by another model, other settings or another version, or it is damaged", c.index)
+func (c *Chain) errMismatch() error {
+	return fmt.Errorf("chain %d: the checkpoint does not fit the program: it is corrupt, or comes from another model, other settings or another version", c.index)
 }

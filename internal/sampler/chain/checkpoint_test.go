@@ -13,9 +13,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestResumeIsTheSameRun: a chain stopped anywhere, in the middle of a trajectory too, and restored in a program compiled
-// anew makes the draws of one that never stopped.
-func TestResumeIsTheSameRun(t *testing.T) {
+// TestResumeIsExact checks that a chain stopped anywhere, even mid-trajectory, and restored in a recompiled program
+// makes the same draws as one that never stopped.
+func TestResumeIsExact(t *testing.T) {
 	for _, name := range append(chain.Kernels(), "gibbs") {
 		kernel, blocks, warmup, draws := chain.Kernel(name), "", 25, 20
 		switch kernel {
@@ -74,7 +74,8 @@ func TestResumeIsTheSameRun(t *testing.T) {
 	}
 }
 
-// TestForeignCheckpoints: a state of another program, version or length is refused, and leaves the chain as it was.
+// TestForeignCheckpoints checks that a checkpoint of another program, version or length is rejected and leaves the
+// chain unchanged.
 func TestForeignCheckpoints(t *testing.T) {
 	f := schoolsFixture(t, func(c *chain.Config) { c.Warmup = 30 })
 	c := f.program.NewChain(0, f.start)
@@ -95,7 +96,7 @@ func TestForeignCheckpoints(t *testing.T) {
 		}
 	}
 	fresh := f.program.NewChain(0, f.start)
-	if fresh.RestoreState(chain.CheckpointVersion, state[:len(state)-1]) == nil || fresh.Begun() {
+	if fresh.RestoreState(chain.CheckpointVersion, state[:len(state)-1]) == nil || fresh.Started() {
 		t.Error("a refused state was taken")
 	}
 	r := &counter{}
@@ -105,11 +106,11 @@ func TestForeignCheckpoints(t *testing.T) {
 	}
 }
 
-// standard is a normal target of two dimensions, small enough for the fuzzer.
+// standard is a two-dimensional normal target, small enough for the fuzzer.
 func standard(c *modelContext, _ struct{}) { c.Sample("x", normal2()) }
 
-// FuzzRestoreState: whatever the bytes, RestoreState returns, and what it takes marshals to the same bytes but for the
-// buffers' row.
+// FuzzRestoreState checks that RestoreState returns for any input, and that accepted input round-trips, apart from the
+// buffer row.
 func FuzzRestoreState(f *testing.F) {
 	cfg := chain.DefaultConfig()
 	cfg.Warmup = 25

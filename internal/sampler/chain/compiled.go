@@ -25,6 +25,6 @@ func (p *Program) compileFunc(f *tensor.Func, perLane func(param int) bool, opt 
 		for i := range first {
 			batched[i] = perLane(i)
 		}
-		return overLanes(p.engine, f, p.cfg.Batch, batched)
+		return vectorize(p.engine, f, p.cfg.Batch, batched)
 	})
 }

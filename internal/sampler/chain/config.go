@@ -15,50 +15,51 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Config says how chains are made.
+// Config configures the chains of a run.
 type Config struct {
 	Seed   uint64
 	Kernel Kernel // default NUTS
 	settings.Kernels
-	// TargetAcceptanceRate is what step size adaptation aims at, in (0, 1); 0, the default, is the kernel's own.
-	TargetAcceptanceRate float64
-	Metric               adapt.MetricKind // default MetricDraws
-	// StepSize is used in all transitions where it is positive; 0, the default, has it found in warmup.
+	// TargetAccept is the target of step size adaptation, in (0, 1). 0 means the kernel's default.
+	TargetAccept float64
+	Metric       adapt.MetricKind // default MetricDraws
+	// StepSize, if positive, is used for all transitions. 0 means that warmup adapts it.
 	StepSize float64
-	// InverseMass is the inverse mass matrix on unconstrained space that warmup begins with: D variances, or D² elements
-	// row by row, where the metric has room for them. nil is the unit matrix, or what the gradient at the start suggests, where the
-	// metric moves and warmup is long enough.
+	// InverseMass is the initial inverse mass matrix on unconstrained space: D variances or, if the metric allows it,
+	// D² elements in row-major order. nil means the identity, or an estimate from the initial gradient if the metric
+	// uses moving windows and warmup is long enough.
 	InverseMass []float64
-	Warmup      int // transitions, at most; default 1000
-	// Pooled has the chains of a run adapt together: at the end of each window of adapt.Adaptation.PooledSchedule a chain waits for
-	// Program.Decide.
+	Warmup      int // maximum number of transitions
+	// Pooled makes the chains of a run adapt together. A chain then waits for Program.Decide at the end of each window
+	// of adapt.Adaptation.PooledSchedule.
 	Pooled bool
-	// Superchain is the number of chains, one after another, that begin at one place; 0, the default, is 1.
+	// Superchain is the number of consecutive chains that share an initial point. 0 means 1.
 	Superchain int
-	Thin       int // transitions a kept draw; default 1
+	Thin       int // thinning interval
 	SaveWarmup bool
-	// Batch is the number of chains that a call of the programs advances, at most: 0, the default, has programs of one chain, n > 0 those
-	// of packs. It changes no draw on an engine that keeps bits.
+	// Batch is the maximum number of chains that one call advances. 0 compiles programs for a single chain, and n > 0
+	// for packs. It does not change the draws on a bit-reproducible engine.
 	Batch int
-	// Keep says which sites of Manifest.Kept are handed to the sink; nil keeps all.
+	// Keep selects the sites of Manifest.Kept that go to the sink. nil keeps all.
 	Keep func(site string) bool
-	// Tells says which of a kernel's own statistics are: a run that began when it had fewer goes on without the others. nil is for all.
-	Tells func(statistic string) bool
-	// Rows are those that kernels ask for, where they are more than the columns have; nil: the columns have them.
+	// KeepStatistic selects the kernel's own statistics likewise, so that a resumed run records only those it started
+	// with. nil keeps all.
+	KeepStatistic func(statistic string) bool
+	// Rows holds the rows that kernels request, if the columns do not contain them all; otherwise nil.
 	Rows shards.Table
-	// Pass sums over the rows; nil: this machine does. Who gives it closes it, after the program.
+	// Pass sums over the rows. nil means this machine does. The caller closes it after the program.
 	Pass mapreduce.Pass
-	// Errands moves the replicas of SpreadOver; nil: this machine does. Who gives it closes it, too.
-	Errands mapreduce.Errands
+	// ReplicaMap runs the trajectories of ConcurrentReplicas. nil means this machine does. The caller closes it.
+	ReplicaMap mapreduce.ParallelMap
 }
 
-// DefaultConfig returns the defaults, with seed 0.
+// DefaultConfig returns the constant defaults of package settings, with seed 0.
 func DefaultConfig() Config {
 	d := settings.Default()
 	return Config{Kernel: Kernel(d.Kernel), Kernels: d.Kernels, Metric: adapt.MetricDraws, Warmup: d.Warmup, Thin: d.Thin}
 }
 
-// Validate returns an error that joins all problems.
+// Validate reports all problems with the configuration, joined in one error.
 func (c Config) Validate() error {
 	var problems []error
 	problem := func(format string, args ...any) { problems = append(problems, fmt.Errorf(format, args...)) }
@@ -77,7 +78,7 @@ func (c Config) Validate() error {
 	if c.StepSize < 0 || math.IsInf(c.StepSize, 0) || math.IsNaN(c.StepSize) {
 		problem("step size %v is not positive", c.StepSize)
 	}
-	if i := firstBad(c.InverseMass); i >= 0 {
+	if i := firstNonFinite(c.InverseMass); i >= 0 {
 		problem("element %d of the inverse mass matrix, %v, is not finite", i, c.InverseMass[i])
 	}
 	k, err := c.Kernel.find()
@@ -85,7 +86,7 @@ func (c Config) Validate() error {
 		return errors.Join(append(problems, err)...)
 	}
 	if c.Pooled && !k.warmup.pools {
-		problem("chains of %s have nothing to adapt together", c.Kernel)
+		problem("%s does not support pooled warmup", c.Kernel)
 	}
 	if k.warmup.check != nil {
 		problems = append(problems, k.warmup.check(c))
@@ -94,10 +95,10 @@ func (c Config) Validate() error {
 	return errors.Join(problems...)
 }
 
-// MaxSteps returns the most leapfrog steps that a trajectory of HMC has.
+// MaxSteps returns the maximum number of leapfrog steps in an HMC trajectory.
 func MaxSteps() int { return kernels.DefaultHMC().MaxSteps }
 
-// CheckTrajectory returns an error where a trajectory of HMC can't have its length in the step size that is set.
+// CheckTrajectory returns an error if an HMC trajectory would need more than MaxSteps steps of the fixed step size.
 func (c Config) CheckTrajectory() error {
 	longest := c.TrajectoryLength * (1 + c.TrajectoryJitter)
 	if c.Kernel.Traits().Trajectory != settings.FixedTrajectory || c.StepSize <= 0 || longest/c.StepSize <= float64(MaxSteps()) {
@@ -107,7 +108,7 @@ func (c Config) CheckTrajectory() error {
 		longest, math.Ceil(longest/c.StepSize), c.StepSize, MaxSteps(), 1.005*longest/float64(MaxSteps()))
 }
 
-func firstBad(x []float64) int {
+func firstNonFinite(x []float64) int {
 	for i, v := range x {
 		if math.IsNaN(v) || math.IsInf(v, 0) {
 			return i
@@ -118,12 +119,12 @@ func firstBad(x []float64) int {
 
 func (c Config) adaptation() adapt.Adaptation {
 	a := adapt.DefaultAdaptation()
-	a.Step.TargetAcceptanceRate = cmp.Or(c.TargetAcceptanceRate, c.Kernel.TargetAcceptanceRate())
+	a.Step.TargetAcceptanceRate = cmp.Or(c.TargetAccept, c.Kernel.DefaultTargetAccept())
 	a.Metric, a.Pooled = c.Metric, c.Pooled || c.Metric.EstimatedOnHost()
 	return a
 }
 
-// Pooling returns what takes the decisions of the pooled warmup of a run of so many chains, which ends when they have converged.
+// Pooling returns the decision maker for the pooled warmup of a run with the given number of chains.
 func (c Config) Pooling(chains int) adapt.Pooling {
 	return adapt.Pooling{
 		Adaptation: c.adaptation(), Warmup: c.Warmup, Chains: chains, Superchain: max(1, c.Superchain), Early: !c.WholeWarmup, Shorten: c.ShortenSteps,
@@ -131,21 +132,22 @@ func (c Config) Pooling(chains int) adapt.Pooling {
 	}
 }
 
-// full reports whether the given inverse mass matrix is a full one, for positions of length dim.
-func (c Config) full(dim int) bool { return dim > 1 && len(c.InverseMass) == dim*dim }
+// denseInverseMass reports whether the given inverse mass matrix is dense, for positions of length dim.
+func (c Config) denseInverseMass(dim int) bool { return dim > 1 && len(c.InverseMass) == dim*dim }
 
-// steep reports whether warmup begins with the metric of the first gradient: where none is given and the metric moves.
-func (c Config) steep() bool {
+// metricFromGradient reports whether warmup initialises the metric from the first gradient. It does if no matrix is
+// given and the metric uses moving windows.
+func (c Config) metricFromGradient() bool {
 	moves := func(w adapt.Window) bool { return w.Kind == adapt.WindowMoving || w.Kind == adapt.WindowOpening }
 	return c.InverseMass == nil && slices.ContainsFunc(c.adaptation().Windows(c.Warmup), moves)
 }
 
-// inverseMass returns the inverse mass matrix that chains begin with, as an array of the program's shape.
+// inverseMass returns the initial inverse mass matrix, as an array of the shape that the program takes.
 func (c Config) inverseMass(float tensor.DType, shape []int) (*tensor.Array, error) {
 	a := tensor.NewArray(float, shape)
 	one := tensor.EncodeFloat(float, 1)
 	dim := shape[0]
-	if c.full(dim) {
+	if c.denseInverseMass(dim) {
 		if err := c.Metric.CheckFull("metric "); err != nil {
 			return nil, fmt.Errorf("the inverse mass matrix: %w", err)
 		}

@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 )
 
-// TestTrajectoryHasItsLength: a step size in which hmc can't make a trajectory of the length that is set is refused, and told.
+// TestTrajectoryHasItsLength checks the error for a step size too small for the requested HMC trajectory length.
 func TestTrajectoryHasItsLength(t *testing.T) {
 	for _, c := range []struct {
 		kernel       chain.Kernel

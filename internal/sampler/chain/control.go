@@ -7,36 +7,36 @@ import (
 	"github.com/drey-sampler/drey/pkg/engine"
 )
 
-// pace is the number of ticks a call makes, at most most, so that it takes about the given time.
-type pace struct {
+// tickBudget adapts the number of ticks per call, up to most, so that a call takes about the time longest.
+type tickBudget struct {
 	ticks, most int32
 	longest     time.Duration
 }
 
 const (
-	mostTicks  = 1 << 20
-	tickGrowth = 8 // at most, from one call to the next
+	maxTicks   = 1 << 20
+	tickGrowth = 8 // maximum factor between consecutive calls
 
-	// longestCall bounds a call of WebAssembly: it cannot be preempted, so that a longer one would hold up every goroutine that waits
-	// for the garbage collector.
-	longestCall = time.Millisecond
+	// maxCallTime bounds a WebAssembly call. It cannot be preempted, so a longer one would stall every goroutine that
+	// waits for the garbage collector.
+	maxCallTime = time.Millisecond
 
-	// longestKeeperCall bounds a call of an engine that runs beside Go: long beside what it costs to ask how far the chains are, some
-	// thread switches, and short to whoever waits for the run to stop.
-	longestKeeperCall = 20 * time.Millisecond
+	// maxAsyncCallTime bounds a call of an engine that runs on its own threads. It is long compared with the few thread
+	// switches that a progress check costs, and short for someone waiting for the run to stop.
+	maxAsyncCallTime = 20 * time.Millisecond
 )
 
-// newPace returns the pace of a session's first call.
-func newPace(s engine.Session) pace {
-	p := pace{1, mostTicks, longestCall}
+// newTickBudget returns the budget for a session's first call.
+func newTickBudget(s engine.Session) tickBudget {
+	p := tickBudget{1, maxTicks, maxCallTime}
 	if _, beside := s.(engine.Keeper); beside {
-		p.longest = longestKeeperCall
+		p.longest = maxAsyncCallTime
 	}
 	return p
 }
 
-// measure sets the number of ticks from the time of a call; early says that it returned before they were spent.
-func (p *pace) measure(d time.Duration, early bool) {
+// measure updates the budget from a call's duration. early says that the call returned before spending its ticks.
+func (p *tickBudget) measure(d time.Duration, early bool) {
 	if early && d < p.longest {
 		return
 	}
@@ -44,20 +44,20 @@ func (p *pace) measure(d time.Duration, early bool) {
 	p.ticks = int32(max(1, min(next, float64(p.ticks)*tickGrowth, float64(p.most))))
 }
 
-// Parameters of the run program: what the host tells it.
+// Indices of control parameters of the run program.
 const (
 	controlSeed  = 4
 	controlChain = 5 // index of the chain
 )
 
-// control is what the host tells the run program.
+// control writes the kernels.Control inputs of the run program.
 type control struct {
 	words [4][4]byte
-	last  [4]uint32 // that were put
+	last  [4]uint32 // the values last written
 	valid bool
 }
 
-// put sets ticks, until, every and phase, those that have changed.
+// put writes those of ticks, until, every and phase that have changed.
 func (k *control) put(s engine.Session, ticks int32, until uint32, every, phase int32) error {
 	for i, x := range [4]uint32{uint32(ticks), until, uint32(every), uint32(phase)} {
 		if k.valid && k.last[i] == x {

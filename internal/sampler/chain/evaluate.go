@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// Evaluate runs a program once on an engine: in has the elements of each parameter as engines take them.
+// Evaluate runs a program once on an engine. in holds each parameter's elements, little-endian.
 func Evaluate(eng engine.Engine, f *tensor.Func, in [][]byte) ([]*tensor.Array, error) {
 	e, err := NewEvaluator(eng, f)
 	if err != nil {
@@ -26,7 +26,7 @@ func Evaluate(eng engine.Engine, f *tensor.Func, in [][]byte) ([]*tensor.Array, 
 	return e.Results(), nil
 }
 
-// Evaluator runs a program many times. One goroutine at a time may use it.
+// Evaluator runs a program repeatedly. It is not safe for concurrent use.
 type Evaluator struct {
 	f       *tensor.Func
 	exe     engine.Executable
@@ -52,7 +52,7 @@ func NewEvaluator(eng engine.Engine, f *tensor.Func) (*Evaluator, error) {
 	return e, nil
 }
 
-// Put sets the elements of a parameter, little-endian; they stay over calls of Run.
+// Put sets a parameter's elements, little-endian. They persist across calls of Run.
 func (e *Evaluator) Put(param int, data []byte) error { return e.session.Put(param, data) }
 
 // Run evaluates the program.
@@ -77,7 +77,7 @@ func (e *Evaluator) Results() []*tensor.Array {
 	return out
 }
 
-// Raw returns the elements of a result of the last Run, little-endian, until the next one.
+// Raw returns the little-endian elements of a result. They are valid until the next Run.
 func (e *Evaluator) Raw(result int) []byte { return e.raw[result] }
 
 // Close frees the program.

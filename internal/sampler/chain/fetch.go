@@ -12,47 +12,47 @@ import (
 	"github.com/drey-sampler/drey/pkg/kernels"
 )
 
-// fetchLayout says where the parts of kernels.Fetch and kernels.Held lie in layout.params.
+// fetchLayout locates the fields of kernels.Fetch and kernels.ResidentRows in layout.params.
 type fetchLayout struct {
-	open, index, ahead int // open is -1 for a kernel that fetches nothing
-	held               int // numbers of the rows in rows
+	open, index, ahead int // open is -1 if the kernel fetches nothing
+	held               int // indices of the rows in rows
 	rows, fresh        []int
 }
 
-// fetching is a thread's memory for rows of the data that kernels ask for. While chains move it reads those that they will ask for next.
-type fetching struct {
+// fetcher serves one thread's requests for rows of data. It prefetches the next rows while the chains move.
+type fetcher struct {
 	p           *Program
 	table       shards.Picker
 	lanes       int
 	open        []byte
-	index, next []byte   // i32 of all lanes
-	fresh       [][]byte // rows of all lanes
-	coming      []coming // by lane
+	index, next []byte     // i32, all lanes
+	fresh       [][]byte   // rows, all lanes
+	prefetches  []prefetch // per lane
 }
 
-// coming are rows that are being read.
-type coming struct {
+// prefetch is a read of rows in the background.
+type prefetch struct {
 	rows []int
 	data [][]byte
-	done chan error // nil: nothing is
+	done chan error // nil if no read is in progress
 }
 
-func (f *fetching) init(p *Program) {
+func (f *fetcher) init(p *Program) {
 	l := &p.layout.fetch
 	if l.open < 0 {
 		return
 	}
 	size := func(param int) int { return p.lanes() * p.layout.size(param) }
-	f.p, f.lanes, f.table = p, p.lanes(), p.cfg.Rows.(shards.Picker) // Compile has seen to it
+	f.p, f.lanes, f.table = p, p.lanes(), p.cfg.Rows.(shards.Picker) // checked by Compile
 	f.open, f.index, f.next = make([]byte, size(l.open)), make([]byte, size(l.index)), make([]byte, size(l.ahead))
-	f.coming = make([]coming, f.lanes)
+	f.prefetches = make([]prefetch, f.lanes)
 	for _, param := range l.fresh {
 		f.fresh = append(f.fresh, make([]byte, size(param)))
 	}
 }
 
-// restore reads the rows that the chains' states go by, a lane each, into a session. A lane without a chain has those of the first one.
-func (f *fetching) restore(s engine.Session, chains []*Chain) error {
+// restore loads each chain's resident rows into its lane of a session. Empty lanes get the first chain's.
+func (f *fetcher) restore(s engine.Session, chains []*Chain) error {
 	if f.p == nil {
 		return nil
 	}
@@ -66,22 +66,22 @@ func (f *fetching) restore(s engine.Session, chains []*Chain) error {
 		if lane < len(chains) && chains[lane] != nil {
 			c = chains[lane]
 		}
-		if err := f.read(numbers(c.part(l.held)), l.rows, held, lane); err != nil {
+		if err := f.read(decodeInts(c.part(l.held)), l.rows, held, lane); err != nil {
 			return err
 		}
-		if err := f.read(numbers(c.part(l.index)), l.fresh, f.fresh, lane); err != nil {
+		if err := f.read(decodeInts(c.part(l.index)), l.fresh, f.fresh, lane); err != nil {
 			return err
 		}
 	}
 	return errors.Join(f.put(s, l.rows, held), f.put(s, l.fresh, f.fresh))
 }
 
-// read puts rows into a lane of arrays.
-func (f *fetching) read(rows []int, params []int, all [][]byte, lane int) error {
-	if len(params) == 0 { // a fit keeps none
+// read reads rows into one lane of the arrays all.
+func (f *fetcher) read(rows []int, params []int, all [][]byte, lane int) error {
+	if len(params) == 0 { // a fit keeps no rows
 		return nil
 	}
-	data := f.room(params)
+	data := f.allocate(params)
 	if err := f.table.Pick(context.Background(), rows, data); err != nil {
 		return fmt.Errorf("rows of the subsample: %w", err)
 	}
@@ -89,8 +89,8 @@ func (f *fetching) read(rows []int, params []int, all [][]byte, lane int) error 
 	return nil
 }
 
-// room returns memory for one lane of arrays.
-func (f *fetching) room(params []int) [][]byte {
+// allocate allocates one lane of each of the given parameters.
+func (f *fetcher) allocate(params []int) [][]byte {
 	out := make([][]byte, len(params))
 	for i, param := range params {
 		out[i] = make([]byte, f.p.layout.size(param))
@@ -98,13 +98,13 @@ func (f *fetching) room(params []int) [][]byte {
 	return out
 }
 
-func (f *fetching) place(data [][]byte, params []int, all [][]byte, lane int) {
+func (f *fetcher) place(data [][]byte, params []int, all [][]byte, lane int) {
 	for i, param := range params {
-		spread(all[i], data[i], lane, f.lanes, f.p.layout.params[param].DType.Size())
+		scatterLane(all[i], data[i], lane, f.lanes, f.p.layout.params[param].DType.Size())
 	}
 }
 
-func (f *fetching) put(s engine.Session, params []int, all [][]byte) error {
+func (f *fetcher) put(s engine.Session, params []int, all [][]byte) error {
 	for i, param := range params {
 		if err := s.Put(kernels.ControlInputs+param, all[i]); err != nil {
 			return err
@@ -113,8 +113,8 @@ func (f *fetching) put(s engine.Session, params []int, all [][]byte) error {
 	return nil
 }
 
-// reply gives the lanes of a session that ask for rows what they want, and begins to read what they will want then.
-func (f *fetching) reply(s engine.Session) error {
+// reply gives the requesting lanes their rows, and starts to prefetch their next ones.
+func (f *fetcher) reply(s engine.Session) error {
 	if f.p == nil {
 		return nil
 	}
@@ -140,22 +140,22 @@ func (f *fetching) reply(s engine.Session) error {
 	return errors.Join(f.put(s, l.fresh, f.fresh), s.Put(kernels.ControlInputs+l.open, f.open))
 }
 
-// answer puts a lane's rows into fresh: those that have been read meanwhile, if they are the ones.
-func (f *fetching) answer(lane int) error {
-	l, x := &f.p.layout.fetch, &f.coming[lane]
+// answer puts a lane's requested rows into fresh, using the prefetched ones if they match.
+func (f *fetcher) answer(lane int) error {
+	l, x := &f.p.layout.fetch, &f.prefetches[lane]
 	one := make([]byte, len(f.index)/f.lanes)
-	collect(one, f.index, lane, f.lanes, 4)
-	rows := numbers(one)
+	gatherLane(one, f.index, lane, f.lanes, 4)
+	rows := decodeInts(one)
 	err := x.wait()
 	if err == nil && slices.Equal(x.rows, rows) {
 		f.place(x.data, l.fresh, f.fresh, lane)
 	} else if err := f.read(rows, l.fresh, f.fresh, lane); err != nil {
 		return err
 	}
-	collect(one, f.next, lane, f.lanes, 4)
-	x.rows = numbers(one)
+	gatherLane(one, f.next, lane, f.lanes, 4)
+	x.rows = decodeInts(one)
 	if x.data == nil {
-		x.data = f.room(l.fresh)
+		x.data = f.allocate(l.fresh)
 	}
 	done := make(chan error, 1)
 	x.done = done
@@ -163,8 +163,8 @@ func (f *fetching) answer(lane int) error {
 	return nil
 }
 
-// wait waits until the rows are there; an error means that they are not.
-func (x *coming) wait() error {
+// wait waits for the read to finish. After an error the rows are unusable.
+func (x *prefetch) wait() error {
 	if x.done == nil {
 		return nil
 	}
@@ -173,15 +173,15 @@ func (x *coming) wait() error {
 	return err
 }
 
-// close waits for all that is being read.
-func (f *fetching) close() {
-	for i := range f.coming {
-		f.coming[i].wait() // nobody needs the rows
+// close waits for all reads in progress.
+func (f *fetcher) close() {
+	for i := range f.prefetches {
+		f.prefetches[i].wait() // the rows are no longer needed
 	}
 }
 
-// numbers returns the elements of an i32 array.
-func numbers(b []byte) []int {
+// decodeInts decodes an i32 array.
+func decodeInts(b []byte) []int {
 	out := make([]int, len(b)/4)
 	for i := range out {
 		out[i] = int(int32(binary.LittleEndian.Uint32(b[4*i:])))

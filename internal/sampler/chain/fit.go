@@ -17,12 +17,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
-// SVI is the kernel of fits. It is not among Kernels, whose draws are the posterior's.
+// SVI is the kernel of variational inference. Kernels omits it, because its draws are approximate.
 const SVI Kernel = settings.FitKernel
 
 func init() {
 	register(implementation{
-		name: SVI, warmup: rounds().warmup, trace: traceFit,
+		name: SVI, warmup: fitWarmup().warmup, trace: traceFit,
 		statistics: func(settings.Kernels) []tensor.Param { return svi.Statistics() },
 		check:      func(s settings.Kernels) error { return svi.Config(s.Fit).Validate() },
 	})
@@ -42,7 +42,7 @@ func traceFit(t *tracer) (*traced, error) {
 		}
 		out, err := traceMethod(t, c, a, a.Alone())
 		if e := new(tensor.Error); c.Anneals() && errors.As(err, &e) && e.Op == "grad" {
-			err = fmt.Errorf("--guide %s needs the gradient of the model's gradient, which a loop of unknown length, as that of a differential equation, has not: take iaf", c.Guide)
+			err = fmt.Errorf("--guide %s needs the gradient of the model's gradient, which a loop of unknown length, such as an ODE solver, does not have: use iaf", c.Guide)
 		}
 		return out, err
 	case c.Guide == svi.GuidePathfinder:
@@ -58,26 +58,26 @@ func traceFit(t *tracer) (*traced, error) {
 func traceMethod[S svi.MethodState](t *tracer, c svi.Config, m svi.Method[S], alone bool) (*traced, error) {
 	k := svi.Fit[S]{
 		Method: m, Rounds: t.cfg.Warmup, Steps: c.Steps, Candidates: c.Importance, Plates: t.subsampled(),
-		Point: c.Guide == svi.GuideDelta, Atoms: c.Atoms(), Alone: alone, Asks: t.outside(),
+		Point: c.Guide == svi.GuideDelta, Atoms: c.Atoms(), Alone: alone, Asks: t.externalRows(),
 	}
 	if t.fetches() && len(k.Plates) == 0 {
-		return nil, errors.New("the rows that are to be fetched are those of no plate")
+		return nil, errors.New("the rows to fetch belong to no plate")
 	}
 	if t.fetches() {
-		return traceWith(t, svi.Fetching[S]{Fit: k}, rounds())
+		return traceWith(t, svi.Fetching[S]{Fit: k}, fitWarmup())
 	}
-	if t.outside() {
-		return traceWith(t, kernels.External[svi.State[S]]{Kernel: k}, rounds())
+	if t.externalRows() {
+		return traceWith(t, kernels.External[svi.State[S]]{Kernel: k}, fitWarmup())
 	}
-	return traceWith(t, k, rounds())
+	return traceWith(t, k, fitWarmup())
 }
 
-// fetches reports whether a fit reads subsamples of rows that are not in its programs.
+// fetches reports whether a fit reads minibatches of rows that are outside its programs.
 func (t *tracer) fetches() bool {
 	return t.bundle.Surrogate != nil && t.bundle.Surrogate.Estimate != nil
 }
 
-// subsampled returns the plates of which a fit reads a subsample.
+// subsampled returns the plates that a fit reads in minibatches.
 func (t *tracer) subsampled() []bundle.PlateInfo {
 	if !t.fetches() {
 		return Subsampled(t.bundle)
@@ -88,7 +88,7 @@ func (t *tracer) subsampled() []bundle.PlateInfo {
 	})
 }
 
-// Subsampled returns the plates whose rows a bundle's log density takes the indices of.
+// Subsampled returns the plates for which a bundle's log density takes row indices.
 func Subsampled(b *bundle.Bundle) (out []bundle.PlateInfo) {
 	for _, plate := range b.Manifest.Plates {
 		if slices.ContainsFunc(b.LogDensity.In, func(p tensor.Param) bool { return p.Name == bundle.IndexPrefix+plate.Name }) {
@@ -98,10 +98,11 @@ func Subsampled(b *bundle.Bundle) (out []bundle.PlateInfo) {
 	return out
 }
 
-// curvature returns svi.Laplace.Curvature of the tracer's density: nil where rows are outside of it, or it has functions without second derivatives.
+// curvature returns the Hessian-vector product for svi.Laplace. It is nil if the density has external rows or functions
+// without second derivatives.
 func curvature(t *tracer) func(e bundle.Env, position, v tensor.Value) tensor.Value {
 	f, err := grad.JVP(t.bundle.LogDensity, 0)
-	if err != nil || t.outside() {
+	if err != nil || t.externalRows() {
 		return nil
 	}
 	return func(e bundle.Env, position, v tensor.Value) tensor.Value {
@@ -113,35 +114,36 @@ func curvature(t *tracer) func(e bundle.Env, position, v tensor.Value) tensor.Va
 	}
 }
 
-// rounds is the warmup of a fit: one window, in which the kernel does all.
-func rounds() warmupOf[struct{}] {
+// fitWarmup is the warmup of a fit: a single window, in which the kernel does all the work.
+func fitWarmup() warmupOf[struct{}] {
 	check := func(c Config) error {
 		if c.Warmup < 1 {
-			return errors.New("a fit is made in warmup, and there is none")
+			return errors.New("a fit runs during warmup, so it needs at least one warmup iteration")
 		}
 		return nil
 	}
-	return warmupOf[struct{}]{warmup{check: check}, func(t *tracer, _ bundle.Target) (*steering[struct{}], error) {
-		return &steering[struct{}]{
-			Adapter: unsteered{}, windows: []adapt.Window{{Last: t.cfg.Warmup - 1, Kind: adapt.WindowFast}},
+	return warmupOf[struct{}]{warmup{check: check}, func(t *tracer, _ bundle.Target) (*tracedWarmup[struct{}], error) {
+		return &tracedWarmup[struct{}]{
+			Adapter: noAdapter{}, windows: []adapt.Window{{Last: t.cfg.Warmup - 1, Kind: adapt.WindowFast}},
 		}, nil
 	}}
 }
 
-// unsteered is the adapter of a kernel without parameters.
-type unsteered struct{}
+// noAdapter is the adapter of a kernel without adapted parameters.
+type noAdapter struct{}
 
-func (unsteered) Inputs() []tensor.Param                                     { return nil }
-func (unsteered) Init(kernels.Point, []tensor.Value) struct{}                { return struct{}{} }
-func (unsteered) Params(struct{}) kernels.Params                             { return kernels.Params{} }
-func (unsteered) Update(struct{}, tensor.Value, kernels.Transition) struct{} { return struct{}{} }
+func (noAdapter) Inputs() []tensor.Param                                     { return nil }
+func (noAdapter) Init(kernels.Point, []tensor.Value) struct{}                { return struct{}{} }
+func (noAdapter) Params(struct{}) kernels.Params                             { return kernels.Params{} }
+func (noAdapter) Update(struct{}, tensor.Value, kernels.Transition) struct{} { return struct{}{} }
 
-// shown returns where a field of svi.Shown lies among the parameters of a chain; -1 where the chain is no fit.
-func shown(params []tensor.Param, field string) int {
+// progressIndex returns the index of a field of svi.ProgressReport among a chain's parameters, or -1 if the chain is
+// not a fit.
+func progressIndex(params []tensor.Param, field string) int {
 	return slices.IndexFunc(params, func(p tensor.Param) bool { return strings.HasSuffix(p.Name, ".Shown."+field) })
 }
 
-// Fitted returns the elements of svi.State.Fitted, little-endian, in what AppendState wrote of a fit.
+// Fitted extracts the little-endian elements of svi.State.Fitted from a fit's checkpoint.
 func Fitted(version uint32, state []byte) ([]byte, error) {
 	d := fields.Reader(state)
 	var window, length, parts int

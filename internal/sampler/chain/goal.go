@@ -2,28 +2,28 @@ package chain
 
 import "time"
 
-// Sink takes draws. The Batch is the worker's: Append keeps nothing of it. It is called from the goroutine of Advance, or one
-// that Advance waits for, in turn.
+// Sink receives draws. The Batch belongs to the worker, so Append must not retain it. Calls are sequential, and come
+// from the goroutine of Advance or from one that Advance waits for.
 type Sink interface {
 	Append(b *Batch) error
 }
 
 // Goal says when Advance returns.
 type Goal struct {
-	Warmup int           // transitions of warmup after which to return; 0: all of them
-	Draws  int           // kept draws that the chain shall have in all
-	Slice  time.Duration // time after which to return; checked after each call
-	Stop   func() bool   // asked after each call; nil: never
+	Warmup int           // return after this many warmup transitions; 0 means all
+	Draws  int           // total number of kept draws to reach
+	Slice  time.Duration // return after this time; checked after each call
+	Stop   func() bool   // checked after each call; nil means never
 	Window bool          // return when a warmup window ends
 }
 
-// reached reports whether a chain that goes on to p.until(c, g) has nothing to do there for the goal.
+// reached reports whether a chain that stops before the given draw has reached the goal.
 func (g Goal) reached(c *Chain, draw uint32) bool {
 	return c.Warm() || c.waits(draw) || g.Warmup > 0 && draw >= uint32(g.Warmup)
 }
 
-// until returns the number of the transition before which the chain stops: at the end of its window, of sampling, or earlier for
-// the goal.
+// until returns the index of the transition before which the chain stops: the end of its window or of sampling, or
+// earlier if the goal says so.
 func (p *Program) until(c *Chain, g Goal) uint32 {
 	if c.Warm() {
 		return c.warmupEnd() + uint32(g.Draws*p.cfg.Thin)
@@ -34,7 +34,7 @@ func (p *Program) until(c *Chain, g Goal) uint32 {
 	return uint32(g.Warmup)
 }
 
-// phase returns the phase that a chain is in, and how many transitions a kept draw takes; 0: none is kept.
+// phase returns a chain's phase and its thinning interval, which is 0 if no draws are kept.
 func (p *Program) phase(c *Chain) (phase, every int32) {
 	switch {
 	case c.Warm():

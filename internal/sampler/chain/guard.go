@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// Guard calls f and returns what it returns, or an error where it panics: for goroutines, whose panics no caller could
-// recover, so that a run fails with a message and keeps what was drawn.
+// Guard calls f and converts a panic into an error. Goroutines use it, since no caller could recover their panics, so
+// that a run fails with a message and keeps its draws.
 func Guard(f func() error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -17,12 +17,12 @@ func Guard(f func() error) (err error) {
 	return f()
 }
 
-// Parallel calls f for 0 … n-1 on all cores, with the number of the one that does, and returns the first error in that order.
+// Parallel calls f for i in [0, n) on all cores, passing the worker's index, and returns the error with the lowest i.
 func Parallel(n int, f func(worker, i int) error) error {
 	return ParallelOn(runtime.GOMAXPROCS(0), n, f)
 }
 
-// ParallelOn is Parallel with so many calls at a time.
+// ParallelOn is Parallel with the given number of workers.
 func ParallelOn(workers, n int, f func(worker, i int) error) error {
 	errs := make([]error, n)
 	var next sync.Mutex

@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// interleaver moves arrays of chains into and out of sessions of programs over lanes. There element e of lane l is at
+// interleaver copies per-chain arrays to and from the sessions of batched programs, in which element e of lane l is at
 // e·width + l.
 type interleaver struct {
 	width int
@@ -21,8 +21,8 @@ func (x *interleaver) buffer(n int) []byte {
 	return x.all[:n]
 }
 
-// put puts the chains' arrays into a parameter; of returns that of a chain. A lane without a chain, nil or beyond the last,
-// gets what the first chain has: some state that the program can compute with.
+// put writes each chain's array, as returned by of, to a parameter. Empty lanes get a copy of the first chain's, so
+// that the program has valid values to compute with.
 func (x *interleaver) put(s engine.Session, param int, d tensor.DType, chains []*Chain, of func(c *Chain) []byte) error {
 	spare := of(first(chains))
 	if x.width == 1 {
@@ -34,22 +34,22 @@ func (x *interleaver) put(s engine.Session, param int, d tensor.DType, chains []
 		if lane < len(chains) && chains[lane] != nil {
 			b = of(chains[lane])
 		}
-		spread(all, b, lane, x.width, d.Size())
+		scatterLane(all, b, lane, x.width, d.Size())
 	}
 	return s.Put(param, all)
 }
 
-// putPart puts part k of the chains' state.
+// putPart writes part k of the chains' state.
 func (x *interleaver) putPart(s engine.Session, param int, d tensor.DType, chains []*Chain, k int) error {
 	return x.put(s, param, d, chains, func(c *Chain) []byte { return c.parts[k] })
 }
 
-// putIndices puts the chains' global indices.
+// putIndices writes the chains' global indices.
 func (x *interleaver) putIndices(s engine.Session, param int, chains []*Chain) error {
 	return x.putNumbers(s, param, chains, func(c *Chain) uint32 { return uint32(c.index) })
 }
 
-// putNumbers puts a number of each chain.
+// putNumbers writes one u32 per chain.
 func (x *interleaver) putNumbers(s engine.Session, param int, chains []*Chain, of func(c *Chain) uint32) error {
 	all := x.buffer(4 * x.width)
 	for lane := range x.width {
@@ -62,7 +62,7 @@ func (x *interleaver) putNumbers(s engine.Session, param int, chains []*Chain, o
 	return s.Put(param, all)
 }
 
-// getPart gets part k of the state of the chains that are not nil.
+// getPart reads part k of the state of the non-nil chains.
 func (x *interleaver) getPart(s engine.Session, result int, d tensor.DType, chains []*Chain, k int) error {
 	part := first(chains).parts[k]
 	if x.width == 1 {
@@ -74,13 +74,13 @@ func (x *interleaver) getPart(s engine.Session, result int, d tensor.DType, chai
 	}
 	for lane, c := range chains {
 		if c != nil {
-			collect(c.parts[k], all, lane, x.width, d.Size())
+			gatherLane(c.parts[k], all, lane, x.width, d.Size())
 		}
 	}
 	return nil
 }
 
-// first returns the first chain that is not nil; there is one.
+// first returns the first non-nil chain, which must exist.
 func first(chains []*Chain) *Chain {
 	for _, c := range chains {
 		if c != nil {
@@ -90,8 +90,8 @@ func first(chains []*Chain) *Chain {
 	panic("chain: a pack without chains")
 }
 
-// spread writes the elements of an array, of size bytes each, into a lane.
-func spread(all, array []byte, lane, width, size int) {
+// scatterLane writes an array with elements of size bytes into one lane.
+func scatterLane(all, array []byte, lane, width, size int) {
 	at, step := lane*size, width*size
 	switch size {
 	case 8:
@@ -109,8 +109,8 @@ func spread(all, array []byte, lane, width, size int) {
 	}
 }
 
-// collect reads the elements of an array, of size bytes each, from a lane.
-func collect(array, all []byte, lane, width, size int) {
+// gatherLane reads an array with elements of size bytes from one lane.
+func gatherLane(array, all []byte, lane, width, size int) {
 	at, step := lane*size, width*size
 	switch size {
 	case 8:

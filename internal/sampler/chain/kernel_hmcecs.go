@@ -7,8 +7,8 @@ import (
 
 func init() { register(hmcECS()) }
 
-// auditEvery is how often a draw of HMCECS is compared with the full likelihood at first: 32 of a chain's 1,000 draws
-// after as many warmup transitions.
+// auditEvery is the initial interval between draws of HMCECS that are compared with the full likelihood. By default
+// that makes 32 of a chain's 1,000 draws.
 const auditEvery = 16
 
 // InnerKernels returns the kernels that HMCECS can run on its estimate of the likelihood.

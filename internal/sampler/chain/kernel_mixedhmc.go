@@ -20,10 +20,10 @@ func mixedHMC() implementation {
 		if err != nil {
 			return nil, err
 		}
-		if blocks = blocks[1:]; len(blocks) == 0 { // the first is that of the discrete sites
+		if blocks = blocks[1:]; len(blocks) == 0 { // drop the block of the discrete sites
 			return traceWith(t, mixed, stepAndMetric())
 		}
-		g, err := inTurns(t, mixed, blocks)
+		g, err := composeGibbs(t, mixed, blocks)
 		if err != nil {
 			return nil, err
 		}

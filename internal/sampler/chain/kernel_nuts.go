@@ -28,7 +28,7 @@ func nuts() implementation {
 	r.trace = func(t *tracer) (*traced, error) {
 		if t.cfg.HalveSteps == settings.Yes {
 			// The checkpoints of a run that began without these statistics have no counters for them.
-			return halving(t.cfg.Tells == nil || t.cfg.Tells("halved_steps")).trace(t)
+			return halving(t.cfg.KeepStatistic == nil || t.cfg.KeepStatistic("halved_steps")).trace(t)
 		}
 		return plain.trace(t)
 	}

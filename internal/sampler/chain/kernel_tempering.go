@@ -31,7 +31,7 @@ func parallelTempering() implementation {
 	return r
 }
 
-// jumpsBetween returns the jumps between modes, nil without any.
+// jumpsBetween returns the mode-jumping moves, or nil if no modes are known.
 func jumpsBetween(modes []bundle.Mode) *kernels.ModeJumps {
 	if len(modes) == 0 {
 		return nil

@@ -41,14 +41,14 @@ func init() {
 	register(implement(MAMS, stepAndMetric(), func(settings.Kernels) kernels.MAMS { return kernels.MAMS{} }))
 	register(implement(ChEES, stepAndMetric(), func(settings.Kernels) kernels.ChEES { return kernels.ChEES{} }))
 	register(implement(LAPS, lateAdjusted(), func(settings.Kernels) kernels.LAPS { return kernels.LAPS{} }))
-	register(implement(Elliptical, stepAlone(), func(settings.Kernels) kernels.Elliptical { return kernels.Elliptical{} }))
-	register(implement(SA, stepAlone(), func(s settings.Kernels) kernels.SA {
+	register(implement(Elliptical, stepOnly(), func(settings.Kernels) kernels.Elliptical { return kernels.Elliptical{} }))
+	register(implement(SA, stepOnly(), func(s settings.Kernels) kernels.SA {
 		return kernels.SA{Walkers: kernels.Walkers(s.Walkers)}
 	}))
-	register(implement(AIES, stepAlone(), func(s settings.Kernels) kernels.AIES {
+	register(implement(AIES, stepOnly(), func(s settings.Kernels) kernels.AIES {
 		return kernels.AIES{Walkers: kernels.Walkers(s.Walkers), Move: kernels.Move(s.Move)}
 	}))
-	register(implement(ESS, stepAlone(), func(s settings.Kernels) kernels.ESS {
+	register(implement(ESS, stepOnly(), func(s settings.Kernels) kernels.ESS {
 		return kernels.ESS{Slice: sliceOf(s), Walkers: kernels.Walkers(s.Walkers), Move: kernels.Move(s.Direction)}
 	}))
 }

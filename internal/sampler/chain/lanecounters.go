@@ -10,11 +10,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// laneCounters are the counters of all lanes after a call, as the session has them.
+// laneCounters mirrors the session's counters of all lanes after a call.
 type laneCounters struct {
 	l                                                             *layout
 	draws, rows, running, leapfrogs, divergences, stepSizes, zero []byte
-	losses, steps                                                 []byte // of a fit
+	losses, steps                                                 []byte // for a fit
 	all                                                           []counter
 }
 
@@ -34,7 +34,7 @@ func (n *laneCounters) init(p *Program) {
 	n.zero = make([]byte, len(n.rows))
 }
 
-// counter is an array of a counter of all lanes.
+// counter is one counter of all lanes.
 type counter struct {
 	param int
 	bytes *[]byte
@@ -49,7 +49,7 @@ func (n *laneCounters) get(s engine.Session, l *layout) error {
 	return nil
 }
 
-// set takes the counters from the saved states of chains.
+// set copies the counters from the chains' saved states.
 func (n *laneCounters) set(chains []*Chain, width int) {
 	for _, k := range n.all {
 		for lane := range width {
@@ -57,12 +57,12 @@ func (n *laneCounters) set(chains []*Chain, width int) {
 			if lane < len(chains) && chains[lane] != nil {
 				from = chains[lane]
 			}
-			spread(*k.bytes, from.part(k.param), lane, width, n.l.params[k.param].DType.Size())
+			scatterLane(*k.bytes, from.part(k.param), lane, width, n.l.params[k.param].DType.Size())
 		}
 	}
 }
 
-// idle keeps lanes without a chain from drawing: the number of their next draw is beyond all others.
+// idle stops empty lanes from drawing, by setting their draw index to the maximum.
 func (n *laneCounters) idle(s engine.Session, l *layout, chains []*Chain) error {
 	for lane := range len(n.running) {
 		if lane >= len(chains) || chains[lane] == nil {
@@ -73,8 +73,8 @@ func (n *laneCounters) idle(s engine.Session, l *layout, chains []*Chain) error 
 	return errors.Join(s.Put(kernels.ControlInputs+l.draw, n.draws), s.Put(kernels.ControlInputs+l.running, n.running))
 }
 
-// empty sets the rows of all lanes to 0.
-func (n *laneCounters) empty(s engine.Session, l *layout) error {
+// resetRows marks the buffers of all lanes as empty.
+func (n *laneCounters) resetRows(s engine.Session, l *layout) error {
 	clear(n.rows)
 	return s.Put(kernels.ControlInputs+l.row, n.zero)
 }
@@ -86,8 +86,8 @@ func (n *laneCounters) count(b []byte, i int) int64 {
 	return int64(binary.LittleEndian.Uint64(b[8*i:]))
 }
 
-// mostRows returns the largest number of rows that a lane has in use.
-func (n *laneCounters) mostRows() int {
+// maxRows returns the largest number of buffered draws in any lane.
+func (n *laneCounters) maxRows() int {
 	most := 0
 	for lane := range len(n.running) {
 		most = max(most, n.row(lane))
@@ -95,11 +95,11 @@ func (n *laneCounters) mostRows() int {
 	return most
 }
 
-// tell sets the status of a lane's chain.
-func (n *laneCounters) tell(lane int, c *Chain) {
+// publish updates the status of a lane's chain.
+func (n *laneCounters) publish(lane int, c *Chain) {
 	c.status.transitions.Store(int64(n.draw(lane)))
 	c.status.leapfrogs.Store(n.count(n.leapfrogs, lane) - c.warmupLeapfrogs)
-	c.tellDivergences(n.count(n.divergences, lane))
+	c.setDivergences(n.count(n.divergences, lane))
 	if n.losses != nil {
 		d := n.l.params[n.l.loss].DType
 		c.status.loss.Store(math.Float64bits(d.Float(n.losses[d.Size()*lane:])))

@@ -9,42 +9,42 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// layout says where the parts of a chain lie among the parameters and results of the run program. Its numbers are indices into params;
-// -1 stands for a part that the chain does without.
+// layout locates the parts of a chain among the parameters and results of the run program. Its numbers are indices into
+// params; -1 marks a part that the chain does not have.
 type layout struct {
 	params []tensor.Param // of the chain
-	state  []int          // those that are state between calls, in order
-	kernel []int          // the kernel's among them, which come first
+	state  []int          // those that persist between calls, in order
+	kernel []int          // the kernel's, which come first
 	adapt  []int          // the adaptation's, which follow
 
 	draw, row, skipped, leapfrogs, divergences, running int
-	logDensity, gradient                                int // at the chain's place
+	logDensity, gradient                                int // at the current point
 
-	stepSize, center, average, error, factor int   // of adapt.State
-	acceptanceRate                           int   // what pooled warmup has observed in a window
-	window                                   []int // all of that
-	densities, places, gradients             momentParts
-	full, fullFactor                         int // of adapt.DenseFactor
-	diverged, along                          int // of adapt.WindowStats
-	apart                                    int // of adapt.State
-	directions, stretch, vectors             int // of adapt.Directions
-	recentPositions, recentGradients         int // of adapt.RecentDraws
+	stepSize, center, average, error, factor         int   // of adapt.State
+	acceptanceRate                                   int   // pooled warmup's mean over the window
+	window                                           []int // all window statistics
+	densityMoments, positionMoments, gradientMoments momentParts
+	full, fullFactor                                 int // of adapt.DenseFactor
+	diverged, along                                  int // of adapt.WindowStats
+	apart                                            int // of adapt.State
+	directions, stretch, vectors                     int // of adapt.Directions
+	recentPositions, recentGradients                 int // of adapt.RecentDraws
 
-	told, shared int // of kernels.Sharer
+	told, shared int // of kernels.PooledState
 
-	open, values, answer int // of kernels.Question
+	open, values, answer int // of kernels.HostRequest
 	fetch                fetchLayout
 
-	loss, steps int // of svi.Shown
+	loss, steps int // of svi.ProgressReport
 
 	positions int   // of the buffers
-	stats     []int // likewise, of Program.Statistics
+	stats     []int // likewise, per Program.Statistics
 }
 
-// momentParts are where the moments of adapt.Welford lie.
+// momentParts locates the fields of an adapt.Welford.
 type momentParts struct{ count, mean, m2 int }
 
-// layoutOf returns the layout of a chain, of whose adaptation the host knows a.
+// layoutOf computes a chain's layout. a holds the parts of its adaptation state that the host accesses.
 func layoutOf[S kernels.Located, A any](p *kernels.Programs[S, A], a adapt.State) *layout {
 	values := tensor.Flatten(p.Chain)
 	at := func(v tensor.Value) int { return slices.Index(values, v) }
@@ -64,7 +64,7 @@ func layoutOf[S kernels.Located, A any](p *kernels.Programs[S, A], a adapt.State
 		running: at(x.Running), logDensity: at(place.LogDensity), gradient: at(place.Gradient),
 		stepSize: at(a.StepSize), center: at(a.Step.Center), average: at(a.Step.Average), error: at(a.Step.Error), factor: at(a.Factor),
 		acceptanceRate: at(a.Window.AcceptanceRate), window: all(a.Window),
-		densities: moments(a.Window.LogDensity), places: moments(a.Window.Positions), gradients: moments(a.Window.Gradients),
+		densityMoments: moments(a.Window.LogDensity), positionMoments: moments(a.Window.Positions), gradientMoments: moments(a.Window.Gradients),
 		apart: at(a.Apart), diverged: at(a.Window.Divergences), along: at(a.Window.Along), full: at(a.Full.On), fullFactor: at(a.Full.Factor), positions: at(b.Positions),
 		directions: at(a.Directions.Count), stretch: at(a.Directions.Stretch), vectors: at(a.Directions.Vectors),
 		recentPositions: at(a.Window.Recent.Positions), recentGradients: at(a.Window.Recent.Gradients),
@@ -72,7 +72,7 @@ func layoutOf[S kernels.Located, A any](p *kernels.Programs[S, A], a adapt.State
 	for _, v := range b.Stats.Values() {
 		l.stats = append(l.stats, at(v))
 	}
-	l.loss, l.steps = shown(l.params, "Loss"), shown(l.params, "Steps")
+	l.loss, l.steps = progressIndex(l.params, "Loss"), progressIndex(l.params, "Steps")
 	l.open, l.values, l.answer = -1, -1, -1
 	if s, ok := any(x.State).(kernels.Requester); ok {
 		q := s.Asks()
@@ -98,12 +98,12 @@ func layoutOf[S kernels.Located, A any](p *kernels.Programs[S, A], a adapt.State
 	return l
 }
 
-// donations let all parts of a chain stay where they are between calls.
+// donations lets the engine update all parts of a chain in place.
 func (l *layout) donations() []engine.Donation {
 	return donateAll(kernels.ControlInputs, len(l.params))
 }
 
-// part returns which part of a chain's state an index in params is.
+// part converts an index into params to an index into the chain's state.
 func (l *layout) part(param int) int {
 	k, found := slices.BinarySearch(l.state, param)
 	if !found {
@@ -112,14 +112,14 @@ func (l *layout) part(param int) int {
 	return k
 }
 
-// sparse reports whether part k of a chain's state is large, and ends with zeros most of the time.
+// sparse reports whether part k of a chain's state is large and usually ends in zeros.
 func (l *layout) sparse(k int) bool {
 	i := l.state[k]
 	return i == l.vectors || i == l.recentPositions || i == l.recentGradients
 }
 
-// dtype returns that of part k of a chain's state.
+// dtype returns the type of part k of a chain's state.
 func (l *layout) dtype(k int) tensor.DType { return l.params[l.state[k]].DType }
 
-// size returns the bytes of params[i].
+// size returns the size of params[i] in bytes.
 func (l *layout) size(i int) int { return engine.SizeOf(l.params[i]) }

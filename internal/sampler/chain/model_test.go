@@ -92,7 +92,7 @@ func (f *fixture) worker(t testing.TB) *chain.Worker {
 	return w
 }
 
-// recorder keeps the draws of a chain: the bytes of all that a Batch holds, a draw after another.
+// recorder records a chain's draws: the bytes of everything in a Batch, draw by draw.
 type recorder struct {
 	t           testing.TB
 	sites       []model.SiteInfo
@@ -103,7 +103,7 @@ type recorder struct {
 
 func (f *fixture) recorder(t testing.TB) *recorder { return &recorder{t: t, sites: f.program.Sites()} }
 
-// stat returns the numbers that a batch has of a statistic.
+// stat returns a batch's values of a statistic.
 func stat(b *chain.Batch, i int) []float64 {
 	out, t := make([]float64, b.Len), scalar.Statistics[i].Type
 	t.Floats(out, b.Stats[i], t.Size())
@@ -134,7 +134,7 @@ func (r *recorder) Append(b *chain.Batch) error {
 	return nil
 }
 
-// digest is one of all draws so far, of both phases.
+// digest hashes all draws so far, from both phases.
 func (r *recorder) digest() string {
 	h := sha256.New()
 	for phase := range r.rows {

@@ -20,7 +20,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// fleet is chains with their recorders, which it hands their draws as a Sink.
+// fleet is a set of chains with their recorders. As a Sink it routes draws to them.
 type fleet struct {
 	chains  []*chain.Chain
 	records []*recorder
@@ -44,7 +44,7 @@ func (x *fleet) digests() []string {
 	return out
 }
 
-// packs returns the chains in packs of a width, the last one narrower.
+// packs divides the chains into packs of a width; the last may be narrower.
 func (x *fleet) packs(width int) [][]*chain.Chain {
 	return slices.Collect(slices.Chunk(x.chains, width))
 }
@@ -59,7 +59,7 @@ func finishPack(t testing.TB, w *chain.Worker, pack []*chain.Chain, draws int, s
 	}
 }
 
-// alone returns the digests and the final states of chains that Workers run one at a time.
+// alone returns the digests and final states of chains that run one at a time.
 func alone(t *testing.T, f *fixture, chains, draws int) (digests []string, states [][]byte) {
 	x, w := f.fleet(t, chains), f.worker(t)
 	for _, c := range x.chains {
@@ -69,7 +69,7 @@ func alone(t *testing.T, f *fixture, chains, draws int) (digests []string, state
 	return x.digests(), states
 }
 
-// survey is a regression with effects of groups, on so many rows that lanes share what is read of them.
+// survey is a regression with random intercepts, on enough rows for lanes to share reads.
 type survey struct {
 	X      tensor.Value `drey:"x"`
 	Y      tensor.Value `drey:"y"`
@@ -101,9 +101,9 @@ func surveyData() model.Data {
 	return model.Data{"x": x, "y": y, "group": group, "groups": groups}
 }
 
-// TestPacksChangeNoBit: chains in packs of any width have the draws, those of warmup too, the statistics and the final
-// states of chains that run one at a time.
-func TestPacksChangeNoBit(t *testing.T) {
+// TestPacksMatchSingleChains checks that packs of any width give the same draws, statistics and final states as single
+// chains.
+func TestPacksMatchSingleChains(t *testing.T) {
 	const chains = 8
 	for name, c := range map[string]struct {
 		draws  int
@@ -156,8 +156,8 @@ func TestPacksChangeNoBit(t *testing.T) {
 	}
 }
 
-// TestPacksResume: chains stopped anywhere, in the middle of a trajectory and in different windows too, go on in packs of
-// other widths, with other chains beside them and one at a time, as if they had never stopped.
+// TestPacksResume checks that chains stopped anywhere, even mid-trajectory or in different windows, resume exactly in
+// packs of other widths, with other neighbours, or alone.
 func TestPacksResume(t *testing.T) {
 	const chains, draws = 5, 60
 	config := func(batch int) *fixture {
@@ -171,7 +171,7 @@ func TestPacksResume(t *testing.T) {
 	apart, middle := false, false // two windows in a pack, a trajectory cut
 	move := func(c *chain.Chain, to *fixture) *chain.Chain {
 		fresh := to.program.NewChain(c.Index(), to.start)
-		if c.Begun() {
+		if c.Started() {
 			middle = middle || c.Part("Running")[0] != 0
 			if err := fresh.RestoreState(chain.CheckpointVersion, c.AppendState(nil)); err != nil {
 				t.Fatal(err)
@@ -205,8 +205,8 @@ func TestPacksResume(t *testing.T) {
 	}
 }
 
-// TestPackStarts: attempts go on for the lanes that need them, each chain starts where it would alone, chains with given
-// values beside those without; one that can't start is named.
+// TestPackStarts checks that initialisation retries only the lanes that need it, that each chain starts where it would
+// alone, with or without given values, and that the error names a chain that cannot start.
 func TestPackStarts(t *testing.T) {
 	fn := func(c *model.Context, _ struct{}) {
 		x := c.Sample("x", dist.Normal(0, 1))
@@ -269,7 +269,8 @@ func TestPackStarts(t *testing.T) {
 	}
 }
 
-// TestPackBuffers: lanes whose buffers fill at different speeds lose nothing, and a goal that grows is met.
+// TestPackBuffers checks that no draws are lost if lanes fill their buffers at different rates, and that a raised goal
+// is met.
 func TestPackBuffers(t *testing.T) {
 	f := schoolsFixture(t, func(c *chain.Config) { c.Warmup, c.Batch = 60, 3 })
 	x, w := f.fleet(t, 3), f.worker(t)
@@ -287,7 +288,7 @@ func TestPackBuffers(t *testing.T) {
 	}
 }
 
-// TestPackWidth: the batch is never negative, and its programs say so.
+// TestPackWidth checks that a negative batch size is rejected.
 func TestPackWidth(t *testing.T) {
 	cfg := chain.DefaultConfig()
 	cfg.Batch = -1

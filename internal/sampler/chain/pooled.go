@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// windows returns those of the chain's warmup: as its last decision has them, or as planned.
+// windows returns the chain's warmup windows: those of its latest decision, or else the planned ones.
 func (c *Chain) windows() []adapt.Window {
 	if c.decision != nil {
 		return c.decision.Windows
@@ -17,10 +17,10 @@ func (c *Chain) windows() []adapt.Window {
 	return c.p.windows
 }
 
-// windowEnd returns the number of the transition before which the window of a chain in warmup ends.
+// windowEnd returns the index of the first transition after the chain's current warmup window.
 func (c *Chain) windowEnd() uint32 { return uint32(c.windows()[c.window].Last + 1) }
 
-// warmupEnd returns the number of transitions of warmup.
+// warmupEnd returns the number of warmup transitions.
 func (c *Chain) warmupEnd() uint32 {
 	if w := c.windows(); len(w) > 0 {
 		return uint32(w[len(w)-1].Last + 1)
@@ -28,23 +28,24 @@ func (c *Chain) warmupEnd() uint32 {
 	return 0
 }
 
-// waits reports whether a chain whose next transition has the given number has to wait for a decision before it.
+// waits reports whether the chain needs a pooled decision before making the given transition.
 func (c *Chain) waits(draw uint32) bool {
 	return c.p.cfg.Pooled && !c.Warm() && c.windows()[c.window].Kind.Barrier() && draw >= c.windowEnd()
 }
 
-// Waiting reports whether a chain outside Advance is at a barrier of pooled warmup: it goes on after Program.Decide.
+// Waiting reports whether the chain is at a barrier of pooled warmup, from which Program.Decide releases it. It must
+// not be called during Advance.
 func (c *Chain) Waiting() bool {
 	return c.started && !c.isRunning() && c.waits(uint32(c.number(c.p.layout.draw)))
 }
 
-// Decision returns the last decision that the chain has had, nil before the first one. It is not to be changed.
+// Decision returns the chain's latest decision, or nil before the first. The caller must not modify it.
 func (c *Chain) Decision() *adapt.Decision { return c.decision }
 
-// Report returns what a waiting chain tells about the window that ends.
+// Report returns a waiting chain's statistics for the window that has ended.
 func (p *Program) Report(c *Chain) adapt.Report { return p.report(c, c.index) }
 
-// report is Report for a chain that has the given index among those that adapt together.
+// report is Report for a chain with the given index among those that adapt together.
 func (p *Program) report(c *Chain, index int) adapt.Report {
 	l := p.layout
 	moments := func(at momentParts) adapt.Moments {
@@ -55,7 +56,7 @@ func (p *Program) report(c *Chain, index int) adapt.Report {
 	}
 	r := adapt.Report{
 		Chain: index, LogStepSize: p.floats(c, l.average)[0], Shared: p.floats(c, l.told),
-		LogDensity: moments(l.densities), Positions: moments(l.places), Gradients: moments(l.gradients),
+		LogDensity: moments(l.densityMoments), Positions: moments(l.positionMoments), Gradients: moments(l.gradientMoments),
 	}
 	r.AcceptanceRate = p.floats(c, l.acceptanceRate)[0] / r.Positions.Count
 	if l.diverged >= 0 {
@@ -67,7 +68,7 @@ func (p *Program) report(c *Chain, index int) adapt.Report {
 	return r
 }
 
-// floats returns a part of a chain's state by its index in layout.params; nil for one that the chain does without.
+// floats returns a part of a chain's state by its index in layout.params, or nil if the chain does not have it.
 func (p *Program) floats(c *Chain, i int) []float64 {
 	if i < 0 {
 		return nil
@@ -82,21 +83,21 @@ func (p *Program) setFloats(c *Chain, i int, x ...float64) {
 	copy(c.part(i), engine.Bytes(tensor.ArrayOf(param.DType, param.Shape, x)))
 }
 
-// Decide gives chains, at most a batch of them, the decision that they wait for, and moves them to the next window, or to sampling.
+// Decide applies a decision to waiting chains, at most one batch, and moves them to the next window or to sampling.
 func (p *Program) Decide(chains []*Chain, d *adapt.Decision) error {
 	for _, c := range chains {
 		if !c.Waiting() || c.window != d.Window {
-			return fmt.Errorf("chain %d: a decision about window %d of warmup comes in window %d, or before its end", c.index, d.Window, c.window)
+			return fmt.Errorf("chain %d: a decision about window %d of warmup arrives in window %d, or before that window ends", c.index, d.Window, c.window)
 		}
-		if n := len(d.InverseMass); !p.hasRoom(n) {
+		if n := len(d.InverseMass); !p.acceptsMassSize(n) {
 			return fmt.Errorf("chain %d: a decision has an inverse mass matrix of %d elements for a position of %d and metric %s", c.index, n, p.bundle.Manifest.Dimension, p.cfg.Metric)
 		}
 	}
 	apart, together := p.split(chains, d)
 	if len(apart) > 0 {
-		occasion := occasionMove
+		occasion := eventWindow
 		if d.Next() == len(d.Windows) {
-			occasion = occasionFinal
+			occasion = eventFinal
 		}
 		if err := p.tuner.tune(apart, occasion); err != nil {
 			return err
@@ -106,15 +107,15 @@ func (p *Program) Decide(chains []*Chain, d *adapt.Decision) error {
 		p.apply(c, d)
 	}
 	if d.Search && p.cfg.StepSize == 0 && len(together) > 0 {
-		if err := p.tuner.tune(together, occasionStart); err != nil {
+		if err := p.tuner.tune(together, eventStart); err != nil {
 			return err
 		}
 	}
-	p.goOn(chains)
+	p.release(chains)
 	return nil
 }
 
-// split returns the chains that a decision leaves to themselves, and the others.
+// split separates the chains that a decision excludes from pooling from the others.
 func (p *Program) split(chains []*Chain, d *adapt.Decision) (apart, together []*Chain) {
 	for _, c := range chains {
 		if p.layout.apart >= 0 && slices.Contains(d.Suspects, c.index) {
@@ -126,11 +127,12 @@ func (p *Program) split(chains []*Chain, d *adapt.Decision) (apart, together []*
 	return apart, together
 }
 
-// decideAlone takes the decision at the end of a window for each of some chains by itself, at most a batch of them. Those that are nil are left out.
+// decideAlone makes and applies an end-of-window decision for each chain separately. It takes at most one batch, and
+// skips nil chains.
 func (p *Program) decideAlone(chains []*Chain) error {
 	search := false
 	pooling := p.cfg.Pooling(1)
-	pooling.Early = false // the draws of all chains have the same numbers
+	pooling.Early = false // all chains must keep the same draw indices
 	var there []*Chain
 	for _, c := range chains {
 		if c == nil {
@@ -145,16 +147,16 @@ func (p *Program) decideAlone(chains []*Chain) error {
 		search = search || d.Search
 	}
 	if search && p.cfg.StepSize == 0 {
-		if err := p.tuner.tune(there, occasionStart); err != nil {
+		if err := p.tuner.tune(there, eventStart); err != nil {
 			return err
 		}
 	}
-	p.goOn(there)
+	p.release(there)
 	return nil
 }
 
-// goOn has chains that have got a decision go on.
-func (p *Program) goOn(chains []*Chain) {
+// release lets chains continue after a decision.
+func (p *Program) release(chains []*Chain) {
 	for _, c := range chains {
 		c.home = nil
 		if c.Warm() {
@@ -164,8 +166,8 @@ func (p *Program) goOn(chains []*Chain) {
 	}
 }
 
-// hasRoom reports whether decisions can have an inverse mass matrix of n elements.
-func (p *Program) hasRoom(n int) bool {
+// acceptsMassSize reports whether a decision may have an inverse mass matrix of n elements.
+func (p *Program) acceptsMassSize(n int) bool {
 	if !p.cfg.Metric.Adapted() {
 		return n == 0
 	}
@@ -173,8 +175,8 @@ func (p *Program) hasRoom(n int) bool {
 	return n == tensor.NumElements(l.params[l.factor].Shape) || l.fullFactor >= 0 && n == tensor.NumElements(l.params[l.fullFactor].Shape)
 }
 
-// apply changes the adaptation state of a chain as a decision says. Dual averaging goes on from the common step size, about which it is
-// centred from now on, with the gain of the draws it has had.
+// apply updates a chain's adaptation state from a decision. Dual averaging continues from the common step size and is
+// recentred on it, but keeps its iteration count.
 func (p *Program) apply(c *Chain, d *adapt.Decision) {
 	l := p.layout
 	apart := l.apart >= 0 && slices.Contains(d.Suspects, c.index)
@@ -212,7 +214,7 @@ func (p *Program) apply(c *Chain, d *adapt.Decision) {
 		p.setFloats(c, l.average, d.LogStepSize)
 		p.setFloats(c, l.error, 0)
 	}
-	if l.shared >= 0 && len(d.Shared) == tensor.NumElements(l.params[l.shared].Shape) { // also in chains that are apart: all are to have the same
+	if l.shared >= 0 && len(d.Shared) == tensor.NumElements(l.params[l.shared].Shape) { // also for excluded chains, since all must share these
 		p.setFloats(c, l.shared, d.Shared...)
 	}
 	for _, i := range l.window {
@@ -221,23 +223,24 @@ func (p *Program) apply(c *Chain, d *adapt.Decision) {
 	c.decision, c.window = d, d.Next()
 }
 
-// fits reports whether a chain of the program can be in a window of warmup after a decision, nil for none.
-func (p *Program) fits(window int, d *adapt.Decision) bool {
+// validWindow reports whether a chain can be in the given warmup window after decision d, which may be nil.
+func (p *Program) validWindow(window int, d *adapt.Decision) bool {
 	if d == nil {
 		return window <= len(p.windows)
 	}
 	return d.Window < window && window <= len(d.Windows)
 }
 
-// parseDecision returns the decision of a checkpoint, nil where it has none; ok is false where it can't be one of the program's.
+// parseDecision parses a checkpoint's decision, which is nil if there is none. ok is false if it cannot belong to this
+// program.
 func (p *Program) parseDecision(b []byte) (d *adapt.Decision, ok bool) {
 	if len(b) == 0 {
 		return nil, true
 	}
 	d, err := adapt.ParseDecision(b)
 	barrier := func(w adapt.Window) bool { return w.Kind.Barrier() }
-	return d, err == nil && slices.ContainsFunc(p.windows, barrier) && p.hasRoom(len(d.InverseMass))
+	return d, err == nil && slices.ContainsFunc(p.windows, barrier) && p.acceptsMassSize(len(d.InverseMass))
 }
 
-// superchain returns the number that keys a chain's start.
+// superchain returns the index that keys a chain's initial point.
 func (p *Program) superchain(c *Chain) uint32 { return uint32(c.index / max(1, p.cfg.Superchain)) }

@@ -21,8 +21,9 @@ func floats(b []byte) []float64 {
 	return engine.ArrayOf(tensor.F64, []int{len(b) / 8}, b).Float64s()
 }
 
-// pooledRun runs chains in packs to their end, a pack that is chosen at random at a time, for a time or a window; between slices a chain
-// may be restored from its checkpoint. At barriers it takes the decision, which it returns, and tells the packs in random order.
+// pooledRun runs packs to completion in random order, for a slice or a window at a time, sometimes restoring a chain
+// from its checkpoint in between. At each barrier it makes the decision and applies it to the packs in random order. It
+// returns the decisions.
 func pooledRun(t *testing.T, f *fixture, x *fleet, width, draws int, workers []*chain.Worker, seed uint64) []*adapt.Decision {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 1))
@@ -70,7 +71,7 @@ func pooledRun(t *testing.T, f *fixture, x *fleet, width, draws int, workers []*
 	return decisions
 }
 
-// restore replaces a chain by one with its state.
+// restore replaces a chain by a copy restored from its checkpoint.
 func (x *fleet) restore(t *testing.T, f *fixture, index int) {
 	t.Helper()
 	old := x.chains[index]
@@ -84,8 +85,7 @@ func (x *fleet) restore(t *testing.T, f *fixture, index int) {
 	x.chains[index] = c
 }
 
-// TestPooledBits: decisions and draws, those of warmup too, are the same bits whatever the packs, the workers, their order and their
-// stops.
+// TestPooledBits checks that decisions and draws do not depend on the packs, the workers, their order or interruptions.
 func TestPooledBits(t *testing.T) {
 	const chains, draws = 16, 20
 	for name, change := range map[string]func(*chain.Config){
@@ -131,8 +131,8 @@ func TestPooledBits(t *testing.T) {
 	}
 }
 
-// TestPooledDecisions: after a decision all chains have its metric and step size, which stay while sampling; the opening's asks for a
-// search, whose step sizes differ.
+// TestPooledDecisions checks that after a decision all chains have its metric and step size, which stay fixed while
+// sampling. The opening decision requests a search, which gives different step sizes.
 func TestPooledDecisions(t *testing.T) {
 	f := schoolsFixture(t, func(c *chain.Config) { c.Pooled, c.Warmup, c.SaveWarmup = true, 100, true })
 	x := f.fleet(t, 16)
@@ -169,7 +169,8 @@ func TestPooledDecisions(t *testing.T) {
 	}
 }
 
-// TestPooledWarmupStops: a warmup whose chains have converged ends early, and its draws are numbered on from there.
+// TestPooledWarmupStops checks that warmup ends early once the chains have converged, and that draw indices continue
+// from there.
 func TestPooledWarmupStops(t *testing.T) {
 	cfg := chain.DefaultConfig()
 	cfg.Seed, cfg.Pooled, cfg.Warmup, cfg.Superchain = 3, true, 2000, 4
@@ -188,7 +189,7 @@ func TestPooledWarmupStops(t *testing.T) {
 	}
 }
 
-// TestSuperchainStarts: chains of a superchain begin at one place, others elsewhere.
+// TestSuperchainStarts checks that only the chains of one superchain share an initial point.
 func TestSuperchainStarts(t *testing.T) {
 	f := schoolsFixture(t, func(c *chain.Config) { c.Warmup, c.Superchain = 0, 2 })
 	x := f.fleet(t, 6)
@@ -208,7 +209,8 @@ func TestSuperchainStarts(t *testing.T) {
 	}
 }
 
-// TestDecisionOutOfPlace: a decision about another window, before its end, or of another dimension is refused.
+// TestDecisionOutOfPlace checks that a decision for another window, one that comes too early, or one of another
+// dimension is rejected.
 func TestDecisionOutOfPlace(t *testing.T) {
 	f := schoolsFixture(t, func(c *chain.Config) { c.Pooled, c.Warmup = true, 100 })
 	c := f.program.NewChain(0, f.start)

@@ -22,7 +22,7 @@ type sample struct {
 	Y tensor.Value `drey:"y"`
 }
 
-// revenues has a log density of about -18.2 a row: -9.1·10⁶ for longSum rows, where the numbers of f32 lie 1 apart.
+// revenues has a log density of about -18.2 per row. That is -9.1·10⁶ for longSum rows, where f32 has a spacing of 1.
 func revenues(c *model.Context, d sample) {
 	mu := c.Sample("mu", dist.Normal(0, 1e8))
 	sigma := c.Sample("sigma", dist.HalfNormal(1e8))
@@ -35,14 +35,14 @@ const (
 	revenueSD   = 2e7
 )
 
-// longRun is what a chain over a sum of longSum terms was like: the mean acceptance rate, and mean and standard deviation of
-// the draws of mu, in standard deviations of the posterior from its mean.
+// longRun summarises a chain on a sum of longSum terms: its mean acceptance rate, and the mean and standard deviation
+// of mu, standardised by the posterior's.
 type longRun struct {
 	accept, mean, sd float64
 	divergences      int
 }
 
-// runLong makes draws with the metric that suits the target and a quarter of the step size.
+// runLong samples with the optimal metric and a quarter of the optimal step size.
 func runLong(t *testing.T, eng engine.Engine, p model.Precision, draws int) longRun {
 	t.Helper()
 	r := rand.New(rand.NewPCG(20260203, 0))
@@ -87,7 +87,7 @@ func runLong(t *testing.T, eng engine.Engine, p model.Precision, draws int) long
 	return out
 }
 
-// longSink adds up what a longRun tells of draws whose first site is mu.
+// longSink accumulates a longRun from draws whose first site is mu.
 type longSink struct {
 	float       tensor.DType
 	accept      float64
@@ -104,9 +104,9 @@ func (s *longSink) Append(b *chain.Batch) error {
 	return nil
 }
 
-// TestLongSum: at a quarter of the step size that suits the target, nearly every proposal is to be taken. In f32 the energy's
-// rounding alone refuses about the fifth that warmup aims at, so that no step size is small enough for it (XLA's sums are a
-// little better the wider the processor's registers are); mixed precision is as good as f64.
+// TestLongSum checks that nearly every proposal is accepted at a quarter of the optimal step size. In f32, rounding of
+// the energy alone rejects about the 20% that warmup aims for, so no step size is small enough (XLA's sums improve
+// slightly with the CPU's vector width). Mixed precision is as good as f64.
 func TestLongSum(t *testing.T) {
 	engines := []engine.Engine{wasm.Engine{}}
 	if !testing.Short() {
@@ -123,7 +123,7 @@ func TestLongSum(t *testing.T) {
 	}
 }
 
-// cpuEngine is XLA's for processors; nil, after a skip, where there is none.
+// cpuEngine returns XLA's CPU engine, or skips and returns nil if there is none.
 func cpuEngine(t *testing.T) engine.Engine {
 	t.Helper()
 	eng, err := xla.Open("cpu", xla.Config{})

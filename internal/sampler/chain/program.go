@@ -16,36 +16,37 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Start says where a chain begins: Init is bundle.Bundle.Init, and Given the elements of each site it takes, little-endian.
+// Start specifies a chain's initial point. Init is bundle.Bundle.Init, and Given holds the little-endian values of each
+// site that it takes.
 type Start struct {
 	Init  *tensor.Func
 	Given [][]byte
 }
 
-// Program is a model under a kernel, compiled for an engine: what the chains of a run share. It is safe for concurrent use.
+// Program is a model and a kernel compiled for an engine. The chains of a run share it. It is safe for concurrent use.
 type Program struct {
 	cfg        Config
 	bundle     *bundle.Bundle
 	engine     engine.Engine
 	columns    [][]byte
-	sites      []bundle.SiteInfo // what the sink gets
+	sites      []bundle.SiteInfo // the sites that the sink receives
 	statistics []scalar.Statistic
-	windows    []adapt.Window // of warmup, as planned
+	windows    []adapt.Window // planned warmup windows
 
 	run, transform *compiled.Func
 	refresher      refresher
 	layout         *layout
 	starters       map[*tensor.Func]*starter // by Start.Init
 	tuner          *tuner
-	first          [][]byte          // what adaptation begins with
-	pass           mapreduce.Pass    // nil where the kernel asks nothing
-	replicas       mapreduce.Errands // nil where none move outside of the program
-	runner         *mapreduce.Runner // those, where they are the program's own
+	first          [][]byte              // initial inputs of adaptation
+	pass           mapreduce.Pass        // nil if the kernel requests no sums
+	replicas       mapreduce.ParallelMap // nil without concurrent replicas
+	runner         *mapreduce.Runner     // the same, if this program owns it
 	capacity       int
 }
 
-// Compile makes the programs of a model's bundle for data columns, for chains that begin as starts say: one start for all
-// chains, or one a chain.
+// Compile compiles the programs for a model's bundle and its data columns. starts has one entry for all chains, or one
+// per chain.
 func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg Config, starts []Start) (*Program, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -62,7 +63,7 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 		p.pass = own
 	}
 	if _, ok := cfg.Rows.(shards.Picker); cfg.Rows != nil && !ok {
-		return nil, fmt.Errorf("%T has no single rows to read", cfg.Rows)
+		return nil, fmt.Errorf("%T cannot read individual rows", cfg.Rows)
 	}
 	var keep []int
 	width := b.Manifest.Dimension
@@ -72,17 +73,17 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 			width = max(width, tensor.NumElements(s.Shape))
 		}
 	}
-	p.capacity = max(1, min(largestCapacity, bufferBytes/(8*width)))
+	p.capacity = max(1, min(maxCapacity, bufferBytes/(8*width)))
 	if cfg.Batch > 0 {
-		rows := min(max(packDraws/cfg.Batch, packCapacity), largestCapacity)
+		rows := min(max(packDraws/cfg.Batch, packCapacity), maxCapacity)
 		p.capacity = max(1, min(rows, packBytes/(8*width*cfg.Batch)))
 	}
-	t, err := newTracer(b, cfg, len(columns), p.capacity, cfg.Batch > 0 && eng.Name() == repeats)
+	t, err := newTracer(b, cfg, len(columns), p.capacity, cfg.Batch > 0 && eng.Name() == rematerializingEngine)
 	if err != nil {
 		return nil, err
 	}
-	if p.replicas = cfg.Errands; cfg.SpreadOver(b.Manifest.Dimension) > 0 && p.replicas == nil {
-		if p.runner, err = NewReplicas(eng, b, columns, 0); err != nil {
+	if p.replicas = cfg.ReplicaMap; cfg.ConcurrentReplicas(b.Manifest.Dimension) > 0 && p.replicas == nil {
+		if p.runner, err = NewReplicaRunner(eng, b, columns, 0); err != nil {
 			return nil, err
 		}
 		p.replicas = p.runner
@@ -93,19 +94,19 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 	return p, nil
 }
 
-// repeats is the engine that computes an instruction again for each use of its result, and takes loops as they are. (A GPU
-// starts a program of its own for each turn of one.)
-const repeats = "xla:cpu"
+// rematerializingEngine recomputes an instruction for each use of its result and leaves loops as they are, so random
+// keys are best kept rolled there. (A GPU launches a kernel for each loop iteration.)
+const rematerializingEngine = "xla:cpu"
 
-// The buffers of a program of one chain hold so many draws, or bytes of the widest of positions and sites: enough that a call of a millisecond
-// seldom fills them, and little beside the cache.
+// A single-chain program buffers up to maxCapacity draws, or bufferBytes of its widest array. That is enough that a 1
+// ms call rarely fills the buffers, and small compared with the cache.
 const (
-	largestCapacity = 1024
-	bufferBytes     = 256 << 10
+	maxCapacity = 1024
+	bufferBytes = 256 << 10
 )
 
-// The same of a program of packs, whose buffers are those of all its chains: for packDraws draws, and packCapacity of each chain, so
-// that a narrow pack's calls, which cost as much as a wide one's, are as long.
+// A batched program buffers packDraws draws in total and at least packCapacity per chain, within packBytes. Calls cost
+// the same for narrow and wide packs, so they should last equally long.
 const (
 	packCapacity = 64
 	packDraws    = 16 << 10
@@ -115,7 +116,7 @@ const (
 // lanes returns the number of chains that the programs compute at a time.
 func (p *Program) lanes() int { return max(1, p.cfg.Batch) }
 
-// compile traces and compiles the programs, the largest first, concurrently.
+// compile traces the programs and compiles them concurrently, largest first.
 func (p *Program) compile(t *tracer, keep []int, starts []Start) error {
 	k, err := t.kernel()
 	if err != nil {
@@ -128,7 +129,7 @@ func (p *Program) compile(t *tracer, keep []int, starts []Start) error {
 	stats := k.layout.stats
 	k.layout.stats = nil
 	for i, s := range p.cfg.Statistics() {
-		if i < scalar.Common || p.cfg.Tells == nil || p.cfg.Tells(s.Name) {
+		if i < scalar.Common || p.cfg.KeepStatistic == nil || p.cfg.KeepStatistic(s.Name) {
 			p.statistics, k.layout.stats = append(p.statistics, s), append(k.layout.stats, stats[i])
 		}
 	}
@@ -146,7 +147,7 @@ func (p *Program) compile(t *tracer, keep []int, starts []Start) error {
 	}
 	p.run = job(k.run, func(i int) bool { return i >= controlChain }, engine.Options{Donate: p.layout.donations()})
 	if k.tune != nil {
-		p.tuner = newTuner(p, k.tune, job(k.tune, func(i int) bool { return i != tuneSeed && i != tuneOccasion }, engine.Options{Seldom: true}))
+		p.tuner = newTuner(p, k.tune, job(k.tune, func(i int) bool { return i != tuneSeed && i != tuneEvent }, engine.Options{Seldom: true}))
 	}
 	for _, s := range starts {
 		if p.starters[s.Init] != nil {
@@ -170,7 +171,7 @@ func (p *Program) compile(t *tracer, keep []int, starts []Start) error {
 	return concurrently(jobs)
 }
 
-// concurrently runs jobs at the same time and returns the first error in their order.
+// concurrently runs all jobs at once and returns the first error in job order.
 func concurrently(jobs []func() error) error {
 	errs := make([]error, len(jobs))
 	var wg sync.WaitGroup
@@ -186,7 +187,7 @@ func concurrently(jobs []func() error) error {
 	return nil
 }
 
-// donateAll makes the n parameters from first on hold the n results.
+// donateAll donates the n parameters from first onward to the n results.
 func donateAll(first, n int) []engine.Donation {
 	out := make([]engine.Donation, n)
 	for i := range out {
@@ -198,10 +199,10 @@ func donateAll(first, n int) []engine.Donation {
 // Statistics describes Batch.Stats.
 func (p *Program) Statistics() []scalar.Statistic { return p.statistics }
 
-// Sites describes what a Batch holds of each draw.
+// Sites describes Batch.Values.
 func (p *Program) Sites() []bundle.SiteInfo { return p.sites }
 
-// Close frees the programs; workers must be closed before.
+// Close frees the programs. Workers must be closed first.
 func (p *Program) Close() error {
 	var errs []error
 	for _, s := range p.starters {

@@ -37,20 +37,20 @@ type warmup struct {
 // warmupOf is a warmup with its traced part. A is the adaptation state of a chain, a struct of Values.
 type warmupOf[A any] struct {
 	warmup
-	steer func(*tracer, bundle.Target) (*steering[A], error)
+	trace func(*tracer, bundle.Target) (*tracedWarmup[A], error)
 }
 
-// steering is the traced part of a warmup under a configuration. Only Adapter and windows are required.
-type steering[A any] struct {
+// tracedWarmup is the traced part of a warmup for one configuration. Only Adapter and windows are required.
+type tracedWarmup[A any] struct {
 	kernels.Adapter[kernels.Params, A]
 	windows []adapt.Window
 	first   []*tensor.Array                       // the values of Adapter.Inputs
 	early   func(phase tensor.Value) tensor.Value // kernels.Spec.Early
-	// known exposes the parts of the state that the host reads or changes, such as the step size. Others stay invalid.
-	known func(A) adapt.State
+	// hostView exposes the parts of the state that the host reads or changes, such as the step size. Others stay invalid.
+	hostView func(A) adapt.State
 	// tune runs between windows. It returns the new state, and any further results of its program.
-	tune     func(k rng.Key, e bundle.Env, at kernels.Point, s A, in []tensor.Value) (A, []tensor.Value)
-	occasion []tensor.Param // describes tune's in: the occasion i32[], then any further inputs
+	tune       func(k rng.Key, e bundle.Env, at kernels.Point, s A, in []tensor.Value) (A, []tensor.Value)
+	tuneInputs []tensor.Param // describes tune's in: the event i32[], then any further inputs
 }
 
 // registry has the implementation of each row of the kernel table. It is written only by init functions.
@@ -65,7 +65,7 @@ func register(r implementation) {
 }
 
 // implement combines a kernel's constructor with its warmup. The kernel may have two methods beyond the interface:
-// Statistics describes Info.Own, and SideBySide returns the variant for programs of many chains.
+// Statistics describes Info.Own, and Batched returns the form for chains that run in lanes.
 func implement[A any, S kernels.Located, K interface {
 	kernels.Kernel[kernels.Params, S, kernels.Info]
 	Validate() error
@@ -104,10 +104,10 @@ func (k Kernel) find() (*implementation, error) {
 // Traits returns the kernel's row of the kernel table.
 func (k Kernel) Traits() settings.KernelTraits { return settings.TraitsOf(string(k)) }
 
-// TargetAcceptanceRate returns the kernel's default target acceptance rate.
-func (k Kernel) TargetAcceptanceRate() float64 { return k.Traits().TargetAcceptance }
+// DefaultTargetAccept returns the kernel's default target acceptance rate.
+func (k Kernel) DefaultTargetAccept() float64 { return k.Traits().TargetAccept }
 
-// Lacks reports whether one of the flags that kernels have in common means nothing to this one.
+// Lacks reports whether one of the flags that kernels have in common does not apply to this one.
 func (k Kernel) Lacks(flag string) bool { return k.Traits().Lacks(flag) }
 
 // Pools reports whether the chains of a run can adapt together.

@@ -38,7 +38,7 @@ func TestTargetsAgreeWithLibrary(t *testing.T) {
 		AIES: kernels.AIES{}.TargetAcceptanceRate(), ESS: kernels.ESS{}.TargetAcceptanceRate(),
 		ChEES: kernels.ChEES{}.TargetAcceptanceRate(),
 	} {
-		if got := kernel.TargetAcceptanceRate(); got != want {
+		if got := kernel.DefaultTargetAccept(); got != want {
 			t.Errorf("%s: the table has %v, the library %v", kernel, got, want)
 		}
 	}

@@ -12,16 +12,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// SpreadOver returns how many replicas of each chain move outside of its program, for a position of some length; 0 where none do.
-func (c Config) SpreadOver(dim int) int {
+// ConcurrentReplicas returns how many replicas of each chain run outside its program, for a dimension; 0 if none do.
+func (c Config) ConcurrentReplicas(dim int) int {
 	if !c.Kernel.Traits().Has("spread-replicas") || !c.SpreadReplicas {
 		return 0
 	}
 	return kernels.Tempering{Replicas: c.Replicas}.Hot(dim)
 }
 
-// NewReplicas returns what makes the trajectories of those replicas, on so many threads; 0 is one a core.
-func NewReplicas(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, threads int) (*mapreduce.Runner, error) {
+// NewReplicaRunner returns a runner for those replicas' trajectories. threads is the number of threads; 0 means one per
+// core.
+func NewReplicaRunner(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, threads int) (*mapreduce.Runner, error) {
 	target := bundle.Target{LogDensity: b.LogDensity}
 	in := append([]tensor.Param{{Name: "errand", DType: target.Float(), Shape: []int{kernels.TrajectoryTaskWidth(target.Dim())}}}, b.LogDensity.In[1:]...)
 	f, err := tensor.Trace("trajectory", target.Float(), in, func(v []tensor.Value) []tensor.Value {
@@ -40,8 +41,8 @@ func NewReplicas(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, 
 	return mapreduce.NewRunner(eng, f, data, threads)
 }
 
-// moveReplicas answers the lanes that ask with the trajectories of their replicas.
-func (a *answering) moveReplicas(s engine.Session) error {
+// moveReplicas computes the replica trajectories of the requesting lanes.
+func (a *responder) moveReplicas(s engine.Session) error {
 	l := a.p.layout
 	values, answer := l.params[l.values], l.params[l.answer]
 	results, err := a.p.replicas.Run(context.Background(), slices.Collect(slices.Chunk(slices.Concat(a.positions...), values.Shape[1])))
@@ -49,9 +50,9 @@ func (a *answering) moveReplicas(s engine.Session) error {
 		return err
 	}
 	hot := answer.Shape[0]
-	for i, lane := range a.asking {
+	for i, lane := range a.requesting {
 		all := tensor.ArrayOf(answer.DType, answer.Shape, slices.Concat(results[i*hot:(i+1)*hot]...))
-		spread(a.answer, engine.Bytes(all), lane, a.lanes, answer.DType.Size())
+		scatterLane(a.answer, engine.Bytes(all), lane, a.lanes, answer.DType.Size())
 	}
 	return s.Put(a.at.answer, a.answer)
 }

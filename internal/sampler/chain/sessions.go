@@ -6,10 +6,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/engine"
 )
 
-// sessions are those of a thread, with the data in them.
+// sessions are one thread's engine sessions, loaded with the data.
 type sessions struct{ run, transform engine.Session }
 
-// open makes the sessions of a thread; after an error there are none.
+// open creates the sessions. After an error none is left open.
 func (s *sessions) open(p *Program) error {
 	var err error
 	if s.run, err = p.run.NewSession(); err != nil {

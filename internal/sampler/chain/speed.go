@@ -14,20 +14,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// A measurement of speed is the best of the trials that fit into its time: what else runs on the machine only ever makes them
-// slower. A busy system lets a thread run for some milliseconds before others have their turn, so that trials this much
-// shorter are undisturbed, but for a few: of those there are speedTrials at least, unless calls are long themselves.
+// A speed measurement is the fastest of the trials that fit in speedTime, since other load can only slow them down. A
+// busy system runs a thread for a few milliseconds at a time, so most trials of speedTrial are undisturbed. There are
+// at least speedTrials of them, unless calls are so slow that this would exceed maxSpeedTime.
 const (
-	speedTime   = 24 * time.Millisecond
-	speedTrial  = 250 * time.Microsecond
-	speedTrials = 10
-	longestTime = 200 * time.Millisecond
+	speedTime    = 24 * time.Millisecond
+	speedTrial   = 250 * time.Microsecond
+	speedTrials  = 10
+	maxSpeedTime = 200 * time.Millisecond
 )
 
-// GradientSeconds returns the time in which an engine computes the log density and gradient of one chain, most of a leapfrog
-// step, while so many threads do so, each for packs of so many lanes: the time of a call divided by lanes and threads. The
-// chains stand at the origin. It compiles one program and takes some hundredths of a second besides, longer where a gradient
-// does: one that takes more than limit on a thread alone is not measured further.
+// GradientSeconds measures the time of one chain's log density and gradient, which dominates a leapfrog step. It runs
+// packs of lanes chains at the origin on each of threads threads, and divides the time of a call by both numbers. It
+// compiles one program and then takes a few hundredths of a second, or longer for a slow gradient. A first gradient
+// slower than limit is not measured further.
 func GradientSeconds(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, lanes, threads int, limit float64) (seconds float64, err error) {
 	c, err := newGradient(eng, b, columns, lanes)
 	if err != nil {
@@ -47,7 +47,7 @@ func GradientSeconds(eng engine.Engine, b *bundle.Bundle, columns []dataset.Colu
 			return 0, err
 		}
 		begin := time.Now()
-		if err := sessions[i].Run(); err != nil { // finds memory, wakes threads
+		if err := sessions[i].Run(); err != nil { // warms up memory and threads
 			return 0, err
 		}
 		if t := time.Since(begin).Seconds() / float64(lanes); t > limit {
@@ -55,14 +55,14 @@ func GradientSeconds(eng engine.Engine, b *bundle.Bundle, columns []dataset.Colu
 		}
 	}
 	quantile := 0.0
-	if lanes > 1 { // an engine of packs has threads of its own: its fastest call had the cores of the other sessions too
+	if lanes > 1 { // a batched engine has its own threads, so its fastest call also used the other sessions' cores
 		quantile = 0.5
 	}
 	t, err := timeCalls(sessions, quantile)
 	return t / float64(lanes), err
 }
 
-// newGradient compiles the log density and gradient for packs of lanes, alone for one.
+// newGradient compiles the log density and gradient, vectorised if lanes > 1.
 func newGradient(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, lanes int) (*compiled.Func, error) {
 	if len(b.LogDensity.In) != 1+len(columns) {
 		return nil, fmt.Errorf("model %s: %d data columns for a program that takes %d", b.Manifest.Model, len(columns), len(b.LogDensity.In)-1)
@@ -77,11 +77,12 @@ func newGradient(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, 
 		}
 		batched := make([]bool, len(f.In))
 		batched[0] = true
-		return overLanes(eng, f, lanes, batched)
+		return vectorize(eng, f, lanes, batched)
 	})
 }
 
-// timeCalls returns the time of a call of a session divided by their number, while all run: a quantile of its trials.
+// timeCalls runs all sessions concurrently, and returns a quantile of the time per call divided by the number of
+// sessions.
 func timeCalls(sessions []engine.Session, quantile float64) (float64, error) {
 	var wg sync.WaitGroup
 	seconds, errs := make([]float64, len(sessions)), make([]error, len(sessions))
@@ -90,7 +91,7 @@ func timeCalls(sessions []engine.Session, quantile float64) (float64, error) {
 			errs[i] = Guard(func() error {
 				var trials []float64
 				begin := time.Now()
-				for len(trials) == 0 || time.Since(begin) < speedTime || len(trials) < speedTrials && time.Since(begin) < longestTime {
+				for len(trials) == 0 || time.Since(begin) < speedTime || len(trials) < speedTrials && time.Since(begin) < maxSpeedTime {
 					t, err := timeTrial(s)
 					if err != nil {
 						return err
@@ -111,10 +112,10 @@ func timeCalls(sessions []engine.Session, quantile float64) (float64, error) {
 	return total / float64(len(sessions)*len(sessions)), errors.Join(errs...)
 }
 
-// timeTrial returns the seconds of a call in one trial.
+// timeTrial returns the mean seconds per call in one trial.
 func timeTrial(s engine.Session) (float64, error) {
 	begin, calls := time.Now(), 0
-	for n := 1; time.Since(begin) < speedTrial; n *= 2 { // the clock costs as much as a small gradient
+	for n := 1; time.Since(begin) < speedTrial; n *= 2 { // reading the clock costs as much as a small gradient
 		for range n {
 			if err := s.Run(); err != nil {
 				return 0, err

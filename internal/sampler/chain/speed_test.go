@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
 
-// TestGradientSeconds: alone and in packs, on one thread and on more, there is a time; a limit ends the measurement with the time
-// of a first call; data that are not the model's are an error.
+// TestGradientSeconds checks that single chains and packs get a time on one or more threads, that a limit stops the
+// measurement after the first call, and that mismatched data are an error.
 func TestGradientSeconds(t *testing.T) {
 	f := schoolsFixture(t, nil)
 	for _, w := range [][2]int{{1, 1}, {1, 3}, {4, 1}, {3, 2}} {

@@ -15,17 +15,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// maxStarts is the number of random starts that are tried (Stan's and NumPyro's number).
+// maxStarts is the number of random initial points that are tried, as in Stan and NumPyro.
 const maxStarts = 100
 
-// A chain can't leave a place where rounding changes the log density by more than what draws differ by: exp(b·year) has such places for most b. So the
-// first goodStarts starts have to have a density below unmovable, as long as there are others.
+// A chain cannot leave a point where the rounding error of the log density exceeds its variation between draws, as with
+// exp(b·year) for most b. The first strictStarts attempts therefore also require |log density| < maxInitialDensity.
 const (
-	goodStarts = 50
-	unmovable  = 1e15
+	strictStarts      = 50
+	maxInitialDensity = 1e15
 )
 
-// starter makes chains. Chains take turns at its one session, which holds the data.
+// starter initialises chains. They share its single session, which holds the data.
 type starter struct {
 	p       *Program
 	program *tensor.Func
@@ -34,12 +34,12 @@ type starter struct {
 	float   tensor.DType
 	dim     int
 
-	mu      sync.Mutex // guards what follows
-	session engine.Session
-	lanes   interleaver
-	answers answering
-	ok      []byte    // of each lane
-	at      [2][]byte // this attempt's positions and the last one's
+	mu        sync.Mutex // guards the fields below
+	session   engine.Session
+	lanes     interleaver
+	responder responder
+	ok        []byte    // per lane
+	at        [2][]byte // positions of this attempt and the previous one
 }
 
 func newStarter(f *tensor.Func, p *Program, given int, exe *compiled.Func) *starter {
@@ -49,9 +49,9 @@ func newStarter(f *tensor.Func, p *Program, given int, exe *compiled.Func) *star
 		p: p, program: f, exe: exe, given: f.In[startGiven : startGiven+given], float: position.DType, dim: position.Shape[0],
 		lanes: interleaver{width: n}, ok: make([]byte, n), at: [2][]byte{make([]byte, size), make([]byte, size)},
 	}
-	if l := p.layout; l.asksAlways() {
+	if l := p.layout; l.externalRows() {
 		answer := len(f.In) - len(p.columns) - 2
-		s.answers.init(p, n, questions{-1, startChain + l.part(l.values), answer, answer + 1})
+		s.responder.init(p, n, requestLayout{-1, startChain + l.part(l.values), answer, answer + 1})
 	}
 	return s
 }
@@ -62,7 +62,7 @@ func (s *starter) close() error {
 	return errors.Join(s.free(), s.exe.Close())
 }
 
-// free closes the session, whose data can be large; the next start makes another.
+// free closes the session, whose data can be large. The next start opens a new one.
 func (s *starter) free() error {
 	if s.session == nil {
 		return nil
@@ -80,17 +80,17 @@ const (
 	startGiven
 )
 
-// start gives chains, at most a batch of them, their first states.
+// start initialises chains, at most one batch.
 func (s *starter) start(chains []*Chain) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.exe.DataBytes() >= cached { // to copy them takes less than a start, and the chains' own session needs the room
+	if s.exe.DataBytes() >= cacheBytes { // copying the data is cheaper than a start, and the chains' session needs the memory
 		defer func() { err = errors.Join(err, s.free()) }()
 	}
 	if err := s.prepare(chains); err != nil {
 		return err
 	}
-	waiting := slices.Clone(chains) // nil: has started
+	waiting := slices.Clone(chains) // nil once started
 	for n := 0; n < maxStarts; n++ {
 		if err := s.attempt(n); err != nil {
 			return err
@@ -101,8 +101,8 @@ func (s *starter) start(chains []*Chain) (err error) {
 			case c == nil:
 			case s.ok[lane] != 0:
 				fresh[lane], waiting[lane] = c, nil
-			case n > 0 && bytes.Equal(s.position(0, lane), s.position(1, lane)): // all sites are given: no attempt differs
-				if n >= goodStarts {
+			case n > 0 && bytes.Equal(s.position(0, lane), s.position(1, lane)): // all sites are given, so every attempt is the same
+				if n >= strictStarts {
 					return s.explain(c, s.position(0, lane), 1)
 				}
 				left, same = left+1, true
@@ -111,7 +111,7 @@ func (s *starter) start(chains []*Chain) (err error) {
 			}
 		}
 		if same {
-			n = max(n, goodStarts-1)
+			n = max(n, strictStarts-1)
 		}
 		if err := s.get(fresh); err != nil || left == 0 {
 			return err
@@ -122,7 +122,7 @@ func (s *starter) start(chains []*Chain) (err error) {
 	return s.explain(waiting[lane], s.position(1, lane), maxStarts)
 }
 
-// get gets the states of the chains that are not nil.
+// get reads the states of the non-nil chains.
 func (s *starter) get(chains []*Chain) error {
 	if !slices.ContainsFunc(chains, func(c *Chain) bool { return c != nil }) {
 		return nil
@@ -136,14 +136,14 @@ func (s *starter) get(chains []*Chain) error {
 	return nil
 }
 
-// position returns the position of a lane in one of s.at.
+// position returns a lane's position from one of s.at.
 func (s *starter) position(which, lane int) []byte {
 	out := make([]byte, s.dim*s.float.Size())
-	collect(out, s.at[which], lane, s.lanes.width, s.float.Size())
+	gatherLane(out, s.at[which], lane, s.lanes.width, s.float.Size())
 	return out
 }
 
-// prepare puts everything but the attempt's number.
+// prepare writes all inputs except the attempt number.
 func (s *starter) prepare(chains []*Chain) error {
 	for _, c := range chains {
 		if err := s.checkGiven(c); err != nil {
@@ -166,7 +166,7 @@ func (s *starter) prepare(chains []*Chain) error {
 	return err
 }
 
-// checkGiven returns an error where the chain's starting values are not those that the program takes.
+// checkGiven returns an error if the chain's initial values do not match the program's inputs.
 func (s *starter) checkGiven(c *Chain) error {
 	if len(c.start.Given) != len(s.given) {
 		return fmt.Errorf("chain %d: %d starting values for %d sites", c.index, len(c.start.Given), len(s.given))
@@ -184,8 +184,8 @@ func (s *starter) attempt(n int) error {
 	if err == nil {
 		err = s.session.Run()
 	}
-	if err == nil && s.p.layout.asksAlways() { // now it is known where, and with the answer what the density is there
-		if _, err = s.answers.ask(s.session); err == nil {
+	if err == nil && s.p.layout.externalRows() { // the first run found the position; rerun with the sum there
+		if _, err = s.responder.serve(s.session); err == nil {
 			err = s.session.Run()
 		}
 	}
@@ -198,7 +198,7 @@ func (s *starter) attempt(n int) error {
 	return err
 }
 
-// explain says which site keeps the chain from starting; position is that of the last attempt.
+// explain returns an error that names the site preventing initialisation. position is the last attempt's.
 func (s *starter) explain(c *Chain, position []byte, attempts int) error {
 	p := s.p
 	where, err := p.nonFinite(position)
@@ -209,7 +209,7 @@ func (s *starter) explain(c *Chain, position []byte, attempts int) error {
 	if attempts < maxStarts {
 		tried = "its starting point:"
 	}
-	why, err := SolverGaveUp(p.engine, p.bundle.SiteLogDensity, append([][]byte{position}, p.columns...))
+	why, err := SolverFailure(p.engine, p.bundle.SiteLogDensity, append([][]byte{position}, p.columns...))
 	if err != nil {
 		return err
 	}
@@ -220,8 +220,9 @@ func (s *starter) explain(c *Chain, position []byte, attempts int) error {
 		c.index, tried, where, p.describePosition(position))
 }
 
-// SolverGaveUp says which solver of a differential equation that f computes with gives up on the given parameters, and what to do; "" where none does.
-func SolverGaveUp(eng engine.Engine, f *tensor.Func, in [][]byte) (string, error) {
+// SolverFailure describes the ODE solver in f that fails on the given inputs, with a remedy. It returns "" if none
+// fails.
+func SolverFailure(eng engine.Engine, f *tensor.Func, in [][]byte) (string, error) {
 	w, err := bundle.WatchSolvers(f)
 	if w == nil || err != nil {
 		return "", err
@@ -233,13 +234,13 @@ func SolverGaveUp(eng engine.Engine, f *tensor.Func, in [][]byte) (string, error
 	return bundle.SolverGaveUp(w, ends), nil
 }
 
-// nonFinite says what is not finite at a position: an element of it, which only a given start can be, a site's log density,
-// or the gradient.
+// nonFinite describes what is not finite at a position: an element of it (possible only for a given initial value), a
+// site's log density, or the gradient.
 func (p *Program) nonFinite(position []byte) (string, error) {
 	at := p.bundle.LogDensity.In[0]
 	x := engine.ArrayOf(at.DType, at.Shape, position).Float64s()
-	if site, i := p.siteOf(firstBad(x)); site != nil {
-		return fmt.Sprintf("%s, whose start is %v on unconstrained space (element %d): it is outside its support (%s) or on the edge", site.Name, x[site.Offset+i], i, site.Constraint), nil
+	if site, i := p.siteOf(firstNonFinite(x)); site != nil {
+		return fmt.Sprintf("%s, whose start is %v on unconstrained space (element %d): it is outside its support (%s) or on the boundary", site.Name, x[site.Offset+i], i, site.Constraint), nil
 	}
 	in := append([][]byte{position}, p.columns...)
 	sites, err := Evaluate(p.engine, p.bundle.SiteLogDensity, in)
@@ -254,13 +255,14 @@ func (p *Program) nonFinite(position []byte) (string, error) {
 		return "", err
 	}
 	gradient := density[1].Float64s()
-	if site, i := p.siteOf(firstBad(gradient)); site != nil {
+	if site, i := p.siteOf(firstNonFinite(gradient)); site != nil {
 		return fmt.Sprintf("the gradient with respect to %s (unconstrained element %d) is %v", site.Name, i, gradient[site.Offset+i]), nil
 	}
 	return "a Jacobian is not finite", nil
 }
 
-// siteOf returns the site that has an element of the position, and which of its elements that is; nil for none.
+// siteOf returns the site that owns an element of the position, and the element's index within it; nil if there is
+// none.
 func (p *Program) siteOf(element int) (*bundle.SiteInfo, int) {
 	for k := range p.bundle.Manifest.Sites {
 		site := &p.bundle.Manifest.Sites[k]
@@ -271,7 +273,7 @@ func (p *Program) siteOf(element int) (*bundle.SiteInfo, int) {
 	return nil, 0
 }
 
-// describePosition shows the sites' unconstrained values, the first few of each.
+// describePosition formats the first unconstrained value of the first few sites.
 func (p *Program) describePosition(b []byte) string {
 	in := p.bundle.LogDensity.In[0]
 	x := engine.ArrayOf(in.DType, in.Shape, b).Float64s()

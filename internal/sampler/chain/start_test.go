@@ -15,7 +15,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestNoStart: a density or a gradient that is finite nowhere names the site.
+// TestNoStart checks that the error names the site whose density or gradient is never finite.
 func TestNoStart(t *testing.T) {
 	for _, c := range []struct {
 		name  string
@@ -51,7 +51,7 @@ func TestNoStart(t *testing.T) {
 	}
 }
 
-// TestStartAfterMisses: attempts go on until one is finite, and each chain has its own.
+// TestStartAfterMisses checks that each chain retries independently until its density is finite.
 func TestStartAfterMisses(t *testing.T) {
 	f := build(t, func(c *model.Context, _ struct{}) {
 		x := c.Sample("x", dist.Normal(0, 1))
@@ -71,7 +71,8 @@ func TestStartAfterMisses(t *testing.T) {
 	}
 }
 
-// TestGoodStart: no chain starts where rounding of the log density hides all else, unless there is no other place, or it is told to.
+// TestGoodStart checks that a chain avoids points where rounding swamps the log density, unless there are no others or
+// the point is given.
 func TestGoodStart(t *testing.T) {
 	deaths := func(c *model.Context, _ struct{}) { // of a year that was not centred
 		year := c.Sample("b", dist.Normal(0, 1)).Mul(2000)
@@ -115,7 +116,7 @@ func TestGoodStart(t *testing.T) {
 	}
 }
 
-// TestGivenStart: given values are where the chain starts, and a start that is not finite is tried once.
+// TestGivenStart checks that a chain starts at the given values, and tries a non-finite given start only once.
 func TestGivenStart(t *testing.T) {
 	m, err := model.New("schools", tensor.F64, eightSchools, schoolsData())
 	if err != nil {
@@ -154,7 +155,7 @@ func TestGivenStart(t *testing.T) {
 	}
 }
 
-// TestCompileRefuses: settings that do not go together, or with the model.
+// TestCompileRefuses checks settings that conflict with each other or with the model.
 func TestCompileRefuses(t *testing.T) {
 	m, err := model.New("schools", tensor.F64, nonCentred, schoolsData())
 	if err != nil {
@@ -169,7 +170,7 @@ func TestCompileRefuses(t *testing.T) {
 		"warmup":          func(c *chain.Config) { c.Warmup = -1 },
 		"thin":            func(c *chain.Config) { c.Thin = 0 },
 		"step size":       func(c *chain.Config) { c.StepSize = math.NaN() },
-		"target":          func(c *chain.Config) { c.TargetAcceptanceRate = 1 },
+		"target":          func(c *chain.Config) { c.TargetAccept = 1 },
 		"depth":           func(c *chain.Config) { c.MaxTreeDepth = 0 },
 		"metric":          func(c *chain.Config) { c.Metric = "round" },
 		"short matrix":    func(c *chain.Config) { c.InverseMass = []float64{1, 2} },
@@ -186,7 +187,8 @@ func TestCompileRefuses(t *testing.T) {
 	}
 }
 
-// TestMetricsSample: each kernel and metric finds the moments of a normal target whose scales differ by a thousand.
+// TestMetricsSample checks each kernel and metric against the moments of a normal target whose scales differ by a
+// factor of 1,000.
 func TestMetricsSample(t *testing.T) {
 	scales := []float64{0.01, 1, 10}
 	for _, kernel := range []chain.Kernel{chain.NUTS, chain.HMC} {
@@ -209,7 +211,7 @@ func TestMetricsSample(t *testing.T) {
 	}
 }
 
-// moments sums squares of the only site.
+// moments sums the squares of the only site.
 type moments struct {
 	n      float64
 	square [3]float64
@@ -224,7 +226,8 @@ func (m *moments) Append(b *chain.Batch) error {
 	return nil
 }
 
-// TestFirstMetric: warmup begins with 1/|gradient| where it is to find a diagonal metric, with the given or the unit one elsewhere.
+// TestFirstMetric checks that warmup starts from 1/|gradient| if it adapts a diagonal metric, and otherwise from the
+// given or the unit metric.
 func TestFirstMetric(t *testing.T) {
 	ones := []float64{1, 1, 1, 1, 1, 1, 1, 1, 1, 1}
 	given := []float64{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}

@@ -12,24 +12,25 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// traced are the programs of a chain. "columns" stands for the data columns. Where rows are outside of the programs all take, before those, what the rows
-// add: "sum", f[] and f[P].
+// traced holds the traced programs of a chain. In the signatures, "columns" stands for the data columns. With external
+// rows, every program takes their sum and its gradient ("sum", f[] and f[P]) before the columns.
 type traced struct {
 	// init is kernels.Programs.Init: (position, first…, columns…) → chain.
 	init *tensor.Func
 	// run is kernels.Programs.Run: (control, chain, columns…) → chain.
 	run *tensor.Func
-	// tune: (seed, chain, draw, occasion i32, State, Adapt, columns…) → Adapt. Where rows are outside of the programs it has an inquiry: (…, occasion,
-	// answered, Search, State, Adapt, sum, columns…) → (Adapt, inquiry). nil where nothing is to be done between windows.
+	// tune: (seed, chain, draw, event i32, State, Adapt, columns…) → Adapt. With external rows it is (…, event,
+	// answered, Search, State, Adapt, sum, columns…) → (Adapt, externalSearch). It is nil if nothing happens between
+	// windows.
 	tune *tensor.Func
 	// refresh traces (State, columns…) → State.
 	refresh func() (*tensor.Func, error)
 	layout  *layout // of the chain in run
 	first   []*tensor.Array
-	windows []adapt.Window // of warmup, as planned
+	windows []adapt.Window // planned warmup windows
 }
 
-// tracer makes the programs of a bundle under a configuration.
+// tracer traces the programs of a bundle under a configuration.
 type tracer struct {
 	bundle   *bundle.Bundle
 	cfg      Config
@@ -40,7 +41,7 @@ type tracer struct {
 
 func newTracer(b *bundle.Bundle, cfg Config, columns, capacity int, rolled bool) (*tracer, error) {
 	in := b.LogDensity.In[1:]
-	if cfg.Kernel.Traits().Variational { // which chooses rows itself
+	if cfg.Kernel.Traits().Variational { // a fit chooses the row indices itself
 		in = in[:len(in)-len(Subsampled(b))]
 	}
 	if len(in) > columns {
@@ -67,35 +68,37 @@ func traceKernel[S kernels.Located, A any](t *tracer, k kernels.Kernel[kernels.P
 		return nil, err
 	}
 	if len(blocks) > 0 {
-		g, err := inTurns(t, k, blocks)
+		g, err := composeGibbs(t, k, blocks)
 		if err == nil {
-			err = t.cfg.withSums(&g, &t.bundle.Manifest, nil)
+			err = t.cfg.addBlockStats(&g, &t.bundle.Manifest, nil)
 		}
 		if err != nil {
 			return nil, err
 		}
 		return traceWith(t, g, w)
 	}
-	if t.outside() {
+	if t.externalRows() {
 		return traceWith(t, kernels.External[S]{Kernel: k}, w)
 	}
 	return traceWith(t, k, w)
 }
 
-// outside reports whether the programs lack rows that their densities need.
-func (t *tracer) outside() bool { return t.bundle.Surrogate != nil && t.bundle.Surrogate.Whole != nil }
+// externalRows reports whether the density needs rows that are outside the programs.
+func (t *tracer) externalRows() bool {
+	return t.bundle.Surrogate != nil && t.bundle.Surrogate.Whole != nil
+}
 
-// sums are the inputs for what rows add that are outside of the programs.
+// sums returns the inputs that carry the sum over external rows.
 func (t *tracer) sums() []tensor.Param {
-	if !t.outside() {
+	if !t.externalRows() {
 		return nil
 	}
 	return t.bundle.Surrogate.Whole.In[1:3]
 }
 
-// env returns the environment of what all programs take last.
+// env builds the environment from the trailing inputs of a program.
 func (t *tracer) env(v []tensor.Value) bundle.Env {
-	if !t.outside() {
+	if !t.externalRows() {
 		return t.bundle.Manifest.DataEnv(v)
 	}
 	e := t.bundle.Manifest.DataEnv(v[2:])
@@ -105,7 +108,7 @@ func (t *tracer) env(v []tensor.Value) bundle.Env {
 
 func traceWith[S kernels.Located, A any](t *tracer, k kernels.Kernel[kernels.Params, S, kernels.Info], w warmupOf[A]) (*traced, error) {
 	target := bundle.Target{LogDensity: t.bundle.LogDensity, Surrogate: t.bundle.Surrogate, Apart: t.cfg.Rows != nil}
-	a, err := w.steer(t, target)
+	a, err := w.trace(t, target)
 	if err != nil {
 		return nil, err
 	}
@@ -118,15 +121,15 @@ func traceWith[S kernels.Located, A any](t *tracer, k kernels.Kernel[kernels.Par
 		return nil, err
 	}
 	var known adapt.State
-	if a.known != nil {
-		known = a.known(p.Chain.Adapt)
+	if a.hostView != nil {
+		known = a.hostView(p.Chain.Adapt)
 	}
 	out := &traced{
 		init: p.Init, run: p.Run, refresh: func() (*tensor.Func, error) { return spec.Refresh(p) },
 		layout: layoutOf(p, known), first: a.first, windows: a.windows,
 	}
 	if a.tune != nil {
-		out.tune, err = spec.BetweenWith(p, "tune", a.occasion, func(key rng.Key, e bundle.Env, s S, x A, in []tensor.Value) (A, []tensor.Value) {
+		out.tune, err = spec.BetweenWith(p, "tune", a.tuneInputs, func(key rng.Key, e bundle.Env, s S, x A, in []tensor.Value) (A, []tensor.Value) {
 			if g, ok := any(k).(interface {
 				Given(bundle.Env, S) bundle.Env
 			}); ok {
@@ -138,15 +141,15 @@ func traceWith[S kernels.Located, A any](t *tracer, k kernels.Kernel[kernels.Par
 	return out, err
 }
 
-// Results of the start program before those of the chain.
+// Results of the start program that precede the chain.
 const (
 	startOK = iota
 	startPosition
 	startChain
 )
 
-// start traces the program that makes a chain: (seed u64, chain u32, attempt u32, given values…, traced.first…, columns…) → (whether the
-// chain can start there, position, chain without buffers). begin is bundle.Bundle.Init.
+// start traces the program that initialises a chain: (seed u64, chain u32, attempt u32, given values…, traced.first…,
+// columns…) → (whether the point is valid, position, chain without buffers). begin is bundle.Bundle.Init.
 func (t *tracer) start(begin *tensor.Func, k *traced) (*tensor.Func, error) {
 	init := k.init
 	lead := append([]tensor.Param(nil), begin.In[:len(begin.In)-len(t.columns)]...)
@@ -159,7 +162,7 @@ func (t *tracer) start(begin *tensor.Func, k *traced) (*tensor.Func, error) {
 		chain := init.Apply(append([]any{position}, values(v[n:])...)...)
 		density := chain[k.layout.logDensity]
 		ok := density.IsFinite().And(chain[k.layout.gradient].IsFinite().All())
-		ok = ok.And(density.Abs().Lt(unmovable).Or(v[startAttempt].Convert(tensor.I32).Ge(goodStarts)))
+		ok = ok.And(density.Abs().Lt(maxInitialDensity).Or(v[startAttempt].Convert(tensor.I32).Ge(strictStarts)))
 		out := []tensor.Value{ok, position}
 		for _, i := range k.layout.state {
 			out, names = append(out, chain[i]), append(names, init.Out[i].Name)
@@ -175,9 +178,9 @@ func (t *tracer) start(begin *tensor.Func, k *traced) (*tensor.Func, error) {
 	return f, nil
 }
 
-// transform traces the program that maps positions to values of sites: (positions f[capacity, D], rows i32, earlier values
-// [capacity, shape…] of each site…, columns…) → values of each site, whose first rows are new. keep are the results of
-// Bundle.Constrain that are wanted.
+// transform traces the program that constrains positions to site values: (positions f[capacity, D], rows i32, old
+// values [capacity, shape…] of each site…, columns…) → the values of each site, with the first rows replaced. keep
+// selects results of Bundle.Constrain.
 func (t *tracer) transform(keep []int) (*tensor.Func, error) {
 	constrain := t.bundle.Constrain
 	params := []tensor.Param{

@@ -10,21 +10,21 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// tuner adapts chains between windows of warmup. Chains take turns at its one session, which holds the data.
+// tuner adapts chains between warmup windows. They share its single session, which holds the data.
 type tuner struct {
 	p   *Program
-	exe *compiled.Func // nil where there is nothing to do between windows
+	exe *compiled.Func // nil if nothing happens between windows
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	session engine.Session
 	word    [8]byte
 	lanes   interleaver
-	search  *searcher // nil where the program makes a whole search at once
+	search  *searcher // nil if one run completes the search
 }
 
 func newTuner(p *Program, f *tensor.Func, exe *compiled.Func) *tuner {
 	t := &tuner{p: p, exe: exe, lanes: interleaver{width: p.lanes()}}
-	if p.layout.asksAlways() {
+	if p.layout.externalRows() {
 		t.search = newSearcher(p, f)
 	}
 	return t
@@ -35,11 +35,11 @@ const (
 	tuneSeed = iota
 	tuneIndex
 	tuneDraw
-	tuneOccasion
-	tuneChain // but for a search that asks
+	tuneEvent
+	tuneChain // without external rows
 )
 
-// chain returns the first parameter with a part of a chain.
+// chain returns the index of the first parameter that belongs to the chain.
 func (t *tuner) chain() int {
 	if t.search != nil {
 		return tuneChain + t.search.params
@@ -47,7 +47,7 @@ func (t *tuner) chain() int {
 	return tuneChain
 }
 
-// tune changes the adaptation state of chains, at most a batch of them, whose state is in their parts.
+// tune updates the adaptation state of chains, at most one batch, whose state is saved in their parts.
 func (t *tuner) tune(chains []*Chain, occasion int32) error {
 	if t.exe == nil {
 		return nil
@@ -67,7 +67,7 @@ func (t *tuner) tune(chains []*Chain, occasion int32) error {
 		return err
 	}
 	if t.search != nil {
-		if err := t.search.goOn(t.session); err != nil {
+		if err := t.search.finish(t.session); err != nil {
 			return err
 		}
 	}
@@ -86,19 +86,19 @@ func (t *tuner) put(chains []*Chain, occasion int32) error {
 	binary.LittleEndian.PutUint64(t.word[:], t.p.cfg.Seed)
 	err := s.Put(tuneSeed, t.word[:])
 	binary.LittleEndian.PutUint32(t.word[:4], uint32(occasion))
-	err = errors.Join(err, s.Put(tuneOccasion, t.word[:4]), t.lanes.putIndices(s, tuneIndex, chains))
+	err = errors.Join(err, s.Put(tuneEvent, t.word[:4]), t.lanes.putIndices(s, tuneIndex, chains))
 	draw := l.part(l.draw)
 	err = errors.Join(err, t.lanes.putPart(s, tuneDraw, l.dtype(draw), chains, draw))
 	if t.search != nil {
 		err = errors.Join(err, t.search.begin(s))
 	}
-	for k := range len(l.kernel) + len(l.adapt) { // what the program takes of a chain
+	for k := range len(l.kernel) + len(l.adapt) { // the parts that the program takes
 		err = errors.Join(err, t.lanes.putPart(s, t.chain()+k, l.dtype(k), chains, k))
 	}
 	return err
 }
 
-// free closes the session, whose data can be large; the next occasion makes another.
+// free closes the session, whose data can be large. The next event opens a new one.
 func (t *tuner) free() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()

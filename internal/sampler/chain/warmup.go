@@ -8,24 +8,24 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// endWindow adapts chains, at most a batch of them, whose one window has ended, and moves them to the next, or to sampling.
-// Those that are nil are left out.
+// endWindow adapts chains that have finished the same window, and moves them to the next one or to sampling. It takes
+// at most one batch, and skips nil chains.
 func (p *Program) endWindow(chains []*Chain) error {
 	windows, window := first(chains).windows(), first(chains).window
 	if windows[window].Kind.Barrier() {
 		return p.decideAlone(chains)
 	}
 	if kind := windows[window].Kind; kind.AdaptsMetric() {
-		occasion := occasionMove
+		occasion := eventWindow
 		if kind.Searches() {
-			occasion = occasionSearch
+			occasion = eventSearch
 		}
 		if err := p.tuner.tune(chains, occasion); err != nil {
 			return err
 		}
 	}
 	if window+1 == len(windows) {
-		if err := p.tuner.tune(chains, occasionFinal); err != nil {
+		if err := p.tuner.tune(chains, eventFinal); err != nil {
 			return err
 		}
 	}
@@ -36,43 +36,44 @@ func (p *Program) endWindow(chains []*Chain) error {
 		c.window++
 		switch {
 		case c.Warm():
-			p.shorten(c)
+			p.reduceStepSize(c)
 			p.beginSampling(c)
-		case c.window == len(windows)-judged:
+		case c.window == len(windows)-divergenceWindows:
 			c.earlierDivergences = c.number(p.layout.divergences)
 		}
 	}
 	return nil
 }
 
-// judged is how many of the last windows of warmup tell whether a chain goes on to diverge: by then it has left its start behind.
-const judged = 2
+// divergenceWindows is the number of final warmup windows whose divergences predict those of sampling. By then a chain
+// has forgotten its initial point.
+const divergenceWindows = 2
 
-// shorten makes the step size of a chain smaller where the last windows of its warmup had divergences. Pooled chains have one
-// step size, which the decisions are about.
-func (p *Program) shorten(c *Chain) {
+// reduceStepSize reduces a chain's step size if its last warmup windows had divergences. For pooled chains the
+// decisions do this instead.
+func (p *Program) reduceStepSize(c *Chain) {
 	windows := c.windows()
-	if !p.cfg.ShortenSteps || p.cfg.adaptation().Pooled || p.cfg.StepSize > 0 || len(windows) < judged {
+	if !p.cfg.ShortenSteps || p.cfg.adaptation().Pooled || p.cfg.StepSize > 0 || len(windows) < divergenceWindows {
 		return
 	}
 	l := p.layout
-	transitions := windows[len(windows)-1].Last + 1 - windows[len(windows)-judged].First
+	transitions := windows[len(windows)-1].Last + 1 - windows[len(windows)-divergenceWindows].First
 	factor := adapt.StepSizeReduction(c.number(l.divergences)-c.earlierDivergences, int64(transitions))
 	d, at := l.params[l.stepSize].DType, c.part(l.stepSize)
 	copy(at, floatBytes(d, d.Float(at)*factor))
 }
 
-// beginSampling sets the counters of a chain where warmup has ended.
+// beginSampling resets a chain's counters at the end of warmup.
 func (p *Program) beginSampling(c *Chain) {
 	l := p.layout
 	c.warmupLeapfrogs, c.earlierDivergences = c.number(l.leapfrogs), c.number(l.divergences)
 	clear(c.part(l.skipped))
-	c.status.divergences.Store(0) // those of sampling from now on: a count that is shown does not shrink
+	c.status.divergences.Store(0) // restart the count now, so that a displayed value never decreases
 	c.status.leapfrogs.Store(0)
 	c.status.warm.Store(true)
 }
 
-// Start gives a chain its first state, unless it has one.
+// Start initialises a chain, unless it has already started.
 func (p *Program) Start(c *Chain) error {
 	if c.started {
 		return nil
@@ -80,7 +81,7 @@ func (p *Program) Start(c *Chain) error {
 	return p.startAll([]*Chain{c})
 }
 
-// startAll gives chains, at most a batch of them, their first states, unless they have one.
+// startAll initialises the unstarted chains of a batch.
 func (p *Program) startAll(chains []*Chain) error {
 	var inits []*tensor.Func
 	groups := map[*tensor.Func][]*Chain{}
@@ -90,7 +91,7 @@ func (p *Program) startAll(chains []*Chain) error {
 		}
 		init := c.start.Init
 		if p.starters[init] == nil {
-			return fmt.Errorf("chain %d: its start is none that the program was compiled for", c.index)
+			return fmt.Errorf("chain %d: the program was not compiled for its start", c.index)
 		}
 		if groups[init] == nil {
 			inits = append(inits, init)
@@ -105,7 +106,7 @@ func (p *Program) startAll(chains []*Chain) error {
 	return nil
 }
 
-// begin gives chains of one starter their first states.
+// begin initialises chains that share a starter.
 func (p *Program) begin(s *starter, chains []*Chain) error {
 	if err := s.start(chains); err != nil {
 		return err
@@ -114,7 +115,7 @@ func (p *Program) begin(s *starter, chains []*Chain) error {
 		c.started = true
 	}
 	if p.cfg.StepSize == 0 {
-		if err := p.tuner.tune(chains, occasionStart); err != nil {
+		if err := p.tuner.tune(chains, eventStart); err != nil {
 			return err
 		}
 	}
@@ -127,7 +128,7 @@ func (p *Program) begin(s *starter, chains []*Chain) error {
 	return nil
 }
 
-// FreeStarts frees what only Start needs, which holds a copy of the data.
+// FreeStarts frees the initialisation sessions, which hold a copy of the data.
 func (p *Program) FreeStarts() error {
 	var errs []error
 	for _, s := range p.starters {
@@ -138,5 +139,5 @@ func (p *Program) FreeStarts() error {
 	return errors.Join(errs...)
 }
 
-// FreeTuner frees what only warmup needs, which holds a copy of the data.
+// FreeTuner frees the warmup session, which holds a copy of the data.
 func (p *Program) FreeTuner() error { return p.tuner.free() }

@@ -10,37 +10,37 @@ import (
 	"github.com/drey-sampler/drey/pkg/kernels"
 )
 
-// Worker is what one thread needs to run packs of chains, a lane of the program each. One goroutine at a time may use it.
+// Worker holds what one thread needs to run packs of chains, one chain per lane. It is not safe for concurrent use.
 //
-// All lanes of a call are in one window of warmup, or in sampling. A lane that has reached the end of it, or whose buffer is
-// full, idles while others go on; so does one without a chain, or whose chain is ahead of the others after a restart.
+// All lanes of a call are in the same warmup window, or all in sampling. A lane idles if it has reached the end of the
+// window, its buffer is full, it has no chain, or its chain is ahead of the others after a restart.
 type Worker struct {
 	sessions
-	p        *Program
-	chains   []*Chain // the resident ones, a lane each
-	members  []*Chain // those that the call advances; nil: one that is ahead
-	lead     *Chain   // the first member
-	lanes    interleaver
-	ticks    pace
-	filling  filling
-	control  control
-	counters laneCounters
-	rows     rows
-	answers  answering
-	fetches  fetching
-	sink     Sink
+	p         *Program
+	chains    []*Chain // the resident chains, one per lane
+	members   []*Chain // those that the call advances; nil for one that is ahead
+	lead      *Chain   // the first member
+	lanes     interleaver
+	ticks     tickBudget
+	fillRate  fillRate
+	control   control
+	counters  laneCounters
+	rows      drawBuffers
+	responder responder
+	fetches   fetcher
+	sink      Sink
 }
 
-// NewWorker makes the sessions of a thread and puts the data into them.
+// NewWorker creates a thread's sessions and loads the data into them.
 func (p *Program) NewWorker() (*Worker, error) {
 	w := &Worker{p: p, lanes: interleaver{width: p.lanes()}}
 	if err := w.open(p); err != nil {
 		return nil, err
 	}
-	w.ticks = newPace(w.run)
+	w.ticks = newTickBudget(w.run)
 	w.counters.init(p)
 	w.rows.init(p, w.run)
-	w.answers.init(p, p.lanes(), p.layout.inRun())
+	w.responder.init(p, p.lanes(), p.layout.runRequests())
 	w.fetches.init(p)
 	if err := w.run.Put(controlSeed, u64Bytes(p.cfg.Seed)); err != nil {
 		return nil, errors.Join(err, w.Close())
@@ -48,21 +48,23 @@ func (p *Program) NewWorker() (*Worker, error) {
 	return w, nil
 }
 
-// Close frees what the worker has.
+// Close frees the worker's resources.
 func (w *Worker) Close() error {
 	w.fetches.close()
 	return w.sessions.Close()
 }
 
-// Advance starts those chains of a pack, at most Config.Batch or one, that have not begun, runs them until they are done, their slice is
-// over, or they are told to stop, and hands their draws to the sink. In pooled warmup it returns too where the pack is Waiting, and for
-// Goal.Window when it has reached the end of a window. The draws of each chain come in order, those of different chains in any; the sink may
-// be called from another goroutine, which has ended when Advance returns. On return the chains can be marshalled, or go on with any
-// worker. After an error they are of no use.
+// Advance runs a pack of up to max(1, Config.Batch) chains, initialising any that have not started, and sends their
+// draws to the sink. It returns when they reach the goal, the slice ends or Goal.Stop says so. It also returns when the
+// pack is Waiting at a barrier and, with Goal.Window, at the end of a window.
+//
+// Each chain's draws arrive in order, but different chains are interleaved arbitrarily. The sink may be called from
+// another goroutine, which has finished when Advance returns. Afterwards the chains can be checkpointed, or continued
+// by any worker. After an error they are unusable.
 func (w *Worker) Advance(chains []*Chain, g Goal, sink Sink) (err error) {
 	begin := time.Now()
 	w.sink = sink
-	defer func() { err = errors.Join(err, w.handOver()) }()
+	defer func() { err = errors.Join(err, w.awaitDelivery()) }()
 	if err := w.load(chains); err != nil {
 		return err
 	}
@@ -74,8 +76,8 @@ func (w *Worker) Advance(chains []*Chain, g Goal, sink Sink) (err error) {
 		}
 		last := now
 		now = time.Now()
-		w.timed(warm, now.Sub(last))
-		ended, err := w.settle(g)
+		w.addTime(warm, now.Sub(last))
+		ended, err := w.afterCall(g)
 		if err != nil {
 			return err
 		}
@@ -90,7 +92,7 @@ func (w *Worker) Advance(chains []*Chain, g Goal, sink Sink) (err error) {
 	return w.save()
 }
 
-// add adds time to a phase.
+// add adds time to warmup or to sampling.
 func (s *status) add(warm bool, d time.Duration) {
 	if warm {
 		s.sampleTime.Add(int64(d))
@@ -99,8 +101,8 @@ func (s *status) add(warm bool, d time.Duration) {
 	}
 }
 
-// timed adds time to a phase of the members.
-func (w *Worker) timed(warm bool, d time.Duration) {
+// addTime charges time to all members.
+func (w *Worker) addTime(warm bool, d time.Duration) {
 	for _, c := range w.members {
 		if c != nil {
 			c.status.add(warm, d)
@@ -108,16 +110,16 @@ func (w *Worker) timed(warm bool, d time.Duration) {
 	}
 }
 
-// done reports whether all chains have all their draws.
+// done reports whether all members have reached the goal.
 func (w *Worker) done(g Goal) bool {
 	until := w.p.until(w.lead, g)
 	return g.reached(w.lead, until) && w.at(until)
 }
 
-// ended reports whether all members are where they stop.
+// ended reports whether all members have reached their next stopping point.
 func (w *Worker) ended(g Goal) bool { return w.at(w.p.until(w.lead, g)) }
 
-// at reports whether all members are through with the transitions before a number.
+// at reports whether all members have completed every transition before until.
 func (w *Worker) at(until uint32) bool {
 	for lane, c := range w.members {
 		if c != nil && (w.counters.isRunning(lane) || w.counters.draw(lane) < until) {
@@ -127,19 +129,19 @@ func (w *Worker) at(until uint32) bool {
 	return true
 }
 
-// call runs the program for about pace.longest, or until a lane is near the end of its buffer.
+// call runs the program for about tickBudget.longest, or until some lane's buffer is nearly full.
 func (w *Worker) call(g Goal) error {
 	phase, every := w.p.phase(w.lead)
 	until := w.p.until(w.lead, g)
-	before := w.counters.mostRows()
+	before := w.counters.maxRows()
 	ticks := w.ticks.ticks
-	if !w.alone() {
-		ticks = min(ticks, w.filling.most(w.p.capacity-before, every))
+	if !w.singleLane() {
+		ticks = min(ticks, w.fillRate.tickLimit(w.p.capacity-before, every))
 	}
 	if err := w.control.put(w.run, ticks, until, every, phase); err != nil {
 		return err
 	}
-	if err := errors.Join(w.answers.reply(w.run), w.fetches.reply(w.run)); err != nil {
+	if err := errors.Join(w.responder.reply(w.run), w.fetches.reply(w.run)); err != nil {
 		return err
 	}
 	start := time.Now()
@@ -150,31 +152,32 @@ func (w *Worker) call(g Goal) error {
 	if err := w.counters.get(w.run, w.p.layout); err != nil {
 		return err
 	}
-	rows := w.counters.mostRows()
+	rows := w.counters.maxRows()
 	if !w.ended(g) {
-		w.ticks.measure(took, ticks < w.ticks.ticks || w.alone() && rows == w.p.capacity)
-		w.filling.measure(ticks, rows-before, rows == w.p.capacity)
+		w.ticks.measure(took, ticks < w.ticks.ticks || w.singleLane() && rows == w.p.capacity)
+		w.fillRate.measure(ticks, rows-before, rows == w.p.capacity)
 	}
 	for lane, c := range w.members {
 		if c != nil {
-			w.counters.tell(lane, c)
+			w.counters.publish(lane, c)
 		}
 	}
 	return nil
 }
 
-// alone reports whether the program has one lane: its call ends when the buffer is full, and nobody waits for it.
-func (w *Worker) alone() bool { return w.lanes.width == 1 }
+// singleLane reports whether the program has one lane. Its call simply ends when the buffer is full, since no other
+// lane waits.
+func (w *Worker) singleLane() bool { return w.lanes.width == 1 }
 
-// settle empties buffers of which one is half full, or of one lane the full one, and, at the end of a window, adapts the members; it reports whether a window
-// has ended.
-func (w *Worker) settle(g Goal) (bool, error) {
+// afterCall drains the buffers once one is half full (full, with a single lane), and adapts the members at the end of a
+// window. It reports whether a window has ended.
+func (w *Worker) afterCall(g Goal) (bool, error) {
 	ended := !w.lead.Warm() && w.at(w.lead.windowEnd())
 	enough := w.p.capacity
-	if !w.alone() {
+	if !w.singleLane() {
 		enough = (enough + 1) / 2
 	}
-	if !ended && w.counters.mostRows() < enough {
+	if !ended && w.counters.maxRows() < enough {
 		return false, nil
 	}
 	if err := w.drain(); err != nil || !ended {
@@ -189,7 +192,7 @@ func (w *Worker) settle(g Goal) (bool, error) {
 	return true, w.restore()
 }
 
-// load makes chains those that the session holds.
+// load makes chains resident in the session.
 func (w *Worker) load(chains []*Chain) error {
 	if len(chains) < 1 || len(chains) > w.lanes.width {
 		panic("chain: a pack is empty or wider than the batch")
@@ -208,7 +211,7 @@ func (w *Worker) load(chains []*Chain) error {
 	return errors.Join(w.lanes.putIndices(w.run, controlChain, chains), w.restore())
 }
 
-// restore puts the states of the chains into the session; those in the earliest window are the members.
+// restore writes the chains' states to the session. The chains in the earliest window become the members.
 func (w *Worker) restore() error {
 	window := math.MaxInt
 	for _, c := range w.chains {
@@ -220,7 +223,7 @@ func (w *Worker) restore() error {
 			w.members[lane] = nil
 		}
 	}
-	w.lead, w.filling = first(w.members), filling{}
+	w.lead, w.fillRate = first(w.members), fillRate{}
 	l := w.p.layout
 	for k, i := range l.state {
 		if err := w.lanes.putPart(w.run, kernels.ControlInputs+i, l.dtype(k), w.members, k); err != nil {
@@ -234,7 +237,7 @@ func (w *Worker) restore() error {
 	return w.counters.idle(w.run, l, w.members)
 }
 
-// save gets the states of the members from the session, whose buffers are empty.
+// save reads the members' states from the session, whose buffers must be empty.
 func (w *Worker) save() error {
 	l := w.p.layout
 	for k, i := range l.state {
@@ -250,24 +253,24 @@ func (w *Worker) save() error {
 	return nil
 }
 
-// filling is how fast the lane fills its buffer that fills it fastest.
-type filling struct{ ticksPerRow float64 }
+// fillRate tracks how quickly the fastest lane fills its buffer.
+type fillRate struct{ ticksPerRow float64 }
 
-// fillingMargin is the share of the ticks that are expected to fill a buffer that a call makes: a lane whose buffer is full
-// waits for the others.
-const fillingMargin = 0.8
+// fillMargin scales down the ticks expected to fill a buffer, because a lane with a full buffer waits for the others.
+const fillMargin = 0.8
 
-// most returns how many ticks a call may make where so many rows of a buffer are free and every so many-th draw takes one.
-// A draw takes a tick at least.
-func (f filling) most(free int, every int32) int32 {
+// tickLimit returns how many ticks a call may make, given the free rows and the thinning interval. A draw takes at
+// least one tick.
+func (f fillRate) tickLimit(free int, every int32) int32 {
 	if every == 0 {
-		return mostTicks
+		return maxTicks
 	}
-	return int32(max(1, min(mostTicks, float64(free)*max(float64(every), fillingMargin*f.ticksPerRow))))
+	return int32(max(1, min(maxTicks, float64(free)*max(float64(every), fillMargin*f.ticksPerRow))))
 }
 
-// measure takes the rows that the fastest lane has made of ticks; where it was full it may have been faster.
-func (f *filling) measure(ticks int32, rows int, full bool) {
+// measure updates the rate from the rows that the fastest lane produced. If its buffer filled up, it may have been
+// faster.
+func (f *fillRate) measure(ticks int32, rows int, full bool) {
 	speed := float64(ticks) / float64(max(rows, 1))
 	if full {
 		speed = min(speed, f.ticksPerRow) / 2

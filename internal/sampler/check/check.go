@@ -1,4 +1,5 @@
-// Package check tries a model once, as a run and predictive draws would use it.
+// Package check validates a model without sampling it, like CmdStan's diagnose method. It compiles the model's
+// programs, finds a finite initial point, and compares the automatic gradient there with central finite differences.
 package check
 
 import (
@@ -20,36 +21,37 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Report is what Model found.
+// Report is the result of Model.
 type Report struct {
 	Model      string
 	Dimension  int     // of unconstrained space
-	LogDensity float64 // at the start
+	LogDensity float64 // at the initial point
 	Sites      []Site
-	Notes      []string // what run does otherwise than the model says, and what predict can't do
+	Notes      []string // how a run deviates from the model as written, and what predict cannot do
 }
 
-// Site is what Model found about a site.
+// Site is the result for one site.
 type Site struct {
 	Name       string
 	Kind       model.Kind
 	Shape      []int
 	Constraint string
-	LogDensity float64 // of all elements, without Jacobians; NaN for a site that has none
-	// Compared is the number of elements on unconstrained space whose derivative was compared with finite differences, 0 for a
-	// site that has no part of the position; Error is the largest deviation, relative to the larger of 1 and the derivative.
+	LogDensity float64 // sum over elements, without Jacobians; NaN if the site has none
+	// Compared is the number of unconstrained elements whose derivative was compared with finite differences; 0 if the
+	// site is not part of the position. Error is the largest deviation, relative to max(1, |derivative|).
 	Compared int
 	Error    float64
 	OK       bool
-	// Values is how many values a discrete site has, and Terms how many numbers are added up to sum it out; 0 for other sites.
+	// Values is the support size of a marginalised discrete site, and Terms the number of terms in its sum; 0 for other
+	// sites.
 	Values, Terms int
-	// StepByStep says that its elements are a chain, summed out one after another.
+	// StepByStep says that its elements form a Markov chain, marginalised by the forward algorithm.
 	StepByStep bool
-	// Solved says that the deviation is one that solvers of equations in adaptive steps leave, whose gradient is solved for too.
+	// Solved says that the deviation is within what an adaptive ODE solver with an adjoint gradient can cause.
 	Solved bool
 }
 
-// OK reports whether all sites are.
+// OK reports whether all sites passed.
 func (r *Report) OK() bool {
 	for _, s := range r.Sites {
 		if !s.OK {
@@ -59,7 +61,7 @@ func (r *Report) OK() bool {
 	return true
 }
 
-// String returns a line for the site.
+// String returns a one-line description of the site.
 func (s *Site) String() string {
 	shape := "scalar"
 	if len(s.Shape) > 0 {
@@ -77,7 +79,7 @@ func (s *Site) String() string {
 		if s.StepByStep {
 			how = " step by step"
 		}
-		parts = append(parts, fmt.Sprintf("summed out%s: %d values, %d terms", how, s.Values, s.Terms))
+		parts = append(parts, fmt.Sprintf("marginalised%s: %d values, %d terms", how, s.Values, s.Terms))
 	}
 	if s.Compared > 0 {
 		verdict := "agrees with"
@@ -95,21 +97,21 @@ func (s *Site) String() string {
 }
 
 const (
-	solverError   = 0.2 // of a derivative that an adjoint equation is solved for: jax's odeint with rtol 1e-6 is up to 0.1 off
-	checkStarts   = 100 // attempts, as a chain makes
-	checkElements = 64  // compared of a site, evenly spread
-	lostDigits    = 0.1 // deviation beyond which agreement, within what rounding allows, says nothing
+	solverError   = 0.2 // for an adjoint derivative: JAX's odeint with rtol 1e-6 is off by up to 0.1
+	checkStarts   = 100 // initialisation attempts, as for a chain
+	checkElements = 64  // elements compared per site, evenly spaced
+	lostDigits    = 0.1 // if rounding allows a larger deviation, agreement is meaningless
 )
 
-// Config says what a check is of.
+// Config configures a check.
 type Config struct {
-	Seed    uint64 // of the start
-	AllRows bool   // a run that reads all rows of the data, where sums of them would do
+	Seed    uint64 // for the initial point
+	AllRows bool   // check the run without sufficient statistics
 }
 
-// Model does once what a run with the defaults and predictive draws do: it binds and checks the data, compiles the programs,
-// finds a start where the density and its gradient are finite, and compares the gradient there with finite differences.
-// Only a model that can't run is an error; a gradient that differs is in the report.
+// Model does once what a default run and its predictive draws would do. It binds and checks the data, compiles the
+// programs, finds an initial point with a finite density and gradient, and compares that gradient with finite
+// differences. It returns an error only if the model cannot run; a gradient mismatch goes in the report.
 func Model(ctx context.Context, m plan.Model, c Config) (*Report, error) {
 	cfg := plan.DefaultConfig()
 	cfg.Seed, cfg.Engine, cfg.Reduce, cfg.Predictions = &c.Seed, engines.Wasm, !c.AllRows, true
@@ -120,7 +122,7 @@ func Model(ctx context.Context, m plan.Model, c Config) (*Report, error) {
 	if err := compileAll(p); err != nil {
 		return nil, err
 	}
-	many, err := rows(ctx, p)
+	many, err := largeDataAdvice(ctx, p)
 	if err != nil {
 		return nil, err
 	}
@@ -140,7 +142,7 @@ func Model(ctx context.Context, m plan.Model, c Config) (*Report, error) {
 	return k.report()
 }
 
-// compileAll compiles what runs chains and what makes predictive draws, to see that the engine can.
+// compileAll verifies that the engine can compile the sampler and the predictive program.
 func compileAll(p *plan.Plan) error {
 	program, err := chain.Compile(p.Engine, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts[:1])
 	if err != nil {
@@ -157,14 +159,14 @@ func compileAll(p *plan.Plan) error {
 	return draw.Close()
 }
 
-// checker is a check under way.
+// checker holds the state of a check.
 type checker struct {
 	ctx     context.Context
 	model   plan.Model
 	bundle  *model.Bundle
 	engine  engine.Engine
 	density *chain.Evaluator
-	// reductions are what chains read instead of rows, in words.
+	// reductions describes what the chains read instead of the rows.
 	reductions []string
 	narrow     bool // the terms of the density are f32
 	position   []float64
@@ -191,7 +193,7 @@ func (k *checker) bytes(position []float64) []byte {
 	return engine.Bytes(tensor.ArrayOf(k.bundle.LogDensity.Float, []int{len(position)}, position))
 }
 
-// start finds a start as chain 0 does.
+// start finds the initial point of chain 0.
 func (k *checker) start(seed uint64) error {
 	e, err := chain.NewEvaluator(k.engine, k.bundle.Init)
 	if err != nil {
@@ -218,7 +220,7 @@ func (k *checker) start(seed uint64) error {
 			return nil
 		}
 	}
-	why, err := chain.SolverGaveUp(k.engine, k.bundle.SiteLogDensity, k.inputs())
+	why, err := chain.SolverFailure(k.engine, k.bundle.SiteLogDensity, k.inputs())
 	if err != nil {
 		return err
 	}
@@ -264,7 +266,7 @@ func (k *checker) inputs() [][]byte {
 func (k *checker) report() (*Report, error) {
 	manifest := &k.bundle.Manifest
 	r := &Report{Model: manifest.Model, Dimension: manifest.Dimension, LogDensity: k.value, Notes: slices.Concat(k.model.Notes, k.bundle.Notes)}
-	r.Notes = append(r.Notes, plan.WholePlates(settings.Default().Kernel, manifest)...)
+	r.Notes = append(r.Notes, plan.SubsampleNotes(settings.Default().Kernel, manifest)...)
 	r.Notes = append(r.Notes, k.reductions...)
 	for _, program := range slices.Sorted(maps.Keys(manifest.Unavailable)) {
 		r.Notes = append(r.Notes, fmt.Sprintf("no %s draws can be made: %s", program, manifest.Unavailable[program]))
@@ -274,7 +276,7 @@ func (k *checker) report() (*Report, error) {
 		return nil, err
 	}
 	densities := map[string]float64{}
-	var factors []Site // the manifest has none
+	var factors []Site // the manifest does not list them
 	for i, out := range k.bundle.SiteLogDensity.Out {
 		sum := 0.0
 		for _, x := range arrays[i].Float64s() {
@@ -301,14 +303,14 @@ func (k *checker) report() (*Report, error) {
 		r.Sites = append(r.Sites, c)
 	}
 	if slices.ContainsFunc(r.Sites, func(s Site) bool { return s.Solved }) {
-		r.Notes = append(r.Notes, "the gradient comes from a solver: draws are right all the same; smaller tolerances (RelTol and AbsTol of package ode, rtol and atol in JAX) make it exact, "+
-			"and chains quicker where few of their steps are accepted")
+		r.Notes = append(r.Notes, "the gradient comes from a solver: the draws are still valid; smaller tolerances (RelTol and AbsTol of package ode, rtol and atol in JAX) make it exact, "+
+			"and speed up chains with a low acceptance rate")
 	}
 	r.Sites = append(r.Sites, factors...)
 	return r, nil
 }
 
-// compare compares derivatives with respect to n elements of the position from offset on.
+// compare checks the derivatives with respect to n elements of the position, starting at offset.
 func (k *checker) compare(c *Site, offset, n int) error {
 	c.Compared = min(n, checkElements)
 	for i := range c.Compared {
@@ -318,33 +320,34 @@ func (k *checker) compare(c *Site, offset, n int) error {
 		}
 		c.Error = math.Max(c.Error, deviation)
 		if !(deviation <= allowed) {
-			c.Solved = deviation <= solverError && adapts(k.bundle.LogDensity.Body)
+			c.Solved = deviation <= solverError && hasAdaptiveSolver(k.bundle.LogDensity.Body)
 			c.OK = c.OK && c.Solved
 		}
 	}
 	return nil
 }
 
-// adapts reports whether a program repeats something until numbers are near enough, as solvers in adaptive steps do.
-func adapts(r *tensor.Region) bool {
+// hasAdaptiveSolver reports whether a program iterates until a tolerance is met, as adaptive ODE solvers do.
+func hasAdaptiveSolver(r *tensor.Region) bool {
 	for _, n := range r.Nodes {
 		if n.Op == tensor.OpWhile {
-			for _, r := range n.Regions { // ode's solvers compare errors in their steps
+			for _, r := range n.Regions { // the solvers of package ode compare error estimates
 				if slices.ContainsFunc(r.Nodes, func(c *tensor.Node) bool { return c.Op.IsCompare() && c.In[0].DType().IsFloat() }) {
 					return true
 				}
 			}
 		}
-		if slices.ContainsFunc(n.Regions, adapts) {
+		if slices.ContainsFunc(n.Regions, hasAdaptiveSolver) {
 			return true
 		}
 	}
 	return false
 }
 
-// deviation compares one derivative with central differences of three step sizes, and returns the smallest deviation,
-// relative to the larger of 1 and the derivative, and what rounding allows. A step of the cube root of the unit roundoff
-// balances rounding and truncation where derivatives are of the order of 1; smaller ones help where the density bends more.
+// deviation compares one derivative with central differences at three step sizes. It returns the smallest deviation,
+// relative to max(1, |derivative|), and the deviation that rounding allows. A step of the cube root of the unit
+// roundoff balances rounding and truncation error for derivatives of order 1; smaller steps help where curvature is
+// high.
 func (k *checker) deviation(i int) (least, allowed float64, err error) {
 	epsilon, tolerance := 0x1p-52, 1e-4
 	if k.narrow {

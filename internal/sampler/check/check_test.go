@@ -14,7 +14,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestCheck: a line a site; a wrong derivative is found where it is.
+// TestCheck checks that there is one line per site, and that a wrong derivative is attributed to its site.
 func TestCheck(t *testing.T) {
 	report, err := check.Model(context.Background(), localtest.Schools(t), check.Config{Seed: 1})
 	if err != nil {
@@ -55,8 +55,8 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestCheckSaysWhatPredictCannotDo: a model may have distributions without samplers.
-func TestCheckSaysWhatPredictCannotDo(t *testing.T) {
+// TestCheckReportsMissingSamplers checks the note for distributions that predict cannot sample.
+func TestCheckReportsMissingSamplers(t *testing.T) {
 	m := plan.Model{Model: localtest.Bind(t, func(c *model.Context, d struct {
 		Y tensor.Value `drey:"y"`
 	}) {
@@ -71,9 +71,9 @@ func TestCheckSaysWhatPredictCannotDo(t *testing.T) {
 	}
 }
 
-// TestCheckOfAnEquation: the steps of a solver depend on its parameters, which a gradient leaves out: finite differences far from the data, where
-// the density is steep, are no mistake of the model.
-func TestCheckOfAnEquation(t *testing.T) {
+// TestCheckODE checks that a model is not blamed for solver error. An adaptive solver's steps depend on the parameters,
+// which the gradient ignores, so finite differences deviate where the density is steep.
+func TestCheckODE(t *testing.T) {
 	var days, ill []float64
 	for day := range 40 {
 		days, ill = append(days, float64(day+1)), append(ill, float64(200-(day-15)*(day-15)/4))
@@ -99,7 +99,7 @@ func TestCheckOfAnEquation(t *testing.T) {
 	}
 }
 
-// TestCheckOfAllRows: a check is of the run that is asked for, of sums in the place of rows or without.
+// TestCheckOfAllRows checks the requested form of the run, with or without sufficient statistics.
 func TestCheckOfAllRows(t *testing.T) {
 	y := make([]float64, 200)
 	for i := range y {
@@ -113,7 +113,7 @@ func TestCheckOfAllRows(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if sums := strings.Contains(strings.Join(report.Notes, "\n"), "200 rows → sums"); sums == all {
+		if sums := strings.Contains(strings.Join(report.Notes, "\n"), "200 rows → sufficient statistics"); sums == all {
 			t.Errorf("all rows %v: notes %q", all, report.Notes)
 		}
 	}

@@ -12,14 +12,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// many is the number of rows from which on it matters how they are read: below, a run of nuts takes a minute at most.
-const many = 100_000
+// largeRows is the number of rows from which the choice of kernel matters. Below it, NUTS takes at most a minute.
+const largeRows = 100_000
 
-// long is how many hours a run may take with one pass a draw before an approximation is worth naming.
-const long = 1
+// slowHours is the run time, at one pass per draw, above which an approximate kernel is suggested.
+const slowHours = 1
 
-// rows says what a pass over many rows takes, and which kernel reads them best; nothing where there are few, or sums of them do.
-func rows(ctx context.Context, p *plan.Plan) ([]string, error) {
+// largeDataAdvice reports the cost of a pass over large data, and the best kernel for them. It returns nothing if there
+// are few rows, or sufficient statistics replace them.
+func largeDataAdvice(ctx context.Context, p *plan.Plan) ([]string, error) {
 	run := p.Run
 	if run.Surrogate == nil {
 		n := 0
@@ -28,7 +29,7 @@ func rows(ctx context.Context, p *plan.Plan) ([]string, error) {
 				n = max(n, c.Shape[0])
 			}
 		}
-		if n < many {
+		if n < largeRows {
 			return nil, nil
 		}
 		cut, err := run.Cut("")
@@ -44,10 +45,10 @@ func rows(ctx context.Context, p *plan.Plan) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []string{choice(s.Rows, s.Values.Out[0].Shape[0], seconds, p.Config.Chains*p.Config.Draws, p.Config.ShareRows == plan.Yes)}, nil
+	return []string{recommendKernel(s.Rows, s.Values.Out[0].Shape[0], seconds, p.Config.Chains*p.Config.Draws, p.Config.ShareRows == plan.Yes)}, nil
 }
 
-// passSeconds returns how long a pass over the rows takes that a run has outside of its chains.
+// passSeconds measures one pass over a run's external rows.
 func passSeconds(ctx context.Context, p *plan.Plan, run *model.Reduced) (seconds float64, err error) {
 	rows, err := chain.NewPass(p.Engine, run.Surrogate, run.Columns, nil, p.Config.Threads())
 	if err != nil {
@@ -55,7 +56,7 @@ func passSeconds(ctx context.Context, p *plan.Plan, run *model.Reduced) (seconds
 	}
 	defer rows.Close()
 	at := [][]float64{make([]float64, run.Surrogate.Values.Out[0].Shape[0])}
-	for range 2 { // the first one finds memory
+	for range 2 { // the first pass allocates memory
 		begin := time.Now()
 		if _, err := rows.Sums(ctx, mapreduce.Gradient, at); err != nil {
 			return 0, err
@@ -65,17 +66,18 @@ func passSeconds(ctx context.Context, p *plan.Plan, run *model.Reduced) (seconds
 	return seconds, nil
 }
 
-// choice says which kernel is the one for so many rows, which reach numbers see and a pass over takes so many seconds.
-func choice(rows, reach int, seconds float64, draws int, shared bool) string {
-	line := fmt.Sprintf("a pass over %d rows takes %.2g s, and %d numbers of the parameters reach them", rows, seconds, reach)
+// recommendKernel recommends a kernel, given the rows, the number of values that they depend on, and the seconds per
+// pass.
+func recommendKernel(rows, reach int, seconds float64, draws int, shared bool) string {
+	line := fmt.Sprintf("a pass over %d rows takes %.2g s, and depends on the parameters through %d values", rows, seconds, reach)
 	if shared {
 		line += "; all cores, or workers, share it"
 	}
-	if reach > surrogate.MostValues {
+	if reach > surrogate.MaxValues {
 		return line + ": use nuts"
 	}
-	line += ": --kernel surrogate makes exact draws of about one pass each, nuts takes some tens"
-	if hours := seconds * float64(draws) / 3600; hours > long {
+	line += ": --kernel surrogate needs about one pass per exact draw, and nuts a few dozen"
+	if hours := seconds * float64(draws) / 3600; hours > slowHours {
 		line += fmt.Sprintf("; %d draws would take %.2g hours, and --kernel hmcecs approximates them in minutes", draws, hours)
 	}
 	return line

@@ -1,4 +1,5 @@
-// Package engines opens engines by the names that a run has for them.
+// Package engines opens a compute backend by its name in a run's settings: WebAssembly, XLA or the reference
+// interpreter.
 package engines
 
 import (
@@ -14,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
 )
 
-// Names of engines. Auto is wasm, or the XLA engine at hand where a measurement finds it faster. XLA is the platform that
-// plugin.Best finds; xla.Prefix and a platform name one.
+// Engine names. Auto is wasm, or an installed XLA engine if that measures faster. XLA is the platform that plugin.Best
+// finds; xla.Prefix followed by a platform selects a specific one.
 const (
 	Auto      = "auto"
 	Wasm      = "wasm"
@@ -23,7 +24,7 @@ const (
 	XLA       = "xla"
 )
 
-// Names returns the names that there are.
+// Names returns all valid engine names.
 func Names() []string {
 	names := []string{Auto, Wasm, Reference, XLA}
 	for _, platform := range slices.Backward(plugin.Platforms) {
@@ -32,7 +33,7 @@ func Names() []string {
 	return names
 }
 
-// XLAPlatform returns the platform of one of XLA's engines, "" for XLA; ok is false for other engines.
+// XLAPlatform returns the platform of an XLA engine, or "" for plain XLA. ok is false for other engines.
 func XLAPlatform(engine string) (platform string, ok bool) {
 	if engine == XLA {
 		return "", true
@@ -40,7 +41,7 @@ func XLAPlatform(engine string) (platform string, ok bool) {
 	return strings.CutPrefix(engine, xla.Prefix)
 }
 
-// Open returns the engine of a name that Names has. gpuMemory is the part of a GPU's memory that XLA may take, 0 to 1; 0 is
+// Open returns the engine with one of Names. gpuMemory is the fraction of GPU memory that XLA may use; 0 means
 // xla.DefaultGPUMemory.
 func Open(name string, gpuMemory float64) (engine.Engine, error) {
 	if platform, ok := XLAPlatform(name); ok {
@@ -55,11 +56,11 @@ func Open(name string, gpuMemory float64) (engine.Engine, error) {
 	return nil, fmt.Errorf("unknown engine %q (want one of %s)", name, strings.Join(Names(), ", "))
 }
 
-// Slow says that an engine interprets programs on this machine, "" where it runs them as machine code.
+// Slow returns a warning if the engine has to interpret programs on this machine, and "" if it compiles them.
 func Slow(name string) string {
 	if name != Wasm || !wasm.Interpreted() {
 		return ""
 	}
-	return fmt.Sprintf("engine wasm interprets programs on %s/%s, about a hundred times slower than machine code: run them on a machine with an amd64 or arm64 processor, or with --engine xla",
+	return fmt.Sprintf("engine wasm interprets programs on %s/%s, about a hundred times slower than machine code: run them on a machine with an amd64 or arm64 CPU, or with --engine xla",
 		runtime.GOOS, runtime.GOARCH)
 }

@@ -18,42 +18,43 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Job is what the chains of a run are made from.
+// Job is everything needed to create the chains of a run.
 type Job struct {
-	// Bundle has the programs that chains run: LogDensity, Constrain and SiteLogDensity. Init is that of the first of Starts.
+	// Bundle holds the programs that chains run: LogDensity, Constrain and SiteLogDensity. Its Init is that of
+	// Starts[0].
 	Bundle  *bundle.Bundle
 	Columns []dataset.Column
-	// Precision is the run's: that of the bundle's numbers, or mixed, f64 where they are. "" is theirs.
+	// Precision is the run's precision: the bundle's float type, or mixed if that is f64. "" means the bundle's.
 	Precision bundle.Precision
-	Config    chain.Config  // Batch is whoever's that runs the chains, and does not travel
-	Starts    []chain.Start // one for all chains, or one for each
-	// Files are the copies of what the run was given, for the run's directory: chains do not need them, and Get leaves them out.
+	Config    chain.Config  // Batch is not transmitted: each worker chooses its own
+	Starts    []chain.Start // one for all chains, or one per chain
+	// Files are copies of the run's inputs, for its directory. Chains do not need them, and Get omits them.
 	Files []File
-	// Folder is where rows that don't fit in memory are put, for workers that can read it; "": they are objects of the cluster.
+	// Folder is a shared directory for rows that do not fit in memory. If it is "", they are stored as cluster objects.
 	Folder string
 }
 
-// File is a file of a run's directory.
+// File is a file in a run's directory.
 type File struct {
 	Name  string
 	Write func(io.Writer) error
 }
 
-// Limits of what is read, in bytes.
+// Size limits for reading, in bytes.
 const (
 	maxProgram = 256 << 20
 	maxColumn  = transport.MaxObject
 )
 
-// initName is the program of the first kind of start; the others have a number behind it. Its parameters are the seed, the chain,
-// the attempt, the given values and the data.
+// initName names the first initialisation program; further ones get a numeric suffix. Its parameters are the seed, the
+// chain and the attempt (initLead in all), then the given values and the data.
 const (
 	initName = "init"
 	initLead = 3
 )
 
-// Put stores the job's program, data and files, and sets the fields of a manifest that describe the job: all but how its chains are cut
-// into packs and blocks, when it stops, and who may run it.
+// Put stores the job's program, data and files, and fills in the manifest fields that describe the job. That is all of
+// them except the division into packs and blocks, the stop rule, and who may run it.
 func (j *Job) Put(ctx context.Context, inputs transport.Objects, m *transport.Manifest) error {
 	m.Inits, m.Starts = nil, nil
 	inits := j.Inits()
@@ -67,7 +68,7 @@ func (j *Job) Put(ctx context.Context, inputs transport.Objects, m *transport.Ma
 	var bundles []transport.Object
 	folder := j.Folder
 	if folder != "" {
-		folder = filepath.Join(folder, within)
+		folder = filepath.Join(folder, rowsSubfolder)
 	}
 	if t := j.Config.Rows; t != nil {
 		store := func(data []byte) (transport.Object, error) { return putBundle(ctx, inputs, data) }
@@ -109,7 +110,7 @@ func (j *Job) Put(ctx context.Context, inputs transport.Objects, m *transport.Ma
 	return nil
 }
 
-// Inits returns the programs of the starts, each once.
+// Inits returns the distinct initialisation programs.
 func (j *Job) Inits() (inits []*tensor.Func) {
 	for _, s := range j.Starts {
 		if !slices.Contains(inits, s.Init) {
@@ -119,12 +120,12 @@ func (j *Job) Inits() (inits []*tensor.Func) {
 	return inits
 }
 
-// Describe sets the fields of a manifest that Put sets, without programs, data or starting values: of a run whose workers have the job
-// by themselves.
+// Describe sets the same manifest fields as Put, but without programs, data or initial values. It is for runs whose
+// workers already have the job.
 func (j *Job) Describe(m *transport.Manifest) {
 	m.Inits, m.Starts = []transport.InitSpec{{Program: initName}}, []transport.StartSpec{{}}
 	j.configure(m)
-	m.Kernel.InverseMass = nil // as long as the square of a position
+	m.Kernel.InverseMass = nil // it can have D² elements
 }
 
 func initSpec(k int, s chain.Start) transport.InitSpec {
@@ -143,7 +144,7 @@ func put(ctx context.Context, o transport.Objects, data []byte) (transport.Objec
 	return transport.Object{Digest: digest, Size: uint64(len(data))}, err
 }
 
-// configure sets the fields of a manifest that are the chains' configuration.
+// configure writes the chains' configuration to a manifest.
 func (j *Job) configure(m *transport.Manifest) {
 	c := &j.Config
 	m.Precision = cmp.Or(string(j.Precision), j.Bundle.Manifest.Float)
@@ -151,7 +152,7 @@ func (j *Job) configure(m *transport.Manifest) {
 	m.Pooled, m.Super = c.Pooled, uint32(max(1, c.Superchain))
 	m.Kernel = transport.KernelSpec{
 		Name: string(c.Kernel), Kernels: c.Kernels,
-		TargetAcceptance: c.TargetAcceptanceRate, Metric: string(c.Metric), StepSize: c.StepSize, InverseMass: c.InverseMass,
+		TargetAcceptance: c.TargetAccept, Metric: string(c.Metric), StepSize: c.StepSize, InverseMass: c.InverseMass,
 	}
 	for _, s := range j.Bundle.Manifest.Kept() {
 		if c.Keep == nil || c.Keep(s.Name) {
@@ -172,19 +173,19 @@ func configOf(m *transport.Manifest) chain.Config {
 		warmup += int(s.Draws)
 	}
 	return chain.Config{
-		Seed: m.Seed, Kernel: chain.Kernel(k.Name), Kernels: k.Kernels, TargetAcceptanceRate: k.TargetAcceptance, Metric: adapt.MetricKind(k.Metric), StepSize: k.StepSize,
+		Seed: m.Seed, Kernel: chain.Kernel(k.Name), Kernels: k.Kernels, TargetAccept: k.TargetAcceptance, Metric: adapt.MetricKind(k.Metric), StepSize: k.StepSize,
 		InverseMass: k.InverseMass, Warmup: warmup, Pooled: m.Pooled, Superchain: int(m.Super), Thin: int(m.Thin), SaveWarmup: m.Save, Keep: func(site string) bool { return keep[site] },
 	}
 }
 
-// Get fetches the job of a manifest. An error of kind Unavailable is worth another attempt; others say what is wrong with the
-// manifest or what it names.
+// Get fetches a manifest's job. An error of kind Unavailable can be retried; any other describes a problem with the
+// manifest or its objects.
 func Get(ctx context.Context, inputs transport.Objects, m *transport.Manifest) (*Job, error) {
 	text, err := get(ctx, inputs, m.Program, maxProgram)
 	if err != nil {
 		return nil, fmt.Errorf("the program: %w", err)
 	}
-	b, inits, err := decoded(text, m.Inits)
+	b, inits, err := decodeCached(text, m.Inits)
 	if err != nil {
 		return nil, fmt.Errorf("the program: %w", err)
 	}
@@ -218,12 +219,12 @@ func Get(ctx context.Context, inputs transport.Objects, m *transport.Manifest) (
 	return j, err
 }
 
-// Check returns an error unless the program object of a manifest is one whose programs are of drey's own operations, foreign code
-// being refused, and the data and files that it names are there. An error of kind Unavailable is worth another attempt.
+// Check verifies that a manifest's programs use only drey's own operations, which rules out foreign code, and that its
+// data and files exist. An error of kind Unavailable can be retried.
 func Check(ctx context.Context, inputs transport.Objects, m *transport.Manifest) error {
 	text, err := get(ctx, inputs, m.Program, maxProgram)
 	if err == nil {
-		_, _, err = decoded(text, m.Inits)
+		_, _, err = decodeCached(text, m.Inits)
 	}
 	if err != nil {
 		return fmt.Errorf("the program: %w", err)
@@ -252,7 +253,7 @@ func get(ctx context.Context, o transport.Objects, at transport.Object, limit in
 	return data, err
 }
 
-// columns fetches the data that a program takes. Where there is a table of rows, columns of them may have no elements.
+// columns fetches a program's data columns. If there is a table of rows, its columns may be empty here.
 func columns(ctx context.Context, inputs transport.Objects, at []transport.Object, info []bundle.ColumnInfo, rows bool) ([]dataset.Column, error) {
 	if len(at) != len(info) {
 		return nil, fmt.Errorf("%d data columns for a program that takes %d", len(at), len(info))
@@ -284,7 +285,7 @@ func columns(ctx context.Context, inputs transport.Objects, at []transport.Objec
 	return out, nil
 }
 
-// check returns an error where the parts of a job that was read do not fit one another.
+// check returns an error if the parts of a decoded job are inconsistent.
 func (j *Job) check() error {
 	b := j.Bundle
 	float, dim := tensor.ParseDType(b.Manifest.Float), b.Manifest.Dimension
@@ -306,9 +307,9 @@ func (j *Job) check() error {
 		density = append(density, tensor.Param{DType: tensor.I32, Shape: []int{plate.Rows}})
 	}
 	problems := []error{
-		fits("log_density", b.LogDensity, density, []tensor.Param{scalar, gradient}),
-		fits("constrain", b.Constrain, append([]tensor.Param{position}, data...), kept),
-		fits("site_log_density", b.SiteLogDensity, append([]tensor.Param{position}, data...), b.SiteLogDensity.Out),
+		checkSignature("log_density", b.LogDensity, density, []tensor.Param{scalar, gradient}),
+		checkSignature("constrain", b.Constrain, append([]tensor.Param{position}, data...), kept),
+		checkSignature("site_log_density", b.SiteLogDensity, append([]tensor.Param{position}, data...), b.SiteLogDensity.Out),
 	}
 	lead := []tensor.Param{{Name: "seed", DType: tensor.U64}, {Name: "chain", DType: tensor.U32}, {Name: "attempt", DType: tensor.U32}}
 	checked := map[*tensor.Func]bool{}
@@ -316,22 +317,22 @@ func (j *Job) check() error {
 		if !checked[s.Init] {
 			given := s.Init.In[min(initLead, len(s.Init.In)):]
 			given = given[:min(len(s.Given), len(given))]
-			problems = append(problems, fits(initName, s.Init, slices.Concat(lead, given, data), []tensor.Param{position}))
+			problems = append(problems, checkSignature(initName, s.Init, slices.Concat(lead, given, data), []tensor.Param{position}))
 			checked[s.Init] = true
 		}
 	}
 	return errors.Join(problems...)
 }
 
-// fits returns an error where a program's parameters or results are of other types than they should be.
-func fits(name string, f *tensor.Func, in, out []tensor.Param) error {
+// checkSignature returns an error if a program's parameters or results have unexpected types.
+func checkSignature(name string, f *tensor.Func, in, out []tensor.Param) error {
 	for _, c := range []struct {
 		what      string
 		got, want []tensor.Param
 	}{{"parameter", f.In, in}, {"result", f.Out, out}} {
 		same := slices.EqualFunc(c.got, c.want, func(a, b tensor.Param) bool { return a.DType == b.DType && slices.Equal(a.Shape, b.Shape) })
 		if !same {
-			return fmt.Errorf("program %s: its %ss are of other types than the manifest's sites and columns want", name, c.what)
+			return fmt.Errorf("program %s: its %ss do not match the types of the manifest's sites and columns", name, c.what)
 		}
 	}
 	return nil

@@ -42,7 +42,7 @@ func eightSchools(c *model.Context, d schools) {
 
 var data = model.Data{"y": []float64{28, 8, -3, 7, -1, 1, 18, 12}, "sigma": []int{15, 10, 16, 11, 9, 11, 10, 18}}
 
-// made is a job of three chains, the first of which begins at a given mu.
+// made returns a job of three chains, the first of which starts at a given mu.
 func made(t *testing.T, change func(*job.Job)) *job.Job {
 	t.Helper()
 	m, err := model.New("schools", tensor.F64, eightSchools, data)
@@ -72,7 +72,7 @@ type outcomes struct {
 	Y tensor.Value `drey:"y"`
 }
 
-// surrogateBundle is one whose rows are asked for.
+// surrogateBundle returns a bundle with external rows.
 func surrogateBundle(t *testing.T) *model.Reduced {
 	t.Helper()
 	x, y := make([]float64, 100), make([]int, 100)
@@ -98,7 +98,7 @@ func surrogateBundle(t *testing.T) *model.Reduced {
 	return r
 }
 
-// manifest is one of a job with three chains.
+// manifest returns a manifest for a job with three chains.
 func manifest(warmup int) *transport.Manifest {
 	m := &transport.Manifest{Chains: 3, Width: 3, Super: 1, Block: 10, Draws: 10, Lease: 1000}
 	if warmup > 0 {
@@ -116,7 +116,7 @@ func objects(t *testing.T) transport.Objects {
 	return bus.Connect().Objects(transport.Inputs)
 }
 
-// rowsApart gives a job rows that are not in its columns.
+// rowsApart gives a job out-of-core rows.
 func rowsApart(t *testing.T) func(j *job.Job) {
 	return func(j *job.Job) {
 		t.Helper()
@@ -135,7 +135,7 @@ func rowsApart(t *testing.T) func(j *job.Job) {
 	}
 }
 
-// TestRoundTrip: a job that has travelled, its manifest as bytes, makes the same draws and ends in the same states.
+// TestRoundTrip checks that a serialised and decoded job makes the same draws and ends in the same states.
 func TestRoundTrip(t *testing.T) {
 	ctx := context.Background()
 	for name, change := range map[string]func(*job.Job){
@@ -144,7 +144,7 @@ func TestRoundTrip(t *testing.T) {
 			j.Config.Kernel, j.Config.TrajectoryJitter, j.Config.SaveWarmup = chain.HMC, 0.2, true
 		},
 		"dense": func(j *job.Job) {
-			j.Config.Metric, j.Config.Thin, j.Config.TargetAcceptanceRate = adapt.MetricDense, 2, 0.9
+			j.Config.Metric, j.Config.Thin, j.Config.TargetAccept = adapt.MetricDense, 2, 0.9
 		},
 		"step size": func(j *job.Job) {
 			j.Config.Warmup, j.Config.StepSize, j.Config.MaxTreeDepth, j.Config.Superchain = 0, 0.2, 4, 3
@@ -194,7 +194,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// collector keeps all that batches hold.
+// collector records the contents of all batches.
 type collector struct{ all []byte }
 
 func (s *collector) Append(b *chain.Batch) error {
@@ -206,7 +206,7 @@ func (s *collector) Append(b *chain.Batch) error {
 	return nil
 }
 
-// run returns all draws of a job's chains and their states after ten.
+// run returns all draws of a job's chains, and their states after ten draws.
 func run(t *testing.T, j *job.Job) []byte {
 	t.Helper()
 	p, err := chain.Compile(wasm.Engine{}, j.Bundle, j.Columns, j.Config, j.Starts)
@@ -230,7 +230,7 @@ func run(t *testing.T, j *job.Job) []byte {
 	return s.all
 }
 
-// TestMixedPrecision: a manifest says that a run is of mixed precision, whose programs are in f64; of no others.
+// TestMixedPrecision checks that a manifest may declare mixed precision only for f64 programs.
 func TestMixedPrecision(t *testing.T) {
 	ctx := context.Background()
 	for precision, want := range map[model.Precision]string{"": "f64", model.F64: "f64", model.Mixed: "mixed"} {
@@ -248,7 +248,7 @@ func TestMixedPrecision(t *testing.T) {
 	}
 }
 
-// TestGetRefuses: what does not fit together is said, before anything is compiled.
+// TestGetRefuses checks that inconsistencies are reported before anything is compiled.
 func TestGetRefuses(t *testing.T) {
 	ctx := context.Background()
 	j, o := made(t, nil), objects(t)
@@ -292,7 +292,7 @@ func TestGetRefuses(t *testing.T) {
 		"types": {func(m *transport.Manifest) {
 			m.Program = store(strings.Replace(text, `"dimension":10`, `"dimension":9`, 1))
 		},
-			"program log_density: its parameters are of other types", transport.Internal},
+			"program log_density: its parameters do not match the types", transport.Internal},
 	} {
 		m := *good
 		m.Inits, m.Columns = slices.Clone(good.Inits), slices.Clone(good.Columns)
@@ -303,7 +303,8 @@ func TestGetRefuses(t *testing.T) {
 	}
 }
 
-// TestFiles: copies of inputs are stored beside programs and data; a manifest one of whose copies is not there is refused.
+// TestFiles checks that copies of inputs are stored with the programs and data, and that a manifest with a missing copy
+// is rejected.
 func TestFiles(t *testing.T) {
 	ctx := context.Background()
 	o, m := objects(t), manifest(40)

@@ -12,14 +12,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"
 )
 
-// The file of a run's directory with the program of its model's log likelihood: whoever has the directory can tell it then, without the model.
+// The log likelihood file of a run's directory. It holds a program, so the pointwise log likelihood can be computed
+// without the model.
 const (
 	likelihoodFormat  = "drey log likelihood"
 	likelihoodVersion = 1
 	likelihoodName    = "log_likelihood"
 )
 
-// EncodeLikelihood returns the content of that file. f is from bundle.Bundle.LogLikelihood, of the bundle that has the manifest.
+// EncodeLikelihood returns the contents of that file. f comes from bundle.Bundle.LogLikelihood of the manifest's
+// bundle.
 func EncodeLikelihood(manifest *bundle.Manifest, f *tensor.Func) ([]byte, error) {
 	text, err := stablehlo.Print(f)
 	if err != nil {
@@ -27,7 +29,7 @@ func EncodeLikelihood(manifest *bundle.Manifest, f *tensor.Func) ([]byte, error)
 	}
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false) // types are written in <>
+	e.SetEscapeHTML(false) // StableHLO types contain <>
 	err = e.Encode(&object{Format: likelihoodFormat, Version: likelihoodVersion, Manifest: *manifest, Programs: map[string]string{likelihoodName: text}})
 	return b.Bytes(), err
 }
@@ -56,7 +58,7 @@ func DecodeLikelihood(text []byte) (*bundle.Manifest, *tensor.Func, error) {
 		in = append(in, tensor.Param{DType: tensor.ParseDType(c.DType), Shape: c.Shape})
 	}
 	var out []tensor.Param
-	for i := range f.Out { // of each site its log density, which of its elements count, and what was observed
+	for i := range f.Out { // per site: its log density, a mask of the elements that count, and the observations
 		switch shape := f.Out[i/3*3].Shape; i % 3 {
 		case 0:
 			out = append(out, tensor.Param{DType: in[0].DType, Shape: shape})
@@ -69,5 +71,5 @@ func DecodeLikelihood(text []byte) (*bundle.Manifest, *tensor.Func, error) {
 	if len(f.Out)%3 != 0 {
 		return nil, nil, errors.New("program " + likelihoodName + ": not three results a site")
 	}
-	return &o.Manifest, f, fits(likelihoodName, f, in, out)
+	return &o.Manifest, f, checkSignature(likelihoodName, f, in, out)
 }

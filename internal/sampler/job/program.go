@@ -11,47 +11,48 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// What a program object begins with.
+// The header of a program object.
 const (
 	formatName    = "drey bundle"
 	formatVersion = 1
 )
 
-// object is the program object of a manifest, as JSON: the model's manifest, and its programs as StableHLO text.
+// object is the JSON form of a program object: the model's manifest, and its programs as StableHLO text.
 type object struct {
 	Format   string            `json:"format"`
 	Version  int               `json:"version"`
 	Manifest bundle.Manifest   `json:"manifest"`
 	Programs map[string]string `json:"programs"`
 	Rows     *rows             `json:"rows,omitempty"`
-	// Table are the columns of rows that don't fit in memory: the objects after those of the data have them.
+	// Table describes the columns of the out-of-core rows, which are stored in the objects that follow the data
+	// columns.
 	Table []bundle.ColumnInfo `json:"table,omitempty"`
-	// Folder has these rows, where they are no objects.
+	// Folder holds those rows instead, if they are not stored as objects.
 	Folder *folder `json:"folder,omitempty"`
 }
 
-// rows names the columns that bundle.Surrogate has; nil where the bundle has none.
+// rows names the columns of a bundle.Surrogate. It is nil if the bundle has none.
 type rows struct {
 	Shared  []string `json:"shared,omitempty"`
 	Columns []string `json:"columns"`
 	Rows    int      `json:"rows"`
 }
 
-// ofRows are the programs of a surrogate.
-func ofRows(s *bundle.Surrogate) []named {
-	return []named{{"values", &s.Values, false}, {"rows", &s.Sum, false}, {"expansion", &s.Expansion, true}, {"estimate", &s.Estimate, true}, {"before", &s.Before, true}, {"whole", &s.Whole, true}}
+// surrogatePrograms lists the programs of a surrogate.
+func surrogatePrograms(s *bundle.Surrogate) []namedProgram {
+	return []namedProgram{{"values", &s.Values, false}, {"rows", &s.Sum, false}, {"expansion", &s.Expansion, true}, {"estimate", &s.Estimate, true}, {"before", &s.Before, true}, {"whole", &s.Whole, true}}
 }
 
-// named is a program of a bundle and its name in an object.
-type named struct {
-	name string
-	f    **tensor.Func
-	some bool // only some kernels have it
+// namedProgram is a program of a bundle, with its name in a program object.
+type namedProgram struct {
+	name     string
+	f        **tensor.Func
+	optional bool // only some kernels need it
 }
 
-// programs are those of a bundle that chains need.
-func programs(b *bundle.Bundle) []named {
-	return []named{
+// programs lists the programs of a bundle that chains need.
+func programs(b *bundle.Bundle) []namedProgram {
+	return []namedProgram{
 		{"log_density", &b.LogDensity, false}, {"constrain", &b.Constrain, false}, {"site_log_density", &b.SiteLogDensity, false},
 		{"guide_start", &b.Guide.Start, true}, {"guide_draw", &b.Guide.Draw, true}, {"guide_gradient", &b.Guide.Gradient, true},
 		{"conditionals", &b.Conditionals, true},
@@ -59,7 +60,7 @@ func programs(b *bundle.Bundle) []named {
 	}
 }
 
-// encode returns the program object of a bundle and of programs of starts.
+// encode returns the program object for a bundle and its initialisation programs.
 func encode(b *bundle.Bundle, table []bundle.ColumnInfo, files *folder, specs []transport.InitSpec, inits []*tensor.Func) ([]byte, error) {
 	o := object{Format: formatName, Version: formatVersion, Manifest: b.Manifest, Programs: map[string]string{}, Table: table, Folder: files}
 	print := func(name string, f *tensor.Func) (err error) {
@@ -69,7 +70,7 @@ func encode(b *bundle.Bundle, table []bundle.ColumnInfo, files *folder, specs []
 		return err
 	}
 	for _, p := range programs(b) {
-		if p.some && *p.f == nil {
+		if p.optional && *p.f == nil {
 			continue
 		}
 		if err := print(p.name, *p.f); err != nil {
@@ -83,7 +84,7 @@ func encode(b *bundle.Bundle, table []bundle.ColumnInfo, files *folder, specs []
 	}
 	if s := b.Surrogate; s != nil {
 		o.Rows = &rows{s.Shared, s.Columns, s.Rows}
-		for _, p := range ofRows(s) {
+		for _, p := range surrogatePrograms(s) {
 			if *p.f == nil {
 				continue
 			}
@@ -124,7 +125,7 @@ func decode(text []byte, specs []transport.InitSpec) (*bundle.Bundle, []*tensor.
 	}
 	b := &bundle.Bundle{Manifest: o.Manifest}
 	for _, p := range programs(b) {
-		if _, ok := o.Programs[p.name]; !ok && p.some {
+		if _, ok := o.Programs[p.name]; !ok && p.optional {
 			continue
 		}
 		var err error
@@ -134,8 +135,8 @@ func decode(text []byte, specs []transport.InitSpec) (*bundle.Bundle, []*tensor.
 	}
 	if o.Rows != nil {
 		b.Surrogate = &bundle.Surrogate{Shared: o.Rows.Shared, Columns: o.Rows.Columns, Rows: o.Rows.Rows}
-		for _, p := range ofRows(b.Surrogate) {
-			if _, ok := o.Programs[p.name]; !ok && p.some {
+		for _, p := range surrogatePrograms(b.Surrogate) {
+			if _, ok := o.Programs[p.name]; !ok && p.optional {
 				continue
 			}
 			var err error
@@ -144,7 +145,7 @@ func decode(text []byte, specs []transport.InitSpec) (*bundle.Bundle, []*tensor.
 			}
 		}
 		if s := b.Surrogate; (s.Expansion == nil) == (s.Whole == nil) && (s.Whole != nil || s.Estimate == nil) {
-			return nil, nil, errors.New("of the programs expansion and whole there is to be one, or an estimate alone")
+			return nil, nil, errors.New("want exactly one of the programs expansion and whole, or only estimate")
 		}
 	}
 	var inits []*tensor.Func

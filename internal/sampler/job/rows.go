@@ -16,10 +16,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Rows that don't fit in memory travel as objects of their own, a bundle of shards each. They stand among the manifest's columns, after those that
-// the program takes, so that coordinators of any version keep and remove them as they do with other data.
+// Rows that do not fit in memory are transmitted as separate objects, one per bundle of shards. The manifest lists them
+// as extra columns after the program's own, so coordinators of any version store and delete them like other data.
 
-// tableOf describes a table in a program object; nil is none.
+// tableOf describes a table, which may be nil, for a program object.
 func tableOf(t shards.Table) (out []bundle.ColumnInfo) {
 	if t == nil {
 		return nil
@@ -30,7 +30,7 @@ func tableOf(t shards.Table) (out []bundle.ColumnInfo) {
 	return out
 }
 
-// tableIn returns what tableOf and folderOf have put into a program object.
+// tableIn reads back what tableOf and folderOf put into a program object.
 func tableIn(text []byte) ([]bundle.ColumnInfo, *folder, error) {
 	var o struct {
 		Table  []bundle.ColumnInfo `json:"table"`
@@ -39,7 +39,7 @@ func tableIn(text []byte) ([]bundle.ColumnInfo, *folder, error) {
 	return o.Table, o.Folder, json.Unmarshal(text, &o)
 }
 
-// putRows has the bundles of a table stored.
+// putRows stores all bundles of a table.
 func putRows(ctx context.Context, t shards.Table, store func(data []byte) (transport.Object, error)) (out []transport.Object, err error) {
 	for i := range shards.Bundles(t) {
 		data, err := shards.Pack(ctx, t, i)
@@ -55,7 +55,7 @@ func putRows(ctx context.Context, t shards.Table, store func(data []byte) (trans
 	return out, nil
 }
 
-// putBundle stores a bundle as an object, unless it is there.
+// putBundle stores a bundle as an object, unless it already exists.
 func putBundle(ctx context.Context, inputs transport.Objects, data []byte) (transport.Object, error) {
 	o := transport.Object{Digest: sha256.Sum256(data), Size: uint64(len(data))}
 	if !transport.Lacks(ctx, inputs, o) {
@@ -66,11 +66,11 @@ func putBundle(ctx context.Context, inputs transport.Objects, data []byte) (tran
 
 // getRows returns a table whose bundles are objects.
 func getRows(inputs transport.Objects, info []bundle.ColumnInfo, at []transport.Object) (shards.Table, error) {
-	return fetched(info, len(at), func(ctx context.Context, i int) ([]byte, error) { return get(ctx, inputs, at[i], maxColumn) })
+	return lazyTable(info, len(at), func(ctx context.Context, i int) ([]byte, error) { return get(ctx, inputs, at[i], maxColumn) })
 }
 
-// fetched returns a table of so many bundles. They are fetched when somebody reads them, and kept on disk.
-func fetched(info []bundle.ColumnInfo, bundles int, fetch func(ctx context.Context, i int) ([]byte, error)) (shards.Table, error) {
+// lazyTable returns a table whose bundles are fetched on first use and cached on disk.
+func lazyTable(info []bundle.ColumnInfo, bundles int, fetch func(ctx context.Context, i int) ([]byte, error)) (shards.Table, error) {
 	columns := make([]dataset.Column, len(info))
 	for i, c := range info {
 		columns[i] = dataset.Column{Name: c.Name, DType: tensor.ParseDType(c.DType), Shape: c.Shape}
@@ -82,7 +82,7 @@ func fetched(info []bundle.ColumnInfo, bundles int, fetch func(ctx context.Conte
 	if err != nil {
 		return nil, err
 	}
-	t, err := shards.Fetch(columns, dir, func(ctx context.Context, i int) ([]byte, error) { return patient(ctx, i, fetch) })
+	t, err := shards.Fetch(columns, dir, func(ctx context.Context, i int) ([]byte, error) { return fetchWithRetry(ctx, i, fetch) })
 	if err != nil {
 		return nil, err
 	}
@@ -93,14 +93,14 @@ func fetched(info []bundle.ColumnInfo, bundles int, fetch func(ctx context.Conte
 	return t, nil
 }
 
-// Limit says how much memory the rows may take that are read part by part, in bytes; 0 is what is free.
+// Limit sets the memory, in bytes, available for out-of-core rows. 0 means the free memory.
 func (j *Job) Limit(memory int64) {
 	if t, ok := j.Config.Rows.(*shards.Fetched); ok {
 		t.Hold(datafile.Room(memory) / 2)
 	}
 }
 
-// Close removes the rows that Get's job has on disk.
+// Close deletes the rows that a job from Get has cached on disk.
 func (j *Job) Close() error {
 	if t, ok := j.Config.Rows.(*shards.Fetched); ok {
 		return t.Close()
@@ -108,21 +108,21 @@ func (j *Job) Close() error {
 	return nil
 }
 
-// How long an object is asked for again: chains wait meanwhile, and the cluster's servers may be on their way back.
+// How long and how often a fetch is retried. Chains wait meanwhile, since the cluster's servers may be restarting.
 const (
-	patience = 2 * time.Minute
-	pause    = time.Second
+	retryTimeout  = 2 * time.Minute
+	retryInterval = time.Second
 )
 
-// patient fetches a bundle of a run that has begun.
-func patient(ctx context.Context, i int, fetch func(ctx context.Context, i int) ([]byte, error)) ([]byte, error) {
+// fetchWithRetry fetches a bundle for a running job.
+func fetchWithRetry(ctx context.Context, i int, fetch func(ctx context.Context, i int) ([]byte, error)) ([]byte, error) {
 	for tries := 0; ; tries++ {
 		data, err := fetch(ctx, i)
-		if err == nil || transport.KindOf(err) == transport.Invalid || tries > int(patience/pause) {
+		if err == nil || transport.KindOf(err) == transport.Invalid || tries > int(retryTimeout/retryInterval) {
 			return data, err
 		}
 		select {
-		case <-time.After(pause):
+		case <-time.After(retryInterval):
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}

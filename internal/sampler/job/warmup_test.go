@@ -14,7 +14,8 @@ func config(warmup int, pooled bool, metric adapt.MetricKind) chain.Config {
 	return c
 }
 
-// TestWarmup: blocks have all draws of warmup, none too many of them; barriers stand at the ends of the windows that decisions follow.
+// TestWarmup checks that the blocks cover warmup without exceeding the block size, and that barriers end the windows
+// that are followed by decisions.
 func TestWarmup(t *testing.T) {
 	for _, warmup := range []int{0, 1, 30, 60, 400, 1000} {
 		for _, block := range []int{1, 7, 100, 5000} {
@@ -43,8 +44,8 @@ func TestWarmup(t *testing.T) {
 	}
 }
 
-// TestEarlyEnd: after a decision comes the next window's first block; one that ends warmup early turns to the first block of the
-// plan's end.
+// TestEarlyEnd checks that a decision leads to the next window's first block or, if it ends warmup early, to the first
+// block of the plan's final windows.
 func TestEarlyEnd(t *testing.T) {
 	for _, metric := range []adapt.MetricKind{adapt.MetricDraws, adapt.MetricDense} {
 		c := config(1000, true, metric)
@@ -79,16 +80,16 @@ func TestEarlyEnd(t *testing.T) {
 				d    *adapt.Decision
 				want int
 			}{{&adapt.Decision{Windows: early, Window: k}, start(last + 1)}, {&adapt.Decision{Windows: plan, Window: k}, start(k + 1)}} {
-				if got, err := follow(m, plan, c.d); err != nil || got != c.want {
+				if got, err := nextBlock(m, plan, c.d); err != nil || got != c.want {
 					t.Errorf("after window %d of %d: block %d, %v, want %d", k, len(c.d.Windows), got, err, c.want)
 				}
 			}
 		}
-		if got, err := follow(m, plan, &adapt.Decision{Windows: plan, Window: len(plan) - 1}); err != nil || got != len(m.Warmup) {
+		if got, err := nextBlock(m, plan, &adapt.Decision{Windows: plan, Window: len(plan) - 1}); err != nil || got != len(m.Warmup) {
 			t.Errorf("after the last window: block %d, %v", got, err)
 		}
 		other := append(append([]adapt.Window(nil), plan...), adapt.Window{First: 1000, Last: 1006, Kind: adapt.WindowRound})
-		if _, err := follow(m, plan, &adapt.Decision{Windows: other, Window: len(plan) - 1}); err == nil {
+		if _, err := nextBlock(m, plan, &adapt.Decision{Windows: other, Window: len(plan) - 1}); err == nil {
 			t.Error("a window that the manifest does not have was found")
 		}
 	}

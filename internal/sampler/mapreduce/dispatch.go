@@ -13,7 +13,7 @@ import (
 // machine's LocalPass and LocalMap.
 type Peer interface {
 	Some(ctx context.Context, order Order, positions [][]float64, list []int) ([][]Sum, error)
-	Errands
+	ParallelMap
 }
 
 // Part lists the shards that a peer sums, or the indices of the tasks that it runs.

@@ -16,7 +16,7 @@ import (
 // peer is a fake machine. fail, if set, can replace its nth response.
 type peer struct {
 	*mapreduce.Holder
-	mapreduce.Errands
+	mapreduce.ParallelMap
 	asked atomic.Int64
 	fail  func(n int64, sums [][]mapreduce.Sum) ([][]mapreduce.Sum, error)
 }
@@ -131,7 +131,7 @@ func TestAssignShards(t *testing.T) {
 }
 
 // silent is a peer that never answers.
-type silent struct{ mapreduce.Errands }
+type silent struct{ mapreduce.ParallelMap }
 
 func (*silent) Some(ctx context.Context, _ mapreduce.Order, _ [][]float64, _ []int) ([][]mapreduce.Sum, error) {
 	<-ctx.Done()

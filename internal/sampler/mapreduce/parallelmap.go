@@ -12,8 +12,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Errands evaluates a function of the data at many arguments, on one machine or on several.
-type Errands interface {
+// ParallelMap evaluates a function of the data at many arguments, on one machine or on several.
+type ParallelMap interface {
 	// Run returns the result for each argument. Its bits depend only on the program, the data and that argument. Run is
 	// safe for concurrent use.
 	Run(ctx context.Context, arguments [][]float64) ([][]float64, error)
@@ -104,7 +104,7 @@ func (r *Rounds) Own() *Runner { return r.own }
 // Run implements ParallelMap. The arguments must make up whole rounds.
 func (r *Rounds) Run(ctx context.Context, arguments [][]float64) ([][]float64, error) {
 	out := make([][]float64, len(arguments))
-	some := func(ctx context.Context, who Errands, places []int) (commit func(), err error) {
+	some := func(ctx context.Context, who ParallelMap, places []int) (commit func(), err error) {
 		var which []int
 		var asked [][]float64
 		for round := 0; round < len(arguments); round += r.count {

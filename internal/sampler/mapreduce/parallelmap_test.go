@@ -32,14 +32,14 @@ func TestDistributedMap(t *testing.T) {
 		t.Fatal(err)
 	}
 	var seen []float64
-	good := &peer{Errands: mapFunc(func(x [][]float64) ([][]float64, error) {
+	good := &peer{ParallelMap: mapFunc(func(x [][]float64) ([][]float64, error) {
 		for _, one := range x {
 			seen = append(seen, one[0])
 		}
 		return own.Run(t.Context(), x)
 	})}
-	dead := &peer{Errands: mapFunc(func([][]float64) ([][]float64, error) { return nil, errors.New("it was killed") })}
-	short := &peer{Errands: mapFunc(func(x [][]float64) ([][]float64, error) { return slices.Repeat([][]float64{{1}}, len(x)), nil })}
+	dead := &peer{ParallelMap: mapFunc(func([][]float64) ([][]float64, error) { return nil, errors.New("it was killed") })}
+	short := &peer{ParallelMap: mapFunc(func(x [][]float64) ([][]float64, error) { return slices.Repeat([][]float64{{1}}, len(x)), nil })}
 	lost := 0
 	rounds := mapreduce.ShareRounds(own, 5, func(mapreduce.Peer, error) { lost++ })
 	defer rounds.Close()

@@ -19,8 +19,8 @@ type Draw struct {
 // Evidence is the result of Bridge.
 type Evidence struct {
 	LogEvidence, Error float64     // Error is the Monte Carlo standard error
-	Modes              []ModeShare // empty unless there are several
-	// Inconsistent says that the draws don't follow the density, which bridge sampling relies on: see meanGradientIsOff.
+	Modes              []ModeShare // empty unless there are several modes
+	// Inconsistent says that the draws do not follow the density, which bridge sampling assumes: see failsScoreTest.
 	Inconsistent bool
 }
 
@@ -31,29 +31,29 @@ type ModeShare struct {
 	Error       float64 // standard error of their difference
 }
 
-// Limits of Bridge: the covariance of a proposal costs the square of the dimension for each draw.
+// Limits of Bridge. Fitting a proposal's covariance costs D² per draw.
 const (
 	MaxBridgeDim   = 500
-	minBridgeDraws = 100 // in all chains together
+	minBridgeDraws = 100 // over all chains
 )
 
 const (
-	// startsFromDraws optimisations find the modes that the sampler visited and the search missed.
+	// startsFromDraws optimisations start at draws, to find modes that the sampler visited but the search missed.
 	startsFromDraws = 64
-	// A proposal is fitted to fewestToFit draws or more, and is dense with drawsPerDim more for each dimension.
-	fewestToFit, drawsPerDim = 20, 4
-	// fewestProposals measure the mass of a nearly normal mode without draws to a few per cent.
-	fewestProposals = 1000
+	// Fitting a dense proposal needs minFitDraws draws, plus drawsPerDim per dimension.
+	minFitDraws, drawsPerDim = 20, 4
+	// minProposals estimate the mass of an unvisited, nearly normal mode to a few per cent.
+	minProposals = 1000
 )
 
-// Bridge estimates the log of the integral of a density from chains of equal length. The space is divided into a region
-// for each mode, and each region has a bridge sampling estimate of its own: so the result doesn't depend on how the chains
-// weight the modes, and includes those of modes that they never visited. The first half of each chain fits a normal
+// Bridge estimates the log marginal likelihood by bridge sampling, from chains of equal length. It divides the space
+// into one region per mode and estimates each region's mass separately. The result therefore does not depend on how the
+// chains weight the modes, and includes modes that they never visited. The first half of each chain fits a normal
 // proposal, and the second half enters the estimate.
 //
-// Sources: Meng & Wong (1996), "Simulating ratios of normalizing constants via a simple identity"; Meng & Schilling (2002),
-// "Warp bridge sampling", for Warp-III; Frühwirth-Schnatter (2004), "Estimating marginal likelihoods for mixture and Markov
-// switching models using bridge sampling techniques", for the error.
+// Sources: Meng & Wong (1996), "Simulating ratios of normalizing constants via a simple identity"; Meng & Schilling
+// (2002), "Warp bridge sampling", for Warp-III; Frühwirth-Schnatter (2004), "Estimating marginal likelihoods for
+// mixture and Markov switching models using bridge sampling techniques", for the error.
 func Bridge(d *Density, chains [][]Draw, modes []bundle.Mode, seed uint64) (Evidence, error) {
 	if len(chains) == 0 || len(chains[0]) < 2 || len(chains)*len(chains[0]) < minBridgeDraws {
 		return Evidence{}, errors.New("the run has too few draws")
@@ -81,7 +81,7 @@ func Bridge(d *Density, chains [][]Draw, modes []bundle.Mode, seed uint64) (Evid
 type bridge struct {
 	density *Density
 	chains  [][]Draw
-	half    int // draws of each chain that fit proposals
+	half    int // draws per chain used to fit proposals
 	modes   []bundle.Mode
 	labels  [][]int // the region of each draw
 	random  *rng.Stream
@@ -91,7 +91,7 @@ type bridge struct {
 type region struct {
 	logMass  float64
 	variance float64 // of logMass, from the proposal's draws
-	// influence, in the order of the chains, is what each posterior draw in the region adds to the error of logMass.
+	// influence is the contribution of each posterior draw in the region to the error of logMass, in chain order.
 	influence []float64
 }
 
@@ -121,7 +121,7 @@ func (b *bridge) regionOf(x []float64) (k int) {
 	return k
 }
 
-// drawsIn returns those of a region among the draws from … to of each chain.
+// drawsIn returns the draws in region k, among those with indices [from, to) in each chain.
 func (b *bridge) drawsIn(k, from, to int) (out []Draw) {
 	for c, chain := range b.chains {
 		for i := from; i < to; i++ {
@@ -133,13 +133,14 @@ func (b *bridge) drawsIn(k, from, to int) (out []Draw) {
 	return out
 }
 
-// proposal returns a normal approximation of a region: from its draws if they are enough, else from its mode.
+// proposal returns a normal approximation of a region, fitted to its draws if there are enough, and otherwise the
+// Laplace approximation.
 func (b *bridge) proposal(k int) (normal, bool) {
 	var points [][]float64
 	for _, x := range b.drawsIn(k, 0, b.half) {
 		points = append(points, x.Position)
 	}
-	if len(points) >= fewestToFit+drawsPerDim*len(b.chains[0][0].Position) {
+	if len(points) >= minFitDraws+drawsPerDim*len(b.chains[0][0].Position) {
 		if q, ok := fitTrimmed(points); ok {
 			return q, true
 		}
@@ -158,8 +159,8 @@ func (b *bridge) logDensityIn(k int, x []float64) float64 {
 	return b.density.Maximise(x, 1).LogDensity
 }
 
-// estimate bridges a region and its proposal. Warp-III averages the density with its mirror image in the proposal's mean,
-// which keeps its integral and removes its skewness.
+// estimate bridges between a region and its proposal. Warp-III averages the density with its reflection through the
+// proposal's mean, which preserves the integral and removes skewness.
 func (b *bridge) estimate(k int, q normal) region {
 	logVolume := q.logVolume()
 	logRatio := func(x Draw) float64 {
@@ -170,8 +171,8 @@ func (b *bridge) estimate(k int, q normal) region {
 	for _, x := range b.drawsIn(k, b.half, len(b.chains[0])) {
 		atDraws = append(atDraws, logRatio(x))
 	}
-	// Twice as many as there are draws: they are independent and cost two evaluations each.
-	atProposals, z := make([]float64, max(fewestProposals, 2*len(atDraws))), make([]float64, len(q.mean))
+	// Use twice as many proposals as draws: they are independent, and cost only two evaluations each.
+	atProposals, z := make([]float64, max(minProposals, 2*len(atDraws))), make([]float64, len(q.mean))
 	for i := range atProposals {
 		for j := range z {
 			z[j] = math.Sqrt2 * math.Erfinv(2*b.random.Float64()-1)
@@ -182,8 +183,8 @@ func (b *bridge) estimate(k int, q normal) region {
 	return solveBridge(atDraws, atProposals)
 }
 
-// solveBridge returns the estimate of the optimal bridge, given the log ratios of density to proposal at the draws of each.
-// Without posterior draws that is importance sampling.
+// solveBridge returns the optimal bridge estimate, given the log ratios of density to proposal at the posterior draws
+// and at the proposal's draws. Without posterior draws it reduces to importance sampling.
 func solveBridge(atDraws, atProposals []float64) region {
 	n1, n2 := float64(len(atDraws)), float64(len(atProposals))
 	s1, s2 := n1/(n1+n2), n2/(n1+n2)
@@ -197,7 +198,7 @@ func solveBridge(atDraws, atProposals []float64) region {
 		}
 	}
 	r := region{logMass: logSumExp(atProposals) - math.Log(n2)}
-	if n1 > 0 { // bisection: the usual fixed-point iteration oscillates where the two overlap little
+	if n1 > 0 { // bisect: the usual fixed-point iteration oscillates if the overlap is small
 		const margin, bisections = 50, 64
 		low, high := slices.Min(atDraws)-margin, max(slices.Max(atDraws), slices.Max(atProposals))+margin
 		for range bisections {
@@ -217,20 +218,20 @@ func solveBridge(atDraws, atProposals []float64) region {
 	for _, f := range f2 {
 		r.variance += (f/mean2 - 1) * (f/mean2 - 1) / (n2 * n2)
 	}
-	if math.IsNaN(r.variance) { // the density is 0 at all proposals: no better than a single one that isn't
+	if math.IsNaN(r.variance) { // the density is 0 at all proposals: treat it like a single hit
 		r.variance = 1
 	}
 	return r
 }
 
-// combine adds the regions' masses up.
+// combine sums the regions' masses.
 func (b *bridge) combine(regions []region) (e Evidence) {
 	var logMasses []float64
 	for _, r := range regions {
 		logMasses = append(logMasses, r.logMass)
 	}
 	e.LogEvidence = logSumExp(logMasses)
-	rounding := 4 * b.density.epsilon() * max(1, math.Abs(e.LogEvidence)) // of a sum of many terms
+	rounding := 4 * b.density.epsilon() * max(1, math.Abs(e.LogEvidence)) // rounding error of a long sum
 	variance := rounding * rounding
 	for k, r := range regions {
 		mass := math.Exp(r.logMass - e.LogEvidence)
@@ -245,14 +246,15 @@ func (b *bridge) combine(regions []region) (e Evidence) {
 		return n * math.Exp(logMasses[k]-e.LogEvidence) * regions[k].influence[next[k]-1]
 	})
 	e.Error = math.Sqrt(variance + fromDraws*fromDraws)
-	e.Inconsistent = meanGradientIsOff(b.chains)
+	e.Inconsistent = failsScoreTest(b.chains)
 	return e
 }
 
-// meanGradientIsOff tests the score identity: under a continuous density the gradient of its log has mean 0. Chains that
-// agree with each other but all miss the neck of a funnel fail it. An element is off beyond 5 standard errors, which chance
-// gives once in 3,000 runs of MaxBridgeDim parameters, and a twentieth of its standard deviation, which spares long runs.
-func meanGradientIsOff(chains [][]Draw) bool {
+// failsScoreTest checks the score identity: under a continuous density, the gradient of the log density has mean 0.
+// Chains that agree with each other but all miss the neck of a funnel violate it. An element fails if its mean exceeds
+// both 5 standard errors (a false alarm in 1 of 3,000 runs with MaxBridgeDim parameters) and 0.05 standard deviations
+// (which spares long runs).
+func failsScoreTest(chains [][]Draw) bool {
 	series := make([][]float64, len(chains))
 	for i := range chains[0][0].Gradient {
 		for c, chain := range chains {
@@ -270,7 +272,7 @@ func meanGradientIsOff(chains [][]Draw) bool {
 	return false
 }
 
-// share compares the mass of a region with its draws.
+// share compares a region's estimated mass with its share of the draws.
 func (b *bridge) share(k int, mass float64, r region) ModeShare {
 	draws, mcse := b.average(0, func(region int) float64 {
 		if region == k {
@@ -286,8 +288,8 @@ func (b *bridge) share(k int, mass float64, r region) ModeShare {
 	return ModeShare{b.modes[k].Position, mass, draws, math.Sqrt(max(mcse*mcse, binomial) + ofMass)}
 }
 
-// average returns the mean of a function of the draws' regions, from a draw of each chain on, and its standard error: at
-// least that of independent draws, and that of the chains' means.
+// average returns the mean of a function of the draws' regions, from index from of each chain onward. Its standard
+// error is the largest of the MCSE, the i.i.d. error and the between-chain error.
 func (b *bridge) average(from int, f func(region int) float64) (average, standardError float64) {
 	series, means := make([][]float64, len(b.labels)), make([]float64, len(b.labels))
 	for c, labels := range b.labels {
@@ -311,7 +313,7 @@ func mean(x []float64) (sum float64) {
 	return sum / float64(len(x))
 }
 
-// errorOfMean returns the standard error of the mean of independent numbers, NaN of one.
+// errorOfMean returns the standard error of the mean of independent values; NaN for a single value.
 func errorOfMean(x []float64) float64 {
 	centre, squares, n := mean(x), 0.0, float64(len(x))
 	for _, v := range x {

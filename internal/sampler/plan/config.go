@@ -28,13 +28,13 @@ const (
 	AdaptPerChain = settings.AdaptPerChain
 )
 
-// Words of settings, for who has a plan.
+// Values of on/off settings, re-exported from package settings.
 const (
 	Yes = settings.Yes
 	No  = settings.No
 )
 
-// WarmupAuto is the word for a warmup that ends when the chains are ready.
+// WarmupAuto requests a warmup that ends once the chains have converged.
 const WarmupAuto = "auto"
 
 // Values of Config.Metric that are not kinds of package adapt.
@@ -43,64 +43,65 @@ const (
 	MetricDefault = "diag" // the default among the diagonal kinds
 )
 
-// Config is what a run is told besides its model.
+// Config is the configuration of a run, apart from its model.
 type Config struct {
 	settings.Run
-	// GPUMemory is the part of a GPU's memory that XLA may take, as it needs it: 0 to 1; 0, the default: xla.DefaultGPUMemory.
+	// GPUMemory is the fraction of GPU memory, 0 to 1, that XLA may allocate on demand. 0 means xla.DefaultGPUMemory.
 	GPUMemory float64
 
-	// StopRHat and StopESS end sampling, before Draws draws, once R-hat of all parameters is at most the one and their bulk and tail
-	// ESS are at least the other; 0, the default, asks for nothing. They need a Dir.
+	// StopRHat and StopESS end sampling early, once every parameter has an R-hat of at most StopRHat and a bulk and
+	// tail ESS of at least StopESS. 0 disables a criterion. They require a Dir.
 	StopRHat, StopESS float64
 
 	// Funnel marks a model that is known to have a funnel, such as a multilevel formula. It raises the default target
 	// acceptance rate.
 	Funnel bool
 
-	Predictions bool // the plan's Bundle has the programs of predictive draws, too
+	Predictions bool // also compile the predictive programs into the plan's Bundle
 
-	// DropConstants keeps lp as CmdStan has it, also where the run reports an evidence or an ELBO.
+	// DropConstants keeps lp as in CmdStan, without normalising constants, even if the run reports an evidence or an
+	// ELBO.
 	DropConstants bool
 
-	Began time.Time // when the program began, from which the run's total time counts; default: now
-	// Stage is told a few times a second what is being done before the chains begin, if that takes more than a second, and for how long;
-	// text may have a second line. It is empty once that has ended. nil: nobody is.
+	Began time.Time // start of the run's total time; default now
+	// Stage, if not nil, is called a few times per second with the current preparation step and its duration, once
+	// preparation has taken a second. text may have two lines, and is empty when preparation ends.
 	Stage func(text string, took time.Duration)
-	// Figures has the progress of a run with a Dir say R-hat and effective draws, for who looks at it: about 1 % of the time of a small model.
+	// Figures adds R-hat and ESS to the progress of a run with a Dir. It costs about 1% of a small model's run time.
 	Figures bool
-	// Notice is told, in a line each, which engine engines.Auto has chosen and why, where there was a choice, of a chain that the others
-	// may wait for in vain, and of a quicker kernel for many rows; nil: nobody is.
+	// Notice, if not nil, receives one-line notes: which engine engines.Auto chose and why, a chain that may stall the
+	// others, or a faster kernel for large data.
 	Notice func(line string)
 
-	Files store.Options // of the run directory; tests put failing ones here
+	Files store.Options // for the run directory; tests inject failures here
 
-	lanes  bool // workers on XLA are to run it, whatever Engine says
+	lanes  bool // XLA workers will run it, regardless of Engine
 	stored bool // the settings come from a stored run, whose defaults are already resolved
 
-	like string // the ID of the run that Like was given
-	// series says that the plan serves many data sets, so that its programs can't depend on the modes of one.
+	like string // ID of the run passed to Like
+	// series says that the plan serves many data sets, so its programs must not depend on the modes of any one.
 	series bool
 }
 
 // Document is a JSON text and where it came from.
 type Document = settings.Document
 
-// InputError is an error in what a run is told besides its model and data, which only the model shows: starting values, the
-// inverse mass matrix, names of sites.
+// InputError is an error in a run's inputs that only shows against the model, such as in initial values, the inverse
+// mass matrix or site names.
 type InputError struct{ Err error }
 
 func (e *InputError) Error() string { return e.Err.Error() }
 
-// Unwrap returns the error itself.
+// Unwrap returns the underlying error.
 func (e *InputError) Unwrap() error { return e.Err }
 
 // DefaultConfig returns the defaults.
 func DefaultConfig() Config { return Config{Run: settings.Run{Settings: settings.Default()}} }
 
-// Validate returns an error that joins all problems that can be seen without the model.
+// Validate reports all problems that can be found without the model, joined in one error.
 func (c Config) Validate() error {
 	if c.Kernel == KernelAuto {
-		c.Kernel = string(chain.NUTS)
+		c.Kernel = settings.Default().Kernel
 	}
 	var problems []error
 	problem := func(format string, args ...any) { problems = append(problems, fmt.Errorf(format, args...)) }
@@ -113,19 +114,19 @@ func (c Config) Validate() error {
 		problem("%d workers", c.Workers)
 	}
 	if n := float64(c.Warmup) + float64(c.Draws)*float64(c.Thin); n >= math.MaxUint32 {
-		problem("%.3g transitions a chain: draw numbers have 32 bits", n)
+		problem("%.3g transitions per chain: draw indices have 32 bits", n)
 	}
 	if !slices.Contains(engines.Names(), c.Engine) {
 		problem("unknown engine %q (want one of %s)", c.Engine, strings.Join(engines.Names(), ", "))
 	}
 	if !slices.Contains([]string{"", Yes, No}, c.ShareRows) {
-		problem("rows are shared: %q (want %s or %s)", c.ShareRows, Yes, No)
+		problem("share-rows: %q (want %s or %s)", c.ShareRows, Yes, No)
 	}
 	if !slices.Contains([]string{"", Yes, No}, c.HalveSteps) {
-		problem("steps are halved: %q (want %s or %s)", c.HalveSteps, Yes, No)
+		problem("halve-steps: %q (want %s or %s)", c.HalveSteps, Yes, No)
 	}
 	if !slices.Contains([]string{"", Yes, No}, c.BlockSums) {
-		problem("blocks have sums: %q (want %s or %s)", c.BlockSums, Yes, No)
+		problem("block-sums: %q (want %s or %s)", c.BlockSums, Yes, No)
 	}
 	if !slices.Contains([]string{"", FromPrior, FromWide}, c.Reference) {
 		problem("unknown reference %q (want %s or %s)", c.Reference, FromPrior, FromWide)
@@ -135,7 +136,7 @@ func (c Config) Validate() error {
 	}
 	for _, name := range c.Exclude {
 		if slices.Contains(c.Save, name) {
-			problem("site %q is both to be saved and excluded", name)
+			problem("site %q is both saved and excluded", name)
 		}
 	}
 	if c.StopRHat < 0 || c.StopESS < 0 || math.IsNaN(c.StopRHat+c.StopESS) {
@@ -154,26 +155,26 @@ func (c Config) Validate() error {
 	return errors.Join(problems...)
 }
 
-// CheckTrajectory returns an error where trajectories of hmc can't be as long as they are to be, so that they would be cut. A run that
-// began so may go on.
+// CheckTrajectory returns an error if HMC trajectories would be truncated. It is separate from Validate so that such a
+// run can still be resumed.
 func (c Config) CheckTrajectory() error { return c.chain(0).CheckTrajectory() }
 
 // chain returns the part of the configuration that chains need.
 func (c Config) chain(seed uint64) chain.Config {
 	metric := c.metric()
 	superchain := 1
-	if c.pooled() && len(c.Init.Text) == 0 { // else chains begin where they are told
+	if c.pooled() && len(c.Init.Text) == 0 { // otherwise each chain has its given initial point
 		superchain = adapt.SuperchainSize(c.Chains)
 	}
 	kernels := c.Kernels
-	kernels.ShareRows = "" // the chains' programs have it
+	kernels.ShareRows = "" // already reflected in the programs
 	return chain.Config{
-		Seed: seed, Kernel: chain.Kernel(c.Kernel), Kernels: kernels, TargetAcceptanceRate: c.TargetAccept, Metric: metric, StepSize: c.StepSize, Warmup: c.Warmup, Thin: c.Thin, SaveWarmup: c.SaveWarmup,
+		Seed: seed, Kernel: chain.Kernel(c.Kernel), Kernels: kernels, TargetAccept: c.TargetAccept, Metric: metric, StepSize: c.StepSize, Warmup: c.Warmup, Thin: c.Thin, SaveWarmup: c.SaveWarmup,
 		Pooled: c.pooled(), Superchain: superchain, Keep: c.keeps,
 	}
 }
 
-// StopRule returns the rule that may end sampling.
+// StopRule returns the rule for ending sampling early.
 func (c Config) StopRule() transport.StopRule {
 	rule := transport.StopRule{RHat: c.StopRHat, ESS: c.StopESS}
 	if rule.RHat > 0 || rule.ESS > 0 {
@@ -182,7 +183,8 @@ func (c Config) StopRule() transport.StopRule {
 	return rule
 }
 
-// Millis returns a time that a run is allowed as coordinators have it: 0 is none, and any time more.
+// Millis converts a time limit to the coordinator's milliseconds. 0 means no limit, so any positive duration gives at
+// least 1.
 func Millis(d time.Duration) uint64 {
 	if d <= 0 {
 		return 0
@@ -198,7 +200,7 @@ func (c Config) keeps(site string) bool {
 	return (len(c.Save) == 0 || slices.Contains(c.Save, site)) && !slices.Contains(c.Exclude, site)
 }
 
-// checkSites returns an error for names of Save and Exclude that no stored site has.
+// checkSites returns an error for names in Save or Exclude that are not stored sites.
 func (c Config) checkSites(kept []model.SiteInfo) error {
 	var names []string
 	for _, s := range kept {
@@ -213,41 +215,43 @@ func (c Config) checkSites(kept []model.SiteInfo) error {
 	return errors.Join(problems...)
 }
 
-// Widths of packs on XLA's engines. On processors 64 chains fill the vectors; what wider packs compute of many rows passes the caches, and
-// more chains wait for each other. 1,024 chains of a regression with 434 rows take a fifth of the time of packs of 512. On accelerators
-// a step of one chain takes no less beyond 1,024.
+// Pack widths on XLA. On a CPU, 64 chains fill the vectors; wider packs overflow the caches on large data, and more
+// chains wait for each other. For a regression with 434 rows, 1,024 chains take a fifth of the time that packs of 512
+// take. On accelerators the time per chain stops falling at 1,024.
 const (
-	processorPack   = 64
+	cpuPack         = 64
 	acceleratorPack = 1024
 )
 
-// askingTogether is the most chains that share passes over the rows: those of surrogate wait for the longest trajectory of all.
-const askingTogether = 8
+// maxChainsPerPass bounds the chains that share a pass over the rows, since with surrogate they all wait for the
+// longest trajectory.
+const maxChainsPerPass = 8
 
-// batch returns the number of chains of a pack. The packs of a run are about equally wide. On wasm a pack has several where they can share
-// what is read of the data, as long as each worker has some.
+// batch returns the number of chains per pack, balancing the packs of a run. On wasm, a pack has several chains only if
+// they can share reads of the data and every worker still gets some.
 func (c Config) batch(engineName string, columns []model.Column) int {
 	if c.Batch > 0 {
 		return min(c.Batch, c.Chains)
 	}
 	platform, ok := engines.XLAPlatform(engineName)
 	switch {
-	case c.asks():
-		packs := (c.Chains + askingTogether - 1) / askingTogether
+	case c.usesPasses():
+		packs := (c.Chains + maxChainsPerPass - 1) / maxChainsPerPass
 		return (c.Chains + packs - 1) / packs
 	case !ok:
-		return max(1, chain.Abreast(columns, (c.Chains+c.Threads()-1)/c.Threads()))
+		return max(1, chain.BatchWidth(columns, (c.Chains+c.Threads()-1)/c.Threads()))
 	}
 	most := acceleratorPack
 	if platform == "cpu" {
-		most = processorPack
+		most = cpuPack
 	}
 	packs := (c.Chains + most - 1) / most
 	return (c.Chains + packs - 1) / packs
 }
 
-// asks reports whether chains have passes over rows that are outside of their programs. ShareRows is known once there is a plan.
-func (c Config) asks() bool {
+// usesPasses reports whether chains request passes over rows outside their programs. It is valid once ShareRows is
+// resolved.
+func (c Config) usesPasses() bool {
 	return c.Traits().Likelihood == settings.SurrogateLikelihood || c.ShareRows == Yes
 }
 
@@ -272,7 +276,7 @@ func ConfigOf(r *store.Run) Config {
 	return Config{Run: settings.Run{Settings: r.Settings, Seed: &seed}, stored: true, DropConstants: !r.Normalised}
 }
 
-// ReadDocuments reads the copies of the run's other inputs.
+// ReadDocuments reads the stored copies of a run's other inputs, and verifies their digests.
 func (c *Config) ReadDocuments(dir string, run *store.Run) error {
 	for _, f := range run.Files {
 		doc := &c.Init

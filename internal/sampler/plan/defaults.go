@@ -47,7 +47,7 @@ var defaults = []struct {
 		{value: is(Yes), applies: func(p *Plan) bool { return p.hasBlockSums },
 			when: "if a block has any, in f64", why: "a Gibbs block has sufficient statistics, which give the same gradient"},
 	}},
-	{"own-elements", []rule{{value: is(true), applies: (*Plan).takesTurns}}},
+	{"own-elements", []rule{{value: is(true), applies: (*Plan).usesGibbs}}},
 	{"transitions", []rule{
 		{value: ifHas("transitions", "5, or fewer if the surrogate has more than 200 dimensions"),
 			compute: func(p *Plan) any { return surrogate.Transitions(p.Run) },
@@ -99,7 +99,7 @@ var defaults = []struct {
 		{value: rate(func(k traits) float64 { return k.PooledMetricTarget }),
 			applies: func(p *Plan) bool { return p.Config.metric().EstimatedOnHost() }, when: "with the metrics that auto chooses",
 			why: "Stan's target suffices, since this metric's warmup reduces the step size for a non-Gaussian posterior"},
-		{value: rate(func(k traits) float64 { return k.TargetAcceptance }), why: "the kernel's own default"},
+		{value: rate(func(k traits) float64 { return k.TargetAccept }), why: "the kernel's own default"},
 	}},
 	{"halve-steps", []rule{
 		{value: ifHas("halve-steps", No), applies: (*Plan).onXLA, when: "on XLA",

@@ -1,3 +1,9 @@
-// Package plan says what a run will do: its configuration with the model and the data, checked against each other, the engine that runs
-// the chains, and the packs and blocks that they are cut into, on this machine or on a cluster. No chain moves here.
+// Package plan decides everything about a run before any chain starts. [New] traces the model, checks the data and the
+// settings against it, and resolves the defaults (defaults.go). It also chooses how the likelihood is evaluated: on all
+// rows, from sufficient statistics, by map-reduce over shards, through a Taylor surrogate, or on a subsample
+// (reduce.go). A [Plan] then selects the engine by a short benchmark (engine.go), and divides the chains into packs and
+// their draws into blocks, for this machine (manifest.go) or a cluster (submit.go).
+//
+// For the tempering kernels the package also finds the posterior's modes by multi-start L-BFGS (modesearch.go), and
+// estimates the marginal likelihood by bridge sampling (Meng & Wong 1996; bridge.go).
 package plan

@@ -18,7 +18,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// starts are the starting values of chains: site → JSON value; one for all chains, or one a chain.
+// starts holds initial values by site, as JSON: one map for all chains, or one per chain.
 type starts []map[string]json.RawMessage
 
 // parseStarts reads Config.Init.
@@ -44,7 +44,7 @@ func parseStarts(doc Document, chains int) (starts, error) {
 	return starts{one}, nil
 }
 
-// from names the file of a document in messages.
+// from formats a document's file name for messages.
 func from(d Document) string {
 	if d.Source == "" {
 		return ""
@@ -52,11 +52,11 @@ func from(d Document) string {
 	return " " + d.Source
 }
 
-// given returns the names of the sites that the i-th start gives, sorted.
+// given returns the sorted names of the sites that start i sets.
 func (s starts) given(i int) []string { return slices.Sorted(maps.Keys(s[i])) }
 
-// chainStarts returns the start of each chain. b is the bundle whose Init takes the sites of the first start; where another
-// start gives other sites, the model is compiled once more. The error names a start that is none.
+// chainStarts returns each chain's start. b is the bundle whose Init takes the sites of the first start; the model is
+// compiled again for each other set of sites. An error names the invalid start.
 func chainStarts(m Model, b *model.Bundle, cfg Config, s starts) ([]chain.Start, error) {
 	out := make([]chain.Start, cfg.Chains)
 	if len(s) == 0 {
@@ -100,9 +100,9 @@ func chainStarts(m Model, b *model.Bundle, cfg Config, s starts) ([]chain.Start,
 	return out, nil
 }
 
-// ModelOptions returns the options that Init is traced with for the given sites.
+// ModelOptions returns the compile options for an Init that takes the given sites.
 func (c Config) ModelOptions(given []string) model.Options {
-	o := model.Options{Init: model.InitStrategy(c.InitStrategy), Given: given, AllRows: true, Drawn: c.Drawn(), Own: c.Owned()} // neither kernel chooses rows
+	o := model.Options{Init: model.InitStrategy(c.InitStrategy), Given: given, AllRows: true, Drawn: c.Drawn(), Own: c.Owned()} // no kernel chooses row indices
 	if c.Fits() {
 		o.Points, o.Guided = svi.Config(c.Fit).FitsParams(), c.Guide == svi.GuideOwn
 	}
@@ -113,7 +113,7 @@ func (c Config) ModelOptions(given []string) model.Options {
 	return o
 }
 
-// encodeStart returns the values of the given sites; where says in messages where they come from.
+// encodeStart returns the values of the given sites. where describes their source in messages.
 func encodeStart(b *model.Bundle, where string, values map[string]json.RawMessage, names []string) ([]*tensor.Array, error) {
 	var out []*tensor.Array
 	var problems []error
@@ -138,7 +138,7 @@ func parseNumbers(text json.RawMessage) (flat []float64, shape []int, err error)
 	if len(text) == 0 || text[0] != '[' {
 		var x *float64
 		if err := json.Unmarshal(text, &x); err != nil || x == nil {
-			return nil, nil, fmt.Errorf("%s is no number", shorten(text))
+			return nil, nil, fmt.Errorf("%s is not a number", shorten(text))
 		}
 		return []float64{*x}, nil, nil
 	}
@@ -168,8 +168,7 @@ func shorten(text []byte) string {
 	return string(text)
 }
 
-// parseInverseMass reads Config.InverseMassMatrix for a model and the metric that begins with it: D variances or D² elements,
-// where the metric has room for them.
+// parseInverseMass parses Config.InverseMassMatrix into D variances or, if the metric allows it, D² elements.
 func parseInverseMass(doc Document, m *model.Manifest, metric adapt.MetricKind) ([]float64, error) {
 	if len(doc.Text) == 0 {
 		return nil, nil
@@ -194,7 +193,7 @@ func parseInverseMass(doc Document, m *model.Manifest, metric adapt.MetricKind) 
 	return out, nil
 }
 
-// diagonalMass reads {site: [variances]}; sites that are not named have variances of 1.
+// diagonalMass parses {site: [variances]}. Unlisted sites get variance 1.
 func diagonalMass(sites map[string]json.RawMessage, m *model.Manifest) ([]float64, error) {
 	out := make([]float64, m.Dimension)
 	for i := range out {
@@ -210,7 +209,7 @@ func diagonalMass(sites map[string]json.RawMessage, m *model.Manifest) ([]float6
 			return nil, fmt.Errorf("site %q: %w", name, err)
 		}
 		if len(flat) != s.UnconstrainedSize {
-			return nil, fmt.Errorf("site %q has %d variances, want %d: one an element on unconstrained space", name, len(flat), s.UnconstrainedSize)
+			return nil, fmt.Errorf("site %q has %d variances, want %d: one per element on unconstrained space", name, len(flat), s.UnconstrainedSize)
 		}
 		for i, x := range flat {
 			if !(x > 0) {
@@ -222,8 +221,8 @@ func diagonalMass(sites map[string]json.RawMessage, m *model.Manifest) ([]float6
 	return out, nil
 }
 
-// denseMass reads {"sites": […], "dense": [[…]]}: rows and columns are the elements of the sites in the order of the list;
-// other sites have variances of 1.
+// denseMass parses {"sites": […], "dense": [[…]]}. Rows and columns follow the elements of the listed sites in order,
+// and unlisted sites get variance 1.
 func denseMass(doc map[string]json.RawMessage, m *model.Manifest) ([]float64, error) {
 	var names []string
 	if err := json.Unmarshal(doc["sites"], &names); err != nil || len(doc) != 2 {
@@ -263,12 +262,12 @@ func denseMass(doc map[string]json.RawMessage, m *model.Manifest) ([]float64, er
 		}
 	}
 	if !lanes.Factor(slices.Clone(flat), n) {
-		return nil, errors.New("dense is not positive definite: it is no covariance matrix")
+		return nil, errors.New("dense is not positive definite, so it is not a covariance matrix")
 	}
 	return out, nil
 }
 
-// positionOf returns a site that has a part of the position.
+// positionOf returns the named site if it is part of the position.
 func positionOf(m *model.Manifest, name string) (*model.SiteInfo, error) {
 	if s := m.Site(name); s != nil && (s.Kind == model.Latent || s.Kind == model.Auxiliary) {
 		return s, nil
@@ -279,5 +278,5 @@ func positionOf(m *model.Manifest, name string) (*model.SiteInfo, error) {
 			names = append(names, s.Name)
 		}
 	}
-	return nil, fmt.Errorf("%q is no latent site (latent: %s)", name, strings.Join(names, ", "))
+	return nil, fmt.Errorf("%q is not a latent site (latent: %s)", name, strings.Join(names, ", "))
 }

@@ -13,16 +13,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/svi"
 )
 
-// KernelAuto is the word for a kernel that drey chooses.
+// KernelAuto lets drey choose the kernel.
 const KernelAuto = settings.Auto
 
-// surrogateRows is from how many rows, read in each step, an expansion of them is chosen: with fewer, nuts is done in about the time that it takes to find one.
+// surrogateRows is the number of rows per gradient from which the surrogate kernel is chosen. With fewer, NUTS finishes
+// in about the time it takes to find the expansion.
 const surrogateRows = 100_000
 
-// Chains of which warmup is most of the work: so many, with fewer draws each.
+// With at least manyChains chains of fewer than fewDraws draws each, warmup is most of the work.
 const manyChains, fewDraws = 256, 100
 
-// chooseKernel returns the plan of KernelAuto, and tells why. On the posteriors of docs/inference/samplers.md no kernel fails as seldom as nuts, which a few chains have.
+// chooseKernel returns the plan for KernelAuto, and reports the reason. A few chains get NUTS, since no kernel fails
+// less often on the posteriors of docs/inference/samplers.md.
 func chooseKernel(cfg Config, m Model) (*Plan, error) {
 	cfg.Kernel, cfg.Funnel = string(chain.NUTS), false // the candidates are compared with their general defaults
 	p, err := New(cfg, m)
@@ -36,7 +38,7 @@ func chooseKernel(cfg Config, m Model) (*Plan, error) {
 		if q, err := New(other, quiet); err == nil {
 			q.Model, p = m, q
 		} else {
-			why = fmt.Sprintf("%s, but %s can't be had (%v)", why, kernel, err)
+			why = fmt.Sprintf("%s, but %s cannot be used (%v)", why, kernel, err)
 		}
 	}
 	if m.Notice != nil {
@@ -45,75 +47,76 @@ func chooseKernel(cfg Config, m Model) (*Plan, error) {
 	return p, nil
 }
 
-// suitedKernel returns the kernel for the run of a plan under nuts, and the reason.
+// suitedKernel returns the best kernel and the reason, given a plan made for NUTS.
 func (p *Plan) suitedKernel() (chain.Kernel, string) {
 	c := &p.Config
 	_, lanes := engines.XLAPlatform(p.Engine.Name())
 	switch rows := p.ExpandableRows(); {
-	case p.takesTurns():
-		return chain.NUTS, "it takes turns with Gibbs steps of the discrete sites that aren't summed out"
+	case p.usesGibbs():
+		return chain.NUTS, "it alternates with Gibbs updates of the discrete sites that are not marginalised"
 	case rows >= surrogateRows:
 		return chain.Surrogate, fmt.Sprintf("each step of nuts would read %d rows", rows)
-	case c.ShareRows == Yes || !c.pooled() || c.StepSize > 0: // what the others gain comes of adapting together
+	case c.ShareRows == Yes || !c.pooled() || c.StepSize > 0: // the other kernels gain only through pooled warmup
 	case c.Chains >= manyChains && c.Draws*c.Thin < fewDraws:
 		return chain.LAPS, fmt.Sprintf("warmup is most of the work of %d short chains", c.Chains)
-	case (lanes || c.lanes) && c.Chains >= processorPack:
+	case (lanes || c.lanes) && c.Chains >= cpuPack:
 		return chain.ChEES, fmt.Sprintf("XLA would compute all branches of nuts for each of %d chains", c.Chains)
 	}
-	return chain.NUTS, "all that chains move is continuous, and a step reads few rows"
+	return chain.NUTS, "all sampled parameters are continuous, and a step reads few rows"
 }
 
-// ExpandableRows returns how many rows a step reads for which surrogate would have an expansion that is quicker; 0 where there are none such.
+// ExpandableRows returns the number of rows per gradient that a surrogate would speed up, or 0 if there are none.
 func (p *Plan) ExpandableRows() int {
-	rows, reach := 0, 0 // numbers through which parameters reach them: a step of surrogate takes their square
+	rows, reach := 0, 0 // reach: values that the rows depend on; a surrogate step costs its square
 	if s := p.Run.Surrogate; s != nil {
 		rows, reach = s.Rows, s.Values.Out[0].Shape[0]
 	} else if cut, err := p.Run.Cut(""); err == nil {
 		rows, reach = cut.Rows, cut.Values.Out[0].Shape[0]
 	}
-	if reach*reach > rows || p.takesTurns() {
+	if reach*reach > rows || p.usesGibbs() {
 		return 0
 	}
 	return rows
 }
 
-// fitKernel checks the kernel and its blocks against the model.
-func (p *Plan) fitKernel() error {
+// checkKernel checks the kernel and its Gibbs blocks against the model.
+func (p *Plan) checkKernel() error {
 	c := &p.Config
 	switch {
-	case c.Fits() && c.Guide == svi.GuideOwn && c.Gibbs == "": // which draws discrete sites itself
+	case c.Fits() && c.Guide == svi.GuideOwn && c.Gibbs == "": // a custom guide draws discrete sites itself
 		return nil
-	case p.takesTurns() && c.Fits():
-		return &InputError{errors.New("the model has discrete sites that can't be summed out, and only a guide of its own has such: write one, or drey run draws them")}
-	case p.takesTurns() && len(c.Transport.Text) > 0:
-		return &InputError{errors.New("--transport mixes all sites, so that kernels can't take turns on them (Gibbs): leave it out")}
+	case p.usesGibbs() && c.Fits():
+		return &InputError{errors.New("the model has discrete sites that can't be marginalised, which only a custom guide supports: write one, or sample them with drey run")}
+	case p.usesGibbs() && len(c.Transport.Text) > 0:
+		return &InputError{errors.New("--transport mixes all sites, so they cannot be split into Gibbs blocks: remove it")}
 	}
-	if err := c.chain(0).Fits(p.Bundle); err != nil {
+	if err := c.chain(0).CheckModel(p.Bundle); err != nil {
 		return &InputError{err}
 	}
-	if c.Traits().MovesDiscrete && !p.takesTurns() && p.Model.Notice != nil {
-		p.Model.Notice("chains draw no discrete site, so mixedhmc is hmc: --gibbs 'discrete: NAME' has them draw one that would be summed out")
+	if c.Traits().MovesDiscrete && !p.usesGibbs() && p.Model.Notice != nil {
+		p.Model.Notice(fmt.Sprintf("no discrete site is sampled, so %s updates only continuous ones: "+
+			"--gibbs 'discrete: NAME' samples one instead of marginalising it", c.Kernel))
 	}
 	return nil
 }
 
-// takesTurns reports whether several kernels do.
-func (p *Plan) takesTurns() bool {
+// usesGibbs reports whether the run composes several kernels.
+func (p *Plan) usesGibbs() bool {
 	return p.Config.Gibbs != "" || slices.ContainsFunc(p.Bundle.Manifest.Sites, func(s model.SiteInfo) bool { return s.Drawn })
 }
 
-// unshared says why the rows can't be summed outside of the chains under the run's kernels; "" where they can.
-func (p *Plan) unshared() string {
+// whyNotShared explains why the run's kernels cannot have the rows summed outside the chains; "" if they can.
+func (p *Plan) whyNotShared() string {
 	switch {
 	case !p.Config.Traits().Has("share-rows"):
-		return fmt.Sprintf("--kernel %s has its rows in the chains", p.Config.Kernel)
-	case p.takesTurns():
-		return "kernels that take turns (Gibbs) have their rows in the chains"
+		return fmt.Sprintf("--kernel %s keeps its rows in the chains", p.Config.Kernel)
+	case p.usesGibbs():
+		return "a Gibbs composition keeps its rows in the chains"
 	}
 	return ""
 }
 
-// OptionsOf returns what a model is compiled with to have the sites of a run, which may be nil.
+// OptionsOf returns the compile options that reproduce the sites of a run, which may be nil.
 func OptionsOf(run *store.Run) model.Options {
 	var c Config
 	if run != nil {

@@ -9,8 +9,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// KeepLikelihood adds the program of the model's log likelihood to what a run's directory keeps, so that runs can be compared whose models have
-// changed since, or belong to several programs. A program file has it already, and some models have none: those who ask are told why. b is the model's bundle.
+// KeepLikelihood adds the model's log likelihood program to the files in a run's directory. Runs can then be compared
+// even if their models have changed or live in different programs. It does nothing for a program file, which already
+// has one, or for a model without one, where the error appears on use. b is the model's bundle.
 func (m Model) KeepLikelihood(b *model.Bundle, inputs []store.Input, copies []store.Copy) ([]store.Input, []store.Copy) {
 	if m.File.Whole || m.Rows != nil {
 		return inputs, copies
@@ -31,7 +32,7 @@ func (m Model) KeepLikelihood(b *model.Bundle, inputs []store.Input, copies []st
 		append(copies, store.Copy{Name: store.LikelihoodFile, Write: write})
 }
 
-// SameData returns an error unless the model has the data of a run.
+// SameData returns an error unless the model has the same data as a run.
 func (m Model) SameData(run *store.Run) error {
 	for _, f := range run.Files {
 		if f.Role != "data" {

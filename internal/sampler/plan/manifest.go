@@ -10,43 +10,42 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// How a run of this machine is cut into packs and blocks. None of it changes a draw.
+// How a local run is divided into packs and blocks. None of this changes the draws.
 const (
-	ownPacks     = 32      // at least, where there are as many chains: so many of them, or groups of them, take turns
-	widest       = 64      // chains that take turns within a group, where a worker may hold as many groups
-	blockSeconds = 0.5     // of a block at most, by a rough reckoning
-	unknownTime  = 1e-4    // seconds of a gradient with loops of which nobody knows how often they turn
-	ruleBlocks   = 8       // of a run with a stop rule, about, at each of which it is asked: 20 took it a sixth of its time, where that is short
-	ruleDraws    = 200     // of a chain in such a block, at least
-	mostBytes    = 2 << 20 // of the draws of a block, about: enough that what is done once for each takes no time to speak of
-	fewestRows   = 128     // draws of a chain in a block, where they have no more than mostRowBytes: its state is some twenty draws long
-	mostRowBytes = 16 << 20
-	largeRow     = 64 << 10  // bytes of a draw from which on blocks take longer, since a state is handed over with each
-	MostPacks    = 1024      // that a worker holds at once
-	leaseMillis  = 3_600_000 // the worker does not outlive who leases to it
+	minLocalPacks = 32      // minimum number of packs, given enough chains
+	maxLocalWidth = 64      // maximum chains per unbatched pack, within MaxPacks
+	blockSeconds  = 0.5     // rough maximum duration of a block
+	unknownTime   = 1e-4    // assumed seconds per gradient if loop counts are unknown
+	ruleBlocks    = 8       // blocks, and so checks, of a run with a stop rule; 20 cost a short run a sixth of its time
+	ruleDraws     = 200     // minimum draws per chain in such a block
+	blockBytes    = 2 << 20 // target size of a block, which makes per-block costs negligible
+	minBlockRows  = 128     // minimum draws per chain and block, within maxRowBytes; a state is about 20 draws long
+	maxRowBytes   = 16 << 20
+	largeRow      = 64 << 10  // above this draw size blocks get longer, since each carries a state
+	MaxPacks      = 1024      // packs that a worker holds at once
+	leaseMillis   = 3_600_000 // the worker never outlives its coordinator
 )
 
-// Blocks of packs whose chains one call advances are longer: the chains wait for each other at the end of a block, which takes the more
-// of the time the fewer draws it has.
+// Blocks of batched packs are longer, because the chains wait for each other at the end of each block.
 const (
-	packSeconds   = 4.0
-	packRows      = 1024
-	mostPackBytes = 16 << 20
+	packSeconds  = 4.0
+	packRows     = 1024
+	maxPackBytes = 16 << 20
 )
 
-// Width returns how many chains a pack of the run has: those of a call of the engine, or few that take turns.
+// Width returns the number of chains per pack: the batch size, or a few chains that run one after another.
 func (p *Plan) Width() int {
 	if p.Chain.Batch > 0 {
 		return p.Batch
 	}
-	atLeast := (p.Config.Chains + MostPacks - 1) / MostPacks
-	return max(atLeast, min(widest, (p.Config.Chains+ownPacks-1)/ownPacks))
+	atLeast := (p.Config.Chains + MaxPacks - 1) / MaxPacks
+	return max(atLeast, min(maxLocalWidth, (p.Config.Chains+minLocalPacks-1)/minLocalPacks))
 }
 
-// Packs returns how many packs the run has.
+// Packs returns the number of packs.
 func (p *Plan) Packs() int { return (p.Config.Chains + p.Width() - 1) / p.Width() }
 
-// Job returns what the run's chains are made from.
+// Job returns the run's job.
 func (p *Plan) Job() *job.Job {
 	j := &job.Job{Bundle: p.Run.Bundle, Columns: p.Run.Columns, Config: p.Chain, Starts: p.Starts}
 	if len(p.uniqueStarts()) == 1 && len(p.Starts[0].Given) == 0 {
@@ -55,22 +54,22 @@ func (p *Plan) Job() *job.Job {
 	return j
 }
 
-// Manifest returns the manifest of a run whose worker is in this process and has its job.
+// Manifest returns the manifest for a run whose worker is in this process and already has the job.
 func (p *Plan) Manifest(run *store.Run) (*transport.Manifest, error) {
 	width := p.Width()
 	row := max(1, width*run.Schema.RowBytes())
-	rows, seconds := max(mostBytes/row, min(fewestRows, mostRowBytes/row)), blockSeconds
+	rows, seconds := max(blockBytes/row, min(minBlockRows, maxRowBytes/row)), blockSeconds
 	seconds *= min(max(1, float64(row)/largeRow), packSeconds/blockSeconds)
 	if p.Chain.Batch > 0 {
-		rows, seconds = max(rows, min(packRows, mostPackBytes/row)), packSeconds
+		rows, seconds = max(rows, min(packRows, maxPackBytes/row)), packSeconds
 	}
 	transition := typicalLeapfrogs * p.gradientSeconds() * float64(width)
 	warm, draws := int(min(seconds/transition, math.MaxInt32)), int(min(seconds/transition/float64(p.Config.Thin), math.MaxInt32))
-	if p.Config.Fits() { // a transition of its warmup has many steps
+	if p.Config.Fits() { // each of its warmup transitions has many steps
 		warm = int(min(seconds/transition*typicalLeapfrogs*float64(p.Config.Warmup)/float64(p.Config.Steps), math.MaxInt32))
 		warm = max(warm, fitRounds)
-	} else if p.Config.ShareRows == Yes { // chains that wait for each other take fewer than they could to a pass
-		warm, draws = max(warm, leastBlock), max(draws, leastBlock)
+	} else if p.Config.ShareRows == Yes { // chains that wait for each other underfill the passes
+		warm, draws = max(warm, minBlock), max(draws, minBlock)
 	}
 	if draws = min(draws, rows); p.Config.SaveWarmup {
 		warm = min(warm, rows)
@@ -85,9 +84,9 @@ func (p *Plan) Manifest(run *store.Run) (*transport.Manifest, error) {
 	}
 	p.Job().Describe(m)
 	about := *run
-	about.Files, about.State, about.Error, about.Warmup = nil, store.Running, "", nil // a run whose log is lost is submitted as it was
+	about.Files, about.State, about.Error, about.Warmup = nil, store.Running, "", nil // so that a run whose log is lost is resubmitted unchanged
 	about.Seconds, about.Counts, about.Evidence = store.Seconds{}, store.RunCounts{}, nil
-	about.Schema.Sites = nil // the store's own description has them
+	about.Schema.Sites = nil // the store's own description lists them
 	var err error
 	if m.About, err = json.Marshal(about); err != nil {
 		return nil, fmt.Errorf("describe the run: %w", err)
@@ -95,7 +94,8 @@ func (p *Plan) Manifest(run *store.Run) (*transport.Manifest, error) {
 	return m, nil
 }
 
-// gradientSeconds is a bound on the time of a gradient, roughly, with its part of a pass over rows that chains share.
+// gradientSeconds returns a rough upper bound on the time of a gradient, including its share of a pass over shared
+// rows.
 func (p *Plan) gradientSeconds() float64 {
 	w, ok := workOf(p.Run.LogDensity.Body)
 	if !ok {
@@ -110,8 +110,8 @@ func (p *Plan) gradientSeconds() float64 {
 	return w.all
 }
 
-// blockDraws returns the number of draws of a block of a phase that has so many: at most most, but at least one, and a divisor where
-// there is one near it, so that no more draws are made than are wanted.
+// blockDraws returns the block size for a phase with the given number of draws. It is between 1 and most, and if
+// possible a nearby divisor, so that no extra draws are made.
 func blockDraws(draws, most int) int {
 	most = max(1, min(draws, most))
 	best, beyond := most, draws

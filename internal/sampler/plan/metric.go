@@ -59,7 +59,7 @@ func (p *Plan) affordsDense() bool {
 	}
 	n := p.Bundle.Manifest.Dimension
 	gradient, ok := workOf(p.Run.LogDensity.Body)
-	return !ok || 2*plainSeconds*float64(n*n) <= maxDenseCost*(gradient.all+ownSeconds*float64(n))
+	return !ok || 2*plainSeconds*float64(n*n) <= maxDenseCost*(gradient.all+wasmOverheadSeconds*float64(n))
 }
 
 // affordsLowRank reports whether the draws that a low-rank metric is estimated from fit in memory.

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestChooseMetric: covariances are looked for where warmup is cheap and long enough, and the user's word counts.
+// TestChooseMetric checks that the metric is dense if warmup is cheap and long enough, and that the user's choice wins.
 func TestChooseMetric(t *testing.T) {
 	for _, c := range []struct {
 		kernel, say string
@@ -32,9 +32,9 @@ func TestChooseMetric(t *testing.T) {
 	}
 }
 
-// TestMetricOfAQuickModel: where a full matrix would take longer than the model, an intercept and the levels of its groups still get a direction. Very many chains have
-// variances alone.
-func TestMetricOfAQuickModel(t *testing.T) {
+// TestMetricOfCheapModel checks that a random intercept model gets the low-rank metric if a dense one would cost more
+// than its gradient, and a diagonal one with very many chains.
+func TestMetricOfCheapModel(t *testing.T) {
 	for chains, want := range map[int]string{4: "directions", 1000: "diag-windows"} {
 		cfg := DefaultConfig()
 		cfg.Chains = chains
@@ -44,8 +44,9 @@ func TestMetricOfAQuickModel(t *testing.T) {
 	}
 }
 
-// TestMetricOfARunStays: low-rank was variances alone for many parameters, and is for runs that began so.
-func TestMetricOfARunStays(t *testing.T) {
+// TestStoredMetricIsKept checks that stored low-rank runs with many parameters keep the diagonal metric they started
+// with.
+func TestStoredMetricIsKept(t *testing.T) {
 	r := &store.Run{Settings: DefaultConfig().Settings}
 	r.Settings.Metric = "low-rank"
 	if p := ofLevels(t, ConfigOf(r), 1000, 101); p.Config.Metric != "low-rank" {
@@ -53,7 +54,7 @@ func TestMetricOfARunStays(t *testing.T) {
 	}
 }
 
-// ofLevels plans a logistic regression of so many rows on levels of groups.
+// ofLevels plans a logistic regression on group levels, with the given number of rows.
 func ofLevels(t *testing.T, cfg Config, rows, levels int) *Plan {
 	t.Helper()
 	x, y := make([]float64, rows), make([]float64, rows)

@@ -16,35 +16,35 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Model is a model with its data, and where both come from.
+// Model is a model with its data, and the origin of both.
 type Model struct {
 	*model.Model
-	Program    store.Program // the executable that has it
-	DataSource string        // base name of the data's file, "" if they came from code or from the program file
-	File       File          // the text that the model was read from; the zero File if there is none
-	Replaced   bool          // it has other data than a File that is Whole
-	Rows       *Rows         // all rows of the data, where the model has only the first ones; else nil
-	// Notice is told, in a line each, of columns of the data that go unused, of subsampled plates that a run uses whole, and of predictive draws that are none; nil:
-	// nobody is.
+	Program    store.Program // the executable that contains it
+	DataSource string        // base name of the data file; "" for data from code or a program file
+	File       File          // the source that the model was read from; zero if there is none
+	Replaced   bool          // its data differ from those in a Whole File
+	Rows       *Rows         // all rows, if the model holds only the first ones; otherwise nil
+	// Notice, if not nil, receives one-line notes on unused data columns, subsampled plates that a run reads in full,
+	// and unavailable predictive draws.
 	Notice func(line string)
 }
 
-// File is a text that a model was read from, of which runs keep a copy.
+// File is the source of a model. Runs keep a copy of it.
 type File struct {
 	Document
-	Name  string // of the copy in a run's directory
-	Whole bool   // it has data, and all programs of the model
+	Name  string // name of the copy in a run's directory
+	Whole bool   // it contains the data and all programs of the model
 }
 
-// ProgramFile returns the File of a program file, NAME.drey.
+// ProgramFile returns the File for a program file, NAME.drey.
 func ProgramFile(text []byte, source string) File {
 	return File{Document{Text: text, Source: source}, store.ProgramFile, true}
 }
 
-// largeData is the size, in bytes, of data that leave so much behind when they are read that it is worth a collection.
+// largeData is the data size, in bytes, above which parsing leaves enough garbage to justify a collection.
 const largeData = 16 << 20
 
-// freeText gives back the memory of what the data were read from, which Go would keep for minutes.
+// freeText returns the parser's memory to the operating system, which Go would otherwise keep for minutes.
 func (m Model) freeText() {
 	if bytesOf(m.Columns) >= largeData {
 		debug.FreeOSMemory()
@@ -60,13 +60,13 @@ func bytesOf(columns []model.Column) int {
 	return size
 }
 
-// hasData reports whether the model was given data, other than those of its program file.
+// hasData reports whether the model was given data other than those in its program file.
 func (m Model) hasData() bool {
 	return m.Replaced || !m.File.Whole && len(m.Columns)+len(m.Statics) > 0
 }
 
-// DataColumns returns the data as a file keeps them: columns, of a program file those that others can replace, then static ints
-// by name.
+// DataColumns returns the data to store in a file: the columns (for a program file, only the replaceable ones), then
+// the static integers by name.
 func (m Model) DataColumns() (out datafile.Columns) {
 	for _, c := range m.Columns {
 		if m.File.Whole && !slices.Contains(m.Replaceable(), c.Name) {
@@ -85,19 +85,19 @@ func (m Model) DataColumns() (out datafile.Columns) {
 	return out
 }
 
-// AllColumns returns the data as DataColumns does, with those columns of a program file that can't be replaced, but for arrays in the model's
-// code: these have no names but constant_0, constant_1, …
+// AllColumns is like DataColumns, but includes a program file's irreplaceable columns. It omits the arrays in the
+// model's code, which are only named constant_0, constant_1, …
 func (m Model) AllColumns() datafile.Columns {
 	m.File = File{}
 	return slices.DeleteFunc(m.DataColumns(), func(c datafile.Column) bool { return Unnamed(c.Name) })
 }
 
-// Unnamed reports whether a column is such an array of a model's code.
+// Unnamed reports whether a column is such an array in the model's code.
 func Unnamed(column string) bool { return unnamed.MatchString(column) }
 
 var unnamed = regexp.MustCompile(`^constant_\d+$`)
 
-// storable returns an error for an integer that DataColumns can't hold.
+// storable returns an error for an integer that DataColumns cannot represent.
 func (m Model) storable() error {
 	for _, c := range m.Columns {
 		if c.DType != tensor.U64 {
@@ -124,7 +124,7 @@ func (m Model) digest() string {
 	return model.DataDigest(columns)
 }
 
-// copies returns the inputs of a run that its directory keeps, and what writes them.
+// copies returns the inputs that a run's directory keeps, and their writers.
 func (m Model) copies(cfg Config) ([]store.Input, []store.Copy, error) {
 	var inputs []store.Input
 	var copies []store.Copy
@@ -160,7 +160,7 @@ func (m Model) copies(cfg Config) ([]store.Input, []store.Copy, error) {
 	return inputs, copies, nil
 }
 
-// DataCopy returns the model's data as an input of a run, and what writes the copy.
+// DataCopy returns the model's data as an input of a run, and the writer of its copy.
 func (m Model) DataCopy() (store.Input, store.Copy, error) {
 	return store.Input{Role: "data", Name: store.DataFile, Source: m.DataSource, SHA256: m.digest()},
 		store.Copy{Name: store.DataFile, Write: func(w io.Writer) error { return datafile.Encode(w, m.DataColumns()) }}, m.storable()

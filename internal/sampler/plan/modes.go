@@ -16,27 +16,28 @@ import (
 )
 
 const (
-	// The search for modes has searchPerWarmup gradients for each transition of warmup, about a tenth of what four chains take
-	// by default. It has at most searchSeconds by the plan's estimate, which reads no clock, and at least leastSearch gradients.
-	searchPerWarmup, searchSeconds, leastSearch = 50, 10, 2000
-	// searchHistory is that of L-BFGS: Stan's default is 5.
+	// The mode search gets searchPerWarmup gradients per warmup transition, about a tenth of what four default chains
+	// use. The budget is at most searchSeconds by the plan's static estimate, and at least minSearchGradients.
+	searchPerWarmup, searchSeconds, minSearchGradients = 50, 10, 2000
+	// searchHistory is the L-BFGS history size. Stan's default is 5.
 	searchHistory = 8
-	// Chains jump to modes whose Laplace mass is within e^-jumpRange, a thousandth, of the largest, as long as their Cholesky
-	// factors have at most jumpNumbers elements together: each proposal reads them all.
+	// Chains jump to modes whose Laplace mass is at least e^-jumpRange (a thousandth) of the largest. Their Cholesky
+	// factors may have at most jumpNumbers elements in total, since each proposal reads them all.
 	jumpRange, jumpNumbers = 7, 1 << 16
 )
 
-// keepsConstants reports whether the log density is to have all normalising constants: the run reports an evidence or an ELBO.
+// keepsConstants reports whether the log density needs all normalising constants, because the run reports an evidence
+// or an ELBO.
 func (c Config) keepsConstants() bool {
 	return !c.DropConstants && (c.Traits().Tempers() && c.Gibbs == "" || c.Fits() && c.Guide != svi.GuideDelta)
 }
 
 // HasEvidence reports whether the run estimates the log evidence.
-func (p *Plan) HasEvidence() bool { return p.Config.Traits().Tempers() && !p.takesTurns() }
+func (p *Plan) HasEvidence() bool { return p.Config.Traits().Tempers() && !p.usesGibbs() }
 
-// findModes searches for the modes of the posterior, and has the chains jump between them if there are several.
+// findModes searches for the posterior's modes, and enables mode jumps if there are several.
 func (p *Plan) findModes() error {
-	if !p.HasEvidence() || p.searchesLater() || p.Bundle.Manifest.Dimension > maxSearchDim || p.noDensity() != nil {
+	if !p.HasEvidence() || p.searchesLater() || p.Bundle.Manifest.Dimension > maxSearchDim || p.densityUnavailable() != nil {
 		return nil
 	}
 	d, err := p.OpenDensity()
@@ -55,7 +56,7 @@ func (p *Plan) findModes() error {
 	return d.Close()
 }
 
-// searchesLater reports whether chains can't use modes, so that only Modes looks for them.
+// searchesLater reports whether the chains cannot use modes, so that the search is deferred to Modes.
 func (p *Plan) searchesLater() bool { return p.Config.series || len(p.Config.Transport.Text) > 0 }
 
 // Modes returns the modes that multi-start optimisation finds, heaviest first. d is from OpenDensity.
@@ -66,29 +67,30 @@ func (p *Plan) Modes(d *Density) []bundle.Mode {
 	return p.modes
 }
 
-// search starts from the reference distribution of the kernel.
+// search draws its starting points from the kernel's reference distribution.
 func (p *Plan) search(d *Density) []bundle.Mode {
 	dim := p.Bundle.Manifest.Dimension
 	s := modeSearch{Centre: make([]float64, dim), Scale: slices.Repeat([]float64{p.Config.Reach}, dim), Seed: *p.Config.Seed}
 	if r := p.Bundle.Manifest.Reference; r != nil {
 		s.Centre, s.Scale = r.Mean, r.SD
 	}
-	s.Evaluations = int(max(leastSearch, min(searchPerWarmup*float64(p.Config.Warmup), searchSeconds/p.gradientSeconds())))
+	s.Evaluations = int(max(minSearchGradients, min(searchPerWarmup*float64(p.Config.Warmup), searchSeconds/p.gradientSeconds())))
 	return searchModes(d, s)
 }
 
-// noDensity says why the model's density can't be optimised and integrated outside of the chains; nil if it can.
-func (p *Plan) noDensity() error {
+// densityUnavailable explains why the model's density cannot be optimised and integrated outside the chains; nil if it
+// can.
+func (p *Plan) densityUnavailable() error {
 	switch {
 	case p.Model.Rows != nil:
 		return errors.New("the data do not fit in memory")
 	case slices.ContainsFunc(p.Bundle.Manifest.Sites, func(s model.SiteInfo) bool { return s.IsLatent() && s.Constraint == "in [-π, π]" }):
-		return errors.New("the density is periodic in a circular parameter") // as PyMC transforms it
+		return errors.New("the density is periodic in a circular parameter") // as in PyMC's transform
 	}
 	return nil
 }
 
-// Density is a model's log density, compiled with L-BFGS around it. One goroutine at a time may use it.
+// Density is a model's log density compiled together with L-BFGS. It is not safe for concurrent use.
 type Density struct {
 	program *chain.Evaluator
 	float   tensor.DType
@@ -97,7 +99,7 @@ type Density struct {
 
 // OpenDensity compiles the model's density on unconstrained space. The caller closes it.
 func (p *Plan) OpenDensity() (*Density, error) {
-	if err := p.noDensity(); err != nil {
+	if err := p.densityUnavailable(); err != nil {
 		return nil, err
 	}
 	run, err := p.normalisedRun()
@@ -108,7 +110,7 @@ func (p *Plan) OpenDensity() (*Density, error) {
 	if err != nil {
 		return nil, err
 	}
-	used, d := newOnData(f, 2), &Density{float: f.Float}
+	used, d := newHostProgram(f, 2), &Density{float: f.Float}
 	if d.program, err = chain.NewEvaluator(wasm.Engine{}, used.f); err != nil {
 		return nil, err
 	}
@@ -120,10 +122,11 @@ func (p *Plan) OpenDensity() (*Density, error) {
 	return d, nil
 }
 
-// normalisedRun returns the model's bundle with all normalising constants and in its own coordinates: what chains run, if that is so.
+// normalisedRun returns the model's bundle with all normalising constants and in its own coordinates. That is usually
+// the one that the chains run.
 func (p *Plan) normalisedRun() (*model.Reduced, error) {
 	switch options := p.Config.ModelOptions(nil); {
-	case p.Model.DropsConstants() && !options.Normalised: // a run of an earlier version
+	case p.Model.DropsConstants() && !options.Normalised: // the chains dropped them: see Config.DropConstants
 		options.Normalised, options.Chains = true, true
 		b, err := model.Compile(p.Model.Model, options)
 		if err != nil {
@@ -136,7 +139,7 @@ func (p *Plan) normalisedRun() (*model.Reduced, error) {
 	return p.Run, nil
 }
 
-// optimiserOf returns the program (most evaluations, start, columns…) → the fields of Optimum.
+// optimiserOf traces the program (maximum evaluations, start, columns…) → the fields of Optimum.
 func optimiserOf(b *model.Bundle) (*tensor.Func, error) {
 	params := append([]tensor.Param{{Name: "evaluations", DType: tensor.I32}}, b.LogDensity.In...)
 	return tensor.Trace("optimise", b.LogDensity.Float, params, func(in []tensor.Value) []tensor.Value {
@@ -157,8 +160,8 @@ func optimiserOf(b *model.Bundle) (*tensor.Func, error) {
 	})
 }
 
-// Maximise runs L-BFGS from start for at most so many evaluations; with 1 it evaluates the density there.
-// After an error of the engine, which Close returns, the density is 0 everywhere.
+// Maximise runs L-BFGS from start for at most the given evaluations; with 1 it just evaluates the density. After an
+// engine error, which Close returns, the density is 0 everywhere.
 func (d *Density) Maximise(start []float64, evaluations int) Optimum {
 	if d.err == nil {
 		limit, from := tensor.ArrayOf(tensor.I32, nil, []float64{float64(evaluations)}), tensor.ArrayOf(d.float, []int{len(start)}, start)
@@ -174,7 +177,7 @@ func (d *Density) Maximise(start []float64, evaluations int) Optimum {
 	}
 }
 
-// epsilon returns the relative rounding error of its floating-point type.
+// epsilon returns the machine epsilon of the density's float type.
 func (d *Density) epsilon() float64 {
 	if d.float == tensor.F32 {
 		return 0x1p-23

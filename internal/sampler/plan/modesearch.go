@@ -21,25 +21,26 @@ type Optimum struct {
 // modeSearch configures searchModes.
 type modeSearch struct {
 	Centre, Scale []float64 // of the region that starting points come from
-	Evaluations   int       // of the gradient, after which no further optimisation begins
+	Evaluations   int       // gradient budget, after which no further optimisation starts
 	Seed          uint64
 }
 
 const (
-	// maxSearchDim bounds the dimension of a search: each mode costs a Hessian, and random starts find little beyond it.
+	// maxSearchDim bounds the dimension of a search. Each mode costs a Hessian, and random starts find little in more
+	// dimensions.
 	maxSearchDim = 100
-	// maxModes holds the 24 labellings of a mixture with four components; maxCandidates bounds memory during a search.
+	// maxModes accommodates the 24 labellings of a four-component mixture. maxCandidates bounds memory during a search.
 	maxModes, maxCandidates = 32, 256
 	// negligible is the log ratio of Laplace masses beyond which a mode is dropped: a thousandth, with a margin of e⁵ for
 	// the error of the approximation.
 	negligible = 12
-	// sameMode bounds the squared distance, in standard deviations, and the difference in log density between two runs of
-	// the optimiser to one mode. It is ten times the tolerance of package lbfgs.
+	// Two optimisation results count as the same mode if their squared Mahalanobis distance and their difference in log
+	// density are below sameMode, which is ten times the tolerance of package lbfgs.
 	sameMode = 0.1
 )
 
-// searchModes returns the modes that multi-start optimisation finds, by decreasing Laplace mass. It misses a mode whose
-// basin of attraction no start falls into. The result is a function of the arguments, bit for bit.
+// searchModes returns the modes that multi-start optimisation finds, by decreasing Laplace mass. It misses a mode if no
+// start falls in its basin of attraction. The result is bitwise reproducible.
 func searchModes(d *Density, s modeSearch) []bundle.Mode {
 	if len(s.Centre) > maxSearchDim {
 		return nil
@@ -55,9 +56,9 @@ func searchModes(d *Density, s modeSearch) []bundle.Mode {
 		switch n := len(f.mirrors); {
 		case n > 0:
 			start, f.mirrors = f.mirrors[n-1], f.mirrors[:n-1]
-		case i%4 == 3 && len(f.modes) > 0: // within or beside a known mode, whose width the search's scale may dwarf
+		case i%4 == 3 && len(f.modes) > 0: // near a known mode, which may be far narrower than the search's scale
 			start = laplace(f.modes[random.Intn(len(f.modes))]).transform(scaled(z, math.Ldexp(1, random.Intn(5)-1)))
-		default: // from 1/16 to twice the scale: in many dimensions each scale covers only a thin shell
+		default: // 1/16 to 2 times the scale: in high dimensions each scale covers only a thin shell
 			start = scaled(z, math.Ldexp(1+random.Float64(), -random.Intn(5)))
 			for j := range start {
 				start[j] = s.Centre[j] + float64(s.Scale[j]*start[j])
@@ -68,7 +69,8 @@ func searchModes(d *Density, s modeSearch) []bundle.Mode {
 	return f.heaviest()
 }
 
-// nearlyNormal returns a number with mean 0 and variance 1. An exact one needs math.Log, whose bits differ between CPUs.
+// nearlyNormal returns an approximately standard normal number. An exact one needs math.Log, whose bits differ between
+// CPUs.
 func nearlyNormal(r *rng.Stream) float64 {
 	return float64(r.Uint32()>>12+r.Uint32()>>12+r.Uint32()>>12)/(1<<19) - 3
 }
@@ -99,10 +101,10 @@ func (f *modeFinder) at(x []float64) Optimum {
 
 // optimise adds the mode that a start leads to, if it is new.
 func (f *modeFinder) optimise(start []float64) {
-	// L-BFGS takes a few iterations a dimension on ill-conditioned targets; in a funnel it would never stop.
+	// L-BFGS needs a few iterations per dimension on ill-conditioned targets, and in a funnel it would never stop.
 	end := f.density.Maximise(start, 200+20*len(start))
 	f.evaluations += max(1, end.Evaluations)
-	known := func(m bundle.Mode) bool { // a spike on top of a known mode is another one
+	known := func(m bundle.Mode) bool { // a spike on top of a known mode counts as a new one
 		return laplace(m).squaredDistance(end.Position) < sameMode && end.LogDensity < f.at(m.Position).LogDensity+sameMode
 	}
 	if !end.Converged || slices.ContainsFunc(f.modes, known) {
@@ -121,8 +123,8 @@ func (f *modeFinder) optimise(start []float64) {
 	}
 }
 
-// hessian returns the lower triangle of minus the Hessian at an optimum, by central differences of the gradient. Steps are
-// a fixed share of the conditional standard deviations, which it finds by iteration.
+// hessian returns the lower triangle of the negative Hessian at an optimum, by central differences of the gradient.
+// Each step is a fixed fraction of the conditional standard deviation, which it finds iteratively.
 func (f *modeFinder) hessian(at Optimum) []float64 {
 	dim, share := len(at.Position), 0.01
 	if f.density.epsilon() > 1e-10 {
@@ -158,11 +160,11 @@ func (f *modeFinder) hessian(at Optimum) []float64 {
 	return h
 }
 
-// probe returns an upper bound for the height of a mode's Laplace approximation, from the density at a few of its draws.
-// On a curved ridge the Hessian is nearly singular, and the Laplace mass would otherwise outweigh all real modes.
+// probe bounds the height of a mode's Laplace approximation from above, using the density at a few of its draws. On a
+// curved ridge the Hessian is nearly singular, and the Laplace mass would otherwise outweigh all real modes.
 func (f *modeFinder) probe(m bundle.Mode) float64 {
 	const draws, margin = 8, 2
-	random, best := rng.NewStream(0, 0, 0, rng.PurposeSimulate, 1), math.Inf(-1) // the same for all modes, so that like ones are treated alike
+	random, best := rng.NewStream(0, 0, 0, rng.PurposeSimulate, 1), math.Inf(-1) // common random numbers, so that similar modes are treated alike
 	z := make([]float64, len(m.Position))
 	for range draws {
 		for j := range z {
@@ -173,9 +175,9 @@ func (f *modeFinder) probe(m bundle.Mode) float64 {
 	return best + margin
 }
 
-// heaviest returns the modes that matter, by decreasing Laplace mass.
+// heaviest returns the non-negligible modes, by decreasing Laplace mass.
 func (f *modeFinder) heaviest() []bundle.Mode {
-	// Masses are rounded so that the last bits of math.Log don't order the modes of a symmetric posterior.
+	// Round the masses, so that the last bits of math.Log do not decide the order of symmetric modes.
 	rank := func(m bundle.Mode) float64 { return math.Round(laplaceMass(m) * 64) }
 	modes := slices.Clone(f.modes)
 	slices.SortStableFunc(modes, func(a, b bundle.Mode) int { return cmp.Compare(rank(b), rank(a)) })

@@ -8,11 +8,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
-// normal is a multivariate normal distribution. Products are rounded before they are added, here and in the search for
-// modes: draws depend on the results, and Go fuses the two operations on some CPUs.
+// normal is a multivariate normal distribution. Here and in the mode search, products are explicitly rounded before
+// they are added, because draws depend on the results and Go uses fused multiply-add on some CPUs.
 type normal struct {
 	mean []float64
-	// factor is the lower Cholesky factor, row by row, of the precision matrix if ofPrecision, else of the covariance.
+	// factor is the row-major lower Cholesky factor of the precision if ofPrecision, and of the covariance otherwise.
 	factor      []float64
 	ofPrecision bool
 }
@@ -20,8 +20,8 @@ type normal struct {
 // laplace returns the Laplace approximation at a mode.
 func laplace(m bundle.Mode) normal { return normal{m.Position, m.Factor, true} }
 
-// fitNormal returns the distribution with the moments of some points; without their correlations unless dense.
-// It reports false if the covariance is singular.
+// fitNormal fits a normal distribution to some points, with correlations only if dense. It reports false if the
+// covariance is singular.
 func fitNormal(points [][]float64, dense bool) (normal, bool) {
 	dim, n := len(points[0]), float64(len(points))
 	q, off := normal{mean: make([]float64, dim), factor: make([]float64, dim*dim)}, make([]float64, dim)
@@ -41,10 +41,10 @@ func fitNormal(points [][]float64, dense bool) (normal, bool) {
 	return q, lanes.Factor(q.factor, dim)
 }
 
-// fitTrimmed is a dense fitNormal without the points that would be outliers of the result. Under heavy tails a few of
-// them would decide the covariance, and most of the posterior would lie in a speck of the proposal.
+// fitTrimmed is a dense fitNormal that iteratively drops outliers. With heavy tails a few points would dominate the
+// covariance, and most of the posterior would lie in a tiny part of the proposal.
 func fitTrimmed(points [][]float64) (normal, bool) {
-	const rounds, beyond = 8, 3 // the distance of a normal draw is √D ± 0.7
+	const rounds, beyond = 8, 3 // a normal draw lies at distance √D ± 0.7
 	q, ok := fitNormal(points, true)
 	limit := math.Pow(math.Sqrt(float64(len(q.mean)))+beyond, 2)
 	for i := 0; ok && i < rounds; i++ {
@@ -74,7 +74,7 @@ func (q normal) squaredDistance(x []float64) float64 {
 	return lanes.Dot(z, z)
 }
 
-// transform returns the draw that standard normal numbers stand for.
+// transform maps standard normal numbers to a draw.
 func (q normal) transform(z []float64) []float64 {
 	dim, x := len(z), slices.Clone(z)
 	for i := dim - 1; i >= 0; i-- {
@@ -104,7 +104,7 @@ func (q normal) logVolume() float64 {
 	return logDet + float64(dim)/2*math.Log(2*math.Pi)
 }
 
-// mirror returns the mirror image of x in a point.
+// mirror reflects x through a point.
 func mirror(x, centre []float64) []float64 {
 	out := make([]float64, len(x))
 	for i := range x {

@@ -20,18 +20,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Plan is a run before its chains exist: the model's bundle and what the configuration means for it.
+// Plan is a run before its chains exist: the model's bundle and the resolved configuration.
 type Plan struct {
 	Config Config
 	Model  Model
 	Engine engine.Engine
 	Bundle *model.Bundle
-	Run    *model.Reduced // what chains run: Bundle, or what reads fewer rows of the data
+	Run    *model.Reduced // what the chains run: Bundle, or a form that reads fewer rows
 	Starts []chain.Start
 	Chain  chain.Config
-	Batch  int // chains of a pack
+	Batch  int // chains per pack
 	Began  time.Time
-	Trace  store.Float // seconds that tracing has taken
+	Trace  store.Float // seconds spent tracing
 
 	given        settings.Settings // before defaults were resolved
 	reasons      map[string]string // for the defaults that were chosen, by key in run.json
@@ -79,10 +79,10 @@ func New(cfg Config, m Model) (*Plan, error) {
 	if p.Starts, err = chainStarts(m, p.Bundle, cfg, values); err != nil {
 		return nil, &InputError{err}
 	}
-	if err := p.fitKernel(); err != nil {
+	if err := p.checkKernel(); err != nil {
 		return nil, err
 	}
-	for _, step := range []func() error{p.chooseReference, p.reduce, p.resolveDefaults, p.findModes} {
+	for _, step := range []func() error{p.chooseReference, p.chooseLikelihood, p.resolveDefaults, p.findModes} {
 		if err := step(); err != nil {
 			return nil, err
 		}
@@ -100,15 +100,15 @@ func New(cfg Config, m Model) (*Plan, error) {
 	}
 	p.Trace = store.Float(time.Since(traced).Seconds())
 	if m.Notice != nil {
-		for _, line := range slices.Concat(m.Notes, m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.wholePlates(), p.fixedParams(), p.unreadRows()) {
+		for _, line := range slices.Concat(m.Notes, m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.subsampleNotes(), p.fixedParams(), p.unreadRows()) {
 			m.Notice(line)
 		}
 	}
 	return p, nil
 }
 
-// WholePlates says of each subsampled plate that the kernel uses all of it.
-func WholePlates(kernel string, m *model.Manifest) (lines []string) {
+// SubsampleNotes returns a note for each subsampled plate that the kernel reads in full.
+func SubsampleNotes(kernel string, m *model.Manifest) (lines []string) {
 	for _, plate := range m.Plates {
 		if plate.Rows < plate.Size && settings.TraitsOf(kernel).Likelihood != settings.SubsampledLikelihood {
 			lines = append(lines, fmt.Sprintf("plate %q: %s uses all %d elements, not a subsample of %d", plate.Name, kernel, plate.Size, plate.Rows))
@@ -117,7 +117,7 @@ func WholePlates(kernel string, m *model.Manifest) (lines []string) {
 	return lines
 }
 
-// setBatch sets the width of packs, once the engine is known.
+// setBatch sets the pack width, once the engine is known.
 func (p *Plan) setBatch() {
 	p.Batch, p.Chain.Batch = p.Config.batch(p.Engine.Name(), p.Run.Read), 0
 	if p.Batch > 1 {
@@ -125,8 +125,8 @@ func (p *Plan) setBatch() {
 	}
 }
 
-// compileWith compiles a model whose Init takes the given sites. An error that the model without them does not have is one
-// in their names.
+// compileWith compiles a model whose Init takes the given sites. If it compiles only without them, the error is in
+// their names and becomes an InputError.
 func compileWith(m *model.Model, cfg Config, given []string) (*model.Bundle, error) {
 	options := cfg.ModelOptions(given)
 	options.Chains = !cfg.Predictions
@@ -139,7 +139,7 @@ func compileWith(m *model.Model, cfg Config, given []string) (*model.Bundle, err
 	return b, err
 }
 
-// DrawSeed returns a random seed of 32 bits: short to type, and enough to tell runs apart.
+// DrawSeed returns a random 32-bit seed, which is short to type and enough to tell runs apart.
 func DrawSeed() (*uint64, error) {
 	var b [4]byte
 	if _, err := rand.Read(b[:]); err != nil {
@@ -149,7 +149,7 @@ func DrawSeed() (*uint64, error) {
 	return &seed, nil
 }
 
-// uniqueStarts returns a start for each program that starts need.
+// uniqueStarts returns one start for each distinct initialisation program.
 func (p *Plan) uniqueStarts() []chain.Start {
 	var out []chain.Start
 	for _, s := range p.Starts {
@@ -160,7 +160,7 @@ func (p *Plan) uniqueStarts() []chain.Start {
 	return out
 }
 
-// Describe returns the description of the run, as far as it is known before it begins, and the copies of its inputs.
+// Describe returns the run's description as known before it starts, and the copies of its inputs.
 func (p *Plan) Describe() (store.Run, []store.Copy, error) {
 	inputs, copies, err := p.Model.copies(p.Config)
 	if err != nil {
@@ -194,7 +194,7 @@ func (p *Plan) Outline() (store.Run, error) {
 	}, err
 }
 
-// schemaOf returns the schema of the sites that are kept, those without elements left out.
+// schemaOf returns the schema of the stored sites, omitting those without elements.
 func schemaOf(c Config, m *model.Manifest) (store.Schema, error) {
 	s := store.Schema{SampleStats: true}
 	for _, own := range c.chain(0).Statistics()[scalar.Common:] {
@@ -211,7 +211,7 @@ func schemaOf(c Config, m *model.Manifest) (store.Schema, error) {
 	return s, nil
 }
 
-// SiteOf returns a site of a model as the store describes it.
+// SiteOf converts a model's site to the store's description.
 func SiteOf(m *model.Manifest, site model.SiteInfo, kind store.Kind) store.Site {
 	out := store.Site{Name: site.Name, Shape: site.Shape, Dims: site.Dims, DType: store.DType(site.DType), Kind: kind, Centred: site.Centred, FromOne: site.FromOne}
 	for _, dim := range site.Dims {

@@ -12,12 +12,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
-// gains reports whether a reduction helps where rows are summed in shards too: each shard computes anew what rows of all kinds look up.
-func gains(s reduce.Sum) bool { return !s.Left || s.Kinds <= chain.ShardRows/16 }
+// helpsSharded reports whether a reduction still pays if rows are summed in shards, each of which recomputes the lookup
+// table of distinct rows.
+func helpsSharded(s reduce.Sum) bool { return !s.Left || s.Kinds <= chain.ShardRows/16 }
 
-// reduce sets what the chains run: the model's bundle, or one that reads fewer rows of its data.
-func (p *Plan) reduce() (err error) {
-	b, err := p.climbed()
+// chooseLikelihood sets Run: the model's bundle, or a form that reads fewer rows.
+func (p *Plan) chooseLikelihood() (err error) {
+	b, err := p.targetBundle()
 	if err != nil {
 		return err
 	}
@@ -26,28 +27,28 @@ func (p *Plan) reduce() (err error) {
 		return nil
 	}
 	likelihood := p.Config.Traits().Likelihood
-	if p.Config.Reduce && p.Model.Rows == nil && likelihood != settings.SubsampledLikelihood { // which takes rows, not kinds of them
+	if p.Config.Reduce && p.Model.Rows == nil && likelihood != settings.SubsampledLikelihood { // subsampling needs the original rows
 		if err := chain.Guard(func() (err error) {
 			p.Run, err = p.Model.Reduce(b)
 			return err
 		}); err != nil {
-			return fmt.Errorf("%w; --no-reduce does without sums of rows", err)
+			return fmt.Errorf("%w; --no-reduce disables sufficient statistics", err)
 		}
 	}
-	if likelihood == settings.SurrogateLikelihood && !slices.ContainsFunc(p.Run.Sums, gains) {
+	if likelihood == settings.SurrogateLikelihood && !slices.ContainsFunc(p.Run.Sums, helpsSharded) {
 		p.Run = p.Model.Whole(p.Bundle)
 	}
 	switch {
 	case len(p.Config.Transport.Text) > 0:
 		err = p.transport()
 	case p.fetches():
-		err = p.fetch()
+		err = p.useFetching()
 	case likelihood == settings.SurrogateLikelihood:
-		err = p.expand()
+		err = p.useSurrogate()
 	case likelihood == settings.SubsampledLikelihood:
-		err = p.estimate()
+		err = p.useSubsample()
 	default:
-		err = p.share()
+		err = p.shareRows()
 	}
 	if err != nil {
 		return err
@@ -72,7 +73,7 @@ func (p *Plan) reduce() (err error) {
 // in the model's precision, so only f64 is accurate enough.
 func (p *Plan) tryBlockSums() error {
 	c := &p.Config
-	if c.BlockSums != "" || !c.Reduce || c.Fits() || !p.takesTurns() || p.Model.Precision() != model.F64 {
+	if c.BlockSums != "" || !c.Reduce || c.Fits() || !p.usesGibbs() || p.Model.Precision() != model.F64 {
 		return nil
 	}
 	err := chain.Guard(func() (err error) {
@@ -80,14 +81,14 @@ func (p *Plan) tryBlockSums() error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("%w; --block-sums no does without sums of rows for each turn", err)
+		return fmt.Errorf("%w; --block-sums no disables sufficient statistics for Gibbs blocks", err)
 	}
 	return nil
 }
 
-// Reductions says what chains read instead of the rows of the data, a line for each set of rows.
+// Reductions describes what the chains read instead of the rows, one line per set of rows.
 func (p *Plan) Reductions() (lines []string) {
-	for _, s := range p.Run.Sums { // two outcomes of the same rows are one line
+	for _, s := range p.Run.Sums { // two outcomes of the same rows share a line
 		if line := p.reduction(s); !slices.Contains(lines, line) {
 			lines = append(lines, line)
 		}
@@ -109,13 +110,13 @@ func (p *Plan) reduction(s reduce.Sum) string {
 	}
 	switch {
 	case s.Left:
-		return fmt.Sprintf("%s, costly functions for %d kinds of them", rows, s.Kinds)
+		return fmt.Sprintf("%s, costly functions for %d distinct rows", rows, s.Kinds)
 	case s.Kinds > 0:
-		return fmt.Sprintf("%s → %d, one of each kind", rows, s.Kinds)
+		return fmt.Sprintf("%s → %d distinct rows", rows, s.Kinds)
 	case len(by) > 0 && s.Groups == 1:
-		return fmt.Sprintf("%s → sums for 1 group by %s", rows, strings.Join(by, " and "))
+		return fmt.Sprintf("%s → sufficient statistics for 1 group by %s", rows, strings.Join(by, " and "))
 	case len(by) > 0:
-		return fmt.Sprintf("%s → sums for %d groups by %s", rows, s.Groups, strings.Join(by, " and "))
+		return fmt.Sprintf("%s → sufficient statistics for %d groups by %s", rows, s.Groups, strings.Join(by, " and "))
 	}
-	return rows + " → sums"
+	return rows + " → sufficient statistics"
 }

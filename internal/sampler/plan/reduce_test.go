@@ -16,7 +16,7 @@ type houses struct {
 	J      int          `drey:"J"`
 }
 
-// TestReductions: drey says in words what chains read instead of rows.
+// TestReductions checks the descriptions of what the chains read instead of rows.
 func TestReductions(t *testing.T) {
 	n := 400
 	y, floor, county := make([]float64, n), make([]float64, n), make([]int, n)
@@ -31,17 +31,17 @@ func TestReductions(t *testing.T) {
 		model func(*model.Context, houses)
 		want  string
 	}{
-		"groups": {normal, "house: 400 rows → sums for 9 groups by county"},
+		"groups": {normal, "house: 400 rows → sufficient statistics for 9 groups by county"},
 		"one": {func(c *model.Context, d houses) {
 			c.Plate("house", n).Observe("obs", dist.Normal(c.Sample("mu", dist.Normal(0, 1)), 1), d.Y)
-		}, "house: 400 rows → sums"},
+		}, "house: 400 rows → sufficient statistics"},
 		"kinds": {func(c *model.Context, d houses) {
 			c.Plate("house", n).Observe("obs", dist.Cauchy(c.Sample("mu", dist.Normal(0, 1)), 1), d.Floor)
-		}, "house: 400 rows → 2, one of each kind"},
+		}, "house: 400 rows → 2 distinct rows"},
 		"functions": {func(c *model.Context, d houses) {
 			mu, r := c.Sample("mu", dist.Normal(0, 1)), c.Sample("r", dist.Gamma(2, 1))
 			c.Plate("house", n).Observe("obs", dist.NegativeBinomial2(mu.Mul(tensor.Iota(tensor.F64, 0, n)).Exp(), r), d.Floor)
-		}, "house: 400 rows, costly functions for 2 kinds of them"},
+		}, "house: 400 rows, costly functions for 2 distinct rows"},
 		"none": {func(c *model.Context, d houses) {
 			c.Plate("house", n).Observe("obs", dist.Normal(c.Plate("house", n).Sample("mu", dist.Normal(0, 1)), 1), d.Y)
 		}, ""},
@@ -68,7 +68,8 @@ func TestReductions(t *testing.T) {
 	}
 }
 
-// TestManyKinds: a pass in shards computes the rows themselves where they are of many kinds, and looks few up.
+// TestManyKinds checks that a sharded pass evaluates rows directly if many are distinct, and uses a lookup table if few
+// are.
 func TestManyKinds(t *testing.T) {
 	const n = 6000
 	for kinds, reduced := range map[int]bool{10: true, 2000: false} {

@@ -14,21 +14,21 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Words of the setting Reference.
+// Values of the setting Reference.
 const (
 	FromPrior = settings.FromPrior
 	FromWide  = settings.FromWide
 )
 
 const (
-	// priorDraws tell where a prior lies: a part of it with less weight than one of them may be out of the reference's reach.
+	// priorDraws draws locate the prior. The reference may miss a region with less than 1/priorDraws of its mass.
 	priorDraws = 1000
-	// Of a normal prior the farthest of them is seldom beyond normalReach standard deviations. Where one is, the reference is so wide that this is
-	// farthestDraw of its own: it reaches heavy tails and light modes.
+	// For a normal prior, the farthest draw is rarely beyond normalReach standard deviations. If it is, the reference
+	// is widened to put that draw at farthestDraw standard deviations, which covers heavy tails and minor modes.
 	normalReach, farthestDraw = 4, 3
 )
 
-// chooseReference settles where the particles of smc begin.
+// chooseReference chooses the distribution that SMC particles start from.
 func (p *Plan) chooseReference() error {
 	c := &p.Config
 	if !c.Traits().Has("reference") || c.Reference == FromWide {
@@ -36,8 +36,8 @@ func (p *Plan) chooseReference() error {
 	}
 	var err error
 	switch {
-	case p.takesTurns():
-		err = errors.New("kernels take turns")
+	case p.usesGibbs():
+		err = errors.New("the run is a Gibbs composition")
 	case len(c.Transport.Text) > 0:
 		err = errors.New("chains move in the coordinates of --transport")
 	default:
@@ -49,23 +49,24 @@ func (p *Plan) chooseReference() error {
 	case c.Reference == "":
 		c.Reference = FromWide
 	default:
-		return &InputError{fmt.Errorf("--reference %s is not to be had: leave it out, and say by --reach how wide the priors are: %w", FromPrior, err)}
+		return &InputError{fmt.Errorf("--reference %s is not available: omit it, and give the width of the priors with --reach: %w", FromPrior, err)}
 	}
 	return nil
 }
 
-// ReferenceOf returns a normal distribution that covers a model's prior on unconstrained space. An element whose prior is wider than reach has that
-// about 0. The error says why the prior can't be drawn from. b is the model's bundle.
+// ReferenceOf returns a diagonal normal distribution that covers a model's prior on unconstrained space. An element
+// whose prior is wider than reach gets Normal(0, reach). It returns an error if the prior cannot be sampled. b is the
+// model's bundle.
 func ReferenceOf(m *model.Model, b *model.Bundle, reach float64) (*bundle.Reference, error) {
 	prior, err := model.CompilePrior(m)
 	if err != nil {
 		return nil, err
 	}
-	f, err := drawsOf(prior.Prior, b)
+	f, err := priorMoments(prior.Prior, b)
 	if err != nil {
 		return nil, err
 	}
-	used, in := newOnData(f, 1), [][]byte{make([]byte, tensor.U64.Size())} // the seed is 0 in each run
+	used, in := newHostProgram(f, 1), [][]byte{make([]byte, tensor.U64.Size())} // every run uses seed 0
 	for _, i := range used.columns {
 		in = append(in, m.Columns[i].Bytes)
 	}
@@ -82,8 +83,8 @@ func ReferenceOf(m *model.Model, b *model.Bundle, reach float64) (*bundle.Refere
 	return r, nil
 }
 
-// drawsOf returns the program of the means of draws of the prior, and of how wide these are. It takes a seed and the columns.
-func drawsOf(prior *tensor.Func, b *model.Bundle) (*tensor.Func, error) {
+// priorMoments traces the program (seed, columns…) → the mean and the scale of draws from the prior.
+func priorMoments(prior *tensor.Func, b *model.Bundle) (*tensor.Func, error) {
 	if b.Unconstrain == nil {
 		return nil, errors.New("the program file has no program unconstrain")
 	}

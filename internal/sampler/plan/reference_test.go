@@ -23,7 +23,8 @@ func underSMC(t *testing.T, fn func(*model.Context, struct{}), change func(*Conf
 	return New(cfg, Model{Model: m})
 }
 
-// TestReference: it is where narrow priors are, reaches a light mode, and is the wide one where a prior is vague, or so vague that its draws underflow.
+// TestReference checks that the reference follows narrow priors, covers a minor mode, and falls back to the wide one
+// for a vague prior, even one whose draws underflow.
 func TestReference(t *testing.T) {
 	p, err := underSMC(t, func(c *model.Context, _ struct{}) {
 		c.Sample("child", dist.Normal(c.Sample("far", dist.Normal(500, 3)), 4))
@@ -37,14 +38,16 @@ func TestReference(t *testing.T) {
 	}
 	r := p.Run.Manifest.Reference
 	for i, want := range [][2]float64{{500, 3}, {500, 5}, {-2, 0.1}, {0, 8}, {0, 10}, {0, 10}} {
-		// The mean of 1,000 draws is good to 0.03 standard deviations, and one draw beyond four of them makes the reference a third wider, or a half.
+		// The mean of 1,000 draws is accurate to 0.03 standard deviations, and one draw beyond four of them widens the
+		// reference by a third to a half.
 		if math.Abs(r.Mean[i]-want[0]) > 0.15*want[1] || r.SD[i] < 0.9*want[1] || r.SD[i] > 1.6*want[1] {
 			t.Errorf("element %d: %.4g ± %.3g, want %v", i, r.Mean[i], r.SD[i], want)
 		}
 	}
 }
 
-// TestWideReference: particles begin wide where they can't do otherwise, where that is asked for, and in a run from before there was the choice.
+// TestWideReference checks that particles start from the wide reference if they must, if the user asks, and in runs
+// stored before the setting existed.
 func TestWideReference(t *testing.T) {
 	proper := func(c *model.Context, _ struct{}) { c.Sample("y", dist.Normal(c.Sample("x", dist.Normal(0, 1)), 1)) }
 	flat := func(c *model.Context, _ struct{}) {
@@ -56,7 +59,7 @@ func TestWideReference(t *testing.T) {
 		why    string // that the prior is refused
 	}{
 		"flat":  {flat, func(*Config) {}, "improper"},
-		"turns": {proper, func(c *Config) { c.Gibbs = "slice: x" }, "take turns"},
+		"turns": {proper, func(c *Config) { c.Gibbs = "slice: x" }, "Gibbs composition"},
 		"asked": {proper, func(c *Config) { c.Reference = FromWide }, ""},
 		"stored": {proper, func(c *Config) { // by a release without the setting
 			c.Kernel, c.stored = "smc", true

@@ -10,53 +10,54 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Series plans the runs of one configuration for one data set after another. What was traced for one is used for all that it fits. One goroutine
-// at a time may use it.
+// Series plans runs of one configuration on many data sets, reusing each traced plan for all data sets that it fits. It
+// is not safe for concurrent use.
 type Series struct {
 	cfg     Config
 	traced  map[string]*traced  // by model.Model.Signature
-	general map[string]*general // by the Code of a plan that reads the rows; nil where there is none
+	general map[string]*general // by the Code of a plan that reads the rows; nil if there is none
 }
 
 // Member is the plan of one data set of a Series.
 type Member struct {
 	*Plan
-	Outlined store.Run // what Outline returns
-	Code     string    // the same for those whose chains can run the same compiled programs
+	Outlined store.Run // the result of Outline
+	Code     string    // equal for members whose chains can share compiled programs
 }
 
-// traced is a plan that serves all data of one signature.
+// traced is a plan that serves all data sets with one signature.
 type traced struct {
 	Member
 	check   *dataCheck
 	general *general
 }
 
-// general is what runs in the place of a plan's bundle and of the programs of its starts.
+// general replaces a plan's bundle and initialisation programs by ones that take sufficient statistics as inputs.
 type general struct {
 	*model.General
-	inits []*tensor.Func // of each chain
+	inits []*tensor.Func // per chain
 	code  string
 }
 
 const (
-	// MostKept bounds the plans and programs that wait for data that they fit.
-	MostKept = 256
-	// smallData, in bytes, have a model.General. For more it pays to look at them, as a single run does, and to compile for them alone.
+	// MaxCached bounds the number of cached plans and programs.
+	MaxCached = 256
+	// Data sets up to smallData bytes use a model.General. For larger ones it pays to inspect the data and compile for
+	// them alone, as a single run does.
 	smallData = 32 << 10
 )
 
-// NewSeries returns the Series of a configuration, which has a seed and names a kernel.
+// NewSeries returns the Series of a configuration, which must have a seed and a concrete kernel.
 func NewSeries(cfg Config) *Series {
-	if cfg.Traits().Has("reference") && cfg.Reference == "" { // priors may depend on the data, and the reference is part of the program
+	if cfg.Traits().Has("reference") && cfg.Reference == "" { // priors may depend on the data, and the reference is compiled in
 		cfg.Reference = FromWide
 	}
 	cfg.series = true
 	return &Series{cfg: cfg, traced: map[string]*traced{}, general: map[string]*general{}}
 }
 
-// Plan checks a model's data and returns their plan. Its draws are those of New's, but for rounding where the data are small and Reduce is set,
-// and but for jumps between modes, which it has none of.
+// Plan checks a model's data and returns their plan. It gives the same draws as New, with two exceptions: rounding
+// differs if the data are small and Reduce is set, and there are no mode jumps.
 func (s *Series) Plan(m Model) (Member, error) {
 	t, err := s.trace(m)
 	if err != nil {
@@ -80,7 +81,7 @@ func (s *Series) Plan(m Model) (Member, error) {
 	return out, nil
 }
 
-// trace returns the plan of an earlier model that differs in the elements of its columns alone, or else a new one.
+// trace returns the plan of an earlier model that differs only in its column values, or else a new plan.
 func (s *Series) trace(m Model) (*traced, error) {
 	cfg, small := s.cfg, bytesOf(m.Columns) <= smallData
 	cfg.Reduce = cfg.Reduce && !small
@@ -99,10 +100,10 @@ func (s *Series) trace(m Model) (*traced, error) {
 	t.Code = fmt.Sprint(p.Run.LogDensity.Digest(), p.Run.Constrain.Digest(), p.Run.Init.Digest(), t.Outlined.Settings)
 	if s.cfg.Reduce && small {
 		if t.general, err = s.generalOf(t.Member, alike); err != nil {
-			return nil, fmt.Errorf("%w; --no-reduce does without sums of rows", err)
+			return nil, fmt.Errorf("%w; --no-reduce disables sufficient statistics", err)
 		}
 	}
-	if alike && !cfg.Reduce && len(s.traced) < MostKept {
+	if alike && !cfg.Reduce && len(s.traced) < MaxCached {
 		if t.check, err = newDataCheck(p.Bundle); err != nil {
 			return nil, err
 		}
@@ -111,10 +112,11 @@ func (s *Series) trace(m Model) (*traced, error) {
 	return t, nil
 }
 
-// generalOf returns what runs in the place of a plan's bundle, or nil. alike says that the model's programs don't depend on the elements of its columns, so that
-// only sums are worth it. Fits and kernels that take turns have more programs than a model.General sees to, and sums in f32 would have few digits.
+// generalOf returns the replacement for a plan's bundle, or nil. alike says that the programs do not depend on column
+// values, so a replacement pays only if it has sufficient statistics. Fits and Gibbs compositions have programs that a
+// model.General does not cover, and statistics in f32 would be too imprecise.
 func (s *Series) generalOf(p Member, alike bool) (g *general, err error) {
-	if p.Config.Fits() || p.takesTurns() || p.Model.Precision() != model.F64 || p.Run.Bundle != p.Bundle {
+	if p.Config.Fits() || p.usesGibbs() || p.Model.Precision() != model.F64 || p.Run.Bundle != p.Bundle {
 		return nil, nil
 	}
 	g, known := s.general[p.Code]
@@ -128,7 +130,7 @@ func (s *Series) generalOf(p Member, alike bool) (g *general, err error) {
 		}
 		return err
 	})
-	if err == nil && len(s.general) < MostKept {
+	if err == nil && len(s.general) < MaxCached {
 		s.general[p.Code] = g
 	}
 	return g, err

@@ -12,40 +12,41 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// How a cluster's run is cut into packs and blocks, and how it is leased.
+// How a cluster run is divided into packs and blocks, and how it is leased.
 const (
-	packChains   = 8  // of a pack whose chains one call advances, where there are as many
-	clusterPacks = 16 // of such packs of a run that says nothing else
-	singlePacks  = 64 // of a run whose chains are advanced one by one, on as many cores as there are
-	leastBlock   = 10 // draws of a block: less makes messages more work than draws
-	mostBlock    = 100
-	blocksOfRun  = 20         // about as many in warmup and in sampling
-	lateMillis   = 60 * 1_000 // without a block, after which an idle worker makes the pack's blocks too
+	packChains   = 8  // chains per batched pack, given enough chains
+	clusterPacks = 16 // default maximum number of batched packs
+	singlePacks  = 64 // maximum number of unbatched packs, which spread over all cores
+	minBlock     = 10 // draws per block; with fewer, messages cost more than draws
+	maxBlock     = 100
+	blocksOfRun  = 20         // approximate number of blocks in warmup, and in sampling
+	lateMillis   = 60 * 1_000 // time without a block after which an idle worker duplicates the pack
 )
 
-// Terms are what a run on a cluster is told besides its configuration.
+// Terms are the cluster-specific options of a run.
 type Terms struct {
-	Lease time.Duration // for which a worker may be silent until its packs are given to others
-	// Deadline is how long half of the packs wait at the end of a window of pooled warmup, until the decision is taken without those
-	// that are late; 0, the default, is as long as it takes. Another marks the run TimingDependent.
+	Lease time.Duration // how long a worker may be silent before its packs are reassigned
+	// Deadline is how long half of the packs wait at a barrier of pooled warmup before the decision is made without the
+	// late ones. 0 means no limit; any other value marks the run as TimingDependent.
 	Deadline time.Duration
-	// Lanes says that workers on XLA are there, which may get the run where it names no engine: they advance all chains of a pack at once.
+	// Lanes says that XLA workers are available for a run that names no engine. They advance all chains of a pack at
+	// once.
 	Lanes bool
 	// Folder is as in job.Job.
 	Folder   string
-	By       string         // who submits it, for people
-	Priority store.Priority // beside other runs that want the same workers
+	By       string         // the submitter, for display
+	Priority store.Priority // relative to other runs that compete for the workers
 }
 
-// ErrNoBarrier says that a run has no barrier for a deadline: its chains adapt each by itself, or in so few transitions that all that
-// they decide has to come from all of them.
-var ErrNoBarrier = errors.New("a deadline of warmup is for chains that wait for each other: --adapt pooled, and 40 transitions of warmup or more")
+// ErrNoBarrier means that a run has no barrier to which a deadline could apply. Its chains adapt separately, or its
+// warmup is so short that every decision needs all of them.
+var ErrNoBarrier = errors.New("a warmup deadline needs chains that wait for each other: --adapt pooled, and at least 40 warmup iterations")
 
 // DefaultTerms returns the defaults.
 func DefaultTerms() Terms { return Terms{Lease: 15 * time.Second, Priority: store.Normal} }
 
-// Manifest returns the job of a run for a cluster, and its manifest, in which only what Job.Put sets is missing. The draws are
-// those that Run makes of the same configuration, where workers have this program's version and engine.
+// Manifest returns a run's job and manifest for a cluster. The manifest lacks only the fields that Job.Put sets.
+// Workers with this drey version and engine produce the same draws as a local run of the configuration.
 func Manifest(cfg Config, m Model, terms Terms) (*job.Job, *transport.Manifest, error) {
 	p, err := New(cfg.OnCluster(terms), m)
 	if err != nil {
@@ -61,13 +62,13 @@ func (p *Plan) ForCluster(cfg Config, terms Terms) (*job.Job, *transport.Manifes
 		return nil, nil, err
 	}
 	width := packWidth(cfg.Chains, cfg.Batch, p.Config.lanes)
-	if p.Config.ShareRows == Yes { // one request for all chains of a pack
+	if p.Config.ShareRows == Yes { // one request serves all chains of a pack
 		width = p.Batch
 	}
-	size := func(draws int) int { return min(max(draws/blocksOfRun, leastBlock), mostBlock) }
-	c := cutting{width: width,
-		warm:  size(max(cfg.Warmup, cfg.Draws)), // few draws are no reason for many blocks before them, each of which takes the disk's time
-		drawn: size(cfg.Draws),                  // of a run without draws, for when it is extended
+	size := func(draws int) int { return min(max(draws/blocksOfRun, minBlock), maxBlock) }
+	c := partition{width: width,
+		warm:  size(max(cfg.Warmup, cfg.Draws)), // few draws do not justify many warmup blocks, each of which costs a disk write
+		drawn: size(cfg.Draws),                  // also for a run without draws, in case it is extended
 	}
 	j, manifest, err := p.submission(run, cfg.Engine, c, terms)
 	if err != nil {
@@ -79,30 +80,31 @@ func (p *Plan) ForCluster(cfg Config, terms Terms) (*job.Job, *transport.Manifes
 	return j, manifest, nil
 }
 
-// OnCluster returns the configuration by which a run on a cluster is planned.
+// OnCluster returns the configuration with which to plan a cluster run.
 func (c Config) OnCluster(terms Terms) Config {
 	_, lanes := engines.XLAPlatform(c.Engine)
 	if lanes || c.Engine == engines.Auto {
 		lanes = lanes || terms.Lanes
-		c.Engine = engines.Wasm // what runs the chains is the workers' matter: where a run is submitted from it may not be there
+		c.Engine = engines.Wasm // the workers' engine may not exist on the submitting machine
 	}
 	c.lanes = c.lanes || lanes
 	return c
 }
 
-// Submission is Manifest for a data set of a Series whose configuration is OnCluster; engine is what it named before, and a pack has at most width chains.
-// The run is one of many that are only summarised, so it keeps no inputs and has blocks as long as they may be: each costs messages and the disk's time.
+// Submission is Manifest for one data set of a Series configured by OnCluster. engine is the originally requested
+// engine, and width the maximum chains per pack. Such runs are only summarised, so they keep no inputs and use the
+// longest possible blocks, since each block costs messages and a disk write.
 func (p Member) Submission(engine string, width int, terms Terms) (*job.Job, *transport.Manifest, error) {
-	c := cutting{width: min(p.Config.Chains, width), warm: max(1, p.Config.Warmup)}
-	c.drawn = max(leastBlock, mostBytes/max(1, c.width*p.Outlined.Schema.RowBytes()))
+	c := partition{width: min(p.Config.Chains, width), warm: max(1, p.Config.Warmup)}
+	c.drawn = max(minBlock, blockBytes/max(1, c.width*p.Outlined.Schema.RowBytes()))
 	return p.submission(p.Outlined, engine, c, terms)
 }
 
-// cutting is the chains of a pack, and the most transitions of a block of warmup and the most draws of a later one.
-type cutting struct{ width, warm, drawn int }
+// partition holds the chains per pack, and the maximum block sizes in warmup and in sampling.
+type partition struct{ width, warm, drawn int }
 
-// submission returns the job and the manifest of a run, without files; wanted is the engine that was asked for.
-func (p *Plan) submission(run store.Run, wanted string, c cutting, terms Terms) (*job.Job, *transport.Manifest, error) {
+// submission returns a run's job, without files, and its manifest. wanted is the requested engine.
+func (p *Plan) submission(run store.Run, wanted string, c partition, terms Terms) (*job.Job, *transport.Manifest, error) {
 	cfg := p.Config
 	if wanted == engines.Auto {
 		wanted = ""
@@ -142,7 +144,7 @@ func (p *Plan) submission(run store.Run, wanted string, c cutting, terms Terms) 
 	}, nil
 }
 
-// packWidth returns the number of chains of a pack; packs are about equally wide.
+// packWidth returns the number of chains per pack, balancing the packs.
 func packWidth(chains, batch int, lanes bool) int {
 	if batch > 0 {
 		return min(batch, chains)

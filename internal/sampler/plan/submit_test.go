@@ -6,8 +6,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestManifest: what a cluster is told has the run's stop rule, and blocks that make no more draws than are wanted, of warmup
-// no more for there being few draws.
+// TestManifest checks that a cluster's manifest has the run's stop rule, blocks that make no extra draws, and no extra
+// warmup blocks for a short run.
 func TestManifest(t *testing.T) {
 	for draws, block := range map[int]uint32{0: 10, 1: 1, 7: 7, 15: 5, 100: 10, 1000: 50, 100_000: 100} {
 		cfg := DefaultConfig()
@@ -28,8 +28,8 @@ func TestManifest(t *testing.T) {
 	}
 }
 
-// TestPacksOfACluster: chains that are advanced one by one are packs of their own as far as that goes, so that all cores have some; those that
-// one call advances stay together.
+// TestPacksOfACluster checks that unbatched chains get their own packs where possible, to occupy all cores, and that
+// batched ones stay together.
 func TestPacksOfACluster(t *testing.T) {
 	for _, x := range []struct {
 		chains, batch int

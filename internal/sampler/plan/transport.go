@@ -19,21 +19,21 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// fitted is a guide as a run keeps it that samples in its coordinates.
+// fitted is the stored form of a guide that reparameterises a run (NeuTra).
 type fitted struct {
 	Model  string       `json:"model"`
-	Sites  []string     `json:"sites"` // the latent ones that the fit stored
+	Sites  []string     `json:"sites"` // the latent sites that the fit stored
 	Fit    settings.Fit `json:"fit"`
 	Params []float64    `json:"params"`
 }
 
-// Learn stands in the place of a fit's directory where a run is to learn a flow before its chains begin.
+// Learn, given instead of a fit's directory, makes a run fit a normalising flow before its chains start.
 const Learn = "learn"
 
-// Learns reports whether that is still to be done.
+// Learns reports whether that flow has yet to be fitted.
 func (c Config) Learns() bool { return string(c.Transport.Text) == Learn }
 
-// ReadTransport returns the guide that the first chain of the fit in a directory found, for Config.Transport.
+// ReadTransport reads the guide of the first chain of the fit in dir, for Config.Transport.
 func ReadTransport(dir string) (_ Document, err error) {
 	if _, missing := os.Stat(dir); dir == Learn && missing != nil {
 		return Document{Text: []byte(Learn)}, nil
@@ -46,9 +46,9 @@ func ReadTransport(dir string) (_ Document, err error) {
 	run := r.Run()
 	switch {
 	case !run.Settings.Traits().Variational:
-		return Document{}, fmt.Errorf("%s is no fit: drey fit makes one", dir)
+		return Document{}, fmt.Errorf("%s is not a fit: drey fit makes one", dir)
 	case !svi.Config(run.Settings.Fit).Transports():
-		return Document{}, fmt.Errorf("%s has the guide %s, which is no change of coordinates: fit another, such as iaf", dir, run.Settings.Guide)
+		return Document{}, fmt.Errorf("%s has the guide %s, which is not invertible: fit another, such as iaf", dir, run.Settings.Guide)
 	case run.Cluster != "":
 		return Document{}, fmt.Errorf("%s was fitted on a cluster, which has kept the guide: fit it here", dir)
 	case r.Packs() == 0 || r.Blocks(0) == 0:
@@ -64,13 +64,13 @@ func ReadTransport(dir string) (_ Document, err error) {
 		}
 	}
 	text, err := json.Marshal(out)
-	if err != nil { // of numbers that aren't finite
+	if err != nil { // some parameter is not finite
 		return Document{}, fmt.Errorf("%s: the fit has failed: drey summary %[1]s says why", dir)
 	}
 	return Document{Text: text, Source: filepath.Base(dir)}, nil
 }
 
-// fittedParams returns what the last checkpoint of the first chain has of the guide.
+// fittedParams reads the guide's parameters from the first chain's last checkpoint.
 func fittedParams(r *store.Reader) ([]float64, error) {
 	block, err := r.Block(0, r.Blocks(0)-1)
 	if err != nil {
@@ -90,28 +90,28 @@ func fittedParams(r *store.Reader) ([]float64, error) {
 		float = tensor.F32
 	}
 	params := engine.ArrayOf(float, []int{len(raw) / float.Size()}, raw).Float64s()
-	for i := range min(r.Run().Settings.Paths, len(params)) { // the ELBO of a path without a guide is −Inf, which JSON has not
+	for i := range min(r.Run().Settings.Paths, len(params)) { // a failed path's ELBO is −Inf, which JSON cannot represent
 		params[i] = max(params[i], -math.MaxFloat32)
 	}
 	return params, nil
 }
 
-// checkTransport returns an error where a run can't be made in the coordinates of a guide.
+// checkTransport returns an error if the run cannot be reparameterised by a guide.
 func (c Config) checkTransport() error {
 	switch {
 	case len(c.Transport.Text) == 0:
 		return nil
 	case c.Fits() || c.Traits().Likelihood != settings.FullLikelihood:
-		return fmt.Errorf("--transport: the kernel %s has coordinates of its own: leave one of them out", c.Kernel)
+		return fmt.Errorf("--transport: the kernel %s has its own coordinates: remove one of the two", c.Kernel)
 	case len(c.Init.Text) > 0 || len(c.InverseMassMatrix.Text) > 0:
-		return errors.New("--transport: chains move in the guide's coordinates, where the values of --init and --inverse-mass-matrix mean nothing: leave them out")
+		return errors.New("--transport: chains move in the guide's coordinates, where the values of --init and --inverse-mass-matrix do not apply: remove them")
 	case c.ShareRows == Yes:
 		return errors.New("--transport: rows are not shared in a guide's coordinates: leave --share-rows out")
 	}
 	return nil
 }
 
-// transport has chains move in the coordinates of the guide.
+// transport makes the chains sample in the guide's noise space.
 func (p *Plan) transport() error {
 	if p.Model.Rows != nil {
 		return &InputError{errors.New("--transport: the rows don't fit in memory: leave it out")}

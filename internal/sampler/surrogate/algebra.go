@@ -7,8 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
-// solve returns x with L·Lᵀ·x = b, for a factor L.
-func solve(n int, l, b []float64) []float64 {
+// choleskySolve solves L·Lᵀ·x = b.
+func choleskySolve(n int, l, b []float64) []float64 {
 	x := make([]float64, n)
 	for i := range n {
 		x[i] = (b[i] - lanes.Dot(l[i*n:i*n+i], x[:i])) / l[i*n+i]
@@ -22,16 +22,17 @@ func solve(n int, l, b []float64) []float64 {
 	return x
 }
 
-// mostTurned is the most rows of a matrix whose eigenvectors are looked for on the way to a peak: with more that takes minutes.
-const mostTurned = 300
+// maxEigenDim is the largest Hessian that the search diagonalises. Larger ones would take minutes.
+const maxEigenDim = 300
 
-// bend returns how much a Hessian curves, downward or upward: a positive matrix, but where it has more than mostTurned rows.
-func bend(n int, hessian []float64) []float64 {
+// absCurvature returns the Hessian with its eigenvalues replaced by their absolute values. Above maxEigenDim it returns
+// the negated Hessian, which may be indefinite.
+func absCurvature(n int, hessian []float64) []float64 {
 	a := negative(hessian)
-	if n > mostTurned || lanes.Factor(slices.Clone(a), n) {
+	if n > maxEigenDim || lanes.Factor(slices.Clone(a), n) {
 		return a
 	}
-	vectors := rotate(n, a)
+	vectors := jacobiEigen(n, a)
 	out := make([]float64, n*n)
 	for k := range n {
 		by := math.Abs(a[k*n+k])
@@ -52,14 +53,14 @@ func negative(x []float64) []float64 {
 	return out
 }
 
-// concave takes out of rows, a Hessian, the directions in which all, of which it is a part, curves upward: along those there is no largest value, and
-// chains on the expansion would run away.
-func concave(n int, rows, all []float64) {
+// makeConcave subtracts from the rows' Hessian the directions in which the total Hessian, all, is positive. The
+// expansion would be unbounded along them, and chains would run away.
+func makeConcave(n int, rows, all []float64) {
 	if lanes.Factor(negative(all), n) {
 		return
 	}
 	a := slices.Clone(all)
-	vectors := rotate(n, a)
+	vectors := jacobiEigen(n, a)
 	for k := range n {
 		up := a[k*n+k]
 		if up <= 0 {
@@ -73,9 +74,9 @@ func concave(n int, rows, all []float64) {
 	}
 }
 
-// rotate makes a symmetric matrix diagonal, and returns its eigenvectors as columns: Jacobi's method, Golub & Van Loan (2013), Matrix Computations,
-// section 8.5.
-func rotate(n int, a []float64) (v []float64) {
+// jacobiEigen diagonalises a symmetric matrix in place and returns its eigenvectors as columns. Source: Golub & Van
+// Loan (2013), Matrix Computations, section 8.5.
+func jacobiEigen(n int, a []float64) (v []float64) {
 	v = make([]float64, n*n)
 	for i := range n {
 		v[i*n+i] = 1
@@ -94,15 +95,15 @@ func rotate(n int, a []float64) (v []float64) {
 		}
 		for p := range n {
 			for q := p + 1; q < n; q++ {
-				turn(n, a, v, p, q)
+				jacobiRotate(n, a, v, p, q)
 			}
 		}
 	}
 	return v
 }
 
-// turn makes the element of rows p and q zero.
-func turn(n int, a, v []float64, p, q int) {
+// jacobiRotate zeroes element (p, q).
+func jacobiRotate(n int, a, v []float64, p, q int) {
 	if a[p*n+q] == 0 {
 		return
 	}

@@ -18,12 +18,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// MostValues is the most numbers through which parameters may reach the rows: a step of a chain takes their square, and a pass for the Hessian
-// as many gradients.
-const MostValues = 2000
+// MaxValues bounds the number of values through which the parameters enter the rows. A chain's step costs its square,
+// and a Hessian pass costs that many gradients.
+const MaxValues = 2000
 
-// Of returns a model's bundle with an expansion in the place of the rows of its largest plate. So many threads share the passes over them.
-// known is the expansion of a run that goes on, nil where there is none yet.
+// Of returns a model's bundle with the rows of its largest plate replaced by an expansion. threads is the number of
+// threads for the passes. known is the expansion of a resumed run, or nil.
 func Of(ctx context.Context, eng engine.Engine, r *bundle.Reduced, threads int, known *bundle.Expansion) (*bundle.Reduced, error) {
 	c, err := r.Cut("")
 	if err != nil {
@@ -32,21 +32,21 @@ func Of(ctx context.Context, eng engine.Engine, r *bundle.Reduced, threads int, 
 	return expand(ctx, eng, r, c, nil, threads, known)
 }
 
-// Transitions returns how many of them chains make on a bundle's expansion between two passes over the rows: more where they are cheap. A gradient takes
-// the square of the numbers that reach the rows.
+// Transitions returns the number of transitions on a bundle's expansion between two passes over the rows. It is higher
+// if they are cheap: a gradient costs the square of the number of values.
 func Transitions(r *bundle.Reduced) int {
 	const most, share = 5, 1000
 	return min(max(1, share/max(1, len(r.Surrogate.At.Centre))), most)
 }
 
-// Rows are the rows of a model whose columns have no elements, since memory holds only some of them at a time.
+// Rows is the data of an out-of-core model, of which only a part is in memory at a time.
 type Rows struct {
-	Table  shards.Table // what the rows take, in the order of the cut's columns
+	Table  shards.Table // the columns that the rows need, in the cut's order
 	Totals []float64    // of bundle.Reduced.CutMany
 }
 
-// OfMany is Of for such a model.
-func OfMany(ctx context.Context, eng engine.Engine, r *bundle.Reduced, rows *Rows, threads int, known *bundle.Expansion) (*bundle.Reduced, error) {
+// OfOutOfCore is Of for an out-of-core model.
+func OfOutOfCore(ctx context.Context, eng engine.Engine, r *bundle.Reduced, rows *Rows, threads int, known *bundle.Expansion) (*bundle.Reduced, error) {
 	c, err := r.CutMany(rows.Totals)
 	if err != nil {
 		return nil, err
@@ -54,31 +54,32 @@ func OfMany(ctx context.Context, eng engine.Engine, r *bundle.Reduced, rows *Row
 	return expand(ctx, eng, r, c, rows.Table, threads, known)
 }
 
-// DefaultRows is how many rows estimate a likelihood where nothing else is said: with expansions of the second degree that is enough for most
-// regressions, and the summary tells where it isn't.
+// DefaultRows is the default subsample size. With second-order control variates it suffices for most regressions, and
+// the summary warns if it does not.
 const DefaultRows = 1000
 
-// Subsample says which rows estimate the likelihood of all.
+// Subsample configures the subsample that estimates the likelihood.
 type Subsample struct {
-	Plate  string // "": the one with the most rows
-	Size   int    // a multiple of Blocks, or the next one is taken; 0: DefaultRows, or half of the plate
-	Blocks int    // of which a draw replaces one; no more than there are rows
+	Plate  string // "" means the largest plate
+	Size   int    // rounded up to a multiple of Blocks; 0 means min(DefaultRows, half of the plate)
+	Blocks int    // each draw replaces one block; at most Size
 	Proxy  bundle.Proxy
 }
 
-// Estimated is Of for a plate, or with rows OfMany, with the program that estimates the log density from some of its rows. It sets what s leaves open.
-func Estimated(ctx context.Context, eng engine.Engine, r *bundle.Reduced, rows *Rows, threads int, known *bundle.Expansion, s *Subsample) (*bundle.Reduced, error) {
+// Subsampled is like Of (or OfOutOfCore, if rows is not nil), and adds the program that estimates the log density from
+// a subsample. It fills in the defaults in s.
+func Subsampled(ctx context.Context, eng engine.Engine, r *bundle.Reduced, rows *Rows, threads int, known *bundle.Expansion, s *Subsample) (*bundle.Reduced, error) {
 	c, table, err := CutOf(r, rows, s.Plate)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.fit(c.Rows); err != nil {
+	if err := s.resolveSize(c.Rows); err != nil {
 		return nil, err
 	}
 	if own := r.PlateOf(c); s.Plate == "" {
 		s.Plate = own
 	} else if rows != nil && s.Plate != own {
-		return nil, fmt.Errorf("plate %q: the rows that don't fit in memory are those of %q, and the subsample is to be of them", s.Plate, own)
+		return nil, fmt.Errorf("plate %q: the rows that don't fit in memory are those of %q, so the subsample must be from that plate", s.Plate, own)
 	}
 	out, err := expand(ctx, eng, r, c, table, threads, known)
 	if err != nil {
@@ -87,7 +88,7 @@ func Estimated(ctx context.Context, eng engine.Engine, r *bundle.Reduced, rows *
 	return out, out.Estimate(c, s.Size, s.Proxy)
 }
 
-// CutOf cuts out a plate's rows, "" being the one with the most; table has those that aren't in memory.
+// CutOf separates the rows of a plate; "" means the largest. table holds the out-of-core rows.
 func CutOf(r *bundle.Reduced, rows *Rows, plate string) (c *reduce.Cut, table shards.Table, err error) {
 	if rows == nil {
 		c, err = r.Cut(plate)
@@ -97,36 +98,36 @@ func CutOf(r *bundle.Reduced, rows *Rows, plate string) (c *reduce.Cut, table sh
 	return c, rows.Table, err
 }
 
-// fit sets the size of a subsample of so many rows.
-func (s *Subsample) fit(rows int) error {
+// resolveSize sets the subsample size for a plate with the given number of rows.
+func (s *Subsample) resolveSize(rows int) error {
 	if s.Size == 0 {
 		s.Size = min(DefaultRows, rows/2)
 		s.Blocks = max(1, min(s.Blocks, s.Size))
 		s.Size -= s.Size % s.Blocks
 	}
 	s.Blocks = min(s.Blocks, s.Size)
-	switch whole := (s.Size + s.Blocks - 1) / s.Blocks * s.Blocks; { // all blocks are equally large
+	switch whole := (s.Size + s.Blocks - 1) / s.Blocks * s.Blocks; { // all blocks have the same size
 	case s.Size < 2:
-		return fmt.Errorf("a plate of %d rows is too small for a subsample: use nuts, which takes them all", rows)
+		return fmt.Errorf("a plate of %d rows is too small for a subsample: use nuts, which reads them all", rows)
 	case s.Size >= rows:
-		return fmt.Errorf("a subsample of %d rows, where there are %d: use nuts, which takes them all", s.Size, rows)
+		return fmt.Errorf("a subsample of %d rows, where there are %d: use nuts, which reads them all", s.Size, rows)
 	case whole < rows:
 		s.Size = whole
-	default: // rounded down instead
+	default: // round down instead
 		s.Size -= s.Size % s.Blocks
 	}
 	return nil
 }
 
-// expand expands the rows of a cut, which are in r's columns where there is no table.
+// expand expands the rows of a cut. Without a table they are in r's columns.
 func expand(ctx context.Context, eng engine.Engine, r *bundle.Reduced, c *reduce.Cut, table shards.Table, threads int, known *bundle.Expansion) (*bundle.Reduced, error) {
-	if p := c.Values.Out[0].Shape[0]; p > MostValues {
-		return nil, fmt.Errorf("%d numbers reach the rows, and an expansion has their square: at most %d", p, MostValues)
+	if p := c.Values.Out[0].Shape[0]; p > MaxValues {
+		return nil, fmt.Errorf("the rows depend on %d values, and an expansion is quadratic in them: want at most %d", p, MaxValues)
 	}
 	if known != nil {
 		return r.Expand(c, min(c.Rows, chain.ShardRows), func(*bundle.Surrogate, []dataset.Column) (*bundle.Expansion, error) { return known, nil })
 	}
-	own, err := newOwn(eng, c, r.Columns)
+	own, err := newPriorTerms(eng, c, r.Columns)
 	if err != nil {
 		return nil, err
 	}
@@ -141,17 +142,17 @@ func expand(ctx context.Context, eng engine.Engine, r *bundle.Reduced, c *reduce
 		if err != nil {
 			return nil, err
 		}
-		f := &fit{ctx: ctx, rows: p, own: own, n: len(start), count: c.Rows}
-		if start, f.penalty, err = f.approach(p, c.Rows, start); err != nil {
+		f := &optimizer{ctx: ctx, rows: p, prior: own, n: len(start), count: c.Rows}
+		if start, f.penalty, err = f.warmStart(p, c.Rows, start); err != nil {
 			return nil, err
 		}
 		return f.find(start)
 	})
 }
 
-// own evaluates the terms of the rest that depend on the rows' values alone: where there are such, the prior among them, they decide too where the
-// likelihood is largest.
-type own struct {
+// priorTerms evaluates the terms outside the rows that depend only on the rows' values, such as their prior. They are
+// included in the objective.
+type priorTerms struct {
 	cut     *reduce.Cut
 	engine  engine.Engine
 	columns []dataset.Column
@@ -159,18 +160,18 @@ type own struct {
 	float   tensor.DType
 }
 
-func newOwn(eng engine.Engine, c *reduce.Cut, columns []dataset.Column) (*own, error) {
+func newPriorTerms(eng engine.Engine, c *reduce.Cut, columns []dataset.Column) (*priorTerms, error) {
 	f, err := grad.Hessian(c.Own, 0)
 	if err != nil {
 		return nil, err
 	}
-	o := &own{cut: c, engine: eng, columns: columns, float: f.Float}
+	o := &priorTerms{cut: c, engine: eng, columns: columns, float: f.Float}
 	o.eval, err = o.evaluator(f)
 	return o, err
 }
 
-// evaluator returns one of a program whose parameters after the first are all columns, with the data in it.
-func (o *own) evaluator(f *tensor.Func) (*chain.Evaluator, error) {
+// evaluator compiles a program whose parameters after the first are data columns, and loads those.
+func (o *priorTerms) evaluator(f *tensor.Func) (*chain.Evaluator, error) {
 	f, kept := simplify.Used(f, 1)
 	e, err := chain.NewEvaluator(o.engine, f)
 	if err != nil {
@@ -184,8 +185,8 @@ func (o *own) evaluator(f *tensor.Func) (*chain.Evaluator, error) {
 	return e, nil
 }
 
-// start returns the values where all unconstrained parameters are 0.
-func (o *own) start() ([]float64, error) {
+// start returns the values at the origin of unconstrained space.
+func (o *priorTerms) start() ([]float64, error) {
 	e, err := o.evaluator(o.cut.Values)
 	if err != nil {
 		return nil, err
@@ -197,8 +198,8 @@ func (o *own) start() ([]float64, error) {
 	return e.Results()[0].Float64s(), nil
 }
 
-// at returns the terms, their gradient and Hessian.
-func (o *own) at(x []float64) (mapreduce.Sum, error) {
+// at returns the terms with their gradient and Hessian.
+func (o *priorTerms) at(x []float64) (mapreduce.Sum, error) {
 	if err := errors.Join(o.eval.Put(0, engine.Bytes(tensor.ArrayOf(o.float, []int{len(x)}, x))), o.eval.Run()); err != nil {
 		return mapreduce.Sum{}, err
 	}
@@ -206,4 +207,4 @@ func (o *own) at(x []float64) (mapreduce.Sum, error) {
 	return mapreduce.Sum{Value: r[0].Float64s()[0], Gradient: r[1].Float64s(), Hessian: slices.Clone(r[2].Float64s())}, nil
 }
 
-func (o *own) close() { o.eval.Close() }
+func (o *priorTerms) close() { o.eval.Close() }

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/engine/xla"
 )
 
-// ChooseEngine takes the engine of a run of engines.Auto, and tells Config.Notice where it is a slow one.
+// ChooseEngine resolves engines.Auto, and warns through Config.Notice if the engine is slow on this machine.
 func (p *Plan) ChooseEngine() error {
 	err := p.choose()
 	if slow := engines.Slow(p.Engine.Name()); slow != "" && err == nil {
@@ -19,30 +19,30 @@ func (p *Plan) ChooseEngine() error {
 	return err
 }
 
-// choose takes XLA for a run of engines.Auto, and sets the width of packs, where a plugin of its is here and is faster than wasm by
-// a short measurement, which Config.Notice is told of. Without a plugin nothing is measured, nor for a run that wasm has done
-// before XLA has compiled. A run that wasm can't hold, whose data pass its memory, is XLA's.
+// choose switches a run with engines.Auto to XLA, and sets the pack width, if a plugin is installed and a short
+// benchmark finds it faster than wasm. It reports the outcome to Config.Notice. It measures nothing without a plugin,
+// or if wasm would finish before XLA has compiled. A run whose data exceed wasm's memory goes to XLA.
 func (p *Plan) choose() error {
 	platform, ok := accelerator()
 	if p.Config.Engine != engines.Auto || !ok {
 		return nil
 	}
 	threads := min(p.Config.Threads(), p.Config.Chains)
-	c := choice{platform: platform, leapfrogs: typicalLeapfrogs * float64(p.Config.Chains) * (float64(p.Config.Warmup) + float64(p.Config.Draws)*float64(p.Config.Thin))}
+	c := engineChoice{platform: platform, leapfrogs: typicalLeapfrogs * float64(p.Config.Chains) * (float64(p.Config.Warmup) + float64(p.Config.Draws)*float64(p.Config.Thin))}
 	each := float64(p.Bundle.Manifest.Dimension) / float64(threads)
-	c.own = ownSeconds * each
+	c.wasmOverhead = wasmOverheadSeconds * each
 	if p.Config.pooled() {
-		c.waits = (waiting - 1) * typicalLeapfrogs * float64(p.Config.Chains) * float64(p.Config.Warmup)
+		c.waits = (barrierSlowdown - 1) * typicalLeapfrogs * float64(p.Config.Chains) * float64(p.Config.Warmup)
 	}
 	if platform == "cpu" {
-		c.rest, c.least = restSeconds*each, leastShare
+		c.xlaOverhead, c.minRatio = xlaOverheadSeconds*each, minTimeRatio
 	}
 	if most, ok := workOf(p.Run.LogDensity.Body); ok {
 		if c.wasm = most.all / float64(threads); c.hopeless() {
-			return nil // nobody who has a plugin wants to hear of it at each short run
+			return nil // stay quiet: a notice on every short run would be noise
 		}
 		if platform == "cpu" {
-			c.least = max(c.least, most.algebra/most.all)
+			c.minRatio = max(c.minRatio, most.algebra/most.all)
 		}
 	}
 	var err error
@@ -51,7 +51,7 @@ func (p *Plan) choose() error {
 		return p.use(platform, p.Config.batch(name, p.Run.Read), fmt.Sprintf("engine auto: %s: %v", name, err))
 	}
 	if data := bytesOf(p.Run.Read); platform == "cpu" && data > trialBytes && !c.hopeless() {
-		p.notify(fmt.Sprintf("engine auto: wasm: with %s of data a trial of XLA would take it many times their memory; --engine xla takes XLA", phrase.Bytes(data)))
+		p.notify(fmt.Sprintf("engine auto: wasm: with %s of data, benchmarking XLA would need many times that memory; --engine xla forces XLA", phrase.Bytes(data)))
 		return nil
 	}
 	if !c.hopeless() {
@@ -68,28 +68,28 @@ func (p *Plan) choose() error {
 	return p.use(platform, width, why)
 }
 
-// trialBytes are the most data that XLA is tried with on a processor: it has copies for each chain of a pack, and no model with more was
-// faster there (docs/benchmarks.md).
+// trialBytes is the largest data size for which XLA is benchmarked on a CPU. It copies the data for each chain of a
+// pack, and no larger model was faster there (docs/benchmarks.md).
 const trialBytes = 32 << 20
 
-// slowFirst is how much slower than wasm's XLA's first call of a gradient may be, which finds memory and wakes threads, for
-// others to be worth their time.
-const slowFirst = 5
+// maxFirstCallRatio bounds how much slower than wasm XLA's first gradient, which warms up memory and threads, may be
+// for the benchmark to continue.
+const maxFirstCallRatio = 5
 
-// measure times XLA's gradients in the packs of a run that asks for XLA.
-func (p *Plan) measure(c *choice) error {
+// measure times XLA's gradient with the pack width that an XLA run would use.
+func (p *Plan) measure(c *engineChoice) error {
 	eng, err := xla.Open(c.platform, xla.Config{GPUMemory: p.Config.GPUMemory})
 	if err != nil {
 		return err
 	}
 	width := p.Config.batch(eng.Name(), p.Run.Read)
 	threads := min(p.Config.Threads(), (p.Config.Chains+width-1)/width)
-	seconds, err := chain.GradientSeconds(eng, p.Run.Bundle, p.Run.Columns, width, threads, slowFirst*float64(threads)*c.wasm)
+	seconds, err := chain.GradientSeconds(eng, p.Run.Bundle, p.Run.Columns, width, threads, maxFirstCallRatio*float64(threads)*c.wasm)
 	c.pack = packSpeed{width, seconds}
 	return err
 }
 
-// use takes one of XLA's engines for the run.
+// use switches the run to an XLA engine.
 func (p *Plan) use(platform string, width int, why string) error {
 	eng, err := xla.Open(platform, xla.Config{GPUMemory: p.Config.GPUMemory})
 	if err != nil {

@@ -20,27 +20,29 @@ const (
 	levelsNoise = 0.05
 )
 
-// sharedLevel has levels of which the data tell each one's sum with a common one: a normal posterior with one wide direction and one narrow.
+// sharedLevel has group effects that are identified only through their sum with an intercept: a normal posterior with
+// one wide and one narrow direction.
 func sharedLevel(c *model.Context, _ struct{}) {
 	mu := c.Sample("mu", dist.Normal(0, 1))
 	group := c.Plate("group", levels)
 	group.Observe("y", dist.Normal(mu.Add(group.Sample("a", dist.Normal(0, 1))), levelsNoise), slices.Repeat([]float64{1}, levels))
 }
 
-// TestDirections: chains with directions draw from the posterior, in few steps, and have the same bits in packs and after stops.
-func TestDirections(t *testing.T) {
+// TestLowRankMetric checks that chains with the low-rank metric sample the posterior in few leapfrog steps, with the
+// same bits in packs and after resuming.
+func TestLowRankMetric(t *testing.T) {
 	t.Parallel()
 	const chains, draws = 4, 500
 	run := func(width int) (*fleet, []*adapt.Decision) {
 		cfg := chain.DefaultConfig()
-		cfg.Seed, cfg.Metric, cfg.Pooled, cfg.Batch, cfg.TargetAcceptanceRate = 3, adapt.MetricLowRankDiagonal, true, width, 0.8
+		cfg.Seed, cfg.Metric, cfg.Pooled, cfg.Batch, cfg.TargetAccept = 3, adapt.MetricLowRankDiagonal, true, width, 0.8
 		f := build(t, sharedLevel, nil, wasm.Engine{}, cfg)
 		x := f.fleet(t, chains)
 		return x, pooledRun(t, f, x, max(1, width), draws, []*chain.Worker{f.worker(t), f.worker(t)}, uint64(width))
 	}
 	x, decisions := run(0)
 	last := decisions[len(decisions)-1]
-	// With variances alone a draw takes more than 100 steps.
+	// With a diagonal metric a draw takes more than 100 steps.
 	if steps := x.chains[0].Totals().Leapfrogs / draws; len(last.Directions) == 0 || steps > 31 {
 		t.Errorf("%d directions, %d steps a draw", len(last.Directions), steps)
 	}

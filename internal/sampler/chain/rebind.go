@@ -6,9 +6,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// On returns the program for a bundle with the same Code and for its data, without compiling. It is to be closed before p is. It panics if p has rows or
-// replicas outside of its chains.
-func (p *Program) On(b *bundle.Bundle, columns []dataset.Column) *Program {
+// WithData returns the program for other data and a bundle with the same Code, without recompiling. The result must be
+// closed before p. It panics if p has external rows or concurrent replicas.
+func (p *Program) WithData(b *bundle.Bundle, columns []dataset.Column) *Program {
 	var data [][]byte
 	for _, c := range columns {
 		data = append(data, c.Bytes)
@@ -18,8 +18,8 @@ func (p *Program) On(b *bundle.Bundle, columns []dataset.Column) *Program {
 	return q
 }
 
-// Seeded returns the program for chains with another seed. Otherwise as On.
-func (p *Program) Seeded(seed uint64) *Program {
+// WithSeed is like WithData, but changes only the seed.
+func (p *Program) WithSeed(seed uint64) *Program {
 	q := p.with(p.columns)
 	q.cfg.Seed = seed
 	return q
@@ -27,7 +27,7 @@ func (p *Program) Seeded(seed uint64) *Program {
 
 func (p *Program) with(columns [][]byte) *Program {
 	if p.pass != nil || p.replicas != nil {
-		panic("chain: a program with rows or replicas outside of it has no other data")
+		panic("chain: cannot rebind a program with external rows or concurrent replicas")
 	}
 	q := &Program{
 		cfg: p.cfg, bundle: p.bundle, engine: p.engine, sites: p.sites, statistics: p.statistics, windows: p.windows,

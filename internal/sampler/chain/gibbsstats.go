@@ -10,9 +10,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// withSums gives the kernels that take turns the sums that hold while the others stand still, where the setting BlockSums says so. each, unless it is
-// nil, is told of them, with the terms that they were made of.
-func (c Config) withSums(g *kernels.Gibbs, m *bundle.Manifest, each func(s *bundle.Still, own *tensor.Func)) error {
+// addBlockStats gives each Gibbs kernel its conditional sufficient statistics, if the setting BlockSums is on. each, if
+// not nil, is called with each set of statistics and the terms that it replaces.
+func (c Config) addBlockStats(g *kernels.Gibbs, m *bundle.Manifest, each func(s *bundle.Still, own *tensor.Func)) error {
 	if c.BlockSums != settings.Yes {
 		return nil
 	}
@@ -21,7 +21,7 @@ func (c Config) withSums(g *kernels.Gibbs, m *bundle.Manifest, each func(s *bund
 		return err
 	}
 	give := func(to **bundle.Still, kernel string, reached kernels.Target, moves []bool) {
-		// A draw from a conditional distribution takes too few evaluations to pay for the sums.
+		// An exact conditional draw makes too few evaluations to repay computing the statistics.
 		if err != nil || kernel == settings.Own || settings.TraitsOf(kernel).NoBlockSums || !slices.Contains(moves, true) {
 			return
 		}
@@ -41,7 +41,7 @@ func (c Config) withSums(g *kernels.Gibbs, m *bundle.Manifest, each func(s *bund
 	return err
 }
 
-// kernelAt returns the kernel of the block that has a site's part of the position.
+// kernelAt returns the kernel of the block that updates a site's span.
 func kernelAt(blocks []settings.Block, m *bundle.Manifest, part kernels.Span) string {
 	for _, b := range blocks {
 		for _, name := range b.Sites {
@@ -53,20 +53,20 @@ func kernelAt(blocks []settings.Block, m *bundle.Manifest, part kernels.Span) st
 	return settings.Discrete
 }
 
-// HasBlockSums reports whether the setting BlockSums would change anything for a model, and leaves its gradients as they are.
+// HasBlockSums reports whether some block has sufficient statistics, and all of them reproduce the model's gradients.
 func (c Config) HasBlockSums(r *bundle.Reduced) (bool, error) {
 	blocks, err := c.GibbsBlocks(r.Bundle)
 	if err != nil || len(blocks) == 0 || c.Kernel.Traits().MovesDiscrete {
 		return false, err
 	}
-	g, err := GibbsOf(nil, blocks, r.Bundle)
+	g, err := NewGibbs(nil, blocks, r.Bundle)
 	if err != nil {
 		return false, err
 	}
 	some, agree := false, true
 	var failed error
 	c.BlockSums = settings.Yes
-	err = c.withSums(&g, &r.Manifest, func(s *bundle.Still, own *tensor.Func) {
+	err = c.addBlockStats(&g, &r.Manifest, func(s *bundle.Still, own *tensor.Func) {
 		if some = true; agree {
 			agree, failed = s.Agrees(own, &r.Manifest, r.Columns)
 		}

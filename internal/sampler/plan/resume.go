@@ -11,14 +11,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// CheckAgainst returns an error where the model, as it is now, is not the one that made a run. Another version of drey may make another
-// program of the model; its sites are then those of the run.
+// CheckAgainst returns an error if the current model is not the one that produced a run. Another drey version may
+// compile the same model to a different program, so across versions only the sites are compared.
 func (m Model) CheckAgainst(r *store.Run, b *model.Bundle, versions store.Versions) error {
 	var problems []error
 	if !version.SamePrograms(r.Versions, versions) {
 		problems = append(problems, sameSites(r, &b.Manifest))
 	} else if r.Digest != b.Digest {
-		problems = append(problems, errors.New("the model has changed since: its program differs; sample it as it is now by run, or go back to what it was"))
+		problems = append(problems, errors.New("the model has changed since: its program differs; sample the current model with run, or restore the old one"))
 	}
 	if p := string(m.Precision()); r.Settings.Precision != p {
 		problems = append(problems, fmt.Errorf("the run has precision %s, the model %s", r.Settings.Precision, p))
@@ -32,7 +32,7 @@ func (m Model) CheckAgainst(r *store.Run, b *model.Bundle, versions store.Versio
 	return errors.Join(problems...)
 }
 
-// sameSites returns an error unless a model stores the sites that a run has.
+// sameSites returns an error unless a model stores the same sites as a run.
 func sameSites(r *store.Run, m *model.Manifest) error {
 	now, err := schemaOf(ConfigOf(r), m)
 	if err != nil {
@@ -54,17 +54,17 @@ func sameSites(r *store.Run, m *model.Manifest) error {
 	return nil
 }
 
-// OlderNotice says that another version of drey than this one made the draws of a run that is to go on, maybe to more draws; "" where
-// none did, or no draw is to be made.
-func OlderNotice(r *store.Run, more bool) string {
+// VersionNotice returns a note if a run that is being resumed or extended has draws from another drey version. It
+// returns "" if it has none, or if no draws will be made.
+func VersionNotice(r *store.Run, more bool) string {
 	eng, err := engines.Open(r.Settings.Engine, 0)
 	if err != nil || r.State == store.Done && !more {
-		return "" // going on says so
+		return "" // resuming reports the error itself
 	}
 	was, now := r.Versions, version.Of(eng)
 	if version.SameBits(was, now) {
 		return ""
 	}
-	return fmt.Sprintf("Note: drey %s, %s, made the draws that there are, and they stay. Those from here on are made by drey %s, %s: who repeats the run need not get the same bits.",
+	return fmt.Sprintf("Note: drey %s, %s, made the existing draws, which are kept. Further draws come from drey %s, %s, so repeating the run may not give the same bits.",
 		was.Drey, was.CodeGenerator, now.Drey, now.CodeGenerator)
 }

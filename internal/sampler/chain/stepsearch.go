@@ -7,37 +7,38 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// searcher has the tune program go on while it asks for rows that are outside of it: a run makes one trial of the search for a step size in all lanes.
+// searcher drives the tune program on a target with external rows. Each run makes one trial of the step size search in
+// all lanes.
 type searcher struct {
-	params   int // that only such a program has: whether there is an answer, then the search
-	first    int // result that has the search
-	search   [][]byte
-	answered []byte
-	answers  answering
+	params    int // extra parameters: the answered flag, then the search
+	first     int // first result that holds the search
+	search    [][]byte
+	answered  []byte
+	responder responder
 }
 
 func newSearcher(p *Program, f *tensor.Func) *searcher {
 	l, n := p.layout, p.lanes()
 	s := &searcher{first: len(l.adapt), answered: make([]byte, n)}
-	own := inquiryParams(tensor.F64)
+	own := externalSearchParams(tensor.F64)
 	s.params = len(own)
 	for i := range own[1:] {
 		s.search = append(s.search, make([]byte, n*engine.SizeOf(f.Out[s.first+i])))
 	}
 	open, answer := s.first+len(s.search), len(f.In)-len(p.columns)-2
-	s.answers.init(p, n, questions{open, open + 1, answer, answer + 1})
+	s.responder.init(p, n, requestLayout{open, open + 1, answer, answer + 1})
 	return s
 }
 
-// begin begins a search.
+// begin starts a search.
 func (s *searcher) begin(session engine.Session) error {
 	return session.Put(tuneChain, make([]byte, len(s.answered)))
 }
 
-// goOn runs the program until no lane has another trial to make.
-func (s *searcher) goOn(session engine.Session) error {
+// finish runs the program until no lane has a trial left.
+func (s *searcher) finish(session engine.Session) error {
 	for begun := false; ; begun = true {
-		if asked, err := s.answers.ask(session); err != nil || !asked {
+		if asked, err := s.responder.serve(session); err != nil || !asked {
 			return err
 		}
 		for i, b := range s.search {

@@ -16,31 +16,31 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestWinner is the rule of engines.Auto, for measured times as machines have them.
+// TestWinner checks the rule of engines.Auto on realistic measured times.
 func TestWinner(t *testing.T) {
 	leapfrogs := func(chains, transitions float64) float64 { return typicalLeapfrogs * chains * transitions }
 	for name, w := range map[string]struct {
-		choice
+		engineChoice
 		width int
 		says  string
 	}{
-		"a short run":                  {choice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", rest: 2e-6, wasm: 0.2e-6}, 0, "auto: wasm: a gradient of a chain takes wasm 200 ns and the run about 11.2 ms"},
-		"many chains of a small model": {choice{leapfrogs: leapfrogs(10_000, 2000), platform: "cpu", rest: 2e-6, wasm: 0.1e-6}, 0, "no sooner done"},
+		"a short run":                  {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 2e-6, wasm: 0.2e-6}, 0, "auto: wasm: a gradient takes 200 ns per chain on wasm and the run about 11.2 ms"},
+		"many chains of a small model": {engineChoice{leapfrogs: leapfrogs(10_000, 2000), platform: "cpu", xlaOverhead: 2e-6, wasm: 0.1e-6}, 0, "not finish sooner"},
 		"64 chains of a large dense one": {
-			choice{leapfrogs: leapfrogs(64, 2000), platform: "cpu", rest: 11e-6, wasm: 250e-6, pack: packSpeed{64, 95e-6}},
-			64, "auto: xla:cpu, packs of 64: a gradient of a chain takes wasm 250 µs, xla:cpu in packs of 64 95 µs",
+			engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cpu", xlaOverhead: 11e-6, wasm: 250e-6, pack: packSpeed{64, 95e-6}},
+			64, "auto: xla:cpu, packs of 64: a gradient takes 250 µs per chain on wasm, xla:cpu in packs of 64 95 µs",
 		},
-		"four of it": {choice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", rest: 11e-6, wasm: 250e-6, pack: packSpeed{2, 300e-6}}, 0, "auto: wasm: a gradient"},
+		"four of it": {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 11e-6, wasm: 250e-6, pack: packSpeed{2, 300e-6}}, 0, "auto: wasm: a gradient"},
 		"a small Gaussian process": {
-			choice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", rest: 1e-6, wasm: 200e-6, least: 0.85}, 0, "and the run about 11.2 s: XLA would be no sooner done",
+			engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 1e-6, wasm: 200e-6, minRatio: 0.85}, 0, "and the run about 11.2 s: XLA would not finish sooner",
 		},
 		"a warmup in which chains wait for each other": {
-			choice{leapfrogs: leapfrogs(64, 2000), waits: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 120e-6}}, 0, "auto: wasm",
+			engineChoice{leapfrogs: leapfrogs(64, 2000), waits: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 120e-6}}, 0, "auto: wasm",
 		},
-		"nearly a tie":          {choice{leapfrogs: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 224e-6}}, 0, "auto: wasm"},
-		"what compiling costs":  {choice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", wasm: 30e-6, pack: packSpeed{4, 10e-6}}, 0, "auto: wasm"},
-		"a GPU":                 {choice{leapfrogs: leapfrogs(64, 2000), platform: "cuda", wasm: 10e-3, pack: packSpeed{64, 30e-6}}, 64, "auto: xla:cuda, packs of 64"},
-		"a GPU and a short run": {choice{leapfrogs: leapfrogs(4, 20), platform: "cuda", wasm: 1e-3}, 0, "no sooner done"},
+		"nearly a tie":          {engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 224e-6}}, 0, "auto: wasm"},
+		"what compiling costs":  {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", wasm: 30e-6, pack: packSpeed{4, 10e-6}}, 0, "auto: wasm"},
+		"a GPU":                 {engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cuda", wasm: 10e-3, pack: packSpeed{64, 30e-6}}, 64, "auto: xla:cuda, packs of 64"},
+		"a GPU and a short run": {engineChoice{leapfrogs: leapfrogs(4, 20), platform: "cuda", wasm: 1e-3}, 0, "not finish sooner"},
 	} {
 		width, why := w.winner()
 		if width != w.width || !strings.Contains(why, w.says) {
@@ -49,8 +49,8 @@ func TestWinner(t *testing.T) {
 	}
 }
 
-// TestWork: the bound on a gradient counts what dominates it, turns of scans among it, and has none for loops of unknown length. The
-// share of linear algebra is that of small matrices.
+// TestWork checks that the bound on a gradient counts the dominant costs, including scan iterations, and that loops of
+// unknown length have none. Only small matrices count as linear algebra.
 func TestWork(t *testing.T) {
 	matrix, vector := tensor.Param{Name: "x", DType: tensor.F64, Shape: []int{200, 50}}, tensor.Param{Name: "b", DType: tensor.F64, Shape: []int{50}}
 	var algebra float64 // of the last bound
@@ -121,7 +121,7 @@ func pairModel(t *testing.T) Model {
 	return Model{Model: m}
 }
 
-// auto plans a run of a small model with engines.Auto and returns what Notice was told.
+// auto plans a run of a small model with engines.Auto and returns the notices.
 func auto(t *testing.T) (engine string, notices []string) {
 	t.Helper()
 	cfg := DefaultConfig()
@@ -141,7 +141,7 @@ func auto(t *testing.T) (engine string, notices []string) {
 	return run.Settings.Engine, notices
 }
 
-// TestWidths: packs are about equally wide, as the device likes them, or as the user does.
+// TestWidths checks that packs are balanced and follow the device's or the user's width.
 func TestWidths(t *testing.T) {
 	large := []model.Column{{Bytes: make([]byte, 8<<20)}}
 	if got := (Config{Run: settings.Run{Settings: settings.Settings{Chains: 4}, Workers: 2}}).batch("wasm", large); got != 2 {
@@ -160,7 +160,7 @@ func TestWidths(t *testing.T) {
 	}
 }
 
-// TestAutoWithoutPlugin: where there is nothing to choose from, nothing is measured and said.
+// TestAutoWithoutPlugin checks that nothing is measured or reported if there is no choice.
 func TestAutoWithoutPlugin(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	t.Setenv("HOME", t.TempDir())
@@ -171,8 +171,8 @@ func TestAutoWithoutPlugin(t *testing.T) {
 	}
 }
 
-// TestAutoWithPlugin: a run that is over before XLA would have compiled is wasm's, which is said in one line and recorded; the
-// engine that is chosen is the one that run.json names.
+// TestAutoWithPlugin checks that a run that would finish before XLA compiles uses wasm, that one line says so, and that
+// run.json names the chosen engine.
 func TestAutoWithPlugin(t *testing.T) {
 	if _, ok := accelerator(); !ok {
 		require.Skip(t, "xla", "no plugin")
@@ -186,7 +186,7 @@ func TestAutoWithPlugin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := choice{platform: "cpu", wasm: 1}
+	c := engineChoice{platform: "cpu", wasm: 1}
 	if err := p.measure(&c); err != nil {
 		t.Fatal(err)
 	}

@@ -15,27 +15,28 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// folder is where rows are that all workers can read, in a file for each bundle that is called by its digest.
+// folder is a directory of rows that all workers can read. It has one file per bundle of shards, named by its digest.
 type folder struct {
 	Path    string   `json:"path"`
 	Bundles []string `json:"bundles"` // SHA-256 of each, in hexadecimal
 }
 
-// ErrFolder says that this machine can't read the rows of a run, which others may.
+// ErrFolder means that this machine cannot read a run's shared folder, although others may.
 var ErrFolder = errors.New("this worker can't read the rows of the data, which are in a shared folder: mount that here, or submit the run without --shared-folder")
 
-// within is the folder that has the files in the one that a user names: nothing else is removed there.
-const within = "drey-rows"
+// rowsSubfolder is the subdirectory of the user's folder that holds the files. Nothing outside it is ever removed.
+const rowsSubfolder = "drey-rows"
 
-// SharedRows returns the files with the rows of a run's data that all workers read, none where the cluster has them or they stand in a folder of an earlier version.
+// SharedRows returns the files in a run's shared folder. It returns none if the rows are cluster objects, or are in the
+// folder layout of an earlier version.
 func SharedRows(ctx context.Context, inputs transport.Objects, m *transport.Manifest) ([]string, error) {
 	text, err := get(ctx, inputs, m.Program, maxProgram)
 	if err != nil {
 		return nil, err
 	}
 	_, f, err := tableIn(text)
-	if err != nil || f == nil || filepath.Base(f.Path) != within || f.check() != nil {
-		return nil, nil // no worker can have read any
+	if err != nil || f == nil || filepath.Base(f.Path) != rowsSubfolder || f.check() != nil {
+		return nil, nil // no worker can have read them
 	}
 	out := make([]string, len(f.Bundles))
 	for i, name := range f.Bundles {
@@ -44,11 +45,11 @@ func SharedRows(ctx context.Context, inputs transport.Objects, m *transport.Mani
 	return out, nil
 }
 
-// check returns an error unless the folder has files that are called by digests.
+// check returns an error unless the path is absolute and all files are named by digests.
 func (f *folder) check() error {
 	for _, name := range f.Bundles {
 		if digest, err := hex.DecodeString(name); err != nil || len(digest) != sha256.Size || !filepath.IsAbs(f.Path) {
-			return fmt.Errorf("rows of the data: %q in %q is no file of rows", name, f.Path)
+			return fmt.Errorf("rows of the data: %q in %q is not a file of rows", name, f.Path)
 		}
 	}
 	return nil
@@ -65,7 +66,7 @@ func folderOf(path string, bundles []transport.Object) *folder {
 	return f
 }
 
-// writeBundle writes a bundle into a folder, unless it is there.
+// writeBundle writes a bundle to a folder, unless an identical file exists.
 func writeBundle(dir string, data []byte) (transport.Object, error) {
 	o := transport.Object{Digest: sha256.Sum256(data), Size: uint64(len(data))}
 	path := filepath.Join(dir, o.Digest.String())
@@ -89,7 +90,7 @@ func writeBundle(dir string, data []byte) (transport.Object, error) {
 	return o, nil
 }
 
-// rows returns the table of a folder.
+// rows opens the folder as a table.
 func (f *folder) rows(info []bundle.ColumnInfo) (shards.Table, error) {
 	if err := f.check(); err != nil {
 		return nil, err
@@ -99,14 +100,14 @@ func (f *folder) rows(info []bundle.ColumnInfo) (shards.Table, error) {
 			return nil, fmt.Errorf("%w: %w", ErrFolder, err)
 		}
 	}
-	return fetched(info, len(f.Bundles), func(_ context.Context, i int) ([]byte, error) {
+	return lazyTable(info, len(f.Bundles), func(_ context.Context, i int) ([]byte, error) {
 		path := filepath.Join(f.Path, f.Bundles[i])
 		data, err := os.ReadFile(path)
 		if err != nil {
 			return nil, err
 		}
 		if sum := sha256.Sum256(data); hex.EncodeToString(sum[:]) != f.Bundles[i] {
-			return nil, fmt.Errorf("%s is damaged: submit the same run again, which mends it", path)
+			return nil, fmt.Errorf("%s is damaged: submit the same run again to repair it", path)
 		}
 		return data, nil
 	})

@@ -13,7 +13,7 @@ type outcomes struct {
 	Y tensor.Value `drey:"y"`
 }
 
-// TestShareRows: chains share their rows where these are many and take most of the work, and the user's word counts.
+// TestShareRows checks that rows are shared if they are many and dominate the work, and that the user's choice wins.
 func TestShareRows(t *testing.T) {
 	few := func(c *model.Context, d outcomes) {
 		b := c.Sample("b", dist.Normal(0, 1))

@@ -6,9 +6,9 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 )
 
-// Kind returns a text that two configurations of one chain have in common if they differ only in the seed and in the numbers that sites begin at.
-// The plan of one then serves the other.
-func (c Config) Kind() (string, error) {
+// CacheKey returns a cache key for single-chain configurations. Two have the same key if they differ only in the seed
+// and the initial values, and can then share a plan.
+func (c Config) CacheKey() (string, error) {
 	values, err := parseStarts(c.Init, 1)
 	if err != nil {
 		return "", &InputError{err}
@@ -21,7 +21,7 @@ func (c Config) Kind() (string, error) {
 	return fmt.Sprintf("%#v %q", c.Run, given), nil
 }
 
-// StartOf returns where the chain of another configuration of the same Kind begins, given its Init.
+// StartOf returns the initial point for another configuration with the same CacheKey, given its Init.
 func (p *Plan) StartOf(init Document) (chain.Start, error) {
 	cfg := p.Config
 	cfg.Init = init

@@ -10,21 +10,22 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// mostKept bounds the program object that is kept, in bytes.
-const mostKept = 1 << 20
+// maxCachedProgram bounds the size of the cached program object, in bytes.
+const maxCachedProgram = 1 << 20
 
-// last is the program object that was decoded last. The runs of many data sets have the same one, which takes as long to parse as a small one to sample.
+// last caches the most recently decoded program object. Runs on many data sets share one, and parsing it takes as long
+// as sampling a small data set.
 var last struct {
-	sync.Mutex // guards what follows
+	sync.Mutex // guards the fields below
 	text       []byte
 	specs      []transport.InitSpec
 	bundle     *bundle.Bundle
 	inits      []*tensor.Func
 }
 
-// decoded is decode, whose results may be others' too.
-func decoded(text []byte, specs []transport.InitSpec) (*bundle.Bundle, []*tensor.Func, error) {
-	if len(text) > mostKept {
+// decodeCached is decode with that cache. The results may be shared with other callers.
+func decodeCached(text []byte, specs []transport.InitSpec) (*bundle.Bundle, []*tensor.Func, error) {
+	if len(text) > maxCachedProgram {
 		return decode(text, specs)
 	}
 	last.Lock()

@@ -15,73 +15,74 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
-// expand has chains run on an expansion of the rows.
-func (p *Plan) expand() error {
-	if err := p.warm(); err != nil {
+// useSurrogate makes the chains run on a Taylor expansion of the likelihood.
+func (p *Plan) useSurrogate() error {
+	if err := p.requireWarmup(); err != nil {
 		return err
 	}
 	known, err := p.expansion()
 	if err != nil {
 		return err
 	}
-	run, err := p.expanded(known)
+	run, err := p.surrogateBundle(known)
 	if errors.Is(err, model.ErrSummed) {
-		return fmt.Errorf("--kernel surrogate: %w (%s): use nuts, which takes no pass over them either", err, strings.Join(p.Reductions(), "; "))
+		return fmt.Errorf("--kernel %s: %w (%s): use nuts, which needs no pass over them either",
+			p.Config.Kernel, err, strings.Join(p.Reductions(), "; "))
 	}
 	if err != nil {
-		return p.refused(err)
+		return p.kernelError(err)
 	}
 	p.Run = run
 	return nil
 }
 
-// expanded returns what runs with an expansion: known, unless that is nil.
-func (p *Plan) expanded(known *model.Expansion) (*model.Reduced, error) {
-	rows, err := p.manyRows()
+// surrogateBundle returns the bundle with an expansion, reusing known if it is not nil.
+func (p *Plan) surrogateBundle(known *model.Expansion) (*model.Reduced, error) {
+	rows, err := p.outOfCoreRows()
 	if err != nil {
 		return nil, err
 	}
 	if rows == nil {
 		return surrogate.Of(context.Background(), p.Engine, p.Run, p.Config.Threads(), known)
 	}
-	return surrogate.OfMany(context.Background(), p.Engine, p.Run, rows, p.Config.Threads(), known)
+	return surrogate.OfOutOfCore(context.Background(), p.Engine, p.Run, rows, p.Config.Threads(), known)
 }
 
-// manyRows returns the rows of data that don't fit in memory, nil where they do.
-func (p *Plan) manyRows() (*surrogate.Rows, error) {
+// outOfCoreRows returns the rows if the data do not fit in memory, and nil otherwise.
+func (p *Plan) outOfCoreRows() (*surrogate.Rows, error) {
 	if p.Model.Rows == nil {
 		return nil, nil
 	}
-	return p.Model.Rows.keep(p.Model, p.Config)
+	return p.Model.Rows.prepare(p.Model, p.Config)
 }
 
-// estimate has chains run on a subsample of a plate's rows.
-func (p *Plan) estimate() error {
-	if err := p.warm(); err != nil {
+// useSubsample makes the chains run on a subsample of a plate's rows.
+func (p *Plan) useSubsample() error {
+	if err := p.requireWarmup(); err != nil {
 		return err
 	}
 	plate, size, err := p.subsample()
 	if err != nil {
-		return &InputError{fmt.Errorf("--kernel hmcecs: %w", err)}
+		return &InputError{fmt.Errorf("--kernel %s: %w", p.Config.Kernel, err)}
 	}
 	known, err := p.expansion()
 	if err != nil {
 		return err
 	}
 	sub := &surrogate.Subsample{Plate: plate, Size: size, Blocks: p.Config.Blocks, Proxy: model.Proxy(p.Config.Proxy)}
-	rows, err := p.manyRows()
+	rows, err := p.outOfCoreRows()
 	if err != nil {
 		return err
 	}
-	run, err := surrogate.Estimated(context.Background(), p.Engine, p.Run, rows, p.Config.Threads(), known, sub)
+	run, err := surrogate.Subsampled(context.Background(), p.Engine, p.Run, rows, p.Config.Threads(), known, sub)
 	if err != nil {
-		return p.refused(err)
+		return p.kernelError(err)
 	}
 	p.Run, p.Config.Subsample, p.Config.Blocks = run, fmt.Sprintf("%s=%d", sub.Plate, sub.Size), sub.Blocks
 	return nil
 }
 
-// subsampleOf returns how many rows the plate has of which some estimate the likelihood; 0 where there is none.
+// subsampleOf returns the size of the plate whose likelihood is estimated from a subsample, or 0 if there is none.
 func (p *Plan) subsampleOf() int {
 	if s := p.Run.Surrogate; s != nil && s.Estimate != nil && !p.Config.Fits() {
 		return s.Rows
@@ -89,20 +90,21 @@ func (p *Plan) subsampleOf() int {
 	return 0
 }
 
-// refused returns the error of a kernel that can't take a model's rows apart.
-func (p *Plan) refused(err error) error {
+// kernelError returns the error for a kernel that cannot separate a model's rows.
+func (p *Plan) kernelError(err error) error {
 	var o *reduce.Obstacle
 	if errors.As(err, &o) {
 		remedy := "use nuts"
 		if p.Model.Rows != nil {
-			remedy += ", which needs all rows in memory: take fewer, or a larger --memory"
+			remedy += ", which needs all rows in memory: use fewer rows, or a larger --memory"
 		}
 		return fmt.Errorf("--kernel %s: %w: %s", p.Config.Kernel, err, remedy)
 	}
 	return fmt.Errorf("--kernel %s: %w", p.Config.Kernel, err)
 }
 
-// subsample returns the plate and the number of rows that the settings name, or the model; "" and 0 where neither does.
+// subsample returns the plate and subsample size from the settings, or else from the model; "" and 0 if neither has
+// them.
 func (p *Plan) subsample() (plate string, size int, err error) {
 	text := p.Config.Subsample
 	if text == "" {
@@ -120,15 +122,16 @@ func (p *Plan) subsample() (plate string, size int, err error) {
 	return plate, size, nil
 }
 
-// warm returns an error for chains without a warmup, which would begin where the expansion says nothing of the rows.
-func (p *Plan) warm() error {
+// requireWarmup returns an error if there is no warmup. The chains would then start where the expansion is
+// uninformative.
+func (p *Plan) requireWarmup() error {
 	if p.Config.Warmup > 0 {
 		return nil
 	}
-	return &InputError{fmt.Errorf("--kernel %s: --warmup 0: chains begin with draws of an expansion, which warmup makes in no time: leave it at %d", p.Config.Kernel, settings.Default().Warmup)}
+	return &InputError{fmt.Errorf("--kernel %s: --warmup 0: chains start from draws of the surrogate, and warmup on it is cheap: leave it at %d", p.Config.Kernel, settings.Default().Warmup)}
 }
 
-// expansion returns that of a run that goes on; nil for a new run.
+// expansion returns the stored expansion of a resumed run, or nil for a new run.
 func (p *Plan) expansion() (*model.Expansion, error) {
 	if len(p.Config.Expansion.Text) == 0 {
 		return nil, nil
@@ -140,7 +143,8 @@ func (p *Plan) expansion() (*model.Expansion, error) {
 	return x, nil
 }
 
-// keepExpansion adds the expansion that chains propose from, if they do, to what a run's directory keeps: it stays for as long as the run goes on.
+// keepExpansion adds the run's expansion, if it has one, to the files in its directory, so that a resumed run uses the
+// same one.
 func (p *Plan) keepExpansion(inputs []store.Input, copies []store.Copy) ([]store.Input, []store.Copy, error) {
 	s := p.Run.Surrogate
 	if s == nil || p.fetches() {

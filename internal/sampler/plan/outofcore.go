@@ -15,17 +15,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
-// Rows are the data of a model whose columns have no elements, since they are more than fits in memory.
+// Rows is the data of an out-of-core model, whose own columns are empty because the rows do not fit in memory.
 type Rows struct {
-	table  shards.Table // with the model's columns
-	room   int64        // bytes that may be in memory
-	files  Document     // where the rows came from, for the run's directory
-	kept   *shards.Cached // what passes read
+	table  shards.Table   // with the model's columns
+	room   int64          // memory budget in bytes
+	files  Document       // origin of the rows, for the run's directory
+	kept   *shards.Cached // the prepared copy that passes read
 	digest string
 }
 
-// ManyRows returns a model whose data come in parts, of which so many bytes may be in memory. files says where they came from.
-func ManyRows(m *model.Model, parts model.Parts, room int64, files Document) (Model, error) {
+// OutOfCore returns an out-of-core model, whose data come in parts with a memory budget of room bytes. files describes
+// their origin.
+func OutOfCore(m *model.Model, parts model.Parts, room int64, files Document) (Model, error) {
 	table, err := shards.OfParts(m.Columns, parts.Rows(), m.PartColumns)
 	if err != nil {
 		return Model{}, err
@@ -33,10 +34,10 @@ func ManyRows(m *model.Model, parts model.Parts, room int64, files Document) (Mo
 	return Model{Model: m, Rows: &Rows{table: table, room: room, files: files}}, nil
 }
 
-// Len returns how many rows there are.
+// Len returns the number of rows.
 func (r *Rows) Len() int { return shards.Rows(r.table) }
 
-// First returns the model of the first rows, which are in memory; of one that has all there it is that.
+// First returns the model restricted to the first shard of rows, in memory. An in-memory model is returned unchanged.
 func (m Model) First() (Model, error) {
 	if m.Rows == nil {
 		return m, nil
@@ -49,7 +50,7 @@ func (m Model) First() (Model, error) {
 	return m, nil
 }
 
-// Close removes the copy of the rows that runs read.
+// Close deletes the prepared copy of the rows.
 func (r *Rows) Close() error {
 	if r == nil || r.kept == nil {
 		return nil
@@ -59,14 +60,15 @@ func (r *Rows) Close() error {
 	return kept.Close()
 }
 
-// keep checks all rows of a model's data, and puts what the sum over them takes where passes read it.
-func (r *Rows) keep(m Model, cfg Config) (*surrogate.Rows, error) {
+// prepare checks all rows of a model's data, and stores the columns that the sum over rows needs where passes can read
+// them.
+func (r *Rows) prepare(m Model, cfg Config) (*surrogate.Rows, error) {
 	defer shards.Frugal()()
 	first, err := r.table.Read(context.Background(), 0)
 	if err != nil {
 		return nil, err
 	}
-	some, err := newSomeRows(m, cfg, first)
+	some, err := newShardModel(m, cfg, first)
 	if err != nil {
 		return nil, err
 	}
@@ -77,8 +79,8 @@ func (r *Rows) keep(m Model, cfg Config) (*surrogate.Rows, error) {
 	digests, totals := make([]shards.Digest, shards.Count(r.table)), make([][]float64, shards.Count(r.table))
 	kept, err := shards.Cache(context.Background(), r.table, dir, func(x *shards.Shard) ([]model.Column, error) {
 		of, err := some, error(nil)
-		if x.Rows != first.Rows { // the last one
-			of, err = newSomeRows(m, cfg, x)
+		if x.Rows != first.Rows { // the last shard
+			of, err = newShardModel(m, cfg, x)
 		}
 		if err != nil {
 			return nil, err
@@ -103,18 +105,18 @@ func (r *Rows) keep(m Model, cfg Config) (*surrogate.Rows, error) {
 	return out, nil
 }
 
-// someRows is a model of as many rows as a shard has, which tells what each such shard gives.
-type someRows struct {
+// shardModel is the model compiled for one shard's number of rows.
+type shardModel struct {
 	*model.Model
 	check *dataCheck
 	cut   *reduce.Cut
 }
 
-// fewest is how many rows a sum over rows has at least.
-const fewest = 2
+// minRows is the minimum number of rows in a sum over rows.
+const minRows = 2
 
-func newSomeRows(m Model, cfg Config, x *shards.Shard) (*someRows, error) {
-	s := &someRows{Model: m.Over(filled(x.Columns, fewest))}
+func newShardModel(m Model, cfg Config, x *shards.Shard) (*shardModel, error) {
+	s := &shardModel{Model: m.Over(padRows(x.Columns, minRows))}
 	b, err := model.Compile(s.Model, cfg.ModelOptions(nil))
 	if err != nil {
 		return nil, err
@@ -128,9 +130,10 @@ func newSomeRows(m Model, cfg Config, x *shards.Shard) (*someRows, error) {
 	return s, s.cut.InParts()
 }
 
-// part checks a shard of the data. It returns what the sum over rows takes of it, and what data alone decide of the sum.
-func (s *someRows) part(x *shards.Shard) (columns []model.Column, totals []float64, err error) {
-	full := s.Over(filled(x.Columns, fewest))
+// part checks a shard. It returns the columns that the sum over rows needs, and the terms of the sum that depend only
+// on data.
+func (s *shardModel) part(x *shards.Shard) (columns []model.Column, totals []float64, err error) {
+	full := s.Over(padRows(x.Columns, minRows))
 	if err := s.check.run(full); err != nil {
 		return nil, nil, fmt.Errorf("in the rows from %d on: %w", x.First, err)
 	}
@@ -151,8 +154,8 @@ func (s *someRows) part(x *shards.Shard) (columns []model.Column, totals []float
 	return columns, part.Totals, nil
 }
 
-// filled returns columns with at least so many rows: one row alone stands there twice.
-func filled(columns []model.Column, rows int) []model.Column {
+// padRows returns columns with at least the given number of rows, by repeating a single row.
+func padRows(columns []model.Column, rows int) []model.Column {
 	out := slices.Clone(columns)
 	for i, c := range out {
 		if c.Shape[0] < rows {

@@ -7,14 +7,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// TestAbreast: chains share the reading of large data, in groups of about one width.
-func TestAbreast(t *testing.T) {
+// TestBatchWidth checks that chains are batched for large data, in packs of similar width.
+func TestBatchWidth(t *testing.T) {
 	small, large := []model.Column{{Bytes: make([]byte, 1<<20)}}, []model.Column{{Bytes: make([]byte, 3<<20)}, {Bytes: make([]byte, 1<<20)}}
 	for _, c := range []struct {
 		columns      []model.Column
 		chains, want int
 	}{{small, 8, 0}, {nil, 8, 0}, {large, 1, 0}, {large, 2, 2}, {large, 4, 4}, {large, 5, 3}, {large, 8, 4}, {large, 9, 3}} {
-		if got := chain.Abreast(c.columns, c.chains); got != c.want {
+		if got := chain.BatchWidth(c.columns, c.chains); got != c.want {
 			t.Errorf("%d chains: %d abreast, want %d", c.chains, got, c.want)
 		}
 	}

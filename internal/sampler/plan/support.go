@@ -9,11 +9,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// dataCheck finds observations outside the supports of their sites. It runs on the direct evaluator, with the columns that matter to it: a support
-// seldom depends on covariates, which can be most of the data.
+// dataCheck finds observations outside the support of their sites. It uses the direct evaluator and only the columns
+// that it needs: supports rarely depend on covariates, which can be most of the data.
 type dataCheck struct {
 	bundle *model.Bundle
-	all    *onData // nil where nothing has to be checked
+	all    *hostProgram // nil if nothing needs checking
 }
 
 func newDataCheck(b *model.Bundle) (*dataCheck, error) {
@@ -24,9 +24,9 @@ func newDataCheck(b *model.Bundle) (*dataCheck, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := newOnData(f, 1)
-	if len(all.columns) == 0 { // any data will do
-		out, err := all.run([]*tensor.Array{anywhere(b)}, nil)
+	all := newHostProgram(f, 1)
+	if len(all.columns) == 0 { // the result does not depend on the data
+		out, err := all.run([]*tensor.Array{anyPosition(b)}, nil)
 		if err != nil || out[0].Bits[0] != 0 {
 			return &dataCheck{bundle: b}, err
 		}
@@ -34,22 +34,22 @@ func newDataCheck(b *model.Bundle) (*dataCheck, error) {
 	return &dataCheck{b, all}, nil
 }
 
-// anywhere is a position: a support that the data decide is the same at all.
-func anywhere(b *model.Bundle) *tensor.Array {
+// anyPosition returns an arbitrary position. Supports that depend only on data are the same at every position.
+func anyPosition(b *model.Bundle) *tensor.Array {
 	return tensor.NewArray(b.DataCheck.In[0].DType, b.DataCheck.In[0].Shape)
 }
 
-// run returns an error for the first observation of a model that is outside.
+// run returns an error for the model's first observation outside its support.
 func (c *dataCheck) run(m *model.Model) error {
 	if c.all == nil {
 		return nil
 	}
-	out, err := c.all.run([]*tensor.Array{anywhere(c.bundle)}, m.Columns)
+	out, err := c.all.run([]*tensor.Array{anyPosition(c.bundle)}, m.Columns)
 	if err != nil || out[0].Bits[0] != 0 {
 		return err
 	}
-	which := newOnData(c.bundle.DataCheck, 1)
-	if out, err = which.run([]*tensor.Array{anywhere(c.bundle)}, m.Columns); err != nil {
+	which := newHostProgram(c.bundle.DataCheck, 1)
+	if out, err = which.run([]*tensor.Array{anyPosition(c.bundle)}, m.Columns); err != nil {
 		return err
 	}
 	return c.bundle.CheckData(out)
@@ -58,7 +58,7 @@ func (c *dataCheck) run(m *model.Model) error {
 // checkData returns an error for an observation outside the support of its site.
 func checkData(b *model.Bundle, m Model) error {
 	if m.Rows != nil {
-		return nil // they are checked when they are read
+		return nil // out-of-core rows are checked as they are read
 	}
 	c, err := newDataCheck(b)
 	if err != nil {
@@ -67,11 +67,11 @@ func checkData(b *model.Bundle, m Model) error {
 	return c.run(m.Model)
 }
 
-// allInside returns the program of a bundle's DataCheck that tells only whether all observations are in their supports: of most, which are
-// all numbers, it takes no data.
+// allInside reduces a bundle's DataCheck to a single flag: whether all observations are in their supports. Most
+// supports are the real line, and then it reads no data.
 func allInside(f *tensor.Func) (*tensor.Func, error) {
 	return tensor.Trace(f.Name, f.Float, f.In, func(args []tensor.Value) []tensor.Value {
-		finite := func(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) { // Bind has looked
+		finite := func(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) { // Bind has already checked
 			if n.Op != tensor.OpIsFinite {
 				return nil, false
 			}
@@ -80,7 +80,7 @@ func allInside(f *tensor.Func) (*tensor.Func, error) {
 		}
 		all := tensor.In(args[0], true)
 		for i, v := range f.ApplyWith(finite, args...) {
-			if i%2 == 0 { // the others are the observations
+			if i%2 == 0 { // odd results are the observations
 				all = all.And(v.All())
 			}
 		}
@@ -88,8 +88,8 @@ func allInside(f *tensor.Func) (*tensor.Func, error) {
 	})
 }
 
-// checkStart returns an error for given starting values, one for each of the sites that b was compiled with, that are
-// outside the supports of their sites.
+// checkStart returns an error if a given initial value is outside the support of its site. given has one array per site
+// that b was compiled with.
 func checkStart(b *model.Bundle, m Model, given []*tensor.Array) error {
 	if len(b.StartCheck.Out) == 0 {
 		return nil
@@ -98,8 +98,8 @@ func checkStart(b *model.Bundle, m Model, given []*tensor.Array) error {
 	for _, in := range b.StartCheck.In[:len(b.StartCheck.In)-len(m.Columns)-len(given)] {
 		lead = append(lead, tensor.NewArray(in.DType, in.Shape))
 	}
-	check := newOnData(b.StartCheck, len(lead)+len(given))
-	if m.Rows != nil && len(check.columns) > 0 { // chains that can't start there say so
+	check := newHostProgram(b.StartCheck, len(lead)+len(given))
+	if m.Rows != nil && len(check.columns) > 0 { // initialisation will report it instead
 		return nil
 	}
 	out, err := check.run(append(lead, given...), m.Columns)
@@ -109,23 +109,23 @@ func checkStart(b *model.Bundle, m Model, given []*tensor.Array) error {
 	return b.CheckStart(out)
 }
 
-// onData is a program of a model's bundle that is evaluated here.
-type onData struct {
+// hostProgram is a program of a model's bundle, evaluated on the host.
+type hostProgram struct {
 	f       *tensor.Func
-	columns []int // of the model, those that it takes
+	columns []int // the model's columns that it reads
 }
 
-// newOnData returns a program that takes so many parameters before the data columns.
-func newOnData(f *tensor.Func, lead int) *onData {
+// newHostProgram prunes the unused columns of a program, which has lead parameters before them.
+func newHostProgram(f *tensor.Func, lead int) *hostProgram {
 	f, kept := simplify.Used(f, lead)
 	for i := range kept {
 		kept[i] -= lead
 	}
-	return &onData{f, kept}
+	return &hostProgram{f, kept}
 }
 
-// run evaluates the program for lead and a model's columns.
-func (p *onData) run(lead []*tensor.Array, columns []model.Column) ([]*tensor.Array, error) {
+// run evaluates the program on the leading arguments and a model's columns.
+func (p *hostProgram) run(lead []*tensor.Array, columns []model.Column) ([]*tensor.Array, error) {
 	in := lead
 	for _, i := range p.columns {
 		in = append(in, columns[i].Array())

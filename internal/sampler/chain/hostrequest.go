@@ -15,17 +15,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// ShardRows is the most rows that are summed at a time.
+// ShardRows is the maximum number of rows that are summed at a time.
 const ShardRows = shards.Size
 
-// NewPass returns what sums over the rows that a bundle's log density lacks. They stand in a table, or in columns where that is nil. So
-// many threads share them; 0 is one a core.
+// NewPass returns an evaluator of the sum over the rows that a bundle's log density leaves out. The rows come from
+// table, or from columns if that is nil. threads is the number of threads; 0 means one per core.
 func NewPass(eng engine.Engine, s *bundle.Surrogate, columns []dataset.Column, table shards.Table, threads int) (*mapreduce.Holder, error) {
 	named := func(names []string) (out []dataset.Column, err error) {
 		for _, name := range names {
 			i := slices.IndexFunc(columns, func(c dataset.Column) bool { return c.Name == name })
 			if i < 0 {
-				return nil, fmt.Errorf("the rows take a column %q, and there is none", name)
+				return nil, fmt.Errorf("the rows need a column %q, which is missing", name)
 			}
 			out = append(out, columns[i])
 		}
@@ -56,40 +56,41 @@ func NewPass(eng engine.Engine, s *bundle.Surrogate, columns []dataset.Column, t
 	return mapreduce.Local(eng, program, table, threads)
 }
 
-// questions are where a program has kernels.Question, in each of its lanes.
-type questions struct {
-	open   int // result; -1: all lanes ask
+// requestLayout locates a kernels.HostRequest among a program's parameters and results.
+type requestLayout struct {
+	open   int // result; -1 if all lanes always request
 	values int // result
-	answer int // parameter: what the rows add; -1: there is none
-	slope  int // parameter: the gradient of that; -1: nobody wants it
+	answer int // parameter: the sum over the rows; -1 if there is none
+	slope  int // parameter: its gradient; -1 if it is not needed
 }
 
-// asksAlways reports whether each evaluation of the density is a question: rows are outside of the programs.
-func (l *layout) asksAlways() bool { return l.open >= 0 && l.answer < 0 }
+// externalRows reports whether the rows are outside the programs, so that every evaluation of the density needs a
+// request.
+func (l *layout) externalRows() bool { return l.open >= 0 && l.answer < 0 }
 
-// inRun returns the questions of the run program.
-func (l *layout) inRun() questions {
-	q := questions{l.open, l.values, -1, -1}
+// runRequests returns the request layout of the run program.
+func (l *layout) runRequests() requestLayout {
+	q := requestLayout{l.open, l.values, -1, -1}
 	if l.answer >= 0 {
 		q.answer = kernels.ControlInputs + l.answer
-	} else if l.asksAlways() {
+	} else if l.externalRows() {
 		q.answer = kernels.ControlInputs + len(l.params)
 		q.slope = q.answer + 1
 	}
 	return q
 }
 
-// answering is memory for what a program asks.
-type answering struct {
+// responder serves a program's host requests, and holds the buffers for them.
+type responder struct {
 	p                           *Program
-	at                          questions
+	at                          requestLayout
 	lanes                       int
 	open, values, answer, slope []byte
 	positions                   [][]float64
-	asking                      []int // lanes
+	requesting                  []int // lanes with an open request
 }
 
-func (a *answering) init(p *Program, lanes int, at questions) {
+func (a *responder) init(p *Program, lanes int, at requestLayout) {
 	l := p.layout
 	if a.p, a.at, a.lanes = p, at, lanes; l.open < 0 {
 		return
@@ -104,13 +105,13 @@ func (a *answering) init(p *Program, lanes int, at questions) {
 	}
 }
 
-// reply answers the questions of the run program that are open in a session.
-func (a *answering) reply(s engine.Session) error {
+// reply serves the run program's open requests and marks them as answered.
+func (a *responder) reply(s engine.Session) error {
 	l := a.p.layout
 	if l.open < 0 {
 		return nil
 	}
-	asked, err := a.ask(s)
+	asked, err := a.serve(s)
 	if err != nil || !asked {
 		return err
 	}
@@ -118,8 +119,8 @@ func (a *answering) reply(s engine.Session) error {
 	return s.Put(kernels.ControlInputs+l.open, a.open)
 }
 
-// ask answers the questions that are open in a session, if there are any: all lanes share one pass over the rows.
-func (a *answering) ask(s engine.Session) (bool, error) {
+// serve answers a session's open requests and reports whether there were any. All lanes share one pass over the rows.
+func (a *responder) serve(s engine.Session) (bool, error) {
 	for i := range a.open {
 		a.open[i] = 1
 	}
@@ -128,27 +129,27 @@ func (a *answering) ask(s engine.Session) (bool, error) {
 			return false, err
 		}
 	}
-	a.asking, a.positions = a.asking[:0], a.positions[:0]
+	a.requesting, a.positions = a.requesting[:0], a.positions[:0]
 	for lane, open := range a.open {
 		if open != 0 {
-			a.asking = append(a.asking, lane)
+			a.requesting = append(a.requesting, lane)
 		}
 	}
-	if len(a.asking) == 0 {
+	if len(a.requesting) == 0 {
 		return false, nil
 	}
 	if err := s.Get(a.at.values, a.values); err != nil {
 		return false, err
 	}
 	l := a.p.layout
-	if l.answer >= 0 { // the others keep theirs
+	if l.answer >= 0 { // the other lanes keep their responses
 		if err := s.Get(l.answer, a.answer); err != nil {
 			return false, err
 		}
 	}
 	dtype, one := l.params[l.values].DType, make([]byte, l.size(l.values))
-	for _, lane := range a.asking {
-		collect(one, a.values, lane, a.lanes, dtype.Size())
+	for _, lane := range a.requesting {
+		gatherLane(one, a.values, lane, a.lanes, dtype.Size())
 		a.positions = append(a.positions, engine.ArrayOf(dtype, l.params[l.values].Shape, one).Float64s())
 	}
 	if a.p.replicas != nil {
@@ -165,15 +166,15 @@ func (a *answering) ask(s engine.Session) (bool, error) {
 	return true, a.put(s, sums)
 }
 
-// put gives a session the answers of the lanes that ask.
-func (a *answering) put(s engine.Session, sums []mapreduce.Sum) error {
+// put writes the responses of the requesting lanes to a session.
+func (a *responder) put(s engine.Session, sums []mapreduce.Sum) error {
 	l := a.p.layout
 	values := l.params[l.values]
 	size := values.DType.Size()
-	for i, lane := range a.asking {
+	for i, lane := range a.requesting {
 		copy(a.answer[lane*size:], floatBytes(values.DType, sums[i].Value))
 		if a.at.slope >= 0 {
-			spread(a.slope, engine.Bytes(tensor.ArrayOf(values.DType, values.Shape, sums[i].Gradient)), lane, a.lanes, size)
+			scatterLane(a.slope, engine.Bytes(tensor.ArrayOf(values.DType, values.Shape, sums[i].Gradient)), lane, a.lanes, size)
 		}
 	}
 	if a.at.slope < 0 {

@@ -20,7 +20,8 @@ type grouped struct {
 	J     int          `drey:"J"`
 }
 
-// TestManyShards: where some rows are looked at first, the expansion is about the largest likelihood of all, also where these lack a group or are unlike others.
+// TestManyShards checks that a warm start from a subset still finds the full-data maximum, even if the subset lacks a
+// group or is atypical.
 func TestManyShards(t *testing.T) {
 	const rows, groups = 9*chain.ShardRows + 100, 3
 	for name, group := range map[string]func(i int) int{
@@ -47,13 +48,13 @@ func TestManyShards(t *testing.T) {
 		if n != groups+1 || !lanes.Factor(a, n) {
 			t.Fatalf("%s: %d values, Hessian %v", name, n, at.Hessian)
 		}
-		if step := solve(n, a, at.Gradient); lanes.Dot(step, at.Gradient) > 0.01 { // the prior moves it by less
+		if step := choleskySolve(n, a, at.Gradient); lanes.Dot(step, at.Gradient) > 0.01 { // the prior moves it by less
 			t.Errorf("%s: the largest likelihood is %v away from the centre %v", name, step, at.Centre)
 		}
 	}
 }
 
-// expansion returns that of a model's rows.
+// expansion returns the expansion of a model's rows.
 func expansion[D any](t *testing.T, fn func(*model.Context, D), data model.Data) *model.Expansion {
 	t.Helper()
 	m, err := model.New("m", tensor.F64, fn, data)

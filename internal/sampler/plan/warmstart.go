@@ -13,43 +13,46 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Earlier is a run whose draws tell another where to begin.
+// Earlier is a previous run from which to warm-start another.
 type Earlier struct {
 	Run   *store.Run
-	Draws int // of each chain
+	Draws int // per chain
 	// Read writes a draw of a site to dst.
 	Read func(site string, chain, draw int, dst []float64) error
 }
 
 const (
-	// likeDraws is how many draws of an earlier run make the metric, and fewestLike how many it must have.
-	likeDraws, fewestLike = 1000, 100
-	// drawsForFull is how many of them there are for each parameter, at least, where covariances are taken too.
-	drawsForFull = 20
-	// likeWarmup is the shortest pooled warmup that has 40 transitions to come to the new posterior before two rounds for the step size.
-	likeWarmup = 60
+	// warmStartDraws is how many draws of the earlier run estimate the metric, and minWarmStartDraws how many it must
+	// have.
+	warmStartDraws, minWarmStartDraws = 1000, 100
+	// drawsForDense is the number of draws per parameter needed for a dense metric.
+	drawsForDense = 20
+	// warmStartWarmup is the shortest pooled warmup with 40 transitions to reach the new posterior, followed by two
+	// rounds for the step size.
+	warmStartWarmup = 60
 )
 
-// Like returns the configuration with chains that begin at draws of an earlier run of the model, and with the covariances of its draws as the metric.
-// Unless a metric is asked for that one stays, and warmup, unless its length is given, is short: it has only the step size to find.
+// Like returns the configuration for a warm start. The chains start at draws of an earlier run of the model, and use
+// the covariance of its draws as the metric. Unless the user chose a metric, this one stays fixed. Warmup then only
+// adapts the step size, and is short unless its length was given.
 func (c Config) Like(m Model, e Earlier) (Config, error) {
 	b, err := model.Compile(m.Model, c.ModelOptions(nil))
 	if err != nil {
 		return c, err
 	}
 	if b.Unconstrain == nil {
-		return c, errors.New("the model's program file has no way from values of sites to a position")
+		return c, errors.New("the model's program file cannot map site values to unconstrained space")
 	}
 	all := e.Run.Settings.Chains * e.Draws
-	if all < fewestLike {
-		return c, fmt.Errorf("it has %d draws, want at least %d", all, fewestLike)
+	if all < minWarmStartDraws {
+		return c, fmt.Errorf("it has %d draws, want at least %d", all, minWarmStartDraws)
 	}
 	sites, err := e.sites(&b.Manifest)
 	if err != nil {
 		return c, err
 	}
-	n := min(all, likeDraws)
-	unconstrain, positions, starts := newOnData(b.Unconstrain, len(sites)), make([][]float64, n), make([]map[string]any, n)
+	n := min(all, warmStartDraws)
+	unconstrain, positions, starts := newHostProgram(b.Unconstrain, len(sites)), make([][]float64, n), make([]map[string]any, n)
 	for i := range n {
 		var values []*tensor.Array
 		if values, starts[i], err = e.draw(sites, i*all/n); err != nil {
@@ -62,33 +65,33 @@ func (c Config) Like(m Model, e Earlier) (Config, error) {
 		positions[i] = out[0].Float64s()
 	}
 	own := make([]map[string]any, c.Chains)
-	for i := range own { // far apart, and so of different chains
+	for i := range own { // far apart, and so from different chains
 		own[i] = starts[(2*i+1)*n/(2*c.Chains)]
 	}
 	if c.Init.Text, err = json.Marshal(own); err != nil {
-		return c, fmt.Errorf("its draws are no places to begin at: %w", err)
+		return c, fmt.Errorf("its draws cannot be used as initial values: %w", err)
 	}
 	c.like = e.Run.ID
 	return c.withMetricOf(sites, positions)
 }
 
-// withMetricOf returns the configuration with the metric of some positions.
+// withMetricOf returns the configuration with the metric estimated from some positions.
 func (c Config) withMetricOf(sites []model.SiteInfo, positions [][]float64) (Config, error) {
 	if k := c.Traits(); k.Lacks("metric") || k.Tempers() {
-		return c, nil // walkers, replicas and particles need their warmup
+		return c, nil // population kernels need their full warmup
 	}
 	stays := c.Metric == MetricAuto
 	if stays {
 		c.Metric = string(adapt.MetricUnit)
 		if !c.WarmupGiven && c.Adapt != AdaptPerChain {
-			c.Warmup, c.Adapt = likeWarmup, AdaptPooled
+			c.Warmup, c.Adapt = warmStartWarmup, AdaptPooled
 		}
 	}
 	var names []string
 	var elements []int
 	doc := map[string]any{}
 	for _, s := range sites {
-		if s.Drawn { // in its place the kernel has standard normal numbers
+		if s.Drawn { // the main kernel has placeholders there
 			continue
 		}
 		variances := make([]float64, s.UnconstrainedSize)
@@ -100,7 +103,7 @@ func (c Config) withMetricOf(sites []model.SiteInfo, positions [][]float64) (Con
 		}
 		names, doc[s.Name] = append(names, s.Name), variances
 	}
-	if d := len(elements); stays && d > 1 && drawsForFull*d <= len(positions) {
+	if d := len(elements); stays && d > 1 && drawsForDense*d <= len(positions) {
 		dense := make([][]float64, d)
 		for i, a := range elements {
 			for _, b := range elements {
@@ -114,7 +117,7 @@ func (c Config) withMetricOf(sites []model.SiteInfo, positions [][]float64) (Con
 	return c, err
 }
 
-// covariance returns that of two elements of some positions.
+// covariance returns the sample covariance of elements a and b of the positions.
 func covariance(positions [][]float64, a, b int) float64 {
 	var x, y, sum float64
 	n := float64(len(positions))
@@ -127,7 +130,7 @@ func covariance(positions [][]float64, a, b int) float64 {
 	return sum / (n - 1)
 }
 
-// sites returns the latent sites of a model, all of which the run must have.
+// sites returns the model's latent sites, all of which the run must have stored.
 func (e Earlier) sites(m *model.Manifest) (sites []model.SiteInfo, err error) {
 	for _, s := range m.Sites {
 		if !s.IsLatent() {
@@ -144,7 +147,7 @@ func (e Earlier) sites(m *model.Manifest) (sites []model.SiteInfo, err error) {
 	return sites, nil
 }
 
-// draw returns the values of sites in the i-th of all draws: as arrays, and as a start.
+// draw returns the sites' values in draw i, counted over all chains, both as arrays and as initial values.
 func (e Earlier) draw(sites []model.SiteInfo, i int) (values []*tensor.Array, start map[string]any, err error) {
 	start = map[string]any{}
 	for _, s := range sites {
@@ -160,7 +163,7 @@ func (e Earlier) draw(sites []model.SiteInfo, i int) (values []*tensor.Array, st
 	return values, start, nil
 }
 
-// Nested returns numbers as lists of a shape.
+// Nested returns numbers as nested lists of the given shape.
 func Nested(x []float64, shape []int) any {
 	if len(shape) == 0 {
 		return x[0]

@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// keepingEngine is wasm with sessions that are engine.Keepers. What they set aside can be read once they have gone on.
+// keepingEngine is wasm with sessions that implement engine.Keeper, so their snapshots can be read while they continue.
 type keepingEngine struct {
 	wasm.Engine
 	t *testing.T
@@ -90,8 +90,8 @@ func (s *keepingSession) Get(result int, dst []byte) error {
 	return s.Session.Get(result, dst)
 }
 
-// TestPacksHandOverWhileTheyRun: where an engine can set draws aside, a pack goes on while they are read, and none changes.
-func TestPacksHandOverWhileTheyRun(t *testing.T) {
+// TestAsyncDelivery checks that a pack continues while its snapshotted draws are read, and that no draw changes.
+func TestAsyncDelivery(t *testing.T) {
 	const chains, draws = 6, 300
 	config := func(eng engine.Engine, batch int) *fixture {
 		cfg := chain.DefaultConfig()
@@ -116,7 +116,7 @@ func TestPacksHandOverWhileTheyRun(t *testing.T) {
 
 var errSink = errors.New("the disk is full")
 
-// fullSink takes so many batches.
+// fullSink accepts a limited number of batches.
 type fullSink int
 
 func (s *fullSink) Append(*chain.Batch) error {
@@ -126,8 +126,8 @@ func (s *fullSink) Append(*chain.Batch) error {
 	return nil
 }
 
-// TestPacksReportTheSink: what a sink says ends the pack, although it says so while the pack goes on.
-func TestPacksReportTheSink(t *testing.T) {
+// TestAsyncSinkError checks that a sink's error stops the pack, even though it occurs while the pack is running.
+func TestAsyncSinkError(t *testing.T) {
 	cfg := chain.DefaultConfig()
 	cfg.Batch, cfg.Warmup = 2, 50
 	f := build(t, nonCentred, schoolsData(), keepingEngine{t: t}, cfg)

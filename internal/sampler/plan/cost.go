@@ -5,23 +5,23 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
 
-// What an elementary operation takes wasm at most, in seconds: several times what it does on the processors that this was
-// measured on (docs/benchmarks.md), for slower ones and programs that do not fit into caches.
+// Upper bounds on the time of an elementary operation on wasm, in seconds. They are several times the measured values
+// (docs/benchmarks.md), to allow for slower CPUs and for programs that exceed the caches.
 const (
 	plainSeconds  = 2e-9
-	expandSeconds = 40e-9 // of those that pkg/tensor/expand makes of polynomials: exp, log, lgamma
+	expandSeconds = 40e-9 // for those that pkg/tensor/expand turns into polynomials: exp, log, lgamma
 )
 
-// work is bounds on the time of one run of a program on wasm, in seconds.
+// work holds upper bounds on the time of one run of a program on wasm, in seconds.
 type work struct {
 	all     float64
-	algebra float64 // of it, of linear algebra on matrices so small that XLA is no faster on a processor
+	algebra float64 // the part spent on matrices too small for XLA to be faster on a CPU
 }
 
-// smallMatrix is the most rows of a matrix whose factor takes XLA as long as wasm, or longer: its products pay for larger ones.
+// smallMatrix is the largest matrix order for which XLA factorises no faster than wasm.
 const smallMatrix = 256
 
-// workOf returns bounds on the time of one run of a program on wasm; ok is false for a program whose loops tell no number of turns.
+// workOf statically bounds the time of one run of a program on wasm. ok is false if a loop has an unknown trip count.
 func workOf(r *tensor.Region) (w work, ok bool) {
 	for _, n := range r.Nodes {
 		each := 1.0

@@ -5,9 +5,10 @@ import (
 	"slices"
 )
 
-// apart returns a place where values that are alike are no longer so; nil where none are. Components of a mixture begin alike and have the same gradient, so
-// that Newton's steps keep them alike, and what they find is a mountain pass between the peaks.
-func (f *fit) apart(at *place) []float64 {
+// breakSymmetry returns a point in which equal values are pulled apart, or nil if no values are equal. Mixture
+// components start equal and have equal gradients, so Newton's method keeps them equal and converges to a saddle point
+// between the modes.
+func (f *optimizer) breakSymmetry(at *iterate) []float64 {
 	const alike = 1e-6
 	var out []float64
 	for i, x := range at.x {
@@ -26,7 +27,7 @@ func (f *fit) apart(at *place) []float64 {
 		if out == nil {
 			out = slices.Clone(at.x)
 		}
-		// From the first to the last by as much as a row tells: less would not leave the pass, which may be flat.
+		// Spread the values over the standard deviation implied by one row. Less might not escape a flat saddle.
 		out[i] += float64(math.Sqrt(float64(f.count)/curve) * (float64(before)/float64(all-1) - 0.5))
 	}
 	return out

@@ -11,7 +11,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestMixture: the components begin alike, and the largest likelihood of such is no peak. The expansion is about one none the less.
+// TestMixture checks that the expansion is centred on a mode, although the components start equal and lead to a saddle
+// point.
 func TestMixture(t *testing.T) {
 	type waits struct{ Y tensor.Value }
 	for _, truth := range [][]float64{{2, 4.5}, {-3, 2, 5}} {

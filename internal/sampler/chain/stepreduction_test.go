@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/scalar"
 )
 
-// counting is how many draws diverged in a part of warmup.
+// counting counts the divergences in a part of warmup.
 type counting struct {
 	from, to    int64
 	divergences int64
@@ -25,9 +25,9 @@ func (n *counting) Append(b *chain.Batch) error {
 	return nil
 }
 
-// TestShorterSteps: where the last windows of warmup diverge, as those of a centred hierarchy do, sampling has shorter steps, by what their
-// divergences say, and is otherwise the same; so it is for a chain that was interrupted in between, and in a pack.
-func TestShorterSteps(t *testing.T) {
+// TestStepSizeReduction checks that divergences in the last warmup windows, as in a centred multilevel model, reduce
+// the step size by the expected factor and change nothing else, also after an interruption and in a pack.
+func TestStepSizeReduction(t *testing.T) {
 	const warmup, draws = 400, 5
 	windows := adapt.MovingSchedule(warmup)
 	first := int64(windows[len(windows)-2].First)

@@ -1,0 +1,58 @@
+package chain
+
+import (
+	"strings"
+
+	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/markov"
+	"github.com/drey-sampler/drey/pkg/tensor/simplify"
+	"github.com/drey-sampler/drey/pkg/tensor/vmap"
+)
+
+const (
+	// largeArray is the array size from which a CPU evaluates data-dependent operations one lane at a time.
+	largeArray = 256
+	// cacheBytes is roughly the cache available to one core. With more data, memory traffic takes as long as computing.
+	cacheBytes = 4 << 20
+	// maxCPUBatch chains share one read of the data. More gain little, and wait for each other.
+	maxCPUBatch = 4
+)
+
+// BatchWidth returns the best Config.Batch for running some chains on wasm. It is a few if the data exceed the CPU's
+// caches, so that chains can share reads, and otherwise 0. XLA engines always batch.
+func BatchWidth(columns []dataset.Column, chains int) int {
+	bytes := 0
+	for _, c := range columns {
+		bytes += len(c.Bytes)
+	}
+	if bytes < cacheBytes || chains < 2 {
+		return 0
+	}
+	groups := (chains + maxCPUBatch - 1) / maxCPUBatch
+	return (chains + groups - 1) / groups
+}
+
+// forDevice rewrites f for the engine's device. On a GPU or TPU, the forward algorithm of a hidden Markov model becomes
+// a parallel (associative) scan.
+func forDevice(eng engine.Engine, f *tensor.Func) (*tensor.Func, error) {
+	if name := eng.Name(); !strings.HasPrefix(name, "xla:") || name == "xla:cpu" {
+		return f, nil
+	}
+	return markov.Abreast(f)
+}
+
+// vectorize maps f over lanes in the form that suits the engine. Each lane gets the same bits as a single chain.
+func vectorize(eng engine.Engine, f *tensor.Func, width int, batched []bool) (*tensor.Func, error) {
+	var err error
+	if strings.HasPrefix(eng.Name(), "xla") {
+		f, err = vmap.Of(f, width, batched)
+	} else {
+		f, err = vmap.ByLane(f, width, batched, largeArray)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return simplify.Exact(f), nil
+}
