@@ -1,7 +1,10 @@
-// Package drey is the facade that a user's program imports: Main gives a model the command line of drey run, check,
-// summary, predict, loo, compare, resume, extend and export, and of those that submit, watch and fetch runs of a cluster; Sample samples it from code.
+// Package drey samples Bayesian models by MCMC from Go code. [Sample] takes a model written in Go, [Formula] a
+// regression formula as in brms, [Stan] a Stan program, and [Load] a model exported from NumPyro or PyMC. Each returns
+// a [Posterior], with summaries, predictions, cross-validation and prior sensitivity. [Fit] approximates the posterior
+// by variational inference, and [SampleEach] fits many data sets. [Main] gives a model drey's command line, including
+// the commands for clusters.
 //
-// A model is a Go function of a model.Context and of a struct that says what its data are:
+// A model in Go is a function of a model.Context and of a struct that declares its data:
 //
 //	type Schools struct {
 //		Y     tensor.Value `drey:"y,optional"`
@@ -18,7 +21,8 @@
 //
 //	func main() { drey.Main(EightSchools, drey.DataFile("schools.json")) }
 //
-// Package model has the language, package dist the distributions, package tensor what values can do.
+// Package model defines the modelling language, package dist the distributions, and package tensor the operations on
+// values.
 package drey
 
 import (
@@ -36,15 +40,15 @@ import (
 // Data maps the names of a model's columns to their values: a number, a bool, or a nested slice of them.
 type Data = model.Data
 
-// Main is the main function of a program with one model: it runs the command line and exits. Its commands are run, check,
-// summary, predict, resume, extend and export, with the flags of the drey command; options change the defaults of flags.
-// The model's name is the function's in lower case with hyphens (EightSchools: eight-schools), or the option Name. The exit
-// status is 0 if the command did its work, 1 if it failed, 2 if it was called wrongly, 130 if it was interrupted.
+// Main is the main function of a program with one model: it runs the command line and exits. The commands and flags are
+// those of drey, such as run, check, summary and predict; options change the defaults of the flags. The model is named
+// after the function, in lower case with hyphens (EightSchools becomes eight-schools), unless the option [Name] is
+// given. The exit status is 0 on success, 1 on failure, 2 for a usage error and 130 after an interrupt.
 func Main[D any](fn func(*model.Context, D), options ...Option) {
 	run(model.FunctionOf(fn), fn, options)
 }
 
-// programName returns the name that the program was called by.
+// programName returns the name that the program was invoked by.
 func programName() string { return strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") }
 
 // modelName returns the option Name or the name of the function.
@@ -54,7 +58,7 @@ func (s *settings) modelName(fn any) (string, error) {
 	}
 	full := runtime.FuncForPC(reflect.ValueOf(model.Within(fn)).Pointer()).Name()
 	name := full[strings.LastIndexByte(full, '.')+1:]
-	name = strings.TrimSuffix(name, "-fm") // a method's value
+	name = strings.TrimSuffix(name, "-fm") // a method value
 	if i := strings.LastIndexByte(full, '/'); strings.Contains(full[i+1:], ".func") || strings.HasSuffix(full, "]") || name == "" {
 		return "", errors.New("the model's function has no name of its own: give one with drey.Name")
 	}

@@ -12,11 +12,13 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
-// Formula is Sample for a model that is written as in brms, lme4 and Bambi (docs/models/formulas.md). Its family, priors and more formulas follow after semicolons:
+// Formula is [Sample] for a regression formula in the syntax of brms, lme4 and Bambi (docs/models/formulas.md). The
+// family, priors and further formulas follow after semicolons:
 //
 //	drey.Formula(ctx, "orders ~ price + (1 | shop); family poisson; prior price ~ Normal(0, 1)", data)
 //
-// Default priors are scaled to the data; "; prior bambi" takes Bambi's instead. The draws are those of drey run with the same formula and seed.
+// Default priors are scaled to the data; "; prior bambi" selects Bambi's instead. The draws are those of drey run with
+// the same formula and seed.
 func Formula(ctx context.Context, text string, data Data, options ...Option) (*Posterior, error) {
 	s, bind, err := prepareFormula(text, options)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// LogLikelihood computes the log likelihood of each observation in each draw: draws of the observed sites. Those of a site with a mask are of
-// the observations that count, one after another.
+// LogLikelihood computes the pointwise log likelihood for each draw, and returns it as draws of the observed sites. For
+// a masked site it lists only the observations that count.
 func (p *Posterior) LogLikelihood(ctx context.Context) (*Posterior, error) {
 	s, err := p.asRun().Likelihood()
 	if err != nil {
@@ -29,26 +29,26 @@ func (p *Posterior) LogLikelihood(ctx context.Context) (*Posterior, error) {
 	return p.derive(d, p.model, store.LogLikelihood), nil
 }
 
-// LOO says how well a model predicts each of its observations from the others: Pareto smoothed importance sampling leave-one-out cross
-// validation (Vehtari, Gelman and Gabry 2017), as ArviZ computes it. It prints as the table of drey loo.
+// LOO estimates a model's out-of-sample predictive accuracy by Pareto-smoothed importance sampling leave-one-out
+// cross-validation (PSIS-LOO; Vehtari, Gelman and Gabry 2017), as ArviZ does. It prints as the table of drey loo.
 type LOO struct {
 	ELPD                float64 // expected log predictive density of all observations: larger is better
 	SE                  float64 // its standard error
 	EffectiveParameters float64
-	GoodK               float64 // up to which a ParetoK is good
+	GoodK               float64 // the largest reliable ParetoK
 	Observations        []Observation
 
 	estimate *loo.Estimate
 }
 
-// Observation is how well a model predicts one observation from the others.
+// Observation is the leave-one-out estimate for one observation.
 type Observation struct {
 	Name    string  // flat: obs[3]
 	ELPD    float64 // log predictive density
-	ParetoK float64 // above LOO.GoodK, or NaN, ELPD can't be relied on
+	ParetoK float64 // ELPD is unreliable if this is above LOO.GoodK, or NaN
 }
 
-// LOO estimates how well the model predicts the observations of a site, "" for the only one that it observes.
+// LOO cross-validates the observations of a site; "" means the only observed site.
 func (p *Posterior) LOO(ctx context.Context, site string) (*LOO, error) {
 	s, err := p.asRun().Likelihood()
 	if err != nil {
@@ -72,7 +72,7 @@ func (l *LOO) String() string {
 	return b.String()
 }
 
-// Comparison says how several models of the same data compare, the best first. It prints as the table of drey compare.
+// Comparison ranks models of the same data by PSIS-LOO, the best first. It prints as the table of drey compare.
 type Comparison struct {
 	Models []Compared
 
@@ -81,16 +81,16 @@ type Comparison struct {
 	compared  []diag.Comparison
 }
 
-// Compared is a model among others.
+// Compared is one model's row of a [Comparison].
 type Compared struct {
 	Name     string
 	ELPD     float64
 	ELPDDiff float64 // how much smaller its ELPD is than that of the best model
-	SEDiff   float64 // standard error of that
-	Weight   float64 // in the mixture of the models that predicts best: stacking
+	SEDiff   float64 // standard error of ELPDDiff
+	Weight   float64 // stacking weight
 }
 
-// Compare compares models of the same observations, by the names that they get in the result.
+// Compare ranks models of the same observations. The keys name them in the result.
 func Compare(models map[string]*LOO) (*Comparison, error) {
 	c := &Comparison{names: slices.Sorted(maps.Keys(models))}
 	for _, name := range c.names {

@@ -211,8 +211,8 @@ func Exclude(sites ...string) Option { return func(s *settings) { s.config.Exclu
 // The same applies to per-row parameters. Without this option both are errors.
 func NewGroups() Option { return func(s *settings) { s.newGroups = true } }
 
-// MaxTime ends the run after this time, compilation and warmup included. The result has the draws that all chains have by then. By default
-// there is no limit.
+// MaxTime stops the run after this time, including compilation and warmup. The result has the draws that all chains
+// have by then. By default there is no limit.
 func MaxTime(d time.Duration) Option { return func(s *settings) { s.config.MaxTime = d } }
 
 // Out keeps the draws in a run directory, which must be empty; Overwrite replaces a run in it.

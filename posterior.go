@@ -17,10 +17,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Posterior are draws: of a posterior, or predictive ones. Its methods may be called from several goroutines.
+// Posterior holds posterior or predictive draws. Its methods are safe for concurrent use.
 type Posterior struct {
 	draws results.Draws
-	model plan.Model // without a Model where the draws were opened from a directory
+	model plan.Model // its Model is nil if the draws were opened from a directory
 
 	parent *Posterior // that the draws were derived from, or nil
 	role   string     // in parent, such as store.PosteriorPredictive
@@ -41,10 +41,10 @@ func Open(dir string) (*Posterior, error) {
 	return newPosterior(d, plan.Model{}), nil
 }
 
-// Close frees the draws; their Arrays can't be used after it. Draws in memory need no Close.
+// Close releases the draws, after which their Arrays must not be used. It is optional for draws in memory.
 func (p *Posterior) Close() error { return p.draws.Close() }
 
-// Err returns the first error that was met in reading draws from disk. Draws in memory have none.
+// Err returns the first error in reading draws from disk. It is always nil for draws in memory.
 func (p *Posterior) Err() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -77,7 +77,8 @@ func (p *Posterior) Divergences() int { return int(p.draws.Run().Counts.Divergen
 // Draws returns the draws of a site. It panics if there is no such site.
 func (p *Posterior) Draws(site string) Array { return p.site(site, store.Sampling) }
 
-// WarmupDraws returns the draws of a site in warmup, which the option SaveWarmup keeps. It panics if there is no such site.
+// WarmupDraws returns a site's warmup draws, which only the option [SaveWarmup] keeps. It panics if there is no such
+// site.
 func (p *Posterior) WarmupDraws(site string) Array { return p.site(site, store.Warmup) }
 
 func (p *Posterior) site(name string, phase store.Phase) Array {
@@ -99,8 +100,8 @@ func (p *Posterior) SampleStats(name string) Array {
 	return Array{a, p}
 }
 
-// Predict draws the model's observations given each draw of the posterior: the posterior predictive distribution. It needs
-// the model: see Open.
+// Predict draws from the posterior predictive distribution: one replicated data set for each posterior draw. The
+// posterior must have been sampled by this process, not opened from a directory.
 func (p *Posterior) Predict(ctx context.Context) (*Posterior, error) {
 	m, err := p.asRun().Traceable()
 	if err != nil {
@@ -113,9 +114,9 @@ func (p *Posterior) Predict(ctx context.Context) (*Posterior, error) {
 	return p.derive(d, m, store.PosteriorPredictive), nil
 }
 
-// PredictRows draws observations for other rows of data than the draws were made with, of the same groups or, with the option NewGroups, of
-// new ones too. What data leave out is that of the model, but for columns with an element a row; a column that is to be predicted has to be
-// optional, and may be left out. It needs the model: see Open.
+// PredictRows is [Posterior.Predict] for new rows of data. They must belong to known groups unless the option
+// [NewGroups] is given. Columns that data omits are taken from the fitted model, except for those with one element per
+// row. A column to be predicted must be declared optional, and may be omitted.
 func (p *Posterior) PredictRows(ctx context.Context, data Data, options ...Option) (*Posterior, error) {
 	m, err := p.asRun().Traceable()
 	if err != nil {
@@ -136,13 +137,13 @@ func (p *Posterior) PredictRows(ctx context.Context, data Data, options ...Optio
 	return p.derive(d, rows.Model, store.Predictions), nil
 }
 
-// Array is the draws of one site: chains × draws × the site's shape. Draws on disk are read when they are asked for.
+// Array holds the draws of one site: chains × draws × the site's shape. Draws on disk are read on demand.
 type Array struct {
 	array results.Array
 	from  *Posterior
 }
 
-// Shape returns the number of chains, of draws a chain, and the site's shape.
+// Shape returns the number of chains and of draws per chain, followed by the site's shape.
 func (a Array) Shape() []int { return a.array.Shape() }
 
 // Dims names the dimensions of the site: the plates' names, or NAME_dim_0 and so on.
@@ -158,8 +159,8 @@ func (a Array) At(index ...int) float64 {
 	return x
 }
 
-// Chains returns all draws of one element of the site, a slice a chain. It panics if the position is out of range; where
-// draws can't be read it returns nil, and Posterior.Err says why.
+// Chains returns all draws of one element of the site, one slice per chain. It panics if the position is out of range.
+// If the draws can't be read it returns nil, and [Posterior.Err] says why.
 func (a Array) Chains(position ...int) [][]float64 {
 	shape := a.Shape()[2:]
 	if len(position) != len(shape) {
@@ -177,14 +178,15 @@ func (a Array) Chains(position ...int) [][]float64 {
 	return out
 }
 
-// Summary returns the summary of the draws, with 90 % intervals. Where draws can't be read it has no parameters, and Err
-// says why.
+// Summary summarises the draws, with 90 % credible intervals. If the draws can't be read the summary has no parameters,
+// and [Posterior.Err] says why.
 func (p *Posterior) Summary() *Summary { return p.SummaryWith(defaultProb) }
 
 // defaultProb is the probability of credible intervals, as in NumPyro's summary.
 const defaultProb = 0.9
 
-// SummaryWith returns the summary with intervals of another probability, in (0, 1). It panics for others.
+// SummaryWith is [Posterior.Summary] with credible intervals of another probability. It panics unless prob is in (0,
+// 1).
 func (p *Posterior) SummaryWith(prob float64) *Summary {
 	if !(prob > 0 && prob < 1) {
 		panic(fmt.Sprintf("drey: a summary with intervals of probability %v: want more than 0 and less than 1", prob))
@@ -214,17 +216,17 @@ func (p *Posterior) given() (out summary.Data) {
 	return out
 }
 
-// Summary says what draws are like. It prints as the table of the command line.
+// Summary holds posterior summaries and convergence diagnostics. It prints as the table of drey summary.
 type Summary struct {
-	Draws       int // a chain
+	Draws       int // per chain
 	Divergences int
-	EBFMI       []float64   // of each chain: energy's Bayesian fraction of missing information
-	Parameters  []Parameter // the sites' elements; auxiliary ones of a reparametrisation only where Save names them
-	Advice      []string    // a sentence for each thing that is wrong, and what to do
-	Fit         *Fitted     // how the guide was found; nil for draws of Sample
+	EBFMI       []float64   // energy Bayesian fraction of missing information, by chain
+	Parameters  []Parameter // all elements of sites; auxiliary ones only if Save names them
+	Advice      []string    // warnings, each with a remedy
+	Fit         *Fitted     // diagnostics of a variational fit; nil for a sampler
 	// PriorCheck is the result of the check for prior-data conflict, of which Advice warns; nil for predictive draws.
 	PriorCheck *PriorCheck
-	// DroppedRows says how many rows a formula left out for missing values; nil for none.
+	// DroppedRows says how many rows a formula dropped for missing values; nil if none.
 	DroppedRows *DroppedRows
 
 	source *results.Summary
@@ -237,21 +239,21 @@ type (
 	DroppedRows   = store.DroppedRows   // rows with missing values
 )
 
-// Fitted says how a guide was found, and how near the posterior it is. Of several chains it has the worst.
+// Fitted holds the diagnostics of a variational approximation (a guide). With several chains it has the worst values.
 type Fitted struct {
 	Guide           string
 	Steps           int
-	Settled         bool    // more steps would gain nothing
-	ELBO, ELBOError float64 // estimated from the draws; of a mode its log density
-	ParetoK         float64 // of the guide's importance weights: above 0.7 it misses a part of the posterior. NaN where it is not known.
+	Settled         bool    // the optimiser has converged
+	ELBO, ELBOError float64 // estimated from the draws; the log density for a MAP estimate
+	ParetoK         float64 // of the importance weights; above 0.7 the guide is unreliable. NaN if unknown
 }
 
 // Parameter is the summary of one element of a site.
 type Parameter struct {
 	Name              string // flat: theta[0,1]
-	Label             string // with the names of groups: theta[Linz,1]
+	Label             string // with coordinate labels: theta[Linz,1]
 	Mean, SD, Median  float64
-	Low, High         float64 // quantiles at the ends of the central interval: 5 % and 95 % unless asked otherwise
+	Low, High         float64 // central credible interval: by default the 5 % and 95 % quantiles
 	HPDILow, HPDIHigh float64 // the highest posterior density interval of the same probability
 	MCSEMean, MCSESD  float64 // Monte Carlo standard errors of Mean and SD
 	ESSBulk, ESSTail  float64 // effective sample sizes
@@ -286,7 +288,7 @@ func (s *Summary) Parameter(name string) *Parameter {
 	return nil
 }
 
-// String returns the table: at most a screen of parameters.
+// String returns the table, with at most one screenful of parameters.
 func (s *Summary) String() string {
 	var b strings.Builder
 	_ = summary.Table(&b, s.source, summary.View{More: "Parameters has all"}) // a strings.Builder takes everything

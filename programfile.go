@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// ProgramFile is a model with its data that was written elsewhere, in NumPyro or JAX for example (docs/models/numpyro-export.md), and exported.
+// ProgramFile is a model with its data that was exported from NumPyro, PyMC or JAX (docs/models/numpyro-export.md).
 type ProgramFile struct {
 	file   *dreyfile.File
 	source string // its base name
@@ -30,8 +30,9 @@ func Load(path string) (*ProgramFile, error) {
 // Name returns the model's name.
 func (p *ProgramFile) Name() string { return p.file.Model.Name }
 
-// Sample is Sample for the file's model. data are in the place of the columns of the file that they name, in the same shapes;
-// nil leaves the file's. Of the options, Name has no meaning; Precision is an error unless it is the file's.
+// Sample is [Sample] for the file's model. The columns in data replace the file's columns of the same names, and must
+// have the same shapes; nil keeps the file's data. The option Name is ignored, and Precision is an error unless it
+// matches the file's.
 func (p *ProgramFile) Sample(ctx context.Context, data Data, options ...Option) (*Posterior, error) {
 	s, m, err := p.prepare(data, options)
 	if err != nil {
@@ -40,7 +41,8 @@ func (p *ProgramFile) Sample(ctx context.Context, data Data, options ...Option) 
 	return s.sample(ctx, m)
 }
 
-// PriorPredictive is PriorPredictive for the file's model. It is an error where the file has no program that draws from the prior.
+// PriorPredictive is [PriorPredictive] for the file's model. It fails if the file has no program that samples the
+// prior.
 func (p *ProgramFile) PriorPredictive(ctx context.Context, data Data, options ...Option) (*Posterior, error) {
 	s, m, err := p.prepare(data, options)
 	if err != nil {

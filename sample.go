@@ -19,18 +19,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// ReadData reads a data file by its name's ending: JSON, CSV, Excel, Parquet, Arrow, Feather, Stata or NumPy. A column that no model can
-// use, of text or with missing values, is an error in its place.
+// ReadData reads a data file in the format that its extension names: JSON, CSV, Excel, Parquet, Arrow, Feather, Stata
+// or NumPy. A column that no model can use, such as one with text or missing values, is represented by an error.
 func ReadData(path string) (Data, error) {
 	return fitted.ReadData(golang.DataPath(path, os.Getenv(golang.PackageVariable)), datafile.Options{})
 }
 
-// ParseData reads the content of a data file, such as one embedded in the program; name tells its kind as for ReadData.
+// ParseData is [ReadData] for the content of a file, such as one embedded in the program. The extension of name gives
+// the format.
 func ParseData(name string, content []byte) (Data, error) { return fitted.ParseData(name, content) }
 
-// Sample draws from the posterior of a model given data. Without the option Out the draws are kept in memory. When ctx is
-// cancelled, chains stop within some milliseconds and both the draws made so far and an error that wraps the cause are
-// returned. The Posterior is nil only where nothing was drawn.
+// Sample draws from the posterior of a model given data, by default with NUTS. The draws stay in memory unless the
+// option [Out] is given. When ctx is cancelled, chains stop within milliseconds, and Sample returns the draws so far
+// together with an error that wraps the cause. The Posterior is nil only if nothing was drawn.
 func Sample[D any](ctx context.Context, fn func(*model.Context, D), data Data, options ...Option) (*Posterior, error) {
 	s, bind, err := prepare(fn, options)
 	if err != nil {
@@ -39,15 +40,16 @@ func Sample[D any](ctx context.Context, fn func(*model.Context, D), data Data, o
 	return s.bindAndSample(ctx, bind, data)
 }
 
-// Fit finds a guide that is like the posterior of a model, and returns draws of the guide: by default one chain of 4000. The options Guide, Steps and Setting
-// choose it, and the summary's Fit and Advice say whether to trust it. All else is as for Sample.
+// Fit approximates the posterior by variational inference, and returns draws from the approximation (the guide): by
+// default 4000 in one chain. The options [Guide], [Steps] and [Setting] configure it, and the summary's Fit and Advice
+// say whether to trust it. In other respects it is like [Sample].
 func Fit[D any](ctx context.Context, fn func(*model.Context, D), data Data, options ...Option) (*Posterior, error) {
 	fitting := func(s *settings) { s.config.Settings = s.config.Fitting() }
 	return Sample(ctx, fn, data, append([]Option{fitting}, options...)...)
 }
 
-// Transport has Sample move chains in the coordinates of the guide that Fit, with the option Out, left in a directory: NeuTra. With "learn" it first
-// learns a flow itself, where no matrix fits the posterior.
+// Transport makes [Sample] reparameterise the model by the guide that [Fit] stored in a directory with the option [Out]
+// (NeuTra). With "learn" it first trains a normalising flow, if no mass matrix suits the posterior.
 func Transport(dir string) Option {
 	return func(s *settings) {
 		var err error
@@ -69,8 +71,8 @@ func (s *settings) sample(ctx context.Context, m plan.Model) (*Posterior, error)
 	return newPosterior(r.Draws, m), err
 }
 
-// PriorPredictive draws all sites of a model, its observations too, from the prior. Options that have no meaning for it
-// are ignored.
+// PriorPredictive draws all sites of a model, including its observations, from the prior. Options that do not apply are
+// ignored.
 func PriorPredictive[D any](ctx context.Context, fn func(*model.Context, D), data Data, options ...Option) (*Posterior, error) {
 	s, bind, err := prepare(fn, options)
 	if err != nil {
@@ -156,7 +158,7 @@ func (s *settings) source() string {
 	return filepath.Base(s.file)
 }
 
-// update returns what is told of the progress.
+// update returns the progress callback, or nil.
 func (s *settings) update() func(local.Progress) {
 	if s.progress == nil {
 		return nil
@@ -165,7 +167,7 @@ func (s *settings) update() func(local.Progress) {
 	return func(p local.Progress) { lines.Update(progress.Run{Progress: p}) }
 }
 
-// notice writes a line to where the progress goes.
+// notice writes a line to the progress writer, if there is one.
 func (s *settings) notice(line string) {
 	if s.progress != nil {
 		_, _ = fmt.Fprintln(s.progress, line)

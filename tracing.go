@@ -12,18 +12,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// This is the package as drey builds it into a program whose model it samples itself (drey run DIR): Main hands the model over. What else the
-// package has isn't there, and a program that uses it is built whole.
+// With the tag dreytrace, this file replaces most of the package. drey run DIR builds a user's program so, and Main
+// then only hands the model over to drey. A program that uses more of the package is built without the tag.
 
-// ReadData reads a data file by its name's ending.
+// ReadData reads a data file in the format that its extension names.
 func ReadData(path string) (Data, error) { return tracer.ReadData(path, nil) }
 
-// ParseData reads the content of a data file; name tells its kind as for ReadData.
+// ParseData is ReadData for the content of a file.
 func ParseData(name string, content []byte) (Data, error) {
 	return tracer.ReadData(name, append([]byte{}, content...))
 }
 
-// run is Main for a function that is given once more, for its name.
+// run implements Main. fn is the function behind f, and supplies the model's name.
 func run(f model.Function, fn any, options []Option) {
 	s, err := newSettings(options)
 	f = f.WithGuide(s.guide)

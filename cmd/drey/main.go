@@ -1,4 +1,4 @@
-// Command drey samples the models built into it, reads the runs of all programs, and begins new ones.
+// Command drey samples Bayesian models by MCMC, on one machine or on a cluster, and analyses the runs.
 package main
 
 import (

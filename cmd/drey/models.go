@@ -93,7 +93,7 @@ func program() *cli.Program {
 	return p
 }
 
-// kind gives models what they stand under in the list of models.
+// kind sets the heading of models in the list of models.
 func kind(name string, models ...cli.Model) []cli.Model {
 	for i := range models {
 		models[i].Kind = name

@@ -27,15 +27,15 @@ func (c *command) certs() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			all := append([]string{"localhost", "127.0.0.1", "::1"}, hosts...)
 			if secrets != "" {
-				return c.keepCerts(cmd.Context(), secrets, all)
+				return c.storeCertsAsSecrets(cmd.Context(), secrets, all)
 			}
 			if len(people) > 0 && auth.HasAuthority(args[0]) {
-				return c.personalCerts(args[0], people)
+				return c.clientCerts(args[0], people)
 			}
 			if err := auth.WriteTrial(args[0], all, time.Now()); err != nil {
 				return asUsage(err)
 			}
-			if err := c.personalCerts(args[0], people); err != nil {
+			if err := c.clientCerts(args[0], people); err != nil {
 				return err
 			}
 			return say(c.Out, fmt.Sprintf("%s: directories for --certs: %s, %s, %s, %s, %s; %s has the CA's key: keep it private\n",
@@ -48,8 +48,8 @@ func (c *command) certs() *cobra.Command {
 	return cmd
 }
 
-// personalCerts creates client certificates for named users, beside those of a cluster.
-func (c *command) personalCerts(dir string, people []string) error {
+// clientCerts creates client certificates for named users, beside those of a cluster.
+func (c *command) clientCerts(dir string, people []string) error {
 	for _, name := range people {
 		if err := auth.WritePerson(dir, name, time.Now()); err != nil {
 			return asUsage(err)
@@ -61,16 +61,16 @@ func (c *command) personalCerts(dir string, people []string) error {
 	return nil
 }
 
-// certsLeast is how long existing certificates must remain valid to be kept.
-const certsLeast = 365 * 24 * time.Hour
+// minCertValidity is how long existing certificates must remain valid to be kept.
+const minCertValidity = 365 * 24 * time.Hour
 
-// keepCerts stores certificates in this pod's namespace, as Secrets whose names have a prefix.
-func (c *command) keepCerts(ctx context.Context, name string, hosts []string) error {
+// storeCertsAsSecrets stores certificates in this pod's namespace, as Secrets whose names have a prefix.
+func (c *command) storeCertsAsSecrets(ctx context.Context, name string, hosts []string) error {
 	own, err := kube.Own()
 	if err != nil {
 		return err
 	}
-	written, err := auth.Keep(own.Secrets(ctx, name), hosts, time.Now(), certsLeast)
+	written, err := auth.Keep(own.Secrets(ctx, name), hosts, time.Now(), minCertValidity)
 	if err != nil {
 		return err
 	}

@@ -13,9 +13,9 @@ import (
 )
 
 func (c *command) check() *cobra.Command {
-	in, precision, cfg, graph := inputs{}, string(c.Precision), check.Config{}, false
+	in, precision, cfg, graph := modelFlags{}, string(c.Precision), check.Config{}, false
 	checked := func(cmd *cobra.Command, m *Model) error {
-		in.precision, in.asked = model.Precision(precision), cmd.Flags().Changed("precision")
+		in.precision, in.precisionGiven = model.Precision(precision), cmd.Flags().Changed("precision")
 		if graph {
 			return c.drawModel(m, in, "dot", plotFile{})
 		}
@@ -37,19 +37,19 @@ func (c *command) check() *cobra.Command {
 	}
 	in.data.add(cmd.Flags(), "data `file`: csv, xlsx, json, parquet, npy, …")
 	in.data.addMemory(cmd.Flags())
-	c.aboutFormula(cmd.Flags())
-	cmd.Flags().Var(&choice{&precision, model.Precisions()}, "precision", "floating-point precision; mixed uses f32 for the rows of data only")
+	c.addFormulaFlags(cmd.Flags())
+	cmd.Flags().Var(&choiceFlag{&precision, model.Precisions()}, "precision", "floating-point precision; mixed uses f32 for the rows of data only")
 	cmd.Flags().Uint64Var(&cfg.Seed, "seed", 0, "random seed of the initial values")
 	cmd.Flags().BoolVar(&cfg.AllRows, "no-reduce", false, "check the model without sufficient statistics")
 	cmd.Flags().BoolVar(&graph, "graph", false, "print the model's graph for Graphviz instead")
 	return cmd
 }
 
-// errCheck says that a check has found a mistake, which its lines tell.
+// errCheck reports a failed check, whose details have been printed.
 var errCheck = errors.New("a gradient differs from finite differences")
 
-func (c *command) checkModel(ctx context.Context, m *Model, in inputs, cfg check.Config) error {
-	model, err := c.bound(m, in, outputFlags{})
+func (c *command) checkModel(ctx context.Context, m *Model, in modelFlags, cfg check.Config) error {
+	model, err := c.bindModel(m, in, outputFlags{})
 	if err != nil {
 		return err
 	}

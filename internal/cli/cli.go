@@ -1,4 +1,6 @@
-// Package cli is the command line of drey and of programs made with it: commands, flags, messages, exit statuses.
+// Package cli is the command line of drey and of programs built with it: commands, flags, messages and exit statuses. A
+// command parses its flags, calls the package that does the work, and prints the result. Files are named for their
+// command.
 package cli
 
 import (
@@ -30,61 +32,61 @@ const (
 	ExitFailed      = 1
 	ExitUsage       = 2
 	ExitInterrupted = 130 // 128 + SIGINT, a shell's convention
-	exitUnread      = 141 // 128 + SIGPIPE: nobody reads the output
+	exitBrokenPipe  = 141 // 128 + SIGPIPE: nobody reads the output
 )
 
-// Program is what the command line belongs to: drey with the models built into it, or a user's program with one.
+// Program is the program that owns the command line: drey with its built-in models, or a user's program with one model.
 type Program struct {
 	Name      string // of the command
-	Call      string // how messages say to call it, such as "go run ."; "": by its name
+	Call      string // how messages invoke it, such as "go run ."; "" means Name
 	Models    []Model
 	BuiltIn   bool            // this is drey itself: commands take the name of a model
-	Daemons   Daemons         // what drey coordinator and drey worker run
-	Languages []Language      // other than Go, in which models are written
+	Daemons   Daemons         // implement drey coordinator, worker and page
+	Languages []Language      // modelling languages other than Go
 	Config    plan.Config     // defaults of the flags
 	Precision model.Precision // likewise
 	Source    fs.FS           // drey's own source, with which Go models are built; may be nil
 	// Diagnostics returns sections of the guide to warnings, for drey help diagnostics. A user's program has none.
 	Diagnostics func(sections ...string) (string, error)
 
-	about formulaFlags
-	user  *store.Program // the user's program whose model this is, where that runs beside drey; nil: none
-	word  string         // that names its package on the command line
+	formula    formulaFlags
+	user       *store.Program // the user's program that supplies the model from another process, or nil
+	packageArg string         // the argument that named its package
 
-	// What no function of a program refers to is not linked: a user's program has neither of these, nor what they need.
-	own    func(*command) (cluster, others []*cobra.Command) // the commands that only drey has
-	daemon func(*command) *cobra.Command                     // the one command of a program that runs a daemon
-	// packages does a command line that may name the package of a model in Go.
+	// These are fields so that the linker can drop the commands, and their dependencies, from a user's program.
+	builtInCommands func(*command) (cluster, others []*cobra.Command) // the commands that only drey has
+	daemon          func(*command) *cobra.Command                     // the only command of a daemon's program
+	// packages runs a command line that may name the Go package of a model.
 	packages func(c *command, ctx context.Context, args []string) error
 }
 
-// Drey returns drey itself, with models that are built in.
+// Drey returns the program drey, with the given built-in models.
 func Drey(d Daemons, models []Model) *Program {
-	return &Program{Name: "drey", BuiltIn: true, Daemons: d, Models: models, Config: plan.DefaultConfig(), Precision: model.F64, own: (*command).own, packages: (*command).withPackages}
+	return &Program{Name: "drey", BuiltIn: true, Daemons: d, Models: models, Config: plan.DefaultConfig(), Precision: model.F64, builtInCommands: (*command).builtInCommands, packages: (*command).withPackages}
 }
 
-// Model is a model that a program has.
+// Model is a model that a program can run.
 type Model struct {
 	Name  string
 	About string // one line
-	Kind  string // what it stands with in the list of models
-	// Data returns the data that the model has where no file is given; nil where there are none.
+	Kind  string // its heading in the list of models
+	// Data returns the model's default data. It is nil if there are none.
 	Data       func() (model.Data, error)
 	DataSource string // the file that Data reads, "" if it reads none
 	New        func(p model.Precision, name string, data model.Data) (*model.Model, error)
-	// NewOfParts is New for data of which a part is in memory at a time; nil for a model that can't have them.
+	// NewOfParts is New for out-of-core data. It is nil if the model needs all rows at once.
 	NewOfParts func(p model.Precision, name string, parts model.Parts) (*model.Model, error)
 	// Funnel is plan.Config.Funnel for runs of the model.
 	Funnel bool
 
-	from origin // of a model that was read from a text, and has no New; else nil
+	from modelSource // set instead of New for a model that was read from a file
 }
 
-func (m *Model) origin() origin {
+func (m *Model) source() modelSource {
 	if m.from != nil {
 		return m.from
 	}
-	return function{m}
+	return goSource{m}
 }
 
 // ModelOf returns the Model of a function.
@@ -93,19 +95,20 @@ func ModelOf[D any](name, about string, fn func(*model.Context, D), data func() 
 	return Model{Name: name, About: about, Data: data, New: f.New, NewOfParts: f.NewOfParts}
 }
 
-// Streams are where commands write; progress goes to Err.
+// Streams are a command's output streams. Progress goes to Err.
 type Streams struct{ Out, Err io.Writer }
 
-// untilEOFVariable makes the end of standard input an interrupt. A program that starts drey holds the other end: it ends the command by
-// closing it, on Windows too, where processes have no signals, and a program that is killed leaves none running.
+// untilEOFVariable makes the end of standard input an interrupt. A parent process holds the other end, and stops the
+// command by closing it. That works on Windows, which has no signals, and leaves no orphan if the parent is killed.
 const untilEOFVariable = "DREY_UNTIL_EOF"
 
-// ballast is the size of memory that a program asks for and never touches, so that it takes none. Garbage is collected when the heap has doubled, at
-// first from 4 MB on: nine times while a model is compiled, which takes a fifth more time. With this it waits for 32 MB more.
+// ballast is the size of an allocation that is never touched, and so takes no physical memory. The garbage collector
+// runs when the heap doubles, starting at 4 MB: nine times during a compilation, which adds a fifth to its time. The
+// ballast delays the first collection by 32 MB.
 const ballast = 32 << 20
 
-// Main runs a command line of the process and returns its exit status. The first interrupt or termination ends the command
-// in good order, the second one at once.
+// Main runs the process's command line and returns its exit status. The first interrupt or termination signal shuts the
+// command down gracefully, and the second kills it.
 func Main(p *Program, args []string) int {
 	defer runtime.KeepAlive(make([]byte, ballast))
 	ctx, cancel := context.WithCancelCause(context.Background())
@@ -121,14 +124,14 @@ func Main(p *Program, args []string) int {
 	if os.Getenv(untilEOFVariable) == "" {
 		signal.Notify(unread, syscall.SIGPIPE)
 		go func() {
-			for range unread { // of connections too, whose writers have an error and go on
-				if outputUnread() {
-					cancel(errUnread)
+			for range unread { // network connections raise it too, and their writers handle the error
+				if outputClosed() {
+					cancel(errBrokenPipe)
 				}
 			}
 		}()
 	} else {
-		signal.Ignore(syscall.SIGPIPE) // who reads standard error may be gone first, and the command has to end in good order
+		signal.Ignore(syscall.SIGPIPE) // the parent may exit first, and the shutdown must still be graceful
 		go func() {
 			_, _ = io.Copy(io.Discard, os.Stdin)
 			cancel(errInterrupted)
@@ -137,7 +140,7 @@ func Main(p *Program, args []string) int {
 	return p.Run(ctx, args, Streams{os.Stdout, os.Stderr})
 }
 
-// call returns the words that begin a command of the program in messages.
+// call returns how messages invoke the program.
 func (p *Program) call() string { return cmp.Or(p.Call, p.Name) }
 
 // useLine returns the usage line of a command that takes a model.
@@ -145,8 +148,8 @@ func (p *Program) useLine(command string) string {
 	switch {
 	case p.BuiltIn:
 		return command + " MODEL [flags]"
-	case p.word != "":
-		return command + " " + p.word + " [flags]"
+	case p.packageArg != "":
+		return command + " " + p.packageArg + " [flags]"
 	}
 	return command + " [flags]"
 }
@@ -154,7 +157,7 @@ func (p *Program) useLine(command string) string {
 // Run runs a command line and returns its exit status. Errors are written to s.Err.
 func (p *Program) Run(ctx context.Context, args []string, s Streams) int {
 	c := &command{Program: p, Streams: s, began: time.Now()}
-	err := c.or(ctx, func() (err error) {
+	err := c.interruptible(ctx, func() (err error) {
 		defer func() {
 			if r := recover(); r != nil {
 				err = &crash{r, debug.Stack()}
@@ -171,15 +174,15 @@ func (p *Program) Run(ctx context.Context, args []string, s Streams) int {
 	switch {
 	case err == nil:
 		return ExitDone
-	case unread(err):
-		return exitUnread
+	case isBrokenPipe(err):
+		return exitBrokenPipe
 	case errors.As(err, &other):
 		return other.status
 	case errors.As(err, &broken):
-		p.crashed(s.Err, broken)
+		p.printCrash(s.Err, broken)
 		return ExitFailed
 	}
-	p.explain(s.Err, err)
+	p.printError(s.Err, err)
 	var use *usageError
 	var input *plan.InputError
 	switch {
@@ -191,18 +194,18 @@ func (p *Program) Run(ctx context.Context, args []string, s Streams) int {
 	return ExitFailed
 }
 
-// execute calls the command that arguments name.
+// execute runs the command that args name.
 func (c *command) execute(ctx context.Context, root *cobra.Command, args []string) error {
-	oneValueEach(root)
+	rejectRepeatedFlags(root)
 	versionFlag(root)
 	root.SetArgs(versionFirst(args))
 	return root.ExecuteContext(ctx)
 }
 
-// stackVariable makes an internal error show where it happened.
+// stackVariable adds a stack trace to internal errors.
 const stackVariable = "DREY_STACK"
 
-// crash is a panic of drey's own.
+// crash is a recovered panic.
 type crash struct {
 	value any
 	stack []byte
@@ -210,8 +213,8 @@ type crash struct {
 
 func (c *crash) Error() string { return fmt.Sprintf("internal error: %v", c.value) }
 
-// crashed reports a panic of drey's own.
-func (p *Program) crashed(w io.Writer, c *crash) {
+// printCrash reports a recovered panic.
+func (p *Program) printCrash(w io.Writer, c *crash) {
 	_, _ = fmt.Fprintf(w, "%s: %v\n", p.Name, c)
 	if os.Getenv(stackVariable) != "" {
 		_, _ = w.Write(c.stack)
@@ -220,7 +223,7 @@ func (p *Program) crashed(w io.Writer, c *crash) {
 	_, _ = fmt.Fprintf(w, "This is a bug in drey, not in your model: please report it, with the stack trace that %s=1 prints.\n", stackVariable)
 }
 
-// usageError is an error in how a command was called.
+// usageError is an error in how a command was invoked.
 type usageError struct{ err error }
 
 func (e *usageError) Error() string { return e.err.Error() }
@@ -228,7 +231,7 @@ func (e *usageError) Unwrap() error { return e.err }
 
 func usage(format string, args ...any) error { return &usageError{fmt.Errorf(format, args...)} }
 
-// asUsage makes err, unless it is nil, an error in how a command was called.
+// asUsage marks err, unless it is nil, as a usage error.
 func asUsage(err error) error {
 	if err == nil {
 		return nil
@@ -236,25 +239,26 @@ func asUsage(err error) error {
 	return &usageError{err}
 }
 
-// What explain writes of an error at most: a user's names and numbers may be of any length, and as many as a table has columns.
+// Limits on a printed error. Names and values from the user can be of any length, and a table can have a problem in
+// every column.
 const (
-	mostProblems = 20
-	longProblem  = 1000 // runes
+	maxErrorLines  = 20
+	maxErrorLength = 1000 // runes
 )
 
-// explain writes an error: a line for each of the problems that it joins.
-func (p *Program) explain(w io.Writer, err error) {
+// printError prints an error, with one line for each error that it joins.
+func (p *Program) printError(w io.Writer, err error) {
 	if file, ok := w.(*os.File); ok && terminal(file) {
 		if columns, _ := terminalSize(file)(); columns > 0 {
 			var b strings.Builder
-			p.explain(&b, err)
+			p.printError(&b, err)
 			_, _ = io.WriteString(w, screen.Hang(b.String(), columns))
 			return
 		}
 	}
 	lines := strings.FieldsFunc(err.Error(), func(r rune) bool { return r == '\n' })
 	for i, line := range lines {
-		if i == mostProblems && len(lines) > mostProblems+1 {
+		if i == maxErrorLines && len(lines) > maxErrorLines+1 {
 			_, _ = fmt.Fprintf(w, "%s: … and %d more like these\n", p.Name, len(lines)-i)
 			return
 		}
@@ -265,14 +269,14 @@ func (p *Program) explain(w io.Writer, err error) {
 	}
 }
 
-// shorten leaves out the middle of a long message: what it is about is at its beginning, and what to do at its end.
+// shorten elides the middle of a long message, which keeps its subject and its remedy.
 func shorten(message string) string {
-	if len(message) <= longProblem {
+	if len(message) <= maxErrorLength {
 		return message
 	}
 	r := []rune(message)
-	if len(r) <= longProblem {
+	if len(r) <= maxErrorLength {
 		return message
 	}
-	return string(r[:longProblem/2]) + " … " + string(r[len(r)-longProblem/2:])
+	return string(r[:maxErrorLength/2]) + " … " + string(r[len(r)-maxErrorLength/2:])
 }

@@ -22,7 +22,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
 
-// Variables that stand for flags of all commands that talk to a cluster. Where DREY_CLUSTER is empty they talk to none that is not named.
+// Environment variables for the flags of all cluster commands. An empty DREY_CLUSTER disables the default cluster.
 const (
 	clusterVariable = "DREY_CLUSTER"
 	certsVariable   = "DREY_CERTS"
@@ -31,20 +31,20 @@ const (
 // clusterFlags say which cluster a command talks to.
 type clusterFlags struct {
 	url, certs string
-	out        io.Writer // for what people should know while they wait
-	scratch    *scratch
-	only       *transport.Excerpt // what the command reads of a run; nil: all
-	shown      outputFlags        // of the command, where it has them
+	out        io.Writer // for notices while waiting
+	scratch    *tempDirs
+	excerpt    *transport.Excerpt // the parts of a run to download; nil means all
+	output     outputFlags        // the command's output flags, if it has any
 	busy       func(o outputFlags, text func() string) (end func())
-	open       func(command string, at place, f func(*fitted.Run) error) error
+	open       func(command string, at runLocation, f func(*fitted.Run) error) error
 }
 
-// cluster returns flags that are not set.
+// cluster returns cluster flags with no values set.
 func (c *command) cluster() *clusterFlags {
-	return &clusterFlags{out: c.Err, scratch: &c.scratch, busy: c.busyOf, open: c.withRun}
+	return &clusterFlags{out: c.Err, scratch: &c.tempDirs, busy: c.busyFunc, open: c.withRun}
 }
 
-// add defines the flags. Of a command that works on a run directory too, the cluster is only one of the places.
+// add defines the flags.
 func (c *clusterFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&c.url, "cluster", "", "cluster name or `URL`, nats://HOST:PORT (default: $"+clusterVariable+" or the latest drey up)")
 	c.addCerts(f)
@@ -54,7 +54,7 @@ func (c *clusterFlags) addCerts(f *pflag.FlagSet) {
 	f.StringVar(&c.certs, "certs", "", "`directory` of credentials from drey certs (default: $"+certsVariable+")")
 }
 
-// credentials returns those of --certs, or else of a directory; nil where neither is given.
+// credentials loads the directory of --certs, or else a default one. It returns nil if both are empty.
 func (c *clusterFlags) credentials(otherwise string) (*auth.Credentials, error) {
 	dir := cmp.Or(c.certs, otherwise)
 	if dir == "" {
@@ -67,51 +67,52 @@ func (c *clusterFlags) credentials(otherwise string) (*auth.Credentials, error) 
 	return out, nil
 }
 
-// made returns the cluster of drey up that is meant: by its name or its URL, or where nothing is said the latest. Nil: another one is meant, or none.
-func (c *clusterFlags) made() *provision.Cluster {
-	word, said := os.LookupEnv(clusterVariable)
+// provisioned returns the cluster of drey up that the name or URL selects, by default the latest. It returns nil for
+// any other cluster, or none.
+func (c *clusterFlags) provisioned() *provision.Cluster {
+	word, given := os.LookupEnv(clusterVariable)
 	if c.url != "" {
-		word, said = c.url, true
+		word, given = c.url, true
 	}
-	if said && word == "" {
+	if given && word == "" {
 		return nil
 	}
 	for _, m := range provision.List() {
-		if !said || word == m.Name() || word == m.URL {
+		if !given || word == m.Name() || word == m.URL {
 			return m
 		}
 	}
 	return nil
 }
 
-// scales reports whether the cluster that is meant starts workers by itself.
-func (c *clusterFlags) scales() bool {
-	m := c.made()
+// autoscales reports whether the selected cluster starts workers on demand.
+func (c *clusterFlags) autoscales() bool {
+	m := c.provisioned()
 	return m != nil && m.Kubernetes != nil
 }
 
-// address returns the cluster's URL, "" if none is meant.
+// address returns the selected cluster's URL, or "".
 func (c *clusterFlags) address() string {
-	if m := c.made(); m != nil {
+	if m := c.provisioned(); m != nil {
 		return m.URL
 	}
 	return cmp.Or(c.url, os.Getenv(clusterVariable))
 }
 
-// with calls f with a connection to the cluster.
-func (c *clusterFlags) with(ctx context.Context, f func(*client.Client) error) error {
+// connect calls f with a connection to the cluster.
+func (c *clusterFlags) connect(ctx context.Context, f func(*client.Client) error) error {
 	url, certs := c.address(), os.Getenv(certsVariable)
 	if url == "" {
 		return usage("no cluster is named: start one on this machine with drey up local, "+
 			"or name one with --cluster nats://HOST:PORT or $%s", clusterVariable)
 	}
-	if m := c.made(); m != nil {
+	if m := c.provisioned(); m != nil {
 		if m.Elsewhere() {
-			return c.through(ctx, m, f)
+			return c.connectThroughTunnel(ctx, m, f)
 		}
 		if !m.Coordinator.Alive() {
 			return fmt.Errorf("the cluster %[1]s has ended, perhaps in a reboot: %[2]s restarts it and resumes its runs; "+
-				"drey down %[1]s removes it", m.Name(), upAgain(m))
+				"drey down %[1]s removes it", m.Name(), restartCommand(m))
 		}
 		certs = m.Credentials()
 	} else if !strings.Contains(url, "://") {
@@ -121,54 +122,56 @@ func (c *clusterFlags) with(ctx context.Context, f func(*client.Client) error) e
 	if err != nil {
 		return err
 	}
-	return c.call(func() (*client.Client, error) { return client.Dial(ctx, url, credentials) }, url, f)
+	return c.withConnection(func() (*client.Client, error) { return client.Dial(ctx, url, credentials) }, url, f)
 }
 
-// through calls f with a connection to a cluster that is elsewhere, which is open for the time of the call.
-func (c *clusterFlags) through(ctx context.Context, m *provision.Cluster, f func(*client.Client) error) error {
+// connectThroughTunnel calls f with a connection to a remote cluster of drey up, through a tunnel that lasts for the
+// call.
+func (c *clusterFlags) connectThroughTunnel(ctx context.Context, m *provision.Cluster, f func(*client.Client) error) error {
 	credentials, err := c.credentials(m.Credentials())
 	if err != nil {
 		return err
 	}
 	way := m.Way(ctx)
 	defer way.Close()
-	return c.call(func() (*client.Client, error) {
-		conn, err := client.DialThrough(ctx, way.Dial, "nats://127.0.0.1:4222", credentials) // a name that coordinators' certificates have
+	return c.withConnection(func() (*client.Client, error) {
+		conn, err := client.DialThrough(ctx, way.Dial, "nats://127.0.0.1:4222", credentials) // a name in every coordinator's certificate
 		if why := way.Err(); why != nil {
-			return nil, fmt.Errorf("the cluster %s is unreachable: %s (drey up shows its status; %s repairs it)", m.Name(), why.Error(), upAgain(m))
+			return nil, fmt.Errorf("the cluster %s is unreachable: %s (drey up shows its status; %s repairs it)", m.Name(), why.Error(), restartCommand(m))
 		}
 		return conn, err
 	}, m.URL, f)
 }
 
-// call calls f with a connection to the cluster at a URL.
-func (c *clusterFlags) call(dial func() (*client.Client, error), url string, f func(*client.Client) error) (err error) {
+// withConnection calls f with a connection to the cluster at a URL.
+func (c *clusterFlags) withConnection(dial func() (*client.Client, error), url string, f func(*client.Client) error) (err error) {
 	conn, err := dial()
 	if err != nil {
 		return clusterError(err)
 	}
 	conn.Waiting = func(reason error) {
-		_, _ = fmt.Fprintf(c.out, "waiting for the cluster at %s: %s\n", natsclient.Redacted(url), silence(reason))
+		_, _ = fmt.Fprintf(c.out, "waiting for the cluster at %s: %s\n", natsclient.Redacted(url), waitReason(reason))
 	}
 	defer func() { err = errors.Join(err, conn.Close()) }()
 	return f(conn)
 }
 
-// keeps notes that a directory here has the draws of a run, so that drey down need not ask. Where that can't be written it asks in vain, no more.
-func (c *clusterFlags) keeps(run transport.RunID, dir string) {
-	if m := c.made(); m != nil {
+// recordDownload records that a run was downloaded into dir, so that drey down need not ask about it. A failure only
+// causes a needless question.
+func (c *clusterFlags) recordDownload(run transport.RunID, dir string) {
+	if m := c.provisioned(); m != nil {
 		_ = m.Keep(string(run), localRun(dir).Committed)
 	}
 }
 
-// pull fetches what the command reads of a run into a directory, and shows how far that is where it takes long.
+// pull downloads the needed parts of a run into a directory, and shows progress if that is slow.
 func (c *clusterFlags) pull(ctx context.Context, conn *client.Client, run transport.RunID, dir string) error {
-	var far atomic.Pointer[client.Fetching]
-	far.Store(&client.Fetching{})
-	conn.Fetching = func(f client.Fetching) { far.Store(&f) }
-	defer c.busy(c.shown, func() string {
+	var latest atomic.Pointer[client.Fetching]
+	latest.Store(&client.Fetching{})
+	conn.Fetching = func(f client.Fetching) { latest.Store(&f) }
+	defer c.busy(c.output, func() string {
 		text := "fetching the run"
-		switch f := far.Load(); {
+		switch f := latest.Load(); {
 		case f.Of > 0:
 			text += "\n" + progress.Transfer(f.Come, f.Of)
 		case f.Prepared != "":
@@ -176,11 +179,11 @@ func (c *clusterFlags) pull(ctx context.Context, conn *client.Client, run transp
 		}
 		return text
 	})()
-	return conn.Pull(ctx, run, c.only, dir)
+	return conn.Pull(ctx, run, c.excerpt, dir)
 }
 
-// silence says why a cluster doesn't answer yet.
-func silence(reason error) string {
+// waitReason explains why a cluster does not answer yet.
+func waitReason(reason error) string {
 	if errors.Is(reason, natsclient.ErrLost) {
 		return "the connection is lost, and the address does not answer: " +
 			"check the coordinator and any kubectl port-forward or SSH tunnel"
@@ -191,10 +194,10 @@ func silence(reason error) string {
 	return fmt.Sprintf("no coordinator leads it yet (%s); if this persists, see their logs (a full disk, for example)", reason.Error())
 }
 
-// withRun calls f with a connection and the run that a command was given, or else the latest.
+// withRun calls f with a connection and the run that args name, by default the latest.
 func (c *clusterFlags) withRun(ctx context.Context, args []string, f func(*client.Client, transport.RunSummary) error) error {
-	return c.with(ctx, func(conn *client.Client) error {
-		r, err := find(ctx, conn, args)
+	return c.connect(ctx, func(conn *client.Client) error {
+		r, err := findRun(ctx, conn, args)
 		if err != nil {
 			return err
 		}
@@ -202,7 +205,7 @@ func (c *clusterFlags) withRun(ctx context.Context, args []string, f func(*clien
 	})
 }
 
-func find(ctx context.Context, conn *client.Client, args []string) (r transport.RunSummary, err error) {
+func findRun(ctx context.Context, conn *client.Client, args []string) (r transport.RunSummary, err error) {
 	if len(args) == 0 {
 		r, err = conn.Latest(ctx)
 	} else {
@@ -211,9 +214,9 @@ func find(ctx context.Context, conn *client.Client, args []string) (r transport.
 	return r, clusterError(err)
 }
 
-// elsewhere reports whether a word means a run of the cluster, and not a directory here: --cluster says so, or there
-// is a cluster and no such directory.
-func (c *clusterFlags) elsewhere(word string) bool {
+// isClusterRun reports whether an argument names a cluster run rather than a local directory: --cluster is given, or
+// there is a default cluster and no such directory.
+func (c *clusterFlags) isClusterRun(word string) bool {
 	if c.url != "" || c.address() == "" {
 		return c.url != ""
 	}
@@ -221,44 +224,44 @@ func (c *clusterFlags) elsewhere(word string) bool {
 	return err != nil
 }
 
-// clusterError makes what a cluster says is wrong with a request an error in how a command was called.
+// clusterError turns a cluster's rejection of a request into a usage error.
 func clusterError(err error) error {
 	if kind := transport.KindOf(err); kind != transport.NotFound && kind != transport.Invalid {
 		return err
 	}
-	if e, ok := err.(*transport.Error); ok { // its kind and operation say nothing to people
+	if e, ok := err.(*transport.Error); ok { // users don't need its kind and operation
 		return asUsage(e.Err)
 	}
 	return asUsage(err)
 }
 
-// place is where the files of a run are that a command reads.
-type place struct {
-	dir   string // of the files, which may be there for the time of the command
-	run   string // what commands call the run
-	where string // what people are told about the place
+// runLocation locates the files of a run that a command reads.
+type runLocation struct {
+	dir   string // may be a temporary copy
+	run   string // the run's name in commands
+	where string // the location as shown to the user
 }
 
-// here is a run's directory on this computer.
-func here(dir string) place { return place{dir, dir, dir} }
+// localLocation returns the location of a local run directory.
+func localLocation(dir string) runLocation { return runLocation{dir, dir, dir} }
 
-// fetched calls f with the run that a command was given, or else the latest. One of the cluster is fetched for the time of the call. The latest is
-// the cluster's where --cluster says so, or where none is here.
-func (c *clusterFlags) fetched(ctx context.Context, args []string, f func(place) error) error {
+// withDirectory calls f with the run that args name, by default the latest. A cluster run is downloaded for the
+// duration of the call. The latest run is the cluster's if --cluster is given or there is no local run.
+func (c *clusterFlags) withDirectory(ctx context.Context, args []string, f func(runLocation) error) error {
 	if len(args) == 0 && c.url == "" {
-		dir, err := latest()
+		dir, err := latestRun()
 		if err == nil {
-			return f(here(dir))
+			return f(localLocation(dir))
 		}
 		if c.address() == "" {
 			return err
 		}
 	}
-	if len(args) > 0 && !c.elsewhere(args[0]) {
-		return f(here(args[0]))
+	if len(args) > 0 && !c.isClusterRun(args[0]) {
+		return f(localLocation(args[0]))
 	}
-	return c.with(ctx, func(conn *client.Client) (err error) {
-		r, err := find(ctx, conn, args)
+	return c.connect(ctx, func(conn *client.Client) (err error) {
+		r, err := findRun(ctx, conn, args)
 		if err != nil {
 			return err
 		}
@@ -270,11 +273,11 @@ func (c *clusterFlags) fetched(ctx context.Context, args []string, f func(place)
 		if err := c.pull(ctx, conn, r.Run, dir); err != nil {
 			return clusterError(err)
 		}
-		return f(place{dir, string(r.Run), fmt.Sprintf("%s at %s", r.Run, natsclient.Redacted(c.address()))})
+		return f(runLocation{dir, string(r.Run), fmt.Sprintf("%s at %s", r.Run, natsclient.Redacted(c.address()))})
 	})
 }
 
-// onCluster returns a command that does something with a run of the cluster.
+// onCluster returns a command that acts on a cluster run.
 func (c *command) onCluster(name, short string, do func(context.Context, *client.Client, transport.RunSummary) error) *cobra.Command {
 	f := c.cluster()
 	cmd := &cobra.Command{

@@ -20,7 +20,7 @@ func TestSilence(t *testing.T) {
 		"no coordinator answers": fmt.Errorf("request: %w", context.DeadlineExceeded),
 		"no coordinator leads it yet (elections are going on); if this persists, see their logs (a full disk, for example)": errors.New("elections are going on"),
 	} {
-		if got := silence(reason); got != want {
+		if got := waitReason(reason); got != want {
 			t.Errorf("%v is told as %q, want %q", reason, got, want)
 		}
 	}
@@ -33,7 +33,7 @@ func TestRoom(t *testing.T) {
 	c := &command{}
 	defer c.clear()
 	dir := filepath.Join(runsDir, "schools")
-	if at, err := c.room(dir, true); err != nil || at != dir {
+	if at, err := c.downloadDir(dir, true); err != nil || at != dir {
 		t.Errorf("%s, %v, want %s", at, err, dir)
 	}
 	if left, err := os.ReadDir(runsDir); err != nil || len(left) > 0 {
@@ -42,10 +42,10 @@ func TestRoom(t *testing.T) {
 	if err := errors.Join(os.Remove(runsDir), os.WriteFile(runsDir, nil, 0o600)); err != nil { // as good as a file system that is read-only
 		t.Fatal(err)
 	}
-	if at, err := c.room(dir, true); err != nil || !store.Vacant(at) || at == dir {
+	if at, err := c.downloadDir(dir, true); err != nil || !store.Vacant(at) || at == dir {
 		t.Errorf("%s, %v, want a directory elsewhere", at, err)
 	}
-	if at, err := c.room(dir, false); err == nil {
+	if at, err := c.downloadDir(dir, false); err == nil {
 		t.Errorf("%s, which can't be written", at)
 	}
 }

@@ -26,15 +26,15 @@ func (c *command) stop() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			c.note(c.stopped(s, uint64(r.Chains)))
+			c.note(c.describeStopped(s, uint64(r.Chains)))
 			return nil
 		})
 	cmd.Flags().BoolVar(&wait, "wait", false, "first let all chains catch up with the furthest one, and produce some draws")
 	return cmd
 }
 
-// stopped says what became of a run that was just stopped.
-func (c *command) stopped(s *transport.RunStatus, chains uint64) string {
+// describeStopped describes the state of a run that was just stopped.
+func (c *command) describeStopped(s *transport.RunStatus, chains uint64) string {
 	draws := summary.Count(int(s.Target/max(chains, 1)), "draw")
 	switch {
 	case s.State == transport.Stopping:
@@ -55,7 +55,7 @@ func (c *command) drain() *cobra.Command {
 			if !transport.IsToken(args[0]) {
 				return usage("drain: %q is not a valid worker name (%s workers lists them)", args[0], c.Name)
 			}
-			return f.with(cmd.Context(), func(conn *client.Client) error {
+			return f.connect(cmd.Context(), func(conn *client.Client) error {
 				err := conn.Drain(cmd.Context(), transport.PartyID(args[0]))
 				if transport.KindOf(err) == transport.NotFound && err != nil {
 					return usage("drain: the cluster has no worker %q (%s workers lists them)", args[0], c.Name)
@@ -78,7 +78,7 @@ func (c *command) logs() *cobra.Command {
 	return cmd
 }
 
-// logLine is a line of a run's log: time, level, text and key=value.
+// logLine formats a log record: time, level, text and key=value pairs.
 func logLine(l *transport.LogRecord) string {
 	level := "INFO"
 	switch {
@@ -105,14 +105,14 @@ func (c *command) pull() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "pull RUN DIR [flags]", Short: "Download a run from a cluster into a run directory", Args: arguments("RUN", "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := empty("pull:", args[1]); err != nil {
+			if err := requireEmpty("pull:", args[1]); err != nil {
 				return err
 			}
 			return f.withRun(cmd.Context(), args, func(conn *client.Client, r transport.RunSummary) error {
 				if err := f.pull(cmd.Context(), conn, r.Run, args[1]); err != nil {
 					return clusterError(err)
 				}
-				f.keeps(r.Run, args[1])
+				f.recordDownload(r.Run, args[1])
 				if run, err := store.ReadRun(args[1]); err == nil && run.State == store.Running {
 					c.note(fmt.Sprintf("%s is still running: %s has the draws so far", r.Run, args[1]))
 				}

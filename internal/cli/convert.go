@@ -39,7 +39,7 @@ func (c *command) convert() *cobra.Command {
 	return cmd
 }
 
-// asPath returns a directory so that it isn't taken for the name of a model.
+// asPath writes a directory so that it cannot be mistaken for the name of a model.
 func asPath(dir string) string {
 	if filepath.IsAbs(dir) || strings.HasPrefix(dir, ".") {
 		return dir

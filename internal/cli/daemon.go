@@ -18,11 +18,12 @@ import (
 	"github.com/drey-sampler/drey/internal/version/build"
 )
 
-// Daemons run a cluster's processes, as package daemon does. Programs that have no such commands do without what those need.
+// Daemons are the entry points of package daemon. They are injected so that programs without these commands need not
+// link them.
 type Daemons struct {
 	Coordinator func(context.Context, config.Coordinator) error
 	Worker      func(context.Context, config.Worker) error
-	Page        func(config.OwnPage) (config.Pages, error) // of this machine's runs
+	Page        func(config.OwnPage) (config.Pages, error) // the dashboard of local runs
 }
 
 // Daemon returns the program that is one of drey's daemons: "coordinator" or "worker".
@@ -34,7 +35,7 @@ func Daemon(name string, d Daemons) *Program {
 	return p
 }
 
-// daemonFlags are those of both daemons.
+// daemonFlags are the flags that both daemons share.
 type daemonFlags struct {
 	cluster  clusterFlags
 	observe  string
@@ -47,17 +48,17 @@ func (d *daemonFlags) add(f *pflag.FlagSet) {
 	d.cluster.addCerts(f)
 	f.StringVar(&d.observe, "observe", "", "serve metrics and health at `HOST:PORT`: /metrics, /healthz, /readyz (default: off)")
 	f.BoolVar(&d.profiles, "pprof", false, "also serve profiles at that address, under /debug/pprof/")
-	f.Var(&choice{&d.level, []string{"debug", "info", "warn", "error"}}, "log", "minimum log level")
+	f.Var(&choiceFlag{&d.level, []string{"debug", "info", "warn", "error"}}, "log", "minimum log level")
 }
 
-// levels are the words of --log.
-var levels = map[string]slog.Level{"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError}
+// logLevels are the values of --log.
+var logLevels = map[string]slog.Level{"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError}
 
-// common returns what the flags say; a coordinator or worker that is ready says so on the standard output.
-func (c *command) common(d *daemonFlags) (config.Common, error) {
+// daemonConfig converts the flags. A daemon prints its URL on standard output once it is ready.
+func (c *command) daemonConfig(d *daemonFlags) (config.Common, error) {
 	out := config.Common{
 		Observe: d.observe, Profiles: d.profiles, Version: build.Drey(),
-		Log:   slog.New(slog.NewTextHandler(c.Err, &slog.HandlerOptions{Level: levels[d.level]})),
+		Log:   slog.New(slog.NewTextHandler(c.Err, &slog.HandlerOptions{Level: logLevels[d.level]})),
 		Ready: func(url string) { _, _ = fmt.Fprintln(c.Out, url) },
 	}
 	if d.profiles && d.observe == "" {
@@ -81,7 +82,7 @@ func (c *command) coordinator() *cobra.Command {
 			if cfg.Page == "none" {
 				cfg.Page = ""
 			}
-			if cfg.Common, err = c.common(flags); err != nil {
+			if cfg.Common, err = c.daemonConfig(flags); err != nil {
 				return err
 			}
 			if cfg.NATS != "" && cmd.Flags().Changed("listen") {
@@ -90,7 +91,7 @@ func (c *command) coordinator() *cobra.Command {
 			if err := cfg.Validate(); err != nil {
 				return asUsage(err)
 			}
-			return c.whole(func() error { return c.Daemons.Coordinator(cmd.Context(), cfg) })
+			return c.gracefully(func() error { return c.Daemons.Coordinator(cmd.Context(), cfg) })
 		},
 	}
 	f := cmd.Flags()
@@ -105,7 +106,7 @@ func (c *command) coordinator() *cobra.Command {
 	f.StringVar(&cfg.Scale, "scale", "", "in a Kubernetes pod: autoscale the worker Deployments that have these `labels`")
 	f.StringVar(&cfg.Page, "page", config.DefaultPage, "`HOST:PORT` of the dashboard; none turns it off")
 	f.StringVar(&cfg.PageURL, "page-url", "", "public `URL` of the dashboard, if it is behind a proxy")
-	f.Var(days{&cfg.Keep}, "keep", "retention `time` of finished runs, such as 30d; "+
+	f.Var(daysFlag{&cfg.Keep}, "keep", "retention `time` of finished runs, such as 30d; "+
 		"runs that were never downloaded stay twice as long (default: until drey rm)")
 	f.StringVar(&cfg.Limits, "limits", "", "`file` of per-user core limits: lines like \"16 ann\", "+
 		"\"32 bob carol\" for both together, \"8 *\" for each other user")
@@ -113,19 +114,19 @@ func (c *command) coordinator() *cobra.Command {
 	return cmd
 }
 
-// days is a time that may be given in days.
-type days struct{ time *time.Duration }
+// daysFlag is a duration flag that also accepts days, as in 30d.
+type daysFlag struct{ time *time.Duration }
 
-func (d days) String() string {
+func (d daysFlag) String() string {
 	if d.time == nil || *d.time == 0 {
 		return ""
 	}
 	return d.time.String()
 }
 
-func (days) Type() string { return "time" }
+func (daysFlag) Type() string { return "time" }
 
-func (d days) Set(text string) (err error) {
+func (d daysFlag) Set(text string) (err error) {
 	if n, ok := strings.CutSuffix(text, "d"); ok {
 		var whole uint64
 		whole, err = strconv.ParseUint(n, 10, 16)
@@ -139,8 +140,8 @@ func (d days) Set(text string) (err error) {
 	return nil
 }
 
-// positive refuses a 0 that was asked for, where one stands for what a worker finds by itself.
-func positive(f *pflag.FlagSet, name string, n int) error {
+// requirePositive rejects an explicit 0 for a flag whose zero value means automatic.
+func requirePositive(f *pflag.FlagSet, name string, n int) error {
 	if f.Changed(name) && n == 0 {
 		return usage("--%s 0: want at least 1", name)
 	}
@@ -152,7 +153,7 @@ func (c *command) worker() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "worker --cluster URL [flags]", Short: "Run a cluster worker", Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if cfg.Common, err = c.common(flags); err != nil {
+			if cfg.Common, err = c.daemonConfig(flags); err != nil {
 				return err
 			}
 			if cmd.Flags().Changed("cluster") && cmd.Flags().Changed("nats") {
@@ -161,13 +162,13 @@ func (c *command) worker() *cobra.Command {
 			if cfg.NATS == "" {
 				cfg.NATS = os.Getenv(clusterVariable)
 			}
-			if err := errors.Join(positive(cmd.Flags(), "slots", cfg.Slots), positive(cmd.Flags(), "batch", cfg.Batch), gpuMemoryRange(cmd.Flags(), cfg.GPUMemory), asUsage(cfg.Validate())); err != nil {
+			if err := errors.Join(requirePositive(cmd.Flags(), "slots", cfg.Slots), requirePositive(cmd.Flags(), "batch", cfg.Batch), gpuMemoryRange(cmd.Flags(), cfg.GPUMemory), asUsage(cfg.Validate())); err != nil {
 				return err
 			}
 			if err := c.needEngine(cmd.Context(), cfg.Engine); err != nil {
 				return err
 			}
-			err = c.whole(func() error { return c.Daemons.Worker(cmd.Context(), cfg) })
+			err = c.gracefully(func() error { return c.Daemons.Worker(cmd.Context(), cfg) })
 			if errors.Is(err, context.Canceled) && cmd.Context().Err() != nil {
 				return nil
 			}
@@ -179,7 +180,7 @@ func (c *command) worker() *cobra.Command {
 	f.StringVar(&cfg.NATS, "cluster", "", "cluster `URL`, nats://HOST:PORT, or a comma-separated list (default: $"+clusterVariable+")")
 	f.StringVar(&cfg.NATS, "nats", "", "an older name of --cluster")
 	_ = f.MarkHidden("nats")
-	f.Var(&choice{&cfg.Engine, engines.Names()}, "engine", "compute backend")
+	f.Var(&choiceFlag{&cfg.Engine, engines.Names()}, "engine", "compute backend")
 	f.IntVar(&cfg.Batch, "batch", 0, "largest pack to accept, in chains, if device memory is short (default: any)")
 	addGPUMemory(f, &cfg.GPUMemory)
 	f.Var(byteSize{&cfg.Memory}, "memory", "maximum `size` of out-of-core data held in memory; "+

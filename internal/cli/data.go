@@ -17,23 +17,23 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// ReadData reads a file of data columns that a program names; datafile.Read says which kinds there are.
+// ReadData reads a data file that a user's program names. See datafile.Read for the formats.
 func ReadData(path string) (model.Data, error) {
 	return dataFile{path: golang.DataPath(path, os.Getenv(golang.PackageVariable))}.read()
 }
 
-// dataFile is a file of data, and what decides how it is read.
+// dataFile is a data file with the options for reading it.
 type dataFile struct {
 	path   string // "" for none
 	how    datafile.Options
-	memory int64 // bytes that the rows may take, 0: what is free
+	memory int64 // limit for the rows in bytes; 0 means the free memory
 }
 
 // add defines --data and its flags.
 func (d *dataFile) add(f *pflag.FlagSet, what string) {
 	f.StringVar(&d.path, "data", "", what)
 	f.StringVar(&d.how.Sheet, "sheet", "", "`name` of the worksheet, if --data is an Excel file")
-	f.Var(&choice{&d.how.Decimal, []string{datafile.Comma, datafile.Point}}, "decimal", "decimal separator in --data, if it is ambiguous")
+	f.Var(&choiceFlag{&d.how.Decimal, []string{datafile.Comma, datafile.Point}}, "decimal", "decimal separator in --data, if it is ambiguous")
 }
 
 func (d dataFile) read() (model.Data, error) { return fitted.ReadData(d.path, d.how) }
@@ -58,34 +58,34 @@ func (p *Program) find(name string) (*Model, error) {
 		"name your own model by its directory, which %s init DIR creates)", name, suggestion(name, names), known, dreyfile.Extension, p.Name)
 }
 
-// inputs are what a command was told of a model besides its name.
-type inputs struct {
-	data      dataFile // none for the model's own data
-	precision model.Precision
-	asked     bool // the precision was asked for and is not a default
+// modelFlags are the flags that select a model's data and precision.
+type modelFlags struct {
+	data           dataFile // no path means the model's default data
+	precision      model.Precision
+	precisionGiven bool // the precision was given explicitly
 }
 
-// bound is bind, which is shown where it takes long.
-func (c *command) bound(m *Model, in inputs, o outputFlags) (plan.Model, error) {
+// bindModel is bind with a progress message.
+func (c *command) bindModel(m *Model, in modelFlags, o outputFlags) (plan.Model, error) {
 	defer c.busy(o, "reading the data and the model")()
 	return c.bind(m, in)
 }
 
-// bind returns a model with the data of a file, or with its own.
-func (p *Program) bind(m *Model, in inputs) (plan.Model, error) {
-	out, err := m.origin().bind(in)
+// bind returns a model with the data of a file, or with its default data.
+func (p *Program) bind(m *Model, in modelFlags) (plan.Model, error) {
+	out, err := m.source().bind(in)
 	out.Program = p.identity()
 	return out, err
 }
 
-// reopen returns the model of a run with the copy of its data, to go on with the run or to predict from it.
-func (p *Program) reopen(command string, at place) (plan.Model, error) {
+// reopen returns the model of a run with the run's copy of the data, for resuming or predicting.
+func (p *Program) reopen(command string, at runLocation) (plan.Model, error) {
 	run, err := store.ReadRun(at.dir)
 	if err != nil {
 		return plan.Model{}, asUsage(err)
 	}
 	if run.Program.BuiltIn != p.BuiltIn {
-		err := usage("%s is a run of %s, a model of %s: %s", at.run, run.Model, owner(run), wayBack(run, command, at.run))
+		err := usage("%s is a run of %s, a model of %s: %s", at.run, run.Model, owner(run), ownerAdvice(run, command, at.run))
 		if p.BuiltIn {
 			err = &otherProgram{err, run, at.dir}
 		}
@@ -105,28 +105,29 @@ func (p *Program) reopen(command string, at place) (plan.Model, error) {
 			"it comes from a cluster of an earlier version, or the copy was lost", at.run, run.Model, command)
 	}
 	if m == nil {
-		return plan.Model{}, usage("%s is a run of %s, a model of %s, which this program does not have: %s", at.run, run.Model, owner(run), wayBack(run, command, at.run))
+		return plan.Model{}, usage("%s is a run of %s, a model of %s, which this program does not have: %s", at.run, run.Model, owner(run), ownerAdvice(run, command, at.run))
 	}
 	precision := model.Precision(run.Settings.Precision)
 	if err := precision.Validate(); err != nil {
 		return plan.Model{}, fmt.Errorf("%s: %w", at.run, err)
 	}
-	out, err := m.origin().rebind(run, at.dir, precision)
+	out, err := m.source().rebind(run, at.dir, precision)
 	out.Program = p.identity()
 	return out, err
 }
 
-// modelOf returns the model of a run for what needs no function of its program: the copy of the program file does, whoever made it.
-func (p *Program) modelOf(command string, at place, run *store.Run) (plan.Model, error) {
+// modelOf is reopen for tasks that need only compiled programs. For those the run's copy of the model file is enough,
+// whichever program made the run.
+func (p *Program) modelOf(command string, at runLocation, run *store.Run) (plan.Model, error) {
 	if out, ok, err := p.reopenText(run, at.dir); ok || err != nil {
 		return out, err
 	}
 	return p.reopen(command, at)
 }
 
-// reopenText returns the model of a run that was read from a text, of which the run keeps a copy; ok is false for other runs.
+// reopenText returns the model of a run that keeps a copy of its model file; ok is false for other runs.
 func (p *Program) reopenText(run *store.Run, dir string) (out plan.Model, ok bool, err error) {
-	kind, kept, ok := p.textOf(run)
+	kind, kept, ok := p.storedFormat(run)
 	if !ok {
 		return out, false, nil
 	}
@@ -134,7 +135,7 @@ func (p *Program) reopenText(run *store.Run, dir string) (out plan.Model, ok boo
 	if err != nil {
 		return out, true, err
 	}
-	out, err = m.origin().rebind(run, dir, model.Precision(run.Settings.Precision))
+	out, err = m.source().rebind(run, dir, model.Precision(run.Settings.Precision))
 	out.Program = p.identity()
 	return out, true, err
 }
@@ -150,8 +151,8 @@ func owner(run *store.Run) string {
 	return "the program " + run.Program.Name
 }
 
-// wayBack says what to run to go on with a run.
-func wayBack(run *store.Run, command, name string) string {
+// ownerAdvice says which command to use for a run of another program.
+func ownerAdvice(run *store.Run, command, name string) string {
 	switch {
 	case run.Program.BuiltIn:
 		return fmt.Sprintf("use drey %s %s", command, name)

@@ -32,19 +32,19 @@ func (c *command) dataSets() *cobra.Command {
 func (c *command) putData() *cobra.Command {
 	f, name := c.cluster(), ""
 	cmd := &cobra.Command{
-		Use: "put FILE [flags]", Short: "Upload a file, directory or pattern, for --data " + setPrefix + "NAME", Args: arguments("FILE"),
+		Use: "put FILE [flags]", Short: "Upload a file, directory or pattern, for --data " + dataSetPrefix + "NAME", Args: arguments("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			paths, err := datafile.Files(args[0])
 			if err != nil {
 				return usage("data put: %w", err)
 			}
 			if name == "" {
-				name = setName(args[0])
+				name = dataSetName(args[0])
 			}
 			if !transport.IsToken(name) {
 				return usage("data put: --name %q: want 1 to %d letters, digits, - and _", name, transport.MaxToken)
 			}
-			return f.with(cmd.Context(), func(conn *client.Client) error {
+			return f.connect(cmd.Context(), func(conn *client.Client) error {
 				defer c.busy(outputFlags{}, "storing the data")()
 				if err := conn.PutData(cmd.Context(), name, paths); err != nil {
 					return clusterError(err)
@@ -60,8 +60,8 @@ func (c *command) putData() *cobra.Command {
 	return cmd
 }
 
-// setName returns a name for the data at a path: its own up to the first dot, with - for what no name has.
-func setName(path string) string {
+// dataSetName derives a data set's name from a path: the base name up to the first dot, with - for invalid characters.
+func dataSetName(path string) string {
 	base, _, _ := strings.Cut(filepath.Base(path), ".")
 	return strings.Trim(strings.Map(func(r rune) rune {
 		if transport.IsToken(string(r)) {
@@ -76,7 +76,7 @@ func (c *command) listData() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "ls [flags]", Short: "List the data sets", Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return f.with(cmd.Context(), func(conn *client.Client) error {
+			return f.connect(cmd.Context(), func(conn *client.Client) error {
 				sets, err := conn.DataSets(cmd.Context())
 				if err != nil {
 					return clusterError(err)
@@ -98,8 +98,8 @@ func (c *command) listData() *cobra.Command {
 	return cmd
 }
 
-// setLine is a data set as drey data ls --json prints it.
-type setLine struct {
+// dataSetLine is a data set as drey data ls --json prints it.
+type dataSetLine struct {
 	Data  transport.RunID `json:"data"`
 	Files uint32          `json:"files"`
 	Bytes uint64          `json:"bytes"`
@@ -108,7 +108,7 @@ type setLine struct {
 
 func jsonSets(w io.Writer, sets []transport.DataSet) error {
 	for _, s := range sets {
-		if err := jsonLine(w, setLine{s.Name, s.Files, s.Bytes, time.Unix(0, s.Time).UTC().Format(time.RFC3339)}); err != nil {
+		if err := jsonLine(w, dataSetLine{s.Name, s.Files, s.Bytes, time.Unix(0, s.Time).UTC().Format(time.RFC3339)}); err != nil {
 			return err
 		}
 	}
@@ -130,7 +130,7 @@ func (c *command) dropData() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rm NAME [flags]", Short: "Remove a data set, after confirmation; its runs are kept", Args: arguments("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return f.with(cmd.Context(), func(conn *client.Client) error {
+			return f.connect(cmd.Context(), func(conn *client.Client) error {
 				if !yes {
 					if err := c.confirmDrop(cmd.Context(), conn, args[0]); err != nil {
 						return err
@@ -146,7 +146,7 @@ func (c *command) dropData() *cobra.Command {
 	return cmd
 }
 
-// confirmDrop asks whether a data set may go, if there is one of that name.
+// confirmDrop asks whether to remove a data set, which must exist.
 func (c *command) confirmDrop(ctx context.Context, conn *client.Client, name string) error {
 	sets, err := conn.DataSets(ctx)
 	if err != nil {
@@ -159,15 +159,15 @@ func (c *command) confirmDrop(ctx context.Context, conn *client.Client, name str
 	case !terminal(os.Stdin):
 		return usage("data rm: cannot ask for confirmation without a terminal: --yes removes without asking")
 	}
-	return ask(os.Stdin, c.Err, fmt.Sprintf("Permanently remove the data set %s (%s)?", name, phrase.Bytes(sets[k].Bytes)), errKept)
+	return ask(os.Stdin, c.Err, fmt.Sprintf("Permanently remove the data set %s (%s)?", name, phrase.Bytes(sets[k].Bytes)), errNotRemoved)
 }
 
-// setPrefix begins a --data that names a data set of the cluster.
-const setPrefix = "cluster:"
+// dataSetPrefix marks a value of --data as a data set on the cluster.
+const dataSetPrefix = "cluster:"
 
-// fetchSet fetches the data set that --data names, unless it is a file's path. It stays in the user's cache.
-func (d *dataFile) fetchSet(ctx context.Context, f *clusterFlags) error {
-	name, ok := strings.CutPrefix(d.path, setPrefix)
+// downloadDataSet downloads the data set that --data names, if any, into the user's cache directory.
+func (d *dataFile) downloadDataSet(ctx context.Context, f *clusterFlags) error {
+	name, ok := strings.CutPrefix(d.path, dataSetPrefix)
 	if !ok {
 		return nil
 	}
@@ -175,7 +175,7 @@ func (d *dataFile) fetchSet(ctx context.Context, f *clusterFlags) error {
 	if err != nil {
 		return fmt.Errorf("cache directory for the data set %s: %w", name, err)
 	}
-	return f.with(ctx, func(conn *client.Client) error {
+	return f.connect(ctx, func(conn *client.Client) error {
 		dir, err := conn.GetData(ctx, name, filepath.Join(cache, "drey", "data"))
 		if err != nil {
 			return clusterError(err)

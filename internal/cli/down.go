@@ -40,7 +40,8 @@ func (c *command) down() *cobra.Command {
 	return cmd
 }
 
-// endCluster ends and removes a cluster, after a question if it has what nobody has fetched: draws, or a run that is on its way to some.
+// endCluster stops and removes a cluster. It asks first if there are draws that were not downloaded, or runs that may
+// yet produce some.
 func (c *command) endCluster(ctx context.Context, m *provision.Cluster, yes bool) error {
 	runs, err := c.runsOf(ctx, m)
 	if err != nil && !yes {
@@ -61,7 +62,7 @@ func (c *command) endCluster(ctx context.Context, m *provision.Cluster, yes bool
 			c.note("  " + line)
 		}
 		if err := ask(os.Stdin, c.Err, fmt.Sprintf("These runs have draws that were not downloaded (%s pull RUN DIR). "+
-			"Permanently remove them with the cluster %s?", c.Name, m.Name()), errKept); err != nil {
+			"Permanently remove them with the cluster %s?", c.Name, m.Name()), errNotRemoved); err != nil {
 			return err
 		}
 	}
@@ -79,19 +80,20 @@ func (c *command) endCluster(ctx context.Context, m *provision.Cluster, yes bool
 	return errors.Join(m.Down(), left)
 }
 
-// runsOf returns the runs that end with a cluster: none of one that others keep.
+// runsOf returns the runs that would be lost with a cluster. A cluster that was only joined is not removed, and loses
+// none.
 func (c *command) runsOf(ctx context.Context, m *provision.Cluster) ([]runLine, error) {
 	switch {
 	case !m.Elsewhere():
-		return c.runsHere(ctx, m)
+		return c.localClusterRuns(ctx, m)
 	case m.Kubernetes != nil && m.Kubernetes.Joined:
 		return nil, nil
 	}
-	return c.runsElsewhere(ctx, m)
+	return c.remoteClusterRuns(ctx, m)
 }
 
-// runsHere returns the runs of a cluster of this machine: those with a directory, and those that were submitted a moment ago.
-func (c *command) runsHere(ctx context.Context, m *provision.Cluster) ([]runLine, error) {
+// localClusterRuns returns the runs of a local cluster, including those too recent to have a directory.
+func (c *command) localClusterRuns(ctx context.Context, m *provision.Cluster) ([]runLine, error) {
 	runs, err := localRuns(m.Runs(), false)
 	if err != nil || !m.Coordinator.Alive() {
 		return runs, err
@@ -100,7 +102,7 @@ func (c *command) runsHere(ctx context.Context, m *provision.Cluster) ([]runLine
 	defer cancel()
 	f := c.cluster()
 	f.url, f.out = m.URL, io.Discard
-	_ = f.with(ctx, func(conn *client.Client) error { // a coordinator that does not answer has taken no run just now
+	_ = f.connect(ctx, func(conn *client.Client) error { // an unresponsive coordinator has accepted no recent run
 		list, err := conn.Runs(ctx)
 		for _, r := range clusterRuns(&transport.RunList{Runs: list}) {
 			if !slices.ContainsFunc(runs, func(x runLine) bool { return filepath.Base(x.Run) == r.Run }) {

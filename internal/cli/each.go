@@ -23,13 +23,13 @@ import (
 // eachFlag is the name of the flag that fits a model to each of many files.
 const eachFlag = "each"
 
-// notWithEach are flags of a run that has a directory, or shares its rows.
+// notWithEach are the flags that need a run directory, or that share rows between workers.
 var notWithEach = []string{deadlineFlag, "page", "stop-rhat", "stop-ess", maxTimeFlag, "save-warmup", "batch", "share-rows", "spread-replicas", "reference", "transport"}
 
-// eachFiles returns the files that --data names, once the flags are seen to go with --each.
+// eachFiles validates the flags for --each, and returns the files that --data matches.
 func eachFiles(flags *runFlags, onCluster bool) ([]string, error) {
 	for _, name := range notWithEach {
-		if flags.flags.Changed(name) && (name != "batch" || !onCluster) { // some workers take only narrow packs
+		if flags.flags.Changed(name) && (name != "batch" || !onCluster) { // some workers accept only narrow packs
 			return nil, usage("run: --%s cannot be used with --each, which keeps summaries, not draws", name)
 		}
 	}
@@ -46,7 +46,7 @@ func eachFiles(flags *runFlags, onCluster bool) ([]string, error) {
 	return files, nil
 }
 
-// eachTable returns the file that the table is written to, whose directory it makes.
+// eachTable returns the path of the output table, and creates its directory.
 func eachTable(cfg plan.Config, model string) (string, error) {
 	to := cfg.Dir
 	if to == "" {
@@ -61,7 +61,7 @@ func eachTable(cfg plan.Config, model string) (string, error) {
 	return to, asUsage(os.MkdirAll(filepath.Dir(to), 0o755))
 }
 
-// sampleEach is drey run --each. A file that can't be fitted keeps no other from it.
+// sampleEach implements drey run --each.
 func (c *command) sampleEach(ctx context.Context, m *Model, flags *runFlags, cluster *clusterFlags) (err error) {
 	files, err := eachFiles(flags, cluster.url != "")
 	if err != nil {
@@ -72,7 +72,7 @@ func (c *command) sampleEach(ctx context.Context, m *Model, flags *runFlags, clu
 		in.data.path = file
 		return c.bind(m, in)
 	}
-	cfg, err := c.configOfEach(m, flags, func() (plan.Model, error) { return bind(files[0]) })
+	cfg, err := c.eachConfig(m, flags, func() (plan.Model, error) { return bind(files[0]) })
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (c *command) sampleEach(ctx context.Context, m *Model, flags *runFlags, clu
 		return err
 	}
 	all := summary.Each{Model: m.Name, Seed: *cfg.Seed, Place: to}
-	sets := refit.DataSets{Names: files, Bind: bind, Done: c.counter(flags.output, len(files))}
+	sets := refit.DataSets{Names: files, Bind: bind, Done: c.fileCounter(flags.output, len(files))}
 	err = c.withFitter(ctx, cluster, cfg, len(files), func(f refit.Fitter) (err error) {
 		all.Fits, err = refit.Each(ctx, f, sets, defaultProb)
 		return err
@@ -107,7 +107,7 @@ func (c *command) withFitter(
 	}
 	resolved := own.Config()
 	resolved.Batch = cfg.Batch
-	return cluster.with(ctx, func(conn *client.Client) error {
+	return cluster.connect(ctx, func(conn *client.Client) error {
 		f, err := remote.NewFitter(ctx, conn, resolved, files, c.note)
 		if err != nil {
 			return clusterError(err)
@@ -116,9 +116,9 @@ func (c *command) withFitter(
 	})
 }
 
-// configOfEach returns the configuration of all fits; first returns the model of the first file.
-func (c *command) configOfEach(m *Model, flags *runFlags, first func() (plan.Model, error)) (cfg plan.Config, err error) {
-	cfg = flags.of(m)
+// eachConfig returns the configuration that all fits share. first returns the model of the first file, for --like.
+func (c *command) eachConfig(m *Model, flags *runFlags, first func() (plan.Model, error)) (cfg plan.Config, err error) {
+	cfg = flags.configFor(m)
 	if cfg.Seed == nil {
 		if cfg.Seed, err = plan.DrawSeed(); err != nil {
 			return cfg, err
@@ -134,8 +134,8 @@ func (c *command) configOfEach(m *Model, flags *runFlags, first func() (plan.Mod
 	return flags.warmStart(cfg, bound)
 }
 
-// counter returns a function to call for each file that is done, which says now and then how many are.
-func (c *command) counter(o outputFlags, files int) func() {
+// fileCounter returns a function to call for each finished file, which periodically prints the count.
+func (c *command) fileCounter(o outputFlags, files int) func() {
 	const every = 5 * time.Second
 	var mu sync.Mutex // guards what follows
 	done, last := 0, time.Now()
@@ -149,7 +149,8 @@ func (c *command) counter(o outputFlags, files int) func() {
 	}
 }
 
-// reportEach writes the table, and says what is in it. The error says why it lacks files.
+// reportEach writes the table and prints the overview. It returns an error if any file is missing from the table or
+// failed.
 func (c *command) reportEach(ctx context.Context, all *summary.Each, asJSON bool) error {
 	if err := export.WriteFile(all.Place, func(w io.Writer) error { return all.WriteCSV(w) }); err != nil {
 		return err

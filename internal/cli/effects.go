@@ -35,7 +35,7 @@ func (c *command) effects() *cobra.Command {
 			}
 			toCSV := strings.EqualFold(filepath.Ext(f.file.to), ".csv")
 			f.Curve = !toCSV && (f.file.to != "" || !f.json && lineLength(c.Out) > 0)
-			return cluster.opened(cmd, args, func(run *fitted.Run) error {
+			return cluster.withOpenRun(cmd, args, func(run *fitted.Run) error {
 				r, err := effects.Compute(cmd.Context(), run, f.Options)
 				if err == nil {
 					err = c.printEffects(r, f.json)

@@ -9,22 +9,22 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// progressWords are the ways to show progress: as people like it where they are, or as programs do.
-var progressWords = []string{"auto", progressJSON}
+// progressFormats are the values of --progress.
+var progressFormats = []string{"auto", progressJSON}
 
 const progressJSON = "json"
 
 // event is a line of --progress json.
 type event struct {
 	Event string `json:"event"` // begin, note, stage or progress
-	Text  string `json:"text"`  // as people are told
-	// Of a stage how long it has taken; of progress since the chains began.
+	Text  string `json:"text"`  // as shown to users
+	// Seconds is a stage's duration so far, or for progress the time since the chains started.
 	Seconds store.Float `json:"seconds"`
-	*how
+	*progressEvent
 }
 
-// how is how far a run has come.
-type how struct {
+// progressEvent is the progress of a run.
+type progressEvent struct {
 	Phase       string      `json:"phase"`
 	Share       float64     `json:"share"` // of all transitions, 0 to 1
 	Chains      int         `json:"chains"`
@@ -34,34 +34,34 @@ type how struct {
 	ESS         store.Float `json:"ess"`   // the smallest, of a mean
 }
 
-// events writes what happens to a run for programs: an object a line.
+// events writes progress for programs, as one JSON object per line.
 type events struct {
-	mu sync.Mutex // a line at a time
+	mu sync.Mutex // keeps lines whole
 	w  io.Writer
 }
 
 func (e *events) write(x event) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	_ = jsonLine(e.w, x) // the run matters more than who watches it
+	_ = jsonLine(e.w, x) // a lost event must not fail the run
 }
 
-// Begin tells what begins.
+// Begin reports the start of a run.
 func (e *events) Begin(title string) { e.write(event{Event: "begin", Text: title}) }
 
-// Note tells a line that is neither a result nor an error.
+// Note reports a line that is neither a result nor an error.
 func (e *events) Note(line string) { e.write(event{Event: "note", Text: line}) }
 
-// Stage tells what is done before chains begin, where that takes long; without a text, that it is over.
+// Stage reports a slow step before sampling. An empty text means that the step has ended.
 func (e *events) Stage(text string, took time.Duration) {
 	e.write(event{Event: "stage", Text: text, Seconds: store.Float(took.Seconds())})
 }
 
-// Update tells how far the chains are.
+// Update reports the chains' progress.
 func (e *events) Update(r progress.Run) {
 	s := r.Status
 	rhat, ess := r.Worst()
-	e.write(event{Event: "progress", Text: progress.Line(r), Seconds: store.Float(s.Seconds), how: &how{
+	e.write(event{Event: "progress", Text: progress.Line(r), Seconds: store.Float(s.Seconds), progressEvent: &progressEvent{
 		Phase: s.State.String(), Share: r.Share(), Chains: len(r.Shares), Divergences: s.Divergences, SecondsLeft: store.Float(s.SecondsLeft),
 		RHat: store.Float(rhat), ESS: store.Float(ess),
 	}})

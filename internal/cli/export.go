@@ -30,11 +30,11 @@ func (c *command) export() *cobra.Command {
 			if err := f.check(); err != nil {
 				return err
 			}
-			cluster.only = f.reads()
+			cluster.excerpt = f.reads()
 			if f.data {
-				return cluster.fetched(cmd.Context(), args, func(at place) error { return c.exportData(at, f.to) })
+				return cluster.withDirectory(cmd.Context(), args, func(at runLocation) error { return c.exportData(at, f.to) })
 			}
-			return cluster.opened(cmd, args, func(r *fitted.Run) error {
+			return cluster.withOpenRun(cmd, args, func(r *fitted.Run) error {
 				if f.to == "" {
 					return export.WriteTable(c.Out, r, f.options())
 				}
@@ -43,11 +43,11 @@ func (c *command) export() *cobra.Command {
 		},
 	}
 	cmd.Flags().SortFlags = false
-	cmd.Flags().Var(&choice{&f.format, export.Formats()}, "format", "of the file; the ending of --to says it, too")
+	cmd.Flags().Var(&choiceFlag{&f.format, export.Formats()}, "format", "of the file; the ending of --to says it, too")
 	cmd.Flags().StringVar(&f.to, "to", "", "`file` to write (default: standard output, for csv and json)")
-	cmd.Flags().Var(&choice{&f.phase, []string{store.Sampling.String(), store.Warmup.String()}}, "phase", "which draws")
+	cmd.Flags().Var(&choiceFlag{&f.phase, []string{store.Sampling.String(), store.Warmup.String()}}, "phase", "which draws")
 	cmd.Flags().StringSliceVar(&f.sites, "save", nil, "`sites` to write, in this order (default: all but auxiliary ones)")
-	cmd.Flags().Var(&choice{&f.names, []string{string(store.ByCoords), string(store.ByIndex)}}, "names",
+	cmd.Flags().Var(&choiceFlag{&f.names, []string{string(store.ByCoords), string(store.ByIndex)}}, "names",
 		"what columns of groups are called: a[Linz], or a[3] as older runs have them")
 	cmd.Flags().BoolVar(&f.stats, "stats", false, "write the sampler's statistics of each draw too: lp, diverging, …")
 	cmd.Flags().BoolVar(&f.data, "data", false, "write the data of the run instead, as JSON: what each site observed, and the rest")
@@ -98,7 +98,7 @@ func (f *exportFlags) checkData() error {
 }
 
 // exportData writes the data of a run.
-func (c *command) exportData(at place, to string) error {
+func (c *command) exportData(at runLocation, to string) error {
 	in, err := c.host("export").Describe(at.dir, at.run)
 	if err != nil {
 		return err

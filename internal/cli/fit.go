@@ -14,17 +14,17 @@ import (
 const fitCommand = "fit"
 
 func (c *command) fit() *cobra.Command {
-	return c.beginning(fitCommand, "Approximate the posterior: variational inference, MAP or Pathfinder")
+	return c.runCommand(fitCommand, "Approximate the posterior: variational inference, MAP or Pathfinder")
 }
 
-// withFitWords adds the legal values of the settings of fits.
-func withFitWords(words map[string][]string) map[string][]string {
+// withFitValues adds the legal values of the variational settings.
+func withFitValues(words map[string][]string) map[string][]string {
 	maps.Copy(words, svi.Choices())
 	return words
 }
 
-// title says what begins.
-func title(name string, cfg *plan.Config) string {
+// runTitle describes the run that is starting.
+func runTitle(name string, cfg *plan.Config) string {
 	if cfg.Fits() {
 		guide := cfg.Guide
 		if guide == "" {

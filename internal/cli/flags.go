@@ -21,22 +21,22 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// choice is a flag with a fixed set of values.
-type choice struct {
+// choiceFlag is a flag with a fixed set of values.
+type choiceFlag struct {
 	value *string
 	words []string
 }
 
-func (c *choice) String() string {
+func (c *choiceFlag) String() string {
 	if c.value == nil { // pflag calls String on a zero value
 		return ""
 	}
 	return *c.value
 }
 
-func (c *choice) Type() string { return strings.Join(c.words, "|") }
+func (c *choiceFlag) Type() string { return strings.Join(c.words, "|") }
 
-func (c *choice) Set(s string) error {
+func (c *choiceFlag) Set(s string) error {
 	if !slices.Contains(c.words, s) {
 		return errors.New("unknown word")
 	}
@@ -46,7 +46,7 @@ func (c *choice) Set(s string) error {
 
 // kernelFlag is the choice of a kernel. It also accepts gibbs(…).
 type kernelFlag struct {
-	choice
+	choiceFlag
 	settings *settings.Settings
 }
 
@@ -54,28 +54,28 @@ func (k *kernelFlag) Set(s string) error {
 	if settings.IsGibbs(s) {
 		return k.settings.SetKernel(s)
 	}
-	return k.choice.Set(s)
+	return k.choiceFlag.Set(s)
 }
 
 // warmupFlag names the flag that takes a number or auto.
 const warmupFlag = "warmup"
 
-// transitions is the value of --warmup: a number, or auto for the default.
-type transitions struct {
+// warmupValue is the value of --warmup: a number, or auto for the default.
+type warmupValue struct {
 	number *int
 	given  bool
 }
 
-func (t *transitions) String() string {
+func (t *warmupValue) String() string {
 	if t.number == nil || !t.given {
 		return plan.WarmupAuto
 	}
 	return strconv.Itoa(*t.number)
 }
 
-func (t *transitions) Type() string { return "int" }
+func (t *warmupValue) Type() string { return "int" }
 
-func (t *transitions) Set(s string) error {
+func (t *warmupValue) Set(s string) error {
 	if s == plan.WarmupAuto {
 		*t.number, t.given = settings.Default().Warmup, false
 		return nil
@@ -88,13 +88,13 @@ func (t *transitions) Set(s string) error {
 	return nil
 }
 
-// off is a flag that turns something off.
-type off struct{ on *bool }
+// negatedFlag is a boolean flag that turns a setting off.
+type negatedFlag struct{ on *bool }
 
-func (o off) String() string { return strconv.FormatBool(o.on != nil && !*o.on) }
-func (o off) Type() string   { return "bool" }
+func (o negatedFlag) String() string { return strconv.FormatBool(o.on != nil && !*o.on) }
+func (o negatedFlag) Type() string   { return "bool" }
 
-func (o off) Set(s string) error {
+func (o negatedFlag) Set(s string) error {
 	value, err := strconv.ParseBool(s)
 	*o.on = !value
 	return err
@@ -125,8 +125,8 @@ type outputFlags struct {
 func (o *outputFlags) add(f *pflag.FlagSet) {
 	f.BoolVar(&o.json, "json", false, "print the summary as JSON")
 	f.BoolVar(&o.quiet, "quiet", false, "do not show progress")
-	o.progress = progressWords[0]
-	f.Var(&choice{&o.progress, progressWords}, "progress", "progress format; json prints one object per line")
+	o.progress = progressFormats[0]
+	f.Var(&choiceFlag{&o.progress, progressFormats}, "progress", "progress format; json prints one object per line")
 }
 
 // add defines the flags with the program's defaults.
@@ -167,7 +167,7 @@ func (r *runFlags) addModel(f *pflag.FlagSet, p *Program) {
 	f.SortFlags = false
 	r.data.add(f, "data `file`: csv, xlsx, json, parquet, npy, …")
 	r.data.addMemory(f)
-	p.aboutFormula(f)
+	p.addFormulaFlags(f)
 	f.Uint64Var(&r.seed, "seed", 0, "random seed (default: a random one, which is recorded)")
 	for _, d := range settings.All() {
 		if d.Name == "init-strategy" {
@@ -193,12 +193,12 @@ func (r *runFlags) addInitial(f *pflag.FlagSet) {
 
 func (r *runFlags) fits() bool { return r.command == fitCommand }
 
-// words are the legal values of the settings that have a fixed set.
-var words = withFitWords(map[string][]string{
+// settingValues are the legal values of the settings that have a fixed set.
+var settingValues = withFitValues(map[string][]string{
 	"engine": engines.Names(), "precision": model.Precisions(), "kernel": append(chain.Kernels(), plan.KernelAuto),
-	"metric":            slices.Concat(metricWords, formerWords["metric"]),
+	"metric":            slices.Concat(metricValues, formerValues["metric"]),
 	"adapt":             {plan.AdaptAuto, plan.AdaptPooled, plan.AdaptPerChain},
-	"init-strategy":     initWords(),
+	"init-strategy":     initStrategies(),
 	"proxy":             {string(model.Taylor1), string(model.Taylor2), string(model.NoProxy)},
 	"inner":             chain.InnerKernels(),
 	"discrete-proposal": chain.Proposals(),
@@ -208,12 +208,12 @@ var words = withFitWords(map[string][]string{
 	"block-sums":        {plan.Yes, plan.No},
 })
 
-// metricWords are the values of --metric that help shows.
-var metricWords = append([]string{plan.MetricAuto, plan.MetricDefault}, adapt.MetricNames()...)
+// metricValues are the values of --metric that help shows.
+var metricValues = append([]string{plan.MetricAuto, plan.MetricDefault}, adapt.MetricNames()...)
 
-// formerWords are legal values that help omits, because they have better names.
-var formerWords = map[string][]string{
-	"metric": slices.DeleteFunc(adapt.Metrics(), func(stored string) bool { return slices.Contains(metricWords, stored) }),
+// formerValues are legal values that help omits, because they have better names.
+var formerValues = map[string][]string{
+	"metric": slices.DeleteFunc(adapt.Metrics(), func(stored string) bool { return slices.Contains(metricValues, stored) }),
 }
 
 // define defines the flag of a setting, with the value in s as its default.
@@ -256,7 +256,7 @@ func defineValue(f *pflag.FlagSet, d *settings.Definition, s *settings.Settings,
 	switch p := d.Field(s).(type) {
 	case *int:
 		if d.Name == warmupFlag {
-			f.Var(&transitions{number: p}, d.Name, help)
+			f.Var(&warmupValue{number: p}, d.Name, help)
 			break
 		}
 		f.IntVar(p, d.Name, *p, help)
@@ -264,22 +264,22 @@ func defineValue(f *pflag.FlagSet, d *settings.Definition, s *settings.Settings,
 		f.Float64Var(p, d.Name, *p, help)
 	case *bool:
 		if d.Flag != d.Name {
-			f.VarPF(off{p}, d.Flag, "", help).NoOptDefVal = "true"
+			f.VarPF(negatedFlag{p}, d.Flag, "", help).NoOptDefVal = "true"
 			break
 		}
 		f.BoolVar(p, d.Name, *p, help)
 	case *[]string:
 		f.StringSliceVar(p, d.Name, *p, help)
 	case *string:
-		if words[d.Name] == nil {
+		if settingValues[d.Name] == nil {
 			f.StringVar(p, d.Name, *p, help)
 			break
 		}
 		if d.Name == "kernel" {
-			f.Var(&kernelFlag{choice{p, words[d.Name]}, s}, d.Name, help)
+			f.Var(&kernelFlag{choiceFlag{p, settingValues[d.Name]}, s}, d.Name, help)
 			break
 		}
-		f.Var(&choice{p, words[d.Name]}, d.Name, help)
+		f.Var(&choiceFlag{p, settingValues[d.Name]}, d.Name, help)
 	}
 }
 
@@ -305,8 +305,8 @@ func maxTimeRange(command string, f *pflag.FlagSet, d time.Duration) error {
 	return nil
 }
 
-// finish reads the files that flags name, and validates everything that does not need the model.
-func (r *runFlags) finish() error {
+// resolve reads the files that flags name, and validates everything that does not need the model.
+func (r *runFlags) resolve() error {
 	c := &r.config
 	if r.flags.Changed("seed") {
 		c.Seed = &r.seed
@@ -345,8 +345,8 @@ func (r *runFlags) finish() error {
 	return errors.Join(append(problems, wrong)...)
 }
 
-// of returns the configuration of a run of a model.
-func (r *runFlags) of(m *Model) plan.Config {
+// configFor returns the configuration of a run of a model.
+func (r *runFlags) configFor(m *Model) plan.Config {
 	c := r.config
 	c.Funnel = m.Funnel
 	return c
@@ -388,8 +388,8 @@ func (r *runFlags) ranges() error {
 }
 
 // inputs returns the model's data file and precision.
-func (r *runFlags) inputs() inputs {
-	return inputs{r.data, model.Precision(r.config.Precision), r.flags.Changed("precision")}
+func (r *runFlags) inputs() modelFlags {
+	return modelFlags{r.data, model.Precision(r.config.Precision), r.flags.Changed("precision")}
 }
 
 // probability checks a --prob flag.

@@ -15,12 +15,12 @@ import (
 // Groups of commands in help, by cobra's GroupID.
 const (
 	modelGroup   = "model"
-	closerGroup  = "closer"
+	checkGroup   = "closer"
 	clusterGroup = "cluster"
 )
 
 var groups = []struct{ id, title string }{
-	{modelGroup, "Fitting a model"}, {closerGroup, "Checking and comparing"}, {clusterGroup, "Clusters"}, {"", "Other"},
+	{modelGroup, "Fitting a model"}, {checkGroup, "Checking and comparing"}, {clusterGroup, "Clusters"}, {"", "Other"},
 }
 
 // grouped assigns commands to a help group, and wraps their long descriptions to the width of a terminal.
@@ -205,7 +205,7 @@ func flagText(f *pflag.Flag) (value, usage string) {
 	value, usage = pflag.UnquoteUsage(f)
 	var notes []string
 	if words := strings.Split(value, "|"); len(words) > 1 {
-		words = slices.DeleteFunc(words, func(w string) bool { return slices.Contains(formerWords[f.Name], w) })
+		words = slices.DeleteFunc(words, func(w string) bool { return slices.Contains(formerValues[f.Name], w) })
 		value, notes = "WORD", []string{strings.Join(words, ", ")}
 	}
 	if before, described, ok := strings.Cut(usage, " (default"); ok && strings.HasSuffix(described, ")") {

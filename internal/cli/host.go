@@ -12,12 +12,12 @@ import (
 // host returns the command line as the host of analyses. name is the command that was called, for messages.
 func (c *command) host(name string) *fitted.Host {
 	return &fitted.Host{
-		Command: c.call(), Notes: c.note, Progress: c.busyWith, Scratch: c.scratch.directory,
+		Command: c.call(), Notes: c.note, Progress: c.busyContext, Scratch: c.tempDirs.directory,
 		Load: func(in *fitted.Inputs) (plan.Model, error) {
-			return c.modelOf(name, place{dir: in.Dir, run: in.Name}, in.Info)
+			return c.modelOf(name, runLocation{dir: in.Dir, run: in.Name}, in.Info)
 		},
 		LoadTraceable: func(in *fitted.Inputs) (plan.Model, error) {
-			return c.reopen(name, place{dir: in.Dir, run: in.Name})
+			return c.reopen(name, runLocation{dir: in.Dir, run: in.Name})
 		},
 		Delegates: func(err error) bool {
 			other := new(otherProgram)
@@ -30,8 +30,8 @@ func (c *command) host(name string) *fitted.Host {
 	}
 }
 
-// withRun calls f with the run at a place, and closes it.
-func (c *command) withRun(name string, at place, f func(*fitted.Run) error) (err error) {
+// withRun opens the run at a location, calls f with it, and closes it.
+func (c *command) withRun(name string, at runLocation, f func(*fitted.Run) error) (err error) {
 	r, err := c.host(name).Open(at.dir, at.run)
 	if err != nil {
 		return err
@@ -40,7 +40,7 @@ func (c *command) withRun(name string, at place, f func(*fitted.Run) error) (err
 	return f(r)
 }
 
-// opened is fetched for a command that works on the open run.
-func (c *clusterFlags) opened(cmd *cobra.Command, args []string, f func(*fitted.Run) error) error {
-	return c.fetched(cmd.Context(), args, func(at place) error { return c.open(cmd.Name(), at, f) })
+// withOpenRun is withDirectory for a command that works on the open run.
+func (c *clusterFlags) withOpenRun(cmd *cobra.Command, args []string, f func(*fitted.Run) error) error {
+	return c.withDirectory(cmd.Context(), args, func(at runLocation) error { return c.open(cmd.Name(), at, f) })
 }

@@ -37,7 +37,7 @@ func (c *command) init() *cobra.Command {
 	cmd.Flags().StringVar(&checkout, "drey", "", "`directory` of drey's source to build with (default: the same version as this drey)")
 	cmd.Flags().StringVar(&formula, "formula", "", "write the model of this `formula` in Go, instead of the example")
 	data.add(cmd.Flags(), "data `file` for --formula")
-	c.aboutFormula(cmd.Flags())
+	c.addFormulaFlags(cmd.Flags())
 	return cmd
 }
 
@@ -48,7 +48,7 @@ func (c *command) modelFiles(dir, formula string, data dataFile) (files map[stri
 	}
 	table := "visitors.csv"
 	switch _, newModel := files["main.go"]; {
-	case formula == "" && (data.path != "" || c.about.after("") != ""):
+	case formula == "" && (data.path != "" || c.formula.appendTo("") != ""):
 		return nil, "", usage("init: --data, --family, --prior and --levels are for --formula")
 	case !newModel && formula != "":
 		return nil, "", usage("init: %s has a model already: choose a new directory for that of the formula", dir)

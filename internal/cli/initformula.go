@@ -23,7 +23,7 @@ func (c *command) formulaFiles(dir, formula string, file dataFile) (files map[st
 		}
 		formula = string(text)
 	}
-	text, err := c.Languages[i].Parse(c.about.after(formula))
+	text, err := c.Languages[i].Parse(c.formula.appendTo(formula))
 	if err != nil {
 		return nil, "", asUsage(err)
 	}

@@ -11,15 +11,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// initWords are the strategies by which chains start.
-func initWords() (out []string) {
+// initStrategies are the initialisation strategies.
+func initStrategies() (out []string) {
 	for _, s := range model.InitStrategies() {
 		out = append(out, string(s))
 	}
 	return out
 }
 
-// strategy reports whether --init names a strategy; else it names a file, or nothing.
+// strategy reports whether --init names a strategy rather than a file.
 func (r *runFlags) strategy() (bool, error) {
 	start := model.InitStrategy(r.init)
 	if start == "" || start == model.InitValue {

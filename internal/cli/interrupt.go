@@ -17,41 +17,43 @@ import (
 // errInterrupted is the cause of a context that a signal cancelled.
 var errInterrupted = errors.New("interrupted")
 
-// errUnread is that of a context which ended since nobody reads what the command writes: drey export RUN | head.
-var errUnread = fmt.Errorf("%w: nobody reads the output", errInterrupted)
+// errBrokenPipe is the cause of a context that ended because the output pipe was closed, as in drey export RUN | head.
+var errBrokenPipe = fmt.Errorf("%w: nobody reads the output", errInterrupted)
 
-// unread reports whether an error comes from that. The write that fails may be back before the signal is heard.
-func unread(err error) bool {
+// isBrokenPipe reports whether an error comes from a closed output pipe. The failing write may return before the signal
+// arrives.
+func isBrokenPipe(err error) bool {
 	var file *fs.PathError
-	return errors.Is(err, errUnread) || errors.As(err, &file) && file.Path == os.Stdout.Name() && errors.Is(err, syscall.EPIPE)
+	return errors.Is(err, errBrokenPipe) || errors.As(err, &file) && file.Path == os.Stdout.Name() && errors.Is(err, syscall.EPIPE)
 }
 
-// grace is how long a command that was interrupted may take to end by itself. Those that only compute, a summary or a compilation, don't look
-// whether they are wanted.
-const grace = 700 * time.Millisecond
+// interruptGrace is how long an interrupted command may take to return. Pure computations, such as a summary or a
+// compilation, do not check their context.
+const interruptGrace = 700 * time.Millisecond
 
-// orderly counts what a command is within that has to end in good order, however long it takes: a daemon, draws on their way to the disk.
-type orderly struct{ under atomic.Int32 }
+// shutdown counts the active sections that must shut down gracefully, however long that takes: a daemon, or chains with
+// unwritten draws.
+type shutdown struct{ active atomic.Int32 }
 
-// whole calls f, which ends in good order when ctx ends.
-func (o *orderly) whole(f func() error) error {
-	o.under.Add(1)
-	defer o.under.Add(-1)
+// gracefully calls f as such a section. f must return soon after the command's context ends.
+func (o *shutdown) gracefully(f func() error) error {
+	o.active.Add(1)
+	defer o.active.Add(-1)
 	return f()
 }
 
-// chains calls f, which runs chains and tells update of them: once they have begun, it ends in good order.
-func (o *orderly) chains(update func(progress.Run), f func(func(local.Progress)) (*local.Result, error)) (*local.Result, error) {
+// runChains calls f, which runs chains and reports their progress. It becomes such a section with the first report.
+func (o *shutdown) runChains(update func(progress.Run), f func(func(local.Progress)) (*local.Result, error)) (*local.Result, error) {
 	begun := false
 	defer func() {
 		if begun {
-			o.under.Add(-1)
+			o.active.Add(-1)
 		}
 	}()
 	return f(func(p local.Progress) {
 		if !begun {
 			begun = true
-			o.under.Add(1)
+			o.active.Add(1)
 		}
 		if update != nil {
 			update(progress.Run{Progress: p})
@@ -59,8 +61,9 @@ func (o *orderly) chains(update func(progress.Run), f func(func(local.Progress))
 	})
 }
 
-// or returns what f does, or errInterrupted soon after a signal that f doesn't heed. What f leaves undone ends with the process.
-func (o *orderly) or(ctx context.Context, f func() error) error {
+// interruptible returns the result of f, or errInterrupted soon after a signal that f ignores. In that case f ends with
+// the process.
+func (o *shutdown) interruptible(ctx context.Context, f func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- f() }()
 	select {
@@ -68,14 +71,14 @@ func (o *orderly) or(ctx context.Context, f func() error) error {
 		return err
 	case <-ctx.Done():
 	}
-	tick := time.NewTicker(grace)
+	tick := time.NewTicker(interruptGrace)
 	defer tick.Stop()
 	for {
 		select {
 		case err := <-done:
 			return err
 		case <-tick.C:
-			if o.under.Load() == 0 && errors.Is(context.Cause(ctx), errInterrupted) {
+			if o.active.Load() == 0 && errors.Is(context.Cause(ctx), errInterrupted) {
 				return context.Cause(ctx)
 			}
 		}

@@ -13,46 +13,47 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Language is a language other than Go in which models are written, each in a file of its own. A program has those that it is given.
+// Language is a modelling language other than Go, with one file per model.
 type Language struct {
 	Extension string // of the files: ".stan"
 	// Read returns the model of a file.
 	Read func(path string) (*Text, error)
-	// ReadStored returns the model of the copy that a run keeps, with the meaning that the text had when the run was made; nil where that is Read's.
+	// ReadStored reads a run's copy of the file, with the meaning that the text had when the run was made. If nil, Read
+	// is used.
 	ReadStored func(path string) (*Text, error)
-	// Parse returns the model of a text that stands on the command line itself; nil for languages whose texts are too long for that. Written says whether a
-	// word is one.
+	// Parse reads a model that is written on the command line itself, and Written reports whether an argument is one.
+	// Both are nil for languages that need a file.
 	Parse   func(text string) (*Text, error)
 	Written func(word string) bool
-	// Convert returns the source of a main package in Go with the model of a file; nil for languages that have no such way.
+	// Convert translates a file into a Go main package. It may be nil.
 	Convert func(path string) ([]byte, error)
-	// Command returns a command of drey that is the language's own; nil: it has none.
+	// Command returns a drey command specific to the language. It may be nil.
 	Command func() *cobra.Command
 }
 
-// Arguments returns a check that such a command has exactly the arguments named.
+// Arguments returns a check that a language's command has exactly the named arguments.
 func Arguments(names ...string) cobra.PositionalArgs { return arguments(names...) }
 
-// Usage returns the error of such a command that was called wrongly.
+// Usage returns a usage error for a language's command.
 func Usage(format string, args ...any) error { return usage(format, args...) }
 
 // Text is a model that was read from a file.
 type Text struct {
-	Whole string   // the text that a run keeps: with what it includes
-	Name  string   // of the model, "" for that of the file
-	Flags []string // of a run's copy: what a new run needs beside the text to have the same model
-	// Funnel is that of Model.
+	Whole string   // the text that a run stores, with includes expanded
+	Name  string   // of the model; "" means the file's name
+	Flags []string // for a stored copy: the flags that reproduce its meaning in a new run
+	// Funnel is as in Model.
 	Funnel bool
-	Source Writer // writes it in Go; nil where nothing does
+	Source Writer // translates it into Go; may be nil
 	New    func(p model.Precision, name string, data model.Data) (*model.Model, error)
 }
 
-// kind returns what the command does with files of the language.
-func (l Language) kind() textKind {
+// format returns the file format of the language.
+func (l Language) format() modelFormat {
 	kept := store.ModelText + strings.TrimPrefix(l.Extension, ".")
 	open := func(text *Text, source string) *Model {
 		m := &Model{Name: cmp.Or(text.Name, strings.TrimSuffix(source, filepath.Ext(source))), New: text.New, Funnel: text.Funnel}
-		m.from = written{function{m}, plan.File{Document: plan.Document{Text: []byte(text.Whole), Source: source}, Name: kept}}
+		m.from = languageSource{goSource{m}, plan.File{Document: plan.Document{Text: []byte(text.Whole), Source: source}, Name: kept}}
 		return m
 	}
 	opener := func(read func(path string) (*Text, error)) func(path, source string) (*Model, error) {
@@ -64,7 +65,7 @@ func (l Language) kind() textKind {
 			return open(text, source), nil
 		}
 	}
-	kind := textKind{
+	kind := modelFormat{
 		named: func(word string) bool { return strings.EqualFold(filepath.Ext(word), l.Extension) },
 		kept:  kept, open: opener(l.Read), reopen: opener(l.Read),
 	}
@@ -90,26 +91,26 @@ func (l Language) kind() textKind {
 	return kind
 }
 
-// formulaKind is the ending of a formula's file.
+// formulaKind is the extension of a formula file.
 const formulaKind = "formula"
 
-// formulaFlags say more of a formula.
+// formulaFlags are the flags that add to a formula.
 type formulaFlags struct {
 	family         string
 	priors, levels []string
 }
 
-// aboutFormula defines them.
-func (p *Program) aboutFormula(f *pflag.FlagSet) {
+// addFormulaFlags defines the formula flags.
+func (p *Program) addFormulaFlags(f *pflag.FlagSet) {
 	if len(p.Languages) > 0 {
-		f.StringVar(&p.about.family, "family", "", "response `distribution` of a formula: gaussian, bernoulli, … (default: inferred from the data)")
-		f.StringArrayVar(&p.about.priors, "prior", nil, "`prior` of a formula, as in 'price ~ Normal(0, 1)'; repeatable. bambi selects Bambi's default priors")
-		f.StringArrayVar(&p.about.levels, "levels", nil, "`order` of a factor's levels in a formula, as in 'taste=bad|fair|good'; repeatable")
+		f.StringVar(&p.formula.family, "family", "", "response `distribution` of a formula: gaussian, bernoulli, … (default: inferred from the data)")
+		f.StringArrayVar(&p.formula.priors, "prior", nil, "`prior` of a formula, as in 'price ~ Normal(0, 1)'; repeatable. bambi selects Bambi's default priors")
+		f.StringArrayVar(&p.formula.levels, "levels", nil, "`order` of a factor's levels in a formula, as in 'taste=bad|fair|good'; repeatable")
 	}
 }
 
-// after returns a formula with the lines that the flags stand for.
-func (f formulaFlags) after(formula string) string {
+// appendTo returns a formula with the flags appended as lines.
+func (f formulaFlags) appendTo(formula string) string {
 	if f.family != "" {
 		formula += "\nfamily " + f.family
 	}
@@ -122,22 +123,22 @@ func (f formulaFlags) after(formula string) string {
 	return formula
 }
 
-// written is a model in another language.
-type written struct {
-	function
+// languageSource is the source of a model in a Language.
+type languageSource struct {
+	goSource
 	file plan.File
 }
 
-var _ origin = written{}
+var _ modelSource = languageSource{}
 
-func (w written) bind(in inputs) (plan.Model, error) {
-	out, err := w.function.bind(in)
+func (w languageSource) bind(in modelFlags) (plan.Model, error) {
+	out, err := w.goSource.bind(in)
 	out.File = w.file
 	return out, err
 }
 
-func (w written) rebind(run *store.Run, dir string, precision model.Precision) (plan.Model, error) {
-	out, err := w.function.rebind(run, dir, precision)
+func (w languageSource) rebind(run *store.Run, dir string, precision model.Precision) (plan.Model, error) {
+	out, err := w.goSource.rebind(run, dir, precision)
 	out.File = w.file
 	return out, err
 }

@@ -13,9 +13,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
-	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -25,7 +23,7 @@ func (c *command) loo() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "loo [DIR] [flags]", Short: "Estimate predictive accuracy by cross-validation: PSIS-LOO, WAIC", Args: optional("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return cluster.opened(cmd, args, func(r *fitted.Run) error {
+			return cluster.withOpenRun(cmd, args, func(r *fitted.Run) error {
 				if keep || out != "" {
 					return c.saveLikelihood(cmd.Context(), r, out)
 				}
@@ -53,7 +51,7 @@ func (c *command) compare() *cobra.Command {
 	var sites []string
 	asJSON, cluster := false, c.cluster()
 	cmd := &cobra.Command{
-		Use: "compare DIR DIR... [flags]", Short: "Compare models of the same data by cross-validation", Args: severalRuns,
+		Use: "compare DIR DIR... [flags]", Short: "Compare models of the same data by cross-validation", Args: compareArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if n := len(sites); n > 1 && n != len(args) {
 				return usage("compare: --site names %d sites for %d runs: name one for all, or one for each", n, len(args))
@@ -65,7 +63,7 @@ func (c *command) compare() *cobra.Command {
 					site = sites[min(i, len(sites)-1)]
 				}
 				others := strings.Join(slices.Delete(slices.Clone(args), i, i+1), " ")
-				err := cluster.fetched(cmd.Context(), args[i:i+1], func(at place) error {
+				err := cluster.withDirectory(cmd.Context(), args[i:i+1], func(at runLocation) error {
 					return c.withRun("compare "+others, at, func(r *fitted.Run) error {
 						e, err := r.LOO(cmd.Context(), site)
 						estimates = append(estimates, e)
@@ -93,8 +91,8 @@ func (c *command) compare() *cobra.Command {
 	return cmd
 }
 
-// severalRuns checks the arguments of compare, and gives each the one form that it has in the results.
-func severalRuns(cmd *cobra.Command, args []string) error {
+// compareArgs validates the arguments of compare, and cleans their paths, which name the runs in the results.
+func compareArgs(cmd *cobra.Command, args []string) error {
 	if len(args) < 2 {
 		return usage("compare: at least two run directories are needed: usage: %s", cmd.UseLine())
 	}
@@ -128,23 +126,5 @@ func (c *command) saveLikelihood(ctx context.Context, r *fitted.Run, out string)
 		return err
 	}
 	return say(c.Out, fmt.Sprintf("%s × %s of the log likelihood of %s, in %s (%s export reads it)\n",
-		summary.Count(saved.Settings.Chains, "chain"), summary.Count(saved.Settings.Draws, "draw"), join(sites), path, c.call()))
-}
-
-func sampled(run *store.Run, at place) error {
-	return (&fitted.Inputs{Info: run, Dir: at.dir, Name: at.run}).RequireSampled()
-}
-
-func (c *command) drawn(d results.Draws, at place) error {
-	r := c.host("").Wrap(d, plan.Model{})
-	r.Dir, r.Name = at.dir, at.run
-	return r.RequireDraws()
-}
-
-func (c *command) dataOf(at place, run *store.Run, _ *string) ([]loo.Observation, datafile.Columns, error) {
-	t, err := (&fitted.Inputs{Host: c.host("export"), Info: run, Dir: at.dir, Name: at.run}).Table()
-	if err != nil {
-		return nil, nil, err
-	}
-	return t.Observed, t.Columns, nil
+		summary.Count(saved.Settings.Chains, "chain"), summary.Count(saved.Settings.Draws, "draw"), phrase.List(sites), path, c.call()))
 }

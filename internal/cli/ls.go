@@ -23,7 +23,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// runsDir is where runs of this computer are that were given no --out.
+// runsDir holds the local runs that were given no --out.
 const runsDir = "runs"
 
 func (c *command) ls() *cobra.Command {
@@ -44,7 +44,7 @@ func (c *command) ls() *cobra.Command {
 				none = fmt.Sprintf("%s has no runs: %s run starts one; --cluster nats://HOST:PORT lists those of a cluster", dir, c.Name)
 				runs, err = localRuns(dir, len(args) > 0)
 			} else {
-				err = f.with(cmd.Context(), func(conn *client.Client) error {
+				err = f.connect(cmd.Context(), func(conn *client.Client) error {
 					list, err := conn.List(cmd.Context())
 					if err == nil {
 						runs = clusterRuns(list)
@@ -86,16 +86,16 @@ type runLine struct {
 	Target    uint64      `json:"target"`
 	Submitted string      `json:"submitted"`
 	Model     string      `json:"model"`
-	Progress  store.Float `json:"progress"` // part of its warmup, or once that has ended of its draws, that is done; null: it is not known
+	Progress  store.Float `json:"progress"` // completed fraction of the current phase; null if unknown
 	Workers   uint32      `json:"workers"`
 	Bytes     uint64      `json:"bytes"`
 	By        string      `json:"submitted_by,omitempty"`
-	Place     uint32      `json:"place,omitempty"` // among the runs that wait for workers: 1 gets some next
+	Place     uint32      `json:"place,omitempty"` // position in the queue for workers; 1 is next
 
-	made string // what its draws are where no sampler made them
+	kind string // the kind of draws, if no sampler made them
 }
 
-// clusterRuns returns the lines of a cluster's runs, whose details an earlier version does not tell.
+// clusterRuns returns the lines of a cluster's runs. Earlier versions send no details.
 func clusterRuns(list *transport.RunList) []runLine {
 	var out []runLine
 	for i, r := range list.Runs {
@@ -115,8 +115,8 @@ func clusterRuns(list *transport.RunList) []runLine {
 	return out
 }
 
-// localRuns returns the runs whose directories are in dir, or that is one itself, the latest last. A directory that was not named need not
-// be there.
+// localRuns returns the runs in dir, oldest first, or dir itself if it is a run. A missing directory is an error only
+// if the user named it.
 func localRuns(dir string, named bool) ([]runLine, error) {
 	if store.Exists(dir) {
 		return []runLine{localRun(dir)}, nil
@@ -138,12 +138,12 @@ func localRuns(dir string, named bool) ([]runLine, error) {
 	return out, nil
 }
 
-// damaged is the state of a run that can't be read: other commands say why.
-const damaged = "damaged"
+// stateDamaged is the state of an unreadable run. Other commands report the cause.
+const stateDamaged = "damaged"
 
 // localRun returns the line of a run directory.
 func localRun(dir string) runLine {
-	out := runLine{Run: filepath.ToSlash(dir), State: damaged, Progress: store.Float(math.NaN())}
+	out := runLine{Run: filepath.ToSlash(dir), State: stateDamaged, Progress: store.Float(math.NaN())}
 	if bytes, err := store.Size(dir); err == nil {
 		out.Bytes = uint64(bytes)
 	}
@@ -152,7 +152,7 @@ func localRun(dir string) runLine {
 		return out
 	}
 	run := at.Run
-	out.Name, out.Model, out.Submitted, out.made = run.Model, run.Model, run.Created, string(fitted.KindOf(run))
+	out.Name, out.Model, out.Submitted, out.kind = run.Model, run.Model, run.Created, string(fitted.KindOf(run))
 	out.Chains, out.Target = uint32(run.Settings.Chains), at.Target
 	if err == nil {
 		out.State, out.Committed, out.Progress = at.State.String(), at.Committed, store.Float(at.Progress)
@@ -160,10 +160,10 @@ func localRun(dir string) runLine {
 	return out
 }
 
-// status is the state of a run, and how far it is in that.
+// status returns a run's state with its progress.
 func (r *runLine) status() string {
-	if r.made != "" && r.State == transport.Complete.String() {
-		return r.made
+	if r.kind != "" && r.State == transport.Complete.String() {
+		return r.kind
 	}
 	if r.Place > 1 {
 		return fmt.Sprintf("%s, after %d", r.State, r.Place-1)
@@ -172,13 +172,13 @@ func (r *runLine) status() string {
 	if r.State == transport.Complete.String() || r.State == transport.Waiting.String() || math.IsNaN(p) {
 		return r.State
 	}
-	if r.State == transport.Stopped.String() && p >= 1 { // of a cluster, where a run that is stopped wants no more than it has
+	if r.State == transport.Stopped.String() && p >= 1 { // a cluster lowers the target of a stopped run to what it has
 		return r.State
 	}
 	return fmt.Sprintf("%s %d %%", r.State, int(100*min(p, 1)))
 }
 
-// listRuns writes a line for each run: of this computer's, which are here, no process has workers.
+// listRuns writes one line per run. Local runs have no column of workers.
 func listRuns(w io.Writer, runs []runLine, here bool, most int) error {
 	columns := []column{
 		{name: "run"}, {name: "model", spare: 3}, {name: "by", spare: 2}, {name: "status"}, {name: "age", right: true}, {name: "chains", right: true, spare: 1},
@@ -200,7 +200,7 @@ func listRuns(w io.Writer, runs []runLine, here bool, most int) error {
 	if here {
 		columns = slices.Delete(columns, workers, workers+1)
 	}
-	if !slices.ContainsFunc(runs, func(r runLine) bool { return r.By != runs[0].By }) { // they are all of one person
+	if !slices.ContainsFunc(runs, func(r runLine) bool { return r.By != runs[0].By }) { // all have the same submitter
 		columns = slices.Delete(columns, by, by+1)
 	}
 	return printTable(w, columns, most)

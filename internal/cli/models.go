@@ -27,7 +27,7 @@ func (c *command) models() *cobra.Command {
 	return cmd
 }
 
-// modelsByKind returns the names of the models: a page that one can take in.
+// modelsByKind returns the names of the models by category, on one screen.
 func (p *Program) modelsByKind() string {
 	var b strings.Builder
 	width := 0
@@ -67,12 +67,4 @@ func (p *Program) allModels() string {
 		fmt.Fprintf(&b, "  %-*s  %s\n", width, m.Name, m.About)
 	}
 	return b.String()
-}
-
-// join writes names as a sentence does.
-func join(names []string) string {
-	if n := len(names); n > 1 {
-		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
-	}
-	return strings.Join(names, "")
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/view/webhook"
 )
 
-// notifyFlag is where the end of a run is told.
+// notifyFlag is --notify: a webhook that is told when a run ends.
 type notifyFlag struct{ url string }
 
 func (n *notifyFlag) add(f *pflag.FlagSet) {
@@ -19,12 +19,12 @@ func (n *notifyFlag) add(f *pflag.FlagSet) {
 
 func (n *notifyFlag) check() error {
 	if u, err := url.Parse(n.url); n.url != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "") {
-		return usage("--notify: want a webhook URL, https://HOST/…") // which is a secret, and isn't repeated
+		return usage("--notify: want a webhook URL, https://HOST/…") // the URL is a secret, so it is not echoed
 	}
 	return nil
 }
 
-// during does a run, and tells how it went. What it can't tell changes nothing about the run.
+// during calls run and posts its outcome. A failed notification does not affect the result.
 func (n *notifyFlag) during(ctx context.Context, c *command, model string, run func() error) error {
 	if err := n.check(); err != nil {
 		return err
@@ -33,7 +33,7 @@ func (n *notifyFlag) during(ctx context.Context, c *command, model string, run f
 		return run()
 	}
 	err := run()
-	text := c.summed
+	text := c.outcome
 	switch {
 	case errors.Is(err, errInterrupted):
 		text = model + " was interrupted: " + err.Error()

@@ -34,7 +34,7 @@ func TestNotify(t *testing.T) {
 		cmd := &command{Program: &Program{}, Streams: Streams{Err: &told}}
 		status = c.status
 		n := notifyFlag{hook.URL + "/secret"}
-		err := n.during(context.Background(), cmd, "sales", func() error { cmd.summed = "sales: 4 chains"; return c.err })
+		err := n.during(context.Background(), cmd, "sales", func() error { cmd.outcome = "sales: 4 chains"; return c.err })
 		if err != c.err || !strings.HasPrefix(got["text"], c.want) || got["content"] != got["text"] {
 			t.Errorf("%v: the run ends with %v, and %q is told", c.err, err, got)
 		}

@@ -8,7 +8,6 @@ import (
 	"io"
 	"math"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -16,10 +15,10 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
-	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/internal/view/summary"
@@ -29,18 +28,18 @@ import (
 // defaultProb is the probability of intervals, as in NumPyro's summary: 5 % to 95 %.
 const defaultProb = 0.9
 
-// display shows the progress of a run; its functions may be nil-like, then it shows nothing.
+// display shows the progress of a run. stage and update may be nil.
 type display struct {
 	begin  func(title string)
 	note   func(line string)
-	stage  func(text string, took time.Duration) // what is done before the chains begin; nil: not shown
+	stage  func(text string, took time.Duration) // reports slow steps before sampling
 	update func(progress.Run)
-	// figures is whether R-hat and effective draws are worth their time: in a log nobody may look at them.
+	// figures enables live R-hat and ESS, which are not worth their cost in a log.
 	figures bool
 }
 
-// display returns what shows progress: a live table where Err is a terminal, plain lines elsewhere, nothing with --quiet;
-// with --json no plain lines either.
+// display returns the progress display: a live table if Err is a terminal, plain lines otherwise, and nothing with
+// --quiet. --json suppresses the plain lines too.
 func (c *command) display(o outputFlags) display {
 	file, ok := c.Err.(*os.File)
 	switch {
@@ -62,8 +61,8 @@ func (c *command) display(o outputFlags) display {
 // note writes a line that is neither a result nor an error.
 func (c *command) note(line string) {
 	switch {
-	case c.told != nil:
-		c.told.Note(line)
+	case c.eventWriter != nil:
+		c.eventWriter.Note(line)
 		return
 	case c.live != nil:
 		c.live.Note(line)
@@ -72,7 +71,7 @@ func (c *command) note(line string) {
 	_ = say(c.Err, line+"\n")
 }
 
-// say writes sentences, broken into lines where w is a terminal.
+// say writes text, wrapped if w is a terminal.
 func say(w io.Writer, text string) error {
 	if columns := lineLength(w); columns > 0 {
 		text = screen.Hang(text, columns)
@@ -81,32 +80,31 @@ func say(w io.Writer, text string) error {
 	return err
 }
 
-// events returns what tells programs of a run; from then on all notes are told so.
+// events returns the JSON event writer. From the first call, notes are written as events too.
 func (c *command) events() *events {
-	if c.told == nil {
-		c.told = &events{w: c.Err}
+	if c.eventWriter == nil {
+		c.eventWriter = &events{w: c.Err}
 	}
-	return c.told
+	return c.eventWriter
 }
 
-// busy shows what is being done, if it takes long, until the function that it returns is called. A program that waits for the command shows
-// that itself, unless it reads events.
+// busy shows a slow task until end is called. A parent program shows its own message, unless it reads events.
 func (c *command) busy(o outputFlags, text string) (end func()) {
-	return c.busyOf(o, func() string { return text })
+	return c.busyFunc(o, func() string { return text })
 }
 
-// busyOf is busy with a text that changes below its first line.
-func (c *command) busyOf(o outputFlags, text func() string) (end func()) {
+// busyFunc is busy for a text that changes below its first line.
+func (c *command) busyFunc(o outputFlags, text func() string) (end func()) {
 	if os.Getenv(untilEOFVariable) != "" && o.progress != progressJSON {
 		return func() {}
 	}
 	return local.StageOf(c.display(o).stage, text)
 }
 
-// busyWith is busy with something that tells chain.Advance how far it is, given the context.
-func (c *command) busyWith(ctx context.Context, text string) (told context.Context, end func()) {
+// busyContext is busy for a task that reports its progress to the returned context with chain.Advance.
+func (c *command) busyContext(ctx context.Context, text string) (told context.Context, end func()) {
 	ctx, share := chain.WithProgress(ctx)
-	return ctx, c.busyOf(outputFlags{}, func() string {
+	return ctx, c.busyFunc(outputFlags{}, func() string {
 		if done := share(); done > 0 {
 			return fmt.Sprintf("%s\n%.0f %% done", text, math.Floor(100*done))
 		}
@@ -114,7 +112,7 @@ func (c *command) busyWith(ctx context.Context, text string) (told context.Conte
 	})
 }
 
-// notes returns what is told of what a run does otherwise than its model says: with --quiet nothing is.
+// notes returns the receiver of notices about a run, which is nil with --quiet.
 func (c *command) notes(o outputFlags) func(line string) {
 	if o.quiet {
 		return nil
@@ -125,7 +123,7 @@ func (c *command) notes(o outputFlags) func(line string) {
 	return c.note
 }
 
-// terminalSize returns what tells the size of a terminal, which may change; 0 where it is unknown.
+// terminalSize returns a function that reports a terminal's current size, or 0 if that is unknown.
 func terminalSize(file *os.File) func() (columns, rows int) {
 	return func() (columns, rows int) {
 		columns, rows, err := term.GetSize(int(file.Fd()))
@@ -136,29 +134,31 @@ func terminalSize(file *os.File) func() (columns, rows int) {
 	}
 }
 
-// reporting says how the summary of a run is printed.
-type reporting struct {
+// summaryOptions says how to print the summary of a run.
+type summaryOptions struct {
 	prob float64 // of the intervals
 	outputFlags
-	hpdi bool   // the object has the intervals of highest density too
-	run  string // what it was called, where that is not its directory
-	to   string // a file for spreadsheets; "": a table for people is printed
+	hpdi bool   // include highest posterior density intervals in the JSON
+	run  string // the run's name, if that is not its directory
+	to   string // spreadsheet to write; "" prints a table
 	more int    // lines that follow the summary on the screen
 	view summary.View
 }
 
 // report prints the summary of a run.
-func (c *command) report(d results.Draws, dir string, how reporting) error {
+func (c *command) report(d results.Draws, dir string, how summaryOptions) error {
 	end := c.busy(how.outputFlags, "summarising the draws")
-	s, err := summarised(d, dir, how.prob)
+	run := c.host("summary").Wrap(d, plan.Model{})
+	run.Dir = cmp.Or(run.Dir, dir)
+	s, err := run.Summarise(how.prob)
 	if err == nil {
-		err = summary.Explain(s, d, func() summary.Data { return c.given(here(dir), d.Run()) })
+		err = summary.Explain(s, d, func() summary.Data { return summary.StoredData(run.Inputs) })
 	}
 	end()
 	if err != nil {
 		return err
 	}
-	c.summed = strings.Join(append([]string{summary.About(s) + ", in " + cmp.Or(how.run, dir)}, summary.Notes(s)...), "\n")
+	c.outcome = strings.Join(append([]string{summary.About(s) + ", in " + cmp.Or(how.run, dir)}, summary.Notes(s)...), "\n")
 	if how.json {
 		s.HPDI = how.hpdi
 		summary.Annotate(s)
@@ -181,12 +181,12 @@ func (c *command) report(d results.Draws, dir string, how reporting) error {
 	how.view.More = again + "--all"
 	switch {
 	case how.view.File:
-	case !d.Run().Schema.SampleStats: // no chain, which could be off
+	case !d.Run().Schema.SampleStats: // no chains, so no R-hat
 		how.view.More += " (or --sites NAME)"
 	default:
 		how.view.More += " (or --sites NAME, --sort r_hat)"
 	}
-	how.view.State, how.view.Place = state(d), dir
+	how.view.State, how.view.Place = displayState(d), dir
 	if err := how.view.Check(s); err != nil {
 		return asUsage(err)
 	}
@@ -199,44 +199,8 @@ func (c *command) report(d results.Draws, dir string, how reporting) error {
 	return export.WriteFile(how.to, func(w io.Writer) error { return summary.WriteFile(w, how.fileFormat(), s, how.view) })
 }
 
-// mostExplained is the size of data, in bytes, up to which they are searched for what is behind a run that has gone badly.
-const mostExplained = 100 << 20
-
-// given returns the data of a run and what its sites observed, or nothing where its directory has not both: a summary needs neither.
-func (c *command) given(at place, run *store.Run) summary.Data {
-	if info, err := os.Stat(filepath.Join(at.dir, store.DataFile)); err == nil && info.Size() > mostExplained {
-		return summary.Data{}
-	}
-	if _, _, ok := c.textOf(run); !ok && !loo.Kept(run) {
-		return summary.Data{}
-	}
-	note := ""
-	observed, columns, err := c.dataOf(at, run, &note)
-	if err != nil {
-		return summary.Data{}
-	}
-	return summary.Data{Columns: columns, Observed: observed}
-}
-
-// summarised returns the summary of draws, with what was observed beside predictions.
-func summarised(d results.Draws, dir string, prob float64) (*results.Summary, error) {
-	s, err := results.Summarise(d, prob)
-	if err != nil || d.Run().Schema.SampleStats {
-		return s, err
-	}
-	if fitted.Replicates(dir) {
-		dir = fitted.ParentDir(dir)
-	}
-	observed, err := loo.Observed(dir)
-	if err != nil {
-		return nil, err
-	}
-	s.SetObserved(observed)
-	return s, nil
-}
-
-// state says in what state a run is that is not done.
-func state(d results.Draws) string {
+// displayState returns the state to show for an unfinished run, or else the kind of its draws.
+func displayState(d results.Draws) string {
 	run := d.Run()
 	live, ok := d.(interface{ Live() bool })
 	switch {

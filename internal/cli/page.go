@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/provision"
 )
 
-// linkTime is how long a cluster may take to make a link: coordinators of an earlier version don't answer.
-const linkTime = 15 * time.Second
+// linkTimeout bounds the wait for a link, since coordinators of earlier versions never answer.
+const linkTimeout = 15 * time.Second
 
 func (c *command) page() *cobra.Command {
 	f := c.cluster()
@@ -28,16 +28,16 @@ func (c *command) page() *cobra.Command {
 				if only || look || f.url != "" {
 					return usage("page: --link, --viewer and --cluster apply to a cluster's dashboard: leave them out, or leave DIR out")
 				}
-				return c.pageOf(cmd.Context(), append(args, runsDir)[0])
+				return c.serveFolder(cmd.Context(), append(args, runsDir)[0])
 			}
-			return f.with(cmd.Context(), func(conn *client.Client) error {
-				ctx, cancel := context.WithTimeout(cmd.Context(), linkTime)
+			return f.connect(cmd.Context(), func(conn *client.Client) error {
+				ctx, cancel := context.WithTimeout(cmd.Context(), linkTimeout)
 				defer cancel()
 				link, err := conn.Page(ctx, !look && conn.MayChange() == nil)
 				if err != nil {
 					return clusterError(err)
 				}
-				return c.showPage(cmd.Context(), f.made(), link, !only)
+				return c.openClusterDashboard(cmd.Context(), f.provisioned(), link, !only)
 			})
 		},
 	}
@@ -48,9 +48,9 @@ func (c *command) page() *cobra.Command {
 	return cmd
 }
 
-// showPage prints the link of a cluster's page, and opens it if that is wanted. That of a cluster on Kubernetes which no ingress serves is there for as long
-// as the command goes on.
-func (c *command) showPage(ctx context.Context, m *provision.Cluster, link string, browse bool) error {
+// openClusterDashboard prints the link to a cluster's dashboard, and optionally opens it. For a Kubernetes cluster
+// without an ingress it forwards a port until the command ends.
+func (c *command) openClusterDashboard(ctx context.Context, m *provision.Cluster, link string, browse bool) error {
 	show := func(link string) error {
 		if browse {
 			c.browse(link)
@@ -68,12 +68,12 @@ func (c *command) showPage(ctx context.Context, m *provision.Cluster, link strin
 	})
 }
 
-// pageOf shows the runs of a folder until the command is interrupted.
-func (c *command) pageOf(ctx context.Context, dir string) error {
+// serveFolder serves the dashboard of a folder of runs until the command is interrupted.
+func (c *command) serveFolder(ctx context.Context, dir string) error {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return usage("page: %s is not a directory of runs: %s run creates one", dir, c.Name)
 	}
-	p, err := c.servePage("", dir)
+	p, err := c.serveDashboard("", dir)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (c *command) pageOf(ctx context.Context, dir string) error {
 	return p.Close()
 }
 
-// browse opens an address in the browser, if this computer has one that people see.
+// browse opens a URL in the browser, if this machine has a desktop.
 func (c *command) browse(url string) {
 	var cmd *exec.Cmd
 	switch {
@@ -101,5 +101,5 @@ func (c *command) browse(url string) {
 		c.note(fmt.Sprintf("no browser was opened: %v", err))
 		return
 	}
-	go func() { _ = cmd.Wait() }() // what it says is not ours
+	go func() { _ = cmd.Wait() }() // the browser's exit status is irrelevant
 }

@@ -24,10 +24,10 @@ func (c *command) plot() *cobra.Command {
 			if err := cmp.Or(probability(o.Prob), o.Validate(), runplot.CheckPath(file.to)); err != nil {
 				return err
 			}
-			if o.Sites = whole(o.Sites); len(o.Sites) > 0 && o.X == "" {
-				cluster.only = &transport.Excerpt{Sampling: true, Stats: true, Sites: o.Sites}
+			if o.Sites = joinBracketed(o.Sites); len(o.Sites) > 0 && o.X == "" {
+				cluster.excerpt = &transport.Excerpt{Sampling: true, Stats: true, Sites: o.Sites}
 			}
-			return cluster.opened(cmd, args, func(run *fitted.Run) error {
+			return cluster.withOpenRun(cmd, args, func(run *fitted.Run) error {
 				p, err := runplot.Draw(cmd.Context(), run, o)
 				if err != nil {
 					return err
@@ -38,10 +38,10 @@ func (c *command) plot() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.Var(&choice{&o.Kind, runplot.Kinds()}, "kind", "kind of plot")
+	flags.Var(&choiceFlag{&o.Kind, runplot.Kinds()}, "kind", "kind of plot")
 	flags.StringSliceVar(&o.Sites, "sites", nil, "`sites` or elements to plot (default: all)")
 	flags.StringVar(&o.X, "x", "", "`name` of the x axis: a data column or row, for predictions; a parameter, for a scatter plot")
-	flags.Var(&choice{&o.Sort, summary.Orders()}, "sort", "order of the intervals; mean and sd put the largest first")
+	flags.Var(&choiceFlag{&o.Sort, summary.Orders()}, "sort", "order of the intervals; mean and sd put the largest first")
 	flags.Float64Var(&o.Prob, "prob", o.Prob, "probability of the intervals")
 	file.add(flags)
 	cluster.add(flags)
@@ -56,7 +56,7 @@ type plotFile struct {
 
 func (f *plotFile) add(flags *pflag.FlagSet) {
 	f.theme = "light"
-	flags.Var(&choice{&f.theme, []string{"light", "dark"}}, "look", "colour theme")
+	flags.Var(&choiceFlag{&f.theme, []string{"light", "dark"}}, "look", "colour theme")
 	flags.StringVar(&f.to, "to", "", "`file` to write, .svg or .png (default: text on a terminal, SVG if the output is redirected)")
 }
 

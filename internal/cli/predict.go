@@ -58,11 +58,11 @@ func (c *command) predict() *cobra.Command {
 				return c.predictPrior(cmd.Context(), args, f)
 			}
 			if f.Prior && len(args) == 0 && cluster.address() == "" {
-				if _, err := latest(); err != nil {
+				if _, err := latestRun(); err != nil {
 					return usage("%w, or a model: %s predict . --prior takes the one in this directory", err, c.call())
 				}
 			}
-			return cluster.fetched(cmd.Context(), args, func(at place) error {
+			return cluster.withDirectory(cmd.Context(), args, func(at runLocation) error {
 				if _, err := os.Stat(at.dir); err != nil {
 					return usage("predict: %s: no such directory (for a run on a cluster, add --cluster URL)", at.dir)
 				}
@@ -188,7 +188,7 @@ func (c *command) predictPrior(ctx context.Context, args []string, f predictFlag
 			return err
 		}
 	}
-	bound, err := c.bound(m, inputs{data: f.data, precision: c.Precision}, outputFlags{})
+	bound, err := c.bindModel(m, modelFlags{data: f.data, precision: c.Precision}, outputFlags{})
 	if err != nil {
 		return err
 	}
@@ -203,7 +203,7 @@ func (c *command) predictPrior(ctx context.Context, args []string, f predictFlag
 	}
 	dir := cmp.Or(f.Dir, defaultDir(m.Name+"-prior", *seed))
 	bound.Notice = c.note
-	ctx, end := c.busyWith(ctx, "drawing from the prior")
+	ctx, end := c.busyContext(ctx, "drawing from the prior")
 	draws, err := predict.PriorIn(ctx, dir, bound, c.Config.Chains, f.draws, *seed)
 	end()
 	if err != nil {
@@ -219,7 +219,7 @@ func (c *command) predictPrior(ctx context.Context, args []string, f predictFlag
 			return err
 		}
 	}
-	if err := c.report(draws, dir, reporting{prob: defaultProb, more: 2}); err != nil {
+	if err := c.report(draws, dir, summaryOptions{prob: defaultProb, more: 2}); err != nil {
 		return err
 	}
 	return say(c.Out, fmt.Sprintf("%s plot %s plots them; %[1]s summary and %[1]s export take that directory too\n", c.call(), dir))

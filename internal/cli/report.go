@@ -23,8 +23,8 @@ func (c *command) document() *cobra.Command {
 			if err := errors.Join(probability(o.Prob), report.CheckPath(cmp.Or(to, ".html"))); err != nil {
 				return err
 			}
-			o.Sites = whole(o.Sites)
-			return cluster.opened(cmd, args, func(run *fitted.Run) error { return c.writeReport(cmd.Context(), run, to, o) })
+			o.Sites = joinBracketed(o.Sites)
+			return cluster.withOpenRun(cmd, args, func(run *fitted.Run) error { return c.writeReport(cmd.Context(), run, to, o) })
 		},
 	}
 	flags := cmd.Flags()
@@ -32,7 +32,7 @@ func (c *command) document() *cobra.Command {
 	flags.StringVar(&to, "to", "", "`file` to write, .html or .pdf (default: the run's name with .html; .pdf needs Chrome, Chromium or Edge)")
 	flags.StringVar(&o.Title, "title", "", "`text` of the heading (default: the model's name)")
 	flags.StringSliceVar(&o.Sites, "sites", nil, "`sites` or elements to report (default: all)")
-	flags.Float64Var(&o.Prob, "prob", o.Prob, "probability of the intervals")
+	flags.Float64Var(&o.Prob, "prob", o.Prob, "probability of the credible intervals")
 	cluster.add(flags)
 	return cmd
 }
@@ -43,10 +43,9 @@ func (c *command) writeReport(ctx context.Context, run *fitted.Run, to string, o
 			to = run.Info.Model + ".html"
 		}
 	}
-	at := place{dir: run.Dir, run: run.Name}
 	run.EnsurePriorCheck(ctx)
 	evidence.Ensure(run)
-	o.Rerun, o.Explain = c.again(run.Info, run.Dir), func() summary.Data { return c.given(at, run.Info) }
+	o.Rerun, o.Explain = c.rerunCommand(run.Info, run.Dir), func() summary.Data { return summary.StoredData(run.Inputs) }
 	if err := report.Save(ctx, run, to, o); err != nil {
 		return err
 	}

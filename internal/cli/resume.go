@@ -21,14 +21,14 @@ func (c *command) resume() *cobra.Command {
 			if err := maxTimeRange("resume", cmd.Flags(), more.MaxTime); err != nil {
 				return err
 			}
-			if cluster.elsewhere(args[0]) {
+			if cluster.isClusterRun(args[0]) {
 				return cluster.withRun(cmd.Context(), args, func(conn *client.Client, r transport.RunSummary) error {
-					return c.goesOn(conn.Resume(cmd.Context(), r.Run, plan.Millis(more.MaxTime)), r.Run, *o)
+					return c.noteResumed(conn.Resume(cmd.Context(), r.Run, plan.Millis(more.MaxTime)), r.Run, *o)
 				})
 			}
 			show := c.display(*o)
 			more.Stage, more.Figures = show.stage, show.figures
-			return c.goOn(args[0], "resume", *o, func(m plan.Model, update func(local.Progress)) (*local.Result, error) {
+			return c.continueRun(args[0], "resume", *o, func(m plan.Model, update func(local.Progress)) (*local.Result, error) {
 				return local.Continue(cmd.Context(), args[0], more, m, update)
 			})
 		},
@@ -51,15 +51,15 @@ func (c *command) extend() *cobra.Command {
 			if err := maxTimeRange("extend", cmd.Flags(), more.MaxTime); err != nil {
 				return err
 			}
-			if cluster.elsewhere(args[0]) {
+			if cluster.isClusterRun(args[0]) {
 				return cluster.withRun(cmd.Context(), args, func(conn *client.Client, r transport.RunSummary) error {
 					target := r.Target/uint64(max(r.Chains, 1)) + uint64(more.Draws)
-					return c.goesOn(conn.Extend(cmd.Context(), r.Run, target, plan.Millis(more.MaxTime)), r.Run, *o)
+					return c.noteResumed(conn.Extend(cmd.Context(), r.Run, target, plan.Millis(more.MaxTime)), r.Run, *o)
 				})
 			}
 			show := c.display(*o)
 			more.Stage, more.Figures = show.stage, show.figures
-			return c.goOn(args[0], "extend", *o, func(m plan.Model, update func(local.Progress)) (*local.Result, error) {
+			return c.continueRun(args[0], "extend", *o, func(m plan.Model, update func(local.Progress)) (*local.Result, error) {
 				return local.Continue(cmd.Context(), args[0], more, m, update)
 			})
 		},
@@ -72,20 +72,20 @@ func (c *command) extend() *cobra.Command {
 	return cmd
 }
 
-// goesOn says how to see more of a run of the cluster that was told to go on.
-func (c *command) goesOn(err error, run transport.RunID, o outputFlags) error {
+// noteResumed says how to follow a cluster run that was just resumed or extended.
+func (c *command) noteResumed(err error, run transport.RunID, o outputFlags) error {
 	if err == nil && !o.quiet && !o.json {
 		c.note(fmt.Sprintf("%s is running; to follow it: %s watch %s", run, c.Name, run))
 	}
 	return clusterError(err)
 }
 
-// goOn opens a run's model, goes on with the run and reports it.
-func (c *command) goOn(dir, verb string, o outputFlags, run func(plan.Model, func(local.Progress)) (*local.Result, error)) (err error) {
+// continueRun opens a run's model, continues the run and prints its summary.
+func (c *command) continueRun(dir, verb string, o outputFlags, run func(plan.Model, func(local.Progress)) (*local.Result, error)) (err error) {
 	end := c.busy(o, "reading the run")
-	m, err := c.reopen(verb, here(dir))
+	m, err := c.reopen(verb, localLocation(dir))
 	if err == nil {
-		err = c.hasStates(dir)
+		err = c.requireLocalStates(dir)
 	}
 	end()
 	if err != nil {
@@ -99,12 +99,12 @@ func (c *command) goOn(dir, verb string, o outputFlags, run func(plan.Model, fun
 			c.note(notice)
 		}
 	}
-	r, err := c.chains(show.update, func(update func(local.Progress)) (*local.Result, error) { return run(m, update) })
+	r, err := c.runChains(show.update, func(update func(local.Progress)) (*local.Result, error) { return run(m, update) })
 	return c.finish(r, err, dir, o)
 }
 
-// hasStates refuses the directory of a cluster's run: the states that its chains go on from are the coordinators'.
-func (c *command) hasStates(dir string) error {
+// requireLocalStates rejects a downloaded cluster run, whose chain states are held by the coordinators.
+func (c *command) requireLocalStates(dir string) error {
 	run, err := store.ReadRun(dir)
 	if err != nil || run.Cluster == "" {
 		return asUsage(err)

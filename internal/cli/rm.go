@@ -23,8 +23,8 @@ type rmFlags struct {
 	force   bool
 }
 
-// errKept is what rm returns whose question was answered with no.
-var errKept = errors.New("nothing was removed")
+// errNotRemoved reports that the user declined a removal.
+var errNotRemoved = errors.New("nothing was removed")
 
 func (c *command) rm() *cobra.Command {
 	f := &rmFlags{cluster: c.cluster()}
@@ -45,7 +45,7 @@ func (c *command) rm() *cobra.Command {
 	return cmd
 }
 
-// remove removes the runs that words mean: all are found before one is removed.
+// remove removes the named runs. It finds all of them before it removes any.
 func (c *command) remove(ctx context.Context, f *rmFlags, words []string) error {
 	var here, there []string
 	for _, word := range words {
@@ -73,7 +73,7 @@ func (c *command) remove(ctx context.Context, f *rmFlags, words []string) error 
 		}
 		return removeHere(here)
 	}
-	return f.cluster.with(ctx, func(conn *client.Client) error {
+	return f.cluster.connect(ctx, func(conn *client.Client) error {
 		var runs []transport.RunID
 		for _, word := range there {
 			r, err := conn.Find(ctx, word)
@@ -104,7 +104,7 @@ func (c *command) remove(ctx context.Context, f *rmFlags, words []string) error 
 	})
 }
 
-// runDir returns the run directory that a word means, by its path or, without a cluster, by its name in runs/; "" if there is none.
+// runDir returns the run directory that an argument names, or "". Without a cluster, a name in runs/ is accepted too.
 func runDir(word string, alone bool) string {
 	for _, dir := range []string{word, filepath.Join(runsDir, word)} {
 		if (dir == word || alone) && (store.Exists(dir) || store.Remnant(dir)) {
@@ -114,7 +114,7 @@ func runDir(word string, alone bool) string {
 	return ""
 }
 
-// notARun says why a word means no run of this computer.
+// notARun explains why an argument is not a local run.
 func notARun(word string) string {
 	if _, err := os.Stat(word); err == nil {
 		return word + " is not a run directory: nothing was removed"
@@ -122,7 +122,7 @@ func notARun(word string) string {
 	return fmt.Sprintf("there is no run %s here, nor in %s/ (drey ls lists them; --cluster nats://HOST:PORT names a cluster)", word, runsDir)
 }
 
-// removable describes run directories; an error if one of them is in use.
+// removable describes run directories, and fails if one is in use.
 func removable(dirs []string) (lines []string, err error) {
 	for _, dir := range dirs {
 		if store.InUse(dir) {
@@ -146,7 +146,7 @@ func removeHere(dirs []string) error {
 	return nil
 }
 
-// confirmRemoval shows what would be removed and asks. Where there is no terminal to ask at the error says how to do without.
+// confirmRemoval lists what would be removed, and asks for confirmation. Without a terminal the error suggests --yes.
 func (c *command) confirmRemoval(lines []string, yes bool) error {
 	if yes {
 		return nil
@@ -161,5 +161,5 @@ func (c *command) confirmRemoval(lines []string, yes bool) error {
 	if len(lines) > 1 {
 		question = fmt.Sprintf("Permanently remove these %d runs and their draws?", len(lines))
 	}
-	return ask(os.Stdin, c.Err, question, errKept)
+	return ask(os.Stdin, c.Err, question, errNotRemoved)
 }

@@ -14,16 +14,16 @@ import (
 	"github.com/drey-sampler/drey/internal/view/progress"
 )
 
-// command is what all commands share.
+// command is the state that all commands share.
 type command struct {
 	*Program
 	Streams
-	began  time.Time      // when the program was called
-	live   *progress.Live // what is redrawn on Err; nil where nothing is
-	summed string         // what --notify tells of a run: what it was, and what is wrong with it
-	told   *events        // of what programs are told on Err; nil where people read it
-	orderly
-	scratch
+	began       time.Time      // when the program started
+	live        *progress.Live // the live display on Err, or nil
+	outcome     string         // the run's description and warnings, for --notify
+	eventWriter *events        // the JSON event writer on Err, or nil
+	shutdown
+	tempDirs
 }
 
 // Commands returns the program's tree of commands, for tools that inspect it.
@@ -41,20 +41,20 @@ func (c *command) root() *cobra.Command {
 		CompletionOptions: cobra.CompletionOptions{HiddenDefaultCmd: true},
 	}
 	if p.daemon != nil {
-		return p.dress(p.daemon(c), s)
+		return p.configureRoot(p.daemon(c), s)
 	}
 	if !p.BuiltIn {
 		root.Short = fmt.Sprintf("Sample and analyse the model %s", p.Models[0].Name)
 	}
-	p.dress(root, s)
+	p.configureRoot(root, s)
 	cobra.EnableCommandSorting = false
 	root.Example = examples(p)
-	root.AddGroup(&cobra.Group{ID: modelGroup}, &cobra.Group{ID: closerGroup}, &cobra.Group{ID: clusterGroup})
+	root.AddGroup(&cobra.Group{ID: modelGroup}, &cobra.Group{ID: checkGroup}, &cobra.Group{ID: clusterGroup})
 	root.AddCommand(grouped(modelGroup, c.run(), c.fit(), c.check(), c.summary(), c.plot(), c.predict(), c.export(), c.resume(), c.extend())...)
-	root.AddCommand(grouped(closerGroup, c.document(), c.model(), c.loo(), c.compare(), c.sensitivity())...)
+	root.AddCommand(grouped(checkGroup, c.document(), c.model(), c.loo(), c.compare(), c.sensitivity())...)
 	root.AddCommand(grouped(clusterGroup, c.submit(), c.ls(), c.watch(), c.logs(), c.stop(), c.pull(), c.rm())...)
-	if p.own != nil {
-		cluster, others := p.own(c)
+	if p.builtInCommands != nil {
+		cluster, others := p.builtInCommands(c)
 		root.AddCommand(grouped(clusterGroup, cluster...)...)
 		root.AddCommand(others...)
 	}
@@ -64,9 +64,9 @@ func (c *command) root() *cobra.Command {
 	return root
 }
 
-// own returns the commands that only drey has.
-func (c *command) own() (cluster, others []*cobra.Command) {
-	others = append(grouped(closerGroup, c.effects()), c.init(), c.convert())
+// builtInCommands returns the commands that only drey has.
+func (c *command) builtInCommands() (cluster, others []*cobra.Command) {
+	others = append(grouped(checkGroup, c.effects()), c.init(), c.convert())
 	for _, l := range c.Languages {
 		if l.Command != nil {
 			others = append(others, l.Command())
@@ -76,8 +76,8 @@ func (c *command) own() (cluster, others []*cobra.Command) {
 		append(others, c.models(), c.doctor(), c.xla())
 }
 
-// dress gives a program's first command what all its commands inherit.
-func (p *Program) dress(root *cobra.Command, s Streams) *cobra.Command {
+// configureRoot sets what all commands inherit from the root command.
+func (p *Program) configureRoot(root *cobra.Command, s Streams) *cobra.Command {
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.SetOut(s.Out)
 	root.SetErr(s.Err)
@@ -86,7 +86,7 @@ func (p *Program) dress(root *cobra.Command, s Streams) *cobra.Command {
 	return root
 }
 
-// unknownCommand refuses words that are no command.
+// unknownCommand rejects an argument that is not a subcommand.
 func (c *command) unknownCommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -105,7 +105,7 @@ func (c *command) unknownCommand(cmd *cobra.Command, args []string) error {
 	return usage("unknown command %q%s (commands: %s)", args[0], suggestion(args[0], names), strings.Join(names, ", "))
 }
 
-// arguments returns a check that a command has exactly the arguments named, as its usage line shows them.
+// arguments returns a check that a command has exactly the named arguments.
 func arguments(names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
@@ -120,7 +120,7 @@ func arguments(names ...string) cobra.PositionalArgs {
 	}
 }
 
-// optional returns a check that a command has the argument named, or none.
+// optional returns a check that a command has the named argument, or none.
 func optional(name string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		return arguments([]string{name}[:min(len(args), 1)]...)(cmd, args)
@@ -140,22 +140,22 @@ var synonyms = map[string]string{
 	"optimizer": "optimiser", "optim": "optimiser", "lr": "learning-rate", "num-steps": "steps", "num-particles": "particles", "num-paths": "paths", "rank": "guide-rank",
 }
 
-// needless says why there is no flag that others have.
-var needless = map[string]string{
+// absentFlags explains why drey lacks certain flags of other samplers.
+var absentFlags = map[string]string{
 	"cores": "every core is used", "num-cores": "every core is used", "threads": "every core is used", "num-threads": "every core is used",
 	"guide":        "guides are fitted by drey fit",
 	"progress-bar": "--quiet hides the progress", "progressbar": "--quiet hides the progress",
 }
 
-// flagError says in one line which flag is wrong.
+// flagError rewrites a flag parsing error as one line, with a suggestion.
 func flagError(cmd *cobra.Command, err error) error {
 	var unknown *pflag.NotExistError
 	var value *pflag.InvalidValueError
 	var missing *pflag.ValueRequiredError
 	var syntax *pflag.InvalidSyntaxError
 	switch {
-	case errors.Is(err, errTwice) && errors.As(err, &value):
-		return usage("%s: --%s is given twice%s", cmd.Name(), value.GetFlag().Name, insteadOfTwice[value.GetFlag().Name])
+	case errors.Is(err, errRepeated) && errors.As(err, &value):
+		return usage("%s: --%s is given twice%s", cmd.Name(), value.GetFlag().Name, repeatAdvice[value.GetFlag().Name])
 	case errors.As(err, &unknown) && unknown.GetSpecifiedShortnames() != "":
 		return usage("%s: unknown flag -%s: flags are written with two dashes (%s --help lists them)", cmd.Name(), unknown.GetSpecifiedShortnames(), cmd.CommandPath())
 	case errors.As(err, &unknown):
@@ -167,7 +167,7 @@ func flagError(cmd *cobra.Command, err error) error {
 		})
 		given := unknown.GetSpecifiedName()
 		name := strings.ReplaceAll(strings.ToLower(given), "_", "-")
-		if why := needless[name]; why != "" && cmd.Flags().Lookup("chains") != nil {
+		if why := absentFlags[name]; why != "" && cmd.Flags().Lookup("chains") != nil {
 			return usage("%s: there is no flag --%s: %s", cmd.Name(), given, why)
 		}
 		other := synonyms[name]
@@ -179,7 +179,7 @@ func flagError(cmd *cobra.Command, err error) error {
 		}
 		return usage("%s: unknown flag --%s%s (%s --help lists them)", cmd.Name(), given, suggestion("--"+name, names), cmd.CommandPath())
 	case errors.As(err, &value):
-		return usage("%s: --%s: %q is not %s", cmd.Name(), value.GetFlag().Name, value.GetValue(), wanted(value))
+		return usage("%s: --%s: %q is not %s", cmd.Name(), value.GetFlag().Name, value.GetValue(), expectedValue(value))
 	case errors.As(err, &missing):
 		return usage("%s: --%s needs a value", cmd.Name(), missing.GetSpecifiedName())
 	case errors.As(err, &syntax):
@@ -188,8 +188,8 @@ func flagError(cmd *cobra.Command, err error) error {
 	return asUsage(err)
 }
 
-// wanted says in words what values a flag has.
-func wanted(e *pflag.InvalidValueError) string {
+// expectedValue describes the values that a flag accepts.
+func expectedValue(e *pflag.InvalidValueError) string {
 	if e.GetFlag().Name == "kernel" && settings.IsGibbs(e.GetValue()) {
 		return "a list of blocks: " + e.Unwrap().Error()
 	}
@@ -206,14 +206,14 @@ func wanted(e *pflag.InvalidValueError) string {
 		return "a time with its unit, like 15s or 2m"
 	case kind == byteSize{}.Type():
 		return "a size of at least 1 MB, like 500MB or 4GB"
-	case kind == days{}.Type():
+	case kind == daysFlag{}.Type():
 		return "a time with its unit, like 30d or 12h"
 	default:
 		return "one of " + kind
 	}
 }
 
-// suggestion asks whether a word was meant that is like the given one, or returns "".
+// suggestion proposes the closest of words to a misspelled one, or returns "".
 func suggestion(word string, words []string) string {
 	if near := spelling.Nearest(word, words); near != "" {
 		return fmt.Sprintf("; did you mean %q?", near)

@@ -24,15 +24,15 @@ import (
 )
 
 func (c *command) run() *cobra.Command {
-	return c.beginning("run", "Sample a model, store the draws and print a summary")
+	return c.runCommand("run", "Sample a model, store the draws and print a summary")
 }
 
-// beginning returns a command that begins a run and follows it to its summary.
-func (c *command) beginning(name, short string) *cobra.Command {
-	flags, cluster, terms, shown := &runFlags{command: name}, c.cluster(), plan.DefaultTerms(), &pageFlag{}
-	told := &notifyFlag{}
+// runCommand returns a command that starts a run, follows it and prints its summary.
+func (c *command) runCommand(name, short string) *cobra.Command {
+	flags, cluster, terms, shown := &runFlags{command: name}, c.cluster(), plan.DefaultTerms(), &dashboardFlag{}
+	notify := &notifyFlag{}
 	sample := func(ctx context.Context, m *Model) error {
-		return told.during(ctx, c, m.Name, func() error { return c.sample(ctx, m, flags, sampling{cluster, &terms, shown}) })
+		return notify.during(ctx, c, m.Name, func() error { return c.sample(ctx, m, flags, runTarget{cluster, &terms, shown}) })
 	}
 	cmd := &cobra.Command{
 		Use: c.useLine(name), Short: short, Args: arguments("MODEL"),
@@ -56,27 +56,27 @@ func (c *command) beginning(name, short string) *cobra.Command {
 		cmd.Flags().BoolVar(&flags.each, eachFlag, false, "fit the model to each file matching --data 'shops/*.csv', and write one table of summaries to --out")
 	}
 	shown.add(cmd.Flags())
-	told.add(cmd.Flags())
+	notify.add(cmd.Flags())
 	cmd.Flags().StringVar(&cluster.url, "cluster", "", "run on a cluster: its name or nats:// `URL`")
 	cluster.addCerts(cmd.Flags())
 	addDeadline(cmd.Flags(), &terms)
 	return cmd
 }
 
-// sampling is what drey run is told besides what to sample, and how.
-type sampling struct {
+// runTarget holds the flags of drey run that say where to run and what to show.
+type runTarget struct {
 	cluster *clusterFlags
 	terms   *plan.Terms
-	page    *pageFlag
+	page    *dashboardFlag
 }
 
-// sample is drey run.
-func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o sampling) (err error) {
+// sample implements drey run and drey fit.
+func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o runTarget) (err error) {
 	cluster, terms := o.cluster, o.terms
-	if err := errors.Join(flags.finish(), deadlineRange(flags, *terms)); err != nil {
+	if err := errors.Join(flags.resolve(), deadlineRange(flags, *terms)); err != nil {
 		return err
 	}
-	if cluster.url == "" { // else it is the workers' matter
+	if cluster.url == "" { // on a cluster the workers provide the engine
 		if terms.Deadline > 0 {
 			return usage("run: --%s %v: on one machine a pack is only late where the posterior is hard, "+
 				"which adaptation must see: leave it out, or name a --cluster", deadlineFlag, terms.Deadline)
@@ -90,15 +90,15 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o sampl
 	if flags.each {
 		return c.sampleEach(ctx, m, flags, cluster)
 	}
-	if err := flags.data.fetchSet(ctx, cluster); err != nil {
+	if err := flags.data.downloadDataSet(ctx, cluster); err != nil {
 		return err
 	}
-	model, err := c.bound(m, flags.inputs(), flags.output)
+	model, err := c.bindModel(m, flags.inputs(), flags.output)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, model.Rows.Close()) }()
-	cfg, err := flags.warmStart(flags.of(m), model)
+	cfg, err := flags.warmStart(flags.configFor(m), model)
 	if err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o sampl
 	if cfg.Dir == "" {
 		flags.output.latest = true
 		cfg.Dir = defaultDir(m.Name, *cfg.Seed)
-	} else if err := c.vacant(cfg.Dir, cfg.Overwrite); err != nil {
+	} else if err := c.checkOutDir(cfg.Dir, cfg.Overwrite); err != nil {
 		return err
 	}
 	model.Notice = c.notes(flags.output)
@@ -119,49 +119,49 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o sampl
 		if cfg, err = local.LearnTransport(ctx, cfg, model); err != nil {
 			return err
 		}
-		return c.sampleThere(ctx, cluster, there{cfg, model, *terms, flags.output})
+		return c.sampleOnCluster(ctx, cluster, clusterRun{cfg, model, *terms, flags.output})
 	}
-	return c.sampleHere(ctx, cfg, model, flags.output, o.page)
+	return c.sampleLocally(ctx, cfg, model, flags.output, o.page)
 }
 
-// sampleHere is drey run on this computer.
-func (c *command) sampleHere(ctx context.Context, cfg plan.Config, model plan.Model, o outputFlags, page *pageFlag) (err error) {
+// sampleLocally runs a model on this machine.
+func (c *command) sampleLocally(ctx context.Context, cfg plan.Config, model plan.Model, o outputFlags, page *dashboardFlag) (err error) {
 	show := c.display(o)
-	show.begin(title(model.Name, &cfg))
+	show.begin(runTitle(model.Name, &cfg))
 	cfg.Notice, cfg.Stage, cfg.Figures = show.note, show.stage, show.figures
-	shown, err := c.paged(ctx, page, &cfg, &show)
+	shown, err := c.startDashboard(ctx, page, &cfg, &show)
 	if err != nil {
 		return err
 	}
 	defer func() { err = shown.end(err) }()
-	r, err := c.chains(show.update, func(update func(local.Progress)) (*local.Result, error) {
+	r, err := c.runChains(show.update, func(update func(local.Progress)) (*local.Result, error) {
 		return local.Run(shown.ctx, cfg, model, update)
 	})
 	return c.finish(r, err, cfg.Dir, o)
 }
 
-// there is what a cluster is to sample, and what is shown of it here.
-type there struct {
+// clusterRun is a run to make on a cluster, with its output flags.
+type clusterRun struct {
 	cfg   plan.Config
 	model plan.Model
 	terms plan.Terms
 	outputFlags
 }
 
-// sampleThere is drey run on a cluster: the run's directory is fetched when it has ended.
-func (c *command) sampleThere(ctx context.Context, cluster *clusterFlags, o there) error {
+// sampleOnCluster runs a model on a cluster, and downloads the run when it ends.
+func (c *command) sampleOnCluster(ctx context.Context, cluster *clusterFlags, o clusterRun) error {
 	cfg := o.cfg
 	if cfg.Overwrite {
 		return usage("run: --overwrite: a cluster run is downloaded into a new or empty directory")
 	}
-	if err := empty("--out", cfg.Dir); err != nil {
+	if err := requireEmpty("--out", cfg.Dir); err != nil {
 		return err
 	}
-	at, err := c.room(cfg.Dir, o.latest)
+	at, err := c.downloadDir(cfg.Dir, o.latest)
 	if err != nil {
 		return err
 	}
-	return cluster.with(ctx, func(conn *client.Client) (err error) {
+	return cluster.connect(ctx, func(conn *client.Client) (err error) {
 		id, planned, err := submitRun(ctx, conn, cfg, o.model, plan.Terms{Lease: plan.DefaultTerms().Lease, Deadline: o.terms.Deadline}, o.model.Name)
 		if err != nil {
 			return clusterError(err)
@@ -174,18 +174,18 @@ func (c *command) sampleThere(ctx context.Context, cluster *clusterFlags, o ther
 		if err := c.follow(ctx, conn, id, show); err != nil {
 			return err
 		}
-		cluster.shown = o.outputFlags
+		cluster.output = o.outputFlags
 		if err := cluster.pull(ctx, conn, id, at); err != nil {
 			return err
 		}
-		how, place := reporting{prob: defaultProb, outputFlags: o.outputFlags}, at
+		how, place := summaryOptions{prob: defaultProb, outputFlags: o.outputFlags}, at
 		if at == cfg.Dir {
-			cluster.keeps(id, at)
+			cluster.recordDownload(id, at)
 		} else {
 			how.run, how.latest, place = string(id), false, fmt.Sprintf("%s at %s", id, natsclient.Redacted(cluster.address()))
 			c.note(fmt.Sprintf("the draws stay on the cluster, because %s can't be written here: %s pull %s DIR downloads them", runsDir, c.Name, id))
 		}
-		return c.withRun("summary", here(at), func(r *fitted.Run) error {
+		return c.withRun("summary", localLocation(at), func(r *fitted.Run) error {
 			if err := r.RecordPriorCheck(ctx, planned); err != nil {
 				return err
 			}
@@ -195,17 +195,17 @@ func (c *command) sampleThere(ctx context.Context, cluster *clusterFlags, o ther
 	})
 }
 
-// room returns where a run of a cluster is fetched into, before it begins: its directory, or where that can't be made and nobody has named it, one for the
-// time of the command, as in a container whose file system is read-only.
-func (c *command) room(dir string, unnamed bool) (string, error) {
+// downloadDir checks before a cluster run starts that its directory is writable, and returns it. If a default directory
+// is not, as in a container with a read-only file system, it returns a temporary one.
+func (c *command) downloadDir(dir string, unnamed bool) (string, error) {
 	_, err := os.Stat(dir)
-	there := err == nil
+	existed := err == nil
 	if err = os.MkdirAll(dir, 0o755); err == nil {
 		var f *os.File
 		if f, err = os.CreateTemp(dir, "writable-*"); err == nil {
 			err = errors.Join(f.Close(), os.Remove(f.Name()))
 		}
-		if !there {
+		if !existed {
 			err = errors.Join(err, os.Remove(dir))
 		}
 	}
@@ -215,23 +215,23 @@ func (c *command) room(dir string, unnamed bool) (string, error) {
 	case !unnamed:
 		return "", usage("--out %s can't be written: %w", dir, err)
 	}
-	dir, _, err = c.scratch.directory("drey-pull-")
+	dir, _, err = c.tempDirs.directory("drey-pull-")
 	if err != nil {
 		return "", usage("neither %s nor a temporary directory can be written: name one with --out (%w)", runsDir, err)
 	}
 	return dir, nil
 }
 
-// empty refuses a directory that a run can't be fetched into; what is where it was named.
-func empty(what, dir string) error {
+// requireEmpty rejects a directory that is not empty. what names the flag or command in the error.
+func requireEmpty(what, dir string) error {
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
 		return usage("%s %s is not empty: choose another directory", what, dir)
 	}
 	return nil
 }
 
-// vacant refuses a directory that a run may not be put in, before the model is traced.
-func (c *command) vacant(dir string, overwrite bool) error {
+// checkOutDir rejects an occupied --out early, before the model is traced.
+func (c *command) checkOutDir(dir string, overwrite bool) error {
 	if overwrite || store.Vacant(dir) {
 		return nil
 	}
@@ -241,12 +241,12 @@ func (c *command) vacant(dir string, overwrite bool) error {
 	return usage("--out %s is not empty: choose another (%s resume continues a run, --overwrite replaces one)", dir, c.call())
 }
 
-// defaultDir returns a directory in runs/ that is free.
+// defaultDir returns an unused directory in runs/.
 func defaultDir(name string, seed uint64) string {
 	return freeDir(filepath.Join(runsDir, fmt.Sprintf("%s-%s-%d", name, time.Now().UTC().Format("20060102T150405Z"), seed)))
 }
 
-// freeDir returns dir, or dir with a number where it is taken by a run that began in the same second.
+// freeDir returns dir, with a number appended if a run that started in the same second has taken it.
 func freeDir(dir string) string {
 	path := dir
 	for i := 2; ; i++ {
@@ -257,8 +257,8 @@ func freeDir(dir string) string {
 	}
 }
 
-// drawless names the chains that have no draws, where they keep a run from having any; else "".
-func drawless(d results.Draws) string {
+// chainsWithoutDraws names the chains without draws, if they leave the run without any; otherwise it returns "".
+func chainsWithoutDraws(d results.Draws) string {
 	x, ok := d.(interface{ Lengths(store.Phase) []int })
 	if !ok || d.Len(store.Sampling) > 0 {
 		return ""
@@ -276,7 +276,7 @@ func drawless(d results.Draws) string {
 	return fmt.Sprintf(" (no draws yet: chains %s)", phrase.Some(none, 8))
 }
 
-// finish reports a run that has ended, for whatever reason.
+// finish reports a run that has ended, successfully or not.
 func (c *command) finish(r *local.Result, cause error, dir string, o outputFlags) (err error) {
 	if r == nil {
 		return cause
@@ -284,9 +284,9 @@ func (c *command) finish(r *local.Result, cause error, dir string, o outputFlags
 	defer func() { err = errors.Join(err, r.Draws.Close()) }()
 	if cause != nil {
 		if errors.Is(cause, errInterrupted) {
-			return fmt.Errorf("%w: %s of each chain kept in %s%s; to continue: %s resume %s", errInterrupted, summary.Count(r.Draws.Len(store.Sampling), "draw"), dir, drawless(r.Draws), c.call(), dir)
+			return fmt.Errorf("%w: %s of each chain kept in %s%s; to continue: %s resume %s", errInterrupted, summary.Count(r.Draws.Len(store.Sampling), "draw"), dir, chainsWithoutDraws(r.Draws), c.call(), dir)
 		}
 		return cause
 	}
-	return c.report(r.Draws, dir, reporting{prob: defaultProb, outputFlags: o})
+	return c.report(r.Draws, dir, summaryOptions{prob: defaultProb, outputFlags: o})
 }

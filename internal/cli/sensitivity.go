@@ -13,7 +13,7 @@ func (c *command) sensitivity() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "sensitivity [DIR] [flags]", Short: "Measure prior and likelihood sensitivity by power-scaling", Args: optional("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return cluster.opened(cmd, args, func(r *fitted.Run) error {
+			return cluster.withOpenRun(cmd, args, func(r *fitted.Run) error {
 				list, err := r.Sensitivity(cmd.Context(), priors)
 				if err != nil {
 					return err

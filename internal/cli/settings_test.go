@@ -68,7 +68,7 @@ func flagged(t *testing.T, args ...string) (plan.Config, plan.Model) {
 	if err := f.Parse(append([]string{"--seed", "7"}, args...)); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.finish(); err != nil {
+	if err := r.resolve(); err != nil {
 		t.Fatal(err)
 	}
 	m, err := ModelOf("pair", "", func(c *model.Context, _ struct{}) {

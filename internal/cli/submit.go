@@ -19,7 +19,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// submitFlags are the flags of drey submit beside those of drey run.
+// submitFlags are the flags of drey submit, in addition to those of drey run.
 type submitFlags struct {
 	cluster clusterFlags
 	run     *runFlags
@@ -32,7 +32,7 @@ func (s *submitFlags) add(f *pflag.FlagSet, p *Program) {
 	s.cluster.add(f)
 	f.StringVar(&s.name, "name", "", "display name of the run (default: the model's name)")
 	f.DurationVar(&s.terms.Lease, "lease", s.terms.Lease, "`time` without a heartbeat after which a worker's packs are reassigned")
-	f.Var(&choice{(*string)(&s.terms.Priority), []string{string(store.Low), string(store.Normal), string(store.High)}}, "priority", "share of the workers; each level gets four times the time of the one below")
+	f.Var(&choiceFlag{(*string)(&s.terms.Priority), []string{string(store.Low), string(store.Normal), string(store.High)}}, "priority", "share of the workers; each level gets four times the time of the one below")
 	addDeadline(f, &s.terms)
 	f.StringVar(&s.terms.Folder, "shared-folder", "", "`directory` that all workers can read, for data that do not fit in memory (default: the cluster stores them)")
 	s.run.addModel(f, p)
@@ -41,14 +41,14 @@ func (s *submitFlags) add(f *pflag.FlagSet, p *Program) {
 		"(default: 1, more with over 64 chains; at least 8 on XLA)"
 }
 
-// deadlineFlag is the name of the flag that lets the clock have a say in warmup.
+// deadlineFlag names the flag that limits how long pooled warmup waits.
 const deadlineFlag = "warmup-deadline"
 
 func addDeadline(f *pflag.FlagSet, t *plan.Terms) {
 	f.DurationVar(&t.Deadline, deadlineFlag, 0, "maximum `time` that pooled warmup waits for slow packs, except in its last windows; the run is then not bitwise reproducible (default: no limit)")
 }
 
-// deadlineRange checks that flag of a command.
+// deadlineRange validates --warmup-deadline.
 func deadlineRange(r *runFlags, t plan.Terms) error {
 	if least, most := time.Second, 24*time.Hour; r.flags.Changed(deadlineFlag) && (t.Deadline < least || t.Deadline > most) {
 		return usage("%s: --%s %v: want %v to %v", r.command, deadlineFlag, t.Deadline, least, most)
@@ -56,7 +56,7 @@ func deadlineRange(r *runFlags, t plan.Terms) error {
 	return nil
 }
 
-// ranges checks the name and times.
+// ranges validates the name and the durations.
 func (s *submitFlags) ranges() error {
 	var problems []error
 	if strings.ContainsFunc(s.name, func(c rune) bool { return !unicode.IsPrint(c) }) || len(s.name) > transport.MaxName {
@@ -89,10 +89,10 @@ func (c *command) submit() *cobra.Command {
 }
 
 func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags) (err error) {
-	if err := errors.Join(flags.ranges(), flags.run.finish()); err != nil {
+	if err := errors.Join(flags.ranges(), flags.run.resolve()); err != nil {
 		return err
 	}
-	if err := flags.run.data.fetchSet(ctx, &flags.cluster); err != nil {
+	if err := flags.run.data.downloadDataSet(ctx, &flags.cluster); err != nil {
 		return err
 	}
 	if flags.terms.Folder != "" {
@@ -100,12 +100,12 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 			return err
 		}
 	}
-	model, err := c.bound(m, flags.run.inputs(), flags.run.output)
+	model, err := c.bindModel(m, flags.run.inputs(), flags.run.output)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, model.Rows.Close()) }()
-	cfg, err := flags.run.warmStart(flags.run.of(m), model)
+	cfg, err := flags.run.warmStart(flags.run.configFor(m), model)
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 		}
 	}
 	model.Notice = c.note
-	return flags.cluster.with(ctx, func(conn *client.Client) error {
+	return flags.cluster.connect(ctx, func(conn *client.Client) error {
 		defer c.busy(flags.run.output, "submitting the run")()
 		name := flags.name
 		if name == "" {
@@ -128,7 +128,7 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 		if _, err = fmt.Fprintln(c.Out, id); err != nil {
 			return err
 		}
-		if s, err := conn.Status(ctx, id); err == nil && s.Notice != "" { // the run waits for what would help
+		if s, err := conn.Status(ctx, id); err == nil && s.Notice != "" { // says what the run is waiting for
 			_, _ = fmt.Fprintf(c.Err, "%s: %s\n", id, s.Notice)
 		}
 		return nil

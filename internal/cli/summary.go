@@ -18,7 +18,7 @@ import (
 )
 
 func (c *command) summary() *cobra.Command {
-	how, cluster := reporting{prob: defaultProb, hpdi: true}, c.cluster()
+	how, cluster := summaryOptions{prob: defaultProb, hpdi: true}, c.cluster()
 	cmd := &cobra.Command{
 		Use: "summary [DIR] [flags]", Short: "Summarise the latest run, or the one in DIR", Args: optional("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -31,8 +31,8 @@ func (c *command) summary() *cobra.Command {
 			if err := how.checkFile(); err != nil {
 				return err
 			}
-			how.view.Sites = whole(how.view.Sites)
-			return cluster.fetched(cmd.Context(), args, func(at place) error {
+			how.view.Sites = joinBracketed(how.view.Sites)
+			return cluster.withDirectory(cmd.Context(), args, func(at runLocation) error {
 				return c.withRun("summary", at, func(r *fitted.Run) error {
 					how.run = at.run
 					r.EnsurePriorCheck(cmd.Context())
@@ -47,15 +47,15 @@ func (c *command) summary() *cobra.Command {
 	cmd.Flags().Float64Var(&how.prob, "prob", how.prob, "probability of the credible intervals")
 	cmd.Flags().StringSliceVar(&how.view.Sites, "sites", nil, "`sites` or elements to show (default: all)")
 	how.view.Sort = summary.Worst
-	cmd.Flags().Var(&choice{&how.view.Sort, summary.Orders()}, "sort", "order of the rows")
+	cmd.Flags().Var(&choiceFlag{&how.view.Sort, summary.Orders()}, "sort", "order of the rows")
 	cmd.Flags().BoolVar(&how.view.All, "all", false, "show all rows instead of one screenful")
 	cmd.Flags().StringVar(&how.to, "to", "", "write the table at full precision to an .xlsx or .csv `file`")
 	cluster.add(cmd.Flags())
 	return cmd
 }
 
-// checkFile says what is wrong with the file that a summary is to be written to.
-func (how *reporting) checkFile() error {
+// checkFile validates --to.
+func (how *summaryOptions) checkFile() error {
 	switch {
 	case how.to == "":
 		return nil
@@ -67,13 +67,13 @@ func (how *reporting) checkFile() error {
 	return nil
 }
 
-// fileFormat returns the ending of the file's name.
-func (how *reporting) fileFormat() string {
+// fileFormat returns the extension of --to.
+func (how *summaryOptions) fileFormat() string {
 	return strings.ToLower(strings.TrimPrefix(filepath.Ext(how.to), "."))
 }
 
-// latest returns the directory of the run in runs/ that began last. Draws that were made from a run or a model are none.
-func latest() (string, error) {
+// latestRun returns the directory of the most recently started run in runs/. Predictive draws do not count.
+func latestRun() (string, error) {
 	entries, err := os.ReadDir(runsDir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", asUsage(err)
@@ -86,7 +86,7 @@ func latest() (string, error) {
 			continue
 		}
 		at := run.Created
-		if info, err := e.Info(); err == nil { // for runs of the same second
+		if info, err := e.Info(); err == nil { // breaks ties within a second
 			at += info.ModTime().UTC().Format(" " + time.RFC3339Nano)
 		}
 		if at >= began {
@@ -99,8 +99,8 @@ func latest() (string, error) {
 	return dir, nil
 }
 
-// whole joins what a comma within brackets has parted: a[0,1].
-func whole(names []string) (out []string) {
+// joinBracketed rejoins names that the flag parser split at a comma inside brackets, as in a[0,1].
+func joinBracketed(names []string) (out []string) {
 	open := false
 	for _, name := range names {
 		if open {

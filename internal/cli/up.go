@@ -15,11 +15,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// localName is what drey up local calls a cluster that is given no name.
+// localName is the default name of a cluster of drey up local.
 const localName = "local"
 
-// mostWorkers are more than share the cores of any machine well: each worker runs as many chains at once as it has cores.
-const mostWorkers = 256
+// maxWorkers is more than any machine can use, since each worker runs one chain per core.
+const maxWorkers = 256
 
 func (c *command) up() *cobra.Command {
 	cmd := &cobra.Command{
@@ -36,28 +36,28 @@ func (c *command) up() *cobra.Command {
 			if !transport.IsToken(name) {
 				return usage("--name %q: want 1 to %d letters, digits, - and _", name, transport.MaxToken)
 			}
-			if err := checkCrew(cmd, want); err != nil {
+			if err := checkWorkerFlags(cmd, want); err != nil {
 				return err
 			}
 			return c.upLocal(cmd.Context(), name, want)
 		},
 	}
 	local.Flags().SortFlags = false
-	addCrew(local.Flags(), &want, "worker processes, which share this machine's cores")
+	addWorkerFlags(local.Flags(), &want, "worker processes, which share this machine's cores")
 	local.Flags().StringVar(&name, "name", name, "name of the cluster, for --cluster and drey down")
 	cmd.AddCommand(grouped("", local, c.upSSH(), c.upSlurm(), c.upKubernetes())...)
 	return cmd
 }
 
-// addCrew defines the flags that say which workers a machine is to have.
-func addCrew(f *pflag.FlagSet, want *provision.Crew, workers string) {
+// addWorkerFlags defines the flags for a machine's workers.
+func addWorkerFlags(f *pflag.FlagSet, want *provision.Crew, workers string) {
 	f.IntVar(&want.Workers, "workers", 0, workers+" (default: as before, or 1)")
-	f.Var(&choice{&want.Engine, engines.Names()}, "engine", "compute backend (default: as before, or auto)")
+	f.Var(&choiceFlag{&want.Engine, engines.Names()}, "engine", "compute backend (default: as before, or auto)")
 }
 
-func checkCrew(cmd *cobra.Command, want provision.Crew) error {
-	if cmd.Flags().Changed("workers") && (want.Workers < 1 || want.Workers > mostWorkers) {
-		return usage("--workers %d: want 1 to %d", want.Workers, mostWorkers)
+func checkWorkerFlags(cmd *cobra.Command, want provision.Crew) error {
+	if cmd.Flags().Changed("workers") && (want.Workers < 1 || want.Workers > maxWorkers) {
+		return usage("--workers %d: want 1 to %d", want.Workers, maxWorkers)
 	}
 	return nil
 }
@@ -66,7 +66,7 @@ func (c *command) upLocal(ctx context.Context, name string, want provision.Crew)
 	if err := c.needEngine(ctx, want.Engine); err != nil {
 		return err
 	}
-	_, daemon, err := dreyItself()
+	_, daemon, err := selfCommand()
 	if err != nil {
 		return err
 	}
@@ -94,8 +94,8 @@ func (c *command) upLocal(ctx context.Context, name string, want provision.Crew)
 	return say(c.Out, fmt.Sprintf("%s %s at %s, with %s\n", name, how, m.URL, summary.Count(len(m.Workers), "worker")))
 }
 
-// upAgain is the command that starts a cluster again.
-func upAgain(m *provision.Cluster) string {
+// restartCommand returns the command that restarts a cluster.
+func restartCommand(m *provision.Cluster) string {
 	command, usual := "drey up local", localName
 	if m.Kubernetes != nil {
 		command, usual = "drey up k8s", kubernetesName
@@ -110,7 +110,7 @@ func upAgain(m *provision.Cluster) string {
 	return command + " --name " + m.Name()
 }
 
-// listClusters writes a line for each cluster of this machine.
+// listClusters writes one line for each cluster that drey up started from this machine.
 func (c *command) listClusters(ctx context.Context, all []*provision.Cluster) error {
 	if len(all) == 0 {
 		return say(c.Out, "there is no cluster on this machine: drey up local starts one, drey up local --help says more\n")

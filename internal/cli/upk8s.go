@@ -14,11 +14,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// kubernetesName is what drey up k8s calls a cluster that is given no name, as the chart's manual does.
+// kubernetesName is the default name of a cluster of drey up k8s, as in the Helm chart's documentation.
 const kubernetesName = "drey"
 
-// mostPods are more workers than a cluster has nodes for.
-const mostPods = 10000
+// maxPods is more workers than any cluster has nodes for.
+const maxPods = 10000
 
 func (c *command) upKubernetes() *cobra.Command {
 	name, where, want := kubernetesName, provision.Where{}, provision.Options{}
@@ -32,8 +32,8 @@ func (c *command) upKubernetes() *cobra.Command {
 			if !provision.IsLabel(name) {
 				return usage("--name %q: want 1 to %d lower-case letters, digits and -, starting with a letter", name, provision.MostLabel)
 			}
-			if cmd.Flags().Changed("workers") && (want.Workers < 1 || want.Workers > mostPods) {
-				return usage("--workers %d: want 1 to %d", want.Workers, mostPods)
+			if cmd.Flags().Changed("workers") && (want.Workers < 1 || want.Workers > maxPods) {
+				return usage("--workers %d: want 1 to %d", want.Workers, maxPods)
 			}
 			if want.Image != "" && strings.LastIndexByte(want.Image, ':') <= strings.LastIndexByte(want.Image, '/') {
 				return usage("--image %q: want NAME:TAG, with a distinct tag for each image", want.Image)
@@ -65,11 +65,11 @@ func (c *command) startKubernetes(ctx context.Context, name string, where provis
 	}
 	var doing atomic.Value
 	doing.Store("")
-	end := c.busyOf(outputFlags{}, func() string { return doing.Load().(string) })
+	end := c.busyFunc(outputFlags{}, func() string { return doing.Load().(string) })
 	err = m.UpKubernetes(ctx, where, want, func(text string) { doing.Store(text) })
 	if err == nil {
 		doing.Store("connecting")
-		err = c.cluster().through(ctx, m, func(conn *client.Client) error {
+		err = c.cluster().connectThroughTunnel(ctx, m, func(conn *client.Client) error {
 			_, err := conn.Workers(ctx)
 			return err
 		})
@@ -86,7 +86,7 @@ func (c *command) startKubernetes(ctx context.Context, name string, where provis
 		name, how, k.Namespace, k.Context, summary.Count(k.Coordinators, "coordinator")))
 }
 
-// kubernetesLine returns what drey up lists of a cluster on Kubernetes.
+// kubernetesLine returns the row of a Kubernetes cluster in the list of drey up.
 func kubernetesLine(m *provision.Cluster) []string {
 	coordinators, workers, err := m.Count()
 	status := "runs"
@@ -101,9 +101,9 @@ func kubernetesLine(m *provision.Cluster) []string {
 	return []string{m.Name(), status, fmt.Sprint(workers), m.URL, m.Dir()}
 }
 
-// runsElsewhere returns the runs of a cluster whose coordinators are not on this machine.
-func (c *command) runsElsewhere(ctx context.Context, m *provision.Cluster) (out []runLine, err error) {
-	err = c.cluster().through(ctx, m, func(conn *client.Client) error {
+// remoteClusterRuns returns the runs of a cluster whose coordinators are on other machines.
+func (c *command) remoteClusterRuns(ctx context.Context, m *provision.Cluster) (out []runLine, err error) {
+	err = c.cluster().connectThroughTunnel(ctx, m, func(conn *client.Client) error {
 		runs, err := conn.Runs(ctx)
 		out = clusterRuns(&transport.RunList{Runs: runs})
 		return err

@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// slurmName is what drey up slurm calls a cluster that is given no name.
+// slurmName is the default name of a cluster of drey up slurm.
 const slurmName = "slurm"
 
 func (c *command) upSlurm() *cobra.Command {
@@ -29,8 +29,8 @@ func (c *command) upSlurm() *cobra.Command {
 			if !transport.IsToken(name) {
 				return usage("--name %q: want 1 to %d letters, digits, - and _", name, transport.MaxToken)
 			}
-			if cmd.Flags().Changed("workers") && (want.Crew.Workers < 1 || want.Crew.Workers > mostPods) {
-				return usage("--workers %d: want 1 to %d", want.Crew.Workers, mostPods)
+			if cmd.Flags().Changed("workers") && (want.Crew.Workers < 1 || want.Crew.Workers > maxPods) {
+				return usage("--workers %d: want 1 to %d", want.Crew.Workers, maxPods)
 			}
 			if len(args) > 0 {
 				want.Flags = args
@@ -39,17 +39,17 @@ func (c *command) upSlurm() *cobra.Command {
 		},
 	}
 	cmd.Flags().SortFlags = false
-	addCrew(cmd.Flags(), &want.Crew, "number of tasks, with 4 cores each unless sbatch's --cpus-per-task is given")
+	addWorkerFlags(cmd.Flags(), &want.Crew, "number of tasks, with 4 cores each unless sbatch's --cpus-per-task is given")
 	cmd.Flags().StringVar(&want.Address, "address", "", "host `name` at which the nodes reach this machine (default: its host name)")
 	cmd.Flags().StringVar(&name, "name", name, "name of the cluster, for --cluster and drey down")
 	return cmd
 }
 
 func (c *command) startSlurm(ctx context.Context, name string, want provision.Tasks) error {
-	if err := c.needEngine(ctx, want.Crew.Engine); err != nil { // nodes see what is installed here
+	if err := c.needEngine(ctx, want.Crew.Engine); err != nil { // the nodes share this machine's files
 		return err
 	}
-	program, daemon, err := dreyItself()
+	program, daemon, err := selfCommand()
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// sshName is what drey up ssh calls a cluster that is given no name.
+// sshName is the default name of a cluster of drey up ssh.
 const sshName = "ssh"
 
 func (c *command) upSSH() *cobra.Command {
@@ -45,7 +45,7 @@ func (c *command) upSSH() *cobra.Command {
 					}
 				}
 			}
-			if err := checkCrew(cmd, want.Crew); err != nil {
+			if err := checkWorkerFlags(cmd, want.Crew); err != nil {
 				return err
 			}
 			want.Hosts = hosts
@@ -53,28 +53,29 @@ func (c *command) upSSH() *cobra.Command {
 		},
 	}
 	cmd.Flags().SortFlags = false
-	addCrew(cmd.Flags(), &want.Crew, "worker processes per machine, which share its cores")
+	addWorkerFlags(cmd.Flags(), &want.Crew, "worker processes per machine, which share its cores")
 	cmd.Flags().StringVar(&want.Coordinator, "coordinator", "", "`HOST` that runs the coordinator and stores the draws, "+
 		"so that runs continue without this machine (default: this machine)")
 	cmd.Flags().StringVar(&name, "name", name, "name of the cluster, for --cluster and drey down")
 	return cmd
 }
 
-// dreyItself returns where this program is, and what calls it for a process that goes on without this one.
-func dreyItself() (program string, daemon func(args ...string) *exec.Cmd, err error) {
+// selfCommand returns the path of this executable, and a function that makes commands for daemons that outlive this
+// process.
+func selfCommand() (program string, daemon func(args ...string) *exec.Cmd, err error) {
 	program, err = os.Executable()
 	if err != nil {
 		return "", nil, fmt.Errorf("finding drey's own executable: %w", err)
 	}
 	return program, func(args ...string) *exec.Cmd {
 		cmd := exec.Command(program, args...)
-		cmd.Env = append(os.Environ(), untilEOFVariable+"=") // which has a daemon end with the program that called this command
+		cmd.Env = append(os.Environ(), untilEOFVariable+"=") // otherwise the daemon would end with our parent
 		return cmd
 	}, nil
 }
 
 func (c *command) startSSH(ctx context.Context, name string, want provision.SSH) error {
-	program, daemon, err := dreyItself()
+	program, daemon, err := selfCommand()
 	if err != nil {
 		return err
 	}
@@ -90,7 +91,7 @@ func (c *command) startSSH(ctx context.Context, name string, want provision.SSH)
 	}
 	var doing atomic.Value
 	doing.Store("starting the cluster")
-	end := c.busyOf(outputFlags{}, func() string { return doing.Load().(string) })
+	end := c.busyFunc(outputFlags{}, func() string { return doing.Load().(string) })
 	want.Program, want.Version = program, build.Drey()
 	err = m.UpSSH(ctx, want, daemon, func(text string) { doing.Store(text) })
 	end()
@@ -104,7 +105,7 @@ func (c *command) startSSH(ctx context.Context, name string, want provision.SSH)
 	return say(c.Out, fmt.Sprintf("%s runs at %s, with %s on %s\n", name, m.URL, summary.Count(n, "worker"), summary.Count(len(m.Hosts), "machine")))
 }
 
-// tunnel is the process that keeps the tunnel of a machine.
+// tunnel returns the hidden command that keeps a host's SSH tunnel open.
 func (c *command) tunnel() *cobra.Command {
 	return &cobra.Command{
 		Use: "tunnel HOST ADDRESS PORT…", Short: "Forward ports of another machine to a local address", Hidden: true, Args: cobra.MinimumNArgs(3),
@@ -114,7 +115,7 @@ func (c *command) tunnel() *cobra.Command {
 	}
 }
 
-// crew is what drey up ssh calls on other machines.
+// crew returns the hidden commands that drey up ssh runs on other machines.
 func (c *command) crew() *cobra.Command {
 	cmd := &cobra.Command{Use: "crew", Short: "Manage this machine's workers of a remote cluster", Hidden: true, Args: c.unknownCommand}
 	on := func(name string, do func(context.Context, *provision.Cluster) error) *cobra.Command {
@@ -130,7 +131,7 @@ func (c *command) crew() *cobra.Command {
 	}
 	want, url, release, address := provision.Crew{}, "", "", ""
 	lead := on("lead", func(ctx context.Context, m *provision.Cluster) error {
-		_, daemon, err := dreyItself()
+		_, daemon, err := selfCommand()
 		if err != nil {
 			return err
 		}
@@ -143,13 +144,13 @@ func (c *command) crew() *cobra.Command {
 	lead.Flags().StringVar(&address, "address", "", "host `name` at which others reach this machine")
 	lead.Flags().StringVar(&release, "release", "", "`fingerprint` of the program and its credentials")
 	start := on("up", func(ctx context.Context, m *provision.Cluster) error {
-		_, daemon, err := dreyItself()
+		_, daemon, err := selfCommand()
 		if err != nil {
 			return err
 		}
 		return m.Help(ctx, url, want, release, daemon)
 	})
-	addCrew(start.Flags(), &want, "processes")
+	addWorkerFlags(start.Flags(), &want, "processes")
 	start.Flags().StringVar(&url, "cluster", "", "`URL` of the cluster")
 	start.Flags().StringVar(&release, "release", "", "`fingerprint` of the program and its credentials")
 	on("down", func(_ context.Context, m *provision.Cluster) error { return m.Leave() })

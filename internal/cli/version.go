@@ -27,7 +27,7 @@ func (c *command) version() *cobra.Command {
 	}
 }
 
-// versionFlag gives a program's first command the flag --version, which comes before all else that is wanted of it.
+// versionFlag adds --version to the root command. It takes precedence over other arguments.
 func versionFlag(root *cobra.Command) {
 	root.InitDefaultHelpFlag() // help lists it first
 	wanted := root.Flags().BoolP("version", "v", false, "version for "+root.Name())
@@ -47,7 +47,7 @@ func versionFlag(root *cobra.Command) {
 	}
 }
 
-// versionFirst returns the arguments without the words that follow a leading --version: none of them is a command then.
+// versionFirst drops the positional arguments after a leading --version, so that none is taken for a command.
 func versionFirst(args []string) []string {
 	if len(args) == 0 || args[0] != "--version" && args[0] != "-v" {
 		return args

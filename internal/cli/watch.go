@@ -35,7 +35,7 @@ func (c *command) watch() *cobra.Command {
 	return cmd
 }
 
-// clusterDisplay returns what shows a run on a cluster: a table that is redrawn on a terminal, lines elsewhere.
+// clusterDisplay returns the progress display of a cluster run: a live table on a terminal, and lines otherwise.
 func clusterDisplay(w io.Writer, asJSON bool) func(progress.Run) {
 	if asJSON {
 		return func(p progress.Run) { _ = jsonLine(w, progress.NewStatusJSON(p)) }
@@ -46,10 +46,10 @@ func clusterDisplay(w io.Writer, asJSON bool) func(progress.Run) {
 	return progress.NewLines(w).Update
 }
 
-// workersEvery is how often a watched cluster is asked for its workers.
-const workersEvery = 2 * time.Second
+// workerPollInterval is the interval at which a watched cluster's workers are polled.
+const workerPollInterval = 2 * time.Second
 
-// follow shows a run until it ends. It is an error if the run failed.
+// follow shows a run's progress until it ends, and returns an error if it failed.
 func (c *command) follow(ctx context.Context, conn *client.Client, run transport.RunID, show func(progress.Run)) error {
 	var mu sync.Mutex // guards workers and rows
 	var workers []transport.WorkerSummary
@@ -73,7 +73,7 @@ func (c *command) follow(ctx context.Context, conn *client.Client, run transport
 			select {
 			case <-asking.Done():
 				return
-			case <-time.After(workersEvery):
+			case <-time.After(workerPollInterval):
 			}
 		}
 	})
@@ -83,7 +83,7 @@ func (c *command) follow(ctx context.Context, conn *client.Client, run transport
 		show(progress.Run{Progress: local.Progress{Status: s}, Workers: workers, Rows: rows})
 	})
 	switch {
-	case unread(err):
+	case isBrokenPipe(err):
 		return err
 	case errors.Is(err, errInterrupted):
 		return fmt.Errorf("%w: run %s continues; to follow it: %s watch %s", errInterrupted, run, c.Name, run)

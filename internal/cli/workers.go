@@ -22,7 +22,7 @@ func (c *command) workers() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "workers [flags]", Short: "List the workers of a cluster", Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return f.with(cmd.Context(), func(conn *client.Client) error {
+			return f.connect(cmd.Context(), func(conn *client.Client) error {
 				workers, err := conn.Fleet(cmd.Context())
 				if err != nil {
 					return err
@@ -36,7 +36,7 @@ func (c *command) workers() *cobra.Command {
 						}
 					}
 					return nil
-				case len(workers) == 0 && f.scales():
+				case len(workers) == 0 && f.autoscales():
 					return say(c.Out, "the cluster has no workers: they start with the next run\n")
 				case len(workers) == 0:
 					_, err := fmt.Fprintf(c.Out, "the cluster has no workers: %s worker --cluster %s starts one\n", c.Name, natsclient.Redacted(f.address()))
@@ -52,7 +52,8 @@ func (c *command) workers() *cobra.Command {
 	return cmd
 }
 
-// holdings returns what workers have of the rows of runs that go on, if one of them may be idle. An older coordinator doesn't say.
+// holdings returns the shards of rows that workers hold for active runs, if some worker may be idle. Older coordinators
+// do not report them.
 func holdings(ctx context.Context, conn *client.Client, workers []transport.WorkerSummary) (rows []transport.HeldRows) {
 	if !slices.ContainsFunc(workers, func(w transport.WorkerSummary) bool { return w.Packs == 0 }) {
 		return nil
@@ -71,7 +72,7 @@ func holdings(ctx context.Context, conn *client.Client, workers []transport.Work
 	return rows
 }
 
-// listWorkers writes a line for each worker. Of one that is lost or has ended it says for how long.
+// listWorkers writes one line per worker, with the time since a lost or ended one was last seen.
 func listWorkers(w io.Writer, workers []transport.WorkerSummary, reducers map[transport.PartyID]bool, most int) error {
 	columns := []column{
 		{name: "worker"}, {name: "state"}, {name: "packs", right: true}, {name: "slots", right: true}, {name: "leapfrogs/s", right: true, spare: 1},

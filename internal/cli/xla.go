@@ -42,7 +42,7 @@ func (c *command) xla() *cobra.Command {
 	return cmd
 }
 
-// errDeclined is what a command returns whose question was answered with no.
+// errDeclined reports that the user declined an installation.
 var errDeclined = errors.New("nothing was installed")
 
 // installPlugin is drey xla install.
@@ -60,7 +60,7 @@ func (c *command) installPlugin(ctx context.Context, platform, from string, yes 
 		return err
 	}
 	if !yes {
-		c.propose(release, from, in.Dir)
+		c.describeInstall(release, from, in.Dir)
 		if err := c.confirm("Install it?"); err != nil {
 			return err
 		}
@@ -73,7 +73,7 @@ func (c *command) installPlugin(ctx context.Context, platform, from string, yes 
 	return err
 }
 
-// releaseOf returns the pinned plugin, or for a plugin of one's own the platform alone.
+// releaseOf returns the pinned release, or only the platform for a user's own plugin.
 func releaseOf(platform, from string) (plugin.Release, error) {
 	if info, err := os.Stat(from); err == nil && !info.IsDir() {
 		return plugin.Release{Platform: platform}, nil
@@ -81,8 +81,8 @@ func releaseOf(platform, from string) (plugin.Release, error) {
 	return plugin.ReleaseOf(platform)
 }
 
-// propose shows what would be installed, from where and how large it is.
-func (c *command) propose(r plugin.Release, from, dir string) {
+// describeInstall shows what would be installed, with its source and size.
+func (c *command) describeInstall(r plugin.Release, from, dir string) {
 	source := "the Python package index"
 	if from != "" {
 		source = from
@@ -98,7 +98,7 @@ func (c *command) propose(r plugin.Release, from, dir string) {
 	_, _ = io.WriteString(c.Err, b.String())
 }
 
-// confirm asks a question on the terminal. Where there is none the error says how to do without.
+// confirm asks for confirmation. Without a terminal the error suggests --yes.
 func (c *command) confirm(question string) error {
 	if !terminal(os.Stdin) {
 		return usage("xla install: cannot ask for confirmation without a terminal: --yes installs without asking")
@@ -111,15 +111,15 @@ func terminal(f *os.File) bool { return term.IsTerminal(int(f.Fd())) }
 // ask returns nil if the answer is yes and declined otherwise.
 func ask(in io.Reader, out io.Writer, question string, declined error) error {
 	_, _ = fmt.Fprintf(out, "%s [y/N] ", question)
-	answer, _ := bufio.NewReader(in).ReadString('\n') // an answer that ends early is no yes
+	answer, _ := bufio.NewReader(in).ReadString('\n') // a read error counts as no
 	if a := strings.ToLower(strings.TrimSpace(answer)); a == "y" || a == "yes" {
 		return nil
 	}
 	return declined
 }
 
-// needEngine offers to install the plugin that an engine lacks, where there is a terminal to ask at. What is wrong
-// otherwise, opening the engine says.
+// needEngine offers to install an engine's missing plugin, if there is a terminal. Other problems are reported when the
+// engine is opened.
 func (c *command) needEngine(ctx context.Context, engine string) error {
 	platform, ok := engines.XLAPlatform(engine)
 	if !ok || xla.Built() != nil || !terminal(os.Stdin) {

@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// blockStore stores a run's blocks of draws, including unfinished ones. *store.BlockWriter implements it and documents the
-// methods; *memoryBlocks is the in-memory version.
+// blockStore stores a run's blocks of draws, including unfinished ones. *store.BlockWriter implements it and documents
+// the methods; *memoryBlocks is the in-memory version.
 type blockStore interface {
 	sink.Blocks
 	Unfinished(pack uint32, index uint64, previous [sha256.Size]byte) ([]byte, error)

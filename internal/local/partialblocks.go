@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// partialBlocks holds the partial blocks that chains were in when the run was interrupted. Their draws are readable like any
-// others, and a resumed run continues in the middle of them.
+// partialBlocks holds the partial blocks that chains were in when the run was interrupted. Their draws are readable
+// like any others, and a resumed run continues in the middle of them.
 type partialBlocks struct {
 	blocks blockStore
 

@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// openRepaired opens a run's files to resume it. If they are damaged or inconsistent, as in a copy taken during the run, it
-// rolls back to the last decisions whose blocks are intact. The lost draws are recomputed bit for bit.
+// openRepaired opens a run's files to resume it. If they are damaged or inconsistent, as in a copy taken during the
+// run, it rolls back to the last decisions whose blocks are intact. The lost draws are recomputed bit for bit.
 func openRepaired(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journal, error) {
 	w, j, err := openIntact(p, dir)
 	if err == nil || !store.IsDamaged(err) || !store.HasBlocks(dir) {
@@ -45,8 +45,8 @@ func openRepaired(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Jo
 	return nil, nil, errors.Join(reason, err, w.Close())
 }
 
-// holdDraws keeps all stored draws visible to readers until the ledger has them again. Runs with a stopping rule are exempt,
-// since the rule reads by the ledger.
+// holdDraws keeps all stored draws visible to readers until the ledger has them again. Runs with a stopping rule are
+// exempt, since the rule reads by the ledger.
 func holdDraws(j shell.Machine, w *store.BlockWriter) {
 	state, known := stateOf(j)
 	if !known || state.Spec.CheckEvery > 0 {
@@ -97,8 +97,8 @@ func openIntact(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Jour
 	return w, j, nil
 }
 
-// checkResumable returns an error unless all blocks that readers don't have yet are stored, and each pack can resume from its
-// last.
+// checkResumable returns an error unless all blocks that readers don't have yet are stored, and each pack can resume
+// from its last.
 func checkResumable(m *coordinator.Machine, w *store.BlockWriter) error {
 	stored, read := w.Stored(), w.Ledger().Heads
 	for _, run := range m.Runs() {
@@ -138,8 +138,8 @@ func resumable(w *store.BlockWriter) func(*coordinator.Machine) bool {
 	}
 }
 
-// commitStored commits stored blocks that follow the ledger's last ones. class is the replay class for a run that has none
-// yet.
+// commitStored commits stored blocks that follow the ledger's last ones. class is the replay class for a run that has
+// none yet.
 func commitStored(j shell.Machine, w *store.BlockWriter, class string) error {
 	state, known := stateOf(j)
 	if !known || state.Status != coordinator.Running {
@@ -189,8 +189,8 @@ func commitStored(j shell.Machine, w *store.BlockWriter, class string) error {
 	return err
 }
 
-// matchesLayout returns a function that reports whether a block matches the run's block layout. A run whose log was lost may
-// have been extended, which changes the layout.
+// matchesLayout returns a function that reports whether a block matches the run's block layout. A run whose log was
+// lost may have been extended, which changes the layout.
 func matchesLayout(run *coordinator.RunState) func(*store.Block) bool {
 	firsts := make([]int64, len(run.Warmup)+1)
 	for i, s := range run.Warmup {

@@ -198,7 +198,8 @@ func (r *session) connect() transport.Transport {
 	return persistentTransport{r.bus.Connect(), r.objects}
 }
 
-// syncingMachine is a state machine that syncs the objects that a command refers to before logging it, and reports failures.
+// syncingMachine is a state machine that syncs the objects that a command refers to before logging it, and reports
+// failures.
 type syncingMachine struct {
 	shell.Machine
 	outcome *objectFile

@@ -23,19 +23,19 @@ const (
 	// minELBOGain is how far a flow's ELBO must exceed that of the best normal approximation. Funnels gain 0.9 to 2, and
 	// posteriors that a mass matrix suits at most 0.2.
 	minELBOGain = 0.5
-	// goodEfficiency is the importance sampling efficiency from which a flow is accepted without a trial. A poorer flow can
-	// be worse than none.
+	// goodEfficiency is the importance sampling efficiency from which a flow is accepted without a trial. A poorer flow
+	// can be worse than none.
 	goodEfficiency = 0.25
 	// trialDraws is the length of a trial's chains. With the flow they must reach minFlowSpeedup times the ESS per
 	// leapfrog step, because its steps cost more.
 	trialDraws, minFlowSpeedup = 500, 1.5
-	// maxFlowDimension is the largest dimension for which a flow is trained. The autoregressive flow has 6 d² weights, and
-	// then takes half a minute.
+	// maxFlowDimension is the largest dimension for which a flow is trained. The autoregressive flow has 6 d² weights,
+	// and then takes half a minute.
 	maxFlowDimension = 200
 )
 
-// LearnTransport implements --transport learn. It trains a normalising flow for NeuTra, and returns cfg with that flow, or with
-// none if a mass matrix does as well. Other configurations are returned unchanged.
+// LearnTransport implements --transport learn. It trains a normalising flow for NeuTra, and returns cfg with that flow,
+// or with none if a mass matrix does as well. Other configurations are returned unchanged.
 func LearnTransport(ctx context.Context, cfg plan.Config, m plan.Model) (_ plan.Config, err error) {
 	if !cfg.Learns() {
 		return cfg, nil
@@ -60,8 +60,8 @@ func LearnTransport(ctx context.Context, cfg plan.Config, m plan.Model) (_ plan.
 	return cfg, nil
 }
 
-// trainFlow returns a flow, or none, and the reason. It tries the coupling flow first, which stays accurate in the neck of
-// a funnel, and then the autoregressive one, which suits curved posteriors.
+// trainFlow returns a flow, or none, and the reason. It tries the coupling flow first, which stays accurate in the neck
+// of a funnel, and then the autoregressive one, which suits curved posteriors.
 func trainFlow(ctx context.Context, cfg plan.Config, m plan.Model) (flow plan.Document, note string, err error) {
 	if m.Rows != nil {
 		return flow, "", &plan.InputError{Err: errors.New("the rows don't fit in memory: leave it out")}
@@ -106,8 +106,8 @@ func trainFlow(ctx context.Context, cfg plan.Config, m plan.Model) (flow plan.Do
 	return flow, fmt.Sprintf("none, since a mass matrix fits as well: a flow adds %.1f to the ELBO of the best normal distribution", max(0, best)), nil
 }
 
-// acceptFlow returns a trained flow whose ELBO exceeds the normal approximation's by gain, unless the flow is inaccurate and
-// a trial shows no speed-up.
+// acceptFlow returns a trained flow whose ELBO exceeds the normal approximation's by gain, unless the flow is
+// inaccurate and a trial shows no speed-up.
 func acceptFlow(ctx context.Context, fit plan.Config, m plan.Model, f *results.Fit, gain float64) (flow plan.Document, note string, err error) {
 	if flow, err = plan.ReadTransport(fit.Dir); err != nil {
 		return flow, "", err

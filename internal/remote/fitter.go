@@ -22,7 +22,8 @@ import (
 const (
 	// Bounds of the number of runs under way. There are two per slot, since a small run mostly waits for messages.
 	minConcurrency, maxConcurrency = 4, 128
-	// widePack is the number of chains in a pack if there are data sets for all slots: each pack costs a lease and blocks.
+	// widePack is the number of chains in a pack if there are data sets for all slots: each pack costs a lease and
+	// blocks.
 	widePack = 8
 	// cleanupTimeout bounds the removal of a run after an interrupt.
 	cleanupTimeout = 2 * time.Second

@@ -13,7 +13,8 @@ import (
 
 // Fitter samples a model with one data set after another, on this machine or on a cluster. It is safe for concurrent use.
 type Fitter interface {
-	// Fit returns the draws of the model that bind returns, checked for prior-data conflict. Calls of bind do not overlap.
+	// Fit returns the draws of the model that bind returns, checked for prior-data conflict. Calls of bind do not
+	// overlap.
 	Fit(ctx context.Context, bind func() (plan.Model, error)) (results.Draws, error)
 	// Concurrency returns how many calls of Fit should be under way at once.
 	Concurrency() int
@@ -26,7 +27,8 @@ type DataSets struct {
 	Done  func()                                // if not nil, called after each fit, from several goroutines
 }
 
-// Result is the outcome for one data set: a summary or an error. It has neither if the fit was interrupted or never began.
+// Result is the outcome for one data set: a summary or an error. It has neither if the fit was interrupted or never
+// began.
 type Result struct {
 	Name    string
 	Summary *results.Summary

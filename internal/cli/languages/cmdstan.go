@@ -15,7 +15,8 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
-// Main is cli.Main of all of a process' arguments, but where the process is a tool or a model of a folder that drey stan install has made.
+// Main is cli.Main for the process's whole argument list, unless the process was invoked as a tool or model of a
+// directory that drey stan install created.
 func Main(p *cli.Program, args []string) int {
 	path, rest := cmdstan.Called(args)
 	if path == "" {
@@ -57,7 +58,7 @@ In Python:
   cmdstanpy.set_cmdstan_path(%[1]q)
 `
 
-// installed makes the folder, and returns its whole path.
+// installed creates the CmdStan directory, and returns its absolute path.
 func installed(dir string, o cmdstan.Options) (string, error) {
 	if o.Defaults != cmdstan.StanDefaults && o.Defaults != cmdstan.DreyDefaults {
 		return "", cli.Usage("stan install: --defaults %s: want %s or %s", o.Defaults, cmdstan.StanDefaults, cmdstan.DreyDefaults)

@@ -1,4 +1,4 @@
-// Package languages has the languages other than Go that drey runs models in.
+// Package languages connects the Stan and formula front ends to the command line.
 package languages
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// All returns them.
+// All returns the languages.
 func All() []cli.Language {
 	return []cli.Language{
 		{Extension: ".stan", Read: readStan, Convert: convertStan, Command: stanCommand},
@@ -21,7 +21,7 @@ func All() []cli.Language {
 	}
 }
 
-// isFormula reports whether a word is a formula: it has a ~ that doesn't stand for the user's folder.
+// isFormula reports whether an argument is a formula: it has a ~ that does not stand for the home directory.
 func isFormula(word string) bool {
 	left, _, ok := strings.Cut(word, "~")
 	_, missing := os.Stat(word) // Windows has a ~ in the short names of folders
@@ -70,7 +70,7 @@ func textOf(f *formula.Formula) *cli.Text {
 	return out
 }
 
-// stanProgram reads a program in Stan's language. What it includes is looked for beside it.
+// stanProgram reads a Stan program. Included files are relative to its directory.
 func stanProgram(path string) (*stan.Program, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {

@@ -6,16 +6,16 @@ import (
 	"sync"
 )
 
-// scratch are directories that a command has for its own time. They go with it, however it ends: a reader that has seen enough, as in
-// drey export RUN | head, or an interrupt may leave what uses them undone.
-type scratch struct {
+// tempDirs tracks a command's temporary directories, and removes them however the command ends. An interrupt or a closed
+// pipe can abandon the code that would have removed them.
+type tempDirs struct {
 	mu   sync.Mutex
 	dirs []string
 	over bool
 }
 
-// directory makes one, and returns what removes it.
-func (s *scratch) directory(pattern string) (dir string, remove func() error, err error) {
+// directory creates a temporary directory, and returns a function that removes it.
+func (s *tempDirs) directory(pattern string) (dir string, remove func() error, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.over {
@@ -28,8 +28,8 @@ func (s *scratch) directory(pattern string) (dir string, remove func() error, er
 	return dir, func() error { return os.RemoveAll(dir) }, nil
 }
 
-// clear removes them all.
-func (s *scratch) clear() (err error) {
+// clear removes all directories.
+func (s *tempDirs) clear() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.over = true

@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// sourceLine returns "line 63: " and that line, for a message about an expression of a model: the line says to which site it belongs, which
-// drey can't know yet. It returns "" for a message that has a site or no place, and where the source isn't on this machine.
+// sourceLine returns "line 63: " and that line of source, for a message about an expression of a Go model. The line
+// shows which site the expression belongs to, which drey cannot know yet. It returns "" if the message names a site or
+// has no position, or if the source is unavailable.
 func sourceLine(message string) string {
 	i := strings.LastIndex(message, "(at ")
 	if i < 0 || !strings.HasSuffix(message, ")") || strings.Contains(message, ": site \"") || strings.Contains(message, ": plate \"") {

@@ -12,12 +12,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// function is a model that is a function in Go: of this program, or of one that hands it over.
-type function struct{ *Model }
+// goSource is the source of a model that is a Go function, in this process or in a user's program beside it.
+type goSource struct{ *Model }
 
-var _ origin = function{}
+var _ modelSource = goSource{}
 
-func (f function) bind(in inputs) (plan.Model, error) {
+func (f goSource) bind(in modelFlags) (plan.Model, error) {
 	m := f.Model
 	var out plan.Model
 	var data model.Data
@@ -25,7 +25,7 @@ func (f function) bind(in inputs) (plan.Model, error) {
 	switch {
 	case in.data.path != "":
 		out.DataSource = filepath.Base(in.data.path)
-		many, err := in.data.tooMany()
+		many, err := in.data.exceedsMemory()
 		if many && m.NewOfParts != nil {
 			return f.bindParts(in)
 		}
@@ -46,7 +46,7 @@ func (f function) bind(in inputs) (plan.Model, error) {
 	}
 	if out.Model, err = m.New(in.precision, m.Name, data); err != nil {
 		if schema := new(model.SchemaError); errors.As(err, &schema) {
-			return out, err // the model's mistake, whatever the data
+			return out, err // a bug in the model, whatever the data
 		}
 		if data == nil {
 			err = fmt.Errorf("%w\n%s has no default data: pass --data FILE", err, m.Name)
@@ -57,7 +57,7 @@ func (f function) bind(in inputs) (plan.Model, error) {
 }
 
 // bindParts is bind for data that don't fit in memory.
-func (f function) bindParts(in inputs) (plan.Model, error) {
+func (f goSource) bindParts(in modelFlags) (plan.Model, error) {
 	out, err := fitted.BindOutOfCore(f.ofParts(in.precision), in.data.path, in.data.how, in.data.memory)
 	out.DataSource = filepath.Base(in.data.path)
 	if schema := new(model.SchemaError); err != nil && !errors.As(err, &schema) {
@@ -66,11 +66,11 @@ func (f function) bindParts(in inputs) (plan.Model, error) {
 	return out, err
 }
 
-func (f function) ofParts(precision model.Precision) fitted.PartsModel {
+func (f goSource) ofParts(precision model.Precision) fitted.PartsModel {
 	return func(parts model.Parts) (*model.Model, error) { return f.NewOfParts(precision, f.Name, parts) }
 }
 
-func (f function) rebind(run *store.Run, dir string, precision model.Precision) (plan.Model, error) {
+func (f goSource) rebind(run *store.Run, dir string, precision model.Precision) (plan.Model, error) {
 	m := f.Model
 	var out plan.Model
 	var data model.Data

@@ -14,36 +14,36 @@ import (
 	"github.com/drey-sampler/drey/internal/view/progress"
 )
 
-// pageFlag is --page of drey run, which may have a value: HOST:PORT.
-type pageFlag struct{ listen string }
+// dashboardFlag is --page of drey run, with an optional value HOST:PORT.
+type dashboardFlag struct{ listen string }
 
 // String implements pflag.Value.
-func (p *pageFlag) String() string { return p.listen }
+func (p *dashboardFlag) String() string { return p.listen }
 
 // Set implements pflag.Value.
-func (p *pageFlag) Set(listen string) error {
+func (p *dashboardFlag) Set(listen string) error {
 	p.listen = listen
 	return nil
 }
 
-// Type implements pflag.Value. Help shows no value of a bool.
-func (p *pageFlag) Type() string { return "bool" }
+// Type implements pflag.Value. It returns bool so that help shows no value.
+func (p *dashboardFlag) Type() string { return "bool" }
 
-// anywhere stands for the usual place of a page.
-const anywhere = "HOST:PORT"
+// defaultAddress stands for the dashboard's default address.
+const defaultAddress = "HOST:PORT"
 
-func (p *pageFlag) add(f *pflag.FlagSet) {
-	f.VarPF(p, "page", "", "show a live dashboard in the browser; --page=HOST:PORT sets its address").NoOptDefVal = anywhere
+func (p *dashboardFlag) add(f *pflag.FlagSet) {
+	f.VarPF(p, "page", "", "show a live dashboard in the browser; --page=HOST:PORT sets its address").NoOptDefVal = defaultAddress
 }
 
-func (p *pageFlag) wanted() bool { return p.listen != "" }
+func (p *dashboardFlag) wanted() bool { return p.listen != "" }
 
-// servePage serves a page of the runs in a folder, at a HOST:PORT or the usual place, and says where.
-func (c *command) servePage(listen, folder string) (config.Pages, error) {
+// serveDashboard serves the dashboard of the runs in a folder, and prints its link.
+func (c *command) serveDashboard(listen, folder string) (config.Pages, error) {
 	if c.Daemons.Page == nil {
 		return nil, usage("--page: this program has no dashboard: use drey run . --page")
 	}
-	if listen == anywhere {
+	if listen == defaultAddress {
 		listen = ""
 	} else if _, _, err := net.SplitHostPort(listen); listen != "" && err != nil {
 		return nil, usage("--page=%s: want HOST:PORT, or --page alone", listen)
@@ -57,22 +57,22 @@ func (c *command) servePage(listen, folder string) (config.Pages, error) {
 	return p, nil
 }
 
-// paged is a run that a page shows, or none.
-type paged struct {
-	ctx   context.Context // that of the run, which the page can end
+// dashboardRun is a local run with its dashboard, if it has one.
+type dashboardRun struct {
+	ctx   context.Context // the run's context, which the dashboard can cancel
 	outer context.Context
-	page  config.Pages // nil: none
+	page  config.Pages // may be nil
 	c     *command
 }
 
-// paged has a page show the run that is about to begin, if it is wanted.
-func (c *command) paged(ctx context.Context, flag *pageFlag, cfg *plan.Config, show *display) (*paged, error) {
-	out := &paged{ctx: ctx, outer: ctx, c: c}
+// startDashboard starts the dashboard for a new run, if --page asks for it.
+func (c *command) startDashboard(ctx context.Context, flag *dashboardFlag, cfg *plan.Config, show *display) (*dashboardRun, error) {
+	out := &dashboardRun{ctx: ctx, outer: ctx, c: c}
 	if !flag.wanted() {
 		return out, nil
 	}
 	var err error
-	if out.page, err = c.servePage(flag.listen, runsDir); err != nil {
+	if out.page, err = c.serveDashboard(flag.listen, runsDir); err != nil {
 		return nil, err
 	}
 	var stop context.CancelCauseFunc
@@ -89,14 +89,14 @@ func (c *command) paged(ctx context.Context, flag *pageFlag, cfg *plan.Config, s
 	return out, nil
 }
 
-// end ends the page: at a terminal once the person there has seen enough of it.
-func (p *paged) end(err error) error {
+// end closes the dashboard. In a terminal it first waits for Ctrl+C.
+func (p *dashboardRun) end(err error) error {
 	if p.page == nil {
 		return err
 	}
 	if file, ok := p.c.Err.(*os.File); ok && terminal(file) && os.Getenv(untilEOFVariable) == "" && p.outer.Err() == nil {
 		if err != nil {
-			p.c.explain(p.c.Err, err)
+			p.c.printError(p.c.Err, err)
 		}
 		p.c.note("serving the dashboard until you press Ctrl+C")
 		<-p.outer.Done()

@@ -9,13 +9,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// programFile is a program file that was read.
+// programFile is the source of a model in a .drey file.
 type programFile struct {
 	*dreyfile.File
 	source string // its base name
 }
 
-var _ origin = &programFile{}
+var _ modelSource = &programFile{}
 
 // openProgram returns the model of a program file.
 func openProgram(path, source string) (*Model, error) {
@@ -26,11 +26,11 @@ func openProgram(path, source string) (*Model, error) {
 	return &Model{Name: f.Model.Name, from: &programFile{f, source}}, nil
 }
 
-// bind returns the model with the data and the precision that the file has, or with data in the place of some of them. Asking
-// for another precision is an error.
-func (f *programFile) bind(in inputs) (plan.Model, error) {
+// bind returns the model with the file's data, some of which --data may replace. Asking for a precision other than the
+// file's is an error.
+func (f *programFile) bind(in modelFlags) (plan.Model, error) {
 	out := plan.Model{Model: f.Model, File: plan.ProgramFile(f.Content, f.source)}
-	if in.asked && in.precision != f.Model.Precision() {
+	if in.precisionGiven && in.precision != f.Model.Precision() {
 		return out, usage("--precision %s: the programs in %s compute in %s: export the model again in that precision", in.precision, f.source, f.Model.Precision())
 	}
 	if in.data.path == "" {
@@ -45,9 +45,9 @@ func (f *programFile) bind(in inputs) (plan.Model, error) {
 	return out, asUsage(err)
 }
 
-// rebind returns the model with the copy of the data that it was given beside the file.
+// rebind returns the model with the run's copy of any replacement data.
 func (f *programFile) rebind(run *store.Run, dir string, _ model.Precision) (plan.Model, error) {
-	in, source := inputs{}, ""
+	in, source := modelFlags{}, ""
 	for _, kept := range run.Files {
 		if kept.Name == store.DataFile {
 			in.data.path, source = filepath.Join(dir, kept.Name), kept.Source

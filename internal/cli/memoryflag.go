@@ -40,7 +40,7 @@ func (s byteSize) Set(text string) error {
 	}
 	x, err := strconv.ParseFloat(strings.TrimSpace(strings.TrimSuffix(number, "B")), 64)
 	if err != nil || !(x*float64(unit) >= 1e6) || x*float64(unit) > 1<<60 {
-		return errors.New("invalid size") // flagError says what is wanted
+		return errors.New("invalid size") // flagError describes the expected format
 	}
 	*s.bytes = int64(x * float64(unit))
 	return nil
@@ -50,8 +50,8 @@ func (d *dataFile) addMemory(f *pflag.FlagSet) {
 	f.Var(byteSize{&d.memory}, "memory", "maximum `size` of the rows of --data in memory; the rest is read from disk in each pass (default: the free memory)")
 }
 
-// tooMany reports whether the data don't fit in the memory that they may take.
-func (d dataFile) tooMany() (bool, error) {
+// exceedsMemory reports whether the data exceed their memory limit.
+func (d dataFile) exceedsMemory() (bool, error) {
 	size, err := d.how.Size(d.path)
 	if err != nil || d.path == "-" {
 		return false, err

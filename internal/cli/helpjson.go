@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// help returns the command that shows what there is; with --json, the flags of a command for programs.
+// help returns the help command. With --json it describes a command's flags for programs.
 func (c *command) help(root *cobra.Command) *cobra.Command {
 	asJSON := false
 	out := &cobra.Command{
@@ -37,12 +37,12 @@ func (c *command) help(root *cobra.Command) *cobra.Command {
 	return out
 }
 
-// description is a command as programs see it.
+// description is the machine-readable description of a command.
 type description struct {
 	Command  string            `json:"command"`
 	About    string            `json:"about"`
 	Flags    []flagDescription `json:"flags"`
-	Needless map[string]string `json:"needless"` // what others have a flag for and drey has none: why
+	Needless map[string]string `json:"needless"` // why drey lacks certain flags of other samplers
 }
 
 type flagDescription struct {
@@ -51,10 +51,10 @@ type flagDescription struct {
 	Words    []string `json:"words,omitempty"`
 	Default  string   `json:"default"`
 	Help     string   `json:"help"`
-	Synonyms []string `json:"synonyms,omitempty"` // the names that others have for it
+	Synonyms []string `json:"synonyms,omitempty"` // its names in other samplers
 }
 
-// flagTypes are pflag's names of the types of flags that have no words.
+// flagTypes maps pflag's type names to ours, for flags without a fixed set of values.
 var flagTypes = map[string]string{
 	"bool": "bool", "int": "int", "uint64": "uint", "float64": "float", "string": "text", "stringSlice": "list", "duration": "time",
 }
@@ -63,7 +63,7 @@ var flagTypes = map[string]string{
 func writeDescription(w io.Writer, cmd *cobra.Command) error {
 	out := description{Command: cmd.Name(), About: cmd.Short, Flags: []flagDescription{}, Needless: map[string]string{}}
 	if cmd.Flags().Lookup("chains") != nil {
-		out.Needless = needless
+		out.Needless = absentFlags
 	}
 	others := map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(synonyms)) {

@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// model returns the commands that look at a model itself.
+// model returns the commands that inspect a model.
 func (c *command) model() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "model", Short: "Inspect a model's structure", Args: c.unknownCommand,
@@ -22,7 +22,7 @@ func (c *command) model() *cobra.Command {
 }
 
 func (c *command) graph() *cobra.Command {
-	in, format, file := inputs{precision: model.F64}, "svg", plotFile{}
+	in, format, file := modelFlags{precision: model.F64}, "svg", plotFile{}
 	draw := func(m *Model) error { return c.drawModel(m, in, format, file) }
 	cmd := &cobra.Command{
 		Use: c.useLine("graph"), Short: "Draw the model's graph of sites and dependencies", Args: arguments("MODEL"),
@@ -39,18 +39,18 @@ func (c *command) graph() *cobra.Command {
 		cmd.RunE = func(*cobra.Command, []string) error { return draw(&c.Models[0]) }
 	}
 	in.data.add(cmd.Flags(), "data `file`: csv, xlsx, json, parquet, npy, …")
-	cmd.Flags().Var(&choice{&format, []string{"svg", "dot"}}, "format", "output format; dot is for Graphviz")
+	cmd.Flags().Var(&choiceFlag{&format, []string{"svg", "dot"}}, "format", "output format; dot is for Graphviz")
 	file.add(cmd.Flags())
-	c.aboutFormula(cmd.Flags())
+	c.addFormulaFlags(cmd.Flags())
 	return cmd
 }
 
-// drawModel writes the graph of a model to a file, or prints it.
-func (c *command) drawModel(m *Model, in inputs, format string, file plotFile) error {
+// drawModel writes a model's graph to a file, or prints it.
+func (c *command) drawModel(m *Model, in modelFlags, format string, file plotFile) error {
 	if err := runplot.CheckPath(file.to); err != nil {
 		return err
 	}
-	bound, err := c.bound(m, in, outputFlags{})
+	bound, err := c.bindModel(m, in, outputFlags{})
 	if err != nil {
 		return err
 	}

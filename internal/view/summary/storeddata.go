@@ -1,0 +1,34 @@
+package summary
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// maxExplainedBytes is the largest data file that is searched for the cause of a run's problems.
+const maxExplainedBytes = 100 << 20
+
+// StoredData returns the data and observations in a run's directory, for Explain. It returns none if they cannot be had
+// without the program that made the run, or cannot be read: a summary does not need them.
+func StoredData(run *fitted.Inputs) Data {
+	if info, err := os.Stat(filepath.Join(run.Dir, store.DataFile)); err == nil && info.Size() > maxExplainedBytes {
+		return Data{}
+	}
+	isModel := func(f store.Input) bool {
+		return f.Name == store.ProgramFile || strings.HasPrefix(f.Name, store.ModelText)
+	}
+	if !slices.ContainsFunc(run.Info.Files, isModel) && !loo.Kept(run.Info) {
+		return Data{}
+	}
+	t, err := run.Table()
+	if err != nil {
+		return Data{}
+	}
+	return Data{Columns: t.Columns, Observed: t.Observed}
+}
