@@ -25,7 +25,7 @@ type exportFlags struct {
 func (c *command) export() *cobra.Command {
 	f, cluster := exportFlags{phase: store.Sampling.String()}, c.cluster()
 	cmd := &cobra.Command{
-		Use: "export [DIR] [flags]", Short: "Write a run's draws for other programs: the latest, or that in DIR", Args: optional("DIR"),
+		Use: "export [DIR] [flags]", Short: "Export the draws of the latest run, or of the one in DIR", Args: optional("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := f.check(); err != nil {
 				return err
@@ -43,14 +43,14 @@ func (c *command) export() *cobra.Command {
 		},
 	}
 	cmd.Flags().SortFlags = false
-	cmd.Flags().Var(&choiceFlag{&f.format, export.Formats()}, "format", "of the file; the ending of --to says it, too")
+	cmd.Flags().Var(&choiceFlag{&f.format, export.Formats()}, "format", "file format; the extension of --to also selects it")
 	cmd.Flags().StringVar(&f.to, "to", "", "`file` to write (default: standard output, for csv and json)")
 	cmd.Flags().Var(&choiceFlag{&f.phase, []string{store.Sampling.String(), store.Warmup.String()}}, "phase", "which draws")
 	cmd.Flags().StringSliceVar(&f.sites, "save", nil, "`sites` to write, in this order (default: all but auxiliary ones)")
 	cmd.Flags().Var(&choiceFlag{&f.names, []string{string(store.ByCoords), string(store.ByIndex)}}, "names",
-		"what columns of groups are called: a[Linz], or a[3] as older runs have them")
-	cmd.Flags().BoolVar(&f.stats, "stats", false, "write the sampler's statistics of each draw too: lp, diverging, …")
-	cmd.Flags().BoolVar(&f.data, "data", false, "write the data of the run instead, as JSON: what each site observed, and the rest")
+		"column names of groups: a[Linz], or a[3] as in older runs")
+	cmd.Flags().BoolVar(&f.stats, "stats", false, "also write the sampler's statistics: lp, diverging, …")
+	cmd.Flags().BoolVar(&f.data, "data", false, "write the run's data as JSON instead: observations and other columns")
 	cluster.add(cmd.Flags())
 	return cmd
 }
@@ -59,7 +59,7 @@ func (f *exportFlags) options() export.Options {
 	return export.Options{Format: f.format, Sites: f.sites, Stats: f.stats, Warmup: f.phase == store.Warmup.String(), Names: store.Naming(f.names)}
 }
 
-// check finds what is wrong with the flags alone.
+// check validates the flags without the run.
 func (f *exportFlags) check() error {
 	if f.data {
 		return f.checkData()
@@ -78,7 +78,7 @@ func (f *exportFlags) check() error {
 	return nil
 }
 
-// reads returns what of a run is exported.
+// reads returns the parts of a run that the export needs.
 func (f *exportFlags) reads() *transport.Excerpt {
 	if f.data {
 		return &transport.Excerpt{Inputs: true}

@@ -87,9 +87,9 @@ func (c *command) upLocal(ctx context.Context, name string, want provision.Crew)
 	how := "runs"
 	switch {
 	case before > 0 && started.Coordinator:
-		how = "runs again"
+		how = "was restarted"
 	case before == len(m.Workers) && started.Workers == 0:
-		how = "runs already"
+		how = "is already running"
 	}
 	return say(c.Out, fmt.Sprintf("%s %s at %s, with %s\n", name, how, m.URL, summary.Count(len(m.Workers), "worker")))
 }
@@ -145,7 +145,7 @@ func (c *command) listClusters(ctx context.Context, all []*provision.Cluster) er
 		case !led:
 			status = "ended"
 		case waiting > 0:
-			status = "waits for nodes"
+			status = "queued"
 		case alive < max(1, wanted):
 			status = "lacks workers"
 		}

@@ -80,7 +80,7 @@ func (c *command) startKubernetes(ctx context.Context, name string, where provis
 	}
 	k, how := m.Kubernetes, "runs"
 	if k.Joined {
-		how = "was there already, and is joined"
+		how = "already existed and was joined"
 	}
 	return say(c.Out, fmt.Sprintf("%s %s in namespace %s of %s, with %s; workers start with the first run\n",
 		name, how, k.Namespace, k.Context, summary.Count(k.Coordinators, "coordinator")))
@@ -92,7 +92,7 @@ func kubernetesLine(m *provision.Cluster) []string {
 	status := "runs"
 	switch {
 	case err != nil:
-		status = "can't be asked"
+		status = "unreachable"
 	case coordinators == 0:
 		status = "ended"
 	case coordinators < m.Kubernetes.Coordinators:
