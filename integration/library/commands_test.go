@@ -107,6 +107,9 @@ func comparePredictions(t *testing.T, posteriors []*drey.Posterior) {
 		same(t, "forecast", written(must(ahead.PredictionTable(ctx)).WriteCSV), read("ahead.csv"))
 		plot := must(ahead.Plot(ctx, drey.PlotOptions{Kind: drey.ForecastPlot}))
 		same(t, "forecast plot", written(plot.WriteSVG), command(t, "plot run --kind forecast"))
+		if !strings.Contains(written(plot.WriteSVG), ">2026-03-10<") {
+			t.Error("the axis of the forecast does not have the dates of the history")
+		}
 		for flags, o := range plots {
 			same(t, flags, written(must(p.Plot(ctx, o)).WriteSVG), command(t, "plot run "+flags))
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/frontend/golang"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -55,7 +56,7 @@ func (p *Program) find(name string) (*Model, error) {
 		known = p.Name + " models lists those that are built in"
 	}
 	return nil, usage("unknown model %q%s (%s; a program file ends in %s; "+
-		"name your own model by its directory, which %s init DIR creates)", name, suggestion(name, names), known, dreyfile.Extension, p.Name)
+		"name your own model by its directory, which %s init DIR creates)", name, spelling.DidYouMean(name, names), known, dreyfile.Extension, p.Name)
 }
 
 // modelFlags are the flags that select a model's data and precision.

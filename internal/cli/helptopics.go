@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/screen"
+	"github.com/drey-sampler/drey/internal/text/spelling"
 )
 
 // drey run has too many flags for one help text. Its --help explains the common ones, drey help flags all of them, and
@@ -96,7 +97,7 @@ func listKernels(b *strings.Builder, program string) {
 // describeKernel writes the flags that apply to a kernel, with the defaults that they have under it.
 func describeKernel(b *strings.Builder, name string) error {
 	if names := settings.KernelsWhere(isSampler); !slices.Contains(names, name) {
-		return usage("help: unknown kernel %q%s (kernels: %s)", name, suggestion(name, names), strings.Join(names, ", "))
+		return usage("help: unknown kernel %q%s (kernels: %s)", name, spelling.DidYouMean(name, names), strings.Join(names, ", "))
 	}
 	s, flags := settings.Default(), pflag.NewFlagSet(name, pflag.ContinueOnError)
 	s.Kernel, flags.SortFlags = name, false

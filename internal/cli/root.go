@@ -102,7 +102,7 @@ func (c *command) unknownCommand(cmd *cobra.Command, args []string) error {
 			return usage("%q is a model: %s run %s samples it", m.Name, c.Name, m.Name)
 		}
 	}
-	return usage("unknown command %q%s (commands: %s)", args[0], suggestion(args[0], names), strings.Join(names, ", "))
+	return usage("unknown command %q%s (commands: %s)", args[0], spelling.DidYouMean(args[0], names), strings.Join(names, ", "))
 }
 
 // arguments returns a check that a command has exactly the named arguments.
@@ -177,7 +177,7 @@ func flagError(cmd *cobra.Command, err error) error {
 		if cmd.Flags().Lookup(other) != nil {
 			name = other
 		}
-		return usage("%s: unknown flag --%s%s (%s --help lists them)", cmd.Name(), given, suggestion("--"+name, names), cmd.CommandPath())
+		return usage("%s: unknown flag --%s%s (%s --help lists them)", cmd.Name(), given, spelling.DidYouMean("--"+name, names), cmd.CommandPath())
 	case errors.As(err, &value):
 		return usage("%s: --%s: %q is not %s", cmd.Name(), value.GetFlag().Name, value.GetValue(), expectedValue(value))
 	case errors.As(err, &missing):
@@ -211,12 +211,4 @@ func expectedValue(e *pflag.InvalidValueError) string {
 	default:
 		return "one of " + kind
 	}
-}
-
-// suggestion proposes the closest of words to a misspelled one, or returns "".
-func suggestion(word string, words []string) string {
-	if near := spelling.Nearest(word, words); near != "" {
-		return fmt.Sprintf("; did you mean %q?", near)
-	}
-	return ""
 }

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/engine/xla"
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
 )
@@ -31,7 +32,7 @@ func (c *command) xla() *cobra.Command {
 		Use: "install " + strings.Join(platforms, "|") + " [flags]", Short: "Download a platform's XLA plugin and verify its checksum", Args: arguments("PLATFORM"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !slices.Contains(platforms, args[0]) {
-				return usage("xla install: unknown platform %q%s (platforms: %s)", args[0], suggestion(args[0], platforms), strings.Join(platforms, ", "))
+				return usage("xla install: unknown platform %q%s (platforms: %s)", args[0], spelling.DidYouMean(args[0], platforms), strings.Join(platforms, ", "))
 			}
 			return c.installPlugin(cmd.Context(), args[0], from, yes)
 		},

@@ -84,7 +84,7 @@ func Assemble(run *fitted.Inputs, predictions *fitted.Run, o Options) (*Forecast
 	if o.Strict && !(slices.Max(times) > slices.Max(past)) {
 		return nil, fitted.Invalidf("plot: the predicted rows are not later than those of %s", run.Name)
 	}
-	if f.Time == fitted.RowNumber && !startsWith(future, history) {
+	if history.IsRowNumber(f.Time) && !startsWith(future, history) {
 		for i := range times {
 			times[i] += float64(len(past))
 		}
