@@ -35,7 +35,7 @@ func TestGoOn(t *testing.T) {
 			if r.more > 0 {
 				args = []string{"extend", dir, "--draws", fmt.Sprint(r.more)}
 			}
-			if _, said := must(t, r.program, args...); strings.Count(said, "and they stay") != 1 {
+			if _, said := must(t, r.program, args...); strings.Count(said, "which are kept") != 1 {
 				t.Errorf("another version goes on with it, and that is said otherwise than once:\n%s", said)
 			}
 			stays(t, dir, read(t, filepath.Join(want, r.name+".csv")), r.draws)

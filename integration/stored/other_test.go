@@ -36,7 +36,7 @@ func TestOtherModel(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, said := must(t, "wards", "resume", dir)
-	if run, err := store.ReadRun(dir); err != nil || len(run.MadeBy) > 0 || run.Versions.Drey != "(devel)" || strings.Contains(said, "they stay") {
+	if run, err := store.ReadRun(dir); err != nil || len(run.MadeBy) > 0 || run.Versions.Drey != "(devel)" || strings.Contains(said, "which are kept") {
 		t.Errorf("a run that was done is made by %+v, version %s, %v\n%s", run.MadeBy, run.Versions.Drey, err, said)
 	}
 }

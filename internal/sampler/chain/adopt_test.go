@@ -72,7 +72,7 @@ func TestAdopt(t *testing.T) {
 					t.Errorf("%s: the same program makes other draws", kernel)
 				}
 			}
-			if _, err := restored(bounded); err == nil || !strings.Contains(err.Error(), "begin the run anew") {
+			if _, err := restored(bounded); err == nil || !strings.Contains(err.Error(), "start the run again") {
 				t.Errorf("%s: a chain goes on where there is no density: %v", kernel, err)
 			}
 			c, err := restored(other)

@@ -40,7 +40,7 @@ type keepingSession struct {
 	engine.Session
 	x     *keepingExecutable
 	aside map[int][]byte // by result
-	gone  chan struct{}  // holds an element where the session has been used since Keep
+	gone  chan struct{}  // holds an element if the session has been used since Keep
 }
 
 var _ engine.Keeper = (*keepingSession)(nil)
