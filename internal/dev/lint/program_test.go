@@ -50,8 +50,8 @@ func TestUserProgram(t *testing.T) {
 	}
 }
 
-// mostPackages are those of a user's program and some more.
-const mostPackages = 425
+// mostPackages is a little above the count for a program that imports the whole library, with its Stan front end.
+const mostPackages = 455
 
 // TestDeadCode: nothing in a user's program calls methods by names that are made while it runs, as text/template does. With one such call the linker
 // keeps each method of each type.
