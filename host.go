@@ -29,7 +29,10 @@ func (p *Posterior) analyse(f func(*fitted.Run) error) error {
 }
 
 func (p *Posterior) asRun() *fitted.Run {
-	host := &fitted.Host{Command: "drey", Load: loadModel, Notes: p.model.Notice}
+	host := &fitted.Host{Command: "drey", Load: loadModel}
+	if notice := p.model.Notice; notice != nil {
+		host.Notes = func(format string, args ...any) { notice(fmt.Sprintf(format, args...)) }
+	}
 	r := host.Wrap(p.draws, p.model)
 	if p.parent != nil {
 		r.SetParent(p.parent.asRun().Inputs, p.role)

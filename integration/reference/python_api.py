@@ -36,15 +36,15 @@ def exported(tree: ast.Module) -> list[str]:
     raise LookupError("the module has no __all__")
 
 
-def resolve(folder: Path, module: str, name: str) -> Definition:
-    """Returns the definition of a module's name, following imports."""
+def locate(folder: Path, module: str, name: str) -> tuple[str, Definition]:
+    """Returns the module that defines a module's name, following imports, and the definition."""
     for node in parse(folder, module).body:
         if isinstance(node, Definition) and node.name == name:
-            return node
+            return module, node
         if isinstance(node, ast.ImportFrom) and node.module:
             for alias in node.names:
                 if (alias.asname or alias.name) == name:
-                    return resolve(folder, node.module, alias.name)
+                    return locate(folder, node.module, alias.name)
     raise LookupError(f"{module} does not define {name}")
 
 
@@ -99,7 +99,7 @@ def entry(heading: str, declaration: str, docstring: str | None) -> Iterator[str
     yield from prose(docstring)
 
 
-def members(name: str, definition: ast.ClassDef) -> Iterator[str]:
+def members(name: str, definition: Definition) -> Iterator[str]:
     """Yields the entries of a class's public fields, properties and methods."""
     for node, following in itertools.zip_longest(definition.body, definition.body[1:]):
         if isinstance(node, ast.FunctionDef) and not node.name.startswith("_"):
@@ -115,15 +115,19 @@ def page(folder: Path) -> Iterator[str]:
         tree = parse(folder, module)
         yield f"## {module}"
         yield from prose(ast.get_docstring(tree))
-        definitions = {name: resolve(folder, module, name) for name in exported(tree)}
+        definitions = {name: locate(folder, module, name)[1] for name in exported(tree)}
         for name, node in sorted(definitions.items(), key=lambda item: isinstance(item[1], ast.ClassDef)):
             heading = f"### {module}.{name}"
             if isinstance(node, ast.FunctionDef):
                 yield from entry(heading, signature(name, node), ast.get_docstring(node))
             else:
-                bases = f"({', '.join(map(ast.unparse, node.bases))})" if node.bases else ""
+                names = [ast.unparse(base) for base in node.bases]
+                public = [base for base in names if not base.startswith("_")]
+                bases = f"({', '.join(public)})" if public else ""
                 yield from entry(heading, f"class {name}{bases}", ast.get_docstring(node))
                 yield from members(name, node)
+                for mixin in (base for base in names if base not in public):  # it has no entry of its own
+                    yield from members(name, locate(folder, locate(folder, module, name)[0], mixin)[1])
 
 
 if __name__ == "__main__":

@@ -21,6 +21,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -182,7 +183,17 @@ func (p *Program) Run(ctx context.Context, args []string, s Streams) int {
 		p.printCrash(s.Err, broken)
 		return ExitFailed
 	}
-	p.printError(s.Err, err)
+	status := statusOf(err)
+	if jsonMessages() {
+		c.reportError(err, status)
+	} else {
+		p.printError(s.Err, err)
+	}
+	return status
+}
+
+// statusOf returns the exit status for an error.
+func statusOf(err error) int {
 	var use *usageError
 	var input *plan.InputError
 	switch {
@@ -229,7 +240,7 @@ type usageError struct{ err error }
 func (e *usageError) Error() string { return e.err.Error() }
 func (e *usageError) Unwrap() error { return e.err }
 
-func usage(format string, args ...any) error { return &usageError{fmt.Errorf(format, args...)} }
+func usage(format string, args ...any) error { return &usageError{message.Errorf(format, args...)} }
 
 // asUsage marks err, unless it is nil, as a usage error.
 func asUsage(err error) error {
@@ -263,9 +274,9 @@ func (p *Program) printError(w io.Writer, err error) {
 			return
 		}
 		_, _ = fmt.Fprintf(w, "%s: %s\n", p.Name, shorten(line))
-		if source := sourceLine(line); source != "" {
-			_, _ = fmt.Fprintf(w, "%s: %s\n", p.Name, shorten(source))
-		}
+	}
+	if source := sourceLine(err); source != "" {
+		_, _ = fmt.Fprintf(w, "%s: %s\n", p.Name, shorten(source))
 	}
 }
 

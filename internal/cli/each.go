@@ -155,6 +155,7 @@ func (c *command) reportEach(ctx context.Context, all *summary.Each, asJSON bool
 	if err := export.WriteFile(all.Place, func(w io.Writer) error { return all.WriteCSV(w) }); err != nil {
 		return err
 	}
+	c.reportProblems(all)
 	write := all.Table
 	if asJSON {
 		write = all.WriteJSON

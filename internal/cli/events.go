@@ -40,7 +40,7 @@ type events struct {
 	w  io.Writer
 }
 
-func (e *events) write(x event) {
+func (e *events) write(x any) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	_ = jsonLine(e.w, x) // a lost event must not fail the run

@@ -17,7 +17,7 @@ import (
 type exportFlags struct {
 	format, to, phase string
 	names             string
-	sites             []string
+	sites, groups     []string
 	stats             bool
 	data              bool
 }
@@ -35,6 +35,9 @@ func (c *command) export() *cobra.Command {
 				return cluster.withDirectory(cmd.Context(), args, func(at runLocation) error { return c.exportData(at, f.to) })
 			}
 			return cluster.withOpenRun(cmd, args, func(r *fitted.Run) error {
+				if f.groups != nil {
+					return export.WriteRawGroups(c.Out, r, f.groups, f.to)
+				}
 				if f.to == "" {
 					return export.WriteTable(c.Out, r, f.options())
 				}
@@ -51,6 +54,7 @@ func (c *command) export() *cobra.Command {
 		"column names of groups: a[Linz], or a[3] as in older runs")
 	cmd.Flags().BoolVar(&f.stats, "stats", false, "also write the sampler's statistics: lp, diverging, …")
 	cmd.Flags().BoolVar(&f.data, "data", false, "write the run's data as JSON instead: observations and other columns")
+	cmd.Flags().StringSliceVar(&f.groups, "groups", nil, "for libraries: write ArviZ's `groups` as raw arrays, and print their layout")
 	cluster.add(cmd.Flags())
 	return cmd
 }
@@ -61,6 +65,9 @@ func (f *exportFlags) options() export.Options {
 
 // check validates the flags without the run.
 func (f *exportFlags) check() error {
+	if f.groups != nil {
+		return f.checkGroups()
+	}
 	if f.data {
 		return f.checkData()
 	}
@@ -83,11 +90,18 @@ func (f *exportFlags) reads() *transport.Excerpt {
 	if f.data {
 		return &transport.Excerpt{Inputs: true}
 	}
-	if f.options().Grouped() {
+	if f.groups != nil || f.options().Grouped() {
 		return nil // all
 	}
 	warmup := f.phase == store.Warmup.String()
 	return &transport.Excerpt{Warmup: warmup, Sampling: !warmup, Stats: f.stats, Sites: f.sites}
+}
+
+func (f *exportFlags) checkGroups() error {
+	if f.to == "" || f.data || f.format != "" || f.stats || f.names != "" || len(f.sites) > 0 || f.phase != store.Sampling.String() {
+		return usage("export: --groups needs --to FILE, and takes no other flag that chooses what to write")
+	}
+	return nil
 }
 
 func (f *exportFlags) checkData() error {

@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -381,7 +382,7 @@ func (r *runFlags) ranges() error {
 		{c.InitStrategy != string(model.InitValue) || r.init != "" || len(c.Init.Text) > 0, "init-strategy", "another one, or --init FILE with the values", c.InitStrategy},
 	} {
 		if !f.ok {
-			problems = append(problems, usage("%s: --%s %v: want %s", r.command, f.name, f.value, f.want))
+			problems = append(problems, usage("%s: --%s %v: want %w", r.command, f.name, f.value, message.New(f.want)))
 		}
 	}
 	return errors.Join(append(problems, maxTimeRange(r.command, r.flags, c.MaxTime), gpuMemoryRange(r.flags, c.GPUMemory))...)

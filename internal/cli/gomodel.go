@@ -2,11 +2,11 @@ package cli
 
 import (
 	"errors"
-	"fmt"
 	"path/filepath"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -30,7 +30,7 @@ func (f goSource) bind(in modelFlags) (plan.Model, error) {
 			return f.bindParts(in)
 		}
 		if many && in.data.memory > 0 {
-			err = fmt.Errorf("%s is larger than --memory %s, and the model needs all rows at once", in.data.path, phrase.Bytes(in.data.memory))
+			err = message.Errorf("%s is larger than --memory %s, and the model needs all rows at once", in.data.path, phrase.Bytes(in.data.memory))
 		}
 		if err == nil {
 			data, err = in.data.read()
@@ -49,7 +49,7 @@ func (f goSource) bind(in modelFlags) (plan.Model, error) {
 			return out, err // a bug in the model, whatever the data
 		}
 		if data == nil {
-			err = fmt.Errorf("%w\n%s has no default data: pass --data FILE", err, m.Name)
+			err = message.Errorf("%w\n%s has no default data: pass --data FILE", err, m.Name)
 		}
 		return out, asUsage(err)
 	}

@@ -12,7 +12,7 @@ import (
 // host returns the command line as the host of analyses. name is the command that was called, for messages.
 func (c *command) host(name string) *fitted.Host {
 	return &fitted.Host{
-		Command: c.call(), Notes: c.note, Progress: c.busyContext, Scratch: c.tempDirs.directory,
+		Command: c.call(), Notes: c.notef, Progress: c.busyContext, Scratch: c.tempDirs.directory,
 		Load: func(in *fitted.Inputs) (plan.Model, error) {
 			return c.modelOf(name, runLocation{dir: in.Dir, run: in.Name}, in.Info)
 		},

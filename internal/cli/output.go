@@ -61,8 +61,8 @@ func (c *command) display(o outputFlags) display {
 // note writes a line that is neither a result nor an error.
 func (c *command) note(line string) {
 	switch {
-	case c.eventWriter != nil:
-		c.eventWriter.Note(line)
+	case c.eventWriter != nil || jsonMessages():
+		c.events().Note(line)
 		return
 	case c.live != nil:
 		c.live.Note(line)

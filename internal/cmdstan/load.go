@@ -3,10 +3,10 @@ package cmdstan
 import (
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan"
+	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -39,7 +39,10 @@ func load(name, text, dataFile string, seed uint32) (*loadedModel, error) {
 	p = p.Seeded(seed)
 	l := &loadedModel{repeater: local.Repeater{Tracing: &tracing}}
 	if l.instance, err = p.With(data); err != nil {
-		return nil, errors.New(strings.Replace(err.Error(), stan.GiveData, "", 1)) // clients have no such flag
+		if e := new(syntax.Error); errors.As(err, &e) {
+			e.Remedy = nil // it names a flag, which CmdStan's clients don't have
+		}
+		return nil, err
 	}
 	l.bind = sync.OnceValues(func() (*model.Model, error) {
 		if len(l.instance.Order()) == 0 {

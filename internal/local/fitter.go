@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -39,7 +39,7 @@ type lazyProgram struct {
 // NewFitter returns a Fitter for a configuration, which must have a seed. plan.Series describes the draws.
 func NewFitter(cfg plan.Config) (*Fitter, error) {
 	if cfg.Traits().Likelihood != settings.FullLikelihood {
-		return nil, fmt.Errorf("--kernel %s is for a single large data set", cfg.Kernel)
+		return nil, message.Errorf("--kernel %s is for a single large data set", cfg.Kernel)
 	}
 	if cfg.Kernel == plan.KernelAuto {
 		cfg.Kernel = settings.Default().Kernel

@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/svi"
 )
 
@@ -52,7 +53,7 @@ func LearnTransport(ctx context.Context, cfg plan.Config, m plan.Model) (_ plan.
 	note, tell := "", m.Notice
 	m.Notice = nil // the run itself will give the same notices
 	if cfg.Transport, note, err = trainFlow(ctx, cfg, m); err != nil {
-		return cfg, fmt.Errorf("--transport %s: %w", plan.Learn, err)
+		return cfg, message.Errorf("--transport %s: %w", plan.Learn, err)
 	}
 	if tell != nil {
 		tell("transport: " + note)

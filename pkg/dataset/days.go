@@ -24,19 +24,19 @@ func (f *Field) days(r *raw) (note string, err error) {
 			continue
 		}
 		x[i], err = dates.Days(text, order)
-		if errors.Is(err, dates.ErrOrder) {
-			if order = dates.OrderOf(r.texts); order != "" { // as the rest of the column has it
+		if errors.Is(err, dates.ErrAmbiguous) {
+			if order = dates.InferOrder(r.texts); order != "" { // as the rest of the column has it
 				note = fmt.Sprintf("data %q: dates such as %q are taken for %s/year, as others in the column are", name, text, order)
 				x[i], err = dates.Days(text, order)
 			}
 		}
-		if errors.Is(err, dates.ErrNone) && r.texts != nil {
-			if short, ok := dates.Short(r.texts, order); ok {
+		if errors.Is(err, dates.ErrNotDate) && r.texts != nil {
+			if short, ok := dates.TwoDigitYears(r.texts, order); ok {
 				x, note = short, fmt.Sprintf("data %q: dates such as %q are taken for %s", name, text, dates.Text(short[i]))
 				break
 			}
 		}
-		if errors.Is(err, dates.ErrOrder) {
+		if errors.Is(err, dates.ErrAmbiguous) {
 			remedy := "write the year first, as in 2024-03-31"
 			if f.Tagged {
 				remedy = fmt.Sprintf("let the field's tag say date=%s or date=%s", dates.DayMonth, dates.MonthDay)
@@ -93,7 +93,7 @@ func (r *raw) sinceEpoch(name string) (note string) {
 			size, at = x, i
 		}
 	}
-	u := dates.UnitOf(size)
+	u := dates.InferUnit(size)
 	if u.PerDay == 1 {
 		return ""
 	}

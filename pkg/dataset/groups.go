@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -69,9 +70,11 @@ func (s groupSet) number() ([]string, error) {
 		return nil, err
 	}
 	if err := s.lookUp(names); err != nil && s.levels != nil {
-		return nil, fmt.Errorf("%w: levels= of the model's field has them all", err)
+		const remedy = ": levels= of the model's field has them all"
+		return nil, &message.Error{Kind: message.UnknownLevel, Err: err, GoRemedy: remedy}
 	} else if err != nil {
-		return nil, fmt.Errorf("%w; predictions can draw new ones from the model (--new-groups)", err)
+		err = message.Errorf("%w; predictions can draw new ones from the model (--new-groups)", err)
+		return nil, &message.Error{Kind: message.NewGroup, Err: err}
 	}
 	return names, nil
 }

@@ -28,13 +28,14 @@ func withAbout(err error, data Data) error {
 	if err == nil {
 		return nil
 	}
+	var added []string
 	for _, name := range slices.Sorted(maps.Keys(data)) {
 		a, _ := data[name].(Array)
 		if gaps, ok := data[name].(*MissingError); ok {
 			a = gaps.Known
 		}
-		if a.About != "" && !strings.Contains(err.Error(), a.About) {
-			err = fmt.Errorf("%w\n%s", err, a.About)
+		if a.About != "" && !slices.Contains(added, a.About) {
+			err, added = fmt.Errorf("%w\n%s", err, a.About), append(added, a.About)
 		}
 	}
 	return err

@@ -2,7 +2,6 @@ package model
 
 import (
 	"errors"
-	"strings"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -18,7 +17,7 @@ func (k *compiler) astray() {
 		record(p.With(handle(allRows{}), handle(laying{layout: &found, anchor: key[0], float: k.m.Float, at: offOrigin})), false)
 		return nil
 	})
-	if e := new(tensor.Error); errors.As(err, &e) && strings.Contains(e.Msg, itIsSite) {
+	if e := new(tensor.Error); errors.As(err, &e) && e.OfSite != "" {
 		k.notes = append(k.notes, "chains can leave the density's domain: "+e.Error())
 	}
 }

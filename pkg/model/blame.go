@@ -9,9 +9,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// itIsSite comes before the name that nameOperand adds.
-const itIsSite = "; it is site "
-
 // nameOperand, deferred, adds to an error about wrong elements the site whose value they are: a model is first run where all numbers on
 // unconstrained space are 0, and a scale that is a variable without bounds is 0 there.
 func (t *Trace) nameOperand() {
@@ -22,8 +19,8 @@ func (t *Trace) nameOperand() {
 	if e, ok := r.(*tensor.Error); ok && e.Of.IsValid() {
 		if s := t.siteOf(e.Of); s != nil {
 			named := *e
-			named.Of = tensor.Value{}
-			named.Msg += itIsSite + strconv.Quote(s.Name)
+			named.Of, named.OfSite = tensor.Value{}, s.Name
+			named.Msg += "; it is site " + strconv.Quote(s.Name)
 			if s.Kind.Random() {
 				named.Msg += fmt.Sprintf(" (support: %s): give it a distribution that fits, as HalfNormal is positive, or take its Exp() or Sigmoid()", s.Dist.Support())
 			}

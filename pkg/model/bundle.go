@@ -105,7 +105,8 @@ func Compile(m *Model, opts Options) (_ *Bundle, err error) {
 		return nil, err
 	}
 	if names := k.layout.discrete.names; k.layout.dim == 0 && len(names) > 0 {
-		return k.compileDrawing(fmt.Errorf("model %s: there is nothing left to sample: all latent sites (%s) are discrete", m.Name, strings.Join(names, ", ")))
+		err := fmt.Errorf("there is nothing left to sample: all latent sites (%s) are discrete", strings.Join(names, ", "))
+		return k.compileDrawing(&namedError{m.Name, err})
 	}
 	if k.layout.dim == 0 {
 		return nil, fmt.Errorf("model %s: no latent sites: there is nothing to infer; Sample declares one", m.Name)
@@ -407,7 +408,7 @@ func (k *compiler) logDensity() (*tensor.Func, error) {
 	if len(discrete.names) > 0 {
 		k.factors = f
 		if f, err = k.summed(f); err != nil {
-			return nil, fmt.Errorf("model %s: %w", k.m.Name, err)
+			return nil, &namedError{k.m.Name, err}
 		}
 	}
 	if f, err = rewritten(f); err != nil {
@@ -418,7 +419,7 @@ func (k *compiler) logDensity() (*tensor.Func, error) {
 	}
 	g, err := bundle.WithGradient(f, k.m.mixed)
 	if err != nil {
-		return nil, fmt.Errorf("model %s: %w", k.m.Name, err)
+		return nil, &namedError{k.m.Name, err}
 	}
 	return g, nil
 }

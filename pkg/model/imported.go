@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -66,7 +67,7 @@ type importer struct {
 }
 
 func (k *importer) problem(format string, args ...any) error {
-	return fmt.Errorf("model %s: %s", k.m.Name, fmt.Sprintf(format, args...))
+	return &namedError{k.m.Name, message.Errorf(format, args...)}
 }
 
 // sites checks that the manifest's sites are well formed and that the latent ones tile the position.

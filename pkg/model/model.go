@@ -249,14 +249,23 @@ func (m *Model) traceColumns(name string, lead, trail []tensor.Param, fn func(le
 	return f, nil
 }
 
+// namedError is an error that begins with the name of its model.
+type namedError struct {
+	model string
+	err   error
+}
+
+func (e *namedError) Error() string { return "model " + e.model + ": " + e.err.Error() }
+func (e *namedError) Unwrap() error { return e.err }
+
 // named returns an error with the name of the model, or that of a column that other rows don't have.
 func (m *Model) named(err error) error {
 	e := new(tensor.Error)
-	if !errors.As(err, &e) || !strings.Contains(e.Msg, "absent") {
-		return fmt.Errorf("model %s: %w", m.Name, err)
+	if !errors.As(err, &e) || !e.Absent {
+		return &namedError{m.Name, err}
 	}
 	lacking, optional := m.data.Lacking()
-	if len(lacking) > 0 && strings.Contains(e.Msg, "absent value") {
+	if len(lacking) > 0 && e.Site == "" {
 		which := phrase.Names(lacking)
 		if len(lacking) > 1 {
 			which = "one of " + which
@@ -265,9 +274,9 @@ func (m *Model) named(err error) error {
 	}
 	if len(optional) > 0 {
 		notes := append([]string{"optional columns that the data don't have: " + phrase.Names(optional)}, m.Notes...) // one of the unused may be what is missing
-		return fmt.Errorf("model %s: %w; %s", m.Name, err, strings.Join(notes, "; "))
+		return &namedError{m.Name, fmt.Errorf("%w; %s", err, strings.Join(notes, "; "))}
 	}
-	return fmt.Errorf("model %s: %w", m.Name, err)
+	return &namedError{m.Name, err}
 }
 
 // recovered, deferred, makes an error of a panic.

@@ -199,7 +199,9 @@ func (s *Site) act() {
 	case s.Kind == Collapsed:
 		s.Value = s.reference(tensor.Lift(0.0))
 	case s.Kind == Observed:
-		s.fail("has no data: its observed value is absent, and a log density needs it")
+		e := s.errorf("has no data: its observed value is absent, and a log density needs it")
+		e.Absent = true
+		panic(e)
 	case s.hidden:
 		s.fail("has no value: it is hidden from what would give it one")
 	default:
@@ -235,8 +237,10 @@ func (s *Site) typed(d dist.Distribution, x tensor.Value) tensor.Value {
 }
 
 // fail panics with an error that names the site and its place in the model.
-func (s *Site) fail(format string, args ...any) {
-	panic(&tensor.Error{Op: s.label(), Msg: fmt.Sprintf(format, args...), File: s.File, Line: s.Line})
+func (s *Site) fail(format string, args ...any) { panic(s.errorf(format, args...)) }
+
+func (s *Site) errorf(format string, args ...any) *tensor.Error {
+	return &tensor.Error{Op: s.label(), Msg: fmt.Sprintf(format, args...), File: s.File, Line: s.Line, Site: s.Name}
 }
 
 // distribution names the site's distribution by its type, Normal for dist.NormalDist, unless models know it by another name.

@@ -116,7 +116,10 @@ func (k *compiler) compileDrawing(reason error) (*Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	why := strings.TrimPrefix(reason.Error(), "model "+k.m.Name+": ")
+	why := reason
+	if named, ok := reason.(*namedError); ok {
+		why = named.err
+	}
 	b.Notes = append(b.Notes, fmt.Sprintf("chains draw %s by Gibbs steps, an element at a time. To sum out would mix better, but: %s", strings.Join(names, ", "), why))
 	return b, nil
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
@@ -203,9 +204,9 @@ func occupied(dir string, overwrite bool) ([]string, error) {
 		return removal(dir, "choose another --out, or ")
 	}
 	if _, err := os.Stat(filepath.Join(dir, runFile)); err == nil {
-		return nil, fmt.Errorf("%s already holds a run: go on with it by drey resume %s, replace it with --overwrite, or choose another --out", dir, dir)
+		return nil, message.Errorf("%s already holds a run: go on with it by drey resume %s, replace it with --overwrite, or choose another --out", dir, dir)
 	}
-	return nil, fmt.Errorf("%s is not empty: choose another --out; drey resume goes on with a run, and --overwrite replaces one", dir)
+	return nil, message.Errorf("%s is not empty: choose another --out; drey resume goes on with a run, and --overwrite replaces one", dir)
 }
 
 func clear(fsys FS, dir string, paths []string) error {

@@ -7,6 +7,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+
+	"github.com/drey-sampler/drey/internal/text/message"
 )
 
 // FS is what a Writer does to the file system; tests put failing and crashing ones in its place. A Writer calls it from
@@ -131,7 +133,7 @@ func diskError(path string, err error) error {
 			path, filepath.Dir(path), err)
 	}
 	if errors.Is(err, os.ErrPermission) {
-		return fmt.Errorf("%s: can't be written; choose another --out: %w", path, err)
+		return message.Errorf("%s: can't be written; choose another --out: %w", path, err)
 	}
 	return fmt.Errorf("%s: %w", path, err)
 }

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/drey-sampler/drey/internal/text/message"
 )
 
 // lock is the right to write a run directory. It ends with its process, however that ends.
@@ -82,5 +84,5 @@ func holderName(f *os.File) string {
 var ErrInUse = errors.New("in use")
 
 func inUseError(dir, holder string) error {
-	return fmt.Errorf("%s is %w by %s: wait for it, stop it, or choose another --out", dir, ErrInUse, holder)
+	return message.Errorf("%s is %w by %s: wait for it, stop it, or choose another --out", dir, ErrInUse, holder)
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/text/message"
 )
 
 // Names of guides.
@@ -131,7 +133,7 @@ func (c Config) Validate() error {
 	words := Choices()
 	for _, w := range [][2]string{{"guide", c.Guide}, {"guide-start", c.GuideStart}, {"optimiser", c.Optimiser}, {"schedule", c.Schedule}, {"loss", c.Loss}, {"params", c.Params}} {
 		if w[1] != "" && !slices.Contains(words[w[0]], w[1]) {
-			problems = append(problems, fmt.Errorf("--%s %s: want one of %s", w[0], w[1], strings.Join(words[w[0]], ", ")))
+			problems = append(problems, message.Errorf("--%s %s: want one of %s", w[0], w[1], strings.Join(words[w[0]], ", ")))
 		}
 	}
 	if _, err := parseKernels(c.Stein); err != nil {
@@ -142,7 +144,7 @@ func (c Config) Validate() error {
 	}
 	for _, x := range append(c.guideConflicts(), c.optimiserConflicts()...) {
 		if x.wrong {
-			problems = append(problems, fmt.Errorf("--%s: %s", x.name, x.why))
+			problems = append(problems, message.Errorf("--%s: %w", x.name, message.New(x.why)))
 		}
 	}
 	return errors.Join(problems...)

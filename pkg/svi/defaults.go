@@ -3,9 +3,9 @@ package svi
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
 )
 
@@ -73,7 +73,7 @@ func (c Config) Complete(m *bundle.Manifest, subsampled bool) (Config, error) {
 	}
 	for _, s := range shares {
 		if (s.guide == GuideLowRank || s.guide == GuideBatchedLowRank) && c.GuideRank > s.width() {
-			return c, fmt.Errorf("--guide-rank %d: want at most %d, the number of parameters", c.GuideRank, s.width())
+			return c, message.Errorf("--guide-rank %d: want at most %d, the number of parameters", c.GuideRank, s.width())
 		}
 	}
 	return c, c.checkModel(m, subsampled)
@@ -101,21 +101,21 @@ func (c Config) checkModel(m *bundle.Manifest, subsampled bool) error {
 	}
 	switch {
 	case n > max(maxGuideParams, 4*m.Dimension+1):
-		return fmt.Errorf("--guide %s needs %d variational parameters for %d model parameters, and the limit is %d: use normal, pathfinder, low-rank with a small --guide-rank, or few --guide-sites", c.Guide, n, m.Dimension, maxGuideParams)
+		return message.Errorf("--guide %s needs %d variational parameters for %d model parameters, and the limit is %d: use normal, pathfinder, low-rank with a small --guide-rank, or few --guide-sites", c.Guide, n, m.Dimension, maxGuideParams)
 	case subsampled && c.Importance > 1:
-		return errors.New("--importance: importance weights need all rows, but the model subsamples a plate: remove one of the two")
+		return message.New("--importance: importance weights need all rows, but the model subsamples a plate: remove one of the two")
 	case subsampled && c.GuideStart == GuidePathfinder:
-		return errors.New("--guide-start: pathfinder needs all rows, but the model subsamples a plate: remove one of the two")
+		return message.New("--guide-start: pathfinder needs all rows, but the model subsamples a plate: remove one of the two")
 	case c.usesKernel(ProbabilityProduct) && c.Particles*n > maxGuideParams:
-		return fmt.Errorf("--stein %s compares all pairs of particles in every parameter: use fewer than %d --particles, or rbf", ProbabilityProduct, c.Particles)
+		return message.Errorf("--stein %s compares all pairs of particles in every parameter: use fewer than %d --particles, or rbf", ProbabilityProduct, c.Particles)
 	case c.Loss == string(Renyi) && drawsDiscrete(m):
-		return errors.New("--loss renyi has no gradient for a guide's discrete sites: use graph or enum")
+		return message.New("--loss renyi has no gradient for a guide's discrete sites: use graph or enum")
 	case c.is(GuideSurrogateDAIS, GuideSemiDAIS) && !subsampled:
-		return fmt.Errorf("--guide %s needs a plate with model.Subsample: use dais", c.Guide)
+		return message.Errorf("--guide %s needs a plate with model.Subsample: use dais", c.Guide)
 	case c.is(GuideSurrogateDAIS) && len(locals(m)) > 0:
-		return fmt.Errorf("--guide %s: the subsampled plate %q has latent sites, which a surrogate likelihood cannot replace: use %s", c.Guide, locals(m)[0].Plate.Name, GuideSemiDAIS)
+		return message.Errorf("--guide %s: the subsampled plate %q has latent sites, which a surrogate likelihood cannot replace: use %s", c.Guide, locals(m)[0].Plate.Name, GuideSemiDAIS)
 	case c.is(GuideSemiDAIS) && (len(locals(m)) != 1 || len(subsampledPlates(m)) != 1):
-		return fmt.Errorf("--guide %s needs exactly one subsampled plate, with latent sites in it: otherwise use %s", c.Guide, GuideSurrogateDAIS)
+		return message.Errorf("--guide %s needs exactly one subsampled plate, with latent sites in it: otherwise use %s", c.Guide, GuideSurrogateDAIS)
 	}
 	return nil
 }

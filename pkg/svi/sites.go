@@ -2,12 +2,12 @@ package svi
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -36,10 +36,10 @@ func (c Config) requestedGroups() ([]siteGroup, error) {
 		guide, sites, _ := strings.Cut(entry, ":")
 		s := siteGroup{guide: strings.TrimSpace(guide), sites: strings.Fields(sites)}
 		if len(s.sites) == 0 {
-			return nil, errors.New("--guide list: want --guide-sites with a guide for each group of sites, as in 'multivariate: mu tau, delta: sigma'")
+			return nil, message.New("--guide list: want --guide-sites with a guide for each group of sites, as in 'multivariate: mu tau, delta: sigma'")
 		}
 		if !slices.Contains(listable(), s.guide) {
-			return nil, fmt.Errorf("--guide-sites: %q cannot be used in a guide list: want one of %s", s.guide, strings.Join(listable(), ", "))
+			return nil, message.Errorf("--guide-sites: %q cannot be used in a guide list: want one of %s", s.guide, strings.Join(listable(), ", "))
 		}
 		out = append(out, s)
 	}
@@ -98,10 +98,10 @@ func (c Config) siteGroups(m *bundle.Manifest) ([]siteGroup, error) {
 		s := &all[i]
 		for _, name := range s.sites {
 			if !slices.Contains(latent, name) {
-				return nil, fmt.Errorf("--guide-sites: the model has no continuous latent site %q (it has %s)", name, strings.Join(latent, ", "))
+				return nil, message.Errorf("--guide-sites: the model has no continuous latent site %q (it has %s)", name, strings.Join(latent, ", "))
 			}
 			if slices.Contains(taken, name) {
-				return nil, fmt.Errorf("--guide-sites: %q has two guides: remove it from one", name)
+				return nil, message.Errorf("--guide-sites: %q has two guides: remove it from one", name)
 			}
 		}
 		if len(s.sites) == 0 {

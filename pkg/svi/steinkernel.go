@@ -1,12 +1,12 @@
 package svi
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -50,11 +50,11 @@ func parseKernels(text string) (out []weighted, err error) {
 		name, number, has := strings.Cut(entry, "=")
 		w := weighted{strings.TrimSpace(name), 1}
 		if !slices.Contains(SteinKernels(), w.kernel) {
-			return nil, fmt.Errorf("--stein %s: want one of %s, or a sum as in rbf=3,linear=1", text, strings.Join(SteinKernels(), ", "))
+			return nil, message.Errorf("--stein %s: want one of %s, or a sum as in rbf=3,linear=1", text, strings.Join(SteinKernels(), ", "))
 		}
 		if has {
 			if w.weight, err = strconv.ParseFloat(strings.TrimSpace(number), 64); err != nil || !(w.weight > 0) || math.IsInf(w.weight, 0) {
-				return nil, fmt.Errorf("--stein %s: want a positive number as the weight of %s", text, w.kernel)
+				return nil, message.Errorf("--stein %s: want a positive number as the weight of %s", text, w.kernel)
 			}
 		}
 		out = append(out, w)

@@ -14,6 +14,10 @@ type Error struct {
 	File string // position of the call in the caller's code, "" if unknown
 	Line int
 	Of   Value // what has the wrong elements, absent where nothing has
+
+	Absent bool   // a Value that was needed is the zero Value
+	Site   string // the site or plate of a model that Op names, or ""
+	OfSite string // the site of a model whose value has the wrong elements, or ""
 }
 
 // Error returns the operation, the problem and the caller's position.
@@ -78,6 +82,13 @@ func Fail(op, format string, args ...any) {
 func FailOf(v Value, op, format string, args ...any) {
 	file, line := CallerOutside()
 	panic(&Error{Op: op, Msg: fmt.Sprintf(format, args...), File: file, Line: line, Of: v})
+}
+
+func failAbsent(op string) {
+	const msg = "absent value (an optional field without data, a field whose name begins with a small letter, " +
+		"or a zero tensor.Value)"
+	file, line := CallerOutside()
+	panic(&Error{Op: op, Msg: msg, File: file, Line: line, Absent: true})
 }
 
 func fail(op Op, format string, args ...any) { Fail(op.String(), format, args...) }

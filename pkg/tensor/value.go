@@ -181,7 +181,7 @@ func (v Value) String() string {
 
 func (v Value) node(what string) *Node {
 	if !v.IsValid() {
-		Fail(what, "absent value (an optional field without data, a field whose name begins with a small letter, or a zero tensor.Value)")
+		failAbsent(what)
 	}
 	return v.n
 }
@@ -195,7 +195,7 @@ func Lift(x any) Value {
 	switch x := x.(type) {
 	case interface{ value() Value }:
 		if !x.value().IsValid() {
-			Fail("operand", "absent value (an optional field without data, a field whose name begins with a small letter, or a zero tensor.Value)")
+			failAbsent("operand")
 		}
 		return x.value()
 	case *Array:

@@ -1,7 +1,8 @@
 """drey: MCMC for Bayesian models, as a program that Python runs.
 
 sample draws from the posterior of a model here or on a cluster, submit begins a run on a cluster and returns at once, open reads a
-run's directory, fit approximates a posterior, formula samples y ~ x + (1 | g). The manual is docs/models/python.md of drey's sources.
+run's directory, fit approximates a posterior, formula samples y ~ x + (1 | g), sample_each fits one model to many data sets.
+The manual is docs/models/python.md of drey's sources.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ import os
 from typing import TYPE_CHECKING
 
 from drey.cluster import Run, submit
+from drey.each import sample_each
 from drey.errors import Error, InputError, ModelError, OptionError, briefly
 from drey.flags import describe as options
 from drey.formulas import formula
@@ -21,7 +23,7 @@ if TYPE_CHECKING:
 
 __version__ = "0.1.0"
 
-__all__ = ["Error", "InputError", "LogDensity", "ModelError", "OptionError", "Run", "fit", "formula", "open", "options", "prior", "sample", "submit"]
+__all__ = ["Error", "InputError", "LogDensity", "ModelError", "OptionError", "Run", "fit", "formula", "open", "options", "prior", "sample", "sample_each", "submit"]
 
 
 @briefly

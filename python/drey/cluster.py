@@ -7,7 +7,7 @@ import tempfile
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from drey import flags, process, task
+from drey import flags, messages, process, task
 from drey import progress as displays
 from drey.errors import briefly
 
@@ -37,8 +37,8 @@ def _submit(todo: task.Task) -> Run:
     todo.display.clear()
     run = Run(outcome.check().strip(), todo.options.get("cluster"), todo.options.get("certs"))
     run._origin = todo.origin
-    for line in outcome.messages:
-        todo.display.note(line)
+    for note in outcome.notes:
+        todo.display.note(messages.phrase(note))
     return run
 
 

@@ -12,6 +12,9 @@ class Error(Exception):
 
     __module__ = "drey"
 
+    kind: str | None = None
+    """What the program says the error is about, such as "missing_column"; None for an error raised in Python."""
+
 
 class InputError(Error, ValueError):
     """drey was asked for what can't be: a wrong value, a name, a file, data that don't fit the model."""
@@ -36,16 +39,13 @@ R = TypeVar("R")
 
 
 def briefly(function: Callable[P, R]) -> Callable[P, R]:
-    """Returns the function with errors of this module that show the caller's line, not the way through this package, in Python's words."""
+    """Returns the function with errors of this module that show the caller's line, not the way through this package."""
 
     @functools.wraps(function)
     def call(*args: P.args, **kwargs: P.kwargs) -> R:
         try:
             return function(*args, **kwargs)
         except Error as e:
-            from drey import words
-
-            e.args = tuple(words.in_python(x) if isinstance(x, str) else x for x in e.args)
             raise e.with_traceback(None) from None
 
     return call

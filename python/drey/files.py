@@ -14,7 +14,7 @@ from drey.errors import InputError
 def write(name: str, value: Any, directory: str) -> str | None:
     """Writes a dict, a list of dicts or a table as a file in the directory, and returns its path; None for what needs no file."""
     categories = _categories(value) if name == "data" else {}
-    value = _columns(value)
+    value = columns(value)
     if categories:
         value = {**value, "_categories": categories}
     if isinstance(value, Mapping):
@@ -37,7 +37,7 @@ def write(name: str, value: Any, directory: str) -> str | None:
     return path
 
 
-def _columns(value: Any) -> Any:
+def columns(value: Any) -> Any:
     """Returns a table of pandas, polars or PyArrow as a dict of arrays, and all else as it is."""
     names = getattr(value, "column_names", None)  # of PyArrow, whose columns are a list of arrays
     if names is None:

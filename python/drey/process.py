@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import IO, Any, Literal
 
-from drey import binary
+from drey import binary, messages
 from drey.errors import Error, InputError
 
 USAGE = 2
@@ -21,9 +21,10 @@ INTERRUPTED = 130
 """Exit status of the program that was interrupted."""
 
 # The program takes the end of its standard input for an interrupt (docs/reference/json-output.md): this process holds the other end.
-_ENVIRONMENT = {"DREY_UNTIL_EOF": "1"}
+# It writes errors and notes as JSON, with fields from which they are phrased in Python.
+_ENVIRONMENT = {"DREY_UNTIL_EOF": "1", "DREY_MESSAGES": "json"}
 
-_PREFIX = "drey: "  # of an error
+_PREFIX = "drey: "  # of an error that is no event: a crash, or one of an older program
 
 _MOST = 20  # lines of an error: Go's own, where memory is at its end, have hundreds
 
@@ -34,26 +35,50 @@ class Outcome:
     def __init__(self) -> None:
         self.status = 0
         self.output = ""  # its standard output, but for events
-        self.messages: list[str] = []  # what it said besides
+        self.errors: list[Event] = []  # a line of its error each
+        self.notes: list[Event] = []  # what it said besides; a line that is no event has only a text
         self.interrupted = False  # by this process
 
-    def error(self) -> Error:
-        """Returns what went wrong, in the program's words."""
-        if self.status < 0 and not self.messages:
-            return Error(f"drey's program was killed ({signal.Signals(-self.status).name}): is there too little memory?")
-        text = "\n".join(line.removeprefix(_PREFIX) for line in self.messages[:_MOST]) or f"drey ended with status {self.status}"
-        return (InputError if self.status == USAGE else Error)(text)
+    def add(self, line: str) -> Event | None:
+        """Records a line of standard error, and returns it if it is an event other than an error."""
+        event = _event(line)
+        if event is None:
+            self.notes.append({"text": line})
+        elif event["event"] == "error":
+            self.errors.append(event)
+            return None
+        elif event["event"] == "note":
+            self.notes.append(event)
+        return event
 
-    def check(self) -> str:
+    def error(self, scratch: str | None = None) -> Error:
+        """Returns what went wrong. scratch is as for messages.phrase."""
+        said = self.errors or [{"text": note["text"].removeprefix(_PREFIX)} for note in self.notes if "event" not in note]
+        if self.status < 0 and not said:
+            return Error(f"drey's program was killed ({signal.Signals(-self.status).name}): is there too little memory?")
+        text = "\n".join(messages.phrase(line, scratch) for line in said[:_MOST]) or f"drey ended with status {self.status}"
+        error = (InputError if self.status == USAGE else Error)(text)
+        error.kind = said[0].get("kind") if said else None
+        return error
+
+    def check(self, scratch: str | None = None) -> str:
         """Returns the output, or raises what went wrong."""
         if self.interrupted or self.status == INTERRUPTED:
             raise KeyboardInterrupt
         if self.status != 0:
-            raise self.error()
+            raise self.error(scratch)
         return self.output
 
 
 Event = dict[str, Any]
+
+
+def _event(line: str) -> Event | None:
+    try:
+        event = json.loads(line)
+    except ValueError:
+        return None
+    return event if isinstance(event, dict) and "event" in event else None
 
 
 def run(
@@ -75,7 +100,10 @@ def run(
         while child.returncode is None:
             with _interrupts(child, outcome):
                 for line in coming:
-                    if line.startswith("{"):
+                    if events == "stderr":
+                        if event := outcome.add(line):
+                            told(event)
+                    elif line.startswith("{"):
                         told(json.loads(line))
                     else:
                         lines.append(line)
@@ -92,9 +120,11 @@ def run(
     outcome.status = child.returncode
     text = b"".join(rest).decode(errors="replace")
     if events == "stdout":
-        outcome.output, outcome.messages = "\n".join(lines), text.splitlines()
+        outcome.output = "\n".join(lines)
+        for line in text.splitlines():
+            outcome.add(line)
     else:
-        outcome.output, outcome.messages = text, lines
+        outcome.output = text
     return outcome
 
 

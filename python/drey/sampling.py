@@ -8,7 +8,7 @@ import tempfile
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from drey import process, task
+from drey import messages, process, task
 from drey import progress as displays
 from drey.cluster import sample_there
 from drey.errors import Error, briefly
@@ -131,4 +131,4 @@ def _tell(display: displays.Display, event: process.Event) -> None:
         case "progress":
             display.show(event["text"], event["share"])
         case "note":
-            display.note(event["text"])
+            display.note(messages.phrase(event))

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import shutil
 import tempfile
 import weakref
@@ -12,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
-from drey import flags, models, process, words
+from drey import flags, messages, models, process
 from drey import progress as displays
 from drey.errors import OptionError
 
@@ -42,10 +41,7 @@ class Task:
             for name in self.options:
                 if name not in known.names:
                     return known.unknown(name)
-        written = re.escape(os.path.join(self.inputs, "data")) + r"\.(?:npz|json)"  # nobody knows that file
-        outcome.messages = [re.sub(written, "the table", re.sub(written + r"(?::\d+)?: ", "", line)) for line in outcome.messages]
-        outcome.messages = [line.replace(self.inputs + os.sep, "") for line in outcome.messages]
-        return outcome.error()
+        return outcome.error(self.inputs)
 
 
 def prepare(command: str, model: Any, args: Sequence[Any], keywords: Mapping[str, Any], inputs: str) -> Task:
@@ -96,8 +92,9 @@ def posterior(
             pairs = [f'{column} = "{level}"' for column, level in summary[key].items()]
             display.note(f"{name}{'s' if len(pairs) > 1 else ''}: {', '.join(pairs)}.")
     out.told.update(summary["advice"])
+    warnings = {warning["text"]: warning for warning in summary.get("warnings", ())}
     for sentence in summary["advice"]:
-        display.note(words.in_python(sentence))
+        display.note(messages.phrase(warnings.get(sentence, {"text": sentence})))
     return out
 
 

@@ -81,14 +81,14 @@ func predictor(m plan.Model, flag, name string) (variable, error) {
 		}
 	}
 	if name == "" {
-		return variable{}, fitted.Invalidf("effects: %s needs a column: one of %s", flag, phrase.Names(m.Terms))
+		return variable{}, fitted.Invalidf("effects: --%s needs a column: one of %s", flag, phrase.Names(m.Terms))
 	}
-	return variable{}, fitted.Invalidf("%s: the formula has no predictor %q%s (predictors: %s)",
+	return variable{}, fitted.Invalidf("--%s: the formula has no predictor %q%s (predictors: %s)",
 		flag, name, spelling.DidYouMean(name, m.Terms), phrase.Names(m.Terms))
 }
 
 func newGrid(m plan.Model, o Options) (g grid, err error) {
-	if g.of, err = predictor(m, "--of", o.Of); err != nil {
+	if g.of, err = predictor(m, "of", o.Of); err != nil {
 		return g, err
 	}
 	if err := g.chooseValues(o.Values); err != nil {
@@ -98,7 +98,7 @@ func newGrid(m plan.Model, o Options) (g grid, err error) {
 		g.curve = nil
 	}
 	if g.by.values = []float64{0}; o.By != "" {
-		if g.by, err = predictor(m, "--by", o.By); err != nil {
+		if g.by, err = predictor(m, "by", o.By); err != nil {
 			return g, err
 		}
 		x := g.by.sorted()
@@ -112,7 +112,7 @@ func newGrid(m plan.Model, o Options) (g grid, err error) {
 	}
 	g.at = map[string]float64{}
 	for _, name := range slices.Sorted(maps.Keys(o.At)) {
-		col, err := predictor(m, "--at", name)
+		col, err := predictor(m, "at", name)
 		if err != nil {
 			return g, err
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -210,7 +211,7 @@ func (in *intervention) resolveGroups() error {
 		}
 		if !slices.ContainsFunc(open, in.isSet) {
 			others := slices.DeleteFunc(in.sources(open[0]), func(i int) bool { return i == column })
-			return fmt.Errorf("%s names a group of %s only together with %s: give that one of its values too, with --by or --at",
+			return message.Errorf("%s names a group of %s only together with %s: give that one of its values too, with --by or --at",
 				in.name(column), in.name(open[0]), phrase.Names(in.names(others)))
 		}
 	}
@@ -230,13 +231,13 @@ func (in *intervention) derive(column int) error {
 		return nil
 	}
 	if stepped {
-		return fmt.Errorf("the formula has %s, which takes only the values in the data: choose some with --values", in.name(column))
+		return message.Errorf("the formula has %s, which takes only the values in the data: choose some with --values", in.name(column))
 	}
 	levels := make([]float64, in.changes)
 	for i := range levels {
 		row := in.rowWith(sources, i)
 		if row < 0 {
-			return fmt.Errorf("no row has %s, so that %s has no such level: choose others with --values or --at",
+			return message.Errorf("no row has %s, so that %s has no such level: choose others with --values or --at",
 				in.setting(sources, i), in.name(column))
 		}
 		levels[i] = in.values(column)[row]

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -79,7 +80,7 @@ func bridge(p *plan.Plan, d results.Draws, e *store.Evidence) (err error) {
 	}
 	for _, s := range p.Bundle.Manifest.Sites {
 		if s.IsLatent() && s.UnconstrainedSize > 0 && !slices.ContainsFunc(d.Run().Schema.Sites, func(t store.Site) bool { return t.Name == s.Name }) {
-			return fmt.Errorf("--save or --exclude left out the draws of %s", s.Name)
+			return message.Errorf("--save or --exclude left out the draws of %s", s.Name)
 		}
 	}
 	density, err := p.OpenDensity()

@@ -61,6 +61,11 @@ func floats(x []float64) []store.Float {
 	return out
 }
 
+// isConstant reports whether a column is complete, and no site observed it.
+func isConstant(col *datafile.Column, t *fitted.Table) bool {
+	return col.Err == nil && !fitted.IsObserved(col, t.Observed)
+}
+
 // WriteData writes the data of a run as one line of JSON.
 func WriteData(w io.Writer, in *fitted.Inputs) error {
 	t, err := in.Table()
@@ -75,7 +80,7 @@ func WriteData(w io.Writer, in *fitted.Inputs) error {
 		out.Observed[o.Site.Name] = array{dimensions(o.Site.Shape), o.Site.DType, o.Site.Dims, o.Site.Coords, floats(o.Values)}
 	}
 	for i := range t.Columns {
-		if col := &t.Columns[i]; col.Err == nil && !fitted.IsObserved(col, t.Observed) {
+		if col := &t.Columns[i]; isConstant(col, t) {
 			if out.Constant[col.Name], err = arrayOf(col); err != nil {
 				return err
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/dates"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -63,6 +64,12 @@ type collector struct {
 	run    *fitted.Run
 	sites  []string
 	groups []arviz.Group
+
+	verbatim bool // see arviz.Group.Verbatim
+}
+
+func (e *collector) group(name string) arviz.Group {
+	return arviz.Group{Name: name, Verbatim: e.verbatim}
 }
 
 // noteRenamed lists, in one note, the variables and dimensions that had to be renamed.
@@ -80,21 +87,19 @@ func (e *collector) noteRenamed() {
 	}
 }
 
-// add adds a group with the selected sites of the given kinds, unless there are none.
-func (e *collector) add(name string, r *store.Reader, sel store.Selection, kinds ...store.Kind) error {
+// add adds a group of siteKinds, or its warmup, if it has any of the selected sites.
+func (e *collector) add(name string, r *store.Reader, sel store.Selection) error {
 	arrays, err := r.Selected(sel)
 	if err != nil {
 		return fitted.Invalidf("--save: %w", err)
 	}
 	var some []*store.Array
 	for _, a := range arrays {
-		for _, kind := range kinds {
-			if a.Site().Kind == kind {
-				some = append(some, a)
-			}
+		if slices.Contains(siteKinds[strings.TrimPrefix(name, warmupPrefix)], a.Site().Kind) {
+			some = append(some, a)
 		}
 	}
-	if g := (arviz.Group{Name: name}); len(some) > 0 {
+	if g := e.group(name); len(some) > 0 {
 		g.AddDraws(some)
 		e.groups = append(e.groups, g)
 	}
@@ -103,6 +108,26 @@ func (e *collector) add(name string, r *store.Reader, sel store.Selection, kinds
 
 // posteriorKinds are the kinds of sites in a posterior.
 var posteriorKinds = []store.Kind{store.Latent, store.Deterministic, store.Discrete, store.Auxiliary}
+
+// siteKinds says which sites each group of draws has.
+var siteKinds = map[string][]store.Kind{
+	"posterior":               posteriorKinds,
+	"prior":                   posteriorKinds,
+	store.LogLikelihood:       posteriorKinds,
+	store.PriorPredictive:     {store.Predictive},
+	store.PosteriorPredictive: {store.Predictive},
+	store.Predictions:         {store.Predictive},
+	// Not a group of ArviZ: everything that a directory stores.
+	"sites": append([]store.Kind{store.Predictive}, posteriorKinds...),
+}
+
+// The names of the other groups.
+const (
+	sampleStats  = "sample_stats"
+	observedData = "observed_data"
+	constantData = "constant_data"
+	warmupPrefix = "warmup_"
+)
 
 // sampled collects the groups of a posterior sample.
 func (e *collector) sampled(ctx context.Context) error {
@@ -114,7 +139,7 @@ func (e *collector) sampled(ctx context.Context) error {
 		return err
 	}
 	if r.Run().Settings.SaveWarmup {
-		if err := e.phase(r, "warmup_", store.Warmup); err != nil {
+		if err := e.phase(r, warmupPrefix, store.Warmup); err != nil {
 			return err
 		}
 	}
@@ -142,10 +167,15 @@ func (e *collector) sampled(ctx context.Context) error {
 
 // phase collects the draws and sampler statistics of one phase.
 func (e *collector) phase(r *store.Reader, prefix string, phase store.Phase) error {
-	if err := e.add(prefix+"posterior", r, store.Selection{Sites: e.sites, Phase: phase}, posteriorKinds...); err != nil {
+	if err := e.add(prefix+"posterior", r, store.Selection{Sites: e.sites, Phase: phase}); err != nil {
 		return err
 	}
-	stats := arviz.Group{Name: prefix + "sample_stats"}
+	return e.addStats(prefix+sampleStats, r, phase)
+}
+
+// addStats adds a group of the sampler's statistics.
+func (e *collector) addStats(name string, r *store.Reader, phase store.Phase) error {
+	stats := e.group(name)
 	for _, s := range r.Run().Schema.StatSites() {
 		a, err := r.Stat(s.Name, phase)
 		if err != nil {
@@ -166,17 +196,17 @@ func (e *collector) derived(run *fitted.Run) error {
 	role := run.Role()
 	switch fitted.KindOf(run.Info) {
 	case fitted.FromPrior:
-		return errors.Join(e.add("prior", r, store.Selection{}, posteriorKinds...), e.add("prior_predictive", r, store.Selection{}, store.Predictive))
+		return errors.Join(e.add("prior", r, store.Selection{}), e.add("prior_predictive", r, store.Selection{}))
 	case fitted.Predictions:
 		if role != store.PosteriorPredictive {
 			role = store.Predictions
 		}
-		return e.add(role, r, store.Selection{}, store.Predictive)
+		return e.add(role, r, store.Selection{})
 	}
 	if role != store.LogLikelihood {
 		role = "posterior"
 	}
-	return e.add(role, r, store.Selection{}, posteriorKinds...)
+	return e.add(role, r, store.Selection{})
 }
 
 // maxLikelihoods is the size of the largest pointwise log likelihood that an export computes by itself.
@@ -206,7 +236,7 @@ func (e *collector) likelihood(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	return e.add("log_likelihood", r, store.Selection{}, posteriorKinds...)
+	return e.add("log_likelihood", r, store.Selection{})
 }
 
 // computeLikelihood writes the pointwise log likelihood to a temporary directory, unless it is too large.
@@ -220,7 +250,7 @@ func (e *collector) computeLikelihood(ctx context.Context, s *loo.Source) (*fitt
 		n += len(o.Values)
 	}
 	if float64(n*run.Draws.Len(store.Sampling)*run.Info.Settings.Chains) > maxLikelihoods {
-		return nil, fmt.Errorf("it has more than %.0e numbers: %s loo %s --keep computes it", maxLikelihoods, run.Command, run.Name)
+		return nil, message.Errorf("it has more than %.0e numbers: %s loo %s --keep computes it", maxLikelihoods, run.Command, run.Name)
 	}
 	dir, err := run.TempDir("drey-export-")
 	if err != nil {
@@ -239,16 +269,14 @@ func (e *collector) data(later *fitted.Run) error {
 	if err != nil {
 		return err
 	}
-	observed := arviz.Group{Name: "observed_data"}
+	observed := e.group(observedData)
 	for _, o := range t.Observed {
-		site := o.Site
-		site.DType = store.F64
-		observed.Add(site, nil, site.Shape, arviz.Floats(o.Values))
+		addObserved(&observed, o)
 	}
 	if len(observed.Variables) > 0 {
 		e.groups = append(e.groups, observed)
 	}
-	e.constant("constant_data", t)
+	e.constant(constantData, t)
 	if later != nil {
 		rows, err := later.Rows()
 		if err != nil {
@@ -257,6 +285,14 @@ func (e *collector) data(later *fitted.Run) error {
 		e.constant("predictions_constant_data", rows)
 	}
 	return nil
+}
+
+// addObserved adds what a site observed. It is written as floats, since unknown elements are NaN.
+func addObserved(g *arviz.Group, o loo.Observation) {
+	g.Put(arviz.Variable{
+		Name: o.Site.Name, DType: store.F64, ModelDType: o.Site.DType, Shape: o.Site.Shape, Dims: o.Site.Dims,
+		Write: arviz.Floats(o.Values),
+	}, 0, o.Site)
 }
 
 // constant adds a group with the columns that no site observes. Factors and dates become text.

@@ -2,10 +2,10 @@ package fitted
 
 import (
 	"context"
-	"fmt"
 	"os"
 
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/text/message"
 )
 
 // Host is the front end on whose behalf a run is analysed. Command and Load are required.
@@ -19,8 +19,8 @@ type Host struct {
 	// Delegates reports whether an error of Load means that the front end will hand the whole task to the program
 	// that has the model. Such an error is returned even by tasks that could do without the model.
 	Delegates func(error) bool
-	// Notes receives lines that are neither results nor errors.
-	Notes func(line string)
+	// Notes receives lines that are neither results nor errors, as templates of package message.
+	Notes func(format string, args ...any)
 	// Progress shows a long task until end is called. The task reports to the context with chain.Advance.
 	Progress func(ctx context.Context, task string) (_ context.Context, end func())
 	// Scratch makes a temporary directory, for front ends that remove those when they are interrupted.
@@ -30,7 +30,7 @@ type Host struct {
 // Notef passes a note to the front end.
 func (h *Host) Notef(format string, args ...any) {
 	if h.Notes != nil {
-		h.Notes(fmt.Sprintf(format, args...))
+		h.Notes(format, args...)
 	}
 }
 
@@ -54,7 +54,7 @@ func (h *Host) makeTemp(pattern string) (dir string, remove func() error, err er
 }
 
 // Invalidf formats a usage error.
-func Invalidf(format string, args ...any) error { return Invalid(fmt.Errorf(format, args...)) }
+func Invalidf(format string, args ...any) error { return Invalid(message.Errorf(format, args...)) }
 
 // Invalid marks err, unless it is nil, as a usage error.
 func Invalid(err error) error {

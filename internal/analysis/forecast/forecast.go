@@ -9,7 +9,6 @@ package forecast
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -19,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -104,13 +104,13 @@ func predictedSite(run *store.Run, named []string) (store.Site, error) {
 	var err error
 	switch {
 	case len(named) > 1:
-		err = errors.New("--sites: a forecast takes one site")
+		err = message.New("--sites: a forecast takes one site")
 	case len(sites) == 0 && len(named) > 0:
-		err = fmt.Errorf("--sites: %s has no prediction for each row (sites: %s)", named[0], fitted.SiteList(run))
+		err = message.Errorf("--sites: %s has no prediction for each row (sites: %s)", named[0], fitted.SiteList(run))
 	case len(sites) == 0:
 		err = fmt.Errorf("plot: %w (sites: %s)", predict.ErrNoRowSites, fitted.SiteList(run))
 	case sites[0].Kind == store.Discrete:
-		err = fmt.Errorf("plot: %s is discrete, and a forecast needs a numeric site: use --kind interval", sites[0].Name)
+		err = message.Errorf("plot: %s is discrete, and a forecast needs a numeric site: use --kind interval", sites[0].Name)
 	default:
 		return sites[0], nil
 	}

@@ -58,7 +58,7 @@ func Draw(ctx context.Context, run *fitted.Run, o Options) (*Predictions, error)
 	if err != nil {
 		return nil, err
 	}
-	m.Notice = run.Notes
+	m.Notice = func(line string) { run.Notef("%s", line) }
 	p := &Predictions{Role: store.PosteriorPredictive, Fitted: m, Predicted: m, columns: columnsOf(run.Inputs)}
 	var rows *NewRows
 	if o.Data != nil {

@@ -20,6 +20,8 @@ type Group struct {
 	Variables []Variable
 	Coords    map[string][]string // labels by dimension; other dimensions are numbered from 0
 	Renamed   []string            // notes on variables and dimensions that had to be renamed
+	// Verbatim keeps the names that files can't have. Dimensions still give way to arrays of the same name.
+	Verbatim bool
 }
 
 // Variable is an array in row-major order.
@@ -30,6 +32,9 @@ type Variable struct {
 	Dims  []string
 	Texts []string                // the elements of a string variable
 	Write func(w io.Writer) error // writes the elements, little-endian, one byte per Bool
+
+	ModelDims  []string    // the dimensions that were asked for, before Put made their names unique
+	ModelDType store.DType // of data: the type that the model has them in, whereas DType may be wider
 }
 
 // The leading dimensions of draws.

@@ -19,14 +19,16 @@ const renamedPrefix = "site:"
 // coordinates of the others.
 func (g *Group) Put(v Variable, fixed int, site store.Site) {
 	wanted := v.Dims
-	v.Name, v.Dims = g.uniqueName(v.Name), slices.Clone(wanted[:fixed])
-	g.evict(v.Name)
+	v.Name, v.Dims, v.ModelDims = g.uniqueName(v.Name), slices.Clone(wanted[:fixed]), wanted
+	if !slices.Contains(drawn, v.Name) { // which only a verbatim name can be
+		g.evict(v.Name)
+	}
 	for i, n := range v.Shape[fixed:] {
 		asked := ""
 		if fixed+i < len(wanted) {
 			asked = wanted[fixed+i]
 		}
-		dim, names := clean(asked), site.Coords[asked]
+		dim, names := g.clean(asked), site.Coords[asked]
 		if len(names) != n || n == 0 {
 			names = nil
 		}
@@ -34,7 +36,7 @@ func (g *Group) Put(v Variable, fixed int, site store.Site) {
 		if dim == "" || reserved || dim == v.Name || slices.Contains(v.Dims, dim) || !g.fits(dim, n, names) {
 			dim = g.dimensionOf(v.Name, i, n, names)
 		}
-		if reserved || clean(asked) != asked {
+		if reserved || g.clean(asked) != asked {
 			g.note("dimension", asked, dim)
 		}
 		g.label(dim, names)
@@ -44,14 +46,17 @@ func (g *Group) Put(v Variable, fixed int, site store.Site) {
 }
 
 // clean replaces the characters that a folder name cannot contain.
-func clean(name string) string {
+func (g *Group) clean(name string) string {
+	if g.Verbatim {
+		return name
+	}
 	return strings.TrimLeft(strings.NewReplacer("/", "_", `\`, "_").Replace(name), ".")
 }
 
 // uniqueName returns a valid variable name that the group does not use yet.
 func (g *Group) uniqueName(asked string) string {
-	name := clean(asked)
-	if slices.Contains(drawn, name) {
+	name := g.clean(asked)
+	if slices.Contains(drawn, name) && !g.Verbatim {
 		name = renamedPrefix + name
 	}
 	for name == "" || g.has(name) {

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
@@ -107,7 +108,7 @@ func (x *excel) table(wanted string, names, places []string) (rows []excelRow, a
 			}
 			about = fmt.Sprintf("the sheet %s has no table and is left out", quote(other))
 		default:
-			return nil, "", fmt.Errorf("%s: the sheets %s and %s have data: a data file is one table: --sheet NAME says which it is", x.path, quote(found), quote(names[i]))
+			return nil, "", message.Errorf("%s: the sheets %s and %s have data: a data file is one table: --sheet NAME says which it is", x.path, quote(found), quote(names[i]))
 		}
 	}
 	return rows, about, nil

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/text/dates"
+	"github.com/drey-sampler/drey/internal/text/message"
 )
 
 // toNumbers converts a text column to numbers if all its cells are numeric. The text stays in Called, because a cell
@@ -140,7 +141,7 @@ func (c *Column) decimalMark(all []amount) (byte, error) {
 		case mark == known:
 			first = max(first, i)
 		case c.decimal != "":
-			return 0, fmt.Errorf("%s: %s is not a number with a decimal %s, which --decimal specifies: change the flag or the cell", c.Place(i), quote(c.Strings[i]), c.decimal)
+			return 0, message.Errorf("%s: %s is not a number with a decimal %s, which --decimal specifies: change the flag or the cell", c.Place(i), quote(c.Strings[i]), c.decimal)
 		case first >= 0:
 			return 0, fmt.Errorf("%s: %s and %s have different decimal marks: use the same one", c.Place(i),
 				quote(c.Strings[i]), quote(c.Strings[first]))
@@ -193,11 +194,11 @@ func (c *Column) checkUnits(all []amount) error {
 // notNumeric returns an error that explains why element i is not a number, and what to do.
 func (c *Column) notNumeric(i int) error {
 	s := c.Strings[i]
-	if _, err := dates.Days(s, dates.MonthDay); err == nil || errors.Is(err, dates.ErrOrder) {
+	if _, err := dates.Days(s, dates.MonthDay); err == nil || errors.Is(err, dates.ErrAmbiguous) {
 		return fmt.Errorf("%s: %s is a date, and %s has to hold numbers: write days, such as those since the first one",
 			c.Place(i), quote(s), c.Name)
 	}
-	if dates.IsClock(s) {
+	if dates.IsTimeOfDay(s) {
 		return fmt.Errorf("%s: %s is a time of day, and %s has to hold numbers: write hours, such as 14.5", c.Place(i),
 			quote(s), c.Name)
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
@@ -203,9 +204,9 @@ func (o Options) formatByName(path string) (fileFormat, error) {
 	workbook := strings.HasPrefix(filepath.Ext(plain), ".xls")
 	switch {
 	case o.Sheet != "" && !workbook && !k.archive:
-		return k, fmt.Errorf("%s: --sheet is for .xlsx: leave it out", path)
+		return k, message.Errorf("%s: --sheet is for .xlsx: leave it out", path)
 	case o.Decimal != "" && !k.text && !k.archive:
-		return k, fmt.Errorf("%s: --decimal is for tables of text, such as .csv: leave it out", path)
+		return k, message.Errorf("%s: --decimal is for tables of text, such as .csv: leave it out", path)
 	}
 	return k, nil
 }
@@ -251,5 +252,5 @@ func (c *Column) noteYes() {
 
 // atLine returns an error at a line of a text file.
 func atLine(path string, line int, format string, args ...any) error {
-	return fmt.Errorf("%s:%d: %s", path, line, fmt.Sprintf(format, args...))
+	return fmt.Errorf("%s:%d: %w", path, line, message.Errorf(format, args...))
 }

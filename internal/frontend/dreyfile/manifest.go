@@ -53,10 +53,11 @@ type site struct {
 }
 
 type column struct {
-	Name  string `json:"name"`
-	DType string `json:"dtype"`
-	Shape []int  `json:"shape"`
-	Given bool   `json:"given"`
+	Name  string   `json:"name"`
+	DType string   `json:"dtype"`
+	Shape []int    `json:"shape"`
+	Dims  []string `json:"dims"`
+	Given bool     `json:"given"`
 	entry
 }
 

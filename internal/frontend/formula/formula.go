@@ -1,7 +1,6 @@
 package formula
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -196,7 +195,7 @@ func (f *Formula) recovered(err *error) {
 	case !ok:
 		panic(r)
 	case m.at < 0:
-		*err = errors.New(m.message)
+		*err = m.err
 	default:
 		all := []rune(f.Text)
 		before, after := string(all[:min(m.at, len(all))]), string(all[min(m.at, len(all)):])
@@ -212,7 +211,7 @@ func (f *Formula) recovered(err *error) {
 				trail = append(trail[:after80], '…')
 			}
 		}
-		*err = fmt.Errorf("%s\n  %s%s\n  %s^", m.message, string(lead), string(trail), strings.Repeat(" ", len(lead)))
+		*err = fmt.Errorf("%w\n  %s%s\n  %s^", m.err, string(lead), string(trail), strings.Repeat(" ", len(lead)))
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"github.com/drey-sampler/drey/internal/text/dates"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -294,8 +295,12 @@ func bind(columns []*column, float tensor.DType) {
 	}
 	bound, err := dataset.Bind(fields, data, float)
 	if err != nil {
-		fail(-1, "%s", strings.ReplaceAll(err.Error(), "levels= of the model's field has them all",
-			"--levels has to name them all"))
+		fail(-1, "%s", message.Vocabulary(nil).Error(message.InvalidInput, err).Rephrase(func(p message.Part) string {
+			if p.GoRemedy == message.UnknownLevel {
+				return ": --levels has to name them all"
+			}
+			return p.Text
+		}).Text)
 	}
 	for i, c := range columns {
 		values := bound.Columns[i].Values()

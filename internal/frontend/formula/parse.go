@@ -1,12 +1,13 @@
 package formula
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/drey-sampler/drey/internal/text/message"
 )
 
 // node is a node of a formula's syntax tree: a column, a number, a string, an operator or a call.
@@ -61,11 +62,13 @@ func (n *node) isCall(names ...string) bool { return n.op == "call" && slices.Co
 
 // formulaError is an error at an offset in the formula; -1 means no position.
 type formulaError struct {
-	at      int
-	message string
+	at  int
+	err error
 }
 
-func fail(at int, format string, args ...any) { panic(&formulaError{at, fmt.Sprintf(format, args...)}) }
+func fail(at int, format string, args ...any) {
+	panic(&formulaError{at, message.Errorf(format, args...)})
+}
 
 // parser is a recursive-descent parser for text[at:]. It reports errors by panicking with a *formulaError.
 type parser struct {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -79,7 +80,11 @@ func dataValue(m *interpreter, d *syntax.Declaration, data model.Data) *values.V
 		return values.FromSlice(t, shape, nil)
 	}
 	if !ok {
-		panic(syntax.Errorf(d.Pos, "the data have no %s%s", d.Name, suggestName(d.Name, data)))
+		e := syntax.Errorf(d.Pos, "the data have no %s%s", d.Name, suggestName(d.Name, data))
+		if len(data) == 0 {
+			e.Remedy = message.New(": give them with --data FILE")
+		}
+		panic(e)
 	}
 	if err, ok := x.(error); ok {
 		panic(syntax.Errorf(d.Pos, "%v", err))
@@ -104,7 +109,7 @@ func suggestName(name string, data model.Data) string {
 		return fmt.Sprintf(": is %s meant?", near)
 	}
 	if len(names) == 0 {
-		return GiveData
+		return ""
 	}
 	return ": they have " + strings.Join(names[:min(len(names), 12)], ", ")
 }
@@ -218,6 +223,3 @@ func inferSizes(list []*syntax.Declaration, data model.Data) (notes []string) {
 	}
 	return notes
 }
-
-// GiveData ends the error of a program that has got no data at all.
-const GiveData = ": give them with --data FILE"

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/fields"
@@ -42,7 +43,7 @@ func traceFit(t *tracer) (*traced, error) {
 		}
 		out, err := traceMethod(t, c, a, a.Alone())
 		if e := new(tensor.Error); c.Anneals() && errors.As(err, &e) && e.Op == "grad" {
-			err = fmt.Errorf("--guide %s needs the gradient of the model's gradient, which a loop of unknown length, such as an ODE solver, does not have: use iaf", c.Guide)
+			err = message.Errorf("--guide %s needs the gradient of the model's gradient, which a loop of unknown length, such as an ODE solver, does not have: use iaf", c.Guide)
 		}
 		return out, err
 	case c.Guide == svi.GuidePathfinder:

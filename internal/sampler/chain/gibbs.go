@@ -2,12 +2,12 @@ package chain
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/kernels"
@@ -74,7 +74,7 @@ func (c Config) CheckModel(b *bundle.Bundle) error {
 		return err
 	}
 	if len(blocks) > 0 && c.ConcurrentReplicas(b.Manifest.Dimension) > 0 {
-		return errors.New("--spread-replicas: a Gibbs composition keeps its replicas in the chains: remove the flag")
+		return message.New("--spread-replicas: a Gibbs composition keeps its replicas in the chains: remove the flag")
 	}
 	rest := kernels.Block{Spans: kernels.RemainingSpans(b.Manifest.Dimension, blocks...)}
 	if c.Kernel.Traits().Population && len(blocks) > 0 && rest.Size() == 0 {
@@ -110,7 +110,7 @@ func (c Config) GibbsBlocks(b *bundle.Bundle) ([]kernels.Block, error) {
 	m := &b.Manifest
 	if k, spans, names := c.discrete(m); len(names) > 0 {
 		if !c.Kernel.Traits().Gibbs {
-			return nil, fmt.Errorf("--kernel %s can't sample discrete sites (%s), and these are not marginalised: want one of %s", c.Kernel, phrase.Names(names), strings.Join(gibbsKernels(), ", "))
+			return nil, message.Errorf("--kernel %s can't sample discrete sites (%s), and these are not marginalised: want one of %s", c.Kernel, phrase.Names(names), strings.Join(gibbsKernels(), ", "))
 		}
 		out = append(out, kernels.Block{Kernel: kernels.Erase(k), Spans: spans, TargetAcceptanceRate: 1})
 	}

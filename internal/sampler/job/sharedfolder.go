@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -22,7 +23,7 @@ type folder struct {
 }
 
 // ErrFolder means that this machine cannot read a run's shared folder, although others may.
-var ErrFolder = errors.New("this worker can't read the rows of the data, which are in a shared folder: mount that here, or submit the run without --shared-folder")
+var ErrFolder = message.New("this worker can't read the rows of the data, which are in a shared folder: mount that here, or submit the run without --shared-folder")
 
 // rowsSubfolder is the subdirectory of the user's folder that holds the files. Nothing outside it is ever removed.
 const rowsSubfolder = "drey-rows"

@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -104,7 +105,7 @@ func (c Config) Validate() error {
 		c.Kernel = settings.Default().Kernel
 	}
 	var problems []error
-	problem := func(format string, args ...any) { problems = append(problems, fmt.Errorf(format, args...)) }
+	problem := func(format string, args ...any) { problems = append(problems, message.Errorf(format, args...)) }
 	for _, d := range settings.All() {
 		if want := d.Wrong(&c.Settings); want != "" && c.Has(&d) && !d.Unset(&c.Settings) {
 			problem("%s: %v, want %s", d.Name, reflect.ValueOf(d.Field(&c.Settings)).Elem(), want)

@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/svi"
@@ -52,7 +53,7 @@ func (p *Plan) targetBundle() (*model.Bundle, error) {
 	options.NoJacobians, options.Modes, options.Guide = c.Guide == svi.GuideDelta, c.Modes(), c.Guide == svi.GuideOwn
 	if options.Guide || c.Anneals() {
 		if p.Model.Rows != nil {
-			return nil, &InputError{fmt.Errorf("--guide %s needs all rows in its program, but they don't fit in memory: use another guide", c.Guide)}
+			return nil, &InputError{message.Errorf("--guide %s needs all rows in its program, but they don't fit in memory: use another guide", c.Guide)}
 		}
 		p.Config.ShareRows = No
 	}

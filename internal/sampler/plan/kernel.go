@@ -8,6 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/svi"
@@ -88,7 +89,7 @@ func (p *Plan) checkKernel() error {
 	case p.usesGibbs() && c.Fits():
 		return &InputError{errors.New("the model has discrete sites that can't be marginalised, which only a custom guide supports: write one, or sample them with drey run")}
 	case p.usesGibbs() && len(c.Transport.Text) > 0:
-		return &InputError{errors.New("--transport mixes all sites, so they cannot be split into Gibbs blocks: remove it")}
+		return &InputError{message.New("--transport mixes all sites, so they cannot be split into Gibbs blocks: remove it")}
 	}
 	if err := c.chain(0).CheckModel(p.Bundle); err != nil {
 		return &InputError{err}

@@ -3,7 +3,6 @@ package plan
 import (
 	"crypto/rand"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -206,7 +206,7 @@ func schemaOf(c Config, m *model.Manifest) (store.Schema, error) {
 		}
 	}
 	if len(s.Sites) == 0 {
-		return s, &InputError{errors.New("no site is left to store: --save and --exclude leave none")}
+		return s, &InputError{message.New("no site is left to store: --save and --exclude leave none")}
 	}
 	return s, nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
@@ -32,7 +33,7 @@ func (p *Plan) chooseLikelihood() (err error) {
 			p.Run, err = p.Model.Reduce(b)
 			return err
 		}); err != nil {
-			return fmt.Errorf("%w; --no-reduce disables sufficient statistics", err)
+			return message.Errorf("%w; --no-reduce disables sufficient statistics", err)
 		}
 	}
 	if likelihood == settings.SurrogateLikelihood && !slices.ContainsFunc(p.Run.Sums, helpsSharded) {
@@ -81,7 +82,7 @@ func (p *Plan) tryBlockSums() error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("%w; --block-sums no disables sufficient statistics for Gibbs blocks", err)
+		return message.Errorf("%w; --block-sums no disables sufficient statistics for Gibbs blocks", err)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -39,7 +40,7 @@ func (p *Plan) chooseReference() error {
 	case p.usesGibbs():
 		err = errors.New("the run is a Gibbs composition")
 	case len(c.Transport.Text) > 0:
-		err = errors.New("chains move in the coordinates of --transport")
+		err = message.New("chains move in the coordinates of --transport")
 	default:
 		p.Bundle.Manifest.Reference, err = ReferenceOf(p.Model.Model, p.Bundle, c.Reach)
 	}
@@ -49,7 +50,7 @@ func (p *Plan) chooseReference() error {
 	case c.Reference == "":
 		c.Reference = FromWide
 	default:
-		return &InputError{fmt.Errorf("--reference %s is not available: omit it, and give the width of the priors with --reach: %w", FromPrior, err)}
+		return &InputError{message.Errorf("--reference %s is not available: omit it, and give the width of the priors with --reach: %w", FromPrior, err)}
 	}
 	return nil
 }

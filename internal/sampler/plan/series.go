@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -100,7 +101,7 @@ func (s *Series) trace(m Model) (*traced, error) {
 	t.Code = fmt.Sprint(p.Run.LogDensity.Digest(), p.Run.Constrain.Digest(), p.Run.Init.Digest(), t.Outlined.Settings)
 	if s.cfg.Reduce && small {
 		if t.general, err = s.generalOf(t.Member, alike); err != nil {
-			return nil, fmt.Errorf("%w; --no-reduce disables sufficient statistics", err)
+			return nil, message.Errorf("%w; --no-reduce disables sufficient statistics", err)
 		}
 	}
 	if alike && !cfg.Reduce && len(s.traced) < MaxCached {

@@ -7,6 +7,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
@@ -20,12 +21,12 @@ func (p *Plan) shareRows() error {
 	case why != "" && p.Model.Rows != nil:
 		return &InputError{fmt.Errorf("the rows don't fit in memory, and %s: drop rows or columns, or use a larger machine", why)}
 	case why != "" && asked == Yes:
-		return &InputError{fmt.Errorf("--share-rows yes: %s: leave it out", why)}
+		return &InputError{message.Errorf("--share-rows yes: %s: leave it out", why)}
 	case why != "":
 		p.Config.ShareRows = No
 		return nil
 	case p.Model.Rows != nil && asked == No:
-		return &InputError{errors.New("--share-rows no: the rows don't fit in memory: omit the flag to read them in parts")}
+		return &InputError{message.New("--share-rows no: the rows don't fit in memory: omit the flag to read them in parts")}
 	case asked == No, asked == "" && p.Model.Rows == nil && !p.sharingPays():
 		p.Config.ShareRows = No
 		return nil
@@ -46,7 +47,7 @@ func (p *Plan) shareRows() error {
 	case p.Model.Rows != nil:
 		return fmt.Errorf("the rows don't fit in memory, and can't be summed in parts: %w: drop rows or columns, or use a larger machine", err)
 	case asked == Yes:
-		return &InputError{fmt.Errorf("--share-rows yes: %w: leave it out", err)}
+		return &InputError{message.Errorf("--share-rows yes: %w: leave it out", err)}
 	}
 	p.Config.ShareRows = No
 	return nil

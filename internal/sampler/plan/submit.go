@@ -1,12 +1,12 @@
 package plan
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -40,7 +40,7 @@ type Terms struct {
 
 // ErrNoBarrier means that a run has no barrier to which a deadline could apply. Its chains adapt separately, or its
 // warmup is so short that every decision needs all of them.
-var ErrNoBarrier = errors.New("a warmup deadline needs chains that wait for each other: --adapt pooled, and at least 40 warmup iterations")
+var ErrNoBarrier = message.New("a warmup deadline needs chains that wait for each other: --adapt pooled, and at least 40 warmup iterations")
 
 // DefaultTerms returns the defaults.
 func DefaultTerms() Terms { return Terms{Lease: 15 * time.Second, Priority: store.Normal} }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
@@ -26,7 +27,7 @@ func (p *Plan) useSurrogate() error {
 	}
 	run, err := p.surrogateBundle(known)
 	if errors.Is(err, model.ErrSummed) {
-		return fmt.Errorf("--kernel %s: %w (%s): use nuts, which needs no pass over them either",
+		return message.Errorf("--kernel %s: %w (%s): use nuts, which needs no pass over them either",
 			p.Config.Kernel, err, strings.Join(p.Reductions(), "; "))
 	}
 	if err != nil {
@@ -63,7 +64,7 @@ func (p *Plan) useSubsample() error {
 	}
 	plate, size, err := p.subsample()
 	if err != nil {
-		return &InputError{fmt.Errorf("--kernel %s: %w", p.Config.Kernel, err)}
+		return &InputError{message.Errorf("--kernel %s: %w", p.Config.Kernel, err)}
 	}
 	known, err := p.expansion()
 	if err != nil {
@@ -98,9 +99,9 @@ func (p *Plan) kernelError(err error) error {
 		if p.Model.Rows != nil {
 			remedy += ", which needs all rows in memory: use fewer rows, or a larger --memory"
 		}
-		return fmt.Errorf("--kernel %s: %w: %s", p.Config.Kernel, err, remedy)
+		return message.Errorf("--kernel %s: %w: %s", p.Config.Kernel, err, remedy)
 	}
-	return fmt.Errorf("--kernel %s: %w", p.Config.Kernel, err)
+	return message.Errorf("--kernel %s: %w", p.Config.Kernel, err)
 }
 
 // subsample returns the plate and subsample size from the settings, or else from the model; "" and 0 if neither has
@@ -117,7 +118,7 @@ func (p *Plan) subsample() (plate string, size int, err error) {
 	}
 	plate, number, ok := strings.Cut(text, "=")
 	if size, err = strconv.Atoi(number); !ok || err != nil || size < 2 {
-		return "", 0, fmt.Errorf("--subsample %s: want PLATE=M, a plate and at least 2 of its rows", text)
+		return "", 0, message.Errorf("--subsample %s: want PLATE=M, a plate and at least 2 of its rows", text)
 	}
 	return plate, size, nil
 }
@@ -128,7 +129,7 @@ func (p *Plan) requireWarmup() error {
 	if p.Config.Warmup > 0 {
 		return nil
 	}
-	return &InputError{fmt.Errorf("--kernel %s: --warmup 0: chains start from draws of the surrogate, and warmup on it is cheap: leave it at %d", p.Config.Kernel, settings.Default().Warmup)}
+	return &InputError{message.Errorf("--kernel %s: --warmup 0: chains start from draws of the surrogate, and warmup on it is cheap: leave it at %d", p.Config.Kernel, settings.Default().Warmup)}
 }
 
 // expansion returns the stored expansion of a resumed run, or nil for a new run.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -102,11 +103,11 @@ func (c Config) checkTransport() error {
 	case len(c.Transport.Text) == 0:
 		return nil
 	case c.Fits() || c.Traits().Likelihood != settings.FullLikelihood:
-		return fmt.Errorf("--transport: the kernel %s has its own coordinates: remove one of the two", c.Kernel)
+		return message.Errorf("--transport: the kernel %s has its own coordinates: remove one of the two", c.Kernel)
 	case len(c.Init.Text) > 0 || len(c.InverseMassMatrix.Text) > 0:
-		return errors.New("--transport: chains move in the guide's coordinates, where the values of --init and --inverse-mass-matrix do not apply: remove them")
+		return message.New("--transport: chains move in the guide's coordinates, where the values of --init and --inverse-mass-matrix do not apply: remove them")
 	case c.ShareRows == Yes:
-		return errors.New("--transport: rows are not shared in a guide's coordinates: leave --share-rows out")
+		return message.New("--transport: rows are not shared in a guide's coordinates: leave --share-rows out")
 	}
 	return nil
 }
@@ -114,17 +115,17 @@ func (c Config) checkTransport() error {
 // transport makes the chains sample in the guide's noise space.
 func (p *Plan) transport() error {
 	if p.Model.Rows != nil {
-		return &InputError{errors.New("--transport: the rows don't fit in memory: leave it out")}
+		return &InputError{message.New("--transport: the rows don't fit in memory: leave it out")}
 	}
 	var f fitted
 	if err := json.Unmarshal(p.Config.Transport.Text, &f); err != nil {
-		return &InputError{fmt.Errorf("--transport: %w", err)}
+		return &InputError{message.Errorf("--transport: %w", err)}
 	}
 	m := &p.Bundle.Manifest
 	c, err := svi.Config(f.Fit).Recorded().Complete(m, false)
 	foreign := func(name string) bool { s := m.Site(name); return s == nil || !s.IsLatent() }
 	if err != nil || c.Validate() != nil || !c.Transports() || c.Map(m).Size() != len(f.Params) || slices.ContainsFunc(f.Sites, foreign) {
-		return &InputError{fmt.Errorf("--transport %s: it is a fit of %s with other parameters than the %d that %s has here: fit this model with these data", p.Config.Transport.Source, f.Model, m.Dimension, m.Model)}
+		return &InputError{message.Errorf("--transport %s: it is a fit of %s with other parameters than the %d that %s has here: fit this model with these data", p.Config.Transport.Source, f.Model, m.Dimension, m.Model)}
 	}
 	run := *p.Run
 	if run.Bundle, err = svi.Transport(run.Bundle, c.Map(m), f.Params); err != nil {

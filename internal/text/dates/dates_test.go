@@ -28,7 +28,7 @@ func TestDays(t *testing.T) {
 			if got, err := dates.Days(at.Format(layout), order); err != nil || got != float64(day) {
 				t.Fatalf("%s is day %v (%v), want %d", at.Format(layout), got, err, day)
 			}
-			if got, err := dates.Days(at.Format(layout), ""); err != nil && !errors.Is(err, dates.ErrOrder) || err == nil && got != float64(day) {
+			if got, err := dates.Days(at.Format(layout), ""); err != nil && !errors.Is(err, dates.ErrAmbiguous) || err == nil && got != float64(day) {
 				t.Fatalf("%s without an order is day %v (%v), want %d", at.Format(layout), got, err, day)
 			}
 		}
@@ -51,7 +51,7 @@ func TestDays(t *testing.T) {
 			t.Errorf("%q was read as day %v", text, got)
 		}
 	}
-	if _, err := dates.Days("1/2/2024", ""); !errors.Is(err, dates.ErrOrder) {
+	if _, err := dates.Days("1/2/2024", ""); !errors.Is(err, dates.ErrAmbiguous) {
 		t.Error(err)
 	}
 	if got := dates.Text(0.25); got != "1970-01-01 06:00:00" {
@@ -67,15 +67,15 @@ func TestNumbers(t *testing.T) {
 			t.Fatal(err)
 		}
 		for name, x := range map[string]int64{"seconds": at.Unix(), "milliseconds": at.UnixMilli(), "microseconds": at.UnixMicro()} {
-			if u := dates.UnitOf(math.Abs(float64(x))); u.Name != name || u.Days(float64(x)) != want {
+			if u := dates.InferUnit(math.Abs(float64(x))); u.Name != name || u.Days(float64(x)) != want {
 				t.Errorf("%d %s since 1970 are %v days of %s, want %v", x, name, u.Days(float64(x)), u.Name, want)
 			}
 		}
-		if u := dates.UnitOf(math.Abs(want)); u.Days(want) != want {
+		if u := dates.InferUnit(math.Abs(want)); u.Days(want) != want {
 			t.Errorf("%v days are %v", want, u.Days(want))
 		}
 	}
-	if u := dates.UnitOf(1711843200e9); u.Days(1711843200e9) != 19813 {
+	if u := dates.InferUnit(1711843200e9); u.Days(1711843200e9) != 19813 {
 		t.Errorf("nanoseconds are taken for %s", u.Name)
 	}
 }
@@ -88,7 +88,7 @@ func TestOrderOf(t *testing.T) {
 		{[]string{"3/4/2024", "31/3/2024", ""}, dates.DayMonth}, {[]string{"3/4/2024", "2024-03-31", "3/31/2024"}, dates.MonthDay},
 		{[]string{"3/4/2024", "5/5/2024"}, ""}, {[]string{"31/3/2024", "3/4/2024", "3/31/2024"}, ""}, {nil, ""},
 	} {
-		if got := dates.OrderOf(c.column); got != c.want {
+		if got := dates.InferOrder(c.column); got != c.want {
 			t.Errorf("%q: %q, want %q", c.column, got, c.want)
 		}
 	}
@@ -119,7 +119,7 @@ func TestShort(t *testing.T) {
 		{[]string{"30.2.24"}, "", ""},
 		{[]string{"1.2.3"}, "", ""},
 	} {
-		got, ok := dates.Short(c.column, c.order)
+		got, ok := dates.TwoDigitYears(c.column, c.order)
 		if ok != (c.want != "") || ok && dates.Text(got[0]) != c.want {
 			t.Errorf("%q, %s: %v, %v; want %q", c.column, c.order, got, ok, c.want)
 		}

@@ -2,7 +2,7 @@ package dates
 
 import "strings"
 
-// months are their names in English, German, French, Spanish and Italian, without accents.
+// months lists each month's names in English, German, French, Spanish and Italian, without accents.
 var months = [12]string{
 	"january januar janner janvier enero gennaio",
 	"february februar feber fevrier febrero febbraio",
@@ -20,7 +20,8 @@ var months = [12]string{
 
 var withoutAccents = strings.NewReplacer("ä", "a", "é", "e", "û", "u")
 
-// monthOf returns the number of a month by its name, of which three letters suffice where they are those of one month; 0 of other texts.
+// monthOf returns the number of the month with a name, or with an unambiguous prefix of at least three letters. It
+// returns 0 for other texts.
 func monthOf(name string) int {
 	if len(name) < 3 || name[0] <= '9' {
 		return 0
@@ -31,7 +32,7 @@ func monthOf(name string) int {
 		if !strings.HasPrefix(names, name) && !strings.Contains(names, " "+name) {
 			continue
 		}
-		if found > 0 { // jui is that of two
+		if found > 0 { // ambiguous, like "jui"
 			return 0
 		}
 		found = i + 1

@@ -1,4 +1,4 @@
-// Package phrase writes what many messages have in common.
+// Package phrase formats lists and sizes for messages.
 package phrase
 
 import (
@@ -7,17 +7,17 @@ import (
 	"strings"
 )
 
-// Some lists things, at most so many of them: "a, b, c and 2 more".
-func Some[T any](things []T, most int) string {
+// Some formats a list, abbreviated after limit items: "a, b, c and 2 more".
+func Some[T any](items []T, limit int) string {
 	var b strings.Builder
-	first := things[:min(len(things), most)]
+	first := items[:min(len(items), limit)]
 	for i, x := range first {
 		if i > 0 {
 			b.WriteString(", ")
 		}
 		fmt.Fprint(&b, x)
 	}
-	if more := len(things) - len(first); more > 0 {
+	if more := len(items) - len(first); more > 0 {
 		if len(first) > 0 {
 			b.WriteString(" and ")
 		}
@@ -26,21 +26,21 @@ func Some[T any](things []T, most int) string {
 	return b.String()
 }
 
-// Names lists names, the first few of them and of long ones the beginning.
+// Names formats a list of names, abbreviating both the list and long names.
 func Names(names []string) string {
-	const most, longest = 12, 40
+	const limit, maxRunes = 12, 40
 	short := slices.Clone(names)
 	for i, name := range short {
-		if r := []rune(name); len(r) > longest {
-			short[i] = string(r[:longest]) + "…"
+		if r := []rune(name); len(r) > maxRunes {
+			short[i] = string(r[:maxRunes]) + "…"
 		}
 	}
-	return Some(short, most)
+	return Some(short, limit)
 }
 
 var units = []string{"B", "kB", "MB", "GB", "TB", "PB", "EB"}
 
-// Bytes writes how many bytes something has, in three digits at most: "19 MB", "2.3 GB".
+// Bytes formats a size with at most three significant digits: "19 MB", "2.3 GB".
 func Bytes[T ~int | ~int64 | ~uint64 | ~float64](n T) string {
 	x, unit := float64(n), 0
 	for ; x >= 999.5 && unit < len(units)-1; unit++ {

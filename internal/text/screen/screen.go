@@ -1,4 +1,4 @@
-// Package screen fits text into the columns of a terminal.
+// Package screen measures, truncates and wraps text for a terminal. Widths are in columns.
 package screen
 
 import (
@@ -8,19 +8,19 @@ import (
 	"unicode"
 )
 
-// Size of a terminal that doesn't tell, and of a file: VT100's.
+// The size assumed for files, and for terminals that don't report theirs: that of a VT100.
 const (
 	Columns = 80
 	Rows    = 24
 )
 
-// wide are the letters that take two columns.
+// wide lists the characters that take two columns.
 var wide = []*unicode.RangeTable{unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana, {
 	R16: []unicode.Range16{{Lo: 0x3000, Hi: 0x303e, Stride: 1}, {Lo: 0xff01, Hi: 0xff60, Stride: 1}, {Lo: 0xffe0, Hi: 0xffe6, Stride: 1}},
 	R32: []unicode.Range32{{Lo: 0x1f300, Hi: 0x1f64f, Stride: 1}, {Lo: 0x1f900, Hi: 0x1f9ff, Stride: 1}},
 }}
 
-// width returns how many columns a letter takes.
+// width returns the display width of a character.
 func width(r rune) int {
 	switch {
 	case r < 0x300:
@@ -33,7 +33,7 @@ func width(r rune) int {
 	return 1
 }
 
-// Width returns how many columns a text takes.
+// Width returns the display width of a text.
 func Width(text string) (n int) {
 	for _, r := range text {
 		n += width(r)
@@ -41,12 +41,12 @@ func Width(text string) (n int) {
 	return n
 }
 
-// Pad returns a text with spaces after it, as many as make it so many columns wide.
+// Pad appends spaces to a text until it has the given width.
 func Pad(text string, columns int) string {
 	return text + strings.Repeat(" ", max(0, columns-Width(text)))
 }
 
-// Printable returns a text in which letters that a terminal would obey are written out: \n, \x1b.
+// Printable escapes control characters, which a terminal would interpret, as in Go source.
 func Printable(text string) string {
 	if !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return text
@@ -62,16 +62,16 @@ func Printable(text string) string {
 	return b.String()
 }
 
-// Cut shortens a text to so many columns, from 1 on.
+// Cut truncates a text to the given width, with an ellipsis. A width below 1 means no limit.
 func Cut(text string, columns int) string {
 	if columns < 1 || Width(text) <= columns {
 		return text
 	}
-	return head(text, columns-1) + "…"
+	return prefix(text, columns-1) + "…"
 }
 
-// head returns as much of a text's beginning as so many columns hold.
-func head(text string, columns int) string {
+// prefix returns the longest prefix of a text that fits the given width.
+func prefix(text string, columns int) string {
 	for i, r := range text {
 		if columns -= width(r); columns < 0 {
 			return text[:i]
@@ -80,10 +80,10 @@ func head(text string, columns int) string {
 	return text
 }
 
-// Wrap breaks a text between words into lines of at most so many columns.
+// Wrap breaks a text between words into lines of at most the given width.
 func Wrap(text string, columns int) []string { return Fill(strings.Fields(text), columns) }
 
-// Fill puts words, or what else is not to be broken, into lines of at most so many columns. A longer one has a line of its own.
+// Fill packs unbreakable words into lines of at most the given width. A longer word gets a line of its own.
 func Fill(words []string, columns int) []string {
 	var lines []string
 	line := ""
@@ -101,7 +101,7 @@ func Fill(words []string, columns int) []string {
 	return append(lines, line)
 }
 
-// Hang breaks the lines of a text that are longer than so many columns; what follows the first part of one is indented.
+// Hang wraps each line that exceeds the given width, with a hanging indent.
 func Hang(text string, columns int) string {
 	const indent = 4
 	var b strings.Builder
@@ -119,13 +119,13 @@ func Hang(text string, columns int) string {
 	return b.String()
 }
 
-// fewest is to how many columns Names shortens at most: one letter between two ellipses, and a number.
-const fewest = 8
+// minNameWidth leaves Names room for a character between two ellipses, and a number.
+const minNameWidth = 8
 
-// Names shortens names to so many columns, such that no two that differ look the same: each keeps the place where it parts from those that
-// are most like it.
+// Names abbreviates names to the given width and keeps them distinct: each retains the position where it first differs
+// from the most similar names.
 func Names(names []string, columns int) []string {
-	columns = max(columns, fewest)
+	columns = max(columns, minNameWidth)
 	out := make([]string, len(names))
 	order := make([]int, len(names))
 	for i, name := range names {
@@ -135,24 +135,24 @@ func Names(names []string, columns int) []string {
 	slices.SortStableFunc(order, func(a, b int) int { return strings.Compare(full[a], full[b]) })
 	seen := map[string]int{}
 	for k, i := range order {
-		parts := 0
+		differsAt := 0
 		for _, other := range []int{k - 1, k + 1} {
 			if other >= 0 && other < len(order) {
-				parts = max(parts, common(full[i], full[order[other]]))
+				differsAt = max(differsAt, commonPrefix(full[i], full[order[other]]))
 			}
 		}
-		out[i] = around(full[i], parts, columns)
+		out[i] = abbreviate(full[i], differsAt, columns)
 		if before, ok := seen[out[i]]; ok && full[before] != full[i] {
 			number := "…" + strconv.Itoa(i+1)
-			out[i] = head(out[i], columns-Width(number)) + number
+			out[i] = prefix(out[i], columns-Width(number)) + number
 		}
 		seen[out[i]] = i
 	}
 	return out
 }
 
-// common returns how many letters two texts begin with that are the same.
-func common(a, b string) (n int) {
+// commonPrefix returns the length of the common prefix of two texts, in characters.
+func commonPrefix(a, b string) (n int) {
 	x, y := []rune(a), []rune(b)
 	for n < len(x) && n < len(y) && x[n] == y[n] {
 		n++
@@ -160,20 +160,20 @@ func common(a, b string) (n int) {
 	return n
 }
 
-// around returns the beginning of a name and, where that does not reach the letter of a number, what stands around that.
-func around(name string, letter, columns int) string {
+// abbreviate keeps the start of a name and, if that does not reach the given position, the characters around it.
+func abbreviate(name string, position, columns int) string {
 	if Width(name) <= columns {
 		return name
 	}
-	letters := []rune(name)
-	if Width(string(letters[:min(letter+1, len(letters))])) < columns {
+	runes := []rune(name)
+	if Width(string(runes[:min(position+1, len(runes))])) < columns {
 		return Cut(name, columns)
 	}
-	begin := head(name, columns/3) + "…"
+	begin := prefix(name, columns/3) + "…"
 	rest := columns - Width(begin)
-	from := len(letters) // the end of the name, or what begins a little before the letter
-	for from > 0 && Width(string(letters[from-1:])) <= rest {
+	from := len(runes) // the end of the name, or a window that starts just before the position
+	for from > 0 && Width(string(runes[from-1:])) <= rest {
 		from--
 	}
-	return begin + Cut(string(letters[min(from, max(0, letter-rest/4)):]), rest)
+	return begin + Cut(string(runes[min(from, max(0, position-rest/4)):]), rest)
 }

@@ -1,4 +1,4 @@
-// Package spelling finds the word that a misspelt one stands for.
+// Package spelling suggests corrections for misspelt names, by Levenshtein distance.
 package spelling
 
 import (
@@ -6,22 +6,22 @@ import (
 	"strings"
 )
 
-// Nearest returns the candidate that word most likely misspells, or "": at most a third of its letters differ, or it is
-// the beginning of one candidate alone.
+// Nearest returns the candidate closest to word, ignoring case, if at most a third of its letters (or one) differ.
+// Otherwise it returns the last candidate that word, of at least three letters, is a prefix of, or "".
 func Nearest(word string, candidates []string) string {
 	word = strings.ToLower(word)
 	best, bestDistance := "", 1+max(1, len(word)/3)
-	begins := ""
+	completion := ""
 	for _, c := range candidates {
 		if d := editDistance(word, strings.ToLower(c)); d < bestDistance {
 			best, bestDistance = c, d
 		}
 		if len(word) >= 3 && strings.HasPrefix(strings.ToLower(c), word) {
-			begins = c
+			completion = c
 		}
 	}
 	if best == "" {
-		return begins
+		return completion
 	}
 	return best
 }

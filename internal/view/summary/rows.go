@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -187,7 +188,7 @@ func Named(s *results.Summary, names []string) ([]*results.Parameter, error) {
 			if near := spelling.Nearest(name, known); near != "" {
 				hint = fmt.Sprintf("; did you mean %q?", near)
 			}
-			return nil, fmt.Errorf("--sites: the run has no draws of %q%s (sites: %s)", name, hint, strings.Join(known, ", "))
+			return nil, message.Errorf("--sites: the run has no draws of %q%s (sites: %s)", name, hint, strings.Join(known, ", "))
 		}
 	}
 	return out, nil

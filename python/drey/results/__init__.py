@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import os
 
+from drey.results.figures import Plot, Report
 from drey.results.posterior import Posterior
 from drey.results.summary import Summary
 
-__all__ = ["Posterior", "Summary", "open"]
+__all__ = ["Plot", "Posterior", "Report", "Summary", "open"]
 
 
 def open(directory: str | os.PathLike[str]) -> Posterior:

@@ -1,54 +1,50 @@
-"""Reads draws as NumPy arrays: the program writes a file of them, which is mapped into memory where it is large."""
+"""Reads ArviZ's groups as the program defines them: it writes their arrays to a file, which is mapped into memory where it is large."""
 
 from __future__ import annotations
 
+import json
 import mmap
 import os
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
-from drey import process
-
 if TYPE_CHECKING:
     import numpy.typing as npt
+
+    from drey.results.commands import Commands
 
 _MAPPED = 64 << 20
 """Size of a file from which on it is mapped rather than read: its arrays can't be written to."""
 _BESIDE = 1 << 30
 """Size of draws from which on files for them go beside their run: there is room for as much, and that for temporary files may be memory."""
 
-
-def read(directory: str, place: str, *flags: str) -> tuple[dict[str, npt.NDArray[Any]], list[str]]:
-    """Returns the arrays that `drey export` writes of a directory, to a file in place, and what it says."""
-    path = os.path.join(place, "draws.npz")
-    outcome = process.run(["export", "--format=npz", f"--to={path}", *flags, "--", directory])
-    outcome.check()
-    return _arrays(path), outcome.messages
+_DTYPES = {"f64": "<f8", "f32": "<f4", "i64": "<i8", "i32": "<i4", "u64": "<u8", "u32": "<u4", "bool": "?"}
 
 
-def _arrays(path: str) -> dict[str, npt.NDArray[Any]]:
-    """Returns the arrays of an archive that are not compressed. The file can be removed at once."""
-    import zipfile
+def read(commands: Commands, place: str, *groups: str) -> dict[str, Any]:
+    """Returns the layout that `drey export --groups` prints, with an "array" for each variable. Its file in place can be removed at once."""
+    path = os.path.join(place, "groups.bin")
+    layout: dict[str, Any] = json.loads(commands.call("export", f"--groups={','.join(groups)}", f"--to={path}"))
+    with open(path, "rb", opener=_open) as file:
+        size = os.fstat(file.fileno()).st_size
+        whole = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) if size >= max(_MAPPED, 1) else bytearray(file.read())
+    for group in layout["groups"].values():
+        for variable in group["variables"]:
+            variable["array"] = _array(variable, whole)
+    return layout
 
+
+def _array(variable: Mapping[str, Any], whole: mmap.mmap | bytearray) -> npt.NDArray[Any]:
     import numpy as np  # which takes longer to import than a small model to sample
 
-    out = {}
-    with open(path, "rb", opener=_open) as file:
-        large = os.fstat(file.fileno()).st_size >= _MAPPED
-        whole = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) if large else bytearray(file.read())
-        with zipfile.ZipFile(file) as archive:
-            for entry in archive.infolist():
-                with archive.open(entry) as member:
-                    np.lib.format.read_magic(member)
-                    shape, _, dtype = np.lib.format.read_array_header_1_0(member)
-                    header = member.tell()
-                at = entry.header_offset
-                names = int.from_bytes(whole[at + 26 : at + 28], "little") + int.from_bytes(whole[at + 28 : at + 30], "little")
-                begin = at + 30 + names + header  # APPNOTE.TXT 4.3.7: lengths of the name and the extra field
-                out[entry.filename.removesuffix(".npy")] = np.ndarray(shape, dtype, whole, begin)
-    return out
+    if "texts" in variable:
+        return np.array(variable["texts"]).reshape(variable["shape"])
+    x: npt.NDArray[Any] = np.ndarray(variable["shape"], _DTYPES[variable["dtype"]], whole, variable["offset"])
+    if "model_dtype" not in variable:
+        return x
+    return np.array(x, float if np.isnan(x).any() else _DTYPES[variable["model_dtype"]])  # data stay writable
 
 
 def _open(path: str, flags: int) -> int:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 
-from drey import process, words
+from drey import messages, process
 from drey import progress as displays
 
 
@@ -14,8 +14,8 @@ class Commands:
     def __init__(self, directory: str, told: set[str]) -> None:
         self._directory, self._told = directory, told
 
-    def run(self, what: str, *arguments: str) -> None:
-        """Runs a command. Where it takes more than a moment, what says what is being done."""
+    def run(self, what: str, *arguments: str, scratch: str | None = None) -> str:
+        """Is call for a command that may take more than a moment: what says what is being done."""
         display = displays.display(True)
         late = threading.Timer(1, display.show, (what, 0))
         late.start()
@@ -25,12 +25,24 @@ class Commands:
             late.cancel()
             late.join()
             display.clear()
-        outcome.check()
-        for line in outcome.messages:
-            self.note(line)
+        return self._output(outcome, scratch)
+
+    def call(self, *arguments: str) -> str:
+        """Runs a command and returns its output."""
+        return self._output(process.run([*arguments, "--", self._directory]), None)
+
+    def of(self, directory: str) -> Commands:
+        """Returns the commands for draws that were made from these."""
+        return Commands(directory, self._told)
+
+    def _output(self, outcome: process.Outcome, scratch: str | None) -> str:
+        output = outcome.check(scratch)
+        for note in outcome.notes:
+            self.note(messages.phrase(note, scratch))
+        return output
 
     def note(self, line: str) -> None:
         """Shows what was said of the draws."""
         if line not in self._told:
             self._told.add(line)
-            displays.display(True).note(words.in_python(line))
+            displays.display(True).note(line)

@@ -1,16 +1,13 @@
-"""The groups of a run's results, with ArviZ's names: their arrays, and what the dimensions of these are called."""
+"""The groups of a run's results, with ArviZ's names. The program defines them (internal/analysis/export): here they are read when needed."""
 
 from __future__ import annotations
 
 import itertools
-import json
 import math
 import os
-import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from drey import process
 from drey.results import arrays
 from drey.results.commands import Commands
 
@@ -44,9 +41,6 @@ class Group(NamedTuple):
 
 NONE = Group({}, {}, {}, {})
 
-_HOISTED = re.compile(r"constant_\d+")
-"""Data of a program file that nobody has given a name: arrays that the model has from elsewhere."""
-
 
 class Groups:
     """The groups of a run's directory. Each is made when it is first asked for; those of draws are of as many as there were then."""
@@ -59,7 +53,6 @@ class Groups:
     def __init__(self, directory: str, run: Mapping[str, Any], commands: Commands, program: Mapping[str, Any], origin: Origin | None) -> None:
         self._directory, self._run, self._commands, self._program, self._origin = directory, run, commands, program, origin
         self._types = program.get("coord_types", {})
-        self._sites = _by_name(run["schema"]["sites"])
         self._made: dict[str, Group] = {}
         self._unknown = "these draws were made from a run"
         self.main = "posterior"
@@ -79,22 +72,25 @@ class Groups:
         if name not in self._made:
             match name:
                 case "prior" | "prior_predictive" if self._before:
-                    drawn, _ = self._sampled("sampling")
-                    observed = [site for site, known in self._sites.items() if known["kind"] == "predictive"]
-                    self._made["prior"], self._made["prior_predictive"] = drawn.divided(observed)
-                case self.main | "sample_stats":
-                    self._made[self.main], self._made["sample_stats"] = self._sampled("sampling")
+                    self._made |= self._read(self._commands, self._size(), "prior", "prior_predictive")
+                case "posterior" | "sample_stats":
+                    self._made |= self._read(self._commands, self._size(), "posterior", "sample_stats")
+                case self.main:
+                    self._made[name] = self._read(self._commands, self._size(), "sites")["sites"]
                 case "observed_data" | "constant_data":
-                    self._made["observed_data"], self._made["constant_data"] = self._data()
+                    self._made |= self._read(self._commands, 0, "observed_data", "constant_data")
+                case "warmup_posterior" | "warmup_sample_stats" if self._run["settings"].get("save_warmup"):
+                    self._made |= self._read(self._commands, self._size(), "warmup_posterior", "warmup_sample_stats")
                 case "warmup_posterior" | "warmup_sample_stats":
-                    saved = self._run["settings"].get("save_warmup")
-                    self._made["warmup_posterior"], self._made["warmup_sample_stats"] = self._sampled("warmup") if saved else (NONE, NONE)
+                    self._made[name] = NONE
                 case "log_likelihood":
-                    self._made[name] = self._computed("computing the log likelihood", "loo")[0]
+                    self._made |= self._computed("computing the log likelihood", ["loo"], name)
+                case "posterior_predictive" if not self.drawn_in_python("predictive"):
+                    self._made |= self._computed("drawing predictions", ["predict"], name)
                 case "posterior_predictive":
                     self._made[name] = self.predictions()[1]
                 case "prior" | "prior_predictive":
-                    self._made["prior"], self._made["prior_predictive"] = self._prior()
+                    self._made |= self._prior()
         return self._made[name]
 
     def drawn(self) -> Group:
@@ -118,16 +114,16 @@ class Groups:
         return int(self._run["seed"]) % (1 << 32)
 
     def predictions(self) -> tuple[Group, Group]:
-        """Returns the model's deterministic values, and the observations that it predicts for the run's own rows."""
-        if self._origin is not None and self.drawn_in_python("predictive"):
-            return self._origin.predictive(self, self.seed())
-        return self._computed("drawing predictions", "predict")
+        """Returns the deterministic values of a model that draws in Python, and the observations that it predicts for the run's own rows."""
+        assert self._origin is not None
+        return self._origin.predictive(self, self.seed())
 
-    def _prior(self) -> tuple[Group, Group]:
+    def _prior(self) -> dict[str, Group]:
         """Returns draws from the prior of all sites that were not observed, and of those that were."""
+        names = "prior", "prior_predictive"
         if self._origin is not None and self.drawn_in_python("prior"):
-            return self._origin.prior(self._shape(), self.seed())
-        return self._computed("drawing from the prior", "predict", "--prior")
+            return dict(zip(names, self._origin.prior(self._shape(), self.seed()), strict=True))
+        return self._computed("drawing from the prior", ["predict", "--prior"], *names)
 
     def missing(self, name: str) -> str:
         """Says why there is no group of that name, "" for a name that none has."""
@@ -137,35 +133,29 @@ class Groups:
             return f"there is no {name}: save_warmup=True keeps the draws of warmup"
         return f"there is no {name}" + (f": {self._unknown}" if name == "observed_data" else "")
 
-    def _sampled(self, phase: str) -> tuple[Group, Group]:
-        """Returns the draws of a phase, and the sampler's statistics of them."""
-        flags = ["--stats"] if self._run["schema"]["sample_stats"] else []
-        with arrays.scratch(self._directory, self._size()) as place:
-            found, said = arrays.read(self._directory, place, f"--phase={phase}", *flags)
-        for line in said:
-            self._commands.note(line)
-        sites, stats = {}, {}
-        for name, x in found.items():
-            site = name if name in self._sites else name.removeprefix(_RENAMED)
-            if site in self._sites and _RENAMED + name not in found:
-                sites[site] = x
-            else:
-                stats[name] = x
-        return self._group(sites, self._sites), Group(stats, dict.fromkeys(stats, DRAWN), {}, {})
+    def _read(self, commands: Commands, size: int, *names: str) -> dict[str, Group]:
+        """Returns groups of a directory, which have about that many bytes."""
+        with arrays.scratch(self._directory, size) as place:
+            layout = arrays.read(commands, place, *names)
+        if "observed_data" in names:
+            self._unknown = layout.get("note", "the model has no observed sites")
+        return {name: self._group(layout["groups"][name]) if name in layout["groups"] else NONE for name in names}
 
-    def _computed(self, what: str, *command: str) -> tuple[Group, Group]:
-        """Returns what a command makes of the draws: of other sites than observed ones, and of these."""
+    def _group(self, layout: Mapping[str, Any]) -> Group:
+        variables, coords = layout["variables"], layout.get("coords", {})
+        declared = {dim: name for v in variables for dim, name in zip(v["dims"], v["model_dims"], strict=False)}
+        types = {dim: self._types[declared[dim]] for dim in coords if declared.get(dim) in self._types}
+        return Group({v["name"]: v["array"] for v in variables}, {v["name"]: v["dims"] for v in variables}, coords, types)
+
+    def _computed(self, what: str, command: Sequence[str], *names: str) -> dict[str, Group]:
+        """Returns groups of what a command makes of the draws."""
         _, draws = self._shape()
-        observations = sum(x.size for x in self["observed_data"].arrays.values())
-        with arrays.scratch(self._directory, self._size(observations)) as place:
+        size = self._size(sum(x.size for x in self["observed_data"].arrays.values()))
+        with arrays.scratch(self._directory, size) as place:
             made = os.path.join(place, "made")
             self._commands.run(what, *command, f"--out={made}")
-            found, _ = arrays.read(made, place)
-            with open(os.path.join(made, "run.json"), encoding="utf-8") as file:
-                sites = _by_name(json.load(file)["schema"]["sites"])
-        found = {name if name in sites else name.removeprefix(_RENAMED): x for name, x in found.items()}
-        observed = [name for name in found if sites[name]["kind"] == "predictive"]
-        return self._group({name: x[:, :draws] for name, x in found.items()}, sites).divided(observed)
+            groups = self._read(self._commands.of(made), size, *names)
+        return {name: g._replace(arrays={site: x[:, :draws] for site, x in g.arrays.items()}) for name, g in groups.items()}
 
     def _shape(self) -> tuple[int, int]:
         """Returns how many chains and draws there are."""
@@ -175,49 +165,7 @@ class Groups:
     def _size(self, more: int = 0) -> int:
         """Returns about how many bytes the draws have, with so many more numbers in each."""
         settings = self._run["settings"]
-        return 8 * int(settings["chains"]) * int(settings["draws"]) * (more + sum(math.prod(site["shape"]) for site in self._sites.values()))
-
-    def _data(self) -> tuple[Group, Group]:
-        """Returns what the sites observed, and the rest of the run's data."""
-        told = json.loads(process.call("export", "--data", "--", self._directory))
-        observed, constant = told["observed_data"], told["constant_data"]
-        self._unknown = told.get("note", "the model has no observed sites")
-        sites = [*self._sites.values(), *observed.values()]
-        labels = {dim: names for site in sites for dim, names in (site.get("coords") or {}).items()} | self._program.get("coords", {})
-        known = _by_name(self._program.get("columns", ()))
-        for name in filter(_HOISTED.fullmatch, known):
-            constant.pop(name, None)
-        for name, column in constant.items():
-            column |= {k: x for k, x in known.get(name, {}).items() if k in ("dims", "dtype")}
-            column.setdefault("dims", [_like(sites, n) for n in column["shape"]])
-            column["coords"] = labels
-        first, second = ({name: _array(x) for name, x in of.items()} for of in (observed, constant))
-        return self._group(first, observed, ()), self._group(second, constant, ())
-
-    def _group(self, found: Mapping[str, npt.NDArray[Any]], sites: Mapping[str, Any], first: tuple[str, ...] = DRAWN) -> Group:
-        """Returns arrays with the dimensions that their sites have, as far as xarray takes them."""
-        dims: dict[str, Sequence[str]] = {}
-        coords: dict[str, Sequence[str]] = {}
-        types: dict[str, str] = {}
-        lengths: dict[str, int] = {}
-        for name, x in found.items():
-            named = sites[name].get("dims") or [""] * x.ndim
-            labels = sites[name].get("coords") or {}
-            own = list(first)
-            for i, n in enumerate(x.shape[len(first) :]):
-                dim = named[i]
-                if not dim or dim in DRAWN or dim in own or dim in found or lengths.get(dim, n) != n:
-                    dim = f"{name}_dim_{i}"
-                if named[i] in DRAWN:
-                    self._commands.note(f"Note: the dimension {named[i]!r} of {name} is called {dim!r}.")
-                if len(labels.get(named[i], ())) == n:
-                    coords[dim] = labels[named[i]]
-                    if named[i] in self._types:
-                        types[dim] = self._types[named[i]]
-                lengths[dim] = n
-                own.append(dim)
-            dims[name] = own
-        return Group(found, dims, coords, types)
+        return 8 * int(settings["chains"]) * int(settings["draws"]) * (more + sum(math.prod(site["shape"]) for site in self._run["schema"]["sites"]))
 
 
 def columns(group: Group, numbered: bool = False) -> dict[str, npt.NDArray[Any]]:
@@ -238,26 +186,3 @@ def columns(group: Group, numbered: bool = False) -> dict[str, npt.NDArray[Any]]
 def joined(*groups: Group) -> Group:
     """Returns one group with the arrays of several."""
     return Group(*({k: x for part in parts for k, x in part.items()} for parts in zip(*groups, strict=True)))
-
-
-def _by_name(sites: Iterable[Any]) -> dict[str, Any]:
-    return {site["name"]: site for site in sites}
-
-
-def _like(sites: Iterable[Any], length: int) -> str:
-    """Returns the only dimension of that length: a column of data has a number for each of its elements."""
-    dims = {dim for site in sites for dim, n in zip(site.get("dims") or (), site["shape"], strict=False) if n == length}
-    return dims.pop() if len(dims) == 1 else ""
-
-
-def _array(told: Mapping[str, Any]) -> npt.NDArray[Any]:
-    """Returns an array of which JSON has the elements."""
-    import numpy as np
-
-    values = told["values"]
-    if any(x is None for x in values):  # not known
-        return np.array([np.nan if x is None else x for x in values], float).reshape(told["shape"])
-    return np.array(values, _DTYPES.get(told.get("dtype", ""))).reshape(told["shape"])
-
-
-_DTYPES = {"f64": "f8", "f32": "f4", "i64": "i8", "i32": "i4", "u64": "u8", "u32": "u4", "bool": "?"}

@@ -30,6 +30,9 @@ class Held(Posterior):
         """Refuses: only the draws of a run predict."""
         raise InputError("these draws were made from a model or a run: predict from the run itself")
 
+    def _run_directory(self) -> str:
+        raise InputError("these draws were made in Python and are not stored: call this method of the run itself, or use ArviZ")
+
     def summary(self) -> Summary:
         """Returns a table of the draws: means, standard deviations and quantiles."""
         import numpy as np

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 from drey import flags, process
 from drey.errors import InputError, briefly
 from drey.results import labelled
+from drey.results.analysis import _Analyses
 from drey.results.commands import Commands
 from drey.results.groups import Groups, columns, joined
 from drey.results.program import manifest
@@ -26,7 +27,7 @@ if TYPE_CHECKING:
     from drey.origins import Origin
 
 
-class Posterior(Mapping[str, "npt.NDArray[Any]"]):
+class Posterior(_Analyses, Mapping[str, "npt.NDArray[Any]"]):
     """The draws of a run: a mapping from the names of sites to arrays of the shape chains × draws × that of the site.
 
     It is what ArviZ expects, too: an arviz.InferenceData, or from ArviZ 1 on an xarray.DataTree. isinstance says so once these are
@@ -70,7 +71,7 @@ class Posterior(Mapping[str, "npt.NDArray[Any]"]):
         path = os.path.join(place, "posterior_predictive" if data is None else "predictions")
         try:
             options = {"data": data, "new_groups": new_groups or None, "out": path}
-            self._commands.run("drawing predictions", "predict", *flags.arguments(options, place))
+            self._commands.run("drawing predictions", "predict", *flags.arguments(options, place), scratch=place)
             out = Posterior(path)
             out._program = self._program  # predictions keep none
         except BaseException:
@@ -133,6 +134,9 @@ class Posterior(Mapping[str, "npt.NDArray[Any]"]):
     @functools.cached_property
     def _program(self) -> Mapping[str, Any]:
         return manifest(self.directory, self.run)
+
+    def _run_directory(self) -> str:
+        return self.directory
 
     @property
     def _commands(self) -> Commands:

@@ -4,7 +4,6 @@ import numpy as np
 import pytest
 
 import drey
-from drey import words
 
 
 def advised(model):
@@ -111,16 +110,3 @@ def test_a_wall_in_jax(numpyro, tmp_path):
     log_density(density, {"x": ((), "real")}, path=bad)
     log_density(density, {"x": ((), "positive")}, path=good)
     follow(bad, advice="use priors or constraints with that boundary", good=good, name="x", mean=1)
-
-
-@pytest.mark.parametrize(
-    ("said", "here"),
-    [
-        ("use --kernel 'gibbs(tempering: a b)', which", 'use kernel="gibbs(tempering: a b)", which'),
-        ("with other initial values (--init prior), or", 'with other initial values (init="prior"), or'),
-        ("a larger subsample (--subsample row=4100), or", 'a larger subsample (subsample="row=4100"), or'),
-        ("drey run --transport samples the posterior", "drey.sample(transport=…) samples the posterior"),
-    ],
-)
-def test_advice_has_options_for_flags(said, here):
-    assert words.in_python(said) == here

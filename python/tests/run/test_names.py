@@ -45,4 +45,5 @@ def test_reserved_names(capfd):
     assert np.array_equal(post.posterior["km_h"], post["km/h"])
     assert np.array_equal(post.observed_data["site:draw"], Y)
     assert post.posterior_predictive["site:draw"].shape == (1, 20, 12)
+    assert post.predict().posterior_predictive["site:draw"].dims[:2] == ("chain", "draw")
     assert "'chain' is called 'site:chain'" in "".join(capfd.readouterr())

@@ -12,7 +12,6 @@ import numpy as np
 import pytest
 
 import drey
-from drey import words
 
 PYTHON = Path(__file__).resolve().parents[2]
 
@@ -94,21 +93,6 @@ def test_errors_are_the_programs():
         drey.sample("eight-schools", [1, 2], progress=False)
     with pytest.raises(drey.InputError, match="no-such-run"):
         drey.open("no-such-run")
-
-
-@pytest.mark.parametrize(
-    ("said", "here"),
-    [
-        ("--out runs/a holds a run: replace it with --overwrite, or choose another --out", "dir runs/a holds a run: replace it with overwrite=True, or choose another dir"),
-        ("run longer (--warmup 200 --draws 400)", "run longer (warmup=200, draws=400)"),
-        ("--metric dense, or raise --target-accept to 0.95", 'metric="dense", or raise target_accept to 0.95'),
-        ("draw more (extend DIR --draws 400)", "draw 400 more of each chain (a larger draws=)"),
-        ("y[1] is NaN: leave the rows out, or let the model's field be a model.Partial, which tells", "y[1] is NaN: leave the rows out"),
-        ("a -- b, a--b and --no-such-flag 1", "a -- b, a--b and --no-such-flag 1"),
-    ],
-)
-def test_flags_in_messages_are_options(said, here):
-    assert words.in_python(said) == here
 
 
 def test_notes_are_shown_once(capfd):

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"encoding/binary"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"sync"
@@ -25,6 +24,7 @@ const (
 type message struct {
 	Request string       `json:"ask,omitempty"`
 	Problem *string      `json:"problem,omitempty"` // the error, in a response
+	Source  *Position    `json:"source,omitempty"`  // of the expression that the error is about
 	Model   *Description `json:"model,omitempty"`
 	Task    *task        `json:"task,omitempty"`
 	Traced  *traced      `json:"traced,omitempty"`
@@ -88,7 +88,7 @@ func (c *conn) roundTrip(request *message) (*message, error) {
 				return nil, err
 			}
 		case m.Problem != nil:
-			return nil, errors.New(*m.Problem)
+			return nil, &remoteError{*m.Problem, m.Source}
 		default:
 			return m, nil
 		}
@@ -109,7 +109,7 @@ func (c *conn) respond(request *message) error {
 	}
 	if err != nil {
 		text := err.Error()
-		m = &message{Problem: &text}
+		m = &message{Problem: &text, Source: PositionOf(err)}
 	}
 	return c.send(m)
 }

@@ -10,6 +10,7 @@ import (
 type Error struct {
 	Pos
 	Message string
+	Remedy  error  // follows Message, for front ends that can apply it; may be nil
 	Text    string // the source line, or "" if unknown
 }
 
@@ -20,15 +21,19 @@ func Errorf(at Pos, format string, args ...any) *Error {
 
 // Error returns the position and message, followed by the source line with a caret under the column.
 func (e *Error) Error() string {
+	text := e.Message
+	if e.Remedy != nil {
+		text += e.Remedy.Error()
+	}
 	if e.Line == 0 {
-		return e.Message
+		return text
 	}
 	where := fmt.Sprintf("line %d, column %d", e.Line, e.Column)
 	if e.File != "" {
 		where = e.File + ", " + where
 	}
 	if e.Text == "" {
-		return where + ": " + e.Message
+		return where + ": " + text
 	}
 	number := fmt.Sprint(e.Line)
 	var under strings.Builder
@@ -41,8 +46,11 @@ func (e *Error) Error() string {
 		}
 		under.WriteRune(c)
 	}
-	return fmt.Sprintf("%s: %s\n  %s | %s\n  %s | %s^", where, e.Message, number, e.Text, strings.Repeat(" ", len(number)), under.String())
+	return fmt.Sprintf("%s: %s\n  %s | %s\n  %s | %s^", where, text, number, e.Text, strings.Repeat(" ", len(number)), under.String())
 }
+
+// Unwrap returns the remedy, which has the fields of the message.
+func (e *Error) Unwrap() error { return e.Remedy }
 
 // WithLine adds the source line to err, if err has a position in the program.
 func (t *Source) WithLine(err error) error {

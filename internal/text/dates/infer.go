@@ -2,15 +2,15 @@ package dates
 
 import "math"
 
-// Unit is what numbers count the time since 1970 in.
+// Unit is the unit of a numeric timestamp, which counts from 1970.
 type Unit struct {
 	Name   string
 	PerDay float64
 }
 
-// UnitOf returns the unit of numbers of which the one that is farthest from 0 has that size. Days are far smaller than seconds, and these than what pandas
-// writes: the sizes are those from a few months after 1970 to the year 2286.
-func UnitOf(size float64) Unit {
+// InferUnit returns the unit of timestamps, given the largest absolute value among them. The ranges of the units, up to
+// pandas' nanoseconds, do not overlap for dates from a few months after 1970 to the year 2286.
+func InferUnit(size float64) Unit {
 	switch {
 	case size < 1e8 || math.IsInf(size, 0):
 		return Unit{"days", 1}
@@ -24,7 +24,7 @@ func UnitOf(size float64) Unit {
 	return Unit{"nanoseconds", 86400e9}
 }
 
-// Days returns the days of a number of units, as the function Days has them for the text of the same time.
+// Days converts a timestamp to days. The result equals that of the function Days for the same time as text.
 func (u Unit) Days(x float64) float64 {
 	if u.PerDay == 1 {
 		return x
@@ -33,8 +33,9 @@ func (u Unit) Days(x float64) float64 {
 	return whole + (x-float64(whole*u.PerDay))/u.PerDay
 }
 
-// OrderOf returns the order that dates such as 3/4/2024 have where others of their column say it, as 31/3/2024 does; "" where none does, or they differ.
-func OrderOf(column []string) Order {
+// InferOrder returns the order implied by the unambiguous dates of a column, such as 31/3/2024. It returns "" if there
+// are none, or if they disagree.
+func InferOrder(column []string) Order {
 	var found Order
 	for _, text := range column {
 		_, dayMonth := Days(text, DayMonth)

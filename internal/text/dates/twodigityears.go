@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// layout says where a date of three parts has its year, month and day.
+// layout gives the positions of the year, month and day in a date of three tokens.
 type layout struct{ year, month, day int }
 
 var (
@@ -16,9 +16,9 @@ var (
 	yearFirst  = layout{0, 1, 2}
 )
 
-// Short returns the days from 1970 to the dates of a column some of whose years have two digits, as 31.3.24, 3/31/24 or 31-Mar-24 has; NaN for empty texts.
-// It is false unless a single reading makes all of them dates.
-func Short(column []string, order Order) (days []float64, ok bool) {
+// TwoDigitYears parses a column in which some years have two digits (31.3.24, 3/31/24, 31-Mar-24) into days since 1970,
+// with NaN for empty texts. It returns false unless there is exactly one way to read all of them as dates.
+func TwoDigitYears(column []string, order Order) (days []float64, ok bool) {
 	for _, l := range []layout{dayFirst, monthFirst, yearFirst} {
 		if order == DayMonth && l != dayFirst || order == MonthDay && l != monthFirst {
 			continue
@@ -48,8 +48,8 @@ func (l layout) column(column []string) (days []float64, ok bool) {
 }
 
 func (l layout) days(text string) (float64, bool) {
-	date, clock := cut(text)
-	w := wordsOf(date)
+	date, clock := splitTime(text)
+	w := tokens(date)
 	if len(w) != 3 || len(w[l.year]) != 2 {
 		order := DayMonth
 		if l == monthFirst {
@@ -61,27 +61,28 @@ func (l layout) days(text string) (float64, bool) {
 	month := monthOf(w[l.month])
 	switch named := month > 0; {
 	case l != dayFirst && strings.Contains(date, ".") && !named, l == yearFirst && (named || strings.Contains(date, "/")):
-		return 0, false // nobody writes these
+		return 0, false // not in use anywhere
 	case !named:
-		month = small(w[l.month])
+		month = twoDigits(w[l.month])
 	}
-	year := century(small(w[l.year]))
+	year := fullYear(twoDigits(w[l.year]))
 	if year < 0 || month < 0 {
 		return 0, false
 	}
-	return days(year, month, small(w[l.day]), clock)
+	return daysOf(year, month, twoDigits(w[l.day]), clock)
 }
 
-// small returns a number of one or two digits, -1 of other texts.
-func small(text string) int {
+// twoDigits parses a number of one or two digits. It returns -1 for other texts.
+func twoDigits(text string) int {
 	if n, err := strconv.ParseUint(text, 10, 8); err == nil && len(text) <= 2 {
 		return int(n)
 	}
 	return -1
 }
 
-// century returns the year that two digits stand for, -1 where programs disagree: Excel takes those up to 29 for years after 2000, and POSIX (strptime) those up to 68.
-func century(year int) int {
+// fullYear expands a two-digit year. It returns -1 where conventions disagree: Excel puts years up to 29 in the 2000s,
+// and POSIX strptime those up to 68.
+func fullYear(year int) int {
 	switch {
 	case year < 0 || year > 29 && year < 69:
 		return -1

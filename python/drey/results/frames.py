@@ -1,0 +1,87 @@
+"""Turns the program's tables into pandas data frames."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+from drey.errors import Error, InputError
+
+if TYPE_CHECKING:
+    from pandas import DataFrame
+
+_DATE = r"\d{4}-\d\d-\d\d(?: \d\d:\d\d:\d\d)?"
+
+_ESCAPED = r"^'(?=[=+\-@\t\r])"
+"""The apostrophe that keeps a spreadsheet from taking a CSV cell for a formula."""
+
+
+def pandas() -> Any:
+    """Returns the module pandas. Call it before long work whose result needs it."""
+    try:
+        import pandas
+    except ModuleNotFoundError:
+        raise Error("the result is a data frame, which needs pandas: pip install pandas") from None
+    return pandas
+
+
+def read_csv(path: str) -> DataFrame:
+    """Reads a CSV file of the program. Only empty cells are missing: None may be the name of a category."""
+    pd = pandas()
+    table = pd.read_csv(path, keep_default_na=False, na_values=[""])
+    for name in table.columns:
+        if pd.api.types.infer_dtype(table[name]) == "string":
+            table[name] = _parse_dates(table[name].str.replace(_ESCAPED, "", regex=True))
+    return table
+
+
+def predictions(path: str, data: Any) -> DataFrame:
+    """Reads a prediction table. If the rows came from a data frame, they keep its index and its column types."""
+    table = read_csv(path)
+    if isinstance(data, pandas().DataFrame) and len(data) == len(table):
+        table.index = data.index
+        for name in table.columns.intersection(data.columns):
+            table[name] = data[name].array
+    return table
+
+
+def effects(result: Mapping[str, Any], slopes: bool) -> DataFrame:
+    """Returns what `drey effects --json` prints as a table with the columns of its CSV file."""
+    pd = pandas()
+    if slopes and "slopes" not in result:
+        raise InputError("slopes=True needs a numeric column with more than a few distinct values, and no values=")
+    rows = result["slopes" if slopes else "values"]
+    columns = [pd.Series([row["outcome"] for row in rows], name="outcome")]
+    if "by" in result:
+        columns.append(_labels([row.get("by", "") for row in rows], result["by"]))
+    if slopes:
+        columns.append(pd.Series([row["step"] for row in rows], name="step"))
+    else:
+        columns.append(_labels([row.get("value", "") for row in rows], result["of"]))
+    low, high = (f"q{50 * (1 + sign * result['prob']):.4g}" for sign in (-1, 1))
+    names = {"expected": ("mean", low, high), "change": ("change", f"change_{low}", f"change_{high}")}
+    for interval in ["change"] if slopes else names:
+        for key, name in zip(("mean", "low", "high"), names[interval], strict=True):
+            columns.append(pd.Series([row.get(interval, {}).get(key) for row in rows], name=name, dtype=float))
+    table = pd.concat(columns, axis=1)
+    table.attrs.update({key: value for key, value in result.items() if key not in ("values", "slopes")})
+    return table
+
+
+def _labels(texts: list[str], name: str) -> Any:
+    """Returns values of a column as numbers or dates if they all are. A category such as 007 stays text."""
+    pd = pandas()
+    column = pd.Series(texts, name=name)
+    numbers = pd.to_numeric(column, errors="coerce")
+    if all(f"{number:.10g}" == text for number, text in zip(numbers, texts, strict=True)):
+        return numbers
+    return _parse_dates(column)
+
+
+def _parse_dates(column: Any) -> Any:
+    if not column.dropna().str.fullmatch(_DATE).all():
+        return column
+    try:
+        return pandas().to_datetime(column, format="ISO8601")
+    except ValueError:  # categories that only look like dates
+        return column
