@@ -43,14 +43,15 @@ func (c *command) reportProblems(all *summary.Each) {
 	if !jsonMessages() {
 		return
 	}
-	vocabulary := c.vocabulary()
 	for _, f := range all.Fits {
 		var problems []message.Message
 		if f.Err != nil {
-			problems = vocabulary.Error(message.Failure, f.Err).Lines()
+			problems = all.Vocabulary.Error(message.Failure, f.Err).Lines()
 		} else if f.Summary != nil {
-			for _, text := range summary.Advice(f.Summary) {
-				problems = append(problems, vocabulary.Decode(message.Note, text, text))
+			s := *f.Summary
+			summary.Annotate(&s, all.Vocabulary)
+			for _, w := range s.Warnings {
+				problems = append(problems, message.Message(w))
 			}
 		}
 		for _, m := range problems {

@@ -161,7 +161,7 @@ func (c *command) report(d results.Draws, dir string, how summaryOptions) error 
 	c.outcome = strings.Join(append([]string{summary.About(s) + ", in " + cmp.Or(how.run, dir)}, summary.Notes(s)...), "\n")
 	if how.json {
 		s.HPDI = how.hpdi
-		summary.Annotate(s)
+		summary.Annotate(s, c.vocabulary())
 		text, err := json.Marshal(s)
 		if err == nil {
 			_, err = fmt.Fprintf(c.Out, "%s\n", text)

@@ -43,6 +43,8 @@ type Summary struct {
 	Cause message.Warning
 	// Warnings are for MarshalJSON: the entries of Advice that are warnings, with their kinds.
 	Warnings []message.Warning
+	// Style formats the options that warnings name.
+	Style message.Style
 
 	rejoined   []int       // outliers of warmup whose sampling draws are like the others'
 	acceptance [][]float64 // of each draw, for kernels that reject whole trajectories; else nil

@@ -7,8 +7,7 @@
 // their arguments, so a user's names and paths cannot be taken for options. See docs/adr/0057-structured-messages.md.
 package message
 
-// Kind says what a message is about. Programs see kinds in JSON, so kinds may be added but never renamed. The kinds of
-// advice are declared where the advice is, in package summary.
+// Kind says what a message is about. Programs see kinds in JSON, so kinds may be added but never renamed.
 type Kind string
 
 // Kinds of messages that have no more specific one.

@@ -36,13 +36,19 @@ func (k Kind) Section() string { return strings.ReplaceAll(string(k), "_", "-") 
 
 // Warning describes one problem with a run, and its remedy.
 type Warning struct {
-	Kind Kind
-	Text string
+	Kind  Kind
+	Text  string
+	Parts []Part // of Text; only set for JSON
 }
 
-// MarshalJSON writes the kind, its section and the text.
+// MarshalJSON writes the kind, its section, the text and its parts.
 func (w Warning) MarshalJSON() ([]byte, error) {
-	return json.Marshal(map[string]string{"kind": string(w.Kind), "section": w.Kind.Section(), "text": w.Text})
+	return json.Marshal(struct {
+		Kind    Kind   `json:"kind"`
+		Section string `json:"section"`
+		Text    string `json:"text"`
+		Parts   []Part `json:"parts,omitempty"`
+	}{w.Kind, w.Kind.Section(), w.Text, w.Parts})
 }
 
 // HelpLine returns a line with the command that explains the warnings, or "" if there are none.

@@ -25,11 +25,11 @@ func adaptationWarning(s *results.Summary) string {
 	case set.Warmup > 0 && multimodalityWarning(s) != "": // without warmup, chains that don't move look like modes
 		return ""
 	case s.Run.Like != "":
-		remedy = "the metric and initial values of the earlier run may not suit these data; omit --like"
+		remedy = s.Style.Sprintf("the metric and initial values of the earlier run may not suit these data; omit --like")
 	case set.Warmup < shortWarmup && set.StepSize == 0:
-		remedy = "warmup was too short to find the posterior and adapt the sampler; omit --warmup"
+		remedy = s.Style.Sprintf("warmup was too short to find the posterior and adapt the sampler; omit --warmup")
 	case fixed && given:
-		remedy = "the given metric may not suit these data; omit --inverse-mass-matrix and --metric"
+		remedy = s.Style.Sprintf("the given metric may not suit these data; omit --inverse-mass-matrix and --metric")
 	default:
 		return ""
 	}

@@ -30,7 +30,7 @@ func priorConflict(s *results.Summary) string {
 	}
 	how := ""
 	if languageOf(s) == model.Formula {
-		how = " (--prior)"
+		how = s.Style.Sprintf(" (--prior)")
 	}
 	return fmt.Sprintf("Prior-data conflict: the prior of %s pulls %s %s and the data pull it %s "+
 		"(power-scaling sensitivities %.2f and %.2f)%s. "+

@@ -22,6 +22,8 @@ type Each struct {
 	Fits  []refit.Result
 	Took  time.Duration
 	Place string // of the table
+
+	Vocabulary message.Vocabulary // for the fields of the warnings in JSON
 }
 
 // problemOf returns the error or the warnings of a fit, or "".
@@ -94,7 +96,7 @@ func (e *Each) WriteJSON(w io.Writer) error {
 			fits = append(fits, fit{File: f.Name, Error: problemOf(f)})
 		case f.Summary != nil:
 			s := *f.Summary
-			Annotate(&s)
+			Annotate(&s, e.Vocabulary)
 			fits = append(fits, fit{File: f.Name, Summary: &s})
 		}
 	}

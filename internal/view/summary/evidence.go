@@ -33,7 +33,7 @@ func evidenceWarnings(s *results.Summary) []message.Warning {
 	if t == nil || math.IsNaN(t.LogEvidence) {
 		return nil
 	}
-	all := []message.Warning{warn(message.Tempering, modeWeightWarning(t))}
+	all := []message.Warning{warn(message.Tempering, modeWeightWarning(s.Style, t))}
 	if s.Transient { // tables of many data sets have no evidence
 		return all
 	}
@@ -44,7 +44,7 @@ func evidenceWarnings(s *results.Summary) []message.Warning {
 }
 
 // modeWeightWarning names the mode that the draws under-represent most.
-func modeWeightWarning(t *results.Tempering) string {
+func modeWeightWarning(style message.Style, t *results.Tempering) string {
 	if !t.Bridged() {
 		return ""
 	}
@@ -55,7 +55,7 @@ func modeWeightWarning(t *results.Tempering) string {
 		return ""
 	}
 	m := slices.MaxFunc(wrong, func(a, b store.ModeMass) int { return cmp.Compare(a.Mass-a.Draws, b.Mass-b.Draws) })
-	return fmt.Sprintf("The mode near %s has %.0f %% of the posterior mass but %.0f %% of the draws, so means and intervals are biased "+
+	return style.Sprintf("The mode near %s has %.0f %% of the posterior mass but %.0f %% of the draws, so means and intervals are biased "+
 		"(the log evidence does include its mass). Chains jump only between the modes found by the initial search: "+
 		"run again without --transport or --each, or with a longer --warmup.", m.Near, 100*m.Mass, 100*m.Draws)
 }
@@ -80,8 +80,8 @@ func unreliableEvidence(s *results.Summary) string {
 		return "The mean gradient of the log density over the draws is not 0: unless the density has jumps, the draws miss part of the " +
 			"posterior, such as the neck of a funnel, and the log evidence is biased. Non-centre hierarchical parameters, or compare tempering with smc."
 	case !(t.Error <= maxBridgeError):
-		return "The log evidence may be off by more than its standard error, because the posterior is too far from normal for bridge " +
-			"sampling with so few draws: run again with ten times the --draws, or non-centre hierarchical parameters."
+		return s.Style.Sprintf("The log evidence may be off by more than its standard error, because the posterior is too far from normal for bridge " +
+			"sampling with so few draws: run again with ten times the --draws, or non-centre hierarchical parameters.")
 	case s.Divergences > 0 || slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.RHat > maxRHat }):
 		return "The log evidence is estimated from these draws: while they have divergences or a high R-hat, it may be off by more than its standard error."
 	}

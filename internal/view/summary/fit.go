@@ -55,7 +55,7 @@ func fitWarnings(s *results.Summary) []message.Warning {
 	}
 	if s.Run.Settings.Chains > 1 && slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.RHat > maxRHat }) {
 		all = append(all, warn(message.VariationalConvergence,
-			"The independent fits disagree (r_hat): the posterior is multimodal, or they need more --steps."))
+			s.Style.Sprintf("The independent fits disagree (r_hat): the posterior is multimodal, or they need more --steps.")))
 	}
 	return append(all, warn(message.VariationalAccuracy, accuracyVerdict(s)))
 }
@@ -64,17 +64,17 @@ func fitWarnings(s *results.Summary) []message.Warning {
 func fitFailure(s *results.Summary) string {
 	switch set := &s.Run.Settings; {
 	case lossDiverged(s):
-		return fmt.Sprintf("The optimiser has diverged: the loss increased because the learning rate is too large. "+
+		return s.Style.Sprintf("The optimiser has diverged: the loss increased because the learning rate is too large. "+
 			"Don't use these results: try --learning-rate %.2g.", set.LearningRate/5)
 	case s.Fit.Outside < 1:
 		return ""
 	case s.Fit.Guide == svi.GuideLaplace:
-		return "There are no draws: the Hessian is not negative definite where the optimiser stopped. " +
-			"Multilevel models often have no mode: try --guide pathfinder or multivariate."
+		return s.Style.Sprintf("There are no draws: the Hessian is not negative definite where the optimiser stopped. " +
+			"Multilevel models often have no mode: try --guide pathfinder or multivariate.")
 	case set.LearningRate == 0:
-		return "The fit has failed: the log density is not finite at any of its draws. Try another --init, or another --guide."
+		return s.Style.Sprintf("The fit has failed: the log density is not finite at any of its draws. Try another --init, or another --guide.")
 	}
-	return "The fit has failed: the log density is not finite at any of its draws. Try a smaller --learning-rate, or another --init."
+	return s.Style.Sprintf("The fit has failed: the log density is not finite at any of its draws. Try a smaller --learning-rate, or another --init.")
 }
 
 // convergenceWarning warns that the optimiser has not converged.
@@ -82,20 +82,20 @@ func convergenceWarning(s *results.Summary) string {
 	f, set := s.Fit, &s.Run.Settings
 	switch {
 	case stalled(s):
-		return fmt.Sprintf("The loss did not decrease beyond its noise in %s, so the learning rate may be too small: try a --learning-rate above %g.",
+		return s.Style.Sprintf("The loss did not decrease beyond its noise in %s, so the learning rate may be too small: try a --learning-rate above %g.",
 			Count(f.Steps, "step"), set.LearningRate)
 	case f.Converged:
 		return ""
 	case f.Guide == svi.GuideCoupling:
-		return fmt.Sprintf("The chain that trains the flow had not converged after %s: increase --steps.", Count(f.Steps, "step"))
+		return s.Style.Sprintf("The chain that trains the flow had not converged after %s: increase --steps.", Count(f.Steps, "step"))
 	case set.Optimiser != svi.LBFGS:
-		return fmt.Sprintf("The loss was still decreasing after %s: increase --steps, or use a --learning-rate above %g.", Count(f.Steps, "step"), set.LearningRate)
+		return s.Style.Sprintf("The loss was still decreasing after %s: increase --steps, or use a --learning-rate above %g.", Count(f.Steps, "step"), set.LearningRate)
 	case f.Guide == svi.GuidePathfinder:
-		return fmt.Sprintf("A Pathfinder path did not converge in %s, or none gave an approximation: increase --steps, or try another --init.", Count(set.Steps, "step"))
+		return s.Style.Sprintf("A Pathfinder path did not converge in %s, or none gave an approximation: increase --steps, or try another --init.", Count(set.Steps, "step"))
 	case f.Steps >= set.Steps:
-		return fmt.Sprintf("No mode was reached in %s: increase --steps. Multilevel models often have none: try --guide pathfinder.", Count(f.Steps, "step"))
+		return s.Style.Sprintf("No mode was reached in %s: increase --steps. Multilevel models often have none: try --guide pathfinder.", Count(f.Steps, "step"))
 	}
-	return "The optimiser did not stop at a mode: the density is unbounded, as in many multilevel models, or highest at a boundary. Don't use these results: try --guide pathfinder."
+	return s.Style.Sprintf("The optimiser did not stop at a mode: the density is unbounded, as in many multilevel models, or highest at a boundary. Don't use these results: try --guide pathfinder.")
 }
 
 const (
@@ -149,34 +149,34 @@ func accuracyVerdict(s *results.Summary) string {
 	case f.Guide == svi.GuideDelta:
 		return ""
 	case svi.Config(set.Fit).Atoms():
-		return fmt.Sprintf("The draws repeat %d particles, which have no importance weights to check their accuracy. In high dimensions they underestimate the variance: --guide stein does so less.", set.Particles)
+		return s.Style.Sprintf("The draws repeat %d particles, which have no importance weights to check their accuracy. In high dimensions they underestimate the variance: --guide stein does so less.", set.Particles)
 	case !f.HasWeights:
 		return "The accuracy of the guide can't be estimated from subsamples: check its predictions."
 	case math.IsNaN(k) && s.Draws >= enoughForK && f.Efficiency < evenGuide: // the other weights have underflowed
-		return "A few draws have all the importance weight: the guide is far from the posterior, so don't trust it. " + richerGuideRemedy(f.Guide)
+		return "A few draws have all the importance weight: the guide is far from the posterior, so don't trust it. " + richerGuideRemedy(s.Style, f.Guide)
 	case math.IsNaN(k):
-		return "There are too few draws to estimate the accuracy of the guide: increase --draws."
+		return s.Style.Sprintf("There are too few draws to estimate the accuracy of the guide: increase --draws.")
 	case k > maxGoodK && f.Efficiency >= evenGuide:
 		return fmt.Sprintf("Pareto k is %.2f, but nearly all importance weights are equal: the guide can be trusted, except far out in the tails.", k)
 	case f.Efficiency < evenGuide && k > math.Min(maxGoodK, 1-1/math.Log10(float64(s.Draws))):
-		return fmt.Sprintf("Pareto k is %.2f: the guide misses part of the posterior, so don't trust its intervals. %s", k, richerGuideRemedy(f.Guide))
+		return fmt.Sprintf("Pareto k is %.2f: the guide misses part of the posterior, so don't trust its intervals. %s", k, richerGuideRemedy(s.Style, f.Guide))
 	case heavyWeights(s) && set.Importance >= fewCandidates:
 		return fmt.Sprintf("Pareto k is %.2f, but one resampled draw repeats %d times: the importance weights have a heavy tail, so don't trust the intervals. %s",
-			k, f.Repeats, richerGuideRemedy(f.Guide))
+			k, f.Repeats, richerGuideRemedy(s.Style, f.Guide))
 	case heavyWeights(s):
-		return fmt.Sprintf("Pareto k is %.2f, but one resampled draw repeats %d times, so the intervals may be too narrow. Try --importance %d, or sample with drey run.",
-			k, f.Repeats, 10*set.Importance)
+		return s.Style.Sprintf("Pareto k is %.2f, but one resampled draw repeats %d times, so the intervals may be too narrow. Try --importance %d, or sample with %s.",
+			k, f.Repeats, 10*set.Importance, message.Command("run"))
 	case set.Importance > 1 && s.MinESS() < essPerChain:
-		return fmt.Sprintf("Pareto k is %.2f, but a few heavily weighted draws repeat, which leaves an ess_bulk of %.0f. Try --importance %d, or sample with drey run.", k, s.MinESS(), 10*set.Importance)
+		return s.Style.Sprintf("Pareto k is %.2f, but a few heavily weighted draws repeat, which leaves an ess_bulk of %.0f. Try --importance %d, or sample with %s.", k, s.MinESS(), 10*set.Importance, message.Command("run"))
 	case set.Importance > 1:
 		return fmt.Sprintf("Pareto k is %.2f: importance resampling has corrected the draws, and they can be trusted to the precision that ess_bulk implies.", k)
 	case f.Efficiency >= closeGuide:
 		return fmt.Sprintf("Pareto k is %.2f and the importance weights are nearly equal: the guide can be trusted, unless the posterior has other modes.", k)
 	case k > finiteVariance:
-		return fmt.Sprintf("Pareto k is %.2f: the guide is only a rough approximation, so don't trust its intervals. --importance %.0f or more may correct its draws, and reports whether it did.",
+		return s.Style.Sprintf("Pareto k is %.2f: the guide is only a rough approximation, so don't trust its intervals. --importance %.0f or more may correct its draws, and reports whether it did.",
 			k, math.Max(fewCandidates, math.Ceil(4/float64(f.Efficiency))))
 	}
-	return fmt.Sprintf("Pareto k is %.2f: the guide is only a rough approximation. --importance %.0f or more can correct its draws.", k, math.Ceil(4/float64(f.Efficiency)))
+	return s.Style.Sprintf("Pareto k is %.2f: the guide is only a rough approximation. --importance %.0f or more can correct its draws.", k, math.Ceil(4/float64(f.Efficiency)))
 }
 
 // heavyWeights reports whether a single candidate dominates the draws after importance resampling.
@@ -185,18 +185,18 @@ func heavyWeights(s *results.Summary) bool {
 }
 
 // richerGuideRemedy suggests a more flexible approximation than guide.
-func richerGuideRemedy(guide string) string {
+func richerGuideRemedy(style message.Style, guide string) string {
 	switch guide {
 	case svi.GuideIAF, svi.GuideBNAF:
-		return "Sample with drey run."
+		return style.Sprintf("Sample with %s.", message.Command("run"))
 	case svi.GuideCoupling:
-		return "drey run --transport samples the posterior with this flow as a transport map."
+		return style.Sprintf("%s samples the posterior with this flow as a transport map.", message.Command("run").With("transport", ""))
 	case svi.GuideDAIS:
-		return "Try more --annealing steps, or sample with drey run."
+		return style.Sprintf("Try more --annealing steps, or sample with %s.", message.Command("run"))
 	case svi.GuideMultivariate:
-		return "Try --guide iaf, or sample with drey run."
+		return style.Sprintf("Try --guide iaf, or sample with %s.", message.Command("run"))
 	}
-	return "Try --guide multivariate, or sample with drey run."
+	return style.Sprintf("Try --guide multivariate, or sample with %s.", message.Command("run"))
 }
 
 // aboutFit returns the parts of the last line of a variational fit's summary.

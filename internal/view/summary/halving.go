@@ -14,7 +14,7 @@ func halvingWarning(s *results.Summary) string {
 		return ""
 	}
 	if h.Neck == nil {
-		return fmt.Sprintf("%s: the density has a spike or a steep wall that the chains may cross too rarely; compare with a run ten times as long (--draws %d).",
+		return s.Style.Sprintf("%s: the density has a spike or a steep wall that the chains may cross too rarely; compare with a run ten times as long (--draws %d).",
 			h.Symptom(), 10*s.Draws)
 	}
 	return fmt.Sprintf("The chains may miss a narrow region, like the neck of a funnel: %s. Any mass beyond that is missing, which R-hat can't detect; %s.",

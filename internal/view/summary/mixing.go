@@ -58,18 +58,20 @@ func highRHat(s *results.Summary, names, first string) string {
 	if do := cmp.Or(nonCentringRemedy(s), heavyTailRemedy(s)); do != "" {
 		return text + ": " + do + "."
 	}
-	return text + fmt.Sprintf(": run longer (--warmup %d --draws %d).", 2*s.Run.Settings.Warmup, 2*max(s.Run.Settings.Draws, s.Draws))
+	return text + s.Style.Sprintf(": run longer (--warmup %d --draws %d).", 2*s.Run.Settings.Warmup, 2*max(s.Run.Settings.Draws, s.Draws))
 }
 
 // moreDrawsRemedy says how to get more additional draws per chain. A single chain must be rerun in any case.
 func moreDrawsRemedy(s *results.Summary, more float64) string {
 	if s.Run.Settings.Chains == 1 {
-		return fmt.Sprintf("run longer as well (--draws %.0f)", float64(s.Draws)+more)
+		return s.Style.Sprintf("run longer as well (--draws %.0f)", float64(s.Draws)+more)
 	}
 	if languageOf(s) != model.Go || s.Transient { // whose callers, such as Python, may have no way to extend a run
-		return fmt.Sprintf("draw more (--draws %.0f)", float64(s.Draws)+more)
+		return s.Style.Sprintf("draw more (--draws %.0f)", float64(s.Draws)+more)
 	}
-	return fmt.Sprintf("draw more (drey extend DIR --draws %.0f)", more)
+	extend := message.Command("extend").With("draws", fmt.Sprintf("%.0f", more))
+	extend.Text = fmt.Sprintf("drey extend DIR --draws %.0f", more)
+	return s.Style.Sprintf("draw more (%s)", extend)
 }
 
 // multimodalityWarning names the parameter whose chains are in the most modes, and counts the other multimodal ones.
@@ -104,15 +106,15 @@ func multimodalityWarning(s *results.Summary) string {
 // temperingRemedy suggests a kernel or settings that move between modes.
 func temperingRemedy(s *results.Summary) string {
 	if sites := multimodalSites(s); s.Tempering == nil && sites != nil {
-		return fmt.Sprintf("use --kernel 'gibbs(tempering: %s)', which moves between modes", strings.Join(sites, " "))
+		return s.Style.Sprintf("use --kernel 'gibbs(tempering: %s)', which moves between modes", strings.Join(sites, " "))
 	}
 	if s.Tempering == nil {
-		return "use --kernel tempering or smc, which weight the modes that they find"
+		return s.Style.Sprintf("use --kernel tempering or smc, which weight the modes that they find")
 	}
 	if s.Run.Settings.Traits().Tempering == settings.SequentialTempering {
-		return fmt.Sprintf("widen the search (--reference wide --reach %g, and a larger --population)", 10*s.Run.Settings.Reach)
+		return s.Style.Sprintf("widen the search (--reference wide --reach %g, and a larger --population)", 10*s.Run.Settings.Reach)
 	}
-	return fmt.Sprintf("widen the search and use more temperatures (--reach %g, and more --replicas)", 10*s.Run.Settings.Reach)
+	return s.Style.Sprintf("widen the search and use more temperatures (--reach %g, and more --replicas)", 10*s.Run.Settings.Reach)
 }
 
 // maxTempered is about the largest number of parameters for which parallel tempering works.
@@ -149,10 +151,10 @@ func arrivalsWarning(s *results.Summary) string {
 		return ""
 	}
 	if s.Run.Settings.Traits().Tempering == settings.SequentialTempering {
-		return fmt.Sprintf("The draws descend from %s, too few to find all modes and their weights: run again with a larger --population and as many --draws, or with a --reach closer to the scale of the priors.",
+		return s.Style.Sprintf("The draws descend from %s, too few to find all modes and their weights: run again with a larger --population and as many --draws, or with a --reach closer to the scale of the priors.",
 			Count(s.Tempering.Arrivals, "initial particle"))
 	}
-	return fmt.Sprintf("%s travelled from the hottest replica to the posterior, too few to find all modes and their weights: run again with more --replicas, or with more --draws.",
+	return s.Style.Sprintf("%s travelled from the hottest replica to the posterior, too few to find all modes and their weights: run again with more --replicas, or with more --draws.",
 		Count(s.Tempering.Arrivals, "draw"))
 }
 
@@ -161,7 +163,7 @@ func laggingWarning(s *results.Summary) string {
 	if s.Tempering == nil || !s.Tempering.Lagged {
 		return ""
 	}
-	return "The particles lagged behind the tempering schedule, so the draws may miss part of the posterior and the log evidence may be too low: narrower priors help most, then a larger --population."
+	return s.Style.Sprintf("The particles lagged behind the tempering schedule, so the draws may miss part of the posterior and the log evidence may be too low: narrower priors help most, then a larger --population.")
 }
 
 // stuckWarning names the chains that never found the typical set, and suggests other initial values.
@@ -182,7 +184,7 @@ func stuckWarning(s *results.Summary) string {
 	if len(l.Chains) > 1 {
 		is, are = "are", "their draws are"
 	}
-	return fmt.Sprintf("%s %s stuck far from the posterior mass, at a log density of %s instead of %s: %s not valid; run again with other initial values (--init %s), or with narrower priors.",
+	return s.Style.Sprintf("%s %s stuck far from the posterior mass, at a log density of %s instead of %s: %s not valid; run again with other initial values (--init %s), or with narrower priors.",
 		strings.ToUpper(which[:1])+which[1:], is, formatLogDensity(l.LogDensity), formatLogDensity(l.BestLogDensity), are, start)
 }
 
@@ -208,7 +210,7 @@ func suspectsWarning(s *results.Summary) string {
 	if len(list) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s ended warmup at an outlying log density (%s), possibly in a separate mode; compare the traces, and run again with another seed or a longer --warmup.",
+	return s.Style.Sprintf("%s ended warmup at an outlying log density (%s), possibly in a separate mode; compare the traces, and run again with another seed or a longer --warmup.",
 		Count(len(list), "chain"), listInts(list))
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -29,11 +30,11 @@ func subsamplingWarning(s *results.Summary) string {
 	}
 	more := ""
 	if c.Variance > maxLikelihoodVariance {
-		more = fmt.Sprintf(" The variance of the estimated log likelihood is %.2g, and should be about 1: %s.", c.Variance, subsampleRemedy(s.Run, c.Variance))
+		more = fmt.Sprintf(" The variance of the estimated log likelihood is %.2g, and should be about 1: %s.", c.Variance, subsampleRemedy(s.Style, s.Run, c.Variance))
 	}
 	if c.ParetoK > maxParetoK || math.IsNaN(c.Shift) {
 		if more == "" {
-			more = " Compare with --kernel surrogate, whose draws are exact."
+			more = s.Style.Sprintf(" Compare with --kernel surrogate, whose draws are exact.")
 		}
 		return fmt.Sprintf("The draws are approximate, and reweighting %s with the full data gives no reliable estimate of the bias.%s", Count(c.Reweighted, "draw"), more)
 	}
@@ -42,19 +43,19 @@ func subsamplingWarning(s *results.Summary) string {
 
 // subsampleRemedy suggests the subsample size that brings the variance, which is inversely proportional to it, to about
 // 1. If that takes all rows, it suggests NUTS: the surrogate kernel would propose from the same poor Taylor expansion.
-func subsampleRemedy(run *store.Run, variance float64) string {
+func subsampleRemedy(style message.Style, run *store.Run, variance float64) string {
 	plate, size, _ := strings.Cut(run.Settings.Subsample, "=")
 	m, err := strconv.Atoi(size)
 	if err != nil {
-		return "use a larger subsample (--subsample), or --kernel nuts, which reads all data"
+		return style.Sprintf("use a larger subsample (--subsample), or --kernel nuts, which reads all data")
 	}
 	need := float64(m) * variance
 	unit := math.Pow(10, math.Floor(math.Log10(need))-1)
 	need = math.Ceil(need/unit) * unit
 	if all := run.SubsampleOf; all > 0 && need >= float64(all) || need >= 1e9 {
-		return "use --kernel nuts, which reads all data"
+		return style.Sprintf("use --kernel nuts, which reads all data")
 	}
-	return fmt.Sprintf("use a larger subsample (--subsample %s=%.0f), or --kernel nuts, which reads all data", plate, need)
+	return style.Sprintf("use a larger subsample (--subsample %s=%.0f), or --kernel nuts, which reads all data", plate, need)
 }
 
 // surrogateWarning warns that the surrogate likelihood approximates the true one poorly.
@@ -63,9 +64,9 @@ func surrogateWarning(s *results.Summary) string {
 	switch {
 	case c == nil:
 	case c.Accepted < minAccepted:
-		return fmt.Sprintf("Only %.2g %% of the surrogate's proposals were accepted, so many draws are repeated: use --kernel nuts.", 100*c.Accepted)
+		return s.Style.Sprintf("Only %.2g %% of the surrogate's proposals were accepted, so many draws are repeated: use --kernel nuts.", 100*c.Accepted)
 	case c.ParetoK > maxParetoK:
-		return fmt.Sprintf("The surrogate likelihood may miss part of the posterior (Pareto k %.2f, above %g): compare with --kernel nuts.", c.ParetoK, maxParetoK)
+		return s.Style.Sprintf("The surrogate likelihood may miss part of the posterior (Pareto k %.2f, above %g): compare with --kernel nuts.", c.ParetoK, maxParetoK)
 	}
 	return ""
 }

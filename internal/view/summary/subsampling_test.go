@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -25,7 +26,7 @@ func TestSubsampleRemedy(t *testing.T) {
 		{"", 0, 3, "use a larger subsample (--subsample)"},
 	} {
 		run := &store.Run{Settings: settings.Settings{Kernels: settings.Kernels{Subsample: c.subsample}}, SubsampleOf: c.of}
-		if got := subsampleRemedy(run, c.variance); !strings.Contains(got, c.want) {
+		if got := subsampleRemedy(message.Plain, run, c.variance); !strings.Contains(got, c.want) {
 			t.Errorf("%s of %d rows, variance %g: %q does not say %q", c.subsample, c.of, c.variance, got, c.want)
 		}
 	}

@@ -74,10 +74,17 @@ func Notes(s *results.Summary) []string {
 	return all
 }
 
-// Annotate stores the notes and the warnings in s, for its JSON.
-func Annotate(s *results.Summary) {
-	if s.Advice = Notes(s); s.Draws > 0 {
-		s.Warnings = Warnings(s)
+// Annotate stores the notes and the warnings in s, for its JSON. The warnings get their fields.
+func Annotate(s *results.Summary, v message.Vocabulary) {
+	if s.Advice = Notes(s); s.Draws == 0 {
+		return
+	}
+	s.Warnings = Warnings(s)
+	marked := *s
+	marked.Style = message.Marked
+	for i, m := range Warnings(&marked) {
+		w := &s.Warnings[i]
+		w.Parts = v.Decode(w.Kind, w.Text, m.Text).Parts
 	}
 }
 

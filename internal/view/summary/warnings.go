@@ -156,7 +156,7 @@ func singleChainWarning(s *results.Summary) string {
 	if s.Run.Settings.Chains > 1 {
 		return ""
 	}
-	return "There is only one chain: R-hat can't be computed, and the chain may have missed part of the posterior; run several (--chains 4)."
+	return s.Style.Sprintf("There is only one chain: R-hat can't be computed, and the chain may have missed part of the posterior; run several (--chains 4).")
 }
 
 func divergenceWarning(s *results.Summary) string {
@@ -167,20 +167,20 @@ func divergenceWarning(s *results.Summary) string {
 	var do []string
 	switch most := 0.99; {
 	case set.Gibbs != "" && set.Traits().GradientFree: // the settings apply to another kernel than the one that diverged
-		do = append(do, fmt.Sprintf("assign the * block to a gradient-based kernel and run again with --target-accept %v", most))
+		do = append(do, s.Style.Sprintf("assign the * block to a gradient-based kernel and run again with --target-accept %v", most))
 	case set.StepSize > 0: // --target-accept has no effect on a fixed step size
-		do = append(do, fmt.Sprintf("run again with --step-size %.2g", set.StepSize/2))
+		do = append(do, s.Style.Sprintf("run again with --step-size %.2g", set.StepSize/2))
 	case set.ShortenSteps: // shortening has already raised the acceptance rate above the target
-		do = append(do, fmt.Sprintf("run again with --target-accept %v", most))
+		do = append(do, s.Style.Sprintf("run again with --target-accept %v", most))
 	case set.TargetAccept < most:
-		do = append(do, fmt.Sprintf("run again with --target-accept %.3g", set.TargetAccept+(1-set.TargetAccept)*3/4)) // 0.8 → 0.95
+		do = append(do, s.Style.Sprintf("run again with --target-accept %.3g", set.TargetAccept+(1-set.TargetAccept)*3/4)) // 0.8 → 0.95
 	}
 	if apart := nonCentringRemedy(s); apart != "" && set.StepSize == 0 {
 		do = []string{apart} // smaller steps only reach a little further into the neck
 	} else if divergenceRate(s) >= boundaryDivergences && set.StepSize > 0 {
-		do = append(do, "omit --step-size")
+		do = append(do, s.Style.Sprintf("omit --step-size"))
 	} else if divergenceRate(s) >= boundaryDivergences && !lowTargetAccept(set) {
-		return fmt.Sprintf("%s diverged, which suggests a hard boundary or a discontinuity in the density that no step size can fix: %s, or use --kernel slice.",
+		return s.Style.Sprintf("%s diverged, which suggests a hard boundary or a discontinuity in the density that no step size can fix: %s, or use --kernel slice.",
 			Count(s.Divergences, "transition"), constrain(s))
 	} else if len(do) == 0 {
 		do = append(do, "use narrower priors")
@@ -251,7 +251,7 @@ func deadlineWarning(s *results.Summary) string {
 			packs[p] = true
 		}
 	}
-	return fmt.Sprintf("--warmup-deadline expired: %s excluded %s, so the run is not exactly reproducible; the draws of all chains are valid.",
+	return s.Style.Sprintf("--warmup-deadline expired: %s excluded %s, so the run is not exactly reproducible; the draws of all chains are valid.",
 		Count(len(late), "adaptation window"), Count(len(packs), "late pack"))
 }
 
@@ -274,7 +274,7 @@ func ebfmiWarning(s *results.Summary) string {
 	if len(low) == 0 || tooFewDraws(s) {
 		return ""
 	}
-	do := cmp.Or(nonCentringRemedy(s), heavyTailRemedy(s), "non-centre the parameters that share a scale, or run with a longer --warmup")
+	do := cmp.Or(nonCentringRemedy(s), heavyTailRemedy(s), s.Style.Sprintf("non-centre the parameters that share a scale, or run with a longer --warmup"))
 	return fmt.Sprintf("E-BFMI is below %g in chain %s: the sampler may explore the tails poorly; %s.", minEBFMI, list(low), do)
 }
 
@@ -287,7 +287,7 @@ const allSaturated = 0.9
 func treeDepthWarning(s *results.Summary) string {
 	set := &s.Run.Settings
 	if s.Truncated > 0 {
-		return fmt.Sprintf("%s hit hmc's limit on leapfrog steps before the trajectory length of %.4g, because the step size is very small; set a shorter --trajectory-length, use --kernel nuts, or rescale the parameters to similar scales.",
+		return s.Style.Sprintf("%s hit hmc's limit on leapfrog steps before the trajectory length of %.4g, because the step size is very small; set a shorter --trajectory-length, use --kernel nuts, or rescale the parameters to similar scales.",
 			Count(s.Truncated, "draw"), set.TrajectoryLength)
 	}
 	if s.Saturated == 0 || shareOfDraws(s, s.Saturated) < manySaturated {
@@ -298,11 +298,11 @@ func treeDepthWarning(s *results.Summary) string {
 	switch {
 	case do != "":
 	case countLatent(s) > 1 && set.Metric != metric && set.Metric != string(adapt.MetricDense):
-		do = "use --metric " + adapt.MetricKind(metric).Name() + ", which adapts to correlated parameters"
+		do = s.Style.Sprintf("use --metric %s, which adapts to correlated parameters", adapt.MetricKind(metric).Name())
 	case set.MaxTreeDepth >= settings.Default().MaxTreeDepth && shareOfDraws(s, s.Saturated) > allSaturated && set.Warmup > 0 && set.StepSize == 0:
-		do = fmt.Sprintf("the chains may have converged too late to adapt the metric: run with a longer warmup (--warmup %d)", 2*max(set.Warmup, settings.Default().Warmup))
+		do = s.Style.Sprintf("the chains may have converged too late to adapt the metric: run with a longer warmup (--warmup %d)", 2*max(set.Warmup, settings.Default().Warmup))
 	case set.MaxTreeDepth < treeDepthLimit:
-		do = "raise --max-tree-depth"
+		do = s.Style.Sprintf("raise --max-tree-depth")
 	default:
 		do = "rescale the parameters to similar scales"
 	}

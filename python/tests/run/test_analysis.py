@@ -101,7 +101,7 @@ def test_sample_each(data):
     for shop, rows in data.groupby("shop"):
         row = table.loc[(shop, "price")]
         assert row["mean"] == pytest.approx(np.polyfit(rows.price, rows.y, 1)[0], abs=4 * row["mcse_mean"])
-        assert "chain" in row["problem"]
+        assert "chains=4" in row["problem"]
     (problem,) = table.loc["broken", "problem"]
     assert "price" in problem
     grouped = drey.sample_each("y ~ price", data.groupby("shop"), **QUICK)

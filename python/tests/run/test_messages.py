@@ -50,3 +50,11 @@ def test_names_in_the_data_are_not_taken_for_options():
     post = drey.formula("y ~ g", {"y": np.arange(6.0), "g": ["a", "b"] * 3}, draws=20, seed=1, progress=False)
     with pytest.raises(drey.InputError, match='"use --chains 4"'):
         post.predict({"g": ["use --chains 4"]})
+
+
+def test_advice_has_keywords(capfd):
+    post = drey.sample("eight-schools", chains=1, draws=50, seed=1)
+    said = capfd.readouterr().err
+    assert "(chains=4)" in said and "--" not in said
+    (single,) = (w for w in post.summary().run["warnings"] if "--chains 4" in w["text"])
+    assert single["kind"] == "r_hat" and {"text": "--chains 4", "option": "chains", "value": 4} in single["parts"]
