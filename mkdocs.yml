@@ -121,6 +121,7 @@ nav:
       - design.md
       - internals/engine.md
       - internals/wasm.md
+      - internals/xla.md
       - internals/wire.md
       - internals/failures.md
       - internals/adding-a-distribution.md
