@@ -119,6 +119,7 @@ nav:
   - Benchmarks: benchmarks.md
   - Internals:
       - design.md
+      - internals/code-tour.md
       - internals/engine.md
       - internals/wasm.md
       - internals/xla.md
