@@ -73,7 +73,7 @@ func (r *Run) Parent(roles ...string) (*Inputs, error) {
 	case r.parent != nil || r.Dir == "":
 		return r.parent, nil
 	}
-	if dir := ParentDir(r.Dir); store.Exists(dir) {
+	if dir := parentDir(r.Dir); store.Exists(dir) {
 		return r.Describe(dir, dir)
 	}
 	return nil, nil

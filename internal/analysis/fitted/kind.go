@@ -34,15 +34,9 @@ func KindOf(run *store.Run) Kind {
 	return Pointwise
 }
 
-// Replicates reports whether a directory holds replicated data for the run in its parent directory.
-func Replicates(dir string) bool {
-	at, err := filepath.Abs(dir)
-	name := filepath.Base(at)
-	return err == nil && (name == store.PosteriorPredictive || name == store.PriorPredictive) && store.Exists(ParentDir(dir))
-}
 
-// ParentDir returns the directory that dir is in.
-func ParentDir(dir string) string {
+// parentDir returns the directory that dir is in.
+func parentDir(dir string) string {
 	if at, err := filepath.Abs(dir); err == nil {
 		dir = at
 	}

@@ -79,7 +79,7 @@ func TestArrows(t *testing.T) {
 				u.arrows = append(u.arrows, arrow{p, i})
 			}
 		}
-		if bad := int(u.cost() / crossing); bad > 0 {
+		if bad := int(u.evaluate() / crossing); bad > 0 {
 			t.Errorf("%s: %d crossings", name, bad)
 		}
 	}
