@@ -95,6 +95,8 @@ def posterior(
     warnings = {warning["text"]: warning for warning in summary.get("warnings", ())}
     for sentence in summary["advice"]:
         display.note(messages.phrase(warnings.get(sentence, {"text": sentence})))
+    if sections := dict.fromkeys(warning["section"] for warning in warnings.values()):
+        display.note(f"For details, in a shell: drey help diagnostics {' '.join(sections)}")
     return out
 
 

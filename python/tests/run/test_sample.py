@@ -99,6 +99,7 @@ def test_notes_are_shown_once(capfd):
     drey.sample("eight-schools", chains=1, draws=200, seed=1)
     said = capfd.readouterr()
     assert said.out == "" and said.err.count("There is only one chain") == 1
+    assert "drey help diagnostics r-hat" in said.err
     assert "%" not in said.err  # progress is for terminals
 
 
