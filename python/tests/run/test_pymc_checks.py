@@ -60,7 +60,8 @@ def test_checks_keep_sufficient_statistics(tmp_path):
         pm.Poisson("k", pm.Normal("rate") + np.arange(1998) % 2, observed=np.arange(1998) % 2)
         assert drey.sample(dir=tmp_path / "run", **SHORT)["rate"].min() >= 0
     report = drey.process.call("check", str(tmp_path / "run" / "model.drey"))
-    assert "2000 rows → sufficient statistics" in report and "1999 rows → sufficient statistics" in report and "1998 rows → 2" in report
+    assert "2000 rows → sufficient statistics" in report and "1999 rows → sufficient statistics" in report
+    assert "1998 rows → 2" in report
 
 
 def assertion(x):
