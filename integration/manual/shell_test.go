@@ -44,6 +44,9 @@ func (s *shell) page(p page) string {
 			command, want, _ := strings.Cut(shown, "\n")
 			got, messages := s.run(strings.TrimPrefix(command, "$ "))
 			switch {
+			case strings.TrimSpace(want) == "…" && failure.MatchString(messages):
+				s.t.Errorf("%s:%d: %s fails:\n%s", p.path, b.line, command, messages)
+				out += shown
 			case matches(want, got) || got == "" && matches(want+"exit status …", messages):
 				out += shown
 			case *update && !strings.Contains("\n"+want, "\n…\n"):
@@ -56,6 +59,9 @@ func (s *shell) page(p page) string {
 	}
 	return out + p.text[end:]
 }
+
+// failure matches the messages of a command that has failed. A page may show an error, but may not elide one.
+var failure = regexp.MustCompile(`exit status \d+\n$`)
 
 // file names a file that the commands of a page find where they run: the program or the data below it, or one beside the page.
 var file = regexp.MustCompile(`<!-- file: (\S+) -->`)
