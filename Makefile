@@ -1,5 +1,5 @@
-# Work with this project goes through these targets, and CI runs the same ones. They need Go and make; race needs
-# a C compiler too, docs, reference, bench-peers, test-python and wheel Python, bench-compare and verify-generate git.
+# CI runs these same targets. They need Go and make. race also needs a C compiler; the Python, docs and release targets
+# need Python; bench-compare and verify-generate need git.
 
 # drey is pure Go: everything builds and passes without a C compiler.
 export CGO_ENABLED ?= 0
@@ -18,53 +18,53 @@ RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 .PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel dist test-browser check-page
 .PHONY: formulas traps kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan lint-python
 
-help: ## what the targets do
+help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' Makefile
 
-run: ## sample eight schools: progress, a summary, files under runs/
+run: ## sample the eight schools model, and store the run under runs/
 	go run ./cmd/drey run eight-schools
 
-build: ## bin/drey
+build: ## build bin/drey
 	go build -o bin/ ./cmd/drey
 
-test: ## everything that must hold for a change to land, at most 15 minutes on 2 cores
+test: ## the tests that every change must pass
 	go run ./internal/dev/gotest $(TIMEOUT) ./...
 
-test-short: ## the inner loop: less than a minute once compiled
+test-short: ## the quick tests, for the edit-test loop
 	go run ./internal/dev/gotest $(TIMEOUT) -short ./...
 
-test-cmdstan: ## has CmdStan, that of the variable CMDSTAN, compute the numbers anew that Stan programs are compared with: about 35 minutes
+test-cmdstan: ## recompute the Stan reference values with the CmdStan in $CMDSTAN: about 35 minutes
 	go run ./internal/dev/gotest -timeout 2h -run AskCmdStan ./internal/frontend/stan -cmdstan "$${TMPDIR:-/tmp}/drey-cmdstan"
 	go run ./internal/dev/gotest $(TIMEOUT) -run 'AsCmdStan|CasesInLoops' ./internal/frontend/stan -all
 
-test-clients: ## brms, cmdstanr and cmdstanpy of conda-forge sample with drey: half an hour, and as long again the first time, for the real CmdStan
+test-clients: ## sample with drey from brms, cmdstanr and cmdstanpy: half an hour, or an hour the first time
 	sh integration/clients/run.sh
 
-test-xla: ## XLA's tests, which make test skips where there is no plugin: it fetches that for CPUs
+test-xla: ## install XLA's CPU plugin and run the XLA tests
 	go run ./cmd/drey xla install cpu --yes
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) ./pkg/engine/xla/... ./integration/xla
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./internal/local
 
-test-python: ## the tests of python/, in a Python that has JAX, NumPyro and pytest
+test-python: ## the Python package's tests; needs JAX, NumPyro and pytest
 	sh python/test.sh
 
-image: ## dist/image and dist/image.tar: the image of coordinators and workers, without Docker; TAG=2 names another than drey:1
+image: ## build the container image as dist/image and dist/image.tar, without Docker; TAG=2 sets its tag
 	mkdir -p dist
 	go run ./deploy/image -tag $(or $(TAG),1) dist/image
 
-test-kubernetes: ## a cluster on a real Kubernetes, which loses nodes and is upgraded: as root, about five minutes
+test-kubernetes: ## a cluster on real Kubernetes, with lost nodes and an upgrade: as root, about five minutes
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/kubernetes -kubernetes
 
-wheel: ## dist/: the Python package with drey in it, for Linux, macOS and Windows, or with HERE=1 for this machine alone
+wheel: ## build the Python wheels in dist/, for all platforms or with HERE=1 for this one
 	PYTHONPATH=python/backend python3 -m drey_build dist $(if $(HERE),here)
 
-dist: ## dist/: the archives, wheels, image and chart of a release, with checksums; PLATFORMS=linux/amd64 for fewer
+dist: ## build a release in dist/: archives, wheels, image, chart and checksums; PLATFORMS=linux/amd64 for one platform
 	PYTHONPATH=python/backend python3 -m drey_build.release dist $(PLATFORMS)
 
-test-browser: ## the page that shows runs, in Chromium
+test-browser: ## test the dashboard in Chromium
 	DREY_REQUIRE=browser go run ./internal/dev/gotest $(TIMEOUT) ./integration/browser
 
-docs: ## bin/site: the manual as a site, with MkDocs in a Python environment of its own; a warning is an error
+docs: ## build the manual as a site in bin/site, with MkDocs; warnings are errors
 	sh scripts/docs/mkdocs.sh build --strict
 
 reference: ## regenerate the CLI, Go, Python and distribution pages of docs/reference
@@ -76,7 +76,7 @@ test-site: docs ## the site's search, in Chromium
 lint-python: ## ruff and mypy
 	sh python/lint.sh
 
-check-page: ## lints JavaScript, checks the dashboard's types, and that its uPlot is the one of package.json: with npm
+check-page: ## lint and type-check the dashboard's JavaScript, and verify its copy of uPlot; needs npm
 	mkdir -p bin/page && cp internal/dashboard/package*.json bin/page && npm ci --silent --prefix bin/page
 	bin/page/node_modules/.bin/tsc -p internal/dashboard && .ci/linted '*.js' '*.mjs' | xargs -r bin/page/node_modules/.bin/oxlint --deny-warnings
 	cmp bin/page/node_modules/uplot/dist/uPlot.iife.min.js internal/dashboard/files/uplot/uPlot.iife.min.js
@@ -89,14 +89,14 @@ lint: cross ## gofmt, go vet, staticcheck; imports, comments and sizes are tests
 	go vet ./...
 	go tool staticcheck ./...
 
-cross: ## drey builds for the other machines that it is made for
+cross: ## check that drey compiles for the other supported platforms
 	for machine in linux/arm64 darwin/arm64 windows/amd64; do export GOOS=$${machine%/*} GOARCH=$${machine#*/}; \
 		go build -o /dev/null ./cmd/drey && go vet ./pkg/engine/xla/internal/pjrt || exit 1; done
 
-generate: ## write generated code anew
+generate: ## regenerate code
 	go generate ./...
 
-verify-generate: generate ## fail where generated code is not what is committed
+verify-generate: generate ## fail if generated code is stale
 	git diff --exit-code -- $$(git grep -lE '^// Code generated .* DO NOT EDIT\.$$')
 
 golden: ## rewrite golden files; commit a difference only if you can explain it
@@ -124,39 +124,39 @@ samplers: ## a million draws at each reference parameter of each distribution, a
 integration: ## everything under integration/
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/...
 
-soak: ## a cluster of processes whose workers are killed every 20 s, for SOAK
+soak: ## run a cluster for SOAK while killing its workers every 20 s
 	go test -count=1 -v -timeout 2h -run '^TestSoak$$' ./integration/cluster -soak $(SOAK)
 
-test-load: ## ten runs of 10,000 chains whose workers come and go, and 200 MB fetched while leaders change: a quarter of an hour
+test-load: ## load tests: 10,000 chains with changing workers, and large fetches during elections; 15 minutes
 	go test -count=1 -v -timeout 2h -parallel 1 -run '^TestLoad' ./integration/cluster -load 10
 
-bench: ## Go benchmarks; BENCH=Schools for some of them
+bench: ## Go benchmarks; BENCH=Schools selects some
 	$(GOBENCH)
 
-bench-stan: ## ten programs in Stan's language, with drey and with CmdStan: about 13 minutes
+bench-stan: ## ten Stan programs with drey and with CmdStan: about 13 minutes
 	sh bench/peers/setup.sh && sh bench/peers/setup-cmdstan.sh
 	go build -o bin/drey ./cmd/drey
 	$(RECORDER) bench/.venv/bin/python bench/peers/stan_programs.py bin/drey
 
-bench-peers: ## drey beside NumPyro, nutpie and CmdStan, about two hours
+bench-peers: ## drey against NumPyro, nutpie and CmdStan: about two hours
 	sh bench/peers/setup.sh
 	sh bench/peers/setup-cmdstan.sh
 	$(RECORDER) go run ./bench/cmd/peers
 
-bench-cluster: ## what a coordinator takes from 1,000 workers, also for long, and what a second worker adds: half an hour, 25 GB of disk
+bench-cluster: ## a coordinator under 1,000 workers, and scaling with a second worker: half an hour, 25 GB of disk
 	go test -count=1 -v -run '^TestSnapshotOfAMillionBlocks$$' ./internal/cluster/coordinator
 	$(RECORDER) go run ./bench/cmd/cluster -commit 2m
 	$(RECORDER) go run ./bench/cmd/cluster -pace 2s -scaling 0 -passes 0
 
-bench-compare: ## Go benchmarks at the commit REF and here, in turn, compared: make bench-compare REF=main
+bench-compare: ## compare the Go benchmarks with those of a commit: make bench-compare REF=main
 	mkdir -p bench/out && rm -rf bench/out/ref bench/out/*.txt && git worktree prune && git worktree add --detach bench/out/ref $(REF)
 	for i in 1 2 3 4 5 6; do (cd bench/out/ref && $(GOBENCH)) >>bench/out/ref.txt && $(GOBENCH) >>bench/out/here.txt || exit 1; done
 	go tool benchstat bench/out/ref.txt bench/out/here.txt
 
-metrics: ## the diagonal metrics compared on posteriors, as docs/benchmarks.md has them: half an hour
+metrics: ## compare the diagonal mass matrices: half an hour
 	$(RECORDER) go run ./integration/metrics
 
-pooling: ## pooled warmup beside that of single chains, as docs/benchmarks.md has it: half an hour
+pooling: ## compare pooled with per-chain warmup: half an hour
 	$(RECORDER) go run ./integration/pooling
 
 efficiency: ## effective draws per gradient, of the default warmup and of a diagonal baseline: 20 minutes
@@ -165,15 +165,15 @@ efficiency: ## effective draws per gradient, of the default warmup and of a diag
 traps: ## targets with exact answers, many built to mislead: runs that are right, wrong and warned, or wrong and silent; 2 CPU minutes
 	$(RECORDER) go run ./integration/traps
 
-kernels: ## each kernel on the posteriors, as docs/benchmarks.md has it; MODELS=kidiq for some of them
+kernels: ## compare the kernels on the reference posteriors; MODELS=kidiq selects some
 	$(RECORDER) go run ./integration/kernels $(if $(MODELS),-models '$(MODELS)')
 
-acceptance: ## what target acceptance rates cost and miss on posteriors, as docs/adr/0015-target-acceptance.md has it: an hour
+acceptance: ## compare target acceptance rates: an hour
 	go run ./integration/acceptance
 
-cover: ## how much of the code the short tests reach
+cover: ## coverage of the short tests
 	go test -short $(TIMEOUT) -coverpkg=./... -coverprofile=cover.out ./...
 	go tool cover -func=cover.out | tail -n 1
 
-examples: ## run every example's own main
+examples: ## run each example as a standalone program
 	for main in examples/*/cmd; do go run ./$$main run --quiet || exit 1; done
