@@ -32,9 +32,9 @@ func TestWireDocument(t *testing.T) {
 			b.WriteString("No fields.\n\n")
 			continue
 		}
-		b.WriteString("| field | form |\n|---|---|\n")
+		b.WriteString("| field | encoding |\n|---|---|\n")
 		for _, f := range fields {
-			fmt.Fprintf(&b, "| %s | %s |\n", f.Name, f.Form)
+			fmt.Fprintf(&b, "| %s | %s |\n", f.Name, strings.Replace(f.Form, silent, "; optional", 1))
 		}
 		b.WriteString("\n")
 	}
