@@ -35,8 +35,11 @@ func (x XAxis) axis(from, to float64, places []float64) axis {
 // dodge is the offset between the intervals of different series in one category, in pixels.
 const dodge = 12.0
 
+// maxCurvePanels limits the height of a plot of very many series, whose colours then repeat.
+const maxCurvePanels = 20
+
 // Curves plots a band for each series, with points for observed values. On a categorical axis it draws separate
-// intervals instead of bands.
+// intervals instead of bands. More series than there are colours are divided among panels with the same axes.
 func Curves(x XAxis, y string, all []Series) canvas.Figure {
 	return canvas.Figure{Title: y + " by " + x.Name, Draw: func(c *canvas.Canvas) {
 		var places, values []float64
@@ -45,28 +48,39 @@ func Curves(x XAxis, y string, all []Series) canvas.Figure {
 				places, values = append(places, s.X[i]), append(values, p.Low, p.High, p.Observed)
 			}
 		}
-		p := frame(c, x, y, places, values, legendOf(c, all))
-		for i, s := range all {
-			aside := 0.0
-			if x.Groups == nil {
-				s.band(c, p, colourOf(i))
-			} else {
-				aside = dodge * (float64(i) - float64(len(all)-1)/2)
-				s.lines(c, p, colourOf(i), aside)
-				aside += dodge / 2
-			}
-			var dots []canvas.Point
-			for k, point := range s.Points {
-				if finite(point.Observed, s.X[k]) {
-					at := p.point(s.X[k], point.Observed)
-					dots = append(dots, canvas.Point{X: at.X + aside, Y: at.Y})
-				}
-			}
-			if len(dots) > 0 {
-				c.Rings(canvas.Style{Ink: observedInk(len(all), i)}, 2.5, dots...)
-			}
+		colours := len(canvas.Light.Series)
+		panels := max(1, min((len(all)+colours-1)/colours, maxCurvePanels))
+		top, heading := canvas.LineHeight+gap(c, 6), y
+		for k := range panels {
+			some := all[k*len(all)/panels : (k+1)*len(all)/panels]
+			drawSeries(c, frame(c, x, heading, places, values, legendOf(c, some, top)), x, some)
+			top, heading = c.Height+gap(c, 6), ""
 		}
 	}}
+}
+
+// drawSeries draws series in one panel, each in its own colour.
+func drawSeries(c *canvas.Canvas, p panel, x XAxis, all []Series) {
+	for i, s := range all {
+		aside := 0.0
+		if x.Groups == nil {
+			s.band(c, p, colourOf(i))
+		} else {
+			aside = dodge * (float64(i) - float64(len(all)-1)/2)
+			s.lines(c, p, colourOf(i), aside)
+			aside += dodge / 2
+		}
+		var dots []canvas.Point
+		for k, point := range s.Points {
+			if finite(point.Observed, s.X[k]) {
+				at := p.point(s.X[k], point.Observed)
+				dots = append(dots, canvas.Point{X: at.X + aside, Y: at.Y})
+			}
+		}
+		if len(dots) > 0 {
+			c.Rings(canvas.Style{Ink: observedInk(len(all), i)}, 2.5, dots...)
+		}
+	}
 }
 
 // observedInk returns the colour of observed values: that of their series, if there are several.
@@ -77,9 +91,8 @@ func observedInk(series, i int) canvas.Ink {
 	return colourOf(i)
 }
 
-// legendOf draws the key of several series, and returns the top of the frame below it.
-func legendOf(c *canvas.Canvas, all []Series) float64 {
-	y := canvas.LineHeight + gap(c, 6)
+// legendOf draws the key of several series at height y, and returns the top of the frame below it.
+func legendOf(c *canvas.Canvas, all []Series, y float64) float64 {
 	if len(all) < 2 {
 		return y
 	}
@@ -100,7 +113,9 @@ func frame(c *canvas.Canvas, x XAxis, y string, xs, ys []float64, top float64) p
 	p.x = x.axis(yLabelWidth(c, p.y), c.Width-rightEdge, xs)
 	p.drawXAxis(c)
 	p.drawYAxis(c)
-	c.Text(0, canvas.LineHeight-2, c.Truncate(y, canvas.FontSize, c.Width), canvas.Font{Bold: true})
+	if y != "" {
+		c.Text(0, canvas.LineHeight-2, c.Truncate(y, canvas.FontSize, c.Width), canvas.Font{Bold: true})
+	}
 	if x.Name != "" {
 		c.Text((p.left()+p.right())/2, p.bottom()+2*canvas.LineHeight, x.Name, canvas.Font{Anchor: canvas.Middle})
 		c.Extend(p.bottom() + 2*canvas.LineHeight + gap(c, 6))
