@@ -40,7 +40,8 @@ func (c *command) plot() *cobra.Command {
 	flags.SortFlags = false
 	flags.Var(&choiceFlag{&o.Kind, runplot.Kinds()}, "kind", "kind of plot")
 	flags.StringSliceVar(&o.Sites, "sites", nil, "`sites` or elements to plot (default: all)")
-	flags.StringVar(&o.X, "x", "", "`name` of the x axis: a data column or row, for predictions; a parameter, for a scatter plot")
+	flags.StringVar(&o.X, "x", "",
+		"`name` of the x axis: a data column or row, for predictions; a parameter, for a scatter plot against the one in --sites")
 	flags.Var(&choiceFlag{&o.Sort, summary.Orders()}, "sort", "order of the intervals; mean and sd put the largest first")
 	flags.Float64Var(&o.Prob, "prob", o.Prob, "probability of the intervals")
 	file.add(flags)

@@ -45,7 +45,8 @@ type Options struct {
 	Kind  string
 	Sites []string // sites or their elements; nil for all, or a selection where there are many
 	// X is the x axis: a data column for predictions, a parameter for a scatter plot, or a site to plot another one
-	// against. A check has a panel for each of its values.
+	// against. A check has a panel for each of its values. A name that is both a column and a parameter means the
+	// column, unless Sites is one scalar parameter.
 	X       string
 	Sort    string  // order of intervals, one of summary.Orders
 	Prob    float64 // of credible and predictive intervals
@@ -89,10 +90,26 @@ func Draw(ctx context.Context, run *fitted.Run, o Options) (canvas.Figure, error
 	if o.X == "" {
 		return intervals(run, o)
 	}
-	if x, ok := findElement(run.Info, o.X); ok {
+	if x, ok := findElement(run.Info, o.X); ok && !meansColumn(run, o) {
 		return scatter(ctx, run, x, o)
 	}
 	return againstColumn(ctx, run, o)
+}
+
+// meansColumn reports whether o.X, which names a parameter, stands for the data column of the same name. A formula's
+// slopes are named after their columns. The column is meant, unless o.Sites is the other parameter of a scatter plot.
+func meansColumn(run *fitted.Run, o Options) bool {
+	if len(o.Sites) == 1 {
+		if _, ok := findElement(run.Info, o.Sites[0]); ok {
+			return false
+		}
+	}
+	owner, err := run.DataOwner()
+	if err != nil {
+		return false
+	}
+	data, err := owner.Table()
+	return err == nil && data.Columns.Get(o.X) != nil
 }
 
 // invalid returns no plot and a usage error.
