@@ -47,6 +47,9 @@ func (c *command) predict() *cobra.Command {
 			if f.Prior && len(args) == 0 && !c.BuiltIn {
 				return nil
 			}
+			if f.Prior && len(args) > 1 && strings.Contains(args[len(args)-1], "~") {
+				return usage("predict: --prior takes no value: append priors to the formula, as in 'y ~ x; prior b ~ normal(0, 1)'")
+			}
 			return optional("DIR")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -3,9 +3,11 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -103,9 +105,13 @@ func (c *command) continueRun(dir, verb string, o outputFlags, run func(plan.Mod
 	return c.finish(r, err, dir, o)
 }
 
-// requireLocalStates rejects a downloaded cluster run, whose chain states are held by the coordinators.
+// requireLocalStates rejects predictive draws, which have no chain states, and a downloaded cluster run, whose states
+// are held by the coordinators.
 func (c *command) requireLocalStates(dir string) error {
 	run, err := store.ReadRun(dir)
+	if err == nil && slices.Contains([]fitted.Kind{fitted.FromPrior, fitted.Predictions}, fitted.KindOf(run)) {
+		return usage("%s holds predictive draws, which can't be continued: make new ones with %s predict", dir, c.call())
+	}
 	if err != nil || run.Cluster == "" {
 		return asUsage(err)
 	}

@@ -3,6 +3,7 @@ package predict
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -82,6 +83,9 @@ func inDirectory(ctx context.Context, dir, to string, m plan.Model, rows *NewRow
 			return nil, err
 		}
 	}
+	if rows == nil && apart {
+		d.keepSource(m)
+	}
 	return p.store(ctx, d, m.Notice)
 }
 
@@ -96,6 +100,7 @@ func PriorIn(ctx context.Context, to string, m plan.Model, chains, draws int, se
 	if err := d.keep(m, p); err != nil {
 		return nil, err
 	}
+	d.keepSource(m)
 	return p.store(ctx, d, m.Notice)
 }
 
@@ -125,6 +130,17 @@ func (d *directory) keep(m plan.Model, p *predictor) error {
 	}
 	d.run.Files, d.copies = m.KeepLikelihood(b, d.run.Files, d.copies)
 	return nil
+}
+
+// keepSource adds a copy of the model's formula or Stan program, from which a predictive check learns the weights and
+// the censoring. A program file is not copied: it contains all the data again.
+func (d *directory) keepSource(m plan.Model) {
+	if len(m.File.Text) == 0 || m.File.Whole {
+		return
+	}
+	digest := fmt.Sprintf("%x", sha256.Sum256(m.File.Text))
+	d.run.Files = append(d.run.Files, store.Input{Role: "program", Name: m.File.Name, Source: m.File.Source, SHA256: digest})
+	d.copies = append(d.copies, store.Copy{Name: m.File.Name, Write: m.File.Write})
 }
 
 // store makes the draws and writes them, replacing earlier ones.

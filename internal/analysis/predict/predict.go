@@ -165,6 +165,9 @@ func Replicate(ctx context.Context, run *fitted.Run) (*fitted.Run, error) {
 // Sites returns the names of the sites that were predicted.
 func (p *Predictions) Sites() (names []string) {
 	for _, s := range p.Draws.Run().Schema.Sites {
+		if s.Kind == store.Auxiliary {
+			continue
+		}
 		// The deterministic sites of a formula are its coefficients.
 		if p.Fitted.Terms == nil || p.Role == store.PriorPredictive || s.Kind == store.Predictive {
 			names = append(names, s.Name)
