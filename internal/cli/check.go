@@ -66,7 +66,7 @@ func (c *command) checkModel(ctx context.Context, m *Model, in modelFlags, cfg c
 		return err
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %d dimensions, log density %.6g at a start\n", r.Model, r.Dimension, r.LogDensity)
+	fmt.Fprintf(&b, "%s: %d dimensions, log density %.6g at an initial point\n", r.Model, r.Dimension, r.LogDensity)
 	for i := range r.Sites {
 		fmt.Fprintf(&b, "  %s\n", r.Sites[i].String())
 	}

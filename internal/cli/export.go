@@ -48,13 +48,14 @@ func (c *command) export() *cobra.Command {
 	cmd.Flags().SortFlags = false
 	cmd.Flags().Var(&choiceFlag{&f.format, export.Formats()}, "format", "file format; the extension of --to also selects it")
 	cmd.Flags().StringVar(&f.to, "to", "", "`file` to write (default: standard output, for csv and json)")
-	cmd.Flags().Var(&choiceFlag{&f.phase, []string{store.Sampling.String(), store.Warmup.String()}}, "phase", "which draws")
-	cmd.Flags().StringSliceVar(&f.sites, "save", nil, "`sites` to write, in this order (default: all but auxiliary ones)")
+	cmd.Flags().Var(&choiceFlag{&f.phase, []string{store.Sampling.String(), store.Warmup.String()}}, "phase", "phase of the run to export")
+	cmd.Flags().StringSliceVar(&f.sites, "save", nil, "`sites` to write, in this order (default: all except auxiliary sites)")
 	cmd.Flags().Var(&choiceFlag{&f.names, []string{string(store.ByCoords), string(store.ByIndex)}}, "names",
-		"column names of groups: a[Linz], or a[3] as in older runs")
+		"label array elements by category, a[Linz], or by position, a[3]")
 	cmd.Flags().BoolVar(&f.stats, "stats", false, "also write the sampler's statistics: lp, diverging, …")
 	cmd.Flags().BoolVar(&f.data, "data", false, "write the run's data as JSON instead: observations and other columns")
-	cmd.Flags().StringSliceVar(&f.groups, "groups", nil, "for libraries: write ArviZ's `groups` as raw arrays, and print their layout")
+	cmd.Flags().StringSliceVar(&f.groups, "groups", nil,
+		"write these InferenceData `groups` as raw arrays and print their layout (for client libraries)")
 	cluster.add(cmd.Flags())
 	return cmd
 }
@@ -78,7 +79,7 @@ func (f *exportFlags) check() error {
 	case !slices.Contains(export.Formats(), f.format):
 		return usage("export: --format is missing: %s (or --to a file whose name ends in .csv, .json, .parquet, .npz, .xlsx, .nc or .zarr)", strings.Join(export.Formats(), ", "))
 	case f.options().Grouped() && (f.names != "" || f.phase != store.Sampling.String()):
-		return usage("export: --format %s has all groups of the run's draws, whose dimensions have names: leave --names and --phase out", f.format)
+		return usage("export: --format %s writes all InferenceData groups, with named dimensions: leave --names and --phase out", f.format)
 	case !slices.Contains([]string{"csv", "json"}, f.format) && f.to == "":
 		return usage("export: --format %s needs --to FILE: it can't be written to a terminal or a pipe", f.format)
 	}
@@ -106,7 +107,7 @@ func (f *exportFlags) checkGroups() error {
 
 func (f *exportFlags) checkData() error {
 	if (f.format != "" && f.format != "json") || f.stats || f.names != "" || len(f.sites) > 0 || f.phase != store.Sampling.String() {
-		return usage("export: --data writes JSON, and of the flags only --to goes with it")
+		return usage("export: --data writes JSON, and can be combined only with --to")
 	}
 	return nil
 }

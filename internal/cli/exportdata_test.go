@@ -20,7 +20,7 @@ func TestExportData(t *testing.T) {
 		want   []string
 	}{
 		{"export " + run + " --data", cli.ExitDone, []string{`"observed_data":{"hires":{"shape":[32],"dtype":"f64","dims":["day"],"values":[4,4,22,`, `"constant_data":{"seen":{`}},
-		{"export " + run + " --data --stats", cli.ExitUsage, []string{"only --to goes with it"}},
+		{"export " + run + " --data --stats", cli.ExitUsage, []string{"can be combined only with --to"}},
 		{"loo " + run + " --out " + out, cli.ExitDone, []string{"2 chains", "in " + out}},
 		{"export " + out + " --format csv", cli.ExitDone, []string{"chain,draw,hires[0],"}},
 		{"loo " + run + " --out " + out, cli.ExitUsage, []string{"already holds a run"}},

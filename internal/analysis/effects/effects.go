@@ -50,7 +50,7 @@ func Compute(ctx context.Context, run *fitted.Run, o Options) (*Result, error) {
 	}
 	if !run.IsFormula() {
 		return nil, fitted.Invalidf("effects: %s was not fitted from a formula: "+
-			"use %s predict --data FILE to predict the rows you want to compare", run.Name, run.Command)
+			"make predictions for the rows that you want to compare instead", run.Name)
 	}
 	m, err := run.Model()
 	if err != nil {

@@ -161,7 +161,8 @@ func (r *Result) writeOutcome(b *strings.Builder, o Outcome) {
 		if r.by.Name != "" {
 			where = fmt.Sprintf(" where %s is %s", r.by.Name, s.By)
 		}
-		b.WriteString(screen.Printable(fmt.Sprintf("%s changes it by %s (%s to %s)%s.", step, x[0], x[1], x[2], where)) + "\n")
+		line := fmt.Sprintf("%s changes %s by %s (%s to %s)%s.", step, r.name(o), x[0], x[1], x[2], where)
+		b.WriteString(screen.Printable(line) + "\n")
 	}
 	b.WriteString("\n")
 }

@@ -34,7 +34,6 @@ func KindOf(run *store.Run) Kind {
 	return Pointwise
 }
 
-
 // parentDir returns the directory that dir is in.
 func parentDir(dir string) string {
 	if at, err := filepath.Abs(dir); err == nil {

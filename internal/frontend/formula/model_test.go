@@ -372,7 +372,7 @@ func TestRows(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want := "1 row without a value in gap left out"; !slices.Contains(m.Notes, want) {
+		if want := "dropped 1 row with missing values in gap"; !slices.Contains(m.Notes, want) {
 			t.Errorf("notes %q, want %q", m.Notes, want)
 		}
 		kept := model.Data{}

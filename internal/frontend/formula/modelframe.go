@@ -105,7 +105,7 @@ func readModelFrame(all columnUses, data model.Data, float tensor.DType) *modelF
 		fail(-1, "the data have no rows")
 	}
 	if gaps != nil {
-		t.omitted = fmt.Sprintf("%s without a value in %s left out", count(len(keep)-t.rows, "row"),
+		t.omitted = fmt.Sprintf("dropped %s with missing values in %s", count(len(keep)-t.rows, "row"),
 			strings.Join(gaps, " or "))
 		t.dropped = &model.DroppedRows{Count: len(keep) - t.rows, Of: len(keep), Columns: gaps}
 		for _, c := range t.columns {

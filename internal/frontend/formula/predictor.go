@@ -7,6 +7,9 @@ import (
 	"strings"
 )
 
+// The linear predictor: fixed effects, smooths, offsets and random effects. A random-effects term becomes a call of
+// model.Context.Vary, which builds its sites and their partial centring (pkg/model/vary.go).
+
 // declareFixedEffects declares the fixed (population-level) effects of a linear predictor. intercept is false if
 // thresholds or ordered intercepts replace its intercept.
 func (b *builder) declareFixedEffects(p *linearPredictor, intercept bool) {

@@ -95,12 +95,13 @@ func multimodalityWarning(s *results.Summary) string {
 	for _, m := range most.Modes {
 		where = append(where, fmt.Sprintf("%s near %.3g", listChains(m), m.Median))
 	}
-	name := most.Label
+	name := fmt.Sprintf("%s (%s)", most.Label, list(where))
 	if others > 0 {
-		name += fmt.Sprintf(" (and of %s)", Count(others, "other parameter"))
+		name += " and of " + Count(others, "other parameter")
 	}
-	return fmt.Sprintf("The chains are in different modes of %s (%s): more draws will not help, because the initial values decide the weight of each mode; if the modes differ only by label switching or a sign, constrain the order or the sign; otherwise %s.",
-		name, list(where), temperingRemedy(s))
+	return fmt.Sprintf("The chains are in different modes of %s: more draws will not help, because the initial values decide "+
+		"the weight of each mode; if the modes differ only by label switching or a sign, constrain the order or the sign; "+
+		"otherwise %s.", name, temperingRemedy(s))
 }
 
 // temperingRemedy suggests a kernel or settings that move between modes.
