@@ -2,6 +2,7 @@ package runplot
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -29,7 +30,7 @@ func predictiveCheck(ctx context.Context, run *fitted.Run, o Options) (p canvas.
 	if err != nil {
 		return p, err
 	}
-	if owner == run.Inputs && fitted.KindOf(run.Info) != fitted.FromPrior {
+	if fitted.KindOf(run.Info) == fitted.Sampled {
 		if run, err = replicates(ctx, run, o); err != nil {
 			return p, err
 		}
@@ -108,6 +109,8 @@ func designOf(run *fitted.Inputs, site string) (d predict.Design, err error) {
 	}
 	if err == nil {
 		d, err = predict.DesignOf(m.Model, site)
+	} else if fitted.KindOf(run.Info) != fitted.Sampled {
+		err = errors.New("these draws have no copy of the model")
 	}
 	if err != nil {
 		run.Notef("Note: if %s has weights or is censored, the check ignores that: %s", site, err)
