@@ -63,6 +63,9 @@ func predictiveCheck(ctx context.Context, run *fitted.Run, o Options) (p canvas.
 
 // checkedSite returns the named site, or else the first observed one that is not a scalar.
 func checkedSite(data *fitted.Table, replicated *store.Run, named []string) (string, error) {
+	if len(data.Observed) == 0 {
+		return "", fitted.Invalidf("a predictive check needs observed values, and none are stored with these draws")
+	}
 	for _, o := range data.Observed {
 		s := replicated.Schema.Site(o.Site.Name)
 		if s != nil && len(s.Shape) > 0 && (len(named) == 0 || slices.Equal(named, []string{s.Name})) {
