@@ -179,6 +179,9 @@ func (c groupColumn) lookUp(places map[string]int64, names []string) error {
 			if k, ok = places[label]; !ok && strings.Trim(label, "0123456789") == "" { // runs of an earlier drey have no zeros before a number
 				k, ok = places[strings.TrimLeft(label, "0")]
 			}
+			if !ok && label == "0" && c.raw.texts == nil { // and they could name this group by its sign
+				k, ok = places["-0"]
+			}
 			if !ok {
 				if len(others) == 0 {
 					first = i
@@ -239,6 +242,8 @@ func (r *raw) label(i int) string {
 		return strconv.FormatBool(r.ints[i] != 0)
 	case r.ints != nil:
 		return strconv.FormatInt(r.ints[i], 10)
+	case r.floats[i] == 0: // -0 too, which has the same key
+		return "0"
 	}
 	return strconv.FormatFloat(r.floats[i], 'f', -1, 64)
 }

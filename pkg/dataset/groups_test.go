@@ -94,6 +94,30 @@ func TestGroupsThatShareNumbers(t *testing.T) {
 	}
 }
 
+// TestNegativeZero: 0 and -0 are one group, whichever comes first in a column.
+func TestNegativeZero(t *testing.T) {
+	minus := math.Copysign(0, -1)
+	_, cols, err := model.Bind[match](model.Data{"home": []float64{0, 1, minus}, "away": []float64{minus, 0, 1}}, tensor.F64)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range [][]float64{{0, 1, 0}, {0, 0, 1}} {
+		if got := cols[i].Array().Float64s(); !slices.Equal(got, want) || !slices.Equal(cols[i].Groups, []string{"0", "1"}) {
+			t.Errorf("%s: %v of %q, want %v", cols[i].Name, got, cols[i].Groups, want)
+		}
+	}
+	// Earlier releases could name the group "-0". Its rows must still be found.
+	type signed struct {
+		Level model.Groups `drey:"level,levels=1|-0"`
+	}
+	if _, cols, err = model.Bind[signed](model.Data{"level": []float64{minus, 1, 0}}, tensor.F64); err != nil {
+		t.Fatal(err)
+	}
+	if got := cols[0].Array().Float64s(); !slices.Equal(got, []float64{1, 0, 1}) {
+		t.Errorf("%v of %q", got, cols[0].Groups)
+	}
+}
+
 func TestNewGroupsFollowThoseOfTheRun(t *testing.T) {
 	m, err := model.New("m", tensor.F64, func(c *model.Context, _ match) { c.Sample("x", dist.Normal(0, 1)) },
 		model.Data{"home": []string{"b", "c"}, "away": []string{"c", "b"}})
