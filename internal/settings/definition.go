@@ -15,7 +15,7 @@ type Definition struct {
 	Flag string   // Name, or the negated form for a setting that is on by default: no-reduce
 	Key  string   // in JSON: max_tree_depth
 	Help string   // a description, without the default
-	Auto string   // describes a default that is computed where the value is used
+	Auto string   // what the zero value means, if that is the same in every run
 	Arg  string   // the word of Help that names the value; if empty, the type names it
 	Of   []string // the kernels that have the setting; empty if all runs have it
 
@@ -83,7 +83,7 @@ func (d *Definition) Belongs(kernel string) bool {
 
 // Has reports whether the setting applies to the run's kernel or to one of its Gibbs blocks.
 func (s *Settings) Has(d *Definition) bool {
-	return d.Belongs(s.Kernel) || d.inBlocks && len(s.sitesOf(d.Of...)) > 0
+	return d.Belongs(s.Kernel) || d.inBlocks && len(s.sitesOf(func(k KernelTraits) bool { return d.Belongs(k.Name) })) > 0
 }
 
 // Set sets the named setting. An int is accepted for a float64.

@@ -4,27 +4,27 @@ package settings
 // draws come from the guide.
 const FitKernel = "svi"
 
-// Fit holds the settings of variational inference, with the same fields as svi.Config. Their defaults depend on the
-// guide and the model: svi.Config.Complete chooses them.
+// Fit holds the settings of variational inference, with the same fields as svi.Config. Most defaults depend on the
+// guide and the model, and have rules in package plan.
 type Fit struct {
-	Guide        string  `json:"guide" auto:"normal" help:"variational family that approximates the posterior"`
-	Steps        int     `json:"steps" in:"[1,1000000000]" auto:"until the loss converges; 1,500 or more for coupling" help:"number of optimiser steps; for coupling, of training draws"`
-	Importance   int     `json:"importance" in:"[1,1000000]" auto:"1; for pathfinder, the number of paths" help:"importance resampling: choose each draw from this many"`
+	Guide        string  `json:"guide" help:"variational family that approximates the posterior"`
+	Steps        int     `json:"steps" in:"[1,1000000000]" help:"number of optimiser steps; for coupling, of training draws"`
+	Importance   int     `json:"importance" in:"[1,1000000]" help:"importance resampling: choose each draw from this many"`
 	GuideSites   string  `json:"guide_sites" arg:"sites" auto:"all" help:"sites that the guide covers, separated by commas; the others get a normal guide. For list: 'multivariate: mu tau, delta: sigma'"`
-	Paths        int     `json:"paths" in:"[1,1000]" auto:"4" help:"number of Pathfinder paths"`
-	GuideRank    int     `json:"guide_rank" in:"[1,1000000]" auto:"√parameters" help:"rank of the low-rank and batched-low-rank guides"`
-	Flows        int     `json:"flows" in:"[1,32]" auto:"3 for iaf, 1 for bnaf" help:"number of stacked normalising flows"`
-	Hidden       int     `json:"hidden" in:"[1,4096]" auto:"8 to 64 for iaf, 8 for bnaf, 5 for coupling" help:"hidden units per layer (iaf) or per parameter (bnaf), or number of terms, 4 or 5 (coupling)"`
-	GuideStart   string  `json:"guide_start" auto:"pathfinder; init with a subsampled plate or a Param" help:"initialisation of the guide"`
-	Optimiser    string  `json:"optimiser" auto:"adam; lbfgs for delta, laplace and pathfinder; marquardt for coupling" help:"optimisation algorithm"`
-	LearningRate float64 `json:"learning_rate" in:"(0,)" auto:"0.05; 0.005 for flows" help:"initial learning rate"`
-	Schedule     string  `json:"schedule" auto:"plateau; cosine with --steps" help:"learning rate schedule"`
+	Paths        int     `json:"paths" in:"[1,1000]" help:"number of Pathfinder paths"`
+	GuideRank    int     `json:"guide_rank" in:"[1,1000000]" help:"rank of the low-rank and batched-low-rank guides"`
+	Flows        int     `json:"flows" in:"[1,32]" help:"number of stacked normalising flows"`
+	Hidden       int     `json:"hidden" in:"[1,4096]" help:"hidden units per layer (iaf) or per parameter (bnaf), or number of terms, 4 or 5 (coupling)"`
+	GuideStart   string  `json:"guide_start" help:"initialisation of the guide"`
+	Optimiser    string  `json:"optimiser" help:"optimisation algorithm"`
+	LearningRate float64 `json:"learning_rate" in:"(0,)" help:"initial learning rate"`
+	Schedule     string  `json:"schedule" help:"learning rate schedule"`
 	Clip         float64 `json:"clip" in:"(0,)" auto:"no clipping" help:"maximum norm of the gradient"`
-	Loss         string  `json:"loss" auto:"path for normal guides; graph with discrete sites; otherwise trace" help:"objective: an estimator of the ELBO, or the Rényi bound"`
+	Loss         string  `json:"loss" help:"objective: an estimator of the ELBO, or the Rényi bound"`
 	Alpha        float64 `json:"alpha" in:"(,)" auto:"0" help:"order of the Rényi bound"`
-	Particles    int     `json:"particles" in:"[1,1000000]" auto:"1; 2 for renyi, 5 for pathfinder, 10 for stein, 50 for svgd and asvgd" help:"number of draws per estimate of the loss, or of Stein particles"`
-	Annealing    int     `json:"annealing" in:"[1,1000]" auto:"4" help:"number of annealing (leapfrog) steps of the dais guides"`
-	Params       string  `json:"params" auto:"fitted" help:"whether the model's Param sites are optimised"`
+	Particles    int     `json:"particles" in:"[1,1000000]" help:"number of draws per estimate of the loss, or of Stein particles"`
+	Annealing    int     `json:"annealing" in:"[1,1000]" help:"number of annealing (leapfrog) steps of the dais guides"`
+	Params       string  `json:"params" help:"whether the model's Param sites are optimised"`
 	Stein        string  `json:"stein" auto:"rbf" help:"Stein kernel: rbf, imq, linear, random-feature, graphical, probability-product, gauss-newton, or a sum such as rbf=3,linear=1; a custom guide uses particles only if this is given"`
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Kernel names that are not in the kernel table.
+// Kernel names that are not in the table of main kernels.
 const (
 	Auto     = "auto"     // drey chooses
 	Discrete = "discrete" // for a block of discrete sites
@@ -18,6 +18,36 @@ const (
 type Block struct {
 	Kernel string
 	Sites  []string
+}
+
+// Traits returns the row of the block's kernel, or the zero row if there is no such kernel.
+func (b Block) Traits() KernelTraits {
+	if k := rowOf(blockTable, b.Kernel); k.Name != "" {
+		return k
+	}
+	return TraitsOf(b.Kernel)
+}
+
+// TargetAccept returns the block's target acceptance rate and the reason for it, given the target of the main kernel.
+// It is no setting, so workers derive it too, and stored runs depend on this rule.
+func (b Block) TargetAccept(main float64) (rate float64, why string) {
+	switch own := b.Traits().TargetAccept; {
+	case own == 0:
+		return 1, "it adapts no step size"
+	case own >= StandardTargetAccept && main > own:
+		return main, "a higher target of the main kernel also applies to Hamiltonian blocks"
+	default:
+		return own, "the kernel's own default"
+	}
+}
+
+// BlockKernels returns the names of the kernels that a block other than the main one can have.
+func BlockKernels() []string {
+	names := KernelsWhere(func(k KernelTraits) bool { return k.Gibbs && !k.MovesDiscrete })
+	for _, k := range blockTable {
+		names = append(names, k.Name)
+	}
+	return names
 }
 
 // rest stands for the sites that no other block has.
@@ -48,7 +78,7 @@ func (s *Settings) SetKernel(text string) error {
 		switch {
 		case !slices.Contains(b.Sites, rest):
 			others = append(others, b.Kernel+": "+strings.Join(b.Sites, " "))
-		case len(b.Sites) > 1 || b.Kernel == Discrete || b.Kernel == Own:
+		case len(b.Sites) > 1 || b.Traits().SamplesDiscrete:
 			return fmt.Errorf("%s: %s: the %s must stand alone, for the continuous sites in no other block", b.Kernel, strings.Join(b.Sites, " "), rest)
 		default:
 			s.Kernel = b.Kernel
@@ -82,16 +112,20 @@ func ParseBlocks(text string) (blocks []Block, err error) {
 	return blocks, nil
 }
 
-// Drawn returns the sites of Discrete and Own blocks, which are sampled rather than marginalised.
-func (k Kernels) Drawn() []string { return k.sitesOf(Discrete, Own) }
+// Drawn returns the sites that their blocks sample rather than marginalise.
+func (k Kernels) Drawn() []string {
+	return k.sitesOf(func(t KernelTraits) bool { return t.SamplesDiscrete })
+}
 
-// Owned returns the sites of Own blocks.
-func (k Kernels) Owned() []string { return k.sitesOf(Own) }
+// Owned returns the sites that are drawn from the model's own full conditionals.
+func (k Kernels) Owned() []string {
+	return k.sitesOf(func(t KernelTraits) bool { return t.ExactConditional })
+}
 
-func (k Kernels) sitesOf(kernels ...string) (sites []string) {
+func (k Kernels) sitesOf(condition func(KernelTraits) bool) (sites []string) {
 	blocks, _ := ParseBlocks(k.Gibbs) // validation reports the error
 	for _, b := range blocks {
-		if slices.Contains(kernels, b.Kernel) {
+		if condition(b.Traits()) {
 			sites = append(sites, b.Sites...)
 		}
 	}

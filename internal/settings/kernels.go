@@ -6,8 +6,8 @@ const StandardTargetAccept = 0.9
 // stanTargetAccept is the default of Stan's adapt_delta.
 const stanTargetAccept = 0.8
 
-// kernelTable has one row for each kernel, in the order of --help. It is the only place that knows how kernels differ:
-// other code asks for a trait, never for a name. Package chain has the implementation of each row.
+// kernelTable has one row for each kernel, in the order of --help. Only this file knows how kernels differ: other
+// code asks for a trait, never for a name. Package chain has the implementation of each row.
 var kernelTable = []KernelTraits{
 	{
 		Name: "nuts", Summary: "No-U-Turn sampler",
@@ -108,4 +108,11 @@ var kernelTable = []KernelTraits{
 		TargetAccept: StandardTargetAccept, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory,
 	},
 	{Name: FitKernel, Settings: []string{"share-rows"}, Variational: true},
+}
+
+// blockTable has the kernels that exist only as Gibbs blocks. They adapt nothing, and cannot be the main kernel.
+var blockTable = []KernelTraits{
+	{Name: Discrete, SamplesDiscrete: true, OnlyDiscrete: true},
+	// An exact draw makes too few evaluations to repay computing sufficient statistics.
+	{Name: Own, SamplesDiscrete: true, ExactConditional: true, NoBlockSums: true},
 }

@@ -28,3 +28,10 @@ func Migrate(s *Settings) {
 		}
 	}
 }
+
+// MigrateFit is Migrate for the settings of a fit that are stored apart from its run, as in a transport map.
+func MigrateFit(f Fit) Fit {
+	s := Settings{Kernel: FitKernel, Kernels: Kernels{Fit: f}}
+	Migrate(&s)
+	return s.Fit
+}

@@ -34,3 +34,12 @@ func TestMigrate(t *testing.T) {
 		}
 	}
 }
+
+// TestMigrateFit checks that a coupling flow stored without its number of terms has four, and that a stored number stays.
+func TestMigrateFit(t *testing.T) {
+	for stored, want := range map[int]int{0: 4, 5: 5} {
+		if got := settings.MigrateFit(settings.Fit{Guide: "coupling", Hidden: stored}).Hidden; got != want {
+			t.Errorf("%d terms become %d, want %d", stored, got, want)
+		}
+	}
+}

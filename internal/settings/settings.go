@@ -8,7 +8,7 @@
 //	help     a description; a setting without one has no flag
 //	arg      the word of the description that names the flag's value
 //	default  its constant default; the field's comment gives the reason
-//	auto     a description of a default that is computed where the value is used
+//	auto     what its zero value means, if that is the same in every run
 //	in       its valid range, in interval notation
 //	blocks   present if a kernel also has the setting as a Gibbs block
 //
@@ -28,11 +28,11 @@ type Settings struct {
 	// Kernel is NUTS by default because no other kernel fails as rarely on the posteriors of docs/inference/samplers.md.
 	Kernel    string `json:"kernel" default:"nuts" help:"sampler"`
 	Precision string `json:"precision" help:"floating-point precision; mixed uses f32 for the rows of data only"`
-	Engine    string `json:"engine" default:"auto" auto:"wasm, or XLA if it is installed and measures faster" help:"compute backend"`
+	Engine    string `json:"engine" default:"auto" help:"compute backend"`
 	// Reduce replaces rows by sufficient statistics. It is on by default because the density is the same up to rounding.
 	Reduce bool `json:"reduce" default:"true" help:"evaluate the likelihood row by row, without sufficient statistics"`
 	// Batch does not change the draws, except through XLA's rounding.
-	Batch        int        `json:"batch,omitempty" in:"[1,)" auto:"1; a few for large data; many on XLA" help:"number of chains vectorised together"`
+	Batch        int        `json:"batch,omitempty" in:"[1,)" help:"number of chains vectorised together"`
 	TargetAccept float64    `json:"target_accept" in:"(0,1)" help:"target acceptance rate, Stan's adapt_delta"`
 	Kernels      `json:"-"` // MarshalJSON adds those of the run's kernel
 	Metric       string     `json:"metric" default:"auto" help:"kind of mass matrix that warmup estimates"`
@@ -63,7 +63,7 @@ type Kernels struct {
 	Transitions int `json:"transitions" in:"[1,)" help:"transitions on the surrogate between two passes over the data"`
 	// ShareRows is Yes if the likelihood is summed outside the chains' programs, by all cores or workers; otherwise No.
 	ShareRows string `json:"share_rows" help:"split each pass over the data among cores or workers, for several chains at once"`
-	Subsample string `json:"subsample,omitempty" auto:"the model's own, or 1,000 rows of the largest plate" help:"PLATE=M: estimate the likelihood from M rows of a plate"`
+	Subsample string `json:"subsample,omitempty" help:"PLATE=M: estimate the likelihood from M rows of a plate"`
 	// Blocks makes successive likelihood estimates highly correlated, since a transition keeps 95 % of the subsample.
 	Blocks int `json:"blocks" default:"20" in:"[1,)" help:"number of blocks in the subsample; each transition redraws one"`
 	// Proxy is of second order by default, which gives the estimate with the least variance.
@@ -80,8 +80,8 @@ type Kernels struct {
 	// moves an auxiliary variable for every other element.
 	OwnElements      bool   `json:"own_elements,omitempty"`
 	DiscreteProposal string `json:"discrete_proposal,omitempty" auto:"gibbs" help:"proposal for discrete sites that are sampled, not marginalised"`
-	DiscreteUpdates  int    `json:"discrete_updates" in:"[1,1048576]" auto:"one per element" help:"number of discrete updates per trajectory"`
-	Replicas         int    `json:"replicas" blocks:"too" in:"[3,1024]" auto:"6 + 5√parameters, at most 64" help:"number of temperatures"`
+	DiscreteUpdates  int    `json:"discrete_updates" in:"[1,1048576]" help:"number of discrete updates per trajectory"`
+	Replicas         int    `json:"replicas" blocks:"too" in:"[3,1024]" help:"number of temperatures"`
 	SpreadReplicas   bool   `json:"spread_replicas" help:"run a chain's replicas in parallel on all cores or workers; worthwhile if a gradient takes 0.1 ms or more"`
 	// Reach is by default five times the radius within which chains are initialised.
 	Reach float64 `json:"reach" blocks:"too" default:"10" in:"(0,)" help:"minimum distance from 0, on the unconstrained space, within which to look for modes"`
@@ -89,7 +89,7 @@ type Kernels struct {
 	Reference string `json:"reference" help:"initial distribution of the particles: one that covers the prior, or one as wide as --reach"`
 	// Population is by default as large as a chain's default number of draws.
 	Population int `json:"population" blocks:"too" default:"1000" in:"[16,1048576]" help:"number of particles per chain"`
-	Walkers    int `json:"walkers" blocks:"too" in:"[4,4096]" auto:"4 per parameter, at least 16" help:"size of each chain's ensemble"`
+	Walkers    int `json:"walkers" blocks:"too" in:"[4,4096]" help:"size of each chain's ensemble"`
 	// Move and Direction are conjugate by default, which is the most efficient on a nearly normal posterior.
 	Move      string `json:"move" blocks:"too" default:"conjugate" help:"ensemble move: conjugate, differential, stretch, or a weighted mixture such as differential=3,stretch=1"`
 	Direction string `json:"direction" blocks:"too" default:"conjugate" help:"slice direction: conjugate, differential, gaussian, kde, random, or a weighted mixture such as differential=3,kde=1"`

@@ -127,3 +127,15 @@ func TestTexts(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+// TestBlockTargetAccept: only Hamiltonian blocks follow a higher target of the main kernel.
+func TestBlockTargetAccept(t *testing.T) {
+	for _, c := range []struct {
+		kernel     string
+		main, want float64
+	}{{"nuts", 0.8, 0.9}, {"nuts", 0.99, 0.99}, {"slice", 0.99, 0.5}, {"mala", 0, 0.574}, {settings.Own, 0.99, 1}} {
+		if got, _ := (settings.Block{Kernel: c.kernel}).TargetAccept(c.main); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}

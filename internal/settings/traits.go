@@ -48,6 +48,12 @@ type KernelTraits struct {
 	// GibbsPadding is the largest number of other blocks' elements that the main kernel carries along as auxiliary
 	// variables. A few cost NUTS little, and prevent the early U-turns of one or two dimensions. Checkpoints depend on it.
 	GibbsPadding int
+	// SamplesDiscrete marks a block whose discrete sites are sampled rather than marginalised.
+	SamplesDiscrete bool
+	// OnlyDiscrete marks a block that cannot update continuous sites. All such blocks of a run are merged into one.
+	OnlyDiscrete bool
+	// ExactConditional marks a block whose sites are drawn from the model's own full conditionals.
+	ExactConditional bool
 
 	// DivergesBelow is the target acceptance rate below which many transitions diverge even on a smooth density.
 	DivergesBelow float64
@@ -103,8 +109,10 @@ const (
 func KernelTable() []KernelTraits { return kernelTable }
 
 // TraitsOf returns the row of a kernel, or the zero row if there is no such kernel.
-func TraitsOf(kernel string) KernelTraits {
-	for _, k := range kernelTable {
+func TraitsOf(kernel string) KernelTraits { return rowOf(kernelTable, kernel) }
+
+func rowOf(table []KernelTraits, kernel string) KernelTraits {
+	for _, k := range table {
 		if k.Name == kernel {
 			return k
 		}

@@ -22,7 +22,7 @@ type kernelNames struct {
 
 // readKernelNames collects the names in the kernel table, and the constants of type chain.Kernel.
 func readKernelNames(t *testing.T, all []textFile) kernelNames {
-	names := kernelNames{map[string]bool{}, map[string]bool{"FitKernel": true}}
+	names := kernelNames{map[string]bool{}, map[string]bool{"FitKernel": true, "Discrete": true, "Own": true}}
 	for _, f := range all {
 		if !f.isGo() || f.isTest() || f.path != kernelTableFile && f.folder() != chainFolder {
 			continue
@@ -125,6 +125,7 @@ func TestKernelNameLeaks(t *testing.T) {
 		`_ = c.Kernel == string(chain.NUTS)`:           1,
 		`_ = chain.SMC != k`:                           1,
 		`_ = s.Kernel == settings.FitKernel`:           1,
+		`_ = b.Kernel != settings.Own`: 1,
 		`_ = run.Settings.Kernel == "hmc"`:             1,
 		`switch kernel { case "nuts", "svi": }`:        2,
 		`_ = []chain.Kernel{chain.HMC, chain.MAMS}`:    1,

@@ -1,7 +1,6 @@
 package chain
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,10 +26,9 @@ func (c Config) checkBlocks() error {
 	if len(blocks) > 0 && !c.Kernel.Traits().Gibbs {
 		return fmt.Errorf("gibbs: %s cannot be composed with other kernels (want one of %s)", c.Kernel, strings.Join(gibbsKernels(), ", "))
 	}
-	legal := settings.KernelsWhere(func(k settings.KernelTraits) bool { return k.Gibbs && !k.MovesDiscrete })
-	legal = append(legal, settings.Discrete, settings.Own)
+	legal := settings.BlockKernels()
 	for _, b := range blocks {
-		if settings.TraitsOf(b.Kernel).MovesDiscrete {
+		if b.Traits().MovesDiscrete {
 			return fmt.Errorf("gibbs: %s updates the discrete sites together with those of the *: write 'gibbs(%[1]s: *, …)', and name the kernels of the others", b.Kernel)
 		}
 		if !slices.Contains(legal, b.Kernel) {
@@ -123,25 +121,22 @@ func (c Config) GibbsBlocks(b *bundle.Bundle) ([]kernels.Block, error) {
 		if err != nil {
 			return nil, fmt.Errorf("gibbs: %w", err)
 		}
-		if a.Kernel == settings.Discrete || len(spans) == 0 {
+		if a.Traits().OnlyDiscrete || len(spans) == 0 {
 			continue
 		}
-		if a.Kernel == settings.Own {
+		target, _ := a.TargetAccept(c.TargetAccept)
+		if a.Traits().ExactConditional {
 			if b.Conditionals == nil {
 				return nil, fmt.Errorf("gibbs: only a Go model can have its own conditionals: give %s another kernel", phrase.Names(a.Sites))
 			}
 			for i := range spans { // each site is drawn given the others
-				out = append(out, kernels.Block{Kernel: kernels.Erase(kernels.ExactConditional{Draw: b.Conditionals}), Spans: spans[i : i+1], TargetAcceptanceRate: 1})
+				out = append(out, kernels.Block{Kernel: kernels.Erase(kernels.ExactConditional{Draw: b.Conditionals}), Spans: spans[i : i+1], TargetAcceptanceRate: target})
 			}
 			continue
 		}
 		r, err := Kernel(a.Kernel).find()
 		if err != nil {
 			return nil, err
-		}
-		target := cmp.Or(r.name.DefaultTargetAccept(), 1)
-		if target >= settings.StandardTargetAccept { // a higher target from the user applies to all Hamiltonian blocks
-			target = max(target, c.TargetAccept)
 		}
 		out = append(out, kernels.Block{Kernel: r.part(c.Kernels), Spans: spans, TargetAcceptanceRate: target})
 		if err := c.checkWalkers(r.name, out[len(out)-1]); err != nil {
@@ -177,9 +172,9 @@ func spansOf(m *bundle.Manifest, b settings.Block) (spans []kernels.Span, err er
 		switch s := m.Site(name); {
 		case !slices.Contains(latent, name):
 			return nil, fmt.Errorf("%q is not a latent site (latent: %s)", name, strings.Join(latent, ", "))
-		case b.Kernel == settings.Discrete && !s.Drawn:
+		case b.Traits().OnlyDiscrete && !s.Drawn:
 			return nil, fmt.Errorf("site %q is not an integer that chains can sample: give it a kernel other than %s, or remove it", name, b.Kernel)
-		case b.Kernel != settings.Discrete && b.Kernel != settings.Own && (s.Drawn || s.Kind == bundle.Discrete):
+		case !b.Traits().SamplesDiscrete && (s.Drawn || s.Kind == bundle.Discrete):
 			return nil, fmt.Errorf("site %q is discrete, but %s updates continuous sites: write '%s: %[1]s', or remove it", name, b.Kernel, settings.Discrete)
 		case s.UnconstrainedSize > 0:
 			spans = append(spans, kernels.Span{Offset: s.Offset, Size: s.UnconstrainedSize})

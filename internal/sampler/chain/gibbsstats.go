@@ -20,9 +20,8 @@ func (c Config) addBlockStats(g *kernels.Gibbs, m *bundle.Manifest, each func(s 
 	if err != nil {
 		return err
 	}
-	give := func(to **bundle.Still, kernel string, reached kernels.Target, moves []bool) {
-		// An exact conditional draw makes too few evaluations to repay computing the statistics.
-		if err != nil || kernel == settings.Own || settings.TraitsOf(kernel).NoBlockSums || !slices.Contains(moves, true) {
+	give := func(to **bundle.Still, kernel settings.KernelTraits, reached kernels.Target, moves []bool) {
+		if err != nil || kernel.NoBlockSums || !slices.Contains(moves, true) {
 			return
 		}
 		own := reached.(bundle.Target).LogDensity
@@ -37,20 +36,20 @@ func (c Config) addBlockStats(g *kernels.Gibbs, m *bundle.Manifest, each func(s 
 	for i := range moves {
 		moves[i] = !moves[i]
 	}
-	give(&g.Still, string(c.Kernel), g.Reached, moves)
+	give(&g.Still, c.Kernel.Traits(), g.Reached, moves)
 	return err
 }
 
-// kernelAt returns the kernel of the block that updates a site's span.
-func kernelAt(blocks []settings.Block, m *bundle.Manifest, part kernels.Span) string {
+// kernelAt returns the traits of the block that updates a site's span.
+func kernelAt(blocks []settings.Block, m *bundle.Manifest, part kernels.Span) settings.KernelTraits {
 	for _, b := range blocks {
 		for _, name := range b.Sites {
 			if s := m.Site(name); (kernels.Span{Offset: s.Offset, Size: s.UnconstrainedSize}) == part {
-				return b.Kernel
+				return b.Traits()
 			}
 		}
 	}
-	return settings.Discrete
+	return settings.Block{Kernel: settings.Discrete}.Traits()
 }
 
 // HasBlockSums reports whether some block has sufficient statistics, and all of them reproduce the model's gradients.

@@ -11,24 +11,39 @@ func init() { register(hmcECS()) }
 // that makes 32 of a chain's 1,000 draws.
 const auditEvery = 16
 
-// InnerKernels returns the kernels that HMCECS can run on its estimate of the likelihood.
-func InnerKernels() []string { return []string{string(NUTS), string(HMC)} }
-
-// hmcECS implements HMCECS, with one of InnerKernels inside.
-func hmcECS() implementation {
-	withNUTS := implement(HMCECS, stepAndMetric(), func(s settings.Kernels) kernels.ECS[kernels.NUTSState] {
-		return kernels.ECS[kernels.NUTSState]{Inner: nutsOf(s), Blocks: s.Blocks, Weigh: auditEvery}
-	})
-	withHMC := implement(HMCECS, stepAndMetric(), func(s settings.Kernels) kernels.ECS[kernels.HMCState] {
-		return kernels.ECS[kernels.HMCState]{Inner: hmcOf(s), Blocks: s.Blocks, Weigh: auditEvery}
-	})
-	variant := func(s settings.Kernels) implementation {
-		if s.Inner == string(HMC) {
-			return withHMC
-		}
-		return withNUTS
+// ecsByInner returns an implementation of HMCECS for each kernel that it can run on its estimate of the likelihood. Their
+// states have different types, so each needs its own instance of kernels.ECS.
+func ecsByInner() map[Kernel]implementation {
+	return map[Kernel]implementation{
+		NUTS: implement(HMCECS, stepAndMetric(), func(s settings.Kernels) kernels.ECS[kernels.NUTSState] {
+			return kernels.ECS[kernels.NUTSState]{Inner: nutsOf(s), Blocks: s.Blocks, Weigh: auditEvery}
+		}),
+		HMC: implement(HMCECS, stepAndMetric(), func(s settings.Kernels) kernels.ECS[kernels.HMCState] {
+			return kernels.ECS[kernels.HMCState]{Inner: hmcOf(s), Blocks: s.Blocks, Weigh: auditEvery}
+		}),
 	}
-	r := withNUTS
+}
+
+// InnerKernels returns the valid values of the setting Inner.
+func InnerKernels() []string {
+	variants := ecsByInner()
+	return settings.KernelsWhere(func(k settings.KernelTraits) bool {
+		_, ok := variants[Kernel(k.Name)]
+		return ok
+	})
+}
+
+// hmcECS implements HMCECS, with the kernel that the setting Inner names inside.
+func hmcECS() implementation {
+	variants := ecsByInner()
+	standard := variants[Kernel(settings.Default().Inner)]
+	variant := func(s settings.Kernels) implementation {
+		if r, ok := variants[Kernel(s.Inner)]; ok {
+			return r
+		}
+		return standard
+	}
+	r := standard
 	r.check = func(s settings.Kernels) error { return variant(s).check(s) }
 	r.trace = func(t *tracer) (*traced, error) { return variant(t.cfg.Kernels).trace(t) }
 	return r

@@ -56,3 +56,6 @@ func (a *responder) moveReplicas(s engine.Session) error {
 	}
 	return s.Put(a.at.answer, a.answer)
 }
+
+// DefaultReplicas returns the default size of a temperature ladder for positions of length dim.
+func DefaultReplicas(dim int) int { return kernels.DefaultReplicas(dim) }

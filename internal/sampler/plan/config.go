@@ -216,38 +216,13 @@ func (c Config) checkSites(kept []model.SiteInfo) error {
 	return errors.Join(problems...)
 }
 
-// Pack widths on XLA. On a CPU, 64 chains fill the vectors; wider packs overflow the caches on large data, and more
-// chains wait for each other. For a regression with 434 rows, 1,024 chains take a fifth of the time that packs of 512
-// take. On accelerators the time per chain stops falling at 1,024.
-const (
-	cpuPack         = 64
-	acceleratorPack = 1024
-)
-
-// maxChainsPerPass bounds the chains that share a pass over the rows, since with surrogate they all wait for the
-// longest trajectory.
-const maxChainsPerPass = 8
-
-// batch returns the number of chains per pack, balancing the packs of a run. On wasm, a pack has several chains only if
-// they can share reads of the data and every worker still gets some.
+// batch returns the number of chains per pack on an engine.
 func (c Config) batch(engineName string, columns []model.Column) int {
 	if c.Batch > 0 {
 		return min(c.Batch, c.Chains)
 	}
-	platform, ok := engines.XLAPlatform(engineName)
-	switch {
-	case c.usesPasses():
-		packs := (c.Chains + maxChainsPerPass - 1) / maxChainsPerPass
-		return (c.Chains + packs - 1) / packs
-	case !ok:
-		return max(1, chain.BatchWidth(columns, (c.Chains+c.Threads()-1)/c.Threads()))
-	}
-	most := acceleratorPack
-	if platform == "cpu" {
-		most = cpuPack
-	}
-	packs := (c.Chains + most - 1) / most
-	return (c.Chains + packs - 1) / packs
+	chains, _ := c.defaultBatch(engineName, columns)
+	return chains
 }
 
 // usesPasses reports whether chains request passes over rows outside their programs. It is valid once ShareRows is

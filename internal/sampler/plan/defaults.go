@@ -2,18 +2,20 @@ package plan
 
 import (
 	"fmt"
-	"strings"
+	"math"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/adapt"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/svi"
 )
 
 // This file has the defaults that depend on the model, the kernel or other settings. The same rules choose the value,
 // record the reason in run.json, and describe the default in the help and in the comments of options.go. Constant
-// defaults are in package settings.
+// defaults are in package settings, and resolve.go applies the rules.
 
 type traits = settings.KernelTraits
 
@@ -24,6 +26,10 @@ type rule struct {
 	applies func(*Plan) bool    // nil: always
 	when    string              // describes applies, for the help
 	why     string              // recorded in run.json
+	// explain, if not nil, replaces why, and marks a value that resolve does not store: it was needed to build the
+	// programs, comes from a measurement, or differs between Gibbs blocks. value then only describes it. explain returns
+	// "" if the run does not use the setting.
+	explain func(*Plan, *settings.Definition) string
 }
 
 // defaults lists the rules of each setting; the first rule that applies wins. Settings are resolved in this order, so a
@@ -106,6 +112,45 @@ var defaults = []struct {
 			why: "XLA evaluates every branch for every chain: halving made eight schools eight times as slow"},
 		{value: ifHas("halve-steps", Yes), why: "halving lets chains enter the neck of a funnel, and costs little elsewhere"},
 	}},
+
+	// ChooseEngine measures the engines, and resolves these two again if XLA wins.
+	{"engine", []rule{{value: is("wasm, or XLA if it is installed and measures faster"), explain: explainEngine}}},
+	{"batch", []rule{{value: is("1; a few for large data; many on XLA"), explain: explainBatch}}},
+	{"subsample", []rule{{value: is("the model's own, or 1,000 rows of the largest plate"), explain: explainSubsample}}},
+
+	// These stay 0, for which package kernels derives the size from the elements of each Gibbs block.
+	{"walkers", ofKernel("4 per parameter, at least 16",
+		"an ensemble needs more than two walkers per parameter to span the posterior")},
+	{"replicas", ofKernel(
+		fmt.Sprintf("%d + 5√parameters, at most %d", chain.DefaultReplicas(0), chain.DefaultReplicas(math.MaxInt32)),
+		"the number of temperatures that keeps swaps likely grows as the square root of the dimension")},
+	{"discrete-updates", ofKernel("one per element", "each trajectory then updates every discrete element")},
+
+	// resolveFit has taken these from package svi.
+	{"guide", ofFit("normal", "a mean-field normal guide is the cheapest, as in Stan's ADVI")},
+	{"steps", ofFit("until the loss converges; 1,500 or more for coupling",
+		"the guide's usual limit; a fit that can detect convergence stops earlier")},
+	{"importance", ofFit("1; for pathfinder, the number of paths",
+		"only Pathfinder needs resampling, to combine its paths")},
+	{"paths", ofFit("4", "Stan's default")},
+	{"guide-rank", ofFit("√parameters", "NumPyro's default")},
+	{"flows", ofFit("3 for iaf, 1 for bnaf", "NumPyro's default")},
+	{"hidden", ofFit("8 to 64 for iaf, 8 for bnaf, 5 for coupling",
+		"iaf is as wide as the model within limits, bnaf as in NumPyro, and coupling uses all its terms")},
+	{"guide-start", ofFit("pathfinder; init with a subsampled plate or a Param",
+		"Pathfinder starts near the posterior, but needs all rows, no Param, and a guide other than delta or own")},
+	{"optimiser", ofFit("adam; lbfgs for delta, laplace and pathfinder; marquardt for coupling",
+		"Adam tolerates noisy gradients; a deterministic objective allows a second-order method")},
+	{"learning-rate", ofFit("0.05; 0.005 for flows",
+		"flows and annealed guides need smaller steps than normal guides; momentum and SGD take a tenth")},
+	{"schedule", ofFit("plateau; cosine with --steps",
+		"a fit of known length decays along a cosine, and any other at each plateau of its loss")},
+	{"loss", ofFit("path for normal guides; graph with discrete sites; otherwise trace",
+		"the estimator with the least variance that the guide and the sites allow")},
+	{"particles", ofFit("1; 2 for renyi, 5 for pathfinder, 10 for stein, 50 for svgd and asvgd",
+		"one draw gives an unbiased gradient; the Rényi bound, Pathfinder and Stein methods need several")},
+	{"annealing", ofFit("4", "NumPyro's default")},
+	{"params", ofFit("fitted", "the model has Param sites, which the guide can optimise")},
 }
 
 // gaussianRows is the number of rows per parameter above which a posterior is taken to be nearly Gaussian.
@@ -114,85 +159,82 @@ const gaussianRows = 1000
 var withHostMetric = fmt.Sprintf("with --metric %s, %s or %s",
 	adapt.MetricDenseGradients.Name(), adapt.MetricLowRankDiagonal.Name(), adapt.MetricWindows.Name())
 
-// resolveDefaults sets every setting that the user left to drey. It needs the programs that the chains will run.
-func (p *Plan) resolveDefaults() error {
-	if p.Config.stored {
-		return nil
+func explainEngine(p *Plan, _ *settings.Definition) string {
+	if p.onXLA() {
+		return "XLA is installed, and measured faster than wasm or can run a model that wasm cannot"
 	}
-	if err := p.tryBlockSums(); err != nil {
-		return err
-	}
-	p.normaliseMetric()
-	for _, d := range defaults {
-		p.resolve(d.setting)
-	}
-	return nil
+	return "wasm needs no installation and compiles quickly, and no XLA engine was measured to be faster"
 }
 
-// resolve applies the first matching rule of a setting, unless the user gave a value.
-func (p *Plan) resolve(setting string) {
-	d, c, kernel := settings.Lookup(setting), &p.Config, p.Config.Traits()
-	if c.stored || !d.IsAuto(&p.given) {
-		return
+// The reasons for a cluster run's engine and batch size, which submission chooses instead.
+const (
+	clusterEngineReason = "the run is not restricted to the workers of one engine"
+	clusterBatchReason  = "the chains are divided evenly into packs, which the workers lease"
+)
+
+// Pack widths on XLA. On a CPU, 64 chains fill the vectors; wider packs overflow the caches on large data, and more
+// chains wait for each other. For a regression with 434 rows, 1,024 chains take a fifth of the time that packs of 512
+// take. On accelerators the time per chain stops falling at 1,024.
+const (
+	cpuPack         = 64
+	acceleratorPack = 1024
+)
+
+// maxChainsPerPass bounds the chains that share a pass over the rows, since with surrogate they all wait for the
+// longest trajectory.
+const maxChainsPerPass = 8
+
+// defaultBatch returns the number of chains per pack and the reason, balancing the packs of a run. On wasm, a pack has
+// several chains only if they can share reads of the data and every worker still gets some.
+func (c Config) defaultBatch(engineName string, columns []model.Column) (chains int, why string) {
+	balanced := func(most int) int {
+		packs := (c.Chains + most - 1) / most
+		return (c.Chains + packs - 1) / packs
 	}
-	for _, r := range rulesOf(setting) {
-		value := r.value(kernel)
-		if value == "" || r.applies != nil && !r.applies(p) {
-			continue
-		}
-		if r.compute != nil {
-			value = fmt.Sprint(r.compute(p))
-		}
-		d.MustParse(&c.Settings, value)
-		if c.Has(d) && d.Offered(c.Fits()) && !kernel.Lacks(setting) {
-			p.reasons[d.Key] = r.why
-		}
-		return
+	switch platform, xla := engines.XLAPlatform(engineName); {
+	case c.usesPasses():
+		return balanced(maxChainsPerPass), "the chains of a pack share each pass over the rows"
+	case xla && platform == "cpu":
+		return balanced(cpuPack), "XLA fills the CPU's vectors with chains, and wider packs overflow its caches"
+	case xla:
+		return balanced(acceleratorPack), "an accelerator's time per chain falls with the width of a pack"
 	}
+	if n := chain.BatchWidth(columns, (c.Chains+c.Threads()-1)/c.Threads()); n > 1 {
+		return n, "the data exceed the CPU's caches, so chains share their reads"
+	}
+	return 1, "the data fit in the CPU's caches, or each chain has its own thread"
 }
 
-func rulesOf(setting string) []rule {
-	for _, d := range defaults {
-		if d.setting == setting {
-			return d.rules
-		}
-	}
-	return nil
+func explainBatch(p *Plan, _ *settings.Definition) string {
+	_, why := p.Config.defaultBatch(p.Engine.Name(), p.Run.Read)
+	return why
 }
 
-// DescribeDefault describes how a setting's default is chosen for a kernel. It returns "" for a constant default.
-func DescribeDefault(d *settings.Definition, kernel string) string {
-	var cases []string
-	for _, r := range rulesOf(d.Name) {
-		value := r.value(settings.TraitsOf(kernel))
-		switch {
-		case value == "":
-			continue
-		case d.Name == "metric":
-			value = adapt.MetricKind(value).Name()
-		case value == "true":
-			value = "on"
+// defaultSubsample returns the plate to subsample, the size and the reason. "" and 0 stand for the largest plate and
+// surrogate.DefaultRows, which package surrogate limits to half of the rows once it has found them.
+func (p *Plan) defaultSubsample() (plate string, size int, why string) {
+	for _, x := range p.Bundle.Manifest.Plates {
+		if x.Rows < x.Size {
+			return x.Name, x.Rows, "the model requests this subsample"
 		}
-		if r.applies != nil {
-			cases = append(cases, value+" "+r.when)
-			continue
-		}
-		if len(cases) > 0 {
-			value = "otherwise " + value
-		}
-		return strings.Join(append(cases, value), "; ")
 	}
-	if len(cases) == 0 {
-		return d.Auto
-	}
-	return strings.Join(cases, "; ")
+	return "", 0, "the model requests no subsample, and the largest plate costs the most"
 }
 
-// DefaultAdapt returns the value that the setting Adapt gets by default, given the other settings of a run.
-func DefaultAdapt(s settings.Settings) string {
-	p := &Plan{Config: Config{Run: settings.Run{Settings: s}}, given: settings.Default(), reasons: map[string]string{}}
-	p.resolve("adapt")
-	return p.Config.Adapt
+func explainSubsample(p *Plan, _ *settings.Definition) string {
+	_, _, why := p.defaultSubsample()
+	return why
+}
+
+// resolveFit sets the defaults of variational inference. It runs before resolveDefaults, since they decide which density
+// is compiled. subsamples says whether that is estimated from minibatches.
+func (p *Plan) resolveFit(subsamples bool) (svi.Config, error) {
+	c, err := svi.Config(p.Config.Fit).Complete(&p.Bundle.Manifest, subsamples)
+	if err != nil {
+		return c, &InputError{err}
+	}
+	p.Config.Fit = settings.Fit(c)
+	return c, nil
 }
 
 func (p *Plan) hasFunnel() bool { return p.Config.Funnel && p.Config.Traits().UsesModelTarget }
@@ -215,6 +257,21 @@ func ifKernel(condition func(traits) bool, value any) func(traits) string {
 		}
 		return fmt.Sprint(value)
 	}
+}
+
+// ofKernel is the rule of a setting whose zero value package kernels interprets.
+func ofKernel(description, why string) []rule {
+	return []rule{{value: is(description), explain: func(*Plan, *settings.Definition) string { return description + ": " + why }}}
+}
+
+// ofFit is the rule of a setting that resolveFit sets if the guide uses it.
+func ofFit(description, why string) []rule {
+	return []rule{{value: is(description), explain: func(p *Plan, d *settings.Definition) string {
+		if d.Unset(&p.Config.Settings) {
+			return ""
+		}
+		return why
+	}}}
 }
 
 func ifHas(setting, value string) func(traits) string {

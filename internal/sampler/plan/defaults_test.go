@@ -1,10 +1,14 @@
 package plan
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/svi"
 )
 
 // TestDefaultTargetAccept checks each rule for the target acceptance rate, the reason that the run records, and that a
@@ -60,7 +64,7 @@ func TestStoredSettingsAreFinal(t *testing.T) {
 func TestRulesAreDocumented(t *testing.T) {
 	for _, d := range defaults {
 		for i, r := range d.rules {
-			if settings.Lookup(d.setting).Help != "" && (r.why == "" || (r.when == "") != (r.applies == nil)) {
+			if settings.Lookup(d.setting).Help != "" && (r.why == "" && r.explain == nil || (r.when == "") != (r.applies == nil)) {
 				t.Errorf("rule %d of %s lacks a reason or a description", i, d.setting)
 			}
 		}
@@ -69,6 +73,87 @@ func TestRulesAreDocumented(t *testing.T) {
 	for kernel, want := range map[string]string{"mala": "0.574", "hmcecs": "0.6 with 1000 or more rows per parameter; otherwise 0.9"} {
 		if got := DescribeDefault(target, kernel); got != want {
 			t.Errorf("%s: %q, want %q", kernel, got, want)
+		}
+	}
+}
+
+// TestReasons checks that a run records a reason for each default that it uses, and none for a setting that it was given
+// or does not have.
+func TestReasons(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Config)
+		want   map[string]string // a part of the reason, by key; "" if there must be none
+	}{
+		"nuts":  {func(*Config) {}, map[string]string{"batch": "caches", "engine": "", "walkers": "", "guide": "", "subsample": ""}},
+		"given": {func(c *Config) { c.Kernel, c.Batch, c.Walkers = "aies", 2, 20 }, map[string]string{"batch": "", "walkers": ""}},
+		"auto":  {func(c *Config) { c.Kernel = KernelAuto }, map[string]string{"kernel": "continuous"}},
+		"aies":  {func(c *Config) { c.Kernel = "aies" }, map[string]string{"walkers": "4 per parameter", "replicas": ""}},
+		"ecs":   {func(c *Config) { c.Kernel = "hmcecs" }, map[string]string{"subsample": "largest plate"}},
+		"gibbs": {func(c *Config) { c.Gibbs, c.TargetAccept = "hmc: b", 0.97 }, map[string]string{"gibbs": "hmc has the target acceptance rate 0.97"}},
+		"fit": {func(c *Config) { c.Settings = c.Fitting() },
+			map[string]string{"guide": "mean-field", "optimiser": "Adam", "paths": "", "params": ""}},
+	} {
+		cfg := DefaultConfig()
+		c.change(&cfg)
+		reasons := ofLevels(t, cfg, 100, 1).reasons
+		for key, want := range c.want {
+			if got := reasons[key]; !strings.Contains(got, want) || (got == "") != (want == "") {
+				t.Errorf("%s: the reason for %s is %q, want %q", name, key, got, want)
+			}
+		}
+	}
+}
+
+// TestEngineReason checks the reasons for the engine and the batch size, which differ between local and cluster runs.
+func TestEngineReason(t *testing.T) {
+	p, err := New(DefaultConfig(), pairModel(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	cluster := clusterReasons(p.reasons, p.Config.Engine)
+	if !strings.HasPrefix(p.reasons["engine"], "wasm") || cluster["engine"] != clusterEngineReason || cluster["batch"] != clusterBatchReason {
+		t.Errorf("local: %q; cluster: %q", p.reasons, cluster)
+	}
+}
+
+// TestSizeHelp checks the descriptions of sizes against the packages that compute them.
+func TestSizeHelp(t *testing.T) {
+	help := func(name string) string { return strings.ReplaceAll(DescribeDefault(settings.Lookup(name), ""), ",", "") }
+	if want := fmt.Sprintf(" %d rows", surrogate.DefaultRows); !strings.Contains(help("subsample"), want) {
+		t.Errorf("the help says %q, want %q in it", help("subsample"), want)
+	}
+	perRoot := (chain.DefaultReplicas(100) - chain.DefaultReplicas(0)) / 10
+	if want := fmt.Sprintf("+ %d√", perRoot); !strings.Contains(help("replicas"), want) {
+		t.Errorf("the help says %q, want %q in it", help("replicas"), want)
+	}
+}
+
+// TestFitHelp checks the descriptions of a fit's defaults against the values that package svi chooses.
+func TestFitHelp(t *testing.T) {
+	manifest := &ofLevels(t, DefaultConfig(), 10, 2).Bundle.Manifest
+	for guide, formats := range map[string]map[string]string{
+		"normal": {
+			"importance": "%s;", "guide-start": "%s;", "optimiser": "%s;", "learning-rate": "%s;", "schedule": "%s;",
+			"loss": "%s for normal", "particles": "%s;",
+		},
+		"iaf":        {"flows": "%s for iaf", "hidden": "%s to 64 for iaf", "learning-rate": "%s for flows"},
+		"bnaf":       {"flows": "%s for bnaf", "hidden": "%s for bnaf"},
+		"coupling":   {"hidden": "%s for coupling", "optimiser": "%s for coupling"},
+		"pathfinder": {"paths": "%s", "particles": "%s for pathfinder", "optimiser": "%s for delta, laplace and pathfinder"},
+		"dais":       {"annealing": "%s"},
+		"stein":      {"particles": "%s for stein"},
+		"svgd":       {"particles": "%s for svgd"},
+	} {
+		c, err := svi.Config{Guide: guide}.Complete(manifest, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		values := settings.Settings{Kernels: settings.Kernels{Fit: settings.Fit(c)}}.Texts()
+		for name, format := range formats {
+			help, want := DescribeDefault(settings.Lookup(name), settings.FitKernel), fmt.Sprintf(format, values[name])
+			if !strings.Contains(help, want) {
+				t.Errorf("%s of %s: the help says %q, want %q in it", name, guide, help, want)
+			}
 		}
 	}
 }

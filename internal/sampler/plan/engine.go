@@ -96,7 +96,9 @@ func (p *Plan) use(platform string, width int, why string) error {
 		return err
 	}
 	p.Engine, p.Config.Batch = eng, width
-	p.resolve("halve-steps") // its default depends on the engine
+	for _, setting := range []string{"engine", "batch", "halve-steps"} { // their defaults depend on the engine
+		p.resolve(setting)
+	}
 	p.Chain.HalveSteps = p.Config.HalveSteps
 	p.setBatch()
 	p.notify(why)

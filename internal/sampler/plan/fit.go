@@ -8,7 +8,6 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
-	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -43,11 +42,10 @@ func (p *Plan) targetBundle() (*model.Bundle, error) {
 		return p.Bundle, nil
 	}
 	subsamples := p.subsamples()
-	c, err := svi.Config(p.Config.Fit).Complete(&p.Bundle.Manifest, subsamples)
+	c, err := p.resolveFit(subsamples)
 	if err != nil {
-		return nil, &InputError{err}
+		return nil, err
 	}
-	p.Config.Fit = settings.Fit(c)
 	options := p.Config.ModelOptions(nil)
 	options.AllRows, options.LatentRows, options.Chains = p.Model.Rows != nil || !subsamples, true, true
 	options.NoJacobians, options.Modes, options.Guide = c.Guide == svi.GuideDelta, c.Modes(), c.Guide == svi.GuideOwn

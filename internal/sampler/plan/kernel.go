@@ -42,6 +42,7 @@ func chooseKernel(cfg Config, m Model) (*Plan, error) {
 			why = fmt.Sprintf("%s, but %s cannot be used (%v)", why, kernel, err)
 		}
 	}
+	p.reasons["kernel"] = why
 	if m.Notice != nil {
 		m.Notice(fmt.Sprintf("kernel auto: %s: %s", p.Config.Kernel, why))
 	}

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/sampler/engines"
@@ -106,6 +107,7 @@ type partition struct{ width, warm, drawn int }
 // submission returns a run's job, without files, and its manifest. wanted is the requested engine.
 func (p *Plan) submission(run store.Run, wanted string, c partition, terms Terms) (*job.Job, *transport.Manifest, error) {
 	cfg := p.Config
+	run.Defaults = clusterReasons(run.Defaults, wanted)
 	if wanted == engines.Auto {
 		wanted = ""
 	} else {
@@ -142,6 +144,19 @@ func (p *Plan) submission(run store.Run, wanted string, c partition, terms Terms
 		Draws: uint64(cfg.Draws), Stop: cfg.StopRule(), Lease: uint32(terms.Lease.Milliseconds()), Late: lateMillis, About: about,
 		Deadline: uint32(terms.Deadline.Milliseconds()), Open: uint32(open),
 	}, nil
+}
+
+// clusterReasons returns a copy of the reasons for a run's defaults, with those that differ on a cluster replaced.
+func clusterReasons(local map[string]string, engine string) map[string]string {
+	reasons := map[string]string{}
+	maps.Copy(reasons, local)
+	if engine == engines.Auto {
+		reasons["engine"] = clusterEngineReason
+	}
+	if reasons["batch"] != "" {
+		reasons["batch"] = clusterBatchReason
+	}
+	return reasons
 }
 
 // packWidth returns the number of chains per pack, balancing the packs.

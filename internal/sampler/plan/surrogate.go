@@ -104,17 +104,12 @@ func (p *Plan) kernelError(err error) error {
 	return message.Errorf("--kernel %s: %w", p.Config.Kernel, err)
 }
 
-// subsample returns the plate and subsample size from the settings, or else from the model; "" and 0 if neither has
-// them.
+// subsample returns the plate and subsample size from the settings, or else their defaults.
 func (p *Plan) subsample() (plate string, size int, err error) {
 	text := p.Config.Subsample
 	if text == "" {
-		for _, x := range p.Bundle.Manifest.Plates {
-			if x.Rows < x.Size {
-				return x.Name, x.Rows, nil
-			}
-		}
-		return "", 0, nil
+		plate, size, _ = p.defaultSubsample()
+		return plate, size, nil
 	}
 	plate, number, ok := strings.Cut(text, "=")
 	if size, err = strconv.Atoi(number); !ok || err != nil || size < 2 {

@@ -122,7 +122,7 @@ func (p *Plan) transport() error {
 		return &InputError{message.Errorf("--transport: %w", err)}
 	}
 	m := &p.Bundle.Manifest
-	c, err := svi.Config(f.Fit).Recorded().Complete(m, false)
+	c, err := svi.Config(settings.MigrateFit(f.Fit)).Complete(m, false)
 	foreign := func(name string) bool { s := m.Site(name); return s == nil || !s.IsLatent() }
 	if err != nil || c.Validate() != nil || !c.Transports() || c.Map(m).Size() != len(f.Params) || slices.ContainsFunc(f.Sites, foreign) {
 		return &InputError{message.Errorf("--transport %s: it is a fit of %s with other parameters than the %d that %s has here: fit this model with these data", p.Config.Transport.Source, f.Model, m.Dimension, m.Model)}
