@@ -150,7 +150,7 @@ func (f *fleet) path(run transport.RunID) string { return filepath.Join(f.dir, s
 // describe says what runs are: their draws are one block, and a pack is late after some time without a block.
 func (f *fleet) describe(cfg plan.Config, m *model.Model, late time.Duration) {
 	f.t.Helper()
-	j, manifest, err := plan.Manifest(cfg, plan.Model{Model: m}, plan.DefaultTerms())
+	j, manifest, err := plan.Manifest(cfg, plan.Model{Model: m}, plan.DefaultClusterOptions())
 	if err == nil {
 		err = j.Put(f.t.Context(), f.client.Objects(transport.Inputs), manifest)
 	}

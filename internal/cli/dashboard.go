@@ -85,7 +85,7 @@ func (c *command) startDashboard(ctx context.Context, flag *dashboardFlag, cfg *
 			update(p)
 		}
 	}
-	cfg.Figures = true
+	cfg.LiveDiagnostics = true
 	return out, nil
 }
 

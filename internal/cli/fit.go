@@ -25,7 +25,7 @@ func withFitValues(words map[string][]string) map[string][]string {
 
 // runTitle describes the run that is starting.
 func runTitle(name string, cfg *plan.Config) string {
-	if cfg.Fits() {
+	if cfg.IsVariational() {
 		guide := cfg.Guide
 		if guide == "" {
 			guide = svi.GuideNormal

@@ -29,7 +29,7 @@ func (c *command) resume() *cobra.Command {
 				})
 			}
 			show := c.display(*o)
-			more.Stage, more.Figures = show.stage, show.figures
+			more.Stage, more.LiveDiagnostics = show.stage, show.figures
 			return c.continueRun(args[0], "resume", *o, func(m plan.Model, update func(local.Progress)) (*local.Result, error) {
 				return local.Continue(cmd.Context(), args[0], more, m, update)
 			})
@@ -60,7 +60,7 @@ func (c *command) extend() *cobra.Command {
 				})
 			}
 			show := c.display(*o)
-			more.Stage, more.Figures = show.stage, show.figures
+			more.Stage, more.LiveDiagnostics = show.stage, show.figures
 			return c.continueRun(args[0], "extend", *o, func(m plan.Model, update func(local.Progress)) (*local.Result, error) {
 				return local.Continue(cmd.Context(), args[0], more, m, update)
 			})

@@ -29,7 +29,7 @@ func (c *command) run() *cobra.Command {
 
 // runCommand returns a command that starts a run, follows it and prints its summary.
 func (c *command) runCommand(name, short string) *cobra.Command {
-	flags, cluster, terms, shown := &runFlags{command: name}, c.cluster(), plan.DefaultTerms(), &dashboardFlag{}
+	flags, cluster, terms, shown := &runFlags{command: name}, c.cluster(), plan.DefaultClusterOptions(), &dashboardFlag{}
 	notify := &notifyFlag{}
 	sample := func(ctx context.Context, m *Model) error {
 		return notify.during(ctx, c, m.Name, func() error { return c.sample(ctx, m, flags, runTarget{cluster, &terms, shown}) })
@@ -66,7 +66,7 @@ func (c *command) runCommand(name, short string) *cobra.Command {
 // runTarget holds the flags of drey run that say where to run and what to show.
 type runTarget struct {
 	cluster *clusterFlags
-	terms   *plan.Terms
+	terms   *plan.ClusterOptions
 	page    *dashboardFlag
 }
 
@@ -128,7 +128,7 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o runTa
 func (c *command) sampleLocally(ctx context.Context, cfg plan.Config, model plan.Model, o outputFlags, page *dashboardFlag) (err error) {
 	show := c.display(o)
 	show.begin(runTitle(model.Name, &cfg))
-	cfg.Notice, cfg.Stage, cfg.Figures = show.note, show.stage, show.figures
+	cfg.Notice, cfg.Stage, cfg.LiveDiagnostics = show.note, show.stage, show.figures
 	shown, err := c.startDashboard(ctx, page, &cfg, &show)
 	if err != nil {
 		return err
@@ -144,7 +144,7 @@ func (c *command) sampleLocally(ctx context.Context, cfg plan.Config, model plan
 type clusterRun struct {
 	cfg   plan.Config
 	model plan.Model
-	terms plan.Terms
+	terms plan.ClusterOptions
 	outputFlags
 }
 
@@ -162,7 +162,7 @@ func (c *command) sampleOnCluster(ctx context.Context, cluster *clusterFlags, o 
 		return err
 	}
 	return cluster.connect(ctx, func(conn *client.Client) (err error) {
-		id, planned, err := submitRun(ctx, conn, cfg, o.model, plan.Terms{Lease: plan.DefaultTerms().Lease, Deadline: o.terms.Deadline}, o.model.Name)
+		id, planned, err := submitRun(ctx, conn, cfg, o.model, plan.ClusterOptions{Lease: plan.DefaultClusterOptions().Lease, Deadline: o.terms.Deadline}, o.model.Name)
 		if err != nil {
 			return clusterError(err)
 		}

@@ -16,7 +16,7 @@ func (p *Program) SampleOn(ctx context.Context, s Streams, url, certs string, cf
 	cluster := c.cluster()
 	cluster.url, cluster.certs, cluster.output.quiet = url, certs, true
 	return cluster.connect(ctx, func(conn *client.Client) error {
-		id, _, err := submitRun(ctx, conn, cfg, m, plan.DefaultTerms(), m.Name)
+		id, _, err := submitRun(ctx, conn, cfg, m, plan.DefaultClusterOptions(), m.Name)
 		if err != nil {
 			return clusterError(err)
 		}

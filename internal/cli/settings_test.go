@@ -122,7 +122,7 @@ func travel(t *testing.T, cfg plan.Config, m plan.Model) travelled {
 	}
 	out.local, out.again = p.Chain, planned(plan.ConfigOf(&out.run)).Chain
 
-	j, sent, err := plan.Manifest(cfg, m, plan.DefaultTerms())
+	j, sent, err := plan.Manifest(cfg, m, plan.DefaultClusterOptions())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,11 +24,11 @@ type submitFlags struct {
 	cluster clusterFlags
 	run     *runFlags
 	name    string
-	terms   plan.Terms
+	terms   plan.ClusterOptions
 }
 
 func (s *submitFlags) add(f *pflag.FlagSet, p *Program) {
-	s.terms = plan.DefaultTerms()
+	s.terms = plan.DefaultClusterOptions()
 	s.cluster.add(f)
 	f.StringVar(&s.name, "name", "", "display name of the run (default: the model's name)")
 	f.DurationVar(&s.terms.Lease, "lease", s.terms.Lease, "`time` without a heartbeat after which a worker's packs are reassigned")
@@ -44,12 +44,12 @@ func (s *submitFlags) add(f *pflag.FlagSet, p *Program) {
 // deadlineFlag names the flag that limits how long pooled warmup waits.
 const deadlineFlag = "warmup-deadline"
 
-func addDeadline(f *pflag.FlagSet, t *plan.Terms) {
+func addDeadline(f *pflag.FlagSet, t *plan.ClusterOptions) {
 	f.DurationVar(&t.Deadline, deadlineFlag, 0, "maximum `time` that pooled warmup waits for slow packs, except in its last windows; the run is then not bitwise reproducible (default: no limit)")
 }
 
 // deadlineRange validates --warmup-deadline.
-func deadlineRange(r *runFlags, t plan.Terms) error {
+func deadlineRange(r *runFlags, t plan.ClusterOptions) error {
 	if least, most := time.Second, 24*time.Hour; r.flags.Changed(deadlineFlag) && (t.Deadline < least || t.Deadline > most) {
 		return usage("%s: --%s %v: want %v to %v", r.command, deadlineFlag, t.Deadline, least, most)
 	}
@@ -137,7 +137,7 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 
 // submitRun is remote.Submit, with errors that name the flags.
 func submitRun(
-	ctx context.Context, conn *client.Client, cfg plan.Config, m plan.Model, terms plan.Terms, name string,
+	ctx context.Context, conn *client.Client, cfg plan.Config, m plan.Model, terms plan.ClusterOptions, name string,
 ) (transport.RunID, *plan.Plan, error) {
 	id, p, err := remote.Submit(ctx, conn, remote.Submission{Name: name, Config: cfg, Model: m, Terms: terms})
 	if errors.Is(err, plan.ErrNoBarrier) {

@@ -92,7 +92,7 @@ func (f *forger) submit(t *testing.T, forged bool) error {
 	cfg := plan.DefaultConfig()
 	seed := uint64(1)
 	cfg.Seed, cfg.Chains, cfg.Warmup, cfg.Draws = &seed, 1, 20, 20
-	work, manifest, err := plan.Manifest(cfg, plan.Model{Model: m}, plan.DefaultTerms())
+	work, manifest, err := plan.Manifest(cfg, plan.Model{Model: m}, plan.DefaultClusterOptions())
 	must(t, err)
 	must(t, work.Put(ctx, f.client.Put(), manifest))
 	if forged {

@@ -103,7 +103,7 @@ func (p *progressReporter) listen(ctx context.Context, r *session) {
 // warn gives each of two notices at most once: of a straggling chain, and of a faster kernel.
 func (p *progressReporter) warn(now *Progress, chains []chainProgress, of *plan.Plan) {
 	cfg := &of.Config
-	if cfg.Notice == nil || cfg.Fits() {
+	if cfg.Notice == nil || cfg.IsVariational() {
 		return
 	}
 	if chain, times, ok := straggler(chains); ok && !p.warned {
@@ -124,7 +124,7 @@ func (p *progressReporter) now(r *session, chains []chainProgress, last bool) Pr
 	out := Progress{Status: &s, Shares: make([]float64, len(chains))}
 	s.Chains, s.Leases, s.Notice = mergeStatus(s.Chains, chains), nil, "" // the one worker is this process
 	s.Committed, s.Target, s.Divergences = 0, 0, 0
-	if r.plan.Config.Fits() {
+	if r.plan.Config.IsVariational() {
 		out.Fit = &chains[0].Status
 	}
 	s.NestedRHat = math.NaN() // chains do not share initial values

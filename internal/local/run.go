@@ -98,10 +98,10 @@ func Extend(ctx context.Context, dir string, draws int, m plan.Model, events fun
 
 // ContinueOptions are the options of Continue.
 type ContinueOptions struct {
-	Draws   int                                   // to add to each chain, beyond the run's target
-	MaxTime time.Duration                         // as in plan.Config, counted from now
-	Stage   func(text string, took time.Duration) // likewise
-	Figures bool                                  // likewise
+	Draws           int                                   // to add to each chain, beyond the run's target
+	MaxTime         time.Duration                         // as in plan.Config, counted from now
+	Stage           func(text string, took time.Duration) // likewise
+	LiveDiagnostics bool                                  // likewise
 }
 
 // Continue implements Resume and Extend.
@@ -114,7 +114,7 @@ func Continue(ctx context.Context, dir string, more ContinueOptions, m plan.Mode
 		return nil, err
 	}
 	cfg := plan.ConfigOf(run)
-	cfg.Dir, cfg.MaxTime, cfg.Stage, cfg.Figures = dir, more.MaxTime, more.Stage, more.Figures
+	cfg.Dir, cfg.MaxTime, cfg.Stage, cfg.LiveDiagnostics = dir, more.MaxTime, more.Stage, more.LiveDiagnostics
 	if err := cfg.ReadDocuments(dir, run); err != nil {
 		return nil, err
 	}

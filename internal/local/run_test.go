@@ -554,7 +554,7 @@ func TestProgress(t *testing.T) {
 // TestFigures: who looks at a run sees R-hat and effective draws while it goes on, also of one that goes on after a stop.
 func TestFigures(t *testing.T) {
 	cfg := localtest.Config(3)
-	cfg.Draws, cfg.Figures, cfg.Dir = 10_000_000, true, filepath.Join(t.TempDir(), "run")
+	cfg.Draws, cfg.LiveDiagnostics, cfg.Dir = 10_000_000, true, filepath.Join(t.TempDir(), "run")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	run := func(sample func(ctx context.Context, events func(local.Progress)) (*local.Result, error)) {
@@ -574,7 +574,7 @@ func TestFigures(t *testing.T) {
 		return local.Run(ctx, cfg, localtest.Schools(t), events)
 	})
 	run(func(ctx context.Context, events func(local.Progress)) (*local.Result, error) {
-		return local.Continue(ctx, cfg.Dir, local.ContinueOptions{Figures: true}, localtest.Schools(t), events)
+		return local.Continue(ctx, cfg.Dir, local.ContinueOptions{LiveDiagnostics: true}, localtest.Schools(t), events)
 	})
 }
 

@@ -166,7 +166,7 @@ func (r *session) coordinate(ctx context.Context, leads chan<- struct{}) error {
 	s, err := sink.New(sink.Config{
 		Path:   func(transport.RunID) string { return r.plan.Config.Dir },
 		Open:   func(transport.RunID, *transport.Manifest) (sink.Blocks, error) { return r.blocks, nil },
-		Linger: linger, Busy: r.monitor.busy, Figures: r.plan.Config.Figures && r.drawBytes/8*r.plan.Config.Chains <= maxLiveElements,
+		Linger: linger, Busy: r.monitor.busy, Figures: r.plan.Config.LiveDiagnostics && r.drawBytes/8*r.plan.Config.Chains <= maxLiveElements,
 		Faulty: faulty, Log: log,
 	})
 	if err != nil {

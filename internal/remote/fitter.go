@@ -35,7 +35,7 @@ type Fitter struct {
 	engine string // as requested
 	width  int    // of packs
 	slots  int    // of all workers
-	terms  plan.Terms
+	terms  plan.ClusterOptions
 	dir    string // holds the downloaded runs
 	checks loo.PriorChecks
 
@@ -60,7 +60,7 @@ func NewFitter(ctx context.Context, conn *client.Client, cfg plan.Config, dataSe
 	if err := conn.Ready(ctx); err != nil {
 		return nil, err
 	}
-	f := &Fitter{conn: conn, engine: cfg.Engine, width: cmp.Or(cfg.Batch, widePack), terms: plan.DefaultTerms()}
+	f := &Fitter{conn: conn, engine: cfg.Engine, width: cmp.Or(cfg.Batch, widePack), terms: plan.DefaultClusterOptions()}
 	for _, w := range workers {
 		f.slots += int(w.Slots)
 	}

@@ -22,7 +22,7 @@ type Submission struct {
 	Name   string // shown in lists
 	Config plan.Config
 	Model  plan.Model
-	Terms  plan.Terms
+	Terms  plan.ClusterOptions
 }
 
 // Submit uploads what a run needs and submits it. It returns the run's ID and its plan.

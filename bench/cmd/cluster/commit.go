@@ -66,7 +66,7 @@ func putProgram(ctx context.Context, inputs transport.Objects, m *transport.Mani
 	}
 	cfg, seed := plan.DefaultConfig(), m.Seed
 	cfg.Seed = &seed
-	j, _, err := plan.Manifest(cfg, plan.Model{Model: schools}, plan.DefaultTerms())
+	j, _, err := plan.Manifest(cfg, plan.Model{Model: schools}, plan.DefaultClusterOptions())
 	if err != nil {
 		return err
 	}

@@ -17,5 +17,5 @@ func WarmStart(cfg plan.Config, m plan.Model, earlier results.Draws) (plan.Confi
 		}
 		return sites[site].Draw(dst, chain, draw)
 	}
-	return cfg.Like(m, plan.Earlier{Run: earlier.Run(), Draws: earlier.Len(store.Sampling), Read: read})
+	return cfg.WarmStart(m, plan.PreviousRun{Run: earlier.Run(), Draws: earlier.Len(store.Sampling), Read: read})
 }

@@ -19,7 +19,7 @@ func TestAlike(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	j, manifest, err := plan.Manifest(plan.DefaultConfig(), plan.Model{Model: m}, plan.DefaultTerms())
+	j, manifest, err := plan.Manifest(plan.DefaultConfig(), plan.Model{Model: m}, plan.DefaultClusterOptions())
 	if err != nil {
 		t.Fatal(err)
 	}

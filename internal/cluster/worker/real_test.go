@@ -61,7 +61,7 @@ func (r *real) path(run transport.RunID) string { return filepath.Join(r.dir, st
 func (r *real) submit(cfg plan.Config, m plan.Model) transport.RunID {
 	r.t.Helper()
 	ctx := r.t.Context()
-	j, manifest, err := plan.Manifest(cfg, m, plan.Terms{Lease: 2 * time.Second})
+	j, manifest, err := plan.Manifest(cfg, m, plan.ClusterOptions{Lease: 2 * time.Second})
 	if err != nil {
 		r.t.Fatal(err)
 	}

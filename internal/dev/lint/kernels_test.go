@@ -125,7 +125,7 @@ func TestKernelNameLeaks(t *testing.T) {
 		`_ = c.Kernel == string(chain.NUTS)`:           1,
 		`_ = chain.SMC != k`:                           1,
 		`_ = s.Kernel == settings.FitKernel`:           1,
-		`_ = b.Kernel != settings.Own`: 1,
+		`_ = b.Kernel != settings.Own`:                 1,
 		`_ = run.Settings.Kernel == "hmc"`:             1,
 		`switch kernel { case "nuts", "svi": }`:        2,
 		`_ = []chain.Kernel{chain.HMC, chain.MAMS}`:    1,

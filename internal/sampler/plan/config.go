@@ -68,8 +68,8 @@ type Config struct {
 	// Stage, if not nil, is called a few times per second with the current preparation step and its duration, once
 	// preparation has taken a second. text may have two lines, and is empty when preparation ends.
 	Stage func(text string, took time.Duration)
-	// Figures adds R-hat and ESS to the progress of a run with a Dir. It costs about 1% of a small model's run time.
-	Figures bool
+	// LiveDiagnostics adds R-hat and ESS to the progress of a run with a Dir. It costs about 1% of a small model's run time.
+	LiveDiagnostics bool
 	// Notice, if not nil, receives one-line notes: which engine engines.Auto chose and why, a chain that may stall the
 	// others, or a faster kernel for large data.
 	Notice func(line string)
@@ -79,7 +79,7 @@ type Config struct {
 	lanes  bool // XLA workers will run it, regardless of Engine
 	stored bool // the settings come from a stored run, whose defaults are already resolved
 
-	like string // ID of the run passed to Like
+	like string // ID of the run passed to WarmStart
 	// series says that the plan serves many data sets, so its programs must not depend on the modes of any one.
 	series bool
 }

@@ -118,7 +118,9 @@ func TestEngineReason(t *testing.T) {
 
 // TestSizeHelp checks the descriptions of sizes against the packages that compute them.
 func TestSizeHelp(t *testing.T) {
-	help := func(name string) string { return strings.ReplaceAll(DescribeDefault(settings.Lookup(name), ""), ",", "") }
+	help := func(name string) string {
+		return strings.ReplaceAll(DescribeDefault(settings.Lookup(name), ""), ",", "")
+	}
 	if want := fmt.Sprintf(" %d rows", surrogate.DefaultRows); !strings.Contains(help("subsample"), want) {
 		t.Errorf("the help says %q, want %q in it", help("subsample"), want)
 	}

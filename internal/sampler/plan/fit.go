@@ -19,8 +19,8 @@ import (
 // fitRounds is the number of rounds per block of a long fit, so that a crash loses at most a tenth of it.
 const fitRounds = 5
 
-// Fits reports whether the run is a variational fit.
-func (c Config) Fits() bool { return c.Traits().Variational }
+// IsVariational reports whether the run is a variational fit.
+func (c Config) IsVariational() bool { return c.Traits().Variational }
 
 // subsamples reports whether the run uses the minibatches that the model's plates request.
 func (p *Plan) subsamples() bool {
@@ -28,7 +28,7 @@ func (p *Plan) subsamples() bool {
 	if p.Model.Rows != nil && c.ShareRows == Yes { // all rows are summed instead
 		return false
 	}
-	return c.Fits() && svi.Config(c.Fit).Subsamples() && slices.ContainsFunc(p.Bundle.Manifest.Plates, func(p model.PlateInfo) bool { return p.Rows < p.Size })
+	return c.IsVariational() && svi.Config(c.Fit).Subsamples() && slices.ContainsFunc(p.Bundle.Manifest.Plates, func(p model.PlateInfo) bool { return p.Rows < p.Size })
 }
 
 // targetBundle resolves a fit's defaults, and returns the bundle whose density the chains evaluate. That is the
@@ -38,7 +38,7 @@ func (p *Plan) targetBundle() (*model.Bundle, error) {
 	if i := slices.IndexFunc(sites, func(s model.SiteInfo) bool { return s.Point }); i >= 0 && !p.Config.ModelOptions(nil).Points {
 		return nil, &InputError{fmt.Errorf("site %q has no prior, and was exported to be fitted: fit it with the guide normal, for example, or export the model without fit_params", sites[i].Name)}
 	}
-	if !p.Config.Fits() {
+	if !p.Config.IsVariational() {
 		return p.Bundle, nil
 	}
 	subsamples := p.subsamples()
@@ -115,7 +115,7 @@ func (p *Plan) subsampleNotes() []string {
 	switch {
 	case p.subsamples():
 		return nil
-	case p.Config.Fits():
+	case p.Config.IsVariational():
 		return SubsampleNotes("the fit of "+p.Config.Guide, &p.Bundle.Manifest)
 	}
 	return SubsampleNotes(p.Config.Kernel, &p.Bundle.Manifest)

@@ -103,7 +103,7 @@ func chainStarts(m Model, b *model.Bundle, cfg Config, s starts) ([]chain.Start,
 // ModelOptions returns the compile options for an Init that takes the given sites.
 func (c Config) ModelOptions(given []string) model.Options {
 	o := model.Options{Init: model.InitStrategy(c.InitStrategy), Given: given, AllRows: true, Drawn: c.Drawn(), Own: c.Owned()} // no kernel chooses row indices
-	if c.Fits() {
+	if c.IsVariational() {
 		o.Points, o.Guided = svi.Config(c.Fit).FitsParams(), c.Guide == svi.GuideOwn
 	}
 	o.Normalised = c.keepsConstants()

@@ -85,9 +85,9 @@ func (p *Plan) ExpandableRows() int {
 func (p *Plan) checkKernel() error {
 	c := &p.Config
 	switch {
-	case c.Fits() && c.Guide == svi.GuideOwn && c.Gibbs == "": // a custom guide draws discrete sites itself
+	case c.IsVariational() && c.Guide == svi.GuideOwn && c.Gibbs == "": // a custom guide draws discrete sites itself
 		return nil
-	case p.usesGibbs() && c.Fits():
+	case p.usesGibbs() && c.IsVariational():
 		return &InputError{errors.New("the model has discrete sites that can't be marginalised, which only a custom guide supports: write one, or sample them with drey run")}
 	case p.usesGibbs() && len(c.Transport.Text) > 0:
 		return &InputError{message.New("--transport mixes all sites, so they cannot be split into Gibbs blocks: remove it")}

@@ -65,7 +65,7 @@ func (p *Plan) Manifest(run *store.Run) (*transport.Manifest, error) {
 	}
 	transition := typicalLeapfrogs * p.gradientSeconds() * float64(width)
 	warm, draws := int(min(seconds/transition, math.MaxInt32)), int(min(seconds/transition/float64(p.Config.Thin), math.MaxInt32))
-	if p.Config.Fits() { // each of its warmup transitions has many steps
+	if p.Config.IsVariational() { // each of its warmup transitions has many steps
 		warm = int(min(seconds/transition*typicalLeapfrogs*float64(p.Config.Warmup)/float64(p.Config.Steps), math.MaxInt32))
 		warm = max(warm, fitRounds)
 	} else if p.Config.ShareRows == Yes { // chains that wait for each other underfill the passes

@@ -29,7 +29,7 @@ const (
 // keepsConstants reports whether the log density needs all normalising constants, because the run reports an evidence
 // or an ELBO.
 func (c Config) keepsConstants() bool {
-	return !c.DropConstants && (c.Traits().Tempers() && c.Gibbs == "" || c.Fits() && c.Guide != svi.GuideDelta)
+	return !c.DropConstants && (c.Traits().Tempers() && c.Gibbs == "" || c.IsVariational() && c.Guide != svi.GuideDelta)
 }
 
 // HasEvidence reports whether the run estimates the log evidence.

@@ -74,7 +74,7 @@ func (p *Plan) chooseLikelihood() (err error) {
 // in the model's precision, so only f64 is accurate enough.
 func (p *Plan) tryBlockSums() error {
 	c := &p.Config
-	if c.BlockSums != "" || !c.Reduce || c.Fits() || !p.usesGibbs() || p.Model.Precision() != model.F64 {
+	if c.BlockSums != "" || !c.Reduce || c.IsVariational() || !p.usesGibbs() || p.Model.Precision() != model.F64 {
 		return nil
 	}
 	err := chain.Guard(func() (err error) {

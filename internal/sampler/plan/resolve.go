@@ -60,7 +60,7 @@ func (p *Plan) resolve(setting string) {
 		default:
 			d.MustParse(&c.Settings, value)
 		}
-		if why != "" && c.Has(d) && d.Offered(c.Fits()) && !kernel.Lacks(setting) {
+		if why != "" && c.Has(d) && d.Offered(c.IsVariational()) && !kernel.Lacks(setting) {
 			p.reasons[d.Key] = why
 		}
 		return

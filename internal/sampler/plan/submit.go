@@ -24,8 +24,8 @@ const (
 	lateMillis   = 60 * 1_000 // time without a block after which an idle worker duplicates the pack
 )
 
-// Terms are the cluster-specific options of a run.
-type Terms struct {
+// ClusterOptions are the cluster-specific options of a run.
+type ClusterOptions struct {
 	Lease time.Duration // how long a worker may be silent before its packs are reassigned
 	// Deadline is how long half of the packs wait at a barrier of pooled warmup before the decision is made without the
 	// late ones. 0 means no limit; any other value marks the run as TimingDependent.
@@ -43,21 +43,23 @@ type Terms struct {
 // warmup is so short that every decision needs all of them.
 var ErrNoBarrier = message.New("a warmup deadline needs chains that wait for each other: --adapt pooled, and at least 40 warmup iterations")
 
-// DefaultTerms returns the defaults.
-func DefaultTerms() Terms { return Terms{Lease: 15 * time.Second, Priority: store.Normal} }
+// DefaultClusterOptions returns the defaults.
+func DefaultClusterOptions() ClusterOptions {
+	return ClusterOptions{Lease: 15 * time.Second, Priority: store.Normal}
+}
 
 // Manifest returns a run's job and manifest for a cluster. The manifest lacks only the fields that Job.Put sets.
 // Workers with this drey version and engine produce the same draws as a local run of the configuration.
-func Manifest(cfg Config, m Model, terms Terms) (*job.Job, *transport.Manifest, error) {
-	p, err := New(cfg.OnCluster(terms), m)
+func Manifest(cfg Config, m Model, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
+	p, err := New(cfg.OnCluster(opts), m)
 	if err != nil {
 		return nil, nil, err
 	}
-	return p.ForCluster(cfg, terms)
+	return p.ForCluster(cfg, opts)
 }
 
-// ForCluster is Manifest for the plan of cfg.OnCluster(terms).
-func (p *Plan) ForCluster(cfg Config, terms Terms) (*job.Job, *transport.Manifest, error) {
+// ForCluster is Manifest for the plan of cfg.OnCluster(opts).
+func (p *Plan) ForCluster(cfg Config, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
 	run, copies, err := p.Describe()
 	if err != nil {
 		return nil, nil, err
@@ -71,7 +73,7 @@ func (p *Plan) ForCluster(cfg Config, terms Terms) (*job.Job, *transport.Manifes
 		warm:  size(max(cfg.Warmup, cfg.Draws)), // few draws do not justify many warmup blocks, each of which costs a disk write
 		drawn: size(cfg.Draws),                  // also for a run without draws, in case it is extended
 	}
-	j, manifest, err := p.submission(run, cfg.Engine, c, terms)
+	j, manifest, err := p.submission(run, cfg.Engine, c, opts)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -82,10 +84,10 @@ func (p *Plan) ForCluster(cfg Config, terms Terms) (*job.Job, *transport.Manifes
 }
 
 // OnCluster returns the configuration with which to plan a cluster run.
-func (c Config) OnCluster(terms Terms) Config {
+func (c Config) OnCluster(opts ClusterOptions) Config {
 	_, lanes := engines.XLAPlatform(c.Engine)
 	if lanes || c.Engine == engines.Auto {
-		lanes = lanes || terms.Lanes
+		lanes = lanes || opts.Lanes
 		c.Engine = engines.Wasm // the workers' engine may not exist on the submitting machine
 	}
 	c.lanes = c.lanes || lanes
@@ -95,17 +97,17 @@ func (c Config) OnCluster(terms Terms) Config {
 // Submission is Manifest for one data set of a Series configured by OnCluster. engine is the originally requested
 // engine, and width the maximum chains per pack. Such runs are only summarised, so they keep no inputs and use the
 // longest possible blocks, since each block costs messages and a disk write.
-func (p Member) Submission(engine string, width int, terms Terms) (*job.Job, *transport.Manifest, error) {
+func (p Member) Submission(engine string, width int, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
 	c := partition{width: min(p.Config.Chains, width), warm: max(1, p.Config.Warmup)}
 	c.drawn = max(minBlock, blockBytes/max(1, c.width*p.Outlined.Schema.RowBytes()))
-	return p.submission(p.Outlined, engine, c, terms)
+	return p.submission(p.Outlined, engine, c, opts)
 }
 
 // partition holds the chains per pack, and the maximum block sizes in warmup and in sampling.
 type partition struct{ width, warm, drawn int }
 
 // submission returns a run's job, without files, and its manifest. wanted is the requested engine.
-func (p *Plan) submission(run store.Run, wanted string, c partition, terms Terms) (*job.Job, *transport.Manifest, error) {
+func (p *Plan) submission(run store.Run, wanted string, c partition, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
 	cfg := p.Config
 	run.Defaults = clusterReasons(run.Defaults, wanted)
 	if wanted == engines.Auto {
@@ -114,7 +116,7 @@ func (p *Plan) submission(run store.Run, wanted string, c partition, terms Terms
 		run.Settings.Engine = wanted
 	}
 	run.Settings.Batch = c.width
-	run.TimingDependent, run.SubmittedBy, run.Priority = terms.Deadline > 0, terms.By, terms.Priority
+	run.TimingDependent, run.SubmittedBy, run.Priority = opts.Deadline > 0, opts.By, opts.Priority
 	if run.Priority == store.Normal {
 		run.Priority = "" // the default is not stored
 	}
@@ -132,8 +134,8 @@ func (p *Plan) submission(run store.Run, wanted string, c partition, terms Terms
 		return nil, nil, fmt.Errorf("the names of groups take %s, packed, and a cluster has room for %s: give the groups numbers from 0, with index=", phrase.Bytes(len(about)), phrase.Bytes(most))
 	}
 	j := p.Job()
-	j.Precision, j.Folder = p.Model.Precision(), terms.Folder
-	if cfg.Fits() {
+	j.Precision, j.Folder = p.Model.Precision(), opts.Folder
+	if cfg.IsVariational() {
 		c.warm = fitRounds
 	}
 	if cfg.Draws > 0 {
@@ -141,8 +143,8 @@ func (p *Plan) submission(run store.Run, wanted string, c partition, terms Terms
 	}
 	return j, &transport.Manifest{
 		Engine: wanted, Chains: uint32(cfg.Chains), Width: uint32(c.width), Warmup: job.Warmup(p.Chain, c.warm), Block: uint32(c.drawn),
-		Draws: uint64(cfg.Draws), Stop: cfg.StopRule(), Lease: uint32(terms.Lease.Milliseconds()), Late: lateMillis, About: about,
-		Deadline: uint32(terms.Deadline.Milliseconds()), Open: uint32(open),
+		Draws: uint64(cfg.Draws), Stop: cfg.StopRule(), Lease: uint32(opts.Lease.Milliseconds()), Late: lateMillis, About: about,
+		Deadline: uint32(opts.Deadline.Milliseconds()), Open: uint32(open),
 	}, nil
 }
 

@@ -12,7 +12,7 @@ func TestManifest(t *testing.T) {
 	for draws, block := range map[int]uint32{0: 10, 1: 1, 7: 7, 15: 5, 100: 10, 1000: 50, 100_000: 100} {
 		cfg := DefaultConfig()
 		cfg.Draws, cfg.Warmup, cfg.StopRHat, cfg.StopESS = draws, 1000, 1.01, 400
-		_, m, err := Manifest(cfg, pairModel(t), DefaultTerms())
+		_, m, err := Manifest(cfg, pairModel(t), DefaultClusterOptions())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -40,9 +40,9 @@ func TestPacksOfACluster(t *testing.T) {
 		{1, 0, "auto", false, 1}, {4, 0, "auto", false, 1}, {4, 0, "wasm", true, 1}, {4, 0, "auto", true, 4}, {4, 0, "xla", false, 4}, {4, 3, "auto", false, 3},
 		{64, 0, "auto", false, 1}, {65, 0, "wasm", false, 2}, {64, 0, "xla:cuda", false, 8}, {1000, 0, "auto", false, 16}, {1000, 0, "xla", false, 63},
 	} {
-		cfg, terms := DefaultConfig(), DefaultTerms()
-		cfg.Chains, cfg.Batch, cfg.Engine, terms.Lanes = x.chains, x.batch, x.engine, x.lanes
-		_, m, err := Manifest(cfg, pairModel(t), terms)
+		cfg, opts := DefaultConfig(), DefaultClusterOptions()
+		cfg.Chains, cfg.Batch, cfg.Engine, opts.Lanes = x.chains, x.batch, x.engine, x.lanes
+		_, m, err := Manifest(cfg, pairModel(t), opts)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -85,7 +85,7 @@ func (p *Plan) useSubsample() error {
 
 // subsampleOf returns the size of the plate whose likelihood is estimated from a subsample, or 0 if there is none.
 func (p *Plan) subsampleOf() int {
-	if s := p.Run.Surrogate; s != nil && s.Estimate != nil && !p.Config.Fits() {
+	if s := p.Run.Surrogate; s != nil && s.Estimate != nil && !p.Config.IsVariational() {
 		return s.Rows
 	}
 	return 0

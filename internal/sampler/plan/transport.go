@@ -102,7 +102,7 @@ func (c Config) checkTransport() error {
 	switch {
 	case len(c.Transport.Text) == 0:
 		return nil
-	case c.Fits() || c.Traits().Likelihood != settings.FullLikelihood:
+	case c.IsVariational() || c.Traits().Likelihood != settings.FullLikelihood:
 		return message.Errorf("--transport: the kernel %s has its own coordinates: remove one of the two", c.Kernel)
 	case len(c.Init.Text) > 0 || len(c.InverseMassMatrix.Text) > 0:
 		return message.New("--transport: chains move in the guide's coordinates, where the values of --init and --inverse-mass-matrix do not apply: remove them")

@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Earlier is a previous run from which to warm-start another.
-type Earlier struct {
+// PreviousRun is a run from which to warm-start another.
+type PreviousRun struct {
 	Run   *store.Run
 	Draws int // per chain
 	// Read writes a draw of a site to dst.
@@ -32,10 +32,10 @@ const (
 	warmStartWarmup = 60
 )
 
-// Like returns the configuration for a warm start. The chains start at draws of an earlier run of the model, and use
+// WarmStart returns the configuration for a warm start. The chains start at draws of an earlier run of the model, and use
 // the covariance of its draws as the metric. Unless the user chose a metric, this one stays fixed. Warmup then only
 // adapts the step size, and is short unless its length was given.
-func (c Config) Like(m Model, e Earlier) (Config, error) {
+func (c Config) WarmStart(m Model, e PreviousRun) (Config, error) {
 	b, err := model.Compile(m.Model, c.ModelOptions(nil))
 	if err != nil {
 		return c, err
@@ -131,7 +131,7 @@ func covariance(positions [][]float64, a, b int) float64 {
 }
 
 // sites returns the model's latent sites, all of which the run must have stored.
-func (e Earlier) sites(m *model.Manifest) (sites []model.SiteInfo, err error) {
+func (e PreviousRun) sites(m *model.Manifest) (sites []model.SiteInfo, err error) {
 	for _, s := range m.Sites {
 		if !s.IsLatent() {
 			continue
@@ -148,7 +148,7 @@ func (e Earlier) sites(m *model.Manifest) (sites []model.SiteInfo, err error) {
 }
 
 // draw returns the sites' values in draw i, counted over all chains, both as arrays and as initial values.
-func (e Earlier) draw(sites []model.SiteInfo, i int) (values []*tensor.Array, start map[string]any, err error) {
+func (e PreviousRun) draw(sites []model.SiteInfo, i int) (values []*tensor.Array, start map[string]any, err error) {
 	start = map[string]any{}
 	for _, s := range sites {
 		x := make([]float64, tensor.NumElements(s.Shape))
