@@ -27,8 +27,9 @@ run: ## sample the eight schools model, and store the run under runs/
 build: ## build bin/drey
 	go build -o bin/ ./cmd/drey
 
-test: ## the tests that every change must pass
-	go run ./internal/dev/gotest $(TIMEOUT) ./...
+# Building first keeps the tests that build drey from each compiling it. The cluster tests mostly wait, so they start first.
+test: build ## the tests that every change must pass
+	go run ./internal/dev/gotest $(TIMEOUT) ./integration/cluster ./...
 
 test-short: ## the quick tests, for the edit-test loop
 	go run ./internal/dev/gotest $(TIMEOUT) -short ./...

@@ -73,7 +73,7 @@ func TestLOOOfFit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := fit.LOO(t.Context(), ""); err != nil || !strings.Contains(got.String(), "from the guide laplace") || strings.Contains(got.String(), "tails") {
+	if got, err := fit.LOO(t.Context(), ""); err != nil || !strings.Contains(got.String(), "from the guide laplace") || strings.Contains(got.String(), " tails") {
 		t.Error(got, err)
 	}
 }

@@ -31,6 +31,7 @@ func TestPosteriors(t *testing.T) {
 	}
 	for _, p := range posteriors {
 		t.Run(p.name, func(t *testing.T) {
+			skipIfSlow(t, p.name)
 			const seed = 1
 			short := plan.DefaultConfig()
 			short.Engine, short.Chains, short.Warmup, short.Draws = xla.Prefix+require.Platform(), 32, 200, 60

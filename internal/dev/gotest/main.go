@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 )
 
 func main() {
-	cmd := exec.Command("go", append([]string{"test", "-json"}, os.Args[1:]...)...)
+	// make lint runs go vet. One more package than there are CPUs keeps them busy while a test of the cluster waits.
+	defaults := []string{"test", "-json", "-vet=off", fmt.Sprintf("-p=%d", runtime.GOMAXPROCS(0)+1)}
+	cmd := exec.Command("go", append(defaults, os.Args[1:]...)...)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	if err == nil {
