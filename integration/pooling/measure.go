@@ -17,7 +17,7 @@ var modes = [2]string{"per chain", "pooled"}
 
 // figures are what one run gave.
 type figures struct {
-	efficiency  float64 // least bulk ESS a gradient of sampling
+	efficiency  float64 // least bulk ESS per gradient of sampling
 	warmup      int64   // gradients before
 	divergences int64   // of sampling
 	rhat        float64 // the largest
@@ -49,7 +49,7 @@ func (s settings) measure(ctx context.Context, models []survey.Target) ([]result
 						cell[seed] = f
 						mu.Lock()
 						defer mu.Unlock()
-						fmt.Fprintf(s.progress, "%s %s warmup %d seed %d: ESS a gradient %.4g, %d gradients of warmup, %d divergences, R-hat %.3f\n",
+						fmt.Fprintf(s.progress, "%s %s warmup %d seed %d: ESS per gradient %.4g, %d gradients of warmup, %d divergences, R-hat %.3f\n",
 							t.Name, modes[mode], warmup, seed+1, f.efficiency, f.warmup, f.divergences, f.rhat)
 						return nil
 					})

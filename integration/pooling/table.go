@@ -24,7 +24,7 @@ func (s settings) print(w io.Writer, results []result) error {
 		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s | %.2f |\n", r.name, length(n), thousands(g), length(m), thousands(h), h/g)
 	}
 	for _, r := range results {
-		fmt.Fprintf(&byLength, "\n**%s**\n\n| warmup | gradients | | ESS a gradient | | divergences | | largest R-hat | |\n|---|---|---|---|---|---|---|---|---|\n", r.name)
+		fmt.Fprintf(&byLength, "\n**%s**\n\n| warmup | gradients | | ESS per gradient | | divergences | | largest R-hat | |\n|---|---|---|---|---|---|---|---|---|\n", r.name)
 		for i, n := range warmups {
 			p, q := r.figures[0][i], r.figures[1][i]
 			of := func(f []figures, get func(figures) float64) float64 { return median(f, get) }

@@ -102,12 +102,12 @@ func describeKernel(b *strings.Builder, name string) error {
 	s, flags := settings.Default(), pflag.NewFlagSet(name, pflag.ContinueOnError)
 	s.Kernel, flags.SortFlags = name, false
 	for _, d := range settings.All() {
-		applies := slices.Contains(d.Of, name) || slices.Contains(tuningFlags, d.Name) && !s.Traits().Lacks(d.Name)
+		applies := slices.Contains(d.Of, name) || slices.Contains(tuningFlags, d.Name) && !settings.TraitsOf(s.Kernel).Lacks(d.Name)
 		if applies && d.Offered(false) {
 			define(flags, &d, &s)
 		}
 	}
-	fmt.Fprintf(b, "%s: %s\n\nFlags:\n", name, s.Traits().Summary)
+	fmt.Fprintf(b, "%s: %s\n\nFlags:\n", name, settings.TraitsOf(s.Kernel).Summary)
 	flags.VisitAll(func(f *pflag.Flag) { writeFlag(b, f) })
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 // rerunCommand returns the command line that reproduces a run's draws. It has flags for every setting that drey would, or
 // might, choose differently.
 func (c *command) rerunCommand(run *store.Run, dir string) string {
-	verb, defaults, fit := "run", settings.Default(), run.Settings.Traits().Variational
+	verb, defaults, fit := "run", settings.Default(), settings.TraitsOf(run.Settings.Kernel).Variational
 	if fit {
 		verb, defaults = fitCommand, defaults.Fitting()
 	}
@@ -58,7 +58,7 @@ func (c *command) rerunCommand(run *store.Run, dir string) string {
 // neededToRerun reports whether a setting must be given to reproduce a run. A run also records the defaults that drey
 // chose, and passing those explicitly would change other defaults.
 func neededToRerun(d *settings.Definition, s *settings.Settings, differs bool) bool {
-	if s.Traits().Lacks(d.Name) {
+	if settings.TraitsOf(s.Kernel).Lacks(d.Name) {
 		return false
 	}
 	switch d.Name {
@@ -71,10 +71,10 @@ func neededToRerun(d *settings.Definition, s *settings.Settings, differs bool) b
 	case "block-sums":
 		return s.BlockSums == plan.No
 	case "halve-steps":
-		return s.Traits().Has(d.Name) && s.HalveSteps == plan.No
+		return settings.TraitsOf(s.Kernel).Has(d.Name) && s.HalveSteps == plan.No
 	case "target-accept":
-		if !s.Traits().Has("shorten-steps") {
-			return s.TargetAccept > 0 && s.TargetAccept != s.Traits().TargetAccept
+		if !settings.TraitsOf(s.Kernel).Has("shorten-steps") {
+			return s.TargetAccept > 0 && s.TargetAccept != settings.TraitsOf(s.Kernel).TargetAccept
 		}
 		return s.TargetAccept > 0 && !s.ShortenSteps
 	case "adapt":

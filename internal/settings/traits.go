@@ -120,8 +120,9 @@ func rowOf(table []KernelTraits, kernel string) KernelTraits {
 	return KernelTraits{}
 }
 
-// Traits returns the row of the run's kernel; in a Gibbs composition, that of the main kernel.
-func (s Settings) Traits() KernelTraits { return TraitsOf(s.Kernel) }
+// Traits returns the row of the run's kernel; in a Gibbs composition, that of the main kernel. Settings has no such
+// method, because store.Settings is an alias of it and would make the kernel table public.
+func (r Run) Traits() KernelTraits { return TraitsOf(r.Kernel) }
 
 // KernelsWhere returns the names of the kernels whose rows satisfy a condition, in the order of the table.
 func KernelsWhere(condition func(KernelTraits) bool) (names []string) {

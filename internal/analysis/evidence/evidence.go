@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -28,7 +29,7 @@ const bridgeDraws = 20_000
 // sampler's own estimate, and says so.
 func Ensure(r *fitted.Run) {
 	run := r.Draws.Run()
-	if !run.Schema.SampleStats || !run.Settings.Traits().Tempers() || run.Settings.Gibbs != "" {
+	if !run.Schema.SampleStats || !settings.TraitsOf(run.Settings.Kernel).Tempers() || run.Settings.Gibbs != "" {
 		return
 	}
 	if run.Evidence != nil && run.Evidence.Draws == r.Draws.Len(store.Sampling) {

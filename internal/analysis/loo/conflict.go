@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -147,7 +148,7 @@ func (k *priorChecker) possible() error {
 		hasPrior = hasPrior || site != nil && site.IsLatent()
 	}
 	switch {
-	case run.Settings.Traits().Variational && run.Settings.Guide == svi.GuideDelta:
+	case settings.TraitsOf(run.Settings.Kernel).Variational && run.Settings.Guide == svi.GuideDelta:
 		return errors.New("the fit is a point estimate")
 	case k.total < fewestChecked:
 		return fmt.Errorf("the run has fewer than %d draws", fewestChecked)
@@ -202,7 +203,7 @@ func (k *priorChecker) screen(ctx context.Context, priors *terms) (all []suspect
 			if err != nil {
 				return nil, err
 			}
-			if k.draws.Run().Settings.Traits().Variational && site.constant() { // a custom guide may have point masses
+			if settings.TraitsOf(k.draws.Run().Settings.Kernel).Variational && site.constant() { // a custom guide may have point masses
 				return nil, fmt.Errorf("the fit is a point estimate of %s", k.publicName(name))
 			}
 			if limit := threshold(elements); math.Abs(site.shifts[site.largest()]) >= screeningShare*limit {

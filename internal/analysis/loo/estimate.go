@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/freemem"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -50,7 +51,7 @@ func (s *Source) Estimate(ctx context.Context, d results.Draws, site string) (*E
 	}
 	defer e.close()
 	out := &Estimate{Site: s.describe(at), Draws: e.chains * e.draws}
-	if s := d.Run().Settings; s.Traits().Variational {
+	if s := d.Run().Settings; settings.TraitsOf(s.Kernel).Variational {
 		out.Guide = s.Guide
 	}
 	if info := s.manifest.Site(out.Site.Name); info != nil {

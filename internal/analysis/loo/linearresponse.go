@@ -7,6 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -47,7 +48,7 @@ func (k *priorChecker) wantsResponse() bool {
 		bytes += len(c.Bytes)
 	}
 	dimension := k.bundle.Manifest.Dimension
-	return s.Traits().Variational && slices.Contains(restrictedGuides, s.Guide) && k.model.Rows == nil &&
+	return settings.TraitsOf(s.Kernel).Variational && slices.Contains(restrictedGuides, s.Guide) && k.model.Rows == nil &&
 		1 < dimension && dimension <= min(maxResponseDimension, k.total/4) && bytes <= maxResponseBytes &&
 		len(k.bundle.LogDensity.In) == 1+len(k.model.Columns)
 }

@@ -73,7 +73,7 @@ func (s *Summary) places() []divergencePlace {
 // ESSRate returns the smallest bulk ESS per second of sampling; NaN where either is not known.
 func (s *Summary) ESSRate() float64 {
 	seconds := float64(s.Run.Seconds.Sampling)
-	if s.Run.Settings.Traits().Tempering == settings.SequentialTempering { // SMC makes its first particles during warmup
+	if settings.TraitsOf(s.Run.Settings.Kernel).Tempering == settings.SequentialTempering { // SMC makes its first particles during warmup
 		seconds += float64(s.Run.Seconds.Warmup)
 	}
 	if !(seconds > 0) {

@@ -8,7 +8,7 @@ import (
 // rejectsTrajectories reports whether a run's kernel accepts or rejects each trajectory as a whole, so that its
 // acceptance rate by region shows where the step size is too large.
 func rejectsTrajectories(run *store.Run) bool {
-	t := run.Settings.Traits().Trajectory
+	t := settings.TraitsOf(run.Settings.Kernel).Trajectory
 	return run.Settings.Gibbs == "" && (t == settings.FixedTrajectory || t == settings.AdaptedTrajectory)
 }
 

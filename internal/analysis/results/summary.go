@@ -117,7 +117,7 @@ func summarise(d Draws, prob float64, brief bool) (*Summary, error) {
 	s.Superchains = superchainsOf(run, s.Draws)
 	var diverged divergenceStarts
 	var err error
-	if run.Schema.SampleStats && run.Settings.Traits().Variational {
+	if run.Schema.SampleStats && settings.TraitsOf(run.Settings.Kernel).Variational {
 		if s.Fit, err = FitOf(d); err != nil {
 			return nil, err
 		}
@@ -261,7 +261,7 @@ func (s *Summary) readSampleStats(d Draws) (divergenceStarts, error) {
 	}
 	// A killed or damaged run has no counts in run.json, or counts of more draws than remain.
 	counted := s.Run.State != store.Running && s.Run.State != store.Failed && d.Damage() == nil
-	traits := s.Run.Settings.Traits()
+	traits := settings.TraitsOf(s.Run.Settings.Kernel)
 	if fixed := traits.Trajectory == settings.FixedTrajectory; fixed || !counted {
 		steps, err := element("n_steps")
 		if err != nil {

@@ -46,7 +46,7 @@ func ReadTransport(dir string) (_ Document, err error) {
 	defer func() { err = errors.Join(err, r.Close()) }()
 	run := r.Run()
 	switch {
-	case !run.Settings.Traits().Variational:
+	case !settings.TraitsOf(run.Settings.Kernel).Variational:
 		return Document{}, fmt.Errorf("%s is not a fit: drey fit makes one", dir)
 	case !svi.Config(run.Settings.Fit).Transports():
 		return Document{}, fmt.Errorf("%s has the guide %s, which is not invertible: fit another, such as iaf", dir, run.Settings.Guide)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/summary"
 )
@@ -61,7 +62,7 @@ func samplerChecks(s *results.Summary) (names, findings []string) {
 	if ess := s.MinESS(); !math.IsNaN(ess) {
 		add("effective sample size", "The smallest effective sample size is %.0f.", ess)
 	}
-	if !s.Run.Settings.Traits().NoDivergenceCheck {
+	if !settings.TraitsOf(s.Run.Settings.Kernel).NoDivergenceCheck {
 		add("divergences", "No trajectory diverged.")
 	}
 	if h := s.Halving; h != nil {

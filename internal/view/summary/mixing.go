@@ -112,7 +112,7 @@ func temperingRemedy(s *results.Summary) string {
 	if s.Tempering == nil {
 		return s.Style.Sprintf("use --kernel tempering or smc, which weight the modes that they find")
 	}
-	if s.Run.Settings.Traits().Tempering == settings.SequentialTempering {
+	if settings.TraitsOf(s.Run.Settings.Kernel).Tempering == settings.SequentialTempering {
 		return s.Style.Sprintf("widen the search (--reference wide --reach %g, and a larger --population)", 10*s.Run.Settings.Reach)
 	}
 	return s.Style.Sprintf("widen the search and use more temperatures (--reach %g, and more --replicas)", 10*s.Run.Settings.Reach)
@@ -151,7 +151,7 @@ func arrivalsWarning(s *results.Summary) string {
 	if s.Tempering == nil || tooFewDraws(s) || s.Tempering.Arrivals >= minArrivals {
 		return ""
 	}
-	if s.Run.Settings.Traits().Tempering == settings.SequentialTempering {
+	if settings.TraitsOf(s.Run.Settings.Kernel).Tempering == settings.SequentialTempering {
 		return s.Style.Sprintf("The draws descend from %s, too few to find all modes and their weights: run again with a larger --population and as many --draws, or with a --reach closer to the scale of the priors.",
 			Count(s.Tempering.Arrivals, "initial particle"))
 	}

@@ -166,7 +166,7 @@ func divergenceWarning(s *results.Summary) string {
 	set := &s.Run.Settings
 	var do []string
 	switch most := 0.99; {
-	case set.Gibbs != "" && set.Traits().GradientFree: // the settings apply to another kernel than the one that diverged
+	case set.Gibbs != "" && settings.TraitsOf(set.Kernel).GradientFree: // the settings apply to another kernel than the one that diverged
 		do = append(do, s.Style.Sprintf("assign the * block to a gradient-based kernel and run again with --target-accept %v", most))
 	case set.StepSize > 0: // --target-accept has no effect on a fixed step size
 		do = append(do, s.Style.Sprintf("run again with --step-size %.2g", set.StepSize/2))
@@ -196,7 +196,7 @@ func divergenceWarning(s *results.Summary) string {
 // lowTargetAccept reports whether the target acceptance rate is so low that trajectories diverge on smooth densities
 // too.
 func lowTargetAccept(set *store.Settings) bool {
-	return set.TargetAccept < set.Traits().DivergesBelow
+	return set.TargetAccept < settings.TraitsOf(set.Kernel).DivergesBelow
 }
 
 // countLatent returns the number of elements of latent sites.

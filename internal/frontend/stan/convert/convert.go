@@ -66,7 +66,7 @@ func Source(p *syntax.Program, name string) ([]byte, error) {
 		return nil, refusal
 	}
 	model := exported(name)
-	body := fmt.Sprintf("// %[1]sData are the data: a field a column.\ntype %[1]sData struct {\n%[2]s}\n\n// %[1]s is the model of %[3]s.stan.\n"+
+	body := fmt.Sprintf("// %[1]sData is the data, with one field per variable.\ntype %[1]sData struct {\n%[2]s}\n\n// %[1]s is the model of %[3]s.stan.\n"+
 		"func %[1]s(c *model.Context, d %[1]sData) {\n%[4]s\n}\n\n", model, fields, name, strings.Join(withoutUnused(w.lines), "\n"))
 	for _, f := range w.functions.list {
 		body += f.text

@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// CountsData are the data: a field a column.
+// CountsData is the data, with one field per variable.
 type CountsData struct {
 	Town  tensor.Value `drey:"town"`
 	Size  tensor.Value `drey:"size"`

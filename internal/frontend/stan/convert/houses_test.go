@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// HousesData are the data: a field a column.
+// HousesData is the data, with one field per variable.
 type HousesData struct {
 	Town  model.Groups `drey:"town"`
 	X     tensor.Value `drey:"X"`

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// StepsData are the data: a field a column.
+// StepsData is the data, with one field per variable.
 type StepsData struct {
 	Town  model.Groups `drey:"town"`
 	Price tensor.Value `drey:"price"`
