@@ -4,6 +4,9 @@
 # drey is pure Go: everything builds and passes without a C compiler.
 export CGO_ENABLED ?= 0
 
+# Compiling and tracing allocate much and keep little, so collecting garbage less often saves CPU time.
+test test-short lint: export GOGC ?= 400
+
 TIMEOUT  = -timeout 30m
 FUZZTIME = 10s
 SOAK     = 2m
@@ -93,6 +96,7 @@ lint: cross ## gofmt, go vet, staticcheck; imports, comments and sizes are tests
 cross: ## check that drey compiles for the other supported platforms
 	for machine in linux/arm64 darwin/arm64 windows/amd64; do export GOOS=$${machine%/*} GOARCH=$${machine#*/}; \
 		go build -o /dev/null ./cmd/drey && go vet ./pkg/engine/xla/internal/pjrt || exit 1; done
+	go test ./internal/dev/lint -run TestCrossBuilds -cross
 
 generate: ## regenerate code
 	go generate ./...

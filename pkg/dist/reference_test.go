@@ -295,14 +295,21 @@ func (r scalarReference) checkDensity(t *testing.T, ref referenceFile) {
 // relative change of x by one epsilon changes g by, in epsilons. Differences across the edge of the support are one-sided.
 func (r scalarReference) gradientCondition(t *testing.T, b *block, x []float64, density func(tensor.Value, args) tensor.Value) [][]float64 {
 	const step = 1e-6
-	at := func(factor float64) [][]float64 {
-		moved := make([]float64, len(x))
-		for i := range x {
-			moved[i] = x[i] * factor
-		}
-		return b.run(t, r.dtype(), moved, true, density)
+	// One program evaluates all three sets of points, since compiling takes most of the time.
+	tripled := &block{sig: b.sig, names: b.names, rows: slices.Repeat(b.rows, 3)}
+	for _, p := range b.params {
+		tripled.params = append(tripled.params, slices.Repeat(p, 3))
 	}
-	mid, up, down := at(1), at(1+step), at(1-step)
+	var points []float64
+	for _, factor := range []float64{1, 1 + step, 1 - step} {
+		for _, v := range x {
+			points = append(points, v*factor)
+		}
+	}
+	var mid, up, down [][]float64
+	for _, v := range tripled.run(t, r.dtype(), points, true, density) {
+		mid, up, down = append(mid, v[:len(x)]), append(up, v[len(x):2*len(x)]), append(down, v[2*len(x):])
+	}
 	out := make([][]float64, len(mid)-1)
 	for j := range out {
 		out[j] = make([]float64, len(x))

@@ -7,11 +7,13 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"strconv"
 )
 
 func main() {
-	// make lint runs go vet. One more package than there are CPUs keeps them busy while a test of the cluster waits.
-	defaults := []string{"test", "-json", "-vet=off", fmt.Sprintf("-p=%d", runtime.GOMAXPROCS(0)+1)}
+	// make lint runs go vet. More packages and tests at a time than there are CPUs keep those busy while cluster tests wait.
+	slots := strconv.Itoa(runtime.GOMAXPROCS(0) + 1)
+	defaults := []string{"test", "-json", "-vet=off", "-p", slots, "-parallel", slots}
 	cmd := exec.Command("go", append(defaults, os.Args[1:]...)...)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()

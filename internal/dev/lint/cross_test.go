@@ -3,6 +3,7 @@ package lint
 import (
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -16,11 +17,13 @@ import (
 	"testing"
 )
 
+var cross = flag.Bool("cross", false, "type-check all packages and tests for the other platforms")
+
 // TestCrossBuilds: everything is well typed, tests too, for the machines that drey is made for, without a C compiler. Types are checked
 // from source, for compilers would take minutes; make cross compiles and links drey for the same machines.
 func TestCrossBuilds(t *testing.T) {
-	if testing.Short() {
-		t.Skip("skipped: checks 1,500 packages for each machine")
+	if !*cross {
+		t.Skip("skipped: make lint runs it, since it type-checks 1,500 packages for each platform")
 	}
 	files(t) // so that go test takes a result from its cache only while the source is the same
 	parsed := syntaxes{set: token.NewFileSet(), files: map[string]*ast.File{}}
