@@ -108,7 +108,7 @@ func encodeInt(d DType, neg bool, mag uint64) (uint64, bool) {
 	return 0, false
 }
 
-// literal is the payload of a constant that still is weak: integers keep sign and magnitude so that any 64-bit value
+// literal is the payload of a weakly typed constant. Integers are stored as sign and magnitude so that any 64-bit value
 // survives until its dtype is known.
 type literal struct {
 	floats []float64
@@ -116,7 +116,7 @@ type literal struct {
 	mags   []uint64
 }
 
-// NotOperand is what looks like an operand and is none.
+// NotOperand is implemented by types that are easily mistaken for operands, so that the error can suggest a fix.
 type NotOperand interface {
 	Instead() string // says what to use in its place
 }

@@ -52,7 +52,7 @@ func Scan[C, X, Y any](init C, xs X, f func(C, X) (C, Y)) (C, Y) {
 // WhileN is While over a slice of Values.
 func WhileN(init []Value, cond func([]Value) Value, body func([]Value) []Value) []Value {
 	b := ownerOf(init)
-	if b == nil { // the loop may use what is traced
+	if b == nil { // the loop may capture traced values
 		if b = ownerOf(append(body(slices.Clone(init)), cond(slices.Clone(init)))); b == nil {
 			fail(OpWhile, "nothing in it depends on an input; use a Go for")
 		}
@@ -79,7 +79,7 @@ func CondN(pred Value, then, els func() []Value) []Value {
 		fail(OpCond, "the predicate is %s, want bool[]", pred)
 	}
 	b := n.owner
-	if b == nil { // as where a site is conditioned on a number
+	if b == nil { // e.g. a site conditioned on a constant
 		if b = ownerOf(append(then(), els()...)); b == nil {
 			fail(OpCond, "nothing in it depends on an input; use a Go if")
 		}
@@ -91,7 +91,8 @@ func CondN(pred Value, then, els func() []Value) []Value {
 	if len(rt.Results) != len(re.Results) {
 		fail(OpCond, "the branches return %d and %d values", len(rt.Results), len(re.Results))
 	}
-	// A literal in one branch takes the dtype of the other, and whole numbers are real ones beside real ones.
+	// A literal in one branch takes the dtype of the other, and integers are promoted to floats if the other is a
+	// float.
 	for i, v := range rt.Results {
 		to := meeting(v.n.DType, re.Results[i].n.DType)
 		if v.n.owner == nil {
@@ -112,7 +113,7 @@ func CondN(pred Value, then, els func() []Value) []Value {
 // y stacked at the same positions as its x).
 func ScanN(init, xs []Value, length int, reverse bool, body func(c, x []Value) (carry, y []Value)) (carry, ys []Value) {
 	b := ownerOf(append(append([]Value(nil), init...), xs...))
-	if b == nil { // the steps may use what is traced
+	if b == nil { // the body may capture traced values
 		if b = ownerOf(firstStep(init, xs, length, body)); b == nil {
 			fail(OpScan, "nothing in it depends on an input; use a Go for")
 		}
@@ -150,7 +151,7 @@ func ScanN(init, xs []Value, length int, reverse bool, body func(c, x []Value) (
 	return out[:nc:nc], out[nc:]
 }
 
-// firstStep returns what a step makes of the carry before it and the first rows; nothing where there is no step.
+// firstStep returns the results of the body on the initial carry and the first rows of xs, or nil if there is no step.
 func firstStep(init, xs []Value, length int, body func(c, x []Value) (carry, y []Value)) []Value {
 	rows := make([]Value, len(xs))
 	for i, x := range xs {
@@ -163,7 +164,8 @@ func firstStep(init, xs []Value, length int, body func(c, x []Value) (carry, y [
 	return append(slices.Clone(c), y...)
 }
 
-// realFrom returns a carry in which whole literals are real ones where a turn makes real numbers of them, and reports whether there are such.
+// realFrom promotes the integer literals of an initial carry to floats where the body returns floats for them, and
+// reports whether it changed any.
 func realFrom(init, next []Value) (out []Value, changed bool) {
 	out = slices.Clone(init)
 	for i, v := range init {
@@ -174,9 +176,9 @@ func realFrom(init, next []Value) (out []Value, changed bool) {
 	return out, changed
 }
 
-// Custom holds a function's own derivatives as programs. VJP maps (arguments, results, cotangents of the float results)
-// to cotangents of the float arguments; JVP maps (arguments, results, tangents of the float arguments) to tangents of
-// the float results. Either may be nil.
+// Custom holds a function's custom derivatives as programs. VJP maps (arguments, results, cotangents of the float
+// results) to cotangents of the float arguments; JVP maps (arguments, results, tangents of the float arguments) to
+// tangents of the float results. Either may be nil.
 type Custom struct{ VJP, JVP *Func }
 
 // CustomVJP traces primal on args as a function with its own reverse-mode derivative: vjp returns the cotangents of the
@@ -210,7 +212,7 @@ func custom(name string, args []Value, primal func([]Value) []Value, rules func(
 	return b.multi(OpCall, &Attr{Name: name, Custom: rules(b, specs, out)}, args, out, r)
 }
 
-// CallN records a call of a region with a derivative of its own, for passes that copy programs.
+// CallN records a call of a region with a custom derivative, for passes that copy programs.
 func CallN(name string, c *Custom, args []Value, body func(args []Value) []Value) []Value {
 	return custom(name, args, body, func(*builder, []spec, []spec) *Custom { return c })
 }
@@ -306,7 +308,7 @@ func (b *builder) matchResultsIn(op Op, into, r *Region, specs []spec, what stri
 	}
 }
 
-// asIn is Value.as in a region that is traced already.
+// asIn applies Value.as inside a region that has already been traced.
 func (b *builder) asIn(r *Region, v Value, op Op, d DType) Value {
 	outer := b.cur
 	b.cur = r
@@ -378,8 +380,8 @@ func (n *Node) ResultSpec(i int) (DType, []int) {
 	return n.several.specs[i].dtype, n.several.specs[i].shape
 }
 
-// RegionOf traces f as a region that belongs to no instruction: it may use what is visible where it is traced, and CopyRegion puts it into the
-// program. in is any Value of the trace.
+// RegionOf traces f as a detached region, which belongs to no instruction. f may capture any Value that is visible at
+// this point, and CopyRegion inlines the region into the program. in is any Value of the trace.
 func RegionOf(in Value, params []Param, f func(args []Value) []Value) *Region {
 	b := in.node("region").owner
 	if b == nil {

@@ -1,7 +1,7 @@
 package tensor
 
-// Rule rewrites one instruction while a program is copied: it gets the instruction and its operands in the new program
-// and returns the results that take its place, or false to have the instruction copied as it is. OpGet is never passed.
+// Rule rewrites one instruction while a program is copied. It receives the instruction and its operands in the new
+// program, and returns the replacement results, or false to copy the instruction unchanged. OpGet is never passed.
 type Rule func(n *Node, in []Value) ([]Value, bool)
 
 // Env maps Values of a program that is being copied to Values of the new one.
@@ -42,8 +42,8 @@ func (f *Func) ApplyWith(rule Rule, args ...Value) []Value {
 	return CopyRegion(f.Body, make(Env, f.ids), args, rule)
 }
 
-// CopyRegion copies the instructions of r into the current region, with params for r's parameters and env for Values
-// from around r, and returns the results. env gains the copied Values.
+// CopyRegion copies the instructions of r into the current region and returns the results. params replace r's
+// parameters, and env maps the Values that r captures. The copied Values are added to env.
 func CopyRegion(r *Region, env Env, params []Value, rule Rule) []Value {
 	for i, p := range r.Params {
 		env[p] = params[i]
@@ -53,7 +53,7 @@ func CopyRegion(r *Region, env Env, params []Value, rule Rule) []Value {
 		switch {
 		case n.Op == OpGet:
 		case len(n.In) == 0 && b != nil && !n.Op.HasRegions():
-			// Without operands to say so, the copy would belong to no trace, and to each region that uses it anew.
+			// A copy without operands would belong to no trace, and each region that uses it would adopt it again.
 			copyNode(n, env, rule)
 			if v := env[Value{n}]; v.n != nil && v.n.owner == nil {
 				env[Value{n}] = b.adopt(v, Invalid)
@@ -101,7 +101,7 @@ func copyNode(n *Node, env Env, rule Rule) {
 	env.bind(n, copyAs(n, in, env, rule))
 }
 
-// Bind records out as the results of n in e: one Value, or one per OpGet of an instruction with several results.
+// bind records out as the results of n in e: one Value, or one per OpGet of an instruction with several results.
 func (e Env) bind(n *Node, out []Value) {
 	if !n.Op.HasRegions() {
 		e[Value{n}] = out[0]

@@ -6,13 +6,13 @@ func unary(op Op, x Value) Value {
 	return emit(op, nil, x)
 }
 
-// function is unary for functions of real numbers.
+// function is like unary, but promotes its operand to float.
 func function(op Op, x Value) Value {
 	x.node(op.String())
 	return emit(op, nil, Real(op.String(), x))
 }
 
-// rounding is unary for functions that leave whole numbers as they are.
+// rounding is like function, but returns integers unchanged.
 func rounding(op Op, x Value) Value {
 	if x.node(op.String()).DType.IsInt() && !x.n.DType.IsLiteral() {
 		return x
@@ -30,10 +30,10 @@ func binary(op Op, x Value, y any) Value {
 	return bits(op, in[0], in[1])
 }
 
-// ofTruth has what numeric operations on truth values alone are.
+// ofTruth maps numeric operations to their logical equivalents, which are used when all operands are Bool.
 var ofTruth = map[Op]Op{OpMul: OpAnd, OpMin: OpAnd, OpMax: OpOr, OpReduceProd: OpReduceAll, OpReduceMin: OpReduceAll, OpReduceMax: OpReduceAny}
 
-// bits is binary for operands that have one type already.
+// bits is like binary, but without type promotion.
 func bits(op Op, x Value, y any) Value {
 	x.node(op.String())
 	a, b := broadcastPair(op, x, Lift(y))
@@ -60,7 +60,8 @@ func (x Value) Sub(y any) Value { return binary(OpSub, x, y) }
 // Mul returns x·y, elementwise.
 func (x Value) Mul(y any) Value { return binary(OpMul, x, y) }
 
-// Div returns x/y. Integers truncate toward zero and give 0 for y = 0, as in Go: z.Div(2) is whole and z.Div(2.0) real.
+// Div returns x/y. Integer division truncates toward zero, as in Go, and gives 0 for y = 0. For an integer z, z.Div(2)
+// is an integer and z.Div(2.0) a float.
 func (x Value) Div(y any) Value {
 	q := binary(OpDiv, x, y)
 	q.n.cut = q.n.DType.IsInt() && !q.n.DType.IsLiteral() && byCaller()
@@ -71,7 +72,7 @@ func (x Value) Div(y any) Value {
 // rounding error of the quotient; integers give 0 for y = 0.
 func (x Value) Rem(y any) Value { return binary(OpRem, x, y) }
 
-// Pow returns x to the power y, a real number; NaN for negative x unless y is an integer.
+// Pow returns x to the power y as a float. It is NaN for negative x unless y is an integer.
 func (x Value) Pow(y any) Value { return binary(OpPow, Real("pow", x), y) }
 
 // Min returns the smaller of x and y elementwise, NaN if either is.
@@ -80,7 +81,7 @@ func (x Value) Min(y any) Value { return binary(OpMin, x, y) }
 // Max returns the larger of x and y elementwise, NaN if either is.
 func (x Value) Max(y any) Value { return binary(OpMax, x, y) }
 
-// Atan2 returns the angle of the point (y = x, x = y) in (-π, π].
+// Atan2 returns the arc tangent of x/y in (-π, π], like math.Atan2(x, y).
 func (x Value) Atan2(y any) Value { return binary(OpAtan2, Real("atan2", x), y) }
 
 // LogAddExp returns log(exp x + exp y) without overflow.
@@ -191,13 +192,13 @@ func (x Value) Ceil() Value { return rounding(OpCeil, x) }
 // Round returns the nearest integer, ties to even.
 func (x Value) Round() Value { return rounding(OpRound, x) }
 
-// Trunc returns x without its fraction.
+// Trunc returns x rounded toward zero.
 func (x Value) Trunc() Value { return rounding(OpTrunc, x) }
 
-// IsFinite reports, as Bool, that x is neither infinite nor NaN.
+// IsFinite reports, as Bool, whether x is neither infinite nor NaN.
 func (x Value) IsFinite() Value { return function(OpIsFinite, x) }
 
-// IsNaN reports, as Bool, that x is NaN.
+// IsNaN reports, as Bool, whether x is NaN.
 func (x Value) IsNaN() Value { return x.Ne(x) }
 
 // Not returns the logical or bitwise complement.

@@ -13,7 +13,7 @@ type Error struct {
 	Msg  string
 	File string // position of the call in the caller's code, "" if unknown
 	Line int
-	Of   Value // what has the wrong elements, absent where nothing has
+	Of   Value // the value with invalid elements, if any
 
 	Absent bool   // a Value that was needed is the zero Value
 	Site   string // the site or plate of a model that Op names, or ""
@@ -32,16 +32,17 @@ func (e *Error) Error() string {
 	return s
 }
 
-// root is the directory of drey's sources as stack frames have it, and ends with a slash.
+// root is drey's source directory as it appears in stack frames, with a trailing slash.
 var root = func() string {
 	_, file, _, _ := runtime.Caller(0)
 	return strings.TrimSuffix(file, "pkg/tensor/error.go")
 }()
 
-// own reports whether a source file is drey's: the facade, pkg, internal or cmd. Test files and examples count as a caller's
-// code. The name of a function would not tell: a generic or inlined one bears its caller's.
+// own reports whether a source file belongs to drey: the root package, pkg, internal or cmd. Test files and examples
+// count as user code. Function names cannot decide this, because a generic or inlined function carries its caller's
+// name.
 func own(file string) bool {
-	if strings.Contains(file, "github.com/gomlx/") { // stands between a model and drey where pkg/network builds a network
+	if strings.Contains(file, "github.com/gomlx/") { // called between a model and drey when pkg/network builds a network
 		return true
 	}
 	name, ok := strings.CutPrefix(file, root)
@@ -53,7 +54,7 @@ func own(file string) bool {
 }
 
 // CallerOutside returns the file and line of the innermost stack frame that is neither in drey's own packages nor in
-// the Go runtime: the place in a model that a message should name.
+// the Go runtime: the position in a model that an error message should report.
 func CallerOutside() (string, int) {
 	var pcs [64]uintptr
 	for skip := 2; ; skip += len(pcs) {
@@ -78,7 +79,7 @@ func Fail(op, format string, args ...any) {
 	panic(&Error{Op: op, Msg: fmt.Sprintf(format, args...), File: file, Line: line})
 }
 
-// FailOf is Fail for wrong elements of v.
+// FailOf is like Fail, for an error caused by invalid elements of v.
 func FailOf(v Value, op, format string, args ...any) {
 	file, line := CallerOutside()
 	panic(&Error{Op: op, Msg: fmt.Sprintf(format, args...), File: file, Line: line, Of: v})

@@ -6,9 +6,10 @@ import (
 	"strings"
 )
 
-// At returns x[i] along the first axis: i is a Go int (negative counts from the end), which drops the axis, or an I32
-// Value of any shape, which replaces it (x[group]). Indices given as Values clamp to the axis. More indices are those of the next axes, as
-// in x[annotator, class]: they broadcast, and each of their elements picks one place.
+// At returns x[i] along the first axis. i is either a Go int (negative counts from the end), which drops the axis, or
+// an I32 Value of any shape, which replaces it (x[group]). Indices given as Values are clamped to the axis. Further
+// indices apply to the following axes, as in x[annotator, class]; they broadcast against each other, as in NumPy's
+// advanced indexing.
 func (x Value) At(i any, more ...any) Value {
 	shape := x.node("take").Shape
 	if len(shape) == 0 {
@@ -52,21 +53,22 @@ func (x Value) Take(i any, axis int) Value {
 	return emit(OpTake, &Attr{Axis: a}, x, Lift(i))
 }
 
-// mustReach fails where indices are a parameter that is known to have some beyond the end of the axis: clamped, they would all give its last
-// element, and a model another posterior than it says.
+// mustReach fails if the indices are a parameter that is known to exceed the length of the axis. Clamping would map
+// those indices to the last element and silently change the model's posterior.
 func (x Value) mustReach(indices any, axis int) {
 	i := Lift(indices)
 	if !i.IsValid() || i.n.owner == nil {
 		return
 	}
 	if n, below := x.n.Shape[axis], i.n.owner.params[i.n].Below; below > n {
-		_, name, _ := strings.Cut(i.n.Attr.Name, ":") // models say data: before the names of columns
+		_, name, _ := strings.Cut(i.n.Attr.Name, ":") // models prefix column names with "data:"
 		fail(OpTake, "%q has indices up to %d, and axis %d of %s ends at %d, counted from 0: is it the axis of other groups, or do the indices count from 1?",
 			name, below-1, axis, x, n-1)
 	}
 }
 
-// TakeAlong returns x[…, idx] along the last axis, where idx has the shape of x without that axis: one element a row.
+// TakeAlong returns x[…, idx] along the last axis, where idx has the shape of x without that axis. It selects one
+// element per row.
 func (x Value) TakeAlong(idx any) Value {
 	i := Lift(idx)
 	shape := x.node("take").Shape
@@ -95,7 +97,7 @@ func (x Value) TakeAlong(idx any) Value {
 	return x.Reshape(rows*last).Take(flat, 0).Reshape(lead...)
 }
 
-// Along returns the rows and the index that TakeAlong got, if it made the instruction n, with operands in.
+// Along reports whether TakeAlong emitted the instruction n, with operands in, and if so returns TakeAlong's arguments.
 func Along(n *Node, in []Value) (x, index Value, ok bool) {
 	if n.Op != OpTake || n.Attr.Axis != 0 || in[0].Node().Op != OpReshape {
 		return x, index, false
@@ -108,7 +110,8 @@ func Along(n *Node, in []Value) (x, index Value, ok bool) {
 	return x, in[1].Node().In[1], true
 }
 
-// IsAlong reports whether at looks up one element of each of so many rows, in their order, as TakeAlong does.
+// IsAlong reports whether at is a flat index, as built by TakeAlong, that selects one element from each of rows
+// consecutive rows of the given length.
 func IsAlong(at Value, rows, length int) bool {
 	sum := at.Node()
 	if sum.Op != OpAdd || sum.In[0].Node().Op != OpMul {
@@ -119,8 +122,9 @@ func IsAlong(at Value, rows, length int) bool {
 	return known && row.Op == OpIota && len(row.Shape) == 1 && row.Shape[0] == rows && int(each[0]) == length
 }
 
-// TakeLanes is Take with indices [n, lanes…], where the last axes of x are lanes that each have indices of their own: it
-// reads what Scatter writes, from its axis of length n. Indices clamp.
+// TakeLanes is like Take with indices of shape [n, lanes…]: the last axes of x are lanes (batch axes), each with its
+// own indices. It gathers the elements that Scatter would write, and the indexed axis gets length n. Indices are
+// clamped.
 func (x Value) TakeLanes(idx any, axis int) Value {
 	i, shape := Lift(idx), x.node("take").Shape
 	a, first := normAxis(OpTake, axis, len(shape)), len(shape)-(i.Rank()-1)
@@ -153,9 +157,9 @@ func (x Value) ScatterAdd(axis int, idx, updates any) Value {
 	return emit(OpScatterAdd, &Attr{Axis: a}, x, Lift(idx), Lift(updates).as("scatter_add", x.n.DType))
 }
 
-// Scatter returns x with updates in the places of its elements along an axis at the I32 indices idx, in index order: of
-// equal indices the last one stays. Indices out of range are dropped. idx has the shape [n], or [n, lanes…] where the last
-// axes of x and of updates are lanes that each have indices of their own.
+// Scatter returns x with the elements at the I32 indices idx along an axis replaced by updates. Updates apply in order,
+// so the last of duplicate indices wins. Indices out of range are dropped. idx has shape [n], or [n, lanes…] if the
+// last axes of x and updates are lanes (batch axes), each with its own indices.
 func (x Value) Scatter(axis int, idx, updates any) Value {
 	a := normAxis(OpScatter, axis, x.Rank())
 	return emit(OpScatter, &Attr{Axis: a}, x, Lift(idx), Lift(updates).as("scatter", x.n.DType))

@@ -54,7 +54,8 @@ func infer(op Op, attr *Attr, in []Value) spec {
 	return inferShapeOp(op, attr, in)
 }
 
-// normalise counts Axis from the first one. What an instruction that is copied has is counted so, and isn't written: others read it meanwhile.
+// normalise makes Axis non-negative. It writes only if the value changes: a copied instruction shares its Attr, already
+// normalised, with concurrent readers.
 func (a *Attr) normalise(op Op, rank int) {
 	if axis := normAxis(op, a.Axis, rank); axis != a.Axis {
 		a.Axis = axis
@@ -309,7 +310,7 @@ func inferScatter(op Op, attr *Attr, x, idx, upd Value) spec {
 	if d := idx.n.DType; d != I32 && d != weakInt || idx.Rank() == 0 || op == OpScatterAdd && idx.Rank() > 1 {
 		fail(op, "indices are %s, want i32 of rank 1", idx)
 	}
-	first := x.Rank() - (idx.Rank() - 1) // of the lanes' axes
+	first := x.Rank() - (idx.Rank() - 1) // first lane axis
 	if first <= attr.Axis || !sameShape(idx.n.Shape[1:], x.n.Shape[first:]) {
 		fail(op, "indices are %s, whose axes after the first are not the last ones of %s after axis %d", idx, x, attr.Axis)
 	}

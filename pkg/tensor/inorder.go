@@ -2,8 +2,9 @@ package tensor
 
 import "slices"
 
-// For is a loop of Go that is traced once: body runs for i from first to last, an I32 number. changed are the variables that it assigns to, which keep their
-// shapes. A gradient stores them for each step, so Scan is better where a step adds one element to a long vector.
+// For is a sequential loop whose body is traced rather than unrolled. body runs for the I32 scalar i from first to last
+// inclusive. changed lists the variables that it assigns, which must keep their shapes. Reverse-mode differentiation
+// stores them at every step, so prefer Scan if each step adds one element to a long vector.
 func For(first, last int, body func(i Value), changed ...*Value) {
 	if last < first {
 		return
@@ -23,7 +24,7 @@ func For(first, last int, body func(i Value), changed ...*Value) {
 	start, n := values(), last-first+1
 	body(Lift(first).Convert(I32))
 	known := ownerOf(values()) == nil
-	if assign(start); known { // nothing is traced, in the first step at least
+	if assign(start); known { // nothing is traced, at least in the first iteration
 		for i := first; i <= last; i++ {
 			body(Lift(i).Convert(I32))
 		}
@@ -37,10 +38,11 @@ func For(first, last int, body func(i Value), changed ...*Value) {
 	assign(end)
 }
 
-// Span is the elements of an axis from From to before To.
+// Span is the half-open range [From, To) of an axis.
 type Span struct{ From, To int }
 
-// Set returns x with y in the place of some elements. Each of the first axes has an index, a Go int or an I32 number, or a Span.
+// Set returns x with the elements selected by at replaced by y. at has one entry for each leading axis: a Go int, an
+// I32 scalar or a Span.
 func (x Value) Set(y any, at ...any) Value {
 	if len(at) > x.Rank() {
 		Fail("Set", "%d indices for %s", len(at), x)

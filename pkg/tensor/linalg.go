@@ -23,8 +23,8 @@ func DotGeneral(a, b any, batchA, contractA, batchB, contractB []int) Value {
 	return emit(OpDot, &Attr{Dot: d}, x, y)
 }
 
-// Dot returns the inner products of the last axis of x with a vector: of two vectors a number, of a matrix and a vector
-// their product. MatMul multiplies matrices.
+// Dot contracts the last axis of x with the vector y: the inner product if x is a vector, the matrix-vector product if
+// x is a matrix. Use MatMul to multiply matrices.
 func (x Value) Dot(y any) Value {
 	v := Lift(y)
 	if x.Rank() == 0 || v.Rank() != 1 {
@@ -72,8 +72,8 @@ func (x Value) Outer(y any) Value {
 	return x.ExpandDims(1).Mul(v.ExpandDims(0))
 }
 
-// Einsum contracts one or two operands by Einstein's convention, e.g. Einsum("bij,bj->bi", a, x). A letter may stand
-// once per operand; letters that are missing in the result are summed.
+// Einsum contracts one or two operands in Einstein notation, e.g. Einsum("bij,bj->bi", a, x). A letter may appear at
+// most once per operand; letters missing from the result are summed over.
 func Einsum(spec string, operands ...any) Value {
 	in, out, ok := strings.Cut(strings.ReplaceAll(spec, " ", ""), "->")
 	terms := strings.Split(in, ",")
@@ -160,15 +160,15 @@ func permuteLetters(x Value, have, want string) Value {
 	return x.Transpose(axes...)
 }
 
-// Cholesky returns the lower factor L with L·Lᵀ = x over the last two axes. It reads the lower triangle of x; where x
-// is not positive definite the factor has NaN.
+// Cholesky returns the lower Cholesky factor L, with L·Lᵀ = x, over the last two axes. It reads only the lower triangle
+// of x. If x is not positive definite, the factor contains NaN.
 func (x Value) Cholesky() Value {
 	return emit(OpCholesky, &Attr{Lower: true}, Real("cholesky", x))
 }
 
-// CholeskyVJP returns the cotangent of the lower triangle of A where x = L is its Cholesky factor and ct that of L: an
-// element below the diagonal stands for both places of the symmetric A. It reads the lower triangles of x and ct; the
-// upper triangle of the result is zero. The algorithm is the unblocked one of Murray (2016), arXiv 1602.07527.
+// CholeskyVJP returns the cotangent of the lower triangle of A, given its Cholesky factor x = L and the cotangent ct of
+// L. An element below the diagonal accounts for both symmetric entries of A. It reads the lower triangles of x and ct;
+// the upper triangle of the result is zero. It uses the unblocked algorithm of Murray (2016), arXiv 1602.07527.
 func (x Value) CholeskyVJP(ct any) Value {
 	x.node("cholesky_vjp")
 	return emit(OpCholeskyVJP, nil, x, Lift(ct))
@@ -222,8 +222,8 @@ func (x Value) Tril(diagonal int) Value {
 	return Select(keep, x, ZerosLike(x))
 }
 
-// Diag returns matrices with the last axis of x on the diagonal, zero elsewhere: rows of one element and n zeros, one
-// after the other, are the matrix and a row of zeros. The way back reads n elements, not n².
+// Diag returns diagonal matrices with the last axis of x on the diagonal. It pads each element with n zeros and
+// reshapes the first n² elements, so that the reverse pass reads n elements rather than n².
 func (x Value) Diag() Value {
 	n, lead := x.Dim(-1), x.Shape()[:x.Rank()-1]
 	shape := func(last ...int) []int { return append(slices.Clone(lead), last...) }

@@ -77,8 +77,8 @@ const (
 	OpReduceMax
 	OpReduceAny
 	OpReduceAll
-	OpArgMin // over one axis; I32, the first of equals; NaN counts as smallest
-	OpArgMax // over one axis; I32, the first of equals; NaN counts as largest
+	OpArgMin // over one axis; I32, the first in a tie; NaN counts as smallest
+	OpArgMax // over one axis; I32, the first in a tie; NaN counts as largest
 
 	OpCumsum  // along Attr.Axis, index order; Attr.Reverse sums from the end
 	OpSort    // ascending along Attr.Axis, NaN last
@@ -97,9 +97,9 @@ const (
 	OpTake       // (x, indices I32 of any shape): along Attr.Axis, indices clamp; result x[:axis] + indices + x[axis+1:]
 	OpScatterAdd // (x, indices I32 [n], updates): x with updates added along Attr.Axis in index order; indices out of range are dropped
 
-	// (x, indices I32 [n, lanes…], updates): x with the updates in the places of elements along Attr.Axis, in index order, so
-	// that the last one of equal indices stays; indices out of range are dropped. The axes of the indices after the first
-	// are the last ones of x and of the updates: each lane has indices of its own.
+	// (x, indices I32 [n, lanes…], updates): x with elements along Attr.Axis replaced by the updates, in index order,
+	// so the last of duplicate indices wins; indices out of range are dropped. The axes of the indices after the first
+	// match the last axes of x and of the updates: each lane has its own indices.
 	OpScatter
 
 	OpDot             // Attr.Dot; result: batch axes, free axes of a, free axes of b
@@ -110,7 +110,7 @@ const (
 	OpWhile // operands: init; regions: cond(carry) → Bool, body(carry) → carry
 	OpCond  // operand: Bool scalar; regions: then, else
 	OpScan  // operands: init…, xs…; region: body(carry…, x…) → (carry…, y…); Attr.Index carries, Attr.Length steps, Attr.Reverse
-	OpCall  // operands: arguments; region: body; Attr.Custom: its own derivative
+	OpCall // operands: arguments; region: body; Attr.Custom: its custom derivative
 
 	numOps
 )
@@ -158,13 +158,14 @@ func (o Op) IsUpdate() bool { return o == OpDynamicUpdate || o == OpScatterAdd |
 // HasRegions reports whether o carries regions: While, Cond, Scan and Call.
 func (o Op) HasRegions() bool { return o >= OpWhile && o <= OpCall }
 
-// SumOrder is the order in which a reduction adds, part of the program so that every engine gives the same bits.
+// SumOrder is the summation order of a reduction. It is part of the program so that all engines give bit-identical
+// results.
 type SumOrder uint8
 
 const (
-	// SumLanes: element i goes to lane i mod 4, then (l0+l2)+(l1+l3). The rule over the last axes.
+	// SumLanes adds element i to accumulator i mod 4, then returns (l0+l2)+(l1+l3). It is used for trailing axes.
 	SumLanes SumOrder = iota
-	// SumIndex: one accumulator, index order. The rule over other axes.
+	// SumIndex uses one accumulator, in index order. It is used for all other axes.
 	SumIndex
 )
 
@@ -176,7 +177,7 @@ type DotDims struct {
 	Order                SumOrder
 }
 
-// Attr holds the static attributes of an instruction. Which fields count is said at each Op.
+// Attr holds the static attributes of an instruction. Each Op documents the fields that it uses.
 type Attr struct {
 	Axis, Axis2 int
 	Index       int
@@ -203,7 +204,7 @@ type Attributes interface{ attributes() }
 
 func (Attr) attributes() {}
 
-// Clone returns a copy to be changed, whose slices are a's.
+// Clone returns a shallow copy of a, whose fields may be reassigned. The slices are shared with a.
 func (a *Attr) Clone() *Attr {
 	b := *a
 	return &b

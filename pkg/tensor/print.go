@@ -9,10 +9,11 @@ import (
 	"strings"
 )
 
-// TextVersion names the canonical text form that String prints; it changes whenever the same Func would print otherwise.
+// TextVersion identifies the canonical text format that String prints. It changes whenever the same Func would print
+// differently.
 const TextVersion = "drey-text-1"
 
-// String returns the canonical text of f: equal programs print equally, on every machine.
+// String returns the canonical text of f. Equal programs have the same text on every machine.
 func (f *Func) String() string {
 	p := &printer{ids: map[*Node]int{}}
 	fmt.Fprintf(&p.b, "%s func %q float=%s", TextVersion, f.Name, f.Float)
@@ -106,7 +107,7 @@ func (p *printer) node(n *Node, indent string) {
 	p.b.WriteByte('\n')
 }
 
-// attr prints the attributes that count for the operation of n.
+// attr prints the attributes that the operation of n uses.
 func (p *printer) attr(n *Node) {
 	a := n.Attr
 	switch {

@@ -2,8 +2,9 @@ package tensor
 
 import "runtime"
 
-// Operands of different types meet as in NumPy: truth values are 0 and 1 beside numbers, and whole numbers are real ones beside real ones. Passes, which use
-// Emit, get no such help: theirs have one type.
+// together promotes the operands of op to a common dtype, as in NumPy: Bool to integer (0 and 1) to float. Operands
+// that it cannot promote, such as floats of two sizes, are rejected later by emit. Passes use Emit, which does not
+// promote.
 
 // together returns operands of op in one type. What it leaves alone, as floats of two sizes, emit refuses.
 func together(op Op, in ...Value) []Value {
@@ -17,7 +18,7 @@ func together(op Op, in ...Value) []Value {
 	return in
 }
 
-// meeting returns the type in which elements of two types meet. Literals take that of the others.
+// meeting returns the common dtype of a and b under promotion. A literal takes the dtype of the other operand.
 func meeting(a, b DType) DType {
 	if kind(a) < kind(b) {
 		a, b = b, a
@@ -31,7 +32,7 @@ func meeting(a, b DType) DType {
 	return a
 }
 
-// kind orders truth values, whole and real numbers.
+// kind ranks dtypes for promotion: Bool, integer, float.
 func kind(d DType) int {
 	switch {
 	case d == Bool:
@@ -42,12 +43,12 @@ func kind(d DType) int {
 	return 2
 }
 
-// holds reports whether elements of type b are elements of type a, too: floats stand for all whole numbers, as they do in NumPy.
+// holds reports whether dtype b can be promoted to a. As in NumPy, floats are taken to represent all integers.
 func holds(a, b DType) bool {
 	return a == b || kind(a) > kind(b) || a == I64 && (b == I32 || b == U32) || a == U64 && b == U32
 }
 
-// as returns v in a type that holds its elements. Literals stay what they are, and so does v where that type doesn't hold them.
+// as promotes v to dtype d. It returns v unchanged if v is a literal or cannot be promoted to d.
 func (v Value) as(what string, d DType) Value {
 	from := v.node(what).DType
 	switch {
@@ -64,13 +65,15 @@ func (v Value) as(what string, d DType) Value {
 	return v.Convert(d)
 }
 
-// Real returns v as real numbers, where whole ones or truth values stand for them: v itself where it is real or a literal. what names the operation that takes it.
+// Real promotes integers and Bools to floats. It returns floats and literals unchanged. what names the calling
+// operation in error messages.
 func Real(what string, v Value) Value { return v.as(what, weakFloat) }
 
-// number returns truth values as 0 and 1, and numbers as they are.
+// number converts Bools to the integers 0 and 1, and returns numbers unchanged.
 func number(what string, v Value) Value { return v.as(what, weakInt) }
 
-// mustCount fails where whole numbers that are to be real ones are none of a quantity: the numbers of groups, or a quotient that has lost its fraction.
+// mustCount fails if the implicit promotion of the integer v to float is probably a mistake: v holds group indices, or
+// derives from a truncated integer division.
 func (v Value) mustCount(what string) {
 	seen := map[*Node]bool{}
 	var visit func(v Value, same bool)
@@ -95,7 +98,7 @@ func (v Value) mustCount(what string) {
 	visit(v, true)
 }
 
-// byCaller reports whether a function of this package that calls this one is called from outside of drey's packages.
+// byCaller reports whether the function of this package that calls it was itself called from outside drey's packages.
 func byCaller() bool {
 	var pcs [8]uintptr
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs[:])])

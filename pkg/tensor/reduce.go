@@ -38,16 +38,16 @@ func reduceAxes(op Op, x Value, axes []int) Value {
 	return x
 }
 
-// Sum adds over the axes given, or over all. Of Bools it counts those that are true.
+// Sum adds over the given axes, or over all axes. For Bools it counts the true elements.
 func (x Value) Sum(axes ...int) Value { return reduceAxes(OpReduceSum, number("sum", x), axes) }
 
 // Prod multiplies over the axes given, or over all, in index order.
 func (x Value) Prod(axes ...int) Value { return reduceAxes(OpReduceProd, x, axes) }
 
-// MinOver returns the smallest element over the axes given, or over all; NaN if one is.
+// MinOver returns the minimum over the given axes, or over all axes. It is NaN if any element is.
 func (x Value) MinOver(axes ...int) Value { return reduceAxes(OpReduceMin, x, axes) }
 
-// MaxOver returns the largest element over the axes given, or over all; NaN if one is.
+// MaxOver returns the maximum over the given axes, or over all axes. It is NaN if any element is.
 func (x Value) MaxOver(axes ...int) Value { return reduceAxes(OpReduceMax, x, axes) }
 
 // Any reports whether an element is true over the axes given, or over all.
@@ -56,10 +56,10 @@ func (x Value) Any(axes ...int) Value { return reduceAxes(OpReduceAny, x, axes) 
 // All reports whether all elements are true over the axes given, or over all.
 func (x Value) All(axes ...int) Value { return reduceAxes(OpReduceAll, x, axes) }
 
-// ArgMin returns the I32 index of the smallest element along an axis, the first of equals.
+// ArgMin returns the I32 index of the smallest element along an axis, the first in a tie.
 func (x Value) ArgMin(axis int) Value { return argReduce(OpArgMin, x, axis) }
 
-// ArgMax returns the I32 index of the largest element along an axis, the first of equals.
+// ArgMax returns the I32 index of the largest element along an axis, the first in a tie.
 func (x Value) ArgMax(axis int) Value { return argReduce(OpArgMax, x, axis) }
 
 func argReduce(op Op, x Value, axis int) Value {
@@ -67,7 +67,8 @@ func argReduce(op Op, x Value, axis int) Value {
 	return emit(op, &Attr{Axis: a, Axis2: a + 1}, number(op.String(), x))
 }
 
-// Mean averages over the axes given, or over all: of integers too a float, of Bools the share that is true.
+// Mean averages over the given axes, or over all axes. The result is always a float; for Bools it is the fraction that
+// are true.
 func (x Value) Mean(axes ...int) Value {
 	if !x.DType().IsFloat() {
 		x = x.Float()
@@ -76,7 +77,8 @@ func (x Value) Mean(axes ...int) Value {
 	return s.Div(float64(x.Size()) / float64(max(1, s.Size())))
 }
 
-// LogSumExp returns log Σ exp x over the axes given, or over all, without overflow; -Inf where all elements are.
+// LogSumExp returns log Σ exp x over the given axes, or over all axes, without overflow. It is -Inf if all elements are
+// -Inf.
 func (x Value) LogSumExp(axes ...int) Value {
 	m := x.MaxOver(axes...)
 	m = Select(m.IsFinite(), m, 0.0).StopGradient()
@@ -87,7 +89,7 @@ func (x Value) LogSumExp(axes ...int) Value {
 	return x.Sub(keep).Exp().Sum(axes...).Log().Add(m)
 }
 
-// Softmax returns exp x divided by its sum along an axis: probabilities by their logits.
+// Softmax returns exp x divided by its sum along an axis, which maps logits to probabilities.
 func (x Value) Softmax(axis int) Value {
 	return x.Sub(keepAxes(x.LogSumExp(axis), x.Rank(), []int{axis})).Exp()
 }

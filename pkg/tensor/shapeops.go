@@ -2,7 +2,7 @@ package tensor
 
 import "slices"
 
-// Reshape returns the elements of x, in row-major order, in a new shape; one dimension may be -1 and follows from the rest.
+// Reshape returns the elements of x, in row-major order, in a new shape. One dimension may be -1 and is then inferred.
 func (x Value) Reshape(shape ...int) Value {
 	n := x.node("reshape")
 	shape = slices.Clone(shape)
@@ -122,7 +122,7 @@ func (x Value) Slice(axis, lo, hi int) Value {
 	return x.SliceStep(start, limit, step)
 }
 
-// Pad returns x with low and high elements of value added on every axis.
+// Pad returns x padded with value: low[i] elements before and high[i] elements after along each axis i.
 func (x Value) Pad(value any, low, high []int) Value {
 	x.node("pad")
 	return emit(OpPad, &Attr{Start: slices.Clone(low), Limit: slices.Clone(high)}, together(OpPad, x, Lift(value))...)

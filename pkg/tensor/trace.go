@@ -5,9 +5,9 @@ type Param struct {
 	Name   string
 	DType  DType
 	Shape  []int
-	Finite bool // of floats: no element is infinite or NaN, which spares derivatives some guards
-	Below  int  // of integers: no element is as large, 0 where that isn't known. At refuses to look them up in a shorter axis
-	Index  bool // of integers: they are places on an axis, which arithmetic refuses to take for real numbers
+	Finite bool // floats: no element is infinite or NaN, so derivatives can omit some guards
+	Below  int // integers: exclusive upper bound, 0 if unknown; At rejects them as indices into a shorter axis
+	Index  bool // integers: they are indices, which arithmetic refuses to promote to float
 }
 
 // Func is a traced program: parameters to results. It is immutable.
@@ -17,21 +17,21 @@ type Func struct {
 	In    []Param
 	Out   []Param
 	Body  *Region
-	// Simplified says what package simplify has done to it already.
+	// Simplified records which passes of package simplify have already been applied.
 	Simplified Simplified
 
 	ids int
 }
 
-// IDs returns a number above those of all nodes, or 0 where it isn't known.
+// IDs returns an exclusive upper bound on the node IDs, or 0 if it is unknown.
 func (f *Func) IDs() int { return f.ids }
 
-// Simplified says how much of package simplify leaves a Func as it is.
+// Simplified records which passes of package simplify would leave a Func unchanged.
 type Simplified uint8
 
-// What may be known of a Func.
+// The levels of simplification.
 const (
-	AsTraced         Simplified = iota // nothing
+	AsTraced         Simplified = iota // not simplified
 	SimplifiedExact                    // simplify.Exact changes nothing
 	SimplifiedWholly                   // neither does simplify.Run
 )

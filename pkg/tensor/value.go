@@ -9,13 +9,13 @@ import (
 // Values are immutable and comparable; they belong to one trace and one region of it.
 type Value struct{ n *Node }
 
-// Node is one instruction of a program. Passes and engines read it; only this package makes it.
+// Node is one instruction of a program. Passes and engines read nodes; only this package creates them.
 type Node struct {
 	Op      Op
 	DType   DType
-	cut     bool // a quotient of whole numbers that a model asks for
+	cut     bool // an integer division written in user code
 	In      []Value
-	Attr    *Attr // never nil. Not to be changed: copies of the instruction share it
+	Attr    *Attr // never nil; read-only, because copies of the instruction share it
 	Shape   []int
 	Regions []*Region
 	ID      int // position in its trace, unique within a Func
@@ -26,7 +26,7 @@ type Node struct {
 	weak    *literal
 }
 
-// several are the results of an instruction that has more than one.
+// several holds the results of a multi-result instruction.
 type several struct {
 	specs []spec
 	gets  []Value // the OpGet instructions, which follow the node
@@ -35,7 +35,7 @@ type several struct {
 // noAttr is the Attr of instructions without attributes.
 var noAttr = &Attr{}
 
-// indices are the Attrs of the first parameters and results, of which programs have thousands.
+// indices holds shared Attrs for the first parameters and results, since programs have thousands of them.
 var indices = func() (out [64]Attr) {
 	for i := range out {
 		out[i].Index = i
@@ -65,7 +65,7 @@ type Region struct {
 	parent  *Region
 }
 
-// Captures returns the Values from around r that its instructions and those of its regions use, in order of first use.
+// Captures returns the Values of enclosing regions that r or its nested regions use, in order of first use.
 func (r *Region) Captures() []Value {
 	inside := map[*Node]bool{}
 	seen := map[*Node]bool{}
@@ -105,11 +105,11 @@ type builder struct {
 	nextID  int
 	adopted map[adoptKey]Value
 	params  map[*Node]Param // of the program
-	slab    []Node          // not used yet: nodes are large and many, and to allocate them one by one costs about 5 % of a compilation
+	slab    []Node // preallocated nodes: allocating them one by one costs about 5% of compile time
 	places  []Value         // likewise, for operands
 }
 
-// nodesAtOnce is how many nodes a builder allocates together, some 10 KiB.
+// nodesAtOnce is the number of nodes in a slab, about 10 KiB.
 const nodesAtOnce = 32
 
 // node returns memory for a node.
@@ -138,13 +138,14 @@ type adoptKey struct {
 	region *Region
 }
 
-// Absent returns a Value that is none, as the zero Value is, and yet has an element type: that of data that are not there.
+// Absent returns a Value that is invalid, like the zero Value, but has a dtype. It represents data that were not
+// supplied.
 func Absent(d DType) Value { return Value{&Node{DType: d}} }
 
-// IsValid reports whether v is a value at all: false for an absent optional field and for the zero Value.
+// IsValid reports whether v is present. It is false for an absent optional field and for the zero Value.
 func (v Value) IsValid() bool { return v.n != nil && v.n.Op != OpInvalid }
 
-// Node returns the instruction that makes v, for passes over programs.
+// Node returns the instruction that produces v, for passes over programs.
 func (v Value) Node() *Node { return v.n }
 
 // Shape returns the dimensions; callers must not change the slice. A scalar has none.
@@ -162,8 +163,8 @@ func (v Value) Dim(axis int) int {
 // Size returns the number of elements.
 func (v Value) Size() int { return NumElements(v.Shape()) }
 
-// DType returns the element type, of what Absent makes too. A Value made of Go numbers alone has none yet and reports its
-// trace's default when it meets one.
+// DType returns the element type, also for a Value from Absent. A Value built only from Go numbers has a literal dtype
+// until it joins a trace.
 func (v Value) DType() DType {
 	if v.n == nil {
 		v.node("dtype")
@@ -186,11 +187,11 @@ func (v Value) node(what string) *Node {
 	return v.n
 }
 
-// value returns v, of a struct that embeds v too.
+// value returns v. Structs that embed a Value inherit it, which is how Lift recognises them.
 func (v Value) value() Value { return v }
 
-// Lift returns x as a Value: a Value itself, that of a struct that embeds one, or a constant made of a Go number, bool or nested slice of
-// numbers.
+// Lift converts x to a Value. x may be a Value, a struct that embeds one, or a constant: a Go number, a bool or a
+// nested slice of numbers.
 func Lift(x any) Value {
 	switch x := x.(type) {
 	case interface{ value() Value }:
@@ -212,8 +213,8 @@ func Lift(x any) Value {
 	return Value{n}
 }
 
-// Static returns the elements of v as float64 where v is a constant made of Go numbers, else false: for checks that can
-// be made while tracing, such as the sign of a scale.
+// Static returns the elements of v as float64 if v is a constant built from Go numbers, and false otherwise. It allows
+// checks at trace time, such as that of the sign of a scale.
 func Static(v Value) ([]float64, bool) {
 	if v.n == nil {
 		return nil, false
@@ -319,7 +320,7 @@ func (b *builder) adoptAll(op Op, in []Value) []Value {
 				want = v.n.DType
 				break
 			}
-			if sharesDType(op, i) && v.n.DType == weakFloat { // which whole literals beside it become, too
+			if sharesDType(op, i) && v.n.DType == weakFloat { // integer literals among the operands become floats too
 				want = b.float
 			}
 		}

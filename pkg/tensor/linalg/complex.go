@@ -7,18 +7,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Complex is an array of complex numbers. Its parts have one shape.
+// Complex is an array of complex numbers. Its real and imaginary parts have the same shape.
 type Complex struct{ Re, Im tensor.Value }
 
-// Real returns real numbers as complex ones.
+// Real returns x as complex numbers with zero imaginary part.
 func Real(x tensor.Value) Complex { return Complex{x, tensor.ZerosLike(x)} }
 
-// Polar returns the numbers that have a modulus and an angle.
+// Polar returns the complex numbers with the given modulus and argument.
 func Polar(modulus, angle tensor.Value) Complex {
 	return Complex{modulus.Mul(angle.Cos()), modulus.Mul(angle.Sin())}
 }
 
-// Each returns f of both parts, for an f that is linear: one that moves elements, adds them up, or multiplies them by real numbers.
+// Each applies f to the real and imaginary parts. f must be linear: it may rearrange elements, sum them, or scale them
+// by real numbers.
 func (z Complex) Each(f func(tensor.Value) tensor.Value) Complex { return Complex{f(z.Re), f(z.Im)} }
 
 // Add returns z + w.
@@ -27,35 +28,35 @@ func (z Complex) Add(w Complex) Complex { return Complex{z.Re.Add(w.Re), z.Im.Ad
 // Sub returns z - w.
 func (z Complex) Sub(w Complex) Complex { return Complex{z.Re.Sub(w.Re), z.Im.Sub(w.Im)} }
 
-// Scale returns z times real numbers.
+// Scale returns z multiplied by the real x.
 func (z Complex) Scale(x any) Complex { return Complex{z.Re.Mul(x), z.Im.Mul(x)} }
 
-// Conj returns the conjugates.
+// Conj returns the complex conjugate.
 func (z Complex) Conj() Complex { return Complex{z.Re, z.Im.Neg()} }
 
 func (z Complex) product(w Complex, times func(x tensor.Value, y any) tensor.Value) Complex {
 	return Complex{times(z.Re, w.Re).Sub(times(z.Im, w.Im)), times(z.Re, w.Im).Add(times(z.Im, w.Re))}
 }
 
-// Mul returns the products of elements.
+// Mul returns the elementwise product.
 func (z Complex) Mul(w Complex) Complex { return z.product(w, tensor.Value.Mul) }
 
-// MatMul returns the product of matrices.
+// MatMul returns the matrix product.
 func (z Complex) MatMul(w Complex) Complex { return z.product(w, tensor.Value.MatMul) }
 
-// Div returns the quotients of elements.
+// Div returns the elementwise quotient.
 func (z Complex) Div(w Complex) Complex { return z.Mul(w.Conj()).Scale(w.Norm().Reciprocal()) }
 
-// Norm returns the squares of the moduli.
+// Norm returns the squared modulus of each element.
 func (z Complex) Norm() tensor.Value { return z.Re.Square().Add(z.Im.Square()) }
 
 // Exp returns e^z.
 func (z Complex) Exp() Complex { return Polar(z.Re.Exp(), z.Im) }
 
-// Log returns the logarithms whose angles lie from -π to π.
+// Log returns the principal logarithm, whose imaginary part is in [-π, π].
 func (z Complex) Log() Complex { return Complex{z.Norm().Log().Mul(0.5), z.Im.Atan2(z.Re)} }
 
-// Sqrt returns the roots whose real parts are not negative.
+// Sqrt returns the principal square root, whose real part is non-negative.
 func (z Complex) Sqrt() Complex { return Polar(z.Norm().Sqrt().Sqrt(), z.Im.Atan2(z.Re).Mul(0.5)) }
 
 // Adjoint returns the conjugate transpose.
@@ -64,13 +65,15 @@ func (z Complex) Adjoint() Complex { return z.Each(transposed).Conj() }
 // Solve returns x with z·x = b.
 func (z Complex) Solve(b Complex) Complex { return folded(Solve(z.unfolded(), b.unfolded())) }
 
-// Unitary returns orthonormal columns, of which the first ones span what those of z do.
+// Unitary returns the factor Q of the QR decomposition of z: orthonormal columns, of which the first k span the first k
+// columns of z.
 func (z Complex) Unitary() Complex {
 	q, _ := QR(z.unfolded(), false)
 	return folded(q)
 }
 
-// unfolded returns the real matrix that has a block [re, -im; im, re] for each element. It multiplies as z does.
+// unfolded returns the real representation of z, with a block [re, -im; im, re] for each element. It preserves matrix
+// products.
 func (z Complex) unfolded() tensor.Value {
 	m, n := z.Re.Dim(-2), z.Re.Dim(-1)
 	blocks := tensor.Stack(-3, tensor.Stack(-1, z.Re, z.Im.Neg()), tensor.Stack(-1, z.Im, z.Re))
@@ -82,8 +85,8 @@ func folded(x tensor.Value) Complex {
 	return Complex{first.Take(0, -2), first.Take(1, -2)}
 }
 
-// Fourier returns the discrete Fourier transform along the last axis, Σ z[j]·exp(-2πijk/n), by the method of Cooley & Tukey (1965). It takes time for n times
-// the sum of n's prime factors.
+// Fourier returns the discrete Fourier transform along the last axis, Σ z[j]·exp(-2πijk/n), using the FFT of Cooley &
+// Tukey (1965). Its cost is proportional to n times the sum of the prime factors of n.
 func (z Complex) Fourier() Complex {
 	const small = 16
 	n, lead := z.Re.Dim(-1), z.Re.Shape()[:z.Re.Rank()-1]

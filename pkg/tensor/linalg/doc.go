@@ -1,5 +1,6 @@
-// Package linalg has the linear algebra that needs more than a Cholesky factor: general systems, determinants, QR, eigenvalues, the exponential.
+// Package linalg provides linear algebra beyond the Cholesky factorisation: general linear systems, determinants, QR,
+// eigendecompositions, the SVD and the matrix exponential.
 //
-// All functions work on the last two axes, take any axes before them as a batch, and have derivatives. They are programs of package tensor, so every
-// engine runs them with the same bits.
+// Functions operate on the last two axes and are differentiable. All but Eigen treat leading axes as batch axes. They
+// are built from the operations of package tensor, so all engines give bit-identical results.
 package linalg

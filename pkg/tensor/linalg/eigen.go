@@ -6,8 +6,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// SymmetricEigen returns the eigenvalues of the symmetric part of a in ascending order, and its eigenvectors as columns. Their signs are those that make a
-// fixed weighted sum of their elements positive. Vectors of equal eigenvalues get no derivative from each other.
+// SymmetricEigen returns the eigenvalues of the symmetric part of a in ascending order, and its eigenvectors as
+// columns. The sign of each eigenvector is chosen to make a fixed weighted sum of its elements positive. Derivatives
+// omit the coupling between eigenvectors of a repeated eigenvalue.
 func SymmetricEigen(a tensor.Value) (values, vectors tensor.Value) {
 	mustBeSquare("SymmetricEigen", a)
 	out := tensor.CustomJVP("symmetric_eigen", []tensor.Value{a.Add(transposed(a)).Mul(0.5)}, func(a []tensor.Value) []tensor.Value {
@@ -21,10 +22,11 @@ func SymmetricEigen(a tensor.Value) (values, vectors tensor.Value) {
 	return out[0], out[1]
 }
 
-// mostSweeps is far more than Jacobi's method needs, some log n: it converges quadratically.
+// mostSweeps limits Jacobi's method, which converges quadratically and needs only about log n sweeps.
 const mostSweeps = 50
 
-// jacobi returns eigenvalues and eigenvectors in any order: Golub & Van Loan (2013), 8.5. Turn k rotates all pairs (i, j) with i + j = k modulo n at once.
+// jacobi returns unordered eigenvalues and eigenvectors by Jacobi's method: Golub & Van Loan (2013), 8.5. Step k
+// rotates all pairs (i, j) with i + j = k modulo n in parallel.
 func jacobi(a tensor.Value) (values, vectors tensor.Value) {
 	n := a.Dim(-1)
 	own := tensor.Iota(tensor.I32, 0, n)
@@ -35,7 +37,7 @@ func jacobi(a tensor.Value) (values, vectors tensor.Value) {
 	}, func(c []tensor.Value) []tensor.Value {
 		a, other := c[0], c[2].Add(n).Sub(own).Rem(n)
 		paired := other.ExpandDims(-1).Eq(own).And(other.Ne(own).ExpandDims(-1))
-		off := tensor.Select(paired, a.Add(transposed(a)), 0.0).Sum(-1) // twice the element of the pair
+		off := tensor.Select(paired, a.Add(transposed(a)), 0.0).Sum(-1) // twice the pair's off-diagonal element
 		gap := a.Diagonal().Take(other, -1).Sub(a.Diagonal())
 		up := gap.Gt(0.0).Or(gap.Eq(0.0).And(other.Gt(own)))
 		tan := tensor.Select(off.Eq(0.0), 0.0, tensor.Select(up, off, off.Neg()).Div(gap.Abs().Add(gap.Square().Add(off.Square()).Sqrt())))
@@ -43,10 +45,10 @@ func jacobi(a tensor.Value) (values, vectors tensor.Value) {
 		rotated := func(x tensor.Value) tensor.Value { return x.Sub(x.Take(other, -1).Mul(tan.ExpandDims(-2))).Mul(cos) }
 		return []tensor.Value{tensor.Select(paired, 0.0, rotated(transposed(rotated(a)))), rotated(c[1]), c[2].Add(1)}
 	})
-	return last[0].Diagonal().Add(a.Mul(0.0).Sum(-1)), last[1] // NaN stays NaN
+	return last[0].Diagonal().Add(a.Mul(0.0).Sum(-1)), last[1] // propagate NaN
 }
 
-// ordered returns eigenvalues in their order, and their vectors with their signs.
+// ordered sorts the eigenvalues and their eigenvectors, and normalises the signs of the eigenvectors.
 func ordered(values, vectors tensor.Value) []tensor.Value {
 	n := values.Dim(-1)
 	places := tensor.In(values, tensor.Iota(tensor.I32, 0, n, 1))
@@ -55,8 +57,8 @@ func ordered(values, vectors tensor.Value) []tensor.Value {
 	return []tensor.Value{values.Sort(-1), tensor.Select(weighted.Lt(0.0), vectors.Neg(), vectors)}
 }
 
-// SVD returns a = u·diag(values)·vᵀ with min(m, n) values in descending order. v are the eigenvectors of aᵀa: so values below 10⁻⁸ of the largest are not
-// told apart.
+// SVD returns the thin singular value decomposition a = u·diag(values)·vᵀ, with min(m, n) values in descending order. v
+// is computed as the eigenvectors of aᵀa, so singular values below 10⁻⁸ times the largest are not resolved.
 func SVD(a tensor.Value) (u, values, v tensor.Value) {
 	if a.Dim(-2) < a.Dim(-1) {
 		v, values, u = SVD(transposed(a))
@@ -69,11 +71,12 @@ func SVD(a tensor.Value) (u, values, v tensor.Value) {
 }
 
 const (
-	taylorTerms = 14 // what is left out at a norm of ½ is 2⁻¹⁵/15!, 2·10⁻¹⁷
+	taylorTerms = 14 // the truncation error at norm ½ is 2⁻¹⁵/15! ≈ 2·10⁻¹⁷
 	mostSquares = 30
 )
 
-// Exp returns the exponential of a, by scaling and squaring: Moler & Van Loan (2003), method 3. It is NaN where the norm of a is above 2²⁹.
+// Exp returns the matrix exponential of a, by scaling and squaring: Moler & Van Loan (2003), method 3. It is NaN if the
+// norm of a exceeds 2²⁹.
 func Exp(a tensor.Value) tensor.Value {
 	mustBeSquare("Exp", a)
 	norm := a.StopGradient().Abs().Sum(-1).MaxOver(-1).ExpandDims(-1).ExpandDims(-1)
@@ -82,7 +85,7 @@ func Exp(a tensor.Value) tensor.Value {
 		limits[i] = math.Ldexp(0.5, i)
 	}
 	steps := []tensor.Value{tensor.In(a, limits).Convert(a.DType())}
-	over := func(x tensor.Value, f func(x tensor.Value) tensor.Value) tensor.Value { // f as often as the norm has to be halved
+	over := func(x tensor.Value, f func(x tensor.Value) tensor.Value) tensor.Value { // applies f once per halving of the norm
 		last, _ := tensor.ScanN([]tensor.Value{x}, steps, mostSquares, false, func(c, limit []tensor.Value) (_, _ []tensor.Value) {
 			return []tensor.Value{tensor.Select(norm.Gt(limit[0]), f(c[0]), c[0])}, nil
 		})

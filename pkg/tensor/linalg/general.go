@@ -6,8 +6,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Eigen returns the eigenvalues of one square matrix in any order, and its eigenvectors as columns. These have length 1, and a fixed weighted sum of their
-// elements is positive. Derivatives need eigenvalues that differ. It takes time for n⁴, and is meant for some tens of rows.
+// Eigen returns the unordered eigenvalues of a single square matrix, and its eigenvectors as columns. Each eigenvector
+// has unit length, and a fixed weighted sum of its elements is positive. Derivatives require distinct eigenvalues. The
+// cost is O(n⁴), so it is meant for matrices with a few dozen rows.
 func Eigen(a Complex) (values, vectors Complex) {
 	if mustBeSquare("Eigen", a.Re); a.Re.Rank() != 2 {
 		tensor.Fail("Eigen", "%s is not one matrix", a.Re)
@@ -30,7 +31,7 @@ func Eigen(a Complex) (values, vectors Complex) {
 	return Complex{out[0], out[1]}, vectors.Mul(sum.Conj()).Scale(sum.Norm().Mul(vectors.Norm().Sum(0)).Rsqrt())
 }
 
-// mostShifts is how many steps an eigenvalue may take. Most take some eight.
+// mostShifts limits the QR iterations per eigenvalue. About eight are typical.
 const mostShifts = 200
 
 func rounding(x tensor.Value) float64 {
@@ -40,12 +41,14 @@ func rounding(x tensor.Value) float64 {
 	return 0x1p-53
 }
 
-// schur returns a = u·t·uᴴ with a unitary u and an upper triangular t, by QR steps with shifts: Golub & Van Loan (2013), 7.5. A shift lies beside the last
-// diagonal element, by a part of what is left of its row and in a direction that turns: so real and cyclic matrices don't stall. t is NaN if it doesn't end.
+// schur returns the Schur decomposition a = u·t·uᴴ, with u unitary and t upper triangular, by shifted QR iteration:
+// Golub & Van Loan (2013), 7.5. The shift is the last diagonal element, perturbed by a fraction of the residual of its
+// row in a rotating direction, so that real and cyclic matrices do not stall. t is NaN if the iteration does not
+// converge.
 func schur(a Complex) (u, t Complex) {
 	type state struct {
 		U, T       Complex
-		Last, Step tensor.Value // the last row that isn't done
+		Last, Step tensor.Value // Last is the last row that has not converged
 	}
 	n := a.Re.Dim(0)
 	one, places := eye(a.Re, n, n), tensor.In(a.Re, tensor.Iota(tensor.I32, 0, n))
@@ -65,13 +68,14 @@ func schur(a Complex) (u, t Complex) {
 	return end.U, end.T.Scale(tensor.Select(end.Last.Gt(0), math.NaN(), places.ExpandDims(-1).Le(places).Convert(one.DType())))
 }
 
-// triangularVectors returns the eigenvectors of an upper triangular matrix. The kth has 1 at k, and above that solves the rows before k.
+// triangularVectors returns the eigenvectors of an upper triangular matrix. Vector k has 1 at position k, and the
+// elements above it solve the first k rows.
 func triangularVectors(t Complex) Complex {
 	n := t.Re.Dim(0)
 	one := eye(t.Re, n, n)
 	above := tensor.In(one, tensor.Iota(tensor.I32, 0, n, 1)).Lt(tensor.In(one, tensor.Iota(tensor.I32, 0, n, 1, 1)))
 	shifted := t.Each(func(x tensor.Value) tensor.Value { return x.Sub(x.Diagonal().Reshape(n, 1, 1).Mul(one)) })
-	least := t.Norm().Sum().Sqrt().Mul(rounding(one)).Max(1e-30) // stands for the gap between equal eigenvalues
+	least := t.Norm().Sum().Sqrt().Mul(rounding(one)).Max(1e-30) // replaces the zero gap between equal eigenvalues
 	shifted.Re = tensor.Select(shifted.Norm().Lt(least.Square()).And(one.Gt(0.0)), least, shifted.Re)
 	systems := Complex{tensor.Select(above, shifted.Re, one), tensor.Select(above, shifted.Im, 0.0)}
 	return systems.Solve(Real(one.Reshape(n, n, 1))).Each(func(x tensor.Value) tensor.Value { return transposed(x.Reshape(n, n)) })

@@ -9,7 +9,7 @@ import (
 // transposed swaps the last two axes.
 func transposed(a tensor.Value) tensor.Value { return a.SwapAxes(-1, -2) }
 
-// eye returns rows × columns of the identity for each matrix of a.
+// eye returns a rows × columns identity matrix for each matrix in the batch a.
 func eye(a tensor.Value, rows, columns int) tensor.Value {
 	one := tensor.In(a, tensor.Iota(tensor.I32, 0, rows, columns)).Eq(tensor.Iota(tensor.I32, 1, rows, columns))
 	return one.Convert(a.DType()).BroadcastTo(slices.Concat(a.Shape()[:a.Rank()-2], []int{rows, columns})...)
@@ -27,8 +27,8 @@ func reflected(v, a tensor.Value) tensor.Value {
 	return a.Sub(v.Mul(v.Mul(a).Sum(-2).ExpandDims(-2)))
 }
 
-// householder returns an upper triangular r, and along a first axis the v of the reflections that make it of a, one for each column: Golub & Van Loan (2013),
-// algorithm 5.2.1.
+// householder reduces a to an upper triangular r by Householder reflections: Golub & Van Loan (2013), algorithm 5.2.1.
+// It also returns the reflection vectors, one per column, stacked along a new first axis.
 func householder(a tensor.Value) (r, reflections tensor.Value) {
 	m, n := a.Dim(-2), a.Dim(-1)
 	k := min(m, n)
@@ -44,8 +44,8 @@ func householder(a tensor.Value) (r, reflections tensor.Value) {
 	return transposed(transposed(last[0]).Tril(0)), v[0]
 }
 
-// QR returns a = q·r for m × n matrices, where q has orthonormal columns and r is upper triangular, with no negative number on its diagonal. q has min(m, n)
-// columns, or m if full is set.
+// QR returns the decomposition a = q·r of m × n matrices, where q has orthonormal columns and r is upper triangular
+// with a non-negative diagonal. q has min(m, n) columns, or m if full is set.
 func QR(a tensor.Value, full bool) (q, r tensor.Value) {
 	m, k := a.Dim(-2), min(a.Dim(-2), a.Dim(-1))
 	columns := k
@@ -61,18 +61,20 @@ func QR(a tensor.Value, full bool) (q, r tensor.Value) {
 	return last[0].Mul(sign.ExpandDims(-2)), r.Mul(sign.ExpandDims(-1))
 }
 
-// solver returns the product with the inverse of a, as a constant, and the diagonal of r.
+// solver factorises a = q·r, treating a as a constant. It returns a function that multiplies by a⁻¹, and the diagonal
+// of r.
 func solver(a tensor.Value) (solve func(b tensor.Value) tensor.Value, diagonal tensor.Value) {
 	q, r := QR(a.StopGradient(), false)
 	return func(b tensor.Value) tensor.Value { return r.TriangularSolve(transposed(q).MatMul(b), false, false) }, r.Diagonal()
 }
 
-// Solve returns x with a·x = b, for square matrices a and matrices b with their batch. It is NaN or infinite where a is singular.
+// Solve returns x with a·x = b, for square matrices a and matrices b with the same batch axes. It is NaN or infinite if
+// a is singular.
 func Solve(a, b tensor.Value) tensor.Value {
 	mustBeSquare("Solve", a)
 	solve, _ := solver(a)
 	x := solve(b).StopGradient()
-	for range 2 { // each refinement makes one more derivative right, without one of the factors
+	for range 2 { // each refinement step makes one more order of derivative exact, without differentiating q and r
 		x = x.Add(solve(b.Sub(a.MatMul(x))))
 	}
 	return x
@@ -81,11 +83,11 @@ func Solve(a, b tensor.Value) tensor.Value {
 // Inverse returns a⁻¹.
 func Inverse(a tensor.Value) tensor.Value { return Solve(a, eye(a, a.Dim(-2), a.Dim(-1))) }
 
-// LogDeterminant returns log |det a| and the sign of det a. Where a is singular they are -∞ and 0, as far as rounding lets that be seen.
+// LogDeterminant returns log |det a| and the sign of det a. If a is singular they are -∞ and 0, up to rounding error.
 func LogDeterminant(a tensor.Value) (log, sign tensor.Value) {
 	mustBeSquare("LogDeterminant", a)
 	solve, diagonal := solver(a)
-	e := solve(a.Sub(a.StopGradient())) // 0, and log det(I + e) = tr e - tr e²/2 + … has the derivatives
+	e := solve(a.Sub(a.StopGradient())) // zero, but log det(I + e) = tr e - tr e²/2 + … carries the derivatives
 	change := e.Diagonal().Sum(-1).Sub(e.Mul(transposed(e)).Sum(-2, -1).Mul(0.5))
 	r, _ := householder(a.StopGradient())
 	sign = r.Diagonal().Sign().Neg().Prod(-1) // each reflection has the determinant -1

@@ -2,9 +2,9 @@ package special
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// Chebyshev series in the form of Cephes' i0.c and i1.c (Moshier 1989), with coefficients that were computed with 50 digits: of
-// e^-x I₀(x) and e^-x I₁(x)/x on [0, 8], argument x/4 - 1, and of e^-x √x I₀(x) and e^-x √x I₁(x) beyond, argument 16/x - 1. Terms
-// below 2e-18 are left out.
+// Chebyshev series in the form of Cephes' i0.c and i1.c (Moshier 1989), with coefficients computed to 50 digits. The
+// near series are for e^-x I₀(x) and e^-x I₁(x)/x on [0, 8], with argument x/4 - 1. The far series are for e^-x √x
+// I₀(x) and e^-x √x I₁(x) above 8, with argument 16/x - 1. Terms below 2e-18 are omitted.
 var besselI0Near = []float64{
 	0.33839763720473803, -0.3046826723431984, 0.17162090152220877, -0.09490109704804764, 0.04930528423967071,
 	-0.02373741480589947, 0.010546460394594998, -0.004324309995050576, 0.0016394756169413357, -0.0005763755745385824,
@@ -42,14 +42,16 @@ var besselI1Far = []float64{
 // besselSplit is where one series ends and the other begins.
 const besselSplit = 8
 
-// BesselI0e returns e^-|x| I₀(x), the exponentially scaled modified Bessel function of order 0, to some 1e-15.
+// BesselI0e returns e^-|x| I₀(x), the exponentially scaled modified Bessel function of order 0, accurate to about
+// 1e-15.
 func BesselI0e(x tensor.Value) tensor.Value {
 	up := x.Ge(0.0) // not x.Abs(), which has no derivative at 0
 	near, far, split := besselSeries(tensor.Select(up, x, x.Neg()), besselI0Near, besselI0Far)
 	return tensor.Select(split, near, far)
 }
 
-// BesselI1e returns e^-|x| I₁(x), the exponentially scaled modified Bessel function of order 1, to some 1e-15.
+// BesselI1e returns e^-|x| I₁(x), the exponentially scaled modified Bessel function of order 1, accurate to about
+// 1e-15.
 func BesselI1e(x tensor.Value) tensor.Value {
 	up := x.Ge(0.0)
 	a := tensor.Select(up, x, x.Neg())
@@ -58,7 +60,7 @@ func BesselI1e(x tensor.Value) tensor.Value {
 	return tensor.Select(up, y, y.Neg())
 }
 
-// besselSeries returns both series at a ≥ 0, and whether the near one holds there.
+// besselSeries evaluates both series at a ≥ 0, and reports whether the near series applies.
 func besselSeries(a tensor.Value, near, far []float64) (n, f, isNear tensor.Value) {
 	isNear = a.Le(float64(besselSplit))
 	low, high := tensor.Select(isNear, a, float64(besselSplit)), tensor.Select(isNear, float64(besselSplit), a)

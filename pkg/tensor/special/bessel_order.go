@@ -7,14 +7,15 @@ import (
 )
 
 const (
-	besselShift = 8  // orders above the one that is wanted, where the integral has a narrow peak
-	besselSteps = 40 // of the trapezoidal rule, which errs by 1e-15 from order 8 on (found with mpmath for arguments up to 1e4)
+	besselShift = 8 // integrate at an order this much higher, where the integrand has a narrow peak
+	besselSteps = 40 // trapezoidal steps; the error is 1e-15 from order 8 (checked with mpmath for arguments up to 1e4)
 )
 
-// LogBesselIe returns log(I_n(z) (2/z)^n e^-z) for n ≥ 0 and z in (0, 1e6]: the scaled modified Bessel function without what it does at 0.
+// LogBesselIe returns log(I_n(z) (2/z)^n e^-z) for n ≥ 0 and z in (0, 1e6]: the exponentially scaled modified Bessel
+// function, divided by its leading power at 0.
 //
-// It takes I_n(z) = (z/2)^n/(√π Γ(n+½)) ∫ sech(u)^(2n+1) exp(z tanh u) du, DLMF 10.32.2 with t = tanh u, at n+8 and n+9, and from there
-// the recurrence 10.29.1 downwards, in which all terms are positive.
+// It evaluates I_n(z) = (z/2)^n/(√π Γ(n+½)) ∫ sech(u)^(2n+1) exp(z tanh u) du (DLMF 10.32.2 with t = tanh u) at orders
+// n+8 and n+9, then runs the recurrence 10.29.1 downwards, in which all terms are positive.
 func LogBesselIe(n, z tensor.Value) tensor.Value {
 	high := n.Add(float64(besselShift))
 	power := high.Mul(2.0).Add(1.0)
@@ -54,7 +55,8 @@ func besselExponent(c, z, u tensor.Value) tensor.Value {
 	return u.Add(math.Ln2).Sub(u.Mul(2.0).Softplus()).Mul(c).Sub(u.Mul(-2.0).Sigmoid().Mul(z).Mul(2.0))
 }
 
-// besselPeak returns the u where besselExponent is largest, c tanh u = z sech² u, and about how far on either side it has fallen.
+// besselPeak returns the u that maximises besselExponent, where c tanh u = z sech² u, and the approximate distances to
+// either side at which the exponent has dropped by fallen.
 func besselPeak(c, z tensor.Value) (top, left, right tensor.Value) {
 	root := c.Square().Add(z.Square().Mul(4.0)).Sqrt()
 	sum := root.Add(z.Mul(2.0))

@@ -2,9 +2,9 @@ package special
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// LogBetaPQ returns the logarithms of the regularised incomplete beta function I_x(a, b) = ∫₀ˣ t^(a-1) (1-t)^(b-1) dt/B(a, b) and of
-// 1 - I_x(a, b), for a and b in [1e-10, 1e15]. The argument is given by x and by 1-x, so that either may be tiny. Both tails keep their
-// digits, and so do the derivatives by a, b and x.
+// LogBetaPQ returns the logarithms of the regularised incomplete beta function I_x(a, b) = ∫₀ˣ t^(a-1) (1-t)^(b-1)
+// dt/B(a, b) and of 1 - I_x(a, b), for a and b in [1e-10, 1e15]. The caller passes both x and rest = 1-x, so that
+// either may be tiny. Both tails retain their relative precision, as do the derivatives with respect to a, b and x.
 func LogBetaPQ(a, b, x, rest tensor.Value) (logp, logq tensor.Value) {
 	in := x.Gt(0.0).And(rest.Gt(0.0))
 	x0, y0 := tensor.Select(in, x, 0.5), tensor.Select(in, rest, 0.5)
@@ -28,10 +28,10 @@ func LogBetaPQ(a, b, x, rest tensor.Value) (logp, logq tensor.Value) {
 	return tensor.Select(in, logp, none), tensor.Select(in, logq, all)
 }
 
-// isNear reports whether x is so near to 0 that there t^(a-1) is all of the density, but for a factor of little change.
+// isNear reports whether x is so close to 0 that the density is t^(a-1) times a slowly varying factor.
 func isNear(b, x tensor.Value) tensor.Value { return b.Add(float64(shift)).Mul(x).Lt(1.0) }
 
-// LogBetaMass returns log x^a y^b/B(a, b) for y = 1-x, by how far x is from a/(a+b).
+// LogBetaMass returns log(x^a y^b/B(a, b)) for y = 1-x, computed from the deviation of x from a/(a+b).
 func LogBetaMass(a, b, x, y tensor.Value) tensor.Value {
 	sum := a.Add(b)
 	d := b.Mul(x).Sub(a.Mul(y))
@@ -44,8 +44,8 @@ func LogBetaMass(a, b, x, y tensor.Value) tensor.Value {
 	return ratio(x, a, d).Add(ratio(y, b, d.Neg())).Add(constant)
 }
 
-// betaTail returns ∫ t^(a-1) (1-t)^(b-1) dt/(x^a y^b) over t < x. With logit t = logit x - s the logarithm of the integrand is
-// -as - (a+b)·log(1 + x(e^-s-1)) = bs - (a+b)·log(1 + y(e^s-1)), of which the one with the smaller argument is taken.
+// betaTail returns ∫ t^(a-1) (1-t)^(b-1) dt/(x^a y^b) over t < x. With logit t = logit x - s, the log integrand is h =
+// -as - (a+b)·log(1 + x(e^-s-1)) = bs - (a+b)·log(1 + y(e^s-1)). The first form is used if x ≤ y, the second otherwise.
 func betaTail(a, b, x, y tensor.Value) tensor.Value {
 	low := x.Le(0.5)
 	up := tensor.Select(low, -1.0, 1.0)
@@ -65,7 +65,7 @@ func betaTail(a, b, x, y tensor.Value) tensor.Value {
 	return j
 }
 
-// betaLength returns about where h has fallen, as gammaLength does.
+// betaLength returns the approximate s at which h = -fallen, like gammaLength.
 func betaLength(a, b, x, y tensor.Value) tensor.Value {
 	sum := a.Add(b)
 	slope := a.Mul(y).Sub(b.Mul(x)).Max(0.0)
@@ -80,7 +80,7 @@ func betaLength(a, b, x, y tensor.Value) tensor.Value {
 	return s
 }
 
-// nearBetaQ returns 1 - I_x(a, b) for a < 1 and an x that isNear, as nearGammaQ does.
+// nearBetaQ returns 1 - I_x(a, b) for a < 1 and an x that satisfies isNear, by the method of nearGammaQ.
 func nearBetaQ(a, b, x tensor.Value) tensor.Value {
 	l := logGammaRise(b, a, x).Sub(logGammaRise(tensor.Lift(1.0), a, tensor.Lift(1.0)))
 	term, sum := tensor.Lift(1.0), tensor.Lift(0.0)

@@ -1,3 +1,3 @@
-// Package special has special functions as programs: each is made of operations that every engine has, and so has gradients, and the same
-// bits everywhere.
+// Package special implements special functions as tensor programs. They use only operations that every engine supports,
+// so they are differentiable and give bit-identical results on all engines.
 package special

@@ -8,8 +8,8 @@ import (
 
 const eulerGamma = 0.57721566490153286061
 
-// LogE1 returns log(e^x E₁(x)) for x > 0, with the exponential integral E₁(x) = ∫ e^-t/t dt from x on: by the series DLMF 6.6.2 below 1,
-// elsewhere as ∫ exp(-x(e^v-1)) dv.
+// LogE1 returns log(e^x E₁(x)) for x > 0, where E₁(x) is the exponential integral, ∫ e^-t/t dt from x to ∞. It uses the
+// series DLMF 6.6.2 below 1, and quadrature of ∫ exp(-x(e^v-1)) dv elsewhere.
 func LogE1(x tensor.Value) tensor.Value {
 	near := x.Lt(1.0)
 	s := tensor.Select(near, x, 0.5)
@@ -26,13 +26,13 @@ func LogE1(x tensor.Value) tensor.Value {
 	return tensor.Select(near, small, large.Log())
 }
 
-// LogMillsFall returns log(M(a) - M(a+d)) for a ≥ -1 and d > 0, with Mills' ratio M(a) = (1-Φ(a))/φ(a) = ∫ exp(-as - s²/2) ds: what the
-// difference of two normal tail probabilities leaves, which may be next to nothing beside them.
+// LogMillsFall returns log(M(a) - M(a+d)) for a ≥ -1 and d > 0, where M(a) = (1-Φ(a))/φ(a) = ∫ exp(-as - s²/2) ds is
+// Mills' ratio. It avoids cancellation in the difference of two nearly equal normal tail probabilities.
 func LogMillsFall(a, d tensor.Value) tensor.Value {
 	if shape, ok := tensor.BroadcastShapes(a.Shape(), d.Shape()); ok {
 		a = a.BroadcastTo(shape...)
 	}
-	length := func(a tensor.Value) tensor.Value { // where as + s²/2 is fallen
+	length := func(a tensor.Value) tensor.Value { // solves as + s²/2 = fallen
 		up := a.Gt(0.0)
 		root := a.Square().Add(2 * fallen).Sqrt()
 		return tensor.Select(up, tensor.Lift(2*fallen).Div(a.Max(0.0).Add(root)), root.Sub(a))
@@ -48,8 +48,9 @@ func LogMillsFall(a, d tensor.Value) tensor.Value {
 	return tensor.Select(apart, mills(a).Sub(mills(a.Add(wide))), both).Log()
 }
 
-// LogSkellamPQ returns log P(X ≤ k) and log P(X > k) for the difference X of two Poisson variables of means r1 and r2 > 0 and an integer k
-// ≥ 0. The derivative of P(X > k) by r1 is P(X = k): each tail is an integral of that over r1, and of one sign.
+// LogSkellamPQ returns log P(X ≤ k) and log P(X > k) for an integer k ≥ 0, where X has the Skellam distribution: the
+// difference of two Poisson variables with means r1, r2 > 0. The derivative of P(X > k) with respect to r1 is P(X = k),
+// so each tail is an integral over r1 of a positive function.
 func LogSkellamPQ(k, r1, r2 tensor.Value) (logp, logq tensor.Value) {
 	k = k.StopGradient()
 	upper := r1.Lt(k.Add(r2)) // P(X > k) is the smaller one
@@ -60,7 +61,7 @@ func LogSkellamPQ(k, r1, r2 tensor.Value) (logp, logq tensor.Value) {
 	}
 	start := logMass(r1)
 	length := skellamLength(k, r1.StopGradient(), r2.StopGradient(), upper)
-	// By shares of r1, so that an end at 0 stays there where r1 moves.
+	// Integrate in units of r1, so that an endpoint at 0 stays fixed as r1 varies.
 	sum := Integral(length, func(share tensor.Value) tensor.Value {
 		return logMass(share.Mul(side).Add(1.0).Mul(r1)).Sub(start)
 	})
@@ -69,8 +70,9 @@ func LogSkellamPQ(k, r1, r2 tensor.Value) (logp, logq tensor.Value) {
 	return tensor.Select(upper, rest, tail), tensor.Select(upper, tail, rest)
 }
 
-// skellamLength returns how far from r1, in shares of it, the probability of k has fallen, below r1 where lower holds and above it elsewhere. Its logarithm
-// is about -E(y²), with y² in the place of r1, and E is convex in y with a curvature of 2 at least: Newton's steps begin beyond.
+// skellamLength returns the distance from r1, in units of r1, at which log P(X = k) has dropped by fallen. It searches
+// below r1 where lower is true and above it elsewhere. The log probability is about -E(y²), with y² substituted for r1.
+// E is convex in y with curvature at least 2, which gives Newton's method a starting point beyond the root.
 func skellamLength(k, r1, r2, lower tensor.Value) tensor.Value {
 	exponent := func(y tensor.Value) (e, slope tensor.Value) {
 		s := y.Square()
@@ -84,7 +86,7 @@ func skellamLength(k, r1, r2, lower tensor.Value) tensor.Value {
 	steep := slope.Mul(side).Max(0.0)
 	far := tensor.Lift(2 * fallen).Div(steep.Square().Add(4 * fallen).Sqrt().Add(steep))
 	y := far.Mul(side).Add(root)
-	inner := y.Gt(0.0) // else all of the way to 0 counts
+	inner := y.Gt(0.0) // otherwise integrate all the way to 0
 	y = tensor.Select(inner, y, root)
 	for range 3 {
 		e, slope := exponent(y)

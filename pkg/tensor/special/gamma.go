@@ -6,8 +6,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// LogGammaPQ returns the logarithms of the regularised incomplete gamma functions, P(a, x) = ∫₀ˣ t^(a-1) e^-t dt/Γ(a) and Q = 1 - P, for
-// a in [1e-10, 1e15] and all x. Both tails keep their digits, and so do the derivatives by a and x.
+// LogGammaPQ returns the logarithms of the regularised incomplete gamma functions, P(a, x) = ∫₀ˣ t^(a-1) e^-t dt/Γ(a)
+// and Q = 1 - P, for a in [1e-10, 1e15] and all x. Both tails retain their relative precision, as do the derivatives
+// with respect to a and x.
 func LogGammaPQ(a, x tensor.Value) (logp, logq tensor.Value) {
 	in := x.Gt(0.0).And(x.Lt(math.Inf(1)))
 	y := tensor.Select(in, x, 1.0)
@@ -27,7 +28,7 @@ func LogGammaPQ(a, x tensor.Value) (logp, logq tensor.Value) {
 	return tensor.Select(in, logp, none), tensor.Select(in, logq, all)
 }
 
-// logGammaMass returns log x^a e^-x/Γ(a), by what a and x differ in.
+// logGammaMass returns log(x^a e^-x/Γ(a)), computed from the difference x - a.
 func logGammaMass(a, x tensor.Value) tensor.Value {
 	d := x.Sub(a)
 	u := d.Div(a)
@@ -36,8 +37,9 @@ func logGammaMass(a, x tensor.Value) tensor.Value {
 	return a.Mul(ratio).Sub(d).Add(a.Log().Mul(0.5)).Sub(logGammaRest(a))
 }
 
-// gammaTail returns ∫ t^(a-1) e^-t dt/(x^a e^-x) over t < x where lower holds, which x ≤ a or x < 1 makes fall from x on, and over
-// t > x elsewhere. With t = x·e^s its logarithm is h = as - x(e^s-1).
+// gammaTail returns ∫ t^(a-1) e^-t dt/(x^a e^-x), over t < x where lower is true and over t > x elsewhere. lower
+// requires x ≤ a or x < 1, so that the integrand decreases away from x. With t = x·e^s the log integrand is h = as -
+// x(e^s-1).
 func gammaTail(a, x, lower tensor.Value) tensor.Value {
 	up := tensor.Select(lower, -1.0, 1.0)
 	c := tensor.Select(lower, a.Add(float64(shift)), a)
@@ -52,8 +54,8 @@ func gammaTail(a, x, lower tensor.Value) tensor.Value {
 	return tensor.Select(lower, j, k)
 }
 
-// gammaLength returns about where h has fallen: from where it would be with the curvature at the start, by Newton steps, which end
-// above since -h is convex.
+// gammaLength returns the approximate s at which h = -fallen. It starts from the quadratic approximation at 0 and takes
+// Newton steps, which end above the root because -h is convex.
 func gammaLength(c, x, lower tensor.Value) tensor.Value {
 	slope := x.Sub(c).Abs()
 	s := tensor.Lift(2 * fallen).Div(slope.Add(slope.Square().Add(x.Mul(2 * fallen)).Sqrt()))
@@ -67,11 +69,12 @@ func gammaLength(c, x, lower tensor.Value) tensor.Value {
 	return s
 }
 
-// nearTerms is how many terms of a series in x/k! suffice for x < 1.
+// nearTerms is the number of terms that a series in x^k/k! needs for x < 1.
 const nearTerms = 18
 
-// nearGammaQ returns Q(a, x) for a and x below 1, where it may be as small as a is: 1 - x^a/Γ(1+a) and the rest of the series of P
-// (Gautschi 1979, "A computational procedure for incomplete gamma functions", section 4).
+// nearGammaQ returns Q(a, x) for a and x below 1, where Q can be as small as a. It adds the remaining terms of the
+// series for P to 1 - x^a/Γ(1+a) (Gautschi 1979, "A computational procedure for incomplete gamma functions", section
+// 4).
 func nearGammaQ(a, x tensor.Value) tensor.Value {
 	l := a.Mul(x.Log()).Sub(logGammaRise(tensor.Lift(1.0), a, tensor.Lift(1.0)))
 	term, sum := tensor.Lift(-1.0), tensor.Lift(0.0)

@@ -6,11 +6,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// hypergeometricTerms is how many a series has: enough for |z| up to 0.98 where 1 is its radius.
+// hypergeometricTerms is the number of terms summed: enough for |z| up to 0.98 if the radius of convergence is 1.
 const hypergeometricTerms = 2000
 
-// Hypergeometric returns the series pFq(a; b; z), DLMF 16.2.1, of numbers that broadcast. It is NaN
-// where the series has not come to its end after 2000 terms.
+// Hypergeometric returns the generalised hypergeometric series pFq(a; b; z), DLMF 16.2.1. The arguments broadcast. It
+// is NaN if the series has not converged after 2000 terms.
 func Hypergeometric(a, b []tensor.Value, z tensor.Value) tensor.Value {
 	one := tensor.ZerosLike(z)
 	for _, x := range append(a[:len(a):len(a)], b...) {
@@ -23,7 +23,7 @@ func Hypergeometric(a, b []tensor.Value, z tensor.Value) tensor.Value {
 		for _, x := range a {
 			term = term.Mul(x.Add(k[0]))
 		}
-		for _, x := range b { // a series that has ended may pass its poles
+		for _, x := range b { // a series that has terminated may pass its poles
 			term = term.Div(tensor.Select(term.Eq(0.0).And(x.Add(k[0]).Eq(0.0)), 1.0, x.Add(k[0])))
 		}
 		return []tensor.Value{term, c[1].Add(term)}, nil
@@ -31,7 +31,8 @@ func Hypergeometric(a, b []tensor.Value, z tensor.Value) tensor.Value {
 	return tensor.Select(last[0].Abs().Le(last[1].Abs().Mul(1e-13)), last[1], math.NaN())
 }
 
-// Hypergeometric2F1 returns Gauss' function for z below 0.98: where z is negative by Pfaff's transformation, DLMF 15.8.1.
+// Hypergeometric2F1 returns Gauss's hypergeometric function for z < 0.98. For z < -½ it uses Pfaff's transformation,
+// DLMF 15.8.1.
 func Hypergeometric2F1(a, b, c, z tensor.Value) tensor.Value {
 	turned := z.Lt(-0.5)
 	series := Hypergeometric([]tensor.Value{a, tensor.Select(turned, c.Sub(b), b)}, []tensor.Value{c}, tensor.Select(turned, z.Div(z.Sub(1.0)), z))

@@ -2,10 +2,12 @@ package special
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// The incomplete gamma and beta functions are integrals of exp(h) with a concave h over a half line that begins at the function's
-// argument: log t and logit t are the variables in which h is so. Where it falls from the start, 24 nodes of Gauss and Legendre up to
-// the place where exp(h) is 1e-16 give all digits (to some 1e-15, found with mpmath over the ranges that the functions state). A fixed
-// number of terms has derivatives, and takes as long for parameters of a billion as for small ones.
+// Gauss-Legendre nodes and weights on [0, 1], computed to 50 digits.
+//
+// In the variables log t and logit t, the incomplete gamma and beta functions are integrals of exp(h), with h concave,
+// over a half line that starts at the function's argument. If h decreases from the start, a 24-point rule truncated
+// where exp(h) is 1e-16 is accurate to about 1e-15 (checked with mpmath over the documented ranges). A fixed number of
+// terms is differentiable, and costs the same for parameters of a billion as for small ones.
 
 // The nodes and weights for [0, 1], computed with 50 digits.
 var (
@@ -23,10 +25,11 @@ var (
 	}
 )
 
-// fallen is -h where an integral ends.
+// fallen is the value of -h at which an integral is truncated.
 const fallen = 36.5
 
-// Integral returns ∫ exp(h(s)) ds from 0 to length.
+// Integral returns ∫ exp(h(s)) ds from 0 to length, by 24-point Gauss-Legendre quadrature. length is treated as a
+// constant in derivatives.
 func Integral(length tensor.Value, h func(s tensor.Value) tensor.Value) tensor.Value {
 	shape := make([]int, length.Rank()+1)
 	for i := range shape {
@@ -37,8 +40,8 @@ func Integral(length tensor.Value, h func(s tensor.Value) tensor.Value) tensor.V
 	return h(s).Exp().Mul(tensor.Lift(legendreWeights).Reshape(shape...)).Sum(0).Mul(length.StopGradient())
 }
 
-// shift is how many terms of their series the functions take before the integral, which for a parameter that is larger by as much is one
-// over some units of s.
+// shift is the number of series terms taken before the integral. It raises the shape parameter by the same amount,
+// which confines the integral to a few units of s.
 const shift = 10
 
 // anyBelow reports whether v may have elements below bound, as far as is known while tracing.
@@ -50,8 +53,7 @@ func anyBelow(v tensor.Value, bound float64) bool {
 	return !known
 }
 
-// edges returns what the logarithms of a distribution function and of its complement are outside of the support: x ≤ 0 and beyond
-// the upper end.
+// edges returns the log CDF and log CCDF outside the support: for x ≤ 0 and above the upper bound.
 func edges(x tensor.Value) (logp, logq tensor.Value) {
 	above := x.Sign().Max(0.0)
 	return above.Log(), above.Neg().Log1p()

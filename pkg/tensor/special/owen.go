@@ -6,8 +6,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// OwensT returns T(h, a) = 1/(2π) ∫₀ᵃ exp(-h²(1+x²)/2)/(1+x²) dx for all h and a, by Owen (1956), "Tables for computing bivariate
-// normal probabilities": beyond a = 1 from T(ah, 1/a).
+// OwensT returns Owen's T function, T(h, a) = 1/(2π) ∫₀ᵃ exp(-h²(1+x²)/2)/(1+x²) dx, for all h and a. For |a| > 1 it is
+// computed from T(ah, 1/a), following Owen (1956), "Tables for computing bivariate normal probabilities".
 func OwensT(h, a tensor.Value) tensor.Value {
 	up := a.Ge(0.0)
 	a = tensor.Select(up, a, a.Neg())
@@ -24,7 +24,7 @@ func OwensT(h, a tensor.Value) tensor.Value {
 
 // LogOwenSlope returns log(T(h, a)/a) for h ≥ 0 and a in [0, 1], 0 included.
 func LogOwenSlope(h, a tensor.Value) tensor.Value {
-	// Past ha = 8.5 the integrand is zero but for 1e-16 of it.
+	// Truncate at hx = 8.5, where the integrand has decayed by a factor of 1e-16.
 	used := tensor.Lift(math.Sqrt(2 * fallen)).Div(h.Mul(a).Max(math.Sqrt(2 * fallen))).StopGradient()
 	sum := Integral(used.Add(a.Mul(0.0)), func(y tensor.Value) tensor.Value {
 		x := a.Mul(y).Square()
@@ -33,8 +33,8 @@ func LogOwenSlope(h, a tensor.Value) tensor.Value {
 	return sum.Log().Sub(h.Square().Mul(0.5)).Sub(math.Log(2 * math.Pi))
 }
 
-// LogOwenRest returns log(1-Φ(h) - 2T(h, a)) for h > 0 and a > 0 with ha ≥ ½, where both terms may be nearly the same: the integral of
-// Owen's function from a on, over log x.
+// LogOwenRest returns log(1-Φ(h) - 2T(h, a)) for h > 0 and a > 0 with ha ≥ ½. The two terms can nearly cancel, so it
+// integrates the integrand of Owen's T from a to ∞ instead, in the variable log x.
 func LogOwenRest(h, a tensor.Value) tensor.Value {
 	rate := h.Mul(a).Square()
 	length := tensor.Lift(2 * fallen).Div(rate).Log1p().Mul(0.5)

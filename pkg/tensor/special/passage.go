@@ -6,9 +6,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// LogFirstPassage returns the log density of the time t > 0 at which a diffusion with a drift first passes the upper of two boundaries, which lie so far apart.
-// It begins at a part w of that below it. These are the two series of Navarro & Fuss (2009), equations 5 and 6. Where one gives way to the other, what either
-// leaves out is below 10⁻²⁰.
+// LogFirstPassage returns the log density of the Wiener first-passage time t > 0 at the upper of two boundaries. apart
+// is the boundary separation, and the process starts at a distance w·apart below the upper boundary. It uses the
+// small-time and large-time series of Navarro & Fuss (2009), equations 5 and 6. At the switch between them, both
+// truncation errors are below 10⁻²⁰.
 func LogFirstPassage(t, apart, w, drift tensor.Value) tensor.Value {
 	x := t.Div(apart.Square())
 	short, long := w, w.Mul(math.Pi).Sin()

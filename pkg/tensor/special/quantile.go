@@ -7,9 +7,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// A distribution function whose density is log-concave in u is so itself, and Newton's method for its logarithm reaches the root
-// from any start: a step from the one side ends on the other, and from there on steps don't pass it. The last step is taken outside of
-// the loop, from a place without derivatives, and brings them along: x(a, p) = x̂ - (F(a, x̂) - p)/F'(x̂).
+// search is the state of Newton's method for a quantile.
+//
+// If a density is log-concave in u, so is its CDF, and Newton's method on the log CDF converges from any start: it
+// overshoots at most once and is monotone afterwards. The last step is taken outside the loop, from a point treated as
+// constant, and supplies the derivatives: x(a, p) = x̂ - (F(a, x̂) - p)/F'(x̂).
 
 // search is the state of Newton's method.
 type search struct {
@@ -19,13 +21,13 @@ type search struct {
 }
 
 const (
-	searchLimit = 80  // rounds; some 5 are usual, and 20 where a parameter is 1e-8
-	farthest    = 690 // |log x| up to which x is an ordinary float
+	searchLimit = 80 // iterations; about 5 are typical, and 20 if a parameter is 1e-8
+	farthest    = 690 // bound on |log x| that keeps x a normal float
 	farthest32  = 80
 )
 
-// limits returns the |log x| up to which x is an ordinary float, and the step after which the next one has all digits, since errors are
-// squared.
+// limits returns the bound on |log x| that keeps x a normal float, and the step tolerance. Convergence is quadratic, so
+// one more step after that gives full precision.
 func limits(v tensor.Value) (far, near float64) {
 	if tensor.FloatType(v) == tensor.F32 {
 		return farthest32, 1e-3
@@ -33,7 +35,7 @@ func limits(v tensor.Value) (far, near float64) {
 	return farthest, 1e-7
 }
 
-// solve returns the u at which step, which gives the distance to the next one, is nearly zero.
+// solve iterates u += step(u) until the step is nearly zero, and returns u.
 func solve(u tensor.Value, step func(u tensor.Value) tensor.Value) tensor.Value {
 	if tensor.FloatType(u) == tensor.Invalid {
 		return eval.Constant(func(trace tensor.Value) tensor.Value { return solve(tensor.In(trace, u), step) })
@@ -52,7 +54,8 @@ func solve(u tensor.Value, step func(u tensor.Value) tensor.Value) tensor.Value 
 	return out.U.StopGradient()
 }
 
-// inside returns the logarithms of a probability and of its complement, of a half where one of them is zero or none.
+// inside returns logp and logq, replaced by log ½ where either probability is zero or NaN. in is false at those
+// elements.
 func inside(logp, logq tensor.Value) (p, q, in tensor.Value) {
 	in = logp.Gt(math.Inf(-1)).And(logq.Gt(math.Inf(-1)))
 	return tensor.Select(in, logp, -math.Ln2), tensor.Select(in, logq, -math.Ln2), in
@@ -66,17 +69,18 @@ func roughNormal(logp tensor.Value) tensor.Value {
 	return t.Sub(num.Div(den))
 }
 
-// closing returns the last step to the place where the logarithm of a tail probability F is target, from one that is next to it and a constant.
-// There the density has the logarithm mass, whose slope is that given; sign is -1 where F falls. Newton's step (target - log F)·F/f has the
-// first derivatives of the place by the parameters. The square that Chebyshev's method adds has what their second derivatives lack.
+// closing returns the final step towards the point where the log tail probability log F equals target, from a nearby
+// point that is treated as constant. mass is the log density there and slope its derivative; sign is -1 if F is
+// decreasing. The Newton step (target - log F)·F/f gives the exact first derivatives of the quantile with respect to
+// the parameters. The quadratic term of Chebyshev's method corrects the second derivatives.
 func closing(target, log, mass, slope, sign tensor.Value) tensor.Value {
 	miss, ratio := target.Sub(log), log.Sub(mass).Exp()
 	bend := sign.Sub(slope.Mul(ratio)).Mul(ratio).Mul(0.5).StopGradient()
 	return miss.Mul(ratio).Mul(sign).Add(miss.Square().Mul(bend))
 }
 
-// GammaQuantile returns x with log P(a, x) = logp and log Q(a, x) = logq, of which it uses the smaller one: 0 and +Inf where the other
-// one is 0.
+// GammaQuantile returns x with log P(a, x) = logp and log Q(a, x) = logq, using the smaller of the two. It returns 0 if
+// logq is 0 and logp is -Inf, and +Inf in the opposite case.
 func GammaQuantile(a, logp, logq tensor.Value) tensor.Value {
 	p, q, in := inside(logp, logq)
 	lower := p.Lt(q)
@@ -86,7 +90,8 @@ func GammaQuantile(a, logp, logq tensor.Value) tensor.Value {
 		log := tensor.Select(lower, logP, logQ)
 		return target.Sub(log).Mul(log.Sub(logGammaMass(a, x)).Exp()).Mul(tensor.Select(lower, 1.0, -1.0))
 	}
-	// P < x^a/Γ(a+1), all of it for small x; otherwise by Wilson & Hilferty (1931), "The distribution of chi-square".
+	// Start from the bound P < x^a/Γ(a+1), which is tight for small x, or else from Wilson & Hilferty (1931), "The
+	// distribution of chi-square".
 	least := p.Add(a.Log()).Add(a.Lgamma()).Div(a).StopGradient()
 	z := tensor.Select(lower, -1.0, 1.0).Mul(roughNormal(target))
 	root := z.Div(a.Sqrt().Mul(3.0)).Sub(a.Mul(9.0).Reciprocal()).Add(1.0)
@@ -94,9 +99,9 @@ func GammaQuantile(a, logp, logq tensor.Value) tensor.Value {
 	fixed, known := a.StopGradient(), target.StopGradient()
 	u := solve(start, func(u tensor.Value) tensor.Value {
 		d := step(fixed, u.Exp(), known)
-		return tensor.Select(lower, d, d.Max(-0.9).Log1p()) // the upper tail is nearly one of an exponential in x, not in log x
+		return tensor.Select(lower, d, d.Max(-0.9).Log1p()) // the upper tail is nearly exponential in x, not in log x
 	})
-	start = u.Exp() // 0 in f32 where the search was in f64, as that for numbers alone is
+	start = u.Exp() // can underflow in f32 if the search ran in f64, as it does for constants
 	x := tensor.Select(start.Gt(0.0), start, 1.0)
 	logP, logQ := LogGammaPQ(a, x)
 	d := closing(target, tensor.Select(lower, logP, logQ), logGammaMass(a, x), a.Sub(x), tensor.Select(lower, 1.0, -1.0))
@@ -106,10 +111,10 @@ func GammaQuantile(a, logp, logq tensor.Value) tensor.Value {
 	return tensor.Select(in, x, tensor.Select(logp.Lt(logq), 0.0, tensor.Select(logq.Lt(logp), math.Inf(1), math.NaN())))
 }
 
-// BetaQuantile returns x with log I_x(a, b) = logp and log(1 - I_x(a, b)) = logq, of which it uses the smaller one, and 1-x.
+// BetaQuantile returns x and 1-x with log I_x(a, b) = logp and log(1 - I_x(a, b)) = logq, using the smaller of the two.
 func BetaQuantile(a, b, logp, logq tensor.Value) (x, rest tensor.Value) {
 	p, q, in := inside(logp, logq)
-	flip := q.Lt(p) // then 1-x is found, by the smaller tail too
+	flip := q.Lt(p) // if so, solve for 1-x, again in the smaller tail
 	a, b, p = tensor.Select(flip, b, a), tensor.Select(flip, a, b), tensor.Select(flip, q, p)
 	step := func(a, b, x, y, p tensor.Value) tensor.Value {
 		log, _ := LogBetaPQ(a, b, x, y)
@@ -120,20 +125,20 @@ func BetaQuantile(a, b, logp, logq tensor.Value) (x, rest tensor.Value) {
 		return step(a0, b0, u.Sigmoid(), u.Neg().Sigmoid(), p0)
 	})
 	end := tensor.Select(logp.Lt(logq), 0.0, tensor.Select(logq.Lt(logp), 1.0, math.NaN()))
-	left, right := u.Sigmoid(), u.Neg().Sigmoid() // 0 in f32 where the search was in f64
+	left, right := u.Sigmoid(), u.Neg().Sigmoid() // can underflow in f32 if the search ran in f64
 	inner := left.Gt(0.0).And(right.Gt(0.0))
 	in = in.And(inner)
 	x, rest = tensor.Select(inner, left, 0.5), tensor.Select(inner, right, 0.5)
 	log, _ := LogBetaPQ(a, b, x, rest)
 	d := closing(p, log, LogBetaMass(a, b, x, rest), a.Mul(rest).Sub(b.Mul(x)), tensor.Lift(1.0))
-	d = d.Add(d.Square().Mul(rest.Sub(x)).Mul(0.5)) // the change of logit x, of which x is a curved function
+	d = d.Add(d.Square().Mul(rest.Sub(x)).Mul(0.5)) // d is a step in logit x; correct for the curvature of x
 	x, rest = x.Mul(rest.Mul(d).Add(1.0)), rest.Mul(x.Mul(d).Neg().Add(1.0))
 	x, rest = tensor.Select(flip, rest, x), tensor.Select(flip, x, rest)
 	return tensor.Select(in, x, end), tensor.Select(in, rest, end.Neg().Add(1.0))
 }
 
-// betaStart returns about logit x where I_x(a, b) = exp(logp) ≤ ½: by Abramowitz & Stegun 26.5.22 where both parameters are at least 1,
-// otherwise by I_x ≈ x^a/(a B(a, b)), which is all of it for small x.
+// betaStart approximates logit x for I_x(a, b) = exp(logp) ≤ ½. It uses Abramowitz & Stegun 26.5.22 if both parameters
+// are at least 1, and otherwise I_x ≈ x^a/(a B(a, b)), which is accurate for small x.
 func betaStart(a, b, logp tensor.Value) tensor.Value {
 	r, s := a.Max(1.0).Mul(2.0).Sub(1.0).Reciprocal(), b.Max(1.0).Mul(2.0).Sub(1.0).Reciprocal()
 	z := roughNormal(logp)

@@ -8,10 +8,11 @@ import (
 
 const halfLog2Pi = 0.91893853320467274178 // log(2π)/2
 
-// StirlingFrom is where Stirling's series begins to be exact: what it leaves out is below 2e-17 from there on.
+// StirlingFrom is the smallest argument for which Stirling's series is used. From there on its truncation error is
+// below 2e-17.
 const StirlingFrom = 10
 
-// stirling has the coefficients B_2k/(2k(2k-1)) of Abramowitz & Stegun 6.1.40, the last one first.
+// stirling holds the coefficients B_2k/(2k(2k-1)) of Abramowitz & Stegun 6.1.40, highest order first.
 var stirling = []float64{
 	43867.0 / 244188, -3617.0 / 122400, 1.0 / 156, -691.0 / 360360, 1.0 / 1188, -1.0 / 1680, 1.0 / 1260, -1.0 / 360, 1.0 / 12,
 }
@@ -35,8 +36,9 @@ func logGammaRest(a tensor.Value) tensor.Value {
 	return tensor.Select(large, StirlingError(big).Add(halfLog2Pi), near)
 }
 
-// logGammaRise returns log Γ(x+d) - log Γ(x) + d log y for x > 0 and 0 ≤ d ≤ 1, to some units of the last place of the result even where d
-// is tiny: every term has the factor d. About d log xy, which is small where y is the inverse of a large x.
+// logGammaRise returns log Γ(x+d) - log Γ(x) + d log y for x > 0 and 0 ≤ d ≤ 1. It is accurate to a few ulps even for
+// tiny d, because every term has a factor d. The result is about d log xy, which is small if x is large and y is its
+// reciprocal.
 func logGammaRise(x, d, y tensor.Value) tensor.Value {
 	const shift = StirlingFrom
 	product := tensor.Lift(0.0) // Π (1 + d/(x+k)) - 1
@@ -67,7 +69,7 @@ func Log1mExp(a tensor.Value) tensor.Value {
 	return tensor.Select(small, near, far)
 }
 
-// oneLessExp returns 1 - exp(l); where that is nearly 1 it has a derivative, exp(l), of all digits.
+// oneLessExp returns 1 - exp(l). Its derivative keeps full precision even where the result is nearly 1.
 func oneLessExp(l tensor.Value) tensor.Value {
 	small := l.Lt(-1.0)
 	return tensor.Select(small, l.Exp().Neg().Add(1.0), tensor.Select(small, 0.0, l).Expm1().Neg())

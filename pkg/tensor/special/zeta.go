@@ -2,16 +2,17 @@ package special
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// zetaTerms is how many terms of the sum are taken before its rest becomes an integral.
+// zetaTerms is the number of terms summed directly; an integral approximates the rest.
 const zetaTerms = 12
 
-// zetaRest has B_2j/(2j)! for the rest by Euler and Maclaurin, DLMF 25.11.5 with 24.2.
+// zetaRest holds the coefficients B_2j/(2j)! of the Euler-Maclaurin remainder, DLMF 25.11.5 with 24.2.
 var zetaRest = []float64{
 	1.0 / 12, -1.0 / 720, 1.0 / 30240, -1.0 / 1209600, 1.0 / 47900160, -691.0 / 1307674368000, 1.0 / 74724249600,
 	-3617.0 / 10670622842880000, 43867.0 / 5109094217170944000,
 }
 
-// LogZeta returns the logarithm of the Hurwitz zeta function Σ (a+k)^-s over k = 0, 1, … for s > 1 and a ≥ 1, to some 1e-15.
+// LogZeta returns the logarithm of the Hurwitz zeta function Σ (a+k)^-s over k = 0, 1, … for s > 1 and a ≥ 1, accurate
+// to about 1e-15.
 func LogZeta(s, a tensor.Value) tensor.Value {
 	power := func(k float64) tensor.Value { // ((a+k)/a)^-s
 		return tensor.Lift(k).Div(a).Log1p().Mul(s).Neg().Exp()
