@@ -17,7 +17,7 @@ type Error struct {
 
 	Absent bool   // a Value that was needed is the zero Value
 	Site   string // the site or plate of a model that Op names, or ""
-	OfSite string // the site of a model whose value has the wrong elements, or ""
+	OfSite string // the model site whose value has invalid elements, or ""
 }
 
 // Error returns the operation, the problem and the caller's position.

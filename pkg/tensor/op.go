@@ -110,7 +110,7 @@ const (
 	OpWhile // operands: init; regions: cond(carry) → Bool, body(carry) → carry
 	OpCond  // operand: Bool scalar; regions: then, else
 	OpScan  // operands: init…, xs…; region: body(carry…, x…) → (carry…, y…); Attr.Index carries, Attr.Length steps, Attr.Reverse
-	OpCall // operands: arguments; region: body; Attr.Custom: its custom derivative
+	OpCall  // operands: arguments; region: body; Attr.Custom: its custom derivative
 
 	numOps
 )

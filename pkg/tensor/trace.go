@@ -6,7 +6,7 @@ type Param struct {
 	DType  DType
 	Shape  []int
 	Finite bool // floats: no element is infinite or NaN, so derivatives can omit some guards
-	Below  int // integers: exclusive upper bound, 0 if unknown; At rejects them as indices into a shorter axis
+	Below  int  // integers: exclusive upper bound, 0 if unknown; At rejects them as indices into a shorter axis
 	Index  bool // integers: they are indices, which arithmetic refuses to promote to float
 }
 

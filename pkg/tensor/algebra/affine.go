@@ -4,15 +4,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Affine says how a Value comes from another one, x: each element is slope·x[k] + rest for an element k of x that is repeated, looked up or put
-// into another shape.
+// Affine describes a Value as an affine function of another Value x. Each element is slope·x[k] + rest, for an element
+// k of x that was broadcast, gathered or reshaped.
 type Affine struct {
 	Slope, Rest tensor.Value                                        // absent: 1 and 0
 	Pick        func(x tensor.Value) tensor.Value                   // x[k] for each element
-	Sums        func(w tensor.Value, shape []int) (of tensor.Value) // for each element of x the sum of w over those that it went to
+	Sums        func(w tensor.Value, shape []int) (of tensor.Value) // the transpose of Pick: sums w over the copies of each element of x
 }
 
-// AffineIn returns how v comes from x, or false where it is something else.
+// AffineIn expresses v as an affine function of x, or returns false if it cannot.
 func AffineIn(v, x tensor.Value) (Affine, bool) {
 	n := v.Node()
 	if n == x.Node() {
@@ -76,7 +76,7 @@ func (a Affine) times(m tensor.Value) Affine {
 	return a
 }
 
-// moved is what the operation n, which moves elements, makes of a.
+// moved applies n, an operation that rearranges elements, to a.
 func (a Affine) moved(n *tensor.Node) Affine {
 	move := func(v tensor.Value) tensor.Value {
 		if !v.IsValid() || v.Rank() == 0 && n.In[0].Rank() > 0 { // one number for all elements
@@ -101,14 +101,15 @@ func (a Affine) moved(n *tensor.Node) Affine {
 	return a
 }
 
-// flattened is a shape whose axis has n elements.
+// flattened returns shape with the given axis set to length n.
 func flattened(shape []int, axis, n int) []int {
 	out := append([]int(nil), shape...)
 	out[axis] = n
 	return out
 }
 
-// sumRepeated sums w over what was repeated where axis i of a shape became axis axes[i] of w's.
+// sumRepeated is the transpose of a broadcast in which axis i of shape became axis axes[i] of w: it sums w over the
+// repeated axes.
 func sumRepeated(w tensor.Value, axes, shape []int) tensor.Value {
 	var over []int
 	kept := map[int]bool{}

@@ -1,3 +1,3 @@
-// Package algebra has what models do with the formulas of their log densities: add them up, keep the digits of their logarithms, compute once a group what all its
-// rows share, and find out what depends on what.
+// Package algebra manipulates log densities symbolically. It sums their terms efficiently, rewrites logarithms for
+// numerical stability, moves computation from rows to the groups that they index, and analyses dependencies.
 package algebra

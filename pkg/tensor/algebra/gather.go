@@ -50,13 +50,14 @@ func beforeGather(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 	return []tensor.Value{y.Take(take.In[1], 0)}, true
 }
 
-// GathersGroups reports whether n picks elements of a vector that is shorter than what it makes.
+// GathersGroups reports whether n gathers from a vector that is shorter than its result.
 func GathersGroups(n *tensor.Node) bool {
 	return n.Op == tensor.OpTake && n.Attr.Axis == 0 && n.In[0].Rank() == 1 && n.In[1].Rank() == 1 && n.In[0].Size() < n.In[1].Size()
 }
 
-// taken returns x.Take(index, axis) with the elementwise work that makes x done after it, for what is left of it alone, and looked up in tables as they were
-// before they were repeated: Value.TakeAlong takes one element of each row, and rows of the data may share some.
+// taken returns x.Take(index, axis), pushing the gather through elementwise operations, so that only the selected
+// elements are computed, and through broadcasts, so that it reads the original tables. This pays off for
+// Value.TakeAlong, which takes one element per row from rows that may share values.
 func taken(x, index tensor.Value, axis int) tensor.Value {
 	of := x
 	if x.Node().Op == tensor.OpReshape {
@@ -78,13 +79,14 @@ func taken(x, index tensor.Value, axis int) tensor.Value {
 	return x.Take(index, axis)
 }
 
-// ofNarrower returns elements of a table that was repeated, and perhaps reshaped, as elements of the table itself. The result is absent where it isn't smaller.
+// ofNarrower rewrites a gather from a broadcast, and possibly reshaped, table as a gather from the table itself. It
+// returns an absent Value if the table is not smaller.
 func ofNarrower(x, index tensor.Value, axis int) tensor.Value {
 	flat, wide := x.Shape(), x.Node()
 	if wide.Op == tensor.OpReshape {
 		wide = wide.In[0].Node()
 	}
-	last := len(wide.Shape) - (len(flat) - axis - 1) // the first axis behind those that the index goes along
+	last := len(wide.Shape) - (len(flat) - axis - 1) // the first axis after the indexed ones
 	if last <= axis || !slices.Equal(flat[:axis], wide.Shape[:axis]) || !slices.Equal(flat[axis+1:], wide.Shape[last:]) {
 		return tensor.Value{}
 	}
@@ -100,7 +102,7 @@ func ofNarrower(x, index tensor.Value, axis int) tensor.Value {
 	table = table.Reshape(slices.Concat(narrow[:axis], []int{n}, narrow[last:])...)
 	k := len(all) - 1
 	switch along := tensor.IsAlong(index, tensor.NumElements(all[:k]), all[k]); {
-	case along && rows[k] == 1 && slices.Equal(rows[:k], all[:k]): // an element for each row, which is the one
+	case along && rows[k] == 1 && slices.Equal(rows[:k], all[:k]): // each row has a single distinct element
 		return table.BroadcastTo(shape...)
 	case along && rows[k] == n && n == all[k]: // one row for all
 		index = index.Node().In[1]
@@ -111,7 +113,8 @@ func ofNarrower(x, index tensor.Value, axis int) tensor.Value {
 	return table.Take(index, axis).BroadcastTo(shape...)
 }
 
-// ofBranches returns the logarithm of a choice between small arrays that are repeated as a choice between logarithms: these are fewer.
+// ofBranches rewrites the log of a Select between small broadcast arrays as a Select between their logs, which takes
+// fewer logarithms.
 func ofBranches(n *tensor.Node, in []tensor.Value) tensor.Value {
 	if n.Op != tensor.OpLog || in[0].Node().Op != tensor.OpSelect {
 		return tensor.Value{}

@@ -6,12 +6,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// ExactLogs takes logarithms of probabilities and of positive numbers from what these were made of: where x = sigmoid(u),
-// log x is -softplus(-u) and log(1-x) is -softplus(u), at any u. As a float x is 1 from u = 37 on and 0 below -745, and
-// all the mass that a prior has there, 69 % of Beta(0.01, 0.01)'s, would be lost with the logarithms of 0.
+// ExactLogs rewrites the logarithms of probabilities and positive values in terms of their unconstrained inputs. If x =
+// sigmoid(u), log x becomes -softplus(-u) and log(1-x) becomes -softplus(u), which are accurate for all u. In floating
+// point, x rounds to 1 from u = 37 and to 0 below -745, so log 0 would lose all prior mass in those tails: 69% for
+// Beta(0.01, 0.01).
 //
-// It is a rewrite of the program, not a property of sites' values, because then every density has it, and models' own
-// formulas and their own sigmoids have it too. It comes before the derivatives, which are finite at any u for that.
+// This is a program rewrite rather than a property of site values, so it applies to every density and also to a model's
+// own expressions and sigmoids. It runs before differentiation, which keeps the derivatives finite for all u.
 func ExactLogs(f *tensor.Func) (*tensor.Func, error) {
 	return tensor.TraceLike(f, func(args []tensor.Value) []tensor.Value {
 		l := logs{position: args[0], moves: map[*tensor.Node]bool{}}
@@ -46,8 +47,7 @@ func (l logs) rewrite(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) 
 
 func unchanged(v tensor.Value) tensor.Value { return v }
 
-// rearranges reports whether the elements of n's result are elements of its first operand, in places that the other
-// operands and the attributes say.
+// rearranges reports whether n only selects or reorders elements of its first operand.
 func rearranges(n *tensor.Node) bool {
 	switch n.Op {
 	case tensor.OpReshape, tensor.OpTranspose, tensor.OpBroadcast, tensor.OpSlice, tensor.OpDynamicSlice, tensor.OpReverse, tensor.OpTake:
@@ -56,8 +56,9 @@ func rearranges(n *tensor.Node) bool {
 	return false
 }
 
-// of returns log view(v), or log(1 - view(v)) for rest, where it knows a way that doesn't go through v: else an absent
-// Value. view rearranges elements; what is inside is rearranged first, so that no more logarithms are taken than before.
+// of returns log view(v), or log(1 - view(v)) if rest is set, computed without evaluating v. It returns an absent Value
+// if no rule applies. view rearranges elements, and is applied to the inner operand so that the number of logarithms
+// does not grow.
 func (l logs) of(v tensor.Value, rest bool, view func(tensor.Value) tensor.Value) tensor.Value {
 	n := v.Node()
 	if !DependsOn(v, l.position, l.moves) {
@@ -100,7 +101,7 @@ func (l logs) of(v tensor.Value, rest bool, view func(tensor.Value) tensor.Value
 	return tensor.Value{}
 }
 
-// ofArithmetic is of for differences from 1, products and quotients.
+// ofArithmetic implements of for 1 - x, products and quotients.
 func (l logs) ofArithmetic(n *tensor.Node, rest bool, view func(tensor.Value) tensor.Value) tensor.Value {
 	switch n.Op {
 	case tensor.OpSub: // 1 - x
@@ -111,7 +112,7 @@ func (l logs) ofArithmetic(n *tensor.Node, rest bool, view func(tensor.Value) te
 		if c, ok := constant(n.In[1]); ok && c == 1 && n.In[0].Node().Op == tensor.OpNeg {
 			return l.of(n.In[0].Node().In[0], !rest, view)
 		}
-	case tensor.OpMul: // by data or a number, whose logarithm is taken once: exposure·exp(u)
+	case tensor.OpMul: // by data or a constant, whose logarithm is computed once: exposure·exp(u)
 		for i, factor := range n.In {
 			if !rest && !DependsOn(factor, l.position, l.moves) {
 				return l.ofMultiple(n.In[1-i], factor, view)
@@ -128,7 +129,7 @@ func (l logs) ofArithmetic(n *tensor.Node, rest bool, view func(tensor.Value) te
 	return tensor.Value{}
 }
 
-// ofMultiple is of for v times a factor that doesn't move.
+// ofMultiple implements of for v times a factor that does not depend on the position.
 func (l logs) ofMultiple(v, factor tensor.Value, view func(tensor.Value) tensor.Value) tensor.Value {
 	if !bothSigned(v, factor) {
 		if x := l.of(v, false, view); x.IsValid() {
@@ -146,10 +147,11 @@ func (l logs) ofMultiple(v, factor tensor.Value, view func(tensor.Value) tensor.
 	return tensor.Value{}
 }
 
-// bothSigned reports whether v, whose logarithm of takes apart, and another number may both be negative: their product then has a logarithm, and they have none.
+// bothSigned reports whether v and other may both be negative. Their product then has a logarithm although they do not,
+// so it must not be split.
 func bothSigned(v, other tensor.Value) bool { return signed(v) && !within(other, false) }
 
-// signed reports whether a value that of takes apart has a factor that may be negative.
+// signed reports whether v, as decomposed by logs.of, has a factor that may be negative.
 func signed(v tensor.Value) bool {
 	if c, ok := constant(v); ok {
 		return c < 0
@@ -172,7 +174,7 @@ func signed(v tensor.Value) bool {
 	return false
 }
 
-// plainLog returns log v, taken before a broadcast: BeforeGathers sees scalars by that.
+// plainLog returns log v, taking the log before any broadcast so that BeforeGathers still recognises scalars.
 func plainLog(v tensor.Value) tensor.Value {
 	if n := v.Node(); n.Op == tensor.OpBroadcast {
 		return tensor.Emit(n.Op, n.Attr, n.In[0].Log())
@@ -180,7 +182,7 @@ func plainLog(v tensor.Value) tensor.Value {
 	return v.Log()
 }
 
-// ofParts is of for the parts of one whole, nil where it lacks one. A part may be constant.
+// ofParts applies of to each part of a Select or Concat, and returns nil if it fails for any. A part may be constant.
 func (l logs) ofParts(parts []tensor.Value, rest bool, view func(tensor.Value) tensor.Value) []tensor.Value {
 	out := make([]tensor.Value, len(parts))
 	for i, v := range parts {
@@ -198,8 +200,8 @@ func (l logs) ofParts(parts []tensor.Value, rest bool, view func(tensor.Value) t
 	return out
 }
 
-// compareWithEnd returns the truth of a comparison of x with 0 or 1 where x lies above, or below, by what it was made of: the
-// guards of densities would see the float that stands for it.
+// compareWithEnd folds a comparison of x with 0 or 1 if x is, by construction, strictly above 0 or below 1. Otherwise
+// the support checks of densities would see the rounded value.
 func compareWithEnd(op tensor.Op, x, end tensor.Value) tensor.Value {
 	c, ok := constant(end)
 	if !ok || c != 0 && c != 1 || !within(x, c == 1) {
@@ -233,8 +235,8 @@ func within(v tensor.Value, belowOne bool) bool {
 	return false
 }
 
-// neverPositive reports whether v is a sum of numbers that are 0 or below, as the logarithms of a simplex are, and that of the probability that nothing
-// happens at a positive rate.
+// neverPositive reports whether v is known to be a sum of non-positive terms. Examples are the logarithms of a simplex
+// and the log probability of no event at a positive rate.
 func neverPositive(v tensor.Value) bool {
 	n := v.Node()
 	if c, ok := constant(v); ok {
@@ -252,8 +254,8 @@ func neverPositive(v tensor.Value) bool {
 	return false
 }
 
-// oneSoftplus turns a choice between two softplus into the softplus of a choice, as cheap as the Bernoulli distribution's own
-// with logits.
+// oneSoftplus turns a Select between two softplus calls into the softplus of a Select, which is as cheap as the
+// Bernoulli distribution's logit parameterisation.
 func oneSoftplus(in []tensor.Value) tensor.Value {
 	a, b := in[1].Node(), in[2].Node()
 	if a.Op != tensor.OpNeg || b.Op != tensor.OpNeg {

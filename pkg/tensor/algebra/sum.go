@@ -6,9 +6,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Sum adds up log densities with few operations inside a sampler's loop. A sum over elements is linear: what is the
-// same for all elements is added once, constant factors move out of the loop, and all terms that do not depend on the
-// position form one sum, which an engine computes once and not at each step.
+// Sum accumulates log densities while minimising the work inside a sampler's loop. It exploits linearity: a term shared
+// by all elements is added once, constant factors move out of the reduction, and all terms that do not depend on the
+// position form one sum, which an engine computes once rather than at every step.
 type Sum struct {
 	position tensor.Value
 	moves    map[*tensor.Node]bool
@@ -16,7 +16,7 @@ type Sum struct {
 	moving   tensor.Value
 }
 
-// NewSum returns an empty Sum. position is absent where only literals are known not to depend on it.
+// NewSum returns an empty Sum. If position is absent, only literals are treated as independent of it.
 func NewSum(position tensor.Value) *Sum {
 	return &Sum{position: position, moves: map[*tensor.Node]bool{}}
 }
@@ -27,8 +27,8 @@ func (a *Sum) Another() *Sum { return NewSum(a.position) }
 // Add adds factor times the sum of the elements of v.
 func (a *Sum) Add(v tensor.Value, factor float64) { a.AddWithin(v, factor, false) }
 
-// AddWithin is Add for a log density; inside says that its argument is in the support by construction, so that it needs
-// no guard.
+// AddWithin is like Add for a log density. inside means that its argument is in the support by construction, so the
+// support check can be dropped.
 func (a *Sum) AddWithin(v tensor.Value, factor float64, inside bool) {
 	v = a.Unguard(v, factor, inside)
 	for {
@@ -51,7 +51,7 @@ func (a *Sum) AddWithin(v tensor.Value, factor float64, inside bool) {
 	*to = plus(*to, v, factor)
 }
 
-// peel takes one operation off v, adding what does not stay in the sum over elements.
+// peel strips one operation from v, and adds separately any term that can leave the sum over elements.
 func (a *Sum) peel(v tensor.Value, factor float64) (inner tensor.Value, f float64, ok bool) {
 	n := v.Node()
 	switch n.Op {
@@ -84,8 +84,8 @@ func (a *Sum) peel(v tensor.Value, factor float64) (inner tensor.Value, f float6
 	return v, factor, false
 }
 
-// Unguard takes the guard off a log density of the form "where in the support: v, else -Inf". A guard that data alone
-// decide is added apart: 0 or -Inf.
+// Unguard removes the support check from a log density of the form Select(inSupport, v, -Inf). A check that depends
+// only on data is added as a separate term, 0 or -Inf.
 func (a *Sum) Unguard(v tensor.Value, factor float64, inside bool) tensor.Value {
 	n := v.Node()
 	if n.Op != tensor.OpSelect {
@@ -101,7 +101,7 @@ func (a *Sum) Unguard(v tensor.Value, factor float64, inside bool) tensor.Value 
 	return n.In[1]
 }
 
-// separate reports whether the sum of v is cheaper to add apart: one number for all elements, or fixed.
+// separate reports whether v is cheaper to sum separately: it is a broadcast scalar, or independent of the position.
 func (a *Sum) separate(v tensor.Value) bool {
 	n := v.Node()
 	return n.Op == tensor.OpBroadcast && n.In[0].Size() == 1 || a.isFixed(v)
@@ -143,7 +143,7 @@ func plus(total, v tensor.Value, factor float64) tensor.Value {
 	return total.Add(v)
 }
 
-// constant returns the number that all elements of v are, if v is such a constant.
+// constant returns the value of v if v is a scalar constant or a broadcast of one.
 func constant(v tensor.Value) (float64, bool) {
 	n := v.Node()
 	if n.Op == tensor.OpBroadcast {
@@ -156,7 +156,7 @@ func constant(v tensor.Value) (float64, bool) {
 	return x[0], true
 }
 
-// DependsOn reports whether v is computed from p. known remembers the answers for instructions, for the same p.
+// DependsOn reports whether v is computed from p. known memoises the answers, and is valid only for one p.
 func DependsOn(v, p tensor.Value, known map[*tensor.Node]bool) bool {
 	n := v.Node()
 	if n == p.Node() {

@@ -7,13 +7,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
-// byLane computes an instruction that has no rule of its own here, for each combination of values.
+// byLane enumerates an instruction that has no rule of its own, by vectorising it over all combinations of values.
 func (p *pass) byLane(n *tensor.Node, in []operand) operand {
 	out := p.batched(n, n.In, in)
 	return out[0]
 }
 
-// control computes control flow that depends on variables, whether through operands or what its regions use from around.
+// control enumerates control flow that depends on variables, through its operands or through captured Values.
 func (p *pass) control(n *tensor.Node) ([]tensor.Value, bool) {
 	from := slices.Clone(n.In)
 	for _, r := range n.Regions {
@@ -39,8 +39,8 @@ func (p *pass) control(n *tensor.Node) ([]tensor.Value, bool) {
 	return out, true
 }
 
-// batched returns the results of an instruction that uses the Values from, for which in stand. Nothing is known of which element depends on
-// which.
+// batched vectorises an instruction that uses the Values from, whose enumerated forms are in. It cannot track which
+// element depends on which.
 func (p *pass) batched(n *tensor.Node, from []tensor.Value, in []operand) []operand {
 	vars := union(in...)
 	width := 1

@@ -7,20 +7,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/markov"
 )
 
-// chain is one or more variables of which each element depends on the one before, along one dimension of their batch: a Markov chain whose states are
-// all combinations of their values. It goes as a whole, by the forward algorithm.
+// chain is a Markov chain: one or more variables whose elements each depend on the previous one along one batch
+// dimension. Its states are all combinations of their values. It is eliminated as a whole by the forward algorithm.
 type chain struct {
 	*Factors
-	members, shadows []int // the variables, and those of the elements before, in the same order
-	others           []int // variables that factors of the chain depend on too
-	dim              int   // of the batch, along which the steps are
+	members, shadows []int // the variables and their lagged copies, in the same order
+	others           []int // other variables that the chain's factors depend on
+	dim              int   // the batch dimension of the time steps
 	best             bool
 
-	first, moves, at operand // log factors for each element: at the first step; of the later ones those that depend on the element before, and the others
+	first, moves, at operand // log factors per element: of the first step, of transitions, and of the current state alone
 	without          []factor
 }
 
-// chain returns a chain that can go. It fails where none can.
+// chain returns a chain that can be eliminated. It fails if there is none.
 func (f *Factors) chain(rest []factor) *chain {
 	all := unionOf(rest)
 	var c *chain
@@ -50,7 +50,7 @@ func (p *pass) shadowIn(i int, among []int) int {
 	return -1
 }
 
-// around returns the chain that variable i is in: others whose elements before have a factor with its own go with it.
+// around returns the chain that contains variable i. Other lagged variables join it if they share a factor with it.
 func (f *Factors) around(i int, rest []factor) *chain {
 	all := unionOf(rest)
 	shadow := f.shadowIn(i, all)
@@ -78,14 +78,14 @@ func (f *Factors) around(i int, rest []factor) *chain {
 	return c
 }
 
-// has reports whether a variable is one of the chain.
+// has reports whether a variable belongs to the chain.
 func (c *chain) has(i int) bool {
 	return slices.Contains(c.members, i) || slices.Contains(c.shadows, i)
 }
 
 func (c *chain) touches(x factor) bool { return slices.ContainsFunc(x.vars, c.has) }
 
-// collect adds the factors up that depend on the chain.
+// collect sums the log factors that depend on the chain.
 func (c *chain) collect(rest []factor) {
 	var with []factor
 	for _, x := range rest {
@@ -123,7 +123,7 @@ func (c *chain) collect(rest []factor) {
 	}
 }
 
-// asOne returns factors whose elements depend on elements of the chain's first variable in the place of those of any.
+// asOne rewrites the places of the factors to refer to the chain's first variable instead of any of its variables.
 func (c *chain) asOne(all []operand) []operand {
 	i := c.members[0]
 	out := make([]operand, len(all))
@@ -149,11 +149,12 @@ func (c *chain) asOne(all []operand) []operand {
 	return out
 }
 
-// array returns log factors with values of some variables of the chain first, as one axis for each list, then the steps: [K…, steps or 1, others…, batch…].
+// array returns the log factor x with shape [K…, steps or 1, others…, batch…]. Each list in states becomes one leading
+// axis over the joint values of its variables.
 func (c *chain) array(x operand, states ...[]int) tensor.Value {
 	lead := len(x.vars)
 	var axes, shape, wide, flat []int
-	add := func(i int) int { // returns how many values there are in x
+	add := func(i int) int { // returns the variable's number of values in x
 		k := slices.Index(x.vars, i)
 		if k < 0 {
 			return 1
@@ -182,7 +183,7 @@ func (c *chain) array(x operand, states ...[]int) tensor.Value {
 	return c.limited(c.broadcast(c.reshape(c.transpose(x.v, axes), shape), append(wide, shape[first:]...))).Reshape(append(flat, shape[first:]...)...)
 }
 
-// weights returns the chain as numbers.
+// weights returns the chain's log weights as a markov.Chain.
 func (c *chain) weights() markov.Chain {
 	steps := c.vars[c.members[0]].Batch[c.dim]
 	later := func(v tensor.Value, axis int) tensor.Value {
@@ -194,7 +195,7 @@ func (c *chain) weights() markov.Chain {
 	return markov.Chain{First: c.array(c.first, c.members).Take(0, 1), Moves: later(c.array(c.moves, c.shadows, c.members), 2), At: later(c.array(c.at, c.members), 1), Steps: steps}
 }
 
-// sum returns the log factor that is left when the chain is gone.
+// sum returns the log factor that remains after the chain is eliminated.
 func (c *chain) sum(best bool) operand {
 	c.best = best
 	w := c.weights()
@@ -218,7 +219,7 @@ func (c *chain) sum(best bool) operand {
 	return operand{v.Reshape(slices.Insert(v.Shape(), len(c.others)+c.dim, 1)...), lanes{c.others, places}, batch}
 }
 
-// terms returns how many numbers were added up.
+// terms returns the number of terms summed.
 func (c *chain) terms() int {
 	n := tensor.NumElements(c.vars[c.members[0]].Batch)
 	for _, i := range slices.Concat(c.members, c.shadows, c.others) {
@@ -227,7 +228,7 @@ func (c *chain) terms() int {
 	return n
 }
 
-// choose sets which value each element of the chain's variables has, given those of the others.
+// choose selects a value for each element of the chain's variables, given the values of the other variables.
 func (c *chain) choose(which []tensor.Value, choose func(logWeights tensor.Value) tensor.Value) {
 	given := *c
 	given.others = nil
@@ -237,7 +238,7 @@ func (c *chain) choose(which []tensor.Value, choose func(logWeights tensor.Value
 	}
 	path := given.weights().Path(c.best, choose)
 	batch := c.vars[c.members[0]].Batch
-	axes := make([]int, 0, len(batch)) // the steps go back to where they are in the batch
+	axes := make([]int, 0, len(batch)) // moves the step axis back to its position in the batch
 	for a := range batch {
 		switch {
 		case a == c.dim:

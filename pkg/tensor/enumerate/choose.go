@@ -6,9 +6,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Choose returns values of all variables, given the steps of a sum: choose gets a variable's number and the logarithms of its values' weights, [elements…, K],
-// given the variables chosen before, and returns which value each element takes, i32 [elements…]. Draws in proportion to the weights are draws
-// from the joint distribution; the largest weights after Max are the most probable values together.
+// Choose selects values for all variables by walking the elimination steps backwards. choose receives a variable's
+// index and the log weights of its values, [elements…, K], given the variables already chosen, and returns the index of
+// each element's value, i32 [elements…]. Sampling in proportion to the weights gives a draw from the joint
+// distribution; taking the largest weights after Max gives the joint mode.
 func (f *Factors) Choose(steps []Step, choose func(variable int, logWeights tensor.Value) tensor.Value) []tensor.Value {
 	which := make([]tensor.Value, len(f.vars))
 	for _, s := range slices.Backward(steps) {
@@ -29,7 +30,7 @@ func (f *Factors) Choose(steps []Step, choose func(variable int, logWeights tens
 	return out
 }
 
-// given returns the logarithms of the weights of a variable's values, [elements…, K], where the others have the values chosen.
+// given returns the log weights of a variable's values, [elements…, K], given the values chosen for the others.
 func (f *Factors) given(s Step, which []tensor.Value) tensor.Value {
 	of := func(x operand) tensor.Value {
 		v := f.fix(x, []int{s.Variable}, which).v
@@ -42,7 +43,7 @@ func (f *Factors) given(s Step, which []tensor.Value) tensor.Value {
 	return out
 }
 
-// fix returns x, a log factor for each element of a variable, where all variables but some have the values chosen.
+// fix evaluates x, a log factor per element of a variable, at the chosen values of all variables except those in but.
 func (f *Factors) fix(x operand, but []int, which []tensor.Value) operand {
 	x = f.whole(x, all)
 	v, left := x.v, slices.Clone(x.vars)
@@ -58,7 +59,7 @@ func (f *Factors) fix(x operand, but []int, which []tensor.Value) operand {
 	return operand{v, lanes{left, nil}, x.shape}
 }
 
-// lastAxis is the order of axes that has one last.
+// lastAxis returns the permutation that moves axis to the end.
 func lastAxis(rank, axis int) []int {
 	var out []int
 	for i := range rank {
@@ -69,7 +70,7 @@ func lastAxis(rank, axis int) []int {
 	return append(out, axis)
 }
 
-// elements returns which value the element of variable i has that each element of x depends on.
+// elements returns, for each element of x, the value chosen for the element of variable i that it depends on.
 func (f *Factors) elements(x operand, i int, which tensor.Value, shape []int) tensor.Value {
 	batch := f.vars[i].Batch
 	strides := tensor.Strides(batch)
@@ -83,7 +84,8 @@ func (f *Factors) elements(x operand, i int, which tensor.Value, shape []int) te
 	return which.Reshape(-1).At(index)
 }
 
-// position returns which element along one axis of a variable's batch each element of a Value of the given shape depends on; it broadcasts with the shape.
+// position returns, for each element of a Value of the given shape, the index along one batch axis of the variable's
+// element that it depends on. The result broadcasts to the shape.
 func (p *pass) position(q place, length int, shape []int) tensor.Value {
 	at := q.index
 	if !at.IsValid() {

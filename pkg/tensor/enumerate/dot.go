@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// dot multiplies and sums: variables of both operands are batch axes, those of one are free.
+// dot enumerates a contraction. Variables shared by both operands become batch axes, the others free axes.
 func (p *pass) dot(n *tensor.Node, a, b operand) operand {
 	d := n.Attr.Dot
 	for _, side := range []struct {
@@ -70,7 +70,7 @@ func shifted(axes []int, by int) []int {
 	return out
 }
 
-// resultAxis says which axis of a product an axis of an operand becomes whose free axes begin at first.
+// resultAxis maps an operand's axes to those of the product, in which its free axes start at first.
 func resultAxis(batch, contract []int, first int) func(int) int {
 	return func(axis int) int {
 		if k := slices.Index(batch, axis); k >= 0 {

@@ -6,15 +6,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Step is what one variable, or the chain of one and others, left behind when it was summed out.
+// Step records the elimination of one variable, or of the chain that contains it.
 type Step struct {
 	Variable int
-	// joint has the logarithm of the product of all that depends on the variable, for each of its elements.
+	// joint is the log product of all factors that depend on the variable, for each of its elements.
 	joint factor
 	chain *chain
 }
 
-// Terms returns how many numbers were added up: for each element of the variable one for each combination of its values with those of others.
+// Terms returns the number of terms summed: one per element of the variable and combination of its values with those of
+// other variables.
 func (s Step) Terms() int {
 	if s.chain != nil {
 		return s.chain.terms()
@@ -22,7 +23,7 @@ func (s Step) Terms() int {
 	return s.joint.v.Size() / tensor.NumElements(s.joint.own()) * tensor.NumElements(s.joint.shape)
 }
 
-// Variables returns those that went together: one, or those of a chain.
+// Variables returns the variables eliminated in this step: one, or the members of a chain.
 func (s Step) Variables() []int {
 	if s.chain != nil {
 		return s.chain.members
@@ -30,16 +31,17 @@ func (s Step) Variables() []int {
 	return []int{s.Variable}
 }
 
-// IsChain reports whether the elements went step by step, since each depends on the one before.
+// IsChain reports whether the step eliminated a Markov chain, sequentially.
 func (s Step) IsChain() bool { return s.chain != nil }
 
-// Sum returns the logarithm of the sum over all values of all variables of the product of the factors, a scalar, and the steps that it took.
+// Sum marginalises all variables. It returns the log of the sum, over all their values, of the product of the factors
+// (a scalar), and the elimination steps.
 func (f *Factors) Sum() (tensor.Value, []Step) { return f.eliminate(false) }
 
-// Max is Sum with the largest product in the place of the sum.
+// Max is like Sum, but maximises instead of summing (max-product).
 func (f *Factors) Max() (tensor.Value, []Step) { return f.eliminate(true) }
 
-// over takes the values of a variable away.
+// over reduces the axis of a variable's values: by the maximum if best is set, otherwise by log-sum-exp.
 func over(v tensor.Value, axis int, best bool) tensor.Value {
 	if best {
 		return v.MaxOver(axis)
@@ -47,7 +49,8 @@ func over(v tensor.Value, axis int, best bool) tensor.Value {
 	return v.LogSumExp(axis)
 }
 
-// eliminate lets one variable after another go, the one that costs least first. Chains go when nothing else can.
+// eliminate runs greedy variable elimination, cheapest variable first. Chains are eliminated only when no single
+// variable can be.
 func (f *Factors) eliminate(best bool) (tensor.Value, []Step) {
 	defer f.explain()
 	var steps []Step
@@ -89,7 +92,7 @@ func split(all []factor, variable int) (with, without []factor) {
 	return with, without
 }
 
-// over returns a joint factor after one of its variables is gone.
+// over eliminates one variable from a joint factor.
 func (x factor) over(variable int, best bool) factor {
 	out := factor{operand: x.operand.over(variable, best)}
 	if x.start != nil {
@@ -126,7 +129,7 @@ func starts(all []factor) []operand {
 	return out
 }
 
-// next returns the variable that can go and costs least, or -1 where those left are chains. It fails where none can.
+// next returns the cheapest variable that can be eliminated, or -1 if only chains can. It fails if nothing can.
 func (f *Factors) next(rest []factor) int {
 	best, least := -1, 0.0
 	all := unionOf(rest)
@@ -154,20 +157,22 @@ func (f *Factors) next(rest []factor) int {
 	return best
 }
 
-// fail says that a variable can't go because of another.
+// fail reports that another variable prevents the elimination of variable i.
 func (f *Factors) fail(i, obstacle int) {
 	f.vars[i].fail("can't be summed out: each of its elements meets several of %s, and each of those several of its own; "+
 		"put one of the two outside of its plate, or sum over all combinations in a Factor", f.vars[obstacle].Name)
 }
 
-// atStartAlone reports whether a factor depends on a variable at the first step alone: it has to wait until the steps are gone.
+// atStartAlone reports whether a factor depends on variable i only at the first step. Such a variable must wait until
+// the chain is eliminated.
 func atStartAlone(i int, rest []factor) bool {
 	return slices.ContainsFunc(rest, func(x factor) bool {
 		return x.start != nil && slices.Contains(x.start.vars, i) && !slices.Contains(x.vars, i)
 	})
 }
 
-// obstacle returns a variable that keeps i from going, or -1: an element of i would depend on several of its elements.
+// obstacle returns a variable that prevents the elimination of i, or -1. One element of i would depend on several
+// elements of that variable.
 func (f *Factors) obstacle(i int, with []operand) int {
 	seen := map[[2]int]place{}
 	for _, x := range with {
@@ -193,7 +198,7 @@ func (f *Factors) obstacle(i int, with []operand) int {
 	return -1
 }
 
-// isDirect reports whether each element of x depends on the element of variable i that has its place.
+// isDirect reports whether each element of x depends on the element of variable i at the same position.
 func isDirect(x operand, i int) bool {
 	return !slices.ContainsFunc(x.places, func(q place) bool { return q.variable == i && (q.axis < 0 || q.index.IsValid()) })
 }
@@ -226,10 +231,10 @@ func (f *Factors) sumAt(i int, with []operand) operand {
 	return out
 }
 
-// direct adds x up over the axes that the variable does not have, and gives the others their places in its batch.
+// direct sums x over the axes that the variable lacks, and arranges the other axes as in the variable's batch.
 func (f *Factors) direct(i int, x operand) operand {
 	first := len(x.vars)
-	at := map[int]int{} // dimension of the batch: axis of x
+	at := map[int]int{} // maps a batch dimension to an axis of x
 	for _, q := range x.places {
 		if q.variable == i {
 			at[q.dim] = q.axis
@@ -270,7 +275,7 @@ func (f *Factors) direct(i int, x operand) operand {
 	return operand{f.reshape(v, slices.Concat(v.Shape()[:first], own)), lanes{x.vars, places}, f.vars[i].Batch}
 }
 
-// dimAt returns the dimension that an axis has, or -1.
+// dimAt returns the batch dimension that maps to axis, or -1.
 func dimAt(at map[int]int, axis int) int {
 	for dim, a := range at {
 		if a == axis {
@@ -280,7 +285,7 @@ func dimAt(at map[int]int, axis int) int {
 	return -1
 }
 
-// gathered adds the elements of x up by the elements of the variable that they depend on.
+// gathered sums the elements of x, grouped by the element of the variable that they depend on.
 func (f *Factors) gathered(i int, x operand) operand {
 	batch, first := f.vars[i].Batch, len(x.vars)
 	strides := tensor.Strides(batch)
@@ -298,7 +303,7 @@ func (f *Factors) gathered(i int, x operand) operand {
 	v := sums.ScatterAdd(first, index.Reshape(size), x.v.Reshape(slices.Concat(lead, []int{size})...))
 	var places []place
 	for _, q := range x.places {
-		if q.variable != i { // of one element: obstacle says so
+		if q.variable != i { // refers to a single element, as obstacle has checked
 			places = append(places, q)
 		}
 	}

@@ -9,17 +9,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// Limit is the most elements that an array may have with axes for the values of variables: 256 MiB of them.
+// Limit is the maximum number of elements in an array with enumeration axes: 256 MiB in f64.
 const Limit = 1 << 25
 
-// Factors are the factors of a density, a result of a program each, for all values of its variables.
+// Factors holds the factors of a density, one per program result, evaluated at all values of its variables.
 type Factors struct {
 	*pass
 	all []factor // logarithms
 }
 
-// Of computes f, whose last parameters are vars and whose other parameters get args, for all values of the variables. The results are logarithms of
-// factors; where one sums, its addends are factors. It panics with *tensor.Error where variables can't be summed out.
+// Of evaluates f at all values of vars, which are its last parameters; the other parameters receive args. The results
+// of f are log factors; if a result is a sum, each addend is a factor. Of panics with *tensor.Error if the variables
+// cannot be marginalised.
 func Of(f *tensor.Func, vars []Variable, args ...tensor.Value) *Factors {
 	results := slices.Clone(f.Body.Results)
 	for i, v := range results {
@@ -32,13 +33,13 @@ func Of(f *tensor.Func, vars []Variable, args ...tensor.Value) *Factors {
 	return &Factors{p, all}
 }
 
-// Whole is Of with the results as they are: where one is a sum, Given has an element for each of it, not for its addends.
+// Whole is like Of, but does not split sums into their addends. Given then returns one element per element of the sum.
 func Whole(f *tensor.Func, vars []Variable, args ...tensor.Value) *Factors {
 	p, all := compute(f, f.Body.Results, vars, args)
 	return &Factors{p, all}
 }
 
-// Largest returns the results of f, whose last parameters are vars, with the largest of what each element is for any values of the variables.
+// Largest returns the elementwise maximum of each result of f over all values of vars, its last parameters.
 func Largest(f *tensor.Func, vars []Variable, args ...tensor.Value) []tensor.Value {
 	p, all := compute(f, f.Body.Results, vars, args)
 	out := make([]tensor.Value, len(all))
@@ -58,7 +59,7 @@ func (o operand) largest() tensor.Value {
 	return o.v.BroadcastTo(o.shape...)
 }
 
-// compute returns Values of f for all values of its last parameters.
+// compute evaluates the Values of f listed in of at all values of its last parameters.
 func compute(f *tensor.Func, of []tensor.Value, vars []Variable, args []tensor.Value) (*pass, []factor) {
 	p := &pass{vars: slices.Clone(vars), anchor: args[0], env: tensor.Env{}, known: map[tensor.Value]lanes{}, folder: eval.NewFolder(), most: Limit,
 		declared: len(vars), shadows: map[int]shadow{}, joins: map[*tensor.Node]bool{}}
@@ -76,7 +77,7 @@ func compute(f *tensor.Func, of []tensor.Value, vars []Variable, args []tensor.V
 	return p, out
 }
 
-// needed returns those of the instructions that compute results.
+// needed returns the instructions that results depend on.
 func needed(nodes []*tensor.Node, results []tensor.Value) []*tensor.Node {
 	live := map[*tensor.Node]bool{}
 	mark := func(vs []tensor.Value) {
@@ -100,7 +101,7 @@ func needed(nodes []*tensor.Node, results []tensor.Value) []*tensor.Node {
 	return out
 }
 
-// variable returns the Value that stands for variable i: all its values.
+// variable returns the enumerated Value of variable i, which holds all its values.
 func (p *pass) variable(i int) tensor.Value {
 	x := &p.vars[i]
 	l := lanes{vars: []int{i}}
@@ -115,7 +116,7 @@ func (p *pass) variable(i int) tensor.Value {
 	return v
 }
 
-// explain, deferred, makes an error of a panic for too many combinations.
+// explain, when deferred, turns a tooLarge panic into a *tensor.Error.
 func (p *pass) explain() {
 	r := recover()
 	large, ok := r.(tooLarge)

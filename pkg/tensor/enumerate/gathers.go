@@ -6,13 +6,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// BeforeGathers returns f with what is computed of rows that were looked up in a smaller table computed of the table, and looked up then: the
-// logarithms of a table of probabilities are few, and those of its rows, for each row of the data and each value of a variable, many.
+// BeforeGathers moves computation ahead of gathers from a smaller table: g(table[index]) becomes g(table)[index]. A
+// table of probabilities then needs one logarithm per entry, rather than one per data row and enumerated value.
 func BeforeGathers(f *tensor.Func) (*tensor.Func, error) {
 	return tensor.TraceLike(f, func(args []tensor.Value) []tensor.Value { return f.ApplyWith(beforeGather, args...) })
 }
 
-// gathered returns what v looks rows up in, and which, where that has fewer elements than v.
+// gathered returns the table and the index if v gathers rows from a table with fewer elements than v.
 func gathered(v tensor.Value) (table, index tensor.Value, ok bool) {
 	n := v.Node()
 	if n.Op != tensor.OpTake || n.Attr.Axis != 0 || n.In[1].Rank() == 0 || n.In[0].Size() >= v.Size() {
@@ -30,7 +30,7 @@ func beforeGather(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 		return nil, false
 	}
 	table, index, _ := gathered(in[i])
-	rank := index.Rank() // of the rows' axes
+	rank := index.Rank() // number of index axes
 	var y tensor.Value
 	switch {
 	case n.Op.IsElementwise():
@@ -54,7 +54,7 @@ func beforeGather(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 	return []tensor.Value{y.Take(index, 0)}, true
 }
 
-// gatherTwice looks one element of each row up that was looked up itself: both at once.
+// gatherTwice fuses a gather of rows and a TakeAlong on those rows into one gather.
 func gatherTwice(n *tensor.Node, in []tensor.Value) tensor.Value {
 	x, which, ok := tensor.Along(n, in)
 	if !ok {
@@ -78,8 +78,8 @@ func keeps(n *tensor.Node, shape []int) bool {
 	return true
 }
 
-// elementwiseBefore computes an operation of tables whose same rows are looked up, and of what is the same for all rows. It returns an absent Value for
-// other operands.
+// elementwiseBefore applies an elementwise operation to the tables instead of the gathered rows. Each operand must be a
+// gather with the same index, or constant across rows; otherwise it returns an absent Value.
 func elementwiseBefore(n *tensor.Node, in []tensor.Value, table, index tensor.Value) tensor.Value {
 	small := make([]tensor.Value, len(in))
 	for i, v := range in {

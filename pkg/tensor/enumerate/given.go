@@ -7,11 +7,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
-// Given returns the logarithm of each element of a factor, given all other factors: how much smaller the sum over all values is without the element.
-// Of an observation it is the log density given the others. A factor that depends on no variable is returned as it is.
+// Given returns the log of each element of factor i, conditional on all other factors: the log ratio of the marginal
+// with and without that element. For an observation this is the leave-one-out log density. A factor that depends on no
+// variable is returned unchanged.
 //
-// The sum without an element is the mean of 1/factor over the values of variables, with the weights that they have with it. The weights are the derivatives
-// of the logarithm of the sum (Darwiche 2003, "A differential approach to inference in Bayesian networks").
+// The ratio of the marginals without and with an element is the posterior mean of 1/factor over the values of the
+// variables. The posterior weights are the derivatives of the log marginal (Darwiche 2003, "A differential approach to
+// inference in Bayesian networks").
 func (f *Factors) Given(i int) tensor.Value {
 	x := f.all[i]
 	if len(x.vars) == 0 {
@@ -29,7 +31,7 @@ func (f *Factors) Given(i int) tensor.Value {
 	return out
 }
 
-// without is Given for what a factor is at the first step, or at the others: set puts another Value in its place.
+// without computes Given for x, a factor at the first step or at the later ones. set substitutes another Value for x.
 func (f *Factors) without(x operand, set func(of []factor, v tensor.Value)) tensor.Value {
 	if len(x.vars) == 0 {
 		return x.v.BroadcastTo(x.shape...)
@@ -39,7 +41,7 @@ func (f *Factors) without(x operand, set func(of []factor, v tensor.Value)) tens
 	for k := range axes {
 		axes[k] = k
 	}
-	// An element that is impossible for some values hides their weights: it is taken for very unlikely.
+	// An element with zero probability for some values would hide their weights, so treat it as merely very unlikely.
 	least := x.v.MaxOver(axes...).Sub(unlikely(x.v.DType()))
 	_, weights := grad.Of(func(v tensor.Value) tensor.Value {
 		g := &Factors{f.pass, slices.Clone(f.all)}
@@ -51,7 +53,8 @@ func (f *Factors) without(x operand, set func(of []factor, v tensor.Value)) tens
 	return weights.Log().Sub(v).LogSumExp(axes...).Neg()
 }
 
-// unlikely is how much smaller a logarithm is that stands for one of 0: exp of it is far below the rounding of numbers, and still one.
+// unlikely returns the offset below the maximum that substitutes for log 0. exp(-offset) is far below the rounding
+// error but does not underflow.
 func unlikely(d tensor.DType) float64 {
 	if d == tensor.F32 {
 		return 60

@@ -6,18 +6,22 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// A series of hidden states depends on itself: each state on the one before. In the program that is a join of what comes first with the states but for the
-// last one. The states before are taken for a variable of their own, the shadow of the variable that they belong to. So the two can have different values, and an element of
-// a factor depends on one element of each. Only at the first step there is none before: the factors that depend on a shadow are
-// computed a second time, with what comes first in its place, and have that as their start.
+// shadow is a lagged copy of a variable: its element t is the variable's element t-1.
+//
+// In a series of hidden states, each state depends on the previous one. The program expresses this by concatenating an
+// initial value with all states but the last. The previous states are treated as a separate variable, the shadow, so
+// that the two can take different values and each element of a factor depends on one element of each. The first step
+// has no previous state, so factors that depend on a shadow are computed a second time with the initial value in its
+// place. That result is the factor's start.
 
 // shadow is a variable that stands for the elements before those of another.
 type shadow struct {
-	of  int // the other
-	dim int // axis of the batch along which they are before
+	of  int // the original variable
+	dim int // the batch axis of the lag
 }
 
-// lagged returns what an instruction joins if that is a series whose elements are those before: what comes first, then the others but for the last.
+// lagged recognises a concatenation that lags a series (an initial value, then all elements but the last) and returns
+// its enumerated form.
 func (p *pass) lagged(n *tensor.Node, in []operand) (operand, bool) {
 	axis := n.Attr.Axis
 	if len(in) != 2 || in[0].shape[axis] != 1 {
@@ -25,7 +29,7 @@ func (p *pass) lagged(n *tensor.Node, in []operand) (operand, bool) {
 	}
 	first, x := in[0], in[1]
 	length := n.Shape[axis]
-	before := map[int]int{} // dimension of the batch by variable
+	before := map[int]int{} // maps a variable to its lagged batch dimension
 	for _, q := range x.places {
 		switch {
 		case (q.axis == axis || q.axis < 0 && length == 2) && p.vars[q.variable].Batch[q.dim] == length && isBefore(q, length-1):
@@ -49,7 +53,7 @@ func (p *pass) lagged(n *tensor.Node, in []operand) (operand, bool) {
 	return p.before(n, x, before), true
 }
 
-// isBefore reports whether n elements of a variable lie where they are, with one more behind them.
+// isBefore reports whether q selects the elements 0, …, n-1 of a variable, in order.
 func isBefore(q place, n int) bool {
 	if !q.index.IsValid() {
 		return false
@@ -58,7 +62,8 @@ func isBefore(q place, n int) bool {
 	return a != nil && isIota(a, n)
 }
 
-// before returns x, all elements but the last one, as those before: it depends on shadows. What is at the first step does not count.
+// before turns x, all elements but the last, into the lagged series, which depends on shadows. Its first step is a
+// placeholder.
 func (p *pass) before(n *tensor.Node, x operand, of map[int]int) operand {
 	axis, first := n.Attr.Axis, len(x.vars)
 	became := make([]int, first)
@@ -112,13 +117,13 @@ func (p *pass) shadow(i, dim int) int {
 	return k
 }
 
-// factor is a result of the program, or made of some.
+// factor is a log factor: a result of the program, or a combination of results.
 type factor struct {
 	operand
-	start *operand // what it is at the first step, where it depends on shadows
+	start *operand // its value at the first step, if it depends on shadows
 }
 
-// first returns what the factor is at the first step.
+// first returns the factor's value at the first step.
 func (x factor) first() operand {
 	if x.start != nil {
 		return *x.start
@@ -126,7 +131,8 @@ func (x factor) first() operand {
 	return x.operand
 }
 
-// again computes results anew where they depend on shadows, with what comes first in the place of these, and gives it them as their start.
+// again recomputes the results that depend on shadows, with the initial values in place of the shadows, and stores them
+// as the factors' starts.
 func (p *pass) again(r *tensor.Region, params []tensor.Value, out []factor) {
 	if len(p.shadows) == 0 {
 		return
@@ -142,7 +148,7 @@ func (p *pass) again(r *tensor.Region, params []tensor.Value, out []factor) {
 
 func (p *pass) isShadow(i int) bool { _, ok := p.shadows[i]; return ok }
 
-// same returns the results of an instruction that are there from before, if what it reads is the same as then.
+// same returns an instruction's results from the first pass if its operands are unchanged in the second.
 func (p *pass) same(n *tensor.Node) ([]tensor.Value, bool) {
 	if !p.start || p.joins[n] {
 		return nil, false
@@ -170,7 +176,7 @@ func (p *pass) same(n *tensor.Node) ([]tensor.Value, bool) {
 	return out, true
 }
 
-// atStart returns which elements of x belong to the first step: bool, of a shape that broadcasts with that of x.
+// atStart returns a Bool mask of the elements of x that belong to the first step. It broadcasts to the shape of x.
 func (p *pass) atStart(x operand) tensor.Value {
 	for _, q := range x.places {
 		if s, ok := p.shadows[q.variable]; ok && s.dim == q.dim {

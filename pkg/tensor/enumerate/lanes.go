@@ -8,13 +8,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// Variable is a discrete variable of a program, a parameter of it.
+// Variable is a discrete variable, passed to the program as a parameter.
 type Variable struct {
 	Name   string // "site "z"", for messages
-	File   string // place of its declaration
+	File   string // position of its declaration
 	Line   int
 	Batch  []int         // shape of its elements
-	Values *tensor.Array // that an element can have: [K, event…]
+	Values *tensor.Array // the support of one element: [K, event…]
 }
 
 func (v *Variable) count() int { return v.Values.Shape[0] }
@@ -24,39 +24,39 @@ func (v *Variable) fail(format string, args ...any) {
 	panic(&tensor.Error{Op: v.Name, Msg: fmt.Sprintf(format, args...), File: v.File, Line: v.Line})
 }
 
-// lanes says how a Value of the enumerated program depends on variables: its first axes are theirs.
+// lanes describes how a Value of the enumerated program depends on variables. Their enumeration axes come first.
 type lanes struct {
 	vars   []int // ascending
 	places []place
 }
 
-// operand is a Value of the enumerated program with lanes, or without.
+// operand is a Value of the enumerated program with its enumeration axes, if any.
 type operand struct {
-	v tensor.Value // [values of vars…, own axes…]; along its own axes it has the length of shape, or 1 where it does not change
+	v tensor.Value // [values of vars…, own axes…]; an own axis has its length in shape, or 1 if v is constant along it
 	lanes
-	shape []int // in the program that is enumerated
+	shape []int // in the original program
 }
 
 // own returns the lengths of the operand's own axes.
 func (o operand) own() []int { return o.v.Shape()[len(o.vars):] }
 
-// pass makes the enumerated form of a program.
+// pass builds the enumerated form of a program.
 type pass struct {
 	vars   []Variable
-	anchor tensor.Value // of the trace
+	anchor tensor.Value // any Value of the trace
 	env    tensor.Env
 	known  map[tensor.Value]lanes
 	folder *eval.Folder
-	most   int // elements of an array: see Limit
+	most   int // maximum elements of an array: see Limit
 
-	declared int                   // how many of the variables are the program's; the others are shadows
+	declared int                   // number of the program's variables; the rest are shadows
 	shadows  map[int]shadow        // by variable
-	joins    map[*tensor.Node]bool // instructions of the program that shadows come from
-	start    bool                  // what comes first is taken for what is before
-	base     tensor.Env            // then: what the program was without
+	joins    map[*tensor.Node]bool // the concatenations that give rise to shadows
+	start    bool                  // second pass: initial values replace the shadows
+	base     tensor.Env            // in the second pass, the env of the first
 }
 
-// rule is a tensor.Rule: it computes instructions that depend on variables.
+// rule is the tensor.Rule that enumerates the instructions that depend on variables.
 func (p *pass) rule(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 	if out, ok := p.same(n); ok {
 		return out, true
@@ -90,7 +90,7 @@ func values(ops []operand) []tensor.Value {
 
 func (p *pass) depends(v tensor.Value) bool { _, ok := p.known[v]; return ok }
 
-// operand returns a Value of the enumerated program that stands for one of the given shape.
+// operand wraps v, the enumerated form of a Value of the given shape.
 func (p *pass) operand(v tensor.Value, shape []int) operand {
 	if l, ok := p.known[v]; ok {
 		return operand{v, l, shape}
@@ -98,7 +98,7 @@ func (p *pass) operand(v tensor.Value, shape []int) operand {
 	return operand{v: p.narrow(v), shape: shape}
 }
 
-// narrow returns v with length 1 along axes along which it was repeated.
+// narrow returns v with length 1 along its broadcast axes.
 func (p *pass) narrow(v tensor.Value) tensor.Value {
 	n := v.Node()
 	if n.Op == tensor.OpConst && len(n.Attr.Array.Bits) > 1 && isUniform(n.Attr.Array.Bits) {
@@ -124,7 +124,7 @@ func isUniform(bits []uint64) bool {
 
 func ones(n int) []int { return slices.Repeat([]int{1}, n) }
 
-// fresh returns v as a Value that nothing else is: one that is there already may have other lanes.
+// fresh returns v as a distinct Value, because an existing one may already be associated with other lanes.
 func (p *pass) fresh(v tensor.Value, old []tensor.Value) tensor.Value {
 	v = tensor.In(p.anchor, v)
 	if !p.depends(v) && !slices.Contains(old, v) {
@@ -144,7 +144,8 @@ func constant(v tensor.Value) *tensor.Array {
 	return nil
 }
 
-// foldable is the most elements that are computed here: indices made of a variable's values say more as numbers.
+// foldable is the size limit for constant folding. Indices computed from a variable's values are easier to analyse as
+// constants.
 const foldable = 1 << 12
 
 // emit records an instruction, or its result where all operands are constants.
@@ -163,7 +164,7 @@ func (p *pass) emit(op tensor.Op, attr *tensor.Attr, in ...tensor.Value) tensor.
 	return tensor.In(p.anchor, a)
 }
 
-// limited returns v, unless it is larger than arrays may be.
+// limited returns v, or panics with tooLarge if v exceeds the size limit.
 func (p *pass) limited(v tensor.Value) tensor.Value {
 	if v.Size() > p.most {
 		panic(tooLarge{v.Size()})
@@ -171,7 +172,7 @@ func (p *pass) limited(v tensor.Value) tensor.Value {
 	return v
 }
 
-// tooLarge is a panic: an array has too many elements.
+// tooLarge is the panic value for an array with too many elements.
 type tooLarge struct{ elements int }
 
 // union returns the variables that any of ops depends on, ascending.
@@ -184,7 +185,8 @@ func union(ops ...operand) []int {
 	return slices.Compact(out)
 }
 
-// aligned returns the Value of o with axes for vars, which has all of o's: of length 1 for those it does not depend on.
+// aligned returns the Value of o with one axis for each of vars, a superset of o's variables. The added axes have
+// length 1.
 func (p *pass) aligned(o operand, vars []int) tensor.Value {
 	shape := make([]int, 0, len(vars)+len(o.shape))
 	for _, i := range vars {
@@ -222,7 +224,7 @@ func (p *pass) broadcast(v tensor.Value, shape []int) tensor.Value {
 	return p.emit(tensor.OpBroadcast, &tensor.Attr{Shape: shape, Axes: axes}, v)
 }
 
-// together returns the Values of ops for the same variables, with one shape.
+// together broadcasts the Values of ops to a common shape, with enumeration axes for vars.
 func (p *pass) together(vars []int, ops []operand) []tensor.Value {
 	out := make([]tensor.Value, len(ops))
 	shapes := make([][]int, len(ops))
@@ -237,7 +239,7 @@ func (p *pass) together(vars []int, ops []operand) []tensor.Value {
 	return out
 }
 
-// whole returns o with its whole length along the axes of its own that wide holds for.
+// whole broadcasts o to full length along those of its own axes for which wide is true.
 func (p *pass) whole(o operand, wide func(axis int) bool) operand {
 	shape := slices.Clone(o.v.Shape())
 	for a, n := range o.shape {

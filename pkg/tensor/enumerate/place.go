@@ -7,28 +7,29 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// place says which element of a variable an element of a Value depends on, along one axis of the variable's batch: those of length 1 need none.
+// place records which element of a variable each element of a Value depends on, along one axis of the variable's batch.
+// Batch axes of length 1 need no place.
 type place struct {
 	variable, dim int          // dim is the axis of the batch
-	axis          int          // of the Value that says which element it is, or -1 where it is the same for all
-	index         tensor.Value // i32 of the axis, or a number where there is none: which element. Absent: element i depends on element i
+	axis          int          // the Value's axis that determines the element, or -1 if all depend on the same one
+	index         tensor.Value // i32 element indices along axis, or a scalar if axis is -1; absent means the identity
 
-	merged *merged // of an axis that a reshape made of several, to find them again
+	merged *merged // set if a reshape merged several axes into this one, so that they can be recovered
 }
 
-// merged says what a place was on one of several axes, before they became one.
+// merged records a place as it was before a reshape merged its axis with others.
 type merged struct {
 	lengths []int
 	which   int
 	before  place
 }
 
-// same reports whether p and q mean the same elements.
+// same reports whether p and q refer to the same elements.
 func (p place) same(q place) bool {
 	return p.axis == q.axis && (p.index == q.index || p.index.IsValid() && q.index.IsValid() && equal(p.index, q.index))
 }
 
-// equal reports whether a and b are computed by the same instructions of the same Values.
+// equal reports whether a and b are structurally equal: the same instructions applied to the same Values.
 func equal(a, b tensor.Value) bool {
 	m, n := a.Node(), b.Node()
 	if m == n {
@@ -45,7 +46,7 @@ func equal(a, b tensor.Value) bool {
 	return true
 }
 
-// moved returns places with other axes: to says where one went.
+// moved returns places with their axes mapped by to.
 func moved(places []place, to func(axis int) int) []place {
 	out := slices.Clone(places)
 	for i, q := range out {
@@ -56,7 +57,7 @@ func moved(places []place, to func(axis int) int) []place {
 	return out
 }
 
-// meeting returns the places of all ops, whose elements meet one by one.
+// meeting merges the places of operands that are combined elementwise.
 func (p *pass) meeting(what string, ops ...operand) []place {
 	var out []place
 	for _, o := range ops {
@@ -72,7 +73,7 @@ func (p *pass) meeting(what string, ops ...operand) []place {
 	return out
 }
 
-// meet fails because elements of a variable meet.
+// meet fails because different elements of a variable interact.
 func (p *pass) meet(variable int, what string) {
 	p.vars[variable].fail("can't be summed out: elements of it meet in a %s, so that their values can't be taken one by one; "+
 		"use it element by element (At looks up one for each row), or declare it as single sites outside of plates", what)
@@ -89,7 +90,7 @@ func (o operand) along(axis int) []place {
 	return out
 }
 
-// pick returns places after the elements of an axis were chosen by idx, i32 of rank 0 or 1 in the same axis.
+// pick returns q after its axis is indexed by idx, an i32 of rank 0 or 1.
 func (p *pass) pick(q place, idx tensor.Value) place {
 	if q.index.IsValid() {
 		idx = p.emit(tensor.OpTake, nil, q.index, idx)
@@ -101,7 +102,7 @@ func (p *pass) pick(q place, idx tensor.Value) place {
 	return q
 }
 
-// settle makes the places on axes of length 1 those of one element.
+// settle converts places on axes of length 1 to places of a single element.
 func (p *pass) settle(places []place, shape []int) []place {
 	out := slices.Clone(places)
 	for i, q := range out {

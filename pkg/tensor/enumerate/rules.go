@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// instruction computes an instruction without regions, of which an operand depends on variables.
+// instruction enumerates an instruction without regions, at least one of whose operands depends on variables.
 func (p *pass) instruction(n *tensor.Node, in []operand) operand {
 	switch {
 	case n.Op.IsElementwise():
@@ -48,7 +48,8 @@ func (p *pass) elementwise(n *tensor.Node, in []operand) operand {
 	return operand{p.emit(n.Op, n.Attr, p.together(vars, in)...), lanes{vars, p.meeting(n.Op.String(), in...)}, n.Shape}
 }
 
-// reduction leaves axes along which nothing changes out, where the result does not depend on their length.
+// reduction enumerates a reduction. Axes along which x is constant stay at length 1 if the result can be computed
+// without expanding them.
 func (p *pass) reduction(n *tensor.Node, x operand) operand {
 	lo, hi := n.Attr.Axis, n.Attr.Axis2
 	repeated := 1
@@ -79,7 +80,7 @@ func (p *pass) reduction(n *tensor.Node, x operand) operand {
 	return x
 }
 
-// padded widens axes along which no elements of variables lie.
+// padded enumerates a Pad. The padded axes must not index elements of a variable.
 func (p *pass) padded(n *tensor.Node, x, with operand) operand {
 	wider := func(a int) bool { return n.Attr.Start[a]+n.Attr.Limit[a] > 0 }
 	for _, q := range x.places {
@@ -100,7 +101,7 @@ func (p *pass) times(v tensor.Value, n int) tensor.Value {
 	return p.emit(tensor.OpMul, nil, v, p.broadcast(factor, v.Shape()))
 }
 
-// scanned computes what goes along one axis and keeps it.
+// scanned enumerates an operation that runs along one axis and preserves it: Cumsum, Sort or Argsort.
 func (p *pass) scanned(n *tensor.Node, x operand) operand {
 	if q := x.along(n.Attr.Axis); q != nil {
 		p.meet(q[0].variable, n.Op.String())
@@ -112,7 +113,7 @@ func (p *pass) scanned(n *tensor.Node, x operand) operand {
 	return x
 }
 
-// solved computes what takes matrices, whose leading axes are those of a batch.
+// solved enumerates a matrix operation whose leading axes are batch axes.
 func (p *pass) solved(n *tensor.Node, in []operand) operand {
 	for i, x := range in {
 		first := len(x.shape) - 2
@@ -137,7 +138,7 @@ func (p *pass) solved(n *tensor.Node, in []operand) operand {
 	return operand{p.emit(n.Op, n.Attr, vals...), lanes{vars, p.meeting(n.Op.String(), in...)}, n.Shape}
 }
 
-// joined joins values, of which each can depend on other elements of a variable.
+// joined enumerates a concatenation. Its parts may depend on different elements of a variable.
 func (p *pass) joined(n *tensor.Node, in []operand) operand {
 	if out, ok := p.lagged(n, in); ok {
 		return out
@@ -162,7 +163,8 @@ func (p *pass) joined(n *tensor.Node, in []operand) operand {
 	return operand{p.emit(n.Op, attr, vals...), lanes{vars, p.joinedPlaces(n, in)}, n.Shape}
 }
 
-// joinedPlaces returns the places of values that are joined: those that all have, or for each element along the axis its own.
+// joinedPlaces returns the places of a concatenation: the place that all parts share, or an index for each element
+// along the axis.
 func (p *pass) joinedPlaces(n *tensor.Node, in []operand) []place {
 	var out []place
 	for _, x := range in {
@@ -181,7 +183,7 @@ func (p *pass) joinedPlace(n *tensor.Node, in []operand, first place) place {
 	everywhere := first.axis != axis
 	parts := make([]tensor.Value, len(in))
 	for i, x := range in {
-		parts[i] = tensor.In(p.anchor, tensor.NewArray(tensor.I32, []int{x.shape[axis]})) // any: it depends on none
+		parts[i] = tensor.In(p.anchor, tensor.NewArray(tensor.I32, []int{x.shape[axis]})) // arbitrary: this part depends on no element
 		j := slices.IndexFunc(x.places, func(r place) bool { return r.variable == first.variable && r.dim == first.dim })
 		if j < 0 {
 			continue

@@ -6,10 +6,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// group is a run of axes that a reshape makes another run of, with as many elements.
+// group is a run of axes that a reshape maps to another run with the same number of elements.
 type group struct{ from, fromEnd, to, toEnd int }
 
-// groups splits the axes of two shapes with as many elements, above 0, into the shortest runs. Axes of length 1 are groups of their own.
+// groups splits two shapes of equal, nonzero size into the shortest matching runs of axes. Each axis of length 1 is its
+// own group.
 func groups(a, b []int) []group {
 	var out []group
 	for i, j := 0, 0; i < len(a) || j < len(b); {
@@ -70,7 +71,7 @@ func (p *pass) reshapedPlaces(n *tensor.Node, x operand) []place {
 	return p.settle(places, n.Shape)
 }
 
-// merged returns a place on axis a of those, of lengths from, that a reshape makes others of.
+// merged returns the place q, which lies on axis a of a group with lengths from, after that group is reshaped.
 func (p *pass) merged(n *tensor.Node, q place, from []int, a int, g group) place {
 	if m := q.merged; m != nil && slices.Equal(n.Shape[g.to:g.toEnd], m.lengths) {
 		back := m.before
@@ -108,7 +109,7 @@ func (p *pass) transposed(n *tensor.Node, x operand) operand {
 	return x
 }
 
-// repeated repeats nothing: it gives axes of length 1.
+// repeated enumerates a broadcast without materialising it: the new axes get length 1.
 func (p *pass) repeated(n *tensor.Node, x operand) operand {
 	own := ones(len(n.Shape))
 	for i, a := range n.Attr.Axes {

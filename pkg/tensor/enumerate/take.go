@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// taken looks elements of x up. Where the values of variables say which, these elements become lanes.
+// taken enumerates a Take. If the indices depend on variables, the selected elements become enumeration axes.
 func (p *pass) taken(n *tensor.Node, x, idx operand) operand {
 	if out, ok := p.takenAlong(n, x, idx); ok {
 		return out
@@ -21,7 +21,7 @@ func (p *pass) taken(n *tensor.Node, x, idx operand) operand {
 	return p.picked(x, idx, axis, n.Shape)
 }
 
-// picked looks up elements along an axis of x, which values of variables say.
+// picked gathers along an axis of x with indices that depend on variables.
 func (p *pass) picked(x, idx operand, axis int, shape []int) operand {
 	if p.isTable(x, idx) {
 		return p.table(x, idx, axis, shape)
@@ -29,7 +29,7 @@ func (p *pass) picked(x, idx operand, axis int, shape []int) operand {
 	x = p.whole(x, func(a int) bool { return a == axis })
 	vars, rank := union(x, idx), len(idx.shape)
 	at, lead := p.lookup(x, idx, axis, vars)
-	own, rest := idx.own(), slices.Delete(slices.Clone(x.own()), axis, axis+1) // [vars…, own…, rest…] is what the lookup gives
+	own, rest := idx.own(), slices.Delete(slices.Clone(x.own()), axis, axis+1) // the gather returns [vars…, own…, rest…]
 	v := p.reshape(p.emit(tensor.OpTake, nil, lead, at), slices.Concat(at.Shape()[:len(vars)], own, rest))
 	axes := make([]int, 0, v.Rank())
 	for i := range vars {
@@ -49,7 +49,7 @@ func (p *pass) picked(x, idx operand, axis int, shape []int) operand {
 	return operand{p.transpose(v, axes), lanes{vars, p.meeting(tensor.OpTake.String(), x, idx)}, shape}
 }
 
-// after says where axes go when the one at axis becomes rank others.
+// after maps axes to their positions after axis is replaced by rank axes.
 func after(axis, rank int) func(int) int {
 	return func(a int) int {
 		if a > axis {
@@ -59,7 +59,8 @@ func after(axis, rank int) func(int) int {
 	}
 }
 
-// lookup returns x with the axis and all its lanes as the first one, and where in it idx finds its elements: [vars…, own axes of idx…].
+// lookup flattens the enumeration axes of x and the given axis into one leading axis, as lead. at holds the flat
+// indices for idx, with shape [vars…, own axes of idx…].
 func (p *pass) lookup(x, idx operand, axis int, vars []int) (at, lead tensor.Value) {
 	length, first := x.shape[axis], len(x.vars)
 	axes := make([]int, 0, x.v.Rank())
@@ -101,7 +102,7 @@ func (p *pass) lookup(x, idx operand, axis int, vars []int) (at, lead tensor.Val
 	return p.broadcast(all, shape), lead
 }
 
-// chosen looks elements of x up where the data say which.
+// chosen gathers from x with indices that depend on no variable.
 func (p *pass) chosen(n *tensor.Node, x, idx operand) operand {
 	axis, rank := n.Attr.Axis, len(idx.shape)
 	var places []place
@@ -124,12 +125,13 @@ func (p *pass) chosen(n *tensor.Node, x, idx operand) operand {
 	return operand{x.v, lanes{x.vars, p.settle(places, n.Shape)}, n.Shape}
 }
 
-// isTable reports whether idx is known here, the same for all elements, and made of other variables than x.
+// isTable reports whether idx is a constant that is the same for all elements and shares no variable with x.
 func (p *pass) isTable(x, idx operand) bool {
 	return constant(idx.v) != nil && tensor.NumElements(idx.own()) == 1 && !slices.ContainsFunc(idx.vars, func(i int) bool { return slices.Contains(x.vars, i) })
 }
 
-// table makes an axis of x, or elements of it, lanes: mu.At(z) is mu, and its axis that of z's values.
+// table turns an axis of x, or a selection from it, into enumeration axes: mu.At(z) is mu with its axis reinterpreted
+// as that of z's values.
 func (p *pass) table(x, idx operand, axis int, shape []int) operand {
 	x = p.whole(x, func(a int) bool { return a == axis })
 	at := len(x.vars) + axis
@@ -173,8 +175,8 @@ func isIota(a *tensor.Array, n int) bool {
 	return true
 }
 
-// takenAlong computes what Value.TakeAlong makes of a table and an index for each of its rows: it looks one element of each row up, among all
-// elements of the table.
+// takenAlong enumerates the gather emitted by Value.TakeAlong, which selects one element per row from the flattened
+// table.
 func (p *pass) takenAlong(n *tensor.Node, flat, at operand) (operand, bool) {
 	x, index, ok := tensor.Along(n, n.In)
 	if !ok {
@@ -186,7 +188,7 @@ func (p *pass) takenAlong(n *tensor.Node, flat, at operand) (operand, bool) {
 	switch {
 	case table.along(last) != nil:
 		return operand{}, false
-	case len(idx.vars) == 0: // a row stays what it is
+	case len(idx.vars) == 0: // each row keeps its place
 		flat.places = nil
 		out := p.chosen(n, flat, at)
 		out.places = p.reshapedPlaces(n, rows)
@@ -194,7 +196,7 @@ func (p *pass) takenAlong(n *tensor.Node, flat, at operand) (operand, bool) {
 	case constant(idx.v) == nil || tensor.NumElements(idx.own()) != 1:
 		return operand{}, false
 	}
-	alone := idx // a row's index has the rows' axis, which the table has already
+	alone := idx // the index without the row axes, which the table already has
 	alone.shape, alone.places, alone.v = nil, nil, p.reshape(idx.v, idx.v.Shape()[:len(idx.vars)])
 	out := p.reshaped(n, p.picked(table, alone, last, x.Shape()[:last]))
 	out.places = p.meeting(n.Op.String(), out, idx)

@@ -6,27 +6,27 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// accum collects the cotangents of one Value until the instruction that made it is reached.
+// accum collects the cotangents of one Value until the reverse pass reaches the instruction that produced it.
 type accum struct {
 	dtype  tensor.DType
 	shape  []int
 	terms  []lin
 	pieces []piece
 	adds   []func(base tensor.Value) tensor.Value
-	dense  bool // something arrived that has no zeros made by a selection
+	dense  bool // some contribution has no zeros caused by a selection
 }
 
 // piece is the cotangent of x[lo:hi] along an axis. Pieces that tile the axis become one concatenation, not a sum of
-// padded terms: a position vector cut into parameters costs one instruction on the way back.
+// padded terms, so a position vector sliced into parameters costs one instruction in the reverse pass.
 type piece struct {
 	axis, lo, hi int
 	l            lin
 }
 
-// isZero reports whether nothing but symbolic zeros arrived.
+// isZero reports whether all contributions were symbolic zeros.
 func (a *accum) isZero() bool { return len(a.terms) == 0 && len(a.pieces) == 0 && len(a.adds) == 0 }
 
-// total adds up everything on top of base, which may be absent.
+// total adds all contributions to base, which may be absent.
 func (a *accum) total(base tensor.Value) lin {
 	terms := slices.Clone(a.terms)
 	if base.IsValid() {
@@ -81,7 +81,7 @@ place:
 	return layers
 }
 
-// joined writes out one layer, zeros in its gaps.
+// joined materialises one layer, filling its gaps with zeros.
 func (a *accum) joined(layer []piece) tensor.Value {
 	axis, end := layer[0].axis, a.shape[layer[0].axis]
 	if len(layer) == 1 {

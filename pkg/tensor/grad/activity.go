@@ -2,11 +2,11 @@ package grad
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// activity marks the Values that depend on the differentiated parameters by a path that has a derivative. Regions are
-// marked with the program around them: every Value belongs to one instruction.
+// activity marks the Values that depend on the differentiated parameters through a differentiable path. One map covers
+// all regions, since every Value belongs to one instruction.
 type activity map[tensor.Value]bool
 
-// mark marks v if it is a float and returns whether that is news.
+// mark marks v if it is a float, and reports whether the mark is new.
 func (a activity) mark(v tensor.Value) bool {
 	if a[v] || !v.DType().IsFloat() {
 		return false
@@ -83,8 +83,8 @@ func (a activity) flow(from, to []tensor.Value) bool {
 	return news
 }
 
-// reaching returns the active Values of r, or around it, through which the wanted Values of r may depend on others. An
-// instruction with regions counts as depending on all it uses.
+// reaching returns the active Values, in r or captured by it, that the wanted Values may depend on. An instruction with
+// regions is assumed to depend on everything it uses.
 func (a activity) reaching(r *tensor.Region, wanted []tensor.Value) map[tensor.Value]bool {
 	reach := map[tensor.Value]bool{}
 	for _, v := range wanted {
@@ -111,7 +111,7 @@ func (a activity) reaching(r *tensor.Region, wanted []tensor.Value) map[tensor.V
 	return reach
 }
 
-// captured returns the active Values from around n that its regions use, in order of first use.
+// captured returns the active Values that the regions of n capture, in order of first use.
 func (a activity) captured(n *tensor.Node) []tensor.Value {
 	seen := map[tensor.Value]bool{}
 	var out []tensor.Value

@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// complement returns what is known of a + b where that is 1 - x, or more, for a fraction x.
+// complement returns the facts about a + b if it has the form c - x, for a constant c ≥ 1 and a fraction x.
 func (f *facts) complement(a, b tensor.Value) fact {
 	if c, ok := constant(b); ok && c >= 1 && f.isNegated(a, fraction) {
 		return leftBy(f.of(a) | fraction)
@@ -25,7 +25,7 @@ func leftBy(x fact) fact {
 	return 0
 }
 
-// isNegated reports whether v is -x, maybe repeated, for an x that is known to be is.
+// isNegated reports whether v is -x, possibly broadcast, for an x with the facts is.
 func (f *facts) isNegated(v tensor.Value, is fact) bool {
 	n := v.Node()
 	if n.Op == tensor.OpBroadcast {
@@ -34,7 +34,8 @@ func (f *facts) isNegated(v tensor.Value, is fact) bool {
 	return n.Op == tensor.OpNeg && f.of(n.In[0]).has(is)
 }
 
-// chosenFrom returns what is known of v where cond holds: cond may compare it, or something below it, with a number.
+// chosenFrom returns the facts about v that follow from cond, which may compare v or a lower bound of v with a
+// constant.
 func chosenFrom(cond, v tensor.Value) fact {
 	n := cond.Node()
 	switch n.Op {
@@ -55,8 +56,8 @@ func chosenFrom(cond, v tensor.Value) fact {
 	return 0
 }
 
-// below reports whether v is low, converted maybe, or at least as large by the way they are made: low a minimum or v a maximum
-// that has the other.
+// below reports whether low ≤ v by construction: v is low, possibly converted, or low is a minimum involving v, or v is
+// a maximum involving low.
 func below(low, v tensor.Value) bool {
 	if low == v {
 		return true
@@ -73,8 +74,8 @@ func below(low, v tensor.Value) bool {
 	return false
 }
 
-// enter finds out what is known of the parameters of a Scan's body: of the carries what holds at the start and after a step. What
-// grows from step to step is not steady.
+// enter infers the facts about the parameters of a Scan's body. A fact about a carry must hold initially and be
+// preserved by a step. Carries can grow from step to step, so they are never steady.
 func (f *facts) enter(n *tensor.Node) {
 	if _, ok := f.known[n]; ok {
 		return
@@ -102,7 +103,7 @@ func (f *facts) enter(n *tensor.Node) {
 	}
 }
 
-// forget drops what was found out of the instructions of a body.
+// forget drops the cached facts about the instructions of a body.
 func (f *facts) forget(body *tensor.Region) {
 	for _, n := range body.Nodes {
 		delete(f.known, n)

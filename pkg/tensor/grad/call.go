@@ -2,13 +2,14 @@ package grad
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// custom reports whether a Call has a derivative of its own.
+// custom reports whether a Call has a custom derivative.
 func custom(n *tensor.Node) bool {
 	c := n.Attr.Custom
 	return c != nil && (c.VJP != nil || c.JVP != nil)
 }
 
-// call is the reverse of a Call: its own VJP, or its own JVP transposed, or its body differentiated in place.
+// call differentiates a Call in reverse mode: by its custom VJP, by transposing its custom JVP, or by differentiating
+// its body inline.
 func (f *frame) call(n *tensor.Node) {
 	results := n.Results()
 	if !custom(n) {
@@ -56,8 +57,8 @@ func (f *frame) mapped(vs []tensor.Value) []tensor.Value {
 	return out
 }
 
-// transpose applies the transpose of the map from the parameters of f behind fixed, in which f is linear, to its
-// results: the reverse mode of a linear function does not depend on where it is taken, so zeros will do.
+// transpose applies to cts the transpose of f, which is linear in the parameters after fixed. The VJP of a linear
+// function is the same at every point, so it is evaluated at zero.
 func transpose(f *tensor.Func, fixed, cts []tensor.Value) []tensor.Value {
 	args := append([]tensor.Value(nil), fixed...)
 	var wrt []int

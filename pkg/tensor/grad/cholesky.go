@@ -16,8 +16,8 @@ func symmetric(x tensor.Value) tensor.Value {
 	return low.Add(transposed(low))
 }
 
-// choleskyVJP sends the cotangent of the lower triangle, which is the operand: an off-diagonal element stands for both
-// places of a symmetric matrix.
+// choleskyVJP pushes the cotangent of the operand's lower triangle. An off-diagonal element accounts for both entries
+// of the symmetric matrix.
 func choleskyVJP(s *site, ct lin) {
 	s.push(0, fullLin(s.y.CholeskyVJP(ct.bare().value())).scaledLike(ct))
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// scanTape is what the forward copy of a Scan saves for the way back, stacked over the steps: the carries before each
-// step, all that is needed to repeat it, and the results of instructions that cost more than a load.
+// scanTape is what the forward copy of a Scan saves for the reverse pass, stacked over the steps: the carries before
+// each step, which suffice to recompute it, and the results of instructions that cost more than a load.
 type scanTape struct {
 	before []tensor.Value
 	costly []*tensor.Node
@@ -46,22 +46,22 @@ func isCostly(op tensor.Op) bool {
 	return op >= tensor.OpExp && op <= tensor.OpSoftplus
 }
 
-// scanReverse is one Scan on the way back.
+// scanReverse is the state of the reverse pass over one Scan.
 type scanReverse struct {
 	*frame
 	n        *tensor.Node
 	body     *tensor.Region
 	nc       int
 	constant map[int]lin           // carries whose cotangent is the same at every step
-	dense    map[tensor.Value]bool // body results whose cotangent from around has no zeros made by a selection
+	dense    map[tensor.Value]bool // body results whose incoming cotangent has no zeros caused by a selection
 	carries  []int                 // other carries with a cotangent
 	stacked  []tensor.Value        // body results whose stack has a cotangent
-	captured []tensor.Value        // Values from around that get cotangents
-	cut      []int                 // operands cut into steps that get cotangents
+	captured []tensor.Value        // captured Values that receive cotangents
+	cut      []int                 // scanned operands that receive cotangents
 }
 
-// scan is the reverse of a Scan: a Scan in the other direction that repeats each step from its tape and carries the
-// cotangents of the carry and of the captured Values.
+// scan differentiates a Scan in reverse mode. It emits a Scan in the opposite direction that recomputes each step from
+// the tape, and carries the cotangents of the carry and of the captured Values.
 func (f *frame) scan(n *tensor.Node) {
 	s := &scanReverse{frame: f, n: n, body: n.Regions[0], nc: n.Attr.Index, constant: map[int]lin{}, dense: map[tensor.Value]bool{}}
 	results, xs := n.Results(), f.mapped(n.In[s.nc:])
@@ -117,8 +117,8 @@ func (f *frame) scan(n *tensor.Node) {
 	}
 }
 
-// step repeats one step of the Scan and goes back through it. x holds the carry before the step, its slices, what was
-// taped, and cotangents of the stacked results.
+// step recomputes one step of the Scan and backpropagates through it. x holds the carry before the step, the step's
+// slices, the taped values, and the cotangents of the stacked results.
 func (s *scanReverse) step(c, x []tensor.Value) ([]tensor.Value, []tensor.Value) {
 	tape, np := s.tapes[s.n], len(s.n.In)
 	taped := map[*tensor.Node]tensor.Value{}
@@ -236,8 +236,8 @@ func (f *frame) liveCarries(n *tensor.Node) []int {
 	}
 }
 
-// cond is the reverse of a Cond: a Cond on the same predicate whose branches repeat the branch taken and return the
-// cotangents of the Values it captures.
+// cond differentiates a Cond in reverse mode. It emits a Cond on the same predicate, whose branches recompute the
+// original branch and return the cotangents of the captured Values.
 func (f *frame) cond(n *tensor.Node) {
 	results := n.Results()
 	cts, dense := make([]lin, len(results)), make([]bool, len(results))

@@ -29,7 +29,7 @@ func (f *forward) control(n *tensor.Node, in []tensor.Value) []tensor.Value {
 	return out
 }
 
-// callTangents applies a Call's own JVP, or its own VJP transposed: the VJP is linear in the cotangents.
+// callTangents applies a Call's custom JVP, or the transpose of its custom VJP, which is linear in the cotangents.
 func (f *forward) callTangents(n *tensor.Node, in, out []tensor.Value) {
 	args := slices.Concat(in, out)
 	var ts []tensor.Value
@@ -53,7 +53,7 @@ func (f *forward) callTangents(n *tensor.Node, in, out []tensor.Value) {
 	}
 }
 
-// split records the tangents ts of the active ones of vs.
+// split records ts as the tangents of the active Values among vs.
 func (f *forward) split(vs, ts []tensor.Value) {
 	i := 0
 	for _, v := range vs {
@@ -64,7 +64,8 @@ func (f *forward) split(vs, ts []tensor.Value) {
 	}
 }
 
-// carried writes out the tangents of vs, which enter or leave a loop body, where the parameter they become is active.
+// carried materialises the tangents of vs, which enter or leave a loop body, wherever the corresponding parameter is
+// active.
 func (f *forward) carried(params, vs []tensor.Value) []tensor.Value {
 	var out []tensor.Value
 	for i, p := range params {

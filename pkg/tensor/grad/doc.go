@@ -1,11 +1,12 @@
-// Package grad differentiates tensor programs: reverse mode, forward mode and Hessians, each a map from Func to Func.
+// Package grad implements automatic differentiation of tensor programs: reverse mode, forward mode and Hessians, each a
+// map from Func to Func.
 //
-// The derivative of a program is a program again, so the maps compose. Derivatives follow the mathematical definition
-// where it exists; elsewhere: min and max give each of two equal operands half, reductions by min and max share equally
-// among equals, |x| has derivative 0 at 0, comparisons, rounding, integers and StopGradient have derivative 0.
+// A derivative is itself a program, so the maps compose. Where no derivative exists, these conventions apply: min and
+// max give half to each of two equal operands, min and max reductions share equally among ties, and |x| has derivative
+// 0 at 0. Comparisons, rounding, integers and StopGradient have derivative 0.
 //
-// What a selection leaves out passes nothing on: the side that Select doesn't choose, a masked row, the smaller operand of
-// Max, an element that isn't looked up, exp at -Inf. A cotangent or tangent of zero stays zero whatever the slope it meets,
-// infinite or NaN, so that log 0 needs no harmless operand where it isn't chosen. A root of something that is zero as a square
-// is, |x| written as √x² or the distance of a point from itself, has the derivative 0 there.
+// Values that a selection discards contribute nothing: the unchosen side of a Select, a masked row, the smaller operand
+// of Max, an element that is not gathered, exp at -Inf. A zero cotangent or tangent stays zero even if the local
+// derivative is infinite or NaN, so an unchosen log 0 needs no dummy operand. The square root of a square or sum of
+// squares, such as |x| written as √x² or the distance of a point from itself, has derivative 0 at 0.
 package grad

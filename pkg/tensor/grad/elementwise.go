@@ -59,8 +59,8 @@ func one(x tensor.Value) tensor.Value {
 	return number(x.DType(), 1).BroadcastTo(x.Shape()...)
 }
 
-// diagonal makes the rule of an operation from the products of d with its partial derivatives, which f prepares once;
-// an entry is called only where its operand counts.
+// diagonal builds the rule of a binary operation from functions that multiply d by each partial derivative. f prepares
+// them once, and each is called only if its operand needs a derivative.
 func diagonal(f func(a, b, y tensor.Value) [2]func(d lin) lin) rule {
 	return rule{
 		vjp: func(s *site, ct lin) {
@@ -121,7 +121,7 @@ func mulVJP(s *site, ct lin) {
 	s.to(1, func() lin { return ct.mul(s.x[0]) })
 }
 
-// divVJP: with y = a/b the cotangents are q = ct/b and -q·y. A reciprocal reuses y and divides no more.
+// divVJP pushes q = ct/b and -q·y for y = a/b. For a constant numerator it reuses y and needs no division.
 func divVJP(s *site, ct lin) {
 	a, b := s.x[0], s.x[1]
 	if c, ok := constant(a); ok && c != 0 && !s.want[0] {
@@ -133,7 +133,7 @@ func divVJP(s *site, ct lin) {
 	s.to(1, func() lin { return q.mul(s.y).neg() })
 }
 
-// chosen are the partial derivatives of min and max: one for the operand that won, a half each for equals.
+// chosen returns the partial derivatives of min and max: 1 for the selected operand, and ½ each in a tie.
 func chosen(a, b, first, second tensor.Value) [2]func(lin) lin {
 	zero := number(a.DType(), 0).BroadcastTo(a.Shape()...)
 	share := func(wins, loses tensor.Value) func(lin) lin {
@@ -145,8 +145,8 @@ func chosen(a, b, first, second tensor.Value) [2]func(lin) lin {
 	return [2]func(lin) lin{share(first, second), share(second, first)}
 }
 
-// powPartials of y = a^b. The derivative by a is b·y/a but at a = 0, where the limit is written out; that by b is
-// y·log a, taken as 0 at a = 0.
+// powPartials returns the partial derivatives of y = a^b. With respect to a it is b·y/a, or the explicit limit at a =
+// 0. With respect to b it is y·log a, taken as 0 at a = 0.
 func powPartials(a, b, y tensor.Value) [2]func(lin) lin {
 	atZero := func() tensor.Value { return a.Eq(0.0) }
 	byBase := func(d lin) lin {
@@ -180,7 +180,7 @@ func slopeAtZero(p float64) float64 {
 	return math.Inf(1)
 }
 
-// nonZero returns a with 1 in the place of zeros.
+// nonZero returns a with zeros replaced by 1.
 func nonZero(a tensor.Value) tensor.Value { return tensor.Select(a.Eq(0.0), 1.0, a) }
 
 // logAddExpPartials are the weights s = e^a/(e^a+e^b) and 1-s. Where a = b, both -Inf included, they are one half.

@@ -6,21 +6,22 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// fact is what is known of all elements of a Value before any data are seen, barring overflow and underflow of ordinary
-// numbers. It decides where a derivative needs no guard.
+// fact is a set of properties that hold for all elements of a Value whatever the data, barring overflow and underflow
+// of ordinary numbers. Facts determine where a derivative needs no guard.
 type fact uint8
 
 const (
 	// finite: neither infinite nor NaN.
 	finite fact = 1 << iota
-	// steady: finite, and computed from the differentiated parameters and constants alone, so that exp of it is no zero and
-	// not infinite. Data can have anything, -999 in rows that a mask leaves out for example.
+	// steady: finite, and computed only from the differentiated parameters and constants, so that its exp is neither
+	// zero nor infinite. Data can hold anything, such as -999 in masked rows.
 	steady
 	nonNegative
 	positive // and not NaN, but maybe infinite
-	// fraction: in [0, 1], and 1 by rounding alone where it is steady, so that 1-x is positive then.
+	// fraction: in [0, 1]. A steady fraction reaches 1 only by rounding, so 1-x then counts as positive.
 	fraction
-	// flat: an element that is zero has zero derivatives, as a square has. The root of it then has the derivative zero, too.
+	// flat: wherever an element is zero its derivatives are zero, as for a square. Its square root then has derivative
+	// zero too.
 	flat
 
 	everything = finite | steady | nonNegative | positive | fraction | flat
@@ -28,10 +29,10 @@ const (
 
 func (a fact) has(b fact) bool { return a&b == b }
 
-// facts remembers what is known of the Values of one program.
+// facts caches the facts about the Values of one program.
 type facts struct {
 	act   activity
-	known map[*tensor.Node]fact // of a Scan: that its body was entered
+	known map[*tensor.Node]fact // an entry for a Scan means that its body has been analysed
 }
 
 func newFacts(act activity) *facts { return &facts{act: act, known: map[*tensor.Node]fact{}} }
@@ -121,7 +122,7 @@ func (f *facts) derive(n *tensor.Node) fact {
 		}
 		is &^= fraction
 	}
-	return is // selections and changes of shape keep what all elements have
+	return is // selections and shape changes preserve the facts common to all elements
 }
 
 func constantFacts(a *tensor.Array) fact {
@@ -143,7 +144,7 @@ func constantFacts(a *tensor.Array) fact {
 
 func unaryFacts(op tensor.Op, x fact) fact {
 	calm := x & (finite | steady)
-	ranged := calm // what exp and its like make of it: finite and no zero if x is steady
+	ranged := calm // facts about exp and similar functions: finite and nonzero if x is steady
 	if x.has(steady) {
 		ranged |= positive
 	}

@@ -8,7 +8,7 @@ type forward struct {
 	act   activity
 	facts *facts
 	tan   map[tensor.Value]lin
-	wild  map[tensor.Value]bool // whose tangents may be infinite or NaN
+	wild  map[tensor.Value]bool // Values whose tangents may be infinite or NaN
 }
 
 // startForward prepares a forward pass over f with respect to the listed parameters.
@@ -39,7 +39,7 @@ func (f *forward) set(vs []tensor.Value, ts []lin) {
 	}
 }
 
-// values writes out the tangents of the active Values among vs.
+// values materialises the tangents of the active Values among vs.
 func (f *forward) values(vs []tensor.Value) []tensor.Value {
 	var out []tensor.Value
 	for _, v := range vs {
@@ -75,8 +75,8 @@ func (f *forward) primal(body *tensor.Region, args []tensor.Value) []tensor.Valu
 	})
 }
 
-// linear computes the tangents of the Values in reach for a body that primal has copied. It may run in a region inside
-// that of the copy, many times. While, Cond and Scan are repeated with their tangents.
+// linear computes the tangents of the Values in reach for a body that primal has copied. It may run repeatedly, in a
+// region nested in that of the copy. While, Cond and Scan are recomputed with their tangents.
 func (f *forward) linear(body *tensor.Region, reach map[tensor.Value]bool) {
 	for _, n := range body.Nodes {
 		if n.Op == tensor.OpGet {
@@ -111,7 +111,7 @@ func (f *forward) mapped(vs []tensor.Value) []tensor.Value {
 	return out
 }
 
-// flow hands tangents on from Values to Values.
+// flow copies the tangent of from[i] to to[i].
 func (f *forward) flow(from, to []tensor.Value) {
 	for i, v := range from {
 		if f.act[to[i]] {

@@ -10,7 +10,7 @@ func ValueAndGrad(f *tensor.Func, wrt ...int) (*tensor.Func, error) {
 	return valueAndGrad(f, false, wrt...)
 }
 
-// valueAndGrad is ValueAndGrad; again says that the gradient will be differentiated too.
+// valueAndGrad implements ValueAndGrad. again means that the gradient will itself be differentiated.
 func valueAndGrad(f *tensor.Func, again bool, wrt ...int) (*tensor.Func, error) {
 	g, err := pruned(tensor.Trace(f.Name+".grad", f.Float, f.In, func(args []tensor.Value) []tensor.Value {
 		checkScalar(f)

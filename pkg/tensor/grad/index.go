@@ -6,8 +6,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// indexRules: integer operands carry no cotangent. The cotangents of Take and DynamicSlice are added in place to what
-// the operand has received already, so that many look-ups cost no pass over the operand each.
+// indexRules returns the rules of indexing operations. Integer operands have no cotangent. The cotangents of Take and
+// DynamicSlice accumulate in place, so that repeated lookups do not each cost a pass over the operand.
 func indexRules() map[tensor.Op]rule {
 	return map[tensor.Op]rule{
 		tensor.OpTake:          {vjp: takeVJP, jvp: takeJVP},
@@ -28,7 +28,7 @@ func takeVJP(s *site, ct lin) {
 		idx = idx.Clamp(0, x.Dim(axis)-1)
 	}
 	idx = idx.Reshape(idx.Size())
-	if x.Size() <= ct.size() { // scale after adding up, which is the shorter
+	if x.Size() <= ct.size() { // scale after accumulating, when there are fewer elements
 		flat := ct.bare().reshape(shape).value()
 		s.push(0, fullLin(tensor.Zeros(s.DType, x.Shape()...).ScatterAdd(axis, idx, flat)).scaledLike(ct))
 		return
@@ -46,7 +46,7 @@ func indicesWithin(idx tensor.Value, n int) bool {
 
 func takeJVP(s *site) lin { return fullLin(s.t[0].value().Take(s.x[1], s.Attr.Axis)) }
 
-// scatterVJP: updates at indices out of range were dropped and get zero.
+// scatterVJP is the VJP of ScatterAdd. Updates at out-of-range indices were dropped, so their cotangent is zero.
 func scatterVJP(s *site, ct lin) {
 	axis, idx := s.Attr.Axis, s.x[1]
 	s.to(0, func() lin { return ct })
@@ -72,7 +72,8 @@ func scatterJVP(s *site) lin {
 	return fullLin(s.t[0].value().ScatterAdd(s.Attr.Axis, s.x[1], s.t[2].value()))
 }
 
-// replaceVJP: an update gets what stands in its place, unless it was dropped or a later one stands there.
+// replaceVJP is the VJP of Scatter. An update receives the cotangent at its index, unless it was dropped or overwritten
+// by a later update.
 func replaceVJP(s *site, ct lin) {
 	axis, idx, full := s.Attr.Axis, s.x[1], ct.value()
 	size := s.x[2].Shape()

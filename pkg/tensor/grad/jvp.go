@@ -43,8 +43,8 @@ func JVP(f *tensor.Func, wrt ...int) (*tensor.Func, error) {
 	return g, nil
 }
 
-// ForwardGradient returns what ValueAndGrad does, by forward mode: one pass of tangents an element of each parameter.
-// It is for programs without a reverse mode, such as a While.
+// ForwardGradient is like ValueAndGrad, but uses forward mode, with one tangent pass per parameter element. It is for
+// programs that reverse mode cannot differentiate, such as those with a While.
 func ForwardGradient(f *tensor.Func, wrt ...int) (*tensor.Func, error) {
 	g, err := pruned(tensor.Trace(f.Name+".grad", f.Float, f.In, func(args []tensor.Value) []tensor.Value {
 		checkScalar(f)
@@ -87,8 +87,8 @@ func Hessian(f *tensor.Func, wrt int) (*tensor.Func, error) {
 	return h, nil
 }
 
-// directions returns the tangents of result along each element of parameter i, stacked along a first axis of that many
-// elements: a Scan over basis vectors around the tangents alone, the primal Values stay outside.
+// directions returns the tangents of result along each element of parameter i, stacked along a new first axis. It scans
+// over the basis vectors and computes only tangents in the loop; the primal Values stay outside.
 func (f *forward) directions(body *tensor.Region, i int, result tensor.Value) tensor.Value {
 	param := body.Params[i]
 	shape := param.Shape()

@@ -7,9 +7,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// lin is a cotangent or tangent of one Value, not yet written out: scale · factor · v, broadcast to shape. Programs stay
-// small because of it: a cotangent of one costs no multiplication, that of a sum stays the scalar it is, constants,
-// signs and scalar factors meet before they are emitted, and sums are taken before they are applied.
+// lin is a lazy cotangent or tangent of one Value: scale · factor · v, broadcast to shape. It keeps programs small. A
+// cotangent of one costs no multiplication, that of a sum stays a scalar, constants, signs and scalar factors are
+// combined before they are emitted, and sums are taken before factors are applied.
 type lin struct {
 	dtype  tensor.DType
 	shape  []int
@@ -26,7 +26,7 @@ func constantLin(d tensor.DType, shape []int, c float64) lin {
 	return lin{dtype: d, shape: shape, scale: c, zero: c == 0}
 }
 
-// linOf returns v itself, with broadcasts and signs of the instruction that makes it taken off.
+// linOf returns v as a lin, absorbing any broadcast or negation that produced it.
 func linOf(v tensor.Value) lin {
 	if c, ok := constant(v); ok {
 		return constantLin(v.DType(), v.Shape(), c)
@@ -46,7 +46,7 @@ func fullLin(v tensor.Value) lin {
 	return lin{dtype: v.DType(), shape: v.Shape(), scale: 1, v: v, axes: allAxes(v.Rank())}
 }
 
-// constant returns the number that all elements of v are known to be, if it is finite.
+// constant returns the value of v if all its elements are the same finite constant.
 func constant(v tensor.Value) (float64, bool) {
 	n := v.Node()
 	switch n.Op {
@@ -107,7 +107,7 @@ func (l lin) scaledLike(m lin) lin {
 	return l.scaled(m.scale).byScalar(m.factor)
 }
 
-// byScalar multiplies by a scalar Value, if it is there.
+// byScalar multiplies by the scalar f, unless f is absent.
 func (l lin) byScalar(f tensor.Value) lin {
 	switch {
 	case !f.IsValid() || l.zero:
@@ -125,7 +125,7 @@ func (l lin) byScalar(f tensor.Value) lin {
 
 func (l lin) asZero() lin { return lin{dtype: l.dtype, shape: l.shape, zero: true} }
 
-// value writes l out as a Value of its full shape.
+// value materialises l as a Value of its full shape.
 func (l lin) value() tensor.Value {
 	if l.zero {
 		return tensor.Zeros(l.dtype, l.shape...)
@@ -133,7 +133,7 @@ func (l lin) value() tensor.Value {
 	return l.broadcastOf(l.small())
 }
 
-// small writes out scale · factor · v before the broadcast.
+// small materialises scale · factor · v without the broadcast.
 func (l lin) small() tensor.Value {
 	switch {
 	case !l.v.IsValid():

@@ -137,7 +137,7 @@ func matmul(a, b tensor.Value, ta, tb bool) tensor.Value {
 	return tensor.DotGeneral(a, b, batch, []int{ca}, batch, []int{cb})
 }
 
-// outer returns a·bᵀ: of single columns a product of broadcasts, which joins the loop that uses it.
+// outer returns a·bᵀ. For single columns it is a product of broadcasts, which fuses into the loop that uses it.
 func outer(a, b tensor.Value) tensor.Value {
 	if a.Dim(-1) == 1 {
 		return a.Mul(transposed(b))
@@ -168,7 +168,7 @@ func solveVJP(s *site, ct lin) {
 		}
 		whole := outer(left, right)
 		if a.Lower && s.In[0].Node().Op == tensor.OpCholesky {
-			return fullLin(whole).neg() // cholesky_vjp, where it goes, reads the lower triangle alone
+			return fullLin(whole).neg() // its consumer, cholesky_vjp, reads only the lower triangle
 		}
 		return fullLin(s.triangle(whole)).neg()
 	})

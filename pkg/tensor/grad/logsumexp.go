@@ -2,8 +2,8 @@ package grad
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// A logarithm of sums of exp u has the derivative exp u/Σ exp u by u: 0/0 where all u are -Inf. There each element gets an equal
-// share, as LogAddExp gives a half.
+// sumOfExps recognises n = log Σ exp u where all u may be -Inf, and returns the sums, outermost first, and u. The
+// derivative exp u/Σ exp u is 0/0 in that case, so each element gets an equal share instead, as in LogAddExp.
 
 // sumOfExps returns the sums, the last one first, and u where n is such a logarithm and all u may be -Inf.
 func (f *facts) sumOfExps(n *tensor.Node) (sums []*tensor.Node, u tensor.Value) {
@@ -20,8 +20,8 @@ func (f *facts) sumOfExps(n *tensor.Node) (sums []*tensor.Node, u tensor.Value) 
 	return sums, m.In[0]
 }
 
-// shared sends ct to u in equal shares where the sum under a logarithm is zero, and returns what its rule sends to the sum, l,
-// without that.
+// shared distributes ct equally over u where the sum under a logarithm is zero. It returns l, the cotangent of the sum,
+// zeroed at those elements.
 func (f *frame) shared(s *site, ct, l lin) lin {
 	sums, u := f.facts.sumOfExps(s.Node)
 	if sums == nil || !f.act[u] {
@@ -38,7 +38,8 @@ func (f *frame) shared(s *site, ct, l lin) lin {
 	return l.zeroWhere(none)
 }
 
-// shared returns l, the tangent of a logarithm, but the mean of those of u where the sum under it is zero.
+// shared returns l, the tangent of a logarithm, replaced by the mean tangent of u where the sum under the logarithm is
+// zero.
 func (f *forward) shared(s *site, l lin) lin {
 	sums, u := f.facts.sumOfExps(s.Node)
 	if sums == nil || f.tangent(u).zero {

@@ -12,7 +12,7 @@ func Of(fn func(x tensor.Value) tensor.Value, x tensor.Value) (value, gradient t
 	if !x.DType().IsFloat() {
 		tensor.Fail("grad", "with respect to %s", x)
 	}
-	start := tensor.Emit(tensor.OpStopGradient, nil, x) // what depends on it depends on x through fn
+	start := tensor.Emit(tensor.OpStopGradient, nil, x) // separates dependence through fn from captured uses of x
 	y := tensor.In(x, fn(start))
 	if !y.DType().IsFloat() || y.Rank() > 0 {
 		tensor.Fail("grad", "of a function that returns %s, want a float scalar", y)
@@ -30,12 +30,12 @@ func Of(fn func(x tensor.Value) tensor.Value, x tensor.Value) (value, gradient t
 	return y, tensor.In(x, f.take(start).value())
 }
 
-// Through is Of for results that are differentiated again: they depend on x, as those of Of don't.
+// Through is like Of, but its results remain differentiable with respect to x. Those of Of do not.
 func Through(fn func(x tensor.Value) tensor.Value, x tensor.Value) (value, gradient tensor.Value) {
 	return Of(func(step tensor.Value) tensor.Value { return fn(x.Add(step)) }, tensor.ZerosLike(x))
 }
 
-// needsCopy reports whether the way back through n needs more than the Values that exist.
+// needsCopy reports whether the reverse pass through n needs Values that the original trace does not provide.
 func (r *reverse) needsCopy(n *tensor.Node) bool {
 	if n.Op != tensor.OpScan && (n.Op != tensor.OpCall || custom(n)) {
 		return false
@@ -43,8 +43,8 @@ func (r *reverse) needsCopy(n *tensor.Node) bool {
 	return r.act.any(n.Results())
 }
 
-// record returns the instructions that y depends on and that are not older than start, in order, and lets every Value
-// they use stand for itself.
+// record returns, in order, the instructions that y depends on and that are not older than start. It maps every Value
+// that they use to itself.
 func (r *reverse) record(y, start tensor.Value) []*tensor.Node {
 	var nodes []*tensor.Node
 	seen := map[*tensor.Node]bool{start.Node(): true}

@@ -4,9 +4,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// pruned returns f without what no result needs: instructions, carries and stacked results of loops, results of
-// branches. A reverse pass repeats loop bodies and saves every carry; which of that the derivative uses is known only
-// when it has been written down.
+// pruned removes dead code from f: instructions, carries and stacked results of loops, and results of branches. The
+// reverse pass recomputes loop bodies and saves every carry, and which of these the derivative uses is known only after
+// it has been emitted.
 func pruned(f *tensor.Func, err error) (*tensor.Func, error) {
 	if err != nil {
 		return nil, err
@@ -124,7 +124,7 @@ func (p *pruner) rule(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) 
 	return nil, false
 }
 
-// keep returns those of vals whose like in decide is live.
+// keep returns the vals whose counterpart in decide is live.
 func (p *pruner) keep(decide, vals []tensor.Value) []tensor.Value {
 	var out []tensor.Value
 	for i, v := range decide {
@@ -135,7 +135,7 @@ func (p *pruner) keep(decide, vals []tensor.Value) []tensor.Value {
 	return out
 }
 
-// spread is the inverse of keep: absent Values stand where decide is dead.
+// spread is the inverse of keep: it inserts absent Values where decide is dead.
 func (p *pruner) spread(decide, kept []tensor.Value) []tensor.Value {
 	out := make([]tensor.Value, len(decide))
 	k := 0

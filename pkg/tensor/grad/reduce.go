@@ -70,8 +70,8 @@ func (s *site) attained() (equal, count tensor.Value) {
 	return equal, s.reduced(fullLin(equal.Convert(s.DType))).value()
 }
 
-// others returns, for each element, the product of the other elements that are reduced with it: running products from
-// both ends, so that zeros among the elements are no exception and the derivatives of every order hold.
+// others returns, for each element, the product of the other elements in its reduction. It uses running products from
+// both ends rather than division, so zeros need no special case and derivatives of every order are correct.
 func (s *site) others() tensor.Value {
 	x := s.x[0]
 	shape := x.Shape()

@@ -8,15 +8,15 @@ type reverse struct {
 	act   activity
 	facts *facts
 	tapes map[*tensor.Node]*scanTape
-	again bool // the derivative will be differentiated: a zero that is one by chance has to vary
+	again bool // the derivative will be differentiated again, so an incidental zero must keep its derivative
 }
 
-// forward copies a region into the current trace, recording what the way back needs.
+// forward copies a region into the current trace, recording what the reverse pass needs.
 func (r *reverse) forward(body *tensor.Region, args []tensor.Value) []tensor.Value {
 	return r.forwardTaped(body, args, nil)
 }
 
-// forwardTaped is forward with the results of some instructions of body known.
+// forwardTaped is like forward, but takes the results of some instructions from taped.
 func (r *reverse) forwardTaped(body *tensor.Region, args []tensor.Value, taped map[*tensor.Node]tensor.Value) []tensor.Value {
 	return tensor.CopyRegion(body, r.env, args, func(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 		if v, ok := taped[n]; ok {
@@ -45,7 +45,7 @@ func newReverse() *reverse {
 
 func (r *reverse) frame() *frame { return &frame{r, map[tensor.Value]*accum{}} }
 
-// at returns the place that collects the cotangent of v.
+// at returns the accumulator for the cotangent of v.
 func (f *frame) at(v tensor.Value) *accum {
 	a := f.ct[v]
 	if a == nil {
@@ -55,7 +55,8 @@ func (f *frame) at(v tensor.Value) *accum {
 	return a
 }
 
-// add adds to the cotangent of v if v is active and l not a symbolic zero. dense says that no selection made zeros in l.
+// add adds l to the cotangent of v if v is active and l is not a symbolic zero. dense means that l has no zeros caused
+// by a selection.
 func (f *frame) add(v tensor.Value, l lin, dense bool) {
 	if f.act[v] && !l.zero {
 		a := f.at(v)
@@ -64,7 +65,7 @@ func (f *frame) add(v tensor.Value, l lin, dense bool) {
 	}
 }
 
-// has reports whether a cotangent of v has arrived.
+// has reports whether v has received a cotangent.
 func (f *frame) has(v tensor.Value) bool {
 	a := f.ct[v]
 	return a != nil && !a.isZero()
@@ -73,7 +74,7 @@ func (f *frame) has(v tensor.Value) bool {
 // take returns the cotangent of v and forgets it.
 func (f *frame) take(v tensor.Value) lin { return f.takeOn(v, tensor.Value{}) }
 
-// pass hands the cotangent of a Value on to another one.
+// pass moves the cotangent of one Value to another.
 func (f *frame) pass(from, to tensor.Value) {
 	if f.has(from) {
 		dense := f.at(from).dense

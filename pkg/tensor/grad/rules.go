@@ -30,7 +30,7 @@ type rule struct {
 	jvp func(s *site) lin     // the tangent of the result
 }
 
-// rules holds the derivative of every differentiable operation but control flow, which the passes treat themselves.
+// rules holds the derivative of every differentiable operation except control flow, which the passes handle themselves.
 var rules = func() map[tensor.Op]rule {
 	all := map[tensor.Op]rule{}
 	for _, group := range []map[tensor.Op]rule{unaryRules(), binaryRules(), reduceRules(), shapeRules(), indexRules(), linalgRules()} {

@@ -55,7 +55,7 @@ func reversed(l lin, axes []int) lin {
 	return l.with(l.scale, l.v.Reverse(at...))
 }
 
-// sliceVJP hands on a cut along one axis as a piece; other slices are filled up with zeros.
+// sliceVJP accumulates a contiguous slice along one axis as a piece, and pads other slices with zeros.
 func sliceVJP(s *site, ct lin) {
 	shape, a := s.x[0].Shape(), s.Attr
 	cut := -1

@@ -2,21 +2,23 @@ package grad
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// A zero that arrives at an instruction stays zero, whatever the slope there. Such zeros are made by selections: a row that a
-// mask leaves out, an element that Select doesn't choose, exp at -Inf. Behind them slopes may be infinite or NaN, and zero
-// times these would be NaN. A guard costs an instruction that selects, so it stands only where both can be: what comes from
-// the result of a program without a selection on its way is dense, and the slopes of most functions are finite.
+// hazard describes where the partial derivative of an instruction with respect to one operand may be infinite or NaN.
+//
+// A zero cotangent must stay zero whatever the partial derivative. Such zeros come from selections: a masked row, an
+// element that Select does not choose, exp at -Inf. The discarded computation may have infinite or NaN derivatives, and
+// zero times those would be NaN. A guard costs a select, so it is emitted only where both can occur. A cotangent that
+// has passed no selection since the program's result is dense, and most functions have finite derivatives.
 
 // hazard says where the slope of an instruction by one operand may be infinite or NaN.
 type hazard uint8
 
 const (
 	tame     hazard = iota
-	singular        // only where the result is not finite either, so that a selection must have left it out
-	steep           // also where the result is finite, as at the root of 0: any zero may meet it
+	singular        // only where the result is also not finite, so a selection must have discarded it
+	steep           // also where the result is finite, as for √0, so any zero cotangent needs a guard
 )
 
-// hazardOf returns the hazard of n by operand i.
+// hazardOf returns the hazard of n with respect to operand i.
 func (f *facts) hazardOf(n *tensor.Node, i int) hazard {
 	if !n.Op.IsElementwise() && n.Op != tensor.OpReduceProd && !matrices(n.Op) {
 		return tame
@@ -31,7 +33,7 @@ func (f *facts) hazardOf(n *tensor.Node, i int) hazard {
 	switch n.Op {
 	case tensor.OpNeg, tensor.OpConvert, tensor.OpAdd, tensor.OpSub, tensor.OpMin, tensor.OpMax, tensor.OpSelect:
 		return tame
-	case tensor.OpCholesky, tensor.OpCholeskyVJP, tensor.OpTriangularSolve: // of finite matrices too
+	case tensor.OpCholesky, tensor.OpCholeskyVJP, tensor.OpTriangularSolve: // even for finite matrices
 		return singular
 	case tensor.OpMul:
 		return unless(f.of(in[1-i]).has(finite), singular)
@@ -65,12 +67,12 @@ func (f *facts) hazardOfPow(n *tensor.Node, i int) hazard {
 	return steep
 }
 
-// closes reports whether n may make a zero of what arrives at it, for elements of operand i that are not finite or that it
-// leaves out.
+// closes reports whether n may produce zero cotangents for elements of operand i that are not finite or that it
+// discards.
 func (f *facts) closes(n *tensor.Node, i int) bool {
 	switch n.Op {
 	case tensor.OpNeg, tensor.OpAbs, tensor.OpConvert, tensor.OpAdd, tensor.OpSub, tensor.OpMul, tensor.OpRem,
-		tensor.OpSqrt, tensor.OpLog, tensor.OpLog1p, tensor.OpLgamma, tensor.OpDigamma, // of what is infinite: infinite
+		tensor.OpSqrt, tensor.OpLog, tensor.OpLog1p, tensor.OpLgamma, tensor.OpDigamma, // these map infinities to infinities
 		tensor.OpReduceSum, tensor.OpReduceProd, tensor.OpCumsum, tensor.OpSort,
 		tensor.OpReshape, tensor.OpTranspose, tensor.OpBroadcast, tensor.OpReverse, tensor.OpConcat, tensor.OpPad,
 		tensor.OpDot, tensor.OpCholesky, tensor.OpCholeskyVJP, tensor.OpTriangularSolve:
@@ -117,7 +119,7 @@ func (l lin) or(m lin) lin {
 	return l
 }
 
-// zeroWhere returns l with zeros where hole holds. Other elements keep their bits.
+// zeroWhere returns l with zeros where hole is true. Other elements are unchanged bit for bit.
 func (l lin) zeroWhere(hole lin) lin {
 	if l.zero || !l.v.IsValid() || !hole.v.IsValid() {
 		return l
@@ -129,8 +131,8 @@ func (l lin) zeroWhere(hole lin) lin {
 	return l
 }
 
-// guarded returns what a rule sends to operand i for the cotangent ct of the result: zeros where ct is zero and the slope may
-// be infinite, and where a root has the zero of a square under it.
+// guarded applies the guards to l, the cotangent that a rule sends to operand i given the result's cotangent ct. It
+// zeroes l where ct is zero and the derivative may be infinite, and where the operand of a root is flat and zero.
 func (f *frame) guarded(s *site, i int, ct, l lin, dense bool) lin {
 	l = f.shared(s, ct, l)
 	var hole lin
@@ -150,7 +152,7 @@ func (f *frame) guarded(s *site, i int, ct, l lin, dense bool) lin {
 	case !dense || !hole.v.IsValid():
 		hole = hole.or(ct.isZero())
 	}
-	if l.factor.IsValid() && l.factor != ct.factor { // one slope for all elements: where it is infinite, so are their results
+	if l.factor.IsValid() && l.factor != ct.factor { // one derivative for all elements: if it is infinite, so are their results
 		l.factor = tensor.Select(l.factor.IsFinite(), l.factor, number(l.dtype, 0))
 	}
 	if f.again && hole.v.IsValid() && l.v.IsValid() {
@@ -167,13 +169,13 @@ func (l lin) whereWild(m lin) lin {
 	return l
 }
 
-// matrices reports whether op takes and returns matrices as wholes.
+// matrices reports whether op operates on whole matrices.
 func matrices(op tensor.Op) bool {
 	return op == tensor.OpCholesky || op == tensor.OpCholeskyVJP || op == tensor.OpTriangularSolve
 }
 
-// clean puts zeros in the place of what is not finite in the operands of a product of matrices, before they meet the zeros of
-// a cotangent: elsewhere the product is not finite either.
+// clean zeroes the non-finite elements of a matrix product's operands before they multiply the zeros of a cotangent.
+// Wherever they meet a nonzero cotangent, the product itself is not finite.
 func (f *frame) clean(s *site) {
 	for i, v := range s.In {
 		if s.want[1-i] && !f.facts.of(v).has(finite) {
@@ -182,8 +184,8 @@ func (f *frame) clean(s *site) {
 	}
 }
 
-// guarded returns the tangent of the result of an elementwise instruction like its rule, but that a zero tangent or a zero
-// slope beats an infinite other factor, as in reverse mode.
+// guarded applies the JVP rule of an instruction. For elementwise instructions, a zero tangent or zero derivative times
+// an infinite factor gives zero, as in reverse mode.
 func (f *forward) guarded(d rule, s *site) lin {
 	hazards := make([]hazard, len(s.In))
 	wild, calm := false, true
@@ -217,7 +219,7 @@ func (f *forward) guarded(d rule, s *site) lin {
 	return f.shared(s, sum)
 }
 
-// along returns s with a tangent of operand i alone, and of the other one where that is the same Value.
+// along returns s with a tangent only for operand i, and for the other operand if it is the same Value.
 func (s *site) along(i int, t lin) *site {
 	part := *s
 	part.t = make([]lin, len(s.t))

@@ -2,8 +2,9 @@ package loops
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// elements returns the rows and the numbers of their elements if an instruction looks one of each up: it is the last one of Value.TakeAlong, or x.At(i) of a
-// vector. As such it is done for all steps, since what knows of rows, as the summing out of discrete variables does, finds them again then.
+// elements returns the rows and indices if n selects one element per row: the final gather of Value.TakeAlong, or
+// x.At(i) of a vector. Such a gather is vectorised over steps as a TakeAlong again, so that later passes, such as
+// enumeration, still recognise it.
 func elements(n *tensor.Node) (x, idx tensor.Value, ok bool) {
 	if n.Op != tensor.OpTake || n.Attr.Axis != 0 || n.In[0].Rank() != 1 {
 		return x, idx, false

@@ -1,21 +1,23 @@
-// Package loops makes a program of a loop over steps that leaves to the loop what needs it.
+// Package loops vectorises a loop over time steps, leaving only the true recurrence in a sequential Scan.
 //
-// A model of a time series says what happens at one step. Run as it is, it would compute one number after another, and all densities in a row. But
-// most of a step needs no step before: only what a state is made of does. So the instructions of a step are divided. What is the same at all steps is computed once.
-// What needs the number of the step alone, or a state that is known without going through the steps, as a latent variable's is, is computed for all steps
-// together (package vmap). What is left runs in a Scan, and what follows from it is again computed for all steps together.
+// A time series model describes one step. Run as written, it would evaluate every operation and every density
+// sequentially, although only the computation of the state depends on the previous step. This package therefore splits
+// the instructions of a step. Loop invariants are computed once. Instructions that depend only on the step index, or on
+// state that is known without running the loop (such as a latent variable), are vectorised over all steps (package
+// vmap). The remainder runs in a Scan, and whatever follows from its results is vectorised again.
 //
-// The work is the same, and so are the bits, except that nothing is saved by a Scan's order: all steps' values are in memory at once, as those of a
-// gradient are in any case.
+// The amount of work is the same and the results are bit-identical. The values of all steps are in memory at once, as
+// they are for a gradient in any case.
 package loops
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// largest is how many elements a Value may have for all steps together. Where one has more, everything that differs between steps is left to the Scan.
+// largest is the maximum number of elements of a Value vectorised over all steps. If any Value exceeds it, everything
+// that varies between steps stays in the Scan.
 var largest = 1 << 26
 
-// Run runs body for each of steps ≥ 1. Its parameters are a state and the number of the step, i32[], its results the next state and what is made
-// at the step. Run returns the last state, and the others along a new first axis.
+// Run runs body for steps ≥ 1 steps. The parameters of body are the state and the step index, i32[]; its results are
+// the next state and the step's outputs. Run returns the final state, and the outputs stacked along a new first axis.
 func Run(body *tensor.Region, state []tensor.Value, steps int) (last, made []tensor.Value) {
 	s := newSplit(body, state, steps)
 	s.resolve()

@@ -7,13 +7,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
-// known is what a Value of the body is in the program: the same at all steps, or each step's along a last axis.
+// known is the computed form of a Value of the body: loop-invariant, or one value per step along a last axis.
 type known struct {
 	v    tensor.Value
 	each bool
 }
 
-// split divides the instructions of a body.
+// split partitions the instructions of a loop body.
 type split struct {
 	body  *tensor.Region
 	state []tensor.Value
@@ -21,8 +21,8 @@ type split struct {
 	of    map[tensor.Value]known        // what has been computed
 	needs map[tensor.Value]map[int]bool // which parts of the state a Value of the body is computed from
 	moves map[tensor.Value]bool         // whether it may differ between steps
-	large bool                          // one that does is too large to be had for all steps
-	maker map[tensor.Value]*tensor.Node // of Values that instructions of the body make
+	large bool                          // some varying Value is too large to vectorise over all steps
+	maker map[tensor.Value]*tensor.Node // the instruction of the body that produces a Value
 	end   map[int]tensor.Value          // parts of the state after a Scan
 }
 
@@ -60,7 +60,7 @@ func newSplit(body *tensor.Region, state []tensor.Value, steps int) *split {
 	return s
 }
 
-// operands returns the Values that an instruction reads, those of its regions from around them too.
+// operands returns the Values that an instruction reads, including those that its regions capture.
 func operands(n *tensor.Node) []tensor.Value {
 	out := slices.Clone(n.In)
 	for _, r := range n.Regions {
@@ -69,8 +69,8 @@ func operands(n *tensor.Node) []tensor.Value {
 	return out
 }
 
-// resolve finds the parts of the state that are known at all steps without going through them: those that stay as they are, and those that are made of
-// nothing that has to be carried.
+// resolve finds the parts of the state that are known at all steps without running the loop: those that never change,
+// and those that depend on no carried state.
 func (s *split) resolve() {
 	for again := true; again; {
 		again = false
@@ -92,7 +92,7 @@ func (s *split) resolve() {
 	}
 }
 
-// free reports whether v is made of nothing that has to be carried.
+// free reports whether v depends on no carried state.
 func (s *split) free(v tensor.Value) bool {
 	if s.large && s.moves[v] {
 		return false
@@ -105,7 +105,7 @@ func (s *split) free(v tensor.Value) bool {
 	return true
 }
 
-// before returns what a state is before each step, given what it is after each.
+// before returns the state before each step, given the initial state and the state after each step.
 func (s *split) before(first, after tensor.Value) tensor.Value {
 	first = first.ExpandDims(-1)
 	if s.steps == 1 {
@@ -114,7 +114,7 @@ func (s *split) before(first, after tensor.Value) tensor.Value {
 	return tensor.Concat(-1, first, after.Slice(-1, 0, s.steps-1))
 }
 
-// pending returns the instructions that Values still need, in their order.
+// pending returns, in program order, the instructions that must still run to compute the given Values.
 func (s *split) pending(of []tensor.Value) []*tensor.Node {
 	wanted := map[*tensor.Node]bool{}
 	var want func(v tensor.Value)
@@ -135,7 +135,7 @@ func (s *split) pending(of []tensor.Value) []*tensor.Node {
 	return slices.DeleteFunc(slices.Clone(s.body.Nodes), func(n *tensor.Node) bool { return !wanted[n] })
 }
 
-// compute computes Values that need nothing more of the state: what is the same at all steps once, and the rest for all of them.
+// compute evaluates Values that need no further state: loop invariants once, and the rest vectorised over all steps.
 func (s *split) compute(targets []tensor.Value) {
 	var together []*tensor.Node
 	for _, n := range s.pending(targets) {
@@ -168,7 +168,7 @@ func (s *split) anchored(env tensor.Env) tensor.Env {
 	return env
 }
 
-// rows takes the rows of an array that has one for each step as they lie: x.At(t) with t the number of the step.
+// rows handles x.At(t), where t is the step index and x has one row per step, by using x directly without a gather.
 func (s *split) rows(n *tensor.Node) bool {
 	if n.Op != tensor.OpTake || n.Attr.Axis != 0 || n.In[1] != s.body.Params[len(s.state)] {
 		return false
@@ -181,7 +181,7 @@ func (s *split) rows(n *tensor.Node) bool {
 	return true
 }
 
-// read returns the results of some instructions that others, or the end of the body, read.
+// read returns those results of some that other instructions, the body's results or targets use.
 func (s *split) read(some []*tensor.Node, targets []tensor.Value) []tensor.Value {
 	inside := map[*tensor.Node]bool{}
 	for _, n := range some {
@@ -209,7 +209,7 @@ func (s *split) read(some []*tensor.Node, targets []tensor.Value) []tensor.Value
 	return out
 }
 
-// inputs returns the Values that some instructions read and do not make, in order.
+// inputs returns the Values that the given instructions read but do not produce, in order.
 func (s *split) inputs(some []*tensor.Node) []tensor.Value {
 	seen := map[tensor.Value]bool{}
 	var out []tensor.Value
@@ -227,7 +227,7 @@ func (s *split) inputs(some []*tensor.Node) []tensor.Value {
 	return out
 }
 
-// together computes instructions for all steps.
+// together vectorises instructions over all steps.
 func (s *split) together(nodes []*tensor.Node, want []tensor.Value) {
 	if len(want) == 0 {
 		return
@@ -249,14 +249,14 @@ func (s *split) together(nodes []*tensor.Node, want []tensor.Value) {
 		f, err = vmap.Of(f, s.steps, batched)
 	}
 	if err != nil {
-		panic(err) // recovered by the trace around this one
+		panic(err) // recovered by the enclosing trace
 	}
 	for i, v := range f.Apply(args...) {
 		s.of[want[i]] = known{v, true}
 	}
 }
 
-// loop runs the instructions that make the rest of the state in a Scan.
+// loop emits a Scan for the instructions that compute the remaining state.
 func (s *split) loop() {
 	var carried []int
 	var next, init []tensor.Value
@@ -277,7 +277,7 @@ func (s *split) loop() {
 	}
 	nodes := s.pending(wanted)
 	made := s.read(nodes, next)
-	var rows, xs []tensor.Value // what differs between steps, in the body and in the program
+	var rows, xs []tensor.Value // per-step inputs, as Values of the body and of the program
 	env := tensor.Env{}
 	for _, v := range slices.Concat(s.inputs(nodes), next) {
 		if k, ok := s.of[v]; ok && k.each {
@@ -304,7 +304,7 @@ func (s *split) loop() {
 	}
 }
 
-// ready returns what some instructions read that nothing has to be carried for.
+// ready returns the results of nodes that depend on no carried state.
 func (s *split) ready(nodes []*tensor.Node) []tensor.Value {
 	var out []tensor.Value
 	for _, n := range nodes {

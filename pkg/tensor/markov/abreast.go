@@ -9,11 +9,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
-// callName begins the name of the call that a Sum is. The number of steps follows.
+// callName is the prefix of the name of a Sum's call. The number of steps follows it.
 const callName = "markov_"
 
-// Abreast returns f with the steps of each Sum in pairs, the pairs in pairs, and so on, instead of one after another. That is more work, K³ for each step, and
-// log₂(steps) operations in a row: for devices that have many numbers computed at once, and take long to begin.
+// Abreast rewrites each Sum in f as a parallel tree reduction over its steps instead of a sequential loop. That costs
+// K³ per step, but has depth log₂(steps), which suits highly parallel devices with a large launch overhead.
 func Abreast(f *tensor.Func) (*tensor.Func, error) {
 	if !hasSum(f.Body) {
 		return f, nil
@@ -41,7 +41,8 @@ func hasSum(r *tensor.Region) bool {
 	return slices.ContainsFunc(r.Nodes, func(n *tensor.Node) bool { return isSum(n) || slices.ContainsFunc(n.Regions, hasSum) })
 }
 
-// tree returns the logarithm of the sum over all paths: steps are matrices, and their product does not depend on brackets.
+// tree returns the log of the sum over all paths. The steps are matrices, whose product is associative, so it
+// multiplies them pairwise.
 func (c Chain) tree() tensor.Value {
 	steps := c.Steps - 1
 	m := c.Moves.Add(c.At.ExpandDims(0))

@@ -6,18 +6,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Chain has the logarithms of what the paths of a chain weigh: a path of states s₀, s₁, … weighs exp(First[s₀] + Moves[s₀, s₁, 0] + At[s₁, 0] + …).
-// Batches broadcast.
+// Chain holds the log weights of a Markov chain. A path of states s₀, s₁, … has weight exp(First[s₀] + Moves[s₀, s₁, 0]
+// + At[s₁, 0] + …). Batch axes broadcast.
 type Chain struct {
 	First tensor.Value // [K, …]
-	Moves tensor.Value // [K, K, steps-1 or 1, …], from the first one to the second
+	Moves tensor.Value // [K, K, steps-1 or 1, …], indexed by source state, then target state
 	At    tensor.Value // [K, steps-1 or 1, …]
-	Steps int          // ≥ 2, with the first one
+	Steps int          // ≥ 2, including the first
 }
 
 func (c Chain) states() int { return c.First.Dim(0) }
 
-// whole returns c with the whole batch in all parts.
+// whole returns c with all parts broadcast to the full batch shape.
 func (c Chain) whole() Chain {
 	batch, ok := tensor.BroadcastShapes(c.First.Shape()[1:], c.Moves.Shape()[3:], c.At.Shape()[2:])
 	if !ok {
@@ -31,7 +31,7 @@ func (c Chain) whole() Chain {
 	return Chain{grown(c.First, 1), grown(c.Moves, 3), grown(c.At, 2), c.Steps}
 }
 
-// each returns v, of which there is one for all steps or one for each, for each step.
+// each broadcasts v, which has one row per step or one row for all steps, to one row per step.
 func (c Chain) each(v tensor.Value) tensor.Value {
 	return v.BroadcastTo(append([]int{c.Steps - 1}, v.Shape()[1:]...)...)
 }
@@ -41,13 +41,14 @@ func (c Chain) overSteps(v tensor.Value) tensor.Value {
 	return v.Sum(0).Mul((c.Steps - 1) / v.Dim(0))
 }
 
-// mostApart is how many states there may be for a Value of each to be faster than short vectors. It writes the square of that many products.
+// mostApart is the largest number of states for which one Value per state is faster than short vectors. That form emits
+// K² products.
 const mostApart = 6
 
-// vector has a number for each state: apart, or in the last axis of one Value where there are many.
+// vector holds one number per state: as separate Values or, for many states, along the last axis of one Value.
 type vector []tensor.Value
 
-// vector returns one of a Value with states first.
+// vector converts a Value whose first axis is the states.
 func (c Chain) vector(v tensor.Value) vector {
 	if c.together() {
 		return vector{behind(v, 1)}
@@ -55,7 +56,7 @@ func (c Chain) vector(v tensor.Value) vector {
 	return apart(v)
 }
 
-// behind returns v with its first axes last, before the others ones first.
+// behind moves the given number of leading axes of v to the end.
 func behind(v tensor.Value, axes int) tensor.Value {
 	order := make([]int, v.Rank())
 	for i := range order {
@@ -74,7 +75,7 @@ func apart(v tensor.Value) vector {
 	return out
 }
 
-// joined returns the numbers with states first.
+// joined returns v as one Value whose first axis is the states.
 func (v vector) joined() tensor.Value {
 	if len(v) == 1 {
 		return behind(v[0], v[0].Rank()-1)
@@ -86,7 +87,7 @@ func (v vector) joined() tensor.Value {
 	return tensor.Stack(0, parts...)
 }
 
-// sum returns the sum of the numbers.
+// sum returns the sum over states.
 func (v vector) sum() tensor.Value {
 	if len(v) == 1 {
 		return v[0].Sum(-1)
@@ -118,7 +119,7 @@ func (v vector) scaled(by tensor.Value) vector {
 	return out
 }
 
-// matrix has rows of vectors, or is one Value.
+// matrix holds one vector per row, or a single Value.
 type matrix []vector
 
 func (c Chain) matrix(v tensor.Value) matrix {
@@ -132,7 +133,7 @@ func (c Chain) matrix(v tensor.Value) matrix {
 	return out
 }
 
-// flat returns the Values of m, and square makes m of them again.
+// flat returns the Values of m. square is its inverse.
 func (m matrix) flat() []tensor.Value {
 	var out []tensor.Value
 	for _, row := range m {
@@ -150,7 +151,7 @@ func square(flat []tensor.Value, rows int) matrix {
 	return out
 }
 
-// after returns the sums over rows of v times m, before those over columns of m times v.
+// after returns the product vᵀ·m. before returns m·v.
 func (m matrix) after(v vector) vector {
 	if len(v) == 1 {
 		return vector{v[0].ExpandDims(-1).Mul(m[0][0]).Sum(-2)}
@@ -177,7 +178,7 @@ func (m matrix) before(v vector) vector {
 	return out
 }
 
-// joined returns the numbers with states first.
+// joined returns m as one Value whose first two axes are the states.
 func (m matrix) joined() tensor.Value {
 	if len(m) == 1 {
 		return behind(m[0][0], m[0][0].Rank()-2)

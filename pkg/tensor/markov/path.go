@@ -2,16 +2,17 @@ package markov
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// over takes axes away: a sum or the largest one of logarithms.
+// over reduces log weights over axes: log-sum-exp or the maximum.
 type over func(v tensor.Value, axes ...int) tensor.Value
 
-// along returns the logarithm of what all paths to each state of the last step weigh, or the best one: [K, …].
+// along runs the forward recursion in log space. For each state of the last step it returns the log weight of all paths
+// to it, or of the best one: [K, …].
 func (c Chain) along(of over) tensor.Value {
 	last, _ := c.steps(of)
 	return last
 }
 
-// steps is along with what it is for each step but the first one, [steps-1, K, …].
+// steps is like along, but also returns the log weights at every step except the first, [steps-1, K, …].
 func (c Chain) steps(of over) (last, all tensor.Value) {
 	stepsFirst := func(v tensor.Value, axis int) tensor.Value {
 		order := []int{axis}
@@ -35,11 +36,12 @@ func (c Chain) steps(of over) (last, all tensor.Value) {
 	return end[0], ys[0]
 }
 
-// Max returns the logarithm of what the best path weighs, […].
+// Max returns the log weight of the best (Viterbi) path, […].
 func (c Chain) Max() tensor.Value { return c.whole().along(tensor.Value.MaxOver).MaxOver(0) }
 
-// Path returns the states of one path, i32 [steps, …]. choose gets logarithms of weights, [steps, K, …, K], and returns one of the last K for each: drawn in
-// proportion to them, the path is a draw; with the largest, and best set, it is the best path.
+// Path returns the states of one path, i32 [steps, …]. choose receives log weights, [steps, K, …, K], and returns an
+// index along the last axis. If it samples in proportion to the weights, the path is a posterior draw (forward
+// filtering, backward sampling). If it takes the largest and best is set, the path is the Viterbi path.
 func (c Chain) Path(best bool, choose func(logWeights tensor.Value) tensor.Value) tensor.Value {
 	c = c.whole()
 	of := over(tensor.Value.LogSumExp)
@@ -47,8 +49,8 @@ func (c Chain) Path(best bool, choose func(logWeights tensor.Value) tensor.Value
 		of = tensor.Value.MaxOver
 	}
 	last, all := c.steps(of)
-	to := tensor.Concat(0, c.First.ExpandDims(0), all.Slice(0, 0, c.Steps-2)) // but for the last one
-	// For each state that may follow, where a path there comes from. All are chosen at once, and one of them is used.
+	to := tensor.Concat(0, c.First.ExpandDims(0), all.Slice(0, 0, c.Steps-2)) // all steps but the last
+	// Choose a predecessor for every possible next state at once; the backward pass then uses one per step.
 	moves := c.Moves.Transpose(append(append([]int{2, 1}, axes(3, c.Moves.Rank())...), 0)...)
 	weights := behind(to.SwapAxes(0, 1), 1).ExpandDims(1).Add(moves)
 	end := behind(last, 1).ExpandDims(0).ExpandDims(0).BroadcastTo(append([]int{1}, weights.Shape()[1:]...)...)

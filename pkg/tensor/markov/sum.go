@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
-// Sum returns the logarithm of the sum over all paths, […].
+// Sum returns the log of the total weight of all paths, […].
 func (c Chain) Sum() tensor.Value {
 	c = c.whole()
 	args := []tensor.Value{c.First, c.Moves, c.At}
@@ -18,7 +18,7 @@ func (c Chain) Sum() tensor.Value {
 
 func (c Chain) of(in []tensor.Value) Chain { return Chain{in[0], in[1], in[2], c.Steps} }
 
-// body returns the sum, and its derivatives by First, Moves and At.
+// body returns the sum and its derivatives with respect to First, Moves and At.
 func (c Chain) body(in []tensor.Value) []tensor.Value {
 	c = c.of(in)
 	lead := c.Moves.Sub(c.Moves.MaxOver(0, 1))
@@ -28,8 +28,8 @@ func (c Chain) body(in []tensor.Value) []tensor.Value {
 	})
 }
 
-// leastMove is how unlikely a move may be beside the likeliest one, as a negative logarithm: what is lost below the smallest number is then far less than
-// the rounding of what comes by the move.
+// leastMove bounds the log ratio of the most likely transition to the least likely. Within it, the mass lost to
+// underflow is far below the rounding error of the mass that a transition contributes.
 func leastMove(d tensor.DType) float64 {
 	if d == tensor.F32 {
 		return 30
@@ -37,7 +37,8 @@ func leastMove(d tensor.DType) float64 {
 	return 300
 }
 
-// derivatives are those of body, whose results have the first ones already. The second ones are those of logs.
+// derivatives returns the custom derivatives of body. Its results already hold the first derivatives; second
+// derivatives come from logs.
 func (c Chain) derivatives(args []tensor.Value) *tensor.Custom {
 	float := args[0].DType()
 	var in, results []tensor.Param
@@ -76,17 +77,17 @@ func (c Chain) derivatives(args []tensor.Value) *tensor.Custom {
 
 func must(f *tensor.Func, err error) *tensor.Func {
 	if err != nil {
-		panic(err) // recovered by the trace around this one
+		panic(err) // recovered by the enclosing trace
 	}
 	return f
 }
 
-// scale returns a finite number to divide by, which is put back where it was taken out.
+// scale returns v as a finite constant log scale, which is subtracted and later added back.
 func scale(v tensor.Value) tensor.Value {
 	return tensor.Emit(tensor.OpStopGradient, nil, v.Clamp(-math.MaxFloat32, math.MaxFloat32))
 }
 
-// products is body with sums of products.
+// products computes body by the scaled forward-backward algorithm.
 func (c Chain) products() []tensor.Value {
 	steps := c.Steps - 1
 	least := smallest(c.First.DType())
@@ -95,7 +96,7 @@ func (c Chain) products() []tensor.Value {
 	for i, v := range at {
 		at[i] = c.each(v)
 	}
-	step := func(x []tensor.Value) matrix { return square(x, len(moves)) } // the moves at one step
+	step := func(x []tensor.Value) matrix { return square(x, len(moves)) } // the transition matrix of one step
 	var each []tensor.Value
 	if c.Moves.Dim(2) == steps {
 		each = moves.flat()
@@ -108,7 +109,7 @@ func (c Chain) products() []tensor.Value {
 	}
 	k := len(at)
 
-	// A state's weight, of all paths that lead to it, is divided by the sum of the weights before.
+	// Forward pass: the weight of all paths to each state, divided by the sum of the previous step's weights.
 	factor := first.sum().Max(least).Reciprocal()
 	_, ys := tensor.ScanN(append(slices.Clone(first), factor), slices.Concat(at, each), steps, false, func(now, x []tensor.Value) (carry, y []tensor.Value) {
 		next := step(x[k:]).after(now[:k]).times(x[:k]).scaled(now[k])
@@ -118,7 +119,7 @@ func (c Chain) products() []tensor.Value {
 	weights, factors := vector(ys[:k]), tensor.Concat(0, factor.ExpandDims(0), ys[k])
 	sum := begin.Sub(factors.Log().Sum(0)).Add(c.overSteps(most)).Add(c.overSteps(highest))
 
-	// And back: what the paths from a state on weigh.
+	// Backward pass: the weight of all paths from each state.
 	end := make([]tensor.Value, k)
 	for i, v := range first {
 		end[i] = vector{tensor.ZerosLike(v)}[0].Add(factors.At(steps).Reshape(lastOnes(factors.At(steps), v.Rank())...))
@@ -131,12 +132,13 @@ func (c Chain) products() []tensor.Value {
 	return []tensor.Value{sum, first.times(start).joined(), byMoves, c.like(c.At.Dim(1), weights.times(rest)).joined()}
 }
 
-// lastOnes returns the shape of v with axes of length 1 behind its own.
+// lastOnes returns the shape of v, padded to rank with trailing axes of length 1.
 func lastOnes(v tensor.Value, rank int) []int {
 	return append(v.Shape(), slices.Repeat([]int{1}, rank-v.Rank())...)
 }
 
-// byMoves returns for each move the sum, or for each step, of what comes before it times what comes after.
+// byMoves returns, for each transition, the forward weight before it times the backward weight after it: per step, or
+// summed over steps if Moves is shared.
 func (c Chain) byMoves(first, weights, after vector) matrix {
 	steps := c.Steps - 1
 	before := make(vector, len(first))
@@ -162,7 +164,7 @@ func (c Chain) byMoves(first, weights, after vector) matrix {
 	return out
 }
 
-// like returns v, which has a row for each step, as the sums over them where one row is wanted.
+// like returns v, which has one row per step, summed over steps if only one row is wanted.
 func (c Chain) like(rows int, v vector) vector {
 	if rows == c.Steps-1 {
 		return v
@@ -182,7 +184,7 @@ func axes(from, to int) []int {
 	return out
 }
 
-// smallest is less than any sum of products of moves that are likely enough.
+// smallest is a lower bound on any sum of products of transitions within leastMove.
 func smallest(d tensor.DType) float64 {
 	if d == tensor.F32 {
 		return 1e-37
@@ -190,7 +192,7 @@ func smallest(d tensor.DType) float64 {
 	return 1e-300
 }
 
-// logs returns the program of Sum with sums of logarithms, for all chains together.
+// logs returns the program that computes Sum in log space, for the whole batch.
 func (c Chain) logs() *tensor.Func {
 	return c.program(func(c Chain) tensor.Value { return c.along(tensor.Value.LogSumExp).LogSumExp(0) })
 }

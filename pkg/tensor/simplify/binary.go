@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// rewriteFloat has the rules of floats; a constant operand of a commutative operation stands on the right.
+// rewriteFloat applies the rules for floats. It moves the constant operand of a commutative operation to the right.
 func (g *graph) rewriteFloat(op tensor.Op, x, y *node) *node {
 	if commutes(op) && isConstant(x) && !isConstant(y) {
 		return g.binary(op, y, x)
@@ -91,7 +91,7 @@ func (g *graph) rewriteMul(x, y *node) *node {
 		return g.better(g.number(x.dtype, 0, x.shape))
 	case x.op == tensor.OpNeg && y.op == tensor.OpNeg:
 		return g.binary(tensor.OpMul, x.in[0], y.in[0])
-	case x.op == tensor.OpNeg && isConstant(y) && !isConstant(x.in[0]): // the sign of a large constant stays
+	case x.op == tensor.OpNeg && isConstant(y) && !isConstant(x.in[0]): // avoid negating a large constant
 		return g.binary(tensor.OpMul, x.in[0], g.unary(tensor.OpNeg, y))
 	}
 	return nil
@@ -117,7 +117,7 @@ func (g *graph) rewriteDiv(x, y *node) *node {
 	return nil
 }
 
-// outsideLoopOf reports whether x changes in a loop that y comes from outside of.
+// outsideLoopOf reports whether x varies in a loop in which y is invariant.
 func outsideLoopOf(y, x *node) bool {
 	for r := x.home; r != nil && r.depth > y.home.depth; r = r.parent {
 		if r.loop {
@@ -127,8 +127,8 @@ func outsideLoopOf(y, x *node) bool {
 	return false
 }
 
-// exactInverse returns 1/c for a constant c that is a power of two whose inverse is one too: dividing by c and
-// multiplying by 1/c round the same number.
+// exactInverse returns 1/c if the constant c is a power of two with a representable reciprocal. Dividing by c and
+// multiplying by 1/c then give the same bits.
 func exactInverse(n *node) (float64, bool) {
 	b, ok := splat(n)
 	if !ok {
@@ -152,8 +152,8 @@ func (g *graph) rewriteMinMax(op tensor.Op, x, y *node) *node {
 	return nil
 }
 
-// joins reports whether x is an operation op with a constant that can go to constant y. Where all operands are constants, too
-// large to be folded, moving one would never end.
+// joins reports whether x applies op to a constant that can be combined with the constant y. It is false if all
+// operands are constants too large to fold, since reassociating them would never terminate.
 func joins(op tensor.Op, x, y *node) bool {
 	return x.op == op && isConstant(x.in[1]) && isConstant(y) && !isConstant(x.in[0])
 }

@@ -28,7 +28,7 @@ func (g *graph) getAll(vs []tensor.Value) []*node {
 	return out
 }
 
-// read makes the node of an instruction and binds its results.
+// read builds the node for an instruction and binds its results.
 func (g *graph) read(n *tensor.Node) {
 	var out []*node
 	switch n.Op {
@@ -71,7 +71,7 @@ func (g *graph) body(r *tensor.Region, loop bool, fixed []*node) *region {
 	return b
 }
 
-// control makes an instruction with regions, which stays in the current region.
+// control builds an instruction with regions, which stays in the current region.
 func (g *graph) control(n *tensor.Node, in []*node, regions ...*region) *node {
 	c := g.add(node{op: n.Op, attr: n.Attr, in: in, home: g.cur, regions: regions})
 	for _, r := range regions {
@@ -84,8 +84,8 @@ func (g *graph) control(n *tensor.Node, in []*node, regions ...*region) *node {
 	return c
 }
 
-// loopBody reads the body of a loop whose first parameters are carries. A carry that the body returns as it got it, or
-// as it was at the start, is not one: its initial value takes its place, until no more are found.
+// loopBody reads the body of a loop whose first parameters are carries. A carry that the body returns unchanged, or
+// resets to its initial value, is invariant and is replaced by that value. This repeats until no more are found.
 func (g *graph) loopBody(r *tensor.Region, init []*node) (b *region, fixed []*node) {
 	fixed = make([]*node, len(init))
 	through := origins{}
@@ -109,11 +109,11 @@ func (g *graph) loopBody(r *tensor.Region, init []*node) (b *region, fixed []*no
 	}
 }
 
-// origins finds carries that come back as they went in, through branches and loops that hand them on: to know most of them before a body is read
-// saves that it is read again. It has the results of control flow that have been looked at.
+// origins finds carries that pass unchanged through nested branches and loops. Knowing most of them in advance avoids
+// reading a body again. It memoises the control flow results that it has visited.
 type origins map[*tensor.Node]tensor.Value
 
-// of returns the value that v is in any case, v itself where nothing else is known.
+// of returns the Value that v always equals, or v itself if none is known.
 func (o origins) of(v tensor.Value) tensor.Value {
 	n := v.Node()
 	if n.Op != tensor.OpGet {

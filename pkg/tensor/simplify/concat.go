@@ -133,7 +133,7 @@ func (g *graph) rewritePad(attr *tensor.Attr, shape []int, x, value *node) *node
 	return nil
 }
 
-// piece is a stretch of a value along an axis; the value is zero between its pieces.
+// piece is a segment of a value along an axis; the value is zero between its pieces.
 type piece struct {
 	lo, hi int
 	v      *node
@@ -168,9 +168,9 @@ func pieces(n *node) (axis int, out []piece) {
 	return axis, out
 }
 
-// addPieces adds values that are zero but for pieces, as the derivatives of slices are, by putting the pieces side by
-// side; pieces at the same place are added. A sum with such a value takes another one in. It returns nil where pieces
-// overlap otherwise.
+// addPieces adds values that are zero except for pieces, such as the derivatives of slices, by concatenating the
+// pieces. Pieces with the same extent are added. It also looks inside an operand that is itself a sum. It returns nil
+// if pieces partly overlap.
 func (g *graph) addPieces(x, y *node) *node {
 	if n := g.mergePieces(x, y); n != nil {
 		return n

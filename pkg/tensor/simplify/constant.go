@@ -6,8 +6,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// maxFold is the number of elements up to which a result that is known is stored in the program; maxFoldOperands
-// limits the work of computing it.
+// maxFold is the largest result, in elements, that constant folding stores in the program. maxFoldOperands limits the
+// work of computing it.
 const (
 	maxFold         = 64
 	maxFoldOperands = 4096
@@ -101,7 +101,7 @@ func (g *graph) fold(op tensor.Op, attr *tensor.Attr, shape []int, in []*node) *
 		arrays[i] = x.array()
 	}
 	out, err := g.folder.Fold(op, attr, arrays)
-	if err != nil { // an operation that can not be evaluated here stays in the program
+	if err != nil { // an operation that cannot be evaluated here stays in the program
 		return nil
 	}
 	return g.constant(out)

@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// emit traces the placed nodes as a Func like f, without the parameters from the given index on that aren't kept.
+// emit traces the placed nodes as a Func like f. Of the parameters at index from and above, it has only those in kept.
 func (g *graph) emit(f *tensor.Func, from int, kept []int) *tensor.Func {
 	like := &tensor.Func{Name: f.Name, Float: f.Float, In: slices.Clone(f.In[:from]), Out: f.Out}
 	for _, i := range kept {
@@ -32,7 +32,7 @@ func (g *graph) emit(f *tensor.Func, from int, kept []int) *tensor.Func {
 
 type emitter struct {
 	anchor tensor.Value
-	in     []tensor.Value // operands of an instruction, which copies them
+	in     []tensor.Value // reusable operand buffer; Emit copies it
 }
 
 // region emits the nodes of r with values for its parameters and returns its results.
@@ -103,7 +103,7 @@ func (e *emitter) node(n *node, r *region) {
 	n.setValue(r, tensor.Emit(n.op, n.attr, e.in...))
 }
 
-// own brings a value without operands into the trace; a program without parameters has none to bring it into.
+// own adds a value without operands to the trace. This is not possible in a program without parameters.
 func (e *emitter) own(v tensor.Value) tensor.Value {
 	if !e.anchor.IsValid() {
 		return v
@@ -141,7 +141,7 @@ func (e *emitter) control(n *node, r *region) {
 	}
 }
 
-// body emits a region whose parameters which have values and returns the results that are kept.
+// body emits a region, binding values to the parameters listed in which, and returns the results listed in keep.
 func (e *emitter) body(b *region, which []int, values []tensor.Value, keep []int) []tensor.Value {
 	args := make([]tensor.Value, len(b.params))
 	for k, i := range which {

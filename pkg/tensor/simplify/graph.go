@@ -7,12 +7,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// graph is a program while it is rewritten: nodes without a fixed place. Equal nodes are one node, wherever they stood;
-// which regions they are computed in is decided at the end, by place.
+// graph is a program during rewriting. Its nodes are hash-consed, so equal nodes are shared across regions, and have no
+// fixed position until place assigns them to regions.
 type graph struct {
 	nodes  []*node // by seq: operands before their users, bodies before the instruction that has them
-	slab   []node  // memory for nodes to come
-	places []*node // memory for their operands
+	slab   []node  // preallocated nodes
+	places []*node // preallocated operands
 	table  map[key]*node
 	root   *region
 	cur    *region // the region that is being read, home of instructions with regions
@@ -21,10 +21,10 @@ type graph struct {
 	buf    []byte
 
 	exact   bool // only rewrites that keep all bits
-	inexact int  // rewrites made that may change bits
+	inexact int  // number of rewrites that may have changed bits
 }
 
-// node is an instruction. It is immutable once made, up to what live and place note in it.
+// node is an instruction. It is immutable except for the annotations of markLive and place.
 type node struct {
 	op    tensor.Op
 	attr  *tensor.Attr
@@ -32,7 +32,7 @@ type node struct {
 	shape []int
 	in    []*node
 	seq   int
-	home  *region // the innermost region whose parameters it depends on: it can be computed there and further in
+	home  *region // the innermost region whose parameters it depends on; it can be computed there or deeper
 
 	regions []*region // of While, Cond and Scan
 	results []*node   // its OpGet nodes
@@ -52,11 +52,11 @@ type placed struct {
 type region struct {
 	parent  *region
 	depth   int
-	loop    bool  // runs once or more often per run of its parent as loops go: invariants leave it. Not a branch
+	loop    bool  // a loop region rather than a branch, so invariants are hoisted out of it
 	owner   *node // the instruction it belongs to, once that is made
 	params  []*node
 	results []*node
-	order   []*node // what place puts here
+	order   []*node // the nodes that place assigns here
 }
 
 // key identifies equal instructions. Operands are given by seq + 1; more than three and attributes are in rest.
@@ -72,10 +72,10 @@ func newGraph() *graph {
 	return &graph{root: r, cur: r, folder: eval.NewFolder()}
 }
 
-// nodesAtOnce is how many nodes are allocated together: there are thousands, gone when the program is emitted.
+// nodesAtOnce is the number of nodes in a slab. There are thousands, all freed when the program is emitted.
 const nodesAtOnce = 64
 
-// add gives a node its number and its place in memory.
+// add allocates a node and assigns its sequence number.
 func (g *graph) add(n node) *node {
 	if len(g.slab) == 0 {
 		g.slab = make([]node, nodesAtOnce)
@@ -103,7 +103,7 @@ func (g *graph) param(r *region, i int, like *tensor.Node) *node {
 	return g.add(node{op: tensor.OpParam, attr: &tensor.Attr{Index: i}, dtype: like.DType, shape: like.Shape, home: r})
 }
 
-// intern returns the node with these contents, an old one if there is one.
+// intern returns the existing node with these contents, or a new one.
 func (g *graph) intern(op tensor.Op, attr *tensor.Attr, d tensor.DType, shape []int, in ...*node) *node {
 	k := g.key(op, attr, d, in)
 	if n, ok := g.table[k]; ok {

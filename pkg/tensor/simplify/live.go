@@ -14,7 +14,8 @@ func (g *graph) markLive() {
 	}
 	mark(g.root.results)
 	for i := len(g.nodes) - 1; i >= 0; i-- {
-		// A Scan whose body needs none of its operands, but has control flow that stays inside, keeps one to run over.
+		// A Scan whose body uses none of its operands, but contains control flow that cannot be hoisted, keeps one
+		// operand.
 		if n := g.nodes[i]; n.live && n.op == tensor.OpScan && len(n.liveInputs()) == 0 {
 			mark(n.regions[0].params[:1])
 		}
@@ -67,7 +68,7 @@ func (n *node) feeds(i int) []*node {
 	return []*node{n.regions[0].results[i]}
 }
 
-// liveResults returns which results of n remain. A carry also does where only the body reads it.
+// liveResults returns the indices of the results of n that remain. A carry remains even if only the body reads it.
 func (n *node) liveResults() []int {
 	var out []int
 	for i, r := range n.results {

@@ -6,10 +6,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// place decides which regions compute each live node. A node goes to the region that uses it and out of the loops whose
-// parameters it does not depend on (no operation fails, so running one that a loop of no steps would not have run is
-// safe), but never out of a branch, unless the other branch needs it as well. A copy is dropped where a region around it computes the
-// node anyway. Nodes are taken from the last to the first, so that all users of a node have been placed before it.
+// place decides which regions compute each live node. A node goes to the region that uses it, and is hoisted out of
+// loops whose parameters it does not depend on. That is safe even for a loop with no iterations, because no operation
+// can fail. A node never leaves a branch unless the other branch needs it too. A copy is dropped if an enclosing region
+// computes the node anyway. Nodes are visited from last to first, so that each is placed after all its users.
 func (g *graph) place() {
 	for _, r := range g.root.results {
 		r.use(g.root)
@@ -33,13 +33,12 @@ func (g *graph) place() {
 	}
 }
 
-// maxRenumber bounds the rounds of renumber. One or two are the rule: a round only moves what a region shares with an
-// earlier one.
+// maxRenumber bounds the rounds of renumber. One or two are typical: a round only moves nodes that a region shares with
+// an earlier one.
 const maxRenumber = 16
 
-// renumber numbers the placed nodes as a reader of the program meets them and orders each region by that; it reports
-// whether an order changed. So the order does not depend on nodes that are gone, and a second run of the pass finds it
-// as it is.
+// renumber numbers the placed nodes in order of first appearance, sorts each region by that number, and reports whether
+// any order changed. The order is then independent of removed nodes, which makes the pass idempotent.
 func (g *graph) renumber() bool {
 	seen, changed, next := make([]bool, len(g.nodes)), false, 0
 	rank := make([]int, len(g.nodes))
@@ -74,7 +73,7 @@ func (n *node) use(r *region) {
 
 // settle chooses the places of n from the regions that use it.
 func (n *node) settle() {
-	if n.regions != nil { // it stands where its results are used from, and has a state: it stays
+	if n.regions != nil { // control flow stays in its home region, where its results are bound
 		n.places = []placed{{region: n.home}}
 		return
 	}
@@ -99,8 +98,8 @@ func (n *node) hoist(r *region) *region {
 	return r
 }
 
-// meet has what both branches of a Cond need computed before it, and reports whether there was such a Cond. In the branches it would be there twice,
-// and computed again where another Cond needs it.
+// meet hoists n above a Cond if both branches need it, and reports whether it found such a Cond. Otherwise n would
+// appear twice, and be recomputed in any other Cond that needs it.
 func (n *node) meet() bool {
 	for i, r := range n.demand {
 		if r.owner == nil || r.owner.op != tensor.OpCond || r != r.owner.regions[0] {

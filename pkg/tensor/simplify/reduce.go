@@ -30,7 +30,7 @@ func (g *graph) rewriteReduction(op tensor.Op, attr *tensor.Attr, d tensor.DType
 	return nil
 }
 
-// reduceBroadcast reduces over axes that a broadcast made without adding up copies: a sum is n times one of them.
+// reduceBroadcast reduces over broadcast axes without visiting the copies: a sum of n copies is n times one of them.
 func (g *graph) reduceBroadcast(op tensor.Op, attr *tensor.Attr, d tensor.DType, x *node) *node {
 	n, hi := 1, attr.Axis2
 	var shape, squeezed, axes []int // of the broadcast without those axes, and of its operand

@@ -8,8 +8,8 @@ import (
 
 var noAttr = &tensor.Attr{}
 
-// make returns a node that computes op of in, which is not always of that op. All nodes come from here, operands first,
-// so a rule only sees operands that no rule applies to.
+// make returns a node that computes op of in, possibly rewritten to a different operation. All nodes are built here,
+// operands first, so rules only see operands that are already simplified.
 func (g *graph) make(op tensor.Op, attr *tensor.Attr, d tensor.DType, shape []int, in ...*node) *node {
 	if n := g.fold(op, attr, shape, in); n != nil {
 		return n
@@ -88,11 +88,11 @@ func (g *graph) rewriteElementwise(op tensor.Op, attr *tensor.Attr, d tensor.DTy
 	return g.rewriteInteger(op, in[0], in[1])
 }
 
-// loose reports whether values of dtype d may be replaced by others that are as good or better, as the package comment
-// lists; integers are the same then.
+// loose reports whether the inexact rewrites listed in the package comment are allowed for dtype d. They are always
+// exact for integers.
 func (g *graph) loose(d tensor.DType) bool { return !g.exact || !d.IsFloat() }
 
-// better counts such a rewrite.
+// better counts an inexact rewrite and returns n.
 func (g *graph) better(n *node) *node {
 	if n != nil && n.dtype.IsFloat() {
 		g.inexact++

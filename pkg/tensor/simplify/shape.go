@@ -100,7 +100,7 @@ func (g *graph) rewriteBroadcast(axes, shape []int, x *node) *node {
 		for i, a := range x.attr.Axes {
 			through[i] = axes[a]
 		}
-		// An axis that the first broadcast made long from one, or the second from one, is long from one.
+		// Broadcasts compose: an axis that either one expands from length 1 is expanded by the combined broadcast.
 		return g.broadcast(x.in[0], shape, through)
 	case tensor.OpReshape:
 		return g.broadcastReshape(axes, shape, x)
@@ -123,7 +123,7 @@ func (g *graph) broadcastReshape(axes, shape []int, x *node) *node {
 }
 
 func (g *graph) rewriteTranspose(axes, shape []int, x *node) *node {
-	var long []int // the long axes of x in the order of the result
+	var long []int // the axes of x longer than 1, in the order of the result
 	for _, a := range axes {
 		if x.shape[a] != 1 {
 			long = append(long, a)

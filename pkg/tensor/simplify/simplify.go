@@ -1,27 +1,27 @@
-// Package simplify rewrites a program into a smaller and faster one: dead code, common subexpressions, constants, loop
-// invariants, algebra.
+// Package simplify optimises tensor programs: dead code elimination, common subexpression elimination, constant
+// folding, loop-invariant code motion and algebraic simplification.
 //
-// It runs on a Func before any engine sees it, so all engines still agree to the bit on what it returns. Most rewrites
-// keep every bit of the results; these may change them, for a value that is as good or better:
+// It runs on a Func before any engine sees it, so all engines still give bit-identical results. Most rewrites are
+// exact. The following may change bits, generally without losing accuracy:
 //
 //   - x + 0 → x, x - (-0) → x, and the sum of one element → that element: a zero may keep its sign.
-//   - Zero-padded pieces that are added become one concatenation, the negative of one is padded again: likewise.
-//   - The sum over a broadcast axis of length n → n·x: one rounding for n.
+//   - A sum of zero-padded pieces → one concatenation, and negation moves inside zero padding: likewise.
+//   - The sum over a broadcast axis of length n → n·x: one rounding instead of n.
 //   - log(exp x) → x and log1p(expm1 x) → x: no overflow, no rounding.
 //   - pow(x, 2) → x·x, pow(x, 1) → x, pow(x, 0) → 1, pow(x, -1) → 1/x.
-//   - 0·x → 0 where x is known to be finite: 0 for -0.
-//   - x/w → x·(1/w) for a w from outside the loop that x changes in: one division instead of one a turn, at the price of a
-//     second rounding. (1/w overflows for |w| < 2^-1024.)
+//   - 0·x → 0 where x is known to be finite: 0 instead of -0.
+//   - x/w → x·(1/w) if w is invariant in a loop in which x varies: one division instead of one per iteration, at the
+//     price of a second rounding. (1/w overflows for |w| < 2^-1024.)
 //
-// Calls are inlined and derivatives stop here: run it after tensor/grad, on what an engine is going to compile. A loop
-// none of whose results is used is dropped, also one that would not end.
+// Calls are inlined, which discards custom derivatives, and StopGradient is removed. So run it after tensor/grad, on
+// the program that an engine will compile. A loop with no used results is dropped, even if it would not terminate.
 package simplify
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// Run returns a Func with the parameters, results and meaning of f. The same f gives the same text on every machine, and
-// running it again changes nothing. It takes a few microseconds an instruction. It panics if f was not made by package
-// tensor's tracing.
+// Run returns a simplified Func with the same parameters, results and meaning as f. It is deterministic across machines
+// and idempotent, and takes a few microseconds per instruction. It panics if f was not built by package tensor's
+// tracing.
 func Run(f *tensor.Func) *tensor.Func {
 	if f.Simplified == tensor.SimplifiedWholly {
 		return f
@@ -30,12 +30,12 @@ func Run(f *tensor.Func) *tensor.Func {
 	return out
 }
 
-// Used is Run without those parameters, from the given index on, that the results don't depend on. kept are the indices of those of
-// them that are left. At least one parameter stays before them.
+// Used is like Run, but also drops unused parameters at index from and above. kept lists the indices of those that
+// remain. At least one parameter must precede from.
 func Used(f *tensor.Func, from int) (out *tensor.Func, kept []int) { return newGraph().run(f, from) }
 
-// Exact is Run without the rewrites that may change bits: for engines, which compute what the Func they get says, after
-// they have expanded functions or lowered instructions.
+// Exact is like Run, without the rewrites that may change bits. Engines, which must compute exactly the Func they are
+// given, use it after expanding functions or lowering instructions.
 func Exact(f *tensor.Func) *tensor.Func {
 	if f.Simplified != tensor.AsTraced {
 		return f

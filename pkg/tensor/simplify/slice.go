@@ -37,8 +37,8 @@ func (g *graph) rewriteSlice(attr *tensor.Attr, shape []int, x *node) *node {
 	return nil
 }
 
-// tight returns the bounds of a slice written in one way: the limit just behind the last element, step one where there
-// is one element.
+// tight returns the canonical bounds of a slice: the limit is just past the last element, and the step is 1 if there is
+// only one element.
 func tight(a *tensor.Attr) (limit, step []int) {
 	limit, step = slices.Clone(a.Limit), slices.Clone(a.Step)
 	for i, lo := range a.Start {
@@ -78,7 +78,7 @@ func (g *graph) sliceBroadcast(a *tensor.Attr, shape []int, x *node) *node {
 	return g.broadcast(g.slice(inner, start, limit, step), shape, x.attr.Axes)
 }
 
-// slicePad answers for slices that lie in what was padded, or beside it.
+// slicePad simplifies a slice that lies entirely within the padded operand or entirely in the padding.
 func (g *graph) slicePad(a *tensor.Attr, shape []int, x *node) *node {
 	inner, low := x.in[0], x.attr.Start
 	n := len(low)
@@ -97,7 +97,7 @@ func (g *graph) slicePad(a *tensor.Attr, shape []int, x *node) *node {
 	return g.slice(inner, start, limit, a.Step)
 }
 
-// sliceConcat slices the parts that the slice meets.
+// sliceConcat slices the parts of a concatenation that the slice overlaps.
 func (g *graph) sliceConcat(a *tensor.Attr, x *node) *node {
 	axis := x.attr.Axis
 	var parts []*node
@@ -123,7 +123,7 @@ func (g *graph) sliceConcat(a *tensor.Attr, x *node) *node {
 	return g.concat(axis, parts)
 }
 
-// rewriteDynamicSlice makes a static slice of one whose starts are constants.
+// rewriteDynamicSlice turns a dynamic slice with constant starts into a static slice.
 func (g *graph) rewriteDynamicSlice(sizes []int, in []*node) *node {
 	x := in[0]
 	if slices.Equal(sizes, x.shape) {
@@ -163,7 +163,7 @@ func staticStarts(starts []*node, shape, sizes []int) ([]int, bool) {
 	return out, true
 }
 
-// rewriteTake makes a slice of a constant index, or of constant indices at equal distances.
+// rewriteTake turns a Take with a constant index, or evenly spaced constant indices, into a slice.
 func (g *graph) rewriteTake(axis int, shape []int, x, idx *node) *node {
 	if !isConstant(idx) || tensor.NumElements(idx.shape) == 0 {
 		return nil

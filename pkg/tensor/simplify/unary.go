@@ -42,7 +42,7 @@ func (g *graph) rewriteUnary(op tensor.Op, d tensor.DType, x *node) *node {
 	return nil
 }
 
-// rewriteNeg moves a sign into a constant factor, or away.
+// rewriteNeg cancels a double negation, or folds the sign into a constant factor.
 func (g *graph) rewriteNeg(x *node) *node {
 	switch {
 	case x.op == tensor.OpNeg:
@@ -94,7 +94,7 @@ func (g *graph) rewriteConvert(d tensor.DType, x *node) *node {
 	return nil
 }
 
-// holds reports whether wide has every value of narrow.
+// holds reports whether wide can represent every value of narrow.
 func holds(wide, narrow tensor.DType) bool {
 	switch narrow {
 	case tensor.Bool:
@@ -109,7 +109,7 @@ func holds(wide, narrow tensor.DType) bool {
 	return false
 }
 
-// rewriteBitcast skips an intermediate type; a float in between would make NaN canonical and stays.
+// rewriteBitcast skips an intermediate type, unless it is a float that would canonicalise NaN.
 func (g *graph) rewriteBitcast(d tensor.DType, x *node) *node {
 	if x.dtype == d {
 		return x
@@ -120,7 +120,7 @@ func (g *graph) rewriteBitcast(d tensor.DType, x *node) *node {
 	return nil
 }
 
-// rewriteSelect also turns selections of truth values into logic.
+// rewriteSelect simplifies a Select, and turns a Select of Bools into logical operations.
 func (g *graph) rewriteSelect(c, x, y *node) *node {
 	b, known := splat(c)
 	switch {

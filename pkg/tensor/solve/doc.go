@@ -1,2 +1,3 @@
-// Package solve has roots of equations and integrals, for models: both have derivatives with respect to all that their functions use.
+// Package solve provides root finding and numerical integration for models. Both are differentiable with respect to
+// every Value that their functions use.
 package solve

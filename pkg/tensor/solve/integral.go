@@ -8,18 +8,20 @@ import (
 
 const (
 	spacing = 1.0 / 64 // of the nodes
-	reach   = 5        // to which they go: 10⁻¹⁰¹ from an end, where the slope of a pole is a number still
-	far     = 2.5      // beyond it a node is within 10⁻⁸ of a finite end, and what is no number there counts as 0
+	reach   = 5        // range of the nodes: to 10⁻¹⁰¹ from an endpoint, where a pole's derivative is still finite
+	far     = 2.5      // beyond it a node is within 10⁻⁸ of a finite endpoint, and non-finite terms count as 0
 
-	// Nodes is at how many places Integral wants a function.
+	// Nodes is the number of points at which Integral evaluates the integrand.
 	Nodes = 2*reach/spacing + 1
 )
 
-// Integral returns the integral of f from low to high, by the double exponential rules of Takahasi & Mori (1974), which bear poles at the ends. An absent
-// bound is infinite; the other one, or both, have the shape of the result. f gets x with a last axis of Nodes, and the distance from it to the nearer end, low - x
-// or high - x, with all its digits: NaN where a bound is infinite. trace is any Value of the program.
+// Integral returns the integral of f from low to high, by the double exponential quadrature of Takahasi & Mori (1974),
+// which tolerates endpoint singularities. An absent bound is infinite; bounds that are present have the shape of the
+// result. f receives x, with a last axis of length Nodes, and the signed distance to the nearer endpoint (low - x or
+// high - x) at full precision. That distance is NaN if a bound is infinite. trace is any Value of the program.
 //
-// The result is NaN where that of every second node differs by more than tolerance times the integral of |f|.
+// The result is NaN if the estimate from every second node differs from it by more than tolerance times the integral of
+// |f|.
 func Integral(trace tensor.Value, f func(x, toEnd tensor.Value) tensor.Value, low, high tensor.Value, tolerance float64) tensor.Value {
 	i := tensor.In(trace, tensor.Iota(tensor.I32, 0, int(Nodes)))
 	t := i.Float().Mul(spacing).Sub(float64(reach))

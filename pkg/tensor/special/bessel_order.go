@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	besselShift = 8 // integrate at an order this much higher, where the integrand has a narrow peak
+	besselShift = 8  // integrate at an order this much higher, where the integrand has a narrow peak
 	besselSteps = 40 // trapezoidal steps; the error is 1e-15 from order 8 (checked with mpmath for arguments up to 1e4)
 )
 

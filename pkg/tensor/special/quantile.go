@@ -21,7 +21,7 @@ type search struct {
 }
 
 const (
-	searchLimit = 80 // iterations; about 5 are typical, and 20 if a parameter is 1e-8
+	searchLimit = 80  // iterations; about 5 are typical, and 20 if a parameter is 1e-8
 	farthest    = 690 // bound on |log x| that keeps x a normal float
 	farthest32  = 80
 )

@@ -6,9 +6,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// group computes instructions over lanes, in order, up to the first that is to be computed lane by lane. It returns that one with
-// those that can be computed with it, and what is left to do after them. What needs nothing of the group is computed before it;
-// but updates keep their place behind what came before them, since an array can be changed where it lies only after its last use.
+// group vectorises instructions in order, up to the first that must be computed lane by lane. It returns that
+// instruction with those that can join it, and the instructions that remain. Instructions independent of the group are
+// emitted before it, except updates: these keep their order, because an array can be updated in place only after its
+// last use.
 func (b *batcher) group(nodes []*tensor.Node) (group, rest []*tensor.Node) {
 	made, late := map[tensor.Value]bool{}, map[tensor.Value]bool{}
 	for _, n := range nodes {
@@ -29,13 +30,13 @@ func (b *batcher) group(nodes []*tensor.Node) (group, rest []*tensor.Node) {
 	return group, rest
 }
 
-// uses reports whether an instruction reads one of some Values. One with regions counts as if it did.
+// uses reports whether an instruction reads any of the given Values. An instruction with regions is assumed to.
 func uses(n *tensor.Node, some map[tensor.Value]bool) bool {
 	return len(some) > 0 && (n.Op.HasRegions() || slices.ContainsFunc(n.In, func(v tensor.Value) bool { return some[v] }))
 }
 
-// isLanewise reports whether an instruction is to be computed lane by lane: it reads a large array that the lanes share, or that was
-// made so, and none that they have side by side.
+// isLanewise reports whether an instruction should be computed lane by lane: it reads a large array that is shared by
+// the lanes or was itself computed lane by lane, and no large vectorised array.
 func (b *batcher) isLanewise(n *tensor.Node, made map[tensor.Value]bool) bool {
 	if n.Op.HasRegions() || !b.differ.any(n.In) {
 		return false
@@ -53,7 +54,7 @@ func (b *batcher) isLanewise(n *tensor.Node, made map[tensor.Value]bool) bool {
 	return reads
 }
 
-// isFill reports whether v is in no memory: a number everywhere, or the numbers of an axis.
+// isFill reports whether v needs no memory: it is a broadcast scalar or an iota.
 func isFill(v tensor.Value) bool {
 	n := v.Node()
 	switch n.Op {
@@ -65,7 +66,7 @@ func isFill(v tensor.Value) bool {
 	return false
 }
 
-// needed returns the results of a group of instructions that what follows them reads.
+// needed returns the results of a group that later instructions or results use.
 func needed(group, rest []*tensor.Node, results []tensor.Value) []tensor.Value {
 	read := map[tensor.Value]bool{}
 	reads(&tensor.Region{Nodes: rest, Results: results}, read)
@@ -78,9 +79,9 @@ func needed(group, rest []*tensor.Node, results []tensor.Value) []tensor.Value {
 	return out
 }
 
-// lanewise computes a group of instructions for one lane after another and puts those of their results that are wanted beside each
-// other. Where half of the lanes or fewer are active, it does so for these alone: lanes share what is read of large arrays, and a lane
-// that waits for others is worth no more than that.
+// lanewise computes a group of instructions for each lane in turn and stacks the wanted results. If at most half of the
+// lanes are active, it computes only those: the lanes share the reads of large arrays, but that saving does not justify
+// computing more idle lanes.
 func (b *batcher) lanewise(group []*tensor.Node, want []tensor.Value) {
 	in, of := b.operands(group), &tensor.Region{Nodes: group, Results: want}
 	out := make([]tensor.Value, len(want))
@@ -133,9 +134,9 @@ func (b *batcher) oneByOne(in operands, group *tensor.Region) []tensor.Value {
 	return out[1:]
 }
 
-// operand is a Value that a group of instructions reads and does not make, with the lanes first where they differ.
+// operand is an input of a group of instructions. If it is batched, the lanes are its first axis.
 type operand struct {
-	of tensor.Value // the program's
+	of tensor.Value // in the original program
 	lanes
 }
 
@@ -161,7 +162,7 @@ func (b *batcher) operands(group []*tensor.Node) operands {
 	return out
 }
 
-// lane returns the operands of one lane; take gets it from those of all.
+// lane returns the operands of one lane, which take extracts from each batched operand.
 func (o operands) lane(take func(x tensor.Value) tensor.Value) tensor.Env {
 	out := tensor.Env{}
 	for _, x := range o {

@@ -6,8 +6,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// call keeps a call, with batched derivatives. Its body may use nothing from around it, so that where a loop inside has to
-// know the active lanes, their mask is an argument more, the last one.
+// call batches a call and its custom derivatives. The body cannot capture Values, so if a loop inside it needs the
+// active lanes, their mask is passed as an extra last argument.
 func (b *batcher) call(n *tensor.Node) []lanes {
 	c := &called{n, b.width, b.large, b.differAll(n.In), b.differ.any(n.In), b.active != nil && hasLoop(n)}
 	args := b.settle(b.all(n.In), n.Regions[0].Params)
@@ -50,7 +50,7 @@ func hasLoop(n *tensor.Node) bool {
 	return slices.ContainsFunc(regions, func(r *tensor.Region) bool { return slices.ContainsFunc(r.Nodes, hasLoop) })
 }
 
-// called is a call that becomes one over lanes.
+// called is a call that is being batched.
 type called struct {
 	*tensor.Node
 	width   int
@@ -60,7 +60,7 @@ type called struct {
 	masked  bool
 }
 
-// custom returns the derivatives over lanes. VJP sums the cotangents of arguments that the lanes share.
+// custom returns the batched derivatives. The VJP sums the cotangents of arguments that the lanes share.
 func (c *called) custom() *tensor.Custom {
 	out := &tensor.Custom{}
 	if f := c.Attr.Custom.VJP; f != nil {
@@ -83,8 +83,8 @@ func (c *called) argument(i int) bool {
 	return floats[i]
 }
 
-// derivative returns f, of (arguments, results, cotangents or tangents), over lanes. The functions say which of the last and
-// which of its results are batched.
+// derivative batches f, a function of (arguments, results, cotangents or tangents). given reports which cotangents or
+// tangents are batched, and wanted which results of f are.
 func (c *called) derivative(f *tensor.Func, given, wanted func(i int) bool) *tensor.Func {
 	args, results := len(c.In), len(c.Node.Results())
 	batched := make([]bool, len(f.In))
@@ -122,7 +122,7 @@ func (c *called) derivative(f *tensor.Func, given, wanted func(i int) bool) *ten
 		return out
 	})
 	if err != nil {
-		panic(err) // recovered by the trace around this one
+		panic(err) // recovered by the enclosing trace
 	}
 	return g
 }

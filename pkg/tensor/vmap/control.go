@@ -24,7 +24,7 @@ func (b *batcher) control(n *tensor.Node) []lanes {
 	return b.call(n)
 }
 
-// settle returns values with the lanes last where the program's Values vs may differ between lanes.
+// settle gives each value a last lane axis if the corresponding Value in vs may differ between lanes.
 func (b *batcher) settle(in []lanes, vs []tensor.Value) []tensor.Value {
 	out := make([]tensor.Value, len(in))
 	for i, l := range in {
@@ -36,7 +36,7 @@ func (b *batcher) settle(in []lanes, vs []tensor.Value) []tensor.Value {
 	return out
 }
 
-// settled is what settle returned.
+// settled converts the results of settle back to lanes.
 func (b *batcher) settled(in, vs []tensor.Value) []lanes {
 	out := make([]lanes, len(in))
 	for i, v := range in {
@@ -48,12 +48,12 @@ func (b *batcher) settled(in, vs []tensor.Value) []lanes {
 	return out
 }
 
-// leastGated is the number of instructions from which a branch is computed only where a lane takes it. To ask whether one does
-// takes a reduction over the lanes.
+// leastGated is the minimum size, in instructions, of a branch that is skipped when no lane takes it. The check costs a
+// reduction over the lanes.
 const leastGated = 3
 
-// branches computes both branches of a Cond for all lanes, each with its own lanes active: the shorter one, then the longer
-// one on top of its updates and, where it is long enough, only if some lane takes it.
+// branches computes both branches of a Cond for all lanes, each under its own mask. The shorter runs first. The longer
+// builds on its updates and, if long enough, runs only when some lane takes it.
 func (b *batcher) branches(n *tensor.Node, p tensor.Value) []lanes {
 	long, short, ofLong, ofShort := n.Regions[0], n.Regions[1], b.among(p), b.among(p.Not())
 	if work(long) < work(short) {
@@ -64,7 +64,7 @@ func (b *batcher) branches(n *tensor.Node, p tensor.Value) []lanes {
 	b.continuing(y, ofShort, func() {
 		if work(long) >= leastGated {
 			for i, v := range short.Results {
-				if v != long.Results[i] { // lanes have the array apart from here on
+				if v != long.Results[i] { // the result is batched from here on
 					y[i] = lanes{b.as(y[i], common(y[i:i+1])), common(y[i : i+1])}
 				}
 			}
@@ -76,7 +76,7 @@ func (b *batcher) branches(n *tensor.Node, p tensor.Value) []lanes {
 	return out
 }
 
-// work counts the instructions of a region. The product of a matrix with a vector is one for each row.
+// work counts the instructions of a region. A matrix-vector product counts once per row.
 func work(r *tensor.Region) int {
 	count := 0
 	for _, n := range r.Nodes {
@@ -94,7 +94,7 @@ func work(r *tensor.Region) int {
 	return count
 }
 
-// onto computes a branch and returns its results in the lanes of a mask and y, those of the other branch, elsewhere.
+// onto computes a branch and returns its results in the lanes of a mask, and y, the other branch's results, elsewhere.
 func (b *batcher) onto(r *tensor.Region, y []lanes, of, ofY *mask) []lanes {
 	var out []lanes
 	b.under(of, func() { out = b.apply(r, nil) })
@@ -104,8 +104,8 @@ func (b *batcher) onto(r *tensor.Region, y []lanes, of, ofY *mask) []lanes {
 	return out
 }
 
-// gated is onto where some lane is in the mask, else y. The selects are made where the branch is: what no lane changes is
-// not copied.
+// gated runs onto if any lane is in the mask, and otherwise returns y. The selects are inside the branch, so nothing is
+// copied when no lane takes it.
 func (b *batcher) gated(r *tensor.Region, y []lanes, of, ofY *mask) []lanes {
 	var merged []lanes
 	results := func(f func(i int) tensor.Value) func() []tensor.Value {
@@ -137,8 +137,8 @@ func (b *batcher) gated(r *tensor.Region, y []lanes, of, ofY *mask) []lanes {
 	return merged
 }
 
-// cond keeps a Cond whose lanes all take the same branch. What one branch leaves as it was, the other one changes in the
-// active lanes only.
+// cond batches a Cond whose lanes all take the same branch. If one branch leaves a value unchanged, the other changes
+// it only in the active lanes.
 func (b *batcher) cond(n *tensor.Node) []lanes {
 	results := n.Results()
 	var inner [2][]tensor.Value
@@ -167,7 +167,7 @@ func (b *batcher) cond(n *tensor.Node) []lanes {
 	return b.settled(out, results)
 }
 
-// isOutside reports whether a result of a region is a Value from around it.
+// isOutside reports whether a result of a region is a captured Value.
 func isOutside(v tensor.Value, r *tensor.Region) bool {
 	return !slices.Contains(r.Nodes, v.Node())
 }
@@ -182,7 +182,8 @@ func (b *batcher) frozenAt(v, old tensor.Value) tensor.Value {
 	return out
 }
 
-// while keeps a While whose lanes all stop at the same turn. It does not begin where no lane is active: there it need not end.
+// while batches a While whose lanes all stop at the same iteration. It is skipped if no lane is active, since it might
+// then not terminate.
 func (b *batcher) while(n *tensor.Node) []lanes {
 	cond, body := n.Regions[0], n.Regions[1]
 	init := b.settle(b.all(n.In), body.Params)
@@ -208,7 +209,7 @@ func (b *batcher) while(n *tensor.Node) []lanes {
 	return b.settled(out, body.Params)
 }
 
-// updated returns which of the values were updated in active lanes at most.
+// updated returns the indices of the values that differ from their originals only in active lanes.
 func (b *batcher) updated(vs, from []tensor.Value) []int {
 	var out []int
 	for i, v := range from {
@@ -225,7 +226,7 @@ func (b *batcher) changedAll(which []int, vs, from []tensor.Value) {
 	}
 }
 
-// whileAny turns until the last active lane is done. The carry begins with the mask of the lanes that go on.
+// whileAny loops until the last active lane is done. The first carry is the mask of the lanes that are still running.
 func (b *batcher) whileAny(n *tensor.Node) []lanes {
 	cond, body := n.Regions[0], n.Regions[1]
 	init := b.settle(b.all(n.In), body.Params)
@@ -244,20 +245,20 @@ func (b *batcher) whileAny(n *tensor.Node) []lanes {
 			})
 		})
 	for i, v := range out[1:] {
-		if b.differ.on[body.Params[i]] { // lanes that are not active have not moved
+		if b.differ.on[body.Params[i]] { // inactive lanes are unchanged
 			b.changed(v, init[i])
 		}
 	}
 	return b.settled(out[1:], body.Params)
 }
 
-// turn computes a region of a loop from a carry; the program's Values of and to say what differs in the carry and in what
-// is returned.
+// turn applies a region of a loop to a carry. The original Values of and to determine which carries and results are
+// batched.
 func (b *batcher) turn(r *tensor.Region, c, of, to []tensor.Value) []tensor.Value {
 	return b.settle(b.apply(r, b.settled(c, of)), to)
 }
 
-// frozen returns the next carry in the active lanes and the carry in the others.
+// frozen returns the next carry in the active lanes and the current carry in the others.
 func (b *batcher) frozen(next, c, of []tensor.Value) []tensor.Value {
 	out := slices.Clone(next)
 	for i, v := range next {

@@ -6,12 +6,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// dependence marks the Values of a program that may differ between lanes. Regions are marked with the program around them:
-// every Value belongs to one instruction. What the pass makes differs at most where this says so; loops need to know
-// before their bodies are made.
+// dependence marks the Values of a program that may differ between lanes. One map covers all regions, since every Value
+// belongs to one instruction. The analysis is conservative, and runs first because a loop must know its batched carries
+// before its body is emitted.
 type dependence struct{ on, read map[tensor.Value]bool }
 
-// reads marks the Values that an instruction or a region's end reads.
+// reads marks the Values used by the instructions or results of a region.
 func reads(r *tensor.Region, read map[tensor.Value]bool) {
 	mark := func(vs []tensor.Value) {
 		for _, v := range vs {
@@ -33,7 +33,7 @@ func (d dependence) any(vs []tensor.Value) bool {
 	return slices.ContainsFunc(vs, func(v tensor.Value) bool { return d.on[v] })
 }
 
-// flow marks each of to whose counterpart in from is marked, and returns whether one is news.
+// flow marks to[i] wherever from[i] is marked, and reports whether any mark is new.
 func (d dependence) flow(from, to []tensor.Value) bool {
 	news := false
 	for i, v := range from {
@@ -100,7 +100,7 @@ func (d dependence) while(n *tensor.Node) {
 		if !d.on[cond.Results[0]] {
 			continue
 		}
-		for i, p := range body.Params { // lanes stop at different turns, which matters where the last value counts
+		for i, p := range body.Params { // lanes stop at different iterations, which matters if the final value is used
 			if !d.on[p] && body.Results[i] != p && d.read[results[i]] {
 				d.on[p], again = true, true
 			}

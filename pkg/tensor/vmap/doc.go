@@ -1,17 +1,17 @@
-// Package vmap makes the batched form of a program: one that computes what the program computes for each of many lanes, a
-// chain each, to the bit.
+// Package vmap vectorises a program over a batch, like JAX's vmap. Each batch element, or lane (typically one chain),
+// gets results that are bit-identical to those of the original program.
 //
-// Values that do not depend on a batched parameter stay as they are. The others get one axis more, of the lanes: the last
-// one, so that elementwise work and reductions run over lanes side by side, or the first one behind cholesky, triangular
-// solves and products, as StableHLO wants it. Sums keep their order.
+// Values that do not depend on a batched parameter are unchanged. The others gain a lane axis. It is normally last, so
+// that elementwise operations and reductions vectorise across lanes, but it is first after Cholesky factorisations,
+// triangular solves and matrix products, as StableHLO requires. Sums keep their order.
 //
-// Control flow that differs between lanes is done for all of them. A Cond computes both branches and selects; nothing of the
-// branch that a lane does not take gets into it, NaN neither. The longer branch is computed only if some lane takes it, and
-// selects where it is computed: what no lane changes is not copied. A While goes on until its last lane is done, and a lane
-// that is done, or that did not take the branch around the loop, changes no more; a carried Value that nothing reads after
-// the loop, and whose steps lanes share, stays shared.
+// Divergent control flow runs for all lanes under a mask. A Cond computes both branches and selects; nothing from the
+// untaken branch reaches a lane, not even NaN. The longer branch runs only if some lane takes it, and contains its own
+// selects, so nothing is copied otherwise. A While runs until its last lane is done. Lanes that are done, or that did
+// not take an enclosing branch, no longer change. A carry that is unused after the loop, and whose updates all lanes
+// share, stays unbatched.
 //
-// A select of a large array would cost a pass over it. So an update inside a branch or a loop is masked itself: it writes
-// into the lanes that are active and leaves the others as they were. What comes out of a chain of such updates needs no
-// select against what went in, and where both branches update an array, the second goes on from what the first made.
+// A select would cost a full pass over a large array, so an update inside a branch or loop is itself masked: it writes
+// only the active lanes. The result of a chain of masked updates needs no select against its input, and if both
+// branches update an array, the second continues from the result of the first.
 package vmap

@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// indexRules: where lanes have indices of their own, reads are gathers and writes are scatters along the lanes.
+// indexRules batches indexing. With per-lane indices, reads become gathers and writes become scatters.
 var indexRules = map[tensor.Op]func(*site) lanes{
 	tensor.OpTake:          func(s *site) lanes { return s.take(s.in[0], s.in[1], s.Attr.Axis) },
 	tensor.OpDynamicSlice:  (*site).dynamicSlice,
@@ -16,9 +16,10 @@ var indexRules = map[tensor.Op]func(*site) lanes{
 	tensor.OpScatterAdd:    (*site).scatterAdd,
 }
 
-// shortAxis is the longest axis of which an element is chosen by selects instead of a gather. Selects run over lanes side by
-// side; on the wasm engine, 64 lanes, they take 0.6 of the time along 2 elements, as long along 4 and twice as long along
-// 12. Writes are always scatters: for the 10 rows of NUTS' checkpoints a select takes a third longer over a whole tick.
+// shortAxis is the longest axis that is indexed with selects instead of a gather. Selects vectorise across lanes: on
+// the wasm engine with 64 lanes, they take 0.6 times as long as a gather for 2 elements, as long for 4 and twice as
+// long for 12. Writes always use scatters: for the 10 rows of NUTS checkpoints, selects make a whole tick a third
+// slower.
 const shortAxis = 4
 
 // take returns x at indices of any shape along an axis.
@@ -46,9 +47,9 @@ func (s *site) take(x, idx lanes, axis int) lanes {
 	return lanes{v.TakeLanes(flat, axis).Reshape(last.with(shape, s.width)...), last}
 }
 
-// takeShort chooses among the n elements along an axis; the axes of the indices take its place in the result's shape.
+// takeShort selects among the n elements along an axis. The axes of the indices replace that axis in the result.
 func (s *site) takeShort(x, idx tensor.Value, axis, n int, shape []int) tensor.Value {
-	var to, of []int // axes of the result that those of an element and of the indices become
+	var to, of []int // the result axes for an element's axes and for the indices' axes
 	k := idx.Rank() - 1
 	for a := range shape {
 		if a < axis || a >= axis+k {
@@ -69,13 +70,13 @@ func (s *site) takeShort(x, idx tensor.Value, axis, n int, shape []int) tensor.V
 	return out
 }
 
-// part is a part of an array that starts at an element given for each axis.
+// part is a block of an array, with a start index for each axis.
 type part struct {
 	of, size []int
 	starts   []lanes
 }
 
-// apart returns the axes along which lanes have blocks at different places.
+// apart returns the axes along which the block's start differs between lanes.
 func (b part) apart() []int {
 	var out []int
 	for a, s := range b.starts {
@@ -86,7 +87,7 @@ func (b part) apart() []int {
 	return out
 }
 
-// shared returns the starts with those that differ between lanes left out, for an array with an axis of lanes.
+// shared returns the starts, with 0 for those that differ between lanes and for the lane axis of layout at.
 func (b part) shared(at layout) []any {
 	var out []any
 	for _, s := range b.starts {
@@ -112,7 +113,7 @@ func (s *site) rows(b part, axis int) tensor.Value {
 	return first.BroadcastInDim(shape, []int{1}).Add(tensor.Iota(tensor.I32, 0, shape...))
 }
 
-// dynamicSlice cuts along the axes where lanes agree, then takes along the others.
+// dynamicSlice slices the axes whose start all lanes share, then gathers along the others.
 func (s *site) dynamicSlice() lanes {
 	x := s.in[0]
 	b := part{x.shape(), s.Shape, s.in[1:]}
@@ -150,7 +151,7 @@ func (s *site) dynamicUpdate() lanes {
 	case len(apart) == 1 && s.isRows(b, apart[0]):
 		return s.writeRows(x, u, apart[0], s.rows(b, apart[0]))
 	}
-	// The positions of the block's elements in an array of one axis.
+	// Compute the flat indices of the block's elements.
 	shape := last.with(b.size, s.width)
 	at := tensor.In(s.anchor, tensor.Full(0, shape...))
 	for a, stride := range tensor.Strides(b.of) {
@@ -174,7 +175,7 @@ func (s *site) isRows(b part, axis int) bool {
 	return true
 }
 
-// updateTogether writes a block that lies at the same place in all lanes; lanes that are not active get what stands there.
+// updateTogether writes a block that has the same position in all lanes. Inactive lanes rewrite their old values.
 func (s *site) updateTogether(x, u lanes, b part) lanes {
 	at := x.at
 	if at == none {
@@ -190,9 +191,9 @@ func (s *site) updateTogether(x, u lanes, b part) lanes {
 	return lanes{out, at}
 }
 
-// writeRows writes u in the places of rows of x along an axis, at indices [n, lanes…, width] of each lane.
+// writeRows replaces rows of x along an axis by u, at the per-lane indices [n, lanes…, width].
 func (s *site) writeRows(x, u lanes, axis int, idx tensor.Value) lanes {
-	if s.active != nil { // a dropped index costs less than to write what stands there
+	if s.active != nil { // dropping an index is cheaper than rewriting the old value
 		idx = tensor.Select(s.spread(s.active.v, idx.Shape()[:idx.Rank()-1], last), idx, -1)
 	}
 	v := s.as(x, last)
@@ -210,7 +211,7 @@ func (s *site) scatter() lanes {
 	return s.writeRows(x, u, s.Attr.Axis, s.as(idx, last))
 }
 
-// scatterAdd adds to lanes that are not active the zero that changes nothing, -0, or drops it.
+// scatterAdd masks inactive lanes by adding -0, the additive identity, or by dropping their indices.
 func (s *site) scatterAdd() lanes {
 	x, idx, u, axis := s.in[0], s.in[1], s.in[2], s.Attr.Axis
 	if idx.batched() {
@@ -234,7 +235,7 @@ func negativeZero(d tensor.DType) tensor.Value {
 	return tensor.Lift(z)
 }
 
-// addLanes adds to elements of an array of one axis, in the order of each lane's indices.
+// addLanes scatter-adds into the flattened array, preserving the order of each lane's indices.
 func (s *site) addLanes(x, idx, u tensor.Value, axis int) lanes {
 	if x.Size() > math.MaxInt32 {
 		tensor.Fail("vmap", "scatter_add into %s, which has more elements than i32 positions reach", x)

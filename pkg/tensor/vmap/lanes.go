@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// layout says where the axis of the lanes is.
+// layout is the position of the lane axis.
 type layout uint8
 
 const (
@@ -16,7 +16,7 @@ const (
 	lead
 )
 
-// lanes is what stands for a Value of the program.
+// lanes is the batched form of a Value of the original program.
 type lanes struct {
 	v  tensor.Value
 	at layout
@@ -38,7 +38,7 @@ func (l lanes) shape() []int {
 
 func (l lanes) rank() int { return len(l.shape()) }
 
-// with returns a list of one entry per axis with one more for the lanes.
+// with adds an entry for the lane axis to a per-axis list.
 func (at layout) with(list []int, lanes int) []int {
 	if at == lead {
 		return append([]int{lanes}, list...)
@@ -46,7 +46,7 @@ func (at layout) with(list []int, lanes int) []int {
 	return append(slices.Clone(list), lanes)
 }
 
-// axis returns where an axis of one lane is.
+// axis maps an axis of one lane to the axis of the batched Value.
 func (at layout) axis(a int) int {
 	if at == lead {
 		return a + 1
@@ -54,7 +54,7 @@ func (at layout) axis(a int) int {
 	return a
 }
 
-// axes returns where axes of one lane are.
+// axes applies axis to each element of list.
 func (at layout) axes(list []int) []int {
 	out := make([]int, len(list))
 	for i, a := range list {
@@ -63,8 +63,8 @@ func (at layout) axes(list []int) []int {
 	return out
 }
 
-// common returns the layout for operands that must have one: the lanes come first only where they do in all that have a
-// choice, since scalars have none.
+// common returns the layout for operands that must share one. Lanes come first only if they do in all batched operands;
+// scalars fit either layout and are ignored.
 func common(in []lanes) layout {
 	at := last
 	for _, l := range in {
@@ -79,7 +79,7 @@ func common(in []lanes) layout {
 	return at
 }
 
-// scope remembers what has been made of Values in a region of the new program and those around it.
+// scope caches the Values derived in a region of the new program and in its enclosing regions.
 type scope struct {
 	outer *scope
 	made  map[string]tensor.Value
@@ -87,7 +87,7 @@ type scope struct {
 
 func newScope(outer *scope) *scope { return &scope{outer, map[string]tensor.Value{}} }
 
-// once returns what f made under a key before, where it is visible, or f().
+// once returns the Value cached under key if it is visible, and otherwise caches and returns f().
 func (s *scope) once(key string, f func() tensor.Value) tensor.Value {
 	for t := s; t != nil; t = t.outer {
 		if v, ok := t.made[key]; ok {
@@ -99,7 +99,7 @@ func (s *scope) once(key string, f func() tensor.Value) tensor.Value {
 	return v
 }
 
-// as returns l with the lanes at a place.
+// as returns l in the given layout.
 func (b *batcher) as(l lanes, at layout) tensor.Value {
 	if l.at == at || l.rank() == 0 && l.batched() {
 		return l.v
@@ -128,7 +128,7 @@ func (b *batcher) allAs(in []lanes, at layout) []tensor.Value {
 	return out
 }
 
-// spread returns a value of one element per lane, [width], repeated to a shape of one lane.
+// spread broadcasts v, which has one element per lane ([width]), to the given per-lane shape.
 func (b *batcher) spread(v tensor.Value, shape []int, at layout) tensor.Value {
 	if len(shape) == 0 {
 		return v

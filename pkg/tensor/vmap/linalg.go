@@ -16,7 +16,7 @@ var linalgRules = map[tensor.Op]func(*site) lanes{
 // matrices is the rule of operations on the last two axes.
 func (s *site) matrices() lanes { return s.emit(lead, s.Attr, s.allAs(s.in, lead)...) }
 
-// triangularSolve takes the lanes as more columns where they share the matrix.
+// triangularSolve treats the lanes as extra right-hand columns if they share the matrix.
 func (s *site) triangularSolve() lanes {
 	if s.in[0].batched() {
 		return s.matrices()
@@ -28,7 +28,7 @@ func (s *site) triangularSolve() lanes {
 	return lanes{columns.Reshape(last.with(s.Shape, s.width)...), last}
 }
 
-// product is a dot whose operands may change places: a·b = b·a bit for bit.
+// product is a dot whose operands can be swapped: a·b = b·a bit for bit.
 type product struct {
 	a, b                                 lanes
 	batchA, batchB, contractA, contractB []int
@@ -38,12 +38,12 @@ func (p product) swapped() product {
 	return product{p.b, p.a, p.batchB, p.batchA, p.contractB, p.contractA}
 }
 
-// The numbers of axes of the operands that are neither batch axes nor contracted.
+// freeA and freeB count the axes of each operand that are neither batch axes nor contracted.
 func (p product) freeA() int { return p.a.rank() - len(p.batchA) - len(p.contractA) }
 func (p product) freeB() int { return p.b.rank() - len(p.batchB) - len(p.contractB) }
 
-// dot makes the lanes a batch axis where both operands have them and else a free axis of the one that has them, as far back
-// in the result as it goes. A sum in lane order needs its axis last in both operands.
+// dot makes the lanes a batch axis if both operands are batched, and otherwise a free axis of the batched operand, as
+// late in the result as possible. SumLanes order requires the contracted axis to be last in both operands.
 func (s *site) dot() lanes {
 	d := s.Attr.Dot
 	p := product{s.in[0], s.in[1], d.BatchA, d.BatchB, d.ContractA, d.ContractB}
@@ -81,10 +81,11 @@ func (s *site) dot() lanes {
 	return lanes{v, last}
 }
 
-// mostSmall bounds the sides of a matrix whose products with vectors are too short to be made lane by lane.
+// mostSmall is the largest matrix dimension for which a matrix-vector product is too small to compute per lane.
 const mostSmall = 32
 
-// small returns the product of a small matrix and a vector that both have their lanes last, as products of elements and their sums: the lanes stay side by side.
+// small computes the product of a small matrix and a vector, both with lanes last, as elementwise products and a sum,
+// which vectorise across lanes.
 func (p product) small(order tensor.SumOrder) (_ tensor.Value, ok bool) {
 	if p.a.at != last || p.b.at != last {
 		return tensor.Value{}, false

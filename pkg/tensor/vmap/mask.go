@@ -2,13 +2,13 @@ package vmap
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// mask says in which lanes the results of a branch or of a turn of a loop count; what the others hold there is no matter.
+// mask marks the lanes that are active in a branch or loop iteration. Results in the other lanes are ignored.
 type mask struct {
 	v     tensor.Value // bool[width]
-	outer *mask        // the mask that it is part of; nil: all lanes
+	outer *mask        // the enclosing mask; nil means all lanes
 }
 
-// isPartOf reports whether m is q or a part of it.
+// isPartOf reports whether m is q or is nested in it.
 func (m *mask) isPartOf(q *mask) bool {
 	for m != nil && m != q {
 		m = m.outer
@@ -16,13 +16,13 @@ func (m *mask) isPartOf(q *mask) bool {
 	return m != nil
 }
 
-// origin says that a Value equals another one in the lanes outside a mask.
+// origin records that a Value equals another in the lanes outside a mask.
 type origin struct {
 	from tensor.Value
 	mask *mask
 }
 
-// masks knows which lanes are active, and what became of arrays under masks.
+// masks tracks the active lanes and the history of masked updates.
 type masks struct {
 	active *mask
 	origin map[tensor.Value]origin
@@ -41,7 +41,7 @@ func (m *masks) among(p tensor.Value) *mask {
 	return &mask{p, m.active}
 }
 
-// under calls f while the lanes of a mask are the active ones.
+// under calls f with the given mask active.
 func (m *masks) under(active *mask, f func()) {
 	before := m.active
 	m.active = active
@@ -56,7 +56,7 @@ func (m *masks) changed(v, from tensor.Value) {
 	}
 }
 
-// source returns the Value that v equals but for lanes of a mask and that nothing under the mask made.
+// source follows the masked updates under within back from v, and returns the Value that they started from.
 func (m *masks) source(v tensor.Value, within *mask) tensor.Value {
 	for {
 		o, ok := m.origin[v]
@@ -67,7 +67,7 @@ func (m *masks) source(v tensor.Value, within *mask) tensor.Value {
 	}
 }
 
-// derives reports whether v equals from but for lanes of a mask.
+// derives reports whether v equals from outside the lanes of a mask.
 func (m *masks) derives(v, from tensor.Value, within *mask) bool {
 	for v != from {
 		o, ok := m.origin[v]
@@ -79,7 +79,7 @@ func (m *masks) derives(v, from tensor.Value, within *mask) bool {
 	return true
 }
 
-// ancestor returns the nearest Value that both v and w equal but for lanes of a mask.
+// ancestor returns the nearest Value that both v and w equal outside the lanes of a mask.
 func (m *masks) ancestor(v, w tensor.Value, within *mask) (from tensor.Value, ok bool) {
 	for !m.derives(w, v, within) {
 		o, ok := m.origin[v]
@@ -91,9 +91,9 @@ func (m *masks) ancestor(v, w tensor.Value, within *mask) (from tensor.Value, ok
 	return v, true
 }
 
-// current returns the Value to use for v. In the second branch of a Cond an array that the first branch has updated, in
-// lanes that do not count there, is the updated one: so the updates of both branches are a chain, and no array is needed
-// once more after it was changed.
+// current returns the Value to use for v. In the second branch of a Cond, this is the array as updated by the first
+// branch, which changed only lanes that are now inactive. The updates of both branches thus form a chain, and no array
+// is used again after it has been updated.
 func (m *masks) current(v tensor.Value) tensor.Value {
 	for {
 		w, ok := m.newest[v]
@@ -104,7 +104,7 @@ func (m *masks) current(v tensor.Value) tensor.Value {
 	}
 }
 
-// continuing calls f with vs in the place of the Values that they were updated from under a mask.
+// continuing calls f with vs substituted for the Values that they were updated from under a mask.
 func (m *masks) continuing(vs []lanes, within *mask, f func()) {
 	var replaced []tensor.Value
 	for _, l := range vs {
@@ -120,7 +120,7 @@ func (m *masks) continuing(vs []lanes, within *mask, f func()) {
 	}
 }
 
-// merge returns x in the lanes of a mask and y, which was made before it under the mask ofY, in the others.
+// merge returns x in the lanes of the mask of, and y, computed earlier under the mask ofY, in the others.
 func (b *batcher) merge(x, y lanes, of, ofY *mask) lanes {
 	if x == y {
 		return x

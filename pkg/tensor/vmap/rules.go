@@ -13,7 +13,7 @@ type site struct {
 	in []lanes
 }
 
-// rules holds the batched form of every operation with operands but control flow. At least one operand is batched.
+// rules holds the batching rule of every operation with operands, except control flow. At least one operand is batched.
 var rules = func() map[tensor.Op]func(*site) lanes {
 	all := map[tensor.Op]func(*site) lanes{tensor.OpSelect: (*site).elementwise}
 	for op := tensor.OpNeg; op.IsUnary(); op++ {
@@ -44,7 +44,7 @@ func (s *site) elementwise() lanes {
 	return s.emit(at, s.Attr, s.allAs(s.in, at)...)
 }
 
-// alongAxes is the rule of what runs along axes of one operand: in the order that the instruction carries.
+// alongAxes is the rule for operations along axes of one operand. It preserves the instruction's summation order.
 func (s *site) alongAxes() lanes {
 	x, attr := s.in[0], s.Attr.Clone()
 	attr.Axis, attr.Axis2 = x.at.axis(attr.Axis), x.at.axis(attr.Axis2)

@@ -49,7 +49,7 @@ func (s *site) concat() lanes {
 	return s.emit(at, &tensor.Attr{Axis: at.axis(s.Attr.Axis)}, s.allAs(s.in, at)...)
 }
 
-// pad takes a value that differs between lanes by a select.
+// pad uses a select if the padding value differs between lanes.
 func (s *site) pad() lanes {
 	x, value := s.in[0], s.in[1]
 	if !value.batched() {
@@ -71,7 +71,7 @@ func (s *site) reverse() lanes {
 	return s.emit(x.at, &tensor.Attr{Axes: x.at.axes(s.Attr.Axes)}, x.v)
 }
 
-// moved returns a Value whose lanes are at an axis that neither layout has, or has, with the lanes in a layout.
+// moved returns v, whose lane axis is axis, in a supported layout, transposing it if necessary.
 func moved(v tensor.Value, axis int) lanes {
 	r := v.Rank()
 	switch axis {

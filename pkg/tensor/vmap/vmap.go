@@ -8,17 +8,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Of returns the program that computes f for width ≥ 1 lanes. batched says of each parameter of f whether it has a value for
-// each lane; its last axis is then that of the lanes. So is the last axis of every result, whether it differs between
-// lanes or not: a result can take the place of any batched parameter of the same shape. Lane b of the results is what f
-// returns for lane b of the batched parameters and the others, bit for bit.
+// Of returns a program that computes f for width ≥ 1 lanes. batched marks the parameters of f that have a value per
+// lane; these gain a last axis of length width. So does every result, whether or not it differs between lanes, so that
+// a result can be passed back as a batched parameter. Lane b of the results is bit-identical to f applied to lane b of
+// the batched parameters and to the unbatched ones.
 func Of(f *tensor.Func, width int, batched []bool) (*tensor.Func, error) {
 	return of(f, width, batched, math.MaxInt)
 }
 
-// ByLane is Of for engines that read arrays in order, row by row: what is computed of large arrays that the lanes share, data
-// say, and what follows from it is computed for one lane after another, by the instructions of f, while everything else runs over
-// the lanes side by side. An array is large that has at least so many elements. An engine can then read a row once for all lanes.
+// ByLane is like Of, for engines that stream arrays row by row. Instructions that use large shared arrays, such as
+// data, and those that follow from them, are emitted unbatched, once per lane; everything else is vectorised. An engine
+// can then read each row once for all lanes. An array is large if it has at least large elements.
 func ByLane(f *tensor.Func, width int, batched []bool, large int) (*tensor.Func, error) {
 	return of(f, width, batched, large)
 }
@@ -62,7 +62,7 @@ func laneParam(p tensor.Param, width int, batched bool) tensor.Param {
 	return p
 }
 
-// lanesOf returns arguments of which some are batched.
+// lanesOf wraps arguments as lanes, with the lane axis last in those that are batched.
 func lanesOf(args []tensor.Value, batched []bool) []lanes {
 	out := make([]lanes, len(args))
 	for i, v := range args {
@@ -79,7 +79,7 @@ type batcher struct {
 	width  int
 	large  int // see ByLane
 	differ dependence
-	anchor tensor.Value // of the trace, for instructions without operands
+	anchor tensor.Value // any Value of the trace, for instructions without operands
 	env    map[tensor.Value]lanes
 	scope  *scope
 	masks
@@ -97,7 +97,7 @@ func newBatcher(f *tensor.Func, width, large int, batched []bool, anchor tensor.
 	return &batcher{width: width, large: large, differ: d, anchor: anchor, env: map[tensor.Value]lanes{}, scope: newScope(nil), masks: newMasks()}
 }
 
-// apply computes a region in the current one.
+// apply batches r, inlining it into the current region.
 func (b *batcher) apply(r *tensor.Region, args []lanes) []lanes {
 	for i, p := range r.Params {
 		b.env[p] = args[i]
@@ -108,7 +108,7 @@ func (b *batcher) apply(r *tensor.Region, args []lanes) []lanes {
 	return b.all(r.Results)
 }
 
-// node computes an instruction over lanes.
+// node batches one instruction.
 func (b *batcher) node(n *tensor.Node) {
 	if !n.Op.HasRegions() {
 		b.env[n.Results()[0]] = b.instruction(n)
@@ -119,14 +119,15 @@ func (b *batcher) node(n *tensor.Node) {
 	}
 }
 
-// region calls f while it makes a region of the new program, of which nothing can be used outside but what f returns.
+// region calls f, which builds a region of the new program, in a new scope. Only the results of f may be used outside
+// it.
 func (b *batcher) region(f func() []tensor.Value) []tensor.Value {
 	b.scope = newScope(b.scope)
 	defer func() { b.scope = b.scope.outer }()
 	return f()
 }
 
-// get returns what stands for a Value of the program.
+// get returns the batched form of a Value of the original program.
 func (b *batcher) get(v tensor.Value) lanes {
 	l := b.env[v]
 	l.v = b.current(l.v)
