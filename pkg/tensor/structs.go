@@ -13,8 +13,8 @@ type layout struct {
 
 var valueType = reflect.TypeFor[Value]()
 
-// visit calls f with a settable reflect.Value of each Value in x: exported struct fields, arrays and slices, in order.
-// With settable true, slices are copied first so that the original is left alone.
+// visit calls f with the reflect.Value of each Value in x: exported struct fields, arrays and slices, in order. If x is
+// settable, slices are copied first so that the original is left unchanged.
 func visit(x reflect.Value, path string, f func(path string, v reflect.Value)) {
 	switch {
 	case x.Type() == valueType:
@@ -80,7 +80,7 @@ func (s *layout) values(x any) []Value {
 	return out
 }
 
-// sameAs returns the Values of x after checking that x has the layout s and the static fields it was built with.
+// sameAs returns the Values of x after checking that x has the layout s.
 func (s *layout) sameAs(op Op, x any, what string) []Value {
 	t := layoutOf(op, x)
 	if len(t.paths) != len(s.paths) {
