@@ -19,33 +19,36 @@ const manyOperations = 10_000
 // Options configure Compile.
 type Options struct {
 	Init InitStrategy // default InitUniform
-	// Given names sites whose constrained starting values Init takes as inputs, whatever the strategy: latent or auxiliary
-	// sites, or sites that LocScaleReparam or TransformReparam made deterministic.
+	// Given names the sites whose constrained initial values Init takes as inputs, whatever the strategy: latent or
+	// auxiliary sites, or sites that LocScaleReparam or TransformReparam made deterministic.
 	Given []string
-	// AllRows has the log density use all elements of subsampled plates and take no indices: for kernels that choose none.
+	// AllRows makes the log density use all elements of subsampled plates and take no indices, for kernels that do not
+	// subsample.
 	AllRows bool
-	// LatentRows lets subsampled plates have latent sites. The position has all their elements, and the log density reads those of the subsample.
+	// LatentRows allows latent sites in subsampled plates. The position holds all their elements, and the log density
+	// reads those of the subsample.
 	LatentRows bool `json:",omitempty"`
-	// NoJacobians has the log density be that of the constrained values, whose mode is the most probable of these.
+	// NoJacobians omits the Jacobian adjustments, so that the mode of the log density is the MAP estimate in
+	// constrained space.
 	NoJacobians bool `json:",omitempty"`
-	// Modes names sites that do without their Jacobians, as all do with NoJacobians.
+	// Modes names individual sites whose Jacobian adjustments are omitted.
 	Modes []string `json:",omitempty"`
-	// Points makes latent sites of the model's parameters without a prior: see SiteInfo.Point.
+	// Points turns the model's parameters without a prior into latent sites; see SiteInfo.Point.
 	Points bool `json:",omitempty"`
-	// Guided gives the discrete sites that the model's own guide draws a part of the position.
+	// Guided includes in the position the discrete sites that the model's custom guide samples.
 	Guided bool `json:",omitempty"`
-	// Guide has the programs of that guide made too, with a Loss.
+	// Guide also compiles the programs of that guide, for the objective Loss.
 	Guide bool        `json:",omitempty"`
 	Loss  bundle.Loss `json:",omitempty"`
-	// Weighted has the log density take a weight for each row of a subsample, after the indices.
+	// Weighted makes the log density take a weight for each row of a subsample, after the indices.
 	Weighted bool `json:",omitempty"`
-	// MostLikely has Predictive give the discrete sites their most probable values together, and not a draw.
+	// MostLikely makes Predictive return the jointly most probable values of the discrete sites instead of a draw.
 	MostLikely bool
-	// Chains leaves out what chains do without: Predictive and Prior, which take half of the time.
+	// Chains omits the programs that sampling does not need, Predictive and Prior, which take half of the time.
 	Chains bool
-	// Drawn names discrete sites that chains are to draw, though they might be summed out.
+	// Drawn names discrete sites to sample even if they could be marginalised.
 	Drawn []string `json:",omitempty"`
-	// Own names latent sites that chains are to draw from their Conditional.
+	// Own names latent sites to sample from their Conditional.
 	Own []string `json:",omitempty"`
 	// Normalised keeps the normalising constants that the model's language drops, as Stan's ~ does: the evidence needs them.
 	Normalised bool `json:",omitempty"`
@@ -78,7 +81,7 @@ type compiler struct {
 	rows       *rowwise // of predictions for other rows
 }
 
-// Compile traces the programs of a model. The error names the site and its place in the model.
+// Compile traces the programs of a model. An error names the site and its source location.
 func Compile(m *Model, opts Options) (_ *Bundle, err error) {
 	defer m.recovered(&err)
 	if err := opts.Validate(); err != nil {
@@ -157,8 +160,8 @@ func (k *compiler) bundle(density *tensor.Func) (_ *Bundle, err error) {
 	return b, nil
 }
 
-// CompilePrior traces the prior predictive program alone, for models whose observations have no data. The other programs
-// of the bundle are nil, and its sites have no part of a position.
+// CompilePrior traces only the prior predictive program, for models whose observations have no data. The other programs
+// of the bundle are nil, and its sites have no offsets in a position.
 func CompilePrior(m *Model) (_ *Bundle, err error) {
 	defer m.recovered(&err)
 	if m.imported != nil {

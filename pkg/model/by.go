@@ -5,11 +5,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// SampleBy declares a random variable for each group of a column and returns, for each row, that of the row's group:
+// SampleBy declares a random variable for each level of a grouping factor and returns, for each row, the variable of
+// that row's group:
 //
 //	a := c.SampleBy("a", dist.Normal(mu, tau), d.City)
 //
-// is a := c.Plate("city", d.City.Len()).Sample("a", dist.Normal(mu, tau)).At(d.City). The output has the names of the groups.
+// is short for a := c.Plate("city", d.City.Len()).Sample("a", dist.Normal(mu, tau)).At(d.City). The output is labelled
+// with the group names.
 func (c *Context) SampleBy(name string, d dist.Distribution, by Groups, opts ...SiteOption) tensor.Value {
 	if len(c.plates) > 0 {
 		tensor.Fail("SampleBy", "site %q has a variable for each group, and is in plate %q: declare it outside, or write Plate, Sample and At", name, c.plates[0].Name)

@@ -5,8 +5,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// NonCentred has sites sampled apart from those that their distributions depend on, as theta ~ Normal(mu, tau) is by (theta - mu) / tau: chains don't get
-// stuck where tau is small. It is Reparam with LocScaleReparam, or with UniformReparam for distributions without a location and scale.
+// NonCentred applies the non-centred parametrisation to sites: theta ~ Normal(mu, tau) is sampled as (theta - mu) /
+// tau, so that chains don't get stuck in the funnel where tau is small. It is Reparam with LocScaleReparam, or with
+// UniformReparam for distributions without a location and scale.
 func NonCentred(sites ...string) Handler {
 	config := map[string]Reparameterization{}
 	for _, name := range sites {

@@ -7,16 +7,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
-// Collapse integrates latent sites out of the model, exactly: chains don't move in them, and what remains is often quicker to sample. Each needs
-// a prior that is conjugate to all that depends on it:
+// Collapse marginalises latent sites analytically. They are not sampled, and the remaining model is often faster to
+// sample. Each needs a prior (left) that is conjugate to every site that depends on it (right):
 //
 //	Beta       Bernoulli, Binomial
 //	Gamma      Poisson, whose rate may be a multiple of the variable
 //	Dirichlet  Categorical, Multinomial
 //	Normal     Normal, whose mean may be a multiple of the variable plus something else
 //
-// A variable may be looked up by group, as At does. The sites have no draws in the output; predictions draw them from their posterior. A name
-// that no latent site has, and a site that is used in another way, are errors.
+// A variable may be indexed by group with At. Collapsed sites have no draws in the output; predictions sample them from
+// their conditional posterior. It is an error to name no latent site, or a site that is used in any other way.
 func Collapse(names ...string) Handler {
 	made := newOrigin("collapse")
 	return func(p Program) Program {

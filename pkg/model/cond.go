@@ -7,9 +7,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Cond is a part of a model that depends on pred, a Bool scalar that is computed: it is then where that is true, else els. Both declare the same
-// latent and observed sites, with the same shapes, and each its own distributions for them; they return the same structure of Values. Where pred is known
-// when the model is recorded, an if does.
+// Cond branches a model on pred, a traced Bool scalar: it applies then if pred is true and els otherwise. Both branches
+// must declare the same latent and observed sites with the same shapes, though their distributions may differ, and must
+// return the same structure of Values. If pred is known at trace time, use a Go if instead.
 func Cond[R any](c *Context, pred tensor.Value, then, els func(c *Context) R) R {
 	var proto R
 	var paths []string

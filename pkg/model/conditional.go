@@ -10,8 +10,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Conditional says that d is the distribution of a latent site, by its full name, given all other sites and the data. Under drey.Gibbs("own: NAME") chains draw
-// the site from it, and nothing checks that it is right. It adds nothing to the density, and means nothing to other kernels.
+// Conditional declares d to be the full conditional distribution of the latent site with the given full name. Under
+// drey.Gibbs("own: NAME") the site is sampled from d, whose correctness is not checked. Conditional adds nothing to the
+// log density, and other kernels ignore it.
 func (c *Context) Conditional(name string, d dist.Distribution) {
 	for f := c.frames; f != nil; f = f.outer {
 		if h, ok := f.m.(conditionals); ok {

@@ -5,7 +5,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Context is what a model function gets: it declares sites, within the plates and under the handlers that the Context
+// Context is the first argument of a model function. It declares sites within the plates and under the handlers that it
 // carries. A Context is immutable; Plate, Mask and Scale return new ones. The zero Context has no handlers.
 type Context struct {
 	frames *frame
@@ -16,7 +16,7 @@ type Context struct {
 	part   bool         // the data are some of all rows, maybe fewer than a subsample has
 }
 
-// Program is a model whose data are bound already.
+// Program is a model function that is already bound to its data.
 type Program func(c *Context)
 
 // SiteOption changes how a site is recorded.
@@ -27,24 +27,26 @@ func Dims(names ...string) SiteOption {
 	return func(s *Site) { s.dims = names }
 }
 
-// Generated says of a deterministic site that it has random numbers of the model's own, from Context.Key: only predictions have it. Its value
-// elsewhere counts for nothing but its shape.
+// Generated marks a deterministic site as a generated quantity that uses random numbers from Context.Key. Only
+// predictions include it; other programs use only its shape.
 func Generated() SiteOption { return func(s *Site) { s.generated = true } }
 
-// FromOne has the output count the places of a site's dimensions from 1, as Stan does, where they have no names.
+// FromOne makes the output index a site's unlabelled dimensions from 1, as Stan does.
 func FromOne() SiteOption { return func(s *Site) { s.fromOne = true } }
 
-// Sample declares a random variable with distribution d and returns its value: one draw, or what inference or a handler
-// puts there. Its shape is the batch shape of d, broadcast to the plates of c, then the event shape.
+// Sample declares a random variable with distribution d and returns its value: a draw, or the value that inference or a
+// handler supplies. Its shape is the batch shape of d, broadcast to the plates of c, followed by the event shape.
 func (c *Context) Sample(name string, d dist.Distribution, opts ...SiteOption) tensor.Value {
 	return c.visit(&Site{Name: name, Kind: Latent, Dist: d}, opts)
 }
 
-// Observe declares a random variable with distribution d whose value is y, a Value or numbers, and returns the value. y
-// adds log d(y) to the log density. It may have more batch dimensions than d, but is not repeated to fill those of d unless
-// it is a single number. An absent y, that of an optional column without data, is drawn instead, which only programs without
-// a log density allow (prior predictive). A draw in the place of y has the element type of y's column. The missing elements of a Partial add
-// nothing, and are NaN in what is returned; Impute infers them.
+// Observe declares a random variable with distribution d and observed value y, a Value or numbers. It adds log d(y) to
+// the log density and returns the value. y may have more batch dimensions than d, but is not broadcast to those of d
+// unless it is a scalar.
+//
+// An absent y (an optional column without data) is sampled instead, which is allowed only in programs without a log
+// density, such as the prior predictive. A draw that replaces y has the element type of y's column. Missing elements of
+// a Partial contribute nothing and are NaN in the result; use Impute to infer them.
 func (c *Context) Observe(name string, d dist.Distribution, y any, opts ...SiteOption) tensor.Value {
 	switch x := y.(type) {
 	case Groups:
@@ -80,14 +82,14 @@ func (c *Context) Deterministic(name string, v any, opts ...SiteOption) tensor.V
 	return c.visit(&Site{Name: name, Kind: Deterministic, Value: tensor.Lift(v)}, opts)
 }
 
-// Factor adds logFactor, a Value or a number, to the log density; within plates it counts once for each element of the
-// plates that it is broadcast to.
+// Factor adds logFactor, a Value or a number, to the log density. Within plates it counts once for each plate element
+// that it is broadcast to.
 func (c *Context) Factor(name string, logFactor any) {
 	c.visit(&Site{Name: name, Kind: FactorSite, Value: tensor.Lift(logFactor)}, nil)
 }
 
-// Param declares a parameter without a prior, which a fit changes and sampling leaves at init, a Value or
-// numbers on the support of constraint.
+// Param declares a parameter without a prior. Variational inference optimises it, and MCMC leaves it at init, a Value
+// or numbers that satisfy constraint.
 func (c *Context) Param(name string, init any, constraint dist.Constraint) tensor.Value {
 	return c.visit(&Site{Name: name, Kind: ParamSite, Value: tensor.Lift(init), Constraint: constraint}, nil)
 }
@@ -130,9 +132,9 @@ func (c *Context) Under(m Messenger) *Context {
 	return &out
 }
 
-// Mask returns c such that where m, a Bool Value that broadcasts with the sites' batch shapes, is false, sites add
-// nothing to the log density.
+// Mask returns a Context whose sites add nothing to the log density where m is false. m is a Bool Value that broadcasts
+// with the sites' batch shapes.
 func (c *Context) Mask(m any) *Context { return c.Under(masking{tensor.Lift(m)}) }
 
-// Scale returns c such that the log densities of sites are multiplied by factor, a positive number or Value.
+// Scale returns a Context whose sites have their log densities multiplied by factor, a positive number or Value.
 func (c *Context) Scale(factor any) *Context { return c.Under(scaling{factor}) }

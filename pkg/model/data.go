@@ -7,26 +7,26 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// What models and programs say of data. Package dataset has it.
+// Aliases of the types in package dataset that models and programs use.
 type (
-	Data         = dataset.Data         // the values of columns by their names
-	Array        = dataset.Array        // a value of Data as a file gives it
-	Column       = dataset.Column       // a column as a model's programs take it
-	Transform    = dataset.Transform    // what was done with the numbers of a column, as standardise does
-	MissingError = dataset.MissingError // stands for a column of which some elements are missing
-	Parts        = dataset.Parts        // data of more rows than memory holds
+	Data         = dataset.Data         // column values by name
+	Array        = dataset.Array        // a value of Data as read from a file
+	Column       = dataset.Column       // a column as passed to a model's programs
+	Transform    = dataset.Transform    // the preprocessing applied to a column, such as standardisation
+	MissingError = dataset.MissingError // represents a column with missing elements
+	Parts        = dataset.Parts        // data too large for memory, read in parts
 )
 
-// ColumnOf returns the column of a name that holds the elements of a.
+// ColumnOf returns a column with the given name and the elements of a.
 func ColumnOf(name string, a *tensor.Array) Column { return dataset.ColumnOf(name, a) }
 
 // DataDigest returns the SHA-256, in hexadecimal, of columns: equal data have equal digests on every machine.
 func DataDigest(columns []Column) string { return dataset.Digest(columns) }
 
-// ParseTransform reads what Transform.String wrote; "" is none.
+// ParseTransform parses the output of Transform.String. It returns nil for "".
 func ParseTransform(text string) (*Transform, error) { return dataset.ParseTransform(text) }
 
-// Inputs are a model's data while it is traced, by the names of their fields.
+// Inputs gives access to a model's data by field name while the model is traced.
 type Inputs struct {
 	fields []dataset.Field
 	values []any // of each field: a tensor.Value, Partial, Groups or int
@@ -59,16 +59,17 @@ func inputs(b *dataset.Bound, float tensor.DType, columns []tensor.Value, static
 	return in
 }
 
-// Numbers returns the column of a field of that kind, absent where it is optional and the data lack it. As the others, it fails where there is no such field.
+// Numbers returns the column of a Numbers field, which is absent if it is optional and not in the data. Like the other
+// accessors, it panics if there is no such field.
 func (in Inputs) Numbers(name string) tensor.Value { return input[tensor.Value](in, name) }
 
-// Partial returns the column of a field of that kind.
+// Partial returns the column of a Partial field.
 func (in Inputs) Partial(name string) Partial { return input[Partial](in, name) }
 
-// Groups returns the column of a field of that kind.
+// Groups returns the column of a Groups field.
 func (in Inputs) Groups(name string) Groups { return input[Groups](in, name) }
 
-// Count returns the number of a field of that kind.
+// Count returns the value of a Count field.
 func (in Inputs) Count(name string) int { return input[int](in, name) }
 
 func input[T any](in Inputs, name string) T {

@@ -5,8 +5,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
-// LogDensity returns the log density of a random site or factor, one element for each of Batch: unsummed, masked and
-// scaled. The Jacobian of a latent site's transform is not in it.
+// LogDensity returns the masked and scaled log density of a random site or factor, unsummed, with shape Batch. It
+// excludes the Jacobian adjustment of a latent site.
 func (s *Site) LogDensity() tensor.Value {
 	lp := s.masked()
 	if s.scales.IsValid() {

@@ -1,7 +1,9 @@
-// Package model is the modelling language: sample, param, plate, deterministic, factor; handlers; reparam; Predictive; a model's log density (Target).
+// Package model is the modelling language. It has NumPyro's primitives (sample, param, plate, deterministic, factor),
+// effect handlers and reparametrisations, and compiles a model into its log density and predictive programs.
 //
-// A model is a Go function of a *Context that declares random variables, plates of independent ones, observations. It
-// runs while a program is traced, once for each program of the model's Bundle, and computes nothing itself:
+// A model is a Go function of a *Context that declares random variables, plates of conditionally independent variables,
+// and observations. Each named declaration is a site. The function is traced once for each program of the model's
+// Bundle, and computes nothing itself:
 //
 //	func EightSchools(c *model.Context, d Schools) {
 //		mu := c.Sample("mu", dist.Normal(0, 5))
@@ -11,7 +13,8 @@
 //		school.Observe("obs", dist.Normal(theta, d.Sigma), d.Y)
 //	}
 //
-// Data reach it as a struct with tags; New says which. Handlers change what a model's sites do: With(m, Condition(…)).
-// A model must be a pure function of its arguments: it runs several times and must declare the same sites each time.
-// Misuse panics with a *tensor.Error that names the site and the place in the model, and Compile returns it.
+// Data are passed as a struct with tags; see New and Bind. Handlers change the behaviour of a model's sites, as in
+// With(m, Condition(…)). A model must be a pure function of its arguments: it runs several times and must declare the
+// same sites each time. Misuse panics with a *tensor.Error that names the site and its source location, and Compile
+// returns that error.
 package model

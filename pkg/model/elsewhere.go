@@ -11,12 +11,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Tracer traces a model function that another process has. That needs no data, only what they are.
+// Tracer traces a model function that lives in another process. Tracing needs only a description of the data.
 type Tracer interface {
 	Trace(Task) (*Traced, error)
 }
 
-// Task is what a Tracer does: the model, as it is bound to data, and which of its programs are wanted.
+// Task is a request to a Tracer. It describes the model's bound data and names the programs to trace.
 type Task struct {
 	Name     string              `json:"name"`
 	Float    string              `json:"float"`
@@ -25,16 +25,16 @@ type Task struct {
 	Below    []int               `json:"below,omitempty"` // of each, see tensor.Param
 	Done     []*Transform        `json:"done,omitempty"`  // likewise, see Column.Transform
 	Statics  map[string]int      `json:"statics,omitempty"`
-	Groups   map[string][]string `json:"groups,omitempty"`   // names of groups, by column and by what columns share
-	Replaced map[string]bool     `json:"replaced,omitempty"` // of WithRows
+	Groups   map[string][]string `json:"groups,omitempty"`   // factor levels, by column name and by shared name
+	Replaced map[string]bool     `json:"replaced,omitempty"` // set by WithRows
 
-	Before *Task              `json:"before,omitempty"` // likewise: the run's own columns, statics and groups
-	Order  dataset.Succession `json:"order"`            // likewise
+	Before *Task              `json:"before,omitempty"` // set by WithRows: the training columns, statics and groups
+	Order  dataset.Succession `json:"order"`            // set by WithRows
 
 	Program  string              `json:"program"`
-	Options  Options             `json:"options"`            // of Compile
-	Drawn    map[string]SiteInfo `json:"drawn,omitempty"`    // of CompilePredictions
-	NewRows  bool                `json:"new_rows,omitempty"` // likewise
+	Options  Options             `json:"options"`            // for Compile
+	Drawn    map[string]SiteInfo `json:"drawn,omitempty"`    // for CompilePredictions
+	NewRows  bool                `json:"new_rows,omitempty"` // for CompilePredictions
 	Manifest *Manifest           `json:"manifest,omitempty"` // of the bundle whose log likelihood is wanted
 }
 
@@ -48,14 +48,14 @@ const (
 	designAlone      = "design"
 )
 
-// Traced is what a Task comes to: a bundle, the program of Bundle.LogLikelihood or Model.Design, or a structure.
+// Traced is the result of a Task: a bundle, the program of Bundle.LogLikelihood or Model.Design, or a structure.
 type Traced struct {
 	Bundle
 	Likelihood *tensor.Func
 	Structure  *Structure
 }
 
-// Trace does a task of a model of f.
+// Trace performs a task for the model function f.
 func (f Function) Trace(t Task) (*Traced, error) {
 	m, err := f.outlined(t)
 	if err != nil {
@@ -133,8 +133,8 @@ func (m *Model) task(t Task) Task {
 	return t
 }
 
-// Signature returns a text that is the same for models of one Function that have the same programs: all that is known of their data but for the
-// elements of columns. ok is false for a model whose programs may depend on these too.
+// Signature returns a string that is equal for models of one Function that compile to the same programs. It encodes
+// everything about the data except the elements of the columns. ok is false if the programs may depend on those too.
 func (m *Model) Signature() (text string, ok bool) {
 	if m.ofData || m.outline == nil {
 		return "", false
@@ -174,7 +174,8 @@ func (f Function) Data() DataStruct {
 	return DataStruct{Fields: withDeclarations(f.fields, f.declared)}
 }
 
-// Elsewhere returns a function that another process has, given its Data. Its models can't be put under handlers here.
+// Elsewhere returns a proxy for a function in another process, given its Data. Handlers cannot be applied to its models
+// in this process.
 func Elsewhere(d DataStruct, t Tracer) Function {
 	f := Function{tracer: t}
 	f.fields, f.wrong = fromDeclarations(d.Fields)

@@ -8,11 +8,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Expected is what the name of a site of Averaged begins with.
+// Expected is the name prefix of the sites that Averaged records.
 const Expected = "expected "
 
-// Averaged is for predictions of rows that stand in blocks of the same length. In the place of each observed site it records what is expected of it on average
-// in each block, with the rows' weights: [blocks], and of categories their probabilities, [blocks, categories]. What is censored counts with its true value.
+// Averaged is a handler for predictions whose rows form blocks of equal length. It replaces each observed site with the
+// weighted average of its expected value in each block: [blocks], or [blocks, categories] for the probabilities of a
+// categorical outcome. Censored outcomes contribute their uncensored mean.
 func Averaged(blocks int) Handler { return HandlerOf(averaging{blocks: blocks}) }
 
 type averaging struct {

@@ -8,8 +8,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/rng"
 )
 
-// Graph returns what depends on what in a model, in the language DOT, which Graphviz draws: variables in their plates, observed ones filled,
-// computed ones dashed.
+// Graph returns the dependency graph of a model in Graphviz's DOT language. Variables are grouped by plate; observed
+// ones are filled and deterministic ones dashed.
 func Graph(m *Model) (string, error) {
 	s, err := StructureOf(m)
 	if err != nil {
@@ -36,7 +36,7 @@ func (h groping) Process(s *Site) {
 	s.unconstrain(b, h.key.Site(s.Name).Uniform(b.UnconstrainedShape(s.shape())...), false)
 }
 
-// DOT returns the structure in that language.
+// DOT returns the structure in Graphviz's DOT language.
 func (g *Structure) DOT(name string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "digraph %q {\n", name)

@@ -9,9 +9,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Groups is a column that says to which group each row belongs: a city, a year, a patient. The data have any names for them, texts or
-// numbers. The model gets their numbers, from 0 in the sorted order of the names, as an index: a.At(d.City). The output has the names,
-// wherever a plate or a dimension is called as the column is:
+// Groups is a categorical column (a factor) that assigns each row to a group, such as a city, a year or a patient. Its
+// levels may be strings or numbers. The model receives integer codes, from 0 in the sorted order of the levels, for use
+// as an index: a.At(d.City). The output is labelled with the levels wherever a plate or a dimension has the column's
+// name:
 //
 //	type Visits struct {
 //		City model.Groups `drey:"city"`
@@ -19,7 +20,7 @@ import (
 //
 //	a := c.Plate("city", d.City.Len()).Sample("a", dist.Normal(mu, tau))
 //
-// Levels that have an order of their own stand in the tag: `drey:"taste,levels=bad|fair|good"`.
+// List the levels of an ordered factor in the tag: `drey:"taste,levels=bad|fair|good"`.
 type Groups struct {
 	tensor.Value // i32
 	names        []string
@@ -29,15 +30,16 @@ type Groups struct {
 // Len returns the number of groups.
 func (g Groups) Len() int { return len(g.names) }
 
-// Names returns the names of the groups, for Coords of a plate that is not called as the column is.
+// Names returns the group names, for the Coords of a plate whose name differs from the column's.
 func (g Groups) Names() []string { return slices.Clone(g.names) }
 
-// OneHot returns a row for each element, with 1 in the column of its group and 0 in the others.
+// OneHot returns the one-hot encoding: a row for each element, with 1 in the column of its group and 0 elsewhere.
 func (g Groups) OneHot() tensor.Value {
 	return g.Value.ExpandDims(-1).Eq(tensor.Iota(tensor.I32, 0, g.Len())).Float()
 }
 
-// Unnamed says of each column whose names no dimension of the output has what to do about it.
+// Unnamed returns a note with a suggested fix for each categorical column whose levels label no dimension of the
+// output.
 func (m *Model) Unnamed(manifest *Manifest) []string {
 	var notes []string
 	for _, c := range m.Columns {

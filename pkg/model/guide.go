@@ -12,8 +12,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
-// WithGuide returns the function with a guide of its own: a function of the same data that draws each continuous latent site of the model, from distributions
-// whose parameters Param declares. The zero Function is none.
+// WithGuide returns the function with a custom guide (variational approximation). The guide takes the same data and
+// samples each continuous latent site of the model from distributions whose parameters Param declares. The zero
+// Function means no guide.
 func (f Function) WithGuide(guide Function) Function {
 	switch {
 	case f.wrong != nil || guide.call == nil && guide.wrong == nil:
@@ -25,7 +26,7 @@ func (f Function) WithGuide(guide Function) Function {
 	return f
 }
 
-// ErrNoGuide says that Options.Guide is set for a model without one.
+// ErrNoGuide is returned if Options.Guide is set for a model without a custom guide.
 var ErrNoGuide = errors.New("the model has no guide of its own: a model in Go gets one with the option drey.OwnGuide")
 
 var seedParam = tensor.Param{Name: inSeed, DType: tensor.U64}

@@ -14,18 +14,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Messenger sees the sites of a model. Process is called before the site has acted, by the innermost handler first;
-// Postprocess after, by the outermost first. Both run while a program is traced and may change the site: its Dist, to one of the same batch and
-// event shape, or its Value. HandlerOf makes a Handler of one.
+// Messenger intercepts the sites of a model, as in NumPyro. Process is called before a site is evaluated, innermost
+// handler first; Postprocess is called afterwards, outermost first. Both run at trace time and may replace the site's
+// Value, or its Dist with one of the same batch and event shape. HandlerOf turns a Messenger into a Handler.
 type Messenger interface {
 	Process(s *Site)
 	Postprocess(s *Site)
 }
 
-// Handler wraps a model so that its sites act differently.
+// Handler is an effect handler: it wraps a model to change the behaviour of its sites.
 type Handler func(Program) Program
 
-// With returns p under handlers, the first one innermost.
+// With returns p wrapped in handlers, the first one innermost.
 func (p Program) With(handlers ...Handler) Program {
 	for _, h := range handlers {
 		p = h(p)
@@ -33,7 +33,7 @@ func (p Program) With(handlers ...Handler) Program {
 	return p
 }
 
-// With returns a model with data under handlers, the first one innermost. Its name is that of fn.
+// With returns the model function fn wrapped in handlers, the first one innermost. The result keeps the name of fn.
 //
 //go:noinline (Within knows the function that it returns by its name)
 func With[D any](fn func(*Context, D), handlers ...Handler) func(*Context, D) {
@@ -46,7 +46,8 @@ func With[D any](fn func(*Context, D), handlers ...Handler) func(*Context, D) {
 	}
 }
 
-// Within returns the function that With put under handlers, however often, or fn itself where it is none of With's: the one that has a name.
+// Within undoes any number of calls of With and returns the original, named function. It returns other functions
+// unchanged.
 func Within(fn any) any {
 	for {
 		v := reflect.ValueOf(fn)
@@ -59,7 +60,7 @@ func Within(fn any) any {
 	}
 }
 
-// HandlerOf returns the Handler that shows a model's sites to m.
+// HandlerOf returns the Handler that passes a model's sites to m.
 func HandlerOf(m Messenger) Handler {
 	return func(p Program) Program {
 		return func(c *Context) { p(c.Under(m)) }
@@ -74,8 +75,8 @@ type passive struct{}
 func (passive) Process(*Site)     {}
 func (passive) Postprocess(*Site) {}
 
-// Seed gives every site that has no value a draw under k.Site(name): a site's stream depends on its name and on k alone,
-// so that other handlers shift none.
+// Seed samples every site that has no value, using the key k.Site(name). A site's random stream depends only on its
+// name and k, so other handlers do not affect it.
 func Seed(k rng.Key) Handler { return handle(seeding{key: k}) }
 
 type seeding struct {
@@ -89,12 +90,12 @@ func (h seeding) Process(s *Site) {
 	}
 }
 
-// Condition observes latent sites: values maps their names to Values of the site's shape or single numbers. A name that is
-// no latent site of the model is an error.
+// Condition turns latent sites into observed ones. values maps their names to scalars or to Values of the site's shape.
+// A name that is not a latent site of the model is an error.
 func Condition(values map[string]any) Handler { return byName("condition", values, Observed) }
 
-// Substitute gives latent and param sites values, which broadcast to the site's shape, and leaves their kind as it is, so
-// that the log density counts them as before. A name that is no such site of the model is an error.
+// Substitute sets the values of latent and param sites. The values are broadcast to the site's shape. The sites keep
+// their kind, so they contribute to the log density as before. A name that is not such a site is an error.
 func Substitute(values map[string]any) Handler { return byName("substitute", values, "") }
 
 func byName(op string, values map[string]any, kind Kind) Handler {
@@ -211,12 +212,12 @@ func (h replaying) Process(s *Site) {
 	}
 }
 
-// Block hides the sites with the given names, or all without names, from the handlers around it.
+// Block hides the named sites from outer handlers. Without names it hides all sites.
 func Block(names ...string) Handler {
 	return BlockFunc(func(s *Site) bool { return len(names) == 0 || slices.Contains(names, s.Name) })
 }
 
-// BlockFunc hides the sites for which hide is true from the handlers around it.
+// BlockFunc hides the sites for which hide returns true from outer handlers.
 func BlockFunc(hide func(*Site) bool) Handler { return handle(blocking{hide: hide}) }
 
 type blocking struct {

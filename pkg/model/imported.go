@@ -11,30 +11,31 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Imported are the programs of a model that was written elsewhere, in NumPyro for example, and their data. Parameters and
-// results are as in Bundle, in the same order; their names don't matter, those of SiteLogDensity's results aside.
+// Imported holds the programs and data of a model written in another system, such as NumPyro. Parameters and results
+// are as in Bundle, in the same order. Their names are ignored, except for the results of SiteLogDensity.
 type Imported struct {
 	Manifest  Manifest // sites are latent, deterministic and observed; Columns is taken from the field below
 	Columns   []Column
-	Given     []string // the columns that programs take whatever they hold: WithData replaces them
-	SummedOut []string // discrete sites that LogDensity sums over, which the manifest hasn't
+	Given     []string // the columns that the programs take as inputs, which WithData can replace
+	SummedOut []string // discrete sites that LogDensity marginalises; not in the manifest
 	Notes     []string // for Bundle.Notes
-	Language  Language // Python, unless one is given
+	Language  Language // default Python
 
 	LogDensity, Constrain *tensor.Func
-	Unconstrain           *tensor.Func // nil: starts can't be given
-	SiteLogDensity        *tensor.Func // nil: the log density is not known by site
-	// Predictive and Prior take the seed as its two words, u32[2], the higher first. Their results are sites in any order: the
-	// observed and deterministic ones, or all. Nil where Manifest.Unavailable says why, or because there are none.
+	Unconstrain           *tensor.Func // nil if initial values cannot be supplied
+	SiteLogDensity        *tensor.Func // nil if the log density is not available by site
+	// Predictive and Prior take the seed as u32[2], high word first. They return sites in any order: Predictive the
+	// observed and deterministic ones, Prior all. They are nil if there are no such sites, or for the reason given in
+	// Manifest.Unavailable.
 	Predictive, Prior *tensor.Func
-	DataCheck         *tensor.Func // of the columns alone; nil: the data are not checked
-	// Start takes what Predictive does, with the number of the attempt as the draw's, and returns the position with starts for the sites that are
-	// Drawn. nil: they start at their Lowest.
+	DataCheck         *tensor.Func // takes only the columns; nil if the data are not checked
+	// Start takes the parameters of Predictive, with the attempt number as the draw number, and returns the position
+	// with initial values for the Drawn sites. If it is nil, they start at their Lowest.
 	Start *tensor.Func
 }
 
-// Import returns a model whose programs are there already: Compile adds what every model has, and handlers can't change it.
-// The error joins what does not fit together.
+// Import returns a model from programs that are already traced. Compile adds the remaining standard programs; handlers
+// cannot be applied. The error joins all inconsistencies.
 func Import(p Imported) (*Model, error) {
 	float := tensor.ParseDType(p.Manifest.Float)
 	if float != tensor.F64 && float != tensor.F32 {

@@ -10,8 +10,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Do sets random sites to values, as an experiment would: what depends on them goes on with these, and the sites' own distributions no
-// longer count. (Condition learns from a value; Do does not.) A name that is no random site of the model is an error.
+// Do intervenes on random sites (the do-operator): dependent sites see the given values, and the sites' own
+// distributions no longer contribute. Unlike with Condition, the values carry no information about the sites' parents.
+// A name that is not a random site of the model is an error.
 func Do(values map[string]any) Handler {
 	made := newOrigin("do")
 	return func(p Program) Program {
@@ -40,7 +41,7 @@ func (h intervening) Process(s *Site) {
 	s.Kind, s.Dist = Deterministic, nil
 }
 
-// Lift gives param sites prior distributions: they become latent. A name that is no param site of the model is an error.
+// Lift gives priors to param sites, which become latent. A name that is not a param site of the model is an error.
 func Lift(priors map[string]dist.Distribution) Handler {
 	made := newOrigin("lift")
 	return func(p Program) Program {
@@ -73,7 +74,7 @@ func (h lifting) Process(s *Site) {
 	s.place()
 }
 
-// Uncondition makes observed sites latent: what a model says before it has seen data.
+// Uncondition makes observed sites latent, which yields the prior predictive model.
 func Uncondition() Handler { return handle(unconditioning{}) }
 
 type unconditioning struct{ passive }
@@ -84,8 +85,8 @@ func (unconditioning) Process(s *Site) {
 	}
 }
 
-// Scope puts a prefix and a slash before the names of a model's sites, so that a model can have another one in it twice. Plates keep
-// their names.
+// Scope prepends a prefix and a slash to the names of a model's sites, so that a submodel can be used more than once.
+// Plates keep their names.
 func Scope(prefix string) Handler { return handle(scoping{prefix: prefix + "/"}) }
 
 type scoping struct {
@@ -93,7 +94,7 @@ type scoping struct {
 	prefix string
 }
 
-// Process leaves out what a handler further out declares in the place of a site that has the prefix already.
+// Process skips auxiliary sites that an outer handler declares for a site that already has the prefix.
 func (h scoping) Process(s *Site) {
 	if s.Kind == PlateSite || s.stands != nil && strings.HasPrefix(s.stands.Name, h.prefix) && strings.HasPrefix(s.Name, h.prefix) {
 		return
@@ -101,7 +102,8 @@ func (h scoping) Process(s *Site) {
 	s.Name = h.prefix + s.Name
 }
 
-// Plates returns a Context within a plate for each size, called name_0, name_1 and so on: the first one is the leftmost dimension.
+// Plates returns a Context within nested plates of the given sizes, named name_0, name_1 and so on. The first is the
+// leftmost dimension.
 func (c *Context) Plates(name string, sizes ...int) *Context {
 	for i, size := range slices.Backward(sizes) {
 		c = c.Plate(fmt.Sprintf("%s_%d", name, i), size)

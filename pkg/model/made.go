@@ -5,7 +5,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Bound are data as the function of a model takes them that was made for these data.
+// Bound is a model function generated for one data set, together with the data in the form that it takes.
 type Bound struct {
 	Fields   []dataset.Field
 	Data     Data
@@ -13,15 +13,16 @@ type Bound struct {
 	Function func(*Context, Inputs)
 	// Normalised is Function with the normalising constants that it drops; nil if it drops none. See Options.Normalised.
 	Normalised func(*Context, Inputs)
-	// Unnormalised is for the field of Model.
+	// Unnormalised sets Model.Unnormalised.
 	Unnormalised UnnormalisedPriors
-	// Anew says that other rows need another function; else the same one takes them, which then is that of a model that predicts.
+	// Anew means that new data need a newly generated function. Otherwise predictions reuse this one.
 	Anew bool
-	// Complete returns all data for predictions, given other values of some; nil: these are other rows, as Model.WithRows has them.
+	// Complete returns the full data for predictions, given new values for some variables. If it is nil, the new data
+	// are new rows, as in Model.WithRows.
 	Complete func(other Data) (Data, error)
-	// Likelihood names a deterministic site that is the log likelihood by observation, "" for none.
+	// Likelihood names a deterministic site that holds the pointwise log likelihood; "" for none.
 	Likelihood string
-	// Derive adds to other rows the columns that are made of theirs, as Data has them for these; nil where there are none.
+	// Derive adds to new rows the derived columns that Data has for the training rows; nil if there are none.
 	Derive func(rows Data) (Data, error)
 	Priors func() []string // for Model.Priors
 	Terms  []string        // for Model.Terms
@@ -29,7 +30,7 @@ type Bound struct {
 	Language   Language          // for Model.Language
 	NonCentred map[string]string // for Model.NonCentred
 
-	// Events and References are for the fields of Model.
+	// Events and References set the fields of Model with the same names.
 	Events, References map[string]string
 
 	Dropped    *DroppedRows // for Model.Dropped
@@ -43,7 +44,8 @@ type DroppedRows struct {
 	Columns []string // in which values are missing
 }
 
-// FunctionFor returns the Function of a model that is made anew for each data set: its programs depend on the numbers.
+// FunctionFor returns the Function of a model that is generated for each data set, so that its programs depend on the
+// data values.
 func FunctionFor(make func(data Data) (*Bound, error)) Function { return Function{make: make} }
 
 // made is bind for such a function.

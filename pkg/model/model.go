@@ -13,20 +13,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Model is a model with its data bound: what Compile takes.
+// Model is a model function bound to its data. It is the input of Compile.
 type Model struct {
 	Name    string
 	Float   tensor.DType   // of the programs' positions and results: F64 or F32
 	Columns []Column       // the data, parameters of every program in this order
 	Statics map[string]int // the int fields of the data struct, part of the programs
-	Notes   []string       // what was done with the data that who gave them should know: columns that the model doesn't use
-	// Priors says in words, a line each, the priors of a model that chose them for its data; it is nil for others.
+	Notes   []string       // notices for the user about how the data were read, such as unused columns
+	// Priors describes, one per line, the priors of a model that chose them from its data. It is nil for other models.
 	Priors func() []string
-	Terms  []string // of such a model: the columns that its outcomes depend on
+	Terms  []string // the predictor columns of such a model
 	// Events has, for each binary outcome of such a model, the value whose probability is modelled. References has the reference level of each factor with
 	// treatment contrasts, and of each categorical outcome. Both are by the column's name.
 	Events, References map[string]string
-	// Dropped says which rows of its data such a model left out; nil for none.
+	// Dropped describes the rows that such a model dropped; nil for none.
 	Dropped *DroppedRows
 	// EmptyCells has a note for each term with a factor level, or a combination of levels, that no row has.
 	EmptyCells []string
@@ -60,14 +60,14 @@ type Model struct {
 	normalised func(columns []tensor.Value, statics map[string]int) Program // program of Bound.Normalised, or nil
 }
 
-// New binds data to the model function fn: D is a struct whose fields name the columns (see Bind); struct{} for a model
-// without data. float is the model's float type.
+// New binds data to the model function fn. D is a struct whose fields name the columns (see Bind), or struct{} for a
+// model without data. float is the model's float type.
 func New[D any](name string, float tensor.DType, fn func(*Context, D), data Data) (*Model, error) {
 	return FunctionOf(fn).bind(name, float, data)
 }
 
-// Function is a model function, whatever its data are. Programs have little of their own to compile for one: the functions that have D as a
-// parameter are a line each.
+// Function is a model function with its data type erased. This keeps the generic functions to one line each, so little
+// code is instantiated for each type D.
 type Function struct {
 	declared []reflect.StructField // of each of fields, where they come from a Go struct
 	fields   []dataset.Field
@@ -96,7 +96,8 @@ func ofStruct(t reflect.Type, call func(c *Context, data any)) Function {
 	}}
 }
 
-// FunctionOn returns the Function of fn, whose data have these fields: that of a model which is no function of a struct in Go.
+// FunctionOn returns the Function of fn, whose data have the given fields. It is for models that are not Go functions
+// of a struct.
 func FunctionOn(fields []dataset.Field, fn func(*Context, Inputs)) Function {
 	f := Function{fields: fields, call: fn}
 	if i, err := dataset.Check(fields); err != nil {
@@ -158,7 +159,7 @@ func (m *Model) bind(columns []tensor.Value) Program {
 	}
 }
 
-// With returns the model under handlers, the first one innermost.
+// With returns the model wrapped in handlers, the first one innermost.
 func (m *Model) With(handlers ...Handler) *Model {
 	out := *m
 	out.imported = nil

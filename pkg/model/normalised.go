@@ -1,7 +1,7 @@
 package model
 
-// UnnormalisedPriors names latent sites whose priors don't integrate to 1, which leaves the posterior as it is and makes the
-// evidence undefined or shifts it.
+// UnnormalisedPriors names latent sites whose priors don't integrate to 1. This leaves the posterior unchanged, but
+// shifts the evidence (marginal likelihood) or makes it undefined.
 type UnnormalisedPriors struct {
 	Improper []string // flat on an unbounded set
 	Bounded  []string // restricted by bounds or a constraint, and not renormalised

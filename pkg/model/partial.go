@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
-// Partial is a column of numbers of which some may be missing: empty cells, NaN, nulls. Impute has the model infer them:
+// Partial is a numeric column that may have missing values: empty cells, NaN or nulls. Impute infers them:
 //
 //	type Survey struct {
 //		Income model.Partial `drey:"income,log,standardise"`
@@ -26,7 +26,7 @@ type Partial struct {
 	done    *Transform   // what was done with its elements
 }
 
-// IsValid reports whether there are data: false for an optional column without.
+// IsValid reports whether the column has data. It is false for an optional column that was not supplied.
 func (p Partial) IsValid() bool { return p.column.IsValid() }
 
 // Dim returns the length of an axis, as Value.Dim does.
@@ -35,11 +35,12 @@ func (p Partial) Dim(axis int) int { return p.column.Dim(axis) }
 // Missing returns how many elements are missing.
 func (p Partial) Missing() int { return len(p.missing) }
 
-// Known returns which elements are there, as Bool: a model of why the others aren't observes it.
+// Known returns a Bool mask of the non-missing elements. A model of the missingness mechanism can observe it.
 func (p Partial) Known() tensor.Value { return p.column.IsNaN().Not() }
 
-// Fill returns the whole column with x in the place of missing elements: a number or a value for each, in the model's units, or a date, such as "2024-03-31".
-// So the end of a contract that still runs is the day until which it is known to: dist.RightCensored takes Known for which these are.
+// Fill returns the column with missing elements replaced by x: a scalar or one value per element, in the model's units,
+// or a date such as "2024-03-31". For example, fill the end dates of running contracts with the censoring date, and use
+// Known to tell dist.RightCensored which rows are censored.
 func (p Partial) Fill(x any) tensor.Value {
 	if !p.IsValid() {
 		return p.column
@@ -68,7 +69,7 @@ func (p Partial) day(text string) float64 {
 	return days
 }
 
-// Instead says what to calculate with: a Partial is no operand.
+// Instead explains what to use instead of a Partial, which is not a valid operand.
 func (p Partial) Instead() string {
 	return fmt.Sprintf("column %q may have missing elements: use what Impute or Fill returns for it, which has them all", p.name)
 }
@@ -76,12 +77,14 @@ func (p Partial) Instead() string {
 // missingSuffix ends the names of sites of missing elements.
 const missingSuffix = "_missing"
 
-// Impute declares a random variable with distribution d that was observed in part, and returns the whole column: known elements as the data
-// have them, in predictions too, and the others as inferred. These are the latent site NAME_missing, which Mask and Scale leave alone: its
-// density has the integral 1, so that a missing outcome tells nothing, whatever its weight. The known ones are the observed site NAME.
+// Impute declares a partly observed random variable with distribution d and returns the completed column. Known
+// elements keep their data values, also in predictions, and form the observed site NAME. Missing elements are inferred
+// as the latent site NAME_missing. Mask and Scale do not apply to that site: its density integrates to 1, so a missing
+// outcome carries no information, whatever its weight.
 //
-// d has to be a distribution of real numbers, or of vectors of any: MultivariateNormal infers what is missing in a row from the rest of it.
-// Missing elements that nothing else depends on, counts and categories among them, need no values: Observe leaves them out.
+// d must be a continuous univariate distribution or a distribution of unconstrained vectors: MultivariateNormal infers
+// the missing entries of a row from the others. Missing values that nothing else depends on, including counts and
+// categories, need no imputation, because Observe omits them.
 func (c *Context) Impute(name string, d dist.Distribution, y Partial, opts ...SiteOption) tensor.Value {
 	if !y.IsValid() {
 		return c.Observe(name, d, y, opts...)

@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Plate is a dimension of independent elements, which a Context carries.
+// Plate is a batch dimension of conditionally independent elements, carried by a Context.
 type Plate struct {
 	Name   string
 	Size   int      // elements of the whole plate
@@ -20,21 +20,21 @@ type Plate struct {
 	feeds bool         // likewise, where what is observed in a step makes the next state
 }
 
-// PlateOption changes a plate.
+// PlateOption configures a plate.
 type PlateOption func(*Plate)
 
-// Subsample uses m elements of the plate at a time, chosen without replacement; the log densities of sites in the plate
-// are scaled by size/m. Rows and Index say which.
+// Subsample uses m elements of the plate at a time, chosen without replacement, and scales the log densities of its
+// sites by size/m. Rows and Index give the chosen elements.
 func Subsample(m int) PlateOption { return func(p *Plate) { p.Rows = m } }
 
 // Coords labels the elements of the plate in the output.
 func Coords(labels ...string) PlateOption { return func(p *Plate) { p.Coords = labels } }
 
-// Dim puts the plate at a given axis of the batch shape, negative, instead of the first free one from the right.
+// Dim places the plate at the given negative axis of the batch shape instead of the rightmost free one.
 func Dim(axis int) PlateOption { return func(p *Plate) { p.Dim = axis } }
 
-// Plate returns a Context in which sites have size independent elements along one more axis of their batch shape: the
-// first axis from the right that no plate of c has. The plate's name names that dimension in the output.
+// Plate returns a Context whose sites have size conditionally independent elements along an additional batch axis, the
+// rightmost one that no plate of c uses. That dimension has the plate's name in the output.
 func (c *Context) Plate(name string, size int, opts ...PlateOption) *Context {
 	p := Plate{Name: name, Size: size, Rows: size}
 	for _, o := range opts {
@@ -101,7 +101,8 @@ func (p *Plate) choose(s *Site) {
 
 func (p *Plate) scale() float64 { return float64(p.Size) / float64(p.Rows) }
 
-// Index returns the rows in use of the innermost plate of c, I32 [rows]: all of them where it is not subsampled.
+// Index returns the indices of the current subsample of the innermost plate of c, I32 [rows]. Without subsampling it
+// returns all indices.
 func (c *Context) Index() tensor.Value {
 	p := c.innermost("index")
 	if p.index.IsValid() {
@@ -110,8 +111,8 @@ func (c *Context) Index() tensor.Value {
 	return tensor.Iota(tensor.I32, 0, p.Rows)
 }
 
-// Rows returns the rows of x that the innermost plate of c has in use; x has one for each element of the whole plate
-// along its first axis. An absent x stays absent.
+// Rows returns the rows of x in the current subsample of the innermost plate of c. The first axis of x must have the
+// size of the full plate. An absent x stays absent.
 func (c *Context) Rows(x tensor.Value) tensor.Value {
 	p := c.innermost("rows")
 	if !x.IsValid() {

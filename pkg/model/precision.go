@@ -9,12 +9,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/mixed"
 )
 
-// NewIn is New for a precision.
+// NewIn is like New, but takes a Precision.
 func NewIn[D any](p Precision, name string, fn func(*Context, D), data Data) (*Model, error) {
 	return FunctionOf(fn).New(p, name, data)
 }
 
-// New is NewIn for the function.
+// New binds data to the function, like NewIn.
 func (f Function) New(p Precision, name string, data Data) (*Model, error) {
 	if err := p.Validate(); err != nil {
 		return nil, err
@@ -26,7 +26,7 @@ func (f Function) New(p Precision, name string, data Data) (*Model, error) {
 	return m, err
 }
 
-// Precision returns that of the model.
+// Precision returns the model's precision.
 func (m *Model) Precision() Precision {
 	if m.mixed {
 		return Mixed
@@ -34,8 +34,9 @@ func (m *Model) Precision() Precision {
 	return Precision(m.Float.String())
 }
 
-// Mixed returns the model in Mixed precision: its long columns are rounded to f32, those aside whose fields name a dtype. The
-// model must be one of F64. An error names an imported model, whose programs are what they are, or a number beyond f32.
+// Mixed returns the model in Mixed precision: long columns are rounded to f32 unless their fields specify a dtype. The
+// model must be in F64. It is an error if the model is imported, since its programs are fixed, or if a value overflows
+// f32.
 func (m *Model) Mixed() (*Model, error) {
 	switch {
 	case m.imported != nil:

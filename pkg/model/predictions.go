@@ -11,11 +11,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// CompilePredictions traces the program that predicts for rows that chains were not drawn with (WithRows). Predictive takes the value of
-// each latent site, in their order in the manifest, in the place of a position; drawn has their shapes and dimensions. Groups that a site's
-// value lacks, the last ones of a plate, are drawn from the model. So is a site with an element a row, where newRows is true; else it is
-// an error. Missing elements of a column are drawn whatever newRows is: what depends on them is not observed yet. The other programs of the
-// bundle are nil.
+// CompilePredictions traces the posterior predictive program for new rows (see WithRows). Instead of a position,
+// Predictive takes the value of each latent site in manifest order; drawn gives their shapes and dimensions. The other
+// programs of the bundle are nil.
+//
+// New groups, which come last in their plate, are sampled from the model. So is a site with one element per row if
+// newRows is true; otherwise such a site is an error. Missing elements of a column are sampled regardless of newRows,
+// because nothing that depends on them has been observed yet.
 func CompilePredictions(m *Model, drawn map[string]SiteInfo, newRows bool) (b *Bundle, err error) {
 	defer m.recovered(&err)
 	if m.tracer != nil {

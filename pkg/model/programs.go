@@ -5,26 +5,26 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// What Compile makes of a model. Package bundle has it, and what chains need of it.
+// Aliases of the types in package bundle, which holds the output of Compile in the form that samplers need.
 type (
-	Bundle     = bundle.Bundle     // a model as programs
+	Bundle     = bundle.Bundle     // a compiled model
 	Manifest   = bundle.Manifest   // describes a bundle
 	SiteInfo   = bundle.SiteInfo   // a site in a manifest
 	ColumnInfo = bundle.ColumnInfo // a data column in a manifest
 	PlateInfo  = bundle.PlateInfo  // a plate in a manifest
 	Kind       = bundle.Kind       // of a site
-	Precision  = bundle.Precision  // in which floats a model computes
+	Precision  = bundle.Precision  // the float types that a model computes in
 
 	Reduced   = bundle.Reduced   // a bundle that reads fewer rows
 	General   = bundle.General   // a bundle whose programs serve many data sets
-	Surrogate = bundle.Surrogate // how the rows are asked for that a bundle's log density lacks
+	Surrogate = bundle.Surrogate // describes how to query rows held outside a bundle's log density
 	Expansion = bundle.Expansion // of a sum over rows
-	Finder    = bundle.Finder    // finds where to expand it
-	Proxy     = bundle.Proxy     // stands in for each row while some are estimated from others
+	Finder    = bundle.Finder    // finds the expansion point
+	Proxy     = bundle.Proxy     // approximates each row's term in subsampling estimators
 
 	Target = bundle.Target // the log density that a kernel samples
 	Env    = bundle.Env    // what is fixed within a step
-	Sum    = bundle.Sum    // what was asked of rows that are outside of a program
+	Sum    = bundle.Sum    // the result of a query of rows held outside a program
 )
 
 // The kinds of sites.
@@ -51,22 +51,23 @@ const (
 	NoProxy = bundle.NoProxy
 )
 
-// ErrSummed says that chains read sums in the place of the rows, so that there are none to take out.
+// ErrSummed reports that the rows were replaced by sufficient statistics, so that none can be split off.
 var ErrSummed = bundle.ErrSummed
 
 // Precisions returns the names of all precisions.
 func Precisions() []string { return bundle.Precisions() }
 
-// Whole returns a bundle of the model with its columns as they are.
+// Whole returns a bundle of the model with its columns unreduced.
 func (m *Model) Whole(b *Bundle) *Reduced { return b.Whole(m.Columns) }
 
-// Reduce returns what a bundle of the model becomes for its columns, of which it then reads fewer rows where that will do.
+// Reduce specialises a bundle of the model to its columns, so that it reads fewer rows where possible.
 func (m *Model) Reduce(b *Bundle) (*Reduced, error) { return b.Reduce(m.Columns, m.mixed) }
 
-// WatchSolvers returns a program that says how the solutions of differential equations ended that f computes; nil where it has none.
+// WatchSolvers returns a program that reports the final status of the ODE solvers in f, or nil if f has none.
 func WatchSolvers(f *tensor.Func) (*tensor.Func, error) { return bundle.WatchSolvers(f) }
 
-// SolverGaveUp says which solver gave up, why, and what to do, given a program of WatchSolvers and its results; "" where none did.
+// SolverGaveUp explains which solver failed, why, and what to do, given a program from WatchSolvers and its results. It
+// returns "" if none failed.
 func SolverGaveUp(w *tensor.Func, results []*tensor.Array) string {
 	return bundle.SolverGaveUp(w, results)
 }

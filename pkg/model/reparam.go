@@ -8,15 +8,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Reparameterization replaces a latent site by auxiliary ones of which it is a function: the same distribution in other
-// coordinates.
+// Reparameterization expresses a latent site as a function of auxiliary sites. The distribution is unchanged, but it is
+// sampled in different coordinates.
 type Reparameterization interface {
 	// Reparam declares the auxiliary sites through s.Auxiliary and returns the value of s.
 	Reparam(s *Site) tensor.Value
 }
 
-// Reparam reparametrises the sites named. They become deterministic; what takes their place is recorded as auxiliary. A
-// latent site that a handler has given a value is left alone, a name that is no latent site of the model is an error.
+// Reparam reparametrises the named sites. They become deterministic, and their replacements are recorded as auxiliary
+// sites. A latent site whose value a handler has set is left unchanged. A name that is not a latent site is an error.
 func Reparam(config map[string]Reparameterization) Handler {
 	made := newOrigin("reparam")
 	return func(p Program) Program {
@@ -51,22 +51,22 @@ func (h reparametrising) Process(s *Site) {
 	s.Kind, s.Dist = Deterministic, nil
 }
 
-// Auxiliary declares a random variable that stands for s, in the plates and under the handlers of s. toBase maps a value
-// of s to one of the new site.
+// Auxiliary declares a random variable that replaces s, in the plates and under the handlers of s. toBase maps a value
+// of s to a value of the new site.
 func (s *Site) Auxiliary(name string, d dist.Distribution, toBase func(tensor.Value) tensor.Value) tensor.Value {
 	return s.context.visit(&Site{Name: name, Kind: Auxiliary, Dist: d, stands: s, toBase: toBase}, nil)
 }
 
-// LocScaleReparam decentres a site X of a location-scale family (Gorinova, Moore & Hoffman 2020, arXiv 1906.03028): the
-// auxiliary site X_base ~ family(loc·c, scale^c) with c = Centered, and X = loc + scale^(1-c)·(X_base - c·loc). Centered
-// is 0 (non-centred, the default) to 1 (the site as it is).
+// LocScaleReparam decentres a site X of a location-scale family (Gorinova, Moore & Hoffman 2020, arXiv 1906.03028).
+// With c = Centered, the auxiliary site is X_base ~ family(loc·c, scale^c), and X = loc + scale^(1-c)·(X_base - c·loc).
+// Centered ranges from 0 (non-centred, the default) to 1 (centred, the site as written).
 //
-// It takes vectors with a covariance, too, such as the correlated effects of a group: X = loc + L·X_base, where L is the Cholesky factor. Their Centered
-// is 0 or 1. Of a dist.Transformed, and of LogNormal and LogitNormal, it decentres what is transformed.
-// Of a dist.Driven, such as a GaussianRandomWalk, X_base are the errors that make it.
+// It also applies to vectors with a covariance, such as correlated random effects: X = loc + L·X_base, where L is the
+// Cholesky factor. Centered must then be 0 or 1. For a dist.Transformed, LogNormal or LogitNormal, it decentres the
+// base distribution. For a dist.Driven, such as a GaussianRandomWalk, X_base holds the innovations.
 type LocScaleReparam struct{ Centered float64 }
 
-// Reparam is for Reparam's config.
+// Reparam implements Reparameterization.
 func (r LocScaleReparam) Reparam(s *Site) tensor.Value {
 	d, same := s.Dist, func(x tensor.Value) tensor.Value { return x }
 	there, back := same, same
@@ -134,11 +134,11 @@ func (s *Site) otherReparam() string {
 	return "leave it out"
 }
 
-// TransformReparam replaces a site X of a dist.TransformedDist by its base: the auxiliary site X_base has the base
-// distribution, X is its image under the transforms. LogNormal and LogitNormal are such distributions, too.
+// TransformReparam replaces a site X of a dist.TransformedDist with the auxiliary site X_base, which has the base
+// distribution. X is its image under the transforms. It also applies to LogNormal and LogitNormal.
 type TransformReparam struct{}
 
-// Reparam is for Reparam's config.
+// Reparam implements Reparameterization.
 func (TransformReparam) Reparam(s *Site) tensor.Value {
 	d, ok := dist.AsTransformed(s.Dist)
 	if !ok {

@@ -8,11 +8,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// CircularReparam is for sites that are angles, such as those of a VonMises distribution: chains move in the plane, where the angle of
-// -π is next to that of π. The auxiliary site X_plane is a vector of two standard normal variables, and X its direction.
+// CircularReparam reparametrises an angle X, such as a VonMises site, so that chains move in the plane, where -π and π
+// are adjacent. The auxiliary site X_plane is a vector of two standard normal variables, and X is its direction.
 type CircularReparam struct{}
 
-// Reparam is for Reparam's config.
+// Reparam implements Reparameterization.
 func (CircularReparam) Reparam(s *Site) tensor.Value {
 	if len(s.Dist.Event()) > 0 {
 		s.fail("CircularReparam of %s, whose values are no numbers", s.distribution())
@@ -24,10 +24,10 @@ func (CircularReparam) Reparam(s *Site) tensor.Value {
 	return angle
 }
 
-// ProjectedNormalReparam replaces a direction X ~ ProjectedNormal by the normal vector X_normal that it is the direction of.
+// ProjectedNormalReparam replaces a unit vector X ~ ProjectedNormal with the underlying normal vector X_normal.
 type ProjectedNormalReparam struct{}
 
-// Reparam is for Reparam's config.
+// Reparam implements Reparameterization.
 func (ProjectedNormalReparam) Reparam(s *Site) tensor.Value {
 	d, ok := s.Dist.(dist.ProjectedNormalDist)
 	if !ok {
@@ -37,11 +37,11 @@ func (ProjectedNormalReparam) Reparam(s *Site) tensor.Value {
 	return v.Div(v.Square().Sum(-1).Sqrt().ExpandDims(-1))
 }
 
-// ExplicitReparam replaces a site X by X_base = Transform(X), in whose coordinates chains may move better: DiscreteCosineTransform and
-// HaarTransform suit long series.
+// ExplicitReparam replaces a site X with X_base = Transform(X), in whose coordinates chains may mix better.
+// DiscreteCosineTransform and HaarTransform suit long time series.
 type ExplicitReparam struct{ Transform dist.Bijector }
 
-// Reparam is for Reparam's config.
+// Reparam implements Reparameterization.
 func (r ExplicitReparam) Reparam(s *Site) tensor.Value {
 	d := s.Dist
 	if len(d.Batch()) < len(s.Batch) {
@@ -50,10 +50,10 @@ func (r ExplicitReparam) Reparam(s *Site) tensor.Value {
 	return r.Transform.Inverse(s.Auxiliary(s.Name+"_base", dist.Transformed(d, r.Transform), r.Transform.Forward))
 }
 
-// UniformReparam replaces a site X by X_base ~ Uniform(0, 1), of which X is the quantile.
+// UniformReparam replaces a site X with X_base ~ Uniform(0, 1) and computes X by the inverse CDF.
 type UniformReparam struct{}
 
-// Reparam is for Reparam's config.
+// Reparam implements Reparameterization.
 func (UniformReparam) Reparam(s *Site) tensor.Value {
 	if !s.hasQuantiles() {
 		s.fail("UniformReparam of %s, whose quantile function is not known here", s.distribution())
@@ -68,14 +68,15 @@ func (s *Site) hasQuantiles() bool {
 	return quantile && cdf
 }
 
-// UnitJacobianReparam replaces a site X by X_Suffix (X_transformed), its unconstrained form under a transform whose Jacobian is 1, such as a rotation
-// that makes neighbours in time independent. The axes that the transform takes must belong to the value: dist.ToEvent makes them do.
+// UnitJacobianReparam replaces a site X with X_Suffix (by default X_transformed): its unconstrained value under a
+// transform with unit Jacobian, such as a rotation that decorrelates adjacent time steps. The transformed axes must be
+// event dimensions; see dist.ToEvent.
 type UnitJacobianReparam struct {
 	Transform dist.Bijector
 	Suffix    string
 }
 
-// Reparam is for Reparam's config.
+// Reparam implements Reparameterization.
 func (r UnitJacobianReparam) Reparam(s *Site) tensor.Value {
 	events := len(s.Dist.Event())
 	if need := r.Transform.DomainDim(); events < need {
@@ -89,25 +90,26 @@ func (r UnitJacobianReparam) Reparam(s *Site) tensor.Value {
 	return t.Inverse(s.Auxiliary(s.Name+"_"+cmp.Or(r.Suffix, "transformed"), dist.Transformed(d, t), t.Forward))
 }
 
-// HaarReparam replaces a series X by its wavelets, X_haar. Axis counts from the right, 0 is the last one; Flip turns time round.
+// HaarReparam replaces a series X with its Haar wavelet coefficients, X_haar. Axis counts from the right, and 0 means
+// the last axis. Flip reverses time.
 type HaarReparam struct {
 	Axis int
 	Flip bool
 }
 
-// Reparam is for Reparam's config.
+// Reparam implements Reparameterization.
 func (r HaarReparam) Reparam(s *Site) tensor.Value {
 	return UnitJacobianReparam{dist.HaarTransformAlong(min(r.Axis, -1), r.Flip), "haar"}.Reparam(s)
 }
 
-// DiscreteCosineReparam replaces a series X by its frequencies, X_dct. Axis counts from the right, 0 is the last one. Smooth is 1 for series that
-// are continuous, as random walks are, and 2 for those that have a slope.
+// DiscreteCosineReparam replaces a series X with its discrete cosine transform, X_dct. Axis counts from the right, and
+// 0 means the last axis. Smooth is 1 for continuous series, such as random walks, and 2 for differentiable ones.
 type DiscreteCosineReparam struct {
 	Axis   int
 	Smooth float64
 }
 
-// Reparam is for Reparam's config.
+// Reparam implements Reparameterization.
 func (r DiscreteCosineReparam) Reparam(s *Site) tensor.Value {
 	return UnitJacobianReparam{dist.DiscreteCosineTransformAlong(min(r.Axis, -1), r.Smooth), "dct"}.Reparam(s)
 }

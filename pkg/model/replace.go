@@ -9,11 +9,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// WithData returns an imported model with other data in the place of those that data names; the other columns keep theirs.
-// Shapes and dtypes stay, for the programs are made for them. The elements of a column that indices are computed from stay
-// within the range of those that it had: beyond it a look-up would silently take the last element. The error joins all
-// problems: misspelt names, columns that the programs have as constants, shapes, elements that do not fit, NaN in a
-// column that had none.
+// WithData returns a copy of an imported model with the columns in data replaced. Shapes and dtypes must not change,
+// because the programs were traced for them. A column that indices are computed from must stay within its original
+// range, since an out-of-range lookup would silently take the last element. The error joins all problems: misspelt
+// names, columns compiled in as constants, wrong shapes, elements that do not fit, and NaN in a column that had none.
 func (m *Model) WithData(data Data) (*Model, error) {
 	if m.imported == nil {
 		return nil, fmt.Errorf("model %s: it was not imported: bind its function to other data", m.Name)

@@ -8,8 +8,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
-// WithRows returns the model with other rows of data, for predictions. Groups keep their numbers. A name that the model's data don't have is
-// an error, or a group more where newGroups is true. What the new data leave out is the model's, but for columns with an element a row.
+// WithRows returns the model bound to new rows, for predictions. Groups keep their codes. An unseen level is an error,
+// or a new group if newGroups is true. Variables that the new data omit keep their values, except for per-row columns.
 func (m *Model) WithRows(data Data, newGroups bool) (*Model, error) {
 	if m.again == nil {
 		return nil, fmt.Errorf("model %s: its programs are made for the rows that it was exported with: export it with the new ones, or predict in Python", m.Name)
@@ -45,11 +45,12 @@ func (m *Model) WithRows(data Data, newGroups bool) (*Model, error) {
 
 // Misplaced returns "".
 //
-// Deprecated: later steps alone follow those of the run, and the Notes of CompilePredictions say where that may be wrong.
+// Deprecated: only later steps continue those of the run, and the Notes of CompilePredictions warn where that may be
+// wrong.
 func (m *Model) Misplaced(run, b *Bundle) string { return "" }
 
-// NewOfParts is New for data that come in parts. The model's columns have all rows and no elements, which PartColumns has. They are those that
-// New gives the same rows, to the bit.
+// NewOfParts is like New for data that are read in parts. The model's columns have the full shape but no elements;
+// PartColumns returns those, bit-identical to what New gives for the same rows.
 func (f Function) NewOfParts(p Precision, name string, parts Parts) (*Model, error) {
 	if err := p.Validate(); err != nil {
 		return nil, err
@@ -68,10 +69,10 @@ func (f Function) NewOfParts(p Precision, name string, parts Parts) (*Model, err
 	return m, nil
 }
 
-// Partly reports whether the model's data come in parts, so that its columns have no elements.
+// Partly reports whether the model's data are read in parts, in which case its columns have no elements.
 func (m *Model) Partly() bool { return m.data.Partly() }
 
-// PartColumns returns the model's columns with the rows of a part. Any number of goroutines may call it at once if they may call Part.
+// PartColumns returns the model's columns for the rows of part i. It is safe for concurrent use if Parts.Part is.
 func (m *Model) PartColumns(i int) ([]Column, error) {
 	columns, err := m.data.Part(i, m.Float)
 	if err != nil {
@@ -87,7 +88,8 @@ func (m *Model) PartColumns(i int) ([]Column, error) {
 	return columns, nil
 }
 
-// Over returns the model with some rows of its data in the place of all: columns are its own, with elements.
+// Over returns the model restricted to a subset of its rows. columns are the model's columns with the elements of those
+// rows.
 func (m *Model) Over(columns []Column) *Model {
 	out := *m
 	out.Columns, out.part = slices.Clone(m.Columns), true

@@ -98,8 +98,8 @@ func (r *rowwise) vary(m *Model, choices []map[string]bool, sites func(*Model) m
 	r.other = nil
 }
 
-// RowSites returns the names of the sites that have an element, or several, for each row of the data along their first axis. It is nil where that can't be
-// known: where a model takes no other number of rows, or observes none.
+// RowSites returns the names of the sites whose first axis runs over the rows of the data. It returns nil if that
+// cannot be determined, because the model accepts no other number of rows or observes none.
 func (m *Model) RowSites() []string {
 	if m.again == nil {
 		return nil

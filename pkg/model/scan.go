@@ -9,8 +9,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/loops"
 )
 
-// Scan is a part of a model that goes on step by step, as time series do. It calls step for each of steps ≥ 1 numbers t = 0, 1, … (i32[]), with the
-// state that the step before returned: a Value, a struct of Values or an array of them. It returns the last state, and all of them along a new first axis.
+// Scan is a sequential loop in a model, as for time series. It calls step for t = 0, 1, …, steps-1 (i32[]; steps ≥ 1),
+// passing the state that the previous step returned: a Value, a struct of Values or an array of them. It returns the
+// last state, and all states stacked along a new first axis.
 //
 //	model.Scan(c, "day", d.Y.Dim(0), tensor.Lift(0.0), func(c *model.Context, x, t tensor.Value) tensor.Value {
 //		x = c.Sample("x", dist.Normal(x, sigma))
@@ -18,9 +19,10 @@ import (
 //		return x
 //	})
 //
-// Sites that are declared on the step's own Context have a value for each step, along a first axis that is called name. What Observe, Mask, Scale and
-// handlers take for such a site has that axis too, and each step its part. Other arrays are looked up, as in d.Price.At(t). The function is run once or
-// twice, however many steps there are. A state of single numbers grows to the shape that the first step gives it.
+// Sites declared on the step's Context have a value for each step, along a leading axis called name. Arguments of
+// Observe, Mask, Scale and handlers for such a site have that axis too, and each step receives its slice. Index other
+// arrays explicitly, as in d.Price.At(t). The step function is traced once or twice, regardless of the number of steps.
+// A scalar initial state is broadcast to the shape that the first step returns.
 func Scan[C any](c *Context, name string, steps int, state C, step func(c *Context, state C, t tensor.Value) C, opts ...PlateOption) (last, all C) {
 	paths := tensor.Paths(state)
 	end, path := c.scan(name, steps, tensor.Flatten(state), func(c *Context, v []tensor.Value, t tensor.Value) []tensor.Value {

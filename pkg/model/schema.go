@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// SchemaError is a mistake in a model's data struct: no data can be bound to it.
+// SchemaError reports an invalid data struct, to which no data can be bound.
 type SchemaError struct{ msg string }
 
 func (e *SchemaError) Error() string { return e.msg }
@@ -22,12 +22,12 @@ func schemaError(format string, args ...any) error {
 	return &SchemaError{fmt.Sprintf(format, args...)}
 }
 
-// Bind checks data against the tags of the data struct D and converts them: it returns a D whose int fields are set and
-// whose Values are still absent, and the columns for its Values, in field order; columns of optional fields without data
-// are left out. float is the model's float type. Data may have more columns, and names in other capitals. The error joins all
-// problems: columns that are missing or misspelt, elements that are NaN or do not fit, indices out of range.
+// Bind validates data against the tags of the data struct D and converts them. It returns a D whose int fields are set
+// and whose Values are still absent, and the columns for those Values in field order, omitting optional fields without
+// data. float is the model's float type. Extra columns are allowed, and names may differ in case. The error joins all
+// problems: missing or misspelt columns, elements that are NaN or do not fit, and indices out of range.
 //
-// A field's tag is the name of its column, then options separated by commas:
+// A field's tag is the name of its column, followed by comma-separated options:
 //
 //	Y      tensor.Value `drey:"y,optional"`          // may be missing: the field is then absent (IsValid)
 //	Floor  tensor.Value `drey:"floor,dtype=i32"`     // bool, i32, i64, u32, u64, f32 or f64; without it the float type
@@ -42,12 +42,12 @@ func schemaError(format string, args ...any) error {
 //	Feast  Groups       `drey:"feast,missing=none"`  // what missing elements stand for
 //	X      tensor.Value `drey:"x,columns=age|size"`  // a matrix of these columns, unless the data have it whole
 //
-// Without a name a column is called as the field in lower case: HomeTeam is home_team.
+// The default column name is the field name in snake case: HomeTeam becomes home_team.
 //
-// Columns with index= may hold names too. Where the data have no J, the values in the columns with index=J are names, and J is how many
-// there are.
+// Columns with index= may also hold labels. If the data have no J, the values of the columns with index=J are treated
+// as factor levels, and J is their number.
 //
-// Embedded structs contribute their fields; unexported fields and those tagged "-" are left alone.
+// Embedded structs contribute their fields. Unexported fields and those tagged "-" are ignored.
 func Bind[D any](data Data, float tensor.DType) (D, []Column, error) {
 	var proto D
 	s, err := structOf(reflect.TypeFor[D]())

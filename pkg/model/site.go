@@ -12,16 +12,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Site is one declaration of a model on its way through the handlers, and afterwards its record in a Trace.
+// Site is one declaration of a model. It is the message that passes through the handlers, and afterwards the record in
+// a Trace.
 type Site struct {
 	Name       string
 	Kind       Kind
-	Dist       dist.Distribution // of random sites, as the model gave it: its batch may be smaller than Batch
+	Dist       dist.Distribution // of random sites, as declared: its batch shape may be smaller than Batch
 	Value      tensor.Value      // absent until the model, a handler or a draw gives it
 	Constraint dist.Constraint   // of param sites
 	Plates     []Plate           // outermost first
 	Batch      []int             // of random sites and factors: batch shape within the plates
-	File       string            // place of the declaration in the model
+	File       string            // source location of the declaration
 	Line       int
 
 	fromOne   bool // the output counts places from 1
@@ -209,8 +210,8 @@ func (s *Site) act() {
 	}
 }
 
-// Draw returns draws of the site, of shape sample + Batch + event, under k.Site(name). Those of an observed site have the
-// element type of its data.
+// Draw samples the site with the key k.Site(name). The result has shape sample + Batch + event and, for an observed
+// site, the element type of its data.
 func (s *Site) Draw(k rng.Key, sample ...int) tensor.Value {
 	d := s.Dist
 	if !slices.Equal(d.Batch(), s.Batch) {

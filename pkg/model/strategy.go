@@ -8,12 +8,12 @@ import (
 	"strings"
 )
 
-// InitStrategy says where chains start.
+// InitStrategy determines the initial values of chains.
 type InitStrategy string
 
-// The strategies. Median and mean are taken on unconstrained space, where any average is legal, over 15 prior draws of
-// each site given the sites before it (as NumPyro's init_to_median does); a site without a sampler starts as in
-// InitUniform.
+// The initialisation strategies. The median and mean are taken over 15 prior draws of each site given the preceding
+// sites, as in NumPyro's init_to_median, and in unconstrained space, where any average is valid. A site without a
+// sampler falls back to InitUniform.
 const (
 	InitUniform  InitStrategy = "uniform" // each unconstrained coordinate from U(-2, 2), as Stan does; InitWithin has other widths
 	InitMedian   InitStrategy = "median"
@@ -38,7 +38,7 @@ func InitWithin(radius float64) InitStrategy {
 	return InitStrategy(radiusPrefix + strconv.FormatFloat(radius, 'g', -1, 64))
 }
 
-// Validate returns an error for an unknown strategy, or for one whose radius is none. The empty strategy is InitUniform.
+// Validate returns an error for an unknown strategy or an invalid radius. The empty strategy means InitUniform.
 func (s InitStrategy) Validate() error {
 	if text, ok := strings.CutPrefix(string(s), radiusPrefix); ok {
 		if r, err := strconv.ParseFloat(text, 64); err != nil || !(r > 0) || math.IsInf(r, 0) {

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Structure says which sites of a model depend on which.
+// Structure is the dependency graph of a model's sites.
 type Structure struct {
 	Sites  []StructureSite `json:"sites"` // in the order of the model: a site comes after those that it depends on
 	Plates []PlateInfo     `json:"plates"`
@@ -21,10 +21,10 @@ type StructureSite struct {
 	Kind         Kind     `json:"kind"`
 	Distribution string   `json:"distribution,omitempty"`
 	Plates       []string `json:"plates,omitempty"`  // outermost first
-	Parents      []string `json:"parents,omitempty"` // the sites that it depends on, not through others
+	Parents      []string `json:"parents,omitempty"` // the sites that it depends on directly
 }
 
-// StructureOf returns the structure of a model. Sites that were reparametrised are what the model says that they are.
+// StructureOf returns the structure of a model. Reparametrised sites appear as originally declared.
 func StructureOf(m *Model) (_ *Structure, err error) {
 	defer m.recovered(&err)
 	switch {

@@ -5,7 +5,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// InferConfig gives sites options from outside of the model: options returns those of a site, which act as if Sample or Observe had them.
+// InferConfig configures sites from outside the model. The options returned for a site apply as if they had been passed
+// to Sample or Observe.
 func InferConfig(options func(s *Site) []SiteOption) Handler {
 	return HandlerOf(configuring{options: options})
 }
@@ -24,8 +25,8 @@ func (h configuring) Process(s *Site) {
 	}
 }
 
-// CurrentMask returns what Mask leaves in, of this Context and the handlers around it: a Bool Value, absent where there is no mask. A model can
-// leave out work for what doesn't count.
+// CurrentMask returns the conjunction of the masks of this Context and its handlers: a Bool Value, absent if there is
+// no mask. A model can use it to skip work for masked elements.
 func (c *Context) CurrentMask() tensor.Value {
 	var mask tensor.Value
 	for f := c.frames; f != nil; f = f.outer {
@@ -38,8 +39,8 @@ func (c *Context) CurrentMask() tensor.Value {
 	return mask
 }
 
-// Key returns random numbers of the model's own under a name, for what no distribution draws. ok is false where nothing seeds the model, as in a
-// log density, which can't be random.
+// Key returns a named random key, for randomness that does not come from a site. ok is false if the model is not
+// seeded, as in a log density, which must be deterministic.
 func (c *Context) Key(name string) (k rng.Key, ok bool) {
 	for f := c.frames; f != nil; f = f.outer {
 		if s, seeds := f.m.(seeding); seeds {

@@ -9,15 +9,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
-// Trace is the record of one run of a model: its sites in order of first appearance.
+// Trace records one execution of a model: its sites in order of first appearance.
 type Trace struct {
 	Sites  []*Site // plates left out
 	Plates []Plate // each once
 	byName map[string]*Site
 }
 
-// Record runs p and returns its sites, with their log densities; it is called while a program is traced. Two sites of
-// one name are an error, as are two plates of one name with different sizes.
+// Record runs p and returns its sites with their log densities. It must be called at trace time. Duplicate site names
+// are an error, as are plates with the same name and different sizes.
 func Record(p Program) *Trace { return record(p, true) }
 
 // record leaves the log densities out unless densities is set.
@@ -28,7 +28,7 @@ func record(p Program, densities bool) *Trace {
 	return t
 }
 
-// Site returns the site of a name, or nil.
+// Site returns the named site, or nil.
 func (t *Trace) Site(name string) *Site { return t.byName[name] }
 
 // Value returns the value of a site. It panics with *tensor.Error for an unknown name.
@@ -40,8 +40,8 @@ func (t *Trace) Value(name string) tensor.Value {
 	return s.Value
 }
 
-// LogDensity returns the sum of the sites' log densities, with the Jacobians of sites whose values came from
-// unconstrained space: a scalar.
+// LogDensity returns the joint log density as a scalar, including the Jacobian adjustments of sites whose values came
+// from unconstrained space.
 func (t *Trace) LogDensity() tensor.Value { return t.logDensity(tensor.Value{}) }
 
 // logDensity is LogDensity for a program whose only parameter that varies from call to call is position.

@@ -8,59 +8,64 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// VaryOption says what differs by group, or how.
+// VaryOption adds a random effect to Vary, or configures its effects.
 type VaryOption func(*varying)
 
-// varying is what Vary was told.
+// varying holds the options of a call of Vary.
 type varying struct {
 	name          string
-	names         []string       // of the numbers that each group has
-	times         []tensor.Value // what the rows multiply each by
+	names         []string       // of the random effects of each group
+	times         []tensor.Value // the covariate of each effect
 	others        []Groups
-	shares        []tensor.Value // of the others
+	shares        []tensor.Value // membership weights of others
 	concentration float64
 	independent   bool
 	centred       bool
 	standardised  bool
 }
 
-// Level gives each group an intercept of its own.
+// Level adds a random intercept.
 func Level() VaryOption { return Slope("Intercept", 1.0) }
 
-// Slope gives each group a coefficient of x, which has a number for each row.
+// Slope adds a random slope for the covariate x, which has one value per row.
 func Slope(name string, x any) VaryOption {
 	return func(v *varying) { v.names, v.times = append(v.names, name), append(v.times, tensor.Lift(x)) }
 }
 
-// Uncorrelated makes a group's level and slopes independent: (1 + x || g).
+// Uncorrelated makes the random intercept and slopes independent, like (1 + x || g) in lme4.
 func Uncorrelated() VaryOption { return func(v *varying) { v.independent = true } }
 
-// LKJ sets the concentration of the correlations' prior. It is 1 otherwise: all correlation matrices are as likely.
+// LKJ sets the concentration of the LKJ prior on the correlations. The default is 1, which is uniform over correlation
+// matrices.
 func LKJ(concentration float64) VaryOption {
 	return func(v *varying) { v.concentration = concentration }
 }
 
-// Centred has the groups' numbers sampled as they are, however few rows they have.
+// Centred forces the centred parametrisation of the random effects, however few rows the groups have.
 func Centred() VaryOption { return func(v *varying) { v.centred = true } }
 
-// Standardised has the groups' numbers sampled non-centred, as multiples of their standard deviations, however many rows they have.
+// Standardised forces the non-centred parametrisation, however many rows the groups have: the random effects are
+// sampled as multiples of their standard deviations.
 func Standardised() VaryOption { return func(v *varying) { v.standardised = true } }
 
-// Called puts a name in the place of the column's in the names of the sites.
+// Called sets the name used in the site names instead of the column's.
 func Called(name string) VaryOption { return func(v *varying) { v.name = name } }
 
-// AlsoIn says that each row belongs to another group, too, with a share of its weight; its first group has the rest. The columns share their groups.
+// AlsoIn declares multiple membership: each row also belongs to the group in other, with weight share, and its first
+// group has the remaining weight. The columns must share their levels.
 func AlsoIn(other Groups, share any) VaryOption {
 	return func(v *varying) { v.others, v.shares = append(v.others, other), append(v.shares, tensor.Lift(share)) }
 }
 
-// Vary declares effects that differ by group, and returns for each row what its group adds. (1 + price | shop) of lme4 and brms is
+// Vary declares random effects (group-level effects) and returns their contribution to the linear predictor of each
+// row. The term (1 + price | shop) of lme4 and brms is
 //
 //	c.Vary(d.Shop, dist.HalfNormal(1), model.Level(), model.Slope("price", d.Price))
 //
-// The effects are normal around 0. sd is the prior of their standard deviations, one for all or one for each. The sites are sd_shop, cor_shop for the
-// correlations, and r_shop for the effects, with the names of groups and effects. They are sampled non-centred as far as their rows say little of them, and centred
-// otherwise. Predictions draw those of new groups.
+// The random effects are normal with mean 0. sd is the prior of their standard deviations, either shared or one per
+// effect. The sites are sd_shop, cor_shop for the correlations, and r_shop for the effects, labelled by group and
+// effect. By default the effects are partially non-centred: non-centred where the data are weak and centred where they
+// are strong. Predictions sample the effects of new groups from the population distribution.
 func (c *Context) Vary(by Groups, sd dist.Distribution, options ...VaryOption) tensor.Value {
 	v := varying{concentration: 1}
 	for _, o := range options {
@@ -94,7 +99,7 @@ func (c *Context) Vary(by Groups, sd dist.Distribution, options ...VaryOption) t
 	return sum
 }
 
-// byRow returns a number for each row in the shape that multiplies its effects.
+// byRow reshapes a per-row value so that it broadcasts with the row's effects.
 func (v *varying) byRow(x tensor.Value) tensor.Value {
 	if len(v.names) == 1 || x.Rank() == 0 {
 		return x
@@ -102,7 +107,7 @@ func (v *varying) byRow(x tensor.Value) tensor.Value {
 	return x.ExpandDims(-1)
 }
 
-// effects declares the sites, and returns the groups' numbers: [groups] for one effect, else [groups, effects].
+// effects declares the sites and returns the random effects: [groups] for one effect, otherwise [groups, effects].
 func (v *varying) effects(c *Context, by Groups, prior dist.Distribution) tensor.Value {
 	k, each := len(v.names), c
 	var dims []SiteOption
@@ -142,8 +147,8 @@ func (v *varying) effects(c *Context, by Groups, prior dist.Distribution) tensor
 	return groups.Sample(name, around(sd), dims...)
 }
 
-// unitOf returns the size of standard deviations whose prior says that they are far below 1, where chains start; it is absent for others. A slope of a column
-// in the millions would start where exp has no number.
+// unitOf returns the prior scale of the standard deviations if it is far below 1, where chains are initialised, and an
+// absent Value otherwise. Without rescaling, the initial slope of a column in the millions would overflow exp.
 func unitOf(prior dist.Distribution) tensor.Value {
 	if h, ok := prior.(dist.HalfNormalDist); ok {
 		if scales, ok := tensor.Static(h.Scale); ok && slices.Min(scales) < 0.2 {
@@ -153,7 +158,7 @@ func unitOf(prior dist.Distribution) tensor.Value {
 	return tensor.Value{}
 }
 
-// multiple has a site sampled as a multiple of one with another distribution.
+// multiple reparametrises a site as factor times an auxiliary site with distribution base.
 type multiple struct {
 	base   dist.Distribution
 	factor tensor.Value
@@ -163,14 +168,15 @@ func (m multiple) Reparam(s *Site) tensor.Value {
 	return s.Auxiliary(s.Name+"_base", m.base, func(x tensor.Value) tensor.Value { return x.Div(m.factor) }).Mul(m.factor)
 }
 
-// SampleAs is Sample for a site that is sampled in other coordinates, as under Reparam.
+// SampleAs is like Sample, but applies the reparametrisation r to the site, as Reparam does.
 func (c *Context) SampleAs(r Reparameterization, name string, d dist.Distribution, opts ...SiteOption) (x tensor.Value) {
 	Reparam(map[string]Reparameterization{name: r})(func(c *Context) { x = c.Sample(name, d, opts...) })(c)
 	return x
 }
 
-// Correlation declares the correlations of some quantities, at least two, with an LKJ prior (Lewandowski, Kurowicka & Joe 2009), and returns the Cholesky
-// factor of their matrix. The site has an element for each pair, which is called as both.
+// Correlation declares the correlations of two or more named quantities with an LKJ prior (Lewandowski, Kurowicka & Joe
+// 2009), and returns the Cholesky factor of the correlation matrix. The site has one element per pair, labelled with
+// both names.
 func (c *Context) Correlation(name string, concentration float64, of ...string) tensor.Value {
 	if len(of) < 2 || !(concentration > 0) {
 		tensor.Fail("Correlation", "site %q: of %d quantities with concentration %v, want at least 2, and more than 0", name, len(of), concentration)

@@ -5,18 +5,21 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Chains move a group's effects in units of the spread that these have given the group's rows: 1/√(1/sd² + information). That is sd where the rows say little,
-// as if non-centred, and the same for any sd where they say much, as if centred (Papaspiliopoulos, Roberts & Sköld 2007). So nobody has to choose, and no
-// funnel is deep. Only the coordinates depend on the rows: the site has the effects themselves, which other rows can use.
+// Random effects are sampled in units of their conditional standard deviation given the group's rows, 1/√(1/sd² +
+// information). With weak data this is sd, as in the non-centred parametrisation; with strong data it is independent of
+// sd, as in the centred one (Papaspiliopoulos, Roberts & Sköld 2007). So the user need not choose, and deep funnels are
+// avoided. Only the coordinates depend on the rows: the site holds the effects themselves, so they apply to new rows.
 
-// rowSays is the information of one row, where the prior of the standard deviations is 1 wide. Vary doesn't see the outcome, so this is a guess: a yes or no
-// has 0.25 at most, a count or a normal outcome about 1. Too little makes the effects non-centred, which is slower at worst; too much leaves a funnel.
+// rowSays is the assumed Fisher information of one row when the prior of the standard deviations has scale 1. It is a
+// guess, since Vary doesn't see the outcome: a binary outcome has at most 0.25, a count or normal outcome about 1. Too
+// low a value makes the effects non-centred, which at worst is slower; too high a value leaves a funnel.
 const rowSays = 0.1
 
-// movedBy has chains move a site in other coordinates than those of its support.
+// movedBy replaces the default bijector of a site's support with b.
 func movedBy(b dist.Bijector) SiteOption { return func(s *Site) { s.coordinates = b } }
 
-// steps returns the map from what chains move to the effects. factor is their standard deviation, or of several the Cholesky factor of their covariance.
+// steps returns the bijector from the sampler's coordinates to the random effects. factor is their standard deviation
+// or, for several effects, the Cholesky factor of their covariance.
 func (v *varying) steps(by Groups, prior dist.Distribution, factor tensor.Value) dist.Bijector {
 	k, rows := len(v.times), by.Dim(0)
 	columns := make([]any, k)
@@ -28,8 +31,8 @@ func (v *varying) steps(by Groups, prior dist.Distribution, factor tensor.Value)
 	if q, ok := prior.(dist.ICDF); ok {
 		width = q.ICDF(tensor.In(factor, 0.68))
 	}
-	// The widest of the priors, in the units of the outcome, stands for its noise.
-	const least = 1e-30 // no rows, or none with a number other than 0
+	// The widest prior, in the units of the outcome, is a proxy for the noise scale.
+	const least = 1e-30 // guards against no rows, or all-zero covariates
 	says := tensor.Div(rowSays, x.Square().Sum(1).Mul(width.Square()).MaxOver(0).Div(float64(max(rows, 1))).Max(least))
 	if k == 1 {
 		information := tensor.In(factor, tensor.Full(0.0, by.Len())).ScatterAdd(0, by.Value, x.Square().Reshape(rows)).Mul(says)
