@@ -9,22 +9,23 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Data maps the names of columns to their values: a number, a bool, a text, a nested slice of them, an Array, a *tensor.Array or
-// a Column. An error stands for a column that can't be used: it counts only for a model that has the column.
+// Data maps column names to values: a number, a bool, a string, a nested slice of them, an Array, a *tensor.Array or a
+// Column. An error value marks an unusable column and is reported only if the model uses that column.
 type Data map[string]any
 
-// Bound are data that are bound to the fields of a model.
+// Bound holds data that are bound to the fields of a model.
 type Bound struct {
 	Fields  []Field
-	Columns []Column            // in the order of their fields, those left out that have no data
+	Columns []Column            // in field order, omitting fields without data
 	Statics map[string]int      // the values of Counts
-	Groups  map[string][]string // names of groups by column, and by what several columns share; those of missing elements by MissingRow
-	Notes   []string            // what was done with the data that who gave them should know: columns that the model doesn't use
+	Groups  map[string][]string // factor levels by column name and by shared name; indices of missing elements by MissingRow
+	Notes   []string            // notices for the user about how the data were read, such as unused columns
 	parts   *partly             // has the elements of data that come in parts, else nil
 }
 
-// Bind checks data against the fields of a model, which Check has found right, and converts them. float is the model's float type. Data may have more columns,
-// and names in other capitals. The error joins all problems: columns that are missing or misspelt, elements that are NaN or do not fit, indices out of range.
+// Bind validates data against a model's fields, which must have passed Check, and converts them. float is the model's
+// float type. Extra columns are allowed, and names may differ in case. The error joins all problems: missing or
+// misspelt columns, elements that are NaN or do not fit, and indices out of range.
 func Bind(fields []Field, data Data, float tensor.DType) (*Bound, error) {
 	data, lacking := data.split()
 	data, notes, misspelt := matchNames(wanted(fields, data), data)
@@ -189,14 +190,14 @@ func (b *Bound) has(f Field) bool {
 	return slices.ContainsFunc(b.Columns, func(c Column) bool { return c.Name == f.Name })
 }
 
-// Indexed reports whether a name is that of a column of indices, or of what these are indices of.
+// Indexed reports whether name is an index column or the dimension that one indexes.
 func (b *Bound) Indexed(name string) bool {
 	return slices.ContainsFunc(b.Fields, func(f Field) bool {
 		return f.IndexOf() != "" && (f.Name == name || f.IndexOf() == name) && b.has(f)
 	})
 }
 
-// Param returns the parameter of a program that takes a column, with what is known of its elements.
+// Param returns the program parameter for a column, annotated with what is known about its elements.
 func (b *Bound) Param(c Column) tensor.Param {
 	p := c.Param()
 	p.Below, p.Index = c.Below(), c.DType.IsInt() && b.Indexed(c.Name)
@@ -204,7 +205,8 @@ func (b *Bound) Param(c Column) tensor.Param {
 	return p
 }
 
-// Lacking returns the names of the columns that the data don't have, though the model wants them, and of optional ones. Other rows may lack the former.
+// Lacking returns the names of the required and the optional columns that the data lack. Only new rows for predictions
+// can lack required ones.
 func (b *Bound) Lacking() (wanted, optional []string) {
 	for _, f := range b.Fields {
 		switch {

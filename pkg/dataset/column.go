@@ -12,22 +12,22 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Column is one array of data as a program's parameter takes it: elements in row-major order, little-endian, a Bool in
-// one byte. Floats are never NaN, but in data of an imported model.
+// Column is a data array in the layout of a program parameter: row-major, little-endian, one byte per Bool. Floats are
+// NaN only for the missing elements of a Partial field and in the data of an imported model.
 type Column struct {
 	Name  string
 	DType tensor.DType
 	Shape []int
 	Bytes []byte
-	// Groups are the names that the elements 0, 1, … stand for, nil for a column of numbers.
+	// Groups are the factor levels that the codes 0, 1, … represent; nil for a numeric column.
 	Groups  []string
-	Reach   int  // what Below returns where another process has the elements, else 0
+	Reach   int  // the result of Below if the elements are in another process, otherwise 0
 	ordered bool // Groups are the levels of the model's field
-	// Transform says what was done with the data's numbers, nil for nothing.
+	// Transform is the preprocessing applied to the values; nil for none.
 	Transform *Transform
 }
 
-// ColumnOf returns the column of a name that holds the elements of a.
+// ColumnOf returns a column with the given name and the elements of a.
 func ColumnOf(name string, a *tensor.Array) Column {
 	size := a.DType.Size()
 	c := Column{Name: name, DType: a.DType, Shape: a.Shape, Bytes: make([]byte, 0, size*len(a.Bits))}
@@ -42,7 +42,8 @@ func (c Column) Param() tensor.Param {
 	return tensor.Param{Name: c.Name, DType: c.DType, Shape: c.Shape}
 }
 
-// Below returns what all elements of a column of indices are below, 0 for other columns. Those of groups without an order of their own all occur.
+// Below returns an exclusive upper bound on the elements of an index column, and 0 for other columns. Without declared
+// levels, every group is assumed to occur.
 func (c Column) Below() int {
 	if c.Reach > 0 {
 		return c.Reach
@@ -81,7 +82,7 @@ func (c Column) Array() *tensor.Array {
 	return a
 }
 
-// Shared is Array in the column's own memory, where that will do.
+// Shared is like Array, but shares the column's memory where possible.
 func (c Column) Shared() *tensor.Array {
 	if c.DType.Size() == 8 {
 		if bits := numbersOf[uint64](c.Bytes); bits != nil {
@@ -91,8 +92,8 @@ func (c Column) Shared() *tensor.Array {
 	return c.Array()
 }
 
-// Values returns the column as a file gives it: floats, booleans or integers, those of a U64 from 2⁶³ on as negative ones. It shares the
-// column's memory where it can.
+// Values returns the column as an Array of floats, booleans or integers. U64 values of 2⁶³ and above become negative.
+// It shares the column's memory where possible.
 func (c Column) Values() Array {
 	out := Array{Shape: c.Shape, Groups: c.Groups, Done: c.Transform}
 	size := c.DType.Size()
@@ -274,7 +275,7 @@ func (e encoder) integer(x int64) (uint64, string) {
 	return uint64(x), ""
 }
 
-// ElementName writes the name of element i of a column as messages show it: y, y[3], x[2,5].
+// ElementName formats the name of element i of a column for messages: y, y[3], x[2,5].
 func ElementName(name string, shape []int, i int) string {
 	if len(shape) == 0 {
 		return name

@@ -1,2 +1,3 @@
-// Package dataset binds tables of data to the fields that a model has for them: names of groups, missing values, standardised numbers, dates, other rows.
+// Package dataset binds tabular data to the fields of a model. It encodes categorical columns, handles missing values,
+// standardises numbers, parses dates, and applies the same encoding to new rows for predictions.
 package dataset

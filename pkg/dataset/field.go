@@ -9,38 +9,39 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Kind says what a model gets of a field.
+// Kind is the type of value that a field gives a model.
 type Kind int
 
 // The kinds of fields.
 const (
-	Numbers Kind = iota // a column of numbers that are all there
-	Partial             // a column of numbers of which some may be missing, and are NaN
-	Groups              // a column of names of groups, as numbers from 0
-	Count               // one integer, known while the model is traced
+	Numbers Kind = iota // a numeric column without missing values
+	Partial             // a numeric column that may have missing values, as NaN
+	Groups              // a categorical column, coded from 0
+	Count               // an integer known at trace time
 )
 
-// Field is what a model takes from its data by a name. A model has a list of them, whatever it is written in: Bind needs no more.
+// Field describes one named data input of a model. Every model has a list of fields, whatever its language, and Bind
+// needs nothing else.
 type Field struct {
 	Name     string // the column's
 	Kind     Kind
 	Optional bool         // the data may lack it
-	DType    tensor.DType // of the elements; Invalid: the model's float type, or I32 of indices
+	DType    tensor.DType // of the elements; Invalid means the model's float type, or I32 for indices
 	Infinite bool         // ±Inf is allowed
-	// Index says what the elements are indices of: a number of them, the name of the Count that says it, or a name that Groups have in common which share
-	// their numbers. "": the numbers are none, and Groups have their own.
+	// Index gives the dimension that the elements index: its size, the name of the Count that holds its size, or a name
+	// common to Groups that share their codes. If it is "", numbers are not indices and Groups have their own codes.
 	Index   string
-	Levels  []string // the names of Groups in their order; nil: sorted
-	Columns []string // stand beside each other in a matrix, unless the data have it whole
-	Missing string   // what missing elements stand for; "": none may be missing
+	Levels  []string // the levels of Groups in order; nil means sorted
+	Columns []string // columns to combine into a matrix, unless the data contain the matrix itself
+	Missing string   // the fill value for missing elements; "" for none
 	Scaling Scaling
-	Tagged  bool // is one of a struct in Go, whose tag says all this: advice in errors is of Go then, and else of the data alone
+	Tagged  bool // declared by a Go struct tag, so errors may suggest changes to the Go code as well as the data
 
 	// Type and Tag are the Go type and the struct tag of the field, for programs that use model.DataField. Bind ignores them.
 	Type, Tag string `json:"-"`
 }
 
-// IndexOf is Index, and a Groups' own name where that is empty.
+// IndexOf returns Index or, if that is empty for a Groups field, the field's name.
 func (f *Field) IndexOf() string {
 	if f.Kind == Groups {
 		return cmp.Or(f.Index, f.Name)
@@ -70,7 +71,7 @@ func (f *Field) limit(statics map[string]int) int {
 	return -1
 }
 
-// Check returns the place of the first field that can't be, and why; no error where all can.
+// Check validates fields. It returns the index of the first invalid one and the reason, or a nil error.
 func Check(fields []Field) (int, error) {
 	for i, f := range fields {
 		if err := f.check(fields[:i]); err != nil {

@@ -12,15 +12,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// MissingError stands for a column of which some elements are missing. Fields that can have such a column take the others.
+// MissingError represents a column with missing elements. Fields that allow missing values use Known.
 type MissingError struct {
-	Err   error // the first of them
-	Known Array // with NaN, or an empty text, for the missing ones
+	Err   error // reports the first missing element
+	Known Array // with NaN or "" for the missing elements
 }
 
 func (e *MissingError) Error() string { return e.Err.Error() }
 
-// MissingRow returns the name of the dimension that a column's missing elements have.
+// MissingRow returns the name of the dimension that runs over a column's missing elements.
 func MissingRow(column string) string { return column + "_missing_row" }
 
 // withAbout returns an error with what is to be known of the table that the data are in: a row of sums may be what is wrong.

@@ -9,19 +9,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Parts are data of more rows than memory holds. Each part has the same columns, of the same kinds, with an element for each of its rows.
+// Parts is a data set too large for memory, split by rows. All parts have the same columns, of the same kinds, with one
+// element per row.
 type Parts interface {
 	// Rows returns how many rows each part has.
 	Rows() []int
-	// Part returns columns of part i; of nil names all. The data are the caller's.
+	// Part returns the named columns of part i, or all columns if names is nil. The caller owns the result.
 	Part(i int, names []string) (Data, error)
 }
 
 // mostMissing is how many elements of a column may be missing where data come in parts: each has a name.
 const mostMissing = 1 << 20
 
-// BindParts is Bind for data that come in parts. The columns have all rows and no elements, which Part has. They are those that Bind gives the same rows,
-// to the bit.
+// BindParts is like Bind for data that are read in parts. The columns have the full shape but no elements; Part returns
+// those, bit-identical to what Bind gives for the same rows.
 func BindParts(fields []Field, parts Parts, float tensor.DType) (*Bound, error) {
 	s, err := surveyed(fields, parts)
 	if err != nil {
@@ -43,10 +44,10 @@ func BindParts(fields []Field, parts Parts, float tensor.DType) (*Bound, error) 
 	return b, nil
 }
 
-// Partly reports whether the data come in parts, so that the columns have no elements.
+// Partly reports whether the data are read in parts, in which case the columns have no elements.
 func (b *Bound) Partly() bool { return b.parts != nil }
 
-// Part returns the columns with the rows of a part. Any number of goroutines may call it at once if they may call that of the Parts.
+// Part returns the columns for the rows of part i. It is safe for concurrent use if Parts.Part is.
 func (b *Bound) Part(i int, float tensor.DType) ([]Column, error) {
 	data, err := b.parts.read(i, nil)
 	if err != nil {

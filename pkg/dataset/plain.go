@@ -1,6 +1,6 @@
 package dataset
 
-// Plain returns the data as Arrays and errors, which can go to another process, instead of what Go programs have.
+// Plain converts the data to Arrays and errors, which can be sent to another process.
 func (d Data) Plain() Data {
 	out := Data{}
 	for name, x := range d {

@@ -31,36 +31,37 @@ type raw struct {
 	bytewise   bool     // likewise
 }
 
-// Array is a data value as a file gives it: elements in row-major order, in one of the slices, which must not change any more: a model
-// shares them where it can.
+// Array is a data value as read from a file. Its elements are in one of the slices, in row-major order. They must not
+// be modified afterwards, because a model may share them.
 type Array struct {
 	Shape []int
 	F64   []float64
 	I64   []int64
 	Bool  []bool
-	Text  []string // names of groups
-	// Called are the names or dates that numbers stand for, "" for missing ones: what fields take that are for these. Note is for others then.
+	Text  []string // category labels
+	// Called holds the labels or dates that the numbers encode, "" for missing ones. Categorical and date fields use
+	// it; other fields get the numbers and Note.
 	Called []string
-	// Groups are the names of all groups in their order, where they are known: integers are places among them. nil: those in the column,
-	// sorted.
+	// Groups lists all factor levels in order, if known; integer elements are then indices into it. If it is nil, the
+	// levels are the column's sorted distinct values.
 	Groups    []string
-	Done      *Transform         // what was done with F64 already, of a run's copy of its data
-	As        *Transform         // what is to be done, where other rows of the column say it
-	grows     bool               // Text may have names that Groups lacks, which follow them
-	Words     [2]string          // what false and true are called in names of groups, "" for false and true
-	Place     func(i int) string // names element i for messages: the file, line or row; nil: its index does
-	Note      string             // is for Model.Notes of a model that has the column, if it is not empty
-	About     string             // likewise, of the table that the column is in
-	NotNumber error              // why Text can't be taken for numbers, for a model that wants some
+	Done      *Transform         // the transform already applied to F64, in a run's copy of its data
+	As        *Transform         // the transform to apply, if it was fitted to other rows of the column
+	grows     bool               // Text may have levels that Groups lacks, which are appended
+	Words     [2]string          // the labels of false and true as levels; "" for the defaults
+	Place     func(i int) string // locates element i in messages by file, line or row; nil uses its index
+	Note      string             // if not empty, added to Model.Notes when the model uses the column
+	About     string             // like Note, but about the whole table
+	NotNumber error              // why Text cannot be parsed as numbers, for a model that needs them
 
-	// Categories is not nil for a column that its file declares categorical. Groups are numbered in this order, and
-	// those that it doesn't list follow, sorted. Unlike Groups it adds none that no row has.
+	// Categories is non-nil for a column that its file declares categorical. Groups are coded in this order, followed
+	// by unlisted ones in sorted order. Unlike Groups, it adds no levels that don't occur.
 	Categories []string
 	Ordinal    bool // the file declares the categories ordered
-	// Bytewise sorts names by their bytes, V10 before V2, as runs did that were made before natural sorting.
+	// Bytewise sorts labels by their bytes, V10 before V2, for runs stored before natural sorting was introduced.
 	Bytewise bool
-	// Spelled returns each number as the file spells it. Fields of groups call it, to keep 1.1 and 1.10 apart. nil: the
-	// values say it all.
+	// Spelled returns each number as written in the file. Categorical fields call it to distinguish 1.1 from 1.10. It
+	// is nil if the values suffice.
 	Spelled func() ([]string, error)
 }
 

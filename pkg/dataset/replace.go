@@ -11,8 +11,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Replace returns columns with other data in the place of some of those that are given. Shapes and dtypes stay. Where indexes reports that indices are computed from a
-// column, its elements stay within the range of those that it had: beyond it a look-up would silently take the last element. The error joins all problems.
+// Replace returns columns with the values in data substituted; given names the columns that may be replaced. Shapes and
+// dtypes must not change. A column for which indexes returns true must stay within its original range, since an
+// out-of-range lookup would silently take the last element. The error joins all problems.
 func Replace(columns []Column, given []string, data Data, indexes func(i int) bool) (replaced []Column, notes []string, err error) {
 	data, notes, problems := matchNames(given, data)
 	if len(notes) > 0 && len(data) < len(given) {

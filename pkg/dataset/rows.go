@@ -11,7 +11,8 @@ import (
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
-// Field returns the field that takes a column of data, whose name may be written otherwise; an empty one where there is none.
+// Field returns the field for a data column, ignoring case and word separators if there is no exact match. If no field
+// matches, the result has only a Name.
 func (b *Bound) Field(column string) *Field {
 	for _, same := range []func(a, b string) bool{func(a, b string) bool { return a == b }, sameName} {
 		if i := slices.IndexFunc(b.Fields, func(f Field) bool { return f.Kind != Count && same(f.Name, column) }); i >= 0 {
@@ -21,9 +22,9 @@ func (b *Bound) Field(column string) *Field {
 	return &Field{Name: column}
 }
 
-// Complete returns other rows of data with what else the model needs, for predictions, and the lengths of those of its columns that they replace. Groups keep
-// their numbers. A name that the data don't have is an error, or a group more where newGroups is true. What the other rows leave out is as it was, but for
-// columns with an element a row.
+// Complete adds to new rows the other data that the model needs for predictions. It also returns the lengths of the
+// columns that they replace. Groups keep their codes. An unseen level is an error, or a new group if newGroups is true.
+// Variables that the new data omit keep their values, except for per-row columns.
 func (b *Bound) Complete(data Data, newGroups bool) (all Data, rows map[int]bool, err error) {
 	if err := b.unrelated(data); err != nil {
 		return nil, nil, err

@@ -6,22 +6,22 @@ import (
 	"slices"
 )
 
-// Succession is how other rows (WithRows) stand to those of the run, for what goes on from row to row.
+// Succession describes how new rows (see WithRows) align with the training rows, for sequential models.
 type Succession struct {
-	Known int    `json:"known,omitempty"` // how many rows the run had, 0 where nothing is known of them
-	First int    `json:"first,omitempty"` // how many of them come before the first of the others: 0 where these begin with the run's rows
-	Scans int    `json:"scans,omitempty"` // likewise for a Scan, whose steps may have other columns than in the run
-	Lost  bool   `json:"lost,omitempty"`  // they are neither the run's nor do they follow them: First is 0
-	Doubt string `json:"doubt,omitempty"` // what speaks against their being steps, one after another
+	Known int    `json:"known,omitempty"` // the number of training rows; 0 if unknown
+	First int    `json:"first,omitempty"` // training rows before the first new row; 0 if both start at the same row
+	Scans int    `json:"scans,omitempty"` // like First, for a Scan, whose steps may have different covariates than in training
+	Lost  bool   `json:"lost,omitempty"`  // the rows neither repeat nor follow the training rows; First is 0
+	Doubt string `json:"doubt,omitempty"` // why the rows may not be consecutive steps
 
-	Joined bool `json:"joined,omitempty"` // the rows begin with the run's, which tell of the others: see together
+	Joined bool `json:"joined,omitempty"` // the rows start with the training rows, on which the rest are conditioned
 }
 
-// Begins reports whether the rows begin with those of the run.
+// Begins reports whether the new rows start with the training rows.
 func (s Succession) Begins() bool { return s.Joined || s.Known > 0 && s.First == 0 && !s.Lost }
 
-// Succeeding compares the run's rows with others. A column that grows, such as a year, says where these begin. Without one they begin with the run's rows if
-// they have the same elements, and else they follow.
+// Succeeding aligns new rows with the training rows. A strictly increasing column, such as a year, locates their start.
+// Without one, they start with the training rows if their values match, and otherwise follow them.
 func (b *Bound) Succeeding(other *Bound, changed map[string]bool) Succession {
 	if b.Partly() || other.Partly() { // whose rows are not in memory
 		return Succession{}

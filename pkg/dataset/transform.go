@@ -11,22 +11,22 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// Transform says what was done with the elements of a column before the model got them: (x - Shift) / Scale, after log x or a date's days.
-// Columns of a matrix have numbers of their own.
+// Transform records the preprocessing of a column: (x - Shift) / Scale, after taking logarithms or converting dates to
+// days. Each column of a matrix has its own shift and scale.
 type Transform struct {
-	Date  bool      `json:"date,omitempty"` // texts as 2024-03-31 are days
+	Date  bool      `json:"date,omitempty"` // strings such as 2024-03-31 are converted to days
 	Log   bool      `json:"log,omitempty"`
 	Shift []float64 `json:"shift,omitempty"` // nil: 0
 	Scale []float64 `json:"scale,omitempty"` // nil: 1
 }
 
-// Scaling says what is done with a column's numbers before the model gets them.
+// Scaling specifies the preprocessing of a numeric column.
 type Scaling struct {
-	Date      bool        // they are dates, as days since the first one
-	DateOrder dates.Order // of the texts of dates; "": as these have it
-	Log       bool        // their logarithms are taken first
-	Centre    bool        // their mean is taken off
-	Scale     bool        // and they are divided by their standard deviation
+	Date      bool        // convert dates to days since the first one
+	DateOrder dates.Order // of day and month in date strings; "" infers it
+	Log       bool        // take logarithms first
+	Centre    bool        // subtract the mean
+	Scale     bool        // also divide by the standard deviation
 }
 
 func (w Scaling) any() bool { return w != Scaling{} }
@@ -169,7 +169,7 @@ func (w Scaling) fit(t *Transform, name string, s *spread, firstDay float64) err
 	return nil
 }
 
-// Back returns element i of a transformed column, x, in the units of the data: days since 1970 for dates.
+// Back converts x, element i of a transformed column, to the units of the data. Dates become days since 1970.
 func (t *Transform) Back(i int, x float64) float64 {
 	if n := len(t.Scale); n > 0 {
 		x *= t.Scale[i%n]
@@ -183,7 +183,7 @@ func (t *Transform) Back(i int, x float64) float64 {
 	return x
 }
 
-// Original writes element i of a transformed column, x, as the data had it.
+// Original formats x, element i of a transformed column, in the units of the data.
 func (t *Transform) Original(i int, x float64) string {
 	x = t.Back(i, x)
 	if t.Date {
@@ -192,7 +192,7 @@ func (t *Transform) Original(i int, x float64) string {
 	return strconv.FormatFloat(x, 'g', 10, 64)
 }
 
-// String returns t as ParseTransform reads it.
+// String encodes t for ParseTransform.
 func (t *Transform) String() string {
 	text, err := json.Marshal(t)
 	if err != nil { // shifts and scales are finite
@@ -201,7 +201,7 @@ func (t *Transform) String() string {
 	return string(text)
 }
 
-// ParseTransform reads what String wrote; "" is none.
+// ParseTransform parses the output of String. It returns nil for "".
 func ParseTransform(text string) (*Transform, error) {
 	if text == "" {
 		return nil, nil
