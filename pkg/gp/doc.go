@@ -1,4 +1,4 @@
-// Package gp puts priors on functions: Gaussian processes with the covariance that a Kernel gives. Marginal sums the function out where
-// observations are normal, Latent gives its values for other observations, and HilbertSpace approximates it by a few basis functions, for
-// many rows.
+// Package gp provides Gaussian process priors with the covariance function given by a Kernel. Marginal marginalises the
+// function under a normal likelihood, Latent samples its values for other likelihoods, and HilbertSpace approximates it
+// with a few basis functions for large data sets.
 package gp

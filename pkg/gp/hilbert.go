@@ -8,14 +8,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Domain is where HilbertSpace approximates a function, and by how much.
+// Domain holds the boundaries and the number of basis functions of a HilbertSpace approximation.
 type Domain struct {
 	low, high []float64
 	functions []int // of each dimension
 }
 
-// Within returns the domain from low to high, numbers or slices with one for each dimension, with so many basis functions in each dimension.
-// The function is 0 at the bounds, so they have to lie beyond the data: by half of the data's range, or by a few lengths, on each side.
+// Within returns the domain from low to high, which are numbers or slices with one element per dimension. functions is
+// the number of basis functions in each dimension. The approximation is 0 at the boundaries, so they must lie beyond
+// the data on each side, by half the data's range or a few length scales.
 func Within(low, high any, functions ...int) Domain {
 	l, okLow := tensor.Static(tensor.Lift(low))
 	h, okHigh := tensor.Static(tensor.Lift(high))
@@ -43,9 +44,10 @@ func Within(low, high any, functions ...int) Domain {
 	return Domain{l, h, functions}
 }
 
-// HilbertSpace returns a function with covariance k, which has a spectral density, at places x: about a sum of basis functions with
-// independent normal weights, the sites NAME_weights (Solin & Särkkä (2020), Riutort-Mayol et al. (2023)). It takes time proportional to
-// the rows, and predictions need nothing else. Where x is outside the domain the function is NaN.
+// HilbertSpace returns the values at inputs x of an approximate Gaussian process with kernel k, which must have a
+// spectral density. The approximation is a sum of basis functions with independent normal weights, the site
+// NAME_weights (Solin & Särkkä (2020), Riutort-Mayol et al. (2023)). Its cost is linear in the number of rows, and
+// predictions need only the weights. The result is NaN where x is outside the domain.
 func HilbertSpace(c *model.Context, name string, k Kernel, x any, domain Domain) tensor.Value {
 	rows := places(x)
 	if d := rows.Dim(1); d != len(domain.low) {
@@ -86,9 +88,10 @@ func (s Domain) basis(x tensor.Value) (functions, frequencies tensor.Value) {
 	return functions, tensor.Lift(at).Reshape(m, len(s.low))
 }
 
-// HilbertSpacePeriodic returns a function at the numbers x that repeats itself, with covariance Periodic(length, period), about its first
-// cosines and sines, as many of each as functions says. Their weights are the sites NAME_weights. Over a period the function has the mean 0: a
-// model has a constant of its own, which the data could not tell from another one here.
+// HilbertSpacePeriodic returns the values at scalar inputs x of an approximate Gaussian process with kernel
+// Periodic(length, period). It is a Fourier series with the given number of cosines and as many sines, whose weights
+// are the site NAME_weights. The constant term is omitted, since it would be confounded with the model's intercept, so
+// the mean over a period is 0.
 func HilbertSpacePeriodic(c *model.Context, name string, length, period, x any, functions int) tensor.Value {
 	rows := places(x)
 	if rows.Dim(1) != 1 || functions < 1 {
@@ -104,11 +107,11 @@ func HilbertSpacePeriodic(c *model.Context, name string, length, period, x any, 
 	return tensor.Concat(1, turns.Cos(), turns.Sin()).MatMul(weights.Mul(tensor.Concat(0, deviations, deviations)))
 }
 
-// harmonics returns the variances of the first m frequencies of a periodic function: the coefficients of cos(j·t) in exp((cos t − 1)/length²),
-// by the trapezoidal rule, whose error is of the size of the coefficients around 3m.
+// harmonics returns the variances of the first m harmonics: the coefficients of cos(j·t) in exp((cos t − 1)/length²).
+// It uses the trapezoidal rule, whose error is about the size of the coefficients near 3m.
 func harmonics(length tensor.Value, m int) tensor.Value {
 	n := max(64, 4*m)
-	step, turns := make([]float64, n), make([][]float64, m) // in units of a whole turn
+	step, turns := make([]float64, n), make([][]float64, m) // as fractions of a period
 	for i := range n {
 		step[i] = float64(i) / float64(n)
 	}

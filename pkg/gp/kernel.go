@@ -6,17 +6,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Kernel is the covariance of a function's values at two places. A place is a number, or a row of a matrix with a column for each
-// dimension. Kernels have the variance 1 until Scale gives them another; they can be added and multiplied.
+// Kernel is a covariance function. An input is a number, or a row of a matrix with one column per dimension. Stationary
+// kernels have unit variance until Scale is applied. Kernels can be added and multiplied.
 type Kernel struct {
 	name    string
 	between func(x, y tensor.Value) tensor.Value // rows [n, d] and [m, d] → [n, m]
-	within  func(x tensor.Value) tensor.Value    // rows → [n, n]; nil: between of the rows and themselves
-	density func(w tensor.Value) tensor.Value    // frequencies [m, d] → spectral density [m]; nil: it has none, or none is written down
+	within  func(x tensor.Value) tensor.Value    // rows → [n, n]; nil means between(x, x)
+	density func(w tensor.Value) tensor.Value    // frequencies [m, d] → spectral density [m]; nil if none exists or is implemented
 }
 
-// SquaredExponential returns the kernel exp(−r²/2) of the distance r in units of length: of very smooth functions. length is a number, or one
-// for each dimension.
+// SquaredExponential returns the kernel exp(−r²/2), where r is the distance in units of the length scale. Its sample
+// paths are infinitely differentiable. length is a scalar or has one element per dimension.
 func SquaredExponential(length any) Kernel {
 	return stationary("SquaredExponential", length, func(r2 tensor.Value) tensor.Value { return r2.Mul(-0.5).Exp() },
 		func(d int, w2 tensor.Value) tensor.Value {
@@ -24,12 +24,14 @@ func SquaredExponential(length any) Kernel {
 		})
 }
 
-// Matern12 returns the Matérn kernel of smoothness 1/2, exp(−r): of functions that are continuous and rough, as an Ornstein–Uhlenbeck process.
+// Matern12 returns the Matérn kernel with smoothness 1/2, exp(−r). Its sample paths are continuous but rough, as in an
+// Ornstein–Uhlenbeck process.
 func Matern12(length any) Kernel {
 	return matern("Matern12", 0.5, length, func(r tensor.Value) tensor.Value { return r.Neg().Exp() })
 }
 
-// Matern32 returns the Matérn kernel of smoothness 3/2, (1 + √3·r)·exp(−√3·r): of functions that have a slope.
+// Matern32 returns the Matérn kernel with smoothness 3/2, (1 + √3·r)·exp(−√3·r). Its sample paths are once
+// differentiable.
 func Matern32(length any) Kernel {
 	return matern("Matern32", 1.5, length, func(r tensor.Value) tensor.Value {
 		s := r.Mul(math.Sqrt(3))
@@ -37,7 +39,8 @@ func Matern32(length any) Kernel {
 	})
 }
 
-// Matern52 returns the Matérn kernel of smoothness 5/2, (1 + √5·r + 5r²/3)·exp(−√5·r): of functions that have a curvature.
+// Matern52 returns the Matérn kernel with smoothness 5/2, (1 + √5·r + 5r²/3)·exp(−√5·r). Its sample paths are twice
+// differentiable.
 func Matern52(length any) Kernel {
 	return matern("Matern52", 2.5, length, func(r tensor.Value) tensor.Value {
 		s := r.Mul(math.Sqrt(5))
@@ -45,7 +48,8 @@ func Matern52(length any) Kernel {
 	})
 }
 
-// RationalQuadratic returns the kernel (1 + r²/2α)^−α: functions that vary on many length scales, the more so the smaller alpha is.
+// RationalQuadratic returns the kernel (1 + r²/2α)^−α, a mixture over length scales. A smaller alpha gives a wider
+// range of scales.
 func RationalQuadratic(length, alpha any) Kernel {
 	a := tensor.Lift(alpha)
 	return stationary("RationalQuadratic", length, func(r2 tensor.Value) tensor.Value {
@@ -53,8 +57,8 @@ func RationalQuadratic(length, alpha any) Kernel {
 	}, func(d int, w2 tensor.Value) tensor.Value { return manyLengths(a, d, w2) })
 }
 
-// Periodic returns the kernel exp(−2·sin²(π·(x − y)/period)/length²) of functions that repeat themselves; its product over the dimensions,
-// where there are more. length and period are numbers, or one for each dimension.
+// Periodic returns the kernel exp(−2·sin²(π·(x − y)/period)/length²), multiplied over the input dimensions. length and
+// period are scalars or have one element per dimension.
 func Periodic(length, period any) Kernel {
 	l, p := tensor.Lift(length), tensor.Lift(period)
 	return Kernel{name: "Periodic", between: func(x, y tensor.Value) tensor.Value {
@@ -64,20 +68,21 @@ func Periodic(length, period any) Kernel {
 	}}
 }
 
-// Linear returns the kernel (x − centre)·(y − centre): of straight lines through 0 at centre, a number or one for each dimension.
+// Linear returns the kernel (x − centre)·(y − centre), whose sample paths are linear and 0 at centre. centre is a
+// scalar or has one element per dimension.
 func Linear(centre any) Kernel {
 	c := tensor.Lift(centre)
 	return Kernel{name: "Linear", between: func(x, y tensor.Value) tensor.Value { return x.Sub(c).MatMul(y.Sub(c).Transpose()) }}
 }
 
-// Constant returns the kernel 1: of functions that are the same number everywhere.
+// Constant returns the kernel 1, whose sample paths are constant.
 func Constant() Kernel {
 	return Kernel{name: "Constant", between: func(x, y tensor.Value) tensor.Value {
 		return x.Slice(1, 0, 1).Mul(0).Add(y.Slice(1, 0, 1).Mul(0).Transpose()).Add(1)
 	}}
 }
 
-// White returns the kernel of noise that is independent from row to row: 1 for a row and itself, 0 for any two rows.
+// White returns the white noise kernel: 1 between a row and itself, and 0 between different rows.
 func White() Kernel {
 	return Kernel{
 		name:    "White",
@@ -86,7 +91,8 @@ func White() Kernel {
 	}
 }
 
-// Scale returns the kernel of the function times deviation, its standard deviation if it was 1.
+// Scale multiplies the kernel by deviation². For a kernel of unit variance, deviation is the marginal standard
+// deviation.
 func (k Kernel) Scale(deviation any) Kernel {
 	variance := tensor.Lift(deviation).Square()
 	return k.mapped(func(v tensor.Value) tensor.Value { return v.Mul(variance) })
@@ -97,12 +103,12 @@ func (k Kernel) Add(other Kernel) Kernel {
 	return k.combined(other, k.name+" + "+other.name, tensor.Value.Add, true)
 }
 
-// Mul returns the product of two kernels: of a function that is correlated where it is by both.
+// Mul returns the product of two kernels, under which two values are correlated only if they are under both.
 func (k Kernel) Mul(other Kernel) Kernel {
 	return k.combined(other, k.name+" × "+other.name, tensor.Value.Mul, false)
 }
 
-// On returns the kernel of functions that look at some columns of the places alone.
+// On restricts the kernel to the given columns of the inputs (its active dimensions).
 func (k Kernel) On(columns ...int) Kernel {
 	pick := func(x tensor.Value) tensor.Value {
 		parts := make([]any, len(columns))
@@ -121,10 +127,10 @@ func (k Kernel) On(columns ...int) Kernel {
 	return out
 }
 
-// Matrix returns the covariance matrix of the values at places x, [n] or [n, d].
+// Matrix returns the covariance matrix at the inputs x, [n] or [n, d].
 func (k Kernel) Matrix(x any) tensor.Value { return k.matrix(places(x)) }
 
-// Between returns the covariances of the values at places x, as rows, with those at places y.
+// Between returns the cross-covariance matrix, with a row for each input in x and a column for each in y.
 func (k Kernel) Between(x, y any) tensor.Value { return k.between(places(x), places(y)) }
 
 func (k Kernel) matrix(x tensor.Value) tensor.Value {

@@ -7,9 +7,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Latent declares the values of a function with covariance k and mean 0 at places x, for observations of any distribution, and returns them.
-// Chains move through independent normal numbers that make the function, NAME_base. Predictions at new places follow the function at the old
-// ones.
+// Latent declares and returns the values at inputs x of a zero-mean Gaussian process with kernel k, for use with any
+// likelihood. It is non-centred: chains sample the standard normal site NAME_base. Predictions at new inputs are
+// conditioned on the values at the training inputs.
 func Latent(c *model.Context, name string, k Kernel, x any, opts ...model.SiteOption) (f tensor.Value) {
 	rows := places(x)
 	covariance := k.matrix(rows)
@@ -21,13 +21,13 @@ func Latent(c *model.Context, name string, k Kernel, x any, opts ...model.SiteOp
 	return f
 }
 
-// latentDist is a function at some places.
+// latentDist is a Gaussian process at given inputs.
 type latentDist struct {
 	conditional
 	factor tensor.Value // L, the Cholesky factor of the covariance
 }
 
-// Reparam is for model.Reparam: f = L·z.
+// Reparam implements model.Reparameterization with f = L·z.
 func (d latentDist) Reparam(s *model.Site) tensor.Value {
 	z := s.Auxiliary(s.Name+"_base", noiseDist{d, dist.ToEvent(dist.Expand(dist.Normal(0, 1), d.x.Dim(0)), 1)}, d.toNoise)
 	return z.MatMul(d.factor.Transpose())
@@ -49,14 +49,14 @@ type noiseDist struct {
 	dist.Distribution
 }
 
-// Given is for predictions: z at new places, given that which old is the distribution of.
+// Given returns the predictive distribution of z at new inputs, given the value z of the distribution old.
 func (d noiseDist) Given(old dist.Distribution, z tensor.Value) dist.Distribution {
 	o := old.(noiseDist)
 	mean, covariance := d.given(o.x, z.MatMul(o.factor.Transpose()), o.factor)
 	return noiseGiven{d.latentDist, dist.MultivariateNormal(mean, covariance)}
 }
 
-// noiseGiven is the distribution of the z that make a function whose values have a distribution.
+// noiseGiven is the distribution of z implied by a distribution of f = L·z.
 type noiseGiven struct {
 	latentDist
 	dist.Distribution // of the values

@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// MarginalDist is the distribution of normal observations of a function, which is summed out: see Marginal.
+// MarginalDist is the marginal likelihood of a Gaussian process with normal noise; see Marginal.
 type MarginalDist struct {
 	conditional
 	normal dist.MultivariateNormalDist
@@ -14,8 +14,9 @@ type MarginalDist struct {
 	noise  tensor.Value // variance, [n]
 }
 
-// Marginal returns the distribution of observations, one at each place of x, of a function with covariance k, and normal noise of standard
-// deviation noise, a number or one for each place. Predictions at new places follow the observations (dist.Continued).
+// Marginal returns the distribution of observations at inputs x of a Gaussian process with kernel k, with the latent
+// function marginalised. noise is the standard deviation of the normal noise, a scalar or one per input. Predictions at
+// new inputs are conditioned on the observations (see dist.Continued).
 func Marginal(k Kernel, x, noise any) MarginalDist {
 	rows := places(x)
 	covariance := k.matrix(rows)
@@ -25,15 +26,15 @@ func Marginal(k Kernel, x, noise any) MarginalDist {
 	return d.WithMean(0.0)
 }
 
-// WithMean returns the distribution about a mean, a number or one for each place, in the place of 0.
+// WithMean returns the distribution with the given mean, a scalar or one per input, instead of 0.
 func (d MarginalDist) WithMean(mean any) MarginalDist {
 	d.mean = tensor.Lift(mean).Float().BroadcastTo(d.x.Dim(0))
 	d.normal = dist.MultivariateNormalTril(d.mean, d.factor)
 	return d
 }
 
-// steady returns a covariance matrix with some more on its diagonal, so that it has a Cholesky factor in spite of rounding errors: the square
-// root of the precision of its numbers, 1e-8 or 3e-4, times the mean variance of the matrix that the errors are from.
+// steady adds jitter to the diagonal of a covariance matrix, so that its Cholesky factorisation succeeds despite
+// rounding. The jitter is the square root of machine epsilon times the mean variance of from, the source of the errors.
 func steady(covariance, from tensor.Value) tensor.Value {
 	jitter := 1.5e-8 // √2⁻⁵²
 	if covariance.DType() == tensor.F32 {
@@ -53,21 +54,21 @@ func (d MarginalDist) Sample(k rng.Key, sample ...int) tensor.Value {
 func (d MarginalDist) Mean() tensor.Value     { return d.normal.Mean() }
 func (d MarginalDist) Variance() tensor.Value { return d.normal.Variance() }
 
-// Given is for predictions: the distribution of new observations, given those that old is the distribution of.
+// Given returns the predictive distribution of new observations, given the observations y of the distribution old.
 func (d MarginalDist) Given(old dist.Distribution, y tensor.Value) dist.Distribution {
 	o := old.(MarginalDist)
 	mean, covariance := d.given(o.x, y.Sub(o.mean), o.factor)
 	return dist.MultivariateNormal(mean, covariance.Add(d.noise.Diag()))
 }
 
-// conditional is a function at new places.
+// conditional is a Gaussian process at new inputs.
 type conditional struct {
 	kernel Kernel
 	x      tensor.Value
 	mean   tensor.Value
 }
 
-// given returns the mean and the covariance of the function where values at places old differ from their mean by rest; factor is the Cholesky
+// given returns the conditional mean and covariance, given the residuals rest at the inputs old. factor is the Cholesky
 // factor of their covariance (Rasmussen & Williams (2006), equations 2.22 to 2.24).
 func (c conditional) given(old, rest, factor tensor.Value) (mean, covariance tensor.Value) {
 	half := factor.TriangularSolve(c.kernel.between(old, c.x), true, false) // L⁻¹·K(old, new)

@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// places returns x as rows with a column for each dimension.
+// places returns the inputs x as a matrix with one column per dimension.
 func places(x any) tensor.Value {
 	v := tensor.Lift(x).Float()
 	switch v.Rank() {
@@ -19,8 +19,8 @@ func places(x any) tensor.Value {
 	return v
 }
 
-// stationary returns a kernel that is a function of the squared distance in units of length. density is its Fourier transform where length is
-// 1, a function of the number of dimensions and the squared frequency; nil for none.
+// stationary returns a kernel that is a function of the squared distance in units of the length scale. density is its
+// spectral density at length scale 1, as a function of the dimension and the squared frequency; nil for none.
 func stationary(name string, length any, of func(r2 tensor.Value) tensor.Value, density func(d int, w2 tensor.Value) tensor.Value) Kernel {
 	l := tensor.Lift(length)
 	k := Kernel{name: name, between: func(x, y tensor.Value) tensor.Value { return of(squares(x, y, l)) }}
@@ -42,9 +42,10 @@ func matern(name string, nu float64, length any, of func(r tensor.Value) tensor.
 	})
 }
 
-// manyLengths returns the spectral density of the rational quadratic kernel: that of squared exponentials whose precisions τ have the distribution
-// Gamma(α, rate α), so ∫ Gamma(τ) (2π/τ)^(d/2) exp(−w²/2τ) dτ. It is a Bessel function of the order α − d/2, which has no derivative by that, and here
-// the trapezoidal rule: for τ = exp(u + sinh(v)/√(1 + c)), where the integrand is largest at u and c is its curvature, it has 7 digits.
+// manyLengths returns the spectral density of the rational quadratic kernel, a mixture of squared exponentials with
+// precision τ ~ Gamma(α, rate α): ∫ Gamma(τ) (2π/τ)^(d/2) exp(−w²/2τ) dτ. The closed form is a Bessel function of order
+// α − d/2, whose derivative with respect to the order is not available, so this uses the trapezoidal rule. The
+// substitution τ = exp(u + sinh(v)/√(1 + c)), where u is the integrand's mode and c its curvature, gives 7 digits.
 func manyLengths(alpha tensor.Value, d int, w2 tensor.Value) tensor.Value {
 	const points, step = 65, 0.15
 	v := make([]float64, points)
@@ -67,7 +68,7 @@ func manyLengths(alpha tensor.Value, d int, w2 tensor.Value) tensor.Value {
 	return terms.Mul(width).Mul(weights).Sum(1).Mul(halfPower(2*math.Pi, d))
 }
 
-// halfPower returns x^(n/2), by products: math.Pow differs between machines.
+// halfPower returns x^(n/2) by repeated multiplication, because math.Pow differs between machines.
 func halfPower(x float64, n int) float64 {
 	out, r := 1.0, math.Sqrt(x)
 	for range n {
@@ -76,7 +77,7 @@ func halfPower(x float64, n int) float64 {
 	return out
 }
 
-// halfGamma returns Γ(n/2) for n > 0, likewise.
+// halfGamma returns Γ(n/2) for n > 0, with the same bits on every machine.
 func halfGamma(n int) float64 {
 	out := 1.0
 	if n%2 == 1 {
@@ -88,7 +89,7 @@ func halfGamma(n int) float64 {
 	return out
 }
 
-// lengths returns a length for each of d dimensions.
+// lengths broadcasts a length scale to d dimensions.
 func lengths(length tensor.Value, d int) tensor.Value {
 	if length.Rank() > 1 || length.Rank() == 1 && length.Dim(0) != d {
 		tensor.Fail("gp", "length %s for places of %d dimensions: want a number, or one for each dimension", length, d)
@@ -96,7 +97,7 @@ func lengths(length tensor.Value, d int) tensor.Value {
 	return length.BroadcastTo(d)
 }
 
-// each returns the length of dimension i of d.
+// each returns the length scale of dimension i of d.
 func each(length tensor.Value, i, d int) tensor.Value {
 	if length.Rank() == 0 {
 		return length
@@ -109,8 +110,8 @@ func squares(x, y, length tensor.Value) tensor.Value {
 	return differences(x, y, length, func(_ int, r tensor.Value) tensor.Value { return r.Square() })
 }
 
-// differences returns the sum over the dimensions of a function of the differences of x's rows from y's, in units of length: a matrix for each
-// dimension, one after the other, since an array of all would be read from memory.
+// differences sums, over the dimensions, a function of the scaled pairwise differences between the rows of x and y. It
+// builds one matrix per dimension, because a single array of all of them would be read from memory.
 func differences(x, y, length tensor.Value, of func(i int, r tensor.Value) tensor.Value) (sum tensor.Value) {
 	d := x.Dim(1)
 	if y.Dim(1) != d || d == 0 {
@@ -126,5 +127,5 @@ func differences(x, y, length tensor.Value, of func(i int, r tensor.Value) tenso
 	return sum
 }
 
-// root returns square roots whose derivative at 0 is 0: places have no distance from themselves, whatever the length.
+// root is a square root whose derivative at 0 is 0: an input's distance from itself is 0 for any length scale.
 func root(r2 tensor.Value) tensor.Value { return tensor.Select(r2.Gt(0), r2.Sqrt(), 0) }
