@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
-// Names of the adaptive methods, which their calls in programs bear: by these package model finds out that one gave up.
+// Names of the adaptive methods' calls in programs, by which solver failures are detected.
 const (
 	nameDormandPrince = "ode.DormandPrince"
 	nameRosenbrock    = "ode.Rosenbrock"
@@ -21,26 +21,26 @@ const (
 	defaultMaxSteps = 1000
 )
 
-// smallest is the largest error of a value below AbsTol, relative to its size. A value whose error is bounded by AbsTol alone doesn't decay
-// as it should, and a chain that starts where an epidemic dies out finds no way from there by the logarithm of garbage. Of 24 runs of an SIR
-// model of the influenza in a boarding school 8 had a stuck chain without this bound, 2 at 0.01 and none at 0.003.
+// smallest bounds the relative error of values below AbsTol. With AbsTol alone such values don't decay correctly, so
+// their logarithms are noise, and a chain initialised where an epidemic dies out cannot escape. In 24 runs of the
+// boarding school influenza SIR model, 8 had a stuck chain without this bound, 2 at 0.01 and none at 0.003.
 const smallest = 0.003
 
-// Factors by which a step changes (Hairer, Nørsett & Wanner 1993, section II.4).
+// Step size control factors (Hairer, Nørsett & Wanner 1993, section II.4).
 const (
 	safety  = 0.9
 	least   = 0.2
 	largest = 10.0
 )
 
-// pair is a step that knows its error.
+// pair is an embedded pair: a step with an error estimate.
 type pair interface {
 	// step returns y after a step of length h from y at t, and the estimate of its error.
 	step(f *system, t, h, y tensor.Value, uses []tensor.Value) (next, err tensor.Value)
 	order() float64 // of the estimate
 }
 
-// system is a Derivative as a program: (t, y, what else it uses…) → dy/dt.
+// system is a Derivative as a program: (t, y, captured values…) → dy/dt.
 type system struct {
 	*tensor.Func
 }
@@ -49,21 +49,21 @@ func (f *system) at(t, y tensor.Value, uses []tensor.Value) tensor.Value {
 	return f.ApplyWith(nil, slices.Concat([]tensor.Value{t, y}, uses)...)[0]
 }
 
-// adaptive solves an equation with steps that are as long as the tolerances let them be. They end at each of the times.
+// adaptive integrates with adaptive step size control. Steps are shortened to end at each output time.
 type adaptive struct {
 	name               string
 	relative, absolute float64
 	most               int
-	small              bool // values below absolute have errors below their own size
+	small              bool // also bound the relative error of values below absolute
 	by                 pair
 
 	f    *system
 	once *tensor.Func // a step: (t, h, y, uses…) → y after it
 	back *tensor.Func // its derivative: (t, h, y, uses…, cotangent) → y after it, cotangents of y and of the floats of uses
-	m    int          // times
+	m    int          // number of output times
 }
 
-// number returns a setting, or what stands for 0.
+// number returns a setting, or its default if it is 0.
 func number[T int | float64](method, what string, x, standard T) T {
 	if !(x >= 0) {
 		tensor.Fail(method, "%s is %v, want a positive number, or 0 for %v", what, x, standard)
@@ -84,7 +84,7 @@ func (a *adaptive) solve(p *problem) tensor.Value {
 	return tensor.CustomVJP(a.name, args, a.forward, a.reverse)[0]
 }
 
-// program makes functions of the equation and of a step, which take what the equation uses as arguments.
+// program traces the right-hand side and one step as functions that take the captured values as arguments.
 func (a *adaptive) program(r *tensor.Region, uses []tensor.Value, y tensor.Value) {
 	float := y.DType()
 	number := tensor.Param{DType: float}
@@ -114,21 +114,21 @@ func (a *adaptive) program(r *tensor.Region, uses []tensor.Value, y tensor.Value
 
 func must(f *tensor.Func, err error) *tensor.Func {
 	if err != nil {
-		panic(err) // recovered by the trace around this one
+		panic(err) // recovered by the enclosing trace
 	}
 	return f
 }
 
-// path is a solution on its way. Rows of the last four are the steps that were taken, with what was there before them.
+// path is the state of the forward pass. The last four fields record the accepted steps for the reverse pass.
 type path struct {
-	Time, Length, Y tensor.Value // length: of the next step
+	Time, Length, Y tensor.Value // Length is the next step size
 	Tried, Taken    tensor.Value // i32, steps
-	Next            tensor.Value // i32, the time that is wanted next
-	Expected        tensor.Value // the most that the error of the next try can be, unless it is from rounding
-	Rounding        tensor.Value // bool: small values have errors from rounding, which no shorter step mends
+	Next            tensor.Value // i32, index of the next output time
+	Expected        tensor.Value // bound on the error of the next attempt, unless rounding dominates
+	Rounding        tensor.Value // bool: rounding dominates the error of small values, so shorter steps don't help
 	Out             tensor.Value // y at each time
 	Times, Lengths  tensor.Value // of steps
-	Ys              tensor.Value // before them
+	Ys              tensor.Value // y before each step
 	Ends            tensor.Value // i32, which of the times a step ends at, or -1
 }
 
@@ -148,25 +148,25 @@ func (a *adaptive) forward(args []tensor.Value) []tensor.Value {
 	return []tensor.Value{out, end.Times, end.Lengths, end.Ys, end.Ends, end.Taken}
 }
 
-// advance tries a step. What it writes stays only if the next try doesn't write there too.
+// advance attempts a step. The next attempt overwrites what a rejected step has written.
 func (a *adaptive) advance(s path, times tensor.Value, uses []tensor.Value) path {
 	rest := times.Row(s.Next).Sub(s.Time)
 	ends := s.Length.Ge(rest)
 	h := tensor.Select(ends, rest, s.Length)
 	y, e := a.by.step(a.f, s.Time, h, s.Y, uses)
-	still := rest.Le(0) // the next time is the one before; an earlier one has no value
+	still := rest.Le(0) // a repeated output time; a decreasing one gives NaN
 	y = tensor.Select(still, tensor.Select(rest.Lt(0), math.NaN(), s.Y), y)
-	size := tensor.Select(still, 0.0, a.error(e, s.Y.Abs().Max(y.Abs()), s.Rounding.Or(s.Tried.Ge(a.most/4)))) // the other steps are for what lasts
+	size := tensor.Select(still, 0.0, a.error(e, s.Y.Abs().Max(y.Abs()), s.Rounding.Or(s.Tried.Ge(a.most/4)))) // small values get a quarter of the step budget
 	good := size.Le(1)
 	factor := tensor.Select(size.Gt(0), size.Pow(-1/a.by.order()).Mul(safety).Clamp(least, largest), largest)
 	factor = tensor.Select(size.IsFinite(), factor, least)
 	next := h.Mul(factor)
 	one := good.Convert(tensor.I32)
 	return path{
-		Expected: tensor.Select(good, math.Inf(1), size.Mul(factor).Mul(factor).Mul(factor)), // it falls with the fifth power
+		Expected: tensor.Select(good, math.Inf(1), size.Mul(factor).Mul(factor).Mul(factor)), // the error scales with h⁵
 		Rounding: s.Rounding.Or(size.Gt(s.Expected.Max(1))),
 		Time:     tensor.Select(good, tensor.Select(ends, times.Row(s.Next), s.Time.Add(h)), s.Time),
-		Length:   tensor.Select(good.And(ends), next.Max(s.Length), next), // a step that was cut says little of the next one
+		Length:   tensor.Select(good.And(ends), next.Max(s.Length), next), // a shortened step says little about the next size
 		Y:        tensor.Select(good, y, s.Y),
 		Tried:    s.Tried.Add(1), Taken: s.Taken.Add(one), Next: s.Next.Add(tensor.Select(ends, one, int32(0))),
 		Out:   s.Out.SetRow(s.Next, y),
@@ -175,7 +175,7 @@ func (a *adaptive) advance(s path, times tensor.Value, uses []tensor.Value) path
 	}
 }
 
-// norm returns the size of v against the tolerances for values of the size y: the root of the mean square.
+// norm returns the root mean square of v relative to the tolerances for values of magnitude y.
 func (a *adaptive) norm(v, y tensor.Value) tensor.Value {
 	return against(v, a.tolerance(y))
 }
@@ -184,7 +184,7 @@ func (a *adaptive) tolerance(y tensor.Value) tensor.Value { return y.Mul(a.relat
 
 func against(v, most tensor.Value) tensor.Value { return v.Div(most).Square().Mean().Sqrt() }
 
-// error is norm where small values have errors below their own size, unless plain says otherwise.
+// error is like norm, but also bounds the relative error of small values unless plain is true.
 func (a *adaptive) error(v, y, plain tensor.Value) tensor.Value {
 	most := a.tolerance(y)
 	if a.small {
@@ -209,7 +209,7 @@ func (a *adaptive) first(t0, y tensor.Value, uses []tensor.Value) tensor.Value {
 	return h0.Mul(100).Min(h1)
 }
 
-// back is a solution on its way back: the cotangents of y before a step, and of what the equation uses.
+// returning is the state of the reverse pass: the cotangents of y before a step and of the captured values.
 type returning struct {
 	Left tensor.Value // i32, steps
 	Y    tensor.Value
@@ -239,7 +239,7 @@ func (a *adaptive) reverse(args, out, ct []tensor.Value) []tensor.Value {
 			}
 			return next
 		})
-	// dy/dt is known at the times, and the start moves along the solution with t0.
+	// The cotangents of the output times and of t0 follow from dy/dt at those times.
 	_, slopes := tensor.ScanN(nil, []tensor.Value{times, solution, ct[0]}, a.m, false, func(_, x []tensor.Value) ([]tensor.Value, []tensor.Value) {
 		return nil, []tensor.Value{a.f.at(x[0], x[1], uses).Mul(x[2]).Sum()}
 	})

@@ -5,15 +5,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/solve"
 )
 
-// Residual returns a vector that is 0 where dy/dt is slope, at the time t.
+// Residual defines a differential-algebraic equation (DAE): it returns the zero vector if slope is dy/dt at time t.
 type Residual func(t, y, slope tensor.Value) tensor.Value
 
-// Implicit returns the derivative that a differential-algebraic system of index 1 has. start, slope and t0 satisfy it. Equations without a slope hold by their
-// derivatives along the way, and so to the solver's tolerance. It is NaN where that leaves the slope open, as in systems of a higher index.
+// Implicit converts a differential-algebraic system of index 1 to an ODE. start, slope and t0 must be consistent
+// initial conditions. Algebraic constraints are enforced through their time derivatives, so they hold to the solver's
+// tolerance. The derivative is NaN where it is not determined, as in systems of higher index.
 func Implicit(f Residual, start, slope, t0 tensor.Value) Derivative {
 	const tolerance, steps = 1e-8, 50
 	n := start.Dim(0)
-	// Beside the start, where no product of a slope is 0 by chance.
+	// Detect the algebraic equations away from the start, where a coefficient of a slope might be 0 by coincidence.
 	algebraic := solve.Jacobian(func(v tensor.Value) tensor.Value { return f(t0, start.Add(1/3.0), v) }, slope.Add(1/3.0)).StopGradient().Eq(0.0).All(-1)
 	return func(t, y tensor.Value) tensor.Value {
 		both := tensor.Concat(0, tensor.In(y, t).Reshape(1), y)

@@ -4,8 +4,9 @@
 //	y := ode.Solve(hares, start, 0, d.Year)                        // y at each year, start at 0
 //	y = ode.Solve(hares, start, 0, d.Year, ode.Rosenbrock{})       // the same of a stiff equation
 //
-// Parameters are used in the function as anything else is; derivatives reach them, the start and the times. Those of the adaptive methods are the exact
-// ones of the steps that were taken, whose lengths count as given.
+// The right-hand side may close over model parameters. The solution is differentiable with respect to them, the initial
+// state and the times. Adaptive methods differentiate exactly through the accepted steps, treating the step sizes as
+// constants.
 package ode
 
 import (
@@ -14,15 +15,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Derivative returns dy/dt, of the shape of y, at the time t, a number.
+// Derivative is the right-hand side of an ODE. It returns dy/dt, with the shape of y, at the scalar time t.
 type Derivative func(t, y tensor.Value) tensor.Value
 
-// Method is a way to solve an equation: RungeKutta4, DormandPrince or Rosenbrock.
+// Method is an ODE solver: RungeKutta4, DormandPrince or Rosenbrock.
 type Method interface {
 	solve(p *problem) tensor.Value
 }
 
-// problem is an equation with what is wanted of it.
+// problem is an initial value problem with its output times.
 type problem struct {
 	f     Derivative
 	start tensor.Value // at t0
@@ -30,10 +31,12 @@ type problem struct {
 	times tensor.Value // [n]
 }
 
-// Solve returns y at each of times, along a first axis, where dy/dt = f(t, y) and y is start at t0. Times don't decrease, and the first is t0 or later. start has any
-// shape: a vector, or a matrix with an equation for each column. The default method is DormandPrince.
+// Solve integrates dy/dt = f(t, y) from y = start at t0 and returns y at each of times, stacked along the first axis.
+// The times must be non-decreasing and not before t0. start may have any shape, such as a vector, or a matrix with one
+// system per column. The default method is DormandPrince.
 //
-// Where a method gives up, as where the solution has a pole, the values from there on are NaN: a log density then is NaN, which counts as a divergence.
+// If the solver fails, for example at a pole, the remaining values are NaN. The log density is then NaN, which counts
+// as a divergence.
 func Solve(f Derivative, start, t0, times any, method ...Method) tensor.Value {
 	p := &problem{f: f, start: tensor.Lift(start), t0: tensor.Lift(t0), times: tensor.Lift(times)}
 	if p.times.Rank() != 1 || p.times.Dim(0) < 1 || p.t0.Rank() != 0 {
@@ -59,7 +62,8 @@ func Solve(f Derivative, start, t0, times any, method ...Method) tensor.Value {
 	return m.solve(p)
 }
 
-// join makes all Values floats of the trace. Where all of them are numbers, the parameters that f uses say which trace that is.
+// join converts all Values to floats of the current trace. If all are constants, the parameters that f uses identify
+// the trace.
 func (p *problem) join() {
 	all := []*tensor.Value{&p.start, &p.t0, &p.times}
 	var in tensor.Value
@@ -89,9 +93,10 @@ func (p *problem) derivative(t, y tensor.Value) tensor.Value {
 	return dy.Float().BroadcastTo(shape...)
 }
 
-// RungeKutta4 is the classical method of order 4 with steps of one length between two times. It says nothing of its error: compare with twice as many.
+// RungeKutta4 is the classical fourth-order Runge–Kutta method, with equal steps between output times. It has no error
+// estimate, so check it against a solution with twice as many steps.
 type RungeKutta4 struct {
-	Steps int // from one time to the next; 0: 10
+	Steps int // between consecutive output times; 0 means 10
 }
 
 func (m RungeKutta4) solve(p *problem) tensor.Value {

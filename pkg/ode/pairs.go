@@ -4,10 +4,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// DormandPrince is the method of order 5 with an error estimate of order 4 that SciPy calls RK45: for equations that are not stiff.
+// DormandPrince is the adaptive Runge–Kutta method of order 5 with an error estimate of order 4 (SciPy's RK45), for
+// non-stiff equations.
 type DormandPrince struct {
-	RelTol, AbsTol float64 // of the error of a step; 0: 1e-6
-	MaxSteps       int     // in all, steps that are tried again counted; 0: 1,000
+	RelTol, AbsTol float64 // local error tolerances; 0 means 1e-6
+	MaxSteps       int     // in total, including rejected steps; 0 means 1,000
 }
 
 func (m DormandPrince) solve(p *problem) tensor.Value {

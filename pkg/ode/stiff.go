@@ -6,11 +6,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
-// Rosenbrock is Hairer's and Wanner's method RODAS of order 4 with an error estimate of order 3, for stiff equations: those in which something decays much
-// faster than what is looked at. A step solves a linear system of as many equations as y has numbers.
+// Rosenbrock is Hairer and Wanner's RODAS method, of order 4 with an error estimate of order 3. It is for stiff
+// equations, in which some components decay much faster than the time scale of interest. Each step solves a linear
+// system of the size of y.
 type Rosenbrock struct {
-	RelTol, AbsTol float64 // of the error of a step; 0: 1e-6
-	MaxSteps       int     // in all, steps that are tried again counted; 0: 1,000
+	RelTol, AbsTol float64 // local error tolerances; 0 means 1e-6
+	MaxSteps       int     // in total, including rejected steps; 0 means 1,000
 }
 
 func (m Rosenbrock) solve(p *problem) tensor.Value {
@@ -88,12 +89,12 @@ func (m *rodas) derivatives(f *system, t, y tensor.Value, uses []tensor.Value) (
 	return jacobian, slope
 }
 
-// identity returns the n×n matrix with 1 on its diagonal.
+// identity returns the n×n identity matrix.
 func identity(in tensor.Value, n int) tensor.Value {
 	return tensor.In(in, tensor.Iota(tensor.I32, 0, n, n).Eq(tensor.Iota(tensor.I32, 1, n, n)).Convert(in.DType()))
 }
 
-// inverted returns the inverse of a square matrix, by Gauss's and Jordan's elimination with the largest pivot of each column.
+// inverted inverts a square matrix by Gauss–Jordan elimination with partial pivoting.
 func inverted(a tensor.Value) tensor.Value {
 	return tensor.CustomVJP("inverse", []tensor.Value{a}, func(in []tensor.Value) []tensor.Value {
 		a := in[0]
