@@ -26,7 +26,7 @@ func (b *backend) Builder(string) compute.Builder {
 	return &builder{main: &function{notimplemented.Function{ErrFn: missing}, b}}
 }
 
-// Capabilities has the types; the operations are those that don't return an error.
+// Capabilities lists the supported dtypes. Unsupported operations return an error when called.
 func (b *backend) Capabilities() compute.Capabilities {
 	c := b.Backend.Capabilities()
 	for _, d := range types {
@@ -35,7 +35,7 @@ func (b *backend) Capabilities() compute.Capabilities {
 	return c
 }
 
-// types are GoMLX's element types by drey's.
+// types maps drey's element types to GoMLX's.
 var types = map[tensor.DType]dtypes.DType{
 	tensor.Bool: dtypes.Bool, tensor.I32: dtypes.Int32, tensor.I64: dtypes.Int64, tensor.U32: dtypes.Uint32, tensor.U64: dtypes.Uint64,
 	tensor.F32: dtypes.Float32, tensor.F64: dtypes.Float64,
@@ -67,12 +67,12 @@ func (b *builder) OpShape(v compute.Value) (shapes.Shape, error) {
 	return shapeOf(v.(tensor.Value)), nil
 }
 
-// missing is the error of an operation that is not here. GoMLX writes out fused ones.
+// missing returns the error for an unsupported operation. GoMLX responds by decomposing fused operations.
 func missing(op compute.OpType) error {
 	return fmt.Errorf("%w: drey has no operation %s: use layers that do without it", compute.ErrNotImplemented, op)
 }
 
-// Compile returns nothing to run: drey compiles the program that the network is a part of.
+// Compile returns no executable, because drey compiles the enclosing program.
 func (b *builder) Compile() (compute.Executable, error) { return nil, nil }
 
 // function records operations; those of notimplemented.Function are errors that name them.

@@ -1,5 +1,6 @@
-// Package network puts neural networks into models: layers of github.com/gomlx/gomlx, whose weights have priors or are fitted. GoMLX builds its graph against a
-// backend that records drey's operations, so that a network is a part of the model's program like any other.
+// Package network embeds neural networks in models. It uses the layers of github.com/gomlx/gomlx, with weights that
+// either have priors or are optimised. GoMLX builds its graph against a backend that records drey's operations, so a
+// network becomes an ordinary part of the model's program.
 //
-// Programs that don't import this package have nothing of GoMLX in them.
+// Programs that don't import this package do not link GoMLX.
 package network

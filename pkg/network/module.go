@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Prior returns the distribution of the elements of a variable: weight is its path in the network, such as hidden/dense/biases. The
-// distribution has the variable's shape, or is one for all elements.
+// Prior returns the prior of a network variable. weight is its path, such as hidden/dense/biases. The distribution
+// either has the variable's shape or is broadcast to it.
 type Prior func(weight string, shape []int) dist.Distribution
 
 // Normal is the prior that gives every weight the distribution Normal(0, scale).
@@ -24,15 +24,17 @@ func Normal(scale any) Prior {
 	return func(string, []int) dist.Distribution { return dist.Normal(0.0, scale) }
 }
 
-// Module returns what a network makes of x. build gets a scope for variables and x, and returns the output, as functions that GoMLX trains do.
-// Each variable that it uses is a site, NAME/PATH, with a distribution of prior.
+// Module applies a Bayesian neural network to x. build takes a variable scope and the input and returns the output,
+// like a GoMLX model function. Each variable that it uses becomes a latent site NAME/PATH, with its distribution from
+// prior.
 func Module(c *model.Context, name string, prior Prior, x any, build func(scope *ml.Scope, x *graph.Node) *graph.Node) tensor.Value {
 	return apply(name, x, build, func(path string, shape []int) tensor.Value {
 		return c.Sample(name+"/"+path, dist.Expand(prior(path, shape), shape...))
 	})
 }
 
-// Params is Module for a network without priors: each variable is a Param, NAME/PATH, which a fit changes. It serves in a model and in a guide.
+// Params is like Module for a network without priors: each variable is a Param named NAME/PATH, which variational
+// inference optimises. It can be used in a model or in a guide.
 func Params(c *model.Context, name string, x any, build func(scope *ml.Scope, x *graph.Node) *graph.Node) tensor.Value {
 	input := tensor.Lift(x)
 	return apply(name, input, build, func(path string, shape []int) tensor.Value {
@@ -40,8 +42,8 @@ func Params(c *model.Context, name string, x any, build func(scope *ml.Scope, x 
 	})
 }
 
-// first returns where a variable begins, in the trace of v: the factors of a normalisation at 1, biases at 0, and weights at random numbers of their name, as
-// wide as Glorot & Bengio (2010), equation 16, have them.
+// first returns the initial value of a variable, in the trace of v: 1 for normalisation gains, 0 for biases, and for
+// weights a uniform draw seeded by the name (Glorot & Bengio (2010), equation 16).
 func first(v tensor.Value, name string, shape []int) tensor.Value {
 	zero := tensor.In(v, tensor.Zeros(tensor.U32))
 	last := name[strings.LastIndex(name, "/")+1:]
@@ -55,7 +57,7 @@ func first(v tensor.Value, name string, shape []int) tensor.Value {
 	return k.Uniform(shape...).Sub(0.5).Mul(2 * math.Sqrt(6/float64(shape[0]+tensor.NumElements(shape[1:]))))
 }
 
-// apply returns what a network makes of x, given its variables.
+// apply applies a network to x, given its variables.
 func apply(name string, x any, build func(*ml.Scope, *graph.Node) *graph.Node, variable func(path string, shape []int) tensor.Value) tensor.Value {
 	input := tensor.Lift(x).Float()
 	defer named(name)
@@ -71,10 +73,10 @@ func apply(name string, x any, build func(*ml.Scope, *graph.Node) *graph.Node, v
 	return b.results[0]
 }
 
-// inputName is the name of the parameter that x is; no variable has it, since their paths begin with a slash.
+// inputName names the input parameter. It cannot clash with a variable, since their paths begin with a slash.
 const inputName = "input x"
 
-// named, deferred, makes a *tensor.Error of what GoMLX panics with.
+// named, when deferred, converts a GoMLX panic to a *tensor.Error.
 func named(name string) {
 	r := recover()
 	if r == nil {

@@ -164,7 +164,7 @@ func (f *function) Iota(shape shapes.Shape, axis int) (value, error) {
 	return tensor.In(f.backend.anchor, tensor.Iota(typeOf(shape.DType), axis, shape.Dimensions...)), nil
 }
 
-// constant returns the elements of a slice, whatever numbers it has.
+// constant converts a slice of any numeric type to a constant.
 func (f *function) constant(flat any, dims []int) (value, error) {
 	v := reflect.ValueOf(flat)
 	if v.Kind() != reflect.Slice {

@@ -2,13 +2,14 @@ package network
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// operands returns those of a Value that an operation has made, and whether it has.
+// operands returns the operands of v and reports whether op produced it.
 func operands(v tensor.Value, op tensor.Op) ([]tensor.Value, bool) {
 	return v.Node().In, v.Node().Op == op
 }
 
-// softplusOf returns x where a choice is what GoMLX writes for log(1 + exp(x)), and else an absent Value: where x − 0 is finite max(x, 0) +
-// log1p(exp(−|x − 0|)), and else x + 0. As one operation it takes a third of the time with its gradient.
+// softplusOf recognises GoMLX's expansion of log(1 + exp(x)) and returns x, or an absent Value if there is no match.
+// The pattern selects max(x, 0) + log1p(exp(−|x − 0|)) where x − 0 is finite, and x + 0 elsewhere. The fused operation
+// takes a third of the time, including its gradient.
 func softplusOf(finite, yes, no tensor.Value) (x tensor.Value) {
 	sum, isSum := operands(no, tensor.OpAdd)
 	terms, areTerms := operands(yes, tensor.OpAdd)
