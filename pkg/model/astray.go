@@ -6,11 +6,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// offOrigin is where astray runs a model: variables without bounds are negative there, and all others are inside theirs.
+// offOrigin is the unconstrained coordinate at which astray evaluates a model: unbounded variables are negative there.
 const offOrigin = -1.0
 
-// astray notes a variable that can bring a parameter out of its domain, as Normal(0, 1) can the rate of a Poisson: the density is NaN or minus
-// infinity there, which chains only tell as divergences. lay has seen to those that are out of it at the origin.
+// astray warns of a variable that can take a parameter out of its domain, such as a Normal(0, 1) used as a Poisson
+// rate. The log density is NaN or minus infinity there, which samplers report only as divergences. lay has already
+// rejected parameters that are invalid at the origin.
 func (k *compiler) astray() {
 	found := layout{slots: map[string]slot{}, replaced: map[string]bool{}}
 	_, err := k.m.trace("astray", keyParams(), nil, func(p Program, key, _ []tensor.Value) []result {

@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// nameOperand, deferred, adds to an error about wrong elements the site whose value they are: a model is first run where all numbers on
-// unconstrained space are 0, and a scale that is a variable without bounds is 0 there.
+// nameOperand, when deferred, adds the responsible site to an error about invalid elements. A model is first evaluated
+// at the origin of unconstrained space, where an unbounded variable used as a scale is 0.
 func (t *Trace) nameOperand() {
 	r := recover()
 	if r == nil {
@@ -30,7 +30,7 @@ func (t *Trace) nameOperand() {
 	panic(r)
 }
 
-// siteOf returns the site that v is the value of, but for its shape, its sign or its type; nil for none.
+// siteOf returns the site whose value is v, up to shape, sign and type, or nil.
 func (t *Trace) siteOf(v tensor.Value) *Site {
 	for {
 		i := slices.IndexFunc(t.Sites, func(s *Site) bool { return s.Value.IsValid() && s.Value.Node() == v.Node() })
@@ -46,7 +46,7 @@ func (t *Trace) siteOf(v tensor.Value) *Site {
 	}
 }
 
-// findGaps finds the sites whose log densities, the results of f, are NaN for missing elements of the data.
+// findGaps finds the sites whose log densities, the results of f, are NaN because of missing data.
 func (k *compiler) findGaps(f *tensor.Func) {
 	for i, c := range k.m.Columns {
 		if len(k.m.data.Groups[dataset.MissingRow(c.Name)]) == 0 {
@@ -64,7 +64,8 @@ func (k *compiler) findGaps(f *tensor.Func) {
 	}
 }
 
-// spreads reports whether v is NaN where the columns that known begins with are: a Select or a comparison leaves it out.
+// spreads reports whether NaN propagates to v from the columns that known is seeded with. A Select or a comparison
+// stops it.
 func spreads(v tensor.Value, known map[*tensor.Node]bool) bool {
 	n := v.Node()
 	if is, ok := known[n]; ok {

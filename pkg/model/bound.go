@@ -11,22 +11,23 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
-// estimator traces bundle.Guide.Bound. The ELBO is the mean of a sum of terms: the log densities of the model's sites, less those of the guide's.
+// estimator traces bundle.Guide.Bound. The ELBO is the expectation of a sum of terms: the log densities of the model's
+// sites minus those of the guide's.
 type estimator struct {
 	k      *compiler
 	params tensor.Param
 
 	listed discretes       // the guide's sites that are enumerated
-	parts  map[term]choice // which terms depend on them, and which on sites that are summed out of the model
+	parts  map[term]choice // the terms that depend on those, or on the model's marginalised sites
 }
 
-// term names one.
+// term identifies a term of the ELBO.
 type term struct {
 	site  string
 	guide bool
 }
 
-// choice says of terms whose values they take, besides those that were drawn.
+// choice classifies a term by the discrete sites it depends on: only sampled, also marginalised, or also enumerated.
 type choice int
 
 const (
@@ -81,7 +82,7 @@ func (b *estimator) program() (*tensor.Func, error) {
 	return bundle.WithGradient(f, false)
 }
 
-// trace returns a program (tilt f[], parameters, seed, columns…, indices…, values of some discrete sites…) of the terms that a choice has.
+// trace returns a program (tilt f[], parameters, seed, columns…, indices…, discrete values…) for the terms of class c.
 func (b *estimator) trace(c choice, of *discretes, terms func(h *learning, guide, model *Trace, tilt tensor.Value) []result) (*tensor.Func, error) {
 	plates, trail := b.k.indexParams()
 	if of != nil {
@@ -116,7 +117,7 @@ func each(guide, model *Trace) func(yield func(term, *Site) bool) {
 	}
 }
 
-// cost returns the term of a site, an element for each of its batch.
+// cost returns the term of a site, with the site's batch shape.
 func (t term) cost(s *Site) tensor.Value {
 	if t.guide {
 		return s.LogDensity().Neg()
@@ -124,7 +125,7 @@ func (t term) cost(s *Site) tensor.Value {
 	return s.LogDensity()
 }
 
-// sort finds the choice of each term.
+// sort classifies each term.
 func (b *estimator) sort(h *learning, guide, model *Trace) {
 	var summed []tensor.Value
 	for _, name := range b.k.layout.discrete.names {
@@ -147,8 +148,8 @@ func (b *estimator) sort(h *learning, guide, model *Trace) {
 	}
 }
 
-// drawnTerms returns the sum of the terms that need no other values than those drawn, with the gradient that discrete draws add, and the log probability of
-// these draws.
+// drawnTerms returns the sum of the terms that depend only on sampled values, including the score-function gradient of
+// the discrete draws, and the log probability of those draws.
 func (b *estimator) drawnTerms(h *learning, guide, model *Trace, zero tensor.Value) []result {
 	b.sort(h, guide, model)
 	zero = tensor.ZerosLike(zero)
@@ -164,7 +165,7 @@ func (b *estimator) drawnTerms(h *learning, guide, model *Trace, zero tensor.Val
 		case b.parts[t] != ofDrawn:
 		case !t.guide:
 			s.addTo(gain)
-		case slices.Contains(h.discrete, s.Name): // at a value that is held its gradient is the score, whose mean is 0
+		case slices.Contains(h.discrete, s.Name): // at a fixed value its gradient is the score, whose mean is 0
 			scores = scores.Sub(s.LogDensity().Sum().StopGradient())
 		default:
 			s.addTo(loss)
@@ -173,14 +174,14 @@ func (b *estimator) drawnTerms(h *learning, guide, model *Trace, zero tensor.Val
 	return []result{{"bound", scores.Add(gain.Total()).Sub(loss.Total())}, {"log_probability", all}}
 }
 
-// scored returns 0, with the gradient of a log probability times a cost. Source: Schulman, Heess, Weber & Abbeel (2015), "Gradient estimation using
-// stochastic computation graphs", theorem 1.
+// scored returns a surrogate with value 0 whose gradient is that of logProb times cost (the score-function estimator).
+// Source: Schulman, Heess, Weber & Abbeel (2015), "Gradient estimation using stochastic computation graphs", theorem 1.
 func scored(logProb, cost tensor.Value) tensor.Value {
 	return logProb.Sub(logProb.StopGradient()).Mul(cost.StopGradient()).Sum()
 }
 
-// downstream returns what the draw of a discrete site is charged with. But for the loss trace that is not all terms, only those that are computed from it, and
-// within a plate only the same element of these: the others add noise alone.
+// downstream returns the cost attributed to the draw of a discrete site. Except under TraceLoss, it includes only the
+// terms that depend on the site and, within a plate, only their matching element. The others would only add variance.
 func (b *estimator) downstream(s *Site, h *learning, guide, model *Trace) tensor.Value {
 	all := b.k.opts.Loss == bundle.TraceLoss || h.stepwise[s.Name]
 	on := dependentsOf([]tensor.Value{s.Value})
@@ -196,7 +197,8 @@ func (b *estimator) downstream(s *Site, h *learning, guide, model *Trace) tensor
 	return total
 }
 
-// within sums an array of a batch shape over all axes but those of some plates, which stay where they are, counted from the last one.
+// within sums a batch-shaped array over all axes except those of the given plates, which keep their positions from the
+// right.
 func within(x tensor.Value, plates []Plate) tensor.Value {
 	var shape, others []int
 	for axis, n := range x.Shape() {
@@ -214,7 +216,7 @@ func within(x tensor.Value, plates []Plate) tensor.Value {
 	return x.Sum(others...).Reshape(shape...)
 }
 
-// summedTerms returns the factors that sites are summed out of.
+// summedTerms returns the factors that depend on marginalised sites.
 func (b *estimator) summedTerms(_ *learning, guide, model *Trace, _ tensor.Value) (out []result) {
 	for t, s := range each(guide, model) {
 		if b.parts[t] == ofSummed {
@@ -237,8 +239,9 @@ func (b *estimator) listedTerms(_ *learning, guide, model *Trace, tilt tensor.Va
 	return out
 }
 
-// divergences replaces the two terms of each site by their mean given the other sites, where that has a formula: the Kullback–Leibler divergence. The mean is
-// another where the model's distribution is computed from what the guide draws of the site's own value.
+// divergences replaces the two terms of each site with the analytic Kullback–Leibler divergence, their conditional
+// expectation, where one is available. This is not valid if the model's distribution depends on the guide's draw of the
+// same site.
 func divergences(guide, model *Trace, stepwise map[string]bool) {
 	for _, q := range guide.Sites {
 		p := model.Site(q.Name)

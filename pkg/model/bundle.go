@@ -12,8 +12,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
-// manyOperations are more than a model has without a long loop in Go: an autoregression of 100 steps that is written out has 1,800 with its
-// gradient, one of 1,000 steps 17,000.
+// manyOperations is a program size that suggests a long unrolled loop. An unrolled autoregression has 1,800 operations
+// with its gradient at 100 steps, and 17,000 at 1,000 steps.
 const manyOperations = 10_000
 
 // Options configure Compile.
@@ -71,14 +71,14 @@ type compiler struct {
 	supports map[string]string // Bundle.Supports
 	gaps     map[string]string // Bundle.Gaps
 	notes    []string          // Bundle.Notes
-	apart    map[string]bool   // latent sites that NonCentred takes
+	apart    map[string]bool   // latent sites that NonCentred supports
 	density  *tensor.Func      // Bundle.Density
-	factors  *tensor.Func      // of the density, a result each, for values of the discrete sites; nil where there are none
+	factors  *tensor.Func      // one result per factor of the density, given the discrete sites; nil without any
 
-	found      *Trace   // of lay, whose Values have no meaning any more
+	found      *Trace   // the trace from lay; its Values are no longer valid
 	continued  bool     // a site's distribution is a dist.Continued
-	unobserved bool     // observations may lack data: they are drawn, for predictions
-	rows       *rowwise // of predictions for other rows
+	unobserved bool     // observed sites may lack data and are then sampled, for predictions
+	rows       *rowwise // for predictions on new rows
 }
 
 // Compile traces the programs of a model. An error names the site and its source location.
@@ -121,7 +121,7 @@ func Compile(m *Model, opts Options) (_ *Bundle, err error) {
 	return k.bundle(density)
 }
 
-// bundle traces the programs of a model that is laid out, besides its log density.
+// bundle traces the remaining programs of a model, given its layout and log density.
 func (k *compiler) bundle(density *tensor.Func) (_ *Bundle, err error) {
 	k.astray()
 	b := &Bundle{LogDensity: density}
@@ -181,7 +181,7 @@ func CompilePrior(m *Model) (_ *Bundle, err error) {
 	return &Bundle{Manifest: k.manifest, Prior: f}, nil
 }
 
-// optional builds a program that some models cannot have, those whose distributions have no sampler for example.
+// optional builds a program that not every model supports, for example because a distribution has no sampler.
 func (k *compiler) optional(name string, build func() (*tensor.Func, error)) *tensor.Func {
 	f, err := build()
 	if err != nil {
@@ -198,7 +198,7 @@ func (k *compiler) positionParam() tensor.Param {
 	return tensor.Param{Name: inPosition, DType: k.m.Float, Shape: []int{k.layout.dim}, Finite: true}
 }
 
-// Names of parameters of programs that have no name of the model's.
+// Names of the program parameters that don't come from the model.
 const (
 	inPosition = "position"
 	inSeed     = "seed"
@@ -210,12 +210,13 @@ func keyParams() []tensor.Param {
 	return []tensor.Param{{Name: inSeed, DType: tensor.U64}, {Name: inChain, DType: tensor.U32}, {Name: inDraw, DType: tensor.U32}}
 }
 
-// keyOf returns the key of keyParams. Starts are few, and rolled take XLA half the time to compile.
+// keyOf builds a key from the values of keyParams. Initialisation runs rarely, so it uses the rolled generator, which
+// halves XLA's compile time.
 func keyOf(v []tensor.Value, p rng.Purpose) rng.Key {
 	return rng.Key{Seed: v[0], Chain: v[1], Draw: v[2], Purpose: p, Rolled: p == rng.PurposeInit}
 }
 
-// lay runs the model once to find its sites and lay out the position. With prior set, all sites are drawn instead.
+// lay runs the model once to find its sites and lay out the position. If prior is set, all sites are sampled instead.
 func (k *compiler) lay(prior bool) error {
 	var t *Trace
 	var plates []PlateInfo
@@ -255,8 +256,8 @@ func (k *compiler) lay(prior bool) error {
 	return k.describe(t, f)
 }
 
-// describing says of random sites what their support is. A bound that is computed from data takes instructions, so that it can't wait until the
-// program is finished.
+// describing records the support of random sites. A bound computed from data emits instructions, so this must happen
+// before the trace ends.
 type describing struct{ passive }
 
 func (describing) Postprocess(s *Site) {
@@ -317,7 +318,7 @@ func (k *compiler) describe(t *Trace, f *tensor.Func) (err error) {
 	return nil
 }
 
-// nameGroups gives dimensions that are called as groups of the data are, and have as many elements everywhere, the groups' names.
+// nameGroups labels a dimension with the levels of the factor of the same name, if its size matches in every site.
 func (k *compiler) nameGroups() {
 	sizes := map[string]int{} // -1: they differ
 	for _, s := range k.manifest.Sites {
@@ -352,7 +353,7 @@ func uniquePlates(all []PlateInfo) []PlateInfo {
 	return out
 }
 
-// siteValues returns the values of the sites that keep holds for, in order.
+// siteValues returns the values of the sites that satisfy keep, in order.
 func siteValues(t *Trace, keep func(*Site) bool) []result {
 	var out []result
 	for _, s := range t.Sites {
@@ -363,7 +364,7 @@ func siteValues(t *Trace, keep func(*Site) bool) []result {
 	return out
 }
 
-// indexParams returns the plates of which a log density reads a subsample, and its parameters for their rows.
+// indexParams returns the subsampled plates and the log density's parameters for their indices.
 func (k *compiler) indexParams() (subsampled []string, index []tensor.Param) {
 	for _, p := range k.manifest.Plates {
 		if p.Rows < p.Size && !k.opts.AllRows {
@@ -374,7 +375,7 @@ func (k *compiler) indexParams() (subsampled []string, index []tensor.Param) {
 	return subsampled, index
 }
 
-// byPlate returns the first of some values by the names of plates.
+// byPlate maps each plate name to the value at the same index.
 func byPlate(plates []string, values []tensor.Value) map[string]tensor.Value {
 	out := map[string]tensor.Value{}
 	for i, name := range plates {
@@ -427,7 +428,7 @@ func (k *compiler) logDensity() (*tensor.Func, error) {
 	return g, nil
 }
 
-// rewritten returns a sum of log densities that is faster, and exact further out.
+// rewritten rewrites a sum of log densities to be faster and more accurate in the tails.
 func rewritten(f *tensor.Func) (_ *tensor.Func, err error) {
 	for _, rewrite := range []func(*tensor.Func) (*tensor.Func, error){algebra.BeforeGathers, algebra.ExactLogs, algebra.BeforeGathers} {
 		if f, err = rewrite(f); err != nil {
@@ -437,7 +438,7 @@ func rewritten(f *tensor.Func) (_ *tensor.Func, err error) {
 	return f, nil
 }
 
-// ownGradient reports whether a program has functions with derivatives of their own.
+// ownGradient reports whether a program calls functions with custom derivatives.
 func ownGradient(r *tensor.Region) bool {
 	return slices.ContainsFunc(r.Nodes, func(n *tensor.Node) bool {
 		return n.Op == tensor.OpCall || slices.ContainsFunc(n.Regions, ownGradient)

@@ -29,7 +29,7 @@ func (nonCentred) Reparam(s *Site) tensor.Value {
 	return tensor.Value{}
 }
 
-// ways are those to sample a site apart from what its distribution depends on.
+// way is a method of non-centring a site.
 type way int
 
 const (
@@ -38,7 +38,7 @@ const (
 	byQuantile
 )
 
-// apart returns the way for a random site.
+// apart returns the non-centring method that applies to a random site.
 func (s *Site) apart() way {
 	d := s.Dist
 	if t, ok := dist.AsTransformed(d); ok {
@@ -56,8 +56,8 @@ func (s *Site) apart() way {
 	return byNone
 }
 
-// findCentred marks the latent sites that NonCentred would sample otherwise: those whose log densities, the results of f, are computed from other latent
-// sites, too.
+// findCentred marks the centred latent sites: those whose log densities, the results of f, depend on other latent
+// sites.
 func findCentred(m *Manifest, f *tensor.Func, able func(s *SiteInfo) bool) {
 	l := links{loops: map[*tensor.Node]*tensor.Node{}}
 	l.enter(f.Body)
@@ -68,7 +68,7 @@ func findCentred(m *Manifest, f *tensor.Func, able func(s *SiteInfo) bool) {
 			continue
 		}
 		seen := map[*tensor.Node]bool{}
-		var others func(n *tensor.Node) bool // whether n is computed from a part of the position that is not the site's
+		var others func(n *tensor.Node) bool // whether n depends on another site's part of the position
 		others = func(n *tensor.Node) bool {
 			if n == nil || seen[n] {
 				return false

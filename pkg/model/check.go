@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
-// dataCheck builds the program that checks observations against their supports. It checks a site where data and constants
-// alone decide; a support that depends on latent values cannot be checked before sampling.
+// dataCheck builds the program that checks observations against their supports. It covers only sites whose support
+// depends on data and constants alone; other supports are not known before sampling.
 func (k *compiler) dataCheck() (*tensor.Func, error) {
 	return k.m.trace("data_check", []tensor.Param{k.positionParam()}, nil, func(p Program, lead, _ []tensor.Value) []result {
 		t := record(p.With(handle(allRows{}), handle(positioned{layout: &k.layout, position: lead[0]}), handle(checking{})), false)
@@ -25,7 +25,7 @@ func (k *compiler) dataCheck() (*tensor.Func, error) {
 	})
 }
 
-// checking compares what is observed with its support.
+// checking compares observed values with their support.
 type checking struct{ passive }
 
 func (checking) Postprocess(s *Site) {
@@ -34,7 +34,7 @@ func (checking) Postprocess(s *Site) {
 	}
 }
 
-// inSupport returns where the site's value is in its support or masked, and the value, with an element for each.
+// inSupport returns where the site's value is in its support or masked, and the value broadcast to match.
 func (s *Site) inSupport() (ok, value tensor.Value) {
 	ok = dist.InSupport(s.Dist, s.Value)
 	if s.mask.IsValid() {
@@ -43,8 +43,8 @@ func (s *Site) inSupport() (ok, value tensor.Value) {
 	return ok, s.Value.BroadcastTo(slices.Concat(ok.Shape(), s.Dist.Event())...)
 }
 
-// startCheck builds the program that checks given starts against the supports of their sites. A support that depends on a
-// start that is drawn can't be checked before it is.
+// startCheck builds the program that checks user-supplied initial values against their supports. It skips supports that
+// depend on a random initial value.
 func (k *compiler) startCheck() (*tensor.Func, error) {
 	if len(k.opts.Given) == 0 {
 		return k.m.trace("start_check", keyParams(), nil, func(Program, []tensor.Value, []tensor.Value) []result { return nil })

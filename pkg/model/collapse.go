@@ -40,7 +40,7 @@ type collapsing struct {
 type child struct {
 	site, parent *Site
 	likelihood   dist.Likelihood
-	from         algebra.Affine // the parameter from the variable
+	from         algebra.Affine // the parameter as a function of the variable
 }
 
 // parameter returns the parameter of the child for a value of the variable.
@@ -79,7 +79,7 @@ func (h *collapsing) Process(s *Site) {
 	h.parents = append(h.parents, s)
 }
 
-// Postprocess finds what depends on the collapsed variables, in programs that need densities.
+// Postprocess finds the children of the collapsed variables, in programs that need densities.
 func (h *collapsing) Postprocess(s *Site) {
 	for _, parent := range h.parents {
 		if h.done || s == parent || !parent.held {
@@ -117,8 +117,9 @@ func (s *Site) childOf(parent *Site) child {
 	return c
 }
 
-// finish gives the children their densities and adds what is left of the marginal density: for any value of the variable x,
-// log p(y) = log p(y | x) + log p(x) - log p(x | y) (Chib 1995, JASA 90, 1313-1321, equation 5). The posterior mean keeps the digits.
+// finish sets the children's densities and adds the remainder of the marginal density. For any value x of the variable,
+// log p(y) = log p(y | x) + log p(x) - log p(x | y) (Chib 1995, JASA 90, 1313-1321, equation 5). Using the posterior
+// mean for x avoids loss of precision.
 func (h *collapsing) finish() {
 	h.done = true
 	for _, parent := range h.parents {
@@ -146,7 +147,7 @@ func (h *collapsing) finish() {
 	}
 }
 
-// separate fails where two collapsed variables meet: their posterior is a joint one.
+// separate fails if two collapsed variables interact, because their posterior would not factorise.
 func (h *collapsing) separate(parent *Site, rest tensor.Value) {
 	for _, other := range h.parents {
 		if other != parent && algebra.DependsOn(rest, other.Value, map[*tensor.Node]bool{}) {
@@ -155,7 +156,7 @@ func (h *collapsing) separate(parent *Site, rest tensor.Value) {
 	}
 }
 
-// add adds the evidence of a child, an element for each of its batch, to the sum for each element of the variable.
+// add accumulates a child's sufficient statistic, which has the child's batch shape, by element of the variable.
 func (c child) add(sum, evidence tensor.Value) tensor.Value {
 	if !evidence.IsValid() {
 		return sum
@@ -186,7 +187,7 @@ func (c child) add(sum, evidence tensor.Value) tensor.Value {
 	return evidence
 }
 
-// reference returns a value in the support of a collapsed site, a node of its own in the trace of anchor.
+// reference returns a value in the support of a collapsed site, as a distinct node in the trace of anchor.
 func (s *Site) reference(anchor tensor.Value) tensor.Value {
 	x := 0.5
 	if event := s.Dist.Event(); len(event) > 0 {
@@ -195,12 +196,12 @@ func (s *Site) reference(anchor tensor.Value) tensor.Value {
 	return tensor.In(anchor, tensor.Full(x, s.shape()...)).StopGradient()
 }
 
-// hold gives a collapsed site the value whose way through the model shows what depends on it.
+// hold gives a collapsed site a placeholder value, through which its dependents are found.
 func (s *Site) hold(anchor tensor.Value) {
 	s.Value, s.held = s.reference(anchor), true
 }
 
-// posteriors runs a model at a position and returns the posteriors of the sites that Collapse integrated out, by their names.
+// posteriors runs a model at a position and returns the conditional posteriors of the collapsed sites by name.
 func (k *compiler) posteriors(p Program, position tensor.Value) map[string]dist.Distribution {
 	out := map[string]dist.Distribution{}
 	for _, s := range k.manifest.Sites {
@@ -215,7 +216,7 @@ func (k *compiler) posteriors(p Program, position tensor.Value) map[string]dist.
 	return out
 }
 
-// returning draws sites that Collapse integrated out from their posteriors.
+// returning samples collapsed sites from their conditional posteriors.
 type returning struct {
 	passive
 	posteriors map[string]dist.Distribution

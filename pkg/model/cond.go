@@ -54,7 +54,7 @@ func (c *Context) cond(pred tensor.Value, then, els func(c *Context) []tensor.Va
 	return out[:results:results]
 }
 
-// settle makes one log density of that of a site with its mask and scales, which another branch may lack.
+// settle folds a site's mask and scales into its log density, since the other branch may not have them.
 func (s *Site) settle() {
 	if s.logProb.IsValid() {
 		s.logProb = s.LogDensity()
@@ -62,7 +62,7 @@ func (s *Site) settle() {
 	}
 }
 
-// match puts the sites of the other branch into the order of those of in.
+// match reorders the sites of the other branch to match those of in.
 func (in *inner) match(other *inner) {
 	names := func(of *inner) (out []string) {
 		for _, s := range of.sites {

@@ -21,7 +21,7 @@ func (c *Context) Conditional(name string, d dist.Distribution) {
 	}
 }
 
-// conditionals collects what Conditional says.
+// conditionals collects the distributions passed to Conditional.
 type conditionals struct {
 	passive
 	of map[string]dist.Distribution
@@ -48,7 +48,8 @@ func (k *compiler) conditionals() (*tensor.Func, error) {
 	return f, cmp.Or(unsaid, err)
 }
 
-// drawGiven returns a draw of a site from its conditional distribution. It fails where chains would not hold fixed what the model's author takes as given.
+// drawGiven samples a site from its full conditional. It fails if the update would change a value that the conditional
+// treats as fixed.
 func (k *compiler) drawGiven(t *Trace, s *Site, d dist.Distribution, key rng.Key) tensor.Value {
 	if len(k.layout.at(s).steps) > 0 || s.gaps != nil {
 		s.fail("is in a Scan, and can't have draws of your own: give it another kernel")

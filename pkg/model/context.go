@@ -9,11 +9,11 @@ import (
 // carries. A Context is immutable; Plate, Mask and Scale return new ones. The zero Context has no handlers.
 type Context struct {
 	frames *frame
-	plates []Plate      // outermost first
+	plates []Plate      // the enclosing Scan step or Cond branch, or nil
 	inner  *inner       // the step of a Scan or the branch of a Cond that it declares sites in; nil: outside of any
 	anchor tensor.Value // any Value of the trace
-	asked  *any         // where With says which function it has, instead of running it
-	part   bool         // the data are some of all rows, maybe fewer than a subsample has
+	asked  *any         // if set, a With wrapper stores its function here instead of running it
+	part   bool         // the data are a subset of the rows, possibly smaller than a subsample
 }
 
 // Program is a model function that is already bound to its data.
@@ -72,7 +72,7 @@ func (c *Context) Observe(name string, d dist.Distribution, y any, opts ...SiteO
 	}
 	v := c.visit(s, opts)
 	if literal && dist.ValueType(s.Dist, tensor.F64).IsFloat() {
-		return v.Float() // Go integers are what their partners are: here the numbers that d draws
+		return v.Float() // untyped integers take the type of d's values
 	}
 	return v
 }
@@ -94,8 +94,8 @@ func (c *Context) Param(name string, init any, constraint dist.Constraint) tenso
 	return c.visit(&Site{Name: name, Kind: ParamSite, Value: tensor.Lift(init), Constraint: constraint}, nil)
 }
 
-// visit takes a site through the handlers, innermost first, until one hides it from the rest, lets it act, and takes it
-// back through those that saw it.
+// visit passes a site through the handlers, innermost first, until one blocks it. It then evaluates the site and passes
+// it back through the same handlers.
 func (c *Context) visit(s *Site, opts []SiteOption) tensor.Value {
 	s.File, s.Line = tensor.CallerOutside()
 	s.context, s.Plates, s.inner = c, c.plates, c.inner

@@ -10,14 +10,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// continuing gives sites whose distribution is a dist.Continued, at new places, what follows from the values that they had in the run. So it does with observed
-// series, which go on from what was observed.
+// continuing conditions sites with a dist.Continued distribution, at new inputs, on their values in the fit. It also
+// continues observed series from their observations.
 type continuing struct {
-	before *Trace // of the run's data; nil: there is no such site
+	before *Trace // the trace of the training data; nil if no site needs it
 	rows   *rowwise
 	order  dataset.Succession
 	key    rng.Key
-	anew   rng.Key // for what is observed
+	anew   rng.Key // for observed sites
 }
 
 func (h continuing) Process(s *Site) {
@@ -39,7 +39,7 @@ func (h continuing) Process(s *Site) {
 	}
 }
 
-// Postprocess has a Scan go on from what was observed, as far as that goes, and not from what is predicted.
+// Postprocess feeds a Scan the observed values, where they exist, instead of the predicted ones.
 func (h continuing) Postprocess(s *Site) {
 	scans := s.scans()
 	if h.before == nil || s.Kind != Observed || s.conditioned || s.known.IsValid() || len(scans) != 1 || !h.order.Joined {
@@ -53,14 +53,14 @@ func (h continuing) Postprocess(s *Site) {
 	s.instead = tensor.Select(step.Lt(n), old.Value.At(step.Min(n-1)).Convert(s.Value.DType()), s.Value)
 }
 
-// mustBegin fails where a series can't go on: other rows don't begin with those of the run.
+// mustBegin fails unless the new rows start with the training rows, which a series needs in order to continue.
 func (s *Site) mustBegin(order dataset.Succession) {
 	if !order.Begins() {
 		s.fail("goes on from row to row: %s", cmp.Or(order.Doubt, "begin the data with the rows of the run"))
 	}
 }
 
-// following returns values of a series that go on from those that it had, x, where there are more of them now.
+// following extends the series x to the site's current length, sampling the new values given the old.
 func (s *Site) following(x tensor.Value, k rng.Key) tensor.Value {
 	d := dist.Expand(s.Dist, s.Batch...)
 	if dist.ValueType(d, tensor.F64).IsFloat() {
@@ -79,7 +79,7 @@ func (s *Site) following(x tensor.Value, k rng.Key) tensor.Value {
 	return s.typed(d, v)
 }
 
-// beforeParams returns the run's own columns as parameters of a program for other rows, where a site needs them.
+// beforeParams returns the training columns as parameters of a prediction program, if a site needs them.
 func (k *compiler) beforeParams() []tensor.Param {
 	if k.m.before == nil || !k.continued && len(k.toldSites()) == 0 {
 		return nil
@@ -95,7 +95,7 @@ func (m *Model) beforeParams() []tensor.Param {
 	return out
 }
 
-// past runs the model with the columns of the run and the values that its latent sites had; nil where no site needs it.
+// past runs the model on the training columns with the fitted latent values. It returns nil if no site needs that.
 func (k *compiler) past(columns []tensor.Value, latent map[string]tensor.Value, key rng.Key) *Trace {
 	if !k.continued || k.m.before == nil {
 		return nil
@@ -104,7 +104,7 @@ func (k *compiler) past(columns []tensor.Value, latent map[string]tensor.Value, 
 	return record(anchored(m.bind(m.widened(columns)), key.Seed).With(handle(allRows{}), handle(predicted{}), handle(recalled{values: latent}), Seed(key)), false)
 }
 
-// recalled gives latent sites the values that they had.
+// recalled sets latent sites to their fitted values.
 type recalled struct {
 	passive
 	values map[string]tensor.Value

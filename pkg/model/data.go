@@ -33,8 +33,8 @@ type Inputs struct {
 	float  tensor.DType
 }
 
-// inputs returns the model's data with these values of its columns. Those that the data lack have the element type that they would have, so that what is
-// observed has one type with data and without.
+// inputs returns the model's data with the given column values. Absent columns keep their element type, so that an
+// observed site has the same type with and without data.
 func inputs(b *dataset.Bound, float tensor.DType, columns []tensor.Value, statics map[string]int) Inputs {
 	in := Inputs{fields: b.Fields, float: float}
 	bound := b.Columns

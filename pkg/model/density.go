@@ -29,7 +29,7 @@ func (s *Site) masked() tensor.Value {
 	return s.logProb
 }
 
-// addTo adds the sum of LogDensity to a: what is the same for all elements multiplies the sum.
+// addTo adds the sum of LogDensity to a, applying factors common to all elements after the summation.
 func (s *Site) addTo(a *algebra.Sum) {
 	lp := s.masked()
 	factor := float64(s.scale * float64(tensor.NumElements(s.Batch)) / float64(lp.Size()))
@@ -64,7 +64,7 @@ func (s *Site) evaluate() {
 	s.checkFits("scale", s.scales)
 }
 
-// checkFits fails where a mask or scale, if there is one, does not broadcast to the site's batch shape.
+// checkFits fails if a mask or scale is present and does not broadcast to the site's batch shape.
 func (s *Site) checkFits(what string, v tensor.Value) {
 	if !v.IsValid() {
 		return

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// dimNames names the dimensions of a value of a site: plates by their axis of the batch shape, the last ones by the
-// site's own names, others as ArviZ does.
+// dimNames names the dimensions of a site's value: batch axes after their plates, trailing axes by the site's Dims, and
+// the rest by ArviZ's convention.
 func (s *Site) dimNames(shape []int) []string {
 	out := make([]string, len(shape))
 	for i := range out {
@@ -25,8 +25,8 @@ func (s *Site) dimNames(shape []int) []string {
 	return out
 }
 
-// batchRank returns how many of the dimensions of a value are batch dimensions. A deterministic value has no event shape
-// to tell: it is taken to have its plates' dimensions first and event dimensions after them where that fits.
+// batchRank returns the number of batch dimensions of a value. A deterministic value has no event shape, so its plate
+// dimensions are assumed to come first if the sizes fit.
 func (s *Site) batchRank(shape []int) int {
 	if s.Kind.Random() {
 		return len(shape) - len(s.Dist.Event())

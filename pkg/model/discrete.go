@@ -13,21 +13,22 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// discretes are the discrete latent sites of a model, which have no part of the position: they are summed out of the log density.
+// discretes are the discrete latent sites that are marginalised out of the log density. They are not part of the
+// position.
 type discretes struct {
 	names  []string
 	vars   []enumerate.Variable
-	values []tensor.Value // that they have while the model is laid out
+	values []tensor.Value // their placeholders during layout
 
-	stepwise []bool // whether each stands in a Scan
+	stepwise []bool // whether each is in a Scan
 
-	summedOut map[string]bool // these sites, and deterministic ones that are computed from them
+	summedOut map[string]bool // these sites and the deterministic ones that depend on them
 }
 
-// isDiscrete reports whether the site is a latent one that is to be summed out.
+// isDiscrete reports whether the site is a discrete latent site without a value yet.
 func (s *Site) isDiscrete() bool { return s.wanted() && s.Dist.Support().Discrete() }
 
-// add adds a site, which gets a value that is computed from anchor. It fails where its values can't be listed.
+// add registers a site and gives it a placeholder derived from anchor. It fails if the support cannot be enumerated.
 func (d *discretes) add(s *Site, anchor tensor.Value) {
 	if s.scale != 1 || s.scales.IsValid() {
 		s.fail("is a discrete latent variable whose log density is scaled, and to what power its values are summed is not said: scale what depends on it")
@@ -35,7 +36,7 @@ func (d *discretes) add(s *Site, anchor tensor.Value) {
 	d.list(s, anchor)
 }
 
-// list is add for a site whose scale doesn't matter.
+// list is like add, but allows a scaled site.
 func (d *discretes) list(s *Site, anchor tensor.Value) {
 	values := s.listed()
 	s.give(s.placeholder(anchor))
@@ -44,7 +45,7 @@ func (d *discretes) list(s *Site, anchor tensor.Value) {
 	d.values = append(d.values, s.Value)
 }
 
-// listed returns the values that an element of a discrete site can have: [K, event…]. It fails where they can't be listed.
+// listed enumerates the support of one element of a discrete site, [K, event…]. It fails if the support is not finite.
 func (s *Site) listed() *tensor.Array {
 	if n, ok := dist.SupportSize(s.Dist); !ok {
 		s.fail("is a discrete latent variable that can't be summed out: %s has no finite list of values (%s)%s", s.distribution(), s.Dist.Support(), s.unlisted(n))
@@ -68,15 +69,15 @@ func (s *Site) unlisted(int) string {
 	return ": dist.Truncated(d, 0, 50) bounds a count, GammaPoisson and mixtures have a sum done already, or observe it"
 }
 
-// placeholder returns a value for a discrete site in programs that don't need the right one. It is computed from what such programs vary, so that
-// what depends on it is seen to vary too.
+// placeholder returns an arbitrary valid value for a discrete site. It is computed from varies, so that its dependents
+// are not treated as constants.
 func (s *Site) placeholder(varies tensor.Value) tensor.Value {
 	v := dist.EnumerateSupport(s.Dist)
 	v = tensor.In(varies, v.Reshape(append([]int{v.Dim(0)}, s.Dist.Event()...)...).At(0))
 	return v.Add(varies.Reshape(-1).At(0).Convert(tensor.I32).Mul(0).Convert(v.DType()))
 }
 
-// params are the parameters of a program for the values of the sites.
+// params returns the program parameters for the sites' values.
 func (d *discretes) params() []tensor.Param {
 	out := make([]tensor.Param, len(d.names))
 	for i, v := range d.vars {
@@ -85,7 +86,7 @@ func (d *discretes) params() []tensor.Param {
 	return out
 }
 
-// mark finds the sites of a trace that are summed out.
+// mark finds the marginalised sites of a trace.
 func (d *discretes) mark(t *Trace, on dependents) {
 	d.summedOut = map[string]bool{}
 	for _, s := range t.Sites {
@@ -95,7 +96,7 @@ func (d *discretes) mark(t *Trace, on dependents) {
 	}
 }
 
-// describe says in a site's description that it is summed out, if it is.
+// describe records in s whether the site is marginalised.
 func (d *discretes) describe(s *SiteInfo) {
 	s.SummedOut = d.summedOut[s.Name]
 	if i := slices.Index(d.names, s.Name); i >= 0 {
@@ -103,7 +104,7 @@ func (d *discretes) describe(s *SiteInfo) {
 	}
 }
 
-// has reports whether a site is one of them.
+// has reports whether s is one of the marginalised sites.
 func (d *discretes) has(s *Site) bool { return slices.Contains(d.names, s.Name) }
 
 // valuing gives discrete latent sites their values.
@@ -123,7 +124,7 @@ func (h valuing) Process(s *Site) {
 	}
 }
 
-// dependents finds what is computed from given values.
+// dependents finds the values that depend on a given set.
 type dependents map[*tensor.Node]bool
 
 func dependentsOf(values []tensor.Value) dependents {
@@ -138,8 +139,8 @@ func (d dependents) has(v tensor.Value) bool {
 	return len(d) > 0 && v.IsValid() && algebra.DependsOn(v, tensor.Lift(0), d)
 }
 
-// factors returns the log density of a trace in which the discrete sites have the values given: what depends on none of them, and for each site
-// that does its log density.
+// factors splits the log density of a trace into one factor for each site that depends on the discrete values, and a
+// final sum of all other terms.
 func (t *Trace) factors(position tensor.Value, discrete []tensor.Value) []result {
 	d := dependentsOf(discrete)
 	a := algebra.NewSum(position)
@@ -162,7 +163,7 @@ func (t *Trace) factors(position tensor.Value, discrete []tensor.Value) []result
 	return append(out, result{"log_density", a.Total()})
 }
 
-// unguarded returns s without the guard of its log density that data decide, which a gets.
+// unguarded moves a support check that depends on no discrete site from the log density of s to a.
 func (s *Site) unguarded(a *algebra.Sum, d dependents) *Site {
 	n := s.logProb.Node()
 	if s.mask.IsValid() || s.scales.IsValid() || s.scale != 1 || n.Op != tensor.OpSelect || d.has(n.In[0]) {
@@ -173,7 +174,8 @@ func (s *Site) unguarded(a *algebra.Sum, d dependents) *Site {
 	return &out
 }
 
-// summed returns a program of factors, whose last parameters are the values of the discrete sites, as the program of their log density.
+// summed marginalises the discrete sites, the last parameters of the factor program f, and returns the log density
+// program.
 func (k *compiler) summed(f *tensor.Func) (*tensor.Func, error) {
 	d := &k.layout.discrete
 	f, err := enumerate.BeforeGathers(f)
@@ -196,7 +198,7 @@ func (k *compiler) summed(f *tensor.Func) (*tensor.Func, error) {
 	return g, err
 }
 
-// largest returns a program whose last parameters are the values of the discrete sites as one with the largest results for any values.
+// largest maximises each result of f over the discrete sites, its last parameters.
 func (d *discretes) largest(f *tensor.Func) (*tensor.Func, error) {
 	if len(d.names) == 0 {
 		return f, nil
@@ -204,8 +206,8 @@ func (d *discretes) largest(f *tensor.Func) (*tensor.Func, error) {
 	return d.without(f, func(args []tensor.Value) []tensor.Value { return enumerate.Largest(f, d.vars, args...) })
 }
 
-// given returns the program of a log likelihood, whose last parameters are the values of the discrete sites, as one with the log density of each
-// observation given the others. What follows the observed sites is left out.
+// given marginalises the discrete sites, the last parameters of the log likelihood program f. The result has the log
+// density of each observation given the others, and omits the results that follow the observed sites.
 func (d *discretes) given(f *tensor.Func) (*tensor.Func, error) {
 	if len(d.names) == 0 {
 		return f, nil
@@ -230,8 +232,8 @@ func (d *discretes) given(f *tensor.Func) (*tensor.Func, error) {
 	})
 }
 
-// withDiscrete returns the program Predictive with a parameter for each discrete site as one that draws their values from their distribution given the
-// position and the data.
+// withDiscrete replaces the discrete-site parameters of the predictive program f with draws from their conditional
+// posterior given the position and the data.
 func (k *compiler) withDiscrete(f *tensor.Func) (*tensor.Func, error) {
 	d := &k.layout.discrete
 	return d.without(f, func(args []tensor.Value) []tensor.Value {
@@ -252,7 +254,7 @@ func (k *compiler) withDiscrete(f *tensor.Func) (*tensor.Func, error) {
 	})
 }
 
-// without traces a program that has the parameters of f but for the values of the discrete sites, and results of the same names.
+// without traces a program with the result names of f, and with its parameters except for the discrete sites.
 func (d *discretes) without(f *tensor.Func, fn func(args []tensor.Value) []tensor.Value) (*tensor.Func, error) {
 	g, err := tensor.Trace(f.Name, f.Float, f.In[:len(f.In)-len(d.names)], fn)
 	if err == nil {

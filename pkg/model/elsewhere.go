@@ -87,7 +87,7 @@ func (f Function) Trace(t Task) (*Traced, error) {
 	return &Traced{Bundle: *b}, nil
 }
 
-// outlined returns the model of a task, whose columns have no elements.
+// outlined returns the model of a task. Its columns have no elements.
 func (f Function) outlined(t Task) (*Model, error) {
 	if f.wrong != nil {
 		return nil, f.wrong
@@ -119,10 +119,10 @@ func (f Function) outlined(t Task) (*Model, error) {
 	return m, err
 }
 
-// traced has the model's tracer do a task.
+// traced sends a task to the model's tracer.
 func (m *Model) traced(t Task) (*Traced, error) { return m.tracer.Trace(m.task(t)) }
 
-// task returns a task with what is known of the model.
+// task fills in t with the description of the model.
 func (m *Model) task(t Task) Task {
 	t.Name, t.Float, t.Mixed, t.Order, t.Replaced = m.Name, m.Float.String(), m.mixed, m.order, m.replaced
 	t.describe(m)
@@ -143,7 +143,7 @@ func (m *Model) Signature() (text string, ok bool) {
 	return string(b), err == nil
 }
 
-// describe sets what a task has of the model's data.
+// describe copies the description of the model's data into the task.
 func (t *Task) describe(m *Model) {
 	t.Columns, t.Statics, t.Groups, t.Below, t.Done = bundle.ColumnInfos(m.Columns), m.Statics, m.data.Groups, nil, nil
 	for _, c := range m.Columns {

@@ -25,7 +25,7 @@ func (h averaging) Process(s *Site) {
 	if s.Kind != Observed || s.known.IsValid() {
 		return
 	}
-	shape := s.shape() // one distribution of all rows has a mean for each, too
+	shape := s.shape() // a joint distribution over all rows also has a mean per row
 	if len(shape) != 1 || shape[0]%h.blocks != 0 {
 		s.fail("is no number for each row by itself, and has no average over rows")
 	}
@@ -48,7 +48,7 @@ func (h averaging) Process(s *Site) {
 	s.Kind, s.Dist, s.hidden = Deterministic, nil, true
 }
 
-// weights returns the factors of an observed site's log density that are values, in the site's shape.
+// weights returns the traced scale factors of an observed site's log density, in the site's shape.
 func (s *Site) weights() tensor.Value {
 	if s.scales.IsValid() {
 		return s.scales.BroadcastTo(s.shape()...)

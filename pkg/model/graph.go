@@ -18,7 +18,7 @@ func Graph(m *Model) (string, error) {
 	return s.DOT(m.Name), nil
 }
 
-// groping gives variables whose distribution has no sampler some value.
+// groping gives every latent site an arbitrary value, even if its distribution has no sampler.
 type groping struct {
 	passive
 	key rng.Key
@@ -50,7 +50,7 @@ func (g *Structure) DOT(name string) string {
 	return b.String()
 }
 
-// cluster writes the sites whose plates begin with some, each further plate in a frame.
+// cluster writes the sites inside the given plates, with a subgraph for each nested plate.
 func (g *Structure) cluster(b *strings.Builder, plates []string, sites []StructureSite) {
 	indent := strings.Repeat("  ", len(plates)+1)
 	inner := map[string][]StructureSite{}

@@ -24,7 +24,7 @@ import (
 type Groups struct {
 	tensor.Value // i32
 	names        []string
-	plate        string // what a plate of the groups is called: as the column, or as what several columns share
+	plate        string // the groups' plate name: the column's name, or the name that several columns share
 }
 
 // Len returns the number of groups.
@@ -59,7 +59,7 @@ func (m *Model) Unnamed(manifest *Manifest) []string {
 	return notes
 }
 
-// unnamed returns the first site in a plate of n elements that has no names for them, "" without any: the entries of a vector are no groups.
+// unnamed returns the first site in an unlabelled plate of n elements, or "". Event dimensions are not considered.
 func unnamed(m *Manifest, n int) string {
 	for _, s := range m.Sites {
 		for i, dim := range s.Dims {

@@ -31,7 +31,7 @@ var ErrNoGuide = errors.New("the model has no guide of its own: a model in Go ge
 
 var seedParam = tensor.Param{Name: inSeed, DType: tensor.U64}
 
-// guidedDiscretes returns the discrete sites that the model's own guide draws.
+// guidedDiscretes returns the discrete sites that the model's custom guide samples.
 func (m *Model) guidedDiscretes() (names []string, err error) {
 	if m.guide == nil {
 		return nil, nil
@@ -45,7 +45,7 @@ func (m *Model) guidedDiscretes() (names []string, err error) {
 	return names, err
 }
 
-// guide traces the programs of the model's own guide.
+// guide traces the programs of the model's custom guide.
 func (k *compiler) guide() (g bundle.Guide, err error) {
 	if k.m.guide == nil {
 		return g, ErrNoGuide
@@ -99,7 +99,8 @@ func (k *compiler) drawGuide(params, seed tensor.Value, columns []tensor.Value) 
 	return k.startOf(model), logDensity
 }
 
-// runGuide runs the guide, and the model on its values. The model's sites get their log densities, or else their places on unconstrained space.
+// runGuide runs the guide and replays the model on its values. The model's sites get log densities if densities is set,
+// and unconstrained values otherwise.
 func (k *compiler) runGuide(h *learning, columns []tensor.Value, densities bool) (guide, model *Trace) {
 	rows := handle(sameRows{index: h.index, plates: k.manifest.Plates})
 	guide = Record(anchored(k.m.guide(columns, k.m.Statics), h.seed).With(rows, handle(h.listedValues), handle(h)))
@@ -111,7 +112,7 @@ func (k *compiler) runGuide(h *learning, columns []tensor.Value, densities bool)
 	return guide, record(anchored(k.m.bind(columns), h.seed).With(rows, handle(h.summedValues), handle(guided{guide: guide, of: h, layout: &k.layout, places: !densities})), densities)
 }
 
-// sameRows gives the subsampled plates of the model and of the guide the rows of a step. Plates without an index have all their rows.
+// sameRows gives the model and the guide the same subsample in a step. Plates without an index use all rows.
 type sameRows struct {
 	passive
 	index  map[string]tensor.Value
@@ -133,20 +134,20 @@ func (h sameRows) Process(s *Site) {
 	p.Rows, s.Value = index.Dim(0), index
 }
 
-// learning gives the parameters of a guide their values, from params or, where that is absent, their first ones, and draws its sites.
+// learning samples the sites of a guide and sets its parameters, from params or else to their initial values.
 type learning struct {
 	passive
 	seed, params tensor.Value
 	index        map[string]tensor.Value // of subsampled plates; nil: all rows are read
-	// Values of discrete sites: of those whose values in the guide are enumerated, and of those that are summed out of the model.
+	// Values of the discrete sites that are enumerated in the guide, and of those marginalised in the model.
 	listedValues, summedValues valuing
-	lists                      bool // discrete sites are enumerated where they can be
+	lists                      bool // enumerate discrete sites where possible
 
-	at       int             // in params
-	starts   []result        // the first values on unconstrained space
+	at       int             // offset in params
+	starts   []result        // the unconstrained initial values
 	discrete []string        // the discrete sites that were drawn
-	listed   discretes       // those that are to be enumerated, and got any value
-	stepwise map[string]bool // sites in a Scan or a Cond, outside of which their distributions have no meaning
+	listed   discretes       // those to enumerate, which have placeholders
+	stepwise map[string]bool // sites in a Scan or Cond, whose distributions are invalid outside it
 }
 
 func (h *learning) Process(s *Site) {
@@ -188,7 +189,7 @@ func (h *learning) key() rng.Key {
 	return rng.Key{Seed: h.seed, Chain: zero, Draw: zero, Purpose: rng.PurposeGuide}
 }
 
-// param returns the value of a parameter that begins at first.
+// param returns the value of a parameter whose initial value is first.
 func (h *learning) param(s *Site, first tensor.Value) tensor.Value {
 	b, err := dist.BijectTo(s.constraint())
 	if err != nil {
@@ -203,7 +204,7 @@ func (h *learning) param(s *Site, first tensor.Value) tensor.Value {
 	return b.Forward(u)
 }
 
-// element returns the distribution that d has for each of its elements, or d.
+// element strips the Independent and Expanded wrappers from d.
 func element(d dist.Distribution) dist.Distribution {
 	switch d := d.(type) {
 	case dist.IndependentDist:
@@ -219,8 +220,9 @@ func isDelta(d dist.Distribution) bool {
 	return ok
 }
 
-// smoothDraw returns a draw whose derivative with respect to the parameters gives unbiased gradients of means. That of a sampler that rejects does not: there
-// the draw follows its quantile. Source: Figurnov, Mohamed & Mnih (2018), "Implicit reparameterization gradients".
+// smoothDraw returns a reparametrised draw, which gives unbiased gradients of expectations. Differentiating a rejection
+// sampler does not, so such draws are differentiated implicitly through the CDF. Source: Figurnov, Mohamed & Mnih
+// (2018), "Implicit reparameterization gradients".
 func smoothDraw(d dist.Distribution, k rng.Key) tensor.Value {
 	one := element(d)
 	if simplex, ok := one.(dist.DirichletDist); ok {
@@ -240,7 +242,7 @@ func smoothDraw(d dist.Distribution, k rng.Key) tensor.Value {
 	return x.Sub(below.Sub(below.StopGradient()).Div(one.LogProb(x).Exp().StopGradient()))
 }
 
-// loopsSince reports whether v comes of a While that is newer than the instruction of an ID.
+// loopsSince reports whether v depends on a While created after the instruction with the given ID.
 func loopsSince(v tensor.Value, id int, seen map[*tensor.Node]bool) bool {
 	n := v.Node()
 	if n.ID <= id || seen[n] {
@@ -256,7 +258,7 @@ type guided struct {
 	guide  *Trace
 	of     *learning
 	layout *layout
-	places bool // the sites get their places on unconstrained space, and the Jacobians there
+	places bool // compute the sites' unconstrained values and Jacobians
 }
 
 func (h guided) Process(s *Site) {
@@ -284,7 +286,7 @@ func (h guided) Process(s *Site) {
 	}
 }
 
-// value returns what the guide has for a site. A parameter of the model is the guide's of that name, if there is one.
+// value returns the guide's value for a site. A model parameter takes the guide's parameter of the same name, if any.
 func (h guided) value(s *Site) tensor.Value {
 	drawn := h.guide.Site(s.Name)
 	switch {
@@ -315,7 +317,7 @@ func (h guided) value(s *Site) tensor.Value {
 	return x
 }
 
-// shares reports whether the site is in a plate, at the same axis and with the same rows of it.
+// shares reports whether the site is in plate p, with the same axis and number of rows.
 func (s *Site) shares(p Plate) bool {
 	return slices.ContainsFunc(s.Plates, func(q Plate) bool { return q.Name == p.Name && q.Dim == p.Dim && q.Rows == p.Rows })
 }

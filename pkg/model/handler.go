@@ -69,7 +69,7 @@ func HandlerOf(m Messenger) Handler {
 
 func handle(m Messenger) Handler { return HandlerOf(m) }
 
-// passive is a Messenger that does nothing, to embed.
+// passive is an embeddable Messenger that does nothing.
 type passive struct{}
 
 func (passive) Process(*Site)     {}
@@ -112,7 +112,7 @@ func byName(op string, values map[string]any, kind Kind) Handler {
 type giving struct {
 	passive
 	values map[string]any
-	kind   Kind // that the sites become, "" for the kind they have
+	kind   Kind // the sites' new kind; "" keeps it
 	usage  *usage
 }
 
@@ -136,7 +136,7 @@ func (h giving) Process(s *Site) {
 	s.fit()
 }
 
-// origin is where a handler was made: the line that its errors name.
+// origin is the source location where a handler was created, for its errors.
 type origin struct {
 	op   string
 	file string
@@ -149,10 +149,10 @@ func newOrigin(op string) origin {
 	return o
 }
 
-// usage finds names given to a handler that no site took.
+// usage detects names passed to a handler that match no site.
 type usage struct {
 	made  origin
-	kind  Kind            // that a site has to have; "": any random one
+	kind  Kind            // the required kind of site; "" for any random or param site
 	given map[string]bool // name → used
 	sites []string
 }

@@ -60,11 +60,11 @@ func Import(p Imported) (*Model, error) {
 	return m, nil
 }
 
-// importer is a model that was imported.
+// importer holds an imported model.
 type importer struct {
 	m      *Model
 	source Imported // as it was given
-	from   Imported // with programs as Bundle has them
+	from   Imported // with the programs adapted to Bundle's conventions
 }
 
 func (k *importer) problem(format string, args ...any) error {
@@ -168,8 +168,8 @@ func (k *importer) latent() []SiteInfo {
 	return slices.DeleteFunc(slices.Clone(k.from.Manifest.Sites), func(s SiteInfo) bool { return !s.IsLatent() })
 }
 
-// named replaces a program, unless it is nil, by one whose parameters, lead and the data, and results have our names, after
-// checking their types.
+// named checks the types of a non-nil program and wraps it so that its parameters (lead, then the data) and results
+// have the standard names.
 func (k *importer) named(program **tensor.Func, name string, lead, results []tensor.Param) error {
 	f := *program
 	if f == nil {
@@ -213,7 +213,7 @@ func anys(values []tensor.Value) []any {
 	return out
 }
 
-// siteDensities checks the program of the sites' log densities, or makes one of the whole log density where there is none.
+// siteDensities checks the per-site log density program or, if there is none, derives one from the total log density.
 func (k *importer) siteDensities() error {
 	f := k.from.SiteLogDensity
 	if f == nil {
@@ -242,7 +242,7 @@ func (k *importer) siteDensities() error {
 	return nil
 }
 
-// shifted are the distributions that Python's models have of loc + scale·Z, or of a function of that.
+// shifted lists the location-scale families, and transforms of them, by their names in the Python libraries.
 var shifted = map[string]bool{
 	"Normal": true, "StudentT": true, "Cauchy": true, "Laplace": true, "Logistic": true, "Gumbel": true, "LogNormal": true, "LogitNormal": true, "ZeroSumNormal": true,
 	"MultivariateNormal": true, "MvNormal": true, "MultivariateStudentT": true, "MvStudentT": true,

@@ -32,12 +32,12 @@ func (k *importer) compile(opts Options) (*Bundle, error) {
 	if b.Init, err = k.start(opts); err != nil {
 		return nil, err
 	}
-	// The supports of latent sites are known where the model was written only, as is what a start may be.
+	// Only the source library knows the supports of the latent sites, so initial values are not checked.
 	b.StartCheck, err = tensor.Trace("start_check", k.m.Float, b.Init.In, func([]tensor.Value) []tensor.Value { return nil })
 	return b, err
 }
 
-// withoutJacobians returns LogDensity as the sum of the sites' own.
+// withoutJacobians returns LogDensity as the sum of the per-site log densities.
 func (k *importer) withoutJacobians() (*tensor.Func, error) {
 	if len(k.from.SummedOut) > 0 {
 		return nil, k.problem("site %q is summed out, and then the programs have no density without Jacobians, whose mode delta is: take --guide laplace", k.from.SummedOut[0])
@@ -55,7 +55,7 @@ func (k *importer) withoutJacobians() (*tensor.Func, error) {
 	return bundle.WithGradient(f, false)
 }
 
-// described returns the manifest, which says why programs that draw are missing.
+// described returns the manifest, with the reasons for any missing predictive programs.
 func (k *importer) described() Manifest {
 	m := k.from.Manifest
 	reasons := map[string]string{}
@@ -80,7 +80,7 @@ func (k *importer) compilePrior() (*Bundle, error) {
 	return &Bundle{Manifest: m, Prior: k.from.Prior}, nil
 }
 
-// draws checks the programs that draw, and gives them the seed as one number.
+// draws checks the predictive programs and adapts them to a u64 seed.
 func (k *importer) draws() error {
 	if err := k.drawing(&k.from.Predictive, "predictive", k.position(), Deterministic, Observed); err != nil {
 		return err
@@ -107,7 +107,7 @@ func (k *importer) drawing(program **tensor.Func, name string, lead []tensor.Par
 	return k.seeded(program, name, lead, f.Out)
 }
 
-// seeded is named for a program that takes seed, chain and draw after lead, and gives it the seed as one number.
+// seeded is like named for a program that takes seed, chain and draw after lead. It adapts the program to a u64 seed.
 func (k *importer) seeded(program **tensor.Func, name string, lead, results []tensor.Param) error {
 	if *program == nil {
 		return nil
@@ -132,13 +132,13 @@ func (k *importer) seeded(program **tensor.Func, name string, lead, results []te
 	return nil
 }
 
-// seedWords returns the words of a seed, u64[], the higher first.
+// seedWords splits a u64[] seed into two u32 words, high word first.
 func seedWords(seed tensor.Value) tensor.Value {
 	high, low := seed.Shr(uint64(32)), seed.And(uint64(0xffffffff))
 	return tensor.Concat(0, high.Convert(tensor.U32).Reshape(1), low.Convert(tensor.U32).Reshape(1))
 }
 
-// dataCheck checks the program that checks the data, or makes one that finds nothing wrong.
+// dataCheck validates the data check program, or creates an empty one.
 func (k *importer) dataCheck() error {
 	f := k.from.DataCheck
 	if f == nil {
@@ -147,7 +147,7 @@ func (k *importer) dataCheck() error {
 		return err
 	}
 	for i, out := range f.Out {
-		j := i / 2 * 2 // of the pair's first
+		j := i / 2 * 2 // the first of the pair
 		s := k.from.Manifest.Site(f.Out[j].Name)
 		if len(f.Out)%2 != 0 || s == nil || s.Kind != Observed || i == j && out.DType != tensor.Bool || i > j && (out.Name != valuePrefix+s.Name || !slices.Equal(out.Shape, s.Shape)) {
 			return k.problem("program data_check: result %d, %q, is not of a pair: an observed site's elements inside its support, then its value", i, out.Name)
@@ -171,8 +171,8 @@ func (k *importer) dataCheck() error {
 	return nil
 }
 
-// start builds Bundle.Init: uniform starts with the streams that a model written here has, or draws from the prior, and given
-// values through the program that unconstrains them.
+// start builds Bundle.Init. Initial values are uniform, with the same random streams as a native model, or drawn from
+// the prior. User-supplied values go through Unconstrain.
 func (k *importer) start(opts Options) (*tensor.Func, error) {
 	if opts.Init == InitMedian || opts.Init == InitMean {
 		return nil, k.problem("starts of strategy %q need the prior of each site, which a model that was imported as programs does not have: use %s or %s, or give values", opts.Init, InitUniform, InitPrior)
@@ -205,13 +205,13 @@ func (k *importer) start(opts Options) (*tensor.Func, error) {
 	})
 }
 
-// uniform returns a start of InitUniform, or of InitWithin.
+// uniform returns an initial position for InitUniform or InitWithin.
 func (k *importer) uniform(lead []tensor.Value, radius float64) tensor.Value {
 	key := keyOf(lead, rng.PurposeInit)
 	var parts []any
 	for _, s := range k.latent() {
 		part := key.Site(s.Name).Uniform(s.UnconstrainedSize).Mul(2 * radius).Sub(radius)
-		if s.Point { // whose first value is at 0
+		if s.Point { // its initial value is at 0
 			part = tensor.ZerosLike(part)
 		}
 		parts = append(parts, part)
@@ -219,7 +219,7 @@ func (k *importer) uniform(lead []tensor.Value, radius float64) tensor.Value {
 	return tensor.Concat(0, parts...)
 }
 
-// whole returns a start with whole numbers for the discrete sites.
+// whole sets the discrete sites of an initial position to integers.
 func (k *importer) whole(position tensor.Value, lead, columns []tensor.Value) tensor.Value {
 	for _, s := range k.latent() {
 		if s.Drawn {
@@ -233,7 +233,7 @@ func (k *importer) whole(position tensor.Value, lead, columns []tensor.Value) te
 	return k.from.Start.Apply(anys(slices.Concat([]tensor.Value{position}, lead[:3], columns))...)[0]
 }
 
-// drawn returns a start of InitPrior: the attempt is the draw's number.
+// drawn returns an initial position for InitPrior, using the attempt number as the draw number.
 func (k *importer) drawn(lead, columns []tensor.Value) tensor.Value {
 	sites := map[string]tensor.Value{}
 	for i, v := range k.from.Prior.Apply(anys(slices.Concat(lead[:3], columns))...) {
@@ -246,8 +246,8 @@ func (k *importer) drawn(lead, columns []tensor.Value) tensor.Value {
 	return k.from.Unconstrain.Apply(anys(append(args, columns...))...)[0]
 }
 
-// moved returns the position with the parts of given sites replaced by those of their values. A support may depend on other
-// sites, so the given values are unconstrained together with the values that the others have.
+// moved overwrites the given sites in the position. A support may depend on other sites, so the given values are
+// unconstrained together with the current values of the others.
 func (k *importer) moved(position tensor.Value, columns []tensor.Value, given []string, values []tensor.Value) tensor.Value {
 	constrained := map[string]tensor.Value{}
 	for i, v := range k.from.Constrain.Apply(anys(append([]tensor.Value{position}, columns...))...) {

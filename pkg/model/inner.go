@@ -7,17 +7,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// inner is the step of a Scan or a branch of a Cond. Values of the sites that are declared there can't be used outside. When it ends, they become
-// sites of what is around it: those of a Scan have a value for each step, along a first axis.
+// inner is a Scan step or a Cond branch. The Values of its sites cannot be used outside it. When it ends, the sites
+// move to the enclosing scope, and those of a Scan gain a leading axis for the steps.
 type inner struct {
 	outer *inner
 	time  *Plate       // the steps of a Scan; nil: a branch
 	step  tensor.Value // i32[], the number of the step
 	sites []*Site      // those that a trace records
-	trace *Trace       // that one, nil as long as there are none
+	trace *Trace       // that trace; nil until a site is recorded
 }
 
-// scans returns the steps that the site is in, from the outermost Scan on.
+// scans returns the Scans that enclose the site, outermost first.
 func (s *Site) scans() []*inner {
 	var out []*inner
 	for in := s.inner; in != nil; in = in.outer {
@@ -29,7 +29,7 @@ func (s *Site) scans() []*inner {
 	return out
 }
 
-// branched reports whether the site is in a branch of a Cond, of which the other one has it too.
+// branched reports whether the site is in a Cond, and so is declared in both branches.
 func (s *Site) branched() bool {
 	for in := s.inner; in != nil; in = in.outer {
 		if in.time == nil {
@@ -39,7 +39,7 @@ func (s *Site) branched() bool {
 	return false
 }
 
-// feeds reports whether the site is in a Scan that goes on from what is observed.
+// feeds reports whether the site is in a Scan whose state depends on observations.
 func (s *Site) feeds() bool {
 	return slices.ContainsFunc(s.Plates, func(p Plate) bool { return p.feeds })
 }
@@ -53,7 +53,8 @@ func (s *Site) steps() []int {
 	return out
 }
 
-// part returns what v, which was given for the site as a whole, is at the step at hand. rank is the largest that it has for one step.
+// part returns the current step's slice of v, a value supplied for the whole site. rank is the maximum rank for one
+// step.
 func (s *Site) part(what string, v tensor.Value, rank int) tensor.Value {
 	if s.gaps != nil && v.Rank() > 0 {
 		return v.At(s.gaps.number)
@@ -73,7 +74,7 @@ func (s *Site) part(what string, v tensor.Value, rank int) tensor.Value {
 	return v
 }
 
-// stream returns the key of the site's draws: at each step another.
+// stream returns the site's random key, which differs at each Scan step.
 func (s *Site) stream(k rng.Key) rng.Key {
 	k = k.Site(s.Name)
 	for _, in := range s.scans() {
@@ -82,7 +83,7 @@ func (s *Site) stream(k rng.Key) rng.Key {
 	return k
 }
 
-// values returns where the site has Values that are made in the step or the branch that it is in.
+// values returns pointers to the site's Values that are created in its step or branch.
 func (s *Site) values() []*tensor.Value {
 	var out []*tensor.Value
 	for _, v := range []*tensor.Value{&s.Value, &s.scales, &s.mask, &s.jacobian, &s.logProb, &s.drawn, &s.start, &s.inside, &s.shown, &s.startInside, &s.startFinite, &s.startGiven} {
@@ -93,7 +94,7 @@ func (s *Site) values() []*tensor.Value {
 	return out
 }
 
-// align gives what broadcasts with the batch shape of one step as many dimensions, so that it does with that of all.
+// align pads per-step values to the rank of the batch shape, so that they still broadcast once the step axis is added.
 func (s *Site) align() {
 	for _, v := range []*tensor.Value{&s.scales, &s.mask, &s.logProb, &s.inside} {
 		if v.IsValid() && v.Rank() < len(s.Batch) {
@@ -115,7 +116,7 @@ func (in *inner) made() []tensor.Value {
 	return out
 }
 
-// end hands the sites over to what is around a Scan, with their Values for all steps in the place of those that made returned.
+// end moves the sites of a Scan to the enclosing scope, replacing the Values that made returned with the stacked ones.
 func (in *inner) end(all []tensor.Value) {
 	for _, s := range in.sites {
 		if s.gaps != nil {
@@ -138,7 +139,7 @@ func (in *inner) end(all []tensor.Value) {
 	in.leave()
 }
 
-// endGaps is end for the missing elements of a column. It returns what is left of all.
+// endGaps is like end for the missing elements of a column. It returns the unused rest of all.
 func (in *inner) endGaps(s *Site, all []tensor.Value) []tensor.Value {
 	s.Batch = append([]int{in.time.Size}, s.Batch...)
 	for _, v := range s.values() {
@@ -154,7 +155,7 @@ func (in *inner) endGaps(s *Site, all []tensor.Value) []tensor.Value {
 	return all
 }
 
-// leave hands the sites over as they are.
+// leave moves the sites to the enclosing scope unchanged.
 func (in *inner) leave() {
 	for _, s := range in.sites {
 		s.inner = in.outer

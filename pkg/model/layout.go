@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// slot is the part of the position that a latent site has.
+// slot is a latent site's segment of the position.
 type slot struct {
 	offset int
 	steps  []int // of the Scans that the site is in
@@ -20,12 +20,12 @@ type slot struct {
 func (l slot) whole() []int { return slices.Concat(l.steps, l.shape) }
 func (l slot) size() int    { return tensor.NumElements(l.whole()) }
 
-// layout says which part of the position each latent site has.
+// layout maps latent sites to segments of the position.
 type layout struct {
 	slots    map[string]slot
 	dim      int
-	replaced map[string]bool // sites that an auxiliary one of these stands for
-	discrete discretes       // latent sites without a part
+	replaced map[string]bool // sites replaced by an auxiliary site in slots
+	discrete discretes       // marginalised sites, which have no slot
 	drawn    map[string]bool // Model.drawn
 }
 
@@ -44,12 +44,12 @@ func (s *Site) bijector() dist.Bijector {
 	return b
 }
 
-// wanted reports whether inference has to give the site its value.
+// wanted reports whether inference must supply the site's value.
 func (s *Site) wanted() bool {
 	return (s.Kind == Latent || s.Kind == Auxiliary) && !s.Value.IsValid()
 }
 
-// unconstrain gives the site the value that u, on unconstrained space, maps to.
+// unconstrain sets the site to the constrained image of the unconstrained value u.
 func (s *Site) unconstrain(b dist.Bijector, u tensor.Value, jacobian bool) {
 	x := b.Forward(u)
 	s.give(x)
@@ -59,13 +59,14 @@ func (s *Site) unconstrain(b dist.Bijector, u tensor.Value, jacobian bool) {
 	s.jacobian = b.LogAbsDetJacobian(u, x)
 }
 
-// laying lays the latent sites of a model out in the position while it runs them at the origin of unconstrained space, or at another place.
+// laying assigns slots to the latent sites while it evaluates the model at the origin of unconstrained space, or at
+// another constant point.
 type laying struct {
 	passive
 	layout *layout
 	anchor tensor.Value // any Value of the trace
 	float  tensor.DType
-	at     float64 // each unconstrained number
+	at     float64 // the value of every unconstrained coordinate
 }
 
 func (h laying) Process(s *Site) {
@@ -107,7 +108,7 @@ type positioned struct {
 	layout    *layout
 	position  tensor.Value
 	jacobians bool
-	modes     []string // sites that have none all the same
+	modes     []string // sites without a Jacobian even if jacobians is set
 }
 
 func (h positioned) Process(s *Site) {
@@ -144,7 +145,7 @@ func (l *layout) at(s *Site) slot {
 	return sl
 }
 
-// allRows makes subsampled plates use all their elements and collects what they were.
+// allRows turns subsampling off and records the original plates.
 type allRows struct {
 	passive
 	found *[]PlateInfo // nil: not collected

@@ -87,8 +87,9 @@ func eachLatent(b *Bundle, values tensor.Value) func(yield func(*SiteInfo, tenso
 	}
 }
 
-// likelihoods returns the results of LogLikelihood, given the parameter that all but the data come from. Sites that Condition observed are part
-// of the question, and count only where there are no others. After them come the log densities of other sites that depend on discrete ones.
+// likelihoods returns the results of LogLikelihood; latent is the parameter that holds the latent values. Sites
+// observed by Condition are not data, and count only if there are no other observed sites. The log densities of other
+// sites that depend on discrete ones come last.
 func (t *Trace) likelihoods(latent tensor.Value, discrete []tensor.Value) []result {
 	var observed, conditioned []*Site
 	for _, s := range t.Sites {
@@ -124,7 +125,8 @@ func (t *Trace) likelihoods(latent tensor.Value, discrete []tensor.Value) []resu
 	return out
 }
 
-// givenLikelihood returns the results of LogLikelihood for a deterministic site that is a log likelihood itself, none where there is none of that name.
+// givenLikelihood returns the results of LogLikelihood for a deterministic site that holds the pointwise log
+// likelihood, or nil if there is no such site.
 func (t *Trace) givenLikelihood(name string) []result {
 	for _, s := range t.Sites {
 		if s.Name == name && s.Kind == Deterministic {
@@ -134,14 +136,14 @@ func (t *Trace) givenLikelihood(name string) []result {
 	return nil
 }
 
-const otherPrefix = "other:" // results of a log likelihood before discrete sites are summed out
+const otherPrefix = "other:" // marks results used only to marginalise discrete sites
 
 // likelihoodOf returns the results of LogLikelihood for a site.
 func likelihoodOf(site string, density, counts, value tensor.Value) []result {
 	return []result{{site, density}, {"counts:" + site, counts.BroadcastTo(density.Shape()...)}, {valuePrefix + site, value.Convert(tensor.F64)}}
 }
 
-// logLikelihood is Model.LogLikelihood for an imported model, made of those of its programs that know the sites.
+// logLikelihood implements Model.LogLikelihood for an imported model from its per-site programs.
 func (k *importer) logLikelihood(b *Bundle) (*tensor.Func, error) {
 	return k.m.traceColumns("log_likelihood", []tensor.Param{latentValues(b)}, nil, func(lead, columns, _ []tensor.Value) []result {
 		var values []tensor.Value

@@ -48,7 +48,7 @@ type DroppedRows struct {
 // data values.
 func FunctionFor(make func(data Data) (*Bound, error)) Function { return Function{make: make} }
 
-// made is bind for such a function.
+// made implements bind for a function from FunctionFor.
 func (f Function) made(name string, float tensor.DType, data Data) (*Model, error) {
 	b, err := f.make(data)
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// mixes reports whether a latent site with an element for each row has elements that count for other rows, too, as steps do that a walk adds up. New rows are
-// nothing without the run's then. inOrder: it adds them up.
+// mixes reports whether an element of a per-row latent site affects other rows, as the increments of a random walk do.
+// New rows then cannot be predicted without the training rows. inOrder means that the cause is a cumulative sum.
 func (r *rowwise) mixes(run *Trace) (mixes, inOrder bool) {
 	for _, z := range run.Sites {
 		of := r.run[z.Name]
@@ -29,21 +29,21 @@ func (r *rowwise) mixes(run *Trace) (mixes, inOrder bool) {
 	return false, false
 }
 
-// What along returns where no axis has the rows.
+// Results of along when no axis corresponds to the rows.
 const (
 	apart = -1 - iota // the value doesn't depend on them
 	tangled
 )
 
-// follower finds the rows of a Value in what is computed from it.
+// follower tracks the row axis of a Value through the computation.
 type follower struct {
 	of    *tensor.Node
 	axis  int
 	known map[*tensor.Node]int
-	adds  bool // elements are added up one after another
+	adds  bool // a cumulative sum runs over the rows
 }
 
-// along returns the axis of v of which each element depends on the row of its own alone, apart or tangled.
+// along returns the axis of v whose elements each depend only on their own row, or else apart or tangled.
 func (f *follower) along(v tensor.Value) int {
 	if !v.IsValid() {
 		return apart
@@ -55,7 +55,7 @@ func (f *follower) along(v tensor.Value) int {
 	if at, ok := f.known[n]; ok {
 		return at
 	}
-	f.known[n] = apart // a loop's own values
+	f.known[n] = apart // breaks cycles through loop state
 	at := apart
 	for i, in := range n.In {
 		switch from := f.along(in); {
@@ -74,7 +74,7 @@ func (f *follower) along(v tensor.Value) int {
 	}
 	for _, r := range n.Regions {
 		for _, out := range r.Results {
-			if f.along(out) != apart { // what a loop uses from around it
+			if f.along(out) != apart { // values that a loop captures
 				at = tangled
 			}
 		}
@@ -83,7 +83,7 @@ func (f *follower) along(v tensor.Value) int {
 	return at
 }
 
-// moved returns the axis of a node's result that has axis a of its operand i, or tangled.
+// moved maps axis a of operand i to an axis of the node's result, or returns tangled.
 func moved(n *tensor.Node, i, a int) int {
 	in := n.In[i].Shape()
 	switch {

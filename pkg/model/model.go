@@ -39,20 +39,20 @@ type Model struct {
 
 	data     dataset.Bound
 	derive   func(Data) (Data, error) // of Bound
-	replaced map[string]bool          // of WithRows: the run's columns, and numbers, that changed with the rows
-	before   *Model                   // of WithRows: the model with the data of the run
-	order    dataset.Succession       // of WithRows: how the rows stand to those of the run
-	tracer   Tracer                   // has the function of a model that is elsewhere, else nil
+	replaced map[string]bool          // set by WithRows: the training columns and statics that the new rows changed
+	before   *Model                   // set by WithRows: the model with the training data
+	order    dataset.Succession       // set by WithRows: how the rows align with the training rows
+	tracer   Tracer                   // traces a model in another process; otherwise nil
 	program  func(columns []tensor.Value, statics map[string]int) Program
-	guide    func(columns []tensor.Value, statics map[string]int) Program // nil without one of its own
+	guide    func(columns []tensor.Value, statics map[string]int) Program // nil without a custom guide
 	again    func(data Data) (*Model, error)                              // binds other data; nil for an imported model
 	outline  func(t Task) (*Model, error)                                 // binds columns without elements; nil for an imported model
 	imported *importer                                                    // nil for a model that bind runs
 	mixed    bool
-	ofData   bool            // its function was made for these data
-	drawn    map[string]bool // discrete sites that are not to be summed out
+	ofData   bool            // its function was generated for these data
+	drawn    map[string]bool // discrete sites to sample instead of marginalising
 	points   bool            // see withPoints
-	part     bool            // of Over
+	part     bool            // set by Over
 
 	complete   func(other Data) (Data, error) // see Bound
 	likelihood string                         // see Bound
@@ -71,11 +71,11 @@ func New[D any](name string, float tensor.DType, fn func(*Context, D), data Data
 type Function struct {
 	declared []reflect.StructField // of each of fields, where they come from a Go struct
 	fields   []dataset.Field
-	wrong    error // with the fields, a *SchemaError
+	wrong    error // a *SchemaError if the fields are invalid
 	call     func(c *Context, data Inputs)
-	guide    func(c *Context, data Inputs) // nil without one of its own
-	tracer   Tracer                        // has a function of another process, which can't be called here; else nil
-	make     func(Data) (*Bound, error)    // makes the function for the data, else nil
+	guide    func(c *Context, data Inputs) // nil without a custom guide
+	tracer   Tracer                        // traces a function in another process; otherwise nil
+	make     func(Data) (*Bound, error)    // generates the function from the data; otherwise nil
 }
 
 // FunctionOf returns the Function of fn.
@@ -83,7 +83,7 @@ func FunctionOf[D any](fn func(*Context, D)) Function {
 	return ofStruct(reflect.TypeFor[D](), func(c *Context, data any) { fn(c, *data.(*D)) })
 }
 
-// ofStruct returns the Function of one that takes a pointer to a data struct.
+// ofStruct returns the Function of call, which takes a pointer to a data struct of type t.
 func ofStruct(t reflect.Type, call func(c *Context, data any)) Function {
 	s, err := structOf(t)
 	if err != nil {
@@ -124,7 +124,7 @@ func (f Function) bind(name string, float tensor.DType, data Data) (*Model, erro
 	return f.bound(name, float, b), nil
 }
 
-// bound returns the model of data that are bound.
+// bound returns the model for already bound data.
 func (f Function) bound(name string, float tensor.DType, b *dataset.Bound) *Model {
 	with := func(call func(*Context, Inputs)) func([]tensor.Value, map[string]int) Program {
 		if call == nil {
@@ -180,7 +180,7 @@ func (m *Model) With(handlers ...Handler) *Model {
 	return &out
 }
 
-// then returns again, followed by a change of the model.
+// then composes m.again with a change to the resulting model.
 func (m *Model) then(change func(*Model) (*Model, error)) func(Data) (*Model, error) {
 	if m.again == nil {
 		return nil
@@ -209,15 +209,15 @@ type result struct {
 	value tensor.Value
 }
 
-// trace records a program of the model: its parameters are lead, the data columns and trail. fn gets the model bound to
-// the columns. A panic of the model comes back as an error with its place.
+// trace records a program whose parameters are lead, the data columns and trail. fn receives the model bound to the
+// columns. A panic in the model is returned as an error with its source location.
 func (m *Model) trace(name string, lead, trail []tensor.Param, fn func(p Program, lead, trail []tensor.Value) []result) (*tensor.Func, error) {
 	return m.traceColumns(name, lead, trail, func(lead, columns, trail []tensor.Value) []result {
 		return fn(anchored(m.bind(columns), slices.Concat(lead, columns, trail)[0]), lead, trail)
 	})
 }
 
-// anchored returns p with a Value of the trace that it is part of.
+// anchored returns p with its Context anchored to the trace of anchor.
 func anchored(p Program, anchor tensor.Value) Program {
 	return func(c *Context) {
 		in := *c
@@ -226,7 +226,7 @@ func anchored(p Program, anchor tensor.Value) Program {
 	}
 }
 
-// traceColumns is trace with the columns themselves.
+// traceColumns is like trace, but passes the columns to fn.
 func (m *Model) traceColumns(name string, lead, trail []tensor.Param, fn func(lead, columns, trail []tensor.Value) []result) (f *tensor.Func, err error) {
 	defer m.recovered(&err)
 	params := append(append(append([]tensor.Param(nil), lead...), m.dataParams()...), trail...)
@@ -259,7 +259,7 @@ type namedError struct {
 func (e *namedError) Error() string { return "model " + e.model + ": " + e.err.Error() }
 func (e *namedError) Unwrap() error { return e.err }
 
-// named returns an error with the name of the model, or that of a column that other rows don't have.
+// named prefixes an error with the model's name. If an absent column caused it, it also names the candidates.
 func (m *Model) named(err error) error {
 	e := new(tensor.Error)
 	if !errors.As(err, &e) || !e.Absent {
@@ -274,13 +274,13 @@ func (m *Model) named(err error) error {
 		return fmt.Errorf("model %s: the model calculates with a column that the data don't have (%s), at %s:%d; if it only says how the run's rows were observed, as whether a time is censored, any value will do", m.Name, which, e.File, e.Line)
 	}
 	if len(optional) > 0 {
-		notes := append([]string{"optional columns that the data don't have: " + phrase.Names(optional)}, m.Notes...) // one of the unused may be what is missing
+		notes := append([]string{"optional columns that the data don't have: " + phrase.Names(optional)}, m.Notes...) // an unused column may be the missing one
 		return &namedError{m.Name, fmt.Errorf("%w; %s", err, strings.Join(notes, "; "))}
 	}
 	return &namedError{m.Name, err}
 }
 
-// recovered, deferred, makes an error of a panic.
+// recovered, when deferred, converts a panic to an error.
 func (m *Model) recovered(err *error) {
 	switch r := recover().(type) {
 	case nil:

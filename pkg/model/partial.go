@@ -23,7 +23,7 @@ type Partial struct {
 	column  tensor.Value // NaN where elements are missing
 	missing []string     // the indices of these
 	name    string       // of the column
-	done    *Transform   // what was done with its elements
+	done    *Transform   // the transform applied to the column
 }
 
 // IsValid reports whether the column has data. It is false for an optional column that was not supplied.
@@ -51,7 +51,7 @@ func (p Partial) Fill(x any) tensor.Value {
 	return tensor.Select(p.column.IsNaN(), x, p.column)
 }
 
-// day returns a date as an element of the column.
+// day converts a date to the column's units.
 func (p Partial) day(text string) float64 {
 	if p.done == nil || !p.done.Date || p.column.Rank() != 1 {
 		tensor.Fail("fill", "column %q is filled with the text %q, which takes dates: let its field have the tag option date", p.name, text)
@@ -107,18 +107,18 @@ func (c *Context) Impute(name string, d dist.Distribution, y Partial, opts ...Si
 	return part.in(alone.visit(s, []SiteOption{Dims(dataset.MissingRow(y.name))}))
 }
 
-// imputedDist is the distribution of the elements of a column that are missing.
+// imputedDist is the distribution of a column's missing elements.
 type imputedDist struct {
 	base   dist.Distribution // of the column's shape
-	places tensor.Value      // i32: where the missing elements are among all
+	places tensor.Value      // i32: flat indices of the missing elements
 	column tensor.Value
 	of     Partial      // the same
-	drawn  tensor.Value // the column with other elements, where what was observed is drawn anew
+	drawn  tensor.Value // the resampled column, when observations are redrawn
 }
 
 func (c *Context) partOf(site string, d dist.Distribution, y Partial) imputedDist {
 	c.mustInfer(site, d, y)
-	// Missing elements come first in this order, as they stand in the column.
+	// Sorting by this key puts the missing elements first, in column order.
 	known := y.Known().Reshape(y.column.Size()).Convert(tensor.I32)
 	batch := y.column.Shape()
 	if events := len(d.Event()); events <= len(batch) {
@@ -127,21 +127,22 @@ func (c *Context) partOf(site string, d dist.Distribution, y Partial) imputedDis
 	return imputedDist{base: dist.Expand(d, batch...), places: known.Argsort(0).Slice(0, 0, len(y.missing)), column: y.column, of: y}
 }
 
-// mustInfer fails where missing elements can't be inferred. They can be predicted.
+// mustInfer fails if the missing elements are discrete, which can be predicted but not inferred.
 func (c *Context) mustInfer(site string, d dist.Distribution, y Partial) {
 	if d.Support().Discrete() && !c.predicts() {
 		tensor.Fail(fmt.Sprintf("site %q", site), "column %q has missing elements, and a discrete value (%s) can't be inferred: Observe leaves them out", y.name, d.Support())
 	}
 }
 
-// in returns the column with those values for missing elements. Looking them up has a shorter gradient than putting them in their places.
+// in returns the column with values substituted for its missing elements. It gathers them, which has a shorter gradient
+// than scattering.
 func (d imputedDist) in(values tensor.Value) tensor.Value {
 	missing := d.column.IsNaN()
 	number := missing.Reshape(missing.Size()).Convert(tensor.I32).Cumsum(0).Sub(1).Max(0) // of each missing element
 	return tensor.Select(missing, 0.0, d.column).Add(values.At(number).Reshape(missing.Shape()...).Mul(missing.Float()))
 }
 
-// at returns the elements of v, which broadcasts to the column, in the places of missing ones.
+// at broadcasts v to the column's shape and gathers it at the missing elements.
 func (d imputedDist) at(v tensor.Value) tensor.Value {
 	return v.BroadcastTo(d.column.Shape()...).Reshape(d.column.Size()).At(d.places)
 }
@@ -150,7 +151,7 @@ func (d imputedDist) Batch() []int             { return d.places.Shape() }
 func (d imputedDist) Event() []int             { return nil }
 func (d imputedDist) Support() dist.Constraint { return dist.ConstraintAt(d.base.Support(), d.at) }
 
-// LogProb takes the missing rows out of what computes the density of the whole column, as far as that goes row by row.
+// LogProb pushes the selection of the missing elements through the elementwise part of the column's log density.
 func (d imputedDist) LogProb(x tensor.Value) tensor.Value {
 	whole := d.in(x)
 	p := picker{d, map[*tensor.Node]tensor.Value{whole.Node(): x}}
@@ -163,13 +164,13 @@ func (d imputedDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return x.Reshape(append(append([]int(nil), sample...), d.column.Size())...).Take(d.places, n)
 }
 
-// picker computes values for the missing elements alone.
+// picker restricts a computation to the missing elements.
 type picker struct {
 	of     imputedDist
 	picked map[*tensor.Node]tensor.Value
 }
 
-// pick returns the elements of v for the missing ones.
+// pick returns v at the missing elements.
 func (p picker) pick(v tensor.Value) tensor.Value {
 	n := v.Node()
 	if out, ok := p.picked[n]; ok {
@@ -196,7 +197,7 @@ func (p picker) pick(v tensor.Value) tensor.Value {
 	return out
 }
 
-// keepKnown gives sites that Impute declares the column that the model went on with, in the place of draws: predictions keep what is known.
+// keepKnown replaces the draws of Impute's sites with the completed column, so that predictions keep known values.
 func (t *Trace) keepKnown() {
 	for _, s := range t.Sites {
 		if !s.known.IsValid() {
@@ -210,7 +211,7 @@ func (t *Trace) keepKnown() {
 	}
 }
 
-// predicts reports whether what is missing is drawn, and not inferred.
+// predicts reports whether missing values are predicted instead of inferred.
 func (c *Context) predicts() bool {
 	for f := c.frames; f != nil; f = f.outer {
 		if _, ok := f.m.(predicted); ok {
@@ -220,7 +221,7 @@ func (c *Context) predicts() bool {
 	return false
 }
 
-// predicted gives missing elements of other rows what is predicted for them: a posterior has none.
+// predicted fills the missing elements of new rows with predictive draws, since the posterior has no values for them.
 type predicted struct{ passive }
 
 func (predicted) Process(s *Site) {

@@ -8,13 +8,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// gaps are the missing elements of a column that has a row for each step of a Scan. Their site has a value at each step while that is traced, which
-// counts only where an element is missing. Outside it has the values of these, as imputedDist has.
+// gaps are the missing elements of a column with one row per Scan step. Inside the Scan their site has a value at every
+// step, used only where the element is missing. Outside it has just the missing values, like imputedDist.
 type gaps struct {
 	column tensor.Value // NaN where elements are missing
 	count  int          // of these
-	number tensor.Value // i32 of one step's shape: which one of them is missing there, anything where none is
-	drawn  tensor.Value // the elements of a step that were drawn anew
+	number tensor.Value // i32, one step's shape: index among the missing elements; arbitrary where known
+	drawn  tensor.Value // the step's resampled elements
 }
 
 // imputeStep is Impute in a step of a Scan.
@@ -45,7 +45,7 @@ func (c *Context) imputeStep(name string, d dist.Distribution, y Partial, opts [
 	return tensor.Select(gone, v, tensor.Select(gone, 0.0, column))
 }
 
-// pick returns the elements of v, which has one for each element of the column, where these are missing.
+// pick gathers v, which has the column's size, at the missing elements.
 func (g *gaps) pick(v tensor.Value) tensor.Value {
 	n := g.column.Size()
 	if v.Size() != n {

@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// imputeVectors is Impute for vectors of which entries are missing: each vector has one density, with the inferred entries in their places.
+// imputeVectors implements Impute for vectors with missing entries. Each completed vector has one joint density.
 func (c *Context) imputeVectors(name string, d dist.Distribution, y Partial, opts []SiteOption) tensor.Value {
 	if !dist.Unbounded(d.Support()) && !c.predicts() {
 		tensor.Fail("impute", "site %q: column %q has missing elements, and those of a vector are inferred where it can be any (not %s)", name, y.name, d.Support())
@@ -25,9 +25,9 @@ func (c *Context) imputeVectors(name string, d dist.Distribution, y Partial, opt
 	return whole
 }
 
-// observeEntries is Observe for vectors of which entries are missing: they have the density of those that are known.
+// observeEntries implements Observe for vectors with missing entries, using the marginal density of the known entries.
 func (c *Context) observeEntries(name string, d dist.Distribution, y Partial, opts []SiteOption) tensor.Value {
-	if c.predicts() && c.inner == nil && y.column.Rank() == len(d.Event()) { // one vector of all rows, which goes on from the known ones
+	if c.predicts() && c.inner == nil && y.column.Rank() == len(d.Event()) { // one vector over all rows, conditioned on its known entries
 		of := partlyKnown{d, func(d dist.Distribution, k rng.Key) tensor.Value { return givenEntries(d, y, k) }}
 		return c.Observe(name, of, tensor.Select(y.column.IsNaN(), 0.0, y.column), append(opts, func(s *Site) { s.partly = y.column })...)
 	}
@@ -43,13 +43,13 @@ func (c *Context) observeEntries(name string, d dist.Distribution, y Partial, op
 	return v
 }
 
-// knownEntries is a normal vector of which only those entries count that a column has. Draws are whole.
+// knownEntries is a multivariate normal whose density marginalises the entries missing from column. Draws are complete.
 type knownEntries struct {
 	dist.MultivariateNormalDist
 	column tensor.Value // NaN for the others
 }
 
-// Name is that of the distribution, for messages.
+// Name returns the distribution's name for messages.
 func (d knownEntries) Name() string { return "MultivariateNormal" }
 
 func (d knownEntries) ExpandTo(batch []int) dist.Distribution {
@@ -64,16 +64,16 @@ func (d knownEntries) LogProb(x tensor.Value) tensor.Value {
 	return whitened.Square().Sum(-1).Add(known.Sum(-1).Mul(math.Log(2 * math.Pi))).Mul(-0.5).Sub(factor.Diagonal().Log().Sum(-1))
 }
 
-// amongKnown returns the Cholesky factor of the covariance of the known entries, and how far these are off. In the places of others there are an
-// independent entry of variance 1 and a distance of 0.
+// amongKnown returns the Cholesky factor of the covariance of the known entries, and their residuals. Missing entries
+// are replaced with independent ones of variance 1 and residual 0.
 func amongKnown(covariance, known, distance tensor.Value) (factor, off tensor.Value) {
 	among := covariance.Mul(known.ExpandDims(-1)).Mul(known.ExpandDims(-2)).Add(tensor.Sub(1, known).Diag())
 	return among.Cholesky(), distance.Mul(known).ExpandDims(-1)
 }
 
-// leaveOut takes what was inferred out of the density of an observed vector: what remains is that of its known entries alone, whatever the
-// others are. It returns which vectors count: those with a known entry. Only normal vectors tell that density; of others those without missing
-// entries count.
+// leaveOut replaces the density of an observed vector with the marginal density of its known entries, and returns which
+// vectors count: those with a known entry. The marginal is available only for normal vectors; for other distributions
+// only complete vectors count.
 func (s *Site) leaveOut() tensor.Value {
 	known := s.partly.IsNaN().Not()
 	switch d := s.Dist.(type) {
@@ -88,7 +88,8 @@ func (s *Site) leaveOut() tensor.Value {
 	return known.Any(-1)
 }
 
-// missingEntries is what is known of the missing entries before the density of their vectors: nothing. Draws are given the known ones.
+// missingEntries is a flat prior on the missing entries, whose density comes from the observed vectors. Draws are
+// conditioned on the known entries.
 type missingEntries struct{ imputedDist }
 
 func (missingEntries) Support() dist.Constraint            { return dist.Real }
@@ -101,13 +102,13 @@ func (d missingEntries) Sample(k rng.Key, sample ...int) tensor.Value {
 	return d.at(givenEntries(d.base, d.of, k))
 }
 
-// partlyKnown is a distribution of values that predictions know in part. Its density has no meaning.
+// partlyKnown is a predictive distribution for partly known values. Its density is not meaningful.
 type partlyKnown struct {
 	dist.Distribution
 	draw func(d dist.Distribution, k rng.Key) tensor.Value
 }
 
-// Name is that of the distribution, for messages.
+// Name returns the distribution's name for messages.
 func (d partlyKnown) Name() string { return (&Site{Dist: d.Distribution}).distribution() }
 
 func (d partlyKnown) ExpandTo(batch []int) dist.Distribution {
@@ -124,7 +125,7 @@ func (d partlyKnown) Sample(k rng.Key, sample ...int) tensor.Value {
 	return d.draw(d.Distribution, k)
 }
 
-// predictStep is Impute of vectors in a step of a Scan, for predictions.
+// predictStep implements Impute for vectors in a Scan step, for predictions.
 func (c *Context) predictStep(name string, d dist.Distribution, y Partial, opts []SiteOption) tensor.Value {
 	s := &Site{Name: name, inner: c.inner}
 	column := s.part("column", y.column, y.column.Rank()-len(s.steps()))
@@ -138,7 +139,7 @@ func (c *Context) predictStep(name string, d dist.Distribution, y Partial, opts 
 	return tensor.Select(column.IsNaN(), drawn, column)
 }
 
-// givenEntries returns a draw of d given the entries that y has.
+// givenEntries samples d conditioned on the known entries of y.
 func givenEntries(d dist.Distribution, y Partial, k rng.Key) tensor.Value {
 	known, onlyLast := y.leading(len(d.Event()))
 	normal, ok := d.(dist.MultivariateNormalDist)
@@ -158,7 +159,8 @@ func givenEntries(d dist.Distribution, y Partial, k rng.Key) tensor.Value {
 	return givenNormal(normal, y.column, k)
 }
 
-// leading returns how many elements along the first axis of events of that rank have nothing missing, and whether all others are.
+// leading returns the length of the complete prefix along the first event axis, for events of the given rank, and
+// whether all later elements are missing.
 func (p Partial) leading(events int) (known int, onlyLast bool) {
 	shape := p.column.Shape()
 	axis := len(shape) - events
@@ -170,7 +172,8 @@ func (p Partial) leading(events int) (known int, onlyLast bool) {
 	return known, len(p.missing) == p.column.Size()/shape[axis]*(shape[axis]-known)
 }
 
-// givenNormal corrects draws of whole vectors by the regression on the known entries (Journel & Huijbregts 1978, Mining Geostatistics, section VII.A).
+// givenNormal samples a conditional normal by correcting an unconditional draw with the regression on the known entries
+// (Journel & Huijbregts 1978, Mining Geostatistics, section VII.A).
 func givenNormal(d dist.MultivariateNormalDist, column tensor.Value, k rng.Key) tensor.Value {
 	covariance := d.CovarianceMatrix()
 	x := d.Sample(k)

@@ -16,8 +16,8 @@ type Plate struct {
 	Coords []string // labels of the elements for the output, nil for 0, 1, …
 
 	index tensor.Value // I32 [Rows], absent where all rows are in use
-	steps bool         // those of a Scan
-	feeds bool         // likewise, where what is observed in a step makes the next state
+	steps bool         // the plate is the step axis of a Scan
+	feeds bool         // in that Scan, the next state depends on the step's observations
 }
 
 // PlateOption configures a plate.
@@ -82,7 +82,8 @@ func (c *Context) checkPlate(s *Site) {
 	}
 }
 
-// choose draws the rows of a subsampled plate that no handler chose: the first ones of a random permutation.
+// choose samples the indices of a subsampled plate as the prefix of a random permutation, unless a handler supplied
+// them.
 func (p *Plate) choose(s *Site) {
 	switch {
 	case s.Value.IsValid():

@@ -7,10 +7,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// To a fit a Param is a latent site without a density, of which the guide is a point. So it has a part of the position, a run stores its value, and
-// predictions take it from there.
+// Variational inference treats a Param as a latent site without a density, whose guide is a point mass. It therefore
+// has a slot in the position, is stored with the run, and is available to predictions.
 
-// withPoints returns the model whose parameters without a prior are such sites, if that is wanted.
+// withPoints returns the model with its Params turned into such sites, if wanted is true.
 func (m *Model) withPoints(wanted bool) *Model {
 	if !wanted {
 		return m
@@ -23,12 +23,12 @@ func (m *Model) withPoints(wanted bool) *Model {
 	return &out
 }
 
-// as returns the model with the sites that a manifest of it has: those that are points, and discrete ones that are not summed out.
+// as configures the model to match the sites of a manifest: its point estimates and its sampled discrete sites.
 func (m *Model) as(sites []SiteInfo) *Model {
 	return m.drawing(drawnOf(sites)).withPoints(slices.ContainsFunc(sites, func(s SiteInfo) bool { return s.Point }))
 }
 
-// pointing makes points of the parameters that no handler has given a value.
+// pointing turns the parameters that no handler has substituted into point-estimated latent sites.
 type pointing struct{ passive }
 
 func (pointing) Process(s *Site) {
@@ -43,7 +43,7 @@ func (pointing) Process(s *Site) {
 // isPoint reports whether the site is a parameter that pointing has made latent.
 func (s *Site) isPoint() bool { return s.first.IsValid() }
 
-// constraint returns that of a parameter.
+// constraint returns a parameter's constraint, dist.Real by default.
 func (s *Site) constraint() dist.Constraint {
 	if s.Constraint == nil {
 		return dist.Real

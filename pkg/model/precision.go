@@ -60,7 +60,7 @@ func (m *Model) Mixed() (*Model, error) {
 	return &out, errors.Join(problems...)
 }
 
-// widened returns columns as the model function takes them: in the model's float type those that Mixed rounded.
+// widened converts the columns that Mixed rounded back to f64, for the model function.
 func (m *Model) widened(columns []tensor.Value) []tensor.Value {
 	if !m.mixed {
 		return columns

@@ -46,7 +46,7 @@ func CompilePredictions(m *Model, drawn map[string]SiteInfo, newRows bool) (b *B
 	return b, err
 }
 
-// predictions is CompilePredictions for the rows as they are.
+// predictions implements CompilePredictions without prepending training rows.
 func (m *Model) predictions(rows *rowwise, drawn map[string]SiteInfo, newRows bool) (*Bundle, error) {
 	k := &compiler{m: m, unobserved: true, rows: rows}
 	if err := k.lay(false); err != nil {
@@ -86,7 +86,7 @@ func (m *Model) predictions(rows *rowwise, drawn map[string]SiteInfo, newRows bo
 	return &Bundle{Manifest: k.manifest, Predictive: f, Notes: given.notes()}, nil
 }
 
-// observations is a handler that sees which observations other rows bring along: predictions draw them all, as if they weren't known.
+// observations records which observed sites have data in the new rows. Predictions sample all of them regardless.
 type observations struct {
 	passive
 	known, wanted []string // observed sites with data and without
@@ -103,8 +103,8 @@ func (o *observations) Process(s *Site) {
 	}
 }
 
-// notes says where what is known of the rows was to tell of what isn't: by way of a value that each row has for itself, such as what a measurement
-// with an error is of. That is inference, not prediction.
+// notes warns if the new rows' known outcomes would inform the unknown ones through a per-row latent variable, such as
+// the true value behind a noisy measurement. Using them would require inference, not prediction.
 func (o *observations) notes() []string {
 	if o.anew == "" || len(o.known) == 0 || len(o.wanted) == 0 {
 		return nil
@@ -113,10 +113,10 @@ func (o *observations) notes() []string {
 		phrase.Names(o.known), phrase.Names(o.wanted), o.anew)}
 }
 
-// grouped reports whether a dimension is of groups, which new rows share with old ones.
+// grouped reports whether a dimension runs over groups, which new rows share with the training rows.
 func (m *Model) grouped(dim string) bool { return m.data.Indexed(dim) || m.data.Groups[dim] != nil }
 
-// valued gives latent sites the values that were drawn, with more elements where there are more groups.
+// valued sets latent sites to their posterior draws, extended for new groups.
 type valued struct {
 	passive
 	drawn   map[string]SiteInfo
@@ -124,7 +124,7 @@ type valued struct {
 	rows    *rowwise
 	order   dataset.Succession
 	newRows bool
-	anew    *string // gets the name of a site with an element for each row that was drawn for new ones
+	anew    *string // receives the name of a per-row site that was sampled for new rows
 	key     rng.Key
 }
 
@@ -161,8 +161,8 @@ func (h valued) Process(s *Site) {
 	s.give(h.longer(s, v, was.Shape[len(steps):]))
 }
 
-// ofNewRows draws a site that has an element for each row from the model, if that is wanted. dim is the rows' dimension. Where the rows begin with those of the run,
-// these have the value v.
+// ofNewRows samples a per-row site from the model, if newRows allows it. dim is the row dimension. If the rows start
+// with the training rows, those keep the value v.
 func (h valued) ofNewRows(s *Site, v tensor.Value, dim string) {
 	if !h.newRows {
 		hint := ""
@@ -179,8 +179,8 @@ func (h valued) ofNewRows(s *Site, v tensor.Value, dim string) {
 	s.give(s.Draw(h.key))
 }
 
-// longer returns the value v that a site had in the run, where its shape was that given, in the site's shape with these data: what more there is of groups is
-// drawn from the model. A series goes on from its last values.
+// longer extends the fitted value v, of shape was, to the site's current shape. New groups are sampled from the model,
+// and a series continues from its last values.
 func (h valued) longer(s *Site, v tensor.Value, was []int) tensor.Value {
 	shape, n := s.shape(), len(s.Batch)
 	if slices.Equal(shape, was) {
@@ -198,7 +198,8 @@ func (h valued) longer(s *Site, v tensor.Value, was []int) tensor.Value {
 	return s.Draw(h.key).DynamicUpdate(v, slices.Repeat([]any{int32(0)}, len(shape))...)
 }
 
-// discrete draws a site that chains sum out, of rows that have no observations yet. It fails for one that the run's data tell of.
+// discrete samples a marginalised site for rows without observations. It fails unless the site is per-row, since any
+// other is informed by the training data.
 func (h valued) discrete(s *Site) tensor.Value {
 	if !h.rows.any(h.rows.run[s.Name]) {
 		s.fail("is summed out, and only the run's own data tell its values: predictions for other rows need a site that each of them has for itself")
@@ -206,7 +207,7 @@ func (h valued) discrete(s *Site) tensor.Value {
 	return s.Draw(h.key)
 }
 
-// goOn draws the values of steps after those of the run from the model: the series goes on.
+// goOn samples the Scan steps beyond the training data from the model.
 func (h valued) goOn(s *Site, was []int) {
 	known := tensor.Lift(true)
 	for i, in := range s.scans() {

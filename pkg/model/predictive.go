@@ -7,11 +7,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// redrawing takes the data from the sites that Observe declares, so that they are drawn. Sites that Condition observed
-// keep their values: they are part of the question, not its data.
+// redrawing removes the data from the sites that Observe declares, so that they are sampled. Sites observed by
+// Condition keep their values, because they are assumptions and not data.
 type redrawing struct {
 	passive
-	given bool // what dist.Continued draws follows the data, as predictions do
+	given bool // condition dist.Continued sites on their data, as predictions do
 }
 
 func (h redrawing) Process(s *Site) {
@@ -50,7 +50,7 @@ func (k *compiler) prior() (*tensor.Func, error) {
 	})
 }
 
-// withDrawn adds to results the largest draw of each site whose data have an integer type that may not hold it.
+// withDrawn appends the largest absolute draw of each site whose integer data type might overflow.
 func withDrawn(t *Trace, results []result) []result {
 	for _, s := range t.Sites {
 		if s.drawn.IsValid() {

@@ -28,7 +28,7 @@ func (m *Model) PriorAndLikelihood(b *Bundle, priors []string) (*tensor.Func, er
 	if len(priors) == 0 {
 		priors = latent
 	}
-	skipped := slices.Clone(latent) // terms that are no likelihood
+	skipped := slices.Clone(latent) // terms that are not part of the likelihood
 	scaled := slices.Clone(priors)
 	for _, p := range TopLevelPriors(b) { // a Stan program has its priors in factors
 		skipped = append(skipped, p.Terms...)

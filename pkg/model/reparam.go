@@ -96,7 +96,8 @@ func (r LocScaleReparam) Reparam(s *Site) tensor.Value {
 	return there(from(s.Auxiliary(name, z, func(x tensor.Value) tensor.Value { return to(back(x)) })))
 }
 
-// decentred returns a value of a location-scale family that is computed from an auxiliary site. back maps a value of s to one of the family.
+// decentred computes a value of a location-scale family from an auxiliary site. back maps a value of s to a value of
+// the family.
 func (s *Site) decentred(name string, ls dist.LocScale, c float64, back func(tensor.Value) tensor.Value) tensor.Value {
 	loc, scale := ls.LocScale()
 	if c == 0 {
@@ -112,7 +113,7 @@ func (s *Site) decentred(name string, ls dist.LocScale, c float64, back func(ten
 	return z.Sub(centre).Mul(rest).Add(loc)
 }
 
-// byErrors returns a series that is computed from the errors that make it: X_base ~ Normal(0, scale^c).
+// byErrors computes a series from its innovations, X_base ~ Normal(0, scale^c).
 func (s *Site) byErrors(name string, d dist.Driven, c float64, back func(tensor.Value) tensor.Value) tensor.Value {
 	spread, rest := tensor.Lift(1.0), d.Errors().ExpandDims(-1)
 	if c > 0 {
@@ -123,7 +124,7 @@ func (s *Site) byErrors(name string, d dist.Driven, c float64, back func(tensor.
 	return d.Path(s.Auxiliary(name, base, func(x tensor.Value) tensor.Value { return d.Behind(back(x)).Div(rest) }).Mul(rest))
 }
 
-// otherReparam says what may be done to a site that a reparametrisation is not for.
+// otherReparam suggests an alternative for a site that a reparametrisation does not support.
 func (s *Site) otherReparam() string {
 	if _, ok := dist.AsTransformed(s.Dist); ok {
 		return "leave it out, or take TransformReparam"
@@ -148,7 +149,7 @@ func (TransformReparam) Reparam(s *Site) tensor.Value {
 	return there(s.Auxiliary(s.Name+"_base", base, back))
 }
 
-// untransformed returns the distribution that the site's is a transform of, and the maps there and back.
+// untransformed returns the base distribution of the site, with the forward and inverse transforms.
 func (s *Site) untransformed(d dist.TransformedDist) (base dist.Distribution, there, back func(tensor.Value) tensor.Value) {
 	t, base := dist.Compose(d.Transforms...), d.Base
 	shape := t.UnconstrainedShape(s.shape())

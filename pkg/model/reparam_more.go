@@ -61,7 +61,7 @@ func (UniformReparam) Reparam(s *Site) tensor.Value {
 	return s.Dist.(dist.ICDF).ICDF(s.Auxiliary(s.Name+"_base", dist.Expand(dist.Uniform(0, 1), s.Batch...), s.Dist.(dist.CDF).CDF))
 }
 
-// hasQuantiles reports whether the site's distribution has a quantile function and its inverse.
+// hasQuantiles reports whether the site's distribution has a CDF and an inverse CDF.
 func (s *Site) hasQuantiles() bool {
 	_, quantile := s.Dist.(dist.ICDF)
 	_, cdf := s.Dist.(dist.CDF)

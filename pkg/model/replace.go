@@ -44,7 +44,7 @@ func (m *Model) Replaceable() []string {
 	return m.imported.source.Given
 }
 
-// indexes reports whether indices that a program looks up are computed from column i in integers.
+// indexes reports whether any program computes indices from column i by integer operations.
 func (k *importer) indexes(i int) bool {
 	for _, f := range []*tensor.Func{k.from.LogDensity, k.from.Constrain, k.from.Unconstrain, k.from.SiteLogDensity, k.from.Predictive, k.from.Prior, k.from.Start} {
 		if f != nil && (&indexFinder{column: bundle.DataPrefix + k.source.Columns[i].Name}).find(f) {
@@ -54,8 +54,8 @@ func (k *importer) indexes(i int) bool {
 	return false
 }
 
-// indexFinder follows a column through a program. from marks the values that depend on it, over integers alone: a mask or a
-// number that is computed from an index is none.
+// indexFinder tracks a column through a program. from marks the integer values that depend on it; masks and floats
+// don't propagate the dependence.
 type indexFinder struct {
 	column string
 	from   map[*tensor.Node]bool
@@ -63,7 +63,7 @@ type indexFinder struct {
 	found  bool
 }
 
-// find reports whether indices depend on the column. It looks again as long as loops carry the dependence further.
+// find reports whether indices depend on the column. It iterates to a fixed point, because loops carry dependences.
 func (x *indexFinder) find(f *tensor.Func) bool {
 	x.from = map[*tensor.Node]bool{}
 	for i, p := range f.In {
@@ -95,7 +95,7 @@ func (x *indexFinder) region(r *tensor.Region) {
 
 func (x *indexFinder) depends(v tensor.Value) bool { return x.from[v.Node()] }
 
-// mark notes that a value depends on the column, where it may be an index: nodes of several results have no dtype.
+// mark records that a value depends on the column, if it could be an index. Nodes with several results have no dtype.
 func (x *indexFinder) mark(n *tensor.Node, depends bool) {
 	if depends && !x.from[n] && !n.DType.IsFloat() && n.DType != tensor.Bool {
 		x.from[n], x.grew = true, true

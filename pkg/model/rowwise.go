@@ -7,15 +7,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/dist"
 )
 
-// rowwise tells the dimensions of sites that have an element for each row from those that only happen to have as many: months, in a year of monthly sales.
+// rowwise distinguishes the site dimensions that run over rows from those that merely have the same length, such as
+// months in one year of monthly sales.
 type rowwise struct {
-	run, other map[string]SiteInfo // the run's sites, and the same with another number of rows; other is nil where the model takes no other
-	lengths    map[int]bool        // of the run's columns that have other rows now
-	varies     map[string]bool     // the run's columns, and numbers in its data struct, that have the length of the rows
+	run, other map[string]SiteInfo // the fitted sites, and the same with a different row count (nil if impossible)
+	lengths    map[int]bool        // lengths of the training columns that were replaced
+	varies     map[string]bool     // the training columns and statics that follow the row count
 	grouped    func(dim string) bool
 }
 
-// has reports whether the number of rows decides how long dimension i of a site is, those of steps included.
+// has reports whether dimension i of a site, counting Scan axes, depends on the number of rows.
 func (r *rowwise) has(s SiteInfo, i int) bool {
 	run, other := r.run[s.Name], r.other[s.Name]
 	if i < len(run.Shape) && len(run.Shape) == len(other.Shape) {
@@ -32,7 +33,7 @@ func dimOf(s SiteInfo, i int) string {
 	return ""
 }
 
-// any reports whether the number of rows decides how many elements a site has.
+// any reports whether any dimension of a site depends on the number of rows.
 func (r *rowwise) any(s SiteInfo) bool {
 	for i := range s.Shape {
 		if r.has(s, i) {
@@ -42,7 +43,7 @@ func (r *rowwise) any(s SiteInfo) bool {
 	return false
 }
 
-// isSeries reports whether a value of a site has an element for each row, of which those of some tell of the others.
+// isSeries reports whether a site has an event dimension over the rows whose elements are dependent.
 func (r *rowwise) isSeries(s *Site) bool {
 	if _, itself := s.Dist.(dist.Continued); itself || s.conditioned {
 		return false
@@ -57,7 +58,7 @@ func (r *rowwise) isSeries(s *Site) bool {
 	return false
 }
 
-// observes reports whether what is observed has other rows.
+// observes reports whether an observed site changes with the number of rows, or nothing is observed.
 func (r *rowwise) observes() bool {
 	observed := false
 	for _, s := range r.other {
@@ -69,7 +70,7 @@ func (r *rowwise) observes() bool {
 	return !observed
 }
 
-// rowwise traces the run's model with another number of rows: what belongs to them has another length then.
+// rowwise finds the row dimensions by retracing the fitted model with a different number of rows.
 func (m *Model) rowwise() *rowwise {
 	r := &rowwise{lengths: map[int]bool{}, grouped: m.grouped}
 	if m.before == nil {
@@ -85,10 +86,11 @@ func (m *Model) rowwise() *rowwise {
 	return r
 }
 
-// vary sets other to what sites returns of the model m with another number of rows, in the first of some choices of columns that it can be traced with.
+// vary sets r.other to the sites of m with a different number of rows, resizing the first set of columns in choices for
+// which the model can be traced.
 func (r *rowwise) vary(m *Model, choices []map[string]bool, sites func(*Model) map[string]SiteInfo) {
 	for _, varies := range choices {
-		for _, size := range []func(rows int) int{func(n int) int { return n + 1 }, func(n int) int { return 2 * n }} { // some models take whole years alone
+		for _, size := range []func(rows int) int{func(n int) int { return n + 1 }, func(n int) int { return 2 * n }} { // some models accept only whole years
 			if r.other = sites(m.resized(varies, size)); r.other != nil && r.observes() {
 				r.varies = varies
 				return
@@ -124,7 +126,7 @@ func (m *Model) RowSites() []string {
 	return names
 }
 
-// rows returns how many rows the data have: the length of a column that what is observed has, the largest one.
+// rows returns the number of rows: the largest leading dimension that an observed site shares with a column.
 func (m *Model) rows(sites map[string]SiteInfo) (n int) {
 	for _, s := range sites {
 		if s.Kind == Observed && len(s.Shape) > 0 && s.Shape[0] > n && slices.ContainsFunc(m.Columns, func(c Column) bool { return len(c.Shape) > 0 && c.Shape[0] == s.Shape[0] }) {
@@ -134,7 +136,7 @@ func (m *Model) rows(sites map[string]SiteInfo) (n int) {
 	return n
 }
 
-// describedSites is sites for a model that another process may have.
+// describedSites is like sites, but also works for a model in another process.
 func (m *Model) describedSites() map[string]SiteInfo {
 	b, err := CompilePrior(m)
 	if err != nil { // an improper prior has no draws
@@ -146,8 +148,8 @@ func (m *Model) describedSites() map[string]SiteInfo {
 	return sitesByName(b.Manifest.Sites)
 }
 
-// mayVary returns which columns of the run, and numbers in its data struct, may have the length of the rows, the likeliest first: those that other rows have
-// other elements of; all that are as long; all. The wrong ones don't go together with the others.
+// mayVary returns candidate sets of the training columns and statics that follow the row count, most likely first:
+// those that the new rows changed, all of the same length, and all. A wrong set causes a shape mismatch.
 func (m *Model) mayVary(lengths map[int]bool) []map[string]bool {
 	long, all := map[string]bool{}, map[string]bool{}
 	maps.Copy(long, m.replaced)
@@ -159,13 +161,13 @@ func (m *Model) mayVary(lengths map[int]bool) []map[string]bool {
 		long[name] = long[name] || lengths[n] && !m.grouped(name)
 		all[name] = long[name]
 	}
-	if lengths[1] { // what has one element goes together with anything
+	if lengths[1] { // length 1 broadcasts with anything
 		return []map[string]bool{long, all}
 	}
 	return []map[string]bool{m.replaced, long, all}
 }
 
-// sites describes all sites of the model by name; nil: it can't be traced.
+// sites describes the model's sites by name. It returns nil if the model cannot be traced.
 func (m *Model) sites() map[string]SiteInfo {
 	k := &compiler{m: m}
 	if k.lay(false) != nil {
@@ -182,7 +184,8 @@ func sitesByName(sites []SiteInfo) map[string]SiteInfo {
 	return out
 }
 
-// resized returns the model with another number of rows in some columns, and other numbers in the place of some in its data struct. It can be traced, not run.
+// resized returns the model with size applied to the selected columns and statics. The result can be traced but not
+// run.
 func (m *Model) resized(varies map[string]bool, size func(int) int) *Model {
 	out := *m
 	out.Columns, out.Statics = slices.Clone(m.Columns), maps.Clone(m.Statics)
@@ -200,8 +203,9 @@ func (m *Model) resized(varies map[string]bool, size func(int) int) *Model {
 	return &out
 }
 
-// changed returns the columns of m, the run's model, of which the model other has other elements, and the numbers that changed along with them. What is not
-// given again changes with those that are as long. lengths are those of all columns that are given again.
+// changed returns the columns of the fitted model m that differ in other, and the statics that changed with them. An
+// omitted column counts as changed if a changed one has its length. lengths holds the lengths of all resupplied
+// columns.
 func (m *Model) changed(other *Model, lengths map[int]bool) map[string]bool {
 	out, absent, was := map[string]bool{}, map[string]bool{}, map[int]bool{}
 	for _, c := range m.Columns {
@@ -214,7 +218,7 @@ func (m *Model) changed(other *Model, lengths map[int]bool) map[string]bool {
 			out[c.Name], was[c.Shape[0]] = true, true
 		}
 	}
-	again := len(out) == 0 // the rows of the run once more: they may stand for others
+	again := len(out) == 0 // the training rows again, which may represent new ones
 	if again {
 		was = lengths
 	}

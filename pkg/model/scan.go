@@ -35,7 +35,7 @@ func Scan[C any](c *Context, name string, steps int, state C, step func(c *Conte
 	return tensor.Unflatten(state, end), tensor.Unflatten(state, path)
 }
 
-// stepping is a step over the Values of a state.
+// stepping is a step function over a flattened state.
 type stepping func(c *Context, state []tensor.Value, t tensor.Value) []tensor.Value
 
 func (c *Context) scan(name string, steps int, state []tensor.Value, step stepping, opts []PlateOption) (last, all []tensor.Value) {
@@ -54,7 +54,7 @@ func (c *Context) scan(name string, steps int, state []tensor.Value, step steppi
 	return last, made[:nc:nc]
 }
 
-// feeds reports whether a state is made of what is observed in its step: that is what Impute is for.
+// feeds reports whether the state depends on the step's observations. Sites from Impute are assumed to feed it.
 func (in *inner) feeds(state []tensor.Value) bool {
 	return slices.ContainsFunc(in.sites, func(s *Site) bool {
 		if s.Kind != Observed || s.conditioned || s.known.IsValid() || !s.Value.IsValid() {
@@ -65,7 +65,7 @@ func (in *inner) feeds(state []tensor.Value) bool {
 	})
 }
 
-// time declares the steps of a Scan, whose name and labels the output has as those of a plate.
+// time declares the step axis of a Scan, which is named and labelled in the output like a plate.
 func (c *Context) time(name string, steps int, opts []PlateOption) *Plate {
 	p := &Plate{Name: name, Size: steps, Rows: steps, Dim: -1, steps: true}
 	for _, o := range opts {
@@ -113,7 +113,7 @@ func (c *Context) inside(in *inner) *Context {
 	return &out
 }
 
-// carried returns the parameters of a step: the state, and its number.
+// carried returns the parameters of a step: the state and the step index.
 func carried(state []tensor.Value) []tensor.Param {
 	out := make([]tensor.Param, len(state), len(state)+1)
 	for i, v := range state {
@@ -122,7 +122,7 @@ func carried(state []tensor.Value) []tensor.Param {
 	return append(out, tensor.Param{DType: tensor.I32})
 }
 
-// checked returns what a step made of a state, if it has the same types and shapes.
+// checked converts a step's result to the types and shapes of the state, or fails if they are incompatible.
 func (in *inner) checked(state, next []tensor.Value) []tensor.Value {
 	out := slices.Clone(next)
 	for i, v := range next {
@@ -144,14 +144,15 @@ func (in *inner) checked(state, next []tensor.Value) []tensor.Value {
 	return out
 }
 
-// fitted returns the state before the first step in the types and shapes that steps keep: 0 may stand for a number of each row of a plate.
+// fitted promotes the initial state to the types and shapes that the steps produce. For example, 0 may stand for one
+// value per plate element.
 func (c *Context) fitted(in *inner, state []tensor.Value, step stepping) []tensor.Value {
 	anchor := c.traced(state)
 	state = slices.Clone(state)
 	for i, v := range state {
 		state[i] = tensor.In(anchor, v)
 	}
-	for range state { // a change of one may change the next
+	for range state { // promoting one value may promote another
 		if !slices.ContainsFunc(state, func(v tensor.Value) bool { return v.Size() == 1 }) || !c.grow(in, state, step) {
 			break
 		}
@@ -159,7 +160,7 @@ func (c *Context) fitted(in *inner, state []tensor.Value, step stepping) []tenso
 	return state
 }
 
-// grow gives the state before a step the types and shapes of that after it, where those are wider, and reports whether it did.
+// grow traces one step, promotes the state to any wider types and shapes of the result, and reports whether it changed.
 func (c *Context) grow(in *inner, state []tensor.Value, step stepping) (grew bool) {
 	nc, trial := len(state), *in
 	var next []tensor.Value
@@ -186,7 +187,7 @@ func (c *Context) grow(in *inner, state []tensor.Value, step stepping) (grew boo
 	return grew
 }
 
-// trying gives sites values without a meaning, to see what shapes a step makes.
+// trying gives sites dummy values, for inferring the shapes of a step.
 type trying struct{ step tensor.Value }
 
 func (h trying) Process(s *Site) {

@@ -66,7 +66,7 @@ func Bind[D any](data Data, float tensor.DType) (D, []Column, error) {
 	return proto, b.Columns, nil
 }
 
-// dataStruct is a struct whose fields and tags say what data a model has. Bind tells their meaning.
+// dataStruct is a parsed data struct. See Bind for the meaning of its tags.
 type dataStruct struct {
 	fields   []dataset.Field
 	declared []reflect.StructField // of each field
@@ -98,7 +98,7 @@ func structOf(t reflect.Type) (*dataStruct, error) {
 func (s *dataStruct) fill(d reflect.Value, in Inputs) {
 	for i, x := range in.values {
 		if n, ok := x.(int); ok {
-			d.FieldByIndex(s.declared[i].Index).SetInt(int64(n)) // whatever the program calls the type
+			d.FieldByIndex(s.declared[i].Index).SetInt(int64(n)) // also for a named integer type
 		} else {
 			d.FieldByIndex(s.declared[i].Index).Set(reflect.ValueOf(x))
 		}
@@ -126,7 +126,7 @@ func parseField(sf reflect.StructField) (dataset.Field, error) {
 	return f, nil
 }
 
-// columnName returns the name of the column that a field without one has: HomeTeam is home_team, FVC fvc.
+// columnName returns the default column name of a field: HomeTeam becomes home_team, and FVC becomes fvc.
 func columnName(field string) string {
 	letters := []rune(field)
 	var b strings.Builder
@@ -181,7 +181,7 @@ func option(f *dataset.Field, opt string) error {
 	return nil
 }
 
-// scale takes an option of a tag, if it is one of these.
+// scale applies a tag option to s and reports whether it was a preprocessing option.
 func scale(s *dataset.Scaling, opt string) bool {
 	switch opt {
 	case "date":
@@ -200,7 +200,7 @@ func scale(s *dataset.Scaling, opt string) bool {
 	return true
 }
 
-// different reports whether names are no empty ones, and none is there twice.
+// different reports whether names are non-empty and distinct.
 func different(names []string) bool {
 	for i, name := range names {
 		if name == "" || slices.Contains(names[:i], name) {

@@ -25,10 +25,10 @@ type Site struct {
 	File       string            // source location of the declaration
 	Line       int
 
-	fromOne   bool // the output counts places from 1
+	fromOne   bool // the output indexes from 1
 	generated bool // only predictions have it
 	context   *Context
-	inner     *inner       // the step of a Scan or branch of a Cond that it is declared in, as long as that is traced
+	inner     *inner       // the enclosing Scan step or Cond branch, while that is traced
 	hidden    bool         // handlers further out do not see the site
 	key       *rng.Key     // what a draw would use
 	scale     float64      // product of the numbers that scale the log density, plates included
@@ -38,19 +38,19 @@ type Site struct {
 	logProb   tensor.Value // of the value, before mask and scale; its shape may be smaller than Batch
 	countable bool         // of random sites: their support is discrete, once lay has traced it
 	support   string       // of random sites: their support in words, once lay has traced it
-	offDomain string       // what a transform of its distribution gets that it can't take
+	offDomain string       // describes a transform whose input can leave its domain
 	dims      []string     // names of event dimensions
 	dtype     tensor.DType // of observed sites: that of their data, present or absent; Invalid: what the distribution draws
-	drawn     tensor.Value // a draw that was converted to an integer dtype, as it was before
+	drawn     tensor.Value // the draw before its conversion to an integer dtype
 	plate     *Plate       // of plate sites
 
-	coordinates dist.Bijector // of latent sites: from what chains move to the value; nil for that of the support
+	coordinates dist.Bijector // of latent sites: from the sampler's coordinates to the value; nil for the default
 
-	start                                tensor.Value // of latent sites, where chains start: on unconstrained space
+	start                                tensor.Value // of latent sites: the unconstrained initial value
 	startInside, startFinite, startGiven tensor.Value // see Bundle.StartCheck
 	inside, shown                        tensor.Value // see Bundle.DataCheck
 
-	instead     tensor.Value                    // what the model gets in the place of Value, absent for that itself
+	instead     tensor.Value                    // if valid, returned to the model instead of Value
 	known       tensor.Value                    // of sites that Impute observes: the column, NaN where elements are missing
 	partly      tensor.Value                    // of observed vectors: the column, NaN where entries are missing
 	imputed     bool                            // missing elements of a column: see Impute
@@ -60,9 +60,9 @@ type Site struct {
 	toBase      func(tensor.Value) tensor.Value // of auxiliary sites: from a value of that site to theirs
 
 	substituted bool         // of param sites: a handler has given the value, so that it isn't fitted
-	first       tensor.Value // of points: where a fit begins
+	first       tensor.Value // of points: the initial value
 
-	held      bool              // of collapsed sites: the value is there to be followed
+	held      bool              // of collapsed sites: Value is a placeholder for dependency tracking
 	posterior dist.Distribution // of collapsed sites, given the rest
 }
 
@@ -92,7 +92,7 @@ func (s *Site) place() {
 	}
 }
 
-// depth returns the rank of a batch shape that has the site's plates and nothing else.
+// depth returns the batch rank that the site's plates require.
 func (s *Site) depth() int {
 	rank := 0
 	for _, p := range s.Plates {
@@ -131,8 +131,8 @@ func (s *Site) split() []int {
 	return shape[:n]
 }
 
-// fitObserved checks the shape of an observed value. Dimensions of its own extend the batch shape, but the value itself
-// does not grow, unless it is one number: a column of n rows that met a batch of n would become n × n observations.
+// fitObserved checks the shape of an observed value. Its extra dimensions extend the batch shape, but only a scalar is
+// broadcast. Otherwise an n × 1 column and a batch of n would become n × n observations.
 func (s *Site) fitObserved() {
 	s.Value = s.part("observed value", s.Value, len(s.Batch)+len(s.Dist.Event()))
 	own := s.split()
@@ -145,7 +145,7 @@ func (s *Site) fitObserved() {
 	s.Batch = batch
 }
 
-// fitting says what to write where shapes and plates don't suit each other.
+// fitting returns advice for a mismatch between shapes and plates.
 func (s *Site) fitting() string {
 	if len(s.Plates) > 1 {
 		return "a plate in a plate has all combinations; for rows that belong to groups use c.Plate for each, and At for the group of a row, or c.SampleBy"
@@ -187,7 +187,7 @@ func (s *Site) plateNote() string {
 	return " (plates " + strings.Join(parts, ", ") + ")"
 }
 
-// act gives the site a value where it has none: a draw.
+// act is a site's default behaviour: it supplies a missing value, usually by sampling.
 func (s *Site) act() {
 	switch {
 	case s.Kind == PlateSite:
@@ -220,7 +220,7 @@ func (s *Site) Draw(k rng.Key, sample ...int) tensor.Value {
 	return s.typed(d, d.Sample(s.stream(k), sample...))
 }
 
-// typed returns draws of d, the site's distribution, with the element type of its data.
+// typed converts draws of d, the site's distribution, to the element type of its data.
 func (s *Site) typed(d dist.Distribution, x tensor.Value) tensor.Value {
 	if s.dtype == tensor.Invalid {
 		return x
@@ -229,7 +229,7 @@ func (s *Site) typed(d dist.Distribution, x tensor.Value) tensor.Value {
 		x = tensor.Select(i.Defined(), x.Float(), math.NaN())
 	}
 	switch {
-	case s.dtype.IsFloat() && s.dtype.Size() == 0: // Go numbers, which have the trace's
+	case s.dtype.IsFloat() && s.dtype.Size() == 0: // untyped Go numbers take the trace's float type
 		return x.Float()
 	case x.DType().IsFloat() && !s.dtype.IsFloat():
 		s.drawn = x
@@ -237,14 +237,15 @@ func (s *Site) typed(d dist.Distribution, x tensor.Value) tensor.Value {
 	return x.Convert(s.dtype)
 }
 
-// fail panics with an error that names the site and its place in the model.
+// fail panics with an error that names the site and its source location.
 func (s *Site) fail(format string, args ...any) { panic(s.errorf(format, args...)) }
 
 func (s *Site) errorf(format string, args ...any) *tensor.Error {
 	return &tensor.Error{Op: s.label(), Msg: fmt.Sprintf(format, args...), File: s.File, Line: s.Line, Site: s.Name}
 }
 
-// distribution names the site's distribution by its type, Normal for dist.NormalDist, unless models know it by another name.
+// distribution returns the name of the site's distribution: its Name if it has one, or else its type, such as Normal
+// for dist.NormalDist.
 func (s *Site) distribution() string {
 	if d, ok := s.Dist.(interface{ Name() string }); ok {
 		return d.Name()
@@ -259,7 +260,7 @@ func (s *Site) label() string {
 	return fmt.Sprintf("site %q", s.Name)
 }
 
-// nameErrors, deferred, adds the site to an error of an operation that ran on its behalf.
+// nameErrors, when deferred, attributes an operation's error to the site.
 func (s *Site) nameErrors() {
 	r := recover()
 	if r == nil {

@@ -17,7 +17,7 @@ const (
 	initDraws = 15 // prior draws behind a median or mean (NumPyro's init_to_median)
 )
 
-// starting gives the latent sites of a model their starting values and collects them as parts of the position.
+// starting gives the latent sites their initial values and records them for the position.
 type starting struct {
 	passive
 	layout   *layout
@@ -25,7 +25,7 @@ type starting struct {
 	key      rng.Key
 	given    map[string]tensor.Value
 	anchor   tensor.Value                         // the first parameter of the program
-	check    func(s *Site, given, u tensor.Value) // nil, or told of each given value and its image on unconstrained space
+	check    func(s *Site, given, u tensor.Value) // if not nil, receives each given value and its unconstrained image
 }
 
 func (h starting) Process(s *Site) {
@@ -41,7 +41,7 @@ func (h starting) Process(s *Site) {
 	s.unconstrain(b, s.start, false)
 }
 
-// start returns the starting value of a site on unconstrained space.
+// start returns the unconstrained initial value of a site.
 func (h starting) start(s *Site, b dist.Bijector) tensor.Value {
 	if u := h.image(s, b); u.IsValid() {
 		return u
@@ -74,7 +74,8 @@ func (h starting) start(s *Site, b dist.Bijector) tensor.Value {
 	return u.Mul(2 * radius).Sub(radius)
 }
 
-// image returns the given value of a site, or of the one that it stands for, on unconstrained space; absent if there is none.
+// image returns the unconstrained form of the value given for a site or for the site it replaces; absent if there is
+// none.
 func (h starting) image(s *Site, b dist.Bijector) (u tensor.Value) {
 	of := s
 	x, ok := h.given[s.Name]
@@ -112,7 +113,7 @@ func (k *compiler) start() (*tensor.Func, error) {
 	return k.traceStart("init", func(p Program, h starting) []result { return k.collect(p, h) })
 }
 
-// traceStart traces a program with the parameters of Init from a model and the handler that starts it.
+// traceStart traces a program with the parameters of Init, passing fn the model and the initialising handler.
 func (k *compiler) traceStart(name string, fn func(p Program, h starting) []result) (*tensor.Func, error) {
 	given, err := k.valueParams(k.opts.Given)
 	if err != nil {
@@ -147,12 +148,12 @@ func (k *compiler) unconstrain() (*tensor.Func, error) {
 	})
 }
 
-// collect runs p with starts and returns the position.
+// collect runs p under h and returns the initial position.
 func (k *compiler) collect(p Program, h starting) []result {
 	return []result{{inPosition, k.startOf(record(p.With(handle(allRows{}), handle(h)), false))}}
 }
 
-// startOf returns the position that the starts of a trace's sites make.
+// startOf concatenates the initial values of a trace's sites into a position.
 func (k *compiler) startOf(t *Trace) tensor.Value {
 	var parts []any
 	for _, s := range t.Sites {

@@ -59,7 +59,7 @@ func StructureOf(m *Model) (_ *Structure, err error) {
 	return &Structure{Sites: newLinks(t, f, densities).sites(t), Plates: uniquePlates(plates)}, nil
 }
 
-// cutting makes the value that the model gets of a site an instruction of its own, at which a search for what depends on what ends.
+// cutting wraps each site's value in its own instruction, at which the dependency search stops.
 type cutting struct{ passive }
 
 func (cutting) Postprocess(s *Site) {
@@ -70,8 +70,8 @@ func (cutting) Postprocess(s *Site) {
 
 // links find the sites that a value is computed from.
 type links struct {
-	of    map[*tensor.Node]*Site        // whose value a node is
-	loops map[*tensor.Node]*tensor.Node // parameters of control flow, and what they are in
+	of    map[*tensor.Node]*Site        // the site whose value a node is
+	loops map[*tensor.Node]*tensor.Node // the control flow node of each region parameter
 
 	densities map[*Site]tensor.Value
 }
@@ -90,7 +90,7 @@ func newLinks(t *Trace, f *tensor.Func, densities map[*Site]tensor.Value) links 
 	return l
 }
 
-// enter notes what the parameters of control flow are in.
+// enter maps region parameters to their control flow nodes.
 func (l links) enter(r *tensor.Region) {
 	for _, n := range r.Nodes {
 		for _, inner := range n.Regions {
@@ -102,7 +102,7 @@ func (l links) enter(r *tensor.Region) {
 	}
 }
 
-// within finds the nodes that a site's value is in the steps of a Scan and the branches of a Cond.
+// within attributes to a site the nodes that hold its value inside Scan steps and Cond branches.
 func (l links) within(n *tensor.Node, s *Site) {
 	l.of[n] = s
 	if n.Op != tensor.OpGet {
@@ -115,7 +115,7 @@ func (l links) within(n *tensor.Node, s *Site) {
 	}
 }
 
-// sites returns the sites of the structure. Auxiliary ones are left out: they are their site in other coordinates.
+// sites returns the sites of the structure. It omits auxiliary sites, which are only reparametrisations.
 func (l links) sites(t *Trace) []StructureSite {
 	family := map[string]string{}
 	for _, s := range t.Sites {
@@ -143,8 +143,8 @@ func (l links) sites(t *Trace) []StructureSite {
 	return out
 }
 
-// sources returns what a node is computed from. Of control flow that is what one value of a state, or one result, comes from: a trend's slope doesn't
-// depend on its level because the two are handed on together.
+// sources returns the inputs of a node. In control flow it follows each state element or result separately, so that a
+// trend's slope doesn't depend on its level merely because both are carried.
 func (l links) sources(n *tensor.Node) []tensor.Value {
 	around, i := l.loops[n], n.Attr.Index
 	if n.Op == tensor.OpGet {
@@ -159,7 +159,7 @@ func (l links) sources(n *tensor.Node) []tensor.Value {
 	}
 	var out []tensor.Value
 	carried := around.Op == tensor.OpWhile || around.Op == tensor.OpScan && i < around.Attr.Index
-	if carried || n.Op == tensor.OpParam { // the first state, a part of what is gone through, or an argument
+	if carried || n.Op == tensor.OpParam { // the initial state, a scanned input, or an argument
 		out = append(out, around.In[i])
 	}
 	switch {

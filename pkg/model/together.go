@@ -13,27 +13,28 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// together makes predictions for rows that stand for more than themselves: the next steps of a series, or places of which those of the run tell. It has the model
-// of the run's rows with the others after them, of whose predictions it leaves those for the run's rows out.
+// together predicts new rows that depend on the training rows, such as the next steps of a series or correlated
+// locations. It appends the new rows to the training rows, predicts for all, and drops the results for the training
+// rows.
 type together struct {
-	m        *Model // of the other rows
+	m        *Model // bound to the new rows
 	rows     *rowwise
-	before   int    // how many of the run's rows are put before the others
-	model    *Model // of the rows together
+	before   int    // how many training rows precede the new ones
+	model    *Model // bound to the combined rows
 	parts    []part // of its columns
 	inferred []SiteInfo
 }
 
-// part says what a column of the rows together is made of.
+// part describes how a combined column is assembled.
 type part struct {
-	is, was  int // the columns of the other rows and of the run, -1 for none
+	is, was  int // column indices in the new and the training data; -1 for none
 	along    bool
-	lead     int // elements of the run's column that come before the others
-	inferred int // the latent site that has the missing elements of the run's column, -1 for none
+	lead     int // elements of the training column that precede the new ones
+	inferred int // the latent site with the training column's imputed values; -1 for none
 	length   int
 }
 
-// together returns nil where the rows are enough for themselves.
+// together returns nil if the new rows can be predicted on their own.
 func (m *Model) together(rows *rowwise, before int, drawn map[string]SiteInfo) (*together, error) {
 	if m.order.Joined || rows.varies == nil {
 		return nil, nil
@@ -63,12 +64,12 @@ func (m *Model) together(rows *rowwise, before int, drawn map[string]SiteInfo) (
 		if is >= 0 {
 			p, info := t.part(is, was, drawn)
 			add(c.Name, p, info, max(c.Below(), m.Columns[is].Below()))
-		} else if m.data.Field(c.Name).Kind == dataset.Partial && rows.varies[c.Name] { // what the run knows of it is still known
+		} else if m.data.Field(c.Name).Kind == dataset.Partial && rows.varies[c.Name] { // its known training values still apply
 			p, info := t.part(is, was, drawn)
 			add(c.Name, p, info, 0)
 		}
 	}
-	for is, c := range m.Columns { // optional ones that the run didn't have
+	for is, c := range m.Columns { // optional columns absent from the training data
 		if _, ok := parts[c.Name]; !ok && (before == 0 || len(c.Shape) == 0) {
 			add(c.Name, part{is: is, was: -1, inferred: -1}, bundle.ColumnInfos(m.Columns[is : is+1])[0], c.Below())
 		}
@@ -86,7 +87,8 @@ func (m *Model) together(rows *rowwise, before int, drawn map[string]SiteInfo) (
 	return t, nil
 }
 
-// ahead returns how many of the run's rows have to come before the others, because something goes on from row to row, and what speaks against that.
+// ahead returns how many training rows must precede the new ones, whether the model has a dependence between rows, and
+// a warning if the alignment is doubtful.
 func (m *Model) ahead(rows *rowwise, newRows bool) (before int, goesOn bool, doubt string) {
 	run := &compiler{m: m.before}
 	if m.order.Known == 0 || m.order.Joined || run.lay(false) != nil {
@@ -108,7 +110,7 @@ func (m *Model) ahead(rows *rowwise, newRows bool) (before int, goesOn bool, dou
 		return m.order.First, true, m.order.Doubt
 	}
 	for _, p := range run.found.Plates {
-		if p.steps && (p.Size == m.order.Known || p.Size == m.order.Known-1) { // differences between rows are one less
+		if p.steps && (p.Size == m.order.Known || p.Size == m.order.Known-1) { // differencing loses one row
 			return m.order.Scans, true, m.order.Doubt
 		}
 	}
@@ -120,7 +122,7 @@ func (m *Model) ahead(rows *rowwise, newRows bool) (before int, goesOn bool, dou
 	return m.order.First, true, m.order.Doubt
 }
 
-// part returns what a column of the run becomes with that of the other rows, of which there may be none (-1).
+// part describes the combination of training column was with new column is, which is -1 if absent.
 func (t *together) part(is, was int, drawn map[string]SiteInfo) (part, ColumnInfo) {
 	m := t.m
 	c := m.before.Columns[was]
@@ -156,7 +158,7 @@ func (t *together) part(is, was int, drawn map[string]SiteInfo) (part, ColumnInf
 	return p, info
 }
 
-// missing returns which elements of a column neither the run nor the other rows have.
+// missing returns the elements of a column that are missing in both the training and the new rows.
 func (t *together) missing(p part, shape []int, name string) []string {
 	m := t.m
 	now, was := map[string]bool{}, map[string]bool{}
@@ -187,7 +189,7 @@ func (t *together) missing(p part, shape []int, name string) []string {
 	return out
 }
 
-// newRows returns how many of the other rows there are.
+// newRows returns the number of new rows.
 func (t *together) newRows() int {
 	for _, c := range t.m.Columns {
 		if t.rows.varies[c.Name] {
@@ -197,7 +199,7 @@ func (t *together) newRows() int {
 	return 0
 }
 
-// statics returns the numbers in the data struct, of which some count the rows.
+// statics returns the int fields for the combined rows, adjusting those that count rows.
 func (t *together) statics() map[string]int {
 	m := t.m
 	out := map[string]int{}
@@ -209,7 +211,7 @@ func (t *together) statics() map[string]int {
 	return out
 }
 
-// column returns a column of the rows together.
+// column assembles a combined column.
 func (t *together) column(p part, dtype tensor.DType, now, before, inferred []tensor.Value) tensor.Value {
 	if !p.along || p.was < 0 {
 		return now[p.is]
@@ -232,7 +234,7 @@ func (t *together) column(p part, dtype tensor.DType, now, before, inferred []te
 	return tensor.Select(all.IsNaN(), join(old.Slice(0, 0, min(n, p.length)), none(max(0, p.length-n))), all)
 }
 
-// join is tensor.Concat along the first axis, of which either part may be empty.
+// join is tensor.Concat along the first axis, but allows either part to be empty.
 func join(first, second tensor.Value) tensor.Value {
 	switch {
 	case first.Dim(0) == 0:
@@ -243,7 +245,7 @@ func join(first, second tensor.Value) tensor.Value {
 	return tensor.Concat(0, first, second)
 }
 
-// predictions makes the bundle of the other rows from that of all.
+// predictions derives the bundle for the new rows from that for the combined rows.
 func (t *together) predictions(drawn map[string]SiteInfo, newRows bool) (_ *Bundle, err error) {
 	all, err := CompilePredictions(t.model, drawn, newRows)
 	if err != nil {
@@ -290,7 +292,7 @@ func (t *together) predictions(drawn map[string]SiteInfo, newRows bool) (_ *Bund
 	return &Bundle{Manifest: t.described(all), Predictive: out, Notes: all.Notes}, nil
 }
 
-// kept returns how much is kept of the axes of results that go along the rows: what belongs to the other rows.
+// kept returns, for each row axis of each result, the number of trailing elements that belong to the new rows.
 func (t *together) kept(f *tensor.Func) []map[int]int {
 	out := make([]map[int]int, len(f.Out))
 	for i, r := range f.Out {
@@ -305,7 +307,8 @@ func (t *together) kept(f *tensor.Func) []map[int]int {
 	return out
 }
 
-// described returns the manifest of all rows for the others alone. What was inferred of the run's rows comes first: it is needed again.
+// described restricts the combined manifest to the new rows. The imputed sites of the training rows come first, because
+// they are inputs.
 func (t *together) described(all *Bundle) Manifest {
 	out := all.Manifest
 	out.Columns, out.Statics, out.Coords = bundle.ColumnInfos(t.m.Columns), t.m.Statics, maps.Clone(out.Coords)

@@ -10,15 +10,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/enumerate"
 )
 
-// told is what the run's own data tell of the discrete sites that predictions for other rows share with them: those of groups, and the states of a Scan,
-// which go on from the last one.
+// told is the conditional posterior, given the training data, of the discrete sites that new rows share with the
+// training rows: group-level sites, and Scan states, which continue from the last one.
 type told struct {
-	of      *compiler // of the run's data
+	of      *compiler // for the training data
 	factors *tensor.Func
 	sites   []string
 }
 
-// toldSites returns the discrete sites that other rows share with those of the run.
+// toldSites returns the discrete sites that new rows share with the training rows.
 func (k *compiler) toldSites() (names []string) {
 	d := &k.layout.discrete
 	for i, name := range d.names {
@@ -29,7 +29,7 @@ func (k *compiler) toldSites() (names []string) {
 	return names
 }
 
-// tell returns what the data of the run tell, given the latent sites, whose values are parameters; nil where that is nothing.
+// tell traces that posterior as a function of the latent sites. It returns nil if no discrete sites are shared.
 func (k *compiler) tell(latent []tensor.Param) (*told, error) {
 	names := k.toldSites()
 	if len(names) == 0 || k.m.before == nil {
@@ -51,7 +51,7 @@ func (k *compiler) tell(latent []tensor.Param) (*told, error) {
 	return &told{of: of, factors: f, sites: names}, err
 }
 
-// draw adds the values of the sites, drawn given the latent sites and the run's columns, to those that are known.
+// draw samples the shared sites given the latent sites and the training columns, and adds their values to h.
 func (t *told) draw(h *valued, latent, columns []tensor.Value, key rng.Key) {
 	d := &t.of.layout.discrete
 	all := enumerate.Of(t.factors, d.vars, slices.Concat(latent, columns)...)

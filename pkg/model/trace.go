@@ -11,7 +11,7 @@ import (
 
 // Trace records one execution of a model: its sites in order of first appearance.
 type Trace struct {
-	Sites  []*Site // plates left out
+	Sites  []*Site // excluding plates
 	Plates []Plate // each once
 	byName map[string]*Site
 }
@@ -20,7 +20,7 @@ type Trace struct {
 // are an error, as are plates with the same name and different sizes.
 func Record(p Program) *Trace { return record(p, true) }
 
-// record leaves the log densities out unless densities is set.
+// record is like Record, but computes log densities only if densities is set.
 func record(p Program, densities bool) *Trace {
 	t := &Trace{byName: map[string]*Site{}}
 	defer t.nameOperand()
@@ -44,7 +44,7 @@ func (t *Trace) Value(name string) tensor.Value {
 // from unconstrained space.
 func (t *Trace) LogDensity() tensor.Value { return t.logDensity(tensor.Value{}) }
 
-// logDensity is LogDensity for a program whose only parameter that varies from call to call is position.
+// logDensity is like LogDensity, for a program in which only position varies between calls.
 func (t *Trace) logDensity(position tensor.Value) tensor.Value {
 	a := algebra.NewSum(position)
 	for _, s := range t.Sites {
@@ -80,7 +80,7 @@ func (r recorder) Process(s *Site) {
 	r.trace.add(s)
 }
 
-// declared returns the site that has the name of s already, or nil.
+// declared returns the existing site with the name of s, or nil.
 func (t *Trace) declared(s *Site) *Site {
 	for in := s.inner; in != nil; in = in.outer {
 		if i := slices.IndexFunc(in.sites, func(other *Site) bool { return other.Name == s.Name }); i >= 0 {
@@ -90,7 +90,7 @@ func (t *Trace) declared(s *Site) *Site {
 	return t.byName[s.Name]
 }
 
-// add records a site, that of a step or a branch there.
+// add records a site in its Scan step or Cond branch, if any, and otherwise in the trace.
 func (t *Trace) add(s *Site) {
 	if s.inner != nil {
 		s.inner.trace, s.inner.sites = t, append(s.inner.sites, s)
@@ -100,7 +100,8 @@ func (t *Trace) add(s *Site) {
 	t.Sites = append(t.Sites, s)
 }
 
-// nameProblem says why a name is none for a site or a plate, or returns "": tables, flags and files show it in one line.
+// nameProblem explains why a site or plate name is invalid, or returns "". Tables, flags and files need it to be
+// printable on one line.
 func nameProblem(name string) string {
 	if name == "" {
 		return "has no name"

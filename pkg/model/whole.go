@@ -10,15 +10,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// A discrete site that isn't summed out has a part of the position, as any latent site has: its values, as floats. Kernels keep them whole.
+// A discrete site that is sampled instead of marginalised has a slot in the position, which holds its values as floats.
+// Kernels keep them integral.
 
-// rounding maps such floats to the values of a site. Its "Jacobian" has the density be zero outside of the support.
+// rounding maps those floats to the site's values. Its "Jacobian" makes the density zero outside the support.
 type rounding struct {
 	dist.Bijector // the identity
 	support       dist.Constraint
 }
 
-// largestWhole is the largest value that f32 tells from its neighbours, and mostWhole the same of i32, which the values have.
+// largestWhole is the largest integer that f32 distinguishes from its neighbours. mostWhole is the limit for i32, the
+// type of the values.
 const largestWhole, mostWhole = 1<<24 - 1, math.MaxInt32 - 1
 
 func bound(u tensor.Value) float64 {
@@ -38,20 +40,20 @@ func (w rounding) LogAbsDetJacobian(u, x tensor.Value) tensor.Value {
 	return tensor.Select(w.support.Check(x).And(u.StopGradient().Abs().Le(bound(u))), tensor.ZerosLike(u), math.Inf(-1))
 }
 
-// draws reports whether a discrete site is to have a part of the position: where the model says so, or its values can't be listed. Those whose
-// values are vectors can't change an element at a time.
+// draws reports whether a discrete site is sampled: on request, or because its support cannot be enumerated.
+// Vector-valued sites never are, since they cannot be updated one element at a time.
 func (l *layout) draws(s *Site) bool {
 	_, listed := dist.SupportSize(s.Dist)
 	return len(s.Dist.Event()) == 0 && (l.drawn[s.Name] || !listed)
 }
 
-// sums reports whether a site is a discrete one that is summed out, once the model is laid out.
+// sums reports whether a site is marginalised. The layout must be complete.
 func (l *layout) sums(s *Site) bool {
 	_, has := l.slots[s.Name]
 	return s.isDiscrete() && !has
 }
 
-// list says in the slot of a discrete site which values it has, where they can be listed.
+// list marks a slot as discrete and records the site's support if it is finite.
 func (l *slot) list(s *Site) {
 	l.drawn = true
 	if n, ok := dist.SupportSize(s.Dist); ok && n > 0 {
@@ -59,8 +61,8 @@ func (l *slot) list(s *Site) {
 	}
 }
 
-// wholeStart returns the start of a discrete site: a draw from its prior. Counts that are observed bound it from below more often than not, so
-// each further attempt adds more, up to 2^24, where the support has that.
+// wholeStart initialises a discrete site with a prior draw. Observed counts usually bound it from below, so later
+// attempts add a growing offset, up to 2^24, where the support allows.
 func (h starting) wholeStart(s *Site) tensor.Value {
 	x := h.draw(s)
 	if !x.IsValid() {
@@ -71,7 +73,7 @@ func (h starting) wholeStart(s *Site) tensor.Value {
 	return tensor.Select(s.Dist.Support().Check(more), more, x).Float()
 }
 
-// drawing returns the model with discrete sites that chains draw, though their values can be listed.
+// drawing returns the model with the named discrete sites sampled, even if they can be enumerated.
 func (m *Model) drawing(names []string) *Model {
 	if len(names) == 0 {
 		return m
@@ -87,7 +89,7 @@ func (m *Model) drawing(names []string) *Model {
 	return &out
 }
 
-// drawnOf returns the names of the sites that have a part of the position.
+// drawnOf returns the names of the sites that are part of the position.
 func drawnOf(sites []SiteInfo) (names []string) {
 	for _, s := range sites {
 		if s.IsLatent() {
@@ -97,8 +99,8 @@ func drawnOf(sites []SiteInfo) (names []string) {
 	return names
 }
 
-// compileDrawing compiles a model whose discrete sites can't be summed out, for a reason, so that chains draw them. That is the error where this
-// doesn't help.
+// compileDrawing recompiles a model whose discrete sites could not be marginalised, so that they are sampled. It
+// returns the original error, reason, if that doesn't help.
 func (k *compiler) compileDrawing(reason error) (*Bundle, error) {
 	names := k.layout.discrete.names
 	if len(names) == 0 {
