@@ -7,15 +7,15 @@ import (
 	"unicode"
 )
 
-// alikeNote says of a column whether names of its groups differ in no more than capitals, spaces, a full stop at the end, or how their accents are
-// encoded: a typing mistake makes two groups of one, and the summary looks right. It is empty where none do.
+// alikeNote warns if two levels of a column differ only in case, spacing, a trailing full stop or the encoding of
+// accents. Such a typo splits a group while the summary still looks right. It returns "" if there are none.
 func alikeNote(column string, names []string) string {
 	pairs := alike(names)
 	if len(pairs) == 0 {
 		return ""
 	}
 	quoted := strconv.Quote
-	if accented(pairs[0][0]) || accented(pairs[0][1]) { // else they look the same here, too
+	if accented(pairs[0][0]) || accented(pairs[0][1]) { // or they would look the same in the message too
 		quoted = strconv.QuoteToASCII
 	}
 	others := ""
@@ -42,7 +42,7 @@ func alike(names []string) (pairs [][2]string) {
 			continue
 		}
 		key = letters(key)
-		for _, other := range coarse[key] { // one letter and an accent, or an accented letter
+		for _, other := range coarse[key] { // a combining accent against a precomposed letter
 			if accented(other) != accented(name) {
 				pairs = append(pairs, [2]string{other, name})
 				break
@@ -53,8 +53,8 @@ func alike(names []string) (pairs [][2]string) {
 	return pairs
 }
 
-// folded returns a name in small letters, with single spaces, without what doesn't print and without a full stop at its end. Letters that are as
-// wide as Chinese ones are as others.
+// folded normalises a name: lower case, single spaces, no unprintable characters and no trailing full stop. Full-width
+// forms become ASCII.
 func folded(name string) string {
 	name = strings.Map(func(r rune) rune {
 		switch {
@@ -70,7 +70,7 @@ func folded(name string) string {
 	return strings.TrimRight(strings.Join(strings.Fields(name), " "), ". ")
 }
 
-// letters returns a text with a mark for each letter that isn't ASCII, or has an accent of its own.
+// letters replaces each letter that is non-ASCII or has a combining accent with a placeholder.
 func letters(text string) string {
 	var out []rune
 	for _, r := range text {
@@ -86,7 +86,7 @@ func letters(text string) string {
 	return string(out)
 }
 
-// accented reports whether a text has accents of their own, beside the letters that they belong to.
+// accented reports whether text contains combining accents.
 func accented(text string) bool {
 	return strings.ContainsFunc(text, func(r rune) bool { return unicode.Is(unicode.Mn, r) })
 }

@@ -20,7 +20,7 @@ type Bound struct {
 	Statics map[string]int      // the values of Counts
 	Groups  map[string][]string // factor levels by column name and by shared name; indices of missing elements by MissingRow
 	Notes   []string            // notices for the user about how the data were read, such as unused columns
-	parts   *partly             // has the elements of data that come in parts, else nil
+	parts   *partly             // supplies the elements of data that are read in parts; otherwise nil
 }
 
 // Bind validates data against a model's fields, which must have passed Check, and converts them. float is the model's
@@ -31,7 +31,7 @@ func Bind(fields []Field, data Data, float tensor.DType) (*Bound, error) {
 	data, notes, misspelt := matchNames(wanted(fields, data), data)
 	problems := append(checkMissing(fields, data, lacking), misspelt...)
 	if len(problems) > 0 {
-		for _, note := range notes { // one of the unused may be what is missing
+		for _, note := range notes { // an unused column may be the missing one
 			problems = append(problems, errors.New(note))
 		}
 	}
@@ -78,7 +78,7 @@ func Bind(fields []Field, data Data, float tensor.DType) (*Bound, error) {
 	return b, withAbout(errors.Join(problems...), data)
 }
 
-// number gives groups their numbers, and the int fields that say how many there are their values.
+// number encodes the categorical columns and sets the int fields that count their levels.
 func (b *Bound) number(raws map[string]*raw) error {
 	var problems []error
 	for _, set := range groupSets(b.Fields, raws, b.Statics) {
@@ -130,8 +130,7 @@ func (b *Bound) column(f Field, r *raw, float tensor.DType, firstDay float64) (C
 	return c, b.checkIndex(f, r)
 }
 
-// checkIndex refuses indices out of range: a gather clamps them, so that one too large would silently give a wrong
-// posterior.
+// checkIndex rejects out-of-range indices. A gather would clamp them and silently give a wrong posterior.
 func (b *Bound) checkIndex(f Field, r *raw) error {
 	n := f.limit(b.Statics)
 	bad, lowest, highest := -1, r.at(0), r.at(0)
@@ -168,7 +167,7 @@ func readStatic(name string, x any) (int, error) {
 	return int(int32(uint32(bits))), nil
 }
 
-// checkMissing reports the columns that the fields need and the data don't have. A number of groups can be counted.
+// checkMissing reports required columns that the data lack. A number of groups may be omitted, since it can be counted.
 func checkMissing(fields []Field, data Data, lacking map[string]bool) (problems []error) {
 	counted := func(f Field) bool {
 		return f.Kind == Count && slices.ContainsFunc(fields, func(g Field) bool { return g.IndexOf() == f.Name && data[g.Name] != nil })

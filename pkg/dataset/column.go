@@ -22,7 +22,7 @@ type Column struct {
 	// Groups are the factor levels that the codes 0, 1, … represent; nil for a numeric column.
 	Groups  []string
 	Reach   int  // the result of Below if the elements are in another process, otherwise 0
-	ordered bool // Groups are the levels of the model's field
+	ordered bool // Groups are the levels declared by the model's field
 	// Transform is the preprocessing applied to the values; nil for none.
 	Transform *Transform
 }
@@ -159,20 +159,20 @@ func Digest(columns []Column) string {
 	h := sha256.New()
 	for _, c := range columns {
 		fmt.Fprintf(h, "%q %s %d\n", c.Name, tensor.FormatShape(c.DType, c.Shape), len(c.Bytes))
-		for part := range slices.Chunk(c.Bytes, digestChunk) { // a hash of much data at once can't be preempted
+		for part := range slices.Chunk(c.Bytes, digestChunk) { // hashing a large block at once can't be preempted
 			h.Write(part)
 		}
 	}
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// encoder converts the raw elements of one column to its dtype, refusing what the dtype cannot hold.
+// encoder converts the raw elements of one column to its dtype, rejecting values that the dtype cannot hold.
 type encoder struct {
 	name     string
 	dtype    tensor.DType
 	infinite bool // ±Inf is allowed
 	missing  bool // NaN is allowed
-	tagged   bool // as Field has it
+	tagged   bool // see Field.Tagged
 }
 
 // column encodes r. The error names the first offending element.
@@ -199,7 +199,7 @@ func (e encoder) column(r *raw) (Column, error) {
 	return c, nil
 }
 
-// shared returns the memory of the elements where it is that of a column of a dtype, which needs no other then; else nil.
+// shared returns the elements' memory if a column of dtype d can use it without copying, and nil otherwise.
 func (r *raw) shared(d tensor.DType) []byte {
 	switch {
 	case !r.own:

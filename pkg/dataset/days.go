@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/internal/text/dates"
 )
 
-// days replaces dates by days since 1970, and returns what who gave them should know of how they were read. Numbers are such days, but for those as
-// 20240331, and for the seconds and milliseconds that programs count. A date that is missing is NaN.
+// days converts dates to days since 1970 and returns a note on how they were interpreted. Numbers are taken as days,
+// unless they look like 20240331 or like Unix times in seconds or milliseconds. Missing dates become NaN.
 func (f *Field) days(r *raw) (note string, err error) {
 	name, order := f.Name, f.Scaling.DateOrder
 	if r.texts == nil && !r.compactDates() {
@@ -25,7 +25,7 @@ func (f *Field) days(r *raw) (note string, err error) {
 		}
 		x[i], err = dates.Days(text, order)
 		if errors.Is(err, dates.ErrAmbiguous) {
-			if order = dates.InferOrder(r.texts); order != "" { // as the rest of the column has it
+			if order = dates.InferOrder(r.texts); order != "" { // from the rest of the column
 				note = fmt.Sprintf("data %q: dates such as %q are taken for %s/year, as others in the column are", name, text, order)
 				x[i], err = dates.Days(text, order)
 			}
@@ -50,7 +50,7 @@ func (f *Field) days(r *raw) (note string, err error) {
 	return note, nil
 }
 
-// areDates reports whether texts are dates, by the first of them.
+// areDates reports whether texts are dates, judging by the first non-empty one.
 func areDates(texts []string) bool {
 	i := slices.IndexFunc(texts, func(text string) bool { return text != "" })
 	if i < 0 {
@@ -70,7 +70,7 @@ func (r *raw) dateAt(i int) (text string, known bool) {
 	return fmt.Sprintf("%04d-%02d-%02d", int(n)/10000, int(n)/100%100, int(n)%100), n == n
 }
 
-// compactDates reports whether numbers are dates as 20240331, which as days would be in the year 57,000.
+// compactDates reports whether the numbers are dates like 20240331, which as days would be in the year 57,000.
 func (r *raw) compactDates() bool {
 	known := 0
 	for i := range r.size() {
@@ -85,7 +85,7 @@ func (r *raw) compactDates() bool {
 	return known > 0
 }
 
-// sinceEpoch makes days of numbers that count something smaller, and says so.
+// sinceEpoch converts Unix times in a smaller unit to days, and returns a note if it did.
 func (r *raw) sinceEpoch(name string) (note string) {
 	size, at := 0.0, 0
 	for i := range r.size() {
@@ -109,7 +109,8 @@ func (r *raw) sinceEpoch(name string) (note string) {
 // counted reports whether a column has dates that are counted from the first day.
 func (w Scaling) counted() bool { return w == Scaling{Date: true, DateOrder: w.DateOrder} }
 
-// firstDay returns the first date of the columns that count from it, 0 without any; or that of the run, where these are other rows.
+// firstDay returns the earliest date in the columns that count from it, or 0 if there are none. New rows reuse the
+// origin of the training data.
 func firstDay(fields []Field, raws map[string]*raw) float64 {
 	first := math.Inf(1)
 	for _, f := range fields {
@@ -130,7 +131,7 @@ func firstDay(fields []Field, raws map[string]*raw) float64 {
 	return first
 }
 
-// firstDay returns the first of the days that are known, infinity without any.
+// firstDay returns the earliest non-missing day, or infinity if there is none.
 func (r *raw) firstDay() float64 {
 	first := math.Inf(1)
 	for i := range r.size() {

@@ -60,7 +60,7 @@ func (f *Field) Elements(float tensor.DType) tensor.DType {
 	return float
 }
 
-// limit returns the number of legal values of an index field, -1 where nothing says it.
+// limit returns the number of valid values of an index field, or -1 if it is unknown.
 func (f *Field) limit(statics map[string]int) int {
 	if n, err := strconv.Atoi(f.IndexOf()); err == nil {
 		return n

@@ -17,11 +17,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// groupSet is what shares one numbering: a column of Groups, those with the same groups=, or those with the same index=.
+// groupSet is a set of columns that share one coding: a Groups column, or those with the same groups= or index=.
 type groupSet struct {
 	name    string   // the column's, that of groups=, or the int field that index= names
-	size    int      // of groups, -1: those that there are
-	levels  []string // the names in their order, where the model has them
+	size    int      // number of groups; -1 means as many as occur
+	levels  []string // the levels in order, if the model declares them
 	columns []groupColumn
 }
 
@@ -30,8 +30,8 @@ type groupColumn struct {
 	raw  *raw
 }
 
-// groupSets returns the sets whose columns get numbers here: those of Groups, those with texts, and those whose number of groups the data
-// leave out. Other columns with index= hold numbers from 0 already.
+// groupSets returns the sets that need encoding: Groups, string columns, and index columns whose number of groups the
+// data omit. Other columns with index= already hold zero-based codes.
 func groupSets(fields []Field, raws map[string]*raw, statics map[string]int) []groupSet {
 	var all []groupSet
 	named := map[string]bool{}
@@ -42,7 +42,7 @@ func groupSets(fields []Field, raws map[string]*raw, statics map[string]int) []g
 		}
 		name := f.IndexOf()
 		if _, err := strconv.Atoi(name); err == nil {
-			name = f.Name // another column of as many groups has others
+			name = f.Name // columns of equal size need not share levels
 		}
 		i := slices.IndexFunc(all, func(s groupSet) bool { return s.name == name })
 		if i < 0 {
@@ -59,7 +59,7 @@ func groupSets(fields []Field, raws map[string]*raw, statics map[string]int) []g
 	return slices.DeleteFunc(all, func(s groupSet) bool { return !named[s.name] && s.size >= 0 })
 }
 
-// number gives the columns of the set numbers in the place of names, and returns the names in their order.
+// number replaces the labels in the set's columns with codes, and returns the levels in order.
 func (s groupSet) number() ([]string, error) {
 	s.nameBySpelling()
 	names, err := s.names()
@@ -79,7 +79,7 @@ func (s groupSet) number() ([]string, error) {
 	return names, nil
 }
 
-// nameBySpelling has the numbers of the set's columns named as their file spells them, where that matters.
+// nameBySpelling labels the set's numeric columns as written in the file, where that matters.
 func (s groupSet) nameBySpelling() {
 	var raws []*raw
 	for _, c := range s.columns {
@@ -91,7 +91,7 @@ func (s groupSet) nameBySpelling() {
 	}
 }
 
-// sorted returns the labels of the groups: in the order of the files' categories, or else sorted, as numbers where all are.
+// sorted returns the levels in the order of the files' categories, or else sorted, numerically if all are numbers.
 func (s groupSet) sorted(labels map[groupKey]string) []string {
 	var categories []string
 	text, bytewise := false, false
@@ -114,10 +114,10 @@ func (s groupSet) sorted(labels map[groupKey]string) []string {
 	} else if text || len(categories) > 0 {
 		SortGroups(names, categories)
 	}
-	return slices.Compact(names) // the text "1" and the number are one
+	return slices.Compact(names) // the string "1" and the number 1 are one level
 }
 
-// names returns the names of the groups in their order: as the model or a run has them, or else those in the columns.
+// names returns the levels in order: those of the model or a stored run, or else those found in the columns.
 func (s groupSet) names() ([]string, error) {
 	if s.levels != nil {
 		return s.levels, nil
@@ -151,7 +151,8 @@ func (s groupSet) names() ([]string, error) {
 	return slices.Concat(first, others), nil
 }
 
-// lookUp replaces the columns' elements by their places among names. Those of a column that brings its names along have numbers already.
+// lookUp replaces the columns' elements with their indices in names. A column that carries its own levels is already
+// coded.
 func (s groupSet) lookUp(names []string) error {
 	places := make(map[string]int64, len(names))
 	for i, name := range names {
@@ -167,19 +168,19 @@ func (s groupSet) lookUp(names []string) error {
 }
 
 func (c groupColumn) lookUp(places map[string]int64, names []string) error {
-	known := map[groupKey]int64{} // so that a number is written out once
+	known := map[groupKey]int64{} // so that each number is formatted once
 	codes := make([]int64, c.raw.size())
 	var others []string
-	first := 0 // of them
+	first := 0 // row of the first unknown label
 	for i := range codes {
 		key := c.raw.key(i)
 		k, ok := known[key]
 		if !ok {
 			label := c.raw.label(i)
-			if k, ok = places[label]; !ok && strings.Trim(label, "0123456789") == "" { // runs of an earlier drey have no zeros before a number
+			if k, ok = places[label]; !ok && strings.Trim(label, "0123456789") == "" { // older runs dropped leading zeros
 				k, ok = places[strings.TrimLeft(label, "0")]
 			}
-			if !ok && label == "0" && c.raw.texts == nil { // and they could name this group by its sign
+			if !ok && label == "0" && c.raw.texts == nil { // and could label this group -0
 				k, ok = places["-0"]
 			}
 			if !ok {
@@ -206,11 +207,11 @@ func (c groupColumn) lookUp(places map[string]int64, names []string) error {
 	return nil
 }
 
-// groupKey tells the names of groups apart.
+// groupKey identifies a level.
 type groupKey struct {
 	text    string
 	number  float64
-	integer int64 // where floats are too coarse
+	integer int64 // for integers beyond float64 precision
 }
 
 func (r *raw) key(i int) groupKey {
@@ -229,7 +230,7 @@ func (r *raw) key(i int) groupKey {
 	return groupKey{number: x}
 }
 
-// label returns element i as the name of a group. What would act on a terminal is written as Go does: \n.
+// label returns element i as a group label. Control characters are escaped as in Go: \n.
 func (r *raw) label(i int) string {
 	switch {
 	case r.texts != nil:
@@ -248,7 +249,7 @@ func (r *raw) label(i int) string {
 	return strconv.FormatFloat(r.floats[i], 'f', -1, 64)
 }
 
-// labels returns the names of the groups of all elements.
+// labels returns the group label of every element.
 func (r *raw) labels() []string {
 	out := make([]string, r.size())
 	for i := range out {
@@ -272,7 +273,7 @@ func printable(text string) string {
 	return b.String()
 }
 
-// checkPlaces returns an error for a number that is no place among the names that come with it.
+// checkPlaces returns an error if a code is not a valid index into the accompanying levels.
 func (r *raw) checkPlaces(column string) error {
 	if r.groups == nil || r.texts != nil {
 		return nil
@@ -288,7 +289,7 @@ func (r *raw) checkPlaces(column string) error {
 	return nil
 }
 
-// textsOf returns the texts of x, a text or nested slices of them, as Go has them; nil where the first element is none.
+// textsOf flattens x, a string or nested slices of strings. It returns nil if the first element is not a string.
 func textsOf(x any, shape []int) ([]string, error) {
 	first := indirect(reflect.ValueOf(x))
 	for range shape {
@@ -302,7 +303,7 @@ func textsOf(x any, shape []int) ([]string, error) {
 	return out, err
 }
 
-// isText reports whether v is a text: json.Number is a string that isn't.
+// isText reports whether v is a plain string, which json.Number is not.
 func isText(v reflect.Value) bool { return v.IsValid() && v.Type() == reflect.TypeFor[string]() }
 
 func appendTexts(out *[]string, v reflect.Value, shape []int) error {

@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// wanted returns the names of the columns that fields need: those that stand in a matrix in its place, unless the data have it whole.
+// wanted returns the names of the columns that fields need. A matrix field needs its component columns, unless the data
+// contain the matrix itself.
 func wanted(fields []Field, data Data) []string {
 	var names []string
 	for _, f := range fields {
@@ -24,7 +25,7 @@ func wanted(fields []Field, data Data) []string {
 	return names
 }
 
-// given returns the name that data have for a column, which may be written otherwise, or "".
+// given returns the data's name for a column, ignoring case and word separators, or "".
 func given(data Data, column string) string {
 	if _, ok := data[column]; ok {
 		return column
@@ -48,17 +49,17 @@ func (f *Field) missing(data Data) []string {
 	return slices.DeleteFunc(slices.Clone(f.Columns), func(name string) bool { return data[name] != nil })
 }
 
-// matrices returns the fields whose columns stand beside each other.
+// matrices returns the fields that combine columns into a matrix.
 func matrices(fields []Field) []Field {
 	return slices.DeleteFunc(slices.Clone(fields), func(f Field) bool { return f.Columns == nil })
 }
 
-// each returns the field that a column of a matrix would have by itself.
+// each returns the field for one component column of a matrix.
 func (f *Field) each(name string) *Field {
 	return &Field{Name: name, Kind: f.Kind, Missing: f.Missing, Tagged: f.Tagged}
 }
 
-// joined returns data with the matrix in the place of its columns, if they are all there.
+// joined returns data with the matrix added, if all its columns are present.
 func (f *Field) joined(data Data) Data {
 	if given(data, f.Name) != "" {
 		return data
@@ -76,7 +77,7 @@ func (f *Field) joined(data Data) Data {
 	return out
 }
 
-// padded returns data with empty columns for those that they lack of a matrix whose elements may be missing, if they have any of it.
+// padded adds all-missing columns for the absent components of a Partial matrix, if at least one component is present.
 func (f *Field) padded(data Data) Data {
 	if f.Kind != Partial || given(data, f.Name) != "" {
 		return data
@@ -100,7 +101,7 @@ func (f *Field) padded(data Data) Data {
 	return out
 }
 
-// of returns the matrix of these columns, or an error that says what is wrong with one.
+// of returns the matrix of the given columns, or an error for an invalid one.
 func (f *Field) of(columns []any) any {
 	parts := make([]*raw, len(columns))
 	for i, x := range columns {
@@ -122,7 +123,7 @@ func (f *Field) of(columns []any) any {
 	return out
 }
 
-// rows returns the length of a column, that of other for the first one.
+// rows returns the length of r, or of other if r is nil.
 func (r *raw) rows(other *raw) int {
 	if r == nil {
 		r = other
@@ -133,7 +134,7 @@ func (r *raw) rows(other *raw) int {
 	return r.shape[0]
 }
 
-// has reports whether a column of data stands in the matrix.
+// has reports whether a data column is a component of the matrix.
 func (f *Field) has(name string) bool {
 	return slices.ContainsFunc(f.Columns, func(c string) bool { return sameName(c, name) })
 }

@@ -23,7 +23,7 @@ func (e *MissingError) Error() string { return e.Err.Error() }
 // MissingRow returns the name of the dimension that runs over a column's missing elements.
 func MissingRow(column string) string { return column + "_missing_row" }
 
-// withAbout returns an error with what is to be known of the table that the data are in: a row of sums may be what is wrong.
+// withAbout appends the notes about the source table to an error, since a totals row, for example, may be the cause.
 func withAbout(err error, data Data) error {
 	if err == nil {
 		return nil
@@ -41,8 +41,8 @@ func withAbout(err error, data Data) error {
 	return err
 }
 
-// read returns data as the field takes them, with what who gave them should know of how they were read: dates are days since 1970, and missing elements are what
-// the field's tag has for them.
+// read converts data for the field and returns a note on how they were interpreted. Dates become days since 1970, and
+// missing elements get the field's fill value.
 func (f *Field) read(x any) (r *raw, note string, err error) {
 	if gaps, ok := x.(*MissingError); ok {
 		if x = gaps.Known; f.Kind != Partial && f.Missing == "" && !f.namesAll(gaps.Known) {
@@ -77,13 +77,13 @@ func (f *Field) read(x any) (r *raw, note string, err error) {
 	return r, note, err
 }
 
-// namesAll reports whether the field takes a column as names, and each row has one: a code such as "." is a missing
-// number, but a name like any other.
+// namesAll reports whether the field is categorical and every row has a label. A code such as "." is a missing number
+// but a valid label.
 func (f *Field) namesAll(a Array) bool {
 	return f.IndexOf() != "" && a.Called != nil && !slices.Contains(a.Called, "")
 }
 
-// noNumbers adds to the error of texts that are no numbers which field in Go would take them.
+// noNumbers extends the error for non-numeric strings with the kind of Go field that would accept them.
 func (f *Field) noNumbers(texts []string, err error) error {
 	digit := func(text string) bool { return strings.ContainsAny(text, "0123456789") }
 	notNumeric := func(goRemedy string) error {
@@ -100,9 +100,10 @@ func (f *Field) noNumbers(texts []string, err error) error {
 	return notNumeric("")
 }
 
-// called returns numbers that stand for names or dates as the field takes them: as these, or as the numbers, with what is to be known of them.
+// called resolves numbers that encode labels or dates. It returns the labels if the field takes them, and otherwise the
+// numbers with a note.
 func (f *Field) called(a Array) (out Array, note string) {
-	indices := 0 // numbers that are some already
+	indices := 0 // numbers that are already valid indices
 	if n, err := strconv.Atoi(f.IndexOf()); err == nil && f.Kind != Groups {
 		numbers := a.elements()
 		for i := range numbers.size() {
@@ -120,7 +121,7 @@ func (f *Field) called(a Array) (out Array, note string) {
 	return a, a.Note
 }
 
-// refused says what to do about missing elements. A text where numbers are wanted is what is wrong first.
+// refused returns the error for missing elements, with advice. Non-numeric text in a numeric field is reported first.
 func (f *Field) refused(gaps *MissingError) error {
 	names := f.Kind == Groups || f.IndexOf() != ""
 	noNumbers := gaps.Known.Text != nil && gaps.Known.NotNumber != nil
@@ -143,7 +144,7 @@ func (f *Field) refused(gaps *MissingError) error {
 	return e
 }
 
-// filled returns r with what the field's tag has for missing elements.
+// filled returns r with missing elements replaced by the field's fill value.
 func (f *Field) filled(r *raw) (*raw, error) {
 	out := *r
 	if r.texts != nil {
@@ -187,7 +188,7 @@ func (f *Field) filled(r *raw) (*raw, error) {
 	return &out, nil
 }
 
-// missingNumber returns the number, or the day, that missing= of the tag stands for.
+// missingNumber parses the value of missing= as a number or a day.
 func (f *Field) missingNumber() (float64, error) {
 	if f.Scaling.Date {
 		r := &raw{shape: []int{1}, texts: []string{f.Missing}, place: func(int) string { return "missing=" }}
@@ -203,10 +204,11 @@ func (f *Field) missingNumber() (float64, error) {
 	return x, nil
 }
 
-// missingIn returns the indices of the elements of r that are NaN, as messages and the output have them: "3", or "3,1" of a matrix.
+// missingIn returns the indices of the NaN elements of r, formatted for messages and the output: "3", or "3,1" in a
+// matrix.
 func missingIn(r *raw) []string { return missingFrom(r, 0) }
 
-// missingFrom is missingIn for rows that others come before.
+// missingFrom is like missingIn, with row numbers offset by before.
 func missingFrom(r *raw, before int) []string {
 	var out []string
 	all := slices.Clone(r.shape)
@@ -227,7 +229,7 @@ func missingFrom(r *raw, before int) []string {
 	return out
 }
 
-// canonical returns r with the same bits for each NaN, which machines have others for, so that equal data have equal digests.
+// canonical gives every NaN in r the same bit pattern, so that equal data have equal digests on all machines.
 func (r *raw) canonical() *raw {
 	if r.floats == nil || !slices.ContainsFunc(r.floats, math.IsNaN) {
 		return r

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/text/spelling"
 )
 
-// plainName returns a name in lower case without what separates words: Home Team, HomeTeam and home_team are one.
+// plainName lower-cases a name and removes word separators, so that Home Team, HomeTeam and home_team match.
 func plainName(name string) string {
 	return strings.Map(func(r rune) rune {
 		if strings.ContainsRune(" _-.", r) {
@@ -22,9 +22,9 @@ func plainName(name string) string {
 
 func sameName(a, b string) bool { return plainName(a) == plainName(b) }
 
-// matchNames finds a model's columns in data that may have more: it returns those that the model has, by its names, which may
-// differ in capitals and in what separates words. Notes tell what was left out, and what the data call otherwise. A name that looks like the misspelt one of a
-// column without data is an error, and so are data of which no column is the model's.
+// matchNames selects a model's columns from data and keys them by the model's names, ignoring case and word separators.
+// The notes list unused and renamed columns. It is an error if a name looks like a misspelling of a column without
+// data, or if no column matches.
 func matchNames(columns []string, data Data) (matched Data, notes []string, problems []error) {
 	matched = Data{}
 	var others []string
@@ -72,7 +72,7 @@ func matchNames(columns []string, data Data) (matched Data, notes []string, prob
 	for _, name := range others {
 		near := spelling.Nearest(name, without)
 		if len(name) < 2 && len(matched) > 0 && !strings.EqualFold(name, near) {
-			near = "" // any letter is one change from any other
+			near = "" // all single letters are one edit apart
 		}
 		switch {
 		case near != "":

@@ -18,7 +18,7 @@ type Parts interface {
 	Part(i int, names []string) (Data, error)
 }
 
-// mostMissing is how many elements of a column may be missing where data come in parts: each has a name.
+// mostMissing limits the missing elements of a column that is read in parts, because each needs a label.
 const mostMissing = 1 << 20
 
 // BindParts is like Bind for data that are read in parts. The columns have the full shape but no elements; Part returns
@@ -64,14 +64,14 @@ func (b *Bound) Part(i int, float tensor.DType) ([]Column, error) {
 	return part.Columns, nil
 }
 
-// partly has the elements of a model whose data come in parts.
+// partly supplies the elements of data that are read in parts.
 type partly struct {
 	parts   Parts
 	fields  []Field
 	sources map[string]string // the parts' names of the model's columns
 }
 
-// read returns the columns of part i that the model has, or those of a list, by the model's names.
+// read returns the named columns of part i, or all the model's if names is nil, keyed by the model's names.
 func (p *partly) read(i int, names []string) (Data, error) {
 	if names == nil {
 		for _, f := range p.fields {
@@ -95,17 +95,18 @@ func (p *partly) read(i int, names []string) (Data, error) {
 	return out, nil
 }
 
-// survey is what binding has to know of all rows: the names of groups, means and standard deviations, the first day, and what is missing.
+// survey holds the statistics over all rows that binding needs: factor levels, means and standard deviations, the first
+// date, and the missing elements.
 type survey struct {
 	*partly
 	rows    int
-	sample  Data             // a few rows that stand for all: bind does with them what it would do with these
+	sample  Data             // a few rows for which Bind finds the same encoding as for all
 	shapes  map[string][]int // of the columns, those of the first part that has rows
 	notes   []string
 	missing map[string][]string
 }
 
-// surveyed surveys the rows of all parts.
+// surveyed computes the survey of all parts.
 func surveyed(fields []Field, parts Parts) (*survey, error) {
 	s := &survey{partly: &partly{parts: parts, fields: fields, sources: map[string]string{}}, shapes: map[string][]int{}, missing: map[string][]string{}}
 	for _, n := range parts.Rows() {
@@ -134,12 +135,12 @@ func surveyed(fields []Field, parts Parts) (*survey, error) {
 	}
 	s.sample = first
 	if len(s.sources) == 0 {
-		return s, nil // bind says what is wrong
+		return s, nil // Bind reports the error
 	}
 	return s, s.measure()
 }
 
-// measure goes over the columns of which all rows have to be known.
+// measure scans the columns whose encoding depends on all rows.
 func (s *survey) measure() error {
 	columns := map[string]*measured{}
 	var names []string
@@ -150,7 +151,7 @@ func (s *survey) measure() error {
 		}
 		r, note, err := f.read(s.sample[s.sources[f.Name]])
 		if err != nil {
-			continue // bind tells why it can't be used, if that matters
+			continue // Bind reports the error, if it matters
 		}
 		if note != "" {
 			s.notes = append(s.notes, note)
@@ -175,7 +176,7 @@ func (s *survey) measure() error {
 	return s.stand(columns)
 }
 
-// turn goes over all rows of some columns once.
+// turn makes one pass over all rows of the named columns.
 func (s *survey) turn(turn int, names []string, columns map[string]*measured) error {
 	if len(names) == 0 {
 		return nil
@@ -207,7 +208,7 @@ func (s *survey) turn(turn int, names []string, columns map[string]*measured) er
 	return nil
 }
 
-// stand has the sample stand for all rows.
+// stand attaches the levels and transforms of the full data to the sample.
 func (s *survey) stand(columns map[string]*measured) error {
 	firstDay := math.Inf(1)
 	for _, c := range columns {
@@ -237,19 +238,19 @@ func (s *survey) stand(columns map[string]*measured) error {
 	return nil
 }
 
-// measured is what is known of a column so far.
+// measured accumulates the statistics of a column.
 type measured struct {
 	field   Field
 	spread  *spread
-	first   float64 // date that others are counted from
+	first   float64 // the earliest date
 	seen    map[groupKey]bool
-	groups  *raw // the names of groups, or indices, each once
+	groups  *raw // the distinct levels or indices
 	places  []string
 	spelled []string // of groups
 	missing []string // indices of missing elements
 }
 
-// add takes the rows of a column from a number on.
+// add accumulates the rows of r, the first of which is row from.
 func (c *measured) add(r *raw, from int) error {
 	if c.field.IndexOf() != "" {
 		c.name(r)
@@ -273,7 +274,7 @@ func (c *measured) add(r *raw, from int) error {
 	return nil
 }
 
-// name takes the names of groups that are new.
+// name records levels not seen before.
 func (c *measured) name(r *raw) {
 	if c.groups == nil {
 		c.groups = &raw{words: r.words, own: true, nan: r.nan, bytewise: r.bytewise}
@@ -287,7 +288,7 @@ func (c *measured) name(r *raw) {
 		if c.seen[key] {
 			continue
 		}
-		c.seen[key] = true // of NaN as often as there are some: the first one is an error
+		c.seen[key] = true // NaN never matches, but the first one is an error
 		switch {
 		case r.texts != nil:
 			c.groups.texts = append(c.groups.texts, r.texts[i])

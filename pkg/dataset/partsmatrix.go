@@ -2,7 +2,7 @@ package dataset
 
 import "slices"
 
-// matrixParts are parts with matrices in the place of columns that stand in them.
+// matrixParts wraps Parts to combine component columns into matrices.
 type matrixParts struct {
 	Parts
 	matrices []partsMatrix
@@ -13,13 +13,14 @@ type partsMatrix struct {
 	sources []string // the parts' names of its columns
 }
 
-// joinedParts returns parts, of which first has all columns of one, with the matrices that fields want; and first as they have it.
+// joinedParts wraps parts to provide the matrices that fields need. first holds all columns of one part, and is
+// returned in the same form.
 func joinedParts(fields []Field, parts Parts, first Data) (Parts, Data) {
 	out := &matrixParts{Parts: parts}
 	joined := first
 	for _, m := range matrices(fields) {
 		if joined = m.joined(joined); given(first, m.Name) != "" || given(joined, m.Name) == "" {
-			continue // it is there whole, or lacks a column, as binding says
+			continue // the matrix is given, or lacks a column, which Bind reports
 		}
 		x := partsMatrix{Field: m}
 		for _, name := range m.Columns {
@@ -40,7 +41,7 @@ func joinedParts(fields []Field, parts Parts, first Data) (Parts, Data) {
 	return out, joined
 }
 
-// Part implements Parts, for a list of names.
+// Part implements Parts for an explicit list of names.
 func (p *matrixParts) Part(i int, names []string) (Data, error) {
 	var plain []string
 	var matrices []partsMatrix

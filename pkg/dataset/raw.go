@@ -11,24 +11,25 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// raw is a data value read from Go: its shape and its elements, as integers where all of them are, else as floats, or as texts.
+// raw is a data value before encoding: its shape, and its elements as integers if all are, or else as floats or
+// strings.
 type raw struct {
 	shape  []int
 	floats []float64
 	ints   []int64    // nil unless every element is an integer or a bool
-	texts  []string   // names of groups
-	grows  bool       // other names may follow those
+	texts  []string   // category labels
+	grows  bool       // new levels may be appended to groups
 	words  []string   // the names of false and true, nil for numbers
-	groups []string   // the names that 0, 1, … stand for, or that texts are among; nil: they are to be found
-	own    bool       // nobody else changes the elements: a column may share them
-	done   *Transform // what was done with the elements already
-	as     *Transform // what is to be done with them, where other rows say it
+	groups []string   // the levels, if known; otherwise nil
+	own    bool       // the elements are immutable, so a column may share them
+	done   *Transform // the transform already applied
+	as     *Transform // the transform to apply, if fitted to other rows
 	place  func(i int) string
-	nan    error // why texts are no numbers, nil for a common reason
+	nan    error // why texts are not numbers; nil for the generic message
 
-	spelled    []string // the numbers as the file spells them, where they name groups; else nil
-	categories []string // as Array has them
-	bytewise   bool     // likewise
+	spelled    []string // numeric labels as written in the file; otherwise nil
+	categories []string // see Array.Categories
+	bytewise   bool     // see Array.Bytewise
 }
 
 // Array is a data value as read from a file. Its elements are in one of the slices, in row-major order. They must not
@@ -69,7 +70,7 @@ type Array struct {
 func (a Array) elements() *raw {
 	r := &raw{shape: a.Shape, floats: a.F64, ints: a.I64, texts: a.Text, groups: a.Groups, grows: a.grows, own: true, done: a.Done, as: a.As, place: a.Place, nan: a.NotNumber}
 	r.categories, r.bytewise = a.Categories, a.Bytewise
-	if a.Words[1] != "" { // truth values with gaps are numbers
+	if a.Words[1] != "" { // booleans with missing values are stored as numbers
 		r.words = a.Words[:]
 	}
 	if a.Bool != nil {
@@ -83,7 +84,7 @@ func (a Array) elements() *raw {
 	return r
 }
 
-// raw is elements for a value that a user gives.
+// raw is like elements, but validates a user-supplied value.
 func (a Array) raw(name string) (*raw, error) {
 	r := a.elements()
 	if _, err := nonEmpty(name, r); err != nil {
@@ -103,7 +104,7 @@ func (r *raw) where(name string, i int) string {
 	return ElementName(name, r.shape, i)
 }
 
-// noNumbers says that a column of texts was given where numbers are wanted.
+// noNumbers returns the error for a string column where numbers are required.
 func (r *raw) noNumbers(name string) error {
 	if r.nan != nil {
 		return r.nan
@@ -166,7 +167,7 @@ func readRaw(name string, x any) (*raw, error) {
 	return r, nil
 }
 
-// elementsIn returns how many elements slices that are nested so deep have, before anyone has looked whether they are rectangular.
+// elementsIn counts the elements of slices nested to the given depth, without assuming that they are rectangular.
 func elementsIn(v reflect.Value, depth int) int {
 	v = indirect(v)
 	switch {
@@ -215,10 +216,10 @@ func indirect(v reflect.Value) reflect.Value {
 	return v
 }
 
-// collector appends the elements of nested slices to a raw: to its integers as long as all are, then to its floats.
+// collector appends the elements of nested slices to a raw, as integers until the first float.
 type collector struct {
 	raw  *raw
-	room int // elements that there will be
+	room int // the capacity to allocate
 }
 
 func (c *collector) collect(v reflect.Value, depth int) error {
@@ -311,7 +312,7 @@ func (c *collector) float(x float64) {
 	c.raw.floats = append(c.raw.floats, x)
 }
 
-// toFloats makes floats of the integers so far.
+// toFloats converts the integers collected so far to floats.
 func (c *collector) toFloats() {
 	r := c.raw
 	if r.floats != nil {

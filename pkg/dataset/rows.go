@@ -32,16 +32,16 @@ func (b *Bound) Complete(data Data, newGroups bool) (all Data, rows map[int]bool
 	return b.completed(data, newGroups)
 }
 
-// empty reports whether a column of a file has no element.
+// empty reports whether all elements of a column are missing.
 func empty(x any) bool {
 	gaps, ok := x.(*MissingError)
 	return ok && gaps.Known.F64 != nil && !slices.ContainsFunc(gaps.Known.F64, func(x float64) bool { return x == x })
 }
 
-// unsaid stands for a column that other rows don't have, as what is to be predicted. A model that calculates with it is an error.
+// unsaid marks a column that new rows lack, such as the outcome. Computing with it is an error.
 type unsaid struct{}
 
-// split returns the data without such columns, and their names.
+// split removes the unsaid columns from the data and returns their names.
 func (d Data) split() (Data, map[string]bool) {
 	lacking := map[string]bool{}
 	for name, x := range d {
@@ -57,7 +57,7 @@ func (d Data) split() (Data, map[string]bool) {
 	return d, lacking
 }
 
-// completed is Complete for data that may be any.
+// completed is like Complete, but accepts data without any of the model's columns.
 func (b *Bound) completed(data Data, newGroups bool) (all Data, rows map[int]bool, err error) {
 	for _, x := range matrices(b.Fields) {
 		data = x.padded(data)
@@ -67,7 +67,7 @@ func (b *Bound) completed(data Data, newGroups bool) (all Data, rows map[int]boo
 		}
 	}
 	data = maps.Clone(data)
-	maps.DeleteFunc(data, func(name string, x any) bool { // what is to be predicted is often an empty column
+	maps.DeleteFunc(data, func(name string, x any) bool { // the outcome is often an empty column
 		f := b.Field(name)
 		_, unusable := x.(error)
 		return f.Kind != Partial && f.Missing == "" && (unusable && f.Optional || empty(x))
@@ -115,7 +115,7 @@ func (b *Bound) completed(data Data, newGroups bool) (all Data, rows map[int]boo
 	for _, name := range slices.Sorted(maps.Keys(b.Statics)) {
 		n := b.Statics[name]
 		if _, ok := find(name); ok || b.Groups[name] != nil {
-			continue // names say how many groups there are
+			continue // the levels determine the number of groups
 		}
 		if rows[n] && !b.Indexed(name) {
 			err := fmt.Errorf("data %q is missing: in the run it is %d, the number of rows", name, n)
@@ -126,7 +126,8 @@ func (b *Bound) completed(data Data, newGroups bool) (all Data, rows map[int]boo
 	return all, rows, errors.Join(problems...)
 }
 
-// empty returns a column of the run without any element that is known for other rows, of which there are as many as of columns that were as long.
+// empty returns an all-missing version of a training column for the new rows. It takes its length from a new column
+// whose training length was the same.
 func (b *Bound) empty(of *Column, data Data) any {
 	for _, c := range b.Columns {
 		name := given(data, c.Name)
@@ -140,7 +141,8 @@ func (b *Bound) empty(of *Column, data Data) any {
 	return unsaid{}
 }
 
-// unrelated fails where no column of other rows is one of the model's: predictions would be those of the run's rows.
+// unrelated fails if the new rows have none of the model's columns, since predictions would then be for the training
+// rows.
 func (b *Bound) unrelated(data Data) error {
 	var names []string
 	for _, c := range b.Columns {
@@ -164,14 +166,14 @@ func (b *Bound) unrelated(data Data) error {
 	return fmt.Errorf("the data have no column of the model (%s), so that there are no other rows to predict", phrase.Names(names))
 }
 
-// partOf reports whether data have a part of the columns of a matrix.
+// partOf reports whether data contain any component column of the named matrix.
 func (b *Bound) partOf(name string, data Data) bool {
 	return slices.ContainsFunc(matrices(b.Fields), func(x Field) bool {
 		return x.Name == name && slices.ContainsFunc(x.Columns, func(c string) bool { return given(data, c) != "" })
 	})
 }
 
-// hasColumn reports whether the model has a column of its own by a name.
+// hasColumn reports whether the model has a standalone column with the given name.
 func (b *Bound) hasColumn(name string) bool {
 	return slices.ContainsFunc(b.Columns, func(c Column) bool { return sameName(c.Name, name) })
 }

@@ -5,10 +5,10 @@ import (
 	"unsafe"
 )
 
-// littleEndian says that numbers lie in this machine's memory as columns have them, so that data need no second copy.
+// littleEndian reports whether this machine's byte order matches that of columns, so that data need not be copied.
 var littleEndian = binary.NativeEndian.Uint16([]byte{1, 0}) == 1
 
-// bytesOf returns the memory of numbers as a column's, or nil on a machine that has them otherwise.
+// bytesOf reinterprets numbers as a column's bytes. It returns nil on a big-endian machine.
 func bytesOf[T float64 | int64](x []T) []byte {
 	if !littleEndian || len(x) == 0 {
 		return nil
@@ -16,7 +16,8 @@ func bytesOf[T float64 | int64](x []T) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(x))), 8*len(x))
 }
 
-// numbersOf returns a column's bytes as the numbers that they are, or nil where a machine wants them elsewhere or has them otherwise.
+// numbersOf reinterprets a column's bytes as numbers. It returns nil if they are misaligned or the machine is
+// big-endian.
 func numbersOf[T float64 | int64 | uint64](b []byte) []T {
 	p := unsafe.Pointer(unsafe.SliceData(b))
 	if !littleEndian || len(b) == 0 || uintptr(p)%8 != 0 {

@@ -21,9 +21,9 @@ func (r *raw) spelling(i int) string {
 	return r.label(i)
 }
 
-// spellingMatters reports whether the numbers of some columns are identifiers that their values don't stand for: two
-// spellings have one value, a value has lost digits, or a number ends in a zero that others are not padded to (1.10
-// beside 1.2). A column of a fixed format, 1.0 and 2.0, is not: its groups are called 1 and 2.
+// spellingMatters reports whether numeric columns hold identifiers that their values don't determine: two spellings
+// have the same value, a value has lost digits, or a number has a trailing zero that others lack (1.10 beside 1.2).
+// This is false for a fixed format such as 1.0 and 2.0, whose groups are labelled 1 and 2.
 func spellingMatters(columns ...*raw) bool {
 	first := map[float64]string{}
 	fewest, padded := math.MaxInt, 0 // decimals of any number, and of one that ends in a zero
@@ -47,9 +47,9 @@ func spellingMatters(columns ...*raw) bool {
 	return padded > max(1, fewest)
 }
 
-// nameBySpelling turns a column of numbers into one of texts if any group is called as the file spells it. known are
-// the groups that exist already. A spelling that is not among them belongs to the group of its value, unless new groups
-// are wanted and spelling matters.
+// nameBySpelling converts a numeric column to strings if any group is labelled by its spelling in the file. known lists
+// the existing groups. An unknown spelling joins the group of its value, unless new groups are allowed and spelling
+// matters.
 func (r *raw) nameBySpelling(known []string, matters, grows bool) {
 	if r.spelled == nil {
 		return
@@ -78,7 +78,7 @@ func (r *raw) nameBySpelling(known []string, matters, grows bool) {
 	}
 }
 
-// equalNumbersNote says that two groups of a column are one number, as 01 and 1 are; "" if none are.
+// equalNumbersNote warns if two levels of a column are numerically equal, such as 01 and 1. It returns "" otherwise.
 func equalNumbersNote(column string, names []string) string {
 	first := map[float64]string{}
 	for _, name := range names {

@@ -41,17 +41,17 @@ func (b *Bound) Succeeding(other *Bound, changed map[string]bool) Succession {
 	case differ:
 		return Succession{Known: n, First: n}
 	}
-	return Succession{Known: n, First: n, Scans: n} // there is nothing to tell them by
+	return Succession{Known: n, First: n, Scans: n} // no column identifies the rows
 }
 
-// pair is a column of the run and the same of other rows.
+// pair holds the training and the new values of a column.
 type pair struct {
 	name     string
 	old, new []float64
-	numbers  bool // which may say which row is which
+	numbers  bool // the column is numeric and may identify rows
 }
 
-// pairs returns the columns with elements for each row, and how many rows the run had.
+// pairs returns the per-row columns and the number of training rows.
 func (b *Bound) pairs(other *Bound, changed map[string]bool) (pairs []pair, rows int) {
 	for _, c := range b.Columns {
 		if len(c.Shape) == 0 || !changed[c.Name] {
@@ -70,8 +70,9 @@ func (b *Bound) pairs(other *Bound, changed map[string]bool) (pairs []pair, rows
 	return pairs, rows
 }
 
-// compared reports whether other rows begin with the run's n rows, and whether they begin with other elements. One column is enough to tell the run's rows by, unless
-// all of its elements are the same: others may have been changed, to see what then. What is missing says nothing.
+// compared reports whether the new rows start with the n training rows, and whether any leading values differ. One
+// matching non-constant column suffices, since others may have been changed for a what-if analysis. Missing values are
+// ignored.
 func compared(pairs []pair, n int) (again, differ bool) {
 	alike := false
 	for _, p := range pairs {
@@ -80,7 +81,7 @@ func compared(pairs []pair, n int) (again, differ bool) {
 		if len(known) == 0 {
 			continue
 		}
-		digits := 1e-6 * (slices.Max(known) - slices.Min(known)) // a file may leave some out
+		digits := 1e-6 * (slices.Max(known) - slices.Min(known)) // a file may have rounded the values
 		for i := range min(len(p.old), len(p.new)) {
 			switch x, y := p.old[i], p.new[i]; {
 			case math.IsNaN(x) || math.IsNaN(y):
@@ -105,7 +106,7 @@ func grows(x []float64) bool {
 	return true
 }
 
-// place finds the first of the other rows among the run's, or after them.
+// place locates the first new row among or after the training rows.
 func (p pair) place() Succession {
 	n, usual := len(p.old), steps(p.old)
 	near := 1e-3 * slices.Min(usual)
@@ -126,7 +127,7 @@ func (p pair) place() Succession {
 	return out
 }
 
-// steps returns the differences between neighbours.
+// steps returns the first differences of x.
 func steps(x []float64) []float64 {
 	var out []float64
 	for i := 1; i < len(x); i++ {

@@ -31,7 +31,8 @@ type Scaling struct {
 
 func (w Scaling) any() bool { return w != Scaling{} }
 
-// apply returns r as the field wants it, and what was done: the same as with other rows, where r says so, and nothing more with a copy.
+// apply preprocesses r and returns the transform. It reuses r.as if that is set, and leaves already transformed data
+// alone.
 func (w Scaling) apply(name string, r *raw, firstDay float64) (*raw, *Transform, error) {
 	if !w.any() {
 		return r, nil, nil
@@ -64,7 +65,8 @@ func (w Scaling) apply(name string, r *raw, firstDay float64) (*raw, *Transform,
 	return &raw{shape: r.shape, floats: x, own: true, place: r.place}, t, nil
 }
 
-// numbers returns a copy of the elements, or their logarithms. These are those of package tensor: Go's differ from machine to machine.
+// numbers returns a copy of the elements, or their logarithms. It uses package tensor's Log, because Go's differs
+// between machines.
 func (w Scaling) numbers(name string, r *raw) ([]float64, error) {
 	if r.texts != nil {
 		return nil, r.noNumbers(name)
@@ -94,7 +96,7 @@ func (w Scaling) numbers(name string, r *raw) ([]float64, error) {
 	return out[0].Float64s(), nil
 }
 
-// columns returns how many columns a matrix has, 1 of what is none.
+// columns returns the number of columns of a matrix, or 1 for a vector or scalar.
 func (r *raw) columns() int {
 	if len(r.shape) > 1 {
 		return r.shape[len(r.shape)-1]
@@ -102,11 +104,11 @@ func (r *raw) columns() int {
 	return 1
 }
 
-// spread finds the mean and the standard deviation of each column of a matrix, with n - 1, as R and pandas have them. It is given all numbers
-// three times over, in as many parts as there are.
+// spread computes the mean and standard deviation of each column of a matrix, dividing by n - 1 as R and pandas do. It
+// takes three passes over the data, which may arrive in parts.
 type spread struct {
 	turn          int
-	known         []int // others are missing
+	known         []int // the number of non-missing elements
 	mean, squares []float64
 }
 
@@ -116,7 +118,7 @@ func newSpread(columns int) *spread {
 	return &spread{known: make([]int, columns), mean: make([]float64, columns), squares: make([]float64, columns)}
 }
 
-// add takes the next rows.
+// add accumulates the next rows.
 func (s *spread) add(x []float64) {
 	for i, x := range x {
 		k := i % len(s.known)
@@ -127,7 +129,7 @@ func (s *spread) add(x []float64) {
 		case s.turn == 1:
 			s.mean[k] += x / float64(s.known[k])
 		default:
-			s.squares[k] += float64((x - s.mean[k]) * (x - s.mean[k])) // rounded on every machine
+			s.squares[k] += float64((x - s.mean[k]) * (x - s.mean[k])) // the conversion prevents FMA
 		}
 	}
 }
@@ -141,7 +143,7 @@ func spreadOf(x []float64, columns int) *spread {
 	return s
 }
 
-// fit sets the shift and the scale of each column. Dates are counted from the first one of all columns.
+// fit sets the shift and scale of each column. Dates count from the earliest one in any column.
 func (w Scaling) fit(t *Transform, name string, s *spread, firstDay float64) error {
 	for k, known := range s.known {
 		if !w.Centre {
