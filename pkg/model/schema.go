@@ -29,18 +29,18 @@ func schemaError(format string, args ...any) error {
 //
 // A field's tag is the name of its column, followed by comma-separated options:
 //
-//	Y      tensor.Value `drey:"y,optional"`          // may be missing: the field is then absent (IsValid)
-//	Floor  tensor.Value `drey:"floor,dtype=i32"`     // bool, i32, i64, u32, u64, f32 or f64; without it the float type
-//	County tensor.Value `drey:"county,index=J"`      // legal values 0 … J-1; J: a number or an int field; dtype i32
+//	Y      tensor.Value `drey:"y,optional"`          // may be omitted; the field is then absent (IsValid)
+//	Floor  tensor.Value `drey:"floor,dtype=i32"`     // bool, i32, i64, u32, u64, f32 or f64; default: the float type
+//	County tensor.Value `drey:"county,index=J"`      // i32 in 0 … J-1; J is a number or an int field
 //	Low    tensor.Value `drey:"low,infinite"`        // ±Inf is allowed, for bounds; NaN never is
-//	Income tensor.Value `drey:"income,standardise"`  // (x - mean) / sd; or centre, log (first), date: days since the first one
+//	Income tensor.Value `drey:"income,standardise"`  // (x - mean) / sd; also centre, log (applied first), date (days since the first)
 //	J      int          `drey:"J"`                   // static: known while the model is traced
-//	City   Groups       `drey:"city"`                // names of groups, numbered in sorted order
-//	Home   Groups       `drey:"home,groups=team"`    // numbered together with others that have the same groups=
-//	Taste  Groups       `drey:"taste,levels=bad|ok"` // numbered in this order
+//	City   Groups       `drey:"city"`                // a factor, with its levels in sorted order
+//	Home   Groups       `drey:"home,groups=team"`    // shares its levels with fields of the same groups=
+//	Taste  Groups       `drey:"taste,levels=bad|ok"` // the levels in this order
 //	Height Partial      `drey:"height"`              // some elements may be missing, or NaN
-//	Feast  Groups       `drey:"feast,missing=none"`  // what missing elements stand for
-//	X      tensor.Value `drey:"x,columns=age|size"`  // a matrix of these columns, unless the data have it whole
+//	Feast  Groups       `drey:"feast,missing=none"`  // the fill value for missing elements
+//	X      tensor.Value `drey:"x,columns=age|size"`  // a matrix of these columns, unless the data contain x itself
 //
 // The default column name is the field name in snake case: HomeTeam becomes home_team.
 //
