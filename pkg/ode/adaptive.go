@@ -163,7 +163,7 @@ func (a *adaptive) advance(s path, times tensor.Value, uses []tensor.Value) path
 	next := h.Mul(factor)
 	one := good.Convert(tensor.I32)
 	return path{
-		Expected: tensor.Select(good, math.Inf(1), size.Mul(factor).Mul(factor).Mul(factor)), // the error scales with h⁵
+		Expected: tensor.Select(good, math.Inf(1), size.Mul(factor).Mul(factor).Mul(factor)), // a loose bound: the error scales with h⁵
 		Rounding: s.Rounding.Or(size.Gt(s.Expected.Max(1))),
 		Time:     tensor.Select(good, tensor.Select(ends, times.Row(s.Next), s.Time.Add(h)), s.Time),
 		Length:   tensor.Select(good.And(ends), next.Max(s.Length), next), // a shortened step says little about the next size

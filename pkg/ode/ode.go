@@ -1,8 +1,8 @@
 // Package ode solves ordinary differential equations inside models, with gradients.
 //
 //	hares := func(t, y tensor.Value) tensor.Value { … }            // dy/dt
-//	y := ode.Solve(hares, start, 0, d.Year)                        // y at each year, start at 0
-//	y = ode.Solve(hares, start, 0, d.Year, ode.Rosenbrock{})       // the same of a stiff equation
+//	y := ode.Solve(hares, start, 0, d.Year)                        // y at each year, from y = start at t = 0
+//	y = ode.Solve(hares, start, 0, d.Year, ode.Rosenbrock{})       // the same for a stiff equation
 //
 // The right-hand side may close over model parameters. The solution is differentiable with respect to them, the initial
 // state and the times. Adaptive methods differentiate exactly through the accepted steps, treating the step sizes as
