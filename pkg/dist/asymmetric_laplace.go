@@ -5,15 +5,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// AsymmetricLaplaceDist has exponential tails on both sides of its mode Loc, with the means Scale·left and Scale·right.
+// AsymmetricLaplaceDist is the asymmetric Laplace distribution: it has an exponential tail on each side of its mode
+// Loc, with means Scale·left and Scale·right.
 type AsymmetricLaplaceDist struct {
 	shape
 	Loc, Scale  tensor.Value
 	left, right tensor.Value
 }
 
-// AsymmetricLaplace returns the asymmetric Laplace distribution with mode loc and scale > 0. Its left tail has the mean
-// scale·asymmetry, its right one scale/asymmetry.
+// AsymmetricLaplace returns the asymmetric Laplace distribution with mode loc and scale > 0. Its left tail has mean
+// scale·asymmetry and its right tail has mean scale/asymmetry.
 func AsymmetricLaplace(loc, scale, asymmetry any) AsymmetricLaplaceDist {
 	p := newParams("AsymmetricLaplace")
 	d := AsymmetricLaplaceDist{Loc: p.real("loc", loc), Scale: p.positive("scale", scale), left: p.positive("asymmetry", asymmetry)}
@@ -22,8 +23,8 @@ func AsymmetricLaplace(loc, scale, asymmetry any) AsymmetricLaplaceDist {
 	return d
 }
 
-// AsymmetricLaplaceQuantile is AsymmetricLaplace with the given quantile in (0, 1) at loc, for quantile regression: its left tail has
-// the mean scale/(1-quantile), its right one scale/quantile.
+// AsymmetricLaplaceQuantile is AsymmetricLaplace parameterised for quantile regression: loc is the given quantile, in
+// (0, 1). The left tail has mean scale/(1-quantile) and the right tail has mean scale/quantile.
 func AsymmetricLaplaceQuantile(loc, scale, quantile any) AsymmetricLaplaceDist {
 	p := newParams("AsymmetricLaplaceQuantile")
 	d := AsymmetricLaplaceDist{Loc: p.real("loc", loc), Scale: p.positive("scale", scale)}
@@ -47,7 +48,7 @@ func (d AsymmetricLaplaceDist) WithLocScale(loc, scale any) Distribution {
 	return d
 }
 
-// distance returns on which side of loc x is, and how many means of that side's tail it is away.
+// distance returns whether x is below loc, and its distance from loc in units of that tail's mean.
 func (d AsymmetricLaplaceDist) distance(x tensor.Value) (below, z tensor.Value) {
 	z = standardize(x, d.Loc, d.Scale)
 	below = z.Lt(0.0)
@@ -65,7 +66,7 @@ func (d AsymmetricLaplaceDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(z.Neg().Sub(d.Scale.Log().Add(d.left.Add(d.right).Log())))
 }
 
-// Sample is the difference of two exponential variables.
+// Sample draws the difference of two exponential variables.
 func (d AsymmetricLaplaceDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	up := k.Fold(0).Uniform(d.whole(sample)...).Log().Mul(d.right)
 	down := k.Fold(1).Uniform(d.whole(sample)...).Log().Mul(d.left)
@@ -92,7 +93,7 @@ func (d AsymmetricLaplaceDist) LogSF(x tensor.Value) tensor.Value {
 }
 func (d AsymmetricLaplaceDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// kink is where the quantile function is not smooth.
+// kink returns the point at which the quantile function is not smooth.
 func (d AsymmetricLaplaceDist) kink() tensor.Value { return d.Loc }
 
 func (d AsymmetricLaplaceDist) quantile(logp, logq tensor.Value) tensor.Value {

@@ -5,7 +5,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// BernoulliDist is the distribution on 0 and 1 with P(1) = probs = sigmoid(logits): one of the two is given.
+// BernoulliDist is the Bernoulli distribution on {0, 1}, with P(1) = probs = sigmoid(logits). It is parameterised by
+// either probs or logits.
 type BernoulliDist struct {
 	shape
 	probs, logits tensor.Value
@@ -46,7 +47,8 @@ func (d BernoulliDist) Logits() tensor.Value {
 func (d BernoulliDist) Support() Constraint               { return Boolean }
 func (d BernoulliDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb of logits is -softplus((1-2x)·logits), accurate at both ends; its sign is a function of the data alone.
+// LogProb evaluates the logit form as -softplus((1-2x)·logits), which is accurate in both tails. The sign depends only
+// on the data.
 func (d BernoulliDist) LogProb(x tensor.Value) tensor.Value {
 	in := Boolean.Check(x)
 	if d.probs.IsValid() {
@@ -67,7 +69,7 @@ func nonZero(x tensor.Value) tensor.Value {
 	return x.Ne(0)
 }
 
-// Defined is for Integral.
+// Defined implements Integral.
 func (d BernoulliDist) Defined() tensor.Value {
 	if d.probs.IsValid() {
 		return d.probs.Ge(0.0).And(d.probs.Le(1.0))

@@ -14,7 +14,8 @@ type BetaDist struct {
 	Concentration1, Concentration0 tensor.Value
 }
 
-// Beta returns the beta distribution with concentrations > 0 of 1 and of 0 (alpha and beta elsewhere).
+// Beta returns the beta distribution with shape parameters concentration1 > 0 and concentration0 > 0, often called
+// alpha and beta.
 func Beta(concentration1, concentration0 any) BetaDist {
 	p := newParams("Beta")
 	d := BetaDist{Concentration1: p.positive("concentration1", concentration1), Concentration0: p.positive("concentration0", concentration0)}
@@ -43,8 +44,8 @@ func (d BetaDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(within(in, tensor.Select(zero.Or(one), ends, lp)))
 }
 
-// The smallest normal number and the largest below 1, between which draws of a probability stay: at 0 and 1 densities
-// of small concentrations are infinite.
+// Draws of a probability are clamped between the smallest normal float and the largest float below 1, because densities
+// with small concentrations are infinite at 0 and 1.
 const (
 	probFloor   = 0x1p-1022
 	probCeil    = 1 - 0x1p-53
@@ -52,7 +53,7 @@ const (
 	probCeil32  = 1 - 0x1p-24
 )
 
-// inside moves draws of a probability off 0 and 1.
+// inside clamps draws of a probability away from 0 and 1.
 func inside(x tensor.Value) tensor.Value {
 	if x.DType() == tensor.F32 {
 		return x.Clamp(probFloor32, probCeil32)
@@ -60,7 +61,7 @@ func inside(x tensor.Value) tensor.Value {
 	return x.Clamp(probFloor, probCeil)
 }
 
-// Sample is G1/(G1+G0) of two gammas, from their logarithms.
+// Sample draws G1/(G1+G0) for two gamma variables, computed on the log scale.
 func (d BetaDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	shape := d.whole(sample)
 	g1 := drawLogGamma(k.Fold(0), d.Concentration1, shape)
@@ -95,21 +96,21 @@ func (d BetaDist) quantile(logp, logq tensor.Value) tensor.Value {
 	return d.full(x)
 }
 
-// BetaProportionDist is the beta distribution by its mean.
+// BetaProportionDist is the beta distribution parameterised by its mean.
 type BetaProportionDist struct {
 	BetaDist
 	Proportion, Concentration tensor.Value
 }
 
-// BetaProportion returns the beta distribution with the given mean in (0, 1) and concentration > 0, the sum of both concentrations of
-// Beta.
+// BetaProportion returns the beta distribution with the given mean in (0, 1) and concentration > 0, the sum of Beta's
+// two concentrations.
 func BetaProportion(mean, concentration any) BetaProportionDist {
 	p := newParams("BetaProportion")
 	d := BetaProportionDist{
 		Proportion:    p.take("mean", mean, 0, "in (0, 1)", func(v float64) bool { return v > 0 && v < 1 }),
 		Concentration: p.positive("concentration", concentration),
 	}
-	// A mean of ±Inf makes infinities of both signs, whose derivatives are NaN even in rows that a mask leaves out.
+	// A mean of ±Inf gives infinities of both signs, whose derivatives are NaN even in masked rows.
 	defined := d.Proportion.Gt(0.0).And(d.Proportion.Lt(1.0)).And(d.Concentration.IsFinite())
 	share := tensor.Select(defined, d.Proportion, 0.5)
 	part := func(share tensor.Value) tensor.Value {
@@ -122,13 +123,13 @@ func BetaProportion(mean, concentration any) BetaProportionDist {
 // ExpandTo returns d with a wider batch shape.
 func (d BetaProportionDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// DirichletDist is the Dirichlet distribution over simplexes as long as the last axis of Concentration.
+// DirichletDist is the Dirichlet distribution over simplexes, whose length is that of the last axis of Concentration.
 type DirichletDist struct {
 	shape
 	Concentration tensor.Value
 }
 
-// Dirichlet returns the Dirichlet distribution; the last axis of concentration, > 0, is the event's.
+// Dirichlet returns the Dirichlet distribution with concentration > 0, whose last axis is the event axis.
 func Dirichlet(concentration any) DirichletDist {
 	p := newParams("Dirichlet")
 	d := DirichletDist{Concentration: p.take("concentration", concentration, 1, "> 0", func(v float64) bool { return v > 0 && isFinite(v) })}
@@ -139,7 +140,7 @@ func Dirichlet(concentration any) DirichletDist {
 func (d DirichletDist) Support() Constraint               { return Simplex }
 func (d DirichletDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb is -Inf where an entry is negative; it does not look at the sum.
+// LogProb is -Inf where an entry is negative; it does not check that the entries sum to 1.
 func (d DirichletDist) LogProb(x tensor.Value) tensor.Value {
 	in := x.Ge(0.0)
 	a := d.Concentration
@@ -156,7 +157,7 @@ func (d DirichletDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(within(in.All(-1), lp.Add(lgammaRest(sum).Sub(lgammaRest(a).Sum(-1)))))
 }
 
-// Sample normalises gammas by their logarithms.
+// Sample normalises gamma variables on the log scale.
 func (d DirichletDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	g := drawLogGamma(k, d.Concentration, d.whole(sample))
 	return inside(g.Sub(g.LogSumExp(-1).ExpandDims(-1)).Exp())

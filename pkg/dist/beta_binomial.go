@@ -13,8 +13,8 @@ type BetaBinomialDist struct {
 	Concentration1, Concentration0, TotalCount tensor.Value
 }
 
-// BetaBinomial returns the distribution of successes in totalCount trials that share a probability of success, which is
-// Beta(concentration1, concentration0).
+// BetaBinomial returns the distribution of the number of successes in totalCount trials whose common success
+// probability is Beta(concentration1, concentration0).
 func BetaBinomial(concentration1, concentration0, totalCount any) BetaBinomialDist {
 	p := newParams("BetaBinomial")
 	d := BetaBinomialDist{
@@ -28,7 +28,8 @@ func BetaBinomial(concentration1, concentration0, totalCount any) BetaBinomialDi
 func (d BetaBinomialDist) Support() Constraint               { return IntegerInterval(0, d.TotalCount) }
 func (d BetaBinomialDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb is that of C(n, x) B(x+a, n-x+b)/B(a, b), by rises of log Γ, which large concentrations leave their digits.
+// LogProb is the log of C(n, x) B(x+a, n-x+b)/B(a, b). It uses log rising factorials, which stay accurate for large
+// concentrations.
 func (d BetaBinomialDist) LogProb(x tensor.Value) tensor.Value {
 	in := d.Support().Check(x)
 	k := tensor.Select(in, number(x), 0.0)
@@ -47,7 +48,7 @@ func (d BetaBinomialDist) Variance() tensor.Value {
 	return d.filled(p.Mul(q).Mul(d.TotalCount).Mul(sum.Add(d.TotalCount).Div(sum.Add(1.0))))
 }
 
-// Sample draws the log odds of the beta variable, then the binomial one.
+// Sample draws the log odds of the beta variable, then the binomial count.
 func (d BetaBinomialDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	all := d.whole(sample)
 	g1, g0 := drawLogGamma(k.Fold(0), d.Concentration1, all), drawLogGamma(k.Fold(1), d.Concentration0, all)
@@ -60,8 +61,8 @@ type BetaNegativeBinomialDist struct {
 	Concentration1, Concentration0, N tensor.Value
 }
 
-// BetaNegativeBinomial returns the distribution of successes before n > 0 failures in trials that share a probability of success,
-// which is Beta(concentration1, concentration0).
+// BetaNegativeBinomial returns the distribution of the number of successes before n > 0 failures, in trials whose
+// common success probability is Beta(concentration1, concentration0).
 func BetaNegativeBinomial(concentration1, concentration0, n any) BetaNegativeBinomialDist {
 	p := newParams("BetaNegativeBinomial")
 	d := BetaNegativeBinomialDist{
@@ -75,7 +76,7 @@ func BetaNegativeBinomial(concentration1, concentration0, n any) BetaNegativeBin
 func (d BetaNegativeBinomialDist) Support() Constraint               { return NonNegativeInteger }
 func (d BetaNegativeBinomialDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb is that of Γ(n+x)/(Γ(n) x!) B(a+x, b+n)/B(a, b).
+// LogProb is the log of Γ(n+x)/(Γ(n) x!) B(a+x, b+n)/B(a, b).
 func (d BetaNegativeBinomialDist) LogProb(x tensor.Value) tensor.Value {
 	k, minusLogFactorial := counts(x)
 	a, b := d.Concentration1, d.Concentration0

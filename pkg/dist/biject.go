@@ -6,9 +6,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// BijectTo returns the map from unconstrained space to a set, NumPyro's biject_to: exp for half-lines, a scaled sigmoid
-// for intervals, stick breaking for simplexes. Discrete sets, single values and sets that this package does not know have
-// none, which gives an error.
+// BijectTo returns the bijector from unconstrained space onto c, like NumPyro's biject_to: exp for half-lines, a scaled
+// sigmoid for intervals, stick breaking for simplexes. It returns an error for discrete sets, single points and
+// constraints that this package does not know.
 func BijectTo(c Constraint) (Bijector, error) {
 	switch c := c.(type) {
 	case realSet:
@@ -32,7 +32,7 @@ func BijectTo(c Constraint) (Bijector, error) {
 	return nil, fmt.Errorf("dist: no map from unconstrained space to values %s", c)
 }
 
-// Bijectable is a Constraint that brings its own map from unconstrained space.
+// Bijectable is a Constraint that provides its own bijector from unconstrained space.
 type Bijectable interface {
 	Constraint
 	Bijector() Bijector
@@ -108,7 +108,7 @@ func (t affineSigmoid) Forward(u tensor.Value) tensor.Value {
 	return u.Sigmoid().Mul(t.hi.Sub(t.lo)).Add(t.lo)
 }
 
-// Inverse is the logit of (x - lo)/(hi - lo), written without 1 - that, which would lose the distance to hi.
+// Inverse is the logit of p = (x - lo)/(hi - lo). It avoids forming 1 - p, which loses precision near hi.
 func (t affineSigmoid) Inverse(x tensor.Value) tensor.Value {
 	return x.Sub(t.lo).Log().Sub(t.hi.Sub(x).Log())
 }
@@ -119,7 +119,7 @@ func (t affineSigmoid) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 
 func (t affineSigmoid) Image(Constraint) Constraint { return bounded{lo: t.lo, hi: t.hi} }
 
-// reinterpreted counts the last n batch axes of a bijector as event axes.
+// reinterpreted treats the last n batch axes of a bijector as event axes.
 type reinterpreted struct {
 	Bijector
 	n int

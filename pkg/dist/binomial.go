@@ -8,15 +8,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/special"
 )
 
-// BinomialDist is the number of successes in TotalCount trials, each with P = probs = sigmoid(logits): one of the two is
-// given.
+// BinomialDist is the distribution of the number of successes in TotalCount trials with success probability probs =
+// sigmoid(logits). It is parameterised by either probs or logits.
 type BinomialDist struct {
 	shape
 	TotalCount    tensor.Value // as floats
 	probs, logits tensor.Value
 }
 
-// Binomial returns the distribution of successes in totalCount (integers of any type, ≥ 0) trials of probability probs.
+// Binomial returns the distribution of the number of successes in totalCount ≥ 0 trials with success probability probs.
+// totalCount holds integers, of any numeric type.
 func Binomial(totalCount, probs any) BinomialDist {
 	p := newParams("Binomial")
 	d := BinomialDist{TotalCount: p.count("total_count", totalCount), probs: p.unit("probs", probs)}
@@ -43,7 +44,7 @@ func (d BinomialDist) Probs() tensor.Value {
 func (d BinomialDist) Support() Constraint               { return IntegerInterval(0, d.TotalCount) }
 func (d BinomialDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb has the binomial coefficient in a term of the data alone.
+// LogProb keeps the binomial coefficient in a term that depends only on the data.
 func (d BinomialDist) LogProb(x tensor.Value) tensor.Value {
 	in := d.Support().Check(x)
 	k := tensor.Select(in, number(x), 0.0)
@@ -61,7 +62,7 @@ func (d BinomialDist) Variance() tensor.Value {
 	return d.filled(d.TotalCount.Mul(p).Mul(p.Neg().Add(1.0)))
 }
 
-// rarer returns the smaller one of the probabilities of success and failure, and whether it is that of failure.
+// rarer returns the smaller of the success and failure probabilities, and whether it is the failure probability.
 func (d BinomialDist) rarer() (p, failures tensor.Value) {
 	if d.probs.IsValid() {
 		return d.probs.Min(d.probs.Neg().Add(1.0)), d.probs.Gt(0.5)
@@ -69,9 +70,9 @@ func (d BinomialDist) rarer() (p, failures tensor.Value) {
 	return d.logits.Abs().Neg().Sigmoid(), d.logits.Gt(0.0)
 }
 
-// Sample inverts the distribution function where fewer than searchBelow successes (or failures, whichever are rarer) are
-// expected and rejects elsewhere. Draws are floats: a total count may pass every integer type. They are NaN where the total
-// count or the probability is none.
+// Sample uses inversion where the expected number of successes (or failures, whichever are rarer) is below searchBelow,
+// and rejection sampling elsewhere. Draws are floats, because a total count may overflow every integer type. They are
+// NaN where the total count or the probability is invalid.
 func (d BinomialDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	shape := d.whole(sample)
 	n := d.TotalCount
@@ -91,7 +92,7 @@ func (d BinomialDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return tensor.Select(failures, n.Sub(x), x)
 }
 
-// logs has P(X ≤ k) = I_1-p(n-k, k+1).
+// logs returns the log CDF and log survival function, from P(X ≤ k) = I_1-p(n-k, k+1).
 func (d BinomialDist) logs(k tensor.Value) (below, above tensor.Value) {
 	var p, q tensor.Value
 	if d.probs.IsValid() {
@@ -132,7 +133,7 @@ func btrs(k rng.Key, shape []int, use, n, p tensor.Value) tensor.Value {
 	a := b.Mul(0.0248).Add(p.Mul(0.01)).Add(-0.0873)
 	quick := b.Reciprocal().Mul(-4.2).Add(0.92)
 	alpha := b.Reciprocal().Mul(5.1).Add(2.83).Mul(spq)
-	logMass := func(x tensor.Value) tensor.Value { // but for what does not depend on x
+	logMass := func(x tensor.Value) tensor.Value { // up to a constant in x
 		off := x.Sub(successes)
 		return logPoisson(x, successes, off).Add(logPoisson(n.Sub(x), failures, off.Neg()))
 	}
@@ -150,13 +151,14 @@ func btrs(k rng.Key, shape []int, use, n, p tensor.Value) tensor.Value {
 	})
 }
 
-// CategoricalDist is the distribution on 0 … K-1 with the probabilities, or logits, of its last axis.
+// CategoricalDist is the categorical distribution on 0 … K-1. The last axis of its parameter holds the K probabilities
+// or logits.
 type CategoricalDist struct {
 	shape
 	probs, logits tensor.Value
 }
 
-// Categorical returns the distribution with the probabilities in the last axis of probs, which sum to 1.
+// Categorical returns the categorical distribution with the probabilities in the last axis of probs, which sum to 1.
 func Categorical(probs any) CategoricalDist {
 	p := newParams("Categorical")
 	d := CategoricalDist{probs: p.take("probs", probs, 1, "in [0, 1]", inUnit)}
@@ -165,7 +167,7 @@ func Categorical(probs any) CategoricalDist {
 	return d
 }
 
-// checkSums fails where probabilities known while tracing do not sum to 1.
+// checkSums fails if probabilities that are known at trace time do not sum to 1.
 func checkSums(dist string, probs tensor.Value) {
 	elements, ok := tensor.Static(probs)
 	n := probs.Dim(-1)
@@ -180,7 +182,8 @@ func checkSums(dist string, probs tensor.Value) {
 	}
 }
 
-// CategoricalLogits returns the distribution with probabilities softmax(logits) over the last axis; -Inf is allowed.
+// CategoricalLogits returns the categorical distribution with probabilities softmax(logits) over the last axis. Logits
+// may be -Inf.
 func CategoricalLogits(logits any) CategoricalDist {
 	p := newParams("CategoricalLogits")
 	d := CategoricalDist{logits: p.take("logits", logits, 1, "below infinity", func(v float64) bool { return v < math.Inf(1) })}
@@ -226,7 +229,7 @@ func (d CategoricalDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(within(in, logs.TakeAlong(x)))
 }
 
-// Defined is for Integral.
+// Defined implements Integral.
 func (d CategoricalDist) Defined() tensor.Value {
 	if d.probs.IsValid() {
 		return d.probs.Ge(0.0).All(-1)
@@ -234,7 +237,7 @@ func (d CategoricalDist) Defined() tensor.Value {
 	return d.logits.LogSumExp(-1).IsFinite()
 }
 
-// Sample counts how many cumulative probabilities a uniform passes.
+// Sample counts the cumulative probabilities that a uniform draw exceeds.
 func (d CategoricalDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	shape := d.whole(sample)
 	n := d.categories()

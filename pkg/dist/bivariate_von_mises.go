@@ -15,8 +15,9 @@ type SineBivariateVonMisesDist struct {
 	PhiLoc, PsiLoc, PhiConcentration, PsiConcentration, Correlation tensor.Value
 }
 
-// SineBivariateVonMises returns the distribution of two angles with concentrations > 0; correlation is ρ, and of two peaks where its square is
-// more than the product of the concentrations. Source: Singh, Hnizdo & Demchuk (2002).
+// SineBivariateVonMises returns the sine-model bivariate von Mises distribution of two angles, with concentrations > 0.
+// correlation is ρ; the density is bimodal if ρ² exceeds the product of the concentrations. Source: Singh, Hnizdo &
+// Demchuk (2002).
 func SineBivariateVonMises(phiLoc, psiLoc, phiConcentration, psiConcentration, correlation any) SineBivariateVonMisesDist {
 	p := newParams("SineBivariateVonMises")
 	d := SineBivariateVonMisesDist{
@@ -31,22 +32,23 @@ func SineBivariateVonMises(phiLoc, psiLoc, phiConcentration, psiConcentration, c
 func (d SineBivariateVonMisesDist) Support() Constraint               { return Independent(Circular, 1) }
 func (d SineBivariateVonMisesDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// given returns the concentration of ψ where φ' has the sine s.
+// given returns the conditional concentration of ψ given sin φ' = s.
 func (d SineBivariateVonMisesDist) given(s tensor.Value) tensor.Value {
 	return d.PsiConcentration.Square().Add(d.Correlation.Mul(s).Square()).Sqrt()
 }
 
-// logMarginal returns log exp(κ₁ cos φ')·I₀(concentration of ψ), the density of φ but for a constant.
+// logMarginal returns the log of exp(κ₁ cos φ')·I₀(conditional concentration of ψ), the unnormalised marginal density
+// of φ.
 func (d SineBivariateVonMisesDist) logMarginal(angle tensor.Value) tensor.Value {
 	c := d.given(angle.Sin())
 	return d.PhiConcentration.Mul(angle.Cos()).Add(c).Add(special.BesselI0e(c).Log())
 }
 
-// circlePoints is the number of points at which the density of φ is summed: the error of that is exp(-points²/2κ), next to nothing for
-// concentrations below 3000.
+// circlePoints is the number of quadrature points for the marginal density of φ. The error is exp(-points²/2κ),
+// negligible for concentrations below 3000.
 const circlePoints = 512
 
-// around returns logMarginal at points around the circle, along a new first axis.
+// around evaluates logMarginal on a grid around the circle, along a new first axis.
 func (d SineBivariateVonMisesDist) around() tensor.Value {
 	angles := make([]float64, circlePoints)
 	for i := range angles {
@@ -62,8 +64,8 @@ func (d SineBivariateVonMisesDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(lp.Sub(constant))
 }
 
-// Sample draws φ by rejection from uniform angles, and then ψ, which is von Mises. Between two points of the circle the density of φ is at most
-// the larger of both times exp(curvature·distance²/8).
+// Sample draws φ by rejection sampling with a uniform proposal, then ψ from its von Mises conditional. Between two grid
+// points the density of φ is bounded by the larger of their densities times exp(curvature·distance²/8).
 func (d SineBivariateVonMisesDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	all := d.whole(sample)
 	all = all[:len(all)-1]

@@ -5,15 +5,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// CARDist is a conditional autoregression: each area's value is normal around the mean of its neighbours'. Its precision is
-// ConditionalPrecision·(D - Correlation·W), with W the matrix of neighbours and D its row sums.
+// CARDist is the conditional autoregressive (CAR) distribution: each area's value is normal around the mean of its
+// neighbours. The precision matrix is ConditionalPrecision·(D - Correlation·W), where W is the adjacency matrix and D
+// is the diagonal matrix of its row sums.
 type CARDist struct {
 	shape
 	Loc, Correlation, ConditionalPrecision, adjacency tensor.Value
 }
 
-// CAR returns the conditional autoregression with mean loc […, n], correlation in (-1, 1), conditional precision > 0 and the symmetric
-// matrix of neighbours, n×n: 1 where two areas touch.
+// CAR returns the conditional autoregressive distribution with mean loc […, n], correlation in (-1, 1) and conditional
+// precision > 0. adjacency is a symmetric n×n matrix that is 1 where two areas are neighbours.
 func CAR(loc, correlation, conditionalPrecision, adjacency any) CARDist {
 	p := newParams("CAR")
 	d := CARDist{
@@ -30,7 +31,7 @@ func CAR(loc, correlation, conditionalPrecision, adjacency any) CARDist {
 	return d
 }
 
-// takeNeighbours takes a matrix of neighbours, and checks what is known of it.
+// takeNeighbours registers an adjacency matrix, and validates it as far as it is known at trace time.
 func takeNeighbours(p *params, adjacency any) tensor.Value {
 	w := p.take("adj_matrix", adjacency, 2, "≥ 0", func(v float64) bool { return v >= 0 && isFinite(v) })
 	n := w.Dim(-1)
@@ -76,14 +77,16 @@ func (d CARDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return z.Mul(d.ConditionalPrecision.Rsqrt().ExpandDims(-1)).Add(d.Loc)
 }
 
-// ICARDist is the intrinsic conditional autoregression: the limit of CAR with correlation 1, on vectors that sum to 0.
+// ICARDist is the intrinsic conditional autoregressive (ICAR) distribution: the limit of CAR as the correlation tends
+// to 1, on vectors that sum to 0.
 type ICARDist struct {
 	shape
 	Scale, adjacency tensor.Value
 }
 
-// ICAR returns the intrinsic conditional autoregression of n areas that hang together, with scale > 0 of the differences between
-// neighbours and the symmetric matrix of neighbours, n×n. Values sum to 0: add an intercept. Source: Besag, York & Mollié (1991).
+// ICAR returns the intrinsic conditional autoregressive distribution on a connected graph of n areas. scale > 0 is the
+// scale of the differences between neighbours, and adjacency is the symmetric n×n adjacency matrix. Values sum to 0, so
+// add an intercept to the model. Source: Besag, York & Mollié (1991).
 func ICAR(scale, adjacency any) ICARDist {
 	p := newParams("ICAR")
 	d := ICARDist{Scale: p.positive("scale", scale), adjacency: takeNeighbours(p, adjacency)}
@@ -101,11 +104,11 @@ func (d ICARDist) factor() tensor.Value {
 	return degree.Sub(d.adjacency).Add(1 / float64(n)).Cholesky()
 }
 
-// LogProb sums the squared differences of neighbours, with numbers near each other apart from their level.
+// LogProb sums the squared differences between neighbours directly, so that a large common offset costs no precision.
 func (d ICARDist) LogProb(x tensor.Value) tensor.Value {
 	n := float64(d.event[0])
 	differences := x.ExpandDims(-1).Sub(x.ExpandDims(-2)).Square().Mul(d.adjacency).Sum(-2, -1)
-	scaled := differences.Mul(0.25).Div(d.Scale.Square()) // each pair is there twice
+	scaled := differences.Mul(0.25).Div(d.Scale.Square()) // each pair is counted twice
 	logDet := d.factor().Diagonal().Log().Sum(-1)
 	return d.full(logDet.Sub(scaled).Sub(d.Scale.Log().Add(halfLog2Pi).Mul(n - 1)))
 }

@@ -33,8 +33,8 @@ func (d CauchyDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(d.Scale.Log().Neg().Sub(logPi).Sub(log1pSquare(z)))
 }
 
-// log1pSquare returns log(1 + z²), to an ulp of 1 for small z: a log density adds it to terms of that size, and a logarithm
-// costs less than Log1p.
+// log1pSquare returns log(1 + z²), with an absolute error of one ulp of 1 for small z. That suffices because a log
+// density adds it to terms of order 1, and Log is cheaper than Log1p.
 func log1pSquare(z tensor.Value) tensor.Value { return z.Square().Add(1.0).Log() }
 
 func (d CauchyDist) Sample(k rng.Key, sample ...int) tensor.Value {
@@ -56,19 +56,19 @@ func (d CauchyDist) LogSF(x tensor.Value) tensor.Value {
 }
 func (d CauchyDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// arcCotangent returns the angle in (0, π) whose cotangent is z: accurate for large z, where it is near 0.
+// arcCotangent returns the angle in (0, π) whose cotangent is z. It is accurate for large z, where the angle is near 0.
 func arcCotangent(z tensor.Value) tensor.Value {
 	return tensor.Lift(1.0).BroadcastTo(z.Shape()...).Atan2(z)
 }
 
-// logUpperCauchy returns log P(Z > z) of a standard Cauchy Z, by the smaller tail.
+// logUpperCauchy returns log P(Z > z) for a standard Cauchy Z, computed from the smaller tail.
 func logUpperCauchy(z tensor.Value) tensor.Value {
 	up := z.Ge(0.0) // not z.Abs(), which has no derivative at 0
 	tail := arcCotangent(tensor.Select(up, z, z.Neg())).Mul(1 / math.Pi)
 	return tensor.Select(up, tail.Log(), tail.Neg().Log1p())
 }
 
-// quantile: with the smaller tail t, z = ±cot(πt).
+// quantile uses z = ±cot(πt), where t is the smaller tail probability.
 func (d CauchyDist) quantile(logp, logq tensor.Value) tensor.Value {
 	low, tail := smallerTail(logp, logq)
 	z := tail.Exp().Mul(math.Pi).Tan().Reciprocal()
@@ -113,7 +113,7 @@ func (d HalfCauchyDist) LogSF(x tensor.Value) tensor.Value {
 }
 func (d HalfCauchyDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// quantile: z = tan(πp/2) = cot(πq/2), by the smaller tail.
+// quantile uses z = tan(πp/2) = cot(πq/2), computed from the smaller tail.
 func (d HalfCauchyDist) quantile(logp, logq tensor.Value) tensor.Value {
 	low, tail := smallerTail(logp, logq)
 	t := tail.Exp().Mul(math.Pi / 2).Tan()

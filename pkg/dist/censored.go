@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// CensoredDist is Base as an instrument with a range shows it: values below Low are recorded as Low, those above High as High.
+// CensoredDist is Base censored at known bounds: values below Low are recorded as Low, and values above High as High.
 type CensoredDist struct {
 	shape
 	Base      Distribution
@@ -16,8 +16,8 @@ type CensoredDist struct {
 	cdf CDF
 }
 
-// Censored returns the distribution of values of base that are recorded as low where they are lower, and as high where they are
-// higher; nil is no bound. The base needs a distribution function, as Truncated's does.
+// Censored returns the distribution of base censored to [low, high]: smaller values are recorded as low and larger ones
+// as high. A nil bound means no censoring on that side. The base must have a CDF, as for Truncated.
 func Censored(base Distribution, low, high any) CensoredDist {
 	p := newParams("Censored")
 	d := CensoredDist{Base: base, cdf: withCDF("Censored", base)}
@@ -36,7 +36,7 @@ func Censored(base Distribution, low, high any) CensoredDist {
 	return d
 }
 
-// withCDF returns base as a distribution with a distribution function.
+// withCDF returns base as a CDF, and fails if its CDF is not known.
 func withCDF(name string, base Distribution) CDF {
 	if !hasCDF(base) {
 		tensor.Fail(name, "%s can not be censored: its distribution function is not known here, as those of Normal, StudentT, Gamma and others are", familyName(base))
@@ -52,11 +52,11 @@ func censoredShape(p *params, base Distribution) shape {
 	return shape{batch: batch}
 }
 
-// Support is the base's, since bounds lie within it.
+// Support returns the support of the base, which contains the bounds.
 func (d CensoredDist) Support() Constraint               { return d.Base.Support() }
 func (d CensoredDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb is the log probability of what lies beyond a bound there, and -Inf past it.
+// LogProb is the log tail probability at a bound, the base's log density between the bounds, and -Inf outside them.
 func (d CensoredDist) LogProb(x tensor.Value) tensor.Value {
 	lp := d.Base.LogProb(x)
 	v := number(x)
@@ -84,16 +84,16 @@ func (d CensoredDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return x
 }
 
-// side says which values a censored one stands for.
+// side is the direction of censoring.
 type side uint8
 
 const (
-	leftSide  side = iota // the values up to it
-	rightSide             // the values above it
-	anySide               // as its mark says
+	leftSide  side = iota // the true value is at most the observed one
+	rightSide             // the true value is above the observed one
+	anySide               // given by each observation's censoring code
 )
 
-// MarkedDist is Base with marks that say which values are censored.
+// MarkedDist is Base with indicators of which observations are censored.
 type MarkedDist struct {
 	shape
 	Base     Distribution
@@ -101,23 +101,24 @@ type MarkedDist struct {
 
 	cdf          CDF
 	side         side
-	marks, upper tensor.Value // of Marked
+	marks, upper tensor.Value // set by Marked only
 }
 
-// LeftCensored returns base with values of which some, those that censored marks (bool, or 0 and 1), are upper limits: the true value is
-// not above them.
+// LeftCensored returns base with left-censored observations. Where censored (bool, or 0 and 1) is true, the observation
+// is an upper bound on the true value.
 func LeftCensored(base Distribution, censored any) MarkedDist {
 	return marked("LeftCensored", base, censored, leftSide)
 }
 
-// RightCensored returns base with values of which some, those that censored marks (bool, or 0 and 1), are lower limits: the true value
-// is above them, as the survival time of one who is still alive.
+// RightCensored returns base with right-censored observations. Where censored (bool, or 0 and 1) is true, the true
+// value is above the observation, like the survival time of a subject who is still alive.
 func RightCensored(base Distribution, censored any) MarkedDist {
 	return marked("RightCensored", base, censored, rightSide)
 }
 
-// Marked returns base with values that are censored in several ways, with the marks of brms: -1 as by LeftCensored, 0 not at all, 1 as by RightCensored, and 2
-// where the true value is above the one that is given, and at most upper. upper is nil if no mark is 2.
+// Marked returns base with mixed censoring. marks uses the codes of brms: -1 is left-censored, 0 is uncensored, 1 is
+// right-censored, and 2 is interval-censored, with the true value above the observation and at most upper. upper may be
+// nil if no mark is 2.
 func Marked(base Distribution, marks, upper any) MarkedDist {
 	d := marked("Marked", base, marks, anySide)
 	if d.marks = number(tensor.Lift(marks)); upper != nil {
@@ -138,7 +139,7 @@ func marked(name string, base Distribution, censored any, s side) MarkedDist {
 	return MarkedDist{shape: shape{batch: batch}, Base: base, Censored: marks, cdf: withCDF(name, base), side: s}
 }
 
-// Name returns the name of the function that made d, for messages.
+// Name returns the name of d's constructor, for messages.
 func (d MarkedDist) Name() string {
 	return [...]string{leftSide: "LeftCensored", rightSide: "RightCensored", anySide: "Marked"}[d.side]
 }
@@ -157,7 +158,7 @@ func (d MarkedDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(tensor.Select(d.Censored, beyond(x), d.Base.LogProb(x)))
 }
 
-// asMarked returns the log probability of what censored values stand for.
+// asMarked returns the log probability of the interval that each censored observation represents.
 func (d MarkedDist) asMarked(x tensor.Value) tensor.Value {
 	lp := tensor.Select(d.marks.Lt(0.0), d.cdf.LogCDF(x), d.cdf.LogSF(x))
 	if !d.upper.IsValid() {
@@ -167,7 +168,7 @@ func (d MarkedDist) asMarked(x tensor.Value) tensor.Value {
 	return tensor.Select(between, logBetween(d.cdf, low, tensor.Select(between, d.upper, low.Add(1.0))), lp)
 }
 
-// Bounds returns the interval that an observation x stands for: both ends are x where it is not censored, and an open end
+// Bounds returns the interval that an observation x represents. Both ends equal x if it is uncensored; an unbounded end
 // is infinite.
 func (d MarkedDist) Bounds(x tensor.Value) (lower, upper tensor.Value) {
 	x = number(x)
@@ -184,7 +185,7 @@ func (d MarkedDist) Bounds(x tensor.Value) (lower, upper tensor.Value) {
 	return tensor.Select(d.marks.Lt(0.0), math.Inf(-1), x), upper
 }
 
-// Sample draws from the base: what would have been seen without censoring.
+// Sample draws uncensored values from the base.
 func (d MarkedDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return Expand(d.Base, d.batch...).Sample(k, sample...)
 }

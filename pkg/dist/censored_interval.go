@@ -5,7 +5,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// IntervalCensoredDist is Base where of each value only two limits are known.
+// IntervalCensoredDist is Base with interval censoring: only two bounds on each value are observed.
 type IntervalCensoredDist struct {
 	shape
 	Base Distribution
@@ -13,15 +13,16 @@ type IntervalCensoredDist struct {
 	cdf CDF
 }
 
-// IntervalCensored returns the distribution of pairs of limits around a value of base: a value of the result has two numbers, the true
-// one is above the first and at most the second. An infinite limit is none; two equal ones are the value itself.
+// IntervalCensored returns base with interval-censored observations. Each observation is a pair of bounds: the true
+// value is above the first and at most the second. A bound may be infinite, and equal bounds denote an exact
+// observation.
 func IntervalCensored(base Distribution) IntervalCensoredDist {
 	return IntervalCensoredDist{shape: shape{batch: base.Batch(), event: []int{2}}, Base: base, cdf: withCDF("IntervalCensored", base)}
 }
 
 func (d IntervalCensoredDist) Support() Constraint { return limits{} }
 
-// ExpandTo widens the base.
+// ExpandTo expands the base.
 func (d IntervalCensoredDist) ExpandTo(batch []int) Distribution {
 	return IntervalCensored(Expand(d.Base, batch...))
 }
@@ -34,13 +35,13 @@ func (d IntervalCensoredDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(within(low.Le(high), lp))
 }
 
-// Sample draws values that are known: both limits are the value.
+// Sample draws exact observations: both bounds equal the value.
 func (d IntervalCensoredDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	x := d.Base.Sample(k, sample...)
 	return tensor.Stack(-1, x, x)
 }
 
-// limits are pairs in order, either of which may be infinite.
+// limits is the set of ordered pairs of bounds, either of which may be infinite.
 type limits struct{}
 
 func (limits) Check(x tensor.Value) tensor.Value { return x.Take(0, -1).Le(x.Take(1, -1)) }

@@ -7,15 +7,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// CirculantNormalDist is a normal distribution of vectors on a ring: the covariance of two entries depends on their distance alone.
+// CirculantNormalDist is a multivariate normal distribution with a circulant covariance matrix: the entries lie on a
+// ring, and the covariance of two entries depends only on their distance.
 type CirculantNormalDist struct {
 	shape
 	Loc      tensor.Value
 	spectrum tensor.Value // […, n], the eigenvalues of the covariance
 }
 
-// CirculantNormal returns the normal distribution with mean loc […, n] and the first row of its covariance matrix, whose others are that
-// one shifted.
+// CirculantNormal returns the multivariate normal distribution with mean loc […, n] and the given first row of its
+// covariance matrix. The other rows are cyclic shifts of the first.
 func CirculantNormal(loc, covarianceRow any) CirculantNormalDist {
 	d, row := circulant("CirculantNormal", "covariance_row", loc, covarianceRow)
 	n := d.event[0]
@@ -26,7 +27,8 @@ func CirculantNormal(loc, covarianceRow any) CirculantNormalDist {
 	return d
 }
 
-// CirculantNormalSpectrum is CirculantNormal by the real Fourier transform of the first row, n/2+1 numbers > 0.
+// CirculantNormalSpectrum is CirculantNormal parameterised by the real Fourier transform of the first row: n/2+1
+// positive numbers.
 func CirculantNormalSpectrum(loc, covarianceRFFT any) CirculantNormalDist {
 	d, spectrum := circulant("CirculantNormalSpectrum", "covariance_rfft", loc, covarianceRFFT)
 	n := d.event[0]
@@ -49,7 +51,8 @@ func circulant(name, parameter string, loc, v any) (CirculantNormalDist, tensor.
 	return d, row
 }
 
-// turns returns the n×n matrix of the angles 2πjk/n. Their sines and cosines are left to the program, which has the same bits everywhere.
+// turns returns the n×n matrix of the angles 2πjk/n. The traced program takes their sines and cosines, because its
+// results are bit-identical on every platform.
 func turns(n int) tensor.Value {
 	m := make([][]float64, n)
 	for j := range m {
@@ -61,7 +64,8 @@ func turns(n int) tensor.Value {
 	return tensor.Lift(m)
 }
 
-// hartley returns the orthogonal matrix that has the eigenvectors of all symmetric circulant matrices.
+// hartley returns the discrete Hartley transform, the orthogonal matrix that diagonalises every symmetric circulant
+// matrix.
 func hartley(n int) tensor.Value {
 	t := turns(n)
 	return t.Sin().Add(t.Cos()).Mul(1 / math.Sqrt(float64(n)))

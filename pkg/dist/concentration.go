@@ -5,20 +5,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/special"
 )
 
-// A density of large concentration a is narrow: its terms near a·log a cancel to a few units, and from a = 1e14 on nothing but
-// their rounding errors is left, which a sampler climbs. The functions below have those terms cancelled on paper, as Loader
-// (2000), "Fast and accurate computation of binomial probabilities", does for counts.
+// A density with a large concentration a is narrow. Its terms, of order a·log a, cancel to a few units, and from a =
+// 1e14 only rounding error remains, which a sampler then climbs. The functions below cancel these terms analytically,
+// as Loader (2000), "Fast and accurate computation of binomial probabilities", does for counts.
 
-// moderate bounds concentrations whose terms may cancel in floats: they lose less than 1e-8.
+// moderate is the largest concentration for which the direct formula is used: cancellation loses less than 1e-8.
 const moderate = 1e6
 
-// areModerate reports whether all concentrations are known to be so while tracing, as those of most priors are.
+// areModerate reports whether all concentrations are known at trace time to be at most moderate, as in most priors.
 func areModerate(a tensor.Value) bool {
 	return allStatic(a, func(v float64) bool { return v <= moderate })
 }
 
-// havePerRow reports whether one of the parameters has a value for each row of x, as in regressions. There the terms are summed as
-// they are: to keep their digits would take longer for every row, for data within 1e-7 of their own means.
+// havePerRow reports whether any parameter has one value per row of x, as in a regression. The direct formula is then
+// used: the stable form would slow down every row, and matters only for data within 1e-7 of their means.
 func havePerRow(x tensor.Value, event int, params ...tensor.Value) bool {
 	for _, p := range params {
 		if p.Rank() > event && p.Size() >= x.Size() {
@@ -36,12 +36,12 @@ func lgammaRest(a tensor.Value) tensor.Value {
 	return tensor.Select(large, far, small.Lgamma().Sub(small.Mul(small.Log().Sub(1.0))))
 }
 
-// peaked returns a·(log r - (r-1)) - log x for r = x·inverse, x > 0: the part of a density with concentration a that has its
-// peak near x = 1/inverse. There it is about -a(r-1)²/2, to some digits even where a is 1e30. The last event axes of x are
-// apart.
+// peaked returns a·(log r - (r-1)) - log x for r = x·inverse and x > 0. This is the part of a log density with
+// concentration a that peaks near x = 1/inverse. There it is about -a(r-1)²/2, and keeps several digits even for a =
+// 1e30. The last event axes of x are treated separately.
 func peaked(a, x, inverse tensor.Value, event int) tensor.Value {
 	if isTransformed(x) {
-		logx := x.Log() // which the model knows to more digits than x has
+		logx := x.Log() // the model has log x to higher precision than x
 		l := logx.Add(inverse.Log())
 		return a.Mul(l.Sub(l.Expm1())).Sub(logx)
 	}
@@ -51,23 +51,24 @@ func peaked(a, x, inverse tensor.Value, event int) tensor.Value {
 	return a.Sub(1.0).Mul(m.logs).Sub(a.Mul(w).Mul(m.d)).Add(atMiddle)
 }
 
-// logNearOne returns log w from w - 1 where that is near 0, so that the two have one rounding error between them; a logarithm of w
-// itself would be taken from what the model made w of.
+// logNearOne returns log w, computed from w - 1 where that is near 0 so that the two share one rounding error. A plain
+// log w would be simplified into the operands from which the model computed w.
 func logNearOne(w tensor.Value) tensor.Value {
 	small := w.Lt(0.5)
 	return tensor.Select(small, w.Log(), tensor.Select(small, 1.0, w).Sub(1.0).Log1p())
 }
 
-// middle is a value among data that are near each other, as data with a narrow density are. Measured from there they keep all
-// their digits, and the logarithms of rows are taken once.
+// middle is a reference point for tightly clustered data, such as data from a narrow density. Offsets from it keep full
+// precision, and the per-row logarithms are computed only once.
 type middle struct {
-	near tensor.Value // Bool: they are
-	at   tensor.Value // the value, 1 for others
-	d    tensor.Value // (x-at)/at, x for others
+	near tensor.Value // Bool: whether the data are clustered
+	at   tensor.Value // the reference point; 1 if not clustered
+	d    tensor.Value // (x-at)/at; x if not clustered
 	logs tensor.Value // log(x/at)
 }
 
-// middleOf returns the middle of x > 0, apart for the last event axes. Data below least have none.
+// middleOf returns the reference point of x > 0, separately for each element of the last event axes. Data with a value
+// below least do not count as clustered.
 func middleOf(x tensor.Value, event int, least float64) middle {
 	lo, hi := x, x
 	if axes := x.Rank() - event; axes > 0 {
@@ -83,7 +84,7 @@ func middleOf(x tensor.Value, event int, least float64) middle {
 	return middle{near, at, d, tensor.Select(near, tensor.Select(near, d, 0.0).Log1p(), x.Log())}
 }
 
-// isTransformed reports whether x came from unconstrained space, or 1-x did, by the last steps that made it.
+// isTransformed reports whether x or 1-x is the output of a constraining transform, judging by its last operations.
 func isTransformed(x tensor.Value) bool {
 	switch n := x.Node(); n.Op {
 	case tensor.OpExp, tensor.OpSigmoid:

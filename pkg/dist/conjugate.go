@@ -4,22 +4,25 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Likelihood is a distribution by the one parameter that has a conjugate prior: given observations, the parameter has a distribution of the
-// prior's family. Source of the updates: Gelman et al. (2013), Bayesian Data Analysis, 3rd edition, sections 2.4 to 2.6 and 3.4.
+// Likelihood views a distribution as a function of its one parameter that has a conjugate prior, so that the posterior
+// is in the prior's family. Source of the updates: Gelman et al. (2013), Bayesian Data Analysis, 3rd edition, sections
+// 2.4 to 2.6 and 3.4.
 type Likelihood struct {
 	Parameter tensor.Value
-	// With returns the distribution with another parameter.
+	// With returns the distribution with the parameter replaced.
 	With func(parameter tensor.Value) Distribution
 
-	// evidence returns what an observation y adds to the parameters of the prior, where Parameter is slope·x + rest of its variable x.
+	// evidence returns the sufficient statistics that an observation y adds to the prior's parameters, where Parameter
+	// is slope·x + rest and x is the prior's variable.
 	evidence func(y, slope, rest tensor.Value) (first, second tensor.Value)
 	scales   bool // slope need not be 1
 	shifts   bool // rest need not be 0
 	family   func(prior Distribution) bool
 }
 
-// LikelihoodOf returns d as the likelihood of its parameter: the probability of Bernoulli and Binomial (with a Beta prior), the rate of Poisson
-// (Gamma), the probabilities of Categorical and Multinomial (Dirichlet), the mean of Normal (Normal). ok is false for others.
+// LikelihoodOf returns d as a likelihood with a conjugate prior: for the probability of Bernoulli and Binomial (Beta
+// prior), the rate of Poisson (Gamma), the probabilities of Categorical and Multinomial (Dirichlet), and the mean of
+// Normal (Normal). ok is false for other distributions.
 func LikelihoodOf(d Distribution) (l Likelihood, ok bool) {
 	switch d := d.(type) {
 	case BernoulliDist:
@@ -50,13 +53,14 @@ func LikelihoodOf(d Distribution) (l Likelihood, ok bool) {
 
 func isA[D Distribution](d Distribution) bool { _, ok := d.(D); return ok }
 
-// successes is the evidence of y successes in n trials.
+// successes returns the evidence function for y successes in n trials.
 func successes(n tensor.Value) func(y, _, _ tensor.Value) (tensor.Value, tensor.Value) {
 	return func(y, _, _ tensor.Value) (tensor.Value, tensor.Value) { return number(y), n.Sub(number(y)) }
 }
 
-// Evidence returns what each observation y adds to the parameters of a conjugate prior of x, where the likelihood's parameter is slope·x + rest;
-// an absent slope is 1, an absent rest 0. ok is false where prior is not conjugate to the likelihood of such a parameter.
+// Evidence returns the sufficient statistics that each observation y adds to the parameters of a conjugate prior on x,
+// where the likelihood's parameter is slope·x + rest. An absent slope is 1 and an absent rest is 0. ok is false if
+// prior is not conjugate to such a likelihood.
 func (l Likelihood) Evidence(prior Distribution, y, slope, rest tensor.Value) (first, second tensor.Value, ok bool) {
 	if !l.family(prior) || slope.IsValid() && !l.scales || rest.IsValid() && !l.shifts {
 		return first, second, false
@@ -71,7 +75,8 @@ func (l Likelihood) Evidence(prior Distribution, y, slope, rest tensor.Value) (f
 	return first, second, true
 }
 
-// Posterior returns a conjugate prior after the sums of what Evidence gives, and its mean. An absent sum is 0.
+// Posterior returns the posterior and its mean, given a conjugate prior and the sums of the statistics from Evidence.
+// An absent sum is 0.
 func Posterior(prior Distribution, first, second tensor.Value) (posterior Distribution, mean tensor.Value) {
 	plus := func(a, b tensor.Value) tensor.Value {
 		if !b.IsValid() {

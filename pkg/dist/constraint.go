@@ -8,13 +8,13 @@ import (
 
 // Constraint is a set of values: the support of a distribution or the domain of a parameter.
 type Constraint interface {
-	// Check reports, as Bool over the batch axes of x, that x is in the set.
+	// Check reports whether x is in the set, as a Bool over the batch axes of x.
 	Check(x tensor.Value) tensor.Value
 
 	// EventDim returns the number of axes of one element of the set: 0 for scalars.
 	EventDim() int
 
-	// Discrete reports that the elements are integers.
+	// Discrete reports whether the elements are integers.
 	Discrete() bool
 
 	// String describes the set for messages: "positive", "in [0, 10]".
@@ -29,7 +29,7 @@ var (
 	UnitInterval Constraint = bounded{lo: tensor.Lift(0.0), hi: tensor.Lift(1.0), name: "in [0, 1]"}
 )
 
-// Unbounded reports whether c has all numbers, or all arrays of them.
+// Unbounded reports whether c is the real line, or the set of all real arrays of some rank.
 func Unbounded(c Constraint) bool {
 	if i, ok := c.(independent); ok {
 		c = i.base
@@ -38,7 +38,7 @@ func Unbounded(c Constraint) bool {
 	return ok
 }
 
-// RealVector is the set of vectors, RealMatrix that of matrices.
+// RealVector and RealMatrix are the sets of real vectors and real matrices.
 var (
 	RealVector Constraint = realSet{dim: 1}
 	RealMatrix Constraint = realSet{dim: 2}
@@ -49,7 +49,7 @@ func Interval(lo, hi any) Constraint {
 	return bounded{lo: bound(lo), hi: bound(hi)}.ordered()
 }
 
-// OpenInterval returns the numbers between lo and hi; bounds may be Values.
+// OpenInterval returns the numbers in (lo, hi); bounds may be Values.
 func OpenInterval(lo, hi any) Constraint {
 	return bounded{lo: bound(lo), hi: bound(hi), openLo: true, openHi: true}.ordered()
 }
@@ -57,13 +57,13 @@ func OpenInterval(lo, hi any) Constraint {
 // GreaterThan returns the numbers above lo.
 func GreaterThan(lo any) Constraint { return bounded{lo: bound(lo), openLo: true} }
 
-// GreaterThanEq returns the numbers from lo on.
+// GreaterThanEq returns the numbers greater than or equal to lo.
 func GreaterThanEq(lo any) Constraint { return bounded{lo: bound(lo)} }
 
 // LessThan returns the numbers below hi.
 func LessThan(hi any) Constraint { return bounded{hi: bound(hi), openHi: true} }
 
-// LessThanEq returns the numbers up to hi.
+// LessThanEq returns the numbers less than or equal to hi.
 func LessThanEq(hi any) Constraint { return bounded{hi: bound(hi)} }
 
 func bound(x any) tensor.Value { return floatLiteral(tensor.Lift(x)) }
@@ -78,7 +78,7 @@ func (c realSet) String() string {
 	return [...]string{"real", "a real vector", "a real matrix"}[c.dim]
 }
 
-// bounded is an interval of the real line; an absent bound does not limit.
+// bounded is an interval of the real line; an absent bound leaves that side unbounded.
 type bounded struct {
 	lo, hi         tensor.Value
 	openLo, openHi bool
@@ -139,7 +139,7 @@ func pick(cond bool, a, b string) string {
 	return b
 }
 
-// boundText writes a bound as people read it. Bounds of integers may have been converted to them, which changes nothing.
+// boundText formats a bound for messages. It looks through type conversions, which do not change integer bounds.
 func boundText(v tensor.Value) string {
 	for v.Node() != nil && v.Node().Op == tensor.OpConvert {
 		v = v.Node().In[0]
@@ -153,7 +153,7 @@ func boundText(v tensor.Value) string {
 	return "a computed bound"
 }
 
-// ConstraintAt returns the set of some elements of a batch, given what picks the bounds of these.
+// ConstraintAt returns the constraint on a subset of a batch; pick selects that subset from array-valued bounds.
 func ConstraintAt(c Constraint, pick func(bounds tensor.Value) tensor.Value) Constraint {
 	b, ok := c.(bounded)
 	if !ok {
@@ -191,7 +191,7 @@ func lastAxes(n int) []int {
 	return axes
 }
 
-// Independent returns the arrays whose last n axes hold elements of c, as one element.
+// Independent returns the constraint that applies c over n more trailing axes and treats them as event axes.
 func Independent(c Constraint, n int) Constraint {
 	if n < 0 {
 		tensor.Fail("independent", "%d axes", n)

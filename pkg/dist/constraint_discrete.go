@@ -51,7 +51,7 @@ func (c integers) Check(x tensor.Value) tensor.Value {
 	return in
 }
 
-// unlimited reports whether c is the support of a count: it has no upper bound, or one that is a float.
+// unlimited reports whether c is the support of a count: its upper bound is absent or is a float.
 func unlimited(c Constraint) bool {
 	if i, ok := c.(independent); ok {
 		c = i.base
@@ -76,7 +76,7 @@ func (c integers) String() string {
 	return fmt.Sprintf("an integer in [%s, %s]", boundText(c.lo), boundText(c.hi))
 }
 
-// singleton is the one value v.
+// singleton is the set that contains only v.
 type singleton struct {
 	v        tensor.Value
 	eventDim int

@@ -11,12 +11,12 @@ var (
 	LowerCholesky    Constraint = structured{kind: lowerCholeskySet, dim: 2, name: "a lower Cholesky factor"}
 	PositiveDefinite Constraint = structured{kind: positiveDefiniteSet, dim: 2, name: "a positive definite matrix"}
 	CorrMatrix       Constraint = structured{kind: corrMatrixSet, dim: 2, name: "a correlation matrix"}
-	// PositiveSemidefinite has the edge of PositiveDefinite, too, which chains never reach.
+	// PositiveSemidefinite also contains the boundary of PositiveDefinite, which samplers never reach.
 	PositiveSemidefinite Constraint = structured{kind: semidefiniteSet, dim: 2, name: "a positive semidefinite matrix"}
 )
 
-// sumTolerance is how far the sum of a simplex, the norm of a row or the asymmetry of a matrix may be off: NumPyro's, for
-// values that passed through f32 or a text file.
+// sumTolerance is the tolerance for the sum of a simplex, the norm of a row and the symmetry of a matrix. It is
+// NumPyro's, and allows for values that have passed through f32 or a text file.
 const sumTolerance = 1e-6
 
 type setKind uint8
@@ -63,7 +63,7 @@ func (c structured) Check(x tensor.Value) tensor.Value {
 		return isLower(x).And(nearZero(x.Square().Sum(-1).Sub(1.0)).All(-1))
 	case positiveDefiniteSet:
 		return isPositiveDefinite(x)
-	case semidefiniteSet: // a little more on the diagonal makes it definite
+	case semidefiniteSet: // jitter on the diagonal makes it definite
 		size := x.Diagonal().Abs().Sum(-1).Mul(sumTolerance).ExpandDims(-1).Add(zeros([]int{x.Dim(-1)}))
 		return isPositiveDefinite(x.Add(size.Add(1e-300).Diag()))
 	}

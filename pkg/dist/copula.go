@@ -5,7 +5,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// GaussianCopulaDist has the marginal distributions of Marginal's last batch axis, whose normal scores are correlated.
+// GaussianCopulaDist joins the marginal distributions along Marginal's last batch axis with a Gaussian copula: their
+// normal scores are correlated.
 type GaussianCopulaDist struct {
 	shape
 	Marginal Distribution
@@ -14,13 +15,14 @@ type GaussianCopulaDist struct {
 	factor   tensor.Value // […, n, n], the Cholesky factor of the correlation matrix
 }
 
-// GaussianCopula returns the distribution of vectors whose entries have the distributions along the last batch axis of marginal, and the
-// correlation matrix […, n, n] in the normal variables that they are made of.
+// GaussianCopula returns the distribution of vectors whose marginals are the distributions along the last batch axis of
+// marginal. correlation […, n, n] is the correlation matrix of the underlying normal variables.
 func GaussianCopula(marginal Distribution, correlation any) GaussianCopulaDist {
 	return copula("GaussianCopula", marginal, "correlation_matrix", correlation, tensor.Value.Cholesky)
 }
 
-// GaussianCopulaTril is GaussianCopula by the lower Cholesky factor of the correlation matrix, such as LKJCholesky has.
+// GaussianCopulaTril is GaussianCopula parameterised by the lower Cholesky factor of the correlation matrix, such as a
+// draw from LKJCholesky.
 func GaussianCopulaTril(marginal Distribution, correlationTril any) GaussianCopulaDist {
 	return copula("GaussianCopulaTril", marginal, "correlation_cholesky", correlationTril, asItIs)
 }
@@ -47,7 +49,8 @@ func copula(name string, marginal Distribution, matrix string, m any, factor fun
 func (d GaussianCopulaDist) Support() Constraint               { return Independent(d.Marginal.Support(), 1) }
 func (d GaussianCopulaDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb adds to the marginals the density of the scores z over that of independent ones.
+// LogProb adds the log copula density to the marginal log densities. The copula density is the ratio of the correlated
+// to the independent normal density of the scores z.
 func (d GaussianCopulaDist) LogProb(x tensor.Value) tensor.Value {
 	z := normalQuantile(d.marginal.LogCDF(x), d.marginal.LogSF(x))
 	joint := solveFactor(d.factor, z, false).Square().Sub(z.Square()).Sum(-1).Mul(-0.5)

@@ -7,17 +7,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// count is a distribution on 0, 1, … with a distribution function.
+// count is a distribution on 0, 1, … with a CDF.
 type count interface {
 	quantiler
 	Moments
 
-	// biased returns factor and the distribution of which E(X f(X)) = factor·E(f(Y+1)).
+	// biased returns the size-biased form: factor and the distribution of Y such that E(X f(X)) = factor·E(f(Y+1)).
 	biased() (factor tensor.Value, y count)
 }
 
-// countLogs returns the logarithms of P(X ≤ x) and P(X > x), which logs has for integers from 0 on and below last, the largest value; it
-// may be absent.
+// countLogs returns log P(X ≤ x) and log P(X > x) for any x. logs computes them for integers k with 0 ≤ k < last, where
+// last is the largest value of the support and may be absent.
 func countLogs(x, last tensor.Value, logs func(k tensor.Value) (below, above tensor.Value)) (below, above tensor.Value) {
 	k := number(x).Floor()
 	in := k.Ge(0.0).And(k.IsFinite())
@@ -25,22 +25,24 @@ func countLogs(x, last tensor.Value, logs func(k tensor.Value) (below, above ten
 		in = in.And(k.Lt(last))
 	}
 	below, above = logs(tensor.Select(in, k, 0.0))
-	none, past := k.Lt(0.0), k.Min(0.0) // NaN stays
+	none, past := k.Lt(0.0), k.Min(0.0) // propagates NaN
 	return tensor.Select(in, below, tensor.Select(none, minusInf, past)), tensor.Select(in, above, tensor.Select(none, 0.0, past.Add(minusInf)))
 }
 
-// bracket is the state of a search for a count: the last one known to be too small, and the least one known to be large enough.
+// bracket is the state of a search for an integer quantile: the largest count known to be too small, and the smallest
+// known to be large enough.
 type bracket struct {
 	Round       tensor.Value // I32[]
-	Small, High tensor.Value // -Inf and +Inf where none is known
-	Width       tensor.Value // of the next step away from a known end
+	Small, High tensor.Value // -Inf and +Inf until one is found
+	Width       tensor.Value // size of the next step away from a known end
 }
 
-// bracketLimit ends a search: the widths double and then halve, each within the 1,024 powers of two that floats have.
+// bracketLimit is the iteration limit of the search: the width doubles and then halves, each at most across the 1,024
+// powers of two of a float.
 const bracketLimit = 2200
 
-// leastCount returns the least k with P(X ≤ k) ≥ q, up to rounding, where q has the logarithm logp and 1-q the logarithm logq: 0 for q = 0,
-// and the largest value, last or +Inf, for q = 1.
+// leastCount returns the smallest k with P(X ≤ k) ≥ q, up to rounding, where logp = log q and logq = log(1-q). It
+// returns 0 for q = 0, and the largest value (last or +Inf) for q = 1.
 func leastCount(d count, logp, logq, last tensor.Value) tensor.Value {
 	in := logp.Gt(minusInf).And(logq.Gt(minusInf))
 	p, q := tensor.Select(in, logp, -log2), tensor.Select(in, logq, -log2)
@@ -55,7 +57,7 @@ func leastCount(d count, logp, logq, last tensor.Value) tensor.Value {
 	return tensor.Select(in, k, tensor.Select(logp.Lt(logq), 0.0, tensor.Select(logq.Lt(logp), top, math.NaN()))).StopGradient()
 }
 
-// searchCount steps from the guess until it has counts on both sides of the quantile, and halves what lies between.
+// searchCount steps away from the guess until it has bracketed the quantile, then bisects.
 func searchCount(d CDF, logp, logq, guess, sd tensor.Value) tensor.Value {
 	float := tensor.FloatType(guess)
 	if float == tensor.Invalid {
@@ -72,7 +74,7 @@ func searchCount(d CDF, logp, logq, guess, sd tensor.Value) tensor.Value {
 	zero := guess.Mul(0.0)
 	middle := func(s bracket) tensor.Value { return s.Small.Add(s.High).Mul(0.5).Floor() }
 	defined := guess.IsFinite()
-	open := func(s bracket) tensor.Value { // a count that is still to be tried lies between
+	open := func(s bracket) tensor.Value { // the bracket still contains an untried count
 		at := middle(s)
 		tried := s.Small.IsFinite().And(s.High.IsFinite()).And(at.Eq(s.Small).Or(at.Eq(s.High)))
 		return tried.Not().And(defined)

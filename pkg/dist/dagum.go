@@ -13,7 +13,8 @@ type DagumDist struct {
 	Concentration, Sharpness, Scale tensor.Value
 }
 
-// Dagum returns the Dagum distribution, used for incomes: concentration, sharpness and scale > 0 (p, a and b elsewhere).
+// Dagum returns the Dagum distribution, used for incomes, with concentration, sharpness and scale > 0 (often called p,
+// a and b).
 func Dagum(concentration, sharpness, scale any) DagumDist {
 	p := newParams("Dagum")
 	d := DagumDist{
@@ -27,7 +28,7 @@ func Dagum(concentration, sharpness, scale any) DagumDist {
 func (d DagumDist) Support() Constraint               { return Positive }
 func (d DagumDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// logPower returns where x is positive, log x, and log (x/scale)^sharpness.
+// logPower returns the mask x > 0, log x, and log (x/scale)^sharpness.
 func (d DagumDist) logPower(x tensor.Value) (in, logx, power tensor.Value) {
 	in, logx = positiveLog(x)
 	return in, logx, logx.Sub(d.Scale.Log()).Mul(d.Sharpness)
@@ -65,7 +66,7 @@ func (d DagumDist) LogCDF(x tensor.Value) tensor.Value {
 	return within(in, l.Neg().Softplus().Mul(d.Concentration).Neg())
 }
 
-// LogSF is log(1 - exp(-exp h)) with exp h = p·softplus(-l), which is p·exp(-l) far out.
+// LogSF is log(1 - exp(-exp h)) with exp h = p·softplus(-l), which tends to p·exp(-l) in the far tail.
 func (d DagumDist) LogSF(x tensor.Value) tensor.Value {
 	in, _, l := d.logPower(x)
 	far := l.Gt(-tinyLog)
@@ -74,7 +75,7 @@ func (d DagumDist) LogSF(x tensor.Value) tensor.Value {
 }
 func (d DagumDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// quantile: (x/scale)^-sharpness = exp(s) - 1 with s = -logp/p.
+// quantile solves (x/scale)^-sharpness = exp(s) - 1 with s = -logp/p.
 func (d DagumDist) quantile(logp, logq tensor.Value) tensor.Value {
 	logs := logHazard(logq, logp).Sub(d.Concentration.Log())
 	s := logs.Exp()

@@ -7,17 +7,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// DeltaDist has all its mass on V.
+// DeltaDist is a point mass at V.
 type DeltaDist struct {
 	shape
 	V, LogDensity tensor.Value
 }
 
-// Delta returns the distribution of the constant v, of log density 0 there.
+// Delta returns the point mass at v, with log density 0 there.
 func Delta(v any) DeltaDist { return DeltaWith(v, 0, 0) }
 
-// DeltaWith returns the distribution of the constant v, whose last eventDim axes are the event's, of the given log density
-// there: what normalising flows and guides need.
+// DeltaWith returns the point mass at v with the given log density there. The last eventDim axes of v are event axes.
+// Normalising flows and variational guides need this form.
 func DeltaWith(v, logDensity any, eventDim int) DeltaDist {
 	value := tensor.Lift(v)
 	if eventDim < 0 || eventDim > value.Rank() {
@@ -50,8 +50,8 @@ type ImproperUniformDist struct {
 	support Constraint
 }
 
-// ImproperUniform returns the flat prior on support for values of the given batch and event shapes. Where event has more
-// axes than an element of the support, the support is that of each entry.
+// ImproperUniform returns the flat prior on support, with the given batch and event shapes. If event has more axes than
+// an element of the support, the constraint applies to each entry.
 func ImproperUniform(support Constraint, batch, event []int) ImproperUniformDist {
 	if support.EventDim() > len(event) {
 		tensor.Fail("ImproperUniform", "event shape %v for a support of %d axes (%s)", event, support.EventDim(), support)
@@ -66,19 +66,20 @@ func (d ImproperUniformDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(within(d.support.Check(x), tensor.Lift(0.0)))
 }
 
-// Sample panics with a *tensor.Error: there is nothing to draw from.
+// Sample panics with a *tensor.Error: an improper distribution cannot be sampled.
 func (d ImproperUniformDist) Sample(rng.Key, ...int) tensor.Value {
 	tensor.Fail("ImproperUniform", "an improper prior can not be sampled")
 	return tensor.Value{}
 }
 
-// UnitDist is a factor of the density as a distribution: its values are empty.
+// UnitDist represents a factor of the joint density as a distribution over empty values.
 type UnitDist struct {
 	shape
 	LogFactor tensor.Value
 }
 
-// Unit returns the distribution of the empty vector, with log density logFactor. In models Context.Factor does the same.
+// Unit returns the distribution of the empty vector, with log density logFactor. In a model, Context.Factor has the
+// same effect.
 func Unit(logFactor any) UnitDist {
 	p := newParams("Unit")
 	d := UnitDist{LogFactor: p.take("log_factor", logFactor, 0, "a number", func(v float64) bool { return v == v })}

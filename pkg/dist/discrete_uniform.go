@@ -13,7 +13,7 @@ type DiscreteUniformDist struct {
 	Low, High tensor.Value // I32
 }
 
-// DiscreteUniform returns the distribution on the integers low, low+1, …, high.
+// DiscreteUniform returns the uniform distribution on the integers low, low+1, …, high.
 func DiscreteUniform(low, high any) DiscreteUniformDist {
 	p := newParams("DiscreteUniform")
 	isInteger := func(v float64) bool { return v == math.Trunc(v) && math.Abs(v) < 1<<31 }
@@ -33,10 +33,10 @@ func DiscreteUniform(low, high any) DiscreteUniformDist {
 func (d DiscreteUniformDist) Support() Constraint               { return IntegerInterval(d.Low, d.High) }
 func (d DiscreteUniformDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// Defined is for Integral.
+// Defined implements Integral.
 func (d DiscreteUniformDist) Defined() tensor.Value { return d.Low.Le(d.High) }
 
-// count returns how many integers there are, as a float.
+// count returns the size of the support, as a float.
 func (d DiscreteUniformDist) count() tensor.Value {
 	return d.High.Float().Sub(d.Low.Float()).Add(1.0)
 }

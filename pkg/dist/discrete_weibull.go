@@ -13,8 +13,8 @@ type DiscreteWeibullDist struct {
 	Q, Beta tensor.Value
 }
 
-// DiscreteWeibull returns the Weibull distribution rounded down: q in (0, 1) is the probability of a value above 0, and beta > 0 says how
-// the chance to end changes with age.
+// DiscreteWeibull returns the distribution of a Weibull variable rounded down. q in (0, 1) is P(X > 0), and the shape
+// beta > 0 controls how the hazard changes over time.
 func DiscreteWeibull(q, beta any) DiscreteWeibullDist {
 	p := newParams("DiscreteWeibull")
 	d := DiscreteWeibullDist{
@@ -28,7 +28,7 @@ func DiscreteWeibull(q, beta any) DiscreteWeibullDist {
 func (d DiscreteWeibullDist) Support() Constraint               { return NonNegativeInteger }
 func (d DiscreteWeibullDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb is that of q^(k^β) - q^((k+1)^β).
+// LogProb is the log of q^(k^β) - q^((k+1)^β).
 func (d DiscreteWeibullDist) LogProb(x tensor.Value) tensor.Value {
 	in := NonNegativeInteger.Check(x)
 	k := tensor.Select(in, number(x), 0.0)
@@ -53,12 +53,12 @@ func (d DiscreteWeibullDist) LogSF(x tensor.Value) tensor.Value {
 
 func (d DiscreteWeibullDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// quantile rounds up what is at least a few units of the last place above an integer.
+// quantile rounds up only values that exceed an integer by more than rounding error.
 func (d DiscreteWeibullDist) quantile(_, logq tensor.Value) tensor.Value {
 	return d.full(d.age(logq).Mul(1 - 0x1p-46).Ceil().Sub(1.0).Max(0.0).StopGradient())
 }
 
-// age returns the t with P(X ≥ t) = exp(logq), were it continuous.
+// age returns the t with P(X ≥ t) = exp(logq) under the continuous Weibull distribution.
 func (d DiscreteWeibullDist) age(logq tensor.Value) tensor.Value {
 	return logq.Div(d.Q.Log()).Log().Div(d.Beta).Exp()
 }

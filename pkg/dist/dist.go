@@ -1,11 +1,11 @@
-// Package dist has distributions, constraints, bijectors (biject_to), KL.
+// Package dist provides probability distributions, constraints, bijectors (NumPyro's biject_to) and KL divergences.
 //
-// Distributions are values that build programs: LogProb and Sample record instructions and compute nothing themselves.
-// Constructors take Values, Go numbers or slices, which broadcast to the batch shape; a distribution of numbers alone
-// joins whatever trace uses it. Names and parameterisations are NumPyro's.
+// Distributions are traced: LogProb and Sample record instructions in a program and compute nothing themselves.
+// Constructors take Values, Go numbers or slices, which broadcast to the batch shape. A distribution whose parameters
+// are all Go numbers can be used in any trace. Names and parameterisations follow NumPyro.
 //
-// A parameter that is known while tracing is checked then: a negative scale panics with a *tensor.Error that names the
-// distribution, the parameter and the value. A traced parameter outside its domain gives NaN.
+// A parameter that is known at trace time is validated then: a negative scale panics with a *tensor.Error that names
+// the distribution, the parameter and the value. A traced parameter outside its domain gives NaN.
 package dist
 
 import (
@@ -15,7 +15,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// LogProb returns the log density of d at x, a Value, numbers or slices of them: d.LogProb for what is no Value yet.
+// LogProb returns the log density of d at x. It is like d.LogProb, but x may also be a Go number or a slice.
 func LogProb(d Distribution, x any) tensor.Value { return d.LogProb(tensor.Lift(x)) }
 
 // Distribution is a batch of independent distributions over values of one event shape.
@@ -26,34 +26,39 @@ type Distribution interface {
 	// Event returns the shape of one value, empty for scalars; callers must not change the slice.
 	Event() []int
 
-	// Support returns the set of values that have a density.
+	// Support returns the set of values on which the density is defined.
 	Support() Constraint
 
-	// LogProb returns the log density (or log mass) of x, whose shape ends in Event(). Its shape is x's batch broadcast
-	// with Batch(). It is -Inf where a scalar x is outside the support; for vectors and matrices, where x is outside
-	// in a way that the density sees (a negative entry of a simplex, say), which Support().Check sees fully.
+	// LogProb returns the log density (or log mass) of x, whose shape ends in Event(). The result has x's batch shape
+	// broadcast with Batch(). It is -Inf for a scalar x outside the support. For vectors and matrices it is -Inf only
+	// for violations that the density itself detects, such as a negative entry of a simplex; Support().Check tests them
+	// all.
 	LogProb(x tensor.Value) tensor.Value
 
-	// Sample returns independent draws of shape sample + Batch() + Event(), a function of k alone. Draws are floats of
-	// the trace, counts too: those of Poisson, NegativeBinomial and Binomial have no integer type that holds them all.
-	// Draws of Bernoulli and Categorical, which index, are I32. Samplers that reject use k's leaf to number their rounds.
+	// Sample returns independent draws of shape sample + Batch() + Event(), determined by k. Draws have the trace's
+	// float type, even counts: no integer type holds every draw of Poisson, NegativeBinomial or Binomial. Draws of
+	// Bernoulli and Categorical, which serve as indices, are I32. Rejection samplers use k's leaf as their iteration
+	// counter.
 	Sample(k rng.Key, sample ...int) tensor.Value
 }
 
-// Moments is a Distribution with known mean and variance, both of shape Batch() + Event(): NaN where undefined, Inf where
-// they diverge. The variance of vectors is that of each entry.
+// Moments is a Distribution with a known mean and variance, both of shape Batch() + Event(). They are NaN where
+// undefined and Inf where they diverge. The variance of a vector is elementwise.
 type Moments interface {
 	Mean() tensor.Value
 	Variance() tensor.Value
 }
 
-// Modal is a Distribution whose mode has a formula, of shape Batch() + Event(). The function Mode has that of others too.
+// Modal is a Distribution with a closed-form mode, of shape Batch() + Event(). The function Mode also handles some
+// other distributions.
 type Modal interface{ Mode() tensor.Value }
 
-// Entropic is a Distribution whose entropy has a formula, in nats, of shape Batch(). The function Entropy has that of others too.
+// Entropic is a Distribution with a closed-form entropy, in nats, of shape Batch(). The function Entropy also handles
+// some other distributions.
 type Entropic interface{ Entropy() tensor.Value }
 
-// CDF is a scalar Distribution with a distribution function. The logarithms are accurate in both tails.
+// CDF is a scalar Distribution with a cumulative distribution function. LogCDF and LogSF (the log survival function)
+// are accurate in both tails.
 type CDF interface {
 	CDF(x tensor.Value) tensor.Value    // P(X ≤ x)
 	LogCDF(x tensor.Value) tensor.Value // log P(X ≤ x)
@@ -65,33 +70,35 @@ type ICDF interface {
 	ICDF(q tensor.Value) tensor.Value
 }
 
-// Integral is a Distribution whose draws are I32, which have no NaN to say that a parameter is out of its domain.
+// Integral is a Distribution whose draws are I32, and so cannot be NaN to signal an invalid parameter.
 type Integral interface {
 	Distribution
-	// Defined reports, as Bool that broadcasts with Batch(), that the parameters are in their domain.
+	// Defined reports whether the parameters are in their domain, as a Bool that broadcasts with Batch().
 	Defined() tensor.Value
 }
 
-// LocScale is a distribution of loc + scale·Z, where Z does not depend on loc and scale.
+// LocScale is a member of a location-scale family: the distribution of loc + scale·Z, where Z does not depend on loc or
+// scale.
 type LocScale interface {
 	Distribution
 	LocScale() (loc, scale tensor.Value)
 
-	// WithLocScale returns the distribution of loc + scale·Z for other parameters; its batch shape is the old one
-	// broadcast with theirs.
+	// WithLocScale returns the distribution with a new location and scale. Its batch shape is the old one broadcast
+	// with theirs.
 	WithLocScale(loc, scale any) Distribution
 }
 
-// Continued is a Distribution of values at some places, such as those of a Gaussian process, where a value at other places tells something of
-// them: predictions at new places follow what is known at the old ones.
+// Continued is a Distribution of correlated values at a set of input locations, such as a Gaussian process. Predictions
+// at new locations are conditioned on the values at the old ones.
 type Continued interface {
 	Distribution
-	// Given returns the distribution given that values of old, which has the same type and other places, are x.
+	// Given returns the conditional distribution given that old takes the values x. old has the same type, at other
+	// locations.
 	Given(old Distribution, x tensor.Value) Distribution
 }
 
-// ValueType returns the dtype of draws of d in a trace with the given float type: I32 for discrete supports that end
-// below 2³¹ by their nature, as those of Bernoulli and Categorical do.
+// ValueType returns the dtype of draws of d in a trace with the given float type. It is I32 for discrete supports that
+// are inherently bounded below 2³¹, such as those of Bernoulli and Categorical.
 func ValueType(d Distribution, float tensor.DType) tensor.DType {
 	if s := d.Support(); s.Discrete() && !unlimited(s) {
 		return tensor.I32
@@ -99,7 +106,7 @@ func ValueType(d Distribution, float tensor.DType) tensor.DType {
 	return float
 }
 
-// shape is the batch and event shape of a distribution, to embed.
+// shape holds the batch and event shapes. Distributions embed it.
 type shape struct{ batch, event []int }
 
 // Batch returns the batch shape.

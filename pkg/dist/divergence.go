@@ -4,9 +4,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// KLDivergence returns the Kullback–Leibler divergence E log p(X)/q(X) for X ~ p, of the batch shapes broadcast. Where no formula for the pair
-// is known, it is a sum over the values of a finite support, or an integral of the quantile function of p. It fails where p has
-// neither.
+// KLDivergence returns the Kullback–Leibler divergence E log p(X)/q(X) for X ~ p, with the batch shapes broadcast. If
+// no closed form is known for the pair, it sums over a finite support or integrates over the quantile function of p. It
+// fails if p has neither.
 func KLDivergence(p, q Distribution) tensor.Value {
 	both, ok := tensor.BroadcastShapes(p.Batch(), q.Batch())
 	if !ok {
@@ -27,7 +27,8 @@ func KLDivergence(p, q Distribution) tensor.Value {
 	return broadcastWith(v, both)
 }
 
-// HasDivergence reports whether KLDivergence has a formula for two continuous distributions, and needs no sum or integral.
+// HasDivergence reports whether KLDivergence has a closed form for two continuous distributions, so that it needs no
+// sum or integral.
 func HasDivergence(p, q Distribution) bool {
 	if len(p.Event()) != len(q.Event()) {
 		return false
@@ -47,7 +48,7 @@ func HasDivergence(p, q Distribution) bool {
 	return normal || gamma
 }
 
-// wrappedDivergence is for distributions that are made of others.
+// wrappedDivergence handles distributions that wrap others, and point masses.
 func wrappedDivergence(p, q Distribution) (tensor.Value, bool) {
 	if e, ok := q.(ExpandedDist); ok {
 		return KLDivergence(p, e.Base), true
@@ -75,7 +76,7 @@ func wrappedDivergence(p, q Distribution) (tensor.Value, bool) {
 	return tensor.Value{}, false
 }
 
-// circulantDivergence is that of independent normal variables, along the last batch axis of p.
+// circulantDivergence returns the divergence from q of independent normal variables along the last batch axis of p.
 func circulantDivergence(p NormalDist, q CirculantNormalDist) tensor.Value {
 	n := q.event[0]
 	variance := p.Variance()
@@ -85,7 +86,7 @@ func circulantDivergence(p NormalDist, q CirculantNormalDist) tensor.Value {
 	return moved.Div(q.spectrum).Sum(-1).Add(spread).Add(logs).Sub(float64(n)).Mul(0.5)
 }
 
-// normalDivergence is for two normal distributions.
+// normalDivergence handles two normal distributions.
 func normalDivergence(p, q Distribution) (tensor.Value, bool) {
 	switch p := p.(type) {
 	case NormalDist:
@@ -100,7 +101,7 @@ func normalDivergence(p, q Distribution) (tensor.Value, bool) {
 			if n != q.event[0] {
 				tensor.Fail("KLDivergence", "normal distributions of %d and %d dimensions", n, q.event[0])
 			}
-			l := q.factor // of the precision, transposed, or the inverse of that of the covariance
+			l := q.factor // whitens by Lᵀ for a precision factor, by L⁻¹ for a covariance factor
 			var ratio, away tensor.Value
 			if q.precision {
 				ratio, away = l.SwapAxes(-1, -2).MatMul(p.root()), applyFactor(l, p.Loc.Sub(q.Loc), true)
@@ -113,7 +114,7 @@ func normalDivergence(p, q Distribution) (tensor.Value, bool) {
 	return tensor.Value{}, false
 }
 
-// logRoot returns half the logarithm of the determinant of the covariance.
+// logRoot returns half the log determinant of the covariance.
 func (d MultivariateNormalDist) logRoot() tensor.Value {
 	log := d.factor.Diagonal().Log().Sum(-1)
 	if d.precision {
@@ -122,7 +123,7 @@ func (d MultivariateNormalDist) logRoot() tensor.Value {
 	return log
 }
 
-// gammaDivergence is for the gamma distribution and those that are made of gammas.
+// gammaDivergence handles the gamma distribution and its relatives: exponential, beta, Dirichlet and Weibull.
 func gammaDivergence(p, q Distribution) (tensor.Value, bool) {
 	switch p := p.(type) {
 	case interface{ gamma() GammaDist }:
@@ -152,7 +153,8 @@ func (d BetaDist) dirichlet() tensor.Value {
 	return tensor.Stack(-1, d.Concentration1.BroadcastTo(d.batch...), d.Concentration0.BroadcastTo(d.batch...))
 }
 
-// betweenGammas is log Γ(b)/Γ(a) + (a-b)ψ(a) - b·log r + a(r-1), r the ratio of the rates. Its terms near a·log a are left out.
+// betweenGammas returns log Γ(b)/Γ(a) + (a-b)ψ(a) - b·log r + a(r-1), where r is the ratio of the rates. The terms of
+// order a·log a are cancelled analytically.
 func betweenGammas(p, q GammaDist) tensor.Value {
 	a, b := p.Concentration, q.Concentration
 	grown := a.Div(b).Mul(q.Rate).Div(p.Rate) // the ratio of the means
@@ -160,7 +162,8 @@ func betweenGammas(p, q GammaDist) tensor.Value {
 	return shapes.Add(b.Mul(grown.Sub(1.0).Sub(grown.Log())))
 }
 
-// betweenDirichlets is the divergence of gammas that have the entries as shares, less that of their sums.
+// betweenDirichlets writes a Dirichlet vector as normalised gamma variables, and returns the divergence of those
+// variables minus the divergence of their sums.
 func betweenDirichlets(a, b tensor.Value) tensor.Value {
 	one := tensor.Lift(1.0)
 	gammas := betweenGammas(GammaDist{Concentration: a, Rate: one}, GammaDist{Concentration: b, Rate: one})
@@ -168,7 +171,8 @@ func betweenDirichlets(a, b tensor.Value) tensor.Value {
 	return gammas.Sum(-1).Sub(sums)
 }
 
-// fromWeibull is that of Bauckhage (2014), "Computing the Kullback-Leibler divergence between two generalized gamma distributions".
+// fromWeibull returns the divergence of a Weibull from a gamma distribution, following Bauckhage (2014), "Computing the
+// Kullback-Leibler divergence between two generalized gamma distributions".
 func fromWeibull(p WeibullDist, q GammaDist) tensor.Value {
 	k, a := p.Concentration, q.Concentration
 	scaled := p.Scale.Mul(q.Rate)

@@ -4,8 +4,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Entropy returns -E log f(X) of d, in nats, of shape Batch(). Where a distribution has no Entropy method, it is a sum over the values of a
-// finite support, and an integral of the quantile function for numbers. It fails where d has none of them.
+// Entropy returns the entropy -E log f(X) of d, in nats, of shape Batch(). If d has no Entropy method, it sums over a
+// finite support or, for a continuous scalar distribution, integrates over the quantile function. It fails if none of
+// these applies.
 func Entropy(d Distribution) tensor.Value {
 	switch w := d.(type) {
 	case Entropic:
@@ -22,8 +23,8 @@ func Entropy(d Distribution) tensor.Value {
 	return broadcastWith(mean.Neg(), d.Batch())
 }
 
-// expectation returns the mean of f(X), for values with a density, over the batch of d; false where it is neither a sum over few values nor
-// an integral of a quantile function.
+// expectation returns E f(X) for each batch element of d, ignoring values of zero density. ok is false unless it can
+// sum over a small finite support or integrate over a quantile function.
 func expectation(d Distribution, f func(x tensor.Value) tensor.Value) (mean tensor.Value, ok bool) {
 	if _, few := SupportSize(d); few {
 		x := EnumerateSupport(d)
@@ -41,10 +42,10 @@ func expectation(d Distribution, f func(x tensor.Value) tensor.Value) (mean tens
 		logp, logq, weight = split(logp, logq, weight, q.LogCDF(at), q.LogSF(at))
 	}
 	y := f(q.quantile(logp, logq))
-	return tensor.Select(y.IsFinite(), y, 0.0).Mul(weight).Sum(0), true // at an end that floats reach the density may be 0
+	return tensor.Select(y.IsFinite(), y, 0.0).Mul(weight).Sum(0), true // a node may round to an endpoint of zero density
 }
 
-// lessDigamma returns log a - ψ(a) for a > 0, about 1/2a, without their difference where a is large: by DLMF 5.11.2.
+// lessDigamma returns log a - ψ(a) ≈ 1/2a for a > 0. For large a it avoids cancellation with the series DLMF 5.11.2.
 func lessDigamma(a tensor.Value) tensor.Value {
 	large := a.Ge(stirlingFrom)
 	big, small := tensor.Select(large, a, stirlingFrom), tensor.Select(large, 1.0, a)
@@ -57,7 +58,8 @@ func lessDigamma(a tensor.Value) tensor.Value {
 	return tensor.Select(large, series.Mul(t).Add(r.Mul(0.5)), small.Log().Sub(small.Digamma()))
 }
 
-// gammaEntropy returns log Γ(a) + a - (a-1)ψ(a), the entropy of Gamma(a, 1), whose terms near a·log a cancel.
+// gammaEntropy returns log Γ(a) + a - (a-1)ψ(a), the entropy of Gamma(a, 1), with the terms of order a·log a cancelled
+// analytically.
 func gammaEntropy(a tensor.Value) tensor.Value {
 	return lgammaRest(a).Add(a.Log()).Add(a.Sub(1.0).Mul(lessDigamma(a)))
 }
@@ -105,7 +107,7 @@ func (d GeneralizedParetoDist) Entropy() tensor.Value {
 	return d.full(d.Scale.Log().Add(d.Concentration).Add(1.0))
 }
 
-// Entropy has the harmonic number of Concentration0.
+// Entropy uses the harmonic number of Concentration0.
 func (d KumaraswamyDist) Entropy() tensor.Value {
 	a, b := d.Concentration1, d.Concentration0
 	harmonic := b.Add(1.0).Digamma().Add(eulerGamma)
@@ -127,14 +129,15 @@ func (d BetaDist) Entropy() tensor.Value {
 }
 func (d DirichletDist) Entropy() tensor.Value { return d.full(dirichletEntropy(d.Concentration)) }
 
-// dirichletEntropy is that of the gammas of which the entries are shares, less that of their sum and E log sum for each entry but one.
+// dirichletEntropy writes a Dirichlet vector of n entries as normalised gamma variables. It returns their entropy,
+// minus the entropy of their sum, minus (n-1)·E log sum.
 func dirichletEntropy(a tensor.Value) tensor.Value {
 	sum, n := a.Sum(-1), float64(a.Dim(-1))
 	each := gammaEntropy(a).Sum(-1)
 	return each.Sub(lgammaRest(sum)).Sub(sum.Log().Mul(n)).Sub(sum.Sub(n).Mul(lessDigamma(sum)))
 }
 
-// Entropy has the difference of ψ at df/2 + ½ and df/2, of which little is left where there are many degrees of freedom.
+// Entropy computes ψ(df/2 + ½) - ψ(df/2) in a form that avoids cancellation for large df.
 func (d StudentTDist) Entropy() tensor.Value {
 	half := d.DF.Mul(0.5)
 	more := half.Add(0.5)
@@ -143,12 +146,12 @@ func (d StudentTDist) Entropy() tensor.Value {
 	return d.full(more.Mul(rise).Add(constant).Add(d.Scale.Log()))
 }
 
-// Entropy is -κ·(I₁(κ)/I₀(κ) - 1) plus the logarithm of the scaled constant.
+// Entropy is -κ·(I₁(κ)/I₀(κ) - 1) plus the log of the exponentially scaled normalising constant.
 func (d VonMisesDist) Entropy() tensor.Value {
 	return d.full(d.Variance().Mul(d.Concentration).Sub(VonMises(0, d.Concentration).LogProb(tensor.Lift(0.0))))
 }
 
-// Entropy is that of each trial, of which there are 1/probs.
+// Entropy is the entropy of one trial times the expected number of trials, 1/probs.
 func (d GeometricDist) Entropy() tensor.Value {
 	mean := d.Mean()
 	some := mean.Gt(0.0)
@@ -166,7 +169,7 @@ func (d LowRankMultivariateNormalDist) Entropy() tensor.Value { return normalEnt
 
 func (d CirculantNormalDist) Entropy() tensor.Value { return normalEntropy(d, d.event[0]) }
 
-// normalEntropy returns the entropy of a normal distribution of n dimensions: a half for each, less the log density at the mean.
+// normalEntropy returns the entropy of an n-dimensional normal distribution: n/2 minus the log density at the mean.
 func normalEntropy(d interface {
 	Distribution
 	Moments
@@ -174,7 +177,7 @@ func normalEntropy(d interface {
 	return d.LogProb(d.Mean()).Neg().Add(float64(n) / 2)
 }
 
-// Entropy is not known for Cholesky factors and inverses.
+// Entropy fails for the Cholesky and inverse forms.
 func (d WishartDist) Entropy() tensor.Value {
 	if d.cholesky || d.inverse {
 		tensor.Fail("Wishart", "the entropy of an inverse or of a Cholesky factor is not known")

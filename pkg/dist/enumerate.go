@@ -9,15 +9,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// mostValues is how many values EnumerateSupport lists: a density of each is computed, mostly for each element of a batch too.
+// mostValues is the largest support that EnumerateSupport lists. Callers evaluate a density at each value, usually for
+// each batch element too.
 const mostValues = 1 << 20
 
-// EnumerateSupport returns the values that d can take, along a new first axis: 0, 1, …, K-1 for a Categorical of K categories. The shape is
-// [n] + an axis of length 1 for each of Batch() + Event(), so that d.LogProb of it has the shape [n] + Batch(). Where elements of the batch
-// have different values, as binomials of different total counts have, it has those of all of them; their density is -Inf where they aren't
-// an element's own.
+// EnumerateSupport returns the values that d can take, along a new first axis: 0, 1, …, K-1 for a Categorical with K
+// categories. The shape is [n], then an axis of length 1 for each batch axis, then Event(), so that d.LogProb of the
+// result has shape [n] + Batch(). If the batch elements have different supports, like binomials with different total
+// counts, it returns their union; the log density is -Inf outside an element's own support.
 //
-// It fails where the support isn't finite, or depends on Values that aren't known while tracing.
+// It fails if the support is not finite, or depends on Values that are not known at trace time.
 func EnumerateSupport(d Distribution) tensor.Value {
 	s := finiteSupport(d.Support(), d.Event())
 	switch {
@@ -33,7 +34,7 @@ func EnumerateSupport(d Distribution) tensor.Value {
 	return v.Reshape(slices.Concat([]int{int(s.n)}, ones(len(d.Batch())), d.Event())...)
 }
 
-// SupportSize returns how many values EnumerateSupport lists, or false where it fails.
+// SupportSize returns the number of values that EnumerateSupport lists. ok is false if EnumerateSupport would fail.
 func SupportSize(d Distribution) (n int, ok bool) {
 	s := finiteSupport(d.Support(), d.Event())
 	if s.problem != "" || s.n > mostValues {
@@ -42,7 +43,8 @@ func SupportSize(d Distribution) (n int, ok bool) {
 	return int(s.n), true
 }
 
-// listed is a finite set of values: what makes them, of shape [n] + event, or why they can't be listed.
+// listed is a finite support: either a function that builds its values, of shape [n] + event, or the reason why they
+// cannot be listed.
 type listed struct {
 	n       float64
 	values  func() tensor.Value
@@ -64,7 +66,7 @@ func finiteSupport(c Constraint, event []int) listed {
 	return listed{problem: fmt.Sprintf("the support isn't finite (%s)", c)}
 }
 
-// known returns the elements of v, also where they are calculated from Go numbers alone.
+// known returns the elements of v if it is static or is computed from Go constants only.
 func known(v tensor.Value) ([]float64, bool) {
 	if x, ok := tensor.Static(v); ok || tensor.FloatType(v) != tensor.Invalid {
 		return x, ok
@@ -84,14 +86,14 @@ func listIntegers(c integers) listed {
 	first, last := slices.Min(lo), slices.Max(hi)
 	return listed{n: last - first + 1, values: func() tensor.Value {
 		v := tensor.Iota(tensor.I32, 0, int(last-first)+1)
-		if unlimited(c) { // as draws are
+		if unlimited(c) { // floats, like the draws
 			return v.Float().Add(first)
 		}
 		return v.Add(int(first))
 	}}
 }
 
-// listCounts lists the vectors of n counts of each total.
+// listCounts lists the vectors of n counts that sum to any of the totals.
 func listCounts(c countsOf, n int) listed {
 	totals, ok := known(c.total)
 	if !ok {
@@ -116,7 +118,7 @@ func listCounts(c countsOf, n int) listed {
 	}}
 }
 
-// appendCounts appends the vectors that begin with start and go on with n counts of sum total, the largest first.
+// appendCounts appends all vectors that consist of start followed by n counts that sum to total, in descending order.
 func appendCounts(all, start []float64, total float64, n int) []float64 {
 	if n == 1 {
 		return append(append(all, start...), total)
@@ -127,7 +129,7 @@ func appendCounts(all, start []float64, total float64, n int) []float64 {
 	return all
 }
 
-// listProduct lists the arrays of the given shape whose elements are each one of a set's.
+// listProduct lists the Cartesian product: all arrays of the given shape with elements from each.
 func listProduct(each listed, shape, event []int) listed {
 	if each.problem != "" {
 		return each
@@ -146,12 +148,12 @@ func listProduct(each listed, shape, event []int) listed {
 	}}
 }
 
-// listedLogs returns log P(X ≤ x) and log P(X > x) of a distribution with few values, by sums over them.
+// listedLogs returns log P(X ≤ x) and log P(X > x) by summing over a small finite support.
 func listedLogs(d Distribution, x tensor.Value) (below, above tensor.Value) {
 	values := EnumerateSupport(d)
 	logs := d.LogProb(values)
 	n, lead := values.Dim(0), ones(max(0, x.Rank()-len(d.Batch())))
-	over := func(v tensor.Value) tensor.Value { // with axes for those of x that are not d's
+	over := func(v tensor.Value) tensor.Value { // inserts axes for the extra batch axes of x
 		return v.Reshape(slices.Concat([]int{n}, lead, v.Shape()[1:])...)
 	}
 	low := over(number(values)).Le(number(x))

@@ -6,13 +6,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/special"
 )
 
-// ExGaussianDist is the sum of a normal and an exponential variable.
+// ExGaussianDist is the exponentially modified Gaussian distribution: the sum of a normal and an exponential variable.
 type ExGaussianDist struct {
 	shape
 	Loc, Scale, Rate tensor.Value
 }
 
-// ExGaussian returns the distribution of the sum of Normal(loc, scale) and Exponential(rate), as of response times.
+// ExGaussian returns the distribution of the sum of Normal(loc, scale) and Exponential(rate), a common model of
+// response times.
 func ExGaussian(loc, scale, rate any) ExGaussianDist {
 	p := newParams("ExGaussian")
 	d := ExGaussianDist{Loc: p.real("loc", loc), Scale: p.positive("scale", scale), Rate: p.positive("rate", rate)}
@@ -23,8 +24,8 @@ func ExGaussian(loc, scale, rate any) ExGaussianDist {
 func (d ExGaussianDist) Support() Constraint               { return Real }
 func (d ExGaussianDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb is log rate + l²/2 - l·u + log Φ(u - l) with u = (x - loc)/scale, l = rate·scale. Where Φ is small, the squares are cancelled
-// on paper: what is left is -u²/2 + log Φ(w)/φ(w).
+// LogProb is log rate + l²/2 - l·u + log Φ(u - l) with u = (x - loc)/scale and l = rate·scale. Where Φ is small the
+// squares are cancelled analytically, which leaves -u²/2 + log Φ(w)/φ(w) with w = u - l.
 func (d ExGaussianDist) LogProb(x tensor.Value) tensor.Value {
 	u := standardize(x, d.Loc, d.Scale)
 	l := d.Rate.Mul(d.Scale)
@@ -60,9 +61,9 @@ func (d ExGaussianDist) quantile(logp, logq tensor.Value) tensor.Value {
 	return searchQuantile(d, logp, logq)
 }
 
-// logs returns log P(X ≤ x) and log P(X > x). With u, l and w as in LogProb the first is Φ(u) - exp(l²/2 - l·u)·Φ(w), next to nothing
-// of either term for small u or l: up to u = 1 it is φ(u)·(M(-u) - M(-w)) with Mills' ratio M, and beyond, where l is small, the sum of
-// Φ(u) - Φ(w), an integral, and Φ(w)·(1 - exp(l²/2 - l·u)).
+// logs returns log P(X ≤ x) and log P(X > x). With u, l and w as in LogProb, the CDF is Φ(u) - exp(l²/2 - l·u)·Φ(w),
+// which cancels badly for small u or l. For u ≤ 1 it is therefore computed as φ(u)·(M(-u) - M(-w)), where M is Mills'
+// ratio. For u > 1 and small l it is the sum of Φ(u) - Φ(w), by quadrature, and Φ(w)·(1 - exp(l²/2 - l·u)).
 func (d ExGaussianDist) logs(x tensor.Value) (below, above tensor.Value) {
 	u := standardize(x, d.Loc, d.Scale)
 	l := d.Rate.Mul(d.Scale)

@@ -7,15 +7,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Expandable is a Distribution that can widen its batch shape itself, keeping its type.
+// Expandable is a Distribution that can expand its batch shape while keeping its type.
 type Expandable interface {
 	Distribution
-	// ExpandTo returns the distribution with a batch shape that the present one broadcasts to; it may keep the slice.
-	// Callers use Expand, which checks the shape.
+	// ExpandTo returns the distribution with a batch shape to which the current one broadcasts; it may retain the
+	// slice. Callers should use Expand, which checks the shape.
 	ExpandTo(batch []int) Distribution
 }
 
-// Expand returns independent copies of d with the given batch shape, which d's own broadcasts to.
+// Expand returns independent copies of d with the given batch shape, to which d's batch shape must broadcast.
 func Expand(d Distribution, batch ...int) Distribution {
 	got, ok := tensor.BroadcastShapes(d.Batch(), batch)
 	if !ok || !slices.Equal(got, batch) {
@@ -39,7 +39,7 @@ func widened(d Distribution, batch []int) Distribution {
 	return Expand(d, both...)
 }
 
-// ExpandedDist is Expand of a Distribution that is not Expandable.
+// ExpandedDist is the result of Expand for a Distribution that is not Expandable.
 type ExpandedDist struct {
 	shape
 	Base Distribution
@@ -63,7 +63,7 @@ func (d ExpandedDist) quantile(logp, logq tensor.Value) tensor.Value {
 	return d.full(base.quantile(logp, logq))
 }
 
-// Sample draws the base once for each new element, in sample axes, and moves these to their places.
+// Sample draws from the base once per new batch element, along sample axes, and transposes those axes into position.
 func (d ExpandedDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	base := d.Base.Batch()
 	lead := len(d.batch) - len(base)

@@ -42,27 +42,27 @@ func (d ExponentialDist) quantile(logp, logq tensor.Value) tensor.Value {
 	return hazard(logp, logq).Div(d.Rate)
 }
 
-// hazard returns -logq, from logp where that is the smaller tail.
+// hazard returns the cumulative hazard -logq, computed from logp where the lower tail is the smaller one.
 func hazard(logp, logq tensor.Value) tensor.Value {
 	lower := logp.Lt(logq)
 	fromLow := tensor.Select(lower, logp, -1.0).Exp().Neg().Log1p()
 	return tensor.Select(lower, fromLow, logq).Neg()
 }
 
-// logHazard returns log(-logq), from logp where that is the smaller tail: there the two are equal in the end, long after exp
-// logp is 0.
+// logHazard returns the log cumulative hazard log(-logq), computed from logp where the lower tail is the smaller one.
+// Far into that tail it equals logp, even after exp logp has underflowed.
 func logHazard(logp, logq tensor.Value) tensor.Value {
 	tiny := logp.Lt(tinyLog)
 	return tensor.Select(tiny, logp, hazard(tensor.Select(tiny, -log2, logp), tensor.Select(tiny, -log2, logq)).Log())
 }
 
-// logPassed returns log(1 - exp(-exp h)), the probability of an event by the time of cumulative hazard exp h.
+// logPassed returns log(1 - exp(-exp h)), the log probability that an event has occurred at cumulative hazard exp h.
 func logPassed(h tensor.Value) tensor.Value {
 	tiny := h.Lt(tinyLog)
 	return tensor.Select(tiny, h, log1mexp(tensor.Select(tiny, 0.0, h.Min(surelyPassed)).Exp()))
 }
 
 const (
-	tinyLog      = -40 // from here down log(1 - exp(-exp h)) is h to double precision
-	surelyPassed = 7   // from here on it is 0: exp(-exp 7) is less than the smallest float
+	tinyLog      = -40 // below this, log(1 - exp(-exp h)) equals h in double precision
+	surelyPassed = 7   // above this it is 0: exp(-exp 7) underflows
 )

@@ -7,8 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// GeneralizedExtremeValueDist is the distribution of the largest of many values. Tails are heavy for Concentration > 0; for negative ones
-// there is an upper end, and 0 is Gumbel's.
+// GeneralizedExtremeValueDist is the limiting distribution of the maximum of many values. It is heavy-tailed for
+// Concentration > 0, bounded above for Concentration < 0, and the Gumbel distribution at 0.
 type GeneralizedExtremeValueDist struct {
 	shape
 	Loc, Scale, Concentration tensor.Value
@@ -22,8 +22,8 @@ func GeneralizedExtremeValue(loc, scale, concentration any) GeneralizedExtremeVa
 	return d
 }
 
-// tailSet has the x with 1 + concentration·(x - loc)/scale > 0, and from on those that are at least loc. It is the support where the sign
-// of the concentration is not known beforehand: chains can't move in it.
+// tailSet is the set of x with 1 + concentration·(x - loc)/scale > 0 and, if from is set, x ≥ loc. It is the support
+// when the sign of the concentration is not known at trace time. It has no bijector, so a latent site cannot use it.
 type tailSet struct {
 	loc, scale, concentration tensor.Value
 	from                      bool
@@ -42,7 +42,7 @@ func (c tailSet) String() string {
 	return "whose end depends on the sign of a concentration that is not known beforehand"
 }
 
-// support returns the set as an interval where the sign is known.
+// support returns the set as an interval if the sign of the concentration is known.
 func (c tailSet) support() Constraint {
 	end := c.loc.Sub(c.scale.Div(c.concentration))
 	lower := bounded{}
@@ -73,7 +73,7 @@ func (d GeneralizedExtremeValueDist) WithLocScale(loc, scale any) Distribution {
 	return widened(GeneralizedExtremeValue(loc, scale, d.Concentration), d.batch)
 }
 
-// reduced returns where x is in the support, t = log(1 + ξz)/ξ, which is standard Gumbel, and ξt.
+// reduced returns whether x is in the support, the standard Gumbel variable t = log(1 + ξz)/ξ, and ξt.
 func (c tailSet) reduced(x tensor.Value) (in, t, slope tensor.Value) {
 	in = c.Check(x)
 	z := tensor.Select(in, standardize(x, c.loc, c.scale), 0.0)
@@ -90,12 +90,12 @@ func (d GeneralizedExtremeValueDist) Sample(k rng.Key, sample ...int) tensor.Val
 	return d.of(k.Uniform(d.whole(sample)...).Log().Neg().Log().Neg())
 }
 
-// of returns what a standard Gumbel variable t becomes.
+// of transforms a standard Gumbel variable t to this distribution.
 func (d GeneralizedExtremeValueDist) of(t tensor.Value) tensor.Value {
 	return t.Mul(expRatio(t.Mul(d.Concentration))).Mul(d.Scale).Add(d.Loc)
 }
 
-// momentsFrom is where closed forms of the moments don't cancel.
+// momentsFrom is the smallest |concentration| at which the closed forms of the moments are free of cancellation.
 const momentsFrom = 0.05
 
 // Mean is Inf for concentration ≥ 1.
@@ -117,7 +117,7 @@ func (d GeneralizedExtremeValueDist) Variance() tensor.Value {
 	return d.filled(tensor.Select(small, variance, tensor.Select(d.Concentration.Ge(0.5), math.Inf(1), closed)))
 }
 
-// past returns, for x outside of the support, whether it is beyond the upper end.
+// past returns whether a point outside the support lies above it rather than below.
 func (d GeneralizedExtremeValueDist) past() tensor.Value { return d.Concentration.Lt(0.0) }
 
 func (d GeneralizedExtremeValueDist) CDF(x tensor.Value) tensor.Value { return d.LogCDF(x).Exp() }
@@ -131,19 +131,20 @@ func (d GeneralizedExtremeValueDist) LogSF(x tensor.Value) tensor.Value {
 }
 func (d GeneralizedExtremeValueDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// quantile: -log P(X ≤ x) = exp(-t).
+// quantile solves -log P(X ≤ x) = exp(-t).
 func (d GeneralizedExtremeValueDist) quantile(logp, logq tensor.Value) tensor.Value {
 	return d.of(logHazard(logq, logp).Neg())
 }
 
-// GeneralizedParetoDist is the distribution of what passes a high threshold Loc. Tails are heavy for Concentration > 0; for negative ones
-// there is an upper end, and 0 is exponential.
+// GeneralizedParetoDist is the distribution of exceedances over a high threshold Loc. It is heavy-tailed for
+// Concentration > 0, bounded above for Concentration < 0, and exponential at 0.
 type GeneralizedParetoDist struct {
 	shape
 	Loc, Scale, Concentration tensor.Value
 }
 
-// GeneralizedPareto returns the generalised Pareto distribution of numbers from loc on, with scale > 0 (the concentration is ξ).
+// GeneralizedPareto returns the generalised Pareto distribution with lower bound loc and scale > 0 (the concentration
+// is ξ).
 func GeneralizedPareto(loc, scale, concentration any) GeneralizedParetoDist {
 	p := newParams("GeneralizedPareto")
 	d := GeneralizedParetoDist{Loc: p.real("loc", loc), Scale: p.positive("scale", scale), Concentration: p.real("concentration", concentration)}
@@ -166,7 +167,7 @@ func (d GeneralizedParetoDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return d.of(k.Uniform(d.whole(sample)...).Log().Neg())
 }
 
-// of returns what a standard exponential variable t becomes.
+// of transforms a standard exponential variable t to this distribution.
 func (d GeneralizedParetoDist) of(t tensor.Value) tensor.Value {
 	return t.Mul(expRatio(t.Mul(d.Concentration))).Mul(d.Scale).Add(d.Loc)
 }

@@ -14,7 +14,7 @@ type FoldedDist struct {
 	Base Distribution
 }
 
-// Folded returns the distribution of |X| for X ~ base, a distribution of real numbers.
+// Folded returns the distribution of |X| for X ~ base, a scalar distribution on the real line.
 func Folded(base Distribution) FoldedDist {
 	if _, ok := base.Support().(realSet); !ok || len(base.Event()) > 0 {
 		tensor.Fail("Folded", "%s is not a distribution of real numbers", familyName(base))
@@ -24,7 +24,7 @@ func Folded(base Distribution) FoldedDist {
 
 func (d FoldedDist) Support() Constraint { return NonNegative }
 
-// ExpandTo widens the base.
+// ExpandTo expands the base.
 func (d FoldedDist) ExpandTo(batch []int) Distribution { return Folded(Expand(d.Base, batch...)) }
 
 func (d FoldedDist) LogProb(x tensor.Value) tensor.Value {
@@ -38,7 +38,7 @@ func (d FoldedDist) Sample(k rng.Key, sample ...int) tensor.Value {
 func (d FoldedDist) hasCDF() bool     { return hasCDF(d.Base) }
 func (d FoldedDist) hasMoments() bool { return hasCDF(d.Base) && hasMoments(d.Base) }
 
-// Mean and Variance fail where the base's are not known.
+// Mean fails if the base's mean is not known; Variance does likewise.
 func (d FoldedDist) Mean() tensor.Value {
 	mean, _ := integrate(d, d.batch)
 	return d.filled(tensor.Select(Mean(d.Base).IsFinite(), mean, math.Inf(1)))
@@ -62,8 +62,8 @@ func (d FoldedDist) quantile(logp, logq tensor.Value) tensor.Value {
 	return searchQuantile(d, logp, logq)
 }
 
-// logs returns log P(X ≤ x) and log P(X > x). The first is a difference of what lies below x and -x, or above; where these are nearly the same,
-// it is the integral of the density between.
+// logs returns log P(X ≤ x) and log P(X > x). The CDF is the difference of the base's CDF, or survival function, at x
+// and -x. Where that difference would cancel, it integrates the density instead.
 func (d FoldedDist) logs(x tensor.Value) (below, above tensor.Value) {
 	base := cdfOf("Folded", d.Base)
 	in := x.Gt(0.0)

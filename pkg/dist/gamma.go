@@ -70,7 +70,7 @@ func Chi2(df any) Chi2Dist {
 	d := Chi2Dist{DF: p.positive("df", df)}
 	half := d.DF.Mul(0.5)
 	if x, ok := tensor.Static(d.DF); ok && d.DF.Rank() == 0 {
-		half = tensor.Lift(0.5 * x[0]) // a number that is known while tracing, as products are not
+		half = tensor.Lift(0.5 * x[0]) // folded here, because a traced product is not static
 	}
 	d.GammaDist = GammaDist{p.shape(), half, tensor.Lift(0.5)}
 	return d
@@ -85,7 +85,7 @@ type InverseGammaDist struct {
 	Concentration, Rate tensor.Value
 }
 
-// InverseGamma returns the inverse gamma distribution with concentration > 0 and rate > 0 (called scale elsewhere).
+// InverseGamma returns the inverse gamma distribution with concentration > 0 and rate > 0 (often called scale).
 func InverseGamma(concentration, rate any) InverseGammaDist {
 	p := newParams("InverseGamma")
 	d := InverseGammaDist{Concentration: p.positive("concentration", concentration), Rate: p.positive("rate", rate)}
@@ -105,7 +105,7 @@ func (d InverseGammaDist) LogProb(x tensor.Value) tensor.Value {
 		return d.full(within(in, constant.Sub(a.Add(1.0).Mul(y.Log())).Sub(d.Rate.Div(y))))
 	}
 	inverse := y.Reciprocal()
-	if isTransformed(y) { // as a power of e, of which peaked takes the logarithm
+	if isTransformed(y) { // written as an exponential, whose logarithm peaked takes
 		inverse = y.Log().Neg().Exp()
 	}
 	return d.full(within(in, peaked(a, inverse, d.Rate.Mul(a.Reciprocal()), 0).Sub(lgammaRest(a)).Sub(y.Log().Mul(2.0))))
@@ -127,7 +127,7 @@ func (d InverseGammaDist) Variance() tensor.Value {
 	return d.filled(tensor.Select(a.Gt(1.0), d.Rate.Div(a).Square().Div(a.Sub(1.0)), math.Inf(1)))
 }
 
-// inverse returns rate/x, which is Gamma(Concentration, 1), +Inf below the support.
+// inverse returns rate/x, which is distributed as Gamma(Concentration, 1). It is +Inf below the support.
 func (d InverseGammaDist) inverse(x tensor.Value) tensor.Value {
 	in := x.Gt(0.0)
 	return tensor.Select(in, d.Rate.Div(tensor.Select(in, x, 1.0)), math.Inf(1))

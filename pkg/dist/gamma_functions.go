@@ -5,11 +5,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/special"
 )
 
-// stirlingFrom is where differences of log Γ change from lgamma itself to Stirling's series.
+// stirlingFrom is the argument at which differences of log Γ switch from lgamma to Stirling's series.
 const stirlingFrom = special.StirlingFrom
 
-// lgammaRise returns log Γ(a+b) - log Γ(a) for a > 0, b ≥ 0, without the cancellation of that formula where a is large
-// beside b (Didonato & Morris 1992, "Algorithm 708", section 3 computes log B alike).
+// lgammaRise returns the log rising factorial log Γ(a+b) - log Γ(a) for a > 0 and b ≥ 0. It avoids the cancellation of
+// that formula when a is much larger than b (Didonato & Morris 1992, "Algorithm 708", section 3, computes log B
+// similarly).
 func lgammaRise(a, b tensor.Value) tensor.Value {
 	if allStatic(a, func(v float64) bool { return v < stirlingFrom }) {
 		return a.Add(b).Lgamma().Sub(a.Lgamma())
@@ -29,7 +30,8 @@ func lgammaRise(a, b tensor.Value) tensor.Value {
 func lbeta(a, b tensor.Value) tensor.Value {
 	less := a.Lt(b) // not a.Min(b), which has no second derivative where both are equal
 	lo, hi := tensor.Select(less, a, b), tensor.Select(less, b, a)
-	// Where both are large, log Γ(lo) cancels against the rise from hi too; its Stirling form leaves lo·log(lo/(lo+hi)).
+	// If both are large, log Γ(lo) also cancels against the rising factorial of hi. Stirling's form reduces them to
+	// lo·log(lo/(lo+hi)).
 	if allStatic(lo, func(v float64) bool { return v < stirlingFrom }) || allStatic(a, func(v float64) bool { return v < stirlingFrom }) || allStatic(b, func(v float64) bool { return v < stirlingFrom }) {
 		return lo.Lgamma().Sub(lgammaRise(hi, lo))
 	}

@@ -6,14 +6,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/special"
 )
 
-// GammaPoissonDist is a Poisson whose rate is Gamma(Concentration, Rate).
+// GammaPoissonDist is a Poisson distribution whose rate is Gamma(Concentration, Rate).
 type GammaPoissonDist struct {
 	shape
 	Concentration, Rate tensor.Value
 }
 
-// GammaPoisson returns the distribution of counts whose rate is Gamma(concentration, rate): a negative binomial with mean
-// concentration/rate.
+// GammaPoisson returns the distribution of Poisson counts whose rate is Gamma(concentration, rate): a negative binomial
+// with mean concentration/rate.
 func GammaPoisson(concentration, rate any) GammaPoissonDist {
 	p := newParams("GammaPoisson")
 	d := GammaPoissonDist{Concentration: p.positive("concentration", concentration), Rate: p.positive("rate", rate)}
@@ -24,7 +24,7 @@ func GammaPoisson(concentration, rate any) GammaPoissonDist {
 func (d GammaPoissonDist) Support() Constraint               { return NonNegativeInteger }
 func (d GammaPoissonDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb is that of Γ(x+c)/(Γ(c) x!) (r/(1+r))^c (1+r)^-x.
+// LogProb is the log of Γ(x+c)/(Γ(c) x!) (r/(1+r))^c (1+r)^-x.
 func (d GammaPoissonDist) LogProb(x tensor.Value) tensor.Value {
 	k, minusLogFactorial := counts(x)
 	lp := lgammaRise(d.Concentration, k).Add(minusLogFactorial)
@@ -41,7 +41,7 @@ func (d GammaPoissonDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return drawPoisson(k.Fold(1), drawLogGamma(k.Fold(0), d.Concentration, all).Exp().Div(d.Rate), all)
 }
 
-// logs has P(X ≤ k) = I_r/(1+r)(concentration, k+1).
+// logs returns the log CDF and log survival function, from P(X ≤ k) = I_r/(1+r)(concentration, k+1).
 func (d GammaPoissonDist) logs(k tensor.Value) (below, above tensor.Value) {
 	sum := d.Rate.Add(1.0)
 	return special.LogBetaPQ(d.Concentration, k.Add(1.0), d.Rate.Div(sum), sum.Reciprocal())

@@ -5,14 +5,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// GeometricDist is the number of failures before the first success, each trial with P = probs = sigmoid(logits): one of the two is
-// given.
+// GeometricDist is the distribution of the number of failures before the first success, with success probability probs
+// = sigmoid(logits). It is parameterised by either probs or logits.
 type GeometricDist struct {
 	shape
 	probs, logits tensor.Value
 }
 
-// Geometric returns the distribution of failures before the first success of probability probs in (0, 1].
+// Geometric returns the distribution of the number of failures before the first success, with success probability probs
+// in (0, 1].
 func Geometric(probs any) GeometricDist {
 	p := newParams("Geometric")
 	d := GeometricDist{probs: p.take("probs", probs, 0, "in (0, 1]", func(v float64) bool { return v > 0 && v <= 1 })}
@@ -77,7 +78,7 @@ func (d GeometricDist) quantile(logp, logq tensor.Value) tensor.Value {
 	return leastCount(d, logp, logq, tensor.Value{})
 }
 
-// biased makes it a negative binomial with two successes.
+// biased returns the size-biased form, a negative binomial with two successes.
 func (d GeometricDist) biased() (factor tensor.Value, y count) {
 	next := NegativeBinomialDist{shape: d.shape, concentration: tensor.Lift(2.0)}
 	if d.probs.IsValid() {

@@ -5,13 +5,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// GompertzDist is the Gompertz distribution of life spans: P(X > x) = exp(-Concentration·(exp(Rate·x) - 1)).
+// GompertzDist is the Gompertz distribution of lifetimes: P(X > x) = exp(-Concentration·(exp(Rate·x) - 1)).
 type GompertzDist struct {
 	shape
 	Concentration, Rate tensor.Value
 }
 
-// Gompertz returns the Gompertz distribution with concentration > 0 and rate > 0, by which the hazard grows.
+// Gompertz returns the Gompertz distribution with concentration > 0 and rate > 0, the exponential growth rate of the
+// hazard.
 func Gompertz(concentration, rate any) GompertzDist {
 	p := newParams("Gompertz")
 	d := GompertzDist{Concentration: p.positive("concentration", concentration), Rate: p.positive("rate", rate)}
@@ -32,7 +33,7 @@ func (d GompertzDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return k.Uniform(d.whole(sample)...).Log().Neg().Div(d.Concentration).Log1p().Div(d.Rate)
 }
 
-// Mean and Variance have no closed form.
+// Mean has no closed form and is computed by quadrature, as is Variance.
 func (d GompertzDist) Mean() tensor.Value {
 	mean, _ := integrate(d, d.batch)
 	return d.filled(mean)

@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// GumbelDist is the Gumbel distribution of largest values: mode Loc, P(X ≤ x) = exp(-exp(-(x-Loc)/Scale)).
+// GumbelDist is the Gumbel distribution of maxima: mode Loc, P(X ≤ x) = exp(-exp(-(x-Loc)/Scale)).
 type GumbelDist struct {
 	shape
 	Loc, Scale tensor.Value
@@ -51,7 +51,7 @@ func (d GumbelDist) LogSF(x tensor.Value) tensor.Value {
 }
 func (d GumbelDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// quantile: -log P(X ≤ x) = exp(-z).
+// quantile solves -log P(X ≤ x) = exp(-z).
 func (d GumbelDist) quantile(logp, logq tensor.Value) tensor.Value {
 	return logHazard(logq, logp).Neg().Mul(d.Scale).Add(d.Loc)
 }

@@ -9,18 +9,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/markov"
 )
 
-// HiddenMarkovDist is a series of values that are drawn given a hidden state, which changes from step to step by Transition.
+// HiddenMarkovDist is a hidden Markov model: each value of a series is drawn given a hidden state, which evolves
+// according to Transition.
 type HiddenMarkovDist struct {
 	shape
 	Initial, Transition tensor.Value // probabilities, […, K] and […, K, K]
 	Emission            Distribution // batch: [K], or […, steps or 1, K]
 
-	before int // steps of Emission that came before these
+	before int // number of steps of Emission that precede this series
 }
 
-// HiddenMarkov returns the distribution of a series of steps ≥ 1 values. The first state is drawn with the probabilities initial, the one after state i with those of
-// row i of transition. emission is the distribution of a value given the state: its last batch axis has the K states, the one before it, if there is one, the
-// steps. States are summed out, by the forward algorithm.
+// HiddenMarkov returns the distribution of a series of steps ≥ 1 observations from a hidden Markov model. initial holds
+// the probabilities of the first state, and row i of transition those of the state after state i. emission is the
+// distribution of an observation given the state: its last batch axis indexes the K states and the preceding axis, if
+// any, the steps. The states are marginalised by the forward algorithm.
 func HiddenMarkov(steps int, initial, transition any, emission Distribution) HiddenMarkovDist {
 	const name = "HiddenMarkov"
 	p := newParams(name)
@@ -47,7 +49,7 @@ func HiddenMarkov(steps int, initial, transition any, emission Distribution) Hid
 	return d
 }
 
-// sumsToOne fails where probabilities that are known don't.
+// sumsToOne fails if probabilities that are known at trace time do not sum to 1.
 func sumsToOne(dist, what string, v tensor.Value) {
 	x, known := tensor.Static(v)
 	n := v.Dim(-1)
@@ -83,7 +85,7 @@ func (d HiddenMarkovDist) emissions(x tensor.Value) tensor.Value {
 	return e
 }
 
-// each returns of how many steps Emission has a distribution for each, 0 where it is the same for all.
+// each returns the number of steps for which Emission has its own distribution, or 0 if it is the same at every step.
 func (d HiddenMarkovDist) each() int {
 	if parts := d.Emission.Batch(); len(parts) > 1 && parts[len(parts)-2] > 1 {
 		return parts[len(parts)-2]
@@ -91,7 +93,7 @@ func (d HiddenMarkovDist) each() int {
 	return 0
 }
 
-// inPlace returns a part of a series as long as Emission is, with some value of it in the steps before and after.
+// inPlace pads a segment of a series to the length of Emission, repeating its first value before and after it.
 func (d HiddenMarkovDist) inPlace(x tensor.Value, axis int) tensor.Value {
 	n := x.Dim(axis)
 	fill := func(steps int) tensor.Value {
@@ -102,12 +104,12 @@ func (d HiddenMarkovDist) inPlace(x tensor.Value, axis int) tensor.Value {
 	return tensor.Concat(axis, fill(d.before), x, fill(d.each()-d.before-n))
 }
 
-// After begins with the state after the last known step, of which the values tell by the forward algorithm.
+// After starts from the predictive distribution of the state that follows x, computed by the forward algorithm.
 func (d HiddenMarkovDist) After(x tensor.Value) Distribution {
 	lead, n := d.lead("HiddenMarkov", x), x.Dim(-len(d.event))
 	e := d.emissions(x.BroadcastTo(slices.Concat(lead, []int{n}, d.event[1:])...)) // [states, steps, batch…]
 	e = e.Transpose(slices.Concat([]int{1}, axesTo(e.Rank())[2:], []int{0})...)    // [steps, batch…, states]
-	next := func(logs tensor.Value) tensor.Value {                                 // the probabilities of the states in the step that follows
+	next := func(logs tensor.Value) tensor.Value {                                 // the state probabilities at the next step
 		return logs.Softmax(-1).ExpandDims(-1).Mul(d.Transition).Sum(-2)
 	}
 	state := tensor.In(e, d.Initial.BroadcastTo(e.Shape()[1:]...))
@@ -151,13 +153,14 @@ func (d HiddenMarkovDist) LogProb(x tensor.Value) tensor.Value {
 	return markov.Chain{First: first, Moves: statesFirst(d.Transition.Log(), 2).ExpandDims(2), At: e.Slice(1, 1, steps), Steps: steps}.Sum()
 }
 
-// Sample draws the states, then a value for each state at each step, and keeps that of the state.
+// Sample draws the state sequence, then an observation for every state at every step, and keeps those of the drawn
+// states.
 func (d HiddenMarkovDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	steps, states := d.event[0], d.Initial.Dim(-1)
 	lead := slices.Concat(sample, d.batch)
 	u := k.Fold(0).Uniform(append([]int{steps}, lead...)...)
 	whole := append(slices.Clone(lead), states)
-	// A state is one of K numbers that is 1. u is below as many sums of probabilities as come from it on.
+	// States are one-hot vectors of length K, drawn by comparing u with the cumulative probabilities.
 	drawn := func(probs, u tensor.Value) tensor.Value {
 		state := probs.Cumsum(-1).Le(u.ExpandDims(-1)).Convert(tensor.I32).Sum(-1).Min(states - 1)
 		return state.ExpandDims(-1).BroadcastTo(whole...).Eq(tensor.Iota(tensor.I32, len(lead), whole...)).Float()
@@ -171,7 +174,7 @@ func (d HiddenMarkovDist) Sample(k rng.Key, sample ...int) tensor.Value {
 		})
 		path = tensor.Concat(0, path, rest)
 	}
-	axes := make([]int, 0, path.Rank()) // steps behind the batch, before the states
+	axes := make([]int, 0, path.Rank()) // move the step axis between the batch and the states
 	for i := range lead {
 		axes = append(axes, i+1)
 	}

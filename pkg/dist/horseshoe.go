@@ -8,14 +8,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/special"
 )
 
-// HorseshoeDist is the distribution of effects most of which are nearly 0 and some large: Normal(0, Scale·l) with l ~ HalfCauchy(1).
+// HorseshoeDist is the horseshoe prior for sparse effects, most near 0 and a few large: Normal(0, Scale·l) with l ~
+// HalfCauchy(1).
 type HorseshoeDist struct {
 	shape
 	Scale tensor.Value
 }
 
-// Horseshoe returns the horseshoe distribution with scale > 0. Its density is infinite at 0, and its tails are those of a Cauchy distribution. To
-// chains the same model with a HalfCauchy site of its own is easier. Source: Carvalho, Polson & Scott (2010).
+// Horseshoe returns the horseshoe distribution with scale > 0. Its density is infinite at 0 and it has Cauchy tails.
+// The equivalent model with an explicit HalfCauchy local scale is easier to sample. Source: Carvalho, Polson & Scott
+// (2010).
 func Horseshoe(scale any) HorseshoeDist {
 	p := newParams("Horseshoe")
 	d := HorseshoeDist{Scale: p.positive("scale", scale)}
@@ -26,7 +28,7 @@ func Horseshoe(scale any) HorseshoeDist {
 func (d HorseshoeDist) Support() Constraint               { return Real }
 func (d HorseshoeDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb is that of exp(w) E₁(w)/√(2π³) with w = (x/scale)²/2.
+// LogProb is the log of exp(w) E₁(w)/(scale·√(2π³)) with w = (x/scale)²/2.
 func (d HorseshoeDist) LogProb(x tensor.Value) tensor.Value {
 	w := x.Div(d.Scale).Square().Mul(0.5)
 	return d.full(special.LogE1(w).Sub(d.Scale.Log()).Sub((log2 + 3*logPi) / 2))
@@ -38,5 +40,5 @@ func (d HorseshoeDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return k.Fold(0).Normal(all...).Mul(local).Mul(d.Scale)
 }
 
-// Mode is where the density is infinite.
+// Mode is 0, where the density is infinite.
 func (d HorseshoeDist) Mode() tensor.Value { return d.filled(tensor.Lift(0.0)) }

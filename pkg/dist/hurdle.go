@@ -7,15 +7,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// HurdleDist is 0 with probability gate = sigmoid(gate logits), of which one is given, and else a value of Base above 0.
+// HurdleDist is 0 with probability gate = sigmoid(gate logits), and otherwise a draw from Base conditioned to be
+// positive. It is parameterised by either the gate or its logits.
 type HurdleDist struct {
 	shape
 	Base         Distribution
 	gate, logits tensor.Value
 }
 
-// Hurdle returns the distribution that is 0 with probability gate, and else a value of base above 0: base has counts, as Poisson does,
-// or positive numbers, as Gamma does.
+// Hurdle returns the hurdle distribution that is 0 with probability gate, and otherwise a draw from base conditioned to
+// be positive. base is a distribution of counts, such as Poisson, or of positive numbers, such as Gamma.
 func Hurdle(base Distribution, gate any) HurdleDist {
 	p := newParams("Hurdle")
 	return hurdle(p, HurdleDist{Base: base, gate: p.unit("gate", gate)})
@@ -27,20 +28,20 @@ func HurdleLogits(base Distribution, gateLogits any) HurdleDist {
 	return hurdle(p, HurdleDist{Base: base, logits: p.real("gate_logits", gateLogits)})
 }
 
-// HurdlePoisson is Hurdle of Poisson(rate).
+// HurdlePoisson is Hurdle with the base Poisson(rate).
 func HurdlePoisson(gate, rate any) HurdleDist { return Hurdle(Poisson(rate), gate) }
 
-// HurdleNegativeBinomial2 is Hurdle of NegativeBinomial2(mean, concentration).
+// HurdleNegativeBinomial2 is Hurdle with the base NegativeBinomial2(mean, concentration).
 func HurdleNegativeBinomial2(mean, concentration, gate any) HurdleDist {
 	return Hurdle(NegativeBinomial2(mean, concentration), gate)
 }
 
-// HurdleGamma is Hurdle of Gamma(concentration, rate).
+// HurdleGamma is Hurdle with the base Gamma(concentration, rate).
 func HurdleGamma(gate, concentration, rate any) HurdleDist {
 	return Hurdle(Gamma(concentration, rate), gate)
 }
 
-// HurdleLogNormal is Hurdle of LogNormal(loc, scale).
+// HurdleLogNormal is Hurdle with the base LogNormal(loc, scale).
 func HurdleLogNormal(gate, loc, scale any) HurdleDist { return Hurdle(LogNormal(loc, scale), gate) }
 
 func hurdle(p *params, d HurdleDist) HurdleDist {
@@ -56,8 +57,8 @@ func hurdle(p *params, d HurdleDist) HurdleDist {
 	return d
 }
 
-// withCounts returns a distribution of counts whose parameter is not so near to its end that counts above 0 have no probability: the density of
-// those is divided by it, which leaves no number and no slope where a rate has rounded to 0.
+// withCounts clamps the parameter of a count distribution so that P(X > 0) stays positive. The hurdle density divides
+// by that probability, so its value and gradient would be NaN where a rate has underflowed to 0.
 func withCounts(base Distribution) Distribution {
 	switch b := base.(type) {
 	case PoissonDist:
@@ -70,7 +71,7 @@ func withCounts(base Distribution) Distribution {
 		b.probs, b.logits = raised(b.probs), raisedLogits(b.logits)
 		return b
 	case GeometricDist:
-		if b.logits.IsValid() { // of a 0
+		if b.logits.IsValid() { // these are the logits of P(X = 0)
 			b.logits = raisedLogits(b.logits.Neg()).Neg()
 		}
 		return b
@@ -81,7 +82,7 @@ func withCounts(base Distribution) Distribution {
 	return base
 }
 
-// raised returns a rate or probability, if it is given, that is so large that its inverse is a number by far.
+// raised clamps a rate or probability, if present, from below so that its reciprocal is safely finite.
 func raised(x tensor.Value) tensor.Value { return atLeast(x, 1e-300, 1e-35) }
 
 // raisedLogits is raised for the logits of a probability.
@@ -97,7 +98,7 @@ func atLeast(x tensor.Value, least, least32 float64) tensor.Value {
 	return x.Max(least)
 }
 
-// Support is the base's, with 0.
+// Support returns the base's support together with 0.
 func (d HurdleDist) Support() Constraint {
 	if d.Base.Support().Discrete() {
 		return d.Base.Support()
@@ -112,7 +113,7 @@ func (d HurdleDist) Gate() tensor.Value {
 	return ZeroInflatedDist{gate: d.gate, logits: d.logits}.Gate()
 }
 
-// logs returns log gate, and log(1 - gate) less the logarithm of the base's probability of a value above 0.
+// logs returns log gate, and log(1 - gate) minus the base's log P(X > 0).
 func (d HurdleDist) logs() (closed, open tensor.Value) {
 	closed, open = ZeroInflatedDist{gate: d.gate, logits: d.logits}.logGate()
 	if d.Base.Support().Discrete() {
@@ -121,7 +122,8 @@ func (d HurdleDist) logs() (closed, open tensor.Value) {
 	return closed, open
 }
 
-// logAboveZero returns log P(X > 0) of counts. Where that is small, a density at 0 that is a difference of larger terms has lost its digits.
+// logAboveZero returns log P(X > 0) for a count distribution. The special cases stay accurate where that probability is
+// small and the log density at 0 would suffer cancellation.
 func logAboveZero(base Distribution) tensor.Value {
 	switch b := base.(type) {
 	case PoissonDist:
@@ -162,7 +164,7 @@ func (d HurdleDist) LogSF(x tensor.Value) tensor.Value {
 	return d.full(tensor.Select(v.Lt(0.0), 0.0, open.Add(d.base().LogSF(v))))
 }
 
-// zero is the value that the base's values have to be above, absent where they all are.
+// zero returns the value that draws from the base must exceed. It is absent for a positive continuous base.
 func (d HurdleDist) zero() tensor.Value {
 	if d.Base.Support().Discrete() {
 		return tensor.Lift(0.0)
@@ -172,17 +174,17 @@ func (d HurdleDist) zero() tensor.Value {
 
 func (d HurdleDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// quantile is 0 up to the gate.
+// quantile is 0 for probabilities up to the gate.
 func (d HurdleDist) quantile(logp, logq tensor.Value) tensor.Value {
 	closed, open := ZeroInflatedDist{gate: d.gate, logits: d.logits}.logGate()
 	above := logq.Lt(open).And(logp.Gt(closed))
-	upper := tensor.Select(above, logq.Sub(open), -log2) // of what is above 0
+	upper := tensor.Select(above, logq.Sub(open), -log2) // conditional on X > 0
 	lower := logSubExp(tensor.Select(above, logp, 0.0), tensor.Select(above, closed, -log2)).Sub(tensor.Select(above, open, -log2))
 	lower = tensor.Select(upper.Lt(-log2), log1mexp(upper.Neg()), lower)
 	return d.full(tensor.Select(above, d.above().quantile(lower, upper), 0.0))
 }
 
-// above is the distribution of the values above 0.
+// above returns the distribution conditional on X > 0.
 func (d HurdleDist) above() quantiler {
 	if d.Base.Support().Discrete() {
 		return Truncated(d.Base, 1, nil)
@@ -195,7 +197,7 @@ func (d HurdleDist) base() quantiler {
 	return q
 }
 
-// Mean and Variance fail where the base's are not known.
+// Mean fails if the base's moments are not known; Variance does likewise.
 func (d HurdleDist) Mean() tensor.Value {
 	mean, _ := d.moments()
 	return d.filled(mean)
@@ -216,7 +218,7 @@ func (d HurdleDist) moments() (mean, variance tensor.Value) {
 	return share.Mul(mean), share.Mul(variance.Add(mean.Square())).Sub(share.Mul(mean).Square())
 }
 
-// Sample takes counts above 0 by their quantile function: to draw until one is above 0 takes long where few are.
+// Sample draws positive counts by inverting the CDF, because rejection is slow when positive counts are rare.
 func (d HurdleDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	all := d.whole(sample)
 	var x tensor.Value

@@ -9,14 +9,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/special"
 )
 
-// HyperGeometricDist is the number of successes among Draws members of a population, without replacement.
+// HyperGeometricDist is the distribution of the number of successes in Draws draws from a population, without
+// replacement.
 type HyperGeometricDist struct {
 	shape
 	Population, Successes, Draws tensor.Value // as floats
 }
 
-// HyperGeometric returns the distribution of successes among draws members of a population that has successes of them, each drawn once at
-// most.
+// HyperGeometric returns the hypergeometric distribution: the number of successes in a sample of size draws, taken
+// without replacement from a population that contains the given number of successes.
 func HyperGeometric(population, successes, draws any) HyperGeometricDist {
 	p := newParams("HyperGeometric")
 	d := HyperGeometricDist{
@@ -48,8 +49,9 @@ func (d HyperGeometricDist) LogProb(x tensor.Value) tensor.Value {
 	in := d.Support().Check(x)
 	low, _ := d.ends()
 	k := tensor.Select(in, number(x), low)
-	// Loader (2000), "Fast and accurate computation of binomial probabilities", section 4: for any probability of being drawn, that of k
-	// successes and draws-k others over that of so many draws.
+	// Loader (2000), "Fast and accurate computation of binomial probabilities", section 4: for any sampling probability
+	// p, the mass is the binomial probability of k successes times that of draws-k failures, divided by that of the
+	// total number of draws.
 	p := d.Draws.Add(0.5).Div(d.Population.Add(1.0))
 	q := d.Population.Sub(d.Draws).Add(0.5).Div(d.Population.Add(1.0))
 	binomial := func(n, k tensor.Value) tensor.Value {
@@ -78,7 +80,7 @@ func (d HyperGeometricDist) LogSF(x tensor.Value) tensor.Value {
 	return d.full(above)
 }
 
-// logs returns log P(X ≤ x) and log P(X > x): the smaller tail by a sum that begins next to x.
+// logs returns log P(X ≤ x) and log P(X > x), summing the smaller tail outwards from x.
 func (d HyperGeometricDist) logs(x tensor.Value) (below, above tensor.Value) {
 	low, high := d.ends()
 	k := number(x).Floor()
@@ -94,10 +96,11 @@ func (d HyperGeometricDist) logs(x tensor.Value) (below, above tensor.Value) {
 	return below, above
 }
 
-// tailSum is the state of a sum of probabilities over that of the first one.
+// tailSum is the state of a sum of probabilities, relative to the first term.
 type tailSum struct{ K, Term, Sum tensor.Value }
 
-// sum adds the probabilities from first on, downwards or upwards, until they are nothing beside the sum.
+// sum adds the probabilities from first, downwards or upwards and relative to the first term, until they become
+// negligible.
 func (d HyperGeometricDist) sum(first, down tensor.Value) tensor.Value {
 	if tensor.FloatType(first) == tensor.Invalid {
 		return eval.Constant(func(trace tensor.Value) tensor.Value { return d.sum(tensor.In(trace, first), down) })
@@ -107,7 +110,7 @@ func (d HyperGeometricDist) sum(first, down tensor.Value) tensor.Value {
 	out := tensor.While(tailSum{K: first, Term: ones, Sum: ones},
 		func(s tailSum) tensor.Value { return s.Term.Gt(s.Sum.Mul(0x1p-60)).Any() },
 		func(s tailSum) tailSum {
-			top := tensor.Select(down, s.K, s.K.Add(1.0)) // of the two neighbours
+			top := tensor.Select(down, s.K, s.K.Add(1.0)) // the larger of two adjacent counts
 			up := d.Successes.Sub(top).Add(1.0).Mul(d.Draws.Sub(top).Add(1.0))
 			back := top.Mul(others.Add(top))
 			ratio := tensor.Select(down, back.Div(up), up.Div(back))

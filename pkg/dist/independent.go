@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// IndependentDist counts the last batch axes of Base as event axes.
+// IndependentDist treats the last batch axes of Base as event axes.
 type IndependentDist struct {
 	shape
 	Base Distribution
@@ -30,7 +30,7 @@ func ToEvent(d Distribution, n int) Distribution {
 
 func (d IndependentDist) Support() Constraint { return Independent(d.Base.Support(), d.axes) }
 
-// ExpandTo widens the base, whose last batch axes stay.
+// ExpandTo expands the base, keeping its reinterpreted batch axes.
 func (d IndependentDist) ExpandTo(batch []int) Distribution {
 	return ToEvent(Expand(d.Base, slices.Concat(batch, d.event[:d.axes])...), d.axes)
 }
@@ -43,7 +43,7 @@ func (d IndependentDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return d.Base.Sample(k, sample...)
 }
 
-// LocScaleOf returns d as one of a location-scale family, with event axes that ToEvent has made too; ok is false where it is none.
+// LocScaleOf returns d as a member of a location-scale family, looking through ToEvent. ok is false if it is not one.
 func LocScaleOf(d Distribution) (_ LocScale, ok bool) {
 	if x, is := d.(IndependentDist); is {
 		base, ok := LocScaleOf(x.Base)
@@ -72,7 +72,7 @@ type MaskedDist struct {
 	mask tensor.Value
 }
 
-// Mask returns d with a log density of 0 where mask, a bool or Bool Value over the batch, is false.
+// Mask returns d with a log density of 0 where mask is false. mask is a bool, or a Bool Value over the batch.
 func Mask(d Distribution, mask any) Distribution {
 	m := tensor.Lift(mask)
 	if m.DType() != tensor.Bool {
@@ -96,8 +96,8 @@ func (d MaskedDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return Expand(d.Base, d.batch...).Sample(k, sample...)
 }
 
-// InSupport reports, as Bool over the batch axes of x and of masks, that x is in the support of d or counts for nothing, since
-// Mask leaves it out.
+// InSupport reports whether x is in the support of d or is excluded by Mask, as a Bool over the batch axes of x and of
+// the masks.
 func InSupport(d Distribution, x tensor.Value) tensor.Value {
 	switch w := d.(type) {
 	case MaskedDist:

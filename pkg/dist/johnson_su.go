@@ -11,7 +11,8 @@ type JohnsonSUDist struct {
 	Skewness, Tailweight, Loc, Scale tensor.Value
 }
 
-// JohnsonSU returns Johnson's unbounded distribution: skewness > 0 leans to the left, small tailweight > 0 has heavy tails.
+// JohnsonSU returns Johnson's SU (unbounded) distribution. skewness > 0 skews it to the left, and a smaller tailweight
+// > 0 gives heavier tails.
 func JohnsonSU(skewness, tailweight, loc, scale any) JohnsonSUDist {
 	p := newParams("JohnsonSU")
 	d := JohnsonSUDist{
@@ -29,7 +30,7 @@ func (d JohnsonSUDist) WithLocScale(loc, scale any) Distribution {
 	return widened(JohnsonSU(d.Skewness, d.Tailweight, loc, scale), d.batch)
 }
 
-// normal returns (x - loc)/scale and the standard normal variable that x is made of.
+// normal returns (x - loc)/scale and the standard normal variable that corresponds to x.
 func (d JohnsonSUDist) normal(x tensor.Value) (y, z tensor.Value) {
 	y = standardize(x, d.Loc, d.Scale)
 	return y, arsinh(y).Mul(d.Tailweight).Add(d.Skewness)
@@ -45,7 +46,7 @@ func (d JohnsonSUDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return d.of(k.Normal(d.whole(sample)...))
 }
 
-// of returns what a standard normal variable z becomes.
+// of transforms a standard normal variable z to this distribution.
 func (d JohnsonSUDist) of(z tensor.Value) tensor.Value {
 	return sinh(z.Sub(d.Skewness).Div(d.Tailweight)).Mul(d.Scale).Add(d.Loc)
 }

@@ -11,7 +11,8 @@ type KumaraswamyDist struct {
 	Concentration1, Concentration0 tensor.Value
 }
 
-// Kumaraswamy returns the Kumaraswamy distribution, which resembles the beta distribution with the same concentrations > 0.
+// Kumaraswamy returns the Kumaraswamy distribution with concentrations > 0. It resembles the beta distribution with the
+// same concentrations.
 func Kumaraswamy(concentration1, concentration0 any) KumaraswamyDist {
 	p := newParams("Kumaraswamy")
 	d := KumaraswamyDist{Concentration1: p.positive("concentration1", concentration1), Concentration0: p.positive("concentration0", concentration0)}

@@ -47,13 +47,13 @@ func (d LaplaceDist) LogSF(x tensor.Value) tensor.Value {
 }
 func (d LaplaceDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// logLowerLaplace returns log P(Z ≤ z) of a standard Laplace Z.
+// logLowerLaplace returns log P(Z ≤ z) for a standard Laplace Z.
 func logLowerLaplace(z tensor.Value) tensor.Value {
 	low := z.Lt(0.0)
 	return tensor.Select(low, z.Sub(log2), tensor.Select(low, 0.0, z.Neg()).Exp().Mul(-0.5).Log1p())
 }
 
-// kink is where the quantile function is not smooth.
+// kink returns the point at which the quantile function is not smooth.
 func (d LaplaceDist) kink() tensor.Value { return d.Loc }
 
 func (d LaplaceDist) quantile(logp, logq tensor.Value) tensor.Value {

@@ -13,7 +13,7 @@ type LevyDist struct {
 	Loc, Scale tensor.Value
 }
 
-// Levy returns the Lévy distribution of numbers above loc, with scale > 0.
+// Levy returns the Lévy distribution on (loc, ∞) with scale > 0.
 func Levy(loc, scale any) LevyDist {
 	p := newParams("Levy")
 	d := LevyDist{Loc: p.real("loc", loc), Scale: p.positive("scale", scale)}
@@ -28,7 +28,7 @@ func (d LevyDist) WithLocScale(loc, scale any) Distribution {
 	return widened(Levy(loc, scale), d.batch)
 }
 
-// standard returns where x is above loc, and (x - loc)/scale there, 1 elsewhere.
+// standard returns the mask x > loc, and (x - loc)/scale where it holds, 1 elsewhere.
 func (d LevyDist) standard(x tensor.Value) (in, z tensor.Value) {
 	in = x.Gt(d.Loc)
 	return in, tensor.Select(in, standardize(x, d.Loc, d.Scale), 1.0)
@@ -47,7 +47,7 @@ func (d LevyDist) Sample(k rng.Key, sample ...int) tensor.Value {
 func (d LevyDist) Mean() tensor.Value     { return d.filled(tensor.Lift(math.Inf(1))) }
 func (d LevyDist) Variance() tensor.Value { return d.filled(tensor.Lift(math.Inf(1))) }
 
-// The variable is at most x where |Z| is at least 1/√z.
+// CDF uses the fact that X ≤ x exactly when |Z| ≥ 1/√z, with z = (x - loc)/scale.
 func (d LevyDist) CDF(x tensor.Value) tensor.Value { return d.LogCDF(x).Exp() }
 func (d LevyDist) LogCDF(x tensor.Value) tensor.Value {
 	in, z := d.standard(x)

@@ -14,8 +14,8 @@ type LKJCholeskyDist struct {
 	Concentration tensor.Value
 }
 
-// LKJCholesky returns the distribution of factors of dim×dim correlation matrices, dim ≥ 2; concentration > 0, and 1 is
-// uniform over correlation matrices.
+// LKJCholesky returns the LKJ distribution of Cholesky factors of dim×dim correlation matrices, with dim ≥ 2 and
+// concentration > 0. Concentration 1 is uniform over correlation matrices.
 func LKJCholesky(dim int, concentration any) LKJCholeskyDist {
 	p := newParams("LKJCholesky")
 	if dim < 2 {
@@ -29,8 +29,8 @@ func LKJCholesky(dim int, concentration any) LKJCholeskyDist {
 func (d LKJCholeskyDist) Support() Constraint               { return CorrCholesky }
 func (d LKJCholeskyDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb reads the diagonal alone: Σ_{i=2..n} (n-i+2(concentration-1)) log L_ii less the constant of Lewandowski et al.,
-// equation 16. It is -Inf where the diagonal is not positive.
+// LogProb depends only on the diagonal: Σ_{i=2..n} (n-i+2(concentration-1)) log L_ii minus the log normalising constant
+// of Lewandowski et al., equation 16. It is -Inf where the diagonal is not positive.
 func (d LKJCholeskyDist) LogProb(x tensor.Value) tensor.Value {
 	n := d.event[0]
 	in, logs := positiveLog(x.Diagonal().Slice(-1, 1, n))
@@ -51,8 +51,8 @@ func (d LKJCholeskyDist) logConstant() tensor.Value {
 	return lgammaSum(alpha.Sub(0.5), m).Sub(alpha.Lgamma().Mul(float64(m))).Add(pis * logPi)
 }
 
-// Sample is the onion method of Lewandowski et al., section 3.2: row i+1 is a point on a sphere times √y with y ~
-// Beta(i/2, concentration + (n-1-i)/2), and √(1-y) on the diagonal.
+// Sample uses the onion method of Lewandowski et al., section 3.2: row i+1 is a point on the unit sphere times √y with
+// y ~ Beta(i/2, concentration + (n-1-i)/2), followed by √(1-y) on the diagonal.
 func (d LKJCholeskyDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	n := d.event[0]
 	half := make([]float64, n-1)
@@ -74,8 +74,8 @@ func (d LKJCholeskyDist) Sample(k rng.Key, sample ...int) tensor.Value {
 // LKJDist is the distribution of correlation matrices R with density ∝ det(R)^(Concentration-1).
 type LKJDist struct{ factor LKJCholeskyDist }
 
-// LKJ returns the distribution of dim×dim correlation matrices, dim ≥ 2; concentration > 0, and 1 is uniform. LKJCholesky is faster where
-// the Cholesky factor will do.
+// LKJ returns the LKJ distribution of dim×dim correlation matrices, with dim ≥ 2 and concentration > 0. Concentration 1
+// is uniform. LKJCholesky is faster if the model needs only the Cholesky factor.
 func LKJ(dim int, concentration any) LKJDist { return LKJDist{LKJCholesky(dim, concentration)} }
 
 // Batch returns the batch shape.
@@ -87,7 +87,7 @@ func (d LKJDist) Event() []int { return d.factor.event }
 func (d LKJDist) Support() Constraint               { return CorrMatrix }
 func (d LKJDist) ExpandTo(batch []int) Distribution { d.factor.batch = batch; return d }
 
-// LogProb divides the density of the factor by the derivative of R = L·Lᵀ.
+// LogProb divides the density of the Cholesky factor by the Jacobian determinant of R = L·Lᵀ.
 func (d LKJDist) LogProb(x tensor.Value) tensor.Value {
 	in, l := positiveFactor(x.Cholesky())
 	return within(in, d.factor.LogProb(l).Sub(outerJacobian(l, false)))
@@ -101,7 +101,7 @@ func (d LKJDist) Sample(k rng.Key, sample ...int) tensor.Value {
 
 func (d LKJDist) Mean() tensor.Value { return d.factor.filled(unitMatrix(d.factor.event[0])) }
 
-// Variance: a correlation is 2b - 1 with b ~ Beta(c, c), c = concentration - 1 + n/2.
+// Variance uses the marginal of a correlation, 2b - 1 with b ~ Beta(c, c) and c = concentration - 1 + n/2.
 func (d LKJDist) Variance() tensor.Value {
 	c := d.factor.Concentration.Add(float64(d.factor.event[0])/2 - 1).ExpandDims(-1).ExpandDims(-1)
 	return d.factor.filled(tensor.Select(onDiagonal(d.factor.event[0]), 0.0, c.Mul(2.0).Add(1.0).Reciprocal()))

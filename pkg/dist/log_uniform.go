@@ -11,7 +11,7 @@ type LogUniformDist struct {
 	Low, High tensor.Value
 }
 
-// LogUniform returns the distribution on [low, high], 0 < low < high, whose logarithm is uniform (reciprocal elsewhere).
+// LogUniform returns the log-uniform (reciprocal) distribution on [low, high], 0 < low < high.
 func LogUniform(low, high any) LogUniformDist {
 	p := newParams("LogUniform")
 	d := LogUniformDist{Low: p.positive("low", low), High: p.positive("high", high)}
@@ -52,7 +52,7 @@ func (d LogUniformDist) LogSF(x tensor.Value) tensor.Value {
 }
 func (d LogUniformDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// quantile measures from the nearer end.
+// quantile computes from the nearer bound, for accuracy.
 func (d LogUniformDist) quantile(logp, logq tensor.Value) tensor.Value {
 	w := d.width()
 	fromLow, fromHigh := d.Low.Mul(logp.Exp().Mul(w).Exp()), d.High.Mul(logq.Exp().Mul(w).Neg().Exp())

@@ -25,7 +25,7 @@ func (d LogitNormalDist) Support() Constraint {
 func (d LogitNormalDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 func (d LogitNormalDist) base() NormalDist                  { return NormalDist(d) }
 
-// logits returns where x is between 0 and 1, and log x and log(1 - x) there.
+// logits returns the mask 0 < x < 1, and log x and log(1 - x) where it holds.
 func (d LogitNormalDist) logits(x tensor.Value) (in, log, rest tensor.Value) {
 	in = d.Support().Check(x)
 	y := tensor.Select(in, x, 0.5)
@@ -41,7 +41,7 @@ func (d LogitNormalDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return inside(d.base().Sample(k, sample...).Sigmoid())
 }
 
-// Mean and Variance have no closed form.
+// Mean has no closed form and is computed by quadrature, as is Variance.
 func (d LogitNormalDist) Mean() tensor.Value {
 	mean, _ := integrate(d, d.batch)
 	return d.filled(mean)

@@ -28,7 +28,7 @@ func (d LogNormalDist) LogProb(x tensor.Value) tensor.Value {
 	return within(in, d.base().LogProb(logx).Sub(logx))
 }
 
-// positiveLog returns where x is positive, and log x there, 0 elsewhere.
+// positiveLog returns the mask x > 0, and log x where it holds, 0 elsewhere.
 func positiveLog(x tensor.Value) (in, logx tensor.Value) {
 	in = x.Gt(0.0)
 	return in, tensor.Select(in, x, 1.0).Log()

@@ -7,14 +7,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// LowRankMultivariateNormalDist is a normal distribution of vectors whose covariance is Factor·Factorᵀ + diag(Diagonal).
+// LowRankMultivariateNormalDist is a multivariate normal distribution with the low-rank-plus-diagonal covariance
+// Factor·Factorᵀ + diag(Diagonal).
 type LowRankMultivariateNormalDist struct {
 	shape
 	Loc, Factor, Diagonal tensor.Value
 }
 
-// LowRankMultivariateNormal returns the normal distribution with mean loc […, n] and covariance factor·factorᵀ + diag(diagonal), with
-// factor […, n, r] and diagonal > 0 […, n]. Its density costs n·r² instead of n³.
+// LowRankMultivariateNormal returns the multivariate normal distribution with mean loc […, n] and covariance
+// factor·factorᵀ + diag(diagonal), where factor is […, n, r] and diagonal > 0 is […, n]. Its density costs O(n·r²)
+// instead of O(n³).
 func LowRankMultivariateNormal(loc, factor, diagonal any) LowRankMultivariateNormalDist {
 	p := newParams("LowRankMultivariateNormal")
 	d := LowRankMultivariateNormalDist{
@@ -32,8 +34,8 @@ func LowRankMultivariateNormal(loc, factor, diagonal any) LowRankMultivariateNor
 func (d LowRankMultivariateNormalDist) Support() Constraint               { return RealVector }
 func (d LowRankMultivariateNormalDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb uses Woodbury's identity: with W = D^-½ F and the Cholesky factor C of I + WᵀW, the determinant is |D||C|² and the square
-// |D^-½ x|² - |C⁻¹ Wᵀ D^-½ x|².
+// LogProb uses the Woodbury identity. With W = D^-½ F and the Cholesky factor C of I + WᵀW, the determinant is |D||C|²
+// and the quadratic form is |D^-½ x|² - |C⁻¹ Wᵀ D^-½ x|².
 func (d LowRankMultivariateNormalDist) LogProb(x tensor.Value) tensor.Value {
 	n, r := d.event[0], d.Factor.Dim(-1)
 	root := d.Diagonal.Sqrt()

@@ -11,8 +11,8 @@ type MatrixNormalDist struct {
 	Loc, RowTril, ColumnTril tensor.Value
 }
 
-// MatrixNormal returns the normal distribution of n×k matrices with mean loc, and the lower Cholesky factors of the covariances of rows,
-// n×n, and columns, k×k.
+// MatrixNormal returns the matrix normal distribution of n×k matrices with mean loc. scaleTrilRow (n×n) and
+// scaleTrilColumn (k×k) are the lower Cholesky factors of the row and column covariances.
 func MatrixNormal(loc, scaleTrilRow, scaleTrilColumn any) MatrixNormalDist {
 	p := newParams("MatrixNormal")
 	d := MatrixNormalDist{

@@ -7,15 +7,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// MixtureDist draws a component by Mixing and a value from it. The components are the last batch axis of Component.
+// MixtureDist is a finite mixture: Mixing selects a component, from which the value is drawn. The last batch axis of
+// Component indexes the components.
 type MixtureDist struct {
 	shape
 	Mixing    CategoricalDist
 	Component Distribution // batch: the mixture's + [K]
 }
 
-// MixtureSameFamily returns the mixture of the K distributions along the last batch axis of component, with the K
-// probabilities of mixing, which are normalised. Labels are summed out, so that values can be latent.
+// MixtureSameFamily returns the mixture of the K distributions along the last batch axis of component. The weights are
+// the K probabilities of mixing, normalised to sum to 1. Component labels are marginalised, so the value can be a
+// latent variable.
 func MixtureSameFamily(mixing CategoricalDist, component Distribution) MixtureDist {
 	n := mixing.categories()
 	parts := component.Batch()
@@ -32,7 +34,7 @@ func MixtureSameFamily(mixing CategoricalDist, component Distribution) MixtureDi
 func (d MixtureDist) Support() Constraint               { return mixtureSupport(d.Component) }
 func (d MixtureDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// mixtureSupport is the support of one component, which must not depend on the component.
+// mixtureSupport returns the support of the components, which must be the same for all of them.
 func mixtureSupport(component Distribution) Constraint {
 	c := component.Support()
 	var bounds [2]tensor.Value
@@ -50,8 +52,8 @@ func mixtureSupport(component Distribution) Constraint {
 	return c
 }
 
-// parts returns what of gives for x, such as the log density under each component, plus the log probability of the component. The components
-// are last.
+// parts returns of(x), such as each component's log density, plus the log mixture weights. The last axis indexes the
+// components.
 func (d MixtureDist) parts(x tensor.Value, of func(x tensor.Value) tensor.Value) tensor.Value {
 	at := x.Rank() - len(d.event)
 	logs := d.Mixing.LogProbs()
@@ -101,7 +103,7 @@ func ones(n int) []int {
 	return out
 }
 
-// weighted returns the mean of v, with the components at the last batch axis, under the mixing probabilities.
+// weighted returns the mean of v under the mixture weights. The last batch axis of v indexes the components.
 func (d MixtureDist) weighted(v tensor.Value) tensor.Value {
 	p := d.Mixing.Probs()
 	p = p.Div(p.Sum(-1).ExpandDims(-1))
@@ -109,7 +111,7 @@ func (d MixtureDist) weighted(v tensor.Value) tensor.Value {
 	return v.Mul(p).Sum(-1 - len(d.event))
 }
 
-// Mean and Variance fail where the component's are not known.
+// Mean fails if the components' moments are not known; Variance does likewise.
 func (d MixtureDist) Mean() tensor.Value {
 	mean, _ := d.componentMoments()
 	return d.filled(d.weighted(mean))

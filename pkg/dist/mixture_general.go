@@ -7,7 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// MixtureGeneralDist draws one of several distributions by Mixing and a value from it.
+// MixtureGeneralDist is a finite mixture of arbitrary distributions: Mixing selects a component, from which the value
+// is drawn.
 type MixtureGeneralDist struct {
 	shape
 	Mixing     CategoricalDist
@@ -15,8 +16,9 @@ type MixtureGeneralDist struct {
 	support    Constraint
 }
 
-// MixtureGeneral returns the mixture of distributions of different families with the probabilities of mixing. Labels are summed out.
-// Components of one support, or with a real one among them, which is then that of the mixture.
+// MixtureGeneral returns a mixture of distributions from different families, weighted by the probabilities of mixing.
+// Component labels are marginalised. The components must share one support, or be continuous with one of them supported
+// on the real line, which is then the mixture's support.
 func MixtureGeneral(mixing CategoricalDist, components ...Distribution) MixtureGeneralDist {
 	if len(components) != mixing.categories() {
 		tensor.Fail("MixtureGeneral", "mixing of %d components, but there are %d", mixing.categories(), len(components))
@@ -37,7 +39,7 @@ func MixtureGeneral(mixing CategoricalDist, components ...Distribution) MixtureG
 	return d
 }
 
-// commonSupport returns the support that all components share, or the real line where one of them has that.
+// commonSupport returns the support that all components share, or the real line if that is the support of one of them.
 func commonSupport(components []Distribution) Constraint {
 	first := components[0].Support()
 	for _, c := range components[1:] {
@@ -62,7 +64,7 @@ func (d MixtureGeneralDist) LogProb(x tensor.Value) tensor.Value {
 	return d.sum(func(c Distribution) tensor.Value { return c.LogProb(x) })
 }
 
-// sum returns the logarithm of the sum of what of gives the logarithm of, weighted by the probabilities of the components.
+// sum returns log Σ_i weight_i·exp(of(component_i)).
 func (d MixtureGeneralDist) sum(of func(c Distribution) tensor.Value) tensor.Value {
 	logs := d.Mixing.LogProbs()
 	parts := make([]any, len(d.Components))
@@ -87,7 +89,7 @@ func (d MixtureGeneralDist) quantile(logp, logq tensor.Value) tensor.Value {
 	return searchQuantile(d, logp, logq)
 }
 
-// Mean and Variance fail where those of a component are not known.
+// Mean fails if a component's moments are not known; Variance does likewise.
 func (d MixtureGeneralDist) Mean() tensor.Value {
 	mean, _ := d.moments()
 	return mean

@@ -7,8 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Mode returns the value of d with the largest density, of shape Batch() + Event(). Where there are several it is the first of them, or NaN. Where
-// a distribution has no Mode method, all values of a finite support are tried. It fails where d has neither.
+// Mode returns the value at which d's density is highest, of shape Batch() + Event(). If there are several, it returns
+// one of them or NaN. If d has no Mode method, it searches a finite support. It fails if neither applies.
 func Mode(d Distribution) tensor.Value {
 	switch w := d.(type) {
 	case Modal:
@@ -68,20 +68,21 @@ func (d InverseGammaDist) Mode() tensor.Value {
 }
 func (d LevyDist) Mode() tensor.Value { return d.filled(d.Scale.Mul(1.0 / 3).Add(d.Loc)) }
 
-// Mode is 0 or 1 where the density rises to that end alone, and NaN where it rises to both or is flat.
+// Mode is 0 or 1 if the density peaks only at that endpoint, and NaN if it peaks at both or is flat.
 func (d BetaDist) Mode() tensor.Value {
 	a, b := d.Concentration1.Sub(1.0), d.Concentration0.Sub(1.0)
 	both := a.Gt(0.0).And(b.Gt(0.0))
 	return d.filled(tensor.Select(both, a.Div(a.Add(b)), endMode(a, b)))
 }
 
-// endMode returns the end of [0, 1] that a density ∝ x^a (1-x)^b without a peak between them rises to, NaN where that is neither one.
+// endMode returns the endpoint of [0, 1] at which a density ∝ x^a (1-x)^b without an interior mode is highest, or NaN
+// if there is no single such endpoint.
 func endMode(a, b tensor.Value) tensor.Value {
 	low, high := a.Le(0.0).And(b.Ge(0.0)), a.Ge(0.0).And(b.Le(0.0))
 	return tensor.Select(low.And(high), math.NaN(), tensor.Select(low, 0.0, tensor.Select(high, 1.0, math.NaN())))
 }
 
-// Mode is as that of Beta.
+// Mode treats the endpoints as Beta's Mode does.
 func (d KumaraswamyDist) Mode() tensor.Value {
 	a, b := d.Concentration1, d.Concentration0
 	both := a.Gt(1.0).And(b.Gt(1.0))
@@ -111,13 +112,13 @@ func (d DoublyTruncatedPowerLawDist) Mode() tensor.Value {
 	return d.filled(tensor.Select(d.Alpha.Gt(0.0), d.High, d.Low))
 }
 
-// Mode has loc/concentration twice, in a form without their quotients: they may both be large.
+// Mode uses a form that avoids subtracting two terms in loc/concentration, both of which may be large.
 func (d WaldDist) Mode() tensor.Value {
 	h := d.Loc.Div(d.Concentration).Mul(1.5)
 	return d.filled(d.Loc.Div(h.Square().Add(1.0).Sqrt().Add(h)))
 }
 
-// Mode is NaN for concentration ≤ -1, where the density is infinite at the upper end.
+// Mode is NaN for concentration ≤ -1, where the density is highest at the upper bound (infinite below -1).
 func (d GeneralizedExtremeValueDist) Mode() tensor.Value {
 	in := d.Concentration.Gt(-1.0)
 	c := tensor.Select(in, d.Concentration, 0.0)
@@ -125,7 +126,7 @@ func (d GeneralizedExtremeValueDist) Mode() tensor.Value {
 	return d.filled(tensor.Select(in, d.Loc.Sub(expRatio(c.Mul(log).Neg()).Mul(log).Mul(d.Scale)), math.NaN()))
 }
 
-// Mode is NaN for concentration < -1, where the density is infinite at the upper end.
+// Mode is NaN for concentration < -1, where the density is infinite at the upper bound.
 func (d GeneralizedParetoDist) Mode() tensor.Value {
 	return d.filled(tensor.Select(d.Concentration.Ge(-1.0), d.Loc, math.NaN()))
 }
@@ -151,7 +152,7 @@ func (d ProjectedNormalDist) Mode() tensor.Value {
 	return d.filled(d.Concentration.Div(d.Concentration.Square().Sum(-1).Sqrt().ExpandDims(-1)))
 }
 
-// Mode is not known for Cholesky factors.
+// Mode fails for the Cholesky forms.
 func (d WishartDist) Mode() tensor.Value {
 	scale, _ := d.moments()
 	v := d.Concentration.ExpandDims(-1).ExpandDims(-1)

@@ -7,7 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// MomentsOf returns the mean and variance of d where they are known, looking through Expand, ToEvent and Mask, else false.
+// MomentsOf returns the mean and variance of d, looking through Expand, ToEvent and Mask. ok is false if they are not
+// known.
 func MomentsOf(d Distribution) (mean, variance tensor.Value, ok bool) {
 	whole := slices.Concat(d.Batch(), d.Event())
 	var base Distribution
@@ -32,7 +33,7 @@ func MomentsOf(d Distribution) (mean, variance tensor.Value, ok bool) {
 	return mean.BroadcastTo(whole...), variance.BroadcastTo(whole...), true
 }
 
-// Some distributions have moments only where what they are made of has them.
+// Some distributions have known moments only if the distributions that they wrap do.
 
 func hasMoments(d Distribution) bool {
 	switch w := d.(type) {
@@ -58,8 +59,9 @@ func (d MixtureGeneralDist) hasMoments() bool {
 	return !slices.ContainsFunc(d.Components, func(c Distribution) bool { return !hasMoments(c) })
 }
 
-// Mean returns the mean of d, of shape Batch() + Event(): of angles and directions the mean direction. Where a distribution has no method for it, it
-// is a sum over the values of a finite support, or an integral between the ends of an interval. It fails where d has none of them.
+// Mean returns the mean of d, of shape Batch() + Event(); for angles and directions it is the mean direction. If d has
+// no Mean method, it sums over a finite support or integrates over a bounded interval. It fails if none of these
+// applies.
 func Mean(d Distribution) tensor.Value {
 	if w, ok := d.(interface{ Mean() tensor.Value }); ok {
 		return w.Mean()
@@ -71,7 +73,7 @@ func Mean(d Distribution) tensor.Value {
 	return mean
 }
 
-// Variance returns the variance of d, of shape Batch() + Event(), as Mean does.
+// Variance returns the variance of d, of shape Batch() + Event(), with the same fallbacks as Mean.
 func Variance(d Distribution) tensor.Value {
 	if w, ok := d.(interface{ Variance() tensor.Value }); ok {
 		return w.Variance()
@@ -80,7 +82,7 @@ func Variance(d Distribution) tensor.Value {
 	return variance
 }
 
-// momentsBySum returns moments that no method has.
+// momentsBySum computes moments for which d has no method, by summation or quadrature.
 func momentsBySum(d Distribution, what string) (mean, variance tensor.Value) {
 	mean, variance, ok := MomentsOf(d)
 	if ok {
@@ -106,29 +108,29 @@ func momentsBySum(d Distribution, what string) (mean, variance tensor.Value) {
 
 func (d CARDist) Mean() tensor.Value { return d.filled(d.Loc) }
 
-// Variance is that of each area.
+// Variance returns the marginal variance of each area.
 func (d CARDist) Variance() tensor.Value {
 	n := d.event[0]
 	root := solveMatrix(d.factor(), unitMatrix(n))
 	return d.filled(root.Square().Sum(-2).Div(d.ConditionalPrecision.ExpandDims(-1)))
 }
 
-// Mean and Variance are the marginals', and fail where these are not known.
+// Mean returns the means of the marginals, and fails if they are not known; Variance does likewise.
 func (d GaussianCopulaDist) Mean() tensor.Value     { return d.filled(Mean(d.Marginal)) }
 func (d GaussianCopulaDist) Variance() tensor.Value { return d.filled(Variance(d.Marginal)) }
 
 // Mean is the direction of Concentration.
 func (d ProjectedNormalDist) Mean() tensor.Value { return d.Mode() }
 
-// Mean has the mean directions.
+// Mean returns the two mean directions.
 func (d SineBivariateVonMisesDist) Mean() tensor.Value {
 	return d.filled(wrapped(tensor.Stack(-1, d.PhiLoc.BroadcastTo(d.batch...), d.PsiLoc.BroadcastTo(d.batch...))))
 }
 
-// Mean is that of the base, which the density is skewed around.
+// Mean returns the mean of the base, around which the density is skewed.
 func (d SineSkewedDist) Mean() tensor.Value { return d.filled(d.mean) }
 
-// Mean and Variance are those of the path, from one step to the next.
+// Mean propagates the mean along the path, step by step.
 func (d GaussianStateSpaceDist) Mean() tensor.Value {
 	at, path := d.Initial.ExpandDims(-1), make([]any, d.event[0])
 	for i := range path {
@@ -139,7 +141,7 @@ func (d GaussianStateSpaceDist) Mean() tensor.Value {
 	return d.filled(tensor.Stack(-2, path...))
 }
 
-// Variance is that of each entry.
+// Variance returns the marginal variance of each entry, propagating the covariance step by step.
 func (d GaussianStateSpaceDist) Variance() tensor.Value {
 	own := d.Noise.CovarianceMatrix()
 	covariance, path := own, make([]any, d.event[0])

@@ -5,15 +5,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// MultinomialDist has the numbers of TotalCount trials that end in each of K categories.
+// MultinomialDist is the distribution of the counts of K categories in TotalCount trials.
 type MultinomialDist struct {
 	shape
 	TotalCount tensor.Value // as floats
 	category   CategoricalDist
 }
 
-// Multinomial returns the distribution of how many of totalCount trials end in each category, with the probabilities in the last
-// axis of probs.
+// Multinomial returns the distribution of category counts in totalCount trials, with the probabilities in the last axis
+// of probs.
 func Multinomial(totalCount, probs any) MultinomialDist {
 	return multinomial("Multinomial", totalCount, Categorical(probs))
 }
@@ -38,7 +38,7 @@ func multinomial(name string, totalCount any, category CategoricalDist) Multinom
 func (d MultinomialDist) Support() Constraint               { return CountsOf(d.TotalCount) }
 func (d MultinomialDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb has the multinomial coefficient in a term of the data alone.
+// LogProb keeps the multinomial coefficient in a term that depends only on the data.
 func (d MultinomialDist) LogProb(x tensor.Value) tensor.Value {
 	in := d.Support().Check(x)
 	k := tensor.Select(in.ExpandDims(-1), number(x), 0.0)
@@ -64,15 +64,15 @@ func (d MultinomialDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return drawMultinomial(k, d.TotalCount, d.category.Probs(), d.whole(sample))
 }
 
-// placing is the state of a multinomial draw between two categories.
+// placing is the state of a multinomial draw as it moves through the categories.
 type placing struct {
 	Category tensor.Value // I32[]
-	Left     tensor.Value // trials that are not placed yet
-	Mass     tensor.Value // probability of the categories that are left
+	Left     tensor.Value // trials not yet assigned
+	Mass     tensor.Value // total probability of the remaining categories
 }
 
-// drawMultinomial returns draws of the given shape, whose last axis has the categories: one binomial after another of the trials that
-// are left.
+// drawMultinomial returns draws of the given shape, whose last axis indexes the categories. Each count is a conditional
+// binomial draw from the remaining trials.
 func drawMultinomial(k rng.Key, totalCount, probs tensor.Value, all []int) tensor.Value {
 	batch, n := all[:len(all)-1], all[len(all)-1]
 	probs = tensor.In(k.Seed, probs.BroadcastTo(all...))
@@ -104,8 +104,8 @@ type DirichletMultinomialDist struct {
 	Concentration, TotalCount tensor.Value
 }
 
-// DirichletMultinomial returns the distribution of how many of totalCount trials end in each category, where the trials share
-// probabilities that are Dirichlet(concentration).
+// DirichletMultinomial returns the distribution of category counts in totalCount trials whose common probabilities are
+// Dirichlet(concentration).
 func DirichletMultinomial(concentration, totalCount any) DirichletMultinomialDist {
 	p := newParams("DirichletMultinomial")
 	d := DirichletMultinomialDist{
@@ -119,7 +119,7 @@ func DirichletMultinomial(concentration, totalCount any) DirichletMultinomialDis
 func (d DirichletMultinomialDist) Support() Constraint               { return CountsOf(d.TotalCount) }
 func (d DirichletMultinomialDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb is that of n! Γ(A)/Γ(n+A) Π Γ(x+a)/(Γ(a) x!), with A the sum of the concentrations a.
+// LogProb is the log of n! Γ(A)/Γ(n+A) Π Γ(x+a)/(Γ(a) x!), where A is the sum of the concentrations a.
 func (d DirichletMultinomialDist) LogProb(x tensor.Value) tensor.Value {
 	in := d.Support().Check(x)
 	k := tensor.Select(in.ExpandDims(-1), number(x), 0.0)
@@ -144,8 +144,8 @@ func (d DirichletMultinomialDist) Sample(k rng.Key, sample ...int) tensor.Value 
 	return drawMultinomial(k.Fold(1), d.TotalCount, g.Sub(g.LogSumExp(-1).ExpandDims(-1)).Exp(), all)
 }
 
-// OneHotCategorical returns the distribution of vectors with a 1 for one of the categories, with the probabilities in the last axis of
-// probs, and zeros for the others.
+// OneHotCategorical returns the distribution of one-hot vectors, with the category probabilities in the last axis of
+// probs.
 func OneHotCategorical(probs any) MultinomialDist {
 	return multinomial("OneHotCategorical", 1, Categorical(probs))
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// MultivariateNormalDist is the multivariate normal distribution. Its factor L is lower triangular: covariance L·Lᵀ, or
-// precision L·Lᵀ where it was given by its precision.
+// MultivariateNormalDist is the multivariate normal distribution. It stores a lower triangular factor L such that L·Lᵀ
+// is the covariance, or the precision if it was constructed from a precision matrix.
 type MultivariateNormalDist struct {
 	shape
 	Loc       tensor.Value
@@ -16,18 +16,18 @@ type MultivariateNormalDist struct {
 	precision bool
 }
 
-// MultivariateNormal returns the normal distribution with mean loc […, n] and covariance […, n, n], of which the lower
-// triangle is read. A covariance that is not positive definite gives NaN.
+// MultivariateNormal returns the multivariate normal distribution with mean loc […, n] and covariance […, n, n]. Only
+// the lower triangle is read. A covariance that is not positive definite gives NaN.
 func MultivariateNormal(loc, covariance any) MultivariateNormalDist {
 	return multivariate("MultivariateNormal", "covariance_matrix", loc, covariance, tensor.Value.Cholesky, false)
 }
 
-// MultivariateNormalPrecision is MultivariateNormal by the inverse of its covariance.
+// MultivariateNormalPrecision is MultivariateNormal parameterised by the precision matrix, the inverse covariance.
 func MultivariateNormalPrecision(loc, precision any) MultivariateNormalDist {
 	return multivariate("MultivariateNormalPrecision", "precision_matrix", loc, precision, tensor.Value.Cholesky, true)
 }
 
-// MultivariateNormalTril is MultivariateNormal by the lower Cholesky factor of its covariance.
+// MultivariateNormalTril is MultivariateNormal parameterised by the lower Cholesky factor of the covariance.
 func MultivariateNormalTril(loc, scaleTril any) MultivariateNormalDist {
 	return multivariate("MultivariateNormalTril", "scale_tril", loc, scaleTril, func(v tensor.Value) tensor.Value { return v }, false)
 }
@@ -72,8 +72,8 @@ func applyFactor(l, v tensor.Value, transpose bool) tensor.Value {
 	return l.MatMul(v.BroadcastTo(vectorShape(l, v)...).ExpandDims(-1)).Squeeze(-1)
 }
 
-// solveFactor returns L⁻¹·v or L⁻ᵀ·v for the vectors in the last axis of v: one solve with many right-hand sides where one
-// factor serves them all.
+// solveFactor returns L⁻¹·v or L⁻ᵀ·v for the vectors in the last axis of v. If they share one factor, it does a single
+// solve with many right-hand sides.
 func solveFactor(l, v tensor.Value, transpose bool) tensor.Value {
 	if v.Rank() == 1 && l.Rank() == 2 {
 		return l.TriangularSolve(v, true, transpose)
@@ -105,7 +105,7 @@ func (d MultivariateNormalDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return applyFactor(d.factor, z, false).Add(d.Loc)
 }
 
-// root returns R with covariance R·Rᵀ: L, or L⁻ᵀ of a precision.
+// root returns R such that the covariance is R·Rᵀ: L, or L⁻ᵀ for a precision factor.
 func (d MultivariateNormalDist) root() tensor.Value {
 	if !d.precision {
 		return d.factor

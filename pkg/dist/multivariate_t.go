@@ -7,14 +7,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// MultivariateStudentTDist is Student's t distribution of vectors: Loc + L·Z·√(DF/V) with Z normal and V chi-squared.
+// MultivariateStudentTDist is the multivariate Student's t distribution: Loc + L·Z·√(DF/V) with Z normal and V
+// chi-squared.
 type MultivariateStudentTDist struct {
 	shape
 	DF, Loc, ScaleTril tensor.Value
 }
 
-// MultivariateStudentT returns the distribution with df > 0 degrees of freedom, location loc […, n] and the lower triangular factor of its
-// scale matrix, […, n, n].
+// MultivariateStudentT returns the multivariate Student's t distribution with df > 0 degrees of freedom, location loc
+// […, n] and the lower Cholesky factor scaleTril […, n, n] of its scale matrix.
 func MultivariateStudentT(df, loc, scaleTril any) MultivariateStudentTDist {
 	p := newParams("MultivariateStudentT")
 	d := MultivariateStudentTDist{

@@ -72,7 +72,7 @@ func HalfNormal(scale any) HalfNormalDist {
 func (d HalfNormalDist) Support() Constraint               { return NonNegative }
 func (d HalfNormalDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// log(√(2/π)) = log 2 - log(2π)/2
+// LogProb uses the normalising constant log(√(2/π)) = log 2 - log(2π)/2.
 func (d HalfNormalDist) LogProb(x tensor.Value) tensor.Value {
 	z := x.Mul(d.Scale.Reciprocal())
 	return d.full(within(x.Ge(0.0), z.Square().Mul(-0.5).Sub(d.Scale.Log().Add(halfLog2Pi-log2))))
@@ -102,7 +102,7 @@ func (d HalfNormalDist) LogSF(x tensor.Value) tensor.Value {
 }
 func (d HalfNormalDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// quantile: P(|Z| > z) = q is P(Z > z) = q/2, whose complement is (1+p)/2.
+// quantile rewrites P(|Z| > z) = q as P(Z > z) = q/2, whose complement is (1+p)/2.
 func (d HalfNormalDist) quantile(logp, logq tensor.Value) tensor.Value {
 	return normalQuantile(logp.Exp().Log1p().Sub(log2), logq.Sub(log2)).Mul(d.Scale)
 }

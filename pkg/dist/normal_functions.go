@@ -6,8 +6,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// tailFrom is how many standard deviations out the normal distribution function changes from erfc to its asymptotic
-// series: there the series below is exact to double precision, and erfc is still far from underflow.
+// tailFrom is the z at which the normal CDF switches from erfc to its asymptotic series. There the series below is
+// exact in double precision, and erfc is still far from underflow.
 const tailFrom = -15
 
 // logNormalCDF returns log Φ(z), accurate in both tails, with accurate derivatives.
@@ -46,11 +46,12 @@ func tailSeries(z tensor.Value) tensor.Value {
 	return s
 }
 
-// narrowInterval is the width of an interval, times its distance from 0 and 1, below which a series has more digits than a difference of distribution functions.
+// narrowInterval is the value of width·(|midpoint| + 1) below which a series is more accurate than a difference of
+// CDFs.
 const narrowInterval = 3e-3
 
-// narrowNormal returns log P(|Z - middle| < width/2) by the midpoint rule and its first correction where the interval is narrow, and else what is given. The term
-// left out is below (width·middle)⁴/1920 < 1e-13.
+// narrowNormal returns log P(|Z - middle| < width/2) for a narrow interval, by the midpoint rule with its first
+// correction, and otherwise for any other interval. The omitted term is below (width·middle)⁴/1920 < 1e-13.
 func narrowNormal(middle, width, otherwise tensor.Value) tensor.Value {
 	narrow := width.Gt(0.0).And(width.Mul(middle.Abs().Add(1.0)).Lt(narrowInterval))
 	m, w := tensor.Select(narrow, middle, 0.0), tensor.Select(narrow, width, narrowInterval)
@@ -90,7 +91,7 @@ func polynomial(r tensor.Value, c []float64) tensor.Value {
 func normalQuantile(logp, logq tensor.Value) tensor.Value {
 	lower := logp.Lt(logq)
 	tail := tensor.Select(lower, logp, logq)
-	half := logp.Exp().Sub(logq.Exp()).Mul(0.5) // p - ½, exactly opposite for exchanged tails
+	half := logp.Exp().Sub(logq.Exp()).Mul(0.5) // p - ½, exactly antisymmetric in the two tails
 	central := half.Abs().Le(0.425)
 	c := tensor.Select(central, half, 0.0)
 	middle := c.Mul(rational(c.Square().Neg().Add(0.180625), as241a, as241b))
@@ -108,7 +109,7 @@ func refineTail(z, r tensor.Value) tensor.Value {
 	safe := tensor.Select(beyond, r, 28.0)
 	x := safe.Mul(math.Sqrt2)
 	for range 4 {
-		// -log Φ(-x) = r²; its derivative by x is the hazard φ/Φ ≈ x + 1/x.
+		// Solve -log Φ(-x) = r². The derivative with respect to x is the hazard φ/Φ ≈ x + 1/x.
 		miss := logNormalTail(x.Neg()).Add(safe.Square())
 		x = x.Add(miss.Div(x.Add(x.Reciprocal())))
 	}

@@ -5,8 +5,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// OrderedDist is the distribution of an ordered outcome 0 … K-1: a latent Predictor + Z lies between the cutpoints k-1 and k, which are
-// the last axis of Cutpoints. Z is logistic or normal.
+// OrderedDist is the distribution of an ordinal outcome in 0 … K-1. The outcome is k if the latent variable Predictor +
+// Z lies between cutpoints k-1 and k, along the last axis of Cutpoints. Z is logistic or normal.
 type OrderedDist struct {
 	shape
 	Predictor, Cutpoints tensor.Value
@@ -16,8 +16,8 @@ type OrderedDist struct {
 	}
 }
 
-// OrderedLogistic returns the distribution of an ordered outcome with a logistic latent variable: P(X ≤ k) =
-// sigmoid(cutpoints[k] - predictor). The K-1 cutpoints, in increasing order, are the last axis.
+// OrderedLogistic returns the distribution of an ordinal outcome with a logistic latent variable: P(X ≤ k) =
+// sigmoid(cutpoints[k] - predictor). The last axis of cutpoints holds the K-1 cutpoints in increasing order.
 func OrderedLogistic(predictor, cutpoints any) OrderedDist {
 	d := orderedOutcome("OrderedLogistic", predictor, cutpoints)
 	d.noise = Logistic(0, 1)
@@ -46,7 +46,7 @@ func orderedOutcome(name string, predictor, cutpoints any) OrderedDist {
 	return d
 }
 
-// Name returns the name of the function that made d, for messages.
+// Name returns the name of d's constructor, for messages.
 func (d OrderedDist) Name() string {
 	if _, ok := d.noise.(LogisticDist); ok {
 		return "OrderedLogistic"
@@ -57,12 +57,12 @@ func (d OrderedDist) Name() string {
 func (d OrderedDist) Support() Constraint               { return IntegerInterval(0, d.Cutpoints.Dim(-1)) }
 func (d OrderedDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// Defined is for Integral.
+// Defined implements Integral.
 func (d OrderedDist) Defined() tensor.Value {
 	return d.Predictor.IsFinite().And(d.Cutpoints.IsFinite().All(-1))
 }
 
-// elementOf returns the element i, an I32, of the last axis of v for each element of i.
+// elementOf gathers from the last axis of v at each I32 index in i.
 func elementOf(v, i tensor.Value) tensor.Value {
 	if v.Rank() == 1 {
 		return v.Take(i, 0)
@@ -70,7 +70,7 @@ func elementOf(v, i tensor.Value) tensor.Value {
 	return v.TakeAlong(i)
 }
 
-// LogProb is the log of a difference of distribution functions.
+// LogProb is the log of a difference of CDFs.
 func (d OrderedDist) LogProb(x tensor.Value) tensor.Value {
 	in := d.Support().Check(x)
 	if x.DType() != tensor.I32 {
@@ -84,16 +84,17 @@ func (d OrderedDist) LogProb(x tensor.Value) tensor.Value {
 	}
 	below := elementOf(d.Cutpoints, x.Sub(1).Clamp(0, last-1)).Sub(d.Predictor)
 	if _, logistic := d.noise.(LogisticDist); logistic {
-		// s(b) - s(a) = s(b)·s(-a)·(1 - exp(a-b)), whose last factor is one of the cutpoints alone.
+		// s(b) - s(a) = s(b)·s(-a)·(1 - exp(a-b)), where the last factor depends only on the cutpoints.
 		edge := zeros(resized(d.Cutpoints.Shape(), 1))
 		gap := elementOf(tensor.Concat(-1, edge, log1mexp(steps(d.Cutpoints)), edge), x.Clamp(0, last))
 		up, down := tensor.Select(end, 0.0, above.Neg().Softplus()), tensor.Select(first, 0.0, below.Softplus())
 		return d.full(within(in, gap.Sub(up).Sub(down)))
 	}
-	// In the first and last category the two cutpoints are the same one: any other in its place keeps the difference positive.
+	// In the first and last categories both indices select the same cutpoint. A dummy lower one keeps the difference
+	// positive.
 	inner := logBetween(d.noise, tensor.Select(first.Or(end), above.Sub(1.0), below), above)
 	edge := zeros(resized(d.Cutpoints.Shape(), 1)).Add(1.0)
-	width := elementOf(tensor.Concat(-1, edge, steps(d.Cutpoints), edge), x.Clamp(0, last)) // of the cutpoints alone, which leaves it its digits
+	width := elementOf(tensor.Concat(-1, edge, steps(d.Cutpoints), edge), x.Clamp(0, last)) // from the cutpoints only, to keep precision
 	inner = narrowNormal(above.Add(below).Mul(0.5), width, inner)
 	return d.full(within(in, tensor.Select(first, d.noise.LogCDF(above), tensor.Select(end, d.noise.LogSF(below), inner))))
 }
@@ -118,7 +119,7 @@ func (d OrderedDist) quantile(logp, logq tensor.Value) tensor.Value {
 	return searchQuantile(d, logp, logq)
 }
 
-// logs returns log P(X ≤ x) and log P(X > x), those of the latent variable and the cutpoint above x.
+// logs returns log P(X ≤ x) and log P(X > x), the tails of the latent variable at the cutpoint above x.
 func (d OrderedDist) logs(x tensor.Value) (below, above tensor.Value) {
 	k, last := number(x).Floor(), d.Cutpoints.Dim(-1)
 	in := k.Ge(0.0).And(k.Lt(float64(last)))

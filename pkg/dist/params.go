@@ -7,12 +7,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// params collects and checks the parameters of one distribution.
+// params collects and validates the parameters of one distribution.
 type params struct {
 	dist   string
 	names  []string
 	values []tensor.Value
-	events []int // ranks that do not belong to the batch
+	events []int // number of trailing non-batch axes of each parameter
 }
 
 func newParams(dist string) *params { return &params{dist: dist} }
@@ -46,7 +46,7 @@ func (p *params) count(name string, x any) tensor.Value {
 	return p.take(name, x, 0, "an integer ≥ 0", func(v float64) bool { return v >= 0 && v == math.Trunc(v) && isFinite(v) })
 }
 
-// take takes a parameter, as a float, whose last eventRank axes are not the batch's.
+// take validates and registers a parameter, as a float. Its last eventRank axes are not batch axes.
 func (p *params) take(name string, x any, eventRank int, want string, ok func(float64) bool) tensor.Value {
 	v := tensor.Real(p.dist+" "+name, floatLiteral(tensor.Lift(x)))
 	if v.Rank() < eventRank {
@@ -84,8 +84,8 @@ func (p *params) shape(event ...int) shape {
 	return shape{batch: batch, event: event}
 }
 
-// floatLiteral returns integer literals as float ones and other Values as they are: Normal(0, 5) has float parameters,
-// an I32 Value stays what it is.
+// floatLiteral converts integer literals to floats and returns other Values unchanged: Normal(0, 5) has float
+// parameters, but an I32 Value stays I32.
 func floatLiteral(v tensor.Value) tensor.Value {
 	if !v.DType().IsInt() || tensor.FloatType(v) != tensor.Invalid {
 		return v
@@ -108,7 +108,7 @@ func isFinite(x float64) bool { return !math.IsNaN(x) && !math.IsInf(x, 0) }
 
 func inUnit(x float64) bool { return x >= 0 && x <= 1 }
 
-// allStatic reports whether v is known while tracing and ok holds for all its elements.
+// allStatic reports whether v is known at trace time and ok holds for all its elements.
 func allStatic(v tensor.Value, ok func(float64) bool) bool {
 	elements, known := tensor.Static(v)
 	for _, e := range elements {

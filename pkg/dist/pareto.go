@@ -13,7 +13,7 @@ type ParetoDist struct {
 	Scale, Alpha tensor.Value
 }
 
-// Pareto returns the Pareto distribution of numbers from scale > 0 on, with tail index alpha > 0.
+// Pareto returns the Pareto distribution with lower bound scale > 0 and tail index alpha > 0.
 func Pareto(scale, alpha any) ParetoDist {
 	p := newParams("Pareto")
 	d := ParetoDist{Scale: p.positive("scale", scale), Alpha: p.positive("alpha", alpha)}
@@ -24,7 +24,8 @@ func Pareto(scale, alpha any) ParetoDist {
 func (d ParetoDist) Support() Constraint               { return bounded{lo: d.Scale} }
 func (d ParetoDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// logRatio returns where x is in the support, and log(x/scale) there, 0 elsewhere, from the difference: near scale it is small.
+// logRatio returns whether x is in the support, and log(x/scale) where it is, 0 elsewhere. It works from x - scale, for
+// accuracy near the bound.
 func (d ParetoDist) logRatio(x tensor.Value) (in, l tensor.Value) {
 	in = x.Ge(d.Scale)
 	return in, tensor.Select(in, x.Sub(d.Scale), 0.0).Div(d.Scale).Log1p()

@@ -25,7 +25,7 @@ func Poisson(rate any) PoissonDist {
 func (d PoissonDist) Support() Constraint               { return NonNegativeInteger }
 func (d PoissonDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb has log x! in a term of the data alone.
+// LogProb keeps log x! in a term that depends only on the data.
 func (d PoissonDist) LogProb(x tensor.Value) tensor.Value {
 	if d.Rate.Rank() == 0 {
 		return d.full(d.logProbOfMany(x))
@@ -33,14 +33,15 @@ func (d PoissonDist) LogProb(x tensor.Value) tensor.Value {
 	return d.logProbOfEach(x)
 }
 
-// logProbOfEach is LogProb where no count looks at the others.
+// logProbOfEach is LogProb computed for each count independently of the others.
 func (d PoissonDist) logProbOfEach(x tensor.Value) tensor.Value {
 	k, minusLogFactorial := counts(x)
 	return d.full(xlogy(k, d.Rate).Sub(d.Rate).Add(minusLogFactorial))
 }
 
-// logProbOfMany is LogProb for one rate, with the digits of large counts: k·log rate, rate and log k! are replaced by what
-// they differ from at the middle m of the counts. One quotient rate/m serves both terms, so that its rounding cancels.
+// logProbOfMany is LogProb for a scalar rate, in a form that is accurate for large counts. The terms k·log rate, rate
+// and log k! are replaced by their offsets from their values at the counts' reference point m. Both rate terms use the
+// same quotient rate/m, so that its rounding error cancels.
 func (d PoissonDist) logProbOfMany(x tensor.Value) tensor.Value {
 	in := NonNegativeInteger.Check(x)
 	k := tensor.Select(in, number(x), 0.0)
@@ -54,7 +55,7 @@ func (d PoissonDist) logProbOfMany(x tensor.Value) tensor.Value {
 	return product.Sub(m.at.Mul(ratio.Sub(1.0))).Add(within(in, left))
 }
 
-// counts returns non-negative integers as floats, 0 in the place of other values, and -log x!, -Inf in their place.
+// counts returns x as floats, and -log x!. Where x is not a non-negative integer they are 0 and -Inf.
 func counts(x tensor.Value) (k, minusLogFactorial tensor.Value) {
 	in := NonNegativeInteger.Check(x)
 	k = tensor.Select(in, number(x), 0.0)
@@ -68,7 +69,7 @@ func (d PoissonDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return drawPoisson(k, d.Rate, d.whole(sample))
 }
 
-// logs has P(X ≤ k) = Q(k+1, rate).
+// logs returns the log CDF and log survival function, from P(X ≤ k) = Q(k+1, rate).
 func (d PoissonDist) logs(k tensor.Value) (below, above tensor.Value) {
 	above, below = special.LogGammaPQ(k.Add(1.0), d.Rate)
 	return below, above
@@ -90,8 +91,8 @@ func (d PoissonDist) quantile(logp, logq tensor.Value) tensor.Value {
 
 func (d PoissonDist) biased() (factor tensor.Value, y count) { return d.Rate, d }
 
-// drawPoisson inverts the distribution function for small rates and rejects for large ones. Draws are floats: those of
-// large rates pass every integer type. They are NaN for a rate that is none: negative, infinite or NaN.
+// drawPoisson uses inversion for small rates and rejection sampling for large ones. Draws are floats, because those of
+// large rates overflow every integer type. They are NaN for a negative, infinite or NaN rate.
 func drawPoisson(k rng.Key, rate tensor.Value, shape []int) tensor.Value {
 	few, many := rate.Ge(0.0).And(rate.Lt(searchBelow)), rate.Ge(searchBelow).And(rate.IsFinite())
 	small := tensor.Select(few, rate, 0.0)
@@ -119,11 +120,11 @@ func ptrs(k rng.Key, shape []int, use, rate tensor.Value) tensor.Value {
 	})
 }
 
-// logPoisson returns the log probability of the integer k ≥ 0 under Poisson(rate), where off = k - rate, for samplers: its
-// terms are of the size of the result, while those of k·log(rate) - rate - log k! lose all digits for large rates. It is
-// the saddle-point expansion of Loader (2000), "Fast and accurate computation of binomial probabilities", with the rest of
-// Stirling's formula as the continued fraction 6.1.48 of Abramowitz & Stegun, whose error is 1e-4 for k = 1 and 1e-8 from
-// k = 5 on: next to nothing where the rate is 10 or more.
+// logPoisson returns the log probability of the integer k ≥ 0 under Poisson(rate), where off = k - rate, for use in
+// samplers. Its terms have the magnitude of the result, whereas k·log(rate) - rate - log k! loses all precision for
+// large rates. It is the saddle-point expansion of Loader (2000), "Fast and accurate computation of binomial
+// probabilities". The remainder of Stirling's formula is the continued fraction 6.1.48 of Abramowitz & Stegun, with an
+// error of 1e-4 at k = 1 and 1e-8 for k ≥ 5, which is negligible for rates of 10 or more.
 func logPoisson(k, rate, off tensor.Value) tensor.Value {
 	none := k.Lt(1.0)
 	n := tensor.Select(none, 1.0, k)
@@ -133,16 +134,17 @@ func logPoisson(k, rate, off tensor.Value) tensor.Value {
 	return tensor.Select(none, rate.Neg(), n.Mul(2*math.Pi).Log().Mul(-0.5).Sub(stirling).Sub(deviance))
 }
 
-// NegativeBinomialDist is a Poisson whose rate is gamma distributed with the given concentration: the number of successes
-// before concentration failures. Its other parameter is the success probability, its logits or the mean.
+// NegativeBinomialDist is the negative binomial distribution: the number of successes before concentration failures, or
+// a Poisson count whose rate is gamma distributed with that concentration. Its other parameter is the success
+// probability, its logits or the mean.
 type NegativeBinomialDist struct {
 	shape
 	concentration       tensor.Value
-	probs, logits, mean tensor.Value // one of them is given
+	probs, logits, mean tensor.Value // exactly one is set
 }
 
-// NegativeBinomial returns the distribution of successes, of probability probs each, before totalCount > 0 failures; its
-// mean is totalCount·probs/(1-probs).
+// NegativeBinomial returns the distribution of the number of successes before totalCount > 0 failures, with success
+// probability probs. Its mean is totalCount·probs/(1-probs).
 func NegativeBinomial(totalCount, probs any) NegativeBinomialDist {
 	p := newParams("NegativeBinomial")
 	d := NegativeBinomialDist{concentration: p.positive("total_count", totalCount), probs: p.unit("probs", probs)}
@@ -170,7 +172,7 @@ func NegativeBinomial2(mean, concentration any) NegativeBinomialDist {
 func (d NegativeBinomialDist) Support() Constraint               { return NonNegativeInteger }
 func (d NegativeBinomialDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb is that of Γ(x+r)/(Γ(r) x!) (1-p)^r p^x, r the concentration.
+// LogProb is the log of Γ(x+r)/(Γ(r) x!) (1-p)^r p^x, where r is the concentration.
 func (d NegativeBinomialDist) LogProb(x tensor.Value) tensor.Value {
 	k, minusLogFactorial := counts(x)
 	lp := lgammaRise(d.concentration, k).Add(minusLogFactorial)
@@ -211,7 +213,7 @@ func (d NegativeBinomialDist) Variance() tensor.Value {
 	return d.filled(odds.Add(1.0).Mul(odds).Mul(d.concentration))
 }
 
-// logs has P(X ≤ k) = I_1-p(concentration, k+1).
+// logs returns the log CDF and log survival function, from P(X ≤ k) = I_1-p(concentration, k+1).
 func (d NegativeBinomialDist) logs(k tensor.Value) (below, above tensor.Value) {
 	var p, q tensor.Value
 	switch {

@@ -7,16 +7,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TruncatedPolyaGammaDist is the Pólya-Gamma distribution PG(1, 0), without its tail beyond 2.5, which has a weight of 6e-6.
+// TruncatedPolyaGammaDist is the Pólya-Gamma distribution PG(1, 0) truncated at 2.5. The omitted tail has probability
+// 6e-6.
 type TruncatedPolyaGammaDist struct{ shape }
 
-// TruncatedPolyaGamma returns the Pólya-Gamma distribution PG(1, 0) on (0, 2.5), of the given batch shape. Its density is not divided by the
-// weight there, as in NumPyro. Source: Polson, Scott & Windle (2013).
+// TruncatedPolyaGamma returns the Pólya-Gamma distribution PG(1, 0) on (0, 2.5), with the given batch shape. As in
+// NumPyro, the density is not renormalised after truncation. Source: Polson, Scott & Windle (2013).
 func TruncatedPolyaGamma(batch ...int) TruncatedPolyaGammaDist {
 	return TruncatedPolyaGammaDist{shape{batch: batch}}
 }
 
-// polyaGammaEnd is the upper end of the support, polyaGammaSplit where one series takes over from the other: Devroye's 0.64, over four.
+// polyaGammaEnd is the upper bound of the support. polyaGammaSplit is where the density switches from one series to the
+// other: Devroye's 0.64 divided by four.
 const (
 	polyaGammaEnd   = 2.5
 	polyaGammaSplit = 0.16
@@ -27,8 +29,8 @@ func (d TruncatedPolyaGammaDist) Support() Constraint {
 }
 func (d TruncatedPolyaGammaDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb sums the first terms of two alternating series, each where it converges at once: Σ (-1)ⁿ(2n+1)/√(2πx³) exp(-(2n+1)²/8x), and
-// 4π Σ (-1)ⁿ(n+½) exp(-2π²(n+½)²x).
+// LogProb sums the leading terms of one of two alternating series, whichever converges quickly at x: Σ
+// (-1)ⁿ(2n+1)/√(2πx³) exp(-(2n+1)²/8x), or 4π Σ (-1)ⁿ(n+½) exp(-2π²(n+½)²x).
 func (d TruncatedPolyaGammaDist) LogProb(x tensor.Value) tensor.Value {
 	in := d.Support().Check(x)
 	low := x.Le(polyaGammaSplit)
@@ -53,8 +55,8 @@ func alternating(e tensor.Value) tensor.Value {
 	return sum.Log1p()
 }
 
-// Sample is Devroye's rejection (Polson et al., section 4): below the split from 1/4Z², beyond it from an exponential distribution, which are the
-// first terms of the series.
+// Sample uses Devroye's rejection sampler (Polson et al., section 4). The proposals are the first terms of the two
+// series: 1/4Z² below the split, and an exponential distribution above it.
 func (d TruncatedPolyaGammaDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	all := d.whole(sample)
 	const edge = 1.25 // 1/(4·edge²) is the split

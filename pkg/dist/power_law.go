@@ -5,7 +5,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// LowerTruncatedPowerLaw returns the distribution with density ∝ x^alpha from low > 0 on, alpha < -1: a Pareto distribution.
+// LowerTruncatedPowerLaw returns the distribution with density ∝ x^alpha for x ≥ low > 0, with alpha < -1. It is a
+// Pareto distribution.
 func LowerTruncatedPowerLaw(alpha, low any) ParetoDist {
 	p := newParams("LowerTruncatedPowerLaw")
 	a := p.take("alpha", alpha, 0, "below -1", func(v float64) bool { return v < -1 && isFinite(v) })
@@ -32,12 +33,12 @@ func DoublyTruncatedPowerLaw(alpha, low, high any) DoublyTruncatedPowerLawDist {
 func (d DoublyTruncatedPowerLawDist) Support() Constraint               { return bounded{lo: d.Low, hi: d.High} }
 func (d DoublyTruncatedPowerLawDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// The logarithm of x/low has density ∝ exp(slope·l) on [0, width].
+// logarithm returns the parameters of l = log(x/low), which has density ∝ exp(slope·l) on [0, width].
 func (d DoublyTruncatedPowerLawDist) logarithm() (slope, width tensor.Value) {
 	return d.Alpha.Add(1.0), logQuotient(d.High, d.Low)
 }
 
-// logQuotient returns log(x/y) from the difference, accurate for near x and y.
+// logQuotient returns log(x/y), computed from x - y so that it is accurate when x is close to y.
 func logQuotient(x, y tensor.Value) tensor.Value { return x.Sub(y).Div(y).Log1p() }
 
 func (d DoublyTruncatedPowerLawDist) LogProb(x tensor.Value) tensor.Value {
@@ -74,14 +75,14 @@ func (d DoublyTruncatedPowerLawDist) LogSF(x tensor.Value) tensor.Value {
 	return logShare(logQuotient(d.High, x.Clamp(d.Low, d.High)), width, slope.Neg())
 }
 
-// logShare returns the log of ∫₀ˡ exp(slope·s) ds over the same integral up to width.
+// logShare returns the log of ∫₀ˡ exp(slope·s) ds divided by the same integral up to width.
 func logShare(l, width, slope tensor.Value) tensor.Value {
 	return l.Log().Sub(width.Log()).Add(logExpRatio(slope.Mul(l)).Sub(logExpRatio(slope.Mul(width))))
 }
 
 func (d DoublyTruncatedPowerLawDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// quantile measures from the nearer end.
+// quantile computes from the nearer bound, for accuracy.
 func (d DoublyTruncatedPowerLawDist) quantile(logp, logq tensor.Value) tensor.Value {
 	slope, width := d.logarithm()
 	from := func(log, slope tensor.Value) tensor.Value { // the l with logShare(l) = log

@@ -5,14 +5,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// ProjectedNormalDist is the distribution of the direction of a normal vector with mean Concentration and covariance 1.
+// ProjectedNormalDist is the distribution of the direction of a normal vector with mean Concentration and identity
+// covariance.
 type ProjectedNormalDist struct {
 	shape
 	Concentration tensor.Value
 }
 
-// ProjectedNormal returns the distribution of unit vectors that are the direction of a normal one with mean concentration […, n], n ≥ 2.
-// A latent site needs model.ProjectedNormalReparam.
+// ProjectedNormal returns the distribution of a normal vector with mean concentration […, n], n ≥ 2, projected onto the
+// unit sphere. A latent site needs model.ProjectedNormalReparam.
 func ProjectedNormal(concentration any) ProjectedNormalDist {
 	p := newParams("ProjectedNormal")
 	d := ProjectedNormalDist{Concentration: p.take("concentration", concentration, 1, "a finite number", isFinite)}
@@ -26,9 +27,9 @@ func ProjectedNormal(concentration any) ProjectedNormalDist {
 func (d ProjectedNormalDist) Support() Constraint               { return Sphere }
 func (d ProjectedNormalDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb integrates the normal density over the length r ≥ 0 of the vector. With t = x·concentration the integrals I_k of r^k exp(rt - r²/2)
-// follow from I_0 = Φ(t)/φ(t) by I_k = t·I_(k-1) + (k-1)·I_(k-2), with 1 more for k = 1. For t > 0 they are taken times
-// exp(-t²/2).
+// LogProb integrates the normal density over the radius r ≥ 0. With t = x·concentration, the integrals I_k of r^k
+// exp(rt - r²/2) follow from I_0 = Φ(t)/φ(t) by the recurrence I_k = t·I_(k-1) + (k-1)·I_(k-2), plus 1 for k = 1. For t
+// > 0 they are scaled by exp(-t²/2).
 func (d ProjectedNormalDist) LogProb(x tensor.Value) tensor.Value {
 	n := d.event[0]
 	t := x.Mul(d.Concentration).Sum(-1)

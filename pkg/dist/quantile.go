@@ -7,29 +7,30 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// quantiler is a distribution whose quantile function takes both tails as logarithms, which is what keeps truncation
-// accurate: x with log P(X ≤ x) = logp and log P(X > x) = logq, of which it uses the smaller.
+// quantiler is a distribution whose quantile function takes the logarithms of both tail probabilities, which keeps
+// truncation accurate. quantile returns the x with log P(X ≤ x) = logp and log P(X > x) = logq, using the smaller of
+// the two.
 type quantiler interface {
 	CDF
 	quantile(logp, logq tensor.Value) tensor.Value
 }
 
-// quantileOf is the quantile function of q alone.
+// quantileOf evaluates the quantile function at the probability q.
 func quantileOf(d quantiler, q tensor.Value) tensor.Value {
 	return d.quantile(q.Log(), q.Neg().Log1p())
 }
 
-// smallerTail returns whether the lower tail is the smaller one, and the logarithm of that: not logp.Min(logq), which has no derivative at
-// the median.
+// smallerTail returns whether the lower tail is the smaller one, and the log of the smaller tail. It avoids
+// logp.Min(logq), which has no derivative at the median.
 func smallerTail(logp, logq tensor.Value) (low, tail tensor.Value) {
 	low = logp.Lt(logq)
 	return low, tensor.Select(low, logp, logq)
 }
 
-// partly is a distribution that has a distribution function only where what it is made of has one.
+// partly is a distribution that has a CDF only if the distributions that it wraps do.
 type partly interface{ hasCDF() bool }
 
-// hasCDF reports whether the distribution function of d is known.
+// hasCDF reports whether the CDF of d is known.
 func hasCDF(d Distribution) bool {
 	if p, ok := d.(partly); ok {
 		return p.hasCDF()
@@ -38,7 +39,7 @@ func hasCDF(d Distribution) bool {
 	return ok
 }
 
-// cdfOf returns a distribution that another, of the given name, is made of, and fails where its distribution function isn't known.
+// cdfOf returns d as a CDF, and fails if its CDF is not known. name is the distribution that wraps d, for the message.
 func cdfOf(name string, d Distribution) CDF {
 	if !hasCDF(d) {
 		tensor.Fail(name, "the distribution function of %s is not known here", familyName(d))
@@ -46,8 +47,8 @@ func cdfOf(name string, d Distribution) CDF {
 	return d.(CDF)
 }
 
-// quantilerOf returns d with a quantile function, one by search where d has none of its own, and false where its distribution function isn't
-// known.
+// quantilerOf returns d as a quantiler, inverting the CDF numerically if d has no quantile function. It reports false
+// if the CDF is not known.
 func quantilerOf(d Distribution) (quantiler, bool) {
 	if !hasCDF(d) {
 		return nil, false
@@ -63,14 +64,14 @@ type distributionWithCDF interface {
 	CDF
 }
 
-// searched has the quantile function of a distribution that brings none.
+// searched adds a numerical quantile function to a distribution that has none.
 type searched struct{ distributionWithCDF }
 
 func (d searched) quantile(logp, logq tensor.Value) tensor.Value {
 	return searchQuantile(d.distributionWithCDF, logp, logq)
 }
 
-// searchQuantile finds the quantile by the distribution function alone.
+// searchQuantile finds a quantile by inverting the CDF numerically.
 func searchQuantile(d distributionWithCDF, logp, logq tensor.Value) tensor.Value {
 	in := logp.Gt(minusInf).And(logq.Gt(minusInf))
 	p, q := tensor.Select(in, logp, -log2), tensor.Select(in, logq, -log2)
@@ -90,7 +91,7 @@ func searchQuantile(d distributionWithCDF, logp, logq tensor.Value) tensor.Value
 	return tensor.Select(in, k.Max(low).Min(high), end).StopGradient()
 }
 
-// ends returns the lower and the upper end of a set of numbers.
+// ends returns the lower and upper bounds of a scalar constraint.
 func ends(c Constraint) (low, high tensor.Value) {
 	low, high = tensor.Lift(minusInf), tensor.Lift(math.Inf(1))
 	switch c := c.(type) {
@@ -113,21 +114,21 @@ func ends(c Constraint) (low, high tensor.Value) {
 // place is the state of the search for a quantile in unconstrained space.
 type place struct {
 	Round     tensor.Value // I32[]
-	Low, High tensor.Value // the quantile lies between; infinite where no such place is known yet
+	Low, High tensor.Value // bracket the quantile; infinite until a bound is found
 	U         tensor.Value
-	Width     tensor.Value // of the next step away from a known end
-	Miss      tensor.Value // of the logarithm of the probability at the last place
+	Width     tensor.Value // size of the next step away from a known end
+	Miss      tensor.Value // residual of the log probability at the last point
 }
 
 const (
-	placeLimit = 300  // rounds; some 10 are usual
-	placeNear  = 1e-6 // the miss from where on two of Newton's steps reach all digits
+	placeLimit = 300  // iteration limit; about 10 are typical
+	placeNear  = 1e-6 // the residual from which two Newton steps reach full precision
 	placeNear2 = 2e-3 // for f32
 )
 
-// findPlace returns x where the smaller tail of d has the logarithm given: by Newton's method where that stays between the places that are
-// known to be too low and too high, and by halving elsewhere. Two steps with derivatives follow, which make the first three orders of
-// these right.
+// findPlace returns the x at which the smaller tail of d has the given log probability. It uses Newton's method while
+// that stays inside the bracket, and bisection otherwise. Two differentiable Newton steps follow, which make the
+// derivatives correct up to third order.
 func findPlace(d distributionWithCDF, p, q tensor.Value) tensor.Value {
 	float := tensor.FloatType(d.LogCDF(p.Mul(0.0)))
 	if float == tensor.Invalid {
@@ -144,7 +145,7 @@ func findPlace(d distributionWithCDF, p, q tensor.Value) tensor.Value {
 	lower := p.Lt(q)
 	target := tensor.Select(lower, p, q)
 	sign := tensor.Select(lower, 1.0, -1.0)
-	step := func(u tensor.Value) (miss, by tensor.Value) { // by Newton's method for the logarithm of the tail
+	step := func(u tensor.Value) (miss, by tensor.Value) { // the residual and Newton step for the log tail probability
 		x := bijector.Forward(u)
 		tail := tensor.Select(lower, d.LogCDF(x), d.LogSF(x))
 		mass := d.LogProb(x).Add(bijector.LogAbsDetJacobian(u, x))
@@ -166,12 +167,13 @@ func findPlace(d distributionWithCDF, p, q tensor.Value) tensor.Value {
 			next := s.U.Add(by)
 			far := tensor.Select(low.IsFinite(), low.Add(s.Width), high.Sub(s.Width))
 			half := tensor.Select(low.IsFinite().And(high.IsFinite()), low.Mul(0.5).Add(high.Mul(0.5)), far)
-			// Steps that don't get much nearer are none of Newton's good ones.
+			// Reject a Newton step that leaves the bracket, is too long, or follows one that failed to halve the
+			// residual.
 			close := miss.Abs().Le(near)
 			good := next.Gt(low).And(next.Lt(high)).And(by.Abs().Le(s.Width)).And(miss.Abs().Lt(s.Miss.Abs().Mul(0.5)))
 			return place{
 				Round: s.Round.Add(1), Low: low, High: high, U: tensor.Select(close, s.U, tensor.Select(good, next, half)),
-				Width: s.Width.Mul(2.0), Miss: tensor.Select(miss.IsNaN(), tensor.Select(s.Round.Eq(0), 0.0, inf), miss), // at once: a parameter is none
+				Width: s.Width.Mul(2.0), Miss: tensor.Select(miss.IsNaN(), tensor.Select(s.Round.Eq(0), 0.0, inf), miss), // NaN at the start: invalid parameter
 			}
 		})
 	u := out.U.StopGradient()

@@ -5,13 +5,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// GaussianRandomWalkDist is a random walk with normal steps, which begins with one from 0.
+// GaussianRandomWalkDist is a random walk with normal increments. Its first value is one step from 0.
 type GaussianRandomWalkDist struct {
 	shape
 	Scale tensor.Value
 }
 
-// GaussianRandomWalk returns the distribution of the first steps ≥ 1 places of a random walk from 0 whose steps are Normal(0, scale).
+// GaussianRandomWalk returns the distribution of the first steps ≥ 1 positions of a random walk that starts at 0 and
+// has Normal(0, scale) increments.
 func GaussianRandomWalk(scale any, steps int) GaussianRandomWalkDist {
 	if steps < 1 {
 		tensor.Fail("GaussianRandomWalk", "num_steps is %d, want at least 1", steps)

@@ -2,14 +2,14 @@ package dist
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// Families that join others in the limit of a shape parameter 0 have quotients there that are 0/0. The functions below are these
-// quotients, by their series near 0: their derivatives are accurate too.
+// Families that reduce to another as a shape parameter tends to 0 contain ratios that are 0/0 in the limit. The
+// functions below compute those ratios by their series near 0, which keeps the derivatives accurate too.
 
 // logRatio returns log(1 + u)/u for u > -1, 1 at 0.
 func logRatio(u tensor.Value) tensor.Value {
 	near := u.Abs().Lt(1.0 / 16)
 	s := tensor.Select(near, u, 0.0)
-	series := s.Mul(-1.0 / 15).Add(1.0 / 14) // the first term left out is below 1e-19
+	series := s.Mul(-1.0 / 15).Add(1.0 / 14) // the first omitted term is below 1e-19
 	for k := 13; k >= 1; k-- {
 		series = series.Mul(s).Neg().Add(1 / float64(k))
 	}

@@ -7,16 +7,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// rounds is the state of a rejection sampler over many elements: each keeps its first accepted proposal.
+// rounds is the state of a vectorised rejection sampler: each element keeps its first accepted proposal.
 type rounds struct {
 	Round tensor.Value // I32[], the leaf of the round's keys
 	Done  tensor.Value // Bool, the shape of the draws
 	X     tensor.Value
 }
 
-// reject proposes until every element of the given shape but those of skip, a Bool that broadcasts to it, has accepted.
-// propose gets the round's number; its results broadcast to the shape. Skipped elements are 0. What is not accepted must
-// have a chance in every round, or the loop does not end: a parameter that is NaN belongs in skip.
+// reject runs a rejection sampler until every element of the given shape has accepted a proposal. propose receives the
+// round number, and its results broadcast to the shape. Elements where the Bool skip is true are 0. Every other element
+// must have a positive acceptance probability in every round, or the loop never ends, so skip must cover NaN
+// parameters.
 func reject(k rng.Key, shape []int, skip tensor.Value, propose func(round tensor.Value) (x, accept tensor.Value)) tensor.Value {
 	init := rounds{
 		Round: tensor.In(k.Seed, 0),
@@ -34,9 +35,9 @@ func reject(k rng.Key, shape []int, skip tensor.Value, propose func(round tensor
 	return out.X
 }
 
-// drawLogGamma returns logarithms of draws from Gamma(a, 1), of the given shape, by Marsaglia & Tsang (2000), "A simple
-// method for generating gamma variables": d·v with d = a - 1/3, v = (1 + z/√(9d))³ is accepted where log u <
-// z²/2 + d(1 - v + log v). For a < 1 a draw for a + 1 is multiplied by u^(1/a); the logarithm keeps small a from underflow.
+// drawLogGamma returns the logarithms of draws from Gamma(a, 1), of the given shape, by Marsaglia & Tsang (2000), "A
+// simple method for generating gamma variables": d·v with d = a - 1/3, v = (1 + z/√(9d))³ is accepted if log u < z²/2 +
+// d(1 - v + log v). For a < 1, a draw for a + 1 is multiplied by u^(1/a); the log scale prevents underflow for small a.
 // The draw is NaN unless a > 0.
 func drawLogGamma(k rng.Key, a tensor.Value, shape []int) tensor.Value {
 	valid := a.Gt(0.0).And(a.IsFinite())
@@ -63,20 +64,21 @@ func drawLogGamma(k rng.Key, a tensor.Value, shape []int) tensor.Value {
 
 // search is the state of an inversion by sequential search.
 type search struct {
-	K    tensor.Value // float[], the value reached
+	K    tensor.Value // float[], the current value
 	P    tensor.Value // its probability
-	Rest tensor.Value // the uniform less all probabilities so far
+	Rest tensor.Value // the uniform draw minus the cumulative probability
 	X    tensor.Value // the draw
 }
 
-// searchLimit ends a sequential search whose probabilities, rounded, sum to less than the uniform: for means below
-// searchBelow what lies beyond it has a probability under 1e-60.
+// searchLimit ends a sequential search whose rounded probabilities sum to less than the uniform draw. For means below
+// searchBelow, the tail beyond it has probability below 1e-60.
 const (
 	searchLimit = 120
 	searchBelow = 10
 )
 
-// invert returns draws, as floats, of a distribution on 0, 1, … of small mean, with P(0) = p0 and P(k) = next(P(k-1), k).
+// invert draws by inversion from a distribution on 0, 1, … with a small mean, P(0) = p0 and P(k) = next(P(k-1), k).
+// Draws are floats.
 func invert(k rng.Key, shape []int, p0 tensor.Value, next func(p, k tensor.Value) tensor.Value) tensor.Value {
 	p0 = p0.BroadcastTo(shape...)
 	init := search{

@@ -5,14 +5,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// RelaxedBernoulliDist is a Bernoulli variable made continuous: sigmoid((logits + L)/Temperature) for a standard logistic L.
+// RelaxedBernoulliDist is a continuous relaxation of the Bernoulli distribution: sigmoid((logits + L)/Temperature) for
+// a standard logistic L.
 type RelaxedBernoulliDist struct {
 	shape
 	Temperature, logits tensor.Value
 }
 
-// RelaxedBernoulli returns the relaxed Bernoulli distribution on (0, 1) with temperature > 0 and probability probs: near 0 and 1 for low
-// temperatures.
+// RelaxedBernoulli returns the relaxed Bernoulli distribution on (0, 1) with temperature > 0 and probability probs. At
+// low temperatures it concentrates near 0 and 1.
 func RelaxedBernoulli(temperature, probs any) RelaxedBernoulliDist {
 	p := newParams("RelaxedBernoulli")
 	d := RelaxedBernoulliDist{Temperature: p.positive("temperature", temperature), logits: logit(p.unit("probs", probs))}
@@ -33,7 +34,7 @@ func (d RelaxedBernoulliDist) Support() Constraint {
 }
 func (d RelaxedBernoulliDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// noise returns where x is between 0 and 1, the logistic variable that x is made of, and log x and log(1-x).
+// noise returns the mask 0 < x < 1, the logistic variable that corresponds to x, log x and log(1-x).
 func (d RelaxedBernoulliDist) noise(x tensor.Value) (in, l, log, rest tensor.Value) {
 	in = d.Support().Check(x)
 	y := tensor.Select(in, x, 0.5)
@@ -41,7 +42,8 @@ func (d RelaxedBernoulliDist) noise(x tensor.Value) (in, l, log, rest tensor.Val
 	return in, log.Sub(rest).Mul(d.Temperature).Sub(d.logits), log, rest
 }
 
-// LogProb has the logarithm of the nearer end once, times temperature - 1: at temperature 1 it must not cancel.
+// LogProb uses the log distance to the nearer endpoint only once, times temperature - 1, to avoid cancellation at
+// temperature 1.
 func (d RelaxedBernoulliDist) LogProb(x tensor.Value) tensor.Value {
 	in, l, log, rest := d.noise(x)
 	low := l.Lt(0.0)

@@ -7,15 +7,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Series is a Distribution of vectors, or of more, in which what comes first along the first axis of the event tells of what comes after it: the steps of an
-// autoregression, or a normal vector with an entry for each row. Predictions for more rows than a run had go on from those of the run.
+// Series is a Distribution of vectors or arrays in which later entries along the first event axis depend on earlier
+// ones, such as the steps of an autoregressive process or a multivariate normal with one entry per row. Predictions for
+// more rows than were fitted are conditioned on the fitted rows.
 type Series interface {
 	Distribution
-	// After returns the distribution of what follows x, the first ones of its values, fewer than it has. The batch shape of x counts.
+	// After returns the conditional distribution of the remaining entries given x, a proper prefix of a value. The
+	// batch shape of x is broadcast into the result's.
 	After(x tensor.Value) Distribution
 }
 
-// Placed reports whether d is a Series whose entries are related as their places are, in any order: the covariance of a normal vector says how.
+// Placed reports whether d is a Series whose entries are related through a covariance matrix, as by their input
+// locations, rather than through their order.
 func Placed(d Distribution) bool {
 	switch w := d.(type) {
 	case MultivariateNormalDist, LowRankMultivariateNormalDist, MultivariateStudentTDist, MatrixNormalDist, GaussianCopulaDist:
@@ -32,8 +35,8 @@ func Placed(d Distribution) bool {
 	return false
 }
 
-// Apart reports whether values of d don't go on along an axis of its event: entries are independent, or nothing without the others, as the parts of a whole are. More
-// of them are a new value.
+// Apart reports whether values of d have no continuation along an event axis, because the entries are independent or
+// are meaningful only together, like the parts of a simplex. A longer value is then a fresh draw.
 func Apart(d Distribution, axis int) bool {
 	switch w := d.(type) {
 	case DirichletDist, MultinomialDist, DirichletMultinomialDist, ZeroSumNormalDist, SortedDist, ProjectedNormalDist, VonMisesFisherDist,
@@ -49,8 +52,8 @@ func Apart(d Distribution, axis int) bool {
 	return false
 }
 
-// GoOn returns a draw of d under k that begins with x. x has the shape of a draw, but for one axis of the event, of which it has the first elements alone.
-// It reports false where it isn't known how values of d go on.
+// GoOn returns a draw from d, under the key k, conditioned to begin with x. x has the shape of a draw, except that it
+// is a prefix along one event axis. ok is false if the conditional distribution is not known.
 func GoOn(d Distribution, x tensor.Value, k rng.Key) (_ tensor.Value, ok bool) {
 	event := d.Event()
 	for axis, n := range event {
@@ -61,7 +64,7 @@ func GoOn(d Distribution, x tensor.Value, k rng.Key) (_ tensor.Value, ok bool) {
 	return x, true
 }
 
-// goOn is GoOn along an axis of the event.
+// goOn is GoOn along a given event axis.
 func goOn(d Distribution, x tensor.Value, k rng.Key, axis int) (tensor.Value, bool) {
 	at := axis - len(d.Event())
 	switch w := d.(type) {
@@ -89,7 +92,7 @@ func goOn(d Distribution, x tensor.Value, k rng.Key, axis int) (tensor.Value, bo
 	return tensor.Value{}, false
 }
 
-// goOn follows the base, where the transforms take numbers one by one.
+// goOn continues the base, if the transforms are elementwise.
 func (d TransformedDist) goOn(x tensor.Value, k rng.Key, axis int) (tensor.Value, bool) {
 	t := d.bijector()
 	if t.DomainDim() > 0 || t.CodomainDim() > 0 {
@@ -103,7 +106,7 @@ func (d TransformedDist) goOn(x tensor.Value, k rng.Key, axis int) (tensor.Value
 	return tensor.Concat(at, x, t.Forward(base).Slice(at, x.Dim(at), d.event[axis])), true
 }
 
-// goOn follows the scores.
+// goOn continues the normal scores.
 func (d GaussianCopulaDist) goOn(x tensor.Value, k rng.Key) tensor.Value {
 	n, all := x.Dim(-1), lengthened(x, -1, d.event[0])
 	scores := normalQuantile(d.marginal.LogCDF(all), d.marginal.LogSF(all)).Slice(-1, 0, n)
@@ -111,7 +114,8 @@ func (d GaussianCopulaDist) goOn(x tensor.Value, k rng.Key) tensor.Value {
 	return tensor.Concat(-1, x, d.marginal.quantile(logNormalCDF(z), logNormalCDF(z.Neg())).Slice(-1, n, d.event[0]))
 }
 
-// lengthened returns x with the last element along an axis repeated, so that there are n: for what is computed of each element with parameters of its own.
+// lengthened pads x to length n along an axis by repeating its last element, so that it broadcasts with per-element
+// parameters.
 func lengthened(x tensor.Value, axis, n int) tensor.Value {
 	last := x.Slice(axis, x.Dim(axis)-1, x.Dim(axis))
 	shape := slices.Clone(x.Shape())
@@ -119,7 +123,7 @@ func lengthened(x tensor.Value, axis, n int) tensor.Value {
 	return tensor.Concat(axis, x, last.BroadcastTo(shape...))
 }
 
-// lead returns the batch shape of values x of a distribution, broadcast with the distribution's own.
+// lead returns the batch shape of x broadcast with the distribution's batch shape.
 func (s shape) lead(name string, x tensor.Value) []int {
 	lead, ok := tensor.BroadcastShapes(x.Shape()[:x.Rank()-len(s.event)], s.batch)
 	if !ok {
@@ -128,7 +132,7 @@ func (s shape) lead(name string, x tensor.Value) []int {
 	return lead
 }
 
-// After goes on from the last numbers, as many as there are coefficients.
+// After continues from the last values of x, one per coefficient.
 func (d ARDist) After(x tensor.Value) Distribution {
 	lead, n, order := d.lead("AR", x), x.Dim(-1), d.Coefficients.Dim(-1)
 	all := tensor.Concat(-1, d.Initial.BroadcastTo(append(slices.Clone(lead), order)...), x.BroadcastTo(append(slices.Clone(lead), n)...))
@@ -137,13 +141,13 @@ func (d ARDist) After(x tensor.Value) Distribution {
 	return d
 }
 
-// After is an autoregression: each place is that before it, and a step.
+// After returns an AR(1) process with coefficient 1 that starts from the last value of x.
 func (d GaussianRandomWalkDist) After(x tensor.Value) Distribution {
 	n := x.Dim(-1)
 	return Expand(AR(d.event[0]-n, 0, []float64{1}, d.Scale, x.Slice(-1, n-1, n)), d.lead("GaussianRandomWalk", x)...)
 }
 
-// After goes on from the last vector.
+// After continues from the last vector of x.
 func (d GaussianStateSpaceDist) After(x tensor.Value) Distribution {
 	lead, n := d.lead("GaussianStateSpace", x), x.Dim(-2)
 	d.Initial = x.Take(n-1, -2).BroadcastTo(append(slices.Clone(lead), d.event[1])...)
@@ -151,7 +155,7 @@ func (d GaussianStateSpaceDist) After(x tensor.Value) Distribution {
 	return d
 }
 
-// After goes on from the last place.
+// After continues from the last value of x.
 func (d EulerMaruyamaDist) After(x tensor.Value) Distribution {
 	lead, n := d.lead("EulerMaruyama", x), x.Dim(-1)
 	d.from = x.Take(n-1, -1).BroadcastTo(lead...)
@@ -160,8 +164,8 @@ func (d EulerMaruyamaDist) After(x tensor.Value) Distribution {
 	return d
 }
 
-// After has the other entries given the first ones: with L₁₁, L₂₁ and L₂₂ of the Cholesky factor their mean is μ₂ + L₂₁·L₁₁⁻¹·(x - μ₁), and the factor of their
-// covariance L₂₂.
+// After returns the conditional distribution of the remaining entries. With the blocks L₁₁, L₂₁ and L₂₂ of the Cholesky
+// factor, its mean is μ₂ + L₂₁·L₁₁⁻¹·(x - μ₁) and its Cholesky factor is L₂₂.
 func (d MultivariateNormalDist) After(x tensor.Value) Distribution {
 	factor := d.factor
 	if d.precision {
@@ -171,7 +175,7 @@ func (d MultivariateNormalDist) After(x tensor.Value) Distribution {
 	return MultivariateNormalTril(loc, rest)
 }
 
-// After is that of the normal distribution with the same covariance.
+// After conditions the dense multivariate normal with the same covariance.
 func (d LowRankMultivariateNormalDist) After(x tensor.Value) Distribution {
 	return d.normal().After(x)
 }
@@ -180,14 +184,15 @@ func (d LowRankMultivariateNormalDist) normal() MultivariateNormalDist {
 	return MultivariateNormal(d.Loc, d.Factor.MatMul(d.Factor.SwapAxes(-1, -2)).Add(d.Diagonal.Diag()))
 }
 
-// After has more degrees of freedom, one for each known entry, and a scale by how far these are off (Ding 2016, The American Statistician 70, 293).
+// After adds one degree of freedom per known entry, and rescales by the Mahalanobis distance of those entries (Ding
+// 2016, The American Statistician 70, 293).
 func (d MultivariateStudentTDist) After(x tensor.Value) Distribution {
 	loc, rest, square := afterFirst(d.Loc, d.ScaleTril, x)
 	df := d.DF.Add(float64(x.Dim(-1)))
 	return MultivariateStudentT(df, loc, rest.Mul(d.DF.Add(square).Div(df).Sqrt().ExpandDims(-1).ExpandDims(-1)))
 }
 
-// After is for matrices with a covariance of rows: what the first rows tell of the others is the same for each column.
+// After conditions on the first rows through the row covariance, in the same way for every column.
 func (d MatrixNormalDist) After(x tensor.Value) Distribution {
 	n, all := x.Dim(-2), d.event[0]
 	off := solveMatrix(d.RowTril.Slice(-1, 0, n).Slice(-2, 0, n), x.Sub(d.Loc.Slice(-2, 0, n)))
@@ -195,8 +200,8 @@ func (d MatrixNormalDist) After(x tensor.Value) Distribution {
 	return MatrixNormal(loc, d.RowTril.Slice(-1, n, all).Slice(-2, n, all), d.ColumnTril)
 }
 
-// afterFirst returns the location and the factor of what comes after x, the first entries of vectors with a location and a Cholesky factor, and the squared length
-// of the independent variables that make x.
+// afterFirst conditions vectors with location loc and Cholesky factor factor on their first entries x. It returns the
+// location and factor of the remaining entries, and the squared Mahalanobis distance of x.
 func afterFirst(loc, factor, x tensor.Value) (rest, of, square tensor.Value) {
 	n, all := x.Dim(-1), loc.Dim(-1)
 	z := solveFactor(factor.Slice(-1, 0, n).Slice(-2, 0, n), x.Sub(loc.Slice(-1, 0, n)), false)

@@ -5,7 +5,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// SineSkewedDist is a distribution of vectors of angles, symmetric around its mean, made skew.
+// SineSkewedDist is a skewed version of a distribution of angle vectors that is symmetric about its mean.
 type SineSkewedDist struct {
 	shape
 	Base     Distribution
@@ -14,8 +14,9 @@ type SineSkewedDist struct {
 	mean tensor.Value
 }
 
-// SineSkewed returns base, a distribution of vectors of angles such as ToEvent(VonMises(loc, concentration), 1), with its density times
-// 1 + Σ skewness_i sin(x_i - mean_i). The absolute values of the skewness add up to 1 at most. Source: Ameijeiras-Alonso & Ley (2022).
+// SineSkewed returns base with its density multiplied by 1 + Σ skewness_i sin(x_i - mean_i). base is a distribution of
+// angle vectors, such as ToEvent(VonMises(loc, concentration), 1). The sum of the absolute values of skewness must not
+// exceed 1. Source: Ameijeiras-Alonso & Ley (2022).
 func SineSkewed(base Distribution, skewness any) SineSkewedDist {
 	mean, _, ok := MomentsOf(base)
 	if !ok || len(base.Event()) != 1 {
@@ -52,7 +53,7 @@ func (d SineSkewedDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(d.Base.LogProb(x).Add(d.tilt(x).Log1p()))
 }
 
-// Sample mirrors a draw from the base at the mean with the probability that the skew density has there.
+// Sample reflects a draw x from the base about the mean with probability (1 - tilt(x))/2.
 func (d SineSkewedDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	x := Expand(d.Base, d.batch...).Sample(k.Fold(0), sample...)
 	u := k.Fold(1).Uniform(x.Shape()[:x.Rank()-1]...)

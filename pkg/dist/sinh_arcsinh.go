@@ -5,15 +5,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// SinhArcsinhDist is the distribution of Loc + Scale·m·sinh((asinh Z + Skewness)·Tailweight) for a standard normal Z, with m such that
-// P(|X - Loc| ≤ 2·Scale) is that of a normal variable.
+// SinhArcsinhDist is the distribution of Loc + Scale·m·sinh((asinh Z + Skewness)·Tailweight) for a standard normal Z.
+// The factor m is chosen so that, without skewness, P(|X - Loc| ≤ 2·Scale) equals that of a normal variable.
 type SinhArcsinhDist struct {
 	shape
 	Loc, Scale, Skewness, Tailweight tensor.Value
 }
 
-// SinhArcsinh returns the sinh-arcsinh distribution: skewness > 0 leans to the right, and tailweight > 1 has heavier tails than
-// Normal(loc, scale), which skewness 0 and tailweight 1 are.
+// SinhArcsinh returns the sinh-arcsinh distribution. With skewness 0 and tailweight 1 it is Normal(loc, scale);
+// skewness > 0 skews it to the right, and tailweight > 1 gives heavier tails.
 func SinhArcsinh(loc, scale, skewness, tailweight any) SinhArcsinhDist {
 	p := newParams("SinhArcsinh")
 	d := SinhArcsinhDist{
@@ -38,7 +38,7 @@ func (d SinhArcsinhDist) unit() tensor.Value {
 	return d.Scale.Mul(2.0).Div(sinh(d.Tailweight.Mul(arsinhOf2)))
 }
 
-// normal returns (x - loc)/unit, and asinh of the standard normal variable that x is made of.
+// normal returns (x - loc)/unit, and asinh of the standard normal variable that corresponds to x.
 func (d SinhArcsinhDist) normal(x tensor.Value) (y, w tensor.Value) {
 	y = standardize(x, d.Loc, d.unit())
 	return y, arsinh(y).Div(d.Tailweight).Sub(d.Skewness)
@@ -55,12 +55,12 @@ func (d SinhArcsinhDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return d.of(k.Normal(d.whole(sample)...))
 }
 
-// of returns what a standard normal variable z becomes.
+// of transforms a standard normal variable z to this distribution.
 func (d SinhArcsinhDist) of(z tensor.Value) tensor.Value {
 	return sinh(arsinh(z).Add(d.Skewness).Mul(d.Tailweight)).Mul(d.unit()).Add(d.Loc)
 }
 
-// Mean and Variance have no simple closed form.
+// Mean has no simple closed form and is computed by quadrature, as is Variance.
 func (d SinhArcsinhDist) Mean() tensor.Value {
 	mean, _ := integrate(d, d.batch)
 	return d.filled(mean)

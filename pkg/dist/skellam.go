@@ -12,7 +12,8 @@ type SkellamDist struct {
 	Rate1, Rate2 tensor.Value
 }
 
-// Skellam returns the distribution of Poisson(rate1) less Poisson(rate2), rates > 0: of goals of one team over the other's, say.
+// Skellam returns the distribution of Poisson(rate1) minus Poisson(rate2), with rates > 0: a goal difference, for
+// example.
 func Skellam(rate1, rate2 any) SkellamDist {
 	p := newParams("Skellam")
 	d := SkellamDist{Rate1: p.positive("rate1", rate1), Rate2: p.positive("rate2", rate2)}
@@ -25,7 +26,8 @@ func (d SkellamDist) Support() Constraint {
 }
 func (d SkellamDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb is that of (r1/r2)^(x/2) I_|x|(z) e^(-r1-r2) with z = 2√(r1 r2), where the power of z in I belongs to one of the rates.
+// LogProb is the log of (r1/r2)^(x/2) I_|x|(z) e^(-r1-r2) with z = 2√(r1 r2). The power of z in I is combined with the
+// first factor, which leaves a power of one rate.
 func (d SkellamDist) LogProb(x tensor.Value) tensor.Value {
 	in := d.Support().Check(x)
 	k := tensor.Select(in, number(x), 0.0)
@@ -57,7 +59,7 @@ func (d SkellamDist) quantile(logp, logq tensor.Value) tensor.Value {
 	return searchQuantile(d, logp, logq)
 }
 
-// logs returns log P(X ≤ x) and log P(X > x), below 0 from those of the difference the other way round.
+// logs returns log P(X ≤ x) and log P(X > x). For negative x it swaps the rates and the tails.
 func (d SkellamDist) logs(x tensor.Value) (below, above tensor.Value) {
 	k := number(x).Floor()
 	in, less := k.IsFinite(), k.Lt(0.0)

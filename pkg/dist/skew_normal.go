@@ -8,13 +8,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/special"
 )
 
-// SkewNormalDist is a normal distribution with one tail longer than the other, on the side that Skewness has the sign of.
+// SkewNormalDist is the skew-normal distribution. Its longer tail is on the side given by the sign of Skewness.
 type SkewNormalDist struct {
 	shape
 	Loc, Scale, Skewness tensor.Value
 }
 
-// SkewNormal returns the skew-normal distribution; with skewness 0 it is Normal(loc, scale). (skewness is alpha elsewhere.)
+// SkewNormal returns the skew-normal distribution, whose skewness parameter is often called alpha. With skewness 0 it
+// is Normal(loc, scale).
 func SkewNormal(loc, scale, skewness any) SkewNormalDist {
 	p := newParams("SkewNormal")
 	d := SkewNormalDist{Loc: p.real("loc", loc), Scale: p.positive("scale", scale), Skewness: p.real("skewness", skewness)}
@@ -38,7 +39,7 @@ func (d SkewNormalDist) LogProb(x tensor.Value) tensor.Value {
 // root returns √(1 + skewness²).
 func (d SkewNormalDist) root() tensor.Value { return d.Skewness.Square().Add(1.0).Sqrt() }
 
-// Sample adds the absolute value of a normal variable to another one (Azzalini 1986).
+// Sample draws a weighted sum of a half-normal and a normal variable (Azzalini 1986).
 func (d SkewNormalDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	all := d.whole(sample)
 	z := k.Fold(0).Normal(all...).Abs().Mul(d.Skewness).Add(k.Fold(1).Normal(all...)).Div(d.root())
@@ -62,8 +63,8 @@ func (d SkewNormalDist) LogSF(x tensor.Value) tensor.Value {
 	return d.full(above)
 }
 
-// logs returns log P(X ≤ x) and log P(X > x). With h = |z|, Q = 1-Φ(h) and T of Owen, the tail beyond x is G = Q - 2T(h, |skewness|) on
-// the short side and 2Q - G on the long one.
+// logs returns log P(X ≤ x) and log P(X > x). With h = |z|, Q = 1-Φ(h) and Owen's T function, the tail beyond x is G =
+// Q - 2T(h, |skewness|) on the short side and 2Q - G on the long side.
 func (d SkewNormalDist) logs(x tensor.Value) (below, above tensor.Value) {
 	z := standardize(x, d.Loc, d.Scale)
 	up, right := z.Ge(0.0), d.Skewness.Ge(0.0)
@@ -78,7 +79,7 @@ func (d SkewNormalDist) logs(x tensor.Value) (below, above tensor.Value) {
 	return tensor.Select(up, rest, tail), tensor.Select(up, tail, rest)
 }
 
-// logShortTail returns log(Q - 2T(h, a)) for h, a ≥ 0, with q = log Q, so that nothing cancels.
+// logShortTail returns log(Q - 2T(h, a)) for h, a ≥ 0 and q = log Q, without cancellation.
 func logShortTail(h, a, q tensor.Value) tensor.Value {
 	ha := h.Mul(a)
 	far, steep := ha.Gt(0.5), a.Gt(1.0)

@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// SoftLaplaceDist is the hyperbolic secant distribution: tails of a Laplace distribution, and a smooth peak at Loc.
+// SoftLaplaceDist is the hyperbolic secant distribution: it has Laplace tails and a smooth peak at Loc.
 type SoftLaplaceDist struct {
 	shape
 	Loc, Scale tensor.Value
@@ -28,7 +28,7 @@ func (d SoftLaplaceDist) WithLocScale(loc, scale any) Distribution {
 	return widened(SoftLaplace(loc, scale), d.batch)
 }
 
-// log(exp z + exp -z) = softplus(2z) - z
+// LogProb uses log(exp z + exp -z) = softplus(2z) - z.
 func (d SoftLaplaceDist) LogProb(x tensor.Value) tensor.Value {
 	z := standardize(x, d.Loc, d.Scale)
 	return d.full(z.Sub(z.Mul(2.0).Softplus()).Sub(d.Scale.Log().Add(logPi - log2)))
@@ -53,17 +53,17 @@ func (d SoftLaplaceDist) LogSF(x tensor.Value) tensor.Value {
 }
 func (d SoftLaplaceDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// secantTail is where atan(exp z) is exp z to double precision.
+// secantTail is the z below which atan(exp z) equals exp z in double precision.
 const secantTail = -19
 
-// logLowerSecant returns log P(Z ≤ z) = log(2/π·atan(exp z)), by the smaller tail.
+// logLowerSecant returns log P(Z ≤ z) = log(2/π·atan(exp z)), computed from the smaller tail.
 func logLowerSecant(z tensor.Value) tensor.Value {
 	far, up := z.Lt(secantTail), z.Gt(0.0)
 	tail := tensor.Select(up, z.Neg(), z.Max(secantTail)).Exp().Atan2(tensor.Lift(1.0)).Mul(2 / math.Pi)
 	return tensor.Select(far, z.Add(log2-logPi), tensor.Select(up, tail.Neg().Log1p(), tail.Log()))
 }
 
-// quantile: with the smaller tail t, z = ±log tan(πt/2).
+// quantile uses z = ±log tan(πt/2), where t is the smaller tail probability.
 func (d SoftLaplaceDist) quantile(logp, logq tensor.Value) tensor.Value {
 	low, tail := smallerTail(logp, logq)
 	far := tail.Lt(tinyLog)

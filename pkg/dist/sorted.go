@@ -7,15 +7,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// SortedDist is the distribution of independent draws of Base in increasing order.
+// SortedDist is the joint distribution of the order statistics of independent draws from Base.
 type SortedDist struct {
 	shape
 	Base    Distribution
 	support Constraint
 }
 
-// Sorted returns the distribution of n ≥ 1 independent draws of base, a distribution of real or of positive numbers, in increasing order: a prior for what tells
-// the components of a mixture, or hidden states, apart.
+// Sorted returns the distribution of n ≥ 1 independent draws from base, sorted in increasing order. base must be
+// supported on the real line or on the positive numbers. As a prior it identifies mixture components or hidden states,
+// which prevents label switching.
 func Sorted(base Distribution, n int) SortedDist {
 	d := SortedDist{shape{base.Batch(), []int{n}}, base, nil}
 	switch c := base.Support(); {
@@ -39,14 +40,14 @@ func (d SortedDist) ExpandTo(batch []int) Distribution {
 	return Sorted(Expand(d.Base, batch...), d.event[0])
 }
 
-// LogProb has a factor of n!, the number of orders in which the values can have been drawn.
+// LogProb includes the factor n!, the number of orders in which the values could have been drawn.
 func (d SortedDist) LogProb(x tensor.Value) tensor.Value {
 	n := d.event[0]
 	axes, shape := []int{x.Rank() - 1}, []int{n}
 	for i := range x.Rank() - 1 {
 		axes = append(axes, i)
 	}
-	for range len(d.batch) - (x.Rank() - 1) { // so that one value meets the batch behind its elements
+	for range len(d.batch) - (x.Rank() - 1) { // so that the element axis precedes all batch axes
 		shape = append(shape, 1)
 	}
 	density := d.Base.LogProb(x.Transpose(axes...).Reshape(append(shape, x.Shape()[:x.Rank()-1]...)...)).Sum(0).Add(tensor.Lift(float64(n + 1)).Lgamma())

@@ -16,8 +16,8 @@ const (
 
 var minusInf = math.Inf(-1)
 
-// standardize returns (x - loc)/scale, multiplying by 1/scale where that saves divisions: of many elements by one scale, and
-// by a number, whose reciprocal is folded.
+// standardize returns (x - loc)/scale. It multiplies by 1/scale where that saves divisions: when many elements share a
+// scale, or when the scale is a constant whose reciprocal is folded.
 func standardize(x, loc, scale tensor.Value) tensor.Value {
 	d := x.Sub(loc)
 	if _, known := tensor.Static(scale); known || scale.Size() < d.Size() {
@@ -36,8 +36,8 @@ func xlog1my(x, y tensor.Value) tensor.Value {
 	return timesLog(x, y.Eq(1.0), func(safe func(tensor.Value) tensor.Value) tensor.Value { return safe(y).Neg().Log1p() })
 }
 
-// timesLog returns x·log(…), where edge says that the logarithm is -Inf: 0·log 0 is 0. The logarithm is one of y alone, and
-// so is computed once for data, and once for all x where y is one number.
+// timesLog returns x·log(…), with 0·log 0 = 0; edge is true where the logarithm is -Inf. The logarithm depends only on
+// y, so it is computed once if y is data, and once for all x if y is a scalar.
 func timesLog(x, edge tensor.Value, log func(safe func(tensor.Value) tensor.Value) tensor.Value) tensor.Value {
 	if allStatic(x, func(v float64) bool { return v != 0 }) {
 		return x.Mul(log(func(y tensor.Value) tensor.Value { return y }))
@@ -53,7 +53,7 @@ func timesLogZero(x tensor.Value) tensor.Value {
 // log1mexp returns log(1 - exp(-a)) for a > 0.
 func log1mexp(a tensor.Value) tensor.Value { return special.Log1mExp(a) }
 
-// logSubExp returns log(exp a - exp b) for a ≥ b, and -Inf where rounding errors alone make b the larger one.
+// logSubExp returns log(exp a - exp b) for a ≥ b, and -Inf where rounding error makes b larger than a.
 func logSubExp(a, b tensor.Value) tensor.Value { return a.Add(log1mexp(a.Sub(b).Max(0.0))) }
 
 // within returns value where in holds, -Inf elsewhere.

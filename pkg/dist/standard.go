@@ -6,15 +6,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Standard is a distribution of X = there(Z), where the distribution of Z has no location and scale: what LocScale is for numbers, for vectors whose
-// elements are correlated.
+// Standard is a distribution of X = there(Z), where Z is standardised: its distribution has no location or scale. It is
+// the analogue of LocScale for vectors with correlated elements.
 type Standard interface {
 	Distribution
 	// Standard returns the distribution of Z, and the maps from Z to X and back.
 	Standard() (z Distribution, there, back func(tensor.Value) tensor.Value)
 }
 
-// StandardOf returns d as a Standard, with event axes that ToEvent has made too; ok is false where it is none.
+// StandardOf returns d as a Standard, looking through ToEvent. ok is false if it is not one.
 func StandardOf(d Distribution) (_ Standard, ok bool) {
 	if x, is := d.(IndependentDist); is {
 		base, ok := StandardOf(x.Base)
@@ -51,7 +51,7 @@ func (d MultivariateNormalDist) Standard() (z Distribution, there, back func(ten
 	return d.standardNormal(), t.Forward, t.Inverse
 }
 
-// Standard is that of the normal distribution with the same covariance.
+// Standard standardises the dense multivariate normal with the same covariance.
 func (d LowRankMultivariateNormalDist) Standard() (z Distribution, there, back func(tensor.Value) tensor.Value) {
 	return d.normal().Standard()
 }

@@ -7,15 +7,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// GaussianStateSpaceDist is the path x_t = Transition·x_(t-1) + e_t of vectors with normal innovations e_t.
+// GaussianStateSpaceDist is the distribution of the vector series x_t = Transition·x_(t-1) + e_t with normal
+// innovations e_t.
 type GaussianStateSpaceDist struct {
 	shape
 	Transition, Initial tensor.Value // […, n, n] and […, n]
 	Noise               MultivariateNormalDist
 }
 
-// GaussianStateSpace returns the distribution of steps ≥ 1 vectors, each the transition matrix times the one before plus a draw from
-// noise. initial is what comes before the first; nil is 0.
+// GaussianStateSpace returns the distribution of a series of steps ≥ 1 vectors. Each is the transition matrix times the
+// previous vector, plus a draw from noise. initial is the state before the first step; nil means zeros.
 func GaussianStateSpace(steps int, transition any, noise MultivariateNormalDist, initial any) GaussianStateSpaceDist {
 	const name = "GaussianStateSpace"
 	if steps < 1 {
@@ -45,7 +46,7 @@ func GaussianStateSpace(steps int, transition any, noise MultivariateNormalDist,
 func (d GaussianStateSpaceDist) Support() Constraint               { return RealMatrix }
 func (d GaussianStateSpaceDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb sums the densities of the innovations, which a path has all at once.
+// LogProb sums the log densities of the innovations, which it computes for all steps at once.
 func (d GaussianStateSpaceDist) LogProb(x tensor.Value) tensor.Value {
 	steps, n := d.event[0], d.event[1]
 	lead, ok := tensor.BroadcastShapes(x.Shape()[:x.Rank()-2], d.batch)
@@ -76,24 +77,25 @@ func (d GaussianStateSpaceDist) Sample(k rng.Key, sample ...int) tensor.Value {
 		x = x.ExpandDims(-2).MatMul(turn).Squeeze(-2).Add(e)
 		return x, x
 	})
-	axes := make([]int, 0, path.Rank()) // steps behind the batch
+	axes := make([]int, 0, path.Rank()) // move the step axis after the batch
 	for i := range lead {
 		axes = append(axes, i+1)
 	}
 	return path.Transpose(append(axes, 0, len(lead)+1)...)
 }
 
-// EulerMaruyamaDist is a stochastic differential equation dx = drift·dt + diffusion·dW at given times, by Euler's and Maruyama's steps.
+// EulerMaruyamaDist is the Euler–Maruyama discretisation of the stochastic differential equation dx = drift·dt +
+// diffusion·dW at given times.
 type EulerMaruyamaDist struct {
 	shape
 	Times   tensor.Value // [steps]
 	Initial Distribution
 	sde     func(x, t tensor.Value) (drift, diffusion tensor.Value)
-	from    tensor.Value // where the path is at the first time, which is not part of its values then; absent for a draw from Initial, which is
+	from    tensor.Value // the state at Times[0], excluded from the event; if absent, the event starts with a draw from Initial
 }
 
-// EulerMaruyama returns the distribution of a path at the times t, in increasing order, that begins with a draw from initial, a
-// distribution of numbers. sde gives the drift and the diffusion > 0 at places x and times t, elementwise.
+// EulerMaruyama returns the distribution of a path at the increasing times t. The first value is drawn from initial, a
+// scalar distribution. sde returns the drift and the diffusion > 0 at states x and times t, elementwise.
 func EulerMaruyama(t any, sde func(x, t tensor.Value) (drift, diffusion tensor.Value), initial Distribution) EulerMaruyamaDist {
 	p := newParams("EulerMaruyama")
 	times := p.take("t", t, 1, "a finite number", isFinite)
@@ -124,7 +126,7 @@ func (d EulerMaruyamaDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(d.Initial.LogProb(x.Take(0, -1)).Add(steps))
 }
 
-// moving is the state of a path that is drawn.
+// moving is the loop state while sampling a path.
 type moving struct{ At, Time tensor.Value }
 
 func (d EulerMaruyamaDist) Sample(k rng.Key, sample ...int) tensor.Value {

@@ -37,7 +37,8 @@ func (d StudentTDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(constant.Sub(kernel))
 }
 
-// Sample is a normal divided by the root of a gamma with mean 1, by its logarithm for few degrees of freedom.
+// Sample divides a normal variable by the square root of a gamma variable with mean 1. It works on the log scale to
+// avoid underflow for small df.
 func (d StudentTDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	shape := d.whole(sample)
 	half := d.DF.Mul(0.5)
@@ -56,11 +57,12 @@ func (d StudentTDist) Variance() tensor.Value {
 	return d.filled(tensor.Select(d.DF.Gt(2.0), finite, tensor.Select(d.DF.Gt(1.0), math.Inf(1), math.NaN())))
 }
 
-// atLoc is how far from loc, in scales, a value is taken to be that is loc itself: z² has no derivative there that could be that of a
-// distribution function.
+// atLoc is the offset, in units of scale, that is added to a value at loc: at z = 0, a function of z² cannot give the
+// derivative of the CDF.
 const atLoc = 1e-18
 
-// logs returns log P(X ≤ x) and log P(X > x): with t² = z²/df, both tails beyond ±z together have I_1/(1+t²)(df/2, ½).
+// logs returns log P(X ≤ x) and log P(X > x). With t² = z²/df, the two tails beyond ±z have total probability
+// I_1/(1+t²)(df/2, ½).
 func (d StudentTDist) logs(x tensor.Value) (below, above tensor.Value) {
 	z := standardize(x, d.Loc, d.Scale)
 	z = tensor.Select(z.Abs().Lt(atLoc), z.Add(atLoc), z)
@@ -85,8 +87,8 @@ func (d StudentTDist) LogSF(x tensor.Value) tensor.Value {
 }
 func (d StudentTDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// quantile: with the smaller tail t, df/z² + 1 is the inverse of the value that I(df/2, ½) has 2t at. That has no derivative at the median, where the
-// density's inverse is it.
+// quantile solves I_x(df/2, ½) = 2t for x = 1/(1 + z²/df), where t is the smaller tail probability. That form has no
+// derivative at the median, so there it uses a linear expansion whose slope is the reciprocal density.
 func (d StudentTDist) quantile(logp, logq tensor.Value) tensor.Value {
 	low, tail := smallerTail(logp, logq)
 	median := logp.Eq(logq)

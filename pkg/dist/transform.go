@@ -6,8 +6,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Bijector is a smooth one-to-one map x = Forward(u) with its inverse and log Jacobian determinant. It works on the last
-// axes of its operands; axes before them are batch axes. Operands broadcast with the bijector's own parameters.
+// Bijector is a smooth invertible map x = Forward(u), with its inverse and log Jacobian determinant. It acts on the
+// last axes of its operands; earlier axes are batch axes. Operands broadcast with the bijector's own parameters.
 type Bijector interface {
 	Forward(u tensor.Value) tensor.Value
 	Inverse(x tensor.Value) tensor.Value
@@ -20,8 +20,8 @@ type Bijector interface {
 	DomainDim() int
 	CodomainDim() int
 
-	// ConstrainedShape returns the shape of Forward(u) for the shape of u, UnconstrainedShape that of Inverse(x) for the
-	// shape of x, parameters left out of account.
+	// ConstrainedShape returns the shape of Forward(u) given the shape of u, and UnconstrainedShape the shape of
+	// Inverse(x) given the shape of x. Both ignore broadcasting with the bijector's parameters.
 	ConstrainedShape(u []int) []int
 	UnconstrainedShape(x []int) []int
 
@@ -29,7 +29,7 @@ type Bijector interface {
 	Image(c Constraint) Constraint
 }
 
-// elementwise is what bijectors of scalars share.
+// elementwise holds the methods that scalar bijectors share.
 type elementwise struct{}
 
 func (elementwise) DomainDim() int                   { return 0 }
@@ -37,7 +37,7 @@ func (elementwise) CodomainDim() int                 { return 0 }
 func (elementwise) ConstrainedShape(u []int) []int   { return slices.Clone(u) }
 func (elementwise) UnconstrainedShape(x []int) []int { return slices.Clone(x) }
 
-// increasing returns the image of c under an increasing scalar map, whose values on all of R lie in all.
+// increasing returns the image of c under an increasing scalar map f; all is the image of the real line.
 func increasing(c Constraint, f func(tensor.Value) tensor.Value, all bounded) Constraint {
 	out, axes := all, c.EventDim()
 	if i, ok := c.(independent); ok {
@@ -136,7 +136,7 @@ func (t affine) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 	return broadcastWith(t.scale.Abs().Log(), u.Shape())
 }
 
-// Image maps intervals to intervals; half-lines only where the sign of the scale is known while tracing.
+// Image maps intervals to intervals. For a half-line, the sign of the scale must be known at trace time.
 func (t affine) Image(c Constraint) Constraint {
 	if i, ok := c.(independent); ok {
 		return Independent(t.Image(i.base), i.n)
@@ -176,7 +176,7 @@ func (t power) LogAbsDetJacobian(u, x tensor.Value) tensor.Value {
 }
 func (t power) Image(Constraint) Constraint { return Positive }
 
-// Compose returns the bijector that applies the parts one after another, the first one first.
+// Compose returns the bijector that applies the parts in order.
 func Compose(parts ...Bijector) Bijector {
 	if len(parts) == 1 {
 		return parts[0]
@@ -221,7 +221,7 @@ func (t composed) LogAbsDetJacobian(u, x tensor.Value) tensor.Value {
 	return sum
 }
 
-// DomainDim is the smallest number of event axes that every part can work within.
+// DomainDim is the smallest number of event axes that suffices for every part.
 func (t composed) DomainDim() int {
 	need := 0
 	for _, p := range slices.Backward(t.parts) {

@@ -2,12 +2,12 @@ package dist
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// Other ways to lower Cholesky factors, and from matrices to their factors.
+// Alternative bijectors onto lower Cholesky factors, and bijectors from matrices to their factors.
 var (
-	// SoftplusLowerCholeskyTransform is LowerCholeskyTransform with log(1 + exp u) in the place of exp u on the diagonal.
+	// SoftplusLowerCholeskyTransform is LowerCholeskyTransform with log(1 + exp u) instead of exp u on the diagonal.
 	SoftplusLowerCholeskyTransform Bijector = softplusCholesky{}
-	// ScaledUnitLowerCholeskyTransform maps n(n+1)/2 numbers to a unit lower triangular matrix whose row i is multiplied by
-	// log(1 + exp u_i): what is below the diagonal, row by row, then the u_i.
+	// ScaledUnitLowerCholeskyTransform maps n(n+1)/2 numbers to a unit lower triangular matrix with row i multiplied by
+	// log(1 + exp u_i). The input holds the entries below the diagonal, row by row, then the u_i.
 	ScaledUnitLowerCholeskyTransform Bijector = softplusCholesky{scaled: true}
 	// CholeskyTransform maps positive definite matrices to their Cholesky factors.
 	CholeskyTransform Bijector = factorOf{Positive: true}
@@ -15,15 +15,15 @@ var (
 	CorrMatrixCholeskyTransform Bijector = factorOf{}
 )
 
-// SoftplusPositive is the set of positive numbers, SoftplusLowerCholesky and ScaledUnitLowerCholesky that of lower Cholesky factors: their
-// names choose how chains get there.
+// SoftplusPositive is the same set as Positive, and SoftplusLowerCholesky and ScaledUnitLowerCholesky are the same set
+// as LowerCholesky. They differ only in the bijector that maps unconstrained space onto the set.
 var (
 	SoftplusPositive        Constraint = by{Positive, SoftplusTransform}
 	SoftplusLowerCholesky   Constraint = by{LowerCholesky, SoftplusLowerCholeskyTransform}
 	ScaledUnitLowerCholesky Constraint = by{LowerCholesky, ScaledUnitLowerCholeskyTransform}
 )
 
-// by is a set with a map of its own.
+// by is a constraint with a custom bijector.
 type by struct {
 	Constraint
 	bijector Bijector
@@ -60,7 +60,7 @@ func (t softplusCholesky) Inverse(x tensor.Value) tensor.Value {
 	return tensor.Concat(-1, fromStrictlyLower(x), SoftplusTransform.Inverse(d))
 }
 
-// LogAbsDetJacobian: row i of the scaled form has i entries that grow with its diagonal.
+// LogAbsDetJacobian includes, in the scaled form, the i entries of row i that are multiplied by its diagonal.
 func (t softplusCholesky) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 	_, diagonal, n := t.parts(u)
 	j := diagonal.Neg().Softplus().Neg()
@@ -74,7 +74,8 @@ func (t softplusCholesky) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 	return j.Sum(-1)
 }
 
-// factorOf is the inverse of L → L·Lᵀ; Positive has a free diagonal.
+// factorOf is the inverse of L → L·Lᵀ. Positive selects positive definite matrices, whose diagonal is free, instead of
+// correlation matrices.
 type factorOf struct{ Positive bool }
 
 func (factorOf) DomainDim() int                   { return 2 }

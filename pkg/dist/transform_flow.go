@@ -6,8 +6,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// InverseAutoregressiveTransform is x = loc(u) + exp(logScale(u))·u, where entry i of loc and of logScale depends on the entries of u before it
-// alone, as a masked network sees to (Kingma et al. 2016, arXiv 1606.04934).
+// InverseAutoregressiveTransform is the inverse autoregressive flow x = loc(u) + exp(logScale(u))·u (Kingma et al.
+// 2016, arXiv 1606.04934). Entry i of loc and logScale must depend only on earlier entries of u, as a masked network
+// ensures.
 func InverseAutoregressiveTransform(network func(u tensor.Value) (loc, logScale tensor.Value)) Bijector {
 	return inverseAutoregressive{network: network}
 }
@@ -24,7 +25,7 @@ func (t inverseAutoregressive) Forward(u tensor.Value) tensor.Value {
 	return u.Mul(logScale.Exp()).Add(loc)
 }
 
-// Inverse has one entry more right after each round.
+// Inverse uses fixed-point iteration, which makes one more entry exact per round.
 func (t inverseAutoregressive) Inverse(x tensor.Value) tensor.Value {
 	u, _ := tensor.Scan(tensor.ZerosLike(x), tensor.Iota(tensor.I32, 0, x.Dim(-1)), func(u, _ tensor.Value) (tensor.Value, struct{}) {
 		loc, logScale := t.network(u)
@@ -38,8 +39,9 @@ func (t inverseAutoregressive) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value
 	return logScale.Sum(-1)
 }
 
-// BlockNeuralAutoregressiveTransform is x = network(u) for a network that says the log |det| of its derivative, too (De Cao, Titov & Aziz 2019,
-// arXiv 1904.04676). It has no inverse in closed form: it can carry draws, not the density of given values.
+// BlockNeuralAutoregressiveTransform is x = network(u), for a network that also returns the log |det| of its Jacobian
+// (De Cao, Titov & Aziz 2019, arXiv 1904.04676). It has no closed-form inverse, so it can transform draws but cannot
+// evaluate the density of given values.
 func BlockNeuralAutoregressiveTransform(network func(u tensor.Value) (x, logDet tensor.Value)) Bijector {
 	return blockAutoregressive{network: network}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Complex is the set of complex numbers, as pairs: the last axis has the real part and the imaginary one.
+// Complex is the set of complex numbers, represented as pairs: the last axis holds the real and imaginary parts.
 var Complex Constraint = complexSet{}
 
 type complexSet struct{}
@@ -19,7 +19,7 @@ func (complexSet) Discrete() bool                    { return false }
 func (complexSet) String() string                    { return "a complex number, as a pair" }
 func (complexSet) Bijector() Bijector                { return ComplexTransform }
 
-// ComplexTransform maps two real numbers to the complex one that has them as its parts: to the same pair.
+// ComplexTransform maps two real numbers to the complex number with those parts. On pairs it is the identity.
 var ComplexTransform Bijector = complexPair{}
 
 type complexPair struct{ vectors }
@@ -31,8 +31,8 @@ func (complexPair) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 }
 func (complexPair) Image(Constraint) Constraint { return Complex }
 
-// RealFastFourierTransform maps real arrays of a shape to their discrete Fourier transform, complex numbers as pairs. Of those that are
-// conjugates of others it leaves out the second half of the last axis, as NumPy's rfft does.
+// RealFastFourierTransform maps real arrays of the given shape to their discrete Fourier transform, with complex
+// numbers as pairs. Like NumPy's rfft, it omits the redundant conjugate half of the last axis.
 func RealFastFourierTransform(shape ...int) Bijector {
 	if len(shape) == 0 || slices.Min(shape) < 1 {
 		tensor.Fail("RealFastFourierTransform", "shape %v, want the length of each axis", shape)
@@ -53,7 +53,8 @@ func (t fourier) UnconstrainedShape(x []int) []int {
 }
 func (t fourier) Image(Constraint) Constraint { return Independent(Complex, len(t.shape)) }
 
-// spin multiplies each number re + i·im along an axis by exp(i·sign·2πjk/n), and sums over it.
+// spin computes a discrete Fourier transform along an axis: it multiplies each re + i·im by exp(i·sign·2πjk/n) and sums
+// over the axis.
 func spin(re, im tensor.Value, axis, n int, sign float64) (tensor.Value, tensor.Value) {
 	cos, sin := turns(n).Cos(), turns(n).Sin().Mul(sign)
 	along := func(v, m tensor.Value) tensor.Value { return rotate(v.SwapAxes(axis, -1), m).SwapAxes(axis, -1) }
@@ -74,7 +75,7 @@ func (t fourier) Inverse(x tensor.Value) tensor.Value {
 	for axis := -len(t.shape); axis < -1; axis++ {
 		re, im = spin(re, im, axis, t.shape[len(t.shape)+axis], 1)
 	}
-	// Each number but the first, and the last one of an even length, stands for its conjugate, too.
+	// Every coefficient also represents its conjugate, except the first and, for an even length, the last.
 	n, m := t.shape[len(t.shape)-1], t.half()
 	cos, sin := make([][]float64, n), make([][]float64, n)
 	for j := range cos {
@@ -95,9 +96,9 @@ func (t fourier) Inverse(x tensor.Value) tensor.Value {
 	return sum.Mul(1 / float64(tensor.NumElements(t.shape)))
 }
 
-// LogAbsDetJacobian is that of the parts that are free, as NumPyro has it.
+// LogAbsDetJacobian is taken over the free real and imaginary parts, as in NumPyro.
 func (t fourier) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
-	size, own := float64(tensor.NumElements(t.shape)), 1.0 // numbers that are their own conjugates
+	size, own := float64(tensor.NumElements(t.shape)), 1.0 // own counts the self-conjugate coefficients
 	for _, n := range t.shape {
 		own *= float64(2 - n%2)
 	}
@@ -105,8 +106,8 @@ func (t fourier) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 	return tensor.ZerosLike(sumOver(u, len(t.shape))).Add(log)
 }
 
-// PackRealFastFourierCoefficientsTransform maps n real numbers to the coefficients that RealFastFourierTransform has of a vector of that length:
-// the real parts, then the imaginary ones that aren't 0.
+// PackRealFastFourierCoefficientsTransform maps n real numbers to the RealFastFourierTransform coefficients of a vector
+// of length n. The input holds the real parts, then the imaginary parts that are not identically 0.
 func PackRealFastFourierCoefficientsTransform(n int) Bijector {
 	if n < 1 {
 		tensor.Fail("PackRealFastFourierCoefficientsTransform", "length %d, want at least 1", n)
@@ -132,7 +133,8 @@ func (t packed) Inverse(x tensor.Value) tensor.Value {
 
 func (t packed) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value { return tensor.ZerosLike(u.Sum(-1)) }
 
-// PositiveDefiniteCirculantVector returns the set of the first rows of positive definite circulant n×n matrices, as CirculantNormal takes them.
+// PositiveDefiniteCirculantVector returns the set of first rows of positive definite circulant n×n matrices, which
+// CirculantNormal takes.
 func PositiveDefiniteCirculantVector(n int) Constraint {
 	if n < 1 {
 		tensor.Fail("PositiveDefiniteCirculantVector", "length %d, want at least 1", n)
@@ -154,7 +156,7 @@ func (c circulantRow) String() string {
 }
 func (c circulantRow) Bijector() Bijector { return circulantExp{fourier{[]int{c.n}}} }
 
-// circulantExp maps the logarithms of the n/2+1 different eigenvalues to the first row.
+// circulantExp maps the logarithms of the n/2+1 distinct eigenvalues to the first row.
 type circulantExp struct{ fourier }
 
 func (t circulantExp) CodomainDim() int                 { return 1 }
@@ -171,7 +173,7 @@ func (t circulantExp) Inverse(x tensor.Value) tensor.Value {
 	return t.fourier.Forward(x).Take(0, -1).Log()
 }
 
-// LogAbsDetJacobian takes the first n/2+1 entries as coordinates: their matrix of cosines has the determinant n^(-(n/2+1)/2).
+// LogAbsDetJacobian takes the first n/2+1 entries as coordinates: their cosine matrix has determinant n^(-(n/2+1)/2).
 func (t circulantExp) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 	return u.Sum(-1).Sub(tensor.Lift(float64(t.shape[0])).Log().Mul(float64(t.half()) / 2))
 }

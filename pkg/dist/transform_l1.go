@@ -4,8 +4,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// L1Ball is the set of vectors whose absolute values add up to 1 at most, Sphere that of vectors of length 1. Chains can't move on a
-// Sphere, but on a UnitVector.
+// L1Ball is the set of vectors whose absolute values sum to at most 1, and Sphere is the set of unit vectors. Sphere
+// has no bijector, so use UnitVector for a latent site.
 var (
 	L1Ball Constraint = l1Ball{}
 	Sphere Constraint = sphere{}
@@ -26,14 +26,15 @@ func (sphere) EventDim() int                     { return 1 }
 func (sphere) Discrete() bool                    { return false }
 func (sphere) String() string                    { return "a vector of length 1" }
 
-// L1BallTransform maps vectors into the ball: |x_i| is the part |tanh u_i| of what the entries before leave of 1.
+// L1BallTransform maps vectors into the L1 ball by stick breaking: |x_i| is the fraction |tanh u_i| of the length that
+// the earlier entries leave.
 var L1BallTransform Bijector = l1BallTransform{}
 
 type l1BallTransform struct{ vectors }
 
 func (l1BallTransform) Image(Constraint) Constraint { return L1Ball }
 
-// logLeft returns the logarithms of what the entries before leave: 1 - |tanh u| is 2/(1 + exp 2|u|).
+// logLeft returns the log of the stick length that remains before each entry, using 1 - |tanh u| = 2/(1 + exp 2|u|).
 func logLeft(u tensor.Value) tensor.Value {
 	return shifted(u.Abs().Mul(2.0).Softplus().Neg().Add(log2).Cumsum(-1))
 }
@@ -50,8 +51,9 @@ func (l1BallTransform) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 	return logSech2(u).Add(logLeft(u)).Sum(-1)
 }
 
-// SimplexToOrderedTransform maps K probabilities to the K-1 cutpoints of an ordered logistic outcome that give them to someone whose
-// predictor is anchor: a prior for cutpoints is a Dirichlet one for probabilities.
+// SimplexToOrderedTransform maps K probabilities to the K-1 cutpoints at which an ordered logistic outcome with
+// predictor anchor has those probabilities. A Dirichlet prior on the probabilities thus induces a prior on the
+// cutpoints.
 func SimplexToOrderedTransform(anchor any) Bijector {
 	p := newParams("SimplexToOrderedTransform")
 	return simplexToOrdered{anchor: p.real("anchor", anchor)}
@@ -66,7 +68,7 @@ func (simplexToOrdered) ConstrainedShape(u []int) []int   { return resized(u, u[
 func (simplexToOrdered) UnconstrainedShape(x []int) []int { return resized(x, x[len(x)-1]+1) }
 func (simplexToOrdered) Image(Constraint) Constraint      { return Ordered }
 
-// sums returns the probabilities up to each cutpoint and beyond it.
+// sums returns the total probability below and above each cutpoint.
 func (simplexToOrdered) sums(u tensor.Value) (below, above tensor.Value) {
 	n := u.Dim(-1)
 	return u.Cumsum(-1).Slice(-1, 0, n-1), u.ReverseCumsum(-1).Slice(-1, 1, n)
@@ -87,7 +89,8 @@ func (t simplexToOrdered) Inverse(x tensor.Value) tensor.Value {
 	return tensor.Concat(-1, c.Sigmoid(), edge.Add(1.0)).Mul(tensor.Concat(-1, edge.Add(1.0), c.Neg().Sigmoid())).Mul(gaps)
 }
 
-// LogAbsDetJacobian takes the first K-1 probabilities as coordinates: the derivative is triangular, with 1/(F(1-F)) on the diagonal.
+// LogAbsDetJacobian takes the first K-1 probabilities as coordinates: the Jacobian is triangular, with 1/(F(1-F)) on
+// the diagonal.
 func (t simplexToOrdered) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 	below, above := t.sums(u)
 	return below.Log().Add(above.Log()).Sum(-1).Neg()

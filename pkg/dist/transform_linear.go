@@ -7,11 +7,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Linear maps of vectors that keep distances, so that their Jacobian is 1.
+// Orthogonal linear maps of vectors. Their absolute Jacobian determinant is 1.
 var (
-	// DiscreteCosineTransform is the orthonormal cosine transform of type II: smooth vectors have most of their weight in front.
+	// DiscreteCosineTransform is the orthonormal type-II discrete cosine transform. It concentrates a smooth vector in
+	// the leading coefficients.
 	DiscreteCosineTransform Bijector = rotation{matrix: cosines}
-	// HaarTransform is the transform of Haar's wavelets: half-sums and half-differences, then those of the half-sums.
+	// HaarTransform is the Haar wavelet transform: scaled sums and differences of adjacent pairs, applied recursively
+	// to the sums.
 	HaarTransform Bijector = rotation{matrix: haar}
 )
 
@@ -31,7 +33,7 @@ func (t rotation) Inverse(x tensor.Value) tensor.Value {
 }
 func (rotation) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value { return tensor.ZerosLike(u.Sum(-1)) }
 
-// cosines has √(2/n) cos(π(2j+1)k/2n) in row k, and 1/√n in the first.
+// cosines returns the DCT-II matrix: √(2/n) cos(π(2j+1)k/2n) in row k, and 1/√n in the first row.
 func cosines(n int) tensor.Value {
 	angles, sizes := make([][]float64, n), make([][]float64, n)
 	for k := range angles {
@@ -44,8 +46,8 @@ func cosines(n int) tensor.Value {
 	return tensor.Lift(angles).Cos().Mul(sizes)
 }
 
-// haar has the wavelets of a vector of n entries in its rows: sums and differences of neighbours over √2, of the sums again, and so on. An
-// entry without a neighbour is a sum as it is.
+// haar returns the matrix whose rows are the Haar wavelets of length n: sums and differences of adjacent pairs divided
+// by √2, applied recursively to the sums. An unpaired entry passes unchanged to the next level as a sum.
 func haar(n int) tensor.Value {
 	m := make([][]float64, n)
 	for i := range m {
@@ -69,7 +71,7 @@ func haar(n int) tensor.Value {
 	return tensor.Lift(m)
 }
 
-// PermuteTransform returns x with x_i = u_order[i]; order has each of 0 … n-1 once.
+// PermuteTransform is x_i = u_order[i], where order is a permutation of 0 … n-1.
 func PermuteTransform(order ...int) Bijector {
 	back := make([]int, len(order))
 	for i := range back {
@@ -126,8 +128,8 @@ func (t choleskyAffine) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 	return broadcastWith(t.tril.Diagonal().Log().Sum(-1), u.Shape()[:u.Rank()-1])
 }
 
-// RecursiveLinearTransform maps innovations u_t to the path x_t = transition·x_(t-1) + u_t from 0: the last two axes are steps and the
-// entries of a vector.
+// RecursiveLinearTransform maps innovations u_t to the path x_t = transition·x_(t-1) + u_t, starting from 0. The last
+// two axes index the steps and the vector entries.
 func RecursiveLinearTransform(transition any) Bijector {
 	p := newParams("RecursiveLinearTransform")
 	t := recursive{p.take("transition_matrix", transition, 2, "a finite number", isFinite)}
@@ -172,7 +174,7 @@ func (recursive) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 	return tensor.ZerosLike(u.Sum(-2, -1))
 }
 
-// ReshapeTransform gives the last axes, of the shape from, the shape to.
+// ReshapeTransform reshapes the trailing axes from the shape from to the shape to.
 func ReshapeTransform(from, to []int) Bijector {
 	if tensor.NumElements(from) != tensor.NumElements(to) {
 		tensor.Fail("ReshapeTransform", "from %v to %v", from, to)
@@ -191,7 +193,7 @@ func replaced(shape, old, with []int) []int {
 func (t reshaped) ConstrainedShape(u []int) []int   { return replaced(u, t.from, t.to) }
 func (t reshaped) UnconstrainedShape(x []int) []int { return replaced(x, t.to, t.from) }
 
-// Image knows sets of scalars, which have any shape.
+// Image preserves elementwise constraints, which apply to any shape.
 func (t reshaped) Image(c Constraint) Constraint {
 	if i, ok := c.(independent); ok {
 		return Independent(i.base, len(t.to))

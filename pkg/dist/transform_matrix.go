@@ -9,11 +9,12 @@ import (
 
 // Bijectors from vectors onto matrices.
 var (
-	// CorrCholeskyTransform maps n(n-1)/2 numbers, row by row below the diagonal, to a Cholesky factor of a correlation
-	// matrix: their tanh are partial correlations (Lewandowski, Kurowicka & Joe 2009; NumPyro's and Stan's form).
+	// CorrCholeskyTransform maps n(n-1)/2 numbers, one per entry below the diagonal in row order, to the Cholesky
+	// factor of a correlation matrix. Their tanh values are partial correlations (Lewandowski, Kurowicka & Joe 2009),
+	// as in NumPyro and Stan.
 	CorrCholeskyTransform Bijector = corrCholesky{}
-	// LowerCholeskyTransform maps n(n+1)/2 numbers to a lower triangular matrix with positive diagonal: row by row what
-	// is below the diagonal, then the logarithms of the diagonal (NumPyro's order).
+	// LowerCholeskyTransform maps n(n+1)/2 numbers to a lower triangular matrix with a positive diagonal. As in
+	// NumPyro, the input holds the entries below the diagonal, row by row, then the logarithms of the diagonal.
 	LowerCholeskyTransform Bijector = lowerCholesky{}
 	// PositiveDefiniteTransform is LowerCholeskyTransform followed by L → L·Lᵀ.
 	PositiveDefiniteTransform Bijector = outerProduct{LowerCholeskyTransform}
@@ -66,7 +67,7 @@ func onDiagonal(n int) tensor.Value {
 	return tensor.Iota(tensor.I32, 0, n, n).Eq(tensor.Iota(tensor.I32, 1, n, n))
 }
 
-// triangles is what bijectors from vectors to matrices share.
+// triangles holds the methods that bijectors from vectors to matrices share.
 type triangles struct{}
 
 func (triangles) DomainDim() int   { return 1 }
@@ -96,7 +97,7 @@ func logSech2(u tensor.Value) tensor.Value {
 	return a.Mul(-2.0).Softplus().Add(a).Sub(math.Ln2).Mul(-2.0)
 }
 
-// Forward gives row i the entries z_ij √Π_{k<j}(1-z_ik²) for j < i and the last root itself on the diagonal.
+// Forward gives row i the entries z_ij √Π_{k<j}(1-z_ik²) for j < i, and √Π_{k<i}(1-z_ik²) on the diagonal.
 func (corrCholesky) Forward(u tensor.Value) tensor.Value {
 	n := order(u.Dim(-1)) + 1
 	logs := strictlyLower(logSech2(u), n)
@@ -105,20 +106,20 @@ func (corrCholesky) Forward(u tensor.Value) tensor.Value {
 	return z.Mul(before.Mul(0.5).Exp())
 }
 
-// shifted returns v moved right by one along the last axis, a zero first.
+// shifted returns v shifted right by one along the last axis, with a leading zero.
 func shifted(v tensor.Value) tensor.Value {
 	return tensor.Concat(-1, zeros(resized(v.Shape(), 1)), v.Slice(-1, 0, v.Dim(-1)-1))
 }
 
-// Inverse: tanh u = x_ij/√(x_ij² + a) with a = Σ_{k>j} x_ik², hence sinh u = x_ij/√a.
+// Inverse uses tanh u = x_ij/√(x_ij² + a) with a = Σ_{k>j} x_ik², hence sinh u = x_ij/√a.
 func (corrCholesky) Inverse(x tensor.Value) tensor.Value {
 	after := shifted(x.Square().Reverse(-1).Cumsum(-1)).Reverse(-1)
 	root := tensor.Select(after.Gt(0.0), after, 1.0).Sqrt()
 	return arsinh(fromStrictlyLower(x.Div(root)))
 }
 
-// LogAbsDetJacobian: dx_ij/du_ij = (1-z_ij²)·√Π_{k<j}(1-z_ik²), and the matrix of derivatives is triangular, so that entry
-// j of row i counts 1 + (i-1-j)/2 times.
+// LogAbsDetJacobian uses dx_ij/du_ij = (1-z_ij²)·√Π_{k<j}(1-z_ik²). The Jacobian is triangular, so entry j of row i has
+// the weight 1 + (i-1-j)/2.
 func (corrCholesky) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 	n := order(u.Dim(-1)) + 1
 	if n < 2 {
@@ -163,7 +164,7 @@ func (lowerCholesky) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 	return u.Slice(-1, size-order(size), size).Sum(-1)
 }
 
-// outerProduct follows a bijector onto Cholesky factors L by L → L·Lᵀ.
+// outerProduct composes a bijector onto Cholesky factors L with L → L·Lᵀ.
 type outerProduct struct{ Bijector }
 
 func (t outerProduct) Forward(u tensor.Value) tensor.Value {
@@ -178,8 +179,9 @@ func (t outerProduct) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 	return t.Bijector.LogAbsDetJacobian(u, l).Add(outerJacobian(l, t.Bijector == LowerCholeskyTransform))
 }
 
-// outerJacobian returns the log |det| of the derivative of L·Lᵀ by L. The entries of the product on and below the diagonal depend on those of L
-// through a triangular matrix with L_jj at (i, j), i > j, and 2L_jj at (j, j); a correlation matrix has no free diagonal.
+// outerJacobian returns the log |det| of the Jacobian of L·Lᵀ with respect to L. For the lower triangle of the product
+// the Jacobian is triangular, with L_jj for entry (i, j), i > j, and 2L_jj for entry (j, j). diagonal is false for a
+// correlation matrix, whose diagonal is not free.
 func outerJacobian(l tensor.Value, diagonal bool) tensor.Value {
 	n := l.Dim(-1)
 	free := 0.0

@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// IndependentTransform is base, whose last n batch axes count as axes of one value: its Jacobian sums over them.
+// IndependentTransform returns base with its last n batch axes treated as event axes: the log Jacobian sums over them.
 func IndependentTransform(base Bijector, n int) Bijector {
 	if n < 0 {
 		tensor.Fail("IndependentTransform", "%d axes", n)
@@ -16,7 +16,7 @@ func IndependentTransform(base Bijector, n int) Bijector {
 	return reinterpreted{base, n}
 }
 
-// InverseTransform is the way back of t.
+// InverseTransform returns the inverse of t.
 func InverseTransform(t Bijector) Bijector {
 	if back, ok := t.(inverted); ok {
 		return back.of
@@ -36,7 +36,8 @@ func (t inverted) CodomainDim() int                 { return t.of.DomainDim() }
 func (t inverted) ConstrainedShape(u []int) []int   { return t.of.UnconstrainedShape(u) }
 func (t inverted) UnconstrainedShape(x []int) []int { return t.of.ConstrainedShape(x) }
 
-// Image knows where products of Cholesky factors lie; others come from all of the space.
+// Image is exact for the inverses of the Cholesky transforms. Other bijectors are assumed to have an unconstrained
+// domain.
 func (t inverted) Image(Constraint) Constraint {
 	if f, ok := t.of.(factorOf); ok && f.Positive {
 		return PositiveDefinite
@@ -46,10 +47,10 @@ func (t inverted) Image(Constraint) Constraint {
 	return Independent(Real, t.of.DomainDim())
 }
 
-// parts is an array of which stretches along an axis belong to different sets, or go through different maps.
+// parts divides an array along an axis into segments, which have different constraints or bijectors.
 type parts struct {
 	axis    int   // negative
-	lengths []int // of the stretches of constrained values
+	lengths []int // of the constrained segments
 }
 
 func partsOf(name string, axis int, lengths []int, n int) parts {
@@ -59,7 +60,7 @@ func partsOf(name string, axis int, lengths []int, n int) parts {
 	return parts{axis, slices.Clone(lengths)}
 }
 
-// split returns the stretches of x, whose lengths are given.
+// split returns the segments of x with the given lengths.
 func (p parts) split(x tensor.Value, lengths []int) []tensor.Value {
 	total := 0
 	for _, n := range lengths {
@@ -76,8 +77,9 @@ func (p parts) split(x tensor.Value, lengths []int) []tensor.Value {
 	return out
 }
 
-// Cat returns the set of arrays that have, one after another along an axis, lengths[i] elements of sets[i]: Cat(-1, []int{2, 3}, Positive, Simplex)
-// has vectors of two positive numbers and three probabilities. The axis is counted from the right.
+// Cat returns the set of arrays that are concatenations along an axis, with lengths[i] elements from sets[i]. For
+// example, Cat(-1, []int{2, 3}, Positive, Simplex) holds vectors of two positive numbers followed by three
+// probabilities. The axis is counted from the right.
 func Cat(axis int, lengths []int, sets ...Constraint) Constraint {
 	return cat{partsOf("Cat", axis, lengths, len(sets)), slices.Clone(sets)}
 }
@@ -117,7 +119,7 @@ func (c cat) String() string {
 	return "joined of " + strings.Join(texts, ", ")
 }
 
-// Bijector panics with a *tensor.Error where a part has none.
+// Bijector panics with a *tensor.Error if a part has no bijector.
 func (c cat) Bijector() Bijector {
 	maps := make([]Bijector, len(c.sets))
 	for i, s := range c.sets {
@@ -130,8 +132,9 @@ func (c cat) Bijector() Bijector {
 	return CatTransform(c.axis, c.lengths, maps...)
 }
 
-// CatTransform applies maps[i] to the i-th stretch of an array along an axis, counted from the right; lengths are those of the results. Maps of
-// numbers and vectors can be joined, not those that change the number of axes.
+// CatTransform applies maps[i] to the i-th segment of an array along an axis, counted from the right. lengths are the
+// lengths of the output segments. Scalar and vector bijectors can be combined, but not those that change the number of
+// axes.
 func CatTransform(axis int, lengths []int, maps ...Bijector) Bijector {
 	t := catTransform{partsOf("CatTransform", axis, lengths, len(maps)), slices.Clone(maps), nil}
 	for i, m := range maps {
@@ -147,7 +150,7 @@ func CatTransform(axis int, lengths []int, maps ...Bijector) Bijector {
 type catTransform struct {
 	parts
 	maps []Bijector
-	free []int // lengths of the stretches on unconstrained space
+	free []int // lengths of the unconstrained segments
 }
 
 func (t catTransform) DomainDim() int {
@@ -186,7 +189,7 @@ func (t catTransform) LogAbsDetJacobian(u, x tensor.Value) tensor.Value {
 	return sum
 }
 
-// shape returns a shape with another length along the axis.
+// shape returns the shape x with the sum of lengths along the axis.
 func (t catTransform) shape(x []int, lengths []int) []int {
 	out := slices.Clone(x)
 	out[len(x)+t.axis] = 0
@@ -208,7 +211,8 @@ func (t catTransform) Image(c Constraint) Constraint {
 	return cat{t.parts, sets}
 }
 
-// Unpack returns the parts of vectors in the shapes given, which follow one another in the last axis of v; what is left over is an error.
+// Unpack splits the last axis of v into consecutive parts with the given shapes. It fails if their sizes do not sum to
+// the length of that axis.
 func Unpack(v tensor.Value, shapes ...[]int) []tensor.Value {
 	lengths := make([]int, len(shapes))
 	for i, s := range shapes {

@@ -6,14 +6,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// HaarTransformAlong is NumPyro's HaarTransform: wavelets along an axis, counted from the right (-1 is the last), from coarse to fine; flip turns
-// the axis round first. Its Jacobian is 1.
+// HaarTransformAlong is NumPyro's HaarTransform: the Haar wavelet transform along an axis, counted from the right (-1
+// is the last), with coefficients ordered from coarse to fine. flip reverses the axis first. Its absolute Jacobian
+// determinant is 1.
 func HaarTransformAlong(axis int, flip bool) Bijector {
 	return alongAxis("HaarTransformAlong", axis, rotation{matrix: func(n int) tensor.Value { return tensor.Lift(wavelets(n, flip)) }}, nil)
 }
 
-// DiscreteCosineTransformAlong is NumPyro's DiscreteCosineTransform: frequencies along an axis, counted from the right, each multiplied by
-// itself to the power smooth: 0 leaves white noise white, 1 makes it of a random walk, 2 of a path that has a slope. Its Jacobian is 1.
+// DiscreteCosineTransformAlong is NumPyro's DiscreteCosineTransform: the discrete cosine transform along an axis,
+// counted from the right, with each coefficient weighted by its frequency to the power smooth. smooth 0 maps white
+// noise to white noise, 1 whitens a random walk, and 2 whitens a differentiable path. Its absolute Jacobian determinant
+// is 1.
 func DiscreteCosineTransformAlong(axis int, smooth float64) Bijector {
 	if !isFinite(smooth) {
 		tensor.Fail("DiscreteCosineTransformAlong", "smooth is %v, want a finite number", smooth)
@@ -39,7 +42,7 @@ func alongAxis(name string, axis int, t rotation, weight func(n int) tensor.Valu
 	return along{rotation: t, axis: axis, weight: weight}
 }
 
-// along is a rotation of an axis, whose results are multiplied by weights with the product 1.
+// along applies a rotation along an axis, then multiplies by weights whose product is 1.
 type along struct {
 	rotation
 	axis   int
@@ -70,8 +73,8 @@ func (t along) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 	return tensor.ZerosLike(sumOver(u, -t.axis))
 }
 
-// wavelets returns the matrix of Haar's transform: the sum of all blocks, then the differences of halves from the coarsest to the finest, each
-// followed by the element that its level had left over.
+// wavelets returns the matrix of the Haar transform: the overall sum, then the differences from the coarsest level to
+// the finest, each level followed by its unpaired element, if any.
 func wavelets(n int, flip bool) [][]float64 {
 	sums := make([][]float64, n)
 	for i := range sums {

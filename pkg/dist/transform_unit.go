@@ -2,14 +2,16 @@ package dist
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// UnitVector is Sphere as a set that chains can move on: Stan's unit_vector. They move any vector, whose direction counts.
+// UnitVector is Sphere with a map from unconstrained space, like Stan's unit_vector. The sampler moves an unconstrained
+// vector, which is normalised to unit length.
 var UnitVector Bijectable = unitVector{}
 
 type unitVector struct{ sphere }
 
 func (unitVector) Bijector() Bijector { return direction{} }
 
-// direction is no bijection. A standard normal density of what it maps stands in the place of a Jacobian: it favours no direction, and holds the length.
+// direction normalises a vector, which is not a bijection. A standard normal density on the input replaces the
+// Jacobian: it is uniform over directions and keeps the length from drifting.
 type direction struct{ vectors }
 
 func (direction) Forward(u tensor.Value) tensor.Value {

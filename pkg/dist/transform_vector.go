@@ -6,10 +6,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Bijectors onto vectors of constrained form.
+// Bijectors onto constrained vectors.
 var (
-	// StickBreakingTransform maps K-1 numbers to a simplex of K as Stan does: z_k = sigmoid(u_k - log(K-k)), x_k is the
-	// part z_k of what x_1 … x_(k-1) leave. u = 0 is the uniform vector.
+	// StickBreakingTransform maps K-1 numbers to a K-simplex, as Stan does: z_k = sigmoid(u_k - log(K-k)), and x_k is
+	// the fraction z_k of the stick that x_1 … x_(k-1) leave. u = 0 maps to the uniform vector.
 	StickBreakingTransform Bijector = stickBreaking{}
 	// OrderedTransform maps numbers to an increasing vector: x_1 = u_1, x_k = x_(k-1) + exp u_k.
 	OrderedTransform Bijector = ordered{}
@@ -17,7 +17,7 @@ var (
 	PositiveOrderedTransform Bijector = positiveOrdered{}
 )
 
-// vectors is what bijectors between vectors of one length share.
+// vectors holds the methods that length-preserving vector bijectors share.
 type vectors struct{}
 
 func (vectors) DomainDim() int                   { return 1 }
@@ -46,7 +46,7 @@ func stickOffsets(n int) tensor.Value {
 	return tensor.Lift(rest).Log()
 }
 
-// zeros returns zeros that take the dtype of what they meet.
+// zeros returns zeros that adopt the dtype of the other operand.
 func zeros(shape []int) tensor.Value { return tensor.Full(0.0, shape...) }
 
 // logSimplex returns log x for x = Forward(u): log z_k plus the sum of log(1-z_j) for j < k.

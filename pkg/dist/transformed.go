@@ -8,15 +8,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TransformedDist is the distribution of the transforms, one after another, of a draw from Base.
+// TransformedDist is the distribution of a draw from Base after Transforms are applied in order.
 type TransformedDist struct {
 	shape
 	Base       Distribution
 	Transforms []Bijector
 }
 
-// Transformed returns the distribution of t_n(… t_1(X)) for X ~ base. Transforms of vectors take the last batch axes of a
-// scalar base as their event axes.
+// Transformed returns the distribution of t_n(… t_1(X)) for X ~ base. Vector transforms treat the last batch axes of a
+// scalar base as event axes.
 func Transformed(base Distribution, transforms ...Bijector) TransformedDist {
 	t := Compose(transforms...)
 	if lack := t.DomainDim() - len(base.Event()); lack > 0 {
@@ -32,8 +32,9 @@ func Transformed(base Distribution, transforms ...Bijector) TransformedDist {
 	return TransformedDist{shape{whole[:cut], whole[cut:]}, base, slices.Clone(transforms)}
 }
 
-// OffDomain says which transform is of positive numbers, or of simplexes, and gets others, or returns "". The density is then that of the base
-// where the transform has a value, and its integral isn't 1. A bound that isn't known while tracing may be right.
+// OffDomain returns a message if a transform that needs positive numbers or a simplex receives other values, and ""
+// otherwise. In that case the density is the base's on the transform's domain only, and does not integrate to 1. A
+// bound that is not known at trace time is assumed to be valid.
 func (d TransformedDist) OffDomain() string {
 	values := d.Base.Support()
 	for _, t := range d.Transforms {
@@ -99,7 +100,8 @@ func (d TransformedDist) bijector() Bijector { return Compose(d.Transforms...) }
 // Support is the image of the base's support.
 func (d TransformedDist) Support() Constraint { return d.bijector().Image(d.Base.Support()) }
 
-// ExpandTo widens the base: elements that parameters of the transforms had multiplied become independent.
+// ExpandTo expands the base. Elements that shared a base draw through broadcast transform parameters become
+// independent.
 func (d TransformedDist) ExpandTo(batch []int) Distribution {
 	return Transformed(Expand(d.Base, batch...), d.Transforms...)
 }
@@ -111,7 +113,7 @@ func (d TransformedDist) LogProb(y tensor.Value) tensor.Value {
 		support, axes = i.base, i.n
 	}
 	switch c := support.(type) {
-	case bounded: // outside, the inverse may be NaN, and its derivative with it
+	case bounded: // outside the support, the inverse and its derivative may be NaN
 		in := c.Check(y)
 		return d.full(within(allOver(in, axes), d.density(t, tensor.Select(in, y, t.Forward(tensor.Lift(0.5))))))
 	case structured:
@@ -137,7 +139,7 @@ func (d TransformedDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return d.bijector().Forward(base.Sample(k, sample...))
 }
 
-// slope returns the sign of the derivative of a map of numbers, and false for other maps.
+// slope returns the sign of the derivative of a scalar bijector, and false for other bijectors.
 func slope(t Bijector) (tensor.Value, bool) {
 	switch t := t.(type) {
 	case identity, exponential, sigmoid, softplus, affineSigmoid:
@@ -178,7 +180,7 @@ func (d TransformedDist) LogSF(x tensor.Value) tensor.Value {
 }
 func (d TransformedDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// rising returns whether the map of numbers rises.
+// rising returns whether the scalar bijector is increasing.
 func (d TransformedDist) rising() tensor.Value {
 	s, ok := slope(d.bijector())
 	if !ok || len(d.event) > 0 {
@@ -187,7 +189,7 @@ func (d TransformedDist) rising() tensor.Value {
 	return s.Gt(0.0)
 }
 
-// logs returns log P(X ≤ y) and log P(X > y), those of the base where the map rises.
+// logs returns log P(X ≤ y) and log P(X > y) from the tails of the base, swapped if the bijector is decreasing.
 func (d TransformedDist) logs(y tensor.Value) (below, above tensor.Value) {
 	up, t, base := d.rising(), d.bijector(), cdfOf("Transformed", d.Base)
 	low, high := ends(d.Support())
@@ -206,8 +208,8 @@ func (d TransformedDist) quantile(logp, logq tensor.Value) tensor.Value {
 	return d.full(d.bijector().Forward(x))
 }
 
-// AsTransformed returns d as the distribution of a transform of another one: what Transformed makes, LogNormal and LogitNormal, with event axes that
-// ToEvent has made too; ok is false where it is none.
+// AsTransformed returns d as a transform of a base distribution. It recognises Transformed, LogNormal and LogitNormal,
+// looking through ToEvent. ok is false for other distributions.
 func AsTransformed(d Distribution) (_ TransformedDist, ok bool) {
 	switch d := d.(type) {
 	case TransformedDist:

@@ -5,7 +5,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TriangularDist has a density that rises in a straight line from Low to Peak and falls in one to High.
+// TriangularDist has a density that rises linearly from Low to Peak and falls linearly to High.
 type TriangularDist struct {
 	shape
 	Low, High, Peak tensor.Value
@@ -31,13 +31,13 @@ func Triangular(low, high, peak any) TriangularDist {
 func (d TriangularDist) Support() Constraint               { return bounded{lo: d.Low, hi: d.High} }
 func (d TriangularDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// side returns whether x is below the peak, its distance from the end on that side, and how far the peak is from there. At the ends of
-// the interval a side without width is not used.
+// side returns whether x is below the peak, its distance from the bound on that side, and the distance from that bound
+// to the peak. It avoids a side of zero width when the peak is at a bound.
 func (d TriangularDist) side(x tensor.Value) (rising, from, width tensor.Value) {
 	rising = x.Lt(d.Peak)
 	from = tensor.Select(rising, x.Sub(d.Low), d.High.Sub(x))
 	width = tensor.Select(rising, d.Peak.Sub(d.Low), d.High.Sub(d.Peak))
-	flat := width.Eq(0.0) // the peak is the upper end, and x is there
+	flat := width.Eq(0.0) // x and the peak are both at the upper bound
 	return rising, tensor.Select(flat, 1.0, from), tensor.Select(flat, 1.0, width)
 }
 
@@ -60,7 +60,7 @@ func (d TriangularDist) Variance() tensor.Value {
 	return d.filled(d.High.Sub(d.Low).Square().Sub(sides).Mul(1.0 / 18))
 }
 
-// tail returns whether x is below the peak, and the log probability of what lies beyond it on that side.
+// tail returns whether x is below the peak, and the log probability of the tail beyond x on that side.
 func (d TriangularDist) tail(x tensor.Value) (rising, log tensor.Value) {
 	rising, from, width := d.side(x.Clamp(d.Low, d.High))
 	return rising, from.Log().Mul(2.0).Sub(width.Log()).Sub(d.High.Sub(d.Low).Log())
@@ -77,7 +77,7 @@ func (d TriangularDist) LogSF(x tensor.Value) tensor.Value {
 }
 func (d TriangularDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// kink is where the quantile function is not smooth.
+// kink returns the point at which the quantile function is not smooth.
 func (d TriangularDist) kink() tensor.Value { return d.Peak }
 
 func (d TriangularDist) quantile(logp, logq tensor.Value) tensor.Value {

@@ -9,22 +9,23 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TruncatedDist is Base given that it lies in [Low, High]; an absent bound does not limit.
+// TruncatedDist is Base conditioned to lie in [Low, High]. An absent bound leaves that side untruncated.
 type TruncatedDist struct {
 	shape
 	Base      Distribution
 	Low, High tensor.Value
 
 	base    quantiler
-	edge    tensor.Value // what is above it is not below Low: Low itself, for counts Low-1
+	edge    tensor.Value // the exclusive lower bound: Low, or Low-1 for counts
 	logMass tensor.Value // log P(Low ≤ X ≤ High) under Base
 }
 
-// Truncated returns base given that it lies between low and high, both included; nil is no bound. The base needs a distribution function, as
-// all scalar distributions of this package have but VonMises, BetaNegativeBinomial, Horseshoe and TruncatedPolyaGamma.
+// Truncated returns base conditioned to lie between low and high, inclusive. A nil bound leaves that side untruncated.
+// The base must have a CDF, as all scalar distributions in this package do except VonMises, BetaNegativeBinomial,
+// Horseshoe and TruncatedPolyaGamma.
 //
-// Probabilities are computed in logarithms and from the nearer tail, so that bounds far out in either tail are as good as
-// others: both at 30 standard deviations, say.
+// Probabilities are computed on the log scale and from the nearer tail, so they stay accurate for bounds far into
+// either tail, for example with both 30 standard deviations from the mean.
 func Truncated(base Distribution, low, high any) TruncatedDist {
 	q, ok := quantilerOf(base)
 	if !ok {
@@ -47,7 +48,7 @@ func Truncated(base Distribution, low, high any) TruncatedDist {
 			d.edge = d.Low.Sub(1.0)
 		}
 	} else if _, ok := base.(HurdleDist); ok && d.Low.IsValid() {
-		d.edge = tensor.Select(d.Low.Gt(0.0), d.Low, -1.0) // the probability of 0 itself counts
+		d.edge = tensor.Select(d.Low.Gt(0.0), d.Low, -1.0) // include the point mass at 0
 	}
 	batch, ok := tensor.BroadcastShapes(p.shape().batch, base.Batch())
 	if !ok {
@@ -61,7 +62,7 @@ func Truncated(base Distribution, low, high any) TruncatedDist {
 	return d
 }
 
-// finiteBound returns an absent Value for an infinity known while tracing.
+// finiteBound returns an absent Value for a bound that is known at trace time to be infinite.
 func finiteBound(v tensor.Value, sign int) tensor.Value {
 	if v.IsValid() && allStatic(v, func(x float64) bool { return math.IsInf(x, sign) }) {
 		return tensor.Value{}
@@ -69,7 +70,7 @@ func finiteBound(v tensor.Value, sign int) tensor.Value {
 	return v
 }
 
-// rounded returns a bound as an integer, while tracing where it is a known number.
+// rounded rounds a bound to an integer, at trace time if it is a known scalar.
 func rounded(v tensor.Value, static func(float64) float64, traced func(tensor.Value) tensor.Value) tensor.Value {
 	if !v.IsValid() {
 		return v
@@ -80,14 +81,14 @@ func rounded(v tensor.Value, static func(float64) float64, traced func(tensor.Va
 	return traced(v)
 }
 
-// familyName returns the constructor's name of one of this package's distributions.
+// familyName returns the constructor name of one of this package's distributions.
 func familyName(d Distribution) string {
 	name := fmt.Sprintf("%T", d)
 	return strings.TrimSuffix(name[strings.LastIndex(name, ".")+1:], "Dist")
 }
 
-// logBetween returns log P(low < X ≤ high). Between two bounds it is a difference of the probabilities beyond them in the
-// tail where these are smaller.
+// logBetween returns log P(low < X ≤ high). With two bounds it subtracts CDFs or survival functions, whichever are
+// smaller.
 func logBetween(d CDF, low, high tensor.Value) tensor.Value {
 	switch {
 	case !low.IsValid() && !high.IsValid():
@@ -109,7 +110,7 @@ func logBetween(d CDF, low, high tensor.Value) tensor.Value {
 	return between
 }
 
-// Support is the base's within the bounds.
+// Support returns the base's support intersected with the bounds.
 func (d TruncatedDist) Support() Constraint {
 	if s, ok := d.Base.Support().(integers); ok {
 		return d.integers(s)
@@ -136,7 +137,7 @@ func (d TruncatedDist) Support() Constraint {
 	return out
 }
 
-// integers is the support of a truncated count.
+// integers returns the support of a truncated count distribution.
 func (d TruncatedDist) integers(s integers) Constraint {
 	s.name = ""
 	if d.Low.IsValid() {
@@ -151,7 +152,7 @@ func (d TruncatedDist) integers(s integers) Constraint {
 	return s
 }
 
-// tighter combines two bounds, while tracing where both are known numbers.
+// tighter combines two bounds, at trace time if both are known scalars.
 func tighter(a, b tensor.Value, static func(x, y float64) float64, traced func(x tensor.Value, y any) tensor.Value) tensor.Value {
 	x, okX := tensor.Static(a)
 	y, okY := tensor.Static(b)
@@ -166,7 +167,7 @@ func (d TruncatedDist) ExpandTo(batch []int) Distribution { d.batch = batch; ret
 func (d TruncatedDist) LogProb(x tensor.Value) tensor.Value {
 	density := d.Base.LogProb
 	if p, ok := d.Base.(PoissonDist); ok && d.High.IsValid() && areModerate(d.High) {
-		density = p.logProbOfEach // latent counts are summed out one by one
+		density = p.logProbOfEach // latent counts are enumerated one by one
 	}
 	lp := density(x).Sub(d.logMass)
 	if d.Low.IsValid() || d.High.IsValid() {
@@ -175,7 +176,7 @@ func (d TruncatedDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(lp)
 }
 
-// clamp moves x between low, which may be absent, and High.
+// clamp clamps x between low, which may be absent, and High.
 func (d TruncatedDist) clamp(x, low tensor.Value) tensor.Value {
 	if low.IsValid() {
 		x = x.Max(low)
@@ -205,8 +206,8 @@ func (d TruncatedDist) LogSF(x tensor.Value) tensor.Value {
 }
 func (d TruncatedDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// quantile adds, in either tail of the base, what lies beyond the bound to the part of the mass that lies within it: sums
-// of positive numbers, in which nothing cancels.
+// quantile adds, in each tail of the base, the mass beyond the bound to the requested share of the mass within the
+// bounds. These are sums of positive numbers, so nothing cancels.
 func (d TruncatedDist) quantile(logp, logq tensor.Value) tensor.Value {
 	below, above := logp.Add(d.logMass), logq.Add(d.logMass)
 	if d.Low.IsValid() {

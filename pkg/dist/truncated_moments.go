@@ -6,15 +6,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Moments of truncated distributions, and of others that have no closed form, are integrals of the quantile function over (0, 1) by the double exponential rule
-// (Takahasi & Mori 1974): q = 1/(1 + exp(-π sinh t)) with t from -quadratureEnd to quadratureEnd in steps of
-// quadratureStep. Ends that are singular cost it nothing. At quadratureEnd the tail probability is about 1e-300.
+// Moments without a closed form, including those of truncated distributions, are integrals of the quantile function
+// over (0, 1). They use double exponential (tanh-sinh) quadrature (Takahasi & Mori 1974): q = 1/(1 + exp(-π sinh t)),
+// with t from -quadratureEnd to quadratureEnd in steps of quadratureStep. Endpoint singularities do not affect its
+// accuracy. At quadratureEnd the tail probability is about 1e-300.
 const (
 	quadratureStep = 1.0 / 32
 	quadratureEnd  = 6.0625
 )
 
-// nodes returns log q, log (1-q) and weights that sum to one, along a new first axis before those of batch.
+// nodes returns the quadrature nodes as log q and log(1-q), and weights that sum to 1, along a new first axis before
+// rank batch axes.
 func nodes(rank int) (logp, logq, weight tensor.Value) {
 	half := int(quadratureEnd / quadratureStep)
 	shape := append([]int{2*half + 1}, ones(rank)...)
@@ -26,7 +28,7 @@ func nodes(rank int) (logp, logq, weight tensor.Value) {
 	return logp, logq, weight.Div(weight.Sum())
 }
 
-// undefined reports that the integral for the mean diverges at an end: a Cauchy without both bounds.
+// undefined reports whether the integral for the mean diverges, as it does for a Cauchy base that lacks either bound.
 func (d TruncatedDist) undefined() bool {
 	_, cauchy := d.Base.(CauchyDist)
 	return cauchy && !(d.Low.IsValid() && d.High.IsValid())
@@ -48,8 +50,8 @@ func (d TruncatedDist) Variance() tensor.Value {
 	return d.filled(variance)
 }
 
-// split maps the nodes of (0, 1) to those below and above the probability with the given logarithms, of itself and of its
-// complement: a rule for each part of an integrand that is not smooth there.
+// split divides the quadrature rule at a probability, given its log (below) and the log of its complement (above). The
+// result has a full set of nodes on each side, for an integrand that is not smooth there.
 func split(logp, logq, weight, below, above tensor.Value) (p, q, w tensor.Value) {
 	p = tensor.Concat(0, logp.Add(below), logp.Add(above).LogAddExp(below))
 	q = tensor.Concat(0, logq.Add(below).LogAddExp(above), logq.Add(above))
@@ -75,7 +77,8 @@ func integrate(d quantiler, batch []int) (mean, variance tensor.Value) {
 	return averages(d, logp, logq, weight)
 }
 
-// integrateAround returns the mean and variance of a distribution whose quantile function is smooth but where its value is at.
+// integrateAround returns the mean and variance of a distribution whose quantile function is smooth except at the value
+// at.
 func integrateAround(d quantiler, batch []int, at tensor.Value) (mean, variance tensor.Value) {
 	logp, logq, weight := nodes(len(batch))
 	logp, logq, weight = split(logp, logq, weight, d.LogCDF(at), d.LogSF(at))
@@ -88,9 +91,10 @@ func averages(d quantiler, logp, logq, weight tensor.Value) (mean, variance tens
 	return mean, x.Sub(mean).Square().Mul(weight).Sum(0)
 }
 
-// sum returns the mean and variance of a truncated count from E(X) and E(X(X-1)), which are probabilities under distributions of its kind.
+// sum returns the mean and variance of a truncated count from the factorial moments E(X) and E(X(X-1)), which are
+// multiples of interval probabilities under the size-biased distributions.
 func (d TruncatedDist) sum(base count) (mean, variance tensor.Value) {
-	share := func(y count, off float64) tensor.Value { // of the mass of y between the bounds less off, in that of Base
+	share := func(y count, off float64) tensor.Value { // y's mass between the bounds minus off, relative to Base's
 		low, high := d.edge, d.High
 		if low.IsValid() {
 			low = low.Sub(off)

@@ -20,7 +20,7 @@ func Uniform(low, high any) UniformDist {
 	return d
 }
 
-// checkOrder fails where bounds are known while tracing and are not in order.
+// checkOrder fails if the bounds are known at trace time and low is not less than high.
 func checkOrder(dist string, low, high tensor.Value) {
 	lo, okLo := tensor.Static(low)
 	hi, okHi := tensor.Static(high)
@@ -61,7 +61,7 @@ func (d UniformDist) ICDF(q tensor.Value) tensor.Value {
 	return q.Mul(d.High.Sub(d.Low)).Add(d.Low)
 }
 
-// quantile measures from the nearer end.
+// quantile computes from the nearer bound, for accuracy.
 func (d UniformDist) quantile(logp, logq tensor.Value) tensor.Value {
 	width := d.High.Sub(d.Low)
 	return tensor.Select(logp.Lt(logq), d.Low.Add(logp.Exp().Mul(width)), d.High.Sub(logq.Exp().Mul(width)))

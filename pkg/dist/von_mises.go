@@ -8,14 +8,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/special"
 )
 
-// VonMisesDist is the normal distribution of angles: density ∝ exp(Concentration·cos(x - Loc)).
+// VonMisesDist is the von Mises (circular normal) distribution of angles: density ∝ exp(Concentration·cos(x - Loc)).
 type VonMisesDist struct {
 	shape
 	Loc, Concentration tensor.Value
 }
 
-// VonMises returns the von Mises distribution of angles in radians, with mean direction loc and concentration > 0. Draws are in
-// (-π, π]; data may be any angles.
+// VonMises returns the von Mises distribution of angles in radians, with mean direction loc and concentration > 0.
+// Draws are in [-π, π]; observations may be any angle.
 func VonMises(loc, concentration any) VonMisesDist {
 	p := newParams("VonMises")
 	d := VonMisesDist{Loc: p.real("loc", loc), Concentration: p.positive("concentration", concentration)}
@@ -26,18 +26,19 @@ func VonMises(loc, concentration any) VonMisesDist {
 func (d VonMisesDist) Support() Constraint               { return Circular }
 func (d VonMisesDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb is κ(cos(x - loc) - 1) - log(2π e^-κ I₀(κ)), with the cosine by the sine of the half angle: large κ keep their digits.
+// LogProb is κ(cos(x - loc) - 1) - log(2π e^-κ I₀(κ)). It uses the half-angle formula for the cosine, which stays
+// accurate for large κ.
 func (d VonMisesDist) LogProb(x tensor.Value) tensor.Value {
 	half := x.Sub(d.Loc).Mul(0.5).Sin()
 	return d.full(half.Square().Mul(d.Concentration).Mul(-2.0).Sub(special.BesselI0e(d.Concentration).Log().Add(2 * halfLog2Pi)))
 }
 
-// Sample rejects from a wrapped Cauchy distribution: Best & Fisher (1979), "Efficient simulation of the von Mises distribution", with s-1
-// and 1-f in the place of s and f, which large concentrations bring near 1.
+// Sample uses rejection sampling with a wrapped Cauchy proposal: Best & Fisher (1979), "Efficient simulation of the von
+// Mises distribution". It works with s-1 and 1-f, because s and f approach 1 for large concentrations.
 func (d VonMisesDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	all := d.whole(sample)
 	usable := d.Concentration.Gt(0.0).And(d.Concentration.IsFinite())
-	c := tensor.Select(usable, d.Concentration, 1.0).Max(1e-12) // from here down the distribution is uniform
+	c := tensor.Select(usable, d.Concentration, 1.0).Max(1e-12) // below this the distribution is effectively uniform
 	root := c.Square().Mul(4.0).Add(1.0).Sqrt()
 	r := root.Add(1.0)
 	rho := c.Mul(2.0).Mul(r.Sqrt()).Div(r.Mul(r.Sqrt().Add(math.Sqrt2)))
@@ -56,7 +57,7 @@ func (d VonMisesDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return tensor.Select(usable, wrapped(angle), math.NaN())
 }
 
-// wrapped returns angles in [-π, π].
+// wrapped wraps angles into [-π, π].
 func wrapped(x tensor.Value) tensor.Value {
 	return x.Sub(x.Mul(1/(2*math.Pi)).Round().Mul(2*math.Pi)).Clamp(-math.Pi, math.Pi)
 }
@@ -69,7 +70,8 @@ func (d VonMisesDist) Variance() tensor.Value {
 	return d.filled(special.BesselI1e(d.Concentration).Div(special.BesselI0e(d.Concentration)).Neg().Add(1.0))
 }
 
-// Circular is the set of angles in radians: any finite number is one. Chains keep theirs in (-π, π).
+// Circular is the set of angles in radians, which contains every finite number. Its bijector keeps sampled values in
+// (-π, π).
 var Circular Constraint = circle{}
 
 type circle struct{}

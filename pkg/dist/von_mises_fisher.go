@@ -8,14 +8,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/special"
 )
 
-// VonMisesFisherDist is the normal distribution of directions: of unit vectors x, with density ∝ exp(Concentration·x·MeanDirection).
+// VonMisesFisherDist is the von Mises–Fisher distribution of unit vectors x, with density ∝
+// exp(Concentration·x·MeanDirection).
 type VonMisesFisherDist struct {
 	shape
 	MeanDirection, Concentration tensor.Value
 }
 
-// VonMisesFisher returns the von Mises–Fisher distribution of unit vectors around meanDirection, a unit vector […, n] with n ≥ 2, with
-// concentration > 0. A latent direction needs ProjectedNormal.
+// VonMisesFisher returns the von Mises–Fisher distribution with concentration > 0 around meanDirection, a unit vector
+// […, n] with n ≥ 2. For a latent direction use ProjectedNormal.
 func VonMisesFisher(meanDirection, concentration any) VonMisesFisherDist {
 	const name = "VonMisesFisher"
 	p := newParams(name)
@@ -44,7 +45,7 @@ func VonMisesFisher(meanDirection, concentration any) VonMisesFisherDist {
 func (d VonMisesFisherDist) Support() Constraint               { return Sphere }
 func (d VonMisesFisherDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// LogProb has the normalising constant κ^ν/((2π)^(n/2) I_ν(κ)), ν = n/2 - 1, in which the powers of κ cancel.
+// LogProb uses the normalising constant κ^ν/((2π)^(n/2) I_ν(κ)), ν = n/2 - 1, with the powers of κ cancelled.
 func (d VonMisesFisherDist) LogProb(x tensor.Value) tensor.Value {
 	order := float64(d.event[0])/2 - 1
 	kernel := x.Mul(d.MeanDirection).Sum(-1).Sub(1.0).Mul(d.Concentration)
@@ -52,8 +53,9 @@ func (d VonMisesFisherDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(kernel.Sub(constant).Add(order*log2 - 2*(order+1)*halfLog2Pi))
 }
 
-// Sample draws the distance t = 1 - x·mean from the mean direction by the rejection of Wood (1994), "Simulation of the von Mises Fisher distribution",
-// written by such distances: large concentrations keep their digits. What is at right angles to the mean has any direction.
+// Sample draws t = 1 - x·mean with the rejection sampler of Wood (1994), "Simulation of the von Mises Fisher
+// distribution", rewritten in terms of t so that it stays accurate for large concentrations. The component orthogonal
+// to the mean has a uniform direction.
 func (d VonMisesFisherDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	all := d.whole(sample)
 	lead, n := all[:len(all)-1], all[len(all)-1]
@@ -64,7 +66,7 @@ func (d VonMisesFisherDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	edge := b.Mul(2.0).Div(b.Add(1.0))
 	points, tests := k.Fold(0), k.Fold(1)
 	t := reject(k, lead, usable.Not(), func(round tensor.Value) (x, accept tensor.Value) {
-		v := points.At(round).Normal(all...) // half of 1 less an entry of a random direction is Beta((n-1)/2, (n-1)/2)
+		v := points.At(round).Normal(all...) // for a uniform direction v, (1 - v_0)/2 is Beta((n-1)/2, (n-1)/2)
 		z := v.Take(0, -1).Div(v.Square().Sum(-1).Sqrt()).Neg().Add(1.0).Mul(0.5)
 		t := b.Mul(z).Mul(2.0).Div(b.Sub(1.0).Mul(z).Add(1.0))
 		ratio := edge.Add(t).Sub(edge.Mul(t)).Div(edge.Mul(edge.Neg().Add(2.0)))
@@ -80,17 +82,18 @@ func (d VonMisesFisherDist) Sample(k rng.Key, sample ...int) tensor.Value {
 // Mode is the mean direction.
 func (d VonMisesFisherDist) Mode() tensor.Value { return d.filled(d.MeanDirection) }
 
-// Mean is that of the vectors, which is shorter than 1: by I_n/2(κ)/I_n/2-1(κ).
+// Mean returns the expected vector, whose length I_n/2(κ)/I_n/2-1(κ) is less than 1.
 func (d VonMisesFisherDist) Mean() tensor.Value { return d.filled(d.MeanDirection.Mul(d.length())) }
 
-// length returns the ratio of Bessel functions, with an axis for the event.
+// length returns the length of the mean, a ratio of Bessel functions, with a trailing event axis.
 func (d VonMisesFisherDist) length() tensor.Value {
 	order := float64(d.event[0])/2 - 1
 	upper, lower := special.LogBesselIe(tensor.Lift(order+1), d.Concentration), special.LogBesselIe(tensor.Lift(order), d.Concentration)
 	return upper.Sub(lower).Exp().Mul(d.Concentration).Mul(0.5).ExpandDims(-1)
 }
 
-// Variance is that of each entry: with m = x·mean it has E m² = 1 - (n-1)·length/κ, and what is at right angles shares the rest.
+// Variance returns the variance of each entry. With m = x·mean, E m² = 1 - (n-1)·length/κ, and the orthogonal
+// directions share the remainder equally.
 func (d VonMisesFisherDist) Variance() tensor.Value {
 	length, square := d.length(), d.MeanDirection.Square()
 	each := length.Div(d.Concentration.ExpandDims(-1)) // (1 - E m²)/(n-1)

@@ -6,13 +6,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/special"
 )
 
-// WaldDist is the inverse Gaussian distribution: the time at which a Brownian motion with drift first passes a level.
+// WaldDist is the inverse Gaussian distribution: the first-passage time of a Brownian motion with drift.
 type WaldDist struct {
 	shape
 	Loc, Concentration tensor.Value
 }
 
-// Wald returns the inverse Gaussian distribution with mean loc > 0 and concentration > 0 (mu and lambda elsewhere).
+// Wald returns the inverse Gaussian distribution with mean loc > 0 and concentration > 0 (often called mu and lambda).
 func Wald(loc, concentration any) WaldDist {
 	p := newParams("Wald")
 	d := WaldDist{Loc: p.positive("loc", loc), Concentration: p.positive("concentration", concentration)}
@@ -30,12 +30,12 @@ func (d WaldDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(within(in, kernel.Sub(logx.Mul(1.5)).Add(d.Concentration.Log().Mul(0.5).Sub(halfLog2Pi))))
 }
 
-// Sample solves for x as Michael, Schucany & Haas (1976), "Generating random variates using transformations with multiple roots". The
-// smaller root is written without a difference.
+// Sample follows Michael, Schucany & Haas (1976), "Generating random variates using transformations with multiple
+// roots". The smaller root is computed without a subtraction.
 func (d WaldDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	all := d.whole(sample)
 	w := k.Fold(0).Normal(all...).Square().Mul(d.Loc).Div(d.Concentration.Mul(2.0))
-	ratio := w.Add(1.0).Add(w.Mul(w.Add(2.0)).Sqrt()) // the larger root over the mean; the smaller one is its reciprocal
+	ratio := w.Add(1.0).Add(w.Mul(w.Add(2.0)).Sqrt()) // the larger root divided by the mean; the smaller is its reciprocal
 	larger := k.Fold(1).Uniform(all...).Mul(ratio.Reciprocal().Add(1.0)).Gt(1.0)
 	return tensor.Select(larger, ratio, ratio.Reciprocal()).Mul(d.Loc)
 }
@@ -59,8 +59,8 @@ func (d WaldDist) quantile(logp, logq tensor.Value) tensor.Value {
 	return searchQuantile(d, logp, logq)
 }
 
-// logs returns log P(X ≤ x) and log P(X > x): Φ(a) + exp(2λ/μ)·Φ(-b) with a, b = √(λ/x)·(x/μ ∓ 1), where exp(2λ/μ) is φ(a)/φ(b), and
-// φ(a)·(M(a) - M(b)) with Mills' ratio M.
+// logs returns log P(X ≤ x) and log P(X > x). With a, b = √(λ/x)·(x/μ ∓ 1), the CDF is Φ(a) + exp(2λ/μ)·Φ(-b), where
+// exp(2λ/μ) = φ(a)/φ(b). The survival function is φ(a)·(M(a) - M(b)), where M is Mills' ratio.
 func (d WaldDist) logs(x tensor.Value) (below, above tensor.Value) {
 	in := x.Gt(0.0).And(x.IsFinite())
 	y := tensor.Select(in, x, d.Loc)

@@ -26,7 +26,7 @@ func (d WeibullDist) LogProb(x tensor.Value) tensor.Value {
 	in, logx := positiveLog(x)
 	logs := d.Scale.Log()
 	l := logx.Sub(logs)
-	lp := d.Concentration.Sub(1.0).Mul(l).Sub(d.Concentration.Mul(l).Exp()) // k-1 and k apart: k = 1 must not cancel
+	lp := d.Concentration.Sub(1.0).Mul(l).Sub(d.Concentration.Mul(l).Exp()) // separate k-1 and k terms avoid cancellation at k = 1
 	return d.full(within(in, lp.Add(d.Concentration.Log().Sub(logs))))
 }
 
@@ -55,7 +55,7 @@ func (d WeibullDist) LogSF(x tensor.Value) tensor.Value {
 	return tensor.Select(in, power.Exp().Neg(), 0.0)
 }
 
-// logPower returns where x is positive and log (x/scale)^concentration there.
+// logPower returns the mask x > 0, and log (x/scale)^concentration where it holds.
 func (d WeibullDist) logPower(x tensor.Value) (in, power tensor.Value) {
 	in, logx := positiveLog(x)
 	return in, logx.Sub(d.Scale.Log()).Mul(d.Concentration)

@@ -8,8 +8,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// WishartDist is the Wishart distribution of positive definite matrices X = Σ z zᵀ over Concentration vectors z with covariance S, the
-// inverse one of their inverses, or the distribution of a Cholesky factor of either.
+// WishartDist is the Wishart distribution of positive definite matrices X = Σ z zᵀ, a sum over Concentration normal
+// vectors z with covariance S. It also represents the inverse Wishart distribution, and the distribution of the
+// Cholesky factor of either.
 type WishartDist struct {
 	shape
 	Concentration tensor.Value
@@ -24,12 +25,12 @@ func Wishart(concentration, scale any) WishartDist {
 	return wishart("Wishart", concentration, "scale_matrix", scale, tensor.Value.Cholesky, false, false)
 }
 
-// WishartRate is Wishart by the inverse of its scale matrix.
+// WishartRate is Wishart parameterised by the inverse of its scale matrix.
 func WishartRate(concentration, rate any) WishartDist {
 	return wishart("WishartRate", concentration, "rate_matrix", rate, factorOfInverse, false, false)
 }
 
-// WishartTril is Wishart by the lower Cholesky factor of its scale matrix.
+// WishartTril is Wishart parameterised by the lower Cholesky factor of its scale matrix.
 func WishartTril(concentration, scaleTril any) WishartDist {
 	return wishart("WishartTril", concentration, "scale_tril", scaleTril, asItIs, false, false)
 }
@@ -39,28 +40,28 @@ func WishartCholesky(concentration, scale any) WishartDist {
 	return wishart("WishartCholesky", concentration, "scale_matrix", scale, tensor.Value.Cholesky, false, true)
 }
 
-// WishartCholeskyRate is WishartCholesky by the inverse of the scale matrix.
+// WishartCholeskyRate is WishartCholesky parameterised by the inverse of the scale matrix.
 func WishartCholeskyRate(concentration, rate any) WishartDist {
 	return wishart("WishartCholeskyRate", concentration, "rate_matrix", rate, factorOfInverse, false, true)
 }
 
-// WishartCholeskyTril is WishartCholesky by the lower Cholesky factor of the scale matrix.
+// WishartCholeskyTril is WishartCholesky parameterised by the lower Cholesky factor of the scale matrix.
 func WishartCholeskyTril(concentration, scaleTril any) WishartDist {
 	return wishart("WishartCholeskyTril", concentration, "scale_tril", scaleTril, asItIs, false, true)
 }
 
-// InverseWishart returns the distribution of the inverse of a Wishart matrix with the inverse of scale as its scale; its mean is
-// scale/(concentration-n-1).
+// InverseWishart returns the inverse Wishart distribution: that of X⁻¹ for X ~ Wishart(concentration, scale⁻¹). Its
+// mean is scale/(concentration-n-1).
 func InverseWishart(concentration, scale any) WishartDist {
 	return wishart("InverseWishart", concentration, "scale_matrix", scale, tensor.Value.Cholesky, true, false)
 }
 
-// InverseWishartRate is InverseWishart by the inverse of its scale matrix.
+// InverseWishartRate is InverseWishart parameterised by the inverse of its scale matrix.
 func InverseWishartRate(concentration, rate any) WishartDist {
 	return wishart("InverseWishartRate", concentration, "rate_matrix", rate, factorOfInverse, true, false)
 }
 
-// InverseWishartTril is InverseWishart by the lower Cholesky factor of its scale matrix.
+// InverseWishartTril is InverseWishart parameterised by the lower Cholesky factor of its scale matrix.
 func InverseWishartTril(concentration, scaleTril any) WishartDist {
 	return wishart("InverseWishartTril", concentration, "scale_tril", scaleTril, asItIs, true, false)
 }
@@ -70,12 +71,12 @@ func InverseWishartCholesky(concentration, scale any) WishartDist {
 	return wishart("InverseWishartCholesky", concentration, "scale_matrix", scale, tensor.Value.Cholesky, true, true)
 }
 
-// InverseWishartCholeskyRate is InverseWishartCholesky by the inverse of the scale matrix.
+// InverseWishartCholeskyRate is InverseWishartCholesky parameterised by the inverse of the scale matrix.
 func InverseWishartCholeskyRate(concentration, rate any) WishartDist {
 	return wishart("InverseWishartCholeskyRate", concentration, "rate_matrix", rate, factorOfInverse, true, true)
 }
 
-// InverseWishartCholeskyTril is InverseWishartCholesky by the lower Cholesky factor of the scale matrix.
+// InverseWishartCholeskyTril is InverseWishartCholesky parameterised by the lower Cholesky factor of the scale matrix.
 func InverseWishartCholeskyTril(concentration, scaleTril any) WishartDist {
 	return wishart("InverseWishartCholeskyTril", concentration, "scale_tril", scaleTril, asItIs, true, true)
 }
@@ -139,7 +140,7 @@ func (d WishartDist) LogProb(x tensor.Value) tensor.Value {
 	} else {
 		lp = d.Concentration.Sub(size + 1).Mul(logDet).Sub(d.Concentration.Mul(logT)).Sub(squares(solveMatrix(d.ScaleTril, l)))
 	}
-	if d.cholesky { // the derivative of X by L
+	if d.cholesky { // the Jacobian of X with respect to L
 		count := make([]float64, n)
 		for i := range count {
 			count[i] = float64(n - i)
@@ -149,8 +150,8 @@ func (d WishartDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(within(in, lp.Sub(constant)))
 }
 
-// positiveFactor returns whether the diagonals of triangular matrices are positive, and the identity in the place of others: those are
-// NaN where a matrix has no factor.
+// positiveFactor returns whether each triangular matrix has a positive diagonal, and the matrices with the identity
+// substituted where it does not. A failed Cholesky factorisation, which gives NaN, is one such case.
 func positiveFactor(l tensor.Value) (in, factor tensor.Value) {
 	in = l.Diagonal().Gt(0.0).All(-1)
 	return in, tensor.Select(in.ExpandDims(-1).ExpandDims(-1), l, unitMatrix(l.Dim(-1)))
@@ -159,7 +160,8 @@ func positiveFactor(l tensor.Value) (in, factor tensor.Value) {
 // squares returns half the sum of squares of the entries of matrices.
 func squares(m tensor.Value) tensor.Value { return m.Square().Sum(-2, -1).Mul(0.5) }
 
-// Sample is Bartlett's decomposition: X = T A Aᵀ Tᵀ with normal entries of A below the diagonal and roots of chi-squared ones on it.
+// Sample uses the Bartlett decomposition X = T A Aᵀ Tᵀ, where A has normal entries below the diagonal and square roots
+// of chi-squared variables on it.
 func (d WishartDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	n := d.event[0]
 	lead := slices.Concat(sample, d.batch)
@@ -197,7 +199,7 @@ func (d WishartDist) moments() (scale, product tensor.Value) {
 	return scale, diagonal.ExpandDims(-1).Mul(diagonal.ExpandDims(-2))
 }
 
-// factorMoments returns the mean and variance of the entries of the Cholesky factor T·A, with A that of Sample.
+// factorMoments returns the mean and variance of the entries of the Cholesky factor T·A, with A as in Sample.
 func (d WishartDist) factorMoments() (mean, variance tensor.Value) {
 	n := d.event[0]
 	less := make([]float64, n)

@@ -5,15 +5,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// ZeroInflatedDist is 0 with probability gate = sigmoid(gate logits), of which one is given, and else a draw from Base, which may be 0
-// too.
+// ZeroInflatedDist is 0 with probability gate = sigmoid(gate logits), and otherwise a draw from Base, which may also
+// give a zero. It is parameterised by either the gate or its logits.
 type ZeroInflatedDist struct {
 	shape
 	Base         Distribution
 	gate, logits tensor.Value
 }
 
-// ZeroInflated returns the distribution that is 0 with probability gate, and else a draw from base, a distribution of counts.
+// ZeroInflated returns the distribution that is 0 with probability gate, and otherwise a draw from base, a count
+// distribution.
 func ZeroInflated(base Distribution, gate any) ZeroInflatedDist {
 	p := newParams("ZeroInflated")
 	return zeroInflated(p, ZeroInflatedDist{Base: base, gate: p.unit("gate", gate)})
@@ -25,10 +26,10 @@ func ZeroInflatedLogits(base Distribution, gateLogits any) ZeroInflatedDist {
 	return zeroInflated(p, ZeroInflatedDist{Base: base, logits: p.real("gate_logits", gateLogits)})
 }
 
-// ZeroInflatedPoisson is ZeroInflated of Poisson(rate).
+// ZeroInflatedPoisson is ZeroInflated with the base Poisson(rate).
 func ZeroInflatedPoisson(gate, rate any) ZeroInflatedDist { return ZeroInflated(Poisson(rate), gate) }
 
-// ZeroInflatedNegativeBinomial2 is ZeroInflated of NegativeBinomial2(mean, concentration).
+// ZeroInflatedNegativeBinomial2 is ZeroInflated with the base NegativeBinomial2(mean, concentration).
 func ZeroInflatedNegativeBinomial2(mean, concentration, gate any) ZeroInflatedDist {
 	return ZeroInflated(NegativeBinomial2(mean, concentration), gate)
 }
@@ -48,7 +49,7 @@ func zeroInflated(p *params, d ZeroInflatedDist) ZeroInflatedDist {
 func (d ZeroInflatedDist) Support() Constraint               { return d.Base.Support() }
 func (d ZeroInflatedDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// Gate returns the probability of a zero that is not the base's.
+// Gate returns the probability of a structural zero, one that does not come from the base.
 func (d ZeroInflatedDist) Gate() tensor.Value {
 	if d.gate.IsValid() {
 		return d.gate
@@ -70,7 +71,7 @@ func (d ZeroInflatedDist) LogProb(x tensor.Value) tensor.Value {
 	return d.full(tensor.Select(number(x).Eq(0.0), closed.LogAddExp(counted), counted))
 }
 
-// Mean and Variance fail where the base's are not known.
+// Mean fails if the base's moments are not known; Variance does likewise.
 func (d ZeroInflatedDist) Mean() tensor.Value {
 	mean, _ := d.baseMoments()
 	return d.filled(mean.Mul(d.Gate().Neg().Add(1.0)))

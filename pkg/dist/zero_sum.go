@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// ZeroSum returns the arrays of the given number of axes whose sums along each of them are 0.
+// ZeroSum returns the set of arrays with the given number of axes that sum to 0 along each axis.
 func ZeroSum(axes int) Constraint {
 	if axes < 1 {
 		tensor.Fail("zero sum", "%d axes, want at least 1", axes)
@@ -40,8 +40,8 @@ func (c zeroSum) Check(x tensor.Value) tensor.Value {
 	return in
 }
 
-// ZeroSumTransform returns the map from arrays that lack the last element of each axis to those that sum to 0 along each. It keeps
-// distances: its Jacobian is 1. Source: PyMC's ZeroSumTransform and NumPyro's.
+// ZeroSumTransform maps arrays that are one element shorter along each axis to arrays that sum to 0 along each axis. It
+// is an isometry, so its Jacobian determinant is 1. Source: the ZeroSumTransform of PyMC and NumPyro.
 func ZeroSumTransform(axes int) Bijector { return zeroSumTransform{axes} }
 
 type zeroSumTransform struct{ axes int }
@@ -84,13 +84,14 @@ func (t zeroSumTransform) LogAbsDetJacobian(u, _ tensor.Value) tensor.Value {
 	return tensor.ZerosLike(sumOver(u, t.axes))
 }
 
-// ZeroSumNormalDist is a normal distribution of arrays that sum to 0 along each axis, as effects of levels beside an intercept do.
+// ZeroSumNormalDist is a normal distribution of arrays that sum to 0 along each axis, such as the effects of factor
+// levels in a model with an intercept.
 type ZeroSumNormalDist struct {
 	shape
 	Scale tensor.Value
 }
 
-// ZeroSumNormal returns the distribution of independent Normal(0, scale) variables less their means along each axis of event.
+// ZeroSumNormal returns the distribution of independent Normal(0, scale) variables centred along each axis of event.
 func ZeroSumNormal(scale any, event ...int) ZeroSumNormalDist {
 	if len(event) == 0 || slices.Min(event) < 2 {
 		tensor.Fail("ZeroSumNormal", "event shape %v, want at least one axis, of 2 elements or more", event)
@@ -104,7 +105,7 @@ func ZeroSumNormal(scale any, event ...int) ZeroSumNormalDist {
 func (d ZeroSumNormalDist) Support() Constraint               { return ZeroSum(len(d.event)) }
 func (d ZeroSumNormalDist) ExpandTo(batch []int) Distribution { d.batch = batch; return d }
 
-// free returns the number of dimensions.
+// free returns the dimension of the zero-sum subspace.
 func (d ZeroSumNormalDist) free() float64 {
 	n := 1.0
 	for _, size := range d.event {
@@ -113,7 +114,7 @@ func (d ZeroSumNormalDist) free() float64 {
 	return n
 }
 
-// LogProb is a density by orthonormal coordinates of the subspace.
+// LogProb is the log density with respect to orthonormal coordinates of the zero-sum subspace.
 func (d ZeroSumNormalDist) LogProb(x tensor.Value) tensor.Value {
 	square := sumOver(x.Square(), len(d.event)).Div(d.Scale.Square()).Mul(0.5)
 	return d.full(square.Add(d.Scale.Log().Add(halfLog2Pi).Mul(d.free())).Neg())
@@ -127,7 +128,7 @@ func (d ZeroSumNormalDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return x.Mul(d.overEvent(d.Scale))
 }
 
-// overEvent returns v with an axis of one element for each of the event's.
+// overEvent appends to v an axis of length 1 for each event axis.
 func (d ZeroSumNormalDist) overEvent(v tensor.Value) tensor.Value {
 	return v.Reshape(slices.Concat(v.Shape(), ones(len(d.event)))...)
 }

@@ -14,7 +14,7 @@ type ZipfDist struct {
 	Power tensor.Value
 }
 
-// Zipf returns the distribution of ranks whose probabilities fall as x^-power, power > 1.
+// Zipf returns the Zipf (zeta) distribution of ranks, with probabilities ∝ x^-power and power > 1.
 func Zipf(power any) ZipfDist {
 	p := newParams("Zipf")
 	d := ZipfDist{Power: p.take("power", power, 0, "> 1", func(v float64) bool { return v > 1 && isFinite(v) })}
@@ -41,7 +41,7 @@ func (d ZipfDist) LogCDF(x tensor.Value) tensor.Value {
 	return within(in, log1mexp(tensor.Select(in, d.LogSF(x).Neg(), 1.0)))
 }
 
-// LogSF is that of ζ(power, x+1)/ζ(power).
+// LogSF is the log of ζ(power, x+1)/ζ(power).
 func (d ZipfDist) LogSF(x tensor.Value) tensor.Value {
 	k := number(x).Floor().Max(0.0)
 	return d.full(special.LogZeta(d.Power, k.Add(1.0)).Sub(d.zeta(0)))
@@ -49,7 +49,7 @@ func (d ZipfDist) LogSF(x tensor.Value) tensor.Value {
 
 func (d ZipfDist) ICDF(q tensor.Value) tensor.Value { return quantileOf(d, q) }
 
-// quantile searches from where the integral of x^-power says that the tail is.
+// quantile starts its search from the approximation of the tail by the integral of x^-power.
 func (d ZipfDist) quantile(logp, logq tensor.Value) tensor.Value {
 	in := logp.Gt(minusInf).And(logq.Gt(minusInf))
 	p, q := tensor.Select(in, logp, -log2), tensor.Select(in, logq, -log2)
@@ -74,7 +74,8 @@ func (d ZipfDist) Variance() tensor.Value {
 	return d.filled(tensor.Select(in, square.Sub(safe.zeta(1).Sub(safe.zeta(0)).Exp().Square()), math.Inf(1)))
 }
 
-// Sample rejects powers of uniforms, Devroye (1986), "Non-uniform random variate generation", section X.6.1. Draws are floats.
+// Sample uses rejection sampling with powers of uniform variables as proposals: Devroye (1986), "Non-uniform random
+// variate generation", section X.6.1. Draws are floats.
 func (d ZipfDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	all := d.whole(sample)
 	valid := d.Power.Gt(1.0).And(d.Power.IsFinite())

@@ -7,8 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Purpose says what a key's randomness is for, so that two uses in one transition never share a stream. The values are
-// part of every run's bits: new ones are appended, none is changed.
+// Purpose identifies what a key's random numbers are used for, so that two uses in one transition never share a stream.
+// The values determine every run's draws: append new ones and never change existing ones.
 type Purpose uint8
 
 // The purposes.
@@ -27,17 +27,16 @@ const (
 	PurposeSimulate                  // simulated data, as in simulation-based calibration
 )
 
-// Key names a stream of random blocks. Seed is u64[], Chain and Draw are u32[] (the chain's global index; the number of
-// the transition, counted from the first warmup transition). Leaf, u32[] or i32[] below 2^24, is the leaf number in the
-// trajectory; absent it is 0.
+// Key identifies a stream of random blocks. Seed is u64[]. Chain and Draw are u32[]: the chain's global index, and the
+// transition number counted from the start of warmup. Leaf is the leaf number in the trajectory, u32[] or i32[] below
+// 2^24; if absent it is 0.
 type Key struct {
 	Seed        tensor.Value
 	Chain, Draw tensor.Value
 	Leaf        tensor.Value
 	Purpose     Purpose
-	// Rolled makes programs in which the rounds of the generator are turns of a loop instead of instructions one after
-	// another: the same bits from a tenth of the text. It is for compilers that repeat instructions for each use of what they
-	// compute.
+	// Rolled emits the generator's rounds as a loop instead of unrolling them, which gives the same bits from a tenth
+	// of the code. It is meant for compilers that duplicate instructions for each use of their result.
 	Rolled bool
 }
 
@@ -47,13 +46,13 @@ func (k Key) With(p Purpose) Key {
 	return k
 }
 
-// At returns the key for a leaf of the trajectory, a u32[] or i32[] scalar; its low 24 bits count.
+// At returns the key for a leaf of the trajectory. leaf is a u32[] or i32[] scalar, of which the low 24 bits are used.
 func (k Key) At(leaf tensor.Value) Key {
 	k.Leaf = leaf
 	return k
 }
 
-// Site returns the key for a model's site of the given full name: the seed XOR SiteHash(name).
+// Site returns the key for the model site with the given full name: its seed is k's seed XOR SiteHash(name).
 func (k Key) Site(name string) Key {
 	k.Seed = k.Seed.Xor(SiteHash(name))
 	return k
@@ -72,16 +71,17 @@ const (
 	mixMul2     = 0x94D049BB133111EB
 )
 
-// Fold returns the key of an independent stream for part n ≥ 0 of what k is for: a mixture's component, the normal inside
-// a gamma. The new seed is SplitMix64's finaliser of seed + (n+1)·0x9E3779B97F4A7C15, so that nested folds do not commute.
+// Fold derives the key of independent substream n ≥ 0, for example for a mixture component or the normal draw inside a
+// gamma sampler. The new seed is SplitMix64's finaliser applied to seed + (n+1)·0x9E3779B97F4A7C15, so nested folds do
+// not commute.
 func (k Key) Fold(n int) Key { return k.mixed(k.Seed.Add(foldOffset(n))) }
 
-// FoldAt is Fold for a part whose number, an integer ≥ 0, the program computes.
+// FoldAt is Fold for a traced integer n ≥ 0.
 func (k Key) FoldAt(n tensor.Value) Key {
 	return k.mixed(k.Seed.Add(n.Convert(tensor.U64).Add(uint64(1)).Mul(uint64(goldenGamma))))
 }
 
-// mixed returns k with the seed that the finaliser makes of z.
+// mixed returns k with its seed set to SplitMix64's finaliser of z.
 func (k Key) mixed(z tensor.Value) Key {
 	z = z.Xor(z.Shr(30)).Mul(uint64(mixMul1))
 	z = z.Xor(z.Shr(27)).Mul(uint64(mixMul2))

@@ -1,8 +1,10 @@
-// Package rng turns counter-based keys (seed, chain, draw, purpose, leaf) into random bits with Philox4x32-10; the traced and the plain Go forms give the same bits.
+// Package rng is a counter-based random number generator. It maps keys (seed, chain, draw, purpose, leaf) to random
+// bits with Philox4x32-10. The traced and plain Go implementations give identical bits.
 //
-// A request under a key is a sequence of 128-bit blocks. Block b is Philox4x32-10 (Salmon, Moraes, Dror & Shaw 2011,
-// "Parallel random numbers: as easy as 1, 2, 3") of the counter (b, purpose<<24 | leaf, draw, chain) under the 64-bit seed,
-// low word first. So randomness depends on what is drawn and never on the order of work, the batch or the machine.
+// Each key identifies a sequence of 128-bit blocks. Block b is Philox4x32-10 (Salmon, Moraes, Dror & Shaw 2011,
+// "Parallel random numbers: as easy as 1, 2, 3") of the counter (b, purpose<<24 | leaf, draw, chain), keyed by the
+// 64-bit seed, low word first. Random numbers therefore depend only on the key, never on the order of execution, the
+// batch or the machine.
 package rng
 
 // The constants of Philox4x32 (Salmon et al. 2011, section 4.1 and table 2): multipliers and key increments.

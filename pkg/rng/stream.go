@@ -1,12 +1,13 @@
 package rng
 
-// Stream draws numbers one after another on the host: the e-th word is element e of Key.Bits under the same key. It holds
-// uniform numbers only; whatever needs a logarithm or sine is a traced program. It is not safe for concurrent use.
+// Stream generates random numbers sequentially on the host: its e-th word is element e of Key.Bits for the same key. It
+// provides only uniform numbers; anything that needs a logarithm or a sine is a traced program. It is not safe for
+// concurrent use.
 type Stream struct {
 	seed    uint64
 	counter [4]uint32
 	words   [4]uint32
-	next    int // words used of the current block; 4 when none is left
+	next    int // words consumed from the current block; 4 when it is exhausted
 }
 
 // NewStream returns the stream of (seed, chain, draw, purpose, leaf) at its first block. Leaf is below 2^24.
@@ -14,10 +15,10 @@ func NewStream(seed uint64, chain, draw uint32, p Purpose, leaf uint32) *Stream 
 	return &Stream{seed: seed, counter: [4]uint32{0, uint32(p)<<24 | leaf&(1<<24-1), draw, chain}, next: 4}
 }
 
-// Site returns the stream, at its first block, of a model's site, as Key.Site derives it.
+// Site returns the stream for a model site, at its first block, derived as by Key.Site.
 func (s *Stream) Site(name string) *Stream { return s.reseeded(s.seed ^ SiteHash(name)) }
 
-// Fold returns the stream, at its first block, of part n, as Key.Fold derives it.
+// Fold returns substream n, at its first block, derived as by Key.Fold.
 func (s *Stream) Fold(n int) *Stream { return s.reseeded(foldSeed(s.seed, n)) }
 
 func (s *Stream) reseeded(seed uint64) *Stream {
@@ -38,13 +39,14 @@ func (s *Stream) Uint32() uint32 {
 	return w
 }
 
-// Float64 returns the next number in (0, 1) from two words: a stream read by Float64 alone gives Key.Uniform in f64.
+// Float64 returns the next number in (0, 1), from two words. A stream that is read only by Float64 matches Key.Uniform
+// in f64.
 func (s *Stream) Float64() float64 {
 	hi := s.Uint32()
 	return Float53(hi, s.Uint32())
 }
 
-// Float32 returns the next number in (0, 1) from one word: Key.Uniform in f32.
+// Float32 returns the next number in (0, 1), from one word. It matches Key.Uniform in f32.
 func (s *Stream) Float32() float32 { return Float24(s.Uint32()) }
 
 // Intn returns a uniform integer in [0, n), without bias (Lemire 2019, "Fast random integer generation in an interval"). It

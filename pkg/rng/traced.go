@@ -13,10 +13,10 @@ func (k Key) Block(i tensor.Value) [4]tensor.Value {
 	return out
 }
 
-// words returns the words of the blocks with the given U64 numbers, as U64 whose low halves count.
+// words returns the four words of the blocks with the given U64 indices, in the low halves of U64 values.
 //
-// Words and keys are kept in 64 bits with garbage above bit 31, cleared only where a word is multiplied: 12 operations a
-// round, the fewest we found for a scalar engine.
+// Words and keys are kept in 64 bits with garbage above bit 31, which is cleared only before a multiplication. That
+// takes 12 operations per round, the fewest we found for a scalar engine.
 func (k Key) words(block tensor.Value) [4]tensor.Value {
 	if k.Rolled {
 		return k.rolledWords(block)
@@ -37,7 +37,8 @@ func (k Key) words(block tensor.Value) [4]tensor.Value {
 	return [4]tensor.Value{c0, c1, c2, c3}
 }
 
-// pairs is the carry of a loop over rounds: their number, and words 0 and 1, 2 and 3 of a block as the halves of U64.
+// pairs is the carry of the loop over rounds: the round number, and words 0 and 1 (Low) and 2 and 3 (High) of a block,
+// packed into U64 values.
 type pairs struct{ Round, Low, High tensor.Value }
 
 // rolledWords is words with a loop over the rounds.
@@ -79,11 +80,11 @@ func (k Key) Bits(shape ...int) tensor.Value {
 	return interleave(shape, w[:]...)
 }
 
-// scalarBlocks is the number of blocks up to which each is computed by itself: a processor has the product of two 32-bit words
-// in scalar registers at once, in vectors of 64 bits only by detours.
+// scalarBlocks is the largest number of blocks that are computed as separate scalars. A CPU multiplies two 32-bit words
+// in one scalar instruction, but needs several instructions in 64-bit vector lanes.
 const scalarBlocks = 8
 
-// blocks returns the words of blocks 0 … n-1 as U64 vectors whose low halves count, as scalars for n = 1.
+// blocks returns the words of blocks 0 … n-1 in the low halves of U64 vectors, or of scalars for n = 1.
 func (k Key) blocks(n int) [4]tensor.Value {
 	switch {
 	case n == 1:
@@ -104,7 +105,7 @@ func (k Key) blocks(n int) [4]tensor.Value {
 	return out
 }
 
-// interleave returns parts[0][0], parts[1][0], …, parts[0][1], …, cut to the given shape.
+// interleave returns parts[0][0], parts[1][0], …, parts[0][1], …, truncated to the given shape.
 func interleave(shape []int, parts ...tensor.Value) tensor.Value {
 	if len(shape) == 0 {
 		return parts[0].Reshape()

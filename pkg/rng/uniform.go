@@ -22,7 +22,7 @@ func Uniform53(hi, lo tensor.Value) tensor.Value {
 	return uniform64(hi.Convert(tensor.U64), lo.Convert(tensor.U64))
 }
 
-// uniform64 is Uniform53 of U64 operands with clean upper halves.
+// uniform64 is Uniform53 for U64 operands whose upper halves are zero.
 func uniform64(hi, lo tensor.Value) tensor.Value {
 	j := hi.Shl(20).Or(lo.Shr(12))
 	return j.Or(uint64(oneBits64)).Bitcast(tensor.F64).Sub(below64)
@@ -55,7 +55,7 @@ func (k Key) Uniform(shape ...int) tensor.Value {
 	return interleave(shape, a, b)
 }
 
-// uniformPairs64 returns the two f64 numbers of each of the blocks that n numbers need.
+// uniformPairs64 returns two f64 numbers per block, from enough blocks for n numbers.
 func (k Key) uniformPairs64(n int) (a, b tensor.Value) {
 	w := k.blocks((n + 1) / 2)
 	for i := range w {
@@ -64,9 +64,9 @@ func (k Key) uniformPairs64(n int) (a, b tensor.Value) {
 	return uniform64(w[0], w[1]), uniform64(w[2], w[3])
 }
 
-// Normal returns standard normal numbers of the trace's float type by the transform of Box & Muller (1958): of two uniforms
-// u, v of one block, elements 2i and 2i+1 are √(-2 log u) times the cosine and sine of 2π(v - ½). In f64 a block gives one
-// pair, in f32 two.
+// Normal returns standard normal numbers of the trace's float type, by the Box–Muller transform (Box & Muller 1958).
+// Given two uniforms u and v from one block, elements 2i and 2i+1 are √(-2 log u) times the cosine and sine of 2π(v -
+// ½). A block gives one pair in f64 and two pairs in f32.
 func (k Key) Normal(shape ...int) tensor.Value {
 	n := tensor.NumElements(shape)
 	if tensor.FloatType(k.Seed) == tensor.F64 {
