@@ -1,5 +1,5 @@
-// Package annotation has models of what annotators say about items whose true class nobody knows, from Paun et al. (2018), "Comparing Bayesian
-// Models of Annotation". The true classes are discrete and summed out.
+// Package annotation has models of annotators who label items of unknown true class, from Paun et al. (2018),
+// "Comparing Bayesian Models of Annotation". The discrete true classes are marginalised out.
 package annotation
 
 import (
@@ -10,19 +10,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Annotations are what was said, a row each.
+// Annotations has one row per label that an annotator gave to an item.
 type Annotations struct {
 	Item      model.Groups `drey:"item"`
 	Annotator model.Groups `drey:"annotator"`
 	Class     model.Groups `drey:"class"`
 }
 
-// prevalence declares how frequent the classes are.
+// prevalence declares the class probabilities.
 func prevalence(c *model.Context, d Annotations) tensor.Value {
 	return c.Sample("pi", dist.Dirichlet(tensor.Full(1.0, d.Class.Len())), model.Dims("class"))
 }
 
-// Multinomial has annotators who are all alike: what they say of an item depends on its class.
+// Multinomial pools all annotators: the distribution of a label depends only on the item's true class.
 func Multinomial(c *model.Context, d Annotations) {
 	classes := d.Class.Len()
 	pi := prevalence(c, d)
@@ -31,8 +31,9 @@ func Multinomial(c *model.Context, d Annotations) {
 	c.Plate("row", d.Class.Dim(0)).Observe("said", dist.Categorical(zeta.At(truth.At(d.Item))), d.Class.Value)
 }
 
-// DawidSkene has a confusion matrix for each annotator: Dawid & Skene (1979), "Maximum likelihood estimation of observer error-rates using the EM
-// algorithm". Its prior expects annotators to be right more often than not, or any permutation of the classes would do as well.
+// DawidSkene has a confusion matrix for each annotator: Dawid & Skene (1979), "Maximum likelihood estimation of
+// observer error-rates using the EM algorithm". The prior favours correct labels; otherwise the classes would be
+// identified only up to a permutation.
 func DawidSkene(c *model.Context, d Annotations) {
 	classes := d.Class.Len()
 	pi := prevalence(c, d)
@@ -42,12 +43,13 @@ func DawidSkene(c *model.Context, d Annotations) {
 	c.Plate("row", d.Class.Dim(0)).Observe("said", dist.Categorical(beta.At(d.Annotator, truth.At(d.Item))), d.Class.Value)
 }
 
-// MACE has annotators who sometimes don't look and say anything: Hovy et al. (2013), "Learning Whom to Trust with MACE".
+// MACE lets annotators sometimes guess instead of looking at the item: Hovy et al. (2013), "Learning Whom to Trust with
+// MACE".
 func MACE(c *model.Context, d Annotations) {
 	classes := d.Class.Len()
 	annotators := c.Plate("annotator", d.Annotator.Len())
 	epsilon := annotators.Sample("epsilon", dist.Dirichlet(tensor.Full(10.0, classes)), model.Dims("said"))
-	theta := annotators.Sample("theta", dist.Beta(0.5, 0.5)) // how often they look
+	theta := annotators.Sample("theta", dist.Beta(0.5, 0.5)) // probability of not guessing
 	truth := c.Plate("item", d.Item.Len()).Sample("truth", dist.DiscreteUniform(0, classes-1))
 	rows := c.Plate("row", d.Class.Dim(0))
 	looked := rows.Sample("looked", dist.Bernoulli(theta.At(d.Annotator)))
@@ -55,14 +57,14 @@ func MACE(c *model.Context, d Annotations) {
 	rows.Observe("said", dist.Categorical(tensor.Select(looked.Eq(1).ExpandDims(-1), right, epsilon.At(d.Annotator))), d.Class.Value)
 }
 
-// lastZero appends 0 to the last axis of logits: they are known but for a constant.
+// lastZero appends 0 to the last axis of logits, which are identified only up to an additive constant.
 func lastZero(x tensor.Value) tensor.Value {
 	low, high := make([]int, x.Rank()), make([]int, x.Rank())
 	high[x.Rank()-1] = 1
 	return x.Pad(0.0, low, high)
 }
 
-// noFunnel has chains move by how far effects are from their mean, in units of their spread: few answers say much of either.
+// noFunnel gives the named effects a non-centred parameterisation, because few labels inform each of them.
 func noFunnel(effects ...string) model.Handler {
 	how := map[string]model.Reparameterization{}
 	for _, name := range effects {
@@ -71,7 +73,7 @@ func noFunnel(effects ...string) model.Handler {
 	return model.Reparam(how)
 }
 
-// HierarchicalDawidSkene lets annotators with few items learn from the others.
+// HierarchicalDawidSkene partially pools the confusion matrices, which helps annotators with few items.
 func HierarchicalDawidSkene(c *model.Context, d Annotations) {
 	model.With(hierarchical, noFunnel("beta"))(c, d)
 }
@@ -88,7 +90,7 @@ func hierarchical(c *model.Context, d Annotations) {
 	c.Plate("row", d.Class.Dim(0)).Observe("said", dist.CategoricalLogits(logits), d.Class.Value)
 }
 
-// ItemDifficulty has items that are more or less like others of their class.
+// ItemDifficulty gives each item its own label probabilities, partially pooled within its class.
 func ItemDifficulty(c *model.Context, d Annotations) {
 	model.With(difficulty, noFunnel("theta"))(c, d)
 }
@@ -105,7 +107,7 @@ func difficulty(c *model.Context, d Annotations) {
 	c.Plate("row", d.Class.Dim(0)).Observe("said", dist.CategoricalLogits(lastZero(theta).At(d.Item)), d.Class.Value)
 }
 
-// LogisticRandomEffects has annotators who differ and items that do.
+// LogisticRandomEffects has random effects for both annotators and items.
 func LogisticRandomEffects(c *model.Context, d Annotations) {
 	model.With(effects, noFunnel("beta", "theta"))(c, d)
 }
@@ -125,8 +127,9 @@ func effects(c *model.Context, d Annotations) {
 	c.Plate("row", d.Class.Dim(0)).Observe("said", dist.CategoricalLogits(logits), d.Class.Value)
 }
 
-// Data returns made-up annotations: 45 items of 4 classes, and 5 annotators of whom the first saw each item three times, as in the data of Dawid & Skene.
-// They are right four times in five, and say a neighbouring class else.
+// Data returns simulated annotations of 45 items in 4 classes by 5 annotators. The first annotator labels each item
+// three times, as in the data of Dawid & Skene. A label is correct with probability at least 0.8, and otherwise names a
+// neighbouring class.
 func Data() (drey.Data, error) {
 	var item, annotator, class []int
 	counter := uint64(0)

@@ -1,4 +1,4 @@
-// Package ar2 is an autoregression of order 2: the Canadian lynx and its cycle of ten years.
+// Package ar2 is a second-order autoregressive model of the ten-year cycle of the Canadian lynx.
 package ar2
 
 import (
@@ -10,16 +10,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Trappings are lynxes that were trapped, a row for each year.
+// Trappings has the number of lynxes trapped, one row per year.
 type Trappings struct {
 	Year tensor.Value  `drey:"year"`
 	Lynx model.Partial `drey:"lynx,log,optional"`
 }
 
-// State is the logarithm of the last two years' lynxes.
+// State holds the log counts of the previous two years.
 type State struct{ Last, Before tensor.Value }
 
-// AR2 has the logarithm of a year's lynxes depend on those of the two years before. Years without a number are inferred, or predicted.
+// AR2 regresses each year's log count on those of the previous two years. Missing counts are imputed or forecast.
 func AR2(c *model.Context, d Trappings) {
 	constant := c.Sample("constant", dist.Normal(0, 5))
 	alpha1 := c.Sample("alpha_1", dist.Normal(0, 1))

@@ -1,4 +1,4 @@
-// Package baseball is how well 18 baseball players bat, after 45 times at bat each.
+// Package baseball estimates the batting averages of 18 baseball players from 45 at-bats each.
 package baseball
 
 import (
@@ -17,7 +17,7 @@ type Players struct {
 	Hits   tensor.Value `drey:"hits,optional"`
 }
 
-// partialPooling has the players' abilities about a common mean, from which they differ by as much as the data say.
+// partialPooling draws the players' abilities from a normal distribution with unknown mean and scale.
 func partialPooling(c *model.Context, d Players) {
 	mean := c.Sample("mean", dist.Normal(-1, 1)) // log odds of a hit
 	spread := c.Sample("spread", dist.HalfCauchy(1))
@@ -27,11 +27,11 @@ func partialPooling(c *model.Context, d Players) {
 	c.Plate("row", d.AtBats.Dim(0)).Observe("hits", dist.BinomialLogits(d.AtBats, ability.At(d.Player)), d.Hits)
 }
 
-// Baseball is that model in coordinates in which chains move well.
+// Baseball is the partial pooling model in its non-centred parameterisation.
 var Baseball = model.With(partialPooling, model.Reparam(map[string]model.Reparameterization{"ability": model.LocScaleReparam{}}))
 
 //go:embed baseball.json
 var rows []byte
 
-// Data returns the players of Efron and Morris; the file names the source.
+// Data returns the data of Efron and Morris; the JSON file cites the source.
 func Data() (drey.Data, error) { return drey.ParseData("baseball.json", rows) }

@@ -1,4 +1,4 @@
-// Package berkeley is who was admitted to six departments of Berkeley in 1973, by sex.
+// Package berkeley is a multilevel binomial regression of the 1973 admissions to six Berkeley departments, by sex.
 package berkeley
 
 import (
@@ -18,7 +18,7 @@ type Admissions struct {
 	Admitted     tensor.Value `drey:"admit,optional"`
 }
 
-// Berkeley has for each department a level and an advantage of men, which may be correlated.
+// Berkeley gives each department a random intercept and a correlated random slope for male applicants.
 func Berkeley(c *model.Context, d Admissions) {
 	mean := c.Sample("mean", dist.Normal(0, []float64{4, 1}), model.Dims("term"))
 	spread := c.Sample("spread", dist.Expand(dist.HalfNormal(1), 2), model.Dims("term"))
@@ -34,5 +34,5 @@ func Berkeley(c *model.Context, d Admissions) {
 //go:embed berkeley.json
 var rows []byte
 
-// Data returns the admissions; the file names the source.
+// Data returns the admissions; the JSON file cites the source.
 func Data() (drey.Data, error) { return drey.ParseData("berkeley.json", rows) }

@@ -1,4 +1,5 @@
-// Package capturerecapture is how many birds survive a year, by those that are caught again. A bird that isn't is dead, or was missed.
+// Package capturerecapture estimates the annual survival of birds from recaptures. A bird that is not recaptured has
+// either died or been missed.
 package capturerecapture
 
 import (
@@ -16,8 +17,8 @@ type Histories struct {
 	Caught tensor.Value `drey:"caught"`
 }
 
-// CaptureRecapture is the model of Cormack, Jolly and Seber. Once it has a ring, a bird survives each year with the same probability, and while it
-// lives it is caught with another. If it is alive is a discrete variable, which is summed out.
+// CaptureRecapture is the Cormack-Jolly-Seber model. After its first capture a bird survives each year with constant
+// probability, and while alive is recaptured with another. The discrete alive/dead states are marginalised out.
 func CaptureRecapture(c *model.Context, d Histories) {
 	survival := c.Sample("survival", dist.Uniform(0, 1))
 	capture := c.Sample("capture", dist.Uniform(0, 1))
@@ -35,5 +36,5 @@ func inYear(d Histories, year int) tensor.Value { return d.Caught.Slice(1, year,
 //go:embed birds.json
 var birds []byte
 
-// Data returns 120 made-up birds and seven years; ../testdata/reference.py makes them.
+// Data returns the histories of 120 birds over seven years, simulated by ../testdata/reference.py.
 func Data() (drey.Data, error) { return drey.ParseData("birds.json", birds) }

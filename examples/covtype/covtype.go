@@ -1,4 +1,5 @@
-// Package covtype is NumPyro's example for many rows: which of 581,012 pieces of forest have the most frequent cover, by 54 columns.
+// Package covtype is NumPyro's large-data example: it predicts from 54 features whether each of 581,012 forest plots
+// has the most common cover type.
 package covtype
 
 import (
@@ -9,10 +10,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Forest has a row for each piece.
+// Forest has one row per plot.
 type Forest struct {
 	Features tensor.Value `drey:"X"`          // [rows, columns], standardised, a column of ones included
-	Cover    tensor.Value `drey:"y,optional"` // 1 for the most frequent one
+	Cover    tensor.Value `drey:"y,optional"` // 1 for the most common cover type
 }
 
 // Covtype is a logistic regression.
@@ -24,5 +25,5 @@ func Covtype(c *model.Context, d Forest) {
 // Rows is the size of the data set.
 const Rows = 581_012
 
-// Data returns generated rows in the place of the data set, which is not part of drey: as many, with as many columns.
+// Data returns simulated rows with the dimensions of the real data set, which drey does not include.
 func Data() (drey.Data, error) { return logisticregression.Generate(Rows), nil }

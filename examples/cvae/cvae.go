@@ -1,4 +1,5 @@
-// Package cvae is a conditional variational autoencoder, after NumPyro's example: it completes pictures of which the upper half is known.
+// Package cvae is a conditional variational autoencoder, after NumPyro's example: it completes an image from its upper
+// half.
 package cvae
 
 import (
@@ -9,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// CVAE makes the lower half of each picture of a code, whose prior a network finds from the upper half.
+// CVAE generates the lower half of each image from a latent code, whose prior a network computes from the upper half.
 func CVAE(c *model.Context, d vae.Pictures) {
 	picture, n := d.Batch(c), d.Pixels.Dim(1)
 	pixels := picture.Rows(d.Pixels).Float()

@@ -12,18 +12,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Tunes says for each tune, beat and key whether that is played.
+// Tunes records whether each key is played, indexed by [tune, beat, key].
 type Tunes struct {
 	Played tensor.Value `drey:"played"`
 }
 
-// Sizes of a beat's state and of hidden layers.
+// Sizes of the latent state and of the hidden layers.
 const (
 	state  = 3
 	hidden = 12
 )
 
-// layers declares dense layers. A Scan has no parameters of its own, so they are declared before it and applied within.
+// layers declares dense layers. A Scan cannot declare parameters, so layers are declared before it and applied inside.
 type layers struct {
 	*model.Context
 	random *rng.Stream
@@ -39,14 +39,15 @@ func (l layers) dense(name string, in, out int) func(tensor.Value) tensor.Value 
 	return func(x tensor.Value) tensor.Value { return x.MatMul(weights).Add(biases) }
 }
 
-// begin returns the layers of the model or the guide, the plate of the tunes, what these play by beats, and a state for each.
+// begin returns the layer builder for the model or the guide, the plate of tunes, the notes as [beat, tune, key], and
+// each tune's initial state.
 func (d Tunes) begin(c *model.Context, seed uint64) (l layers, tune *model.Context, played, start tensor.Value) {
 	tune = c.Plate("tune", d.Played.Dim(0))
 	played = d.Played.Float().Transpose(1, 0, 2)
 	return layers{c, rng.NewStream(seed, 0, 0, rng.PurposeInit, 0)}, tune, played, c.Param("start", make([]float64, state), dist.Real).BroadcastTo(played.Dim(1), state)
 }
 
-// DMM has a state follow from the last one by a gated network, and the keys from the state by another.
+// DMM has a gated transition network from one latent state to the next, and an emission network from state to keys.
 func DMM(c *model.Context, d Tunes) {
 	l, tune, played, start := d.begin(c, 1)
 	inner, gate, proposed := l.dense("next/hidden", state, hidden), l.dense("next/gate", hidden, state), l.dense("next/proposed", hidden, state)
@@ -60,7 +61,8 @@ func DMM(c *model.Context, d Tunes) {
 	})
 }
 
-// Listener is the guide. A gated recurrent unit reads a tune backwards, and a beat's state is found from what is still to come and the last state.
+// Listener is the guide (variational approximation). A gated recurrent unit reads a tune backwards, and each beat's
+// state is inferred from the remaining beats and the previous state.
 func Listener(c *model.Context, d Tunes) {
 	l, tune, played, start := d.begin(c, 2)
 	both := played.Dim(2) + hidden
@@ -84,7 +86,8 @@ const (
 	Chords = 4 // of three keys each
 )
 
-// Rounds returns generated tunes, each of which goes round the chords from one of them. So it holds log 4 = 1.39 nats.
+// Rounds returns generated tunes, each cycling through the chords from one of four starts: an entropy of log 4 = 1.39
+// nats.
 func Rounds() (drey.Data, error) {
 	played := make([]float64, Count*Beats*3*Chords)
 	for i := range Count * Beats {

@@ -1,5 +1,5 @@
-// Package eightschoolscentred is eight schools in its centred form, whose funnel makes chains slow: what the
-// reparametrisation of package eightschools is for.
+// Package eightschoolscentred is the centred parameterisation of eight schools. Its funnel slows mixing, which is why
+// package eightschools reparameterises it.
 package eightschoolscentred
 
 import (

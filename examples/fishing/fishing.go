@@ -1,4 +1,4 @@
-// Package fishing is how many fish people caught, some of whom did not fish: a count with more zeros.
+// Package fishing is a zero-inflated Poisson regression of the fish caught by visitors, some of whom did not fish.
 package fishing
 
 import (
@@ -17,9 +17,9 @@ type Parties struct {
 	Fish   tensor.Value `drey:"fish,optional"`
 }
 
-// Fishing draws first whether a party fished at all, and then how many fish it caught.
+// Fishing models whether a party fished at all and, if so, how many fish it caught.
 func Fishing(c *model.Context, d Parties) {
-	idle := c.Sample("idle", dist.Beta(1, 1)) // the part of the parties that did not fish
+	idle := c.Sample("idle", dist.Beta(1, 1)) // probability that a party did not fish
 	level := c.Sample("level", dist.Normal(0, 1))
 	people := c.Sample("people_effect", dist.Normal(0, 1))
 	camper := c.Sample("camper_effect", dist.Normal(0, 1))
@@ -30,5 +30,5 @@ func Fishing(c *model.Context, d Parties) {
 //go:embed fishing.json
 var rows []byte
 
-// Data returns 200 made-up parties; testdata/reference.py makes them.
+// Data returns 200 parties simulated by ../testdata/reference.py.
 func Data() (drey.Data, error) { return drey.ParseData("fishing.json", rows) }

@@ -1,4 +1,5 @@
-// Package gaussianshells is a distribution on two thin rings in the plane, which cross. Steps must be small to stay on them, and many to go round.
+// Package gaussianshells is a distribution on two thin intersecting rings in the plane. A sampler needs small steps to
+// stay on a ring, and many of them to go round it.
 package gaussianshells
 
 import (
@@ -7,13 +8,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// The rings have this radius and thickness. Their middles are at (-Apart, 0) and (Apart, 0).
+// The rings have this radius and thickness, and are centred at (-Apart, 0) and (Apart, 0).
 const (
 	Radius, Thickness = 2.0, 0.1
 	Apart             = 1.0
 )
 
-// GaussianShells chooses a ring, which is summed out, and a place whose distance from the ring's middle is about the radius.
+// GaussianShells draws a ring, which is marginalised out, and a point at about Radius from that ring's centre.
 func GaussianShells(c *model.Context, _ struct{}) {
 	x := c.Sample("x", dist.Uniform(-6, 6))
 	y := c.Sample("y", dist.Uniform(-6, 6))

@@ -11,14 +11,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Points are a curve seen with noise.
+// Points are noisy observations of a curve.
 type Points struct {
 	X tensor.Value `drey:"x"`
 	Y tensor.Value `drey:"y,optional"`
 }
 
-// GP sums the curve out: what is seen is normal, and correlated where places are near one another. variance, length and noise, a variance, too,
-// are those of NumPyro's example.
+// GP marginalises out the latent function, so the observations are multivariate normal, with nearby inputs correlated.
+// variance, length and noise (also a variance) are as in NumPyro's example.
 func GP(c *model.Context, d Points) {
 	variance := c.Sample("variance", dist.LogNormal(0, 1))
 	length := c.Sample("length", dist.LogNormal(0, 1))
@@ -30,5 +30,5 @@ func GP(c *model.Context, d Points) {
 //go:embed gp.json
 var points []byte
 
-// Data returns 100 points of a sine seen with noise of standard deviation 0.3; bench/README.md says how they are made.
+// Data returns 100 points of a sine curve with noise of standard deviation 0.3; bench/README.md gives the recipe.
 func Data() (drey.Data, error) { return drey.ParseData("gp.json", points) }

@@ -1,4 +1,5 @@
-// Package hmm is a hidden Markov model of words and their categories, of which only the first ones are known.
+// Package hmm is a semi-supervised hidden Markov model of words and their categories: only the first words are
+// labelled.
 package hmm
 
 import (
@@ -11,14 +12,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Text has words in order. The categories of some are known, and then there are others of which they aren't.
+// Text is a sequence of labelled words followed by unlabelled ones.
 type Text struct {
 	Category tensor.Value `drey:"category,index=3"`
-	Known    tensor.Value `drey:"known,index=10"` // words of these categories
-	Words    tensor.Value `drey:"words,index=10"` // words without
+	Known    tensor.Value `drey:"known,index=10"` // labelled words
+	Words    tensor.Value `drey:"words,index=10"` // unlabelled words
 }
 
-// HMM infers which category follows which, and which words each has. Categories that aren't known are summed out.
+// HMM infers the transition and emission probabilities. The unknown categories are marginalised out.
 func HMM(c *model.Context, d Text) {
 	category := c.Plate("from", 3)
 	transition := category.Sample("transition", dist.Dirichlet([]float64{1, 1, 1}), model.Dims("to"))
@@ -26,7 +27,7 @@ func HMM(c *model.Context, d Text) {
 	n := d.Category.Dim(0)
 	c.Observe("next", dist.Categorical(transition.At(d.Category.Slice(0, 0, n-1))), d.Category.Slice(0, 1, n))
 	c.Observe("known", dist.Categorical(emission.At(d.Category)), d.Known)
-	// The others go on where these end.
+	// The unlabelled sequence continues from the last labelled category.
 	model.Scan(c, "word", d.Words.Dim(0), d.Category.At(n-1), func(c *model.Context, category, t tensor.Value) tensor.Value {
 		category = c.Sample("unknown", dist.Categorical(transition.At(category)))
 		c.Observe("words", dist.Categorical(emission.At(category)), d.Words)
@@ -34,7 +35,7 @@ func HMM(c *model.Context, d Text) {
 	})
 }
 
-// Truth is what Data draws from: the probabilities of the next category, and of the words of each.
+// The true transition and emission probabilities, from which Data simulates.
 var (
 	Transition = [][]float64{{0.7, 0.2, 0.1}, {0.1, 0.6, 0.3}, {0.3, 0.3, 0.4}}
 	Emission   = [][]float64{
@@ -44,7 +45,7 @@ var (
 	}
 )
 
-// Data returns 600 words drawn with bench/recipe's numbers, 100 of them with their category.
+// Data returns 600 words simulated with bench/recipe's random numbers. The first 100 are labelled.
 func Data() (drey.Data, error) {
 	const known, all = 100, 600
 	draw := func(p []float64, counter uint64) int32 {

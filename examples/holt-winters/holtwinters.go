@@ -1,4 +1,4 @@
-// Package holtwinters is exponential smoothing with a trend and seasons, by Holt and Winters.
+// Package holtwinters is Holt-Winters exponential smoothing, with trend and seasonality.
 package holtwinters
 
 import (
@@ -10,19 +10,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Months are a series with a row for each month. Those without a number are predicted.
+// Months is a monthly time series. Missing values are predicted.
 type Months struct {
 	Month tensor.Value  `drey:"month"`
 	CO2   model.Partial `drey:"co2,standardise,optional"`
 }
 
-// seasons in a year.
+// seasons is the seasonal period, in months.
 const seasons = 12
 
-// State is what is known of the next months: the level, how much it rises, and what each month of the year adds, the next one first.
+// State holds the level, the trend and the 12 additive seasonal effects, starting with next month's.
 type State struct{ Level, Trend, Season tensor.Value }
 
-// HoltWinters moves level, trend and seasons towards what each month shows, by shares that are inferred.
+// HoltWinters updates level, trend and seasonal effects from each month's forecast error, and infers the smoothing
+// parameters.
 func HoltWinters(c *model.Context, d Months) {
 	level := c.Sample("level_smoothing", dist.Beta(1, 1))
 	trend := c.Sample("trend_smoothing", dist.Uniform(0, level))
@@ -47,5 +48,5 @@ func HoltWinters(c *model.Context, d Months) {
 //go:embed co2.json
 var co2 []byte
 
-// Data returns ten years of carbon dioxide in the air of Mauna Loa (Keeling & Whorf, Scripps Institution of Oceanography).
+// Data returns ten years of atmospheric CO2 at Mauna Loa (Keeling & Whorf, Scripps Institution of Oceanography).
 func Data() (drey.Data, error) { return drey.ParseData("co2.json", co2) }

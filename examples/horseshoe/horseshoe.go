@@ -1,4 +1,4 @@
-// Package horseshoe is a regression with many columns of which few matter.
+// Package horseshoe is sparse linear regression with a regularised horseshoe prior.
 package horseshoe
 
 import (
@@ -10,18 +10,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Rows has a column of X for each possible cause.
+// Rows has one column of X per candidate predictor.
 type Rows struct {
 	X tensor.Value `drey:"x"`
 	Y tensor.Value `drey:"y,optional"`
 }
 
-// largest is about how large a coefficient may be.
+// largest is the slab scale: roughly the largest plausible coefficient.
 const largest = 2.0
 
-// Horseshoe pulls coefficients to 0 unless the data hold them: each has a scale of its own, whose prior has much near 0 and a heavy tail. That ends
-// about the largest coefficients, or chains would go astray in it: Piironen & Vehtari (2017), "Sparsity information and regularization in the
-// horseshoe and other shrinkage priors".
+// Horseshoe shrinks coefficients towards 0 unless the data support them. Each has a local scale whose prior has much
+// mass near 0 and a heavy tail. The slab regularises that tail, where chains would otherwise mix poorly: Piironen &
+// Vehtari (2017), "Sparsity information and regularization in the horseshoe and other shrinkage priors".
 func Horseshoe(c *model.Context, d Rows) {
 	tau := c.Sample("tau", dist.HalfCauchy(0.1))
 	column := c.Plate("column", d.X.Dim(1))
@@ -36,5 +36,5 @@ func Horseshoe(c *model.Context, d Rows) {
 //go:embed horseshoe.json
 var rows []byte
 
-// Data returns 50 made-up rows of 20 columns, of which 3 matter; testdata/reference.py makes them.
+// Data returns 50 rows of 20 predictors, 3 of them relevant, simulated by ../testdata/reference.py.
 func Data() (drey.Data, error) { return drey.ParseData("horseshoe.json", rows) }

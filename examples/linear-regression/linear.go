@@ -1,4 +1,4 @@
-// Package linearregression is Bayesian linear regression with any number of columns.
+// Package linearregression is Bayesian linear regression with any number of predictors.
 package linearregression
 
 import (
@@ -10,14 +10,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Rows are observations, one a row.
+// Rows has one row per observation.
 type Rows struct {
 	X tensor.Value `drey:"x"` // [rows, columns], without a column of ones
 	Y tensor.Value `drey:"y,optional"`
 }
 
-// LinearRegression is y ~ Normal(alpha + x·beta, sigma). It samples the intercept of centred columns, which does not depend
-// on the slopes; alpha is the intercept of the columns as they are.
+// LinearRegression is y ~ Normal(alpha + x·beta, sigma). It samples the intercept for centred predictors, which is
+// uncorrelated with the slopes; alpha is the intercept for the original predictors.
 func LinearRegression(c *model.Context, d Rows) {
 	if d.X.Rank() == 1 { // a single column
 		d.X = d.X.ExpandDims(1)
@@ -34,6 +34,6 @@ func LinearRegression(c *model.Context, d Rows) {
 //go:embed kidiq.json
 var kidiq []byte
 
-// Data returns the test scores of 434 children and two figures of their mothers (Gelman & Hill (2006), Data Analysis
-// Using Regression and Multilevel/Hierarchical Models, chapter 3).
+// Data returns the test scores of 434 children, with two predictors describing their mothers (Gelman & Hill (2006),
+// Data Analysis Using Regression and Multilevel/Hierarchical Models, chapter 3).
 func Data() (drey.Data, error) { return drey.ParseData("kidiq.json", kidiq) }

@@ -1,4 +1,4 @@
-// Package logisticregression is Bayesian logistic regression, by default of 20,000 rows and 54 columns.
+// Package logisticregression is Bayesian logistic regression. Its default data has 20,000 rows and 54 columns.
 package logisticregression
 
 import (
@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Rows are observations, one a row.
+// Rows has one row per observation.
 type Rows struct {
 	X tensor.Value `drey:"X"`          // [rows, columns], a column of ones included
 	Y tensor.Value `drey:"y,optional"` // 0 or 1
@@ -28,7 +28,7 @@ const defaultRows = 20_000
 // Data returns 20,000 generated rows.
 func Data() (drey.Data, error) { return Generate(defaultRows), nil }
 
-// Generate returns the first rows of the benchmark's data, which have 54 columns; bench/README.md says how they are made.
+// Generate returns the first rows of the benchmark's data, with all 54 columns; bench/README.md gives the recipe.
 func Generate(rows int) drey.Data { return Table(rows, recipe.Columns) }
 
 // Table returns the first columns of the first rows of that data.

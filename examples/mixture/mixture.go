@@ -1,4 +1,4 @@
-// Package mixture is a mixture of two normal distributions whose labels are summed out: the eruptions of Old Faithful.
+// Package mixture fits a two-component Gaussian mixture to the eruptions of Old Faithful.
 package mixture
 
 import (
@@ -10,13 +10,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Values are what the mixture is of.
+// Values holds the observations.
 type Values struct {
 	Y tensor.Value `drey:"y"`
 }
 
-// Mixture has an increasing pair of means, so that the components can't change places; which component a value belongs
-// to is summed out of its density, which leaves no discrete variable to sample.
+// Mixture orders the means to prevent label switching. The component assignments are marginalised out of the density,
+// so there is no discrete variable to sample.
 func Mixture(c *model.Context, d Values) {
 	mu := c.Sample("mu", dist.ImproperUniform(dist.Ordered, nil, []int{2}), model.Dims("component"))
 	c.Factor("mu_prior", dist.Normal(0, 10).LogProb(mu).Sum())
@@ -30,5 +30,5 @@ func Mixture(c *model.Context, d Values) {
 //go:embed faithful.json
 var faithful []byte
 
-// Data returns how long 272 eruptions lasted, in minutes (Azzalini & Bowman (1990), Applied Statistics 39, 357-365).
+// Data returns the durations of 272 eruptions, in minutes (Azzalini & Bowman (1990), Applied Statistics 39, 357-365).
 func Data() (drey.Data, error) { return drey.ParseData("faithful.json", faithful) }

@@ -1,4 +1,4 @@
-// Package mortality is of what people die in the towns and in the country of the United States.
+// Package mortality is a multilevel model of death rates by cause in the urban and rural United States.
 package mortality
 
 import (
@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Rates has a row for each cause, sex and kind of place.
+// Rates has one row per cause, sex and area (urban or rural).
 type Rates struct {
 	Cause model.Groups `drey:"cause"`
 	Rural tensor.Value `drey:"rural"` // 0 or 1
@@ -18,8 +18,8 @@ type Rates struct {
 	Rate  tensor.Value `drey:"rate,log,optional"`
 }
 
-// Mortality has the logarithm of each cause's rate in towns among women, and what is added to it in the country and among men. Causes that the
-// data say little of are pulled to the others.
+// Mortality gives each cause an intercept (the log rate among urban women) and random slopes for rural areas and for
+// men. Partial pooling shrinks poorly determined slopes towards those of the other causes.
 func Mortality(c *model.Context, d Rates) {
 	country := c.Sample("country", dist.Normal(0, 0.5))
 	men := c.Sample("men", dist.Normal(0, 1))
@@ -36,5 +36,5 @@ func Mortality(c *model.Context, d Rates) {
 //go:embed mortality.json
 var rows []byte
 
-// Data returns the rates of 2011 to 2013; the file names the source.
+// Data returns the rates for 2011 to 2013; the JSON file cites the source.
 func Data() (drey.Data, error) { return drey.ParseData("mortality.json", rows) }

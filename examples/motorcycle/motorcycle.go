@@ -1,4 +1,4 @@
-// Package motorcycle is the acceleration of a head in a crash: a smooth curve seen with noise.
+// Package motorcycle is Gaussian process regression of head acceleration in a motorcycle crash.
 package motorcycle
 
 import (
@@ -17,7 +17,8 @@ type Crash struct {
 	Accel tensor.Value `drey:"accel,optional"` // in g
 }
 
-// Motorcycle has a function of time that is about a sum of 30 basis functions, so that a step takes no longer with more rows.
+// Motorcycle uses a Hilbert space approximation with 30 basis functions, which avoids the cubic cost in the number of
+// rows of an exact Gaussian process.
 func Motorcycle(c *model.Context, d Crash) {
 	height := c.Sample("height", dist.HalfNormal(50))      // in g
 	length := c.Sample("length", dist.LogNormal(1.6, 0.5)) // ms
@@ -29,5 +30,5 @@ func Motorcycle(c *model.Context, d Crash) {
 //go:embed motorcycle.json
 var crash []byte
 
-// Data returns 133 measurements; the file names its source.
+// Data returns 133 measurements; the JSON file cites the source.
 func Data() (drey.Data, error) { return drey.ParseData("motorcycle.json", crash) }

@@ -1,4 +1,4 @@
-// Package predatorprey is a differential equation: hares, and lynxes that eat them.
+// Package predatorprey fits an ordinary differential equation model to hare and lynx populations.
 package predatorprey
 
 import (
@@ -11,13 +11,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Pelts are those of hares and lynxes, a row for each year.
+// Pelts has the numbers of hare and lynx pelts, one row per year.
 type Pelts struct {
-	Year  tensor.Value `drey:"year"`           // since the first
+	Year  tensor.Value `drey:"year"` // years since the first row
 	Pelts tensor.Value `drey:"pelts,optional"` // [years, 2]
 }
 
-// PredatorPrey solves the equations of Lotka and Volterra. theta has the rates at which hares are born and eaten, and at which lynxes die and are born.
+// PredatorPrey solves the Lotka-Volterra equations. theta holds the hares' birth and predation rates, then the lynxes'
+// death and birth rates.
 func PredatorPrey(c *model.Context, d Pelts) {
 	start := c.Plate("animal", 2).Sample("start", dist.LogNormal(tensor.Lift(10.0).Log(), 1))
 	theta := c.Sample("theta", dist.Truncated(dist.Normal([]float64{1, 0.05, 1, 0.05}, []float64{0.2, 0.01, 0.2, 0.01}), 0, nil))

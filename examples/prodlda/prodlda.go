@@ -1,5 +1,5 @@
-// Package prodlda finds the topics of documents, after NumPyro's example, without its dropout and batch normalisation. Source: Srivastava & Sutton (2017),
-// "Autoencoding variational inference for topic models".
+// Package prodlda is the ProdLDA topic model, after NumPyro's example but without dropout and batch normalisation.
+// Source: Srivastava & Sutton (2017), "Autoencoding variational inference for topic models".
 package prodlda
 
 import (
@@ -15,7 +15,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Corpus has a row for each document, which says how often it has each word.
+// Corpus has one row of word counts per document.
 type Corpus struct {
 	Counts tensor.Value `drey:"counts"`
 	Topics int          `drey:"topics"`
@@ -30,7 +30,8 @@ func (d Corpus) documents(c *model.Context) *model.Context {
 	return c.Plate("document", d.Counts.Dim(0), model.Subsample(min(batch, d.Counts.Dim(0))))
 }
 
-// ProdLDA mixes the logits of topics, not their probabilities. The decoder's weights have a row of them for each topic.
+// ProdLDA mixes the topics' logits rather than their probabilities. The decoder's weights hold one row of logits per
+// topic.
 func ProdLDA(c *model.Context, d Corpus) {
 	document := d.documents(c)
 	shares := document.Sample("log_theta", dist.ToEvent(dist.Expand(dist.Normal(0, 1), d.Topics), 1)).Softmax(1)
@@ -39,7 +40,7 @@ func ProdLDA(c *model.Context, d Corpus) {
 	document.Observe("words", dist.MultinomialLogits(counts.Sum(1), logits), counts)
 }
 
-// Encoder is the guide, which finds a document's topics from its words.
+// Encoder is the amortised guide (variational approximation): it infers a document's topics from its word counts.
 func Encoder(c *model.Context, d Corpus) {
 	document := d.documents(c)
 	out := network.Params(c, "encoder", document.Rows(d.Counts).Float().Log1p(), func(s *ml.Scope, x *graph.Node) *graph.Node {
@@ -51,10 +52,11 @@ func Encoder(c *model.Context, d Corpus) {
 // Sizes of the generated corpus.
 const (
 	Topics = 4
-	Own    = 10 // words of a topic
+	Own    = 10 // words per topic
 )
 
-// Data returns 400 generated documents of 50 words. Each is about one topic, whose own words are four of five in it; the others are any.
+// Data returns 400 simulated documents of 50 words, each about one topic. A word comes from that topic's own words with
+// probability 0.8, and otherwise from the whole vocabulary.
 func Data() (drey.Data, error) {
 	const documents, length, words = 400, 50, Topics * Own
 	s, counts := rng.NewStream(1, 0, 0, rng.PurposeSimulate, 0), make([]float64, documents*words)

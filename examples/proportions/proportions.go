@@ -1,4 +1,4 @@
-// Package proportions is a test of two proportions: did a campaign bring more customers?
+// Package proportions is an A/B test of two proportions: did a campaign attract more customers?
 package proportions
 
 import (
@@ -17,16 +17,16 @@ type Groups struct {
 	Bought   tensor.Value `drey:"bought,optional"`
 }
 
-// Proportions has the odds of the others, and by how much the campaign raised them.
+// Proportions has the log odds of buying in the control group, and the campaign's effect on them.
 func Proportions(c *model.Context, d Groups) {
 	level := c.Sample("level", dist.Normal(0, 2))
 	effect := c.Sample("effect", dist.Normal(0, 1))
-	c.Deterministic("lift", level.Add(effect).Sigmoid().Sub(level.Sigmoid())) // more buyers among 1 person
+	c.Deterministic("lift", level.Add(effect).Sigmoid().Sub(level.Sigmoid())) // increase in the probability of buying
 	c.Plate("group", d.People.Dim(0)).Observe("bought", dist.BinomialLogits(d.People, level.Add(effect.Mul(d.Campaign))), d.Bought)
 }
 
 //go:embed proportions.json
 var rows []byte
 
-// Data returns 10,000 made-up people in two groups.
+// Data returns synthetic counts for 10,000 people in two groups.
 func Data() (drey.Data, error) { return drey.ParseData("proportions.json", rows) }

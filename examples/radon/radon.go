@@ -1,4 +1,4 @@
-// Package radon is a hierarchical regression: radon in the houses of Minnesota, with a level for each county.
+// Package radon is a multilevel regression of radon in Minnesota houses, with a random intercept for each county.
 package radon
 
 import (
@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Houses are measurements, one a house.
+// Houses has one measurement per house.
 type Houses struct {
 	Y        tensor.Value `drey:"y,optional"` // log radon
 	Floor    tensor.Value `drey:"floor"`      // 0 basement, 1 first floor
@@ -18,7 +18,7 @@ type Houses struct {
 	Counties int          `drey:"J"`
 }
 
-// Radon is y ~ Normal(mu + tau·z[county] + beta·floor, sigma), its counties non-centred: 89 dimensions.
+// Radon is y ~ Normal(mu + tau·z[county] + beta·floor, sigma), with non-centred county effects: 89 dimensions.
 func Radon(c *model.Context, d Houses) {
 	mu := c.Sample("mu", dist.Normal(0, 10))
 	beta := c.Sample("beta", dist.Normal(0, 10))

@@ -1,4 +1,4 @@
-// Package randomwalk has a level that walks at random under what is measured: the flow of the Nile.
+// Package randomwalk models the flow of the Nile as a latent random walk observed with noise.
 package randomwalk
 
 import (
@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Flows are a river's, a row for each year.
+// Flows has a river's flow, one row per year.
 type Flows struct {
 	Flow tensor.Value `drey:"flow,standardise"`
 }

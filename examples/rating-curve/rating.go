@@ -1,4 +1,4 @@
-// Package ratingcurve is a river's rating curve Q = a·h^b, fitted in log space: discharge from the height of the water.
+// Package ratingcurve fits a river's rating curve Q = a·h^b, discharge as a function of water level, on the log scale.
 package ratingcurve
 
 import (
@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Gaugings are measurements of a river at one place.
+// Gaugings are measurements of a river at one station.
 type Gaugings struct {
 	Stage     tensor.Value `drey:"h"`          // m above the level of no flow, positive
 	Discharge tensor.Value `drey:"q,optional"` // m³/s
@@ -30,5 +30,5 @@ func RatingCurve(c *model.Context, d Gaugings) {
 //go:embed gaugings.json
 var gaugings []byte
 
-// Data returns 40 simulated gaugings, made with a = 12, b = 1.8 and sigma = 0.1; the file says how.
+// Data returns 40 gaugings simulated with a = 12, b = 1.8 and sigma = 0.1; the JSON file gives the recipe.
 func Data() (drey.Data, error) { return drey.ParseData("gaugings.json", gaugings) }

@@ -1,5 +1,5 @@
-// Package sparseregression finds the few columns, and the few pairs of them, that matter, without a coefficient for each pair: Agrawal et al. (2019),
-// "The Kernel Interaction Trick".
+// Package sparseregression finds sparse main effects and pairwise interactions without sampling a coefficient for each
+// pair: Agrawal et al. (2019), "The Kernel Interaction Trick".
 package sparseregression
 
 import (
@@ -12,22 +12,23 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Rows has a column of X for each possible cause.
+// Rows has one column of X per candidate predictor.
 type Rows struct {
 	X tensor.Value `drey:"x"`
 	Y tensor.Value `drey:"y,optional"`
 }
 
-// expected is how many columns may matter.
+// expected is the prior guess at the number of relevant predictors.
 const expected = 3.0
 
-// SparseRegression has y normal, with the covariance that all columns and products of two would give it. beta are the coefficients of the columns, and pair
-// those of their products, as a draw's scales and the data have them.
+// SparseRegression marginalises out the coefficients, so y is multivariate normal with the covariance implied by all
+// main effects and pairwise interactions. beta and pair are the posterior means of those effects, given a draw's
+// scales.
 func SparseRegression(c *model.Context, d Rows) {
 	rows, columns := float64(d.X.Dim(0)), float64(d.X.Dim(1))
 	sigma := c.Sample("sigma", dist.HalfNormal(3))
 	single := c.Sample("eta", dist.HalfCauchy(sigma.Mul(expected/math.Sqrt(rows)/(columns-expected))))
-	slab := c.Sample("slab", dist.InverseGamma(3, 1)) // the square of the largest effects
+	slab := c.Sample("slab", dist.InverseGamma(3, 1)) // squared scale of the largest effects
 	xi := c.Sample("xi", dist.InverseGamma(3, 1))
 	double := single.Square().Mul(xi.Sqrt()).Div(slab)
 	lambda := c.Plate("column", d.X.Dim(1)).Sample("lambda", dist.HalfCauchy(1))
@@ -44,7 +45,8 @@ func SparseRegression(c *model.Context, d Rows) {
 
 const jitter = 1e-4
 
-// kernel returns the covariance of rows whose y is a constant, the columns and the products of two, with coefficients of the scales 1, single and double.
+// kernel returns the covariance of a regression on an intercept, the columns of x and their pairwise products, whose
+// coefficients have prior scales 1, single and double.
 func kernel(x, single, double tensor.Value) tensor.Value {
 	dot := x.MatMul(x.Transpose())
 	products := dot.Square().Sub(x.Square().MatMul(x.Square().Transpose())).Mul(0.5)
@@ -54,5 +56,5 @@ func kernel(x, single, double tensor.Value) tensor.Value {
 //go:embed sparse.json
 var rows []byte
 
-// Data returns 40 made-up rows of 8 columns, of which 3 matter, and a product of two; ../testdata/reference.py makes them.
+// Data returns 40 rows of 8 predictors, with 3 main effects and one interaction, simulated by ../testdata/reference.py.
 func Data() (drey.Data, error) { return drey.ParseData("sparse.json", rows) }

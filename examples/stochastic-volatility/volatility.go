@@ -1,4 +1,4 @@
-// Package stochasticvolatility has daily returns whose size changes slowly.
+// Package stochasticvolatility models daily returns whose volatility changes slowly.
 package stochasticvolatility
 
 import (
@@ -11,13 +11,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Returns are those of an asset, a row for each day.
+// Returns has an asset's returns, one row per day.
 type Returns struct {
 	Day    tensor.Value `drey:"day"`
 	Return tensor.Value `drey:"return,optional"`
 }
 
-// StochasticVolatility has the logarithm of the returns' scale walk at random (Hoffman & Gelman (2014), section 4.2).
+// StochasticVolatility models the log volatility as a random walk (Hoffman & Gelman (2014), section 4.2).
 func StochasticVolatility(c *model.Context, d Returns) {
 	sigma := c.Sample("sigma", dist.Exponential(50))
 	nu := c.Sample("nu", dist.Exponential(0.1))
@@ -28,14 +28,15 @@ func StochasticVolatility(c *model.Context, d Returns) {
 	})
 }
 
-// What Data draws from.
+// The length and true parameters of the series that Data simulates.
 const (
 	Days  = 1000
 	Sigma = 0.05
 	Nu    = 8
 )
 
-// Data returns 1,000 days drawn with bench/recipe's numbers: the logarithm of the scale walks from 0 with steps of 0.05.
+// Data returns 1,000 days simulated with bench/recipe's random numbers. The log volatility starts at 0 and takes steps
+// of standard deviation 0.05.
 func Data() (drey.Data, error) {
 	days, returns, s := make([]float64, Days), make([]float64, Days), 0.0
 	for i := range days {

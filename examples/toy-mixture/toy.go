@@ -1,4 +1,4 @@
-// Package toymixture is a chain of causes whose middle nobody has seen: it is discrete, and summed out.
+// Package toymixture is a causal chain whose middle variable is discrete, unobserved and marginalised out.
 package toymixture
 
 import (
@@ -10,14 +10,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Patients has a row for each: do they smoke, and do they cough?
+// Patients records whether each patient smokes and coughs.
 type Patients struct {
 	Smokes tensor.Value `drey:"smokes,index=2"`
 	Coughs tensor.Value `drey:"coughs,optional"`
 }
 
-// ToyMixture has people who smoke become ill more often, and those who are ill cough more often. Who is ill isn't known. The priors say what the
-// data can't: that few of the healthy cough, and most of the ill.
+// ToyMixture lets smoking affect the probability of illness, and illness that of coughing. Illness is unobserved, so
+// the priors supply what the data cannot identify: few healthy people cough, and most ill people do.
 func ToyMixture(c *model.Context, d Patients) {
 	smokers := c.Sample("smokers", dist.Beta(1, 1))
 	ill := c.Plate("smokes", 2).Sample("ill_if", dist.Beta([]float64{1, 2}, []float64{9, 2}))
@@ -31,5 +31,5 @@ func ToyMixture(c *model.Context, d Patients) {
 //go:embed patients.json
 var patients []byte
 
-// Data returns 200 made-up patients; ../testdata/reference.py makes them.
+// Data returns 200 patients simulated by ../testdata/reference.py.
 func Data() (drey.Data, error) { return drey.ParseData("patients.json", patients) }

@@ -1,4 +1,4 @@
-// Package vae is a variational autoencoder of small black and white pictures, after NumPyro's example.
+// Package vae is a variational autoencoder for small binary images, after NumPyro's example.
 package vae
 
 import (
@@ -14,36 +14,36 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Pictures has a row of pixels, 0 or 1, for each.
+// Pictures has one row of pixels, each 0 or 1, per image.
 type Pictures struct {
 	Pixels tensor.Value `drey:"pixels"`
 }
 
-// Sizes of a picture's code, of the networks' hidden layers, and of the subsample.
+// Sizes of the latent code, the hidden layers and the minibatch.
 const (
 	Code   = 10
 	hidden = 100
 	batch  = 128
 )
 
-// Network returns one with a hidden layer and so many results.
+// Network returns a network with one hidden layer and the given number of outputs.
 func Network(results int) func(*ml.Scope, *graph.Node) *graph.Node {
 	return func(s *ml.Scope, x *graph.Node) *graph.Node {
 		return layers.Dense(s.In("out"), graph.Softplus(layers.Dense(s.In("hidden"), x, true, hidden)), true, results)
 	}
 }
 
-// Batch returns the plate of the pictures.
+// Batch returns the subsampled plate of images.
 func (d Pictures) Batch(c *model.Context) *model.Context {
 	return c.Plate("picture", d.Pixels.Dim(0), model.Subsample(min(batch, d.Pixels.Dim(0))))
 }
 
-// Coded returns the distribution of codes whose means, and then logarithms of scales, a network has made.
+// Coded returns the normal distribution of latent codes given a network's output: the means, then the log scales.
 func Coded(out tensor.Value) dist.Distribution {
 	return dist.ToEvent(dist.Normal(out.Slice(1, 0, Code), out.Slice(1, Code, 2*Code).Exp()), 1)
 }
 
-// VAE makes each picture of a code of its own.
+// VAE decodes each image from its own latent code.
 func VAE(c *model.Context, d Pictures) {
 	picture := d.Batch(c)
 	z := picture.Sample("z", dist.ToEvent(dist.Expand(dist.Normal(0, 1), Code), 1))
@@ -51,16 +51,17 @@ func VAE(c *model.Context, d Pictures) {
 	picture.Observe("obs", dist.ToEvent(dist.BernoulliLogits(logits), 1), picture.Rows(d.Pixels))
 }
 
-// Encoder is the guide. It finds the code of a picture from its pixels, so that it has no parameter for any one of them.
+// Encoder is the guide (variational approximation). It is amortised: it computes an image's code from its pixels, so it
+// has no per-image parameters.
 func Encoder(c *model.Context, d Pictures) {
 	picture := d.Batch(c)
 	picture.Sample("z", Coded(network.Params(c, "encoder", picture.Rows(d.Pixels), Network(2*Code))))
 }
 
-// Side is the width and the height of the pictures of Bars.
+// Side is the width and height of the images that Bars returns.
 const Side = 8
 
-// Bars returns 512 generated pictures, each of which has one of its rows and one of its columns black. So one holds log 64 = 4.16 nats.
+// Bars returns 512 generated images, each with one black row and one black column: an entropy of log 64 = 4.16 nats.
 func Bars() (drey.Data, error) {
 	const pictures = 512
 	s, pixels := rng.NewStream(1, 0, 0, rng.PurposeSimulate, 0), make([]float64, pictures*Side*Side)

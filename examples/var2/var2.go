@@ -1,4 +1,4 @@
-// Package var2 is a vector autoregression of order 2: hares and lynxes, which follow each other.
+// Package var2 is a second-order vector autoregression of hare and lynx populations.
 package var2
 
 import (
@@ -10,19 +10,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Pelts are those of hares and lynxes, a row for each year.
+// Pelts has the numbers of hare and lynx pelts, one row per year.
 type Pelts struct {
 	Pelts tensor.Value `drey:"pelts,log"` // [years, 2]
 }
 
-// State is the logarithm of the last two years' pelts.
+// State holds the log counts of the previous two years.
 type State struct{ Last, Before tensor.Value }
 
-// VAR2 has the logarithms of a year's pelts depend on those of both animals in the two years before. The first two years are given.
+// VAR2 regresses each year's log counts on those of both species in the previous two years. It conditions on the first
+// two years.
 func VAR2(c *model.Context, d Pelts) {
 	years := d.Pelts.Dim(0)
 	constant := c.Plate("animal", 2).Sample("constant", dist.Normal(0, 2))
-	phi := c.Plates("phi", 2, 2, 2).Sample("phi", dist.Normal(0, 1)) // [lag, of, on]
+	phi := c.Plates("phi", 2, 2, 2).Sample("phi", dist.Normal(0, 1)) // [lag, response, predictor]
 	scale := c.Plate("animal", 2).Sample("scale", dist.HalfNormal(1))
 	factor := scale.ExpandDims(-1).Mul(c.Sample("correlation", dist.LKJCholesky(2, 1)))
 	rest := d.Pelts.Slice(0, 2, years)

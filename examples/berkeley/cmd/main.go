@@ -1,4 +1,4 @@
-// Command berkeley asks if Berkeley admitted women less.
+// Command berkeley estimates whether Berkeley admitted women at a lower rate than men.
 package main
 
 import (

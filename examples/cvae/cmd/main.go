@@ -1,4 +1,4 @@
-// Command cvae learns to complete pictures. Its guide sees both halves of one, as that of examples/vae does.
+// Command cvae learns to complete images. Its guide sees both halves of an image, like the guide of examples/vae.
 package main
 
 import (

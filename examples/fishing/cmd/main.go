@@ -1,4 +1,4 @@
-// Command fishing counts fish of people of whom some did not fish.
+// Command fishing fits a zero-inflated Poisson regression to counts of fish caught.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// Command horseshoe finds the few columns that matter.
+// Command horseshoe fits a sparse regression with a regularised horseshoe prior.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// Command mortality compares causes of death in towns and in the country.
+// Command mortality compares causes of death in urban and rural areas.
 package main
 
 import (

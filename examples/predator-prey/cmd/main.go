@@ -1,4 +1,4 @@
-// Command predator-prey fits a differential equation.
+// Command predator-prey fits the Lotka-Volterra equations.
 package main
 
 import (

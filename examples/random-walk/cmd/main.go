@@ -1,4 +1,4 @@
-// Command random-walk fits a level that walks at random.
+// Command random-walk fits a local level model: a random walk observed with noise.
 package main
 
 import (

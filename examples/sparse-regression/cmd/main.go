@@ -1,4 +1,4 @@
-// Command sparse-regression finds the columns that matter.
+// Command sparse-regression finds sparse main effects and pairwise interactions.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// Command toy-mixture infers who is ill by who smokes and who coughs.
+// Command toy-mixture infers unobserved illness from smoking and coughing.
 package main
 
 import (

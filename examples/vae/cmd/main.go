@@ -1,4 +1,5 @@
-// Command vae fits a variational autoencoder: to generated bars, or with --data to other pictures, such as the digits of scikit-learn.
+// Command vae fits a variational autoencoder to generated bars or, with --data, to other images such as scikit-learn's
+// digits.
 package main
 
 import (
