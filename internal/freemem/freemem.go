@@ -1,4 +1,4 @@
-// Package freemem tells how much memory a process may take, so that what can't fit is refused before it is read.
+// Package freemem reports how much memory the process can use, so that oversized input is rejected before it is read.
 package freemem
 
 import (
@@ -6,10 +6,11 @@ import (
 	"time"
 )
 
-// Unknown is what Bytes returns where the system doesn't tell.
+// Unknown is what Bytes returns if the system does not report its free memory.
 const Unknown = 16 << 30
 
-// fresh is how long an answer is given again. To find it takes a dozen files on Linux, and ten times as long as to read a small one of data.
+// fresh is how long a result is cached. On Linux a query reads a dozen files, which takes ten times as long as reading
+// a small data file.
 const fresh = 50 * time.Millisecond
 
 var last struct {
@@ -18,7 +19,7 @@ var last struct {
 	bytes      int64
 }
 
-// Bytes returns the memory that is free for this process.
+// Bytes returns the memory available to this process.
 func Bytes() int64 {
 	last.Lock()
 	defer last.Unlock()

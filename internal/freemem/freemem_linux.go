@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// free returns the memory that the kernel calls available, or less where a container's limit is nearer.
+// free returns the kernel's estimate of available memory, or the headroom under a container's limit if that is less.
 func free() (int64, bool) {
 	info, err := os.ReadFile("/proc/meminfo")
 	if err != nil {
@@ -37,8 +37,8 @@ func available(info []byte) (int64, bool) {
 	return n << 10, err == nil
 }
 
-// unused returns what the limits of the process's control groups leave: of its own and of those above it, in version 2 of
-// control groups and in version 1. Files that the process keeps cached don't count as used: the kernel drops them.
+// unused returns the headroom under the memory limits of the process's cgroups and their ancestors, for cgroup v1 and
+// v2. Inactive page cache does not count as used, because the kernel reclaims it.
 func unused(root string, groups []byte) int64 {
 	least := int64(math.MaxInt64)
 	for line := range strings.Lines(string(groups)) {
@@ -54,7 +54,7 @@ func unused(root string, groups []byte) int64 {
 		default:
 			continue
 		}
-		// A container may see its own group as the root, so that the path isn't there: then the root's files are its own.
+		// A container may see its own cgroup as the root. The path then does not exist, and the root's files apply.
 		for path := filepath.Clean("/" + parts[2]); ; path = filepath.Dir(path) {
 			at := filepath.Join(root, dir, path)
 			if most, ok := number(filepath.Join(at, limit)); ok {
@@ -69,7 +69,7 @@ func unused(root string, groups []byte) int64 {
 	return least
 }
 
-// cached returns the bytes of inactive file pages, by a group's statistics.
+// cached returns the bytes of inactive file pages, from a cgroup's statistics.
 func cached(path string) int64 {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -85,7 +85,7 @@ func cached(path string) int64 {
 	return 0
 }
 
-// number reads a file that holds a number; "max" is none.
+// number reads a file that holds one number. It reports false for "max".
 func number(path string) (int64, bool) {
 	text, err := os.ReadFile(path)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package version says which versions decide the bits of draws.
+// Package version identifies the software versions on which bitwise reproducibility of draws depends.
 package version
 
 import (
@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Of returns the versions that can change a bit of an engine's draws.
+// Of returns the versions that can affect the bits of an engine's draws.
 func Of(eng engine.Engine) store.Versions {
 	v := store.Versions{Drey: build.Drey(), Go: runtime.Version(), CodeGenerator: eng.Name(), CanonicalText: tensor.TextVersion}
 	switch e := eng.(type) {
@@ -23,12 +23,13 @@ func Of(eng engine.Engine) store.Versions {
 	return v
 }
 
-// SamePrograms reports whether two versions make the same program of a model: then another program is another model.
+// SamePrograms reports whether two versions trace a model to the same program. If so, a different program implies a
+// different model.
 func SamePrograms(a, b store.Versions) bool {
 	return a.Drey == b.Drey && a.CanonicalText == b.CanonicalText
 }
 
-// SameBits reports whether two versions make the same draws.
+// SameBits reports whether two versions produce bitwise identical draws.
 func SameBits(a, b store.Versions) bool {
 	return SamePrograms(a, b) && a.CodeGenerator == b.CodeGenerator
 }

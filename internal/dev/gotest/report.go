@@ -26,7 +26,7 @@ type report struct {
 	skipped                []string            // a line a test
 }
 
-// read prints the events that r has until its end. A line that is no event is printed as it is.
+// read prints the events from r until EOF. A line that is not an event is printed unchanged.
 func (p *report) read(r io.Reader) error {
 	p.output = map[string][]string{}
 	lines := bufio.NewReader(r)
@@ -75,7 +75,7 @@ func (p *report) event(e *event) {
 	}
 }
 
-// closing prints go test's last line about a package, after what the package printed itself if it failed.
+// closing prints go test's summary line for a package, preceded by the package's own output if it failed.
 func (p *report) closing(e *event) {
 	if strings.HasPrefix(e.Output, "FAIL") {
 		for _, key := range slices.Sorted(maps.Keys(p.output)) { // of tests that a panic or a time limit cut off
@@ -98,7 +98,7 @@ func (p *report) flush(key string) {
 	delete(p.output, key)
 }
 
-// close prints the tests that were skipped, and how many there were of each kind.
+// close prints the skipped tests and the count of each outcome.
 func (p *report) close() {
 	for _, s := range p.skipped {
 		fmt.Fprintln(p.w, "SKIP", s)
@@ -124,7 +124,7 @@ func count(e *event) int {
 	return 1
 }
 
-// reason returns what a skipped test said.
+// reason returns the message of a skipped test.
 func reason(output []string) string {
 	for _, line := range output {
 		line = strings.TrimSpace(line)

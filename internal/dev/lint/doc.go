@@ -1,2 +1,2 @@
-// Package lint holds tests of the source tree itself: who imports whom, comments, sizes, and builds for other machines.
+// Package lint tests the source tree itself: import rules, comments, size limits and cross-compilation.
 package lint

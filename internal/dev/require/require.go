@@ -1,4 +1,5 @@
-// Package require skips tests for want of something this machine lacks, aloud, and fails them where it was required.
+// Package require skips tests whose prerequisites are missing, with a reason, or fails them if the prerequisite is
+// declared as required.
 package require
 
 import (
@@ -8,14 +9,14 @@ import (
 	"testing"
 )
 
-// Variable is the environment variable with the names, separated by commas, of what this machine is expected to have:
-// xla, gpu, peers, qemu.
+// Variable is the environment variable that lists, separated by commas, the prerequisites this machine must have: xla,
+// gpu, peers, qemu.
 const Variable = "DREY_REQUIRE"
 
-// PlatformVariable is the environment variable with the platform that tests of XLA run on.
+// PlatformVariable is the environment variable that selects the platform for XLA tests.
 const PlatformVariable = "DREY_XLA_PLATFORM"
 
-// Platform returns the platform that tests of XLA run on: cpu, unless PlatformVariable names another.
+// Platform returns the platform for XLA tests: cpu, unless PlatformVariable names another.
 func Platform() string {
 	if p := os.Getenv(PlatformVariable); p != "" {
 		return p
@@ -23,8 +24,8 @@ func Platform() string {
 	return "cpu"
 }
 
-// Skip skips the test because the machine lacks what, one word, such as "qemu"; why says what is missing. Where
-// Variable names it, the test fails instead.
+// Skip skips the test because the prerequisite what (one word, such as "qemu") is missing; why gives the details. If
+// Variable lists the prerequisite, the test fails instead.
 func Skip(t testing.TB, what, why string) {
 	t.Helper()
 	if Required(what) {

@@ -1,4 +1,5 @@
-// Package build says which drey a program was built with. It imports little: programs that only trace a model have it too.
+// Package build reports the version of drey that a program was built with. It has few imports, because programs that
+// only trace a model link it too.
 package build
 
 import (
@@ -8,10 +9,10 @@ import (
 	"github.com/drey-sampler/drey/pkg"
 )
 
-// ModulePath is drey's module.
+// ModulePath is the path of drey's Go module.
 const ModulePath = "github.com/drey-sampler/drey"
 
-// Release returns the version of drey that this program has, "" where it was built in a checkout or with a replaced module.
+// Release returns the version of drey in this program, or "" if it was built from a checkout or a replaced module.
 func Release() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
@@ -25,7 +26,8 @@ func Release() string {
 	return ""
 }
 
-// Drey returns the release, or what tells builds apart that are none: versions that differ may make other programs of a model.
+// Drey returns the release or, for a development build, a digest that identifies it. Different versions may trace the
+// same model to different programs.
 func Drey() string {
 	if v := Release(); v != "" {
 		return v
