@@ -13,7 +13,7 @@ import (
 
 // Pelts has the numbers of hare and lynx pelts, one row per year.
 type Pelts struct {
-	Year  tensor.Value `drey:"year"` // years since the first row
+	Year  tensor.Value `drey:"year"`           // years since the first row
 	Pelts tensor.Value `drey:"pelts,optional"` // [years, 2]
 }
 
