@@ -46,7 +46,7 @@ type tagged struct {
 	Y tensor.Value `drey:"y,optinal"`
 }
 
-// program has models that are wrong in one way each.
+// program has models with one mistake each.
 func program() *cli.Program {
 	own := func(data model.Data) func() (model.Data, error) {
 		return func() (model.Data, error) { return data, nil }
@@ -83,7 +83,7 @@ func program() *cli.Program {
 	})
 }
 
-// files are what the cases read, in the directory that they run in.
+// files are the inputs of the cases, written to their working directory.
 var files = map[string]string{
 	"good.json":       `{"y": [1, 2, 3], "sigma": [1, 1, 1]}`,
 	"missing.json":    `{"y": [1, 2, 3]}`,
@@ -128,7 +128,7 @@ var files = map[string]string{
 	"taken/notes.txt": "mine",
 }
 
-// badInput are command lines that can't work: the exit status and what the message has to name.
+// badInput lists invalid command lines, with the exit status and the text that the message must contain.
 var badInput = []struct {
 	line   string
 	status int
@@ -327,7 +327,8 @@ var badInput = []struct {
 	{"certs taken", 2, []string{"taken is not empty"}},
 }
 
-// TestBadInput runs command lines that can't work. Each ends with its status and a short message, never a stack of Go.
+// TestBadInput checks that each invalid command line ends with its exit status and a short message, never a Go stack
+// trace.
 func TestBadInput(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("DREY_CLUSTER", "")
@@ -378,7 +379,7 @@ func TestBadInput(t *testing.T) {
 	}
 }
 
-// quiet keeps progress out of messages.
+// quiet suppresses progress output.
 func quiet(line string) string {
 	if rest, ok := strings.CutPrefix(line, "run "); ok {
 		return "run --quiet " + rest
@@ -407,7 +408,7 @@ func list(t *testing.T) string {
 	return b.String()
 }
 
-// TestEachProblemOnce: all flags that are wrong are named, each in one line.
+// TestEachProblemOnce checks that every invalid flag is reported, on one line each.
 func TestEachProblemOnce(t *testing.T) {
 	t.Chdir(t.TempDir())
 	_, message, status := call("run schools --chains 0 --thin 0")
@@ -420,7 +421,7 @@ func TestEachProblemOnce(t *testing.T) {
 	}
 }
 
-// TestLockAlone: a run that could not begin leaves its lock, which does not keep the next one out.
+// TestLockAlone checks that a lock file left by a run that failed to start does not block the next run.
 func TestLockAlone(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.Mkdir("run", 0o755); err != nil {

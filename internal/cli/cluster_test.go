@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
 
-// TestSilence: that a time is over is no reason for people.
+// TestSilence checks that a timeout is explained in the user's terms.
 func TestSilence(t *testing.T) {
 	for want, reason := range map[string]error{
 		"the connection is lost, and the address does not answer: check the coordinator and any kubectl port-forward or SSH tunnel": fmt.Errorf(
@@ -26,8 +26,8 @@ func TestSilence(t *testing.T) {
 	}
 }
 
-// TestRoom: a run of a cluster whose directory can't be made is refused before it begins where the directory was named, and else fetched for the time of
-// the command.
+// TestRoom checks that if a cluster run's directory cannot be created, the run is rejected up front if the user named
+// it, and is otherwise downloaded to a temporary directory.
 func TestRoom(t *testing.T) {
 	t.Chdir(t.TempDir())
 	c := &command{}
@@ -39,7 +39,7 @@ func TestRoom(t *testing.T) {
 	if left, err := os.ReadDir(runsDir); err != nil || len(left) > 0 {
 		t.Errorf("left are %v, %v", left, err)
 	}
-	if err := errors.Join(os.Remove(runsDir), os.WriteFile(runsDir, nil, 0o600)); err != nil { // as good as a file system that is read-only
+	if err := errors.Join(os.Remove(runsDir), os.WriteFile(runsDir, nil, 0o600)); err != nil { // simulates a read-only file system
 		t.Fatal(err)
 	}
 	if at, err := c.downloadDir(dir, true); err != nil || !store.Vacant(at) || at == dir {

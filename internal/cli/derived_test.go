@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cli"
 )
 
-// inForest runs commands in a directory of their own, with a model and its data, and returns what each prints.
+// inForest runs commands in a fresh directory with a model and its data, and returns the output of each.
 func inForest(t *testing.T) (call func(status int, line string) string) {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -30,7 +30,8 @@ func inForest(t *testing.T) (call func(status int, line string) string) {
 	}
 }
 
-// TestPredictionsAreNoRun: what was drawn from a run is never the latest one, and what asks for a run says so. Its summary has what was observed beside it.
+// TestPredictionsAreNoRun checks that predictions never count as the latest run, that commands that need a run say so,
+// and that their summary shows the observations.
 func TestPredictionsAreNoRun(t *testing.T) {
 	call := inForest(t)
 	call(cli.ExitDone, "run wood --data trees.csv --seed 1 --warmup 100 --draws 50 --quiet")
@@ -60,7 +61,8 @@ func TestPredictionsAreNoRun(t *testing.T) {
 	}
 }
 
-// TestPriorHasADirectory: the last line names what shows the draws, and other commands take its directory.
+// TestPriorHasADirectory checks that the last line of output says how to view the prior draws, and that other commands
+// accept their directory.
 func TestPriorHasADirectory(t *testing.T) {
 	call := inForest(t)
 	lines := strings.Split(strings.TrimSpace(call(cli.ExitDone, "predict wood --prior --data trees.csv --to expected.csv")), "\n")
@@ -79,7 +81,8 @@ func TestPriorHasADirectory(t *testing.T) {
 	}
 }
 
-// TestPriorOfASeed: the prior of a model has as many draws as are wanted, the same for a seed, and its directory knows what was observed.
+// TestPriorOfASeed checks that prior sampling makes the requested number of draws, reproducibly for a seed, and stores
+// the observations with them.
 func TestPriorOfASeed(t *testing.T) {
 	call := inForest(t)
 	for _, dir := range []string{"a", "b"} {
@@ -103,7 +106,7 @@ func TestPriorOfASeed(t *testing.T) {
 	}
 }
 
-// TestRunWithoutDraws: what needs draws says how to get some.
+// TestRunWithoutDraws checks that commands that need draws say how to get them.
 func TestRunWithoutDraws(t *testing.T) {
 	call := inForest(t)
 	call(cli.ExitDone, "run wood --data trees.csv --seed 1 --warmup 100 --draws 0 --quiet --out run")

@@ -10,7 +10,8 @@ import (
 	"github.com/drey-sampler/drey/internal/cli"
 )
 
-// TestExportData: what the sites observed comes apart from the other data, with the names of its dimensions, and without the model's program.
+// TestExportData checks that observations are exported separately from other data, with their dimension names, without
+// needing the model's program.
 func TestExportData(t *testing.T) {
 	const run = "../analysis/loo/testdata/counts"
 	out := filepath.Join(t.TempDir(), "likelihood")

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestNamesOfGroups: a run of a table with names shows them in all that it prints, and after it went on with its copy of the data.
+// TestNamesOfGroups checks that all output of a run shows the group labels, also after it is resumed from its copy of
+// the data.
 func TestNamesOfGroups(t *testing.T) {
 	dir := t.TempDir()
 	file, out := filepath.Join(dir, "counts.csv"), filepath.Join(dir, "run")

@@ -9,7 +9,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// TestHelpFits: the help of no command has a line that is wider than a terminal, and the first one fits a screen with the prompt.
+// TestHelpFits checks that no help line is wider than a terminal, and that the top-level help fits one screen with the
+// prompt.
 func TestHelpFits(t *testing.T) {
 	models := []Model{{Name: "line"}}
 	for _, p := range []*Program{Drey(Daemons{}, models), {Name: "line", Config: plan.DefaultConfig(), Precision: model.F64, Models: models}} {

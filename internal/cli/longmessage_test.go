@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cli"
 )
 
-// TestLongMessages: names and numbers of any length, and as many as there are, leave a message that can be read.
+// TestLongMessages checks that messages stay readable for names and numbers of any length and count.
 func TestLongMessages(t *testing.T) {
 	long := strings.Repeat("x", 1<<20)
 	var names, zeros strings.Builder

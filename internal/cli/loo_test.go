@@ -10,7 +10,8 @@ import (
 	"github.com/drey-sampler/drey/internal/cli"
 )
 
-// TestLoo: runs are compared by their directories, whatever program has their models; tables fit a terminal, and what is asked wrongly is said.
+// TestLoo checks that runs are compared from their directories alone, that tables fit a terminal, and that invalid
+// requests are reported.
 func TestLoo(t *testing.T) {
 	const runs = "../analysis/loo/testdata/"
 	for _, c := range []struct {

@@ -11,7 +11,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestListsFitTerminals: lists of runs and workers have at most the terminal's 80 columns, and all that they have to tell elsewhere.
+// TestListsFitTerminals checks that lists of runs and workers fit a terminal's 80 columns, and show every field when
+// the width is unlimited.
 func TestListsFitTerminals(t *testing.T) {
 	now := time.Now().UTC()
 	long := runLine{
@@ -82,7 +83,7 @@ func TestListsFitTerminals(t *testing.T) {
 	}
 }
 
-// TestUnits: ages have one unit.
+// TestUnits checks that ages are shown in a single unit.
 func TestUnits(t *testing.T) {
 	for d, want := range map[time.Duration]string{
 		-time.Second: "0s", 0: "0s", 59900 * time.Millisecond: "59s", 2 * time.Minute: "2m", 3 * time.Hour: "3h", 47 * time.Hour: "47h", 5 * 24 * time.Hour: "5d",
@@ -93,7 +94,7 @@ func TestUnits(t *testing.T) {
 	}
 }
 
-// TestRunsOfEarlierCoordinators: without details the list says what there is.
+// TestRunsOfEarlierCoordinators checks that the list shows what it can if an older coordinator sends no details.
 func TestRunsOfEarlierCoordinators(t *testing.T) {
 	all := clusterRuns(&transport.RunList{Runs: []transport.RunSummary{{Run: "r-1", Name: "r", State: transport.Sampling, Chains: 4, Committed: 10, Target: 40}}})
 	if len(all) != 1 || all[0].status() != "sampling" || all[0].Model != "r" || float64(all[0].Progress) == float64(store.Float(0)) {

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// TestNotify: the hook of a chat is told how a run went, and whatever it says the run is as it is.
+// TestNotify checks that a chat webhook receives the outcome of a run, and that its response does not affect the run.
 func TestNotify(t *testing.T) {
 	var got map[string]string
 	status := http.StatusOK
@@ -44,11 +44,12 @@ func TestNotify(t *testing.T) {
 	}
 }
 
-// TestNotifyNtfy: ntfy shows what it gets.
+// TestNotifyNtfy covers ntfy, which displays the request body verbatim.
 func TestNotifyNtfy(t *testing.T) {
 }
 
-// TestNotifyNobody: a hook that isn't there changes nothing, and an address that is none is told before the run.
+// TestNotifyNobody checks that an unreachable webhook does not affect the run, and that an invalid URL is reported
+// before it starts.
 func TestNotifyNobody(t *testing.T) {
 	gone := httptest.NewServer(http.NotFoundHandler())
 	gone.Close()

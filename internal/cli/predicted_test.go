@@ -24,7 +24,7 @@ type trees struct {
 	Species model.Groups `drey:"species"`
 }
 
-// wood observes heights in other units than the data have, and categories with names, and has a hidden state in each row.
+// wood observes transformed heights and labelled categories, and has a latent state in each row.
 func wood(c *model.Context, d trees) {
 	rows := c.Plate("tree", d.Species.Dim(0))
 	mean := c.SampleBy("mean", dist.Normal(0, 2), d.Species)
@@ -101,8 +101,8 @@ func sales(c *model.Context, d visits) {
 	c.Plate("visit", d.X.Dim(0)).Observe("buys", dist.BernoulliLogits(d.X.MatMul(b)), d.Bought)
 }
 
-// TestPredictionsHaveData: predictions of other rows, and those that are kept apart from their run, are drawn along the columns of their data, those of
-// a matrix too.
+// TestPredictionsHaveData checks that predictions for new rows, and those stored outside their run, are plotted against
+// their data columns, including matrix columns.
 func TestPredictionsHaveData(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{"visits.csv": "price,age,bought\n1,2,0\n2,5,1\n4,3,1\n", "new.csv": "price,age\n10,20\n40,30\n"} {
@@ -133,7 +133,7 @@ func walking(c *model.Context, d walks) {
 	c.Plate("walk", d.Steps.Dim(0)).Observe("takes", dist.Normal(b.Mul(d.Steps), 0.1), d.Minutes)
 }
 
-// TestPredictManyRows: a run whose rows don't fit in memory writes a table of other rows, in the units of its own.
+// TestPredictManyRows checks that an out-of-core run writes predictions for new rows, in the units of its own data.
 func TestPredictManyRows(t *testing.T) {
 	t.Chdir(t.TempDir())
 	var rows strings.Builder
@@ -174,7 +174,8 @@ type growth struct {
 	Weight tensor.Value `drey:"weight,columns=may|june,standardise,optional"`
 }
 
-// TestPredictedWideTable: a table with a column for each time has the predictions of each, in the units of the data.
+// TestPredictedWideTable checks that a wide table, with a column per time, gets predictions for each in the units of
+// the data.
 func TestPredictedWideTable(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("rats.csv", []byte("rat,may,june\na,100,300\nb,110,340\nc,120,380\n"), 0o600); err != nil {
@@ -214,7 +215,7 @@ func TestPredictedWideTable(t *testing.T) {
 	}
 }
 
-// TestPredictedRowsAlone: the table has what belongs to its rows, not what as many groups have.
+// TestPredictedRowsAlone checks that the table has only per-row sites, even if there are as many groups as rows.
 func TestPredictedRowsAlone(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{"trees.csv": "species,height\nbeech,20\noak,5\noak,6\n", "new.csv": "species\noak\nbeech\n"} {

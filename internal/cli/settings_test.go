@@ -26,14 +26,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
-// otherWords are values that settings of text and lists do not have by default.
+// otherWords are non-default values for text and list settings.
 var otherWords = map[string]string{
 	"precision": "f32", "engine": "reference", "metric": "dense", "adapt": "per-chain", "init-strategy": "median", "save": "a", "exclude": "b",
 	"subsample": "other=60", "proxy": "taylor1", "inner": "hmc", "share-rows": "yes", "halve-steps": "no", "block-sums": "no",
 	"gibbs": "slice: b", "walkers": "24", "move": "stretch", "direction": "gaussian", "population": "20", "discrete-proposal": "modified", "reference": "wide",
 }
 
-// another returns what a flag is given for the setting to be another than its default.
+// another returns a flag value that differs from the setting's default.
 func another(t *testing.T, d *settings.Definition) string {
 	t.Helper()
 	if word, ok := otherWords[d.Name]; ok {
@@ -60,7 +60,7 @@ func another(t *testing.T, d *settings.Definition) string {
 	return ""
 }
 
-// flagged returns the configuration that flags give, and a model in its precision.
+// flagged returns the configuration that the flags produce, and a model in its precision.
 func flagged(t *testing.T, args ...string) (plan.Config, plan.Model) {
 	t.Helper()
 	r, f := &runFlags{command: "run"}, pflag.NewFlagSet("run", pflag.ContinueOnError)
@@ -73,7 +73,7 @@ func flagged(t *testing.T, args ...string) (plan.Config, plan.Model) {
 	}
 	m, err := ModelOf("pair", "", func(c *model.Context, _ struct{}) {
 		a, b := c.Sample("a", dist.Normal(0, 1)), c.Sample("b", dist.Gamma(3, 2))
-		c.Plate("row", 200).Observe("y", dist.Normal(a, b), make([]float64, 200)) // enough rows for sums of them
+		c.Plate("row", 200).Observe("y", dist.Normal(a, b), make([]float64, 200)) // enough rows for sufficient statistics
 		x := make([]float64, 300)
 		for i := range x {
 			x[i] = float64(i*i%301) / 300
@@ -87,7 +87,7 @@ func flagged(t *testing.T, args ...string) (plan.Config, plan.Model) {
 	return r.config, plan.Model{Model: m}
 }
 
-// travelled is what a run is at each end of the ways that settings go.
+// travelled holds a run's configuration at each destination of its settings.
 type travelled struct {
 	local    chain.Config   // of chains on this machine
 	again    chain.Config   // of the same after the run was read from run.json
@@ -156,8 +156,8 @@ func travel(t *testing.T, cfg plan.Config, m plan.Model) travelled {
 	return out
 }
 
-// own returns a configuration of chains with what its kernel reads: settings of others are left out, and the rate that the step size is
-// adapted to is the one that 0 stands for.
+// own normalises a chain configuration: it clears the settings of other kernels, and replaces a target acceptance rate
+// of 0 by the default.
 func own(c chain.Config) chain.Config {
 	s := settings.Settings{Kernel: string(c.Kernel), Kernels: c.Kernels}
 	for _, d := range settings.All() {
@@ -169,7 +169,8 @@ func own(c chain.Config) chain.Config {
 	return c
 }
 
-// different returns the fields in which two configurations of chains differ. Batch is whoever's that runs the chains.
+// different returns the fields in which two chain configurations differ. It ignores Batch, which the executor of the
+// chains chooses.
 func different(a, b chain.Config) (out []string) {
 	a, b = own(a), own(b)
 	for i := range reflect.TypeFor[chain.Config]().NumField() {
@@ -185,8 +186,8 @@ func different(a, b chain.Config) (out []string) {
 	return out
 }
 
-// TestSettingsArrive changes each setting in turn by its flag, and as an option. It has to be in run.json, and in the chains of a run that goes on, of one
-// that workers make, and of one on this machine; and workers have to be told something else than without it.
+// TestSettingsArrive changes each setting in turn, by flag and by option. The change must reach run.json and the chains
+// of resumed, cluster and local runs, and must alter what workers are sent.
 func TestSettingsArrive(t *testing.T) {
 	for _, kernel := range chain.Kernels() {
 		cfg, m := flagged(t, "--kernel", kernel)
@@ -228,8 +229,8 @@ func TestSettingsArrive(t *testing.T) {
 	}
 }
 
-// TestSettingsOfCheckpoints: with all settings another than their defaults a run that goes on from its checkpoints has the draws of one that
-// never stopped.
+// TestSettingsOfCheckpoints checks that with every setting changed from its default, a run resumed from checkpoints has
+// the draws of an uninterrupted one.
 func TestSettingsOfCheckpoints(t *testing.T) {
 	for _, kernel := range append(chain.Kernels(), "gibbs") {
 		without := "gibbs" // blocks share no rows

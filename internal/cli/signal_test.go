@@ -18,10 +18,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// stuckVariable makes TestSecondSignal the program that it sends signals to.
+// stuckVariable makes TestSecondSignal act as the child process that receives the signals.
 const stuckVariable = "DREY_TEST_STUCK"
 
-// stuck is a program whose model does not end, so that the first signal can't end it in good order.
+// stuck is a program whose model never returns, so the first signal cannot shut it down gracefully.
 func stuck() int {
 	endless := func(*model.Context, none) {
 		fmt.Println("in the model")
@@ -56,7 +56,7 @@ func begin(t *testing.T) (cmd *exec.Cmd, stderr *strings.Builder) {
 	return cmd, stderr
 }
 
-// TestSignal: a signal ends a command that only computes and doesn't heed it.
+// TestSignal checks that a signal ends a compute-bound command that does not check for it.
 func TestSignal(t *testing.T) {
 	cmd, stderr := begin(t)
 	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
@@ -68,7 +68,8 @@ func TestSignal(t *testing.T) {
 	}
 }
 
-// TestClosedConnection: the signal that a closed connection sends ends nothing. The command is there for the next one.
+// TestClosedConnection checks that the signal caused by a closed connection does not end the command, which is still
+// there for the next signal.
 func TestClosedConnection(t *testing.T) {
 	cmd, stderr := begin(t)
 	for range 5 {
@@ -94,7 +95,7 @@ func TestSecondSignal(t *testing.T) {
 	cmd, stderr := begin(t)
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
-	// One that arrives before the process has taken note of the first is lost, so they go on.
+	// A signal that arrives before the process has handled the first is lost, so keep sending them.
 	signals := 0
 	for tick := time.Tick(50 * time.Millisecond); ; <-tick {
 		select {

@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// scribblerVariable makes TestUnread the program that it reads from.
+// scribblerVariable makes TestUnread act as the child process whose output it reads.
 const scribblerVariable = "DREY_TEST_SCRIBBLER"
 
-// scribbler is a program that has a scratch directory, and writes for as long as somebody reads.
+// scribbler is a program with a scratch directory that writes until its output is closed.
 func scribbler() *Program {
 	return &Program{Name: "scribbler", daemon: func(c *command) *cobra.Command {
 		return &cobra.Command{Use: "scribbler", Args: cobra.NoArgs, RunE: func(*cobra.Command, []string) error {
@@ -32,7 +32,8 @@ func scribbler() *Program {
 	}}
 }
 
-// TestUnread: a command whose reader has seen enough ends, says nothing, and leaves no scratch directory: drey export RUN | head.
+// TestUnread checks that a command whose output is closed early exits silently and removes its scratch directory, as in
+// drey export RUN | head.
 func TestUnread(t *testing.T) {
 	if os.Getenv(scribblerVariable) == "1" {
 		os.Exit(Main(scribbler(), nil))

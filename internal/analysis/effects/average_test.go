@@ -26,7 +26,7 @@ import (
 
 const effectDraws = 60
 
-// table is made-up data: 12 tanks, numbered 0 to 5 within each of two feeds, and 0 to 11 as pens.
+// table is synthetic data: 12 tanks, numbered 0 to 5 within each of two feeds, and 0 to 11 as pens.
 type table map[string][]float64
 
 func newTable(rows int) table {
@@ -154,7 +154,7 @@ func TestSplitPlot(t *testing.T) {
 	f.refuses(values{"tank": 2}, "only together with feed")
 }
 
-// TestNamedGroup: a group brings along its outer group and its group-level predictors.
+// TestNamedGroup checks that setting a group also sets its enclosing group and its group-level predictors.
 func TestNamedGroup(t *testing.T) {
 	f := newTable(48).fit(t, "y ~ volume + (1 | feed) + (1 | pen); noncentred")
 	intercept, volume, feed, pen := f.site("Intercept", 0), f.site("volume", 0), f.site("r_feed", 1), f.site("r_pen", 7)
@@ -165,7 +165,8 @@ func TestNamedGroup(t *testing.T) {
 	f.refuses(values{"pen": 7, "feed": 0}, "pen is nested in feed")
 }
 
-// TestTrendWithRandomIntercept: a number that also labels groups has the effect of its slope, between the groups too.
+// TestTrendWithRandomIntercept checks that a numeric column that also labels groups has the marginal effect of its
+// slope, between groups too.
 func TestTrendWithRandomIntercept(t *testing.T) {
 	f := newTable(48).fit(t, "y ~ pen + (1 | pen)")
 	intercept, slope := f.site("Intercept", 0), f.site("pen", 0)

@@ -132,8 +132,8 @@ func TestWhichPriorsAreChecked(t *testing.T) {
 	}
 }
 
-// TestUnmixedChainsAreNoConflict: between two modes the prior prefers one and the likelihood the other, which says
-// nothing about the posterior unless chains move between them.
+// TestUnmixedChainsAreNoConflict checks that unmixed chains report no conflict. The prior prefers one mode and the
+// likelihood the other, which says nothing about the posterior unless chains move between them.
 func TestUnmixedChainsAreNoConflict(t *testing.T) {
 	cfg := checkConfig()
 	cfg.Chains = 8
@@ -147,7 +147,7 @@ func TestUnmixedChainsAreNoConflict(t *testing.T) {
 	}
 }
 
-// BenchmarkCheckPriors: the cost that every run has, here for eight schools.
+// BenchmarkCheckPriors measures the overhead that every run pays, on eight schools.
 func BenchmarkCheckPriors(b *testing.B) {
 	m, cfg := plan.Model{Model: readProgram(b, "../../../integration/imported/testdata/eight_schools.drey")}, checkConfig()
 	cfg.Dir = filepath.Join(b.TempDir(), "run")
@@ -167,7 +167,7 @@ func BenchmarkCheckPriors(b *testing.B) {
 	}
 }
 
-// TestPriorsOfNumPyro: the effects that LocScaleReparam has decentred have no top-level prior.
+// TestPriorsOfNumPyro checks that effects that LocScaleReparam has made non-centred have no top-level prior.
 func TestPriorsOfNumPyro(t *testing.T) {
 	m := readProgram(t, "../../../integration/imported/testdata/eight_schools.drey")
 	got := priorCheck(t, checkConfig(), plan.Model{Model: m})

@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// TestExported: a NumPyro model that was exported has the log likelihood of its observations, hits of 45 at-bats.
+// TestExported checks that an exported NumPyro model has the log likelihood of its observations, hits in 45 at-bats.
 func TestExported(t *testing.T) {
 	f, err := dreyfile.Read("../../../integration/stored/testdata/baseball.drey")
 	if err != nil {

@@ -22,7 +22,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// reference is what testdata/reference.py writes of a run.
+// reference holds the values that testdata/reference.py computes for a run.
 type reference struct {
 	ELPD      float64 `json:"elpd_loo"`
 	SE        float64
@@ -53,7 +53,7 @@ func references(t *testing.T) map[string]reference {
 	return out
 }
 
-// estimate estimates a run of testdata.
+// estimate returns the estimate for a run in testdata.
 func estimate(t *testing.T, run string) *loo.Estimate {
 	t.Helper()
 	dir := filepath.Join("testdata", run)
@@ -80,7 +80,7 @@ func near(t *testing.T, what string, got, want float64) {
 	}
 }
 
-// TestArviZ: a run's directory alone gives ArviZ's numbers, of each observation that no mask leaves out.
+// TestArviZ checks that a run directory alone reproduces ArviZ's values for every unmasked observation.
 func TestArviZ(t *testing.T) {
 	names := []string{"counts", "dispersed", "effects"}
 	all, estimates := references(t), []*loo.Estimate{}
@@ -120,7 +120,8 @@ func TestArviZ(t *testing.T) {
 	}
 }
 
-// TestWorstFirst: the observation with the largest pareto_k comes first, under its own number although masked ones come before it.
+// TestWorstFirst checks that the observation with the largest pareto_k comes first, and keeps its index although masked
+// observations precede it.
 func TestWorstFirst(t *testing.T) {
 	e := estimate(t, "counts")
 	bad := e.HighParetoK()
@@ -139,7 +140,7 @@ type twoSites struct {
 	Y tensor.Value `drey:"y"`
 }
 
-// sampled returns the estimate of a model that is sampled here.
+// sampled samples a model and returns its estimate.
 func sampled(t *testing.T, y []float64, site string) (*loo.Estimate, error) {
 	t.Helper()
 	m, err := model.New("m", tensor.F32, func(c *model.Context, d twoSites) {
@@ -163,7 +164,7 @@ func sampled(t *testing.T, y []float64, site string) (*loo.Estimate, error) {
 	return s.Estimate(context.Background(), r.Draws, site)
 }
 
-// TestUnlike: what can't be compared is named; so are the sites to choose from.
+// TestUnlike checks that errors name what cannot be compared, and list the sites to choose from.
 func TestUnlike(t *testing.T) {
 	if _, err := sampled(t, []float64{1}, ""); err == nil || !strings.Contains(err.Error(), "observes x, y") {
 		t.Errorf("%v", err)
@@ -192,7 +193,7 @@ func TestUnlike(t *testing.T) {
 	}
 }
 
-// TestChanged: files of a run that are not what drey wrote are refused by their names.
+// TestChanged checks that modified run files are rejected with an error that names them.
 func TestChanged(t *testing.T) {
 	for _, name := range []string{"log-likelihood.json", "data.arrow"} {
 		dir := t.TempDir()
@@ -204,7 +205,7 @@ func TestChanged(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if name == "data.arrow" { // a number of its only doubles
+		if name == "data.arrow" { // change a value in its only float64 column
 			at := bytes.Index(text, binary.LittleEndian.AppendUint64(nil, math.Float64bits(57)))
 			text[at+7]++
 		} else {

@@ -10,7 +10,8 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 )
 
-// TestPasses: observations that do not fit into memory at once have the same estimates, and what is told of the time left ends with all of it.
+// TestPasses checks that processing the observations in several passes gives the same estimates, and that progress
+// reports reach the total.
 func TestPasses(t *testing.T) {
 	const dir = "testdata/counts"
 	d, err := results.Open(dir)

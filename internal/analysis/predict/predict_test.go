@@ -111,7 +111,7 @@ func TestPriorPredictive(t *testing.T) {
 	}
 }
 
-// TestPredictNeedsLatents: a run that left out a latent site says which.
+// TestPredictNeedsLatents checks that the error names a latent site that the run did not save.
 func TestPredictNeedsLatents(t *testing.T) {
 	cfg := localtest.Short(1)
 	cfg.Exclude = []string{"theta_base"}
@@ -121,7 +121,8 @@ func TestPredictNeedsLatents(t *testing.T) {
 	}
 }
 
-// TestDrawsThatAreNone: counts of an infinite rate are NaN, with a notice, and an error where the data are integers.
+// TestDrawsThatAreNone checks that counts drawn with an infinite rate are NaN, with a notice, or an error if the data
+// are integers.
 func TestDrawsThatAreNone(t *testing.T) {
 	count := func(c *model.Context, y tensor.Value) {
 		c.Observe("count", dist.Poisson(c.Sample("a", dist.Normal(0, 500)).Exp()), y)

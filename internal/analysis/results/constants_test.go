@@ -11,7 +11,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestFixed: what the form of a matrix fixes is told from an answer that is the same in all draws.
+// TestFixed checks that structurally fixed matrix elements are distinguished from quantities that happen to be constant
+// across draws.
 func TestFixed(t *testing.T) {
 	bound, err := model.New("fixed", tensor.F64, func(c *model.Context, _ struct{}) {
 		factor := c.Sample("L", dist.LKJCholesky(3, 2))
@@ -28,7 +29,7 @@ func TestFixed(t *testing.T) {
 		c.Deterministic("larger", larger)
 		c.Deterministic("larger, as numbers", larger.Float())
 		c.Deterministic("not smaller", mu.ExpandDims(-1).Ge(mu).Float())
-		c.Deterministic("effect", mu.Mul([]float64{0, 1, 1})) // of a category that others are compared with
+		c.Deterministic("effect", mu.Mul([]float64{0, 1, 1})) // the first is the reference category
 	}, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -7,7 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// TestStates: a discrete variable has a row for each value, with its probability; one of many values is a number.
+// TestStates checks that a discrete variable gets a row with the probability of each value, unless it has many values
+// and is summarised as a number.
 func TestStates(t *testing.T) {
 	p := &Parameter{Name: "z[1]", Label: "z[Linz]", Site: "z", Kind: store.Discrete}
 	got := p.summaries(&diag.Workspace{}, [][]float64{{0, 2, 2, 2}, {2, 0, 2, 2}}, 0.9, divergenceStarts{})

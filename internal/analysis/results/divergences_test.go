@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// TestDivergencesGather: the summary of a centred funnel says that trajectories diverge in its neck, and counts them as the draws do;
-// run.json has how its pooled warmup went.
+// TestDivergencesGather checks that the summary of a centred funnel locates the divergences in its neck and counts them
+// as the draws do, and that run.json records the pooled warmup.
 func TestDivergencesGather(t *testing.T) {
 	cfg := localtest.Short(11)
 	cfg.Chains, cfg.Warmup = 18, 450
@@ -93,7 +93,7 @@ func site(t *testing.T, d results.Draws, name string) [][]float64 {
 	return element(t)(d.Site(name, store.Sampling))
 }
 
-// element returns what takes a scalar array's draws.
+// element returns a callback that collects the draws of a scalar array.
 func element(t *testing.T) func(results.Array, error) [][]float64 {
 	return func(a results.Array, err error) [][]float64 {
 		t.Helper()

@@ -12,8 +12,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 
-// TestSummaryJSON: the object has the fields that are promised, numbers that are not finite are null, and an auxiliary site
-// is there when --save names it.
+// TestSummaryJSON checks that the JSON has the documented fields, that non-finite numbers are null, and that an
+// auxiliary site appears if --save names it.
 func TestSummaryJSON(t *testing.T) {
 	cfg := localtest.Short(1)
 	cfg.Chains, cfg.Save = 1, []string{"mu", "theta_base"}

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestDensestRange: transitions that start near 0.5 are located there, and as many random transitions nowhere.
+// TestDensestRange checks that transitions that start near 0.5 are located there, and that the same number of random
+// transitions yield no location.
 func TestDensestRange(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	draws := [][]float64{make([]float64, 4000)}

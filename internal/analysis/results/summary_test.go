@@ -16,7 +16,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestOddSummary: a summary knows how many draws of a site are NaN, which modes chains are in, and how many trajectories were cut.
+// TestOddSummary checks that a summary reports the NaN draws of a site, the modes that chains are in, and the number of
+// truncated trajectories.
 func TestOddSummary(t *testing.T) {
 	bound, err := model.New("odd", tensor.F64, func(c *model.Context, _ struct{}) {
 		x := c.Sample("x", dist.MixtureSameFamily(dist.Categorical([]float64{0.5, 0.5}), dist.Normal([]float64{-50, 50}, 1)))
@@ -63,11 +64,11 @@ func summaryOf(t *testing.T, cfg plan.Config, m plan.Model) *results.Summary {
 	return s
 }
 
-// TestLostChains: a chain that starts where next to nothing of the posterior is, and stays there, is told from one in a mode of some weight.
-// Draws that only rounding tells apart are a constant.
+// TestLostChains checks that a chain stuck in a region of negligible mass is distinguished from one in a minor mode,
+// and that draws differing only by rounding count as constant.
 func TestLostChains(t *testing.T) {
 	for _, c := range []struct {
-		weight float64 // the logarithm of what the second mode has
+		weight float64 // log weight of the second mode
 		lost   bool
 	}{{-2, false}, {-50, false}, {-500, true}} {
 		bound, err := model.New("modes", tensor.F64, func(m *model.Context, _ struct{}) {

@@ -69,8 +69,8 @@ func TestTrialSet(t *testing.T) {
 	}
 }
 
-// TestExpired: credentials that do not hold now are refused where they are read, before anyone is asked for anything.
-// TestPerson: a person's credentials are a client's that have their name, from the same authority, and sign as the client's do.
+// TestPerson checks that a user's credentials are client credentials with the user's name, from the same authority, and
+// can sign like the client's.
 func TestPerson(t *testing.T) {
 	dir := trial(t)
 	must(t, auth.WritePerson(dir, "ann", time.Now()))
@@ -95,6 +95,7 @@ func TestPerson(t *testing.T) {
 	}
 }
 
+// TestExpired checks that credentials outside their validity period are rejected on loading, before any request.
 func TestExpired(t *testing.T) {
 	for _, years := range []int{-2, 1} {
 		dir := filepath.Join(t.TempDir(), "certs")
@@ -160,7 +161,7 @@ func TestSignatures(t *testing.T) {
 	}
 }
 
-// cluster is a server that admits by certificate, and what it logs.
+// cluster is a server that authenticates by certificate, with its log.
 type cluster struct {
 	dir    string
 	server *nats.Server
@@ -197,7 +198,7 @@ func open(t *testing.T) *cluster {
 	return c
 }
 
-// await waits until the log has a text: the server may write it after the client has left.
+// await waits until the log contains a text, which the server may write after the client has disconnected.
 func (c *cluster) await(t *testing.T, text string) {
 	t.Helper()
 	for ctx := soon(t); !strings.Contains(c.logged(), text); time.Sleep(time.Millisecond) {
@@ -221,8 +222,8 @@ func (c *cluster) dial(t *testing.T, tls *tls.Config, party transport.PartyID) (
 	return conn, err
 }
 
-// TestRefusedConnections: who shows no certificate of the authority, or speaks for a party that it does not cover, is kept
-// out, and the log says why.
+// TestRefusedConnections checks that a peer without a certificate from the authority, or claiming a party that its
+// certificate does not cover, is rejected, and that the log says why.
 func TestRefusedConnections(t *testing.T) {
 	c := open(t)
 	worker, stranger := load(t, c.dir, auth.Worker), load(t, trial(t), auth.Worker)
@@ -239,12 +240,12 @@ func TestRefusedConnections(t *testing.T) {
 	}{
 		"no TLS":                   {nil, "worker-1", "TLS handshake error"},
 		"no certificate":           {bare, "worker-1", "certificate"},
-		"another authority":        {stranger.ClientTLS(), "worker-1", ""}, // the client leaves first: the server's certificate is no good to it
+		"another authority":        {stranger.ClientTLS(), "worker-1", ""}, // the client disconnects first, because it rejects the server's certificate
 		"party of another":         {worker.ClientTLS(), "coordinator", "does not cover party coordinator"},
 		"role that never connects": {server.ClientTLS(), "server", "connects to nobody"},
 	} {
 		_, err := c.dial(t, bad.tls, bad.party)
-		for range 50 { // a client that writes to a server which has gone does not hear why: daemons ask again
+		for range 50 { // a write to a closed server may lose the reason, so retry as daemons do
 			if err == nil || transport.KindOf(err) != transport.Unavailable {
 				break
 			}

@@ -10,7 +10,8 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/auth"
 )
 
-// TestRenewed: a process shows the certificate that its directory has, once somebody has renewed that, and its old one while the directory has none.
+// TestRenewed checks that a process presents the renewed certificate from its directory, and keeps the old one while
+// the directory has none.
 func TestRenewed(t *testing.T) {
 	dir := trial(t)
 	worker := filepath.Join(dir, string(auth.Worker))
@@ -38,7 +39,7 @@ func TestRenewed(t *testing.T) {
 	pair, err := a.Issue(time.Now().Add(time.Hour), c.Identity, nil)
 	must(t, err)
 	must(t, errors.Join(os.WriteFile(filepath.Join(worker, auth.CertFile), pair.Cert, 0o600), os.WriteFile(filepath.Join(worker, auth.KeyFile), pair.Key, 0o600)))
-	must(t, os.Chtimes(filepath.Join(worker, auth.CertFile), time.Time{}, time.Now().Add(time.Hour))) // clocks of files may be coarse
+	must(t, os.Chtimes(filepath.Join(worker, auth.CertFile), time.Time{}, time.Now().Add(time.Hour))) // file timestamps may be coarse
 	second := shown()
 	if second.Sub(first) < 59*time.Minute {
 		t.Errorf("shown: the certificate from %v on, want the one that is an hour younger", second)

@@ -18,7 +18,8 @@ func (s shelf) Write(name string, files map[string][]byte) error {
 	return nil
 }
 
-// TestKeep: what is there is left, unless it lacks a host or ceases to hold; what is made anew is of the same authority, which processes that run know.
+// TestKeep checks that existing credentials are kept unless they lack a host or are about to expire, and that new ones
+// come from the same authority, which running processes trust.
 func TestKeep(t *testing.T) {
 	s, now := shelf{}, time.Now()
 	keep := func(hosts []string, now time.Time, want string) {

@@ -10,8 +10,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestWorkerIsOnlyItself: a worker does what workers do, publishes as nobody else, asks for nothing that is a client's, and
-// writes no object of another role. What is refused disturbs nothing.
+// TestWorkerIsOnlyItself checks that a worker can do its own job, but cannot publish as another party, make client
+// requests or write another role's objects, and that refusals have no side effects.
 func TestWorkerIsOnlyItself(t *testing.T) {
 	c := open(t)
 	w, err := c.dial(t, load(t, c.dir, auth.Worker).ClientTLS(), "worker-1")
@@ -88,7 +88,7 @@ func refused(t *testing.T, s transport.Subject, err error) {
 	}
 }
 
-// TestClient: a client submits, watches and reads logs, and makes no draws.
+// TestClient checks that a client can submit, watch and read logs, but cannot produce draws.
 func TestClient(t *testing.T) {
 	c := open(t)
 	client, err := c.dial(t, load(t, c.dir, auth.Client).ClientTLS(), "client-7")

@@ -46,7 +46,7 @@ func TestNeeds(t *testing.T) {
 	}
 }
 
-// TestRecent: workers come at once, and go once nobody has needed them for the idle time.
+// TestRecent checks that scaling up is immediate, and that scaling down waits for the idle time.
 func TestRecent(t *testing.T) {
 	m, g, began := history{}, &group{name: "g", idle: time.Minute}, time.Now()
 	for _, c := range []struct{ second, need, want int }{
@@ -58,7 +58,7 @@ func TestRecent(t *testing.T) {
 	}
 }
 
-// cluster answers as Kubernetes' API server does, with the Deployments and pods that it has.
+// cluster is a fake Kubernetes API server with Deployments and pods.
 type cluster struct {
 	deployments, pods string // items
 	patched           []string
@@ -107,7 +107,8 @@ const workers = `{"metadata": {"name": "workers", "annotations": {"drey/min": "0
 	"template": {"spec": {"containers": [{"args": ["worker", "--engine=auto"], "resources": {"limits": {"cpu": "1500m"}}}]}}}, "status": {"readyReplicas": %d}},
 	{"metadata": {"name": "others"}, "spec": {"replicas": 4}}`
 
-// TestScaler: Deployments get the workers that there is work for, others are left alone, and who waits is told why.
+// TestScaler checks that Deployments are scaled to the available work, that others are left alone, and that waiting
+// users are told why.
 func TestScaler(t *testing.T) {
 	c := &cluster{deployments: fmt.Sprintf(workers, "3", 0, 0), pods: `{"status": {"conditions": [{"type": "PodScheduled", "reason": "Unschedulable", "message": "0/3 nodes are available: 3 Insufficient cpu. preemption: 0/3 nodes are available."}]}},
 		{"status": {"containerStatuses": [{"state": {"waiting": {"reason": "ErrImagePull", "message": "no such image"}}}]}},

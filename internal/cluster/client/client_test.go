@@ -29,7 +29,7 @@ func soon(t *testing.T) context.Context {
 	return ctx
 }
 
-// coordinator answers as a test tells it, and notes what it was asked.
+// coordinator is a fake that replies as the test directs and records the requests.
 type coordinator struct {
 	transport transport.Transport
 	mu        sync.Mutex // guards the fields below
@@ -37,7 +37,7 @@ type coordinator struct {
 	answer    func(n int, m transport.Sealed) (transport.Message, error) // n counts from 0
 }
 
-// open returns a client and the coordinator that it talks to, which begins to listen after a while.
+// open returns a client and its coordinator, which starts listening after a delay.
 func open(t *testing.T, signing *auth.SigningKey, late time.Duration, answer func(int, transport.Sealed) (transport.Message, error)) (*client.Client, *coordinator) {
 	bus, err := memory.New(transport.DefaultLimits())
 	must(t, err)
@@ -81,7 +81,8 @@ func (c *coordinator) requests() []transport.Sealed {
 
 func done(int, transport.Sealed) (transport.Message, error) { return &transport.Done{}, nil }
 
-// TestCommandsAreRepeatedUnchanged: while no coordinator leads a request is sent again, as the same command; another error ends it.
+// TestCommandsAreRepeatedUnchanged checks that a request is retried as the same command while there is no leader, and
+// that any other error ends it.
 func TestCommandsAreRepeatedUnchanged(t *testing.T) {
 	c, co := open(t, nil, 50*time.Millisecond, func(n int, m transport.Sealed) (transport.Message, error) {
 		if n < 2 {
@@ -128,12 +129,13 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// manifest is one that passes its check.
+// manifest is a valid manifest.
 func manifest() *transport.Manifest {
 	return &transport.Manifest{Chains: 1, Width: 1, Super: 1, Block: 1, Thin: 1, Lease: 1, Inits: []transport.InitSpec{{Program: "init"}}, Starts: []transport.StartSpec{{}}}
 }
 
-// TestErrorsNameWhatThereIs: who names a run that is not there is told which are, the latest first; a URL of something else is refused.
+// TestErrorsNameWhatThereIs checks that the error for an unknown run lists the existing ones, latest first, and that an
+// unrelated URL is rejected.
 func TestErrorsNameWhatThereIs(t *testing.T) {
 	var runs []transport.RunSummary
 	c, _ := open(t, nil, 0, func(int, transport.Sealed) (transport.Message, error) { return &transport.RunList{Runs: runs}, nil })
@@ -160,7 +162,7 @@ func TestErrorsNameWhatThereIs(t *testing.T) {
 	}
 }
 
-// TestWaiting: who waits for a cluster without a leader is told so, once.
+// TestWaiting checks that waiting for a leader is reported once.
 func TestWaiting(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it waits for four seconds")
@@ -199,7 +201,8 @@ func TestSubmitSigns(t *testing.T) {
 	}
 }
 
-// TestWatch: each status is shown, asked for where the broadcast is lost, and the end ends it.
+// TestWatch checks that every status is shown, that a lost broadcast is made up for by polling, and that watching ends
+// with the run.
 func TestWatch(t *testing.T) {
 	state := func(s transport.RunState) *transport.RunStatus { return &transport.RunStatus{Run: "r", State: s} }
 	asked := make(chan int, 10)
@@ -235,7 +238,8 @@ func TestLogs(t *testing.T) {
 	}
 }
 
-// TestPull: files are written whole and only into the directory; a coordinator that names others is refused.
+// TestPull checks that files are written completely and only inside the directory, and that other paths from a
+// coordinator are rejected.
 func TestPull(t *testing.T) {
 	var files []transport.File
 	c, co := open(t, nil, 0, func(int, transport.Sealed) (transport.Message, error) { return &transport.Pulled{Files: files}, nil })
@@ -268,7 +272,8 @@ func TestPull(t *testing.T) {
 	}
 }
 
-// TestPullOfWhatHasGone: a file that went with another run is asked for again, but not for ever.
+// TestPullOfWhatHasGone checks that a file removed along with another run is requested again, a bounded number of
+// times.
 func TestPullOfWhatHasGone(t *testing.T) {
 	for back, wantError := range map[int]bool{2: false, 100: true} {
 		var objects transport.Objects
@@ -288,7 +293,7 @@ func TestPullOfWhatHasGone(t *testing.T) {
 	}
 }
 
-// TestPullFromOlder: coordinators that can't read what is wanted of a run are asked for all of it.
+// TestPullFromOlder checks that older coordinators, which cannot decode a partial request, are asked for the whole run.
 func TestPullFromOlder(t *testing.T) {
 	c, co := open(t, nil, 0, func(_ int, m transport.Sealed) (transport.Message, error) {
 		if m.(*transport.Pull).Only != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestInBounds: what a data set can't have is refused before hours of sending.
+// TestInBounds checks that a data set beyond the limits is rejected before a long upload.
 func TestInBounds(t *testing.T) {
 	large, small := filepath.Join(t.TempDir(), "large"), filepath.Join(t.TempDir(), "small")
 	f, err := os.Create(large)
@@ -17,7 +17,7 @@ func TestInBounds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if err := f.Truncate(partSize * (transport.MaxFiles - 1)); err != nil { // it takes no room
+	if err := f.Truncate(partSize * (transport.MaxFiles - 1)); err != nil { // a sparse file
 		t.Skipf("skipped: this disk has no sparse files: %v", err)
 	}
 	if err := os.WriteFile(small, nil, 0o600); err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
-// flaky are objects that can't be had for a while.
+// flaky is an object store that is temporarily unavailable.
 type flaky struct {
 	transport.Transport
 	until time.Time
@@ -38,8 +38,8 @@ func (o *flakyObjects) Get(ctx context.Context, name transport.Digest, limit int
 	return data, err
 }
 
-// TestPullOutlastsCoordinator: a coordinator that dies while it puts a run's files together, or while they are fetched, holds a client up for
-// seconds; one that says that it is still at it is asked again. Who waits is told how far it is.
+// TestPullOutlastsCoordinator checks that a coordinator that dies while a run's files are assembled or downloaded
+// delays a client only by seconds, that a busy one is polled again, and that progress is reported.
 func TestPullOutlastsCoordinator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		bus, err := memory.New(transport.DefaultLimits())

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestDataSets: a data set has its name until it is dropped, and snapshots keep it, whether runs were removed or not.
+// TestDataSets checks that a data set keeps its name until it is dropped, and survives snapshots whether or not runs
+// were removed.
 func TestDataSets(t *testing.T) {
 	s := newScript(t, sampling(1, 10))
 	same := func(want ...DataSet) {

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// lateScript returns a run of four packs with an open barrier after block 0, and two that wait for all; packs 0 and 1 have come to the first.
+// lateScript returns a run of four packs with an open barrier after block 0, and two barriers that wait for all packs.
+// Packs 0 and 1 have reached the first.
 func lateScript(t *testing.T) *script {
 	spec := sampling(4, 20)
 	spec.Warmup = []Step{{Draws: 5, Barrier: true, Open: true}, {Draws: 7, Barrier: true}, {Draws: 9, Barrier: true}}
@@ -23,8 +24,8 @@ func lateScript(t *testing.T) *script {
 	return s
 }
 
-// TestLateDecision: at an open barrier half of the packs may decide. Those that are late make their blocks as they would have, and
-// follow the decision; what they report does not count; the next barriers wait for them.
+// TestLateDecision checks that half of the packs may decide at an open barrier. Late packs finish their blocks
+// unchanged and then follow the decision; their reports are ignored, and later barriers wait for them.
 func TestLateDecision(t *testing.T) {
 	s := lateScript(t)
 	if got, want := s.m.OpenBarriers(), []OpenBarrier{{"r", 0, 900}}; !reflect.DeepEqual(got, want) {
@@ -62,8 +63,8 @@ func TestLateDecision(t *testing.T) {
 	}
 }
 
-// TestLateDecisionRefused: decisions that leave out who is there, count who is not, are taken by too few, from other inputs, or end the
-// warmup, are refused, and change nothing.
+// TestLateDecisionRefused checks that a decision is rejected without effect if it omits a pack that has arrived, counts
+// one that has not, has too few packs or the wrong inputs, or ends warmup.
 func TestLateDecisionRefused(t *testing.T) {
 	s := lateScript(t)
 	due, _ := s.m.PartialDecision("r", 0)
@@ -89,7 +90,7 @@ func TestLateDecisionRefused(t *testing.T) {
 			t.Errorf("%s: refused, and something changed", c.what)
 		}
 	}
-	s.ok(s.commit(2, 1, "report 2")) // it came after all: the decision is to hear it
+	s.ok(s.commit(2, 1, "report 2")) // it arrived after all, so the decision must include it
 	s.want(&good, "forked")
 	due, _ = s.m.PartialDecision("r", 0)
 	s.want(&Decide{Run: "r", K: 0, Inputs: due.Inputs, Payload: []byte("ε"), Excluded: due.Excluded}, "ok; decided 0")
@@ -103,8 +104,8 @@ func TestLateDecisionRefused(t *testing.T) {
 	s.want(&Decide{Run: "r", K: 0, Inputs: due.Inputs, Payload: []byte("ε"), Excluded: due.Excluded}, "early")
 }
 
-// TestLateHistories: with late packs left out at random, among faults, all that holds else holds, and the blocks of every pack are those
-// that follow from the decisions in the log.
+// TestLateHistories checks that with faults and randomly excluded late packs all invariants hold, and every pack's
+// blocks follow from the logged decisions.
 func TestLateHistories(t *testing.T) {
 	reached := map[string]int{}
 	for seed := range histories() / 3 {
@@ -139,7 +140,7 @@ func TestLateHistories(t *testing.T) {
 	}
 }
 
-// commitUnder commits a pack's next block, made under so many decisions.
+// commitUnder commits a pack's next block, made under the given number of decisions.
 func (s *script) commitUnder(pack uint32, e Epoch, decisions uint32, with string) *Commit {
 	b := s.next(pack, e, with)
 	b.Decisions = decisions

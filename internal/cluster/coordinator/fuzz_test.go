@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// FuzzCommand: bytes that are a command have no other form, and no command breaks a machine.
+// FuzzCommand checks that commands have a canonical encoding, and that no command corrupts the state machine.
 func FuzzCommand(f *testing.F) {
 	for _, cmd := range samples() {
 		f.Add(EncodeCommand(cmd))
@@ -27,8 +27,8 @@ func FuzzCommand(f *testing.F) {
 	})
 }
 
-// FuzzSnapshot: bytes that are a snapshot have no other form, and commands do not break its machine. The digest at the end is made
-// right, so that what is behind it is tried.
+// FuzzSnapshot checks that snapshots have a canonical encoding, and that no command corrupts the restored state
+// machine. The trailing digest is corrected so that the fuzzer reaches the code behind that check.
 func FuzzSnapshot(f *testing.F) {
 	seed := midRun(&testing.T{}).Encode()
 	f.Add(seed[:len(seed)-sha256.Size])

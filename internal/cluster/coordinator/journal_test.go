@@ -42,7 +42,7 @@ func history(seed int64, n int) []Command {
 	return s.log[:n]
 }
 
-// TestJournalGoesOn: a journal that is opened again is where it was, with and without a snapshot in between.
+// TestJournalGoesOn checks that a reopened journal has the same state, with and without a snapshot in between.
 func TestJournalGoesOn(t *testing.T) {
 	for _, compact := range []int64{journalCompact, 2000, 0} {
 		dir := t.TempDir()
@@ -75,8 +75,8 @@ func TestJournalGoesOn(t *testing.T) {
 	}
 }
 
-// TestTornTail: a crash may leave any part of the last record, or zeros: the journal is then where it was before that command,
-// and goes on.
+// TestTornTail checks that if a crash leaves part of the last record, or zeros, the journal recovers the state before
+// that command and continues.
 func TestTornTail(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, journalFile)
@@ -116,7 +116,7 @@ func TestTornTail(t *testing.T) {
 	}
 }
 
-// TestUnwrittenLog: what a crash leaves of a log that had nothing to last is an empty one.
+// TestUnwrittenLog checks that a log that crashed before it had anything durable reads as empty.
 func TestUnwrittenLog(t *testing.T) {
 	for _, left := range []int{0, 5, 100} {
 		dir := t.TempDir()
@@ -156,7 +156,8 @@ func TestDamagedJournal(t *testing.T) {
 	}
 }
 
-// TestSnapshotBeforeLog: a crash between a snapshot and the log's shortening leaves commands twice: they are applied once.
+// TestSnapshotBeforeLog checks that commands duplicated by a crash between a snapshot and log truncation are applied
+// once.
 func TestSnapshotBeforeLog(t *testing.T) {
 	dir := t.TempDir()
 	j := journal(t, dir, journalCompact)
@@ -176,7 +177,8 @@ func TestSnapshotBeforeLog(t *testing.T) {
 	}
 }
 
-// TestFullDisk: a command that does not fit is not applied, and the journal goes on once there is room.
+// TestFullDisk checks that a command that does not fit on disk is not applied, and that the journal continues once
+// there is space.
 func TestFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	j := journal(t, dir, journalCompact)

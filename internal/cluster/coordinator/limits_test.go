@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestLimits: a person is under each line that names them, and else under that for everyone; those of one line share its cores.
+// TestLimits checks that every line that names a user applies, or otherwise the default line, and that the users of one
+// line share its cores.
 func TestLimits(t *testing.T) {
 	l, err := ParseLimits("# cores at once\n16 ann\n\n32\tbob carol@lab ann # together\n8 *\n")
 	if err != nil {

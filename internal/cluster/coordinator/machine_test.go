@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// script applies commands and writes what comes of them: a line for each command and for each action.
+// script applies commands and records the results: one line per command and per action.
 type script struct {
 	t *testing.T
 	m *Machine
@@ -50,7 +50,7 @@ func (s *script) do(cmd Command) (Result, string) {
 	return out, strings.Join(lines, "; ")
 }
 
-// ok applies a command that must be applied.
+// ok applies a command that must succeed.
 func (s *script) ok(cmd Command) Result {
 	s.t.Helper()
 	out, text := s.do(cmd)
@@ -60,7 +60,7 @@ func (s *script) ok(cmd Command) Result {
 	return out
 }
 
-// want applies a command and compares what comes of it.
+// want applies a command and checks its result.
 func (s *script) want(cmd Command, want string) {
 	s.t.Helper()
 	if out, got := s.do(cmd); got != want {
@@ -68,7 +68,7 @@ func (s *script) want(cmd Command, want string) {
 	}
 }
 
-// worker registers a worker and returns what it leases.
+// worker registers a worker and returns its leases.
 func (s *script) worker(id WorkerID, class string, want uint32) []Grant {
 	s.t.Helper()
 	s.m.Apply(&Register{id, 1, class, 0})
@@ -110,8 +110,8 @@ func TestLeaseExpires(t *testing.T) {
 	s.want(s.commit(0, 2, ""), "ok; ok; block 0/0")
 }
 
-// TestGrace: a new leader knows of no renewals, so all leases last their full time again; time of an old leader is ignored; a
-// leader that slept counts a second.
+// TestGrace checks that a new leader, which has seen no renewals, restarts every lease's full term, that an old
+// leader's clock is ignored, and that a leader's pause counts as one second.
 func TestGrace(t *testing.T) {
 	s := newScript(t, sampling(1, 30))
 	s.ok(&Tick{1, 0})
@@ -128,7 +128,8 @@ func TestGrace(t *testing.T) {
 	s.want(s.tick(1000), "ok; a loses 0/1: expired")
 }
 
-// TestLatePack: who is idle gets a second lease of a pack that waits for too long, under a new epoch, and the first block decides.
+// TestLatePack checks that an idle worker gets a second lease on a straggling pack, under a new epoch, and that the
+// first block to arrive wins.
 func TestLatePack(t *testing.T) {
 	for _, first := range []Epoch{1, 2} {
 		s := newScript(t, sampling(1, 30))
@@ -174,7 +175,7 @@ func TestDrain(t *testing.T) {
 	}
 }
 
-// TestAcquireOnce: a request that comes twice, or late, grants nothing more.
+// TestAcquireOnce checks that a duplicated or delayed request grants nothing more.
 func TestAcquireOnce(t *testing.T) {
 	s := newScript(t, sampling(3, 30))
 	s.ok(&Register{"a", 1, "wasm", 0})
@@ -191,7 +192,8 @@ func TestAcquireOnce(t *testing.T) {
 	s.want(&Acquire{"b", 1, 1, 1, 0}, "not found")
 }
 
-// TestIdleWorker: a worker that asks for packs where there are none is known for as long as it does, with a write of the log now and then.
+// TestIdleWorker checks that a worker stays registered while it polls for packs in vain, at the cost of an occasional
+// log write.
 func TestIdleWorker(t *testing.T) {
 	spec := sampling(1, 30)
 	spec.Engine = "xla"
@@ -227,7 +229,8 @@ func TestReplayClasses(t *testing.T) {
 	s.want(&Register{"a", 1, "xla", 0}, "invalid")
 }
 
-// TestNextProcess: a process that takes a worker's name ends the leases of the one before, which is heard no more.
+// TestNextProcess checks that a process that takes over a worker's name ends its predecessor's leases, and that the
+// predecessor is then ignored.
 func TestNextProcess(t *testing.T) {
 	s := newScript(t, sampling(2, 30))
 	s.worker("a", "wasm", 2)
@@ -245,7 +248,7 @@ func TestNextProcess(t *testing.T) {
 	}
 }
 
-// TestSchedule: packs of the first run come first, the one that is furthest behind before others.
+// TestSchedule checks that the earliest run's packs are leased first, starting with the one furthest behind.
 func TestSchedule(t *testing.T) {
 	s := newScript(t, sampling(2, 30))
 	s.ok(&Submit{"a", sampling(1, 30), 0})

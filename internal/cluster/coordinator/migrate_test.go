@@ -6,13 +6,13 @@ import (
 	"testing"
 )
 
-// TestMove: a run goes over to another replay class while nobody has a lease of it, once for each command, and then is that class's
-// alone. Snapshots keep what it had before, whether its program was compiled or not.
+// TestMove checks that a run moves to another replay class only while it has no leases, once per command, and then
+// belongs to that class alone. Snapshots keep its history, whether or not its program was compiled.
 func TestMove(t *testing.T) {
 	s := newScript(t, sampling(2, 20))
 	s.ok(&Tick{1, 0})
 	s.want(&Move{"q", 0, "old", "new", 0, 0}, "not found")
-	s.want(&Move{"r", 0, "", "new", 0, 0}, "duplicate") // the first lease says of which class it is
+	s.want(&Move{"r", 0, "", "new", 0, 0}, "duplicate") // the first lease sets the run's class
 	s.worker("a", "old", 1)
 	move := &Move{"r", 0, "old", "new", 5, 10}
 	s.want(move, "early")

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// model watches a machine from outside, in other terms than the machine's own, and holds it to its promises about one run.
+// model is an independent reference model that observes the state machine and checks its invariants for one run.
 type model struct {
 	run     RunID
 	spec    Spec
@@ -13,8 +13,8 @@ type model struct {
 	decided []bool // by block of warmup
 	durable map[stored]bool
 	packs   []modelPack
-	users   bool           // decide how many draws there are
-	reached map[string]int // what happened how often
+	users   bool           // users decide the number of draws
+	reached map[string]int // counts of events
 	failed  error          // the first violation
 }
 
@@ -38,7 +38,7 @@ func (m *model) violated(format string, args ...any) {
 	}
 }
 
-// stored is a block in the store, and what it goes on from.
+// stored is a block in the store, with its predecessor.
 type stored struct {
 	pack, k      uint32
 	prev, digest Digest
@@ -47,7 +47,7 @@ type stored struct {
 // store notes that a block's bytes are durable.
 func (m *model) store(b Entry) { m.durable[stored{b.Pack, b.K, b.Prev, b.Digest}] = true }
 
-// observe looks at a command and its result.
+// observe checks a command and its result.
 func (m *model) observe(cmd Command, out Result) {
 	switch c := cmd.(type) {
 	case *Commit:
@@ -77,7 +77,7 @@ func (m *model) observe(cmd Command, out Result) {
 	}
 }
 
-// fences: a block that is committed has an epoch that is held.
+// fences checks that a committed block has the epoch of a live lease.
 func (m *model) fences(c *Commit, codes []Code) {
 	for i, b := range c.Entries {
 		if codes[i] == OK && m.packs[b.Pack].held[b.Epoch] == "" {
@@ -86,7 +86,8 @@ func (m *model) fences(c *Commit, codes []Code) {
 	}
 }
 
-// granted: epochs only grow, so that no two leases have one; a pack has two at most, of two workers.
+// granted checks that epochs strictly increase, so each lease has its own, and that a pack has at most two leases, on
+// different workers.
 func (m *model) granted(a LeaseGranted) {
 	p := &m.packs[a.Pack]
 	if a.Epoch <= p.epoch {
@@ -107,7 +108,8 @@ func (m *model) granted(a LeaseGranted) {
 	}
 }
 
-// committed: each block once, in order, durable, from the end of the one before, and none beyond a barrier.
+// committed checks that each block is committed once, in order, when durable, continuing from its predecessor, and
+// never past a barrier.
 func (m *model) committed(a BlockCommitted) {
 	p := &m.packs[a.Pack]
 	if int(a.K) != len(p.ledger) {
@@ -129,7 +131,7 @@ func (m *model) committed(a BlockCommitted) {
 	p.ledger = append(p.ledger, a.Digest)
 }
 
-// decision: no pack is left out, but at an open barrier fewer than half that have not come, by name.
+// decision checks that packs are excluded only at an open barrier, and then exactly the late ones, at most half of all.
 func (m *model) decision(a Decided, cmd *Decide) {
 	var late []uint32
 	for i := range m.packs {
@@ -167,7 +169,7 @@ func (m *model) decision(a Decided, cmd *Decide) {
 	}
 }
 
-// ended: a run ends with all blocks of its draws in the ledger of every pack, and holds no lease.
+// ended checks that a run ends with all its blocks in every pack's ledger, and with no leases.
 func (m *model) ended(of *Machine) error {
 	state, _ := of.Run(m.run)
 	draws := state.Draws

@@ -9,13 +9,14 @@ import (
 	"testing"
 )
 
-// pure are the files of the machine: what applies commands and what encodes its state.
+// pure lists the state machine's files: those that apply commands and encode its state.
 var pure = []string{
 	"spec.go", "command.go", "codec.go", "wire.go", "action.go", "machine.go", "run.go", "lease.go", "expiry.go", "ledger.go", "decision.go",
 	"snapshot.go", "view.go",
 }
 
-// TestPure: the machine sees no clock, file, network or randomness, has no floating point, and no map, whose order is random.
+// TestPure checks that the state machine uses no clock, file, network, randomness or floating point, and no map, whose
+// iteration order is random.
 func TestPure(t *testing.T) {
 	allowed := []string{"crypto/sha256", "encoding/binary", "encoding/hex", "errors", "fmt", "slices", "strings", "github.com/drey-sampler/drey/pkg/fields"}
 	for _, name := range pure {

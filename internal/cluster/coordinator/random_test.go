@@ -14,7 +14,7 @@ func histories() int64 {
 	return 700
 }
 
-// counted returns the digests of all blocks that count, by pack, and the draws of a chain.
+// counted returns the digests of all blocks that count, by pack, and the number of draws per chain.
 func counted(s *simulation) ([][]Digest, uint64) {
 	state, _ := s.m.Run(simRun)
 	var out [][]Digest
@@ -24,8 +24,8 @@ func counted(s *simulation) ([][]Digest, uint64) {
 	return out, state.Draws
 }
 
-// TestFaultsChangeNothing: whatever is lost, comes twice or in another order, and whoever dies, the invariants hold and the run
-// ends with the blocks of an undisturbed one.
+// TestFaultsChangeNothing checks that under message loss, duplication, reordering and crashes the invariants hold, and
+// the run ends with the blocks of a fault-free one.
 func TestFaultsChangeNothing(t *testing.T) {
 	reached := map[string]int{}
 	for seed := range histories() {
@@ -73,7 +73,7 @@ func TestUsers(t *testing.T) {
 	}
 }
 
-// TestInvariantsCatchBugs plants bugs in the machine: each is noticed.
+// TestInvariantsCatchBugs injects bugs into the state machine and checks that each is detected.
 func TestInvariantsCatchBugs(t *testing.T) {
 	type bug struct {
 		name  string
@@ -179,7 +179,7 @@ func TestInvariantsCatchBugs(t *testing.T) {
 	}
 }
 
-// firstViolation runs histories with a bug until the violation that it should lead to is noticed.
+// firstViolation runs histories with an injected bug until the expected violation is detected.
 func firstViolation(plant func(*simulation), want string) error {
 	for seed := range int64(200) {
 		s := newSimulation(seed, true, false)

@@ -2,8 +2,8 @@ package coordinator
 
 import "testing"
 
-// TestBalance: one worker holds all packs of a run, which take turns; whoever comes later gets as many for each of its slots, and then nothing
-// moves any more.
+// TestBalance checks that when one worker time-slices all packs of a run, later workers get an equal number per slot,
+// after which the assignment is stable.
 func TestBalance(t *testing.T) {
 	spec := sampling(6, 1000)
 	spec.LateMillis = 60_000

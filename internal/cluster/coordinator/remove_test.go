@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// TestRemove: a run that goes on is removed only by force, which ends its leases; what it had is due to be removed until that is said to be
-// done, its blocks are nobody's, and its name is not given again. Snapshots keep it, whether there are other runs or not.
+// TestRemove checks that an active run is removed only by force, which ends its leases. Its clean-up stays pending
+// until confirmed, its blocks have no owner, and its name is not reused. Snapshots keep this, with or without other
+// runs.
 func TestRemove(t *testing.T) {
 	s := newScript(t, sampling(2, 20))
 	s.ok(&Submit{"other", sampling(1, 10), 0})

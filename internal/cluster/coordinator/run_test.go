@@ -59,8 +59,8 @@ func TestWarmupEndsEarly(t *testing.T) {
 	}
 }
 
-// TestStopRule: a decision is due when all packs have block k, whoever is ahead; where it stops the run, blocks after k do not
-// count, and an extension takes them up.
+// TestStopRule checks that a decision is due when all packs have block k, even if some are ahead. If it stops the run,
+// later blocks do not count until the run is extended.
 func TestStopRule(t *testing.T) {
 	spec := sampling(2, 95)
 	spec.CheckEvery = 2
@@ -91,7 +91,7 @@ func TestStopRule(t *testing.T) {
 	s.want(s.commit(1, 2, ""), "ok; ok; block 1/5; a loses 0/2: run ended; a loses 1/2: run ended; done 55")
 }
 
-// TestExtensionMakesDraws: the stop rule is not asked about the draws that were there when a run was extended.
+// TestExtensionMakesDraws checks that the stop rule is not evaluated on the draws that existed when a run was extended.
 func TestExtensionMakesDraws(t *testing.T) {
 	spec := sampling(1, 20)
 	spec.CheckEvery = 2
@@ -105,7 +105,8 @@ func TestExtensionMakesDraws(t *testing.T) {
 	s.want(s.commit(0, 2, ""), "ok; ok; block 0/3; due 3 warmup=false")
 }
 
-// TestStopWaitsForNoRule: a run that its user stops is not judged any more, also where that is due, and is again once it goes on.
+// TestStopWaitsForNoRule checks that a stopped run's rule is not evaluated, even if that is due, until the run is
+// resumed.
 func TestStopWaitsForNoRule(t *testing.T) {
 	spec := sampling(2, 95)
 	spec.CheckEvery = 2
@@ -127,8 +128,8 @@ func TestStopWaitsForNoRule(t *testing.T) {
 	s.want(&Decide{Run: "r", K: 1, Inputs: inputs, Stop: true}, "ok; decided 1; running 20; done 20")
 }
 
-// TestStop: a run ends at once with the draws that all chains have, also where one has all of its own; whoever goes on with it has those
-// beyond, and makes the rest.
+// TestStop checks that a run stops at once with the draws that all chains have, even if one chain is complete, and that
+// resuming keeps the surplus draws and makes the rest.
 func TestStop(t *testing.T) {
 	for _, ahead := range []int{1, 3, 4} { // blocks of the first pack, of four
 		s := newScript(t, sampling(2, 40))
@@ -156,7 +157,7 @@ func TestStop(t *testing.T) {
 	}
 }
 
-// TestStopWithAllDraws: who stops a run that has all its draws and waits for its rule has it end.
+// TestStopWithAllDraws checks that stopping a run that has all its draws and is waiting for its rule ends it.
 func TestStopWithAllDraws(t *testing.T) {
 	spec := sampling(1, 30)
 	spec.CheckEvery = 1
@@ -169,7 +170,8 @@ func TestStopWithAllDraws(t *testing.T) {
 	s.want(&Resume{CommandID{2}, "r", 0}, "ok; running 30; due 0 warmup=false")
 }
 
-// TestStopWaitsForSlowPacks: who waits has as many draws of all chains as the foremost has, and of a chain at least a block.
+// TestStopWaitsForSlowPacks checks that a graceful stop waits until all chains have as many draws as the furthest one,
+// and at least one block.
 func TestStopWaitsForSlowPacks(t *testing.T) {
 	s := newScript(t, sampling(2, 40))
 	s.worker("a", "wasm", 2)
@@ -204,8 +206,8 @@ func TestStopInWarmup(t *testing.T) {
 	}
 }
 
-// TestAllowance: a run stops as its user would once it was worked on for the time that it was allowed, not before, and who goes on with
-// it allows another. The time that it waits for workers is none of it.
+// TestAllowance checks that a run stops, as if by its user, exactly when its time limit is used up, and that resuming
+// grants a new one. Time spent waiting for workers does not count.
 func TestAllowance(t *testing.T) {
 	spec := sampling(2, 40)
 	spec.LeaseMillis = 60_000
@@ -300,9 +302,9 @@ func TestGenesis(t *testing.T) {
 	}
 }
 
-// TestRuleKeepsPacksTogether: while a stop rule is to be judged no pack is leased or committed far beyond the block that it is judged after,
-// so that who has fewer workers than packs comes to that block of all of them; with each evaluation they may go further, and at the end
-// to the last draw.
+// TestRuleKeepsPacksTogether checks that while a stop rule is pending no pack is leased or committed far past the block
+// at which it is evaluated, so all packs reach that block even with fewer workers than packs. Each evaluation moves the
+// limit on, finally to the last draw.
 func TestRuleKeepsPacksTogether(t *testing.T) {
 	spec := sampling(2, 1000) // blocks of ten draws
 	spec.CheckEvery = 3

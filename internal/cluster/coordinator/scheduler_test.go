@@ -65,13 +65,13 @@ func (s *sharing) of(w WorkerID, run RunID) (n int) {
 	return n
 }
 
-// leased returns how many leases of a run there are.
+// leased returns the number of leases of a run.
 func (s *sharing) leased(run RunID) int {
 	p, _ := s.m.Progress(run)
 	return p.Leases
 }
 
-// TestTurns: a run that comes later gets workers at once, of each its part, and the one before loses none.
+// TestTurns checks that a later run gets its share of every worker at once, and that the earlier run loses no lease.
 func TestTurns(t *testing.T) {
 	s := newSharing(t, sampling(16, 1000))
 	for _, w := range []WorkerID{"a", "b", "c", "d"} {
@@ -95,7 +95,7 @@ func TestTurns(t *testing.T) {
 	}
 }
 
-// TestSpareSlots: a slot to spare is for the run that has fewest packs leased for its share.
+// TestSpareSlots checks that a spare slot goes to the run with the fewest leased packs relative to its share.
 func TestSpareSlots(t *testing.T) {
 	s := newSharing(t, sampling(20, 1000))
 	s.submit("important", sampling(20, 1000), Claim{Weight: 3})
@@ -105,7 +105,7 @@ func TestSpareSlots(t *testing.T) {
 	}
 }
 
-// TestAccelerators: a worker with an accelerator holds one pack of each run, for each of which its memory needs room.
+// TestAccelerators checks that a worker with an accelerator holds one pack per run, since each needs device memory.
 func TestAccelerators(t *testing.T) {
 	s := newSharing(t, sampling(5, 1000))
 	s.submit("later", sampling(5, 1000), Claim{Weight: 1})
@@ -119,7 +119,7 @@ func TestAccelerators(t *testing.T) {
 	}
 }
 
-// make has all workers make a block of each pack that they hold, and takes the decisions that are due then.
+// make has every worker make a block of each pack it holds, then takes the decisions that are due.
 func (s *sharing) make() {
 	s.t.Helper()
 	for _, w := range s.m.Workers() {
@@ -146,7 +146,7 @@ func (s *sharing) make() {
 	}
 }
 
-// bounded fails where runs have more leases than a bound lets them.
+// bounded fails if runs hold more leases than their bound allows.
 func (s *sharing) bounded() {
 	s.t.Helper()
 	leases := map[*Quota]uint64{}
@@ -164,7 +164,8 @@ func (s *sharing) ended() bool {
 	return !slices.ContainsFunc(s.m.runs, func(r *run) bool { return r.status != Done })
 }
 
-// TestBounds: the runs of a person never have more leases than their bound, come to their end all the same, barriers too, and leave room for others.
+// TestBounds checks that a user's runs never exceed their bound on leases, still pass barriers and finish, and leave
+// room for others.
 func TestBounds(t *testing.T) {
 	spec := sampling(5, 30)
 	spec.Warmup = []Step{{Draws: 5, Barrier: true}, {Draws: 5, Barrier: true}}
@@ -192,7 +193,8 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-// TestBoundIsShared: a run of a person whose other run has all that she may have gets its part of it at once, and then nothing moves any more.
+// TestBoundIsShared checks that a second run gets its share of a user's exhausted bound at once, after which the
+// assignment is stable.
 func TestBoundIsShared(t *testing.T) {
 	s := newSharing(t, sampling(8, 1000))
 	ann := &Quota{"ann", 4}
@@ -217,7 +219,8 @@ func TestBoundIsShared(t *testing.T) {
 	}
 }
 
-// TestFair: whatever runs and workers come and go, no pack that may go on waits while a worker has room for it, no run waits for one, bounds hold, and all runs end.
+// TestFair checks that as runs and workers come and go, no runnable pack waits while a worker has room, no run starves,
+// bounds hold and all runs end.
 func TestFair(t *testing.T) {
 	for seed := range int64(300) {
 		rng := rand.New(rand.NewSource(seed))
@@ -264,7 +267,7 @@ func TestFair(t *testing.T) {
 	}
 }
 
-// nobodyWaits fails where a pack has no lease that could: workers have more room than there are packs.
+// nobodyWaits fails if a runnable pack has no lease, given that the workers have room for all packs.
 func (s *sharing) nobodyWaits(ann *Quota) {
 	s.t.Helper()
 	hers := 0

@@ -8,8 +8,8 @@ import (
 	"math/rand"
 )
 
-// simulation is a cluster around a machine: workers, a sink and a decider, whose messages get lost, come twice and in another
-// order, and whose processes die. Everything follows from the seed.
+// simulation is a simulated cluster around a state machine: workers, a sink and a decider, whose messages are lost,
+// duplicated and reordered, and whose processes die. It is deterministic given the seed.
 type simulation struct {
 	rng      *rand.Rand
 	m        *Machine
@@ -18,7 +18,7 @@ type simulation struct {
 	snapshot []byte                         // of the machine after the first snapAt commands of log
 	snapAt   int
 	model    *model
-	net      []Command // on the way
+	net      []Command // in flight
 	workers  []*simWorker
 	born     int
 	total    uint64
@@ -26,11 +26,11 @@ type simulation struct {
 	spec     Spec
 	chaos    bool // faults happen
 	users    bool // stop, resume and extend the run
-	deadline bool // decisions do without late packs where they may
+	deadline bool // decisions exclude late packs where allowed
 	hasty    bool // a bug: the sink reports blocks before they are durable
 }
 
-// simWorker makes blocks of the packs that it believes to hold.
+// simWorker makes blocks of the packs that it believes it holds.
 type simWorker struct {
 	id     WorkerID
 	life   uint64 // incarnation
@@ -50,7 +50,7 @@ const simRun RunID = "r"
 
 func newSimulation(seed int64, chaos, users bool) *simulation {
 	s := &simulation{rng: rand.New(rand.NewSource(seed)), m: new(Machine), apply: (*Machine).Apply, chaos: chaos, users: users, term: 1}
-	// The spec depends on the seed alone, so that an undisturbed run of it can be had.
+	// The spec depends only on the seed, so a fault-free run of it can be reproduced.
 	spec := rand.New(rand.NewSource(seed))
 	s.spec = Spec{
 		Packs: 1 + uint32(spec.Intn(4)), BlockDraws: 1 + uint32(spec.Intn(5)), Draws: uint64(spec.Intn(40)),
@@ -62,7 +62,7 @@ func newSimulation(seed int64, chaos, users bool) *simulation {
 	return s.submit()
 }
 
-// newLateSimulation returns one with a run whose decisions may be taken without packs that are late.
+// newLateSimulation returns a simulation of a run whose decisions may exclude late packs.
 func newLateSimulation(seed int64, deadline bool) *simulation {
 	s := newSimulation(seed, true, false)
 	for i := range s.spec.Warmup {
@@ -79,7 +79,8 @@ func (s *simulation) submit() *simulation {
 	return s
 }
 
-// run goes on for so many steps, then without faults until the run ends. It returns what was violated.
+// run takes the given number of steps, then continues without faults until the run ends. It returns the violation, if
+// any.
 func (s *simulation) run(steps int) error {
 	for range steps {
 		s.step()
@@ -151,7 +152,7 @@ func (s *simulation) join() {
 
 func (s *simulation) send(cmd Command) { s.net = append(s.net, cmd) }
 
-// deliverOne hands any message over: with faults it may be lost, or stay on the way to come again.
+// deliverOne delivers a random message. With faults it may be lost, or stay in flight to be delivered again.
 func (s *simulation) deliverOne() {
 	i := s.rng.Intn(len(s.net))
 	cmd := s.net[i]
@@ -165,7 +166,7 @@ func (s *simulation) deliverOne() {
 	s.reply(cmd, s.deliver(cmd))
 }
 
-// deliver applies a command as it comes from the wire, and has the model look at what came of it.
+// deliver applies a command as decoded from the wire, and has the model check the result.
 func (s *simulation) deliver(cmd Command) Result {
 	wire := EncodeCommand(cmd)
 	read := func() Command {
@@ -188,7 +189,7 @@ func (s *simulation) deliver(cmd Command) Result {
 	return out
 }
 
-// again applies a command that was just applied: nothing may change.
+// again reapplies the command that was just applied, which must change nothing.
 func (s *simulation) again(cmd Command) {
 	before := s.m.Encode()
 	out := s.apply(s.m, cmd)
@@ -197,7 +198,7 @@ func (s *simulation) again(cmd Command) {
 	}
 }
 
-// restart has a new coordinator take over: a snapshot and the rest of the log make its state.
+// restart has a new coordinator take over, rebuilding its state from a snapshot and the rest of the log.
 func (s *simulation) restart() {
 	m := new(Machine)
 	if s.snapshot != nil {
@@ -234,7 +235,7 @@ func (s *simulation) user() {
 	}
 }
 
-// forge sends what nobody should: decisions from other inputs, blocks of other epochs and lineages.
+// forge sends invalid commands: decisions from the wrong inputs, and blocks of other epochs and lineages.
 func (s *simulation) forge() {
 	pack := uint32(s.rng.Intn(int(s.spec.Packs)))
 	at := s.m.Ledger(simRun, pack)
@@ -269,7 +270,7 @@ func (s *simulation) decide(a Action) {
 	s.send(d)
 }
 
-// work has a worker do one thing.
+// work has a worker take one action.
 func (s *simulation) work(w *simWorker) {
 	switch n := s.rng.Intn(10); {
 	case n < 2:
@@ -298,7 +299,7 @@ func (s *simulation) work(w *simWorker) {
 	}
 }
 
-// share answers a worker as a coordinator does that chooses its packs.
+// share answers a worker like a coordinator that chooses its packs.
 func (s *simulation) share(x *Acquire) {
 	slots := func(WorkerID) uint64 { return 1 }
 	take, end := s.m.Schedule(x, SchedulerInput{Slots: slots, Claims: map[RunID]Claim{simRun: {Weight: 1}}})
@@ -308,7 +309,7 @@ func (s *simulation) share(x *Acquire) {
 	s.send(&Assign{x.Worker, x.Incarnation, x.Number, take})
 }
 
-// compute makes a block, puts it into the store and reports it. Its bits follow from the block before and the decision that holds.
+// compute makes a block, stores it and reports it. Its bits depend on the previous block and the decision in force.
 func (s *simulation) compute(p *simPack) {
 	state, _ := s.m.Run(simRun)
 	if len(p.sent) >= 4 || p.k >= s.m.Blocks(simRun) {
@@ -340,7 +341,7 @@ func (s *simulation) compute(p *simPack) {
 	s.send(&Commit{append([]Entry(nil), p.sent[s.rng.Intn(len(p.sent)):]...)})
 }
 
-// reply has a worker hear what came of its command, unless that is lost.
+// reply delivers a command's result to its worker, unless the reply is lost.
 func (s *simulation) reply(cmd Command, out Result) {
 	for _, a := range out.Actions {
 		if !s.chaos || s.rng.Intn(3) > 0 {
@@ -362,7 +363,7 @@ func (s *simulation) reply(cmd Command, out Result) {
 	}
 }
 
-// granted has a worker hear which leases it holds.
+// granted tells a worker which leases it holds.
 func (s *simulation) granted(id WorkerID, life uint64, out Result) {
 	for _, w := range s.workers {
 		if w.id == id && w.life == life {
@@ -374,7 +375,7 @@ func (s *simulation) granted(id WorkerID, life uint64, out Result) {
 	}
 }
 
-// take has a worker go on with what it holds, where it was or at the ledger's head.
+// take has a worker continue its leases, from where it was or from the ledger's head.
 func (w *simWorker) take(out Result) {
 	old := w.packs
 	w.packs = nil

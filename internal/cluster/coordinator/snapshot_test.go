@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestSnapshotOfAMillionBlocks: what coordinators copy to one another, and what they read when they start, stays small however long a
-// run is.
+// TestSnapshotOfAMillionBlocks checks that snapshots, which coordinators exchange and load at start-up, stay small
+// however long a run is.
 func TestSnapshotOfAMillionBlocks(t *testing.T) {
 	packs, blocks := uint32(1250), uint32(800)
 	if testing.Short() {
@@ -35,7 +35,7 @@ func TestSnapshotOfAMillionBlocks(t *testing.T) {
 	t.Logf("%d blocks of %d packs: %.1f MB, written in %v, read in %v", packs*blocks, packs, float64(len(snapshot))/1e6, written, read)
 }
 
-// ledgerOf returns a machine with a run of so many packs with so many blocks each.
+// ledgerOf returns a state machine with a run of the given numbers of packs and of blocks per pack.
 func ledgerOf(t *testing.T, packs, blocks uint32) *Machine {
 	m := new(Machine)
 	m.Apply(&Submit{Run: "r", Spec: Spec{Packs: packs, BlockDraws: 1, Draws: uint64(blocks) + 1, LeaseMillis: 15_000}})

@@ -6,8 +6,9 @@ import (
 	"testing"
 )
 
-// TestTimes: a run's time goes to what it does: waiting for workers, warmup until the last pack has ended it, sampling until its
-// end; while it is stopped it takes none. It comes with commands as well as with ticks, and never back.
+// TestTimes checks that a run's time is attributed to its phase: waiting for workers, warmup until the last pack
+// finishes it, then sampling. None accrues while it is stopped. Time advances with commands as well as ticks, and never
+// goes backwards.
 func TestTimes(t *testing.T) {
 	spec := sampling(2, 20)
 	spec.Warmup = []Step{{Draws: 5}}
@@ -107,7 +108,7 @@ func TestEngines(t *testing.T) {
 	}
 }
 
-// TestWidths: packs are leased to workers that take as many chains.
+// TestWidths checks that packs are leased only to workers that accept that many chains.
 func TestWidths(t *testing.T) {
 	spec := sampling(2, 20)
 	spec.Width = 64

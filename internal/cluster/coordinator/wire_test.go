@@ -14,7 +14,7 @@ import (
 
 var update = flag.Bool("update", false, "write testdata/wire.golden anew")
 
-// samples are a command of each kind, with no field left zero.
+// samples has one command of each kind, with no field left zero.
 func samples() []Command {
 	spec := Spec{
 		Packs: 2, Warmup: []Step{{Draws: 75}, {Draws: 25, Barrier: true}}, BlockDraws: 50, Draws: 1000, CheckEvery: 5, LeaseMillis: 15_000, LateMillis: 30_000,
@@ -35,14 +35,14 @@ func samples() []Command {
 	}
 }
 
-// later are commands with what came to their end later.
+// later has commands with the trailing fields that later versions added.
 func later() []Command {
 	id := CommandID{1, 2, 3}
 	spec := sampling(1, 20)
 	return []Command{&Submit{"r1", spec, 7_200_000}, &Stop{id, "r1", AtOnce}, &Stop{id, "r1", Following}, &Resume{id, "r1", 1}, &Timed{3, 260, &Extend{id, "r1", 500, 1}}, &Acquire{"w1", 1, 9, 64, 2}}
 }
 
-// midRun returns a machine in the middle of things: a late pack, an undecided barrier, a drained worker, a failed run.
+// midRun returns a state machine in mid-run, with a late pack, an undecided barrier, a drained worker and a failed run.
 func midRun(t *testing.T) *Machine {
 	spec := sampling(3, 40)
 	spec.Warmup = []Step{{Draws: 5, Barrier: true}, {Draws: 7, Barrier: true}}
@@ -68,7 +68,7 @@ func midRun(t *testing.T) *Machine {
 	return s.m
 }
 
-// TestGolden: the bytes of commands and snapshots. A change of them needs another version.
+// TestGolden pins the encoding of commands and snapshots. Changing it requires a new version.
 func TestGolden(t *testing.T) {
 	const path = "testdata/wire.golden"
 	var text strings.Builder
@@ -127,7 +127,8 @@ func TestCommandsSurviveTheWire(t *testing.T) {
 	}
 }
 
-// TestFieldsThatCameLater: commands have them where they say something, and else the bytes that they always had.
+// TestFieldsThatCameLater checks that fields added later are encoded only if set, so that other commands keep their
+// original bytes.
 func TestFieldsThatCameLater(t *testing.T) {
 	for _, cmd := range later() {
 		wire := EncodeCommand(cmd)

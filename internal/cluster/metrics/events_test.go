@@ -14,8 +14,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
-// TestEvents: a daemon's warnings about runs are lines of the runs' logs, as are lines that are named; all lines stay in its own log,
-// as far as its level wants them.
+// TestEvents checks that a daemon's warnings about runs, and selected other lines, are copied to the runs' logs, and
+// that all lines stay in its own log, subject to its level.
 func TestEvents(t *testing.T) {
 	bus, err := memory.New(transport.DefaultLimits())
 	must(t, err)
@@ -64,7 +64,7 @@ func TestEvents(t *testing.T) {
 	}
 }
 
-// TestEventsAreBounded: of very many lines the first are published, and how many were left out.
+// TestEventsAreBounded checks that a flood of lines is cut to the first ones and a count of those dropped.
 func TestEventsAreBounded(t *testing.T) {
 	bus, err := memory.New(transport.DefaultLimits())
 	must(t, err)

@@ -25,7 +25,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// serve serves metrics, and returns what gets a path.
+// serve serves metrics, and returns a function that fetches a path.
 func serve(t *testing.T, m *metrics.Metrics, ready func() error, profiles bool) func(path string) (int, string) {
 	s, err := metrics.Serve(metrics.Config{Listen: "127.0.0.1:0", Metrics: m, Ready: ready, Profiles: profiles, Log: slog.New(slog.DiscardHandler)})
 	must(t, err)
@@ -80,7 +80,7 @@ func TestLinesAreCounted(t *testing.T) {
 	}
 }
 
-// TestMessagesAreMetrics: what a worker and a coordinator send becomes their metrics.
+// TestMessagesAreMetrics checks that the messages of a worker and a coordinator update their metrics.
 func TestMessagesAreMetrics(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
@@ -133,7 +133,7 @@ func TestMessagesAreMetrics(t *testing.T) {
 	}
 }
 
-// TestCluster: a coordinator that leads tells how runs and workers are; one that does not any more tells nothing of them.
+// TestCluster checks that the leader exports metrics about runs and workers, and that a former leader does not.
 func TestCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := metrics.NewMetrics("coordinator", "v0")

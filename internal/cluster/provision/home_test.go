@@ -24,7 +24,7 @@ func TestList(t *testing.T) {
 		if err := os.MkdirAll(c.Dir(), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if name == "begun" { // a drey up that was ended at once has left its folder, no more
+		if name == "begun" { // a drey up that was interrupted at once has left only its folder
 			continue
 		}
 		c.Called = time.Unix([]int64{1, 3, 2}[i], 0)
@@ -70,7 +70,7 @@ func TestFetched(t *testing.T) {
 	}
 }
 
-// TestRenewal: credentials are made anew before they cease to hold, and no earlier.
+// TestRenewal checks that credentials are renewed shortly before they expire, and no earlier.
 func TestRenewal(t *testing.T) {
 	t.Setenv(HomeVariable, t.TempDir())
 	c, err := Open("local")

@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// fakeVariable has this test's program be kubectl, whose pods' states the directory has that it names.
+// fakeVariable makes the test binary act as kubectl. Its value is the directory that holds the pods' states.
 const fakeVariable = "DREY_FAKE_KUBECTL"
 
 func TestMain(m *testing.M) {
@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// fakeKubectl forwards a port as kubectl does: to a pod that is there, is gone, or is on a node without power, of which nothing is heard.
+// fakeKubectl forwards a port like kubectl, to a pod that is up, deleted, or on a powered-off node that never responds.
 func fakeKubectl(dir string, args []string) int {
 	pod := filepath.Base(args[len(args)-2])
 	file, err := os.OpenFile(filepath.Join(dir, "calls"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
@@ -70,7 +70,8 @@ func fakeKubectl(dir string, args []string) int {
 	}
 }
 
-// kubernetes returns a forward to three coordinators of a fake cluster, the directory of their states, and what changes one.
+// kubernetes returns a port forward to three coordinators of a fake cluster, the directory of their states, and a
+// function that changes a state.
 func kubernetes(t *testing.T) (f *Forward, dir string, is func(pod, state string)) {
 	dir = t.TempDir()
 	program, err := os.Executable()
@@ -90,7 +91,7 @@ func kubernetes(t *testing.T) (f *Forward, dir string, is func(pod, state string
 	}
 }
 
-// TestForwardedPage: the page stays at its address when the coordinator that serves it is gone.
+// TestForwardedPage checks that the dashboard keeps its address when the coordinator that serves it is gone.
 func TestForwardedPage(t *testing.T) {
 	f, _, is := kubernetes(t)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -122,7 +123,7 @@ func TestForwardedPage(t *testing.T) {
 	}
 }
 
-// TestForward: a connection goes to a coordinator that answers, also once the forward that there was has ended or hangs.
+// TestForward checks that a connection reaches a live coordinator, even after the previous forward has ended or hung.
 func TestForward(t *testing.T) {
 	f, dir, is := kubernetes(t)
 	ctx, cancel := context.WithCancel(t.Context())

@@ -34,7 +34,7 @@ func TestEnd(t *testing.T) {
 	}
 }
 
-// TestNumberOfAnother: a process that was given the number of one that has ended is left alone.
+// TestNumberOfAnother checks that a process that has reused the PID of an exited one is left alone.
 func TestNumberOfAnother(t *testing.T) {
 	other := sleeper(t)
 	mine := Process{other.PID, "long ago"}

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// script makes a command of a name for the time of the test.
+// script installs a command with the given name for the duration of the test.
 func script(t *testing.T, dir, name, text string) {
 	t.Helper()
 	if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+text+"\n"), 0o700); err != nil {
@@ -19,7 +19,8 @@ func script(t *testing.T, dir, name, text string) {
 	}
 }
 
-// TestOtherMachines: a machine of another kind needs a drey of its own, of the same version, and gets credentials alone.
+// TestOtherMachines checks that a machine of another platform needs its own drey of the same version, and is sent only
+// credentials.
 func TestOtherMachines(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))

@@ -12,8 +12,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestGatheredCopies: a coordinator puts the files of a run together once it has ended, and one that lost all of it gets every block
-// with the bytes that the ledger has from there; so it does of a run that goes on afterwards and ends again.
+// TestGatheredCopies checks that a coordinator compacts a run's files once it has ended, and that one that has lost
+// everything recovers every block from them, with the ledger's bytes. The same holds if the run is resumed and ends
+// again.
 func TestGatheredCopies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newTrio(t, 5, 60)
@@ -51,7 +52,7 @@ func TestGatheredCopies(t *testing.T) {
 	})
 }
 
-// gather has a coordinator put files together; the function returned ends it.
+// gather starts a coordinator's compaction; the returned function stops it.
 func (g *trio) gather(s *sink.Sink) func() {
 	return g.run(func(ctx context.Context) error {
 		s.CompactAll(ctx, g)
@@ -59,7 +60,7 @@ func (g *trio) gather(s *sink.Sink) func() {
 	})
 }
 
-// resume has the run go on.
+// resume resumes the run.
 func (g *trio) resume() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -10,8 +10,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestFigures: a status has of each statistic what its row says: for each chain the mean or the last, and for the run the mean of one that
-// only its kernel tells.
+// TestFigures checks that a status aggregates each statistic as its table row specifies: the mean or last value per
+// chain, and the run's mean for a kernel-specific statistic.
 func TestFigures(t *testing.T) {
 	const chains, draws = 2, 8
 	schema := store.Schema{

@@ -35,8 +35,8 @@ func funnel(first, chains, from, draws int) (*store.Block, []element) {
 	return b, []element{{scalar.Steps + 1, 0, scalar.F64}, {scalar.Steps + 2, 0, scalar.F32}, {scalar.Steps + 2, 1, scalar.F32}}
 }
 
-// TestPlaces: a status has the latest divergences with the draw before, across blocks, and names the parameter in whose tail they
-// gather; blocks of different chains may come in any order.
+// TestPlaces checks that a status lists the latest divergences with their preceding draws, across blocks, and names the
+// parameter in whose tail they cluster. Blocks of different chains may arrive in any order.
 func TestPlaces(t *testing.T) {
 	_, at := funnel(0, 1, 0, 1)
 	names := []string{"tau", "theta[0]", "theta[1]"}
@@ -75,7 +75,8 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
-// TestPlacesAreBounded: however many draws and parameters there are, few are kept, from the whole of the run.
+// TestPlacesAreBounded checks that a bounded sample from the whole run is kept, however many draws and parameters there
+// are.
 func TestPlacesAreBounded(t *testing.T) {
 	var names []string
 	var at []element

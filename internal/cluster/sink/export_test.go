@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// slowObjects take their time to put something.
+// slowObjects is an object store with slow uploads.
 type slowObjects struct {
 	transport.Objects
 	puts int
@@ -23,7 +23,8 @@ func (o *slowObjects) Put(ctx context.Context, data []byte) (transport.Digest, e
 	return o.Objects.Put(ctx, data)
 }
 
-// TestHandedOn: where another coordinator gets to lead while a run's files are being put, who asks again gets those, and nothing is put anew.
+// TestHandedOn checks that if the leader changes while a run's files are being uploaded, a retry gets those files and
+// nothing is uploaded again.
 func TestHandedOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newTrio(t, 5, 40)
@@ -58,7 +59,7 @@ func TestHandedOn(t *testing.T) {
 	})
 }
 
-// namingObjects remember what was put.
+// namingObjects records what was uploaded.
 type namingObjects struct {
 	transport.Objects
 	names []transport.Digest
@@ -70,8 +71,9 @@ func (o *namingObjects) Put(ctx context.Context, data []byte) (transport.Digest,
 	return name, err
 }
 
-// TestHandedAfterDeath: two coordinators make the same files of a run's draws, however its blocks came to them. So the one that leads after a death finds the
-// objects that the other has put, by their names, and a client keeps those that it has read.
+// TestHandedAfterDeath checks that two coordinators produce identical files of a run's draws, however its blocks
+// reached them. A new leader therefore finds its predecessor's objects by name, and a client keeps those it has already
+// read.
 func TestHandedAfterDeath(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newTrio(t, 5, 40)

@@ -20,7 +20,7 @@ import (
 // given are the inputs of a run, by the names of their copies.
 var given = map[string]string{store.DataFile: "columns", store.InitFile: `{"theta": 1}`}
 
-// give has the manifest of a group name copies of inputs, the first of which is not stored yet. store stores it.
+// give adds copies of inputs to a group's manifest. The first is not stored until store is called.
 func (g *trio) give() (put func()) {
 	g.t.Helper()
 	var about store.Run
@@ -50,12 +50,12 @@ func (g *trio) give() (put func()) {
 	return func() { file(store.InitFile) }
 }
 
-// collect has a coordinator collect copies; the function returned ends it.
+// collect has a coordinator collect copies; the returned function stops it.
 func (g *trio) collect(s *sink.Sink) func() {
 	return g.run(func(ctx context.Context) error { s.CopyInputs(ctx, g); return nil })
 }
 
-// has compares the copies that a directory has with those that it should have.
+// has compares the copies in a directory with the expected ones.
 func (g *trio) has(dir string, names ...string) {
 	g.t.Helper()
 	run, err := store.ReadRun(dir)
@@ -71,8 +71,8 @@ func (g *trio) has(dir string, names ...string) {
 	}
 }
 
-// TestInputs: each coordinator keeps copies of what a run was given, also one that comes when the run has ended; draws do not wait
-// for them. Who fetches the run gets them too.
+// TestInputs checks that every coordinator keeps copies of a run's inputs, even one that arrives after the run has
+// ended, that draws do not wait for them, and that downloads include them.
 func TestInputs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newTrio(t, 5, 40)
@@ -127,7 +127,7 @@ func TestInputs(t *testing.T) {
 	})
 }
 
-// TestInputsThatAreNone: a manifest whose files are not those that its description names is refused.
+// TestInputsThatAreNone checks that a manifest is rejected if its files differ from those in its description.
 func TestInputsThatAreNone(t *testing.T) {
 	g := newTrio(t, 5, 40)
 	g.give()
@@ -143,8 +143,8 @@ func TestInputsThatAreNone(t *testing.T) {
 	}
 }
 
-// TestExtendedRun: run.json has the draws that a run is to have by now, and how long it has taken, also where it was extended and has
-// ended again before anybody looked.
+// TestExtendedRun checks that run.json has the current target number of draws and the elapsed time, even if the run was
+// extended and ended again unobserved.
 func TestExtendedRun(t *testing.T) {
 	g := newTrio(t, 5, 40)
 	g.lineages = make([][]transport.Digest, len(g.lineages))

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestListed: however many chains there are, a status has room for those listed, and among them are those that are unlike the others.
+// TestListed checks that the chains listed in a status fit for any number of chains, and include the outliers.
 func TestListed(t *testing.T) {
 	for _, n := range []int{6, listedChains, listedChains + 1, 10_000} {
 		all := make([]transport.ChainStatus, n)

@@ -22,7 +22,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
-// decided is what a group has decided: a ledger that takes every block that follows the one before, whoever asks.
+// decided is a fake of a group's committed state: a ledger that accepts, from anyone, every block that follows its
+// predecessor.
 type decided struct {
 	mu       sync.Mutex // guards the fields below
 	manifest *transport.Manifest
@@ -102,10 +103,10 @@ type trio struct {
 	log    bytes.Buffer
 	logger *slog.Logger // to log, of all three: one handler keeps their lines apart
 	blocks []*transport.Block
-	link   func(transport.Transport) transport.Transport // what a coordinator has in the place of its connection; nil: that
+	link   func(transport.Transport) transport.Transport // wraps a coordinator's connection; nil leaves it unchanged
 }
 
-// newTrio returns a run of so many draws, in blocks of so many.
+// newTrio returns a trio with a run of the given number of draws and block size.
 func newTrio(t *testing.T, block uint32, draws uint64) *trio {
 	bus, err := memory.New(transport.DefaultLimits())
 	if err != nil {
@@ -167,7 +168,7 @@ func (g *trio) open(name transport.PartyID) *sink.Sink {
 
 func (g *trio) path(name transport.PartyID) string { return filepath.Join(g.dir, string(name)) }
 
-// run runs a part of a sink; the function returned ends it.
+// run runs a part of a sink; the returned function stops it.
 func (g *trio) run(part func(ctx context.Context) error) func() {
 	ctx, cancel := context.WithCancel(g.t.Context())
 	ended := make(chan error, 1)
@@ -180,7 +181,7 @@ func (g *trio) run(part func(ctx context.Context) error) func() {
 	}
 }
 
-// keep has a coordinator keep what the group has; the function returned ends it.
+// keep has a coordinator replicate the group's blocks; the returned function stops it.
 func (g *trio) keep(s *sink.Sink) func() {
 	end := g.run(func(ctx context.Context) error { return s.Replicate(ctx, g) })
 	return func() {
@@ -233,8 +234,9 @@ func (g *trio) check(names ...transport.PartyID) {
 	}
 }
 
-// TestCopies: a block counts once two of three coordinators have it. One that comes later, with half of the run or with nothing, gets
-// the rest, and each has all of it by itself in the end; so have those that start again. Contents of the second round are objects.
+// TestCopies checks that a block counts once two of three coordinators have it. One that joins later, with half of the
+// run or nothing, fetches the rest, and each ends up with a full copy, also after restarts. In the second round the
+// contents are stored as objects.
 func TestCopies(t *testing.T) {
 	for _, block := range []uint32{5, 8000} { // those of the second are longer than a message
 		t.Run(fmt.Sprintf("block=%d", block), func(t *testing.T) {
@@ -274,7 +276,7 @@ func TestCopies(t *testing.T) {
 	}
 }
 
-// TestForgedCopy: what a coordinator gives that is not the ledger's is not taken, and another is asked.
+// TestForgedCopy checks that a copy that does not match the ledger is rejected, and that another coordinator is asked.
 func TestForgedCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newTrio(t, 5, 40)
@@ -329,7 +331,7 @@ func TestForgedCopy(t *testing.T) {
 	})
 }
 
-// TestAllIsHere: a coordinator whose disk was lost says that it has all draws once it has, and not before.
+// TestAllIsHere checks that a coordinator that lost its disk reports having all draws only once it does.
 func TestAllIsHere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newTrio(t, 5, 40)

@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// measured notes how many bytes of blocks a reply has at most.
+// measured records the largest size of the blocks in a reply.
 type measured struct {
 	transport.Transport
 	most *atomic.Uint64
@@ -31,8 +31,8 @@ func (m *measured) Request(ctx context.Context, e transport.Envelope) ([]byte, e
 	return reply, err
 }
 
-// TestManyLargeBlocks: a coordinator that lacks many large blocks gets some of them in each reply. Hundreds of megabytes would take longer than it waits,
-// and it would ask for the same again for ever.
+// TestManyLargeBlocks checks that a coordinator that lacks many large blocks gets a few per reply. Hundreds of
+// megabytes would exceed its timeout, and it would repeat the same request for ever.
 func TestManyLargeBlocks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newTrio(t, 8000, 64000)
@@ -55,7 +55,8 @@ func TestManyLargeBlocks(t *testing.T) {
 	})
 }
 
-// TestLateCopies: blocks that come once more after the ledger has them are let go unread, and leave nothing.
+// TestLateCopies checks that blocks redelivered after the ledger has them are discarded unread and leave nothing
+// behind.
 func TestLateCopies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newTrio(t, 8000, 24000)

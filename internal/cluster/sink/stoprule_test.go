@@ -21,7 +21,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// ruled is a run with a stop rule on disk, in blocks of ten draws of two packs of two chains, and what was drawn: [parameter][chain][draw].
+// ruled is a run on disk with a stop rule, two packs of two chains and blocks of ten draws. It keeps the draws as
+// [parameter][chain][draw].
 type ruled struct {
 	*decided
 	t     *testing.T
@@ -97,7 +98,7 @@ func (r *ruled) block(draw func(parameter, chain, draw int) float64) {
 	}
 }
 
-// want returns whether the rule holds, from all figures of all parameters.
+// want reports whether the rule holds, computed from all diagnostics of all parameters.
 func (r *ruled) want() bool {
 	for _, chains := range r.drawn {
 		if !(diag.RHat(chains) <= r.manifest.Stop.RHat && min(diag.ESSBulk(chains), diag.ESSTail(chains)) >= r.manifest.Stop.ESS) {
@@ -107,7 +108,7 @@ func (r *ruled) want() bool {
 	return true
 }
 
-// ask asks a sink, which lets the directory go afterwards.
+// ask queries a sink, which then releases the directory.
 func (r *ruled) ask(s *sink.Sink) (bool, string) {
 	r.t.Helper()
 	draws := len(r.drawn[0][0])
@@ -118,8 +119,8 @@ func (r *ruled) ask(s *sink.Sink) (bool, string) {
 	return holds, figures
 }
 
-// TestRuleIsOfTheLedger: after each block of which the rule is asked a sink that has judged all along, and one that has just started, say what follows from all
-// figures, though they look at no more of them than they need: whichever parameter is the one that lacks.
+// TestRuleIsOfTheLedger checks that at each evaluation both a long-running sink and a fresh one agree with the full
+// diagnostics, although they compute only those they need, whichever parameter fails the rule.
 func TestRuleIsOfTheLedger(t *testing.T) {
 	r := newRuled(t)
 	random := rand.New(rand.NewPCG(5, 7))
@@ -153,8 +154,8 @@ func TestRuleIsOfTheLedger(t *testing.T) {
 	}
 }
 
-// TestRuleWithoutFigures: neither a parameter that is NaN in some draws nor one that is constant keeps a rule from holding, whichever it
-// is; but where every parameter is NaN nothing holds.
+// TestRuleWithoutFigures checks that neither a partly NaN nor a constant parameter keeps a rule from holding, but that
+// no rule holds if every parameter is NaN.
 func TestRuleWithoutFigures(t *testing.T) {
 	const all = -1
 	for _, odd := range []int{0, 3, shelltest.Parameters - 1, all} {
@@ -176,7 +177,7 @@ func TestRuleWithoutFigures(t *testing.T) {
 	}
 }
 
-// TestJudgementEnds: one that nobody waits for any more is given up.
+// TestJudgementEnds checks that an evaluation is cancelled once nobody waits for it.
 func TestJudgementEnds(t *testing.T) {
 	r := newRuled(t)
 	r.block(func(_, _, d int) float64 { return float64(d) })

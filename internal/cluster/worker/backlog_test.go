@@ -7,7 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestBacklogInOrder: a place that becomes free is for who has waited longest, not for who asks next; one that leaves passes its right on.
+// TestBacklogInOrder checks that a freed slot goes to the longest waiter, not to the next caller, and that a waiter
+// that leaves passes its turn on.
 func TestBacklogInOrder(t *testing.T) {
 	b := &backlog{free: 1}
 	var poked [3]int

@@ -16,8 +16,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
-// cluster is a coordinator and a sink of one run, over a bus in memory: the coordinator's own machine behind the messages, and a
-// map in the place of a disk.
+// cluster is a coordinator and a sink for one run over an in-memory bus: the real state machine behind the messages,
+// and a map instead of a disk.
 type cluster struct {
 	t        *testing.T
 	bus      *memory.Bus
@@ -42,8 +42,8 @@ type cluster struct {
 	died      map[transport.Digest]bool
 	early     map[transport.PackID][]early
 	muted     bool   // notices are lost
-	damaged   int    // so many leases yet begin from a state that can't be read
-	before    uint32 // leases begin so many blocks before the ledger's last, whose states are lost
+	damaged   int    // number of upcoming leases that get an unreadable state
+	before    uint32 // leases start this many blocks before the ledger's head, whose states are lost
 	decide    func(step int, moments []*transport.Moments) *transport.Decision
 }
 
@@ -171,7 +171,7 @@ func (c *cluster) carryOut(ctx context.Context, t transport.Transport, m transpo
 		c.perform(ctx, t, res.Actions)
 		reply := &transport.LeaseReply{DurationMillis: c.spec.LeaseMillis, RetryMillis: 500}
 		for _, g := range res.Grants {
-			// As a coordinator does. A lease that ends while the reply is on its way would begin again otherwise.
+			// Like the real coordinator. Otherwise a lease that ends while the reply is in flight would start again.
 			if !slices.ContainsFunc(m.Held, func(l transport.LeaseRef) bool { return tenure(l) == g.Tenure }) {
 				reply.Grants = append(reply.Grants, c.grant(g))
 			}
@@ -211,7 +211,7 @@ func ref(t coordinator.Tenure) transport.LeaseRef {
 	return transport.LeaseRef{Run: transport.RunID(t.Run), Pack: transport.PackID(t.Pack), Epoch: transport.Epoch(t.Epoch)}
 }
 
-// grant is a lease as the wire has it, with the end state of the ledger's head.
+// grant returns a lease in wire form, with the end state of the ledger's head.
 func (c *cluster) grant(g coordinator.Grant) transport.Grant {
 	first, chains := c.info.Pack(transport.PackID(g.Pack))
 	run, _ := c.m.Run(runID)
@@ -297,7 +297,7 @@ func (c *cluster) store(ctx context.Context, t transport.Transport, r transport.
 	c.enterAll(ctx, t, b.Lease.Pack)
 }
 
-// early is a block that may have come before the one that it goes on from, or before its report.
+// early is a block that may have arrived before its predecessor or its report.
 type early struct {
 	r transport.Received
 	b *transport.Block
@@ -327,7 +327,7 @@ func (c *cluster) enterAll(ctx context.Context, t transport.Transport, pack tran
 	}
 }
 
-// dies reports whether the sink dies at a point with a block, which it does once.
+// dies reports whether the sink dies at this point for a block, which it does once.
 func (c *cluster) dies(point string, b *transport.Block) bool {
 	dies := c.sinkDies == point && !c.died[b.Digest]
 	c.died[b.Digest] = c.died[b.Digest] || dies
@@ -374,7 +374,7 @@ func (c *cluster) notify(ctx context.Context, t transport.Transport, m transport
 	}
 }
 
-// perform does what the machine asks for.
+// perform carries out the state machine's actions.
 func (c *cluster) perform(ctx context.Context, t transport.Transport, actions []coordinator.Action) {
 	for _, a := range actions {
 		switch a := a.(type) {
@@ -409,7 +409,7 @@ func (c *cluster) takeDecision(ctx context.Context, t transport.Transport, due c
 	c.perform(ctx, t, res.Actions)
 }
 
-// status returns the run's.
+// status returns the run's status.
 func (c *cluster) status() coordinator.Status {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -417,7 +417,7 @@ func (c *cluster) status() coordinator.Status {
 	return s.Status
 }
 
-// worker begins a worker; the function returned waits for it to end.
+// worker starts a worker; the returned function waits for it to end.
 func (c *cluster) worker(ctx context.Context, t transport.Transport, name string, change func(*worker.Config)) func() error {
 	cfg := worker.Config{
 		Name: transport.PartyID(name), Host: "here", Version: "test", Slots: 2, Engine: shared,

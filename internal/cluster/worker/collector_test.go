@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// batch returns draws of a chain, each of whose numbers says where it belongs.
+// batch returns draws of a chain whose values encode their positions.
 func batch(index int, first, n int64) *chain.Batch {
 	b := &chain.Batch{Chain: index, First: first, Len: int(n), Stats: make([][]byte, scalar.Common), Values: make([][]byte, 1)}
 	for k := first; k < first+n; k++ {
@@ -29,7 +29,8 @@ func batch(index int, first, n int64) *chain.Batch {
 	return b
 }
 
-// TestCollector: draws that come in pieces, of one chain after another or of several in turn, are where those are that come at once.
+// TestCollector checks that draws delivered in pieces, sequentially or interleaved by chain, are stored like draws
+// delivered at once.
 func TestCollector(t *testing.T) {
 	columns := columnsOf(scalar.Statistics[:scalar.Common], []model.SiteInfo{{Name: "x", DType: "f64", Shape: []int{2}}})
 	fresh := func() *collector {
@@ -70,7 +71,7 @@ func TestCollector(t *testing.T) {
 	}
 }
 
-// TestCollectorNaN: NaNs of draws and statistics have the bits that they have on every machine.
+// TestCollectorNaN checks that NaNs in draws and statistics have the same bit pattern on every machine.
 func TestCollectorNaN(t *testing.T) {
 	odd := math.Float64frombits(0xFFF0000000000123)
 	s := newCollector(&transport.Content{Chains: 1, Draws: 9}, columnsOf(scalar.Statistics[:scalar.Common], []model.SiteInfo{{Name: "x", DType: "f64", Shape: []int{2}}}))

@@ -32,7 +32,7 @@ func (s sharing) Compile(f *tensor.Func, opt engine.Options) (engine.Executable,
 	return kept{s.held[key]}, nil
 }
 
-// kept is an executable that outlives who closes it.
+// kept is an executable that survives Close.
 type kept struct{ engine.Executable }
 
 func (kept) Close() error { return nil }

@@ -20,8 +20,8 @@ func small(t testing.TB) *sample {
 	})
 }
 
-// TestKill: a worker that dies anywhere between computing a block and its commitment leaves nothing behind that another would not
-// have made; the draws are those of an undisturbed run.
+// TestKill checks that a worker may die anywhere between computing and committing a block: it leaves nothing that
+// another would not have made, and the draws equal those of a fault-free run.
 func TestKill(t *testing.T) {
 	x := small(t)
 	want := x.alone(t)
@@ -106,7 +106,8 @@ func TestSinkDies(t *testing.T) {
 	}
 }
 
-// TestDamagedState: a lease whose state can't be read is given back, and the run goes on with the next.
+// TestDamagedState checks that a lease with an unreadable state is returned, and that the run continues with the next
+// lease.
 func TestDamagedState(t *testing.T) {
 	x := small(t)
 	want := x.alone(t)
@@ -139,7 +140,8 @@ func TestDamagedState(t *testing.T) {
 	})
 }
 
-// TestEarlierState: a worker that gets a pack from before the ledger's last blocks makes these again, and goes on.
+// TestEarlierState checks that a worker that gets a state from before the ledger's head recomputes the missing blocks
+// and continues.
 func TestEarlierState(t *testing.T) {
 	x := small(t)
 	want := x.alone(t)
@@ -171,7 +173,8 @@ func TestEarlierState(t *testing.T) {
 	}
 }
 
-// TestZombie: what a worker publishes after its lease has gone to another is refused, and it does not go on.
+// TestZombie checks that blocks published after a lease has moved to another worker are rejected, and that the old
+// holder stops.
 func TestZombie(t *testing.T) {
 	x := small(t)
 	want := x.alone(t)
@@ -239,7 +242,7 @@ func sealed(t *testing.T, m transport.Sealed) transport.Envelope {
 	return e
 }
 
-// TestFaults: whatever is lost, repeated, delayed or comes in another order, the draws are the same.
+// TestFaults checks that message loss, duplication, delay and reordering do not change the draws.
 func TestFaults(t *testing.T) {
 	x := small(t)
 	want := x.alone(t)

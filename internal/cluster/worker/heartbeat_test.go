@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// TestPace: blocks that take longer than the time between heartbeats tell the speed, not none and then too much; who does nothing has none.
+// TestPace checks that blocks that take longer than the heartbeat interval give a steady speed, not zero followed by a
+// spike, and that an idle worker reports none.
 func TestPace(t *testing.T) {
 	begin := time.Now()
 	p := rateMeter{made: begin, at: begin}

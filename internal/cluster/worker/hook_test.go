@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// hooked is a connection whose publications and requests a test may meddle with, and that it may kill.
+// hooked is a connection that a test can kill, and whose publications and requests it can intercept.
 type hooked struct {
 	transport.Transport
 	publish func(m transport.Sealed, next func() error) error
@@ -19,7 +19,7 @@ type hooked struct {
 	dead bool
 }
 
-// kill cuts the connection for good: what comes after has no effect.
+// kill closes the connection permanently; later calls have no effect.
 func (h *hooked) kill() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -67,7 +67,7 @@ func (h *hooked) Request(ctx context.Context, e transport.Envelope) ([]byte, err
 	return h.request(m, next)
 }
 
-// onBlock returns a hook that meddles with blocks alone.
+// onBlock returns a hook that intercepts only blocks.
 func onBlock(f func(b *transport.Block, next func() error) error) func(transport.Sealed, func() error) error {
 	return func(m transport.Sealed, next func() error) error {
 		if b, ok := m.(*transport.Block); ok {

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 )
 
-// TestIdle: a worker ends when it has had nothing to do for a while, and not while it has.
+// TestIdle checks that a worker exits after being idle for a while, but not while it has work.
 func TestIdle(t *testing.T) {
 	x := small(t)
 	want := x.alone(t)

@@ -15,7 +15,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// one runs a test with a cluster and one worker on a connection with hooks; the worker is told to end after it, and has to.
+// one runs a test with a cluster and one worker on a hooked connection. Afterwards the worker must shut down when
+// asked.
 func one(t *testing.T, x *sample, change func(*worker.Config), h *hooked, test func(ctx context.Context, c *cluster)) {
 	t.Helper()
 	simulate(t, x, func(ctx context.Context, c *cluster) {
@@ -30,7 +31,7 @@ func one(t *testing.T, x *sample, change func(*worker.Config), h *hooked, test f
 	})
 }
 
-// published counts blocks by pack, safely.
+// published counts blocks by pack. It is safe for concurrent use.
 type published struct {
 	mu     sync.Mutex // guards the fields below
 	blocks map[transport.PackID][]uint64
@@ -61,7 +62,8 @@ func (p *published) latest() time.Time {
 	return p.last
 }
 
-// TestBackPressure: while nothing is committed a worker publishes four blocks of a pack and waits; it goes on as they are.
+// TestBackPressure checks that a worker publishes four uncommitted blocks of a pack and then waits, continuing as they
+// are committed.
 func TestBackPressure(t *testing.T) {
 	x := small(t)
 	want := x.alone(t)
@@ -89,8 +91,8 @@ func TestBackPressure(t *testing.T) {
 	})
 }
 
-// TestBacklog: of all packs no more blocks are made than the backlog has places, at which they take turns; leases that are lost give
-// theirs back.
+// TestBacklog checks that the backlog limits the blocks of all packs together, that packs take turns in it, and that
+// lost leases release their slots.
 func TestBacklog(t *testing.T) {
 	x := newSample(t, nil)
 	want := x.alone(t)
@@ -123,7 +125,7 @@ func TestBacklog(t *testing.T) {
 	}
 }
 
-// TestNoticesAreSpare: without a single notice the replies to renewals say all that a worker needs.
+// TestNoticesAreSpare checks that renewal replies tell a worker all it needs, even if every notice is lost.
 func TestNoticesAreSpare(t *testing.T) {
 	x := small(t)
 	want := x.alone(t)
@@ -136,8 +138,8 @@ func TestNoticesAreSpare(t *testing.T) {
 	})
 }
 
-// TestLostBlocks: blocks whose messages vanish after they were stored are published again, under another identity than the one
-// by which they could be dropped as duplicates.
+// TestLostBlocks checks that blocks whose stored messages vanish are republished under a different identity, so that
+// they are not dropped as duplicates.
 func TestLostBlocks(t *testing.T) {
 	x := small(t)
 	want := x.alone(t)
@@ -171,7 +173,7 @@ func TestLostBlocks(t *testing.T) {
 	})
 }
 
-// TestLostObjects: so are the contents that are too large for their messages.
+// TestLostObjects checks that block contents too large for a message are republished too.
 func TestLostObjects(t *testing.T) {
 	x := newSample(t, func(_ *jobOf, m *transport.Manifest) { m.Chains, m.Draws, m.Block = 2, 3000, 1500 })
 	want := x.alone(t)
@@ -204,7 +206,8 @@ func TestWarmupAlone(t *testing.T) {
 	})
 }
 
-// TestFence: a worker whose renewals get no reply stops at three quarters of the lease, though its blocks would get through.
+// TestFence checks that a worker whose renewals go unanswered stops at three quarters of the lease, even though its
+// blocks would get through.
 func TestFence(t *testing.T) {
 	x := newSample(t, func(_ *jobOf, m *transport.Manifest) {
 		m.Chains, m.Width, m.Draws, m.Block, m.Lease = 1, 1, 100_000, 10, 2000
@@ -241,8 +244,8 @@ func TestFence(t *testing.T) {
 	})
 }
 
-// TestAnotherBlock: where the ledger has another block than the worker made, the worker gives the pack up and begins again at the
-// ledger's head.
+// TestAnotherBlock checks that if the ledger has a different block from the worker's, the worker releases the pack and
+// restarts from the ledger's head.
 func TestAnotherBlock(t *testing.T) {
 	x := small(t)
 	want := x.alone(t)
@@ -277,8 +280,8 @@ func TestAnotherBlock(t *testing.T) {
 	})
 }
 
-// TestDrain: a worker that is drained, or whose context ends, hands over within five seconds: the blocks it has made are in the
-// ledger and others go on at once, long before a lease would have expired.
+// TestDrain checks that a worker that is drained, or whose context ends, hands over within five seconds: its blocks are
+// in the ledger and others continue at once, long before the lease would expire.
 func TestDrain(t *testing.T) {
 	x := newSample(t, func(_ *jobOf, m *transport.Manifest) { m.Chains, m.Lease, m.Draws = 3, 600_000, 400 })
 	want := x.alone(t)
@@ -354,7 +357,7 @@ func TestMorePacksThanSlots(t *testing.T) {
 	}
 }
 
-// TestExtend: a run that is done and is given more draws goes on to those of a longer run.
+// TestExtend checks that extending a finished run gives the draws of a longer run.
 func TestExtend(t *testing.T) {
 	longer := newSample(t, func(_ *jobOf, m *transport.Manifest) { m.Chains, m.Draws = 3, 200 })
 	x := newSample(t, func(_ *jobOf, m *transport.Manifest) { m.Chains, m.Draws = 3, 110 })
@@ -371,7 +374,8 @@ func TestExtend(t *testing.T) {
 	})
 }
 
-// TestFailures: what a pack can't go on from ends the run with the reason; what another worker could do better does not.
+// TestFailures checks that an unrecoverable error in a pack fails the run with the reason, and that an error specific
+// to one worker does not.
 func TestFailures(t *testing.T) {
 	for name, x := range map[string]struct {
 		sample *sample
@@ -422,7 +426,7 @@ func TestAnotherEngine(t *testing.T) {
 	})
 }
 
-// TestWaitsForCoordinator: a worker that is there first waits.
+// TestWaitsForCoordinator checks that a worker that starts before its coordinator waits for it.
 func TestWaitsForCoordinator(t *testing.T) {
 	x := small(t)
 	var dead atomic.Bool

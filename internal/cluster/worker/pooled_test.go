@@ -92,8 +92,8 @@ func (c *cluster) pool() {
 	}
 }
 
-// TestPooled: pooled warmup has the decisions and draws that it has without a cluster, whatever the number of workers, without
-// notices, and where workers die at a barrier.
+// TestPooled checks that pooled warmup gives the same decisions and draws as without a cluster: for any number of
+// workers, without notices, and if workers die at a barrier.
 func TestPooled(t *testing.T) {
 	x := newPooled(t, 100)
 	want, decisions := x.aloneTogether(t)

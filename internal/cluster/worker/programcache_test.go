@@ -13,7 +13,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestAlike: a program is kept for the next run of its kind, unless it could not be compiled, or later ones have taken its room while no run had it.
+// TestAlike checks that a program is cached for the next equivalent run, unless it failed to compile or was evicted
+// while unused.
 func TestAlike(t *testing.T) {
 	m, err := model.New("one", tensor.F64, func(c *model.Context, _ struct{}) { c.Sample("x", dist.Normal(0, 1)) }, nil)
 	if err != nil {
@@ -26,7 +27,7 @@ func TestAlike(t *testing.T) {
 	j.Describe(manifest)
 	var a programCache
 	var failure error
-	// borrow has a run of a kind take a program, whose text is a third of the room.
+	// borrow acquires the program for a kind of run. Each program fills a third of the cache.
 	borrow := func(seed uint64, compiles bool) *cachedProgram {
 		t.Helper()
 		own, compiled := *manifest, false

@@ -100,7 +100,7 @@ func (r *real) ended(run transport.RunID) {
 	r.t.Fatal("the run has not ended in ten minutes")
 }
 
-// has checks that a run's directory has the draws of one without a cluster.
+// has checks that a run's directory has the same draws as a run without a cluster.
 func (r *real) has(run transport.RunID, want map[string][][]float64) {
 	r.t.Helper()
 	draws, err := results.Open(r.path(run))
@@ -142,8 +142,8 @@ func elements(t *testing.T, d results.Draws) map[string][][]float64 {
 	return out
 }
 
-// TestCluster: coordinator, sink and one, two or five workers store the draws that a run without them makes, per chain and pooled,
-// and where a worker dies.
+// TestCluster checks that a coordinator, a sink and one, two or five workers store the same draws as a local run, with
+// per-chain and pooled warmup, and if a worker dies.
 func TestCluster(t *testing.T) {
 	m, err := model.New("schools", tensor.F64, eightSchools, data)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// finish waits until the run has ended as it should, at most some virtual minutes.
+// finish waits up to a few virtual minutes for the run to end as expected.
 func (c *cluster) finish(want coordinator.Status) {
 	c.t.Helper()
 	for range 6000 {
@@ -95,7 +95,7 @@ func TestLanes(t *testing.T) {
 	}
 }
 
-// TestLocal: a job that the process has itself is not fetched.
+// TestLocal checks that a job that the process already has is not fetched.
 func TestLocal(t *testing.T) {
 	x := small(t)
 	want := x.alone(t)
@@ -121,7 +121,8 @@ func TestLocal(t *testing.T) {
 	})
 }
 
-// TestHeartbeats: one says what a program took as soon as it is compiled, however short its run, and the last that the worker has ended.
+// TestHeartbeats checks that a heartbeat reports the compile time immediately, however short the run, and that the last
+// one reports the worker's exit.
 func TestHeartbeats(t *testing.T) {
 	simulate(t, small(t), func(ctx context.Context, c *cluster) {
 		beats, err := c.bus.Connect().Subscribe(ctx, transport.Filter{Channel: transport.Heartbeats})

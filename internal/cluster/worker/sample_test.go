@@ -51,7 +51,7 @@ func newSample(t testing.TB, change func(*job.Job, *transport.Manifest)) *sample
 	return sampleOf(t, eightSchools, change)
 }
 
-// nowhere is a model without a place to start.
+// nowhere is a model with no valid initial point.
 func nowhere(c *model.Context, d schools) {
 	eightSchools(c, d)
 	c.Factor("hole", d.Sigma.Sum().Mul(0).Log())
@@ -84,10 +84,10 @@ func sampleOf(t testing.TB, fn func(*model.Context, schools), change func(*job.J
 	return x
 }
 
-// rows are the draws of a chain: a digest of all that each holds.
+// rows holds a digest of each draw of a chain.
 type rows [][]string
 
-// alone returns the draws that count of all chains, run one after another in one go without a cluster.
+// alone returns the draws that count of all chains, run sequentially and uninterrupted without a cluster.
 func (x *sample) alone(t testing.TB) rows {
 	t.Helper()
 	p, err := chain.Compile(wasm.Engine{}, x.job.Bundle, x.job.Columns, x.job.Config, x.job.Starts)
@@ -110,7 +110,7 @@ func (x *sample) alone(t testing.TB) rows {
 	return s.rows
 }
 
-// sink returns what collects the draws of all chains.
+// sink returns a sink that collects the draws of all chains.
 func (x *sample) sink(p *chain.Program) *rowSink {
 	s := &rowSink{rows: make(rows, x.manifest.Chains), stats: p.Statistics()}
 	for _, site := range p.Sites() {
@@ -119,7 +119,7 @@ func (x *sample) sink(p *chain.Program) *rowSink {
 	return s
 }
 
-// rowSink makes rows of batches of sampling.
+// rowSink turns batches of sampling draws into rows.
 type rowSink struct {
 	rows   rows
 	widths []int
@@ -148,8 +148,8 @@ func digest(b []byte) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// draws returns the draws that count in the ledger, after checking its lineage: each block goes on from the one before, has the
-// bytes that its digest says, and the draws that its place says, none of them twice.
+// draws returns the ledger's draws that count, after checking its lineage: each block continues its predecessor,
+// matches its digest, and has the draws for its position, without duplicates.
 func (c *cluster) draws() rows {
 	c.t.Helper()
 	c.mu.Lock()

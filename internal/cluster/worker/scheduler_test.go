@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestTurns: runs get the time of a worker's slots by their shares, however many packs they have and however long their blocks are; one that comes later
-// has its first slot within seconds, and none has to catch up on what others had before it.
+// TestTurns checks that runs get a worker's slot time in proportion to their shares, whatever their pack count and
+// block length. A later run gets a slot within seconds, and earlier usage is not made up for.
 func TestTurns(t *testing.T) {
 	for _, x := range []struct {
 		name  string
@@ -65,8 +65,8 @@ func TestTurns(t *testing.T) {
 	}
 }
 
-// TestLedgerWentBack: a worker ends a lease of whose blocks the ledger has fewer than it had, for its coordinator was restored from a copy. A reply that is older than
-// what notices have said means nothing.
+// TestLedgerWentBack checks that a worker ends a lease if the ledger has lost some of its blocks, as when the
+// coordinator is restored from a backup, and ignores a reply older than the notices it has seen.
 func TestLedgerWentBack(t *testing.T) {
 	for had, ends := range map[uint64]bool{5: true, 3: false, 2: false} {
 		l := newLease(t.Context(), &transport.Grant{Next: 2}, time.Now(), time.Hour, func() {})

@@ -21,7 +21,8 @@ import (
 // wide is a model whose chains have large states.
 func wide(c *model.Context, _ struct{}) { c.Plate("n", 1000).Sample("x", dist.Normal(0, 1)) }
 
-// TestLargeStates: a worker that dies leaves packs whose states, all together, no message has room for: another one takes all of them.
+// TestLargeStates checks that another worker takes over all packs of a dead one, even if their states together do not
+// fit in a message.
 func TestLargeStates(t *testing.T) {
 	m, err := model.New("wide", tensor.F64, wide, nil)
 	if err != nil {

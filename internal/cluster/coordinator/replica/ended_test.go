@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// endless is a future that never comes.
+// endless is a future that never completes.
 type endless struct{ done chan struct{} }
 
 func (e endless) Error() error {
@@ -14,7 +14,7 @@ func (e endless) Error() error {
 	return nil
 }
 
-// TestEnded: a part of Raft that hangs does not keep a coordinator from ending, which is killed else.
+// TestEnded checks that a hung Raft operation does not block a coordinator's shutdown, which would get it killed.
 func TestEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, begun := endless{make(chan struct{})}, time.Now()

@@ -17,8 +17,8 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 )
 
-// TestLostDisk: a coordinator whose disk is lost, of all that which leads, comes back under its name and, with another id, in its place; then
-// the group does without another one. What was decided stays, and who has been replaced is out.
+// TestLostDisk checks that a leader that loses its disk rejoins under its name with a new ID, after which the group
+// survives the loss of another member. Committed decisions are kept, and the replaced member is removed.
 func TestLostDisk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped: elections take seconds")
@@ -51,7 +51,8 @@ func TestLostDisk(t *testing.T) {
 	}
 }
 
-// TestMoved: a coordinator that comes back with its disk under another address is reached there: the group then does without another one.
+// TestMoved checks that a coordinator that returns with its disk at a new address is reached there, so the group
+// survives the loss of another member.
 func TestMoved(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped: elections take seconds")
@@ -97,9 +98,9 @@ func (g *group) other(name string) string {
 	return ""
 }
 
-// TestForgottenVote: a coordinator that has lost its disk gives no vote in the place of the one that it was. Of three, one is behind when
-// the one that led, and has decided with the third, loses its disk: the one behind must not be elected with that vote, for it knows
-// nothing of what was decided.
+// TestForgottenVote checks that a coordinator that has lost its disk cannot vote as its former self. Of three members,
+// one is behind when the leader, which has committed with the third, loses its disk. The lagging member lacks those
+// entries, so it must not be elected with that vote.
 func TestForgottenVote(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped: elections take seconds")
@@ -140,7 +141,7 @@ func TestForgottenVote(t *testing.T) {
 	}
 }
 
-// third returns who is left of three, once it has what the others have.
+// third waits until the members agree, and returns the one that is neither leader nor behind.
 func (g *group) third(leader, behind string) string {
 	g.agree()
 	for name := range g.members {
@@ -151,8 +152,8 @@ func (g *group) third(leader, behind string) string {
 	return ""
 }
 
-// TestMostDisksLost: two of three coordinators with empty disks make no group with one another, whether the third, which knows what was decided,
-// is there or away; they say what to do.
+// TestMostDisksLost checks that two of three coordinators with empty disks do not form a new group, whether or not the
+// third, which has the log, is up, and that they say what to do.
 func TestMostDisksLost(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped: elections take seconds")
@@ -182,7 +183,7 @@ func TestMostDisksLost(t *testing.T) {
 	}
 }
 
-// TestJudge: what a coordinator does by what the others say.
+// TestJudge checks that a coordinator chooses the right action from its peers' replies.
 func TestJudge(t *testing.T) {
 	peers := []Peer{{"a", "ha"}, {"b", "hb"}, {"c", "hc"}}
 	empty := func(name string, letter string) PeerStatus {
@@ -259,7 +260,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// TestNoPlace: a coordinator can't get the place of one that is there, nor one that nobody has had.
+// TestNoPlace checks that a coordinator cannot replace a live member, or one that never existed.
 func TestNoPlace(t *testing.T) {
 	g := newGroup(t, 3, nil)
 	_, leader := g.propose(&coordinator.Renew{})
@@ -273,7 +274,7 @@ func TestNoPlace(t *testing.T) {
 	}
 }
 
-// TestDirectories: a directory belongs to the coordinator that began in it.
+// TestDirectories checks that a directory belongs to the coordinator that first used it.
 func TestDirectories(t *testing.T) {
 	log, dir := slog.New(slog.DiscardHandler), t.TempDir()
 	addrs := free(t, 2)

@@ -24,7 +24,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 )
 
-// patience is how long a test waits for what must happen; it measures nothing.
+// patience is the timeout for events that must happen. It is not a timing assertion.
 const patience = 30 * time.Second
 
 // group is a group of coordinators in one process, over the loopback interface.
@@ -50,7 +50,7 @@ func newGroup(t *testing.T, n int, config *tls.Config) *group {
 	return g
 }
 
-// free returns addresses that nobody listens on now.
+// free returns addresses that are currently unused.
 func free(t *testing.T, n int) []string {
 	var out []string
 	for range n {
@@ -81,7 +81,7 @@ func (g *group) open(name string) *Replica {
 	return r
 }
 
-// start has coordinators take part, together with those that do.
+// start starts coordinators and adds them to those that are running.
 func (g *group) start(names ...string) {
 	g.t.Helper()
 	ctx, cancel := context.WithTimeout(g.t.Context(), patience)
@@ -100,7 +100,7 @@ func (g *group) start(names ...string) {
 	}
 }
 
-// join asks whoever leads for a coordinator's place, until it has it.
+// join asks the leader to admit a coordinator, retrying until it succeeds.
 func (g *group) join(name string) {
 	g.t.Helper()
 	r := g.members[name]
@@ -131,7 +131,7 @@ func (g *group) stop(id string) {
 	delete(g.members, id)
 }
 
-// propose sends a command to whoever leads, as often as it takes, and returns who that was.
+// propose sends a command to the leader, retrying as needed, and returns the leader's name.
 func (g *group) propose(cmd coordinator.Command) (coordinator.Result, string) {
 	g.t.Helper()
 	for start := time.Now(); time.Since(start) < patience; time.Sleep(5 * time.Millisecond) {
@@ -151,7 +151,7 @@ func (g *group) propose(cmd coordinator.Command) (coordinator.Result, string) {
 	return coordinator.Result{}, ""
 }
 
-// agree waits until all members have the machine of the one that leads.
+// agree waits until all members have the leader's state.
 func (g *group) agree() []byte {
 	g.t.Helper()
 	_, leader := g.propose(&coordinator.Renew{})
@@ -171,7 +171,7 @@ func (g *group) state(id string) (out []byte) {
 	return out
 }
 
-// mutual returns a configuration that both sides of a connection prove to be who they are with.
+// mutual returns a mutual TLS configuration for both ends of a connection.
 func mutual(t *testing.T) *tls.Config {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), crand.Reader)
 	if err != nil {
@@ -228,7 +228,7 @@ func history(seed uint64, n int) []coordinator.Command {
 	return out[:n]
 }
 
-// TestHistory: histories have what the tests are about: blocks are committed, and runs end.
+// TestHistory checks that the histories exercise what the tests need: blocks are committed and runs end.
 func TestHistory(t *testing.T) {
 	m, committed := new(coordinator.Machine), 0
 	for _, cmd := range history(11, 90) {
@@ -243,8 +243,8 @@ func TestHistory(t *testing.T) {
 	}
 }
 
-// TestLossOfOne: three coordinators go on when the one that leads dies, at any point of a history, and have what one machine would
-// have; the dead one catches up when it is back, from a snapshot too.
+// TestLossOfOne checks that three coordinators survive the leader's death at any point of a history, with the state
+// that a single machine would have, and that the dead one catches up on its return, also from a snapshot.
 func TestLossOfOne(t *testing.T) {
 	networks := map[string]*tls.Config{"tcp": nil}
 	if !testing.Short() {
@@ -281,8 +281,8 @@ func TestLossOfOne(t *testing.T) {
 	}
 }
 
-// TestAllRestart: coordinators that all die have, when they start again from disk, everything that was replied to, from a snapshot
-// and the log after it.
+// TestAllRestart checks that after all coordinators crash they recover every acknowledged command from a snapshot and
+// the log after it.
 func TestAllRestart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped: elections take seconds")
@@ -307,7 +307,7 @@ func TestAllRestart(t *testing.T) {
 	}
 }
 
-// TestMinority: one coordinator of three takes no commands.
+// TestMinority checks that one coordinator out of three accepts no commands.
 func TestMinority(t *testing.T) {
 	g := newGroup(t, 3, nil)
 	_, leader := g.propose(&coordinator.Register{Worker: "a", Incarnation: 1, Class: "wasm"})
@@ -323,7 +323,8 @@ func TestMinority(t *testing.T) {
 	}
 }
 
-// TestAlone: a group of one leads, applies, and is where it was when it starts again; terms grow, so that Tick gives grace.
+// TestAlone checks that a group of one leads, applies commands and recovers its state on restart, and that terms
+// increase, so that Tick grants a grace period.
 func TestAlone(t *testing.T) {
 	cfg := Config{Name: "only", Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 	var last []byte
@@ -368,7 +369,7 @@ func TestAlone(t *testing.T) {
 	}
 }
 
-// TestFollower: a coordinator that does not lead says who does.
+// TestFollower checks that a follower names the leader.
 func TestFollower(t *testing.T) {
 	g := newGroup(t, 3, nil)
 	_, leader := g.propose(&coordinator.Renew{})

@@ -20,9 +20,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
-// BenchmarkCommit measures how many draws of 10 parameters a second a coordinator with a journal and its sink commits, of 1,000 workers
-// with 10,000 chains, on real disks and in real time, over a bus in memory: bench/cmd/cluster has the same with Raft and NATS. The
-// workers make their draws on the same cores. It reports the process's memory halfway and at the end.
+// BenchmarkCommit measures the draws per second that a coordinator with a journal and a sink commits, for 10
+// parameters, 1,000 workers and 10,000 chains. It uses real disks, real time and an in-memory bus; bench/cmd/cluster
+// measures the same with Raft and NATS. The workers share the same cores. It reports the process's memory halfway and
+// at the end.
 func BenchmarkCommit(b *testing.B) {
 	bus, err := memory.New(transport.DefaultLimits())
 	if err != nil {

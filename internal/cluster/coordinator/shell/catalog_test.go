@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestFilesInCommon: what was put for the clients of two runs goes with the second of them.
+// TestFilesInCommon checks that objects that two runs share for their clients are deleted only with the second run.
 func TestFilesInCommon(t *testing.T) {
 	file := func(text string) transport.File {
 		return transport.File{Object: transport.Object{Digest: transport.DigestOf([]byte(text))}}

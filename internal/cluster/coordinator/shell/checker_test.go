@@ -34,7 +34,7 @@ func digest(t *testing.T, dir string) string {
 	return d
 }
 
-// TestCheckerCatchesBugs: each thing that the checker promises is noticed where it is violated.
+// TestCheckerCatchesBugs checks that the checker detects a violation of each invariant.
 func TestCheckerCatchesBugs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -31,10 +31,10 @@ type cluster struct {
 	files   store.Options
 	decider shelltest.Decider
 	plan    faulty.Plan                       // of workers' and coordinator's connections; none where it has no seed
-	wrap    func(shell.Machine) shell.Machine // what stands between shell and machine
+	wrap    func(shell.Machine) shell.Machine // wraps the state machine that the shell sees
 	verify  func(_, _, _ []byte) error        // of manifests
 	log     *lines
-	slow    time.Duration       // that an object takes which the coordinator puts
+	slow    time.Duration       // delay of each object that the coordinator puts
 	limits  *coordinator.Limits // nil: there are none
 	keep    time.Duration       // of runs that have ended; 0: for ever
 	members shell.Membership    // nil: the coordinator is alone
@@ -78,7 +78,7 @@ func newCluster(t *testing.T) *cluster {
 	return &cluster{t: t, dir: t.TempDir(), bus: bus, files: store.Options{FS: shelltest.Unsynced{}}, workers: map[string]func(){}, log: &lines{}, client: bus.Connect()}
 }
 
-// journal is a coordinator.Journal without a file: a log in memory, which is read again from its beginning.
+// journal is an in-memory coordinator.Journal, which replays its log from the beginning.
 type journal struct {
 	mu      sync.Mutex // guards the fields below
 	machine *coordinator.Machine
@@ -117,7 +117,7 @@ func (j *journal) View(f func(*coordinator.Machine)) {
 
 func (c *cluster) path(run transport.RunID) string { return filepath.Join(c.dir, string(run)) }
 
-// slowly is a transport to which an object takes its time.
+// slowly is a transport that delays object uploads.
 type slowly struct {
 	*faulty.Transport
 	time time.Duration
@@ -137,7 +137,7 @@ func (o *slowObjects) Put(ctx context.Context, data []byte) (transport.Digest, e
 	return o.Objects.Put(ctx, data)
 }
 
-// start begins the coordinator, from its disk. The function returned ends it as kill does: what it had in memory is lost.
+// start starts the coordinator from its disk. The returned function kills it, losing its in-memory state.
 func (c *cluster) start() {
 	c.t.Helper()
 	j := openJournal(&c.disk)
@@ -176,14 +176,14 @@ func (c *cluster) start() {
 	}
 }
 
-// faults returns the plan of the next connection: another seed for each.
+// faults returns the fault plan for the next connection, each with its own seed.
 func (c *cluster) faults() faulty.Plan {
 	p := c.plan
 	p.Seed += uint64(c.born) * 1000
 	return p
 }
 
-// stop ends all that runs.
+// stop stops everything that is running.
 func (c *cluster) stop() {
 	for _, end := range c.workers {
 		end()
@@ -241,7 +241,7 @@ func (c *cluster) submit(m *transport.Manifest) transport.RunID {
 	return c.begin(c.submission(m))
 }
 
-// begin sends a submission until somebody answers.
+// begin retries a submission until it is answered.
 func (c *cluster) begin(request *transport.Submit) transport.RunID {
 	c.t.Helper()
 	for {
@@ -272,7 +272,7 @@ func (c *cluster) submission(m *transport.Manifest) *transport.Submit {
 	return &transport.Submit{Command: c.next(), Name: "arithmetic", Manifest: p}
 }
 
-// status asks how a run is; nil while nobody answers.
+// status returns a run's status, or nil if there is no answer.
 func (c *cluster) status(run transport.RunID) *transport.RunStatus {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 5*time.Second)
 	defer cancel()
@@ -283,7 +283,7 @@ func (c *cluster) status(run transport.RunID) *transport.RunStatus {
 	return s
 }
 
-// until waits in virtual time until a run's status is what is wanted.
+// until waits in virtual time until a run's status satisfies a condition.
 func (c *cluster) until(run transport.RunID, what string, is func(*transport.RunStatus) bool) *transport.RunStatus {
 	c.t.Helper()
 	for range 6_000 {
@@ -309,8 +309,8 @@ func (c *cluster) ended(run transport.RunID) {
 	c.t.Fatalf("the directory of run %s does not say that it is done", run)
 }
 
-// check holds what a run has stored against the undisturbed run: one whose decisions do without the packs that the ledger says, where it
-// has a deadline.
+// check compares a run's stored draws with those of a fault-free run. With a deadline, that run's decisions exclude the
+// packs that the ledger records as late.
 func (c *cluster) check(run transport.RunID, m *transport.Manifest, draws uint64) {
 	c.t.Helper()
 	e, err := shelltest.NewExpectWithout(run, m, c.decider, draws, c.late(run, m))
@@ -331,7 +331,7 @@ func (c *cluster) check(run transport.RunID, m *transport.Manifest, draws uint64
 	c.replay()
 }
 
-// replay: the log of a coordinator that has ended makes the same machine again (I5).
+// replay checks that replaying a stopped coordinator's log reproduces its state (I5).
 func (c *cluster) replay() {
 	c.t.Helper()
 	if c.end != nil {
@@ -342,7 +342,7 @@ func (c *cluster) replay() {
 	}
 }
 
-// smallRun is a run of 3 packs with a warmup of two windows, whose last block goes beyond its draws.
+// smallRun is a run of 3 packs with two warmup windows, whose last block extends past the requested draws.
 func smallRun() *transport.Manifest {
 	m := shelltest.NewManifest(10, 4)
 	m.Draws = 95

@@ -8,8 +8,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestDataSets: the objects of a data set are there until it is removed, but those that a run or another data set needs; a run that is removed leaves
-// them alone.
+// TestDataSets checks that removing a data set deletes its objects, except those that a run or another data set needs,
+// and that removing a run leaves them alone.
 func TestDataSets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

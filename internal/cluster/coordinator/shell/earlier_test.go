@@ -7,7 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestEarlierOfRemovedRun: a run that is removed while one of its packs is being leased has neither a state nor blocks before that.
+// TestEarlierOfRemovedRun checks that rewinding a lease whose run has just been removed reports that the run is not
+// found.
 func TestEarlierOfRemovedRun(t *testing.T) {
 	d := &leaseService{catalog: &catalog{view: func(f func(*coordinator.Machine)) { f(&coordinator.Machine{}) }}}
 	if _, err := d.rewind(t.Context(), &transport.Grant{Lease: transport.LeaseRef{Run: "gone"}, Next: 4}); transport.KindOf(err) != transport.NotFound {

@@ -21,7 +21,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
-// faulted runs a small run to its end while trouble happens, and holds what it stored against the undisturbed one.
+// faulted completes a small run while faults are injected, and compares its stored draws with those of a fault-free
+// run.
 func faulted(t *testing.T, prepare func(*cluster), trouble func(c *cluster, run transport.RunID)) *cluster {
 	t.Helper()
 	var out *cluster
@@ -42,7 +43,7 @@ func faulted(t *testing.T, prepare func(*cluster), trouble func(c *cluster, run 
 	return out
 }
 
-// within waits until the foremost pack has so many blocks.
+// within waits until the furthest pack has the given number of blocks.
 func (c *cluster) within(run transport.RunID, blocks uint64) {
 	c.until(run, "so far", func(s *transport.RunStatus) bool {
 		return slices.ContainsFunc(s.Leases, func(l transport.LeaseStatus) bool { return l.Committed >= blocks })
@@ -72,8 +73,8 @@ func TestWorkerDies(t *testing.T) {
 	}
 }
 
-// TestZombie: a worker that is cut off for longer than its leases goes on as if it had them, while another makes the same blocks; both
-// publish. What the zombie made is a duplicate, or refused where its bits are others.
+// TestZombie partitions a worker for longer than its leases. It keeps working while another makes the same blocks, and
+// both publish. The zombie's blocks count as duplicates, or are rejected if their bits differ.
 func TestZombie(t *testing.T) {
 	for _, other := range []bool{false, true} {
 		for _, blocks := range []uint64{1, 5} {
@@ -96,7 +97,7 @@ func TestZombie(t *testing.T) {
 	}
 }
 
-// TestMessagesFault: every kind of message is lost, comes twice, late or in another order.
+// TestMessagesFault drops, duplicates, delays and reorders every kind of message.
 func TestMessagesFault(t *testing.T) {
 	seeds := int64(12)
 	if testing.Short() {
@@ -128,7 +129,7 @@ func TestMessagesFault(t *testing.T) {
 	}
 }
 
-// fragile is a machine whose coordinator dies at a proposal: before it is applied or after.
+// fragile is a state machine whose coordinator dies at a proposal, before or after it is applied.
 type fragile struct {
 	shell.Machine
 	left  *atomic.Int64 // proposals until then
@@ -153,8 +154,8 @@ func (f fragile) Propose(ctx context.Context, cmd coordinator.Command) (coordina
 	return f.Machine.Propose(ctx, cmd)
 }
 
-// TestCoordinatorDies kills the coordinator before and after each third of its proposals, and starts it again from its disk: what was
-// asked for and not answered is asked again.
+// TestCoordinatorDies kills the coordinator before and after every third proposal, and restarts it from disk.
+// Unanswered requests are retried.
 func TestCoordinatorDies(t *testing.T) {
 	died := 0
 	every := int64(3)
@@ -224,8 +225,7 @@ func TestPartition(t *testing.T) {
 	}
 }
 
-// TestBusLosesItsTail: the transport comes back without the messages that it had, and without its objects; whoever needs them makes
-// them again.
+// TestBusLosesItsTail restarts the transport without its messages and objects, which must be recreated as needed.
 func TestBusLosesItsTail(t *testing.T) {
 	for _, blocks := range []uint64{1, 2, 5} {
 		faulted(t, nil, func(c *cluster, run transport.RunID) {
@@ -241,7 +241,7 @@ func TestBusLosesItsTail(t *testing.T) {
 	}
 }
 
-// wipe ends everything that is connected to the bus and begins a new one, which has nothing but the inputs.
+// wipe disconnects everything from the bus and starts a new one that holds only the inputs.
 func (c *cluster) wipe() {
 	for _, end := range c.workers {
 		end()
@@ -264,7 +264,8 @@ func (c *cluster) wipe() {
 	c.start()
 }
 
-// TestTwoWriters: the transport admits the blocks of two lineages to one place, as a stream that forked does: the ledger has one.
+// TestTwoWriters checks that if the transport accepts blocks of two lineages at one position, as a forked stream does,
+// the ledger takes only one.
 func TestTwoWriters(t *testing.T) {
 	c := faulted(t, nil, func(c *cluster, run transport.RunID) {
 		c.work(shelltest.WorkerConfig{})
@@ -286,7 +287,7 @@ func TestTwoWriters(t *testing.T) {
 	}
 }
 
-// forge publishes a block that fits the ledger in all but one thing.
+// forge publishes a block that matches the ledger in all but one respect.
 func (c *cluster) forge(t transport.Transport, run transport.RunID, pack transport.PackID, rng *rand.Rand) {
 	s := c.status(run)
 	if s == nil || int(pack) >= len(s.Leases) {
@@ -323,7 +324,8 @@ func (c *cluster) forge(t transport.Transport, run transport.RunID, pack transpo
 	}
 }
 
-// disk is a file system that fails at an operation: once as a disk that is full for a while, or for good as one whose process died.
+// disk is a file system that fails at a given operation: temporarily, like a full disk, or permanently, as if its
+// process had died.
 type disk struct {
 	shelltest.Unsynced
 	left *atomic.Int64
@@ -365,7 +367,8 @@ func (f diskFile) Write(b []byte) (int, error) {
 	return f.File.Write(b)
 }
 
-// TestDiskFull: the disk of run directories is full for a while, from each of its operations on: workers wait, and go on.
+// TestDiskFull makes the run directory's disk temporarily full, starting at each operation in turn. Workers wait and
+// then continue.
 func TestDiskFull(t *testing.T) {
 	every := int64(9)
 	if testing.Short() {
@@ -402,8 +405,8 @@ func TestDiskFull(t *testing.T) {
 	}
 }
 
-// TestSinkDies kills the coordinator and its sink at operations of the disk: between a segment and its index, and before the
-// ledger hears of them. Blocks come again, with the digests that they had, and are committed once.
+// TestSinkDies kills the coordinator and its sink at disk operations: between a segment and its index, and before the
+// ledger is updated. Blocks are redelivered with the same digests and committed once.
 func TestSinkDies(t *testing.T) {
 	every := int64(7)
 	if testing.Short() {
@@ -445,7 +448,7 @@ func TestSinkDies(t *testing.T) {
 	}
 }
 
-// TestRestarts: coordinators that all start again from disk, in warmup and in sampling, again and again.
+// TestRestarts restarts the coordinator from disk repeatedly, during warmup and sampling.
 func TestRestarts(t *testing.T) {
 	faulted(t, nil, func(c *cluster, run transport.RunID) {
 		for range 2 {

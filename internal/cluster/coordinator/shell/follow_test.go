@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// powerless is a replica that is elected again and again, and can write nothing down.
+// powerless is a replica that keeps being elected but cannot write.
 type powerless struct{ elected chan bool }
 
 func (p powerless) Leadership() <-chan bool { return p.elected }
 
 func (p powerless) Lead() (uint64, error) { return 0, errors.New("no space is left") }
 
-// TestPowerless: a coordinator whose disk is full says so now and then, not four times a second.
+// TestPowerless checks that a coordinator with a full disk logs that occasionally, not four times a second.
 func TestPowerless(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var said strings.Builder

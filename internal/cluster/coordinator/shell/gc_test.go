@@ -10,8 +10,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestSweep: objects that nobody came to need are gone after a day, and so are the copies for clients of a coordinator that started again. Those that a
-// run or a data set needs stay, however long it stands still: also in the middle of warmup, where decisions wait for what some packs have reported.
+// TestSweep checks that unreferenced objects are deleted after a day, as are the client copies of a restarted
+// coordinator. Objects that a run or a data set needs are kept however long it is idle, including mid-warmup reports
+// that await a decision.
 func TestSweep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -64,7 +65,8 @@ func TestSweep(t *testing.T) {
 	})
 }
 
-// TestReportsGo: what packs report at the end of a window of warmup is gone soon after the decision, and not when the run is removed.
+// TestReportsGo checks that the reports of a warmup window are deleted soon after its decision, not only when the run
+// is removed.
 func TestReportsGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -23,7 +23,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
-// patience is how long a test waits for what must happen; it measures nothing.
+// patience is the timeout for events that must happen. It is not a timing assertion.
 const patience = 120 * time.Second
 
 // group is coordinators in one process, each with a directory of its own.
@@ -72,7 +72,7 @@ func (g *group) path(id string, run transport.RunID) string {
 	return filepath.Join(g.dir, id, "runs", string(run))
 }
 
-// start starts coordinators, each from its disk where it has one; those without wait for one another.
+// start starts coordinators, each from its disk if it has one. Those without one wait for each other.
 func (g *group) start(names ...string) {
 	g.t.Helper()
 	var starting sync.WaitGroup
@@ -100,7 +100,7 @@ func (g *group) logger(name string) *slog.Logger {
 	return slog.New(slog.NewTextHandler(g.log, nil)).With("coordinator", name)
 }
 
-// follow has a coordinator do what it does until it is ended.
+// follow runs a coordinator until it is stopped.
 func (g *group) follow(name string, r *replica.Replica) {
 	g.t.Helper()
 	id, log := transport.PartyID(r.ID()), g.logger(name)
@@ -137,7 +137,7 @@ func (g *group) follow(name string, r *replica.Replica) {
 	}
 }
 
-// leader waits until somebody leads who has not died.
+// leader waits until a live coordinator leads.
 func (g *group) leader() string {
 	g.t.Helper()
 	for {
@@ -157,7 +157,7 @@ func (g *group) next() transport.Command {
 	return transport.Command{Party: "client", Incarnation: 1, Sequence: g.command}
 }
 
-// until waits until a run is so far.
+// until waits until a run has reached the given point.
 func (g *group) until(run transport.RunID, is func(*transport.RunStatus) bool) {
 	g.t.Helper()
 	for begin := time.Now(); time.Since(begin) < patience; time.Sleep(20 * time.Millisecond) {
@@ -171,7 +171,7 @@ func (g *group) until(run transport.RunID, is func(*transport.RunStatus) bool) {
 	g.t.Fatalf("the run does not go on:\n%s", g.log.b.String())
 }
 
-// begin submits a run and starts two workers, which the function returned ends.
+// begin submits a run and starts two workers, which the returned function stops.
 func (g *group) begin(m *transport.Manifest) (transport.RunID, func()) {
 	g.t.Helper()
 	text, err := transport.Encode(shelltest.About(m))
@@ -211,7 +211,7 @@ func (g *group) address(name string) string {
 	return ""
 }
 
-// check waits until every coordinator that runs has all of a run, and compares it with the undisturbed one.
+// check waits until every live coordinator has the whole run, and compares it with a fault-free run.
 func (g *group) check(run transport.RunID, m *transport.Manifest) {
 	g.t.Helper()
 	g.until(run, func(s *transport.RunStatus) bool { return s.State == transport.Complete })
@@ -242,8 +242,9 @@ func (g *group) check(run transport.RunID, m *transport.Manifest) {
 	}
 }
 
-// TestGroup: the leader of three coordinators dies in warmup, comes back, and the next leader dies in sampling: each that follows goes on
-// from what the group has decided, and in the end each of the three has all draws by itself. Elections take real time.
+// TestGroup kills the leader of three coordinators in warmup, restarts it, and kills the next leader in sampling. Each
+// successor continues from the committed state, and in the end each of the three has all draws. Elections take real
+// time.
 func TestGroup(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped: elections take seconds")
@@ -265,9 +266,9 @@ func TestGroup(t *testing.T) {
 	g.check(run, m)
 }
 
-// TestLostCoordinator: the leader and all of its disk are lost in the middle of a run. Another leads and goes on; the lost one is started again,
-// joins in the place of what it was, and fetches what was drawn before. Then one of the others is lost for good. In the end all that
-// are left have all draws.
+// TestLostCoordinator loses the leader and its disk in mid-run, and another takes over. The lost one restarts, replaces
+// its former self and fetches the earlier draws. Then another member is lost permanently. In the end all survivors have
+// all draws.
 func TestLostCoordinator(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped: elections take seconds")

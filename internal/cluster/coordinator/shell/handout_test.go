@@ -9,7 +9,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestHandout: the second copy of a run that clients fetch it by is gone some hours later, and there again for the next one.
+// TestHandout checks that the copy of a run made for downloads is deleted after some hours, and recreated for the next
+// client.
 func TestHandout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -44,7 +45,8 @@ func TestHandout(t *testing.T) {
 	})
 }
 
-// TestPullTakesLong: who asks for a run whose files take long to put is told soon to ask again, and gets them then.
+// TestPullTakesLong checks that if a run's files are slow to upload, the client is promptly told to retry, and then
+// gets them.
 func TestPullTakesLong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

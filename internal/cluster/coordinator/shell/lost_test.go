@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestStateLost: where the states that packs go on from can't be read from the only disk that has them, the next worker begins at an earlier block, or at the chains' start,
-// and the run has the draws of one that nothing happened to.
+// TestStateLost checks that if the only copy of a pack's state is unreadable, the next worker restarts from an earlier
+// block or from the beginning, and the draws equal those of a fault-free run.
 func TestStateLost(t *testing.T) {
 	for name, all := range map[string]bool{"the last": false, "all": true} {
 		t.Run(name, func(t *testing.T) {
@@ -43,7 +43,8 @@ func TestStateLost(t *testing.T) {
 	}
 }
 
-// damageStates changes a byte of the states in a run's directory: of those in the last file alone, or in all. The function returned puts them right.
+// damageStates corrupts a byte of the states in a run's directory, in the last file or in all. The returned function
+// restores them.
 func damageStates(t *testing.T, dir string, all bool) (mend func()) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, "blocks-*"))

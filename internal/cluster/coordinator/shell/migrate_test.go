@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// TestUpgrade: a run stays with the workers of the version that began it while one of them is there, and goes over to those of the
-// coordinator's version once none is, but to no other engine. Its directory says who made what.
+// TestUpgrade checks that a run stays on workers of its original version while there is one, then moves to workers of
+// the coordinator's version, but never to another engine. Its directory records which version made what.
 func TestUpgrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -12,8 +12,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestShortRun: a run that comes after one which lasts long, and has all workers, has its first worker within ten seconds; the long one loses no lease and no
-// draw by it.
+// TestShortRun checks that a run submitted while a long one occupies all workers gets a worker within ten seconds, and
+// that the long run loses no lease or draw.
 func TestShortRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -25,8 +25,8 @@ func TestShortRun(t *testing.T) {
 		m := smallRun()
 		m.Draws = 395
 		long := c.submit(m)
-		// At a barrier of warmup and at the end of a run, a worker that has nothing to do takes a pack over, with or without a second run. So
-		// leases are compared between these.
+		// An idle worker takes over a pack at a warmup barrier and at the end of a run, even without a second run, so
+		// leases are compared between those points.
 		c.within(long, 6)
 		epochs := func() (out [3]coordinator.Epoch) {
 			c.journal.View(func(m *coordinator.Machine) {
@@ -58,8 +58,8 @@ func TestShortRun(t *testing.T) {
 	})
 }
 
-// TestLimitOfPeople: runs of a person have no more cores than they may, say what they wait for, and come to their end with the same draws; whose a run is
-// and when its turn comes is in the list of runs.
+// TestLimitOfPeople checks that a user's runs stay within the core limit, report what they wait for, and finish with
+// the same draws, and that the run list shows owner and queue position.
 func TestLimitOfPeople(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -115,8 +115,8 @@ type members struct{}
 func (members) Members() []string                           { return []string{"coordinator", "other"} }
 func (members) Admit(context.Context, string, string) error { return nil }
 
-// TestOlderCoordinator: while another coordinator is of an earlier version, or away, nothing is decided that it could not read; runs go on, and take turns once
-// it is upgraded. Whoever leads after that knows it without asking.
+// TestOlderCoordinator checks that while another coordinator is older or unreachable, no command is proposed that it
+// could not decode. Runs continue, and share workers once it is upgraded. Later leaders know this without asking.
 func TestOlderCoordinator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -170,7 +170,8 @@ func TestOlderCoordinator(t *testing.T) {
 	})
 }
 
-// TestKeep: runs that have ended go after their time, those that nobody has fetched after twice as long; one that goes on stays.
+// TestKeep checks that ended runs are deleted after the retention period, or twice that if never downloaded, and that
+// an active run is kept.
 func TestKeep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

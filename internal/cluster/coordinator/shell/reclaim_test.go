@@ -10,8 +10,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestLeaderDiesWithBlocks: blocks and reports that a coordinator was given which is never heard of again do not hold the run up under the next one
-// until the transport gives them to others by itself.
+// TestLeaderDiesWithBlocks checks that blocks and reports delivered to a dead leader do not stall the run under its
+// successor until the transport's own redelivery.
 func TestLeaderDiesWithBlocks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

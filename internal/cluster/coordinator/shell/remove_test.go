@@ -12,8 +12,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestRemovedRun: a run that is removed leaves nothing: no status, directory, log or object but those that another run needs, and none comes
-// back, whatever workers still send of it. One that goes on is removed by force alone. Other runs go on.
+// TestRemovedRun checks that a removed run leaves no status, directory, log or object, except those that another run
+// needs, and that late worker messages recreate none. An active run is removed only by force. Other runs continue.
 func TestRemovedRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -92,7 +92,8 @@ func TestRemovedRun(t *testing.T) {
 	})
 }
 
-// TestRemovalGoesOn: a coordinator that dies as soon as a run is removed from the machine removes the rest when it starts again.
+// TestRemovalGoesOn checks that a coordinator that dies just after removing a run from the state machine finishes the
+// clean-up on restart.
 func TestRemovalGoesOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -7,7 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
-// TestReportLost: a decision has the content of a report that was put and is gone, and so has the next attempt at it.
+// TestReportLost checks that a decision, and a retry of it, still has the content of a report whose object has
+// disappeared.
 func TestReportLost(t *testing.T) {
 	bus, err := memory.New(transport.DefaultLimits())
 	if err != nil {
@@ -37,7 +38,7 @@ func TestReportLost(t *testing.T) {
 	}
 }
 
-// asking is a transport that notes which buckets are wanted.
+// asking is a transport that records which buckets are requested.
 type asking struct {
 	transport.Transport
 	buckets []transport.Bucket
@@ -48,7 +49,8 @@ func (a *asking) Objects(b transport.Bucket) transport.Objects {
 	return a.Transport.Objects(b)
 }
 
-// TestLargeReport: the content of a report is looked for only where it is. A miss takes NATS most of a second, and a barrier has 64 reports.
+// TestLargeReport checks that a report's content is looked up only where it is stored. A miss takes NATS most of a
+// second, and a barrier has 64 reports.
 func TestLargeReport(t *testing.T) {
 	bus, err := memory.New(transport.DefaultLimits())
 	if err != nil {

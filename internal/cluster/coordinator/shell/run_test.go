@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell/shelltest"
 )
 
-// TestRun: a run from its submission to its last draw, with one, two and five workers: the same draws.
+// TestRun checks that a run from submission to last draw gives the same draws with one, two and five workers.
 func TestRun(t *testing.T) {
 	for _, workers := range []int{1, 2, 5} {
 		synctest.Test(t, func(t *testing.T) {

@@ -9,7 +9,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestSharers: workers of one replay class that are there share the passes over rows, and people see what each has, as long as it says so.
+// TestSharers checks that live workers of one replay class share the passes over the rows, and that each one's holdings
+// are shown for as long as it reports them.
 func TestSharers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -14,7 +14,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestLeftInWarmup: from the first block of warmup on it is known about how long a run takes.
+// TestLeftInWarmup checks that the remaining time is estimated from the first warmup block onwards.
 func TestLeftInWarmup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -37,8 +37,9 @@ func TestLeftInWarmup(t *testing.T) {
 	})
 }
 
-// TestStatusSaysWhatIsMissing: a run says what it waits for, and what has the engine gets its packs at once; the time that it waited is
-// told from that of warmup and sampling, stands still once it has ended, and is in the run's directory.
+// TestStatusSaysWhatIsMissing checks that a run reports what it is waiting for, and that a worker with the engine gets
+// its packs at once. Waiting time is kept apart from warmup and sampling time, stops when the wait ends, and is stored
+// in the run's directory.
 func TestStatusSaysWhatIsMissing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -92,8 +93,8 @@ func TestStatusSaysWhatIsMissing(t *testing.T) {
 	})
 }
 
-// TestCompileSeconds: the longest time that a worker of a run took to compile its program is in its status and its directory, also where
-// the coordinator starts again meanwhile; what others say of it is not.
+// TestCompileSeconds checks that the longest compile time among a run's workers appears in its status and directory,
+// even across a coordinator restart, and that other workers' reports are ignored.
 func TestCompileSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -138,8 +139,8 @@ func warmupDraws(m *transport.Manifest) (n int) {
 	return n
 }
 
-// TestNoticeOfANewLeader: a coordinator that leads anew, and has not heard how many packs a worker takes, does not say that it has too many.
-// Workers of earlier versions say it when they register only.
+// TestNoticeOfANewLeader checks that a new leader that does not yet know a worker's pack capacity does not report it as
+// overloaded. Older workers send their capacity only when they register.
 func TestNoticeOfANewLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -161,8 +162,9 @@ func TestNoticeOfANewLeader(t *testing.T) {
 	})
 }
 
-// TestFleet: a coordinator that leads anew learns from heartbeats what workers said when they registered; one that has ended is not
-// listed any more, whether its last heartbeat was heard or not, and one that died is for five minutes, also where another coordinator leads meanwhile.
+// TestFleet checks that a new leader learns workers' registration details from heartbeats. A worker that has exited is
+// unlisted, whether or not its last heartbeat arrived; one that died stays listed for five minutes, even across a
+// change of leader.
 func TestFleet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -230,7 +232,7 @@ func TestFleet(t *testing.T) {
 // lostMinutes is how long a worker that died is listed.
 const lostMinutes = 5
 
-// TestRunDetails: who asks for them learns how far runs are, who works on them and what they take on disk.
+// TestRunDetails checks that the details of runs include their progress, workers and disk usage.
 func TestRunDetails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

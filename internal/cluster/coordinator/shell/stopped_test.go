@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// uneven begins a run one of whose packs is hardly sampled when the others have all their draws.
+// uneven starts a run in which one pack has barely begun sampling when the others have all their draws.
 func uneven(t *testing.T, c *cluster, allowed uint64) (*transport.Manifest, transport.RunID) {
 	t.Helper()
 	m := smallRun()
@@ -34,8 +34,8 @@ func blocks(s *transport.RunStatus) []int {
 	return out
 }
 
-// TestStop: a run ends at once with the draws that all chains have, though some have all of theirs, its directory says so, and who resumes it
-// has the draws of a run that never stopped.
+// TestStop checks that a run stops at once with the draws that all chains have, even if some are complete, that its
+// directory records this, and that resuming gives the draws of an uninterrupted run.
 func TestStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -71,7 +71,8 @@ func TestStop(t *testing.T) {
 	})
 }
 
-// TestStopWithoutDraws: who stops a run before all chains have draws hears which have none; who waits has some of all.
+// TestStopWithoutDraws checks that stopping a run early reports the chains without draws, and that a graceful stop gets
+// draws from all.
 func TestStopWithoutDraws(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -109,7 +110,8 @@ func TestStopWithoutDraws(t *testing.T) {
 	})
 }
 
-// TestTimeIsOver: a run that is allowed a time stops as its user would stop it, and says why; who goes on with it allows another.
+// TestTimeIsOver checks that a run stops at its time limit as if by its user and says why, and that resuming grants a
+// new limit.
 func TestTimeIsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

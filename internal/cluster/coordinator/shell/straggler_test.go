@@ -14,7 +14,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/faulty"
 )
 
-// late returns the packs that the decisions of a run with a deadline did without, by version, as the ledger has them.
+// late returns, by version, the packs that the decisions of a run with a deadline excluded, according to the ledger.
 func (c *cluster) late(run transport.RunID, m *transport.Manifest) map[uint64][]transport.PackID {
 	c.t.Helper()
 	out := map[uint64][]transport.PackID{}
@@ -52,8 +52,8 @@ func lateRun(deadline time.Duration) *transport.Manifest {
 	return shelltest.About(m)
 }
 
-// endure runs one beside a worker that is ten times slower, whose coordinator starts again in each window, and checks it. It returns what
-// the directory says of warmup.
+// endure runs and checks a lateRun with one worker ten times slower and a coordinator restart in each window. It
+// returns the directory's record of warmup.
 func endure(t *testing.T, deadline time.Duration, faults faulty.Plan) (warmed *store.Warmed) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -91,9 +91,9 @@ func endure(t *testing.T, deadline time.Duration, faults faulty.Plan) (warmed *s
 	return warmed
 }
 
-// TestWarmupDeadline: what the first decisions did without, beside a worker that is ten times slower, is written down, and the last ones
-// waited for all. The draws are those that follow from these decisions, whatever became of the coordinator and of messages meanwhile, and
-// the log makes the same machine again.
+// TestWarmupDeadline checks that with a worker ten times slower, the early decisions record the packs they excluded and
+// the last ones wait for all. The draws follow from these decisions despite coordinator and message faults, and
+// replaying the log reproduces the state.
 func TestWarmupDeadline(t *testing.T) {
 	if waited, hurried := endure(t, 0, faulty.Plan{}), endure(t, 2*time.Second, faulty.Plan{}); len(waited.Late) > 0 || len(hurried.Late) == 0 {
 		t.Errorf("without a deadline late are %v, with one %v", waited.Late, hurried.Late)
@@ -110,8 +110,8 @@ func TestWarmupDeadline(t *testing.T) {
 	}
 }
 
-// TestDeadlineSaves: where another third of the workers is ten times slower in each window, as on machines that others use too, a run
-// with a deadline ends sooner: a window's slow workers catch up while the next one's are waited for.
+// TestDeadlineSaves checks that a deadline shortens a run if a different third of the workers is ten times slower in
+// each window, as on shared machines: one window's stragglers catch up during the wait for the next one's.
 func TestDeadlineSaves(t *testing.T) {
 	took := map[bool]time.Duration{}
 	for _, hurries := range []bool{false, true} {
@@ -144,7 +144,7 @@ func TestDeadlineSaves(t *testing.T) {
 	}
 }
 
-// TestDeadlineOfNobody: where fewer than half of the packs have come, nobody decides.
+// TestDeadlineOfNobody checks that no decision is taken while fewer than half of the packs have arrived.
 func TestDeadlineOfNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

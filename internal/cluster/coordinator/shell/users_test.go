@@ -24,8 +24,8 @@ func ask[R transport.Message](c *cluster, m transport.Sealed) (R, error) {
 	return transport.Ask[R](ctx, c.client, m)
 }
 
-// TestUsersVerbs: a run that fails is resumed, one that goes on is stopped and resumed, and one that is done is extended; at the end it
-// has the draws of a run that was given them at once. Commands that come twice change nothing.
+// TestUsersVerbs resumes a failed run, stops and resumes an active one, and extends a finished one. The final draws
+// equal those of a single uninterrupted run, and duplicated commands have no effect.
 func TestUsersVerbs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -85,7 +85,7 @@ func TestUsersVerbs(t *testing.T) {
 	})
 }
 
-// TestStopsByRule: a run ends when its rule holds, with the same draws whoever is ahead.
+// TestStopsByRule checks that a run ends when its stop rule holds, with the same draws whichever pack is ahead.
 func TestStopsByRule(t *testing.T) {
 	ends := map[uint64]bool{}
 	for _, slow := range []time.Duration{time.Second, 7 * time.Second} {
@@ -121,10 +121,10 @@ func TestStopsByRule(t *testing.T) {
 	}
 }
 
-// judging is a machine to which judgements of stop rules take forever: until nobody waits for them.
+// judging is a state machine on which stop rule evaluations block until they are cancelled.
 type judging struct {
 	shell.Machine
-	begun, given atomic.Int64 // judgements, and those that were given up
+	begun, given atomic.Int64 // evaluations started and cancelled
 }
 
 func (j *judging) Propose(ctx context.Context, cmd coordinator.Command) (coordinator.Result, error) {
@@ -138,7 +138,7 @@ func (j *judging) Propose(ctx context.Context, cmd coordinator.Command) (coordin
 	return j.Machine.Propose(ctx, cmd)
 }
 
-// TestStopEndsJudgement: who stops a run waits for no judgement of its rule, and the judgement is given up.
+// TestStopEndsJudgement checks that stopping a run cancels the evaluation of its rule instead of waiting for it.
 func TestStopEndsJudgement(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -171,7 +171,7 @@ func TestStopEndsJudgement(t *testing.T) {
 	})
 }
 
-// TestTurns: decisions that leave windows of warmup out, or end it.
+// TestTurns covers decisions that skip warmup windows or end warmup.
 func TestTurns(t *testing.T) {
 	for _, next := range []int{2, 3} { // after the barrier of block 1: the next one, sampling
 		synctest.Test(t, func(t *testing.T) {
@@ -202,7 +202,8 @@ func TestTurns(t *testing.T) {
 	}
 }
 
-// TestDrainedWorker: a worker that is drained is told so, and hands over at once; others go on where it was.
+// TestDrainedWorker checks that a drained worker is notified and hands over at once, and that others continue where it
+// stopped.
 func TestDrainedWorker(t *testing.T) {
 	c := faulted(t, nil, func(c *cluster, run transport.RunID) {
 		link, _ := c.work(shelltest.WorkerConfig{Name: "leaving"})
@@ -245,7 +246,7 @@ func TestDrainedWorker(t *testing.T) {
 	}
 }
 
-// TestSlowWorker: at a barrier nobody is left out: the pack of a worker that hardly moves is leased a second time.
+// TestSlowWorker checks that a barrier excludes no pack: that of a very slow worker is leased a second time.
 func TestSlowWorker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -264,7 +265,7 @@ func TestSlowWorker(t *testing.T) {
 	})
 }
 
-// TestForeignClass: a worker of another replay class than the run's gets no pack of it.
+// TestForeignClass checks that a worker gets no pack of a run of another replay class.
 func TestForeignClass(t *testing.T) {
 	c := faulted(t, nil, func(c *cluster, run transport.RunID) {
 		c.work(shelltest.WorkerConfig{})
@@ -278,7 +279,7 @@ func TestForeignClass(t *testing.T) {
 	}
 }
 
-// TestRefused: what is wrong is refused with the reason, logged, and disturbs nothing else.
+// TestRefused checks that invalid requests are rejected with a reason and logged, without side effects.
 func TestRefused(t *testing.T) {
 	c := faulted(t, func(c *cluster) {
 		c.verify = func(_, _, signature []byte) error {
@@ -331,7 +332,7 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// TestPull: what a client gets of a run is a directory that stands for itself, with the draws of the ledger.
+// TestPull checks that a downloaded run is a self-contained directory with the ledger's draws.
 func TestPull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
