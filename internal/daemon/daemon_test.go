@@ -17,8 +17,8 @@ import (
 	"github.com/drey-sampler/drey/internal/daemon/config"
 )
 
-// TestDaemons: a coordinator becomes ready, says so by its health, answers, and has its directory for itself; a worker joins it; both end when they are told to, and
-// the coordinator starts again from its disk.
+// TestDaemons checks that a coordinator becomes ready, reports that in its health check, answers requests and locks its
+// directory; that a worker joins it; that both shut down on request; and that the coordinator restarts from disk.
 func TestDaemons(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -74,7 +74,7 @@ func TestDaemons(t *testing.T) {
 	}
 }
 
-// addresses notes where metrics and health are.
+// addresses records the addresses of the metrics and health endpoints.
 type addresses struct{ found chan string }
 
 func (a *addresses) Enabled(context.Context, slog.Level) bool { return true }

@@ -26,8 +26,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
-// TestForeignCodeIsRefused: a program that calls foreign code is refused at submission; where a coordinator does not look, the worker
-// refuses it, the run fails with the reason, and another run goes on.
+// TestForeignCodeIsRefused checks that a program that calls foreign code is rejected at submission. If the coordinator
+// does not check, the worker rejects it: the run fails with the reason, and another run continues.
 func TestForeignCodeIsRefused(t *testing.T) {
 	if err := forgery(t, job.Check).submit(t, true); transport.KindOf(err) != transport.Refused || !strings.Contains(err.Error(), "custom call of run_anything") {
 		t.Errorf("the coordinator says %v", err)
@@ -47,13 +47,13 @@ func TestForeignCodeIsRefused(t *testing.T) {
 	}
 }
 
-// forger is a client of a coordinator and a worker that it may send anything.
+// forger is a client that can send anything to a coordinator and a worker.
 type forger struct {
 	client *client.Client
 	run    transport.RunID // the last that was submitted
 }
 
-// forgery returns a forger, and a coordinator that checks programs as it is told.
+// forgery returns a forger, with a coordinator that checks programs as the test directs.
 func forgery(t *testing.T, check func(context.Context, transport.Objects, *transport.Manifest) error) *forger {
 	t.Helper()
 	bus, err := memory.New(transport.DefaultLimits())
@@ -82,7 +82,7 @@ func forgery(t *testing.T, check func(context.Context, transport.Objects, *trans
 	return &forger{client: c}
 }
 
-// submit submits a run of a small model, whose program may be forged: it is as any other, but for what it calls.
+// submit submits a run of a small model. A forged program differs from a normal one only in what it calls.
 func (f *forger) submit(t *testing.T, forged bool) error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -107,7 +107,7 @@ func (f *forger) submit(t *testing.T, forged bool) error {
 	return err
 }
 
-// ended waits until the run has, and returns how.
+// ended waits until the run has ended, and returns its outcome.
 func (f *forger) ended(t *testing.T) *transport.RunStatus {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)

@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestInsist: a worker that waits for its cluster says so now and then, not at each attempt.
+// TestInsist checks that a worker waiting for its cluster logs that occasionally, not at every attempt.
 func TestInsist(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var said strings.Builder

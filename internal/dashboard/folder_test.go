@@ -16,7 +16,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// sampled makes a run of eight schools in a folder, whose blocks are short, and returns its directory.
+// sampled makes a run of eight schools with short blocks in a folder, and returns its directory.
 func sampled(t *testing.T, folder string, draws int) string {
 	t.Helper()
 	cfg := plan.DefaultConfig()
@@ -32,7 +32,8 @@ func sampled(t *testing.T, folder string, draws int) string {
 	return cfg.Dir
 }
 
-// TestFolder: a run that is on disk has the figures of all its draws, a history that leads there, and the draws themselves.
+// TestFolder checks that a run on disk shows the diagnostics of all its draws, a history that ends at them, and the
+// draws themselves.
 func TestFolder(t *testing.T) {
 	folder := t.TempDir()
 	dir := sampled(t, folder, 2500)
@@ -85,7 +86,7 @@ func TestFolder(t *testing.T) {
 	}
 }
 
-// TestOwn: of a run that this process makes the page shows what it is told, and can end it.
+// TestOwn checks that the dashboard shows the reported status of a run in this process, and can stop it.
 func TestOwn(t *testing.T) {
 	dir := sampled(t, t.TempDir(), 10)
 	f := NewFolder(filepath.Join(t.TempDir(), "runs")) // which is not there
@@ -115,7 +116,8 @@ func TestOwn(t *testing.T) {
 	}
 }
 
-// TestReel: a reel that reads on has what one has that reads all at once; its draws are those of the run, each so manieth, and of those that diverged all.
+// TestReel checks that a traceCache filled incrementally equals one filled at once, and holds the run's thinned draws
+// and all divergent ones.
 func TestReel(t *testing.T) {
 	dir := sampled(t, t.TempDir(), 2500)
 	r, err := store.Open(dir)
@@ -159,7 +161,7 @@ func TestReel(t *testing.T) {
 	}
 }
 
-// TestSearch finds parameters by a part of their names, whatever its case.
+// TestSearch checks that parameters are found by a case-insensitive substring of their names.
 func TestSearch(t *testing.T) {
 	schema := &store.Schema{Sites: []store.Site{{Name: "mu", DType: store.F64}, {Name: "theta", Shape: []int{3}, DType: store.F64, Dims: []string{"city"}, Coords: map[string][]string{"city": {"Graz", "Linz", "<b>"}}}}}
 	for text, want := range map[string]string{"": "mu theta[Graz]", "LINZ": "theta[Linz]", "<b>": "theta[<b>]", "x": ""} {

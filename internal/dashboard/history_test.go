@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// after returns the status of a run of four chains with so many draws each.
+// after returns the status of a run of four chains with the given number of draws each.
 func after(draws int) *transport.RunStatus {
 	return &transport.RunStatus{
 		State: transport.Sampling, Committed: uint64(4 * draws), NestedRHat: math.NaN(),
@@ -15,7 +15,7 @@ func after(draws int) *transport.RunStatus {
 	}
 }
 
-// TestHistory: a history has the first and the last figures however long it is, ascends, and stays short.
+// TestHistory checks that a history keeps its first and last points, is in ascending order, and stays short.
 func TestHistory(t *testing.T) {
 	for _, n := range []int{0, 1, 2, 3, 239, 240, 241, 5000} {
 		var h History
@@ -43,7 +43,7 @@ func TestHistory(t *testing.T) {
 	}
 }
 
-// TestBegin: what was before the first point stands in front of it, once.
+// TestBegin checks that Prepend adds only the points that precede the first one.
 func TestBegin(t *testing.T) {
 	var h, before History
 	for _, draws := range []int{50, 60} {

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// alike returns chains that differ as chains do.
+// alike returns chains that differ only by ordinary variation.
 func alike(n int) *transport.RunStatus {
 	s := &transport.RunStatus{}
 	for i := range n {
@@ -21,7 +21,8 @@ func alike(n int) *transport.RunStatus {
 	return s
 }
 
-// TestOddChains: chains that are alike have nobody odd among them, few or many; one that is unlike the others in one thing is found, and the reason says in what.
+// TestOddChains checks that similar chains, few or many, have no outliers, and that a chain that differs in one respect
+// is flagged with that reason.
 func TestOddChains(t *testing.T) {
 	for _, n := range []int{0, 1, 2, 3, 4, 50, 2048} {
 		if odd := outlyingChains(alike(n)); len(odd) > 0 {
@@ -79,7 +80,7 @@ func TestOddWorkers(t *testing.T) {
 	}
 }
 
-// TestChainsOfWorkers: a status lists only some of 10,000 chains, and a worker's row counts all that it has.
+// TestChainsOfWorkers checks that a worker's row counts all its chains, although a status lists only some of 10,000.
 func TestChainsOfWorkers(t *testing.T) {
 	s := &transport.RunStatus{Chains: []transport.ChainStatus{{Worker: "a"}}}
 	for pack, worker := range []string{"a", "a", "b"} {

@@ -36,7 +36,7 @@ func (s *stage) Apply(_ context.Context, _ transport.RunID, o Action) error {
 	return nil
 }
 
-// request is what a browser asks for.
+// request is a browser's request.
 type request struct {
 	method, path, body string
 	header             map[string]string // Host too
@@ -80,7 +80,8 @@ func serve(t *testing.T, doors *Sessions) (*Server, *stage) {
 	return s, source
 }
 
-// TestOtherSites: what another site has a browser ask for is refused: under a name that is not the page's, or from another origin.
+// TestOtherSites checks that cross-site requests are rejected: those with a foreign Host, and those from another
+// origin.
 func TestOtherSites(t *testing.T) {
 	s, source := serve(t, nil)
 	stop := `{"do":"stop"}`
@@ -115,7 +116,8 @@ func TestOtherSites(t *testing.T) {
 	}
 }
 
-// TestInside: with doors nobody sees anything without a session, and a viewer's changes nothing and makes no link that does.
+// TestInside checks that with Sessions nothing is visible without a session, and that a viewer can neither change
+// anything nor create a link that can.
 func TestInside(t *testing.T) {
 	s, source := serve(t, NewSessions(objects(t), false))
 	for _, path := range []string{"/api/overview", "/api/runs/r", "/api/runs/r/names", "/api/runs/r/trace", "/api/runs/r/picture/ranks"} {

@@ -23,7 +23,7 @@ func objects(t *testing.T) transport.Objects {
 	return conn.Objects(transport.Outcome)
 }
 
-// TestDoors: a link is good for once, at whichever coordinator it is used, and what it becomes is good at all of them.
+// TestDoors checks that a link works once, on any coordinator, and that the resulting session is valid on all of them.
 func TestDoors(t *testing.T) {
 	kept, ctx := objects(t), t.Context()
 	a, b := NewSessions(kept, false), NewSessions(kept, false)
@@ -59,7 +59,7 @@ func TestDoors(t *testing.T) {
 	}
 }
 
-// TestDoorsAtOnce: of several browsers that use a link at the same time one gets in.
+// TestDoorsAtOnce checks that only one of several browsers that use a link simultaneously is admitted.
 func TestDoorsAtOnce(t *testing.T) {
 	d := NewSessions(objects(t), false)
 	link, err := d.Link(t.Context(), Visitor{})
@@ -81,7 +81,8 @@ func TestDoorsAtOnce(t *testing.T) {
 	}
 }
 
-// TestForgedKeys: who can read the objects of doors, as workers and viewers can, does not get in by that; nor by a key that was made up.
+// TestForgedKeys checks that reading the session objects, as workers and viewers can, does not grant access, and that
+// an invented key does not either.
 func TestForgedKeys(t *testing.T) {
 	kept, ctx := objects(t), t.Context()
 	d := NewSessions(kept, true)

@@ -26,7 +26,8 @@ func subsampled(c *model.Context, d measured) {
 	c.Factor("tilt", mu.Mul(0.5))
 }
 
-// TestSubsampleIsAllRows: a run samples the posterior of all rows and says so, once; check shows their density.
+// TestSubsampleIsAllRows checks that a run of a subsampled model samples the full-data posterior and says so once, and
+// that check shows the full-data density.
 func TestSubsampleIsAllRows(t *testing.T) {
 	y, sum := make([]float64, 100), 0.0
 	for i := range y {

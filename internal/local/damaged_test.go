@@ -21,8 +21,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// TestDamagedRun changes a bit of a run's files 200 times, cuts each file by a byte and removes each once: what can be read is what was
-// drawn, and going on with the run ends, with an error or with all draws.
+// TestDamagedRun flips a bit in a run's files 200 times, truncates each file by a byte, and removes each once. Whatever
+// is readable must be what was drawn, and resuming must end with an error or with all draws.
 func TestDamagedRun(t *testing.T) {
 	run := damaged{dir: filepath.Join(t.TempDir(), "run"), model: plan.Model{Model: localtest.Bind(t, plain, nil)}, random: rand.New(rand.NewPCG(1, 2))}
 	cfg := localtest.Short(3)
@@ -76,7 +76,7 @@ type damaged struct {
 	want   []string
 }
 
-// check has a file of the run be another, or missing.
+// check tests the run with one file replaced or missing.
 func (d *damaged) check(t *testing.T, name, what string, content []byte) {
 	t.Helper()
 	t.Parallel()
@@ -116,7 +116,7 @@ func (d *damaged) check(t *testing.T, name, what string, content []byte) {
 	}
 }
 
-// compare fails unless draws are among those of the run, and all of them where no error says otherwise.
+// compare fails unless the draws are a subset of the run's, and complete if there is no error.
 func (d *damaged) compare(t *testing.T, what string, got []string, err error) {
 	t.Helper()
 	if i := slices.IndexFunc(got, func(s string) bool { _, ok := slices.BinarySearch(d.want, s); return !ok }); i >= 0 {
@@ -127,7 +127,7 @@ func (d *damaged) compare(t *testing.T, what string, got []string, err error) {
 	}
 }
 
-// exportedLines returns the draws that can be read of a run, as they are exported, in the order of their text, and what is wrong with it.
+// exportedLines returns a run's readable draws as sorted export lines, and the error, if any.
 func exportedLines(dir string) ([]string, error) {
 	r, err := store.OpenWhole(dir)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// synced is the operating system's files, and notes what is made durable.
+// synced is the operating system's file system, recording what is synced.
 type synced struct {
 	store.OS
 	mu    sync.Mutex
@@ -44,7 +44,7 @@ type syncedFile struct {
 
 func (f syncedFile) Sync() error { return f.fs.note(f.path) }
 
-// took returns what was made durable since the last call, sorted up to the directories.
+// took returns what was synced since the last call: the files in sorted order, then the directories.
 func (s *synced) took() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,7 +56,7 @@ func (s *synced) took() string {
 	return strings.Join(out, " ")
 }
 
-// put has a file written as the store does.
+// put writes a file the way the store does.
 func put(t *testing.T, d *disk, name string) error {
 	t.Helper()
 	path := filepath.Join(d.dir, name)
@@ -67,8 +67,8 @@ func put(t *testing.T, d *disk, name string) error {
 	return errors.Join(f.Sync(), f.Close(), d.Rename(path+".tmp", path), d.SyncDir(d.dir))
 }
 
-// TestDiskWaits: what a new run writes becomes durable together, each file once and under its last name, when its first second is over or
-// the run is; what follows, and all of a run that goes on, at once.
+// TestDiskWaits checks that a new run's files are synced together, once each and under their final names, after its
+// first second or at its end. Later files, and all files of a resumed run, are synced at once.
 func TestDiskWaits(t *testing.T) {
 	for _, ends := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -100,7 +100,7 @@ func TestDiskWaits(t *testing.T) {
 	}
 }
 
-// TestDiskFails: a file that could not be made durable is told of from then on.
+// TestDiskFails checks that a failed sync keeps being reported.
 func TestDiskFails(t *testing.T) {
 	s := &synced{err: errors.New("faulty")}
 	d := newDisk(s, t.TempDir())

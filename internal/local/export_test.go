@@ -2,21 +2,21 @@ package local
 
 import "time"
 
-// QuickEvents has events come so often that a short run has many, and returns what undoes it.
+// QuickEvents makes events frequent enough for a short run to have many, and returns a function that undoes it.
 func QuickEvents() (undo func()) {
 	old := eventInterval
 	eventInterval = 5 * time.Millisecond
 	return func() { eventInterval = old }
 }
 
-// SetFreeMemory replaces what the system says is free, and returns what undoes it.
+// SetFreeMemory overrides the free memory that the system reports, and returns a function that undoes it.
 func SetFreeMemory(n int64) (undo func()) {
 	old := freeMemory
 	freeMemory = func() int64 { return n }
 	return func() { freeMemory = old }
 }
 
-// ManyRows, ManyRowsNote and Slow are what decides whether a run is told of a quicker kernel.
+// ManyRows, ManyRowsNote and Slow decide whether a run suggests a faster kernel.
 const ManyRows = manyRows
 
 var (
@@ -24,8 +24,8 @@ var (
 	Slow         = slow
 )
 
-// Keep decides whether a run takes the flow that it has learnt.
+// Keep decides whether a run uses the normalising flow that it has learnt.
 var Keep = acceptFlow
 
-// Programs returns how many the Fitter keeps.
+// Programs returns the number of compiled programs that the Fitter keeps.
 func (f *Fitter) Programs() int { return len(f.compiled) }

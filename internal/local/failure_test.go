@@ -18,7 +18,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// fullDisk lets so many bytes be written to segments.
+// fullDisk allows only a limited number of bytes to be written to segments.
 type fullDisk struct {
 	store.OS
 	left *int
@@ -44,8 +44,8 @@ func (f fullFile) Write(b []byte) (int, error) {
 	return f.File.Write(b)
 }
 
-// TestFullDisk: a disk that fills up ends the run with an error that names the directory; what was stored is read, and the
-// run goes on to the same draws when there is room.
+// TestFullDisk checks that a full disk ends the run with an error that names the directory, that the stored draws are
+// readable, and that resuming gives the same draws once there is space.
 func TestFullDisk(t *testing.T) {
 	cfg := localtest.Short(12)
 	cfg.Chains, cfg.Draws = 1, 100_000
@@ -106,7 +106,8 @@ type counts struct {
 	Y tensor.Value `drey:"y"`
 }
 
-// TestObservationsAreChecked: an observation outside its support is said before anything is compiled or written.
+// TestObservationsAreChecked checks that an observation outside its support is reported before anything is compiled or
+// written.
 func TestObservationsAreChecked(t *testing.T) {
 	m := plan.Model{Model: localtest.Bind(t, func(c *model.Context, d counts) {
 		mu := c.Sample("mu", dist.Normal(0, 1))

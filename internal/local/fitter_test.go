@@ -27,7 +27,7 @@ func shopSales(c *model.Context, d shopRows) {
 	c.Plate("row", d.X.Dim(0)).Observe("y", dist.LogNormal(a.Add(b.Mul(d.X)), sigma), d.Y)
 }
 
-// shopOf returns what binds the data of a shop, whose first outcome has a sign.
+// shopOf returns a function that binds a shop's data, whose first outcome has the given sign.
 func shopOf(shop uint64, rows int, sign float64) func() (plan.Model, error) {
 	r := rand.New(rand.NewPCG(shop, 0))
 	x, y := make([]float64, rows), make([]float64, rows)
@@ -56,8 +56,8 @@ func fitterOf(t testing.TB, reduce bool) (*local.Fitter, plan.Config) {
 	return f, cfg
 }
 
-// TestFitter: each data set has the draws of a run of its own, whether it is the first of its shape or not, and large or small; and its data are checked. Sums
-// of small data are made in another way, and round otherwise.
+// TestFitter checks that each data set, large or small and first of its shape or not, is validated and gets the draws
+// of a separate run. Sums over small data are computed differently, and round differently.
 func TestFitter(t *testing.T) {
 	ctx := context.Background()
 	for _, reduce := range []bool{false, true} {
@@ -93,7 +93,8 @@ func TestFitter(t *testing.T) {
 	}
 }
 
-// TestFitterLengths: one program serves any number of rows, and says of each data set why it has no start.
+// TestFitterLengths checks that one program serves any number of rows, and explains for each data set why it has no
+// valid initial point.
 func TestFitterLengths(t *testing.T) {
 	f, _ := fitterOf(t, true)
 	for rows := 20; rows < 24; rows++ {

@@ -6,15 +6,16 @@ import (
 	"time"
 )
 
-// TestSecondsLeft: chains take turns, so that the work of all is shared by as many as move at once; but none is quicker for it than it is alone.
+// TestSecondsLeft checks that the remaining work is divided among the chains that run at once, but that no chain is
+// assumed to be faster than it is alone.
 func TestSecondsLeft(t *testing.T) {
-	// 500 of 1000 draws, in so many seconds of its own after one of warmup.
+	// 500 of 1000 draws, in the given sampling time, after one second of warmup.
 	half := func(took time.Duration) chainProgress {
 		c := at(1500, 7)
 		c.WarmupTime, c.SampleTime = time.Second, took
 		return c
 	}
-	before := half(time.Second) // of which 400 were made before the run went on
+	before := half(time.Second) // 400 of them were made before the run was resumed
 	before.WarmupTime, before.first = 0, 1400
 	for name, c := range map[string]struct {
 		chains  []chainProgress

@@ -9,7 +9,8 @@ import (
 	"github.com/drey-sampler/drey/internal/local/localtest"
 )
 
-// TestLongRun: a run of many blocks, whose memory is used again once they are on disk, has the draws of one that keeps them all in memory.
+// TestLongRun checks that a run of many blocks, which reuses their memory once they are on disk, has the same draws as
+// an in-memory run.
 func TestLongRun(t *testing.T) {
 	cfg := localtest.Config(5)
 	cfg.Chains, cfg.Warmup, cfg.Draws = 3, 200, 70_000

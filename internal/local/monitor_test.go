@@ -6,8 +6,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// TestTimesUntilKilled: a run that was killed has the times of all its draws, not those that were noted before the last of them; what the clock
-// lacks, or a note has already, is not counted twice.
+// TestTimesUntilKilled checks that a killed run's times cover all its draws, not just those before the last recorded
+// times, and that nothing is counted twice.
 func TestTimesUntilKilled(t *testing.T) {
 	for name, x := range map[string]struct{ noted, clock, want store.Seconds }{
 		"never noted": {

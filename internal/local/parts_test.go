@@ -35,7 +35,8 @@ func buying(c *model.Context, d visits) {
 	c.Plate("visitor", d.Buys.Dim(0)).Observe("buys", dist.BernoulliLogits(a.At(d.City).Add(b.Mul(d.Price.Square()))), d.Buys)
 }
 
-// writeVisits writes a Parquet file in groups of so many rows. Everybody in the last row buys so often.
+// writeVisits writes a Parquet file with row groups of the given size, and the given number of purchases in the last
+// row.
 func writeVisits(t *testing.T, path string, last int64, groups ...int) {
 	t.Helper()
 	f, err := os.Create(path)
@@ -74,7 +75,7 @@ func writeVisits(t *testing.T, path string, last int64, groups ...int) {
 	}
 }
 
-// inParts returns a model of a file of which a part is in memory at a time.
+// inParts returns a model of a file that is read one part at a time.
 func inParts[D any](t *testing.T, fn func(*model.Context, D), path string) plan.Model {
 	t.Helper()
 	table, err := datafile.Options{}.Open(path)
@@ -98,7 +99,8 @@ func inParts[D any](t *testing.T, fn func(*model.Context, D), path string) plan.
 	return out
 }
 
-// TestRowsInParts: draws are the same to the bit whether the rows are in memory or are read part by part, and however many the last part has.
+// TestRowsInParts checks that draws are bitwise identical for in-memory and out-of-core rows, whatever the size of the
+// last part.
 func TestRowsInParts(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "visits.parquet")
 	for _, x := range []struct {
@@ -145,7 +147,7 @@ func TestRowsInParts(t *testing.T) {
 	}
 }
 
-// TestPartsAlone: what needs all rows at once, or is wrong in a late part, is an error that says so.
+// TestPartsAlone checks that needing all rows at once, or bad data in a late part, gives an explanatory error.
 func TestPartsAlone(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "visits.parquet")
 	good := func(c *model.Context, d visits) { buying(c, d) }
@@ -184,7 +186,7 @@ func TestPartsAlone(t *testing.T) {
 	}
 }
 
-// TestCategoriesInParts: the probability of a row's category is made of that row alone.
+// TestCategoriesInParts checks that the probability of a row's category depends on that row alone.
 func TestCategoriesInParts(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "visits.parquet")
 	writeVisits(t, path, 1, 9000, 11000)

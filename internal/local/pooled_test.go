@@ -13,15 +13,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// together is a run of so many chains that they adapt together by default.
+// together is a run with enough chains for pooled adaptation to be the default.
 func together(seed uint64) plan.Config {
 	cfg := localtest.Short(seed)
 	cfg.Chains, cfg.Warmup = 18, 450
 	return cfg
 }
 
-// TestPooled: neither the number of workers nor the width of packs changes a draw of a pooled run; that it was one is recorded; and it has
-// other draws than chains that adapt on their own.
+// TestPooled checks that the draws of a pooled run depend on neither the number of workers nor the pack width, that
+// pooling is recorded, and that the draws differ from those of per-chain adaptation.
 func TestPooled(t *testing.T) {
 	dir := localtest.Run(t, together(5))
 	want := digests(t, dir)
@@ -54,8 +54,8 @@ func TestPooled(t *testing.T) {
 	}
 }
 
-// TestPooledResume: a pooled run that is interrupted up to five times in warmup, and three times later, and extended has the draws of one that
-// never stopped.
+// TestPooledResume checks that a pooled run that is interrupted up to five times in warmup and three times later, then
+// extended, has the draws of an uninterrupted one.
 func TestPooledResume(t *testing.T) {
 	defer local.QuickEvents()()
 	cfg := together(9)
@@ -112,7 +112,8 @@ func TestPooledResume(t *testing.T) {
 	t.Logf("%d stops in warmup, %d in sampling", warmup, sampling)
 }
 
-// TestShortWarmups: chains get a metric and a step size, or go on with what they have, after as few transitions as there can be.
+// TestShortWarmups checks that after the shortest possible warmups chains get a metric and a step size, or keep the
+// ones they have.
 func TestShortWarmups(t *testing.T) {
 	for warmup := range 4 {
 		for _, chains := range []int{1, 2} {

@@ -17,7 +17,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// copying keeps what a run directory has just before a file gets its name.
+// copying keeps a copy of a run directory just before each file is renamed.
 type copying struct {
 	store.OS
 	name  string
@@ -38,8 +38,8 @@ func (c *copying) Rename(from, to string) error {
 	return c.OS.Rename(from, to)
 }
 
-// TestPowerFailure: whatever a power failure in the first second of a run leaves of its files, empty, cut or missing, the run goes on to the
-// draws that it would have had; without a whole run.json an error says to begin it anew.
+// TestPowerFailure checks that a run resumes to the same draws whatever a power failure in its first second leaves of
+// its files: empty, truncated or missing. Without a complete run.json the error says to start again.
 func TestPowerFailure(t *testing.T) {
 	m := plan.Model{Model: localtest.Bind(t, plain, nil)}
 	cfg := localtest.Short(3)

@@ -29,8 +29,8 @@ func location(c *model.Context, d observations) {
 // someRows are enough for mixed precision to differ from f64.
 const someRows = 4000
 
-// locationModel returns a model of so many observations; the posterior of mu is normal about the mean of the
-// data, with standard deviation 1/√rows but for the prior.
+// locationModel returns a model with the given number of observations. Ignoring the prior, the posterior of mu is
+// normal about the data's mean, with standard deviation 1/√rows.
 func locationModel(t *testing.T, p model.Precision, rows int) (m plan.Model, mean, sd float64) {
 	t.Helper()
 	r := rand.New(rand.NewPCG(3, 0))
@@ -46,8 +46,8 @@ func locationModel(t *testing.T, p model.Precision, rows int) (m plan.Model, mea
 	return plan.Model{Model: bound}, mean, 1 / math.Sqrt(float64(len(y)))
 }
 
-// TestMixedPrecision: a run in mixed precision finds the posterior, says what it is, is extended to the bits of one longer
-// run, and is not gone on with in another precision.
+// TestMixedPrecision checks that a mixed-precision run finds the posterior, records its precision, extends to the bits
+// of one longer run, and cannot be resumed in another precision.
 func TestMixedPrecision(t *testing.T) {
 	cfg := localtest.Short(8)
 	m, mean, sd := locationModel(t, model.Mixed, someRows)

@@ -12,7 +12,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// TestReducedRunsGoOn: a run on sums of its rows, and one on the rows, have the draws of a run that never stopped once they are extended.
+// TestReducedRunsGoOn checks that extended runs, with and without sufficient statistics, have the draws of an
+// uninterrupted run.
 func TestReducedRunsGoOn(t *testing.T) {
 	y := make([]float64, 300)
 	for i := range y {

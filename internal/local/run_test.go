@@ -54,7 +54,7 @@ func column(t testing.TB, d results.Draws, chain int) []float64 {
 	return x[chain]
 }
 
-// TestBitsOfARun: neither the number of cores and workers nor where the draws go changes a draw.
+// TestBitsOfARun checks that draws depend on neither the number of cores and workers nor where they are stored.
 func TestBitsOfARun(t *testing.T) {
 	want := digests(t, localtest.Run(t, localtest.Short(5)))
 	one := localtest.Short(5)
@@ -75,8 +75,8 @@ func TestBitsOfARun(t *testing.T) {
 	}
 }
 
-// TestBatches: the width of packs changes no draw, in memory or on disk, also where the run is stopped and goes on; it is
-// recorded.
+// TestBatches checks that the pack width is recorded and changes no draw, in memory or on disk, also after stopping and
+// resuming.
 func TestBatches(t *testing.T) {
 	defer local.QuickEvents()()
 	cfg := localtest.Short(5)
@@ -113,8 +113,8 @@ func TestBatches(t *testing.T) {
 	}
 }
 
-// TestSharedReading: chains that share the reading of large data, two of a worker's, three, and one that is left over, have the draws of
-// chains that are made one after another.
+// TestSharedReading checks that chains that share reads of large data, in twos, threes and with one left over, have the
+// same draws as chains run sequentially.
 func TestSharedReading(t *testing.T) {
 	cfg := localtest.Config(5)
 	cfg.Warmup, cfg.Draws = 5, 4
@@ -143,7 +143,8 @@ func TestSharedReading(t *testing.T) {
 	}
 }
 
-// TestChainsAreIndependent: chain 0 of 2 is chain 0 of 4 where each adapts alone, in memory and on disk.
+// TestChainsAreIndependent checks that with per-chain adaptation, chain 0 of 2 equals chain 0 of 4, in memory and on
+// disk.
 func TestChainsAreIndependent(t *testing.T) {
 	draws := func(chains int, dir string) results.Draws {
 		cfg := localtest.Short(5)
@@ -169,8 +170,8 @@ func TestChainsAreIndependent(t *testing.T) {
 	}
 }
 
-// TestExtend: a run extended, twice, has the draws and the counts of one long run, thinned or not. Blocks are as long as the first
-// part, whose multiples the others are.
+// TestExtend checks that a run extended twice has the draws and counts of one long run, thinned or not. The block
+// length is that of the first part, and the other parts are multiples of it.
 func TestExtend(t *testing.T) {
 	for _, thin := range []int{1, 3} {
 		cfg := localtest.Short(8)
@@ -202,8 +203,8 @@ func TestExtend(t *testing.T) {
 	}
 }
 
-// TestCountsOfDraws: draws that were made and do not count, because the run ends within a block, are not in the counts, on disk, in
-// memory, or in what a run that was killed tells.
+// TestCountsOfDraws checks that surplus draws, made because the run ends within a block, are not counted: on disk, in
+// memory, or for a killed run.
 func TestCountsOfDraws(t *testing.T) {
 	counts := func(dir string) store.RunCounts {
 		r, err := store.ReadRun(dir)
@@ -241,8 +242,8 @@ func TestCountsOfDraws(t *testing.T) {
 	}
 }
 
-// TestInterruptAndResume: a run that is interrupted a tenth of a second after its chains began to move, and five times more, has
-// the draws of one that was not.
+// TestInterruptAndResume checks that a run interrupted a tenth of a second after its chains start, and five more times,
+// has the draws of an uninterrupted one.
 func TestInterruptAndResume(t *testing.T) {
 	cfg := localtest.Short(9)
 	cfg.Draws, cfg.Thin = 5000, 20
@@ -295,7 +296,7 @@ func TestInterruptAndResume(t *testing.T) {
 	t.Logf("%d interruptions", interrupted)
 }
 
-// TestInterruptedBeforeItBegan: a run that is cancelled at once leaves a directory that goes on.
+// TestInterruptedBeforeItBegan checks that a run cancelled at once leaves a resumable directory.
 func TestInterruptedBeforeItBegan(t *testing.T) {
 	cfg := localtest.Short(9)
 	want := localtest.Run(t, cfg)
@@ -316,7 +317,7 @@ func TestInterruptedBeforeItBegan(t *testing.T) {
 	}
 }
 
-// killed stops a run without its end: as a kill does, it leaves what was durable at some flush.
+// killed stops a run without finalising it. Like a kill, it leaves what was durable at some flush.
 func killed(t *testing.T, dir string, keep func(name string) bool) string {
 	t.Helper()
 	out := filepath.Join(t.TempDir(), "killed")
@@ -342,8 +343,8 @@ func killed(t *testing.T, dir string, keep func(name string) bool) string {
 	return out
 }
 
-// TestResumeAfterKill: what a kill can leave is a directory that goes on to the same draws: nothing but run.json, a ledger for readers
-// that is older than the blocks, or a log that lacks its end.
+// TestResumeAfterKill checks that whatever a kill leaves resumes to the same draws: only run.json, a readers' ledger
+// older than the blocks, or a truncated log.
 func TestResumeAfterKill(t *testing.T) {
 	cfg := localtest.Short(10)
 	want := localtest.Run(t, cfg)
@@ -389,8 +390,8 @@ func TestResumeAfterKill(t *testing.T) {
 	}
 }
 
-// TestNoLog: a directory with draws alone, as drey pull leaves it, is read and does not go on. One that has lost its log does, to the draws
-// of a longer run.
+// TestNoLog checks that a directory with only draws, as drey pull leaves it, is readable but not resumable, while one
+// that has lost its log extends to the draws of a longer run.
 func TestNoLog(t *testing.T) {
 	whole := localtest.Run(t, localtest.Short(10))
 	dir := killed(t, whole, func(name string) bool {
@@ -429,7 +430,7 @@ func summarise(t *testing.T, dir string) *results.Summary {
 	return s
 }
 
-// TestRefusals: what can't be run, and what a run directory can't go on with, is said before anything is written.
+// TestRefusals checks that invalid runs and invalid resumptions are reported before anything is written.
 func TestRefusals(t *testing.T) {
 	m := localtest.Schools(t)
 	for name, c := range map[string]struct {
@@ -551,7 +552,7 @@ func TestProgress(t *testing.T) {
 	}
 }
 
-// TestFigures: who looks at a run sees R-hat and effective draws while it goes on, also of one that goes on after a stop.
+// TestFigures checks that R-hat and ESS are reported while a run is in progress, also after resuming.
 func TestFigures(t *testing.T) {
 	cfg := localtest.Config(3)
 	cfg.Draws, cfg.LiveDiagnostics, cfg.Dir = 10_000_000, true, filepath.Join(t.TempDir(), "run")

@@ -26,7 +26,7 @@ func TestMemoryOfManyChains(t *testing.T) {
 		manyChains(t, dir)
 		return
 	}
-	if testing.Short() { // under the race detector, memory is another
+	if testing.Short() { // memory use differs under the race detector
 		t.Skip("long: thousands of chains")
 	}
 	if _, err := os.Stat("/proc/self/status"); err != nil {
@@ -49,7 +49,7 @@ func TestMemoryOfManyChains(t *testing.T) {
 	}
 }
 
-// manyChains runs and summarises them and prints what the process has taken at most.
+// manyChains runs and summarises the chains, and prints the process's peak memory.
 func manyChains(t *testing.T, dir string) {
 	cfg := localtest.Config(1)
 	cfg.Dir, cfg.Chains, cfg.Warmup, cfg.Draws = dir, 2000, 50, 200

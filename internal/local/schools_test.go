@@ -31,10 +31,11 @@ func TestEightSchools(t *testing.T) {
 	compareWithExact(t, cfg, r)
 }
 
-// everySite names the sites that have exact figures: the summary has theta_base, an auxiliary one, where Save names it.
+// everySite lists the sites with exact reference values. The summary includes the auxiliary theta_base if Save names
+// it.
 func everySite() []string { return []string{"mu", "tau", "theta", "theta_base"} }
 
-// compareWithExact does what TestEightSchools says.
+// compareWithExact makes the comparison that TestEightSchools describes.
 func compareWithExact(t *testing.T, cfg plan.Config, r *local.Result) {
 	t.Helper()
 	var want map[string]exact

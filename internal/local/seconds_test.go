@@ -25,8 +25,8 @@ func TestSecondsOfARun(t *testing.T) {
 	}
 }
 
-// TestTimesAfterKill: a run that was killed has the times that were noted last, and the counts of its blocks; a resumed one adds its own
-// times.
+// TestTimesAfterKill checks that a killed run has its last recorded times and the counts of its blocks, and that
+// resuming adds to the times.
 func TestTimesAfterKill(t *testing.T) {
 	dir := localtest.Run(t, localtest.Short(10))
 	whole, err := store.ReadRun(dir)
@@ -59,8 +59,8 @@ func TestTimesAfterKill(t *testing.T) {
 	}
 }
 
-// TestMaxTime: a run whose time is over ends in good order, with no error, and has the draws of one that never stopped once it was gone on
-// with as often as it takes.
+// TestMaxTime checks that a run that reaches its time limit stops without error, and that resuming it until it finishes
+// gives the draws of an uninterrupted run.
 func TestMaxTime(t *testing.T) {
 	cfg := localtest.Short(9)
 	cfg.Draws, cfg.Thin = 5000, 20

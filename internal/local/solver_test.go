@@ -14,7 +14,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestSolverThatGivesUpOnTheWay: a rate whose posterior reaches where the solver needs more steps than it may take, while chains start below.
+// TestSolverThatGivesUpOnTheWay has a rate whose posterior extends to where the solver exceeds its step limit, while
+// chains start below that.
 func TestSolverThatGivesUpOnTheWay(t *testing.T) {
 	for what, method := range map[string]ode.Method{"ode.DormandPrince gives up": ode.DormandPrince{MaxSteps: 60}, "": ode.Rosenbrock{}} {
 		m := plan.Model{Model: localtest.Bind(t, func(c *model.Context, d struct{}) {

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestStages: what takes longer than a moment is told, and that it has ended; what does not is not.
+// TestStages checks that the start and end of a slow stage are reported, and that a quick one is not.
 func TestStages(t *testing.T) {
 	var told []string
 	tell := func(text string, took time.Duration) {

@@ -7,7 +7,8 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 )
 
-// at returns a chain of 1000 transitions of warmup and 1000 of sampling that has made so many, with so many steps each in its phase.
+// at returns a chain with 1000 warmup and 1000 sampling transitions that has made the given number, at the given number
+// of steps per transition in its current phase.
 func at(transitions, steps int64) chainProgress {
 	c := chainProgress{Status: chain.Status{Warm: transitions >= 1000, Transitions: transitions, Warmup: 1000, Leapfrogs: steps * transitions}, target: 2000}
 	if c.Warm {
@@ -16,7 +17,8 @@ func at(transitions, steps int64) chainProgress {
 	return c
 }
 
-// TestStraggler: a chain that creeps is told from those of a posterior that takes many steps, and from ones that have only begun.
+// TestStraggler checks that a straggler is distinguished from chains whose posterior needs many steps, and from chains
+// that have only just started.
 func TestStraggler(t *testing.T) {
 	quick := at(1200, 7)
 	for name, c := range map[string]struct {

@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestSlow: a run is slow once it has gone on for some time, and will for some more.
+// TestSlow checks that a run counts as slow once it has run for a while and has a while left.
 func TestSlow(t *testing.T) {
 	for _, c := range []struct {
 		seconds, share float64
@@ -26,14 +26,14 @@ func TestSlow(t *testing.T) {
 	}
 }
 
-// TestManyRowsNote: of nuts with many rows, where surrogate can do without most passes over them.
+// TestManyRowsNote checks that the note is given for nuts on many rows, if surrogate could avoid most passes over them.
 func TestManyRowsNote(t *testing.T) {
 	type data struct{ X, Y tensor.Value }
 	logit := func(c *model.Context, d data) {
 		b := c.Sample("b", dist.Expand(dist.Normal(0, 1), 2))
 		c.Plate("row", d.X.Dim(0)).Observe("y", dist.BernoulliLogits(b.At(1).Mul(d.X).Add(b.At(0))), d.Y)
 	}
-	own := func(c *model.Context, d data) { // a number of its own for each row
+	own := func(c *model.Context, d data) { // one parameter per row
 		b := c.Plate("row", d.X.Dim(0)).Sample("b", dist.Normal(0, 1))
 		c.Plate("row", d.X.Dim(0)).Observe("y", dist.BernoulliLogits(b.Mul(d.X)), d.Y)
 	}

@@ -11,7 +11,8 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
-// TestTrial: of flows whose weights are uneven a run keeps one that takes a funnel away, and not one that changes nothing for chains.
+// TestTrial checks that among flows with uneven importance weights, a run keeps one that removes a funnel and rejects
+// one that does not help the chains.
 func TestTrial(t *testing.T) {
 	centred := plan.Model{Model: localtest.Bind(t, localtest.EightSchools, localtest.SchoolsData())}
 	for guide, m := range map[string]plan.Model{"coupling": centred, "normal": localtest.Schools(t)} {

@@ -12,8 +12,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// TestXLAPack compares 64 chains that XLA runs at once with the exact posterior, in one pack and, narrower packs beside it, in
-// more; nothing is lost, then or when the run is extended.
+// TestXLAPack compares 64 chains vectorised by XLA with the exact posterior, in one pack and in several including
+// narrower ones. No draws are lost, even when the run is extended.
 func TestXLAPack(t *testing.T) {
 	if err := xla.Built(); err != nil {
 		require.Skip(t, "xla", err.Error())

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestPackageComments: each package says in a comment what it is, in one file of it.
+// TestPackageComments checks that each package has a package comment, in exactly one file.
 func TestPackageComments(t *testing.T) {
 	commented := map[string][]string{} // by folder, the files that have a package comment
 	for _, f := range files(t) {
@@ -36,9 +36,9 @@ func TestPackageComments(t *testing.T) {
 	}
 }
 
-// TestDocComments: each exported name has a comment: types, functions, methods, and constants and variables singly or as
-// a group. Methods that implement a documented interface repeat none; so those of types that are not exported, and those
-// whose names an interface of this module declares.
+// TestDocComments checks that every exported type, function, method, constant and variable has a comment; constants and
+// variables may share their group's. Methods that implement a documented interface are exempt: those of unexported
+// types, and those whose names an interface of this module declares.
 func TestDocComments(t *testing.T) {
 	declared := interfaceMethods(t)
 	for _, f := range files(t) {
@@ -106,8 +106,8 @@ func exportedReceiver(d *ast.FuncDecl) bool {
 	}
 }
 
-// interfaceMethods returns the names of the methods that interfaces of this module declare, and of those of the standard
-// library whose meaning everybody knows.
+// interfaceMethods returns the method names declared by this module's interfaces and by well-known ones of the standard
+// library.
 func interfaceMethods(t *testing.T) map[string]bool {
 	out := map[string]bool{"String": true, "Error": true, "Unwrap": true, "MarshalJSON": true, "UnmarshalJSON": true, "Len": true, "Less": true, "Swap": true}
 	for _, f := range files(t) {

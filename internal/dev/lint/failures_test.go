@@ -6,10 +6,11 @@ import (
 	"testing"
 )
 
-// testName is a test or fuzz test as documents name them.
+// testName matches the name of a test or fuzz test in a document.
 var testName = regexp.MustCompile("`((?:Test|Fuzz)[A-Z]\\w*)`")
 
-// TestFailuresAreTested: each row of the table of docs/internals/failures.md names tests, and every test that the document names is there.
+// TestFailuresAreTested checks that each row of the table in docs/internals/failures.md names tests, and that every
+// test it names exists.
 func TestFailuresAreTested(t *testing.T) {
 	var doc string
 	declared := map[string]bool{}

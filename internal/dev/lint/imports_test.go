@@ -11,12 +11,12 @@ import (
 	"testing"
 )
 
-// everything stands in the table below packages that may import any of ours, and that none of the others may import.
+// everything marks, in the table, packages that may import any of ours and that none of the others may import.
 const everything = "*"
 
-// below says of each package, with its subpackages, which of ours stand directly below it. It may import those and what
-// stands below them, and nothing else of ours: dependencies point one way. A package that is in no row takes the row of
-// the nearest folder above it; a folder may not do without one.
+// below maps each package, with its subpackages, to our packages in the layer directly below. It may import those and
+// anything below them, and nothing else of ours, so dependencies point one way. A package without a row uses that of
+// its nearest parent folder; every folder must be covered by one.
 var below = map[string][]string{
 	"pkg":         {}, // digests of sources
 	"pkg/scalar":  {},
@@ -59,7 +59,8 @@ var below = map[string][]string{
 
 	"internal/frontend": {"internal/format", "internal/version/build", "pkg/gp", "pkg/ode", "pkg/regress"},
 
-	// Workers run a model's programs without the modelling language, so they have rows of their own, as has what they use.
+	// Workers run a model's programs without the modelling language, so they and their dependencies have their own
+	// rows.
 	"internal/sampler":           {"internal/sampler/job", "internal/sampler/engines", "internal/version", "pkg/model"},
 	"internal/sampler/engines":   {"pkg/engine"},
 	"internal/sampler/compiled":  {"pkg/engine"},
@@ -97,10 +98,11 @@ var below = map[string][]string{
 	"integration": {everything},
 	"bench":       {"integration", everything}, // whose posteriors are measured beside the peers
 
-	"bench/recipe": {}, // made-up data of a known formula, which an example has too
+	"bench/recipe": {}, // synthetic data from a known formula, also used by an example
 }
 
-// foreign says which modules of others a package, with its subpackages, imports. What is in no row imports none.
+// foreign lists the third-party modules that each package, with its subpackages, imports. A package without a row
+// imports none.
 var foreign = map[string][]string{
 	"pkg/diag":                             {"gonum.org/v1/gonum"},
 	"pkg/engine/native":                    {"golang.org/x/sys"},
@@ -130,7 +132,7 @@ var foreign = map[string][]string{
 // pure are the packages whose results depend on nothing but their arguments.
 var pure = []string{"pkg/scalar", "pkg/lanes", "pkg/tensor", "pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "pkg/lbfgs", "pkg/svi", "pkg/diag"}
 
-// impure are the packages of the standard library, with their subpackages, that pure ones do not import.
+// impure lists the standard library packages, with their subpackages, that pure packages must not import.
 var impure = []string{"net", "os", "time", "log/slog", "sync"}
 
 // generators are commands within pure packages that write their source code.
@@ -145,7 +147,7 @@ type pkg struct {
 // packages returns the packages of the module.
 func packages(t *testing.T) []pkg {
 	t.Helper()
-	files(t) // so that go test takes a result from its cache only while the source is the same
+	files(t) // invalidates go test's cached result when the source changes
 	all, err := list()
 	if err != nil {
 		t.Fatal(err)
@@ -176,7 +178,7 @@ var list = sync.OnceValues(func() ([]pkg, error) {
 	return all, nil
 })
 
-// local returns the folder of a package of ours, "" for another's.
+// local returns the folder of one of our packages, or "" for a third-party one.
 func local(importPath string) string {
 	if importPath == module {
 		return "."
@@ -188,7 +190,7 @@ func local(importPath string) string {
 	return path
 }
 
-// TestImportDirection: a package imports only what stands below it.
+// TestImportDirection checks that a package imports only from lower layers.
 func TestImportDirection(t *testing.T) {
 	for _, p := range packages(t) {
 		from := rowOf(p.path)
@@ -265,7 +267,7 @@ func rowOf(path string) string {
 	return best
 }
 
-// reaches reports whether the row to stands below the row from, at any depth.
+// reaches reports whether the row to is below the row from, at any depth.
 func reaches(from, to string) bool {
 	for _, next := range below[from] {
 		if next == everything {
@@ -278,7 +280,7 @@ func reaches(from, to string) bool {
 	return false
 }
 
-// within reports whether path is key or in a folder of it; the root has no folders.
+// within reports whether path is key or below it. The root contains only itself.
 func within(path, key string) bool {
 	return path == key || key != "." && strings.HasPrefix(path, key+"/")
 }
@@ -287,7 +289,7 @@ func withinAny(path string, keys []string) bool {
 	return slices.ContainsFunc(keys, func(key string) bool { return within(path, key) })
 }
 
-// TestForeignImports: modules of others are imported where the table says so.
+// TestForeignImports checks that third-party modules are imported only where the table allows.
 func TestForeignImports(t *testing.T) {
 	for _, p := range packages(t) {
 		for _, i := range p.imports {
@@ -305,7 +307,7 @@ func TestForeignImports(t *testing.T) {
 	}
 }
 
-// TestPureImports: pure packages see no clock, file or network, and lock nothing.
+// TestPureImports checks that pure packages use no clock, file, network or lock.
 func TestPureImports(t *testing.T) {
 	for _, p := range packages(t) {
 		if !withinAny(p.path, pure) || slices.Contains(generators, p.path) {
@@ -319,7 +321,8 @@ func TestPureImports(t *testing.T) {
 	}
 }
 
-// TestKernelsMeetAdaptation: one package joins kernels and adaptation, and kernels know nothing of it.
+// TestKernelsMeetAdaptation checks that only one package combines kernels and adaptation, and that kernels do not
+// depend on it.
 func TestKernelsMeetAdaptation(t *testing.T) {
 	for _, p := range packages(t) {
 		both := slices.Contains(p.imports, module+"/pkg/kernels") && slices.Contains(p.imports, module+"/pkg/adapt")
@@ -329,7 +332,7 @@ func TestKernelsMeetAdaptation(t *testing.T) {
 	}
 }
 
-// TestHiddenRandomness: no program draws random numbers but those of pkg/rng.
+// TestHiddenRandomness checks that pkg/rng is the only source of random numbers.
 func TestHiddenRandomness(t *testing.T) {
 	for _, p := range packages(t) {
 		if withinAny(p.path, []string{"pkg/engine/enginetest", "integration", "bench"}) {

@@ -10,18 +10,18 @@ import (
 	"testing"
 )
 
-// heavy are packages that a user's program does without, each with those below it: after every edit of a model it is linked anew, with all that
-// it imports (ADR 0016).
+// heavy lists the packages, with their subpackages, that a user's program must not import: it is relinked with all its
+// imports after every edit of a model (ADR 0016).
 var heavy = []string{
 	"github.com/nats-io/nats-server/v2", "github.com/hashicorp/raft", "go.etcd.io/bbolt", "github.com/prometheus/client_golang",
 	"google.golang.org/protobuf", "github.com/apache/arrow-go/v18", "github.com/gomlx",
 	module + "/examples",
 }
 
-// TestUserProgram: what a user's program imports has nothing that only a coordinator needs, and no C code, which would leave the linking to a C
-// compiler.
+// TestUserProgram checks that a user's program imports no coordinator-only code, and no C code, which would require
+// external linking.
 func TestUserProgram(t *testing.T) {
-	files(t) // so that go test takes a result from its cache only while the source is the same
+	files(t) // invalidates go test's cached result when the source changes
 	cmd := exec.Command("go", "list", "-deps", "-json=ImportPath,Standard,CgoFiles", ".")
 	cmd.Dir, cmd.Env = root, append(os.Environ(), "CGO_ENABLED=1")
 	out, err := cmd.Output()
@@ -53,8 +53,8 @@ func TestUserProgram(t *testing.T) {
 // mostPackages is a little above the count for a program that imports the whole library, with its Stan front end.
 const mostPackages = 455
 
-// TestDeadCode: nothing in a user's program calls methods by names that are made while it runs, as text/template does. With one such call the linker
-// keeps each method of each type.
+// TestDeadCode checks that nothing in a user's program looks up methods by names computed at run time, as text/template
+// does. One such call makes the linker keep every method of every type.
 func TestDeadCode(t *testing.T) {
 	if named := reflected(t, ownProgram(t)); len(named) > 0 {
 		t.Errorf("these look up methods by name, for which a user's program has all methods of all types: %v", named)
@@ -69,7 +69,7 @@ func TestDeadCode(t *testing.T) {
 	}
 }
 
-// ownProgram returns the source of what drey init writes.
+// ownProgram returns the source that drey init writes.
 func ownProgram(t *testing.T) string {
 	text, err := os.ReadFile(filepath.Join(root, "internal/cli/skeleton/main.go.txt"))
 	if err != nil {
@@ -82,7 +82,7 @@ func ownProgram(t *testing.T) string {
 	return path
 }
 
-// reflected returns the functions of a program that look up methods by name, as the linker tells.
+// reflected returns the functions of a program that look up methods by name, according to the linker.
 func reflected(t *testing.T, source string) []string {
 	t.Helper()
 	cmd := exec.Command("go", "build", "-o", filepath.Join(t.TempDir(), "program"), "-ldflags=-s -w -dumpdep", source)

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestReadme: the Go code in README.md stands in the Example of package drey, which is compiled and run, in the package's comment, or in
-// the module that drey init writes.
+// TestReadme checks that the Go code in README.md appears in package drey's Example, which is compiled and run, in its
+// package comment, or in the module that drey init writes.
 func TestReadme(t *testing.T) {
 	const module = "internal/cli/skeleton/main.go.txt"
 	sources := map[string]string{}
@@ -49,7 +49,7 @@ func TestReadmeFigures(t *testing.T) {
 	}
 }
 
-// flush removes indentation and comment signs from the beginnings of lines.
+// flush strips leading indentation and comment markers from each line.
 func flush(text string) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// maxLines is the length at which a file of Go must be split.
+// maxLines is the length at which a Go file must be split.
 const maxLines = 700
 
 func TestFileLength(t *testing.T) {
@@ -18,7 +18,7 @@ func TestFileLength(t *testing.T) {
 	}
 }
 
-// unwanted are what no text of the tree has; the patterns do not match themselves.
+// unwanted lists patterns that no file in the tree may contain. The patterns do not match themselves.
 var unwanted = []struct {
 	pattern *regexp.Regexp
 	what    string
@@ -42,7 +42,7 @@ func TestUnwantedText(t *testing.T) {
 	}
 }
 
-// maxRecipe is the number of lines that a Make target may have: what is longer is a program.
+// maxRecipe limits the lines of a Make recipe. Anything longer belongs in a program.
 const maxRecipe = 3
 
 // targets are the Make targets that people and CI rely on.

@@ -12,19 +12,19 @@ import (
 	"testing"
 )
 
-// root is the directory of the module, from this package's.
+// root is the module's directory, relative to this package.
 const root = "../../.."
 
 // module is the module's path.
 const module = "github.com/drey-sampler/drey"
 
-// textFile is a file of the tree that is no binary.
+// textFile is a non-binary file in the tree.
 type textFile struct {
 	path string // from the root, with slashes
 	text []byte
 }
 
-// files returns the text files of the tree, without what git does not track: folders with a dot, and those of .gitignore.
+// files returns the tree's text files, skipping what git does not track: dot folders and those in .gitignore.
 func files(t *testing.T) []textFile {
 	t.Helper()
 	var out []textFile
@@ -62,14 +62,14 @@ func files(t *testing.T) []textFile {
 	return out
 }
 
-// inTestdata reports whether a file is data of a test.
+// inTestdata reports whether a file is test data.
 func (f textFile) inTestdata() bool { return strings.Contains("/"+f.path, "/testdata/") }
 
 func (f textFile) isGo() bool { return strings.HasSuffix(f.path, ".go") && !f.inTestdata() }
 
 func (f textFile) isTest() bool { return strings.HasSuffix(f.path, "_test.go") }
 
-// folder returns the folder of a file from the root, "." for the root.
+// folder returns a file's folder relative to the root, or "." for the root.
 func (f textFile) folder() string {
 	dir, _, ok := cutLast(f.path)
 	if !ok {

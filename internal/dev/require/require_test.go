@@ -25,7 +25,7 @@ func TestRequired(t *testing.T) {
 	}
 }
 
-// recorder is a testing.TB that only notes which way a test ended.
+// recorder is a testing.TB that only records how a test ended.
 type recorder struct {
 	testing.TB
 	failed, skipped bool

@@ -163,7 +163,7 @@ func recordsOf(t *testing.T, order endian.Endianness) (*lib.Schema, []lib.Record
 	return schema, out
 }
 
-// value returns what a row has, in the library's notation; false if it is null.
+// value returns a row's value in the library's notation, or false if it is null.
 func value(t lib.DataType, part, row int) (string, bool) {
 	if row == 3 && part == 1 {
 		return "", false
@@ -180,7 +180,8 @@ func value(t lib.DataType, part, row int) (string, bool) {
 	return "", false
 }
 
-// TestRead: what the Arrow project's library writes is read, as a file and as a stream, compressed and not, whatever stands beside it.
+// TestRead checks that the Arrow library's output is read, as a file and as a stream, compressed or not, whatever other
+// columns it has.
 func TestRead(t *testing.T) {
 	schema, records := recordsOf(t, endian.LittleEndian)
 	for name, options := range map[string][]ipc.Option{"plain": nil, "zstd": {ipc.WithZstd()}, "lz4": {ipc.WithLZ4()}} {
@@ -270,7 +271,7 @@ func show(t *testing.T, a *Array, i int) string {
 	return "[" + string(bytes.TrimPrefix(out, []byte(","))) + "]"
 }
 
-// TestBigEndian: numbers of a file of such a machine are turned round.
+// TestBigEndian checks that the numbers of a big-endian file are byte-swapped.
 func TestBigEndian(t *testing.T) {
 	schema, records := recordsOf(t, endian.BigEndian)
 	slices.Reverse(records[0].Column(0).Data().Buffers()[1].Bytes()[:2])
@@ -292,7 +293,7 @@ func TestBigEndian(t *testing.T) {
 	}
 }
 
-// TestDamage changes and cuts files: what comes is an error or a batch, never a panic.
+// TestDamage checks that corrupted and truncated files give an error or a batch, never a panic.
 func TestDamage(t *testing.T) {
 	schema, records := recordsOf(t, endian.LittleEndian)
 	var b bytes.Buffer
@@ -332,7 +333,7 @@ func readAlone(data []byte) {
 	}
 }
 
-// little is room for what a test unpacks.
+// little is the memory budget for decompression in tests.
 func little(n int64) error {
 	if n > 1<<20 {
 		return errors.New("no room")
@@ -358,7 +359,7 @@ func read(data []byte) error {
 	return err
 }
 
-// TestEndlessDictionary: what takes no place in a file may claim any length.
+// TestEndlessDictionary covers a dictionary that takes no space in the file, and so can claim any length.
 func TestEndlessDictionary(t *testing.T) {
 	for _, kind := range []Kind{Null, Struct, FixedList} {
 		var d dictionary

@@ -16,7 +16,8 @@ import (
 
 var update = flag.Bool("update", false, "write the golden file anew")
 
-// sample has each kind of array: names of groups, matrices, truth values, texts, no elements, names with marks.
+// sample has each kind of array: group labels, matrices, booleans, strings, empty arrays and names with special
+// characters.
 func sample() []Group {
 	posterior := Group{Name: "posterior"}
 	posterior.Add(store.Site{Name: "mu", DType: store.F64}, drawn, []int{2, 3}, Floats([]float64{1, 2, 3, 4, math.Inf(1), math.NaN()}))
@@ -76,7 +77,7 @@ func floats(x ...float64) []byte {
 	return b.Bytes()
 }
 
-// TestShort: an array that writes too little is an error, not a file whose arrays are those of their neighbours.
+// TestShort checks that an array that writes too little is an error, not a file with misaligned arrays.
 func TestShort(t *testing.T) {
 	g := Group{Name: "posterior"}
 	g.Add(store.Site{Name: "x", DType: store.F64}, nil, []int{3}, Floats([]float64{1}))

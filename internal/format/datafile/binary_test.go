@@ -113,7 +113,7 @@ func TestBinaryRefusals(t *testing.T) {
 	}
 }
 
-// TestDamagedNumpy cuts and changes .npy files: an error or an array, never a panic.
+// TestDamagedNumpy checks that truncated and corrupted .npy files give an error or an array, never a panic.
 func TestDamagedNumpy(t *testing.T) {
 	whole, err := os.ReadFile("testdata/f8_fortran.npy")
 	if err != nil {

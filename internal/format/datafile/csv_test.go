@@ -58,7 +58,7 @@ func TestRowsAreThoseOfPackageCSV(t *testing.T) {
 	}
 }
 
-// told returns all that columns have, as text.
+// told returns the full contents of columns as text.
 func told(cols Columns, err error) string {
 	var b strings.Builder
 	fmt.Fprintln(&b, err)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A number with both marks can be read in one way: the last one is the decimal mark.
+// A number with both separators is unambiguous: the last one is the decimal mark.
 func TestBothMarks(t *testing.T) {
 	for text, want := range map[string][]float64{
 		"x,y\n511.6,1\n\"1,552.1\",2\n":          {511.6, 1552.1},
@@ -32,7 +32,7 @@ func TestBothMarks(t *testing.T) {
 	}
 }
 
-// What is no number is told with what to do about it.
+// The error for a cell that is not a number says how to fix it.
 func TestNoNumbers(t *testing.T) {
 	for text, want := range map[string]string{
 		"x,y\n\"1,552\",1\n\"2,512\",1\n": `row 1 (line 2): the mark in "1,552" could be a decimal mark or a thousands separator: --decimal comma or --decimal point says which it is`,
@@ -53,7 +53,7 @@ func TestNoNumbers(t *testing.T) {
 	}
 }
 
-// Numbers that are text in a workbook are converted there: --decimal is for tables of text.
+// Numbers stored as text in a workbook must be converted there: --decimal applies only to text files.
 func TestTextInWorkbook(t *testing.T) {
 	c := Column{Name: "x", Shape: []int{2}, Strings: []string{"1,552", "1,677"}, File: "d.XLSX"}
 	if _, err := c.Float64s(); err == nil || !strings.Contains(err.Error(), `"1,552" could be a decimal mark or a thousands separator: it is text in the workbook`) {

@@ -43,7 +43,7 @@ func workbook(t *testing.T, formats []string, sheet string) []byte {
 	return b.Bytes()
 }
 
-// TestExcelTimes: a number is what its format shows, to the time of the day.
+// TestExcelTimes checks that a number is read as its format displays it, including the time of day.
 func TestExcelTimes(t *testing.T) {
 	for _, c := range []struct{ format, number, want string }{
 		{"yyyy-mm-dd hh:mm", "45382.586921296294", "2024-03-31 14:05:10"},
@@ -91,7 +91,7 @@ func TestExcelPaddedNumbers(t *testing.T) {
 	}
 }
 
-// TestExcelCodes: a number in a cell of text is a name as well, as it is written.
+// TestExcelCodes checks that a number in a text cell also serves as a label, spelled as written.
 func TestExcelCodes(t *testing.T) {
 	row := func(line int, code, version string) string {
 		return fmt.Sprintf(`<row r="%d"><c r="A%[1]d" t="inlineStr"><is><t>%[2]s</t></is></c><c r="B%[1]d" t="inlineStr"><is><t>%[3]s</t></is></c><c r="C%[1]d"><v>7</v></c></row>`, line, code, version)

@@ -20,7 +20,8 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 )
 
-// TestRoom: a small file of 1,000,000 zeros, 8 MB unpacked, is read where there is room and refused where there isn't.
+// TestRoom checks that a small file of 1,000,000 zeros, 8 MB uncompressed, is read if there is enough memory and
+// rejected otherwise.
 func TestRoom(t *testing.T) {
 	zeros := make([]float64, 1_000_000)
 	for name, data := range map[string][]byte{
@@ -48,7 +49,7 @@ func TestRoom(t *testing.T) {
 	}
 }
 
-// TestRoomForLargeText: of a file that isn't in memory only the numbers count.
+// TestRoomForLargeText checks that only the parsed numbers of a streamed file count against the memory limit.
 func TestRoomForLargeText(t *testing.T) {
 	defer func(old int) { largeText = old }(largeText)
 	largeText = 1 << 20
@@ -66,7 +67,7 @@ func TestRoomForLargeText(t *testing.T) {
 	}
 }
 
-// TestGrowth: what grows a thousandfold is refused long before memory ends.
+// TestGrowth checks that a file that decompresses a thousandfold is rejected long before memory runs out.
 func TestGrowth(t *testing.T) {
 	withMemory(t, 1<<50)
 	old := freeGrowth

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/arrow"
 )
 
-// TestPartial: a column of which some elements are missing stands for an error, and has the others beside it.
+// TestPartial checks that a column with missing elements carries an error, along with the elements that are present.
 func TestPartial(t *testing.T) {
 	gap := math.NaN()
 	for _, c := range []struct {
@@ -48,7 +48,7 @@ func TestPartial(t *testing.T) {
 	}
 }
 
-// TestPartialTexts: so it is with names and dates, which may begin anywhere.
+// TestPartialTexts does the same for labels and dates, which may start in any row.
 func TestPartialTexts(t *testing.T) {
 	defer func(first, others int) { firstChunkSize, chunkSize = first, others }(firstChunkSize, chunkSize)
 	for _, c := range []struct {
@@ -82,7 +82,7 @@ func sameNumbers(got, want []float64) bool {
 	return slices.EqualFunc(got, want, func(x, y float64) bool { return x == y || x != x && y != y })
 }
 
-// TestNulls: so it is with nulls in batches of an Arrow file.
+// TestNulls does the same for nulls in the batches of an Arrow file.
 func TestNulls(t *testing.T) {
 	gap := math.NaN()
 	whole := arrow.Field{Name: "y", Type: arrow.Type{Kind: arrow.Int, Bits: 64}}
@@ -110,7 +110,8 @@ func TestNulls(t *testing.T) {
 	}
 }
 
-// TestPartialParts: a table in several files has the elements of all, where one of them lacks some, or all, of a column; so it is part by part.
+// TestPartialParts checks that a multi-file table has the elements of all files if one lacks some or all of a column,
+// also when read in parts.
 func TestPartialParts(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{

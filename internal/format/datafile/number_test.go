@@ -25,7 +25,7 @@ func anyNumber(rng *rand.Rand) string {
 	return s
 }
 
-// hard are numbers in the middle of two doubles, or as near to it as 19 digits can be, and what is just beside them.
+// hard has numbers halfway between two doubles, or as close as 19 digits allow, and their neighbours.
 func hard(rng *rand.Rand) string {
 	x := math.Float64frombits(uint64(1023+rng.IntN(120)-60)<<52 | rng.Uint64()>>12)
 	s := strconv.FormatFloat((x+math.Nextafter(x, math.Inf(1)))/2, 'e', 18, 64)

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestAmounts: numbers as people type them, with what stands beside them. Who wants names has the texts.
+// TestAmounts parses numbers with currencies, units and separators. The original text remains available as labels.
 func TestAmounts(t *testing.T) {
 	for _, c := range []struct {
 		cells []string
@@ -33,7 +33,7 @@ func TestAmounts(t *testing.T) {
 	}
 }
 
-// TestUncertainAmounts: what may be another number is an error that names the cell.
+// TestUncertainAmounts checks that an ambiguous number is an error that names the cell.
 func TestUncertainAmounts(t *testing.T) {
 	for _, c := range []struct {
 		cells []string
@@ -58,7 +58,7 @@ func TestUncertainAmounts(t *testing.T) {
 	}
 }
 
-// TestCodes: a number that begins with zeros is a number, and a name that has them.
+// TestCodes checks that a number with leading zeros is read as a number, and keeps the zeros as a label.
 func TestCodes(t *testing.T) {
 	defer func(first, others int) { firstChunkSize, chunkSize = first, others }(firstChunkSize, chunkSize)
 	gap := math.NaN()
@@ -84,7 +84,7 @@ func TestCodes(t *testing.T) {
 	}
 }
 
-// TestBlanksAroundQuotes: people write them after commas.
+// TestBlanksAroundQuotes covers the spaces that people type after commas.
 func TestBlanksAroundQuotes(t *testing.T) {
 	for _, text := range []string{
 		"\"x\", \"y\"\n\"a\", 1\n\"b, c\", 2\n", "\"x\" , \"y\"\r\n\"a\" , \"1\"\r\n  \"b, c\"  ,  \"2\"  \r\n", "x; y\n \"a\"; 1\n \"b, c\" ; 2\n", "x, y\n \"a\", 1\n \"b, c\", 2",

@@ -25,7 +25,7 @@ func writeParts(t *testing.T, parts map[string]string) string {
 	return dir
 }
 
-// TestPartitions: folders called year=2024 hold the rows of that year, all at once as part by part.
+// TestPartitions checks that a folder named year=2024 holds that year's rows, whether read at once or in parts.
 func TestPartitions(t *testing.T) {
 	dir := writeParts(t, map[string]string{
 		"year=2024/city=Bad%20Ischl/day=2024-03-31/open=true/share=0.5/of=__HIVE_DEFAULT_PARTITION__/data_0.csv": "y\n1\n2\n",
@@ -89,7 +89,7 @@ func TestWrongPartitions(t *testing.T) {
 	}
 }
 
-// TestDelta: of a Delta table the files that its log counts are read, whichever way they are named.
+// TestDelta checks that the files listed in a Delta table's log are read, however they are named.
 func TestDelta(t *testing.T) {
 	first := `{"metaData": {}}` + "\n" + `{"add": {"path": "g=a%2520b/1.csv", "deletionVector": null}}` + "\n" + `{"add": {"path": "g=c/2.csv"}}` + "\n"
 	second := `{"remove": {"path": "g=c/2.csv"}}` + "\n" + `{"add": {"path": "g=c/3.csv"}}` + "\n"

@@ -22,7 +22,7 @@ func readText(t *testing.T, name, text string) (Columns, error) {
 	return Read(path)
 }
 
-// problem returns what is wrong with a file, or with its first column that can't be used.
+// problem returns the error of a file, or of its first unusable column.
 func problem(cols Columns, err error) error {
 	for i := range cols {
 		if err == nil {
@@ -209,7 +209,7 @@ func TestCSV(t *testing.T) {
 	sameColumns(t, "no rows", empty, Columns{f64("x", []int{0}), f64("y", []int{0})})
 }
 
-// TestDialects: the same figures as R, Excel and others write them.
+// TestDialects reads the same data as written by R, Excel and others.
 func TestDialects(t *testing.T) {
 	want := Columns{f64("y", []int{3}, 1.5, -2e-5, 3), i64("n;m", []int{3}, 1, 2, 3), {Name: "who", Shape: []int{3}, Strings: []string{"a, b", "c", "1.2.2020"}}}
 	for name, text := range map[string]string{

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// TestStataNames: value labels and dates are what numbers stand for, which stay there. pandas wrote the files.
+// TestStataNames checks that value labels and dates are decoded, and that the underlying numbers are kept. pandas wrote
+// the files.
 func TestStataNames(t *testing.T) {
 	months := []string{"2024-07-01", "1959-07-01", "1960-01-01"}
 	want := map[string][]string{
@@ -47,7 +48,7 @@ func TestStataNames(t *testing.T) {
 	}
 }
 
-// TestDamagedStata cuts and changes a file: an error or columns, never a panic.
+// TestDamagedStata checks that a truncated or corrupted file gives an error or columns, never a panic.
 func TestDamagedStata(t *testing.T) {
 	for _, version := range []int{114, 117} {
 		whole, err := os.ReadFile(fmt.Sprintf("testdata/groups-%d.dta", version))

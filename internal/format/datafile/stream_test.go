@@ -33,7 +33,7 @@ func largeFile(rng *rand.Rand) string {
 	return []string{"", "", "\ufeff", "A title" + end}[rng.IntN(4)] + strings.Join(rows, end) + []string{"", end}[rng.IntN(2)]
 }
 
-// TestLargeFilesAreReadAlike: a file that is read piece by piece gives what one does that is in memory.
+// TestLargeFilesAreReadAlike checks that streaming a file gives the same result as reading it from memory.
 func TestLargeFilesAreReadAlike(t *testing.T) {
 	defer func(large, head, long, first, others int) {
 		largeText, headText, longRow, firstChunkSize, chunkSize = large, head, long, first, others

@@ -67,7 +67,8 @@ func numbers(n int, of func(i int) uint64) []byte {
 	return b
 }
 
-// writeParquet writes a file with a column x of floats and one n of integers, in groups of so many rows, whose numbers begin with from.
+// writeParquet writes a file with a float column x and an integer column n, in row groups of the given size. Values
+// start at from.
 func writeParquet(t *testing.T, path string, from int, groups ...int) {
 	t.Helper()
 	f, err := os.Create(path)
@@ -94,7 +95,7 @@ func writeParquet(t *testing.T, path string, from int, groups ...int) {
 	}
 }
 
-// writeArrow writes a file with a column x of integers and one word of texts.
+// writeArrow writes a file with an integer column x and a string column word.
 func writeArrow(t *testing.T, path string, batches ...[]string) {
 	t.Helper()
 	f, err := os.Create(path)
@@ -117,7 +118,8 @@ func writeArrow(t *testing.T, path string, batches ...[]string) {
 	}
 }
 
-// TestPartsOfTables: the parts of a table are together what Read returns, of one file and of several, whatever their columns have.
+// TestPartsOfTables checks that a table's parts add up to what Read returns, for one file and for several, whatever
+// their columns hold.
 func TestPartsOfTables(t *testing.T) {
 	dir := t.TempDir()
 	at := func(name string) string { return filepath.Join(dir, name) }
@@ -174,7 +176,8 @@ func TestOpenRefuses(t *testing.T) {
 	}
 }
 
-// TestStretches: a file of text that is read in stretches has what it has as a whole, wherever they end.
+// TestStretches checks that reading a text file in chunks gives the same result as reading it whole, wherever the
+// chunks end.
 func TestStretches(t *testing.T) {
 	defer func(large, head, long, first, others int, stretch int64) {
 		largeText, headText, longRow, firstChunkSize, chunkSize, segmentSize = large, head, long, first, others, stretch

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestOrdinaryFiles reads the same figures as R, Excel, pandas, Stata and others save them.
+// TestOrdinaryFiles reads the same data as saved by R, Excel, pandas, Stata and others.
 func TestOrdinaryFiles(t *testing.T) {
 	entries, err := os.ReadDir("testdata/tables")
 	if err != nil {
@@ -38,7 +38,7 @@ func TestOrdinaryFiles(t *testing.T) {
 	}
 }
 
-// TestTableText: what files of text have beside their figures.
+// TestTableText covers what text files contain besides their data.
 func TestTableText(t *testing.T) {
 	y := Columns{i64("y", []int{2}, 1, 2)}
 	xy := Columns{i64("x", []int{2}, 3, 4), f64("y", []int{2}, 1.5, 2)}
@@ -99,7 +99,8 @@ func TestTableText(t *testing.T) {
 	}
 }
 
-// TestUnusableColumns: what is wrong with one column is an error for who asks for it, and says where.
+// TestUnusableColumns checks that a bad column is an error only when it is requested, and that the error gives the
+// location.
 func TestUnusableColumns(t *testing.T) {
 	for _, c := range []struct{ file, text, want string }{
 		{"d.csv", "ok,y\n1,NA\n2,3\n3,\n", `d.csv:2: row 1, column y: the cell is missing ("NA"), 2 of 3 in all`},
@@ -133,7 +134,7 @@ func TestUnusableColumns(t *testing.T) {
 	}
 }
 
-// TestAmbiguousText: what can be read in two ways is not read.
+// TestAmbiguousText checks that ambiguous text is rejected.
 func TestAmbiguousText(t *testing.T) {
 	for _, c := range []struct{ file, text, want string }{
 		{"d.tsv", "x\ty\n1,234\t5\n5,678\t6\n", `d.tsv:2: the comma of "1,234" could be a decimal comma or a thousands separator`},
@@ -150,7 +151,7 @@ func TestAmbiguousText(t *testing.T) {
 	sameColumns(t, "semicolons", cols, Columns{f64("x", []int{2}, 1.234, 5.678), i64("y", []int{2}, 5, 6)})
 }
 
-// TestParts: the rows of several files in the order of their numbers.
+// TestParts checks that the rows of several files follow the files' numeric order.
 func TestParts(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{"p10.csv": "y,x,s\n3.5,5,a\n", "p2.csv": "x,y\n3,1\n4,2\n", "p1.csv": "x,y\n", ".hidden": "", "_SUCCESS": ""} {
@@ -176,7 +177,7 @@ func TestParts(t *testing.T) {
 	}
 }
 
-// TestPipe: what has no name is of the kind that it looks like.
+// TestPipe checks that the format of unnamed input is detected from its content.
 func TestPipe(t *testing.T) {
 	files, err := filepath.Glob("testdata/tables/schools*.*")
 	if err != nil || len(files) == 0 {
@@ -195,7 +196,7 @@ func TestPipe(t *testing.T) {
 	}
 }
 
-// TestDamagedTables cuts and changes files: an error or columns, never a panic.
+// TestDamagedTables checks that truncated and corrupted files give an error or columns, never a panic.
 func TestDamagedTables(t *testing.T) {
 	for _, c := range []struct {
 		file  string

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestTotal: a last row of sums is left out, and one that is only called so is told of.
+// TestTotal checks that a final row of totals is dropped, and that a row that is merely labelled as such gets a note.
 func TestTotal(t *testing.T) {
 	for _, c := range []struct {
 		text  string
@@ -35,7 +35,7 @@ func TestTotal(t *testing.T) {
 	}
 }
 
-// TestExcelRows: an empty row is space, a title stands above, and what is beside the table has no name.
+// TestExcelRows checks that empty rows, a title above the table and unnamed cells beside it are ignored.
 func TestExcelRows(t *testing.T) {
 	sheet := ""
 	for line, cells := range map[int]string{2: "Sales of 2024", 4: "city|n", 5: "Linz|3||a remark", 7: "Wien|4", 8: "Total|7"} {

@@ -53,7 +53,7 @@ func TestTypes(t *testing.T) {
 	}
 }
 
-// TestDecimals: a decimal is the number that its digits are as a text.
+// TestDecimals checks that a decimal has the same value as its digits parsed as text.
 func TestDecimals(t *testing.T) {
 	for _, x := range []string{"0", "1", "-1", "127", "-128", "128", "10000001", "9007199254740993", "-9223372036854775808", "9223372036854775807", "9223372036854775808", "-99999999999999999999999999999999999999"} {
 		n, _ := new(big.Int).SetString(x, 10)
@@ -79,7 +79,7 @@ func TestDecimals(t *testing.T) {
 	}
 }
 
-// TestEndlessNulls: a column of nulls takes no place in an Arrow file, and may claim any length.
+// TestEndlessNulls covers a column of nulls, which takes no space in an Arrow file and so can claim any length.
 func TestEndlessNulls(t *testing.T) {
 	null := arrow.Field{Name: "y", Type: arrow.Type{Kind: arrow.Null}}
 	table := newArrowTable(&arrow.Schema{Fields: []arrow.Field{null}})

@@ -16,13 +16,13 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 )
 
-// values are what a column of the tests has, with levels; as the Arrow project's library takes them.
+// values holds a test column's values and levels, in the form that the Arrow library takes.
 type values struct {
 	of       any // a slice of a type of that library
 	def, rep []int16
 }
 
-// made returns n places for values of a type. In optional ones some are not there; in repeated ones lists have 0 to 3 elements.
+// made returns n entries of a type. Some optional entries are null, and repeated ones are lists of 0 to 3 elements.
 func made(t Type, repetition parquet.Repetition, n int, random *rand.Rand) values {
 	var out values
 	present := 0
@@ -68,7 +68,7 @@ func made(t Type, repetition parquet.Repetition, n int, random *rand.Rand) value
 	return out
 }
 
-// lengthOf returns the length of a type's values, -1 where nothing has to say it.
+// lengthOf returns the length of a fixed-length type's values, or -1 for other types.
 func lengthOf(t Type) int {
 	if t == FixedLenByteArray {
 		return 5
@@ -84,7 +84,7 @@ func fill[T any](n int, f func(int) T) []T {
 	return out
 }
 
-// flat returns values as pages have them.
+// flat returns values in the layout of pages.
 func (v *values) flat() (fixed []byte, texts []string) {
 	switch x := v.of.(type) {
 	case []bool:
@@ -151,7 +151,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// TestReadsAll: what the Arrow project's library writes is read, in each encoding, codec and version of pages.
+// TestReadsAll checks that the Arrow library's output is read in every encoding, codec and page version.
 func TestReadsAll(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	plain, dictionary := parquet.Encodings.Plain, parquet.Encodings.RLEDict
@@ -187,7 +187,8 @@ func TestReadsAll(t *testing.T) {
 	}
 }
 
-// TestFixedPrefixes: the Arrow project's library doesn't write values of one length with the beginning of the one before, but texts.
+// TestFixedPrefixes reads delta-encoded fixed-length values. The Arrow library uses that encoding only for strings, so
+// the test changes the type of a string column.
 func TestFixedPrefixes(t *testing.T) {
 	texts := []parquet.ByteArray{[]byte("aabb"), []byte("aacc"), []byte("aacc"), []byte("bacc")}
 	b := theirs(t, ByteArray, parquet.Repetitions.Required, values{of: texts}, parquet.WithDictionaryDefault(false), parquet.WithEncoding(parquet.Encodings.DeltaByteArray))
@@ -248,7 +249,7 @@ func reads(t *testing.T, what string, b []byte, want values) {
 	}
 }
 
-// TestWrites: the Arrow project's library reads what is written, with the extremes of keys.
+// TestWrites checks that the Arrow library reads our output, including the minimum and maximum of keys.
 func TestWrites(t *testing.T) {
 	columns := []Column{
 		{Name: "key", Type: Int32, Key: true}, {Name: "x", Type: Double}, {Name: "u", Type: Int64, Bits: 64}, {Name: "s", Type: Int32, Bits: 8},
@@ -342,7 +343,7 @@ func all[T any](t *testing.T, read func(int64, []T, []int16, []int16) (int64, in
 	return out
 }
 
-// FuzzRead: a damaged file is an error or has other values, and neither a crash nor the end of memory.
+// FuzzRead checks that a damaged file gives an error or different values, never a crash or memory exhaustion.
 func FuzzRead(f *testing.F) {
 	var b bytes.Buffer
 	w, err := NewWriter(&b, []Column{{Name: "x", Type: Double}, {Name: "k", Type: Int64, Key: true}, {Name: "b", Type: Boolean}}, "")

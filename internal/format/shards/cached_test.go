@@ -20,7 +20,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// all returns the elements of a table's columns, read by several at once.
+// all returns the elements of a table's columns, read concurrently.
 func all(t *testing.T, table shards.Table) [][]byte {
 	t.Helper()
 	parts := make([][][]byte, shards.Count(table))
@@ -76,7 +76,7 @@ func TestKeptIsWhatItWas(t *testing.T) {
 	}
 }
 
-// TestPick: single rows are those of the table, from memory, from a file, and from elsewhere.
+// TestPick checks that picked rows match the table, whether it is in memory, in a file or remote.
 func TestPick(t *testing.T) {
 	const rows = shards.Bundle*shards.Size + 5
 	want := columns(rows)
@@ -150,7 +150,7 @@ func ofLine(c *model.Context, d line) {
 	c.Plate("row", d.X.Dim(0)).Observe("x", dist.Normal(b, 1), d.X)
 }
 
-// TestFilesAreWhatMemoryHas: rows that are read from files part by part are those that a model has in memory.
+// TestFilesAreWhatMemoryHas checks that rows read from files in parts equal those that a model has in memory.
 func TestFilesAreWhatMemoryHas(t *testing.T) {
 	dir := t.TempDir()
 	from := 0

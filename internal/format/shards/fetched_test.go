@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestFetched: shards are fetched once, by whoever asks first, and again where they are damaged on disk.
+// TestFetched checks that a shard is fetched once, by the first caller, and again if it is damaged on disk.
 func TestFetched(t *testing.T) {
 	ctx := context.Background()
 	rows := (Bundle+1)*Size + 9

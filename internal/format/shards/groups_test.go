@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// written returns the path of some files: of the only one, or of their folder.
+// written returns the path of the only file, or of the folder if there are several.
 func written(t *testing.T, files ...string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -143,7 +143,7 @@ func TestIdentifiersStayApart(t *testing.T) {
 	}
 }
 
-// TestIdentifiersOfOtherRows: a row to predict belongs to the group of its spelling, and else to that of its value.
+// TestIdentifiersOfOtherRows checks that a new row is matched to a group by spelling, and otherwise by value.
 func TestIdentifiersOfOtherRows(t *testing.T) {
 	fields := []dataset.Field{{Name: "g", Kind: dataset.Groups}}
 	for _, c := range [][3]string{{"1.1\n1.10", "1.10", "1.10"}, {"1.1\n1.10", "1.1", "1.1"}, {"1.1\n2", "1.10\n2.0\n1.1", "1.1 2 1.1"}} {

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestScratch: a home that can't be written to, as a container's, is as none. A directory that the user names is theirs to mend.
+// TestScratch checks that an unwritable home directory, as in a container, falls back to the temporary directory, but
+// that an unusable directory named by the user is an error.
 func TestScratch(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// columns returns a column of numbers, one of pairs and one of truth values, of so many rows.
+// columns returns a numeric column, a column of pairs and a boolean column, with the given number of rows.
 func columns(rows int) []dataset.Column {
 	x, pairs, odd := tensor.NewArray(tensor.F64, []int{rows}), tensor.NewArray(tensor.I32, []int{rows, 2}), tensor.NewArray(tensor.Bool, []int{rows})
 	for i := range rows {

@@ -119,7 +119,8 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// TestDrawn: a discrete site without a program of starts begins at its lowest value, and one that the programs sum out can't be drawn.
+// TestDrawn checks that a discrete site without an initialisation program starts at its lowest value, and that a
+// marginalised site cannot be drawn.
 func TestDrawn(t *testing.T) {
 	e := entries()
 	e["manifest.json"] = strings.NewReplacer(`"version": 1`, `"version": 2, "summed_out": ["z"], "notes": ["chains draw x"]`,
@@ -186,7 +187,7 @@ func TestDTypes(t *testing.T) {
 	}
 }
 
-// TestRefused: files that are not whole, not of this version, or at odds with themselves.
+// TestRefused covers files that are incomplete, of another version, or inconsistent.
 func TestRefused(t *testing.T) {
 	replace := func(from, to string) func(map[string]string) {
 		return func(e map[string]string) {
@@ -240,7 +241,8 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// TestDamaged: a file cut off anywhere, or with a byte changed, is an error or the same model, never a panic.
+// TestDamaged checks that a file truncated anywhere, or with a byte changed, gives an error or the same model, never a
+// panic.
 func TestDamaged(t *testing.T) {
 	whole := pack(t, entries())
 	want, err := dreyfile.Parse(whole)

@@ -17,7 +17,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// row is one of simulated data: x is standard normal, g is 0 or 1, and k is one of 10 groups.
+// row is a row of simulated data: x is standard normal, g is 0 or 1, and k is one of 10 groups.
 type row struct {
 	*rand.Rand
 	x, g, k float64
@@ -122,7 +122,8 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
-// TestKnownErrors: two studies that happen to agree say no more than their standard errors do. With a flat prior the mean is 0.305 ± 0.2/√2.
+// TestKnownErrors checks that two studies that happen to agree are no more informative than their standard errors
+// allow. With a flat prior the mean is 0.305 ± 0.2/√2.
 func TestKnownErrors(t *testing.T) {
 	fit := laplaceOf(t, "y | se(e) ~ 1", model.Data{"y": []float64{0.30, 0.31}, "e": []float64{0.2, 0.2}})
 	if sd := fit.sd["Intercept"][0] / (0.2 / math.Sqrt2); !(sd > 0.95) { // the prior is worth 1/6.25 of a study
@@ -211,7 +212,8 @@ var releasedNames = strings.NewReplacer(
 	"OrderedIntercepts(", "Intercepts(", "SampleRescaled(", "InUnits(",
 )
 
-// TestUnversioned: the formula of a run that names no rule for priors is the model that it was in the released versions, which wrote the digests of its Go.
+// TestUnversioned checks that a stored formula that names no rule for priors gives the same model as in the released
+// versions, which wrote the digests of its Go source.
 func TestUnversioned(t *testing.T) {
 	golden, err := os.ReadFile("testdata/unversioned.txt")
 	if err != nil {

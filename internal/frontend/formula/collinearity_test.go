@@ -39,7 +39,8 @@ func TestInflationOfLargeDesigns(t *testing.T) {
 	}
 }
 
-// TestInflationOfFewRows: with more coefficients than rows only the priors tell them apart, so these are not widened.
+// TestInflationOfFewRows checks that priors are not widened if there are more coefficients than rows, since only the
+// priors then identify them.
 func TestInflationOfFewRows(t *testing.T) {
 	if got := inflationOf(t, "y ~ x + I(x + price / 100) + three", few()); slices.Max(got) != 1 {
 		t.Errorf("the factors of 5 coefficients in 4 rows are %v", got)

@@ -88,7 +88,8 @@ func TestDeclaredCategories(t *testing.T) {
 	}
 }
 
-// TestNestedIdentifiers: a row to predict is in the group that it is spelled as, also where that is made of two columns.
+// TestNestedIdentifiers checks that a new row is matched to a group by spelling, also if the group combines two
+// columns.
 func TestNestedIdentifiers(t *testing.T) {
 	_, b := built(t, "y ~ (1 | site:x)", tableWith(t, "1.1|1.1|1.10|1.2"))
 	rows, err := b.complete(tableWith(t, "1.10"))

@@ -69,8 +69,8 @@ func TestDesigns(t *testing.T) {
 	}
 }
 
-// matrix returns what each coefficient of some terms is multiplied by, in the run's rows and in so many others that there are n. What groups' slopes are
-// multiplied by, and the moments that priors are made of, have to be the same.
+// matrix returns the design matrix of some terms, for the run's rows followed by new ones, n in all. The columns of
+// random slopes, and the moments behind the priors, must agree with it.
 func matrix(t *testing.T, b *builder, terms termList, other map[string]any, n int) (names []string, columns [][]float64) {
 	t.Helper()
 	zero := variable{"zero", reflect.TypeFor[tensor.Value]()}

@@ -66,7 +66,7 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-// FuzzFormula: whatever is written is a model or an error, and never a panic.
+// FuzzFormula checks that any input gives a model or an error, never a panic.
 func FuzzFormula(f *testing.F) {
 	for _, c := range badFormulas {
 		f.Add(c[0])

@@ -14,10 +14,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// at are values of parameters, row by row. That of an intercept, or of what is not centred, is the one that chains sample.
+// at holds parameter values in row-major order. Intercepts and non-centred effects are given as the chains sample them.
 type at map[string][]float64
 
-// densities returns the log density of each site of a formula, by its name, and their sum by "".
+// densities returns the log density of each site of a formula by name, and their sum under "".
 func densities(t *testing.T, text string, data model.Data, values at) map[string]float64 {
 	t.Helper()
 	_, b := built(t, text, data)
@@ -97,7 +97,7 @@ func lgamma(x float64) float64   { y, _ := math.Lgamma(x); return y }
 
 func cloglog(x float64) float64 { return -math.Expm1(-math.Exp(x)) }
 
-// dirichletOf returns the log density of shares, given a precision and the logarithms of their means but for a factor.
+// dirichletOf returns the Dirichlet log density of proportions, given a precision and their unnormalised log means.
 func dirichletOf(shares []float64, precision float64, odds ...float64) float64 {
 	all, sum := 0.0, lgamma(precision)
 	for _, x := range odds {
@@ -118,7 +118,7 @@ const ordered = "; levels three = a|b|c"
 // unshifted centres an intercept's prior at 0, so that chains sample the intercept itself.
 const unshifted = "; prior Intercept ~ Normal(0, 1)"
 
-// features are what Bambi lacks, or has otherwise, with the log density of a row as the literature has it.
+// features lists what Bambi lacks or does differently, with each row's log density from the literature.
 var features = []struct {
 	formula string
 	at      at
@@ -348,7 +348,7 @@ func TestFeatures(t *testing.T) {
 	}
 }
 
-// TestBounds: a prior of what is positive has no negative half.
+// TestBounds checks that the prior of a positive parameter is truncated to its support.
 func TestBounds(t *testing.T) {
 	for prior, want := range map[string]float64{"normal(0, 3)": normal(2, 0, 3) + math.Ln2, "Normal(1, 3)": normal(2, 1, 3) - math.Log(below(1.0/3)), "exponential(2)": math.Ln2 - 4} {
 		if got := densities(t, "y ~ 0 + x; prior sigma ~ "+prior, few(), at{"x": {1}, "sigma": {2}})["sigma"]; math.Abs(got-want) > 1e-12 {
@@ -357,7 +357,8 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-// TestRows: rows without a value are left out, in a file too, and the run's copy of the data makes the same model.
+// TestRows checks that rows with missing values are dropped, also from a file, and that the run's copy of the data
+// gives the same model.
 func TestRows(t *testing.T) {
 	data := few()
 	data["gap"] = &dataset.MissingError{Known: dataset.Array{Shape: []int{4}, F64: data["gap"].([]float64)}}
@@ -398,7 +399,8 @@ func digest(t *testing.T, m *model.Model) string {
 	return b.LogDensity.Digest()
 }
 
-// TestCentring: groups are centred where they differ by themselves, however many rows they have.
+// TestCentring checks that group effects are centred if the groups really differ, not merely because they have many
+// rows.
 func TestCentring(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	const n = 1200

@@ -203,8 +203,9 @@ func (p problem) variants(r *rand.Rand, slope float64) []variant {
 	}
 }
 
-// distances returns how far the fitted values of each way to write a random problem are from those of maximum likelihood, and from those of the first way:
-// the most over all rows, in standard errors. Each formula is followed by more.
+// distances returns, for each variant of a random problem, the distance of its fitted values from the maximum
+// likelihood ones and from the first variant's: the maximum over rows, in standard errors. more is appended to each
+// formula.
 func distances(t *testing.T, seed int, more string) (all []variant, fromML, fromFirst []float64) {
 	r := rand.New(rand.NewPCG(uint64(seed), 50))
 	p := randomProblem(r, glms[seed%len(glms)])
@@ -249,7 +250,7 @@ func TestInvariance(t *testing.T) {
 	t.Logf("%d formulas: fitted values differ by at most %.3f standard errors", *formulas, worst)
 }
 
-// TestInvarianceFails: the same comparison sees that Bambi's priors overrule the data.
+// TestInvarianceFails checks that the same comparison detects that Bambi's priors override the data.
 func TestInvarianceFails(t *testing.T) {
 	if _, fromML, _ := distances(t, 0, "; prior bambi"); !(slices.Max(fromML) > 4*mostPull) {
 		t.Errorf("fitted values are %.2f standard errors from maximum likelihood", fromML)

@@ -13,7 +13,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// TestSource: Go compiles what formulas are written as, and makes the same programs of it, so that the draws have the same bits.
+// TestSource checks that the Go source generated for formulas compiles and traces to the same programs, so the draws
+// have the same bits.
 func TestSource(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped: it links a program")

@@ -22,7 +22,7 @@ func module(t *testing.T, dir, declared string, packages ...string) {
 	}
 }
 
-// TestFind: an import path is found in the module around a directory, and nowhere else.
+// TestFind checks that an import path is resolved in the module that encloses a directory, and nowhere else.
 func TestFind(t *testing.T) {
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	if err != nil {
@@ -47,7 +47,7 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// TestTarget: the go command is called where the user is, if that is in the package's module.
+// TestTarget checks that the go command runs in the user's directory, if that is in the package's module.
 func TestTarget(t *testing.T) {
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	if err != nil {
@@ -79,7 +79,7 @@ func TestTarget(t *testing.T) {
 	}
 }
 
-// TestNoGo: without the go command a model in Go can't be built, which says what to do.
+// TestNoGo checks that without the go command, building a Go model fails with an error that says what to do.
 func TestNoGo(t *testing.T) {
 	module(t, t.TempDir(), "m")
 	t.Setenv("PATH", t.TempDir())
@@ -89,7 +89,7 @@ func TestNoGo(t *testing.T) {
 	}
 }
 
-// TestTags: the user's own tags stay.
+// TestTags checks that the user's build tags are kept.
 func TestTags(t *testing.T) {
 	t.Setenv("GOFLAGS", "-mod=mod -tags=one,two")
 	if got := withUserTags("x"); got != "x,one,two" {

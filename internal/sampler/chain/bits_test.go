@@ -109,7 +109,7 @@ func TestNothingAllocates(t *testing.T) {
 	f := schoolsFixture(t, func(c *chain.Config) { c.Warmup = 20_000; c.SaveWarmup = true })
 	w := f.worker(t)
 	var found string
-	for range 5 { // on a busy machine Go's runtime allocates now and then; what the chains allocate they do each time
+	for range 5 { // Go's runtime allocates occasionally on a busy machine; the chains would allocate every time
 		if found = allocated(t, w, f.fleet(t, 2).packs(1)); found == "" {
 			return
 		}

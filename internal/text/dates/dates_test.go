@@ -59,7 +59,7 @@ func TestDays(t *testing.T) {
 	}
 }
 
-// TestNumbers: a time is the same day, to the bit, whatever it is counted in and as a text.
+// TestNumbers checks that a time converts to exactly the same day value from any unit and from text.
 func TestNumbers(t *testing.T) {
 	for _, at := range []time.Time{time.Date(2024, 3, 31, 14, 5, 30, 0, time.UTC), time.Date(1960, 1, 2, 0, 0, 1, 0, time.UTC), time.Date(2200, 12, 31, 23, 0, 0, 0, time.UTC)} {
 		want, err := dates.Days(at.Format(time.DateTime), "")
@@ -94,7 +94,7 @@ func TestOrderOf(t *testing.T) {
 	}
 }
 
-// TestShort: a column of years with two digits is read where it has one reading.
+// TestShort checks that a column of two-digit years is read if it is unambiguous.
 func TestShort(t *testing.T) {
 	for _, c := range []struct {
 		column []string

@@ -32,7 +32,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestNamesStayApart: names with long beginnings and ends in common never look the same, whatever the columns.
+// TestNamesStayApart checks that names with long common prefixes and suffixes stay distinct at any width.
 func TestNamesStayApart(t *testing.T) {
 	var names []string
 	for _, begin := range []string{"effect", "effect[a long name that", "effect[東京"} {

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// sample has each thing that a canvas knows.
+// sample uses every drawing primitive of a canvas.
 var sample = Figure{Title: `a "sample"`, Draw: func(c *Canvas) {
 	c.Width = 160
 	c.Text(0, 12, "a<b\x1b", Font{})
@@ -67,7 +67,7 @@ func TestPNG(t *testing.T) {
 	}
 }
 
-// TestLetters: letters that Go's font lacks come from another one, or are its box.
+// TestLetters checks that glyphs missing from the Go font come from a fallback font, or are drawn as its box.
 func TestLetters(t *testing.T) {
 	for _, letter := range "aÄλж東🙂\u200b" {
 		if g := glyphOf(letter, 24*64); g.advance <= 0 && letter != '\u200b' {

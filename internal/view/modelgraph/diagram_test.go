@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// large has sites in two plates, one of them within another, and in none; each depends on up to three before it.
+// large has sites in two nested plates and outside them. Each depends on up to three earlier sites.
 func large(n int) *model.Structure {
 	g := &model.Structure{Plates: []model.PlateInfo{{Name: "country", Size: 3}, {Name: "city", Size: 7}, {Name: "year", Size: 20}}}
 	plates := [][]string{nil, {"country"}, {"country", "city"}, {"year"}, nil}
@@ -29,7 +29,8 @@ func large(n int) *model.Structure {
 	return g
 }
 
-// TestLayout: sites stand below their parents and apart; a plate's box has its own sites and no others.
+// TestLayout checks that sites are below their parents and do not overlap, and that a plate's box encloses exactly its
+// own sites.
 func TestLayout(t *testing.T) {
 	for _, n := range []int{0, 1, 2, 3, 12, 40, 150} {
 		l := layOut(large(n))
@@ -56,7 +57,7 @@ func TestLayout(t *testing.T) {
 	}
 }
 
-// TestArrows: arrows that needn't cross don't.
+// TestArrows checks that arrows do not cross needlessly.
 func TestArrows(t *testing.T) {
 	site := func(name string, plate string, parents ...string) model.StructureSite {
 		s := model.StructureSite{Name: name, Parents: parents}
@@ -85,7 +86,7 @@ func TestArrows(t *testing.T) {
 	}
 }
 
-// TestSVG: the picture is XML whatever names are, and they are text in it.
+// TestSVG checks that the diagram is well-formed XML for any names, which are escaped as text.
 func TestSVG(t *testing.T) {
 	g := large(40)
 	g.Sites[3].Name = `<script>"a"&b`

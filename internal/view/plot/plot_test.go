@@ -22,7 +22,7 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files anew")
 
-// drawsOf returns made-up draws, the same each time: a sum of sines that no two chains have alike.
+// drawsOf returns deterministic synthetic draws: a sum of sines that differs between chains.
 func drawsOf(chains, draws int) [][]float64 {
 	out := make([][]float64, chains)
 	for c := range out {
@@ -34,7 +34,7 @@ func drawsOf(chains, draws int) [][]float64 {
 	return out
 }
 
-// odd are parameters whose draws people have, now and then.
+// odd has parameters with unusual draws that occur in practice.
 func odd() []Parameter {
 	nan, inf := math.NaN(), math.Inf(1)
 	same := [][]float64{{3, 3, 3}, {3, 3, 3}}
@@ -46,7 +46,7 @@ func odd() []Parameter {
 	}
 }
 
-// pictures returns each kind of picture of some parameters.
+// pictures returns each kind of plot of some parameters.
 func pictures(all []Parameter) map[string]canvas.Figure {
 	diverging := [][]float64{{0, 1, 0}, {1, 0}}
 	out := map[string]canvas.Figure{
@@ -84,7 +84,8 @@ func pictures(all []Parameter) map[string]canvas.Figure {
 	return out
 }
 
-// TestPictures: pictures of any draws are XML whatever names are, whose numbers are finite and within it; PNGs; and lines of a terminal that have room.
+// TestPictures checks that plots of any draws and names give well-formed SVG with finite, in-bounds coordinates, valid
+// PNG, and terminal lines that fit.
 func TestPictures(t *testing.T) {
 	for _, n := range []int{0, 1, 2, 3, len(odd())} {
 		for what, p := range pictures(odd()[:n]) {
@@ -138,7 +139,7 @@ func checkSVG(t *testing.T, what, svg string, width float64) {
 	}
 }
 
-// TestGolden: small pictures, to be looked at.
+// TestGolden compares small plots with golden files, which are meant for visual review.
 func TestGolden(t *testing.T) {
 	all := []Parameter{{"mu", drawsOf(3, 30), nil}, {"theta[Linz]", drawsOf(3, 30), nil}}
 	for name, p := range pictures(all) {
@@ -158,7 +159,8 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// TestDensity: the density integrates to 1 and is that of the numbers, at the ends too, where they are most.
+// TestDensity checks that the density estimate integrates to 1 and matches the sample, including at a boundary where
+// the density peaks.
 func TestDensity(t *testing.T) {
 	const n = 20000
 	for name, c := range map[string]struct{ quantile, density func(float64) float64 }{
@@ -187,7 +189,7 @@ func TestDensity(t *testing.T) {
 	}
 }
 
-// TestRanks: ranks are from 0 to 1, and equal draws share theirs.
+// TestRanks checks that ranks lie between 0 and 1, and that ties share a rank.
 func TestRanks(t *testing.T) {
 	got := ranksOf([][]float64{{1, 5}, {3, 3}})
 	if want := [][]float64{{0.125, 0.875}, {0.5, 0.5}}; fmt.Sprint(got) != fmt.Sprint(want) {
@@ -202,7 +204,7 @@ func TestRanks(t *testing.T) {
 	}
 }
 
-// TestTicks: round numbers that have room beside one another.
+// TestTicks checks that ticks are round numbers whose labels do not overlap.
 func TestTicks(t *testing.T) {
 	c := &canvas.Canvas{Width: 600}
 	for want, a := range map[string]axis{
@@ -248,7 +250,7 @@ func btoi(b bool) int {
 	return 0
 }
 
-// TestRanksOfSomeChains: chains are called as their run calls them.
+// TestRanksOfSomeChains checks that chains are labelled with their numbers in the run.
 func TestRanksOfSomeChains(t *testing.T) {
 	svg := Ranks([]Parameter{{Name: "mu", Draws: drawsOf(2, 30), Chains: []int{625, 8750}}}).SVG(600, canvas.Inherited)
 	if strings.Count(svg, ">625<") != 2 || strings.Count(svg, ">8750<") != 2 {

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// ownRun is a run of this machine after so many seconds, whose i-th chain is i%10+1 tenths of its way.
+// ownRun is a local run after the given number of seconds, whose i-th chain is i%10+1 tenths complete.
 func ownRun(chains int, seconds float64) progress.Run {
 	r := clusterRun(chains)
 	s := r.Status
@@ -22,7 +22,8 @@ func ownRun(chains int, seconds float64) progress.Run {
 	return r
 }
 
-// TestOwnRun: a run of this machine has one line in its first second and at its end, and what one of a cluster has between, without workers.
+// TestOwnRun checks that a local run shows one line in its first second and at its end, and in between the cluster view
+// without workers.
 func TestOwnRun(t *testing.T) {
 	text := strings.Join(progress.Render(ownRun(4, 9), 80, 24), "\n")
 	for _, want := range []string{
@@ -45,7 +46,7 @@ func TestOwnRun(t *testing.T) {
 	}
 }
 
-// TestManyChains: where not all chains fit, those are shown that others wait for.
+// TestManyChains checks that if not all chains fit, the stragglers are shown.
 func TestManyChains(t *testing.T) {
 	for rows, want := range map[int]string{40: "0 10 11 20 30 40 50 60 … and 56 more", 10: "10 20 50 … and 61 more"} {
 		lines := progress.Render(ownRun(64, 9), 100, rows)

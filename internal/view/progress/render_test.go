@@ -84,7 +84,7 @@ func TestRender(t *testing.T) {
 	}
 }
 
-// TestUsualTerminal: nothing of how far a run is gets lost in 80 columns.
+// TestUsualTerminal checks that no progress information is lost at 80 columns.
 func TestUsualTerminal(t *testing.T) {
 	c := clusterRun(4)
 	c.Status.Run, c.Status.Name, c.Status.Committed, c.Status.Target = "eight-schools-cc0928d0b0", "eight-schools", 150_000, 2_000_000
@@ -113,7 +113,7 @@ func TestWorstParameters(t *testing.T) {
 	}
 }
 
-// TestRenderClusterFits: the view has never more lines or longer ones than the terminal, whatever its size.
+// TestRenderFits checks that the view never exceeds the terminal's height or width, whatever its size.
 func TestRenderFits(t *testing.T) {
 	for _, c := range []progress.Run{clusterRun(0), clusterRun(4), clusterRun(500), ownRun(1, 9), ownRun(64, 9)} {
 		for columns := 0; columns < 130; columns += 7 {

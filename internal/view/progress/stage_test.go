@@ -8,7 +8,8 @@ import (
 	"github.com/drey-sampler/drey/internal/view/progress"
 )
 
-// TestStage: a terminal shows for how long something is done, and then nothing of it; a log has it once, if it takes long.
+// TestStage checks that a terminal shows a stage's elapsed time and then clears it, and that a log mentions a stage
+// once if it is slow.
 func TestStage(t *testing.T) {
 	var screen, log strings.Builder
 	live, lines := progress.NewLive(&screen, func() (int, int) { return 20, 10 }), progress.NewLines(&log)
@@ -29,7 +30,7 @@ func TestStage(t *testing.T) {
 	}
 }
 
-// TestLongStage: a log says from time to time that something goes on.
+// TestLongStage checks that a log periodically reports that a stage is still running.
 func TestLongStage(t *testing.T) {
 	var log strings.Builder
 	lines := progress.NewLines(&log)
@@ -45,7 +46,7 @@ func TestLongStage(t *testing.T) {
 	}
 }
 
-// TestNote: a line that is noted stays, and what is redrawn stands below it.
+// TestNote checks that a note stays on screen, above the redrawn lines.
 func TestNote(t *testing.T) {
 	var screen strings.Builder
 	live := progress.NewLive(&screen, func() (int, int) { return 80, 10 })

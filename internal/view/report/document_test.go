@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
 
-// TestHTML: whatever stands in a page is text, and what is folded is there.
+// TestHTML checks that all content is escaped, and that collapsed blocks are present.
 func TestHTML(t *testing.T) {
 	const evil = `<img src=x onerror="alert(1)">&`
 	drawn := canvas.Figure{Title: evil, Draw: func(c *canvas.Canvas) { c.Text(0, 20, evil, canvas.Font{Tooltip: evil + "…"}) }}

@@ -14,7 +14,8 @@ import (
 	"github.com/drey-sampler/drey/internal/view/summary"
 )
 
-// TestWriteFile: a file has a row for each parameter in the model's order, names as text, all digits of numbers, and nothing where there is no number.
+// TestWriteFile checks that a file has one row per parameter in the model's order, with names as text, numbers in full
+// precision, and empty cells for missing values.
 func TestWriteFile(t *testing.T) {
 	s := many(50)
 	names := []string{`=HYPERLINK("x")`, "+1", "a\nb", `"quoted", & <so on>`, "Gießen 東京"}

@@ -28,7 +28,8 @@ type visits struct {
 	Late   tensor.Value `drey:"late"`
 }
 
-// visited returns rows with little to tell of each shop; nobody buys in C, and bought late is who came after 2010.
+// visited returns rows with little information per shop; nobody buys in C, and bought late is 1 for those who came
+// after 2010.
 func visited() model.Data {
 	var shop []string
 	columns := map[string][]float64{}
@@ -55,7 +56,7 @@ func line(c *model.Context, d visits, mean tensor.Value) {
 	c.Plate("row", d.X.Dim(0)).Observe("sales", dist.Normal(mean, c.Sample("s", dist.HalfNormal(5))), d.Y)
 }
 
-// slopes has a level and a slope for each shop, which are correlated.
+// slopes has a correlated random intercept and slope for each shop.
 func slopes(c *model.Context, d visits) {
 	mu := c.Sample("mu", dist.ToEvent(dist.Normal([]float64{0, 0}, 5), 1))
 	sd := c.Sample("sd", dist.ToEvent(dist.HalfNormal([]float64{2, 2}), 1))
@@ -64,7 +65,8 @@ func slopes(c *model.Context, d visits) {
 	line(c, d, at.Take(0, -1).Add(at.Take(1, -1).Mul(d.X)))
 }
 
-// TestFollowed: a model that chains do badly in gets an advice, and does well once it is followed. With the default metric some need none.
+// TestFollowed checks that a model that mixes poorly gets advice, and mixes well once that is followed. With the
+// default metric some need none.
 func TestFollowed(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped: samples fourteen models")
@@ -130,7 +132,7 @@ func TestFollowed(t *testing.T) {
 	}
 }
 
-// TestSwappedLabels: chains that are in different modes tie no parameters that have nothing to do with each other.
+// TestSwappedLabels checks that chains in different modes do not make unrelated parameters appear correlated.
 func TestSwappedLabels(t *testing.T) {
 	const chains = 12 // four are all in one mode once in eight runs
 	all := strings.Join(advised(t, plan.MetricAuto, chains, func(c *model.Context, d visits) {
@@ -142,7 +144,7 @@ func TestSwappedLabels(t *testing.T) {
 	}
 }
 
-// advised returns what is said of a run with default settings.
+// advised returns the advice for a run with default settings.
 func advised(t *testing.T, metric string, chains int, fn func(*model.Context, visits)) []string {
 	t.Helper()
 	bound, err := model.New("visits", tensor.F64, fn, visited())

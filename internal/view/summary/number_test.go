@@ -10,7 +10,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// TestCells: a row has the digits that its errors leave, whatever the unit and the origin, and no number is a negative zero.
+// TestCells checks that a row shows the digits that its errors justify, at any scale and location, and never a negative
+// zero.
 func TestCells(t *testing.T) {
 	nan := math.NaN()
 	for _, c := range []struct {

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// TestSubsampleRemedy: no plate is said to have a subsample with as many rows as it has, or more.
+// TestSubsampleRemedy checks that the advice never suggests a subsample as large as its plate.
 func TestSubsampleRemedy(t *testing.T) {
 	for _, c := range []struct {
 		subsample string

@@ -72,7 +72,7 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// TestNaN: sites that are NaN in some draws are named once, with how many.
+// TestNaN checks that sites that are NaN in some draws are named once, with the count.
 func TestNaN(t *testing.T) {
 	s := good()
 	s.Parameters[2].NaNs, s.Parameters[3].NaNs = 12, 4000
@@ -84,7 +84,7 @@ func TestNaN(t *testing.T) {
 	}
 }
 
-// TestAdvice makes one thing bad at a time: there is one sentence, which names it.
+// TestAdvice introduces one problem at a time, and expects one sentence that names it.
 func TestAdvice(t *testing.T) {
 	if a := summary.Advice(good()); len(a) != 0 {
 		t.Errorf("a good run gets advice: %q", a)
@@ -196,7 +196,7 @@ func TestAdvice(t *testing.T) {
 	}
 }
 
-// many is a summary of a site with names, between two scalars, and one that is fixed in part.
+// many is a summary with a labelled site between two scalars, and a partly fixed site.
 func many(n int) *results.Summary {
 	s := good()
 	like := s.Parameters[0]
@@ -221,8 +221,8 @@ func many(n int) *results.Summary {
 	return s
 }
 
-// TestFits: the summary has a line less than the terminal and none that is wider, however many parameters there are and however much is
-// wrong with them. Every site is there, and the worst parameters come first.
+// TestFits checks that the summary fits the terminal with a line to spare, for any number of parameters and warnings.
+// Every site appears, with the worst parameters first.
 func TestFits(t *testing.T) {
 	for _, n := range []int{0, 1, 2, 10, 200, 10_000} {
 		for _, wrong := range []bool{false, true} {
@@ -260,7 +260,7 @@ func TestFits(t *testing.T) {
 	}
 }
 
-// TestView: sites, elements and orders can be asked for; what the run has not is an error.
+// TestView checks that sites, elements and sort orders can be selected, and that unknown ones are errors.
 func TestView(t *testing.T) {
 	s := many(50)
 	s.Parameters[7].Mean = 1000

@@ -217,7 +217,7 @@ func TestJudge(t *testing.T) {
 	for what, c := range map[string]struct {
 		own    PeerStatus
 		others []peerReply
-		want   string // in what it waits for or gives up with; "" where it takes part, "found" where it founds
+		want   string // substring of the reason for waiting or failing; "" if it joins, "found" if it bootstraps
 	}{
 		"it knows its group":                               {grouped(a1, ""), away, ""},
 		"all are empty, and it is the first":               {a1, of(c1, b1), "found"},

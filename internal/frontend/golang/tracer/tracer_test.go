@@ -41,7 +41,7 @@ func data() model.Data {
 	return model.Data{"n": 3, "city": []string{"Wien", "Graz", "Wien"}, "price": []float64{1, 2, 4}, "place": []int{0, 3, 1}, "y": []any{1, 2.5, 3}, "age": []any{30, nil, 50}}
 }
 
-// connected returns the model function of a program that serves f, and what ends it.
+// connected returns the model function of a program that serves f, and a function that stops it.
 func connected(t *testing.T, d *tracer.Description, f model.Function, load func() (model.Data, error)) *tracer.Client {
 	t.Helper()
 	questions, ask := io.Pipe()
@@ -62,7 +62,8 @@ func connected(t *testing.T, d *tracer.Description, f model.Function, load func(
 	return c
 }
 
-// TestSamePrograms: a model of another process has the programs, the manifest and the columns that it has here.
+// TestSamePrograms checks that a model traced in another process has the same programs, manifest and columns as in this
+// one.
 func TestSamePrograms(t *testing.T) {
 	f := model.FunctionOf(sales)
 	c := connected(t, &tracer.Description{}, f, nil)
@@ -105,7 +106,8 @@ func TestSamePrograms(t *testing.T) {
 	}
 }
 
-// TestIndicesBeyond: the process that has the model knows how far the columns' indices go, though not the columns.
+// TestIndicesBeyond checks that the model's process knows the range of index columns, although it does not have their
+// values.
 func TestIndicesBeyond(t *testing.T) {
 	c := connected(t, &tracer.Description{}, model.FunctionOf(func(c *model.Context, d rows) {
 		a := c.Plate("city", d.City.Len()).Sample("a", dist.Normal(0, 1))
@@ -120,7 +122,7 @@ func TestIndicesBeyond(t *testing.T) {
 	}
 }
 
-// TestRows: so have predictions for other rows, with new groups.
+// TestRows checks that the same holds for predictions for new rows, with new groups.
 func TestRows(t *testing.T) {
 	f := model.FunctionOf(sales)
 	c := connected(t, &tracer.Description{}, f, nil)
@@ -170,7 +172,7 @@ func sameProgram(t *testing.T, name string, want, got *tensor.Func) {
 	}
 }
 
-// TestData: data in the program's code arrive as they are, with the places and the reasons that messages name.
+// TestData checks that data in the program's code arrive unchanged, with the locations and reasons that messages cite.
 func TestData(t *testing.T) {
 	f := model.FunctionOf(sales)
 	given := data()
@@ -203,7 +205,7 @@ func TestData(t *testing.T) {
 	}
 }
 
-// TestErrors: what is wrong with a model is told as it is there.
+// TestErrors checks that a model's errors are reported as in its own process.
 func TestErrors(t *testing.T) {
 	f := model.FunctionOf(func(c *model.Context, _ struct{}) { panic("no model today") })
 	c := connected(t, &tracer.Description{}, f, nil)
