@@ -78,7 +78,7 @@ func flagged(t *testing.T, args ...string) (plan.Config, plan.Model) {
 		for i := range x {
 			x[i] = float64(i*i%301) / 300
 		}
-		other := c.Plate("other", 300, model.Subsample(40)) // rows that stay
+		other := c.Plate("other", 300, model.Subsample(40)) // rows that are not reduced
 		other.Observe("z", dist.Logistic(a, b), other.Rows(tensor.Lift(x)))
 	}, nil).New(r.inputs().precision, "pair", nil)
 	if err != nil {
@@ -200,7 +200,7 @@ func TestSettingsArrive(t *testing.T) {
 				continue
 			}
 			value, others, before := another(t, &d), []string{"--kernel", kernel}, before
-			if d.Name == "shorten-steps" { // which is so anyway unless there is a target
+			if d.Name == "shorten-steps" { // already the default unless a target is given
 				others = append(others, "--target-accept", "0.85")
 				cfg, m := flagged(t, others...)
 				before = travel(t, cfg, m)

@@ -23,7 +23,7 @@ func TestDaemons(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	dir := t.TempDir()
-	left := filepath.Join(dir, "fetching", "drey-pull-1") // by a process that was killed while a run was fetched
+	left := filepath.Join(dir, "fetching", "drey-pull-1") // left by a process killed during a download
 	for range 2 {
 		if err := os.MkdirAll(left, 0o700); err != nil {
 			t.Fatal(err)

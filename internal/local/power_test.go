@@ -58,7 +58,7 @@ func TestPowerFailure(t *testing.T) {
 	for lost := range 1 << len(names) {
 		for _, how := range []string{"missing", "empty", "cut"} {
 			if lost&(lost-1) != 0 && how != []string{"missing", "empty", "cut"}[lost%3] {
-				continue // of several files that are lost one way is enough
+				continue // if several files are lost, one kind of damage is enough
 			}
 			t.Run(fmt.Sprintf("%05b %s", lost, how), func(t *testing.T) {
 				t.Parallel()

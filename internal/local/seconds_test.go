@@ -65,7 +65,7 @@ func TestMaxTime(t *testing.T) {
 	cfg := localtest.Short(9)
 	cfg.Draws, cfg.Thin = 5000, 20
 	want := localtest.Run(t, cfg)
-	cfg.Dir, cfg.MaxTime = filepath.Join(t.TempDir(), "run"), 250*time.Millisecond // of which a slow machine compiles for most
+	cfg.Dir, cfg.MaxTime = filepath.Join(t.TempDir(), "run"), 250*time.Millisecond // a slow machine spends most of it compiling
 	r, err := local.Run(context.Background(), cfg, localtest.Schools(t), nil)
 	stops := 0
 	for ; err == nil && r.State != store.Done; stops++ {

@@ -20,7 +20,7 @@ import (
 func TestDivergencesGather(t *testing.T) {
 	cfg := localtest.Short(11)
 	cfg.Chains, cfg.Warmup = 18, 450
-	cfg.Metric = plan.MetricDefault // with it the neck has the divergences whatever the seed; a full matrix has some at the wide end, too
+	cfg.Metric = plan.MetricDefault // puts the divergences in the neck for any seed; a dense metric also has some at the wide end
 	cfg.Dir, cfg.Draws, cfg.HalveSteps = t.TempDir(), 400, plan.No
 	m := plan.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) {
 		scale := c.Sample("log_scale", dist.Normal(0, 3))

@@ -45,7 +45,7 @@ func TestLateDecision(t *testing.T) {
 	if s.m.Barrier("r", 0) || !s.m.Barrier("r", 1) {
 		t.Error("a barrier that was decided wants reports, or one that was not wants none")
 	}
-	s.want(s.commitUnder(2, 1, 1, ""), "ok; forked") // made under a decision that it comes before
+	s.want(s.commitUnder(2, 1, 1, ""), "ok; forked") // made under a later decision
 	s.want(s.commitUnder(2, 1, 0, ""), "ok; ok; block 2/0")
 	s.want(s.commitUnder(3, 1, 0, "too late"), "ok; ok; block 3/0")
 	s.want(s.commitUnder(3, 1, 0, "second 3"), "ok; forked")

@@ -93,7 +93,7 @@ func TestTornTail(t *testing.T) {
 	flipped := bytes.Clone(longer)
 	flipped[len(flipped)-1] ^= 1
 	for i, tail := range append(tails, flipped) {
-		if bytes.Equal(tail, longer) { // its last bytes are zeros anyhow
+		if bytes.Equal(tail, longer) { // its last bytes are zeros anyway
 			continue
 		}
 		if err := os.WriteFile(path, tail, 0o644); err != nil {

@@ -122,7 +122,7 @@ func (s *simulation) step() {
 	case !s.chaos:
 	case n < 90 && len(s.workers) > 0:
 		i := s.rng.Intn(len(s.workers))
-		if w := s.workers[i]; s.rng.Intn(3) == 0 { // it starts anew under its name
+		if w := s.workers[i]; s.rng.Intn(3) == 0 { // it restarts under the same name
 			s.workers[i] = &simWorker{id: w.id, life: w.life + 1}
 			s.send(&Register{w.id, w.life + 1, "wasm", 0})
 			return

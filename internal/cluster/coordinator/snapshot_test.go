@@ -39,7 +39,7 @@ func TestSnapshotOfAMillionBlocks(t *testing.T) {
 func ledgerOf(t *testing.T, packs, blocks uint32) *Machine {
 	m := new(Machine)
 	m.Apply(&Submit{Run: "r", Spec: Spec{Packs: packs, BlockDraws: 1, Draws: uint64(blocks) + 1, LeaseMillis: 15_000}})
-	const held = 1000 // by a worker
+	const held = 1000 // per worker
 	for w := range (packs + held - 1) / held {
 		id := WorkerID([]byte{'w', 'a' + byte(w)})
 		m.Apply(&Register{Worker: id, Incarnation: 1, Class: "c"})

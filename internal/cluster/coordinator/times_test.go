@@ -59,7 +59,7 @@ func TestTimes(t *testing.T) {
 	at(4100, &Fail{Tenure{"r", 0, 3}, "NaN"})
 	s.m.Apply(&Timed{2, 9000, &Drain{"a"}}) // of another term
 	took("failed", Times{1800, 700, 600, 0})
-	for _, ms := range []uint32{300, 800, 700, 800} { // of several workers the longest counts
+	for _, ms := range []uint32{300, 800, 700, 800} { // the longest time among the workers counts
 		s.m.Apply(&Compiled{"r", ms})
 	}
 	took("compiled", Times{1800, 700, 600, 800})

@@ -38,7 +38,7 @@ type cluster struct {
 	released  []string
 	refused   map[coordinator.Code]int
 	pauseSink bool
-	sinkDies  string // where it does, once with each block: persisted, committed
+	sinkDies  string // the point at which it dies, once per block: persisted or committed
 	died      map[transport.Digest]bool
 	early     map[transport.PackID][]early
 	muted     bool   // notices are lost

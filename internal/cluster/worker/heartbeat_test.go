@@ -23,7 +23,7 @@ func TestPace(t *testing.T) {
 		{1000, 16 * time.Second, 100, 0.5}, // in 4 s
 		{1000, 16 * time.Second, 0, 0},
 		{1000, 16 * time.Second, 0, 0},
-		{1100, 17 * time.Second, 50, 0.25}, // what was idle does not count
+		{1100, 17 * time.Second, 50, 0.25}, // idle time does not count
 	} {
 		p.update(begin.Add(time.Duration(i+1)*2*time.Second), x.leapfrogs, x.used, 2)
 		if math.Abs(p.rate-x.rate) > 1e-9 || math.Abs(p.busy-x.busy) > 1e-9 {

@@ -167,7 +167,7 @@ func TestLostBlocks(t *testing.T) {
 		if took := time.Since(begin); took < 50*time.Second || took > 90*time.Second {
 			t.Errorf("the run took %v, want about a minute: the pause before blocks are sent again", took)
 		}
-		if seen[2] != 2 || seen[3] != 2 || again.Load() < 3 { // those after them too, and their pack's head
+		if seen[2] != 2 || seen[3] != 2 || again.Load() < 3 { // also the later blocks and their pack's head
 			t.Errorf("blocks 2 and 3 were published %d and %d times, %d messages had no identity", seen[2], seen[3], again.Load())
 		}
 	})

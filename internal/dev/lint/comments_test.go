@@ -9,7 +9,7 @@ import (
 
 // TestPackageComments checks that each package has a package comment, in exactly one file.
 func TestPackageComments(t *testing.T) {
-	commented := map[string][]string{} // by folder, the files that have a package comment
+	commented := map[string][]string{} // files with a package comment, by folder
 	for _, f := range files(t) {
 		if !f.isGo() || f.isTest() {
 			continue

@@ -93,7 +93,7 @@ func reflected(t *testing.T, source string) []string {
 		t.Fatalf("%v\n%.2000s", err, told.String())
 	}
 	var out []string
-	for line := range strings.Lines(told.String()) { // what is needed -> what that needs, with marks
+	for line := range strings.Lines(told.String()) { // lines read: symbol -> its dependency, with annotations
 		if _, needs, _ := strings.Cut(line, " -> "); strings.Contains(needs, "<ReflectMethod>") {
 			out = append(out, strings.TrimSpace(needs))
 		}

@@ -14,12 +14,12 @@ func TestBothMarks(t *testing.T) {
 		"x;y\n511,6;1\n1.552,1;2\n":              {511.6, 1552.1},
 		"x;y\n1.552,123;1\n":                     {1552.123},
 		"x\ty\n1,552.1\t1\n3.5\t2\n":             {1552.1, 3.5},
-		"x,y\n\"1,552.1\",1\n\"1,677\",1\n":      {1552.1, 1677}, // what is above says what the comma is
+		"x,y\n\"1,552.1\",1\n\"1,677\",1\n":      {1552.1, 1677}, // the earlier row disambiguates the comma
 		"x,y\n\"1,552\",1\n2.5,1\n":              {1552, 2.5},
 		"x,y\n\"19,9\",1\n\"1.250\",1\n":         {19.9, 1250},
 		"x;y\n511,6;1\n1 552,1;2\n":              {511.6, 1552.1},
 		"x,y\n1 552,1\n2 677,2\n":                {1552, 2677},
-		"x,y\n1.5,1\n   \n2.5,2\n \t\n\n3.5,3\n": {1.5, 2.5, 3.5}, // lines of spaces are empty ones
+		"x,y\n1.5,1\n   \n2.5,2\n \t\n\n3.5,3\n": {1.5, 2.5, 3.5}, // blank lines count as empty
 	} {
 		cols, err := readText(t, "d.csv", text)
 		if err != nil {

@@ -22,7 +22,7 @@ func TestPartial(t *testing.T) {
 		{"d.csv", "ok,y\n1,NA\n2,2.5\n3,4\n", []float64{gap, 2.5, 4}, []int{3}},
 		{"d.csv", "ok,y\n1,2.5\n,\n,\n3,NA\n", []float64{2.5, gap, gap, gap}, []int{4}},
 		{"d.csv", "ok,y\n1,\n2,\n", []float64{gap, gap}, []int{2}},
-		{"d.csv", "ok,y\r\n1,2\r\n2,\r\n3,4\r\n", []float64{2, gap, 4}, []int{3}}, // as Windows ends lines, and Python's package csv
+		{"d.csv", "ok,y\r\n1,2\r\n2,\r\n3,4\r\n", []float64{2, gap, 4}, []int{3}}, // line endings of Windows and of Python's csv module
 		{"d.csv", "ok,y\r\n1,2.5\r\n2,\r\n3,\"\"\r\n4,", []float64{2.5, gap, gap, gap}, []int{4}},
 		{"d.json", `{"y": [null, 1, "NA", 2]}`, []float64{gap, 1, gap, 2}, []int{4}},
 		{"d.json", `{"y": [1.5, null]}`, []float64{1.5, gap}, []int{2}},

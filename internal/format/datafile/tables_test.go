@@ -94,7 +94,7 @@ func TestTableText(t *testing.T) {
 			t.Errorf("%q: %v", c.text, err)
 			continue
 		}
-		got = slices.DeleteFunc(got, func(c Column) bool { return c.Name == "" }) // the rows' names
+		got = slices.DeleteFunc(got, func(c Column) bool { return c.Name == "" }) // the row names
 		sameColumns(t, c.text, got, c.want)
 	}
 }

@@ -18,7 +18,7 @@ func TestTypes(t *testing.T) {
 	types := map[string]struct {
 		kind string
 		want []string // as Column.Text has them
-		note string   // the end of it
+		note string   // suffix of the note
 	}{
 		"decimal32": {"numbers", money, ""}, "decimal64": {"numbers", money, ""}, "decimal128": {"numbers", money, ""}, "decimal256": {"numbers", money, ""},
 		"whole":    {"integers", []string{"9007199254740993", "-1", "0"}, ""},

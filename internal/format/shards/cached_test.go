@@ -60,7 +60,7 @@ func TestKeptIsWhatItWas(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for range 2 { // the second time in memory that others had
+		for range 2 { // the second time reuses memory
 			for k, b := range all(t, kept) {
 				if string(b) != string(want[k].Bytes) {
 					t.Errorf("%d rows: other elements of %s", rows, want[k].Name)

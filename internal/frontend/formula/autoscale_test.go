@@ -151,7 +151,7 @@ func priorsOf(t *testing.T, text string, data model.Data) map[string]string {
 
 // TestWidths compares priors with widths that were worked out by hand. y has the mean 5 and the standard deviation 2; a and b have 0 and 1, and are orthogonal.
 func TestWidths(t *testing.T) {
-	repeated := func(x ...float64) []float64 { return slices.Repeat(x, 5000) } // so many that chance explains nothing, to four digits
+	repeated := func(x ...float64) []float64 { return slices.Repeat(x, 5000) } // enough rows that chance explains nothing, to four digits
 	data := model.Data{"y": repeated(3, 7, 7, 3), "a": repeated(-1, -1, 1, 1), "b": repeated(-1, 1, -1, 1), "yes": repeated(0, 1, 1, 0)}
 	for text, want := range map[string]map[string]string{
 		"y ~ a + I(10 * b)":            {"Intercept": "Normal(5, 5)", "a": "Normal(0, 5)", "I(10 * b)": "Normal(0, 0.5)", "sigma": "HalfStudentT(4, 2)"},

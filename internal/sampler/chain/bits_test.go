@@ -129,7 +129,7 @@ func allocated(t *testing.T, w *chain.Worker, packs [][]*chain.Chain) (found str
 			}
 		}
 	}
-	for sink.draws == 0 { // starts, and takes what memory it keeps
+	for sink.draws == 0 { // starts the chains and allocates their long-lived memory
 		round()
 	}
 	runtime.GC()

@@ -19,7 +19,7 @@ func TestResumeIsExact(t *testing.T) {
 	for _, name := range append(chain.Kernels(), "gibbs") {
 		kernel, blocks, warmup, draws := chain.Kernel(name), "", 25, 20
 		switch kernel {
-		case chain.Surrogate, chain.HMCECS, chain.MALA, chain.Barker: // which need many rows, or whose steps have no middle
+		case chain.Surrogate, chain.HMCECS, chain.MALA, chain.Barker: // these need many rows, or cannot stop mid-transition
 			continue
 		case chain.NUTS, chain.HMC:
 			warmup, draws = 160, 120

@@ -15,7 +15,7 @@ func TestTrajectoryHasItsLength(t *testing.T) {
 		refused      bool
 	}{
 		{chain.HMC, 1e-6, 0, 6.28, true},
-		{chain.HMC, 0, 0, 1e9, false}, // warmup finds one, and the summary says what came of it
+		{chain.HMC, 0, 0, 1e9, false}, // warmup finds a step size, and the summary reports the result
 		{chain.HMC, 1, 0, 65536, false},
 		{chain.HMC, 1, 0.1, 65536, true},
 		{chain.NUTS, 1e-6, 0, 6.28, false},

@@ -94,7 +94,7 @@ func surrogateBundle(t *testing.T) *model.Reduced {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.Digest = r.LogDensity.Digest() // else it is the model's, as of any bundle that reads other columns
+	r.Digest = r.LogDensity.Digest() // otherwise it is the model's, as for any bundle that reads other columns
 	return r
 }
 
@@ -313,7 +313,7 @@ func TestFiles(t *testing.T) {
 			j.Files = append(j.Files, job.File{Name: name, Write: func(w io.Writer) error { _, err := io.WriteString(w, "a copy: "+name); return err }})
 		}
 	})
-	for range 2 { // put again, they are the same
+	for range 2 { // a second put gives the same result
 		if err := j.Put(ctx, o, m); err != nil || len(m.Files) != 2 {
 			t.Fatalf("%v, %v", m.Files, err)
 		}

@@ -56,7 +56,7 @@ func TestWideReference(t *testing.T) {
 	for name, c := range map[string]struct {
 		fn     func(*model.Context, struct{})
 		change func(*Config)
-		why    string // that the prior is refused
+		why    string // the reason for rejecting the prior
 	}{
 		"flat":  {flat, func(*Config) {}, "improper"},
 		"turns": {proper, func(c *Config) { c.Gibbs = "slice: x" }, "Gibbs composition"},

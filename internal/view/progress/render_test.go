@@ -141,7 +141,7 @@ func TestLines(t *testing.T) {
 		l.Update(c)
 	}
 	c.Status.Notice = "no worker is registered"
-	l.Update(c) // what is new is said at once, and once
+	l.Update(c) // a change is printed immediately, and only once
 	l.Update(c)
 	c.Status.Notice, c.Status.State = "", transport.Complete
 	l.Update(c)

@@ -35,7 +35,7 @@ func TestWriteFile(t *testing.T) {
 		}
 		for i, name := range names {
 			want := name
-			if format == "csv" && i < 2 { // the apostrophe is how a cell of CSV says that it is text
+			if format == "csv" && i < 2 { // a leading apostrophe marks a CSV cell as text
 				want = "'" + name
 			}
 			if name == "a\nb" && format == "csv" {

@@ -132,9 +132,9 @@ func TestFollowed(t *testing.T) {
 	}
 }
 
-// TestSwappedLabels checks that chains in different modes do not make unrelated parameters appear correlated.
+// TestSwappedLabels checks that label switching between chains is reported as different modes.
 func TestSwappedLabels(t *testing.T) {
-	const chains = 12 // four are all in one mode once in eight runs
+	const chains = 12 // four chains would all share a mode in one run out of eight
 	all := strings.Join(advised(t, plan.MetricAuto, chains, func(c *model.Context, d visits) {
 		m := c.Plate("k", 2).Sample("m", dist.Normal(0, 5))
 		c.Plate("row", d.X.Dim(0)).Observe("sales", dist.MixtureSameFamily(dist.Categorical([]float64{0.5, 0.5}), dist.Normal(m, 0.3)), d.Late.Mul(4).Add(d.Y.Mul(0.2)))
@@ -165,7 +165,7 @@ func advised(t *testing.T, metric string, chains int, fn func(*model.Context, vi
 	}
 	err = summary.Explain(s, r.Draws, func() summary.Data {
 		d := summary.Data{Columns: m.AllColumns()}
-		if source, err := loo.FromModel(m, nil); err == nil { // else nothing is observed
+		if source, err := loo.FromModel(m, nil); err == nil { // otherwise nothing is observed
 			if d.Observed, err = source.Observed(); err != nil {
 				t.Error(err)
 			}

@@ -89,7 +89,7 @@ func TestAdvice(t *testing.T) {
 	if a := summary.Advice(good()); len(a) != 0 {
 		t.Errorf("a good run gets advice: %q", a)
 	}
-	constant := good() // of 50 draws: they are its ESS
+	constant := good() // its ESS is its 50 draws
 	constant.Parameters[0].SD, constant.Parameters[0].ESSBulk, constant.Parameters[0].ESSTail = 0, 200, 200
 	if a := summary.Advice(constant); len(a) != 0 {
 		t.Errorf("a constant gets advice: %q", a)

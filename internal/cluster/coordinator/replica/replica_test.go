@@ -58,7 +58,7 @@ func free(t *testing.T, n int) []string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer l.Close() // all at the end, so that none is given out twice
+		defer l.Close() // close all at the end, so that no address is used twice
 		out = append(out, l.Addr().String())
 	}
 	return out

@@ -36,7 +36,7 @@ type cluster struct {
 	log     *lines
 	slow    time.Duration       // delay of each object that the coordinator puts
 	limits  *coordinator.Limits // nil: there are none
-	keep    time.Duration       // of runs that have ended; 0: for ever
+	keep    time.Duration       // retention of ended runs; 0 means for ever
 	members shell.Membership    // nil: the coordinator is alone
 
 	client  transport.Transport

@@ -15,7 +15,7 @@ func TestDataSets(t *testing.T) {
 		c := newCluster(t)
 		c.start()
 		defer c.stop()
-		synctest.Wait() // until it serves
+		synctest.Wait() // until the coordinator is serving
 		inputs := c.client.Objects(transport.Inputs)
 		put := func(text string) transport.Object {
 			t.Helper()

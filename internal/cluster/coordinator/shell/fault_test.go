@@ -132,7 +132,7 @@ func TestMessagesFault(t *testing.T) {
 // fragile is a state machine whose coordinator dies at a proposal, before or after it is applied.
 type fragile struct {
 	shell.Machine
-	left  *atomic.Int64 // proposals until then
+	left  *atomic.Int64 // proposals left until it dies
 	after bool
 	dead  *atomic.Bool
 }

@@ -33,7 +33,7 @@ type group struct {
 	bus   *memory.Bus
 	peers []replica.Peer
 	log   *lines
-	leads chan string // who has begun to lead
+	leads chan string // receives each new leader
 
 	ends     map[string]func()
 	replicas map[string]*replica.Replica
@@ -55,7 +55,7 @@ func newGroup(t *testing.T) *group {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer l.Close() // all at the end, so that none is given out twice
+		defer l.Close() // close all at the end, so that no address is used twice
 		g.peers = append(g.peers, replica.Peer{Name: fmt.Sprintf("c%d", i+1), Addr: l.Addr().String()})
 	}
 	t.Cleanup(func() {

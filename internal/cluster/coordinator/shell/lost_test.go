@@ -35,7 +35,7 @@ func TestStateLost(t *testing.T) {
 				if from := map[bool]string{false: "from=4 until=5", true: "from=0 until=5"}[all]; !c.log.has(from) {
 					t.Errorf("no pack goes on %s:\n%s", from, c.log.b.String())
 				}
-				mend() // else the directory can't be read in the end
+				mend() // otherwise the directory is unreadable at the end
 				c.ended(run)
 				c.check(run, m, 95)
 			})

@@ -16,7 +16,7 @@ func TestSharers(t *testing.T) {
 		c := newCluster(t)
 		c.start()
 		defer c.stop()
-		synctest.Wait() // until it serves
+		synctest.Wait() // until the coordinator is serving
 		for name, class := range map[transport.PartyID]string{"w1": "a", "w2": "b", "w3": "a"} {
 			if _, err := ask[*transport.Done](c, &transport.Register{Command: transport.Command{Party: name, Incarnation: 1}, Class: class, Slots: 3}); err != nil {
 				t.Fatal(err)

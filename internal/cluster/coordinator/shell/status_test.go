@@ -38,8 +38,8 @@ func TestLeftInWarmup(t *testing.T) {
 }
 
 // TestStatusSaysWhatIsMissing checks that a run reports what it is waiting for, and that a worker with the engine gets
-// its packs at once. Waiting time is kept apart from warmup and sampling time, stops when the wait ends, and is stored
-// in the run's directory.
+// its packs at once. Waiting time is kept apart from warmup and sampling time. The times freeze when the run ends, and
+// are stored in its directory.
 func TestStatusSaysWhatIsMissing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
