@@ -1,6 +1,8 @@
 package dist
 
 import (
+	"math"
+
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -63,7 +65,9 @@ func (d TriangularDist) Variance() tensor.Value {
 // tail returns whether x is below the peak, and the log probability of the tail beyond x on that side.
 func (d TriangularDist) tail(x tensor.Value) (rising, log tensor.Value) {
 	rising, from, width := d.side(x.Clamp(d.Low, d.High))
-	return rising, from.Log().Mul(2.0).Sub(width.Log()).Sub(d.High.Sub(d.Low).Log())
+	log = from.Log().Mul(2.0).Sub(width.Log()).Sub(d.High.Sub(d.Low).Log())
+	// If the peak is at the upper bound, the falling side is empty.
+	return rising, tensor.Select(rising, log, tensor.Select(d.Peak.Eq(d.High), math.Inf(-1), log))
 }
 
 func (d TriangularDist) CDF(x tensor.Value) tensor.Value { return d.LogCDF(x).Exp() }
