@@ -38,29 +38,30 @@ func Autocorrelation(chain []float64) []float64 {
 }
 
 const (
-	productLags = 4  // that products finds in one pass
-	mostDirect  = 48 // lags up to which products are less work than a transform
-	lagGrowth   = 8  // how many times more lags a transform finds than were known
-	reachMargin = 4  // how many times more lags a transform finds than reach says
+	productLags = 4  // lags that products computes in one pass
+	mostDirect  = 48 // up to this lag, direct products are cheaper than an FFT
+	lagGrowth   = 8  // an FFT computes this multiple of the lags already known
+	reachMargin = 4  // an FFT computes this multiple of the lags that reach predicts
 
-	noise = 0.01 // an autocorrelation that noise hides
+	noise = 0.01 // autocorrelations below this are lost in noise
 )
 
-// correlogram computes autocovariances of rows of one length, averaged over the rows, each about its own mean, with divisor draws. Those
-// that are asked for, and a few more: an effective sample size needs some dozens of a chain's thousands. Its memory is used again.
+// correlogram computes the autocovariances of equal-length rows, averaged over the rows, each about its own mean, with
+// divisor draws. Lags are computed on demand, because an ESS needs only a few dozen of a chain's thousands. Its buffers
+// are reused.
 type correlogram struct {
 	draws   int
 	means   []float64   // of the rows
-	memory  []float64   // of centred
-	centred [][]float64 // the rows less their means
-	lags    []float64   // those that are known, from lag 0
+	memory  []float64   // backing array of centred
+	centred [][]float64 // the rows minus their means
+	lags    []float64   // autocovariances computed so far, from lag 0
 
-	transforms  [bits.UintSize]*transform // those that were used, by the bits of their length
+	transforms  [bits.UintSize]*transform // cached FFT plans, indexed by the bit length of their size
 	power       []complex128
-	now, before []complex128 // spectra of a block of two rows, and of the block before
+	now, before []complex128 // spectra of the current and previous block of a pair of rows
 }
 
-// load begins with rows, which it copies; false if one has a NaN or an infinity.
+// load resets g to a copy of rows. It returns false if they contain a NaN or an infinity.
 func (g *correlogram) load(rows [][]float64) bool {
 	g.draws = len(rows[0])
 	if n := len(rows) * g.draws; cap(g.memory) < n {
@@ -81,7 +82,7 @@ func (g *correlogram) load(rows [][]float64) bool {
 	return true
 }
 
-// quickMean is mean with four sums side by side, so that an addition need not wait for the one before.
+// quickMean is mean with four independent accumulators, so that the additions can be pipelined.
 func quickMean(x []float64) float64 {
 	m := shiftedSum(x, 0) / float64(len(x))
 	if math.IsNaN(m) || math.IsInf(m, 0) {
@@ -90,7 +91,7 @@ func quickMean(x []float64) float64 {
 	return m + shiftedSum(x, m)/float64(len(x))
 }
 
-// shiftedSum returns the sum of x less m each.
+// shiftedSum returns Σ(x − m).
 func shiftedSum(x []float64, m float64) float64 {
 	var a, b, c, d float64
 	for ; len(x) >= 4; x = x[4:] {
@@ -105,7 +106,7 @@ func shiftedSum(x []float64, m float64) float64 {
 	return (a + b) + (c + d)
 }
 
-// squaredDistances returns the sum of the squares of x less m each, as quickMean sums.
+// squaredDistances returns Σ(x − m)², with four accumulators like quickMean.
 func squaredDistances(x []float64, m float64) float64 {
 	var a, b, c, d float64
 	for ; len(x) >= 4; x = x[4:] {
@@ -139,7 +140,7 @@ func (g *correlogram) lag(k int) float64 {
 	return g.lags[k]
 }
 
-// reach guesses from the lags that are known how many will be asked for.
+// reach predicts from the known lags how many will be needed.
 func (g *correlogram) reach() int {
 	last := len(g.lags) - 1
 	if last < 2 {
@@ -148,7 +149,8 @@ func (g *correlogram) reach() int {
 	return min(reach(last, g.lags[last/2]/g.lags[0], g.lags[last]/g.lags[0]), g.draws)
 }
 
-// reach guesses from the autocorrelations at half a lag and at the lag where they are lost in the noise: they go on to fall as they did.
+// reach predicts the lag at which the autocorrelation falls to the noise level, extrapolating geometrically from its
+// values at lag/2 (half) and lag (whole).
 func reach(lag int, half, whole float64) int {
 	switch {
 	case !(whole > noise && half > noise):
@@ -159,7 +161,7 @@ func reach(lag int, half, whole float64) int {
 	return lag + int(min(float64(lag-lag/2)*math.Log(noise/whole)/math.Log(whole/half), math.MaxInt32/2))
 }
 
-// multiply finds the next few lags as sums of products.
+// multiply computes the next productLags lags directly.
 func (g *correlogram) multiply() {
 	first := len(g.lags)
 	var sums [productLags]float64
@@ -174,7 +176,8 @@ func (g *correlogram) multiply() {
 	}
 }
 
-// products returns Σ x(t)·x(t+lag) for productLags lags from one on; no machine fuses a product with a sum.
+// products returns Σ x(t)·x(t+k) for productLags consecutive lags k, starting at lag. The conversions prevent fused
+// multiply-add.
 func products(x []float64, lag int) (sums [productLags]float64) {
 	var a, b, c, d float64
 	if end := len(x) - lag - (productLags - 1); end > 0 {
@@ -196,11 +199,13 @@ func products(x []float64, lag int) (sums [productLags]float64) {
 	return sums
 }
 
-// transform finds at least so many lags, or all, by the fast Fourier transform of blocks of that length: Rader (1970), "An improved
-// algorithm for high speed autocorrelation with applications to spectral estimation". Where it is less work there is one block, of all draws.
+// transform computes at least the given number of lags (at most all) by FFTs of blocks of that length: Rader (1970),
+// "An improved algorithm for high speed autocorrelation with applications to spectral estimation". It uses a single
+// block of all draws when that is cheaper.
 //
-// Products of a block's draws with those up to a block later are in conj(F(j))·(F(j) + F(j+1)·(−1)^k), F(j) the spectrum of block j with as
-// many zeros after it. Two rows x, y share a transform, of x + iy, whose autocovariance has for its real part the sum of theirs.
+// The products of a block's draws with those up to one block later come from conj(F(j))·(F(j) + F(j+1)·(−1)^k), where
+// F(j) is the spectrum of block j zero-padded to twice its length. Two rows x and y share one transform of x + iy: the
+// real part of its autocovariance is the sum of theirs.
 func (g *correlogram) transform(lags int) {
 	lags = min(lags, g.draws)
 	block := powerOfTwo(lags)
@@ -232,13 +237,13 @@ func (g *correlogram) transform(lags int) {
 	}
 }
 
-// powerOfTwo returns the smallest one that is at least n.
+// powerOfTwo returns the smallest power of two that is at least n.
 func powerOfTwo(n int) int { return 1 << bits.Len(uint(n-1)) }
 
-// work is about proportional to that of a spectrum of size numbers, a power of two: of its transform, and of adding it up.
+// work is the approximate relative cost of computing and accumulating a spectrum of the given size, a power of two.
 func work(size int) int { return size * (bits.Len(uint(size)) + 6) }
 
-// sized returns the transform of a length, and makes room for its spectra.
+// sized returns the FFT plan for size and resizes the spectrum buffers.
 func (g *correlogram) sized(size int) *transform {
 	g.power, g.now, g.before = sized(g.power, size), sized(g.now, size), sized(g.before, size)
 	at := bits.Len(uint(size))
@@ -248,7 +253,8 @@ func (g *correlogram) sized(size int) *transform {
 	return g.transforms[at]
 }
 
-// join adds the products of the block before with this one. In bit-reversed order the odd frequencies are the second half.
+// join adds the cross spectrum of the previous and current blocks. In bit-reversed order the odd frequencies are the
+// second half.
 func (g *correlogram) join() {
 	half := len(g.now) / 2
 	for k, z := range g.before[:half] {
@@ -259,7 +265,7 @@ func (g *correlogram) join() {
 	}
 }
 
-// fill sets now to some draws of one row or two, as real and imaginary parts, then zeros.
+// fill sets now to draws [first, end) of one or two rows, as real and imaginary parts, padded with zeros.
 func (g *correlogram) fill(rows [][]float64, first, end int) {
 	x := rows[0][first:end]
 	clear(g.now[len(x):])

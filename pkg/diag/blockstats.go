@@ -7,10 +7,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/fields"
 )
 
-// BlockMoments is what a block of draws tells a Stream: of each chain and parameter the mean and the sum of squared deviations, and of each
-// chain what its energies and divergences were. It has O(parameters) numbers a chain, however many draws.
+// BlockMoments summarises a block of draws for a Stream: the mean and sum of squared deviations per chain and
+// parameter, and each chain's energy moments and divergence count. Its size per chain is O(parameters), whatever the
+// number of draws.
 type BlockMoments struct {
-	First      int // global index of the first chain; the others follow one another
+	First      int // global index of the first chain; the rest are consecutive
 	Parameters int
 	Chains     []ChainMoments
 }
@@ -23,7 +24,7 @@ type ChainMoments struct {
 	Divergences int
 }
 
-// Energies are moments of a chain's energies, and of their steps from draw to draw.
+// Energies holds the moments of a chain's energies and of their successive differences.
 type Energies struct {
 	Count, Mean, M2 float64
 	First, Last     float64
@@ -41,8 +42,9 @@ func NewBlockMoments(first, chains, parameters int) *BlockMoments {
 	return b
 }
 
-// Set sets what a chain of an index within the block has: values has all its draws of each parameter, energies theirs, and divergences
-// counts those that diverged. It keeps none of the slices and allocates nothing. It panics if their lengths differ.
+// Set records the moments of one chain, indexed within the block. values is [parameter][draw], energies is [draw], and
+// divergences counts the divergent transitions. Set retains no slice and does not allocate. It panics if the lengths
+// disagree.
 func (b *BlockMoments) Set(chain int, values [][]float64, energies []float64, divergences int) {
 	c := &b.Chains[chain]
 	if len(values) != b.Parameters {
@@ -59,7 +61,7 @@ func (b *BlockMoments) Set(chain int, values [][]float64, energies []float64, di
 	c.Energy = energiesOf(energies)
 }
 
-// energiesOf returns the moments of energies and of their steps; no machine fuses the products.
+// energiesOf returns the moments of energies and of their successive differences, without fused multiply-add.
 func energiesOf(x []float64) Energies {
 	if len(x) == 0 {
 		return Energies{}
@@ -73,8 +75,8 @@ func energiesOf(x []float64) Energies {
 	return e
 }
 
-// momentsOf returns the moments of numbers, in two passes: Chan, Golub & LeVeque (1983), equation 1.3. The first is about the first
-// number, so that equal ones have their own mean and no deviations.
+// momentsOf returns the moments of x by the two-pass algorithm: Chan, Golub & LeVeque (1983), equation 1.3. The first
+// pass is shifted by x[0], so that a constant has an exact mean and zero deviations.
 func momentsOf(x []float64) moments {
 	if len(x) == 0 {
 		return moments{}
@@ -106,7 +108,7 @@ func (e *Energies) merge(next Energies) {
 	e.Count, e.Mean, e.M2 = m.count, m.mean, m.m2
 }
 
-// ebfmi returns what EBFMI does.
+// ebfmi computes EBFMI from the moments.
 func (e *Energies) ebfmi() float64 {
 	if e.Count < 2 {
 		return math.NaN()
@@ -114,10 +116,11 @@ func (e *Energies) ebfmi() float64 {
 	return e.Steps / e.M2
 }
 
-// moments are the number, mean and sum of squared deviations of numbers.
+// moments holds the count, mean and sum of squared deviations of a sample.
 type moments struct{ count, mean, m2 float64 }
 
-// mergeMoments returns those of both: Chan, Golub & LeVeque (1983), equations 1.5a and 1.5b. No machine fuses the products.
+// mergeMoments returns the moments of the pooled sample: Chan, Golub & LeVeque (1983), equations 1.5a and 1.5b. The
+// conversions prevent fused multiply-add.
 func mergeMoments(a, b moments) moments {
 	if a.count == 0 {
 		return b
@@ -130,11 +133,11 @@ func mergeMoments(a, b moments) moments {
 	return moments{n, a.mean + float64(delta*share), a.m2 + b.m2 + float64(float64(delta*delta)*float64(a.count*share))}
 }
 
-// blockVersion is the version of what MarshalBinary writes.
+// blockVersion is the version of the MarshalBinary format.
 const blockVersion = 1
 
-// MarshalBinary returns the block's bytes, little-endian: version, First, number of chains, Parameters, u32 each; of each chain
-// Draws u32, Divergences u32, the numbers of Energy in the order of its fields, Mean, M2: f64.
+// MarshalBinary encodes the block in little-endian order. The header is version, First, chain count and Parameters (u32
+// each). Each chain follows as Draws and Divergences (u32), then the fields of Energy in order, Mean and M2 (f64).
 func (b *BlockMoments) MarshalBinary() ([]byte, error) {
 	c := fields.Writer(make([]byte, 0, 16+len(b.Chains)*(56+16*b.Parameters)))
 	version, chains := blockVersion, len(b.Chains)
@@ -145,7 +148,7 @@ func (b *BlockMoments) MarshalBinary() ([]byte, error) {
 	return c.Out, nil
 }
 
-// UnmarshalBinary reads what MarshalBinary wrote. The error says that it is damaged or of another version.
+// UnmarshalBinary decodes the output of MarshalBinary. It fails if the data are corrupt or have another version.
 func (b *BlockMoments) UnmarshalBinary(data []byte) error {
 	c := fields.Reader(data)
 	var version, first, chains, parameters int

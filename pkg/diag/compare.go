@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// Join returns the estimate for the observations of all parts, in their order: of one model and of equally many draws.
+// Join concatenates estimates for disjoint sets of observations. All parts must come from the same model and number of
+// draws.
 func Join(parts ...Predictive) Predictive {
 	var all Predictive
 	for _, p := range parts {
@@ -19,16 +20,17 @@ func Join(parts ...Predictive) Predictive {
 	return all
 }
 
-// Comparison says how a model does beside others, on the same observations.
+// Comparison compares a model's predictive accuracy with that of other models on the same observations.
 type Comparison struct {
 	Rank      int     // 0 for the model with the largest ELPD
-	ELPDDiff  float64 // how much smaller its ELPD is than the best one's
+	ELPDDiff  float64 // the best model's ELPD minus this one's
 	SEDiff    float64 // standard error of that difference over observations: ArviZ's dse
 	Weight    float64 // in the mixture of the models that predicts best: Yao, Vehtari, Simpson and Gelman (2018), "stacking"
-	PseudoBMA float64 // weight in proportion to exp(ELPD), without regard to its error
+	PseudoBMA float64 // weight proportional to exp(ELPD), ignoring its standard error
 }
 
-// Compare compares models by estimates of one kind. The result is in their order. It panics if they have unequal numbers of observations.
+// Compare compares models by estimates of the same kind (LOO or WAIC) and returns results in argument order. It panics
+// if the numbers of observations differ.
 func Compare(models ...Predictive) []Comparison {
 	if len(models) == 0 {
 		return nil
@@ -69,16 +71,18 @@ func Compare(models ...Predictive) []Comparison {
 	return out
 }
 
-// Limits of stacking: it takes some ten steps, and the quadratic problem within each has as many unknowns as there are models.
+// Iteration limits for stacking. It typically takes about ten steps, each a quadratic program with one unknown per
+// model.
 const (
 	mostSteps  = 100
 	mostSweeps = 10_000
 	smallMove  = 1e-14
 )
 
-// stacking returns the weights of the mixture of predictive densities whose log score is largest. It is the maximum likelihood of a mixture's
-// proportions, found as Kim, Carbonetto, Stephens and Anitescu (2020), "A fast algorithm for maximum likelihood estimation of mixture
-// proportions using sequential quadratic programming", do: without the constraint that they sum to 1, which then holds by itself.
+// stacking returns the mixture weights that maximise the log score of the predictive densities. This is maximum
+// likelihood estimation of mixture proportions, solved as in Kim, Carbonetto, Stephens and Anitescu (2020), "A fast
+// algorithm for maximum likelihood estimation of mixture proportions using sequential quadratic programming". The
+// sum-to-one constraint is dropped, because it holds automatically at the optimum.
 func stacking(models []Predictive) []float64 {
 	x := make([]float64, len(models))
 	for i := range x {
@@ -98,7 +102,7 @@ func stacking(models []Predictive) []float64 {
 	for range mostSteps {
 		y := m.step(x)
 		next, moved := m.score(y), 0.0
-		for range 50 { // half the way, where the quadratic is no good
+		for range 50 { // backtrack where the quadratic approximation is poor
 			if next <= score {
 				break
 			}
@@ -128,7 +132,7 @@ func stacking(models []Predictive) []float64 {
 	return x
 }
 
-// mixture has the models' predictive densities of each observation, over the largest of them.
+// mixture holds predictive densities [observation][model], each divided by the observation's largest.
 type mixture struct{ density [][]float64 }
 
 func newMixture(models []Predictive) mixture {
@@ -146,7 +150,7 @@ func newMixture(models []Predictive) mixture {
 	return m
 }
 
-// of returns the density of an observation in the mixture of weights x.
+// of returns the mixture density of observation j under weights x.
 func (m mixture) of(j int, x []float64) float64 {
 	sum := 0.0
 	for i, p := range m.density[j] {
@@ -155,7 +159,7 @@ func (m mixture) of(j int, x []float64) float64 {
 	return sum
 }
 
-// score returns what is to be made small: the sum of the weights, less the mean log density.
+// score returns the objective to minimise: the sum of the weights minus the mean log density.
 func (m mixture) score(x []float64) float64 {
 	sum := 0.0
 	for j := range m.density {
@@ -168,8 +172,7 @@ func (m mixture) score(x []float64) float64 {
 	return sum
 }
 
-// step returns the weights, none negative, at which the quadratic approximation of the score about x is smallest: one after another is set to
-// its best value, until none moves.
+// step minimises the quadratic approximation of the score about x over non-negative weights, by coordinate descent.
 func (m mixture) step(x []float64) []float64 {
 	k, n := len(x), float64(len(m.density))
 	gradient, curvature := make([]float64, k), make([]float64, k*k)

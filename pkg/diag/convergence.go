@@ -5,31 +5,33 @@ import (
 	"math"
 )
 
-// Bound is what a stop rule asks of a parameter: an R-hat of at most one number, an ESS of at least another. 0 asks for nothing.
+// Bound holds a stop rule's thresholds for a parameter: a maximum R-hat and a minimum ESS. Zero disables a threshold.
 type Bound struct{ RHat, ESS float64 }
 
-// Figures are what a Bound is about: of draws that meet it R-hat and the smaller of ESSBulk and ESSTail. Of others, they are those found
-// until one was not good enough: RHat may be NaN, or smaller than all of it, and ESS +Inf, or larger.
+// Figures holds the diagnostics that a Bound tests: R-hat and the smaller of ESSBulk and ESSTail. They are complete
+// only if Meet is true. Otherwise evaluation stopped at the first failure, so RHat may be NaN or too small, and ESS
+// +Inf or too large.
 type Figures struct {
 	RHat, ESS float64
-	Meet      bool // the bound
+	Meet      bool // whether the bound is met
 }
 
-// Convergence returns what RHat returns of draws [chain][draw], and the smaller of ESSBulk and ESSTail, with the same bits: what a
-// stop rule asks of a parameter; but of one chain, of which RHat is NaN, the R-hat is that of its halves. The draws are copied and sorted once for all of them. It ends with ctx's error soon after ctx does.
+// Convergence returns the diagnostics that a stop rule tests for draws [chain][draw]: RHat and the smaller of ESSBulk
+// and ESSTail, bit for bit. For a single chain, where RHat is NaN, it returns the R-hat of the chain's halves. The
+// draws are copied and sorted only once. It returns ctx's error soon after ctx is cancelled.
 func Convergence(ctx context.Context, draws [][]float64) (rhat, ess float64, err error) {
 	return new(Workspace).Convergence(ctx, draws)
 }
 
-// Convergence returns what the function Convergence does.
+// Convergence is like the function Convergence but reuses w's buffers.
 func (w *Workspace) Convergence(ctx context.Context, draws [][]float64) (rhat, ess float64, err error) {
 	f, err := w.Meet(ctx, draws, Bound{})
 	return f.RHat, f.ESS, err
 }
 
-// Meet reports whether what Convergence returns of draws [chain][draw] meets a bound. What takes least is looked at first, and no more than
-// it takes to say no: a bound on R-hat needs no order of the draws, the effective sample size of a tail that of some. A figure that can't be had, NaN, meets no bound.
-// It ends with ctx's error soon after ctx does.
+// Meet reports whether the Convergence diagnostics of draws [chain][draw] satisfy bound. It runs the cheapest tests
+// first and stops at the first failure: a lower bound on R-hat needs no sorting, and a tail ESS only a partial sort. A
+// NaN diagnostic fails its threshold. Meet returns ctx's error soon after ctx is cancelled.
 func (w *Workspace) Meet(ctx context.Context, draws [][]float64, bound Bound) (Figures, error) {
 	p := &w.pool
 	if bound.RHat != 0 {
@@ -53,7 +55,7 @@ func (w *Workspace) Meet(ctx context.Context, draws [][]float64, bound Bound) (F
 		func() bool { f.ESS = min(f.ESS, p.correlogram.essOfLoaded()); return enough() },
 		func() bool { f.RHat = largerRHat(f.RHat, p.rhatOfFolded()); return mixed() },
 	}
-	if bound.ESS == 0 { // then no ESS says no
+	if bound.ESS == 0 { // no ESS test can fail
 		steps = append(steps, tails...)
 	} else {
 		steps = append(tails, steps...)

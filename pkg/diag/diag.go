@@ -1,16 +1,18 @@
-// Package diag computes R-hat, ESS, MCSE, HPDI, E-BFMI and summaries of draws.
+// Package diag computes MCMC diagnostics and posterior summaries: R-hat, effective sample size (ESS), Monte Carlo
+// standard error (MCSE), highest posterior density intervals (HPDI), E-BFMI, PSIS-LOO, WAIC and power-scaling
+// sensitivity.
 //
-// Draws of one parameter are a [][]float64 indexed [chain][draw], all chains of one length; every function reads them
-// and leaves them as they are. Draws are in whatever space the caller chose: nothing here depends on it. Chains of
-// unequal lengths are a caller's mistake and panic; so are probabilities outside [0, 1].
+// The draws of one parameter are a [][]float64 indexed [chain][draw]. No function modifies them, and they may be in
+// constrained or unconstrained space. Chains of unequal length and probabilities outside [0, 1] are programming errors
+// and cause a panic.
 //
-// What cannot be estimated is NaN: fewer than four draws a chain (R-hat, ESS, MCSE), fewer than two chains (R-hat), a
-// NaN among the draws (everything). All draws equal: R-hat is NaN and ESS is the number of draws. An infinity among
-// the draws makes what rests on moments NaN and leaves what rests on ranks finite. These are ArviZ's rules.
+// Edge cases follow ArviZ. A result is NaN if it cannot be estimated: with fewer than four draws per chain (R-hat, ESS,
+// MCSE), fewer than two chains (R-hat), or a NaN among the draws (everything). For constant draws R-hat is NaN and ESS
+// is the number of draws. An infinite draw makes moment-based results NaN and leaves rank-based ones finite.
 //
-// R-hat, ESS and MCSE are those of Vehtari, Gelman, Simpson, Carpenter and Bürkner (2021), "Rank-normalization,
-// folding, and localization: an improved R-hat for assessing convergence of MCMC", Bayesian Analysis 16(2), cited
-// below as Vehtari et al. (2021).
+// R-hat, ESS and MCSE follow Vehtari, Gelman, Simpson, Carpenter and Bürkner (2021), "Rank-normalization, folding, and
+// localization: an improved R-hat for assessing convergence of MCMC", Bayesian Analysis 16(2), cited below as Vehtari
+// et al. (2021).
 package diag
 
 import (
@@ -22,8 +24,8 @@ import (
 const (
 	// MaxRHat is the largest rank-normalised R-hat of a run that has mixed: Vehtari et al. (2021), section 4.
 	MaxRHat = 1.01
-	// MinESSPerChain is the smallest bulk or tail ESS, a chain, at which ESS and R-hat are themselves estimated
-	// well enough: Vehtari et al. (2021), section 4, "400 with four chains".
+	// MinESSPerChain is the smallest bulk or tail ESS per chain at which ESS and R-hat are themselves reliable: Vehtari
+	// et al. (2021), section 4, "400 with four chains".
 	MinESSPerChain = 100
 	// MinEBFMI is the smallest E-BFMI of a chain whose momentum refreshment keeps up with the energy's marginal
 	// distribution: Betancourt (2016), "Diagnosing suboptimal cotangent disintegrations in Hamiltonian Monte Carlo",
@@ -31,7 +33,7 @@ const (
 	MinEBFMI = 0.3
 )
 
-// minDraws is the fewest draws a chain for R-hat, ESS and MCSE: split halves need a variance.
+// minDraws is the minimum chain length for R-hat, ESS and MCSE: each split half needs a variance.
 const minDraws = 4
 
 // shape returns the number of chains and of draws in each, and panics if the chains' lengths differ.
@@ -73,8 +75,8 @@ func mean(x []float64) float64 {
 	return m + rest/float64(len(x))
 }
 
-// variance returns the variance of x about m, its mean, with divisor len(x)−1; NaN where that is not positive. No machine fuses
-// the products with the sum: warmup takes decisions by it.
+// variance returns the variance of x about its mean m with divisor len(x)−1, or NaN for fewer than two values. It
+// avoids fused multiply-add, because warmup decisions depend on the result.
 func variance(x []float64, m float64) float64 {
 	if len(x) < 2 {
 		return math.NaN()

@@ -2,10 +2,10 @@ package diag
 
 import "math"
 
-// EBFMI returns, for each chain of energies [chain][draw], the estimated Bayesian fraction of missing information
-// Σ(E(t) − E(t−1))²/(n−1) over the variance of E (divisor n−1): the E-BFMI of Betancourt (2016). Below MinEBFMI a fresh
-// momentum moves the energy too little to explore it. A chain that is constant, shorter than two draws, or holds a NaN
-// or an infinity gives NaN. Chains may have different lengths: each value rests on one.
+// EBFMI returns each chain's estimated Bayesian fraction of missing information (Betancourt 2016) for energies
+// [chain][draw]: Σ(E(t) − E(t−1))²/(n−1) divided by the variance of E (divisor n−1). Below MinEBFMI, momentum
+// resampling changes the energy too little to explore its distribution. The value is NaN for a chain that is constant,
+// has fewer than two draws, or contains a NaN or an infinity. Chains may differ in length.
 func EBFMI(energies [][]float64) []float64 {
 	fractions := make([]float64, len(energies))
 	for c, energy := range energies {

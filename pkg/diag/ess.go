@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// constantSpread is the standard deviation, over the mean, below which draws are equal but for rounding: the decimal resolution of
-// a float64. ArviZ has the same number as an absolute range, which takes draws in a small unit for a constant.
+// constantSpread is the coefficient of variation below which draws count as constant: the decimal resolution of a
+// float64. ArviZ uses the same number as an absolute range, and so mistakes small-scale draws for a constant.
 const constantSpread = 1e-15
 
 // Tail probabilities whose quantiles' ESS make the tail ESS: Vehtari et al. (2021), section 4.
@@ -135,7 +135,7 @@ func (p *pool) essHalves(x []float64) float64 { return p.correlogram.ess(p.halve
 func (p *pool) essWithin(x []float64, low, high float64) float64 {
 	rows := p.halves(x)
 	p.bits.within(rows, low, high)
-	far := false // whether the correlogram has the indicator
+	far := false // whether the indicator is loaded into the correlogram
 	variance, half := p.bits.autocovariance(0), 0.0
 	p.means = p.bits.means(p.means)
 	return essOf(p.means, len(rows[0]), func(lag int) float64 {
@@ -155,8 +155,8 @@ func (p *pool) essWithin(x []float64, low, high float64) float64 {
 	})
 }
 
-// squares returns the squared distances of the measured draws from m, their mean, laid out as they are, until it is
-// called again.
+// squares returns the squared deviations of p.measured from its mean m, in the same layout. The next call overwrites
+// the result.
 func (p *pool) squares(m float64) []float64 {
 	p.values = sized(p.values, len(p.measured))
 	for i, v := range p.measured {
@@ -176,9 +176,10 @@ func (g *correlogram) ess(rows [][]float64) float64 {
 // essOfLoaded is ess of the rows that were loaded, which are finite.
 func (g *correlogram) essOfLoaded() float64 { return essOf(g.means, g.draws, g.lag) }
 
-// essOf returns the effective sample size S/τ of chains of n draws from their means and the average of their autocovariances at a lag: τ is
-// from the autocorrelations of all chains together (Vehtari et al. 2021, section 3.2). It is S, all draws, where they are
-// all equal; at most S·log10(S), which bounds what antithetic chains can claim (τ is not estimated well near zero).
+// essOf returns the effective sample size S/τ for chains of n draws, S in total, given their means and their average
+// autocovariance function. τ uses the multi-chain autocorrelation estimate (Vehtari et al. 2021, section 3.2). The
+// result is S for constant draws. It is capped at S·log10(S), because antithetic chains have τ near zero, where it is
+// poorly estimated.
 func essOf(means []float64, n int, autocovariance func(lag int) float64) float64 {
 	size, draws := float64(len(means)*n), float64(n)
 	first, m := autocovariance(0), mean(means)

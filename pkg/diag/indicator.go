@@ -2,28 +2,28 @@ package diag
 
 import "math/bits"
 
-// Up to which lag agreements of an indicator are counted; beyond, transforms are less work. The lag guessedAt tells whether it will come
-// to that.
+// An indicator's autocovariances are computed by bit counting below lag mostCounted; beyond it an FFT is cheaper. The
+// decay up to lag guessedAt predicts whether the FFT will be needed.
 const (
 	mostCounted = 512
 	guessedAt   = 16
 )
 
-// indicator is whether something holds for each draw of rows of one length, as bits: 64 draws in a word, so that what autocovariances
-// need is counted, not computed.
+// indicator is a 0/1 series over equal-length rows, packed 64 draws to a word so that autocovariances reduce to
+// population counts.
 type indicator struct {
 	draws       int
 	rows        [][]uint64
 	memory      []uint64
 	ones        []int
-	first, last []int // of each row, the ones among the first and the last draws, as many as the lag that was asked last
+	first, last []int // per row, the number of ones among the first and the last lag draws
 	lag         int
 }
 
 // within sets the indicator to whether low ≤ x ≤ high. Rows are at least two draws long.
 func (b *indicator) within(rows [][]float64, low, high float64) {
 	b.draws, b.lag = len(rows[0]), 0
-	words := (b.draws+63)/64 + 1 // one more, which is 0, so that each word has a next
+	words := (b.draws+63)/64 + 1 // plus a zero word, so that every word has a successor
 	b.memory = sized(b.memory, words*len(rows))
 	b.rows, b.ones = b.rows[:0], b.ones[:0]
 	b.first, b.last = sized(b.first, len(rows)), sized(b.last, len(rows))
@@ -51,8 +51,8 @@ func oneIf(holds bool) uint64 {
 	return 0
 }
 
-// autocovariance returns that at a lag, averaged over the rows, each about its own mean, with divisor draws. Lags are asked for in
-// ascending order.
+// autocovariance returns the autocovariance at lag, averaged over the rows, each about its own mean, with divisor
+// draws. Lags must be requested in ascending order.
 func (b *indicator) autocovariance(lag int) float64 {
 	for ; b.lag < lag; b.lag++ {
 		for i, row := range b.rows {
@@ -78,7 +78,7 @@ func (b *indicator) autocovariance(lag int) float64 {
 
 func at(row []uint64, draw int) int { return int(row[draw/64] >> (draw % 64) & 1) }
 
-// means returns the share of ones of each row, in the memory of dst.
+// means returns each row's fraction of ones, reusing dst.
 func (b *indicator) means(dst []float64) []float64 {
 	dst = dst[:0]
 	for _, n := range b.ones {
@@ -87,7 +87,7 @@ func (b *indicator) means(dst []float64) []float64 {
 	return dst
 }
 
-// numbers returns the rows as numbers, 0 and 1.
+// numbers unpacks the rows to floats.
 func (b *indicator) numbers() [][]float64 {
 	rows := make([][]float64, len(b.rows))
 	for i, row := range b.rows {

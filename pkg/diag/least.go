@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// quickBins are the ranges of values that leastRHat tells apart.
+// quickBins is the number of histogram bins in leastRHat.
 const quickBins = 4096
 
-// leastRHat returns a number that the R-hat of the draws' normal scores is not below, or 0 where it finds none. It takes a twentieth of the
-// time, as it needs no order: values are counted in bins, a value's rank lies within its bin's, and so does its score. What is wrong by that is
-// the means of the half chains, by some ten thousandths of a standard deviation.
+// leastRHat returns a lower bound on the rank-normalised R-hat, or 0 if it finds none. It takes a twentieth of the time
+// of R-hat because it bins the draws instead of sorting them: a draw's bin bounds its rank and hence its normal score.
+// Binning perturbs the half-chain means by a few ten-thousandths of a standard deviation.
 func (p *pool) leastRHat(draws [][]float64) float64 {
 	chains, n := shape(draws)
 	half := n / 2
@@ -35,7 +35,7 @@ func (p *pool) leastRHat(draws [][]float64) float64 {
 			}
 		}
 	}
-	// A draw's score is the middle of its bin's, up to their reach more or less: ranks begin half a rank below the bin's first draw.
+	// A draw's score lies within middle ± reach of its bin. A bin's range starts half a rank below its first draw.
 	scores := make([]struct{ middle, reach float64 }, quickBins)
 	size, below := float64(len(p.bins)), 0
 	least := normalScore(0.5, size)
@@ -58,14 +58,15 @@ func (p *pool) leastRHat(draws [][]float64) float64 {
 		means = append(means, sum/float64(half))
 		errors += off / float64(half) * (off / float64(half))
 	}
-	// The scores' mean square is at most 1 + 1/(4·size), for the square of the normal quantile is convex: so much is the variance within.
+	// The squared normal quantile is convex, so the scores' mean square is at most 1 + 1/(4·size). This bounds the
+	// within-chain variance.
 	apart := math.Sqrt(variance(means, mean(means))) - math.Sqrt(errors/float64(len(means)-1))
 	within := (1 + 0.25/size) * float64(half) / float64(half-1)
 	return math.Sqrt(max(0, apart)*max(0, apart)/within+float64(half-1)/float64(half)) * (1 - 1e-9)
 }
 
-// binOf returns the bin of a value less the median, in units of the quartiles' distance. It never falls where t rises: each of its steps
-// is monotonic, rounding too.
+// binOf returns the bin of t, a value's offset from the median in interquartile ranges. It is non-decreasing in t,
+// because every operation is monotonic even after rounding.
 func binOf(t float64) uint16 {
 	const side = quickBins / 2
 	if t < 0 {
@@ -74,7 +75,7 @@ func binOf(t float64) uint16 {
 	return uint16(side + min(side-1, int((1-1/(1+t))*side)))
 }
 
-// roughly returns the median of some of the draws, and one over the distance of their quartiles.
+// roughly returns the median and the reciprocal interquartile range of a subsample of the draws.
 func roughly(draws [][]float64) (centre, scale float64) {
 	const some = 63
 	n := len(draws) * len(draws[0])

@@ -2,10 +2,12 @@ package diag
 
 import "math"
 
-// ManyChains judges chains too short for R-hat, grouped, in order, into at least two superchains of at least two chains that began at one place.
+// ManyChains diagnoses chains that are too short for R-hat. Consecutive chains form at least two superchains, each of
+// at least two chains with a common initial point.
 //
-// rhat is NestedRHat without what chance gives it: the means of superchains differ by the variance of their chains' means over their number even
-// where starts are forgotten. ess is the effective sample size of the mean, from how much the means of superchains differ, which are independent.
+// rhat is NestedRHat minus its chance component: even at stationarity, the variance of a superchain's mean is that of
+// its chains' means divided by their number. ess is the effective sample size of the mean, estimated from the variance
+// of the independent superchain means.
 func ManyChains(draws [][]float64, superchains int) (rhat, ess float64) {
 	chains, n := shape(draws)
 	means, variances := rowMoments(inUnit(draws))

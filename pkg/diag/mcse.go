@@ -53,7 +53,7 @@ func MCSEQuantile(draws [][]float64, prob float64) float64 {
 	return (p.sorted[int(math.Ceil(above))] - p.sorted[int(below)]) / 2
 }
 
-// sd returns the standard deviation of the draws; m is the mean of the measured ones.
+// sd returns the standard deviation of the draws; m is the mean of p.measured.
 func (p *pool) sd(m float64) float64 {
 	if len(p.measured) < 2 {
 		return math.NaN()
@@ -61,10 +61,10 @@ func (p *pool) sd(m float64) float64 {
 	return math.Sqrt(squaredDistances(p.measured, m)/float64(len(p.measured)-1)) / p.unit
 }
 
-// mcseMean returns what MCSEMean does, for draws with a standard deviation.
+// mcseMean computes MCSEMean given the standard deviation.
 func (p *pool) mcseMean(sd float64) float64 { return sd / math.Sqrt(p.essHalves(p.measured)) }
 
-// mcseSD returns what MCSESD does; m is the mean of the measured draws.
+// mcseSD computes MCSESD; m is the mean of p.measured.
 func (p *pool) mcseSD(m float64) float64 {
 	squares := p.squares(m)
 	expected := quickMean(squares)

@@ -6,23 +6,23 @@ import (
 	"slices"
 )
 
-// Mode is where some chains are that stay there.
+// Mode is a posterior mode and the chains confined to it.
 type Mode struct {
 	Chains []int   // ascending
 	Median float64 // of their draws
 }
 
 const (
-	modeTail    = 0.05 // chains lie apart whose central intervals, without this share of draws at each end, do not meet
-	settledRHat = 1.2  // of the halves of a chain that stays where it is: they are less than a standard deviation apart
+	modeTail    = 0.05 // chains are separated if their central intervals, trimmed by this fraction per tail, are disjoint
+	settledRHat = 1.2  // split R-hat limit for a stationary chain: its halves are less than a standard deviation apart
 )
 
-// Modes returns the modes of a parameter that the chains of draws [chain][draw] are in, in ascending order, where they are in several and
-// none crosses from one to another. It is nil where chains meet, and where one of them still moves on or is stuck: longer
-// chains may mix then. Where it is not nil more draws change nothing.
+// Modes detects multimodality in draws [chain][draw]. If the chains occupy several modes and none crosses between them,
+// it returns the modes in ascending order; more draws will not help. It returns nil if the chains overlap, or if one is
+// still drifting or is stuck, since longer chains may then mix.
 func Modes(draws [][]float64) []Mode { return newPool(draws).modes() }
 
-// Modes returns what the function Modes does for the draws that were summarised last.
+// Modes is like the function Modes, for the most recently summarised draws.
 func (w *Workspace) Modes() []Mode { return w.pool.modes() }
 
 func (p *pool) modes() []Mode {

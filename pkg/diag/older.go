@@ -1,8 +1,8 @@
 package diag
 
-// Block is BlockMoments.
+// Block is an alias of BlockMoments.
 //
-// Deprecated: it is named like the blocks of draws that it is computed from.
+// Deprecated: use BlockMoments.
 type Block = BlockMoments
 
 // BlockChain is ChainMoments.

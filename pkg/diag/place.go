@@ -5,25 +5,25 @@ import (
 	"slices"
 )
 
-// Place says where some draws of a parameter lie among all of them: those from which divergent trajectories begin, say. Betancourt and
-// Girolami (2015), "Hamiltonian Monte Carlo for hierarchical models": where divergences gather, the density is too steep for the step size.
+// Place locates a subset of a parameter's draws, such as the starts of divergent trajectories, within all its draws.
+// Divergences concentrate where the density is too steep for the step size: Betancourt and Girolami (2015),
+// "Hamiltonian Monte Carlo for hierarchical models".
 type Place struct {
-	Count  int     // of the draws that are placed
-	Low    int     // of them, below the 10 % quantile of all draws
-	High   int     // above their 90 % quantile
-	Median float64 // of the shares of all draws that lie below them, half of those equal among these; NaN for no draws
+	Count  int     // size of the subset
+	Low    int     // number below the 10 % quantile of all draws
+	High   int     // number above the 90 % quantile
+	Median float64 // median fractional rank among all draws, ties counting half; NaN for an empty subset
 }
 
-// placeTail is the share of all draws in each tail of a Place.
+// placeTail is the probability of each tail of a Place.
 const placeTail = 0.1
 
-// PlaceAmong returns where some draws lie among all. NaNs are in no place. It takes time in proportion to all of them, times the
-// logarithm of the number of some.
+// PlaceAmong locates the draws some within all, ignoring NaNs. It takes O(N log len(some)) time for N draws in total.
 func PlaceAmong(some []float64, all [][]float64) Place {
 	some = slices.DeleteFunc(slices.Clone(some), math.IsNaN)
 	slices.Sort(some)
 	at := slices.Compact(slices.Clone(some))
-	between, equal := make([]int, len(at)+1), make([]int, len(at)) // draws below at[i] and above the one before; draws at it
+	between, equal := make([]int, len(at)+1), make([]int, len(at)) // draws strictly between at[i-1] and at[i]; draws equal to at[i]
 	total := 0
 	for _, chain := range all {
 		for _, x := range chain {
@@ -43,7 +43,7 @@ func PlaceAmong(some []float64, all [][]float64) Place {
 		return p
 	}
 	p.Count = len(some)
-	shares := make([]float64, 0, len(some)) // ascending, as some are
+	shares := make([]float64, 0, len(some)) // ascending, like some
 	below := 0
 	for i, x := range at {
 		below += between[i]
@@ -62,11 +62,11 @@ func PlaceAmong(some []float64, all [][]float64) Place {
 	return p
 }
 
-// Tail returns how many of the draws are in the tail that has more.
+// Tail returns the larger of the two tail counts.
 func (p Place) Tail() int { return max(p.Low, p.High) }
 
-// Gathered reports whether a tail has more of the draws than would be there by chance: at least a quarter, and four standard deviations
-// more than a tenth.
+// Gathered reports whether the subset concentrates in one tail beyond chance: the tail holds at least a quarter of it,
+// and at least four standard deviations more than the expected tenth.
 func (p Place) Gathered() bool {
 	n, k := float64(p.Count), float64(p.Tail())
 	return k >= n/4 && k-placeTail*n >= 4*math.Sqrt(n*placeTail*(1-placeTail)) && n > 0

@@ -5,30 +5,30 @@ import (
 	"slices"
 )
 
-// pool is the draws of all chains in one slice, with their order once it is asked for: what R-hat, ESS and the
-// quantiles of one parameter share. What it computes lies in its memory, which the draws that are loaded next use again.
+// pool holds one parameter's draws from all chains in a single slice, sorted on demand, for R-hat, ESS and quantiles to
+// share. Results alias its buffers, which the next load reuses.
 type pool struct {
 	chains, draws int
 	flat          []float64 // chain after chain
 	hasNaN        bool
-	unit          float64   // as unitOf has it
-	measured      []float64 // flat times unit, which may be flat: what moments are computed of
+	unit          float64   // scale factor from unitOf
+	measured      []float64 // flat times unit (may alias flat); moments are computed from it
 	sorted        []float64 // flat in ascending order, NaNs last; empty until sortValues or rank
 	order         []int32   // flat[order[i]] = sorted[i]; empty until rank
 
 	correlogram correlogram
 	ranks       scores
 	radix       radix
-	scaled      []float64 // memory of measured
-	scored      []float64 // of what bulkScores and foldedScores return
-	values      []float64 // of functions of the draws
-	innerValues []float64 // of inHalves
+	scaled      []float64 // buffer for measured
+	scored      []float64 // buffer for bulkScores and foldedScores
+	values      []float64 // buffer for functions of the draws
+	innerValues []float64 // buffer for inHalves
 	innerOrder  []int32
-	distances   []float64 // of foldedScores
+	distances   []float64 // buffer for foldedScores
 	merged      []int32
 	bits        indicator
-	means       []float64 // of bits
-	bins        []uint16  // of leastRHat
+	means       []float64 // row means of bits
+	bins        []uint16  // buffer for leastRHat
 }
 
 func newPool(draws [][]float64) *pool {
@@ -55,7 +55,7 @@ func (p *pool) load(draws [][]float64) {
 	}
 }
 
-// sized returns a slice of a length in the memory of x, if it is large enough; its elements are any.
+// sized returns a slice of length n with unspecified contents, reusing x if it is large enough.
 func sized[T any](x []T, n int) []T { return slices.Grow(x[:0], n)[:n] }
 
 // estimable reports whether there are the chains and draws that R-hat, ESS and MCSE need, and no NaN.
@@ -101,8 +101,8 @@ func (p *pool) rows(x []float64) [][]float64 {
 	return rows
 }
 
-// halves returns x, laid out as flat is, as two rows a chain, its first and its last half; the middle draw of an odd
-// number belongs to neither. The rows are views of x.
+// halves splits x, laid out like flat, into two rows per chain. The middle draw of an odd-length chain is dropped. The
+// rows are views of x.
 func (p *pool) halves(x []float64) [][]float64 {
 	half := p.draws / 2
 	rows := make([][]float64, 0, 2*p.chains)

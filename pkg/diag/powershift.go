@@ -2,10 +2,10 @@ package diag
 
 import "math"
 
-// PowerShift returns the derivative of a quantity's posterior mean with respect to the power of a part of the density,
-// at power 1 and in posterior standard deviations. logs has the logarithm of that part in each draw. The derivative is
-// the covariance of the two (Kallioinen et al. (2024)), so it needs neither importance weights nor sorting. It is 0 for
-// a constant, and NaN where a draw or a logarithm is not finite.
+// PowerShift returns the derivative of a quantity's posterior mean with respect to the power of a density component
+// (the prior or the likelihood), at power 1 and in posterior standard deviations. logs holds the log component at each
+// draw. The derivative is the covariance of the two (Kallioinen et al. 2024), so it needs neither importance weights
+// nor sorting. It is 0 for a constant, and NaN if a draw or a log value is not finite.
 func PowerShift(draws, logs []float64) float64 { return mean(shiftTerms(draws, logs)) }
 
 // PowerShiftMCSE returns the Monte Carlo standard error of PowerShift, for draws in the order of their chains.

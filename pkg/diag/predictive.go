@@ -13,15 +13,15 @@ const maxLogVariance = 0.4
 type Predictive struct {
 	ELPD                float64   // the sum of Pointwise
 	SE                  float64   // its standard error over observations
-	EffectiveParameters float64   // log pointwise predictive density of the data used, less ELPD; WAIC: sum of variances
+	EffectiveParameters float64   // in-sample log pointwise predictive density minus ELPD; WAIC: sum of variances
 	Pointwise           []float64 // by observation
 	ParetoK             []float64 // by observation, LOO only
 	GoodK               float64   // LOO only: min(1 − 1/log10(S), 0.7), up to which a ParetoK is good
 	Unreliable          bool      // LOO: a ParetoK is above GoodK; WAIC: a variance is above 0.4; or a value is NaN
 }
 
-// LOO returns the leave-one-out estimate from log likelihoods [chain][draw][observation] by Pareto smoothed importance
-// sampling: Vehtari, Gelman and Gabry (2017). relativeESS is as PSIS takes it. Without draws or with a NaN,
+// LOO estimates leave-one-out cross-validation from log likelihoods [chain][draw][observation] by Pareto smoothed
+// importance sampling: Vehtari, Gelman and Gabry (2017). See PSIS for relativeESS. Without draws or with a NaN,
 // affected values are NaN. It panics if chains or draws have unequal lengths, or unless relativeESS is positive.
 func LOO(logLikelihood [][][]float64, relativeESS float64) Predictive {
 	loo, _ := estimate(logLikelihood, relativeESS, true, false)
@@ -36,7 +36,7 @@ func WAIC(logLikelihood [][][]float64) Predictive {
 	return waic
 }
 
-// LOOAndWAIC returns what LOO and WAIC do, sooner.
+// LOOAndWAIC computes both LOO and WAIC, faster than separate calls.
 func LOOAndWAIC(logLikelihood [][][]float64, relativeESS float64) (loo, waic Predictive) {
 	return estimate(logLikelihood, relativeESS, true, true)
 }
@@ -65,12 +65,12 @@ func estimate(logLikelihood [][][]float64, relativeESS float64, wantLOO, wantWAI
 	return loo, waic
 }
 
-// observation is the log likelihood of one in all draws, and the memory for what is made of it.
+// observation holds one observation's log likelihood at every draw, and scratch buffers.
 type observation struct {
 	logLikelihood     []float64
 	smallest, largest float64
-	likelihood        []float64 // over the largest
-	density           float64   // log of its mean
+	likelihood        []float64 // divided by the largest
+	density           float64   // log of the mean likelihood
 	ratios            []float64
 }
 
@@ -100,11 +100,11 @@ func (o *observation) variance() float64 {
 	return squares / float64(len(o.logLikelihood))
 }
 
-// widest is the range of log likelihoods within which the reciprocals of likelihoods over the largest are floats.
+// widest is the largest range of log likelihoods for which the reciprocals of the scaled likelihoods do not overflow.
 const widest = 600
 
-// leaveOut returns the log predictive density of the observation given the others, and the k of PSIS: the ratios are the reciprocals of the
-// likelihoods, over the largest of them.
+// leaveOut returns the observation's leave-one-out log predictive density and the Pareto k. The importance ratios are
+// the reciprocal likelihoods, divided by the largest ratio.
 func (o *observation) leaveOut(relativeESS float64) (density, k float64) {
 	if math.IsNaN(o.smallest) || math.IsInf(o.smallest, 0) || math.IsInf(o.largest, 0) {
 		return math.NaN(), math.NaN()
@@ -114,14 +114,14 @@ func (o *observation) leaveOut(relativeESS float64) (density, k float64) {
 		o.ratios[s] = o.smallest - v
 	}
 	tail, k := smoothTail(o.ratios, relativeESS)
-	weights := o.likelihood // whose reciprocals they are, but in the tail
+	weights := o.likelihood // overwritten: outside the tail, weights are reciprocal likelihoods
 	least := math.Exp(o.smallest - o.largest)
 	for s, l := range o.likelihood {
 		if weights[s] = least / l; o.largest-o.smallest > widest {
 			weights[s] = math.Exp(o.ratios[s])
 		}
 	}
-	sum := float64(len(weights) - len(tail)) // a ratio that stays as it is cancels the likelihood
+	sum := float64(len(weights) - len(tail)) // an unsmoothed ratio cancels the likelihood
 	for _, s := range tail {
 		weights[s] = math.Exp(o.ratios[s])
 		sum += math.Exp(o.ratios[s] + o.logLikelihood[s] - o.smallest)

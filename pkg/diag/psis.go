@@ -41,7 +41,8 @@ func PSIS(logRatios []float64, relativeESS float64) (logWeights []float64, k flo
 	return x, k
 }
 
-// fromLargest subtracts the largest of x from all. It is NaN, as all are then, if one is NaN or +Inf, none finite, or there is none.
+// fromLargest subtracts the maximum of x from every element and returns x and that maximum. All are NaN if x is empty,
+// contains a NaN or +Inf, or has no finite element.
 func fromLargest(x []float64) ([]float64, float64) {
 	largest := math.Inf(-1)
 	for _, v := range x {
@@ -56,14 +57,15 @@ func fromLargest(x []float64) ([]float64, float64) {
 	return x, largest
 }
 
-// smoothTail replaces the tail of x, log ratios whose largest is zero, and returns where that is, and the fitted shape.
+// smoothTail Pareto-smooths the tail of x, log ratios with maximum zero. It returns the tail's indices and the fitted
+// shape.
 func smoothTail(x []float64, relativeESS float64) (tail []int, k float64) {
 	if !(relativeESS > 0) {
 		panic(fmt.Sprintf("diag: relative ESS %v is not positive", relativeESS))
 	}
 	size := float64(len(x))
 	tailSize := int(math.Ceil(min(size/5, 3*math.Sqrt(size/relativeESS))))
-	// Below the smallest normal number ratios have lost their digits.
+	// Subnormal ratios have lost their precision.
 	cut := max(smallestOfLargest(x, tailSize+1), math.Log(0x1p-1022))
 	for i, v := range x {
 		if v > cut {
@@ -99,7 +101,7 @@ func smoothTail(x []float64, relativeESS float64) (tail []int, k float64) {
 
 // smallestOfLargest returns the smallest of the n largest numbers of x, or of all where they are fewer.
 func smallestOfLargest(x []float64, n int) float64 {
-	heap := make([]float64, 0, n) // each at most as large as the two at twice its place
+	heap := make([]float64, 0, n) // a binary min-heap
 	for _, v := range x {
 		if len(heap) < n {
 			heap = append(heap, v)
@@ -142,7 +144,7 @@ func fitPareto(x []float64) (k, sigma float64) {
 	}
 	var total, sum float64
 	for i := range b {
-		relative := 0.0 // all likelihoods over this one
+		relative := 0.0 // sum of all likelihoods divided by this one
 		for _, other := range logLikelihood {
 			relative += math.Exp(other - logLikelihood[i])
 		}
@@ -155,8 +157,8 @@ func fitPareto(x []float64) (k, sigma float64) {
 	return (float64(n)*k + shapePriorSize*shapePriorMean) / float64(n+shapePriorSize), sigma
 }
 
-// paretoShape returns the shape k that maximises the likelihood of x given b = −k/sigma: the mean of log(1 − b·x). A logarithm of a
-// product takes the place of many.
+// paretoShape returns the shape k that maximises the likelihood of x given b = −k/sigma: the mean of log(1 − b·x).
+// Factors are multiplied first, to save logarithms.
 func paretoShape(b float64, x []float64) float64 {
 	const most = 1e100
 	sum, product := 0.0, 1.0

@@ -41,14 +41,15 @@ func quantileOfSorted(x []float64, prob float64) float64 {
 	return between(x[k-1], x[k], weight)
 }
 
-// quantilePlace returns where the quantile at prob of n ≥ 2 numbers is: the weight of the one after the k-th, counted from 1, and k.
+// quantilePlace locates the quantile at prob of n ≥ 2 values: it lies between order statistics k and k+1 (1-based),
+// with the given weight on the latter.
 func quantilePlace(n int, prob float64) (k int, weight float64) {
 	at := float64(float64(n)*prob) + (1 - prob) // counted from 1
 	k = int(min(max(at, 1), float64(n-1)))
 	return k, min(max(at-float64(k), 0), 1)
 }
 
-// between returns below and above, which is not less, in their weights.
+// between interpolates linearly from below to above ≥ below.
 func between(below, above, weight float64) float64 {
 	switch {
 	case weight == 0 || below == above:
@@ -60,13 +61,14 @@ func between(below, above, weight float64) float64 {
 }
 
 const (
-	sampled       = 4096 // draws that quantile finds a narrow range by
-	leeway        = 128  // of them on either side of it: at 5 % of independent draws nine standard deviations
+	sampled       = 4096 // size of the subsample from which quantile brackets its result
+	leeway        = 128  // half-width of the bracket in subsample ranks: nine standard deviations at 5 % for independent draws
 	leastSelected = 16 * sampled
 )
 
-// quantile returns that at prob of the draws, none of which is NaN. It sorts those in a range alone that has the quantile, most likely: as
-// Floyd and Rivest (1975), "Expected time bounds for selection", find it, from a sample.
+// quantile returns the quantile at prob of the draws, which must not be NaN. It sorts only the draws in a bracket that
+// very probably contains the quantile, chosen from a subsample as in Floyd and Rivest (1975), "Expected time bounds for
+// selection".
 func (p *pool) quantile(prob float64) float64 {
 	n := len(p.flat)
 	if len(p.sorted) > 0 || n < leastSelected {

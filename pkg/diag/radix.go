@@ -8,33 +8,34 @@ import (
 )
 
 const (
-	digitBits = 11 // of a digit: the counts of one fit into a processor's first cache
-	digits    = 3  // that are sorted by
-	shortRun  = 16 // numbers that insertion sorts sooner than anything else
+	digitBits = 11 // bits per digit: one digit's counts fit in the L1 cache
+	digits    = 3  // number of radix passes
+	shortRun  = 16 // insertion sort is fastest up to this length
 
-	placeBits  = 10      // of a digit of byPlace
-	mostPlaced = 1 << 15 // numbers: of more, too many would have a place in common
+	placeBits  = 10      // bits per digit in byPlace
+	mostPlaced = 1 << 15 // input limit for byPlace: beyond it too many keys collide
 )
 
-// sortKey returns a number that is ordered as v is, for v that is not NaN: a positive number's bits with the sign set, a
-// negative one's inverted.
+// sortKey maps a non-NaN v to an integer with the same order: it sets the sign bit of a positive number and inverts all
+// bits of a negative one.
 func sortKey(v float64) uint64 {
 	b := math.Float64bits(v)
 	return b ^ (uint64(int64(b)>>63) | 1<<63)
 }
 
-// radix is the memory of a sort: of numbers' digits, with their index in the lowest indexBits.
+// radix holds the buffers of a radix sort. Each word packs a key's digits above its index, which takes the low
+// indexBits.
 type radix struct {
 	packed, spare []uint64
 	counts        [digits][1 << digitBits]int32
 }
 
-// indexBits is what digits leave of a word.
+// indexBits is the number of bits in a word that the digits leave free.
 const indexBits = 64 - digits*digitBits
 
-// order returns the indices of values in their ascending order, equal ones in their own, in the memory of dst. None is NaN, and there are
-// fewer than 2³¹. It sorts by a few digits, the least significant of them first (Knuth 1998, "The Art of Computer
-// Programming" 3, section 5.2.5), then the few that have these in common.
+// order returns the stable ascending permutation of values, reusing dst. There must be fewer than 2³¹ values and no
+// NaN. It runs a least-significant-digit radix sort on a short key (Knuth 1998, "The Art of Computer Programming" 3,
+// section 5.2.5), then sorts the few values whose keys collide.
 func (r *radix) order(dst []int32, values []float64) []int32 {
 	n := len(values)
 	r.packed, r.spare, dst = sized(r.packed, n), sized(r.spare, n), sized(dst, n)
@@ -69,8 +70,9 @@ func (r *radix) order(dst []int32, values []float64) []int32 {
 	return dst
 }
 
-// byPlace packs and counts two digits of where each value is between the least and the largest, and reports whether these tell most of them apart. So it is
-// with the draws of a usual run, unless they have heavy tails or few values.
+// byPlace packs and counts a two-digit key: each value's linear position between the minimum and the maximum. It
+// reports whether the keys separate most values, as they do unless the draws are heavy-tailed or have few distinct
+// values.
 func (r *radix) byPlace(values []float64) bool {
 	if len(values) > mostPlaced {
 		return false
@@ -99,7 +101,7 @@ func (r *radix) byPlace(values []float64) bool {
 	return slices.Max(high) <= 1<<placeBits/2
 }
 
-// byBits packs and counts the first digits in which the values differ, and reports whether they differ in no others.
+// byBits packs and counts the leading digits in which the values differ, and reports whether those determine the order.
 func (r *radix) byBits(values []float64) bool {
 	differ, first := uint64(0), sortKey(values[0])
 	for _, v := range values {
@@ -117,7 +119,7 @@ func (r *radix) byBits(values []float64) bool {
 	return lowest == 0
 }
 
-// finish sorts the runs of numbers with the same digits that are out of order.
+// finish sorts any run of equal keys that is out of order.
 func finish(packed []uint64, order []int32, values []float64) {
 	before := uint64(0)
 	for i := 0; i < len(order); i++ {
@@ -135,7 +137,7 @@ func finish(packed []uint64, order []int32, values []float64) {
 	}
 }
 
-// sortRun sorts indices of values by comparison, those of equal ones as they are.
+// sortRun stably sorts indices of values by comparison.
 func sortRun(order []int32, values []float64) {
 	if len(order) > shortRun {
 		sortLongRun(order, values)

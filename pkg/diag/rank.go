@@ -6,14 +6,14 @@ import (
 	"gonum.org/v1/gonum/mathext"
 )
 
-// scores are the normal scores of the ranks of so many numbers: they depend on nothing else.
+// scores caches the normal scores of all ranks, which depend only on the sample size.
 type scores struct {
 	known []float64 // of rank 1, 1½, 2, …
-	first []int32   // memory of set
+	first []int32   // buffer for set
 }
 
-// normalScore returns the normal quantile of the fractional rank of one of size numbers, counted from 1 (ties have their average rank):
-// Φ⁻¹((r − 3/8)/(S + 1/4)), Vehtari et al. (2021), section 4, after Blom (1958). Ranks as far from both ends have opposite ones.
+// normalScore returns the normal score of a 1-based rank among size values (ties get their average rank): Φ⁻¹((r −
+// 3/8)/(S + 1/4)), Vehtari et al. (2021), section 4, after Blom (1958). Mirrored ranks have exactly opposite scores.
 func normalScore(rank, size float64) float64 {
 	if other := size + 1 - rank; other < rank {
 		return -normalScore(other, size)
@@ -21,7 +21,8 @@ func normalScore(rank, size float64) float64 {
 	return mathext.NormalQuantile((rank - 0.375) / (size + 0.25))
 }
 
-// set sets z[order[i]] to the score of values[i], which ascend and are not none; z is zero at indices that order leaves out.
+// set sets z[order[i]] to the score of values[i]. values must be ascending and non-empty. Other elements of z are
+// zeroed.
 func (s *scores) set(z, values []float64, order []int32) {
 	if len(order) < len(z) {
 		clear(z)
@@ -34,7 +35,7 @@ func (s *scores) set(z, values []float64, order []int32) {
 			s.known[2*n-2-i], s.known[i] = -score, score
 		}
 	}
-	// A chain that stays where it is makes ties, at places that no processor foresees. So the first and the last of each are found without branches.
+	// Rejected proposals create ties at unpredictable positions, so the ends of each tie are found without branches.
 	s.first = sized(s.first, n)
 	known, first, values := s.known, s.first[:n], values[:n]
 	at, before := 0, values[0]
@@ -47,11 +48,11 @@ func (s *scores) set(z, values []float64, order []int32) {
 	for i, last := n-1, n-1; i >= 0; i-- {
 		begins := int(first[i])
 		z[order[i]] = known[begins+last]
-		last -= (last - i + 1) & ((i - begins - 1) >> 31) // past the tie, where i begins it
+		last -= (last - i + 1) & ((i - begins - 1) >> 31) // if i starts the tie, move to the previous one
 	}
 }
 
-// bulkScores returns the normal scores of the split draws, laid out as p.flat, until foldedScores is called.
+// bulkScores returns the normal scores of the split draws, laid out like p.flat. foldedScores overwrites the result.
 func (p *pool) bulkScores() []float64 {
 	p.rank()
 	p.scored = sized(p.scored, len(p.flat))
@@ -60,8 +61,9 @@ func (p *pool) bulkScores() []float64 {
 	return p.scored
 }
 
-// foldedScores returns the normal scores of the split draws' distances from their median, laid out as p.flat, until bulkScores is
-// called: Vehtari et al. (2021), section 4. ok is false where the median is infinite: distances from it have no order.
+// foldedScores returns the normal scores of the split draws' distances from their median, laid out like p.flat: Vehtari
+// et al. (2021), section 4. bulkScores overwrites the result. ok is false if the median is infinite, since the
+// distances then have no order.
 func (p *pool) foldedScores() (z []float64, ok bool) {
 	p.rank()
 	values, order := p.inHalves()
@@ -70,8 +72,8 @@ func (p *pool) foldedScores() (z []float64, ok bool) {
 	if math.IsInf(median, 0) || math.IsNaN(median) {
 		return nil, false
 	}
-	// Distances fall up to the median and rise from it: to take the larger of the two ends, again and again, sorts them. Their bits are in their order, and
-	// choosing between whole numbers takes no branch.
+	// Distances decrease up to the median and increase after it, so merging from both ends sorts them. Their bit
+	// patterns have the same order, and selecting between integers needs no branch.
 	p.distances, p.merged, p.scored = sized(p.distances, n), sized(p.merged, n), sized(p.scored, len(p.flat))
 	unsorted, distances, merged := p.scored[:n], p.distances, p.merged
 	for i, v := range values {

@@ -55,8 +55,8 @@ func NestedRHat(draws [][]float64, superchains int) float64 {
 	return NestedRHatOf(means, variances, superchains)
 }
 
-// NestedRHatOf is NestedRHat from the mean of each chain and its variance, of n − 1 degrees of freedom; variances is nil for
-// chains of one draw. All chains have equally many draws.
+// NestedRHatOf computes NestedRHat from the means and variances (divisor n − 1) of equal-length chains. chainVariances
+// is nil for chains of one draw.
 func NestedRHatOf(chainMeans, chainVariances []float64, superchains int) float64 {
 	if superchains < 1 || len(chainMeans)%superchains != 0 {
 		panic(fmt.Sprintf("diag: %d chains do not make %d superchains of equal size", len(chainMeans), superchains))
@@ -118,7 +118,7 @@ func (p *pool) rhatFolded() float64 {
 	return p.rhatOfFolded()
 }
 
-// rhatOfFolded is rhatFolded, of one chain too.
+// rhatOfFolded is like rhatFolded but also accepts a single chain.
 func (p *pool) rhatOfFolded() float64 {
 	z, ok := p.foldedScores()
 	if !ok {

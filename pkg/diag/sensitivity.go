@@ -6,15 +6,15 @@ import (
 	"slices"
 )
 
-// scaling is how much power scaling changes a part of the density: its powers are 1 − scaling and 1 + scaling (Kallioinen et al. (2024), as
-// ArviZ has them).
+// scaling is the power-scaling perturbation: the powers are 1 − scaling and 1 + scaling (Kallioinen et al. 2024, as in
+// ArviZ).
 const scaling = 0.01
 
-// PowerScaling has the importance weights of draws for a posterior in which a part of the density, the prior or the likelihood, has another
-// power than 1.
+// PowerScaling holds the importance weights for posteriors in which one component, the prior or the likelihood, is
+// raised to a power slightly below or above 1.
 type PowerScaling struct{ less, more []float64 }
 
-// NewPowerScaling returns the weights for the logarithms of that part, one for each draw. relativeESS is that of PSIS.
+// NewPowerScaling computes the weights from the log component at each draw. See PSIS for relativeESS.
 func NewPowerScaling(logs []float64, relativeESS float64) PowerScaling {
 	weights := func(by float64) []float64 {
 		ratios := make([]float64, len(logs))
@@ -30,9 +30,10 @@ func NewPowerScaling(logs []float64, relativeESS float64) PowerScaling {
 	return PowerScaling{weights(-scaling), weights(scaling)}
 }
 
-// Sensitivity returns how fast the distribution of a quantity changes with the power: its draws are in the order of the weights. From 0.05 on
-// it matters (Kallioinen et al. (2024), Detecting and diagnosing prior and likelihood sensitivity with power-scaling, Statistics and Computing
-// 34, 57). It is NaN where a draw or a weight is, and 0 for a constant.
+// Sensitivity returns how fast a quantity's distribution changes with the power. draws must be in the order of the
+// weights. Values of 0.05 or more indicate sensitivity: Kallioinen et al. (2024), "Detecting and diagnosing prior and
+// likelihood sensitivity with power-scaling", Statistics and Computing 34, 57. It is NaN if a draw or a weight is, and
+// 0 for a constant.
 func (p PowerScaling) Sensitivity(draws []float64) float64 {
 	order := make([]int, len(draws))
 	for i := range order {
@@ -45,8 +46,8 @@ func (p PowerScaling) Sensitivity(draws []float64) float64 {
 	return (-distance(p.less)/math.Log2(1-scaling) + distance(p.more)/math.Log2(1+scaling)) / 2
 }
 
-// distanceOf returns the cumulative Jensen–Shannon distance of draws with weights from the same without (Nguyen & Vreeken (2015), normalised to
-// at most 1), of the draws times sign. order sorts them.
+// distanceOf returns the cumulative Jensen–Shannon distance (Nguyen & Vreeken 2015, normalised to at most 1) between
+// the weighted and unweighted distributions of sign·draws. order sorts draws.
 func distanceOf(draws, weights []float64, order []int, sign float64) float64 {
 	n := len(order)
 	at := func(i int) int {
@@ -69,7 +70,7 @@ func distanceOf(draws, weights []float64, order []int, sign float64) float64 {
 	return math.Sqrt(max(0, divergence) / bound)
 }
 
-// relative returns p·log2(2p/(p+q)), 0 for p = 0. What else the divergence of P from Q has cancels with that of Q from P.
+// relative returns p·log2(2p/(p+q)), or 0 for p = 0. The other terms of the divergence cancel when it is symmetrised.
 func relative(p, q float64) float64 {
 	if p == 0 {
 		return 0

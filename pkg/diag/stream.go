@@ -6,41 +6,44 @@ import (
 	"slices"
 )
 
-// Stream computes diagnostics of a run while its draws are made, from the moments of blocks. Its figures are those of the blocks that all chains
-// have, without those of a batch that is not full: what the foremost chains have beyond waits. So they are a function of the ledger, to
-// the bit: blocks of different chains may come in any order; those of one chain come in the order of its draws.
+// Stream computes online diagnostics from the moments of blocks of draws. It uses only the blocks that every chain has
+// completed, rounded down to full batches, so its results are a bit-exact function of the ledger. Blocks of different
+// chains may arrive in any order, but each chain's must arrive in sequence.
 //
-// It keeps the moments of at most longest batches of each chain and parameter, neighbours merged where there are more, so that its
-// size does not grow with the run; of a chain that is ahead of the last, as many more as it is further.
+// It keeps at most longest batches per chain and parameter, merging neighbours as needed, so memory does not grow with
+// the run. A chain that is ahead of the slowest needs extra batches in proportion to its lead.
 type Stream struct {
 	parameters, superchains int
-	longest                 int // batches of a chain before neighbours are merged
-	blocks                  int // that all chains have
+	longest                 int // batches per chain at which neighbours are merged
+	blocks                  int // blocks completed by every chain
 	level                   int // a full batch has 1<<level blocks
 	chains                  [][]batch
-	places                  []place // of blocks that some chains have and others lack, in order
+	places                  []place // blocks that only some chains have completed, in order
 }
 
-// place is a block that waits for the same of other chains.
-type place struct{ draws, chains int } // draws of each chain; chains that have it
+// place tracks a block number that not every chain has completed.
+type place struct{ draws, chains int } // draws per chain; chains that have completed it
 
-// batch is 1<<level blocks of a chain that follow one another, the first of them at a multiple of their number: merged in halves, so
-// that its bits do not depend on when full batches became longer. A chain has full ones, then shorter and shorter ones.
+// batch is 1<<level consecutive blocks of a chain, aligned to a multiple of that count. Blocks are merged as a binary
+// tree, so the bits do not depend on when the batch size doubled. A chain holds full batches followed by ever shorter
+// ones.
 type batch struct {
 	ChainMoments
 	level int
 }
 
-// Bounds on the batches of a chain: enough of all chains together that the variance of their means is known to a tenth.
+// Limits on the batches per chain. The total over all chains is enough to estimate the variance of the batch means to
+// 10 %.
 const (
 	fewestBatches  = 16
 	mostBatches    = 64
 	batchesWanted  = 512
-	batchesForESS  = 100 // of all chains; as long ones as leave so many
-	fewestForChain = 2   // of them
+	batchesForESS  = 100 // the ESS uses the longest batches that leave this many in total
+	fewestForChain = 2   // and this many per chain
 )
 
-// NewStream returns a stream of no draws for chains in superchains of equal size. It panics if these do not divide them.
+// NewStream returns an empty stream for chains grouped into equal superchains. It panics unless superchains divides
+// chains.
 func NewStream(chains, parameters, superchains int) *Stream {
 	if chains < 1 || superchains < 1 || chains%superchains != 0 {
 		panic(fmt.Sprintf("diag: %d chains do not make %d superchains of equal size", chains, superchains))
@@ -52,9 +55,8 @@ func NewStream(chains, parameters, superchains int) *Stream {
 	return s
 }
 
-// Add takes a block, which the caller leaves as it is from then on. The chains of a block have one number of draws, and so have the
-// blocks of all chains in one place. The error says that the block is of other chains, parameters or draws; it is then
-// as if it had not come.
+// Add takes ownership of a block. Blocks with the same number must have the same number of draws in every chain. If the
+// chains, parameters or draws do not match, Add returns an error and leaves the stream unchanged.
 func (s *Stream) Add(b *BlockMoments) error {
 	if b.First < 0 || len(b.Chains) == 0 || b.First+len(b.Chains) > len(s.chains) || b.Parameters != s.parameters {
 		return fmt.Errorf("diag: a block of chains %d to %d with %d parameters in a stream of %d chains with %d", b.First, b.First+len(b.Chains)-1, b.Parameters, len(s.chains), s.parameters)
@@ -79,7 +81,7 @@ func (s *Stream) Add(b *BlockMoments) error {
 	return nil
 }
 
-// ahead returns how many blocks a chain has that others lack.
+// ahead returns a chain's lead over the slowest, in blocks.
 func (s *Stream) ahead(chain int) int {
 	n := -s.blocks
 	for i := range s.chains[chain] {
@@ -91,7 +93,7 @@ func (s *Stream) ahead(chain int) int {
 // settle counts the blocks that all chains have.
 func (s *Stream) settle() {
 	for len(s.places) > 0 && s.places[0].chains == len(s.chains) {
-		s.places = slices.Delete(s.places, 0, 1) // in its memory: it may never be empty
+		s.places = slices.Delete(s.places, 0, 1) // in place: the slice may never become empty
 		s.blocks++
 		if s.blocks == s.longest<<s.level {
 			s.level++
@@ -102,7 +104,7 @@ func (s *Stream) settle() {
 	}
 }
 
-// join merges the last batches as long as two are of one length, up to that of full ones.
+// join merges the last two batches while they have equal length and are below level full.
 func join(b []batch, full int) []batch {
 	for n := len(b); n > 1 && b[n-1].level < full && b[n-1].level == b[n-2].level; n-- {
 		b[n-2].merge(&b[n-1])
@@ -112,7 +114,7 @@ func join(b []batch, full int) []batch {
 	return b
 }
 
-// double merges neighbours that were full before full ones became twice as long.
+// double merges neighbouring full batches after the batch size has doubled.
 func double(b []batch, full int) []batch {
 	n := 0
 	for i := 0; i < len(b); n, i = n+1, i+1 {
@@ -138,13 +140,13 @@ func (b *batch) merge(next *batch) {
 	b.level++
 }
 
-// moments returns those of a parameter.
+// moments returns the moments of parameter i.
 func (b *batch) moments(i int) moments { return moments{float64(b.Draws), b.Mean[i], b.M2[i]} }
 
-// full returns the full batches of a chain that all chains have.
+// full returns chain c's full batches, up to the last that every chain has completed.
 func (s *Stream) full(c int) []batch { return s.chains[c][:s.blocks>>s.level] }
 
-// pairs merges neighbours of from, an even number or with the last left out, into dst, which may be from.
+// pairs merges adjacent pairs of from into dst, dropping an odd last element. dst may alias from.
 func pairs(dst, from []moments) []moments {
 	n := len(from) / 2
 	for k := range n {
@@ -153,7 +155,7 @@ func pairs(dst, from []moments) []moments {
 	return dst[:n]
 }
 
-// Draws returns the number of draws of each chain that the figures are of.
+// Draws returns the number of draws per chain that the diagnostics cover.
 func (s *Stream) Draws() int {
 	n := 0
 	for _, b := range s.full(0) {
@@ -162,17 +164,17 @@ func (s *Stream) Draws() int {
 	return n
 }
 
-// Blocks returns the number of blocks of each chain that the figures are of: those that all chains have up to a multiple of a batch,
-// which is of one block for the first longest ones.
+// Blocks returns the number of blocks per chain that the diagnostics cover: those completed by every chain, rounded
+// down to whole batches. Until the first merge a batch is one block.
 func (s *Stream) Blocks() int { return s.blocks >> s.level << s.level }
 
-// StreamChain is the state of a chain.
+// StreamChain holds a chain's online diagnostics.
 type StreamChain struct {
 	EBFMI       float64 // as EBFMI
 	Divergences int
 }
 
-// Chain returns the figures of a chain.
+// Chain returns the diagnostics of a chain.
 func (s *Stream) Chain(chain int) StreamChain {
 	var energy Energies
 	divergences := 0
@@ -183,19 +185,19 @@ func (s *Stream) Chain(chain int) StreamChain {
 	return StreamChain{energy.ebfmi(), divergences}
 }
 
-// Streamed are the figures of a parameter. What can't be estimated yet is NaN.
+// Streamed holds a parameter's online diagnostics. Values that cannot be estimated yet are NaN.
 type Streamed struct {
 	Mean, SD float64
 	// ESS and MCSE of the mean estimate what ESSMean and MCSEMean return, from batch means and their autocorrelation, which
 	// includes the variance between chains: chains that never meet have an ESS of about their number. ESS = SD²/MCSE². With
 	// n independent batches its relative error is about √(2/n), and n ≥ 100 where the blocks allow it.
 	ESS, MCSE float64
-	// RHat is SplitGelmanRubin's value, the chains cut between batches: of an odd number of batches the middle one is left out.
+	// RHat is SplitGelmanRubin with the chains split at a batch boundary. An odd middle batch is dropped.
 	RHat       float64
 	NestedRHat float64 // NestedRHat's value
 }
 
-// Parameter returns the figures of a parameter. It merges in the order of chains: the same blocks give the same bits.
+// Parameter returns the diagnostics of parameter i. Chains are merged in order, so the same blocks give the same bits.
 func (s *Stream) Parameter(i int) Streamed {
 	draws := s.Draws()
 	if nan := math.NaN(); draws == 0 {

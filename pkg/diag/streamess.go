@@ -28,7 +28,7 @@ func (s *Stream) errorVariance(i int, variance float64, chainMeans []float64) fl
 	if halves, means := s.splitBatches(i); halves != nil && (ofBatches > shortBatch*variance || differ(means, plain)) {
 		out = max(out, correlatedError(halves, means))
 	}
-	if each := len(s.chains) / s.superchains; each > 1 && s.Draws() < MinESSPerChain { // as ManyChains judges these
+	if each := len(s.chains) / s.superchains; each > 1 && s.Draws() < MinESSPerChain { // short chains: use superchain means, like ManyChains
 		var means moments
 		for first := 0; first < len(chainMeans); first += each {
 			means = mergeMoments(means, moments{1, momentsOf(chainMeans[first : first+each]).mean, 0})
@@ -40,8 +40,8 @@ func (s *Stream) errorVariance(i int, variance float64, chainMeans []float64) fl
 	return out
 }
 
-// scatter returns the moments of the means of as long batches as leave batchesForESS of them, and their mean length in draws: blocks may
-// differ in theirs.
+// scatter returns the moments of the batch means, for the longest batches that leave batchesForESS in total. It also
+// returns their mean length in draws, since blocks may differ in length.
 func (s *Stream) scatter(i int) (scatter moments, length float64) {
 	n, halvings := s.blocks>>s.level, 0
 	for n/2 >= fewestForChain && n/2*len(s.chains) >= batchesForESS {

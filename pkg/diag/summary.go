@@ -12,10 +12,10 @@ type Summary struct {
 	RHat              float64 // the larger of RHatBulk and RHatFolded
 }
 
-// Workspace is memory for summaries of many parameters: it is used again, and so is what depends on the number of draws alone. The zero
-// value is ready. One goroutine uses it at a time.
+// Workspace holds reusable buffers for summarising many parameters, and caches what depends only on the number of
+// draws. The zero value is ready to use. It is not safe for concurrent use.
 type Workspace struct {
-	Brief bool // MCSESD is not wanted, and is NaN: it takes an eighth of the time
+	Brief bool // skip MCSESD, which takes an eighth of the time, and report it as NaN
 	pool  pool
 }
 
@@ -24,7 +24,7 @@ type Workspace struct {
 // It panics unless prob is in [0, 1].
 func Summarise(draws [][]float64, prob float64) Summary { return new(Workspace).Summarise(draws, prob) }
 
-// Summarise returns what the function Summarise does.
+// Summarise is like the function Summarise but reuses w's buffers.
 func (w *Workspace) Summarise(draws [][]float64, prob float64) Summary {
 	checkProbability(prob)
 	p := &w.pool

@@ -5,15 +5,15 @@ import (
 	"math/bits"
 )
 
-// transform is a discrete Fourier transform whose length is a power of two, of a kind that filtering needs: forward
-// leaves the spectrum in bit-reversed order and inverse takes it so, which spares both the permutation. Two stages of radix 2
-// are one pass over the numbers, with three products where two passes have four (Duhamel and Hollmann 1984).
+// transform is an FFT plan for a power-of-two length, specialised for convolution: forward produces and inverse
+// consumes the spectrum in bit-reversed order, so neither permutes. Two radix-2 stages are fused into one pass with
+// three multiplications instead of four (Duhamel and Hollmann 1984).
 type transform struct {
 	stages []stage // from the longest to the shortest
-	odd    bool    // whether a stage of radix 2 is left, on neighbours
+	odd    bool    // whether a final radix-2 stage on adjacent elements remains
 }
 
-// stage is a pass over blocks of four quarters.
+// stage holds the twiddle factors of one radix-4 pass.
 type stage [][3]complex128 // for j below a quarter: exp(−2πi·j/block) to the powers 1, 2 and 3
 
 // newTransform returns a transform of length n, a power of two.
@@ -59,7 +59,7 @@ func (f *transform) forward(x []complex128) {
 	}
 }
 
-// inverse undoes forward but for a factor of n: decimation in time (Cooley and Tukey 1965).
+// inverse undoes forward up to a factor of n: decimation in time (Cooley and Tukey 1965).
 func (f *transform) inverse(x []complex128) {
 	if f.odd {
 		neighbours(x)
@@ -85,7 +85,7 @@ func (s stage) quarters(x []complex128) (x0, x1, x2, x3 []complex128) {
 	return x[:n], x[n:][:n], x[2*n:][:n], x[3*n:][:n]
 }
 
-// neighbours replaces each two neighbours by their sum and difference.
+// neighbours replaces each adjacent pair by its sum and difference.
 func neighbours(x []complex128) {
 	for i := 1; i < len(x); i += 2 {
 		x[i-1], x[i] = x[i-1]+x[i], x[i-1]-x[i]

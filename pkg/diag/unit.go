@@ -2,15 +2,16 @@ package diag
 
 import "math"
 
-// Bounds of a unit: beyond 2^±128 the fourth powers that the error of a standard deviation rests on come near the ends of a float64's
-// range; and a power of two that brings a number into the middle is itself a float64.
+// Rescaling limits. Beyond 2^±mostExponent, the fourth powers in the MCSE of a standard deviation risk overflow or
+// underflow. mostShift keeps the scale factor itself representable.
 const (
 	mostExponent = 128
 	mostShift    = 1000
 )
 
-// unitOf returns the power of two that brings the largest finite number of rows to about one; it is 1 where squares and their
-// squares need none. All moments are computed of draws times it: no digit changes, and draws in any unit have the same figures.
+// unitOf returns the power of two that scales the largest finite magnitude in rows to about 1, or 1 if fourth powers
+// are safe without it. All moments are computed from the scaled draws. The scaling is exact, so diagnostics do not
+// depend on the unit.
 func unitOf(rows [][]float64) float64 {
 	largest := 0.0
 	for _, row := range rows {
@@ -27,7 +28,7 @@ func unitOf(rows [][]float64) float64 {
 	return math.Ldexp(1, min(max(-exponent, -mostShift), mostShift))
 }
 
-// inUnit returns rows times unitOf them: rows themselves where that is 1.
+// inUnit returns rows scaled by unitOf(rows), or rows itself if the factor is 1.
 func inUnit(rows [][]float64) [][]float64 {
 	unit := unitOf(rows)
 	if unit == 1 {
