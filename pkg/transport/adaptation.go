@@ -2,23 +2,23 @@ package transport
 
 import "fmt"
 
-// maxPacks bounds the packs that a decision names: as many as MaxMessage has room for.
+// maxPacks limits the packs that a decision lists to what fits in MaxMessage.
 const maxPacks = 16384
 
-// Moments is what a pack reports at the end of a window of warmup, or of a round of its last one.
+// Moments is a pack's report at the end of a warmup window, or of a round of the last window.
 type Moments struct {
 	Lease       LeaseRef
-	Worker      PartyID   // who made them
-	Window      uint32    // of warmup, from 0
-	Round       uint32    // of the window, from 0
-	Block       uint64    // index of the block that ends it
+	Worker      PartyID   // sender
+	Window      uint32    // warmup window, from 0
+	Round       uint32    // round within the window, from 0
+	Block       uint64    // index of the block that ends the window or round
 	Digest      Digest    // of that block: the moments count once it is in the ledger
-	Decision    uint64    // version of the decision that the draws were made with
+	Decision    uint64    // version of the decision that the draws used
 	LogStepSize []float64 // log of each chain's averaged step size
 	Acceptance  []float64 // mean acceptance rate of each chain
-	Leapfrogs   uint64    // of the window
-	Divergences uint32    // likewise
-	Content     Payload   // the reports of its chains, as package adapt writes them; an object of Results
+	Leapfrogs   uint64    // leapfrog steps in the window
+	Divergences uint32    // divergent transitions in the window
+	Content     Payload   // per-chain reports, encoded by package adapt; if large, an object in Results
 }
 
 func (m *Moments) fields(c *codec) {
@@ -52,33 +52,34 @@ func (m *Moments) check() error {
 	return nil
 }
 
-// Included is moments of a pack that a decision has used.
+// Included identifies a pack whose moments a decision used.
 type Included struct {
 	Pack   PackID
 	Digest Digest // of the block that ended the pack's window
 }
 
-// Excluded is a pack that a decision has done without.
+// Excluded identifies a pack that a decision left out.
 type Excluded struct {
 	Pack   PackID
 	Reason string
 }
 
-// Decision ends a window of warmup for all packs. It is a result, not a recipe: who has it computes nothing again.
+// Decision is the adaptation result that ends a warmup window for all packs. Recipients apply it without recomputing
+// anything.
 type Decision struct {
 	Run             RunID
-	Version         uint64 // from 1, one more each time
-	Window          uint32 // that ends
-	Round           uint32 // of the window
+	Version         uint64 // consecutive, from 1
+	Window          uint32 // the window that ends
+	Round           uint32 // round within the window
 	StepSize        float64
-	Metric          Payload    // the whole decision, metric included, as package adapt writes it; an object of Outcome
-	Included        []Included // packs that it was made from, in order; none: all of the run
+	Metric          Payload    // the full decision with its metric, encoded by package adapt; if large, an object in Outcome
+	Included        []Included // contributing packs, in order; empty means all
 	Excluded        []Excluded // packs that were late, if the run allows that
-	Next            uint32     // the block of Manifest.Warmup that follows, by its place there
-	Sampling        bool       // warmup is over: what follows are draws
-	TimingDependent bool       // the clock had a say: the run can't be repeated bit for bit
-	Suspects        []uint32   // chains that ended warmup unlike the others, where it is over
-	Term            uint64     // of the coordinator that decided
+	Next            uint32     // index in Manifest.Warmup of the next block
+	Sampling        bool       // warmup is over and sampling follows
+	TimingDependent bool       // timing affected the decision, so the run is not bit-reproducible
+	Suspects        []uint32   // outlier chains at the end of warmup
+	Term            uint64     // leader term of the deciding coordinator
 }
 
 func (m *Decision) fields(c *codec) {
@@ -110,8 +111,8 @@ func (m *Decision) visit(c *codec) {
 // Subject implements Sealed.
 func (m *Decision) Subject() Subject { return Subject{Channel: Decisions, Run: m.Run} }
 
-// Catchup asks for the decision after a version, or for the last one: who has missed some asks until there is no more.
-// Reply: CatchupReply.
+// Catchup requests the decision that follows a version. A worker that missed decisions repeats it until it is up to
+// date. Reply: CatchupReply.
 type Catchup struct {
 	Command Command
 	Run     RunID
@@ -127,10 +128,10 @@ func (m *Catchup) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Catchup) Subject() Subject { return control(m, m.Command.Party) }
 
-// CatchupReply has the next decision, and says how many there are.
+// CatchupReply holds the next decision and the latest version.
 type CatchupReply struct {
 	Latest   uint64   // version of the last decision, 0 before the first
-	Decision Decision // that after the version asked for; its Version is 0 if there is none
+	Decision Decision // the decision after the requested version; its Version is 0 if there is none
 }
 
 func (m *CatchupReply) fields(c *codec) {

@@ -12,23 +12,23 @@ import (
 // Bounds on blocks.
 const (
 	maxColumns = 4096
-	maxChains  = 65536 // of a pack, and of lists of chains
+	maxChains  = 65536 // per pack, and per list of chains
 	maxCommits = 1024  // blocks in a commit
 )
 
-// Block is draws of a pack, from the end state of the block before. Its identity is (run, pack, index); the epoch says under
-// which lease it was made and is no part of it.
+// Block is a pack's draws, continuing from the end state of the previous block. It is identified by (run, pack, index).
+// The epoch records the lease under which it was produced and is not part of its identity.
 type Block struct {
 	Lease       LeaseRef
-	Worker      PartyID // who made it
+	Worker      PartyID // producer
 	Index       uint64  // of the block in its pack, from 0
-	Previous    Digest  // BlockDigest of the block before; zero for the first
+	Previous    Digest  // BlockDigest of the previous block; zero for the first
 	Digest      Digest  // BlockDigest of this one
 	Class       string  // replay class of the worker
-	Decision    uint64  // version of the adaptation decision that it was made with
-	Leapfrogs   uint64  // gradients that it took
-	Divergences uint32  // transitions of it that diverged
-	Content     Payload // Content, encoded; an object of Results
+	Decision    uint64  // version of the adaptation decision used
+	Leapfrogs   uint64  // gradient evaluations
+	Divergences uint32  // divergent transitions
+	Content     Payload // encoded Content; if large, an object in Results
 }
 
 func (m *Block) fields(c *codec) {
@@ -53,7 +53,7 @@ func (m *Block) id() string {
 	return fmt.Sprintf("%s/%d/%d/%d", m.Lease.Run, m.Lease.Pack, m.Index, m.Lease.Epoch)
 }
 
-// check refuses a block that does not have the digest that its fields give.
+// check rejects a block whose digest does not match its fields.
 func (m *Block) check() error {
 	if want := BlockDigest(m.Lease.Run, m.Lease.Pack, m.Index, m.Previous, m.Content.Digest); m.Digest != want {
 		return fmt.Errorf("field Digest: %s, the other fields give %s", m.Digest, want)
@@ -61,10 +61,10 @@ func (m *Block) check() error {
 	return nil
 }
 
-// BlockDigest returns the digest of a block: SHA-256 of the text "drey block" and a zero byte; the run's length u32 and
-// bytes; pack u32; index u64; the digest of the block before; the digest of the encoded content. Numbers are little-endian.
-// Worker, epoch and class are no part of it: a block made again under another lease has the same digest if it has the same
-// bits.
+// BlockDigest returns the SHA-256 of, in order: the text "drey block" and a zero byte; the run ID's length (u32) and
+// bytes; pack (u32); index (u64); the previous block's digest; the digest of the encoded content. Numbers are
+// little-endian. Worker, epoch and class are excluded, so a block recomputed bit for bit under another lease has the
+// same digest.
 func BlockDigest(run RunID, pack PackID, index uint64, previous, content Digest) Digest {
 	b := append([]byte("drey block\x00"), 0, 0, 0, 0)
 	binary.LittleEndian.PutUint32(b[len(b)-4:], uint32(len(run)))
@@ -78,7 +78,7 @@ func BlockDigest(run RunID, pack PackID, index uint64, previous, content Digest)
 // DType is the type of a column's elements.
 type DType = scalar.Type
 
-// The types of elements, little-endian. A Bool is one byte, 0 or 1.
+// Element types, stored little-endian. A Bool is one byte, 0 or 1.
 const (
 	F64  = scalar.F64
 	F32  = scalar.F32
@@ -89,11 +89,11 @@ const (
 	Bool = scalar.Bool
 )
 
-// Column is one statistic or site of all draws of a block.
+// Column holds one sampler statistic or site for all draws of a block.
 type Column struct {
-	Name     string // of the statistic (ArviZ's) or site
-	DType    DType  // of the elements; F64 where it is left out
-	Elements uint32 // of one draw
+	Name     string // statistic (as named in ArviZ) or site
+	DType    DType  // element type; defaults to F64
+	Elements uint32 // per draw
 	Data     []byte // raw elements, [chain][draw][element]; NaN is canonical
 }
 
@@ -120,23 +120,23 @@ func (m *Column) visit(c *codec) {
 	}
 }
 
-// CanonicalNaN gives every NaN in raw elements the bits that it has on every machine: positive, quiet, without payload.
+// CanonicalNaN rewrites every NaN in raw to one machine-independent bit pattern: positive, quiet, without payload.
 func CanonicalNaN(d DType, raw []byte) { d.Canonical(raw) }
 
-// Content is what a block holds: draws, statistics, and the chains' states after them. All its chains have the same number
-// of draws, which was fixed before they were made.
+// Content is the body of a block: draws, statistics and the chains' end states. All chains have the same number of
+// draws, which is fixed in advance.
 type Content struct {
 	Chain        uint32     // the first chain
-	Chains       uint32     // how many follow one another
-	Warmup       bool       // the draws are of warmup
+	Chains       uint32     // number of consecutive chains
+	Warmup       bool       // these are warmup draws
 	First        uint64     // number of the first draw, from 0 in each phase
-	Draws        uint32     // of each chain
-	Columns      []Column   // the seven statistics, then sites; none in warmup, unless its draws are kept
-	StateVersion uint32     // of the states' format
-	States       []EndState // of each chain
+	Draws        uint32     // per chain
+	Columns      []Column   // the seven statistics, then sites; empty in warmup unless warmup draws are saved
+	StateVersion uint32     // format version of States
+	States       []EndState // one per chain
 }
 
-// EndState is a chain's state after a block: all that the next block needs.
+// EndState is a chain's state after a block, sufficient to produce the next block.
 type EndState struct {
 	Bytes []byte
 }
@@ -170,11 +170,11 @@ func (m *Content) check() error {
 type LedgerEntry struct {
 	Lease    LeaseRef
 	Index    uint64
-	Previous Digest // of the block before
+	Previous Digest // of the previous block
 	Digest   Digest // of this one
-	Decision uint64 // version of the adaptation decision that it was made with
-	Segment  string // where its bytes are
-	Size     uint64 // of them
+	Decision uint64 // version of the adaptation decision used
+	Segment  string // segment that stores the block
+	Size     uint64 // in bytes
 }
 
 func (m *LedgerEntry) visit(c *codec) {
@@ -187,7 +187,7 @@ func (m *LedgerEntry) visit(c *codec) {
 	c.u64("Size", &m.Size)
 }
 
-// Commit asks a sink's blocks to be entered into the ledger, once their bytes are durable. Reply: CommitReply.
+// Commit asks the coordinator to add a sink's durable blocks to the ledger. Reply: CommitReply.
 type Commit struct {
 	Command Command
 	Entries []LedgerEntry
@@ -201,15 +201,16 @@ func (m *Commit) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Commit) Subject() Subject { return control(m, m.Command.Party) }
 
-// Verdict is what the ledger says of an entry. All but Wait are final: the block's message can be acknowledged.
+// Verdict is the ledger's response to an entry. Every verdict except Wait is final, so the block's message can be
+// acknowledged.
 type Verdict uint8
 
 // The verdicts.
 const (
-	Entered Verdict = iota // the block is in the ledger, now or since before
+	Entered Verdict = iota // the block is in the ledger, now or already
 	Stale                  // its lease has been fenced off
-	Forked                 // another block is in its place, or before it
-	Wait                   // the block before it is not in the ledger yet: ask again
+	Forked                 // the ledger has a different block at this index or the previous one
+	Wait                   // the previous block is not in the ledger yet: retry
 	Unknown                // no such run or pack
 	verdicts
 )
@@ -223,13 +224,13 @@ func (m *CommitReply) fields(c *codec) {
 	list(c, "Verdicts", &m.Verdicts, maxCommits, func(c *codec, v *Verdict) { c.choice("Verdict", (*uint8)(v), uint8(verdicts)) })
 }
 
-// Committed tells a worker how far the ledger is, so that it makes room for more blocks.
+// Committed reports the ledger's progress to a worker, which may then send more blocks.
 type Committed struct {
-	Worker    PartyID // who holds the lease
+	Worker    PartyID // lease holder
 	Lease     LeaseRef
 	Committed uint64 // blocks of the pack in the ledger
-	Head      Digest // of the last, zero for none
-	Target    uint64 // draws of each chain that are wanted now
+	Head      Digest // digest of the last block, zero if none
+	Target    uint64 // current target, in draws per chain
 }
 
 func (m *Committed) fields(c *codec) {

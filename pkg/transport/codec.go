@@ -11,20 +11,20 @@ import (
 	"unicode/utf8"
 )
 
-// codec visits the fields of a message in order: to write them, to read them, or to say what they are. One visit serves all
-// three, so that they cannot differ. All numbers are little-endian and of fixed size; there is one encoding of a message.
+// codec visits a message's fields in order to encode, decode or describe them. One visitor serves all three, so they
+// cannot diverge. Numbers are little-endian and of fixed size, and each message has exactly one encoding.
 type codec struct {
 	mode  codecMode
-	buf   []byte // writing: what is written; reading: what is left
-	err   error  // the first problem
-	where string // prefix of field names, of the elements of a list
+	buf   []byte // writing: the output; reading: the remaining input
+	err   error  // the first error
+	where string // field name prefix within list elements
 	doc   []Field
-	sum   *sum // takes what is written, before buf grows large; nil: all is in buf
+	sum   *sum // if not nil, hashes the output incrementally so that buf stays small
 }
 
-// sum is the digest of what is written, with its length.
+// sum accumulates the digest and length of the output.
 type sum struct {
-	draws bool // of the data of columns, too
+	draws bool // include column data
 	sha   hash.Hash
 	crc   uint32
 	size  int
@@ -36,7 +36,7 @@ func (s *sum) add(b []byte) {
 	s.size += len(b)
 }
 
-// small is the length of what is copied to be digested with others.
+// small is the size threshold for buffering fields before hashing them.
 const small = 1024
 
 type codecMode uint8
@@ -49,7 +49,7 @@ const (
 
 // Field describes a field of a message for docs/internals/wire.md.
 type Field struct {
-	Name string // Go's name of the field; Outer[].Name of the elements of a list
+	Name string // Go field name; Outer[].Name within list elements
 	Form string // how it is encoded
 }
 
@@ -59,7 +59,8 @@ func (c *codec) fail(name, format string, args ...any) {
 	}
 }
 
-// describe notes the form of a field; it reports whether that is all there is to do, as after an error.
+// describe records a field's encoding. It reports whether the caller should skip the field: when describing, or after
+// an error.
 func (c *codec) describe(name, form string) bool {
 	if c.mode == describing {
 		c.doc = append(c.doc, Field{c.where + name, form})
@@ -89,7 +90,7 @@ func (c *codec) u8(name string, v *uint8) {
 	}
 }
 
-// choice is a u8 of which only the values below n mean something.
+// choice visits a u8 enumeration with values below n.
 func (c *codec) choice(name string, v *uint8, n uint8) {
 	if c.describe(name, "u8 below "+strconv.Itoa(int(n))) {
 		return
@@ -142,7 +143,7 @@ func (c *codec) i64(name string, v *int64) {
 	*v = int64(u)
 }
 
-// f64 carries the bits of a number, NaN's too.
+// f64 visits a float, preserving its bits even if it is NaN.
 func (c *codec) f64(name string, v *float64) {
 	if c.describe(name, "f64") {
 		return
@@ -167,7 +168,7 @@ func (c *codec) floats(name string, v *[]float64, limit int) {
 	}
 }
 
-// count carries the length of something whose elements have at least size bytes each; 0 after an error.
+// count visits the length of a sequence whose elements take at least size bytes each. It returns 0 after an error.
 func (c *codec) count(name string, n, limit, size int) int {
 	u := uint32(min(n, math.MaxUint32))
 	c.u32(name, &u)
@@ -203,7 +204,7 @@ func (c *codec) bytes(name string, v *[]byte, limit int) {
 	}
 }
 
-// text is UTF-8.
+// text visits a UTF-8 string.
 func (c *codec) text(name string, v *string, limit int) {
 	if c.describe(name, "u32 length ≤ "+strconv.Itoa(limit)+", UTF-8") {
 		return
@@ -218,7 +219,7 @@ func (c *codec) text(name string, v *string, limit int) {
 	}
 }
 
-// token is the text of a RunID or a PartyID.
+// token visits a RunID or a PartyID.
 func (c *codec) token(name string, v *string) {
 	if c.describe(name, "u32 length ≤ "+strconv.Itoa(MaxToken)+", token") {
 		return
@@ -245,11 +246,11 @@ func (c *codec) digest(name string, v *Digest) {
 	}
 }
 
-// silent is what describes fields that more carries.
+// silent marks the descriptions of the optional fields that more visits.
 const silent = "; with what follows absent where it says nothing"
 
-// more carries fields that came to the end of a message later: only where they say something, so that messages which do without have
-// the bytes that they always had.
+// more visits optional trailing fields, added to a message after its release. They are encoded only if says returns
+// true, so messages without them keep their original encoding.
 func (c *codec) more(says func() bool, visit func(*codec)) {
 	switch {
 	case c.mode == describing:
@@ -269,7 +270,7 @@ func (c *codec) more(says func() bool, visit func(*codec)) {
 	}
 }
 
-// list carries a count and the elements, whose fields visit does.
+// list visits a count and then each element, using visit.
 func list[T any](c *codec, name string, v *[]T, limit int, visit func(*codec, *T)) {
 	outer := c.where
 	if c.describe(name, "u32 count ≤ "+strconv.Itoa(limit)+", elements of") {

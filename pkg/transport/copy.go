@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Copy asks another coordinator to make blocks durable, which count once most coordinators have. Their contents are those of the
-// workers' messages: inline, or objects of Results. Reply: Copied.
+// Copy asks another coordinator to store blocks durably; a block counts once a majority has done so. The contents are
+// as in the workers' messages: inline, or objects in Results. Reply: Copied.
 type Copy struct {
 	To     PartyID
 	Blocks []Block
@@ -31,17 +31,17 @@ func (m *Copied) fields(c *codec) {
 	list(c, "Durable", &m.Durable, maxCommits, func(c *codec, v *bool) { c.flag("Durable", v) })
 }
 
-// Fetch asks another coordinator for blocks of a run that the ledger has. Reply: Fetched.
+// Fetch asks another coordinator for committed blocks of a run. Reply: Fetched.
 type Fetch struct {
 	To    PartyID
 	Run   RunID
 	Wants []Want
 }
 
-// Want is blocks of a pack that follow one another.
+// Want is a range of consecutive blocks of a pack.
 type Want struct {
 	Pack        PackID
-	From, Until uint64 // indexes, of which Until is not wanted
+	From, Until uint64 // half-open range of block indexes
 }
 
 func (m *Fetch) fields(c *codec) {
@@ -57,8 +57,9 @@ func (m *Fetch) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Fetch) Subject() Subject { return addressed(Copies, m, m.To) }
 
-// Fetched has the blocks of a Fetch that its receiver has, as many of the first as a message holds. A content that is too long for
-// one is an object of Outcome. What the ledger does not keep is not theirs: epoch, worker, class, decision.
+// Fetched holds the requested blocks that the recipient of a Fetch has, up to the message size limit. A content too
+// large to inline is an object in Outcome. The epoch, worker, class and decision are not the blocks' original ones,
+// which the ledger does not keep.
 type Fetched struct {
 	Blocks []Block
 }
@@ -80,10 +81,10 @@ func checkBlocks(list []Block) error {
 	return nil
 }
 
-// maxOverhead is the most that a block takes in a message beside its content and the texts: 8 numbers, 4 digests, the lengths.
+// maxOverhead bounds a block's encoded size excluding its content and strings: 8 numbers, 4 digests and the lengths.
 const maxOverhead = 256
 
-// Batch returns how many of the first blocks fit into one message of their own; at least one, if there is any.
+// Batch returns how many leading blocks of list fit in one message, at least one unless list is empty.
 func Batch(list []*Block) int {
 	room := MaxMessage - maxOverhead
 	for i, b := range list {
@@ -95,10 +96,12 @@ func Batch(list []*Block) int {
 	return len(list)
 }
 
-// Decisions of a coordinator that leads may have forms that others of an earlier version can't read. This is the latest: 1 has coordinator.Assign.
+// DecisionForm is the latest format of the leader's decisions, which older coordinators may be unable to read. Format 1
+// added coordinator.Assign.
 const DecisionForm = 1
 
-// Reads asks another coordinator whether it can read decisions up to a form. Reply: Done, or an error; earlier versions can't read the question.
+// Reads asks another coordinator whether it can read decisions up to a format. Reply: Done or an error; older versions
+// cannot decode the request.
 type Reads struct {
 	To   PartyID
 	Form uint32
@@ -112,11 +115,11 @@ func (m *Reads) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Reads) Subject() Subject { return addressed(Copies, m, m.To) }
 
-// Join asks the coordinator that leads to take another into the group, in the place of one of its name whose disk is lost. Reply: Done, once
-// it votes there.
+// Join asks the leader to admit a coordinator to the group, replacing a member of the same name that lost its disk.
+// Reply: Done, once it is a voter.
 type Join struct {
-	Command Command // of who joins
-	Address string  // HOST:PORT where the others reach its Raft
+	Command Command // of the joining coordinator
+	Address string  // its Raft address, HOST:PORT
 }
 
 func (m *Join) fields(c *codec) {
@@ -127,7 +130,7 @@ func (m *Join) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Join) Subject() Subject { return control(m, m.Command.Party) }
 
-// addressed returns the subject of a request to one party.
+// addressed returns the subject of a request to a specific party.
 func addressed(channel Channel, m Message, to PartyID) Subject {
 	return Subject{Channel: channel, Verb: strings.ToLower(NameOf(m)), Party: to}
 }

@@ -1,10 +1,11 @@
 package transport
 
-// PutData gives a data set a name: files whose parts are objects of Inputs. They stay until DropData, whatever runs use them. Reply: Done.
+// PutData registers a named data set: files whose parts are objects in Inputs. They are kept until DropData, whether or
+// not runs use them. Reply: Done.
 type PutData struct {
 	Command Command
-	Name    RunID // a token, as those of runs
-	Time    int64 // of the client, in ns since 1970
+	Name    RunID // a token, like a run ID
+	Time    int64 // client's clock, in ns since 1970
 	Files   []File
 }
 
@@ -54,16 +55,16 @@ func (m *DataSets) fields(c *codec) { m.Command.visit(c) }
 // Subject implements Sealed.
 func (m *DataSets) Subject() Subject { return control(m, m.Command.Party) }
 
-// MaxDataSets is how many a cluster has at most.
+// MaxDataSets is the maximum number of data sets in a cluster.
 const MaxDataSets = 4096
 
-// DataSetList has the data sets by name.
+// DataSetList lists the data sets by name.
 type DataSetList struct{ Sets []DataSet }
 
-// DataSet describes one.
+// DataSet describes a stored data set.
 type DataSet struct {
 	Name  RunID
-	Time  int64 // when it was put, in ns since 1970
+	Time  int64 // upload time, in ns since 1970
 	Files uint32
 	Bytes uint64
 }
@@ -77,7 +78,7 @@ func (m *DataSetList) fields(c *codec) {
 	})
 }
 
-// Describe returns what a list says of the data set.
+// Describe returns the data set's entry in a DataSetList.
 func (m *PutData) Describe() DataSet {
 	out := DataSet{Name: m.Name, Time: m.Time, Files: uint32(len(Parts(m.Files)))}
 	for _, f := range m.Files {

@@ -1,13 +1,13 @@
-// Package transport moves messages between coordinators, workers and the people who watch them: subjects, typed messages,
-// their wire form, and the Transport interface.
+// Package transport carries messages between coordinators, workers and clients. It defines subjects, typed messages,
+// their wire format and the Transport interface.
 //
-// A message is a struct of this package. Seal encodes it and finds its subject; a Transport moves the Envelope; Open decodes
-// it at the other end and refuses a message whose contents and subject disagree. Subjects name who publishes, so that a
-// server's permissions on subjects decide who may say what, and Open that nobody says it in another's name.
+// Each message is a struct in this package. Seal encodes it and derives its subject, a Transport carries the Envelope,
+// and Open decodes it and rejects it if its contents and subject disagree. Subjects name the publisher, so the server's
+// subject permissions control who may send what, and Open prevents impersonation.
 //
-// Nothing here is a guarantee of exactly one delivery. A stored message is delivered at least once until it is
-// acknowledged; one that is not stored at most once per copy; any may come twice or late. The ledger of blocks decides what
-// counts; Envelope.ID only spares the wire some duplicates.
+// Delivery is not exactly-once. A stored message is redelivered until it is acknowledged; each copy of an unstored
+// message is delivered at most once; any message may arrive twice or late. The block ledger decides what counts.
+// Envelope.ID only filters some duplicates.
 //
-// docs/internals/wire.md has the subjects, the streams and every message byte by byte.
+// docs/internals/wire.md specifies the subjects, the streams and the encoding of every message.
 package transport

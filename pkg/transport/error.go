@@ -6,16 +6,16 @@ import (
 	"strings"
 )
 
-// Kind says what an error means to whoever sent the message. The list is closed and only ever appended to: it travels.
+// Kind classifies an error for the sender of a message. Kinds are sent on the wire, so new ones may only be appended.
 type Kind uint8
 
 // The kinds of errors. Only Unavailable is worth a retry of the same message.
 const (
-	Internal    Kind = iota // a fault of the program: report it
+	Internal    Kind = iota // a bug: report it
 	Invalid                 // the message, the subject or the arguments are wrong; no retry helps
 	NotFound                // no such run, pack, object or stream
-	StaleEpoch              // the lease belongs to another worker by now: drop the pack
-	Unavailable             // nobody answered, or there is no room yet. What was asked may have happened
+	StaleEpoch              // the lease now belongs to another worker: drop the pack
+	Unavailable             // no reply, or no capacity yet; the operation may have happened
 	Corrupt                 // the bytes are not what was sent: damaged, truncated, or of another version
 	Refused                 // not allowed: signature, credentials or replay class
 )
@@ -34,7 +34,7 @@ func (k Kind) String() string {
 type Error struct {
 	Kind Kind
 	Op   string // what was done: "publish", "lease"; may be empty
-	Run  RunID  // the run it is about, if it is about one
+	Run  RunID  // the run concerned, if any
 	Err  error
 }
 

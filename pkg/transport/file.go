@@ -5,13 +5,14 @@ import (
 	"io"
 )
 
-// MaxFiles bounds the files of a run's directory, and those of a data set, in parts.
+// MaxFiles limits the number of file parts in a run directory or a data set.
 const MaxFiles = 4096
 
-// maxPart is how many bytes of a file are one object: whoever stores or fetches a file has so much of it in memory.
+// maxPart is the maximum size in bytes of one part of a file. Uploads and downloads hold one part in memory.
 const maxPart = 64 << 20
 
-// File is a file of a run's directory, or a part of one: files in a list that have one name and follow one another are parts.
+// File is a file in a run directory, or one part of it. Consecutive list entries with the same name are parts of one
+// file.
 type File struct {
 	Name   string // without a path
 	Object Object
@@ -22,13 +23,13 @@ func (f *File) visit(c *codec) {
 	f.Object.visit(c, "Object")
 }
 
-// PutFile stores what write writes as a file of that name, in as many parts as it takes.
+// PutFile stores the output of write as the named file, split into parts as needed.
 func PutFile(ctx context.Context, objects Objects, name string, write func(io.Writer) error) ([]File, error) {
 	w := &partWriter{ctx: ctx, objects: objects, name: name}
 	if err := write(w); err != nil {
 		return nil, err
 	}
-	if len(w.held) > 0 || len(w.files) == 0 { // a file without bytes is one too
+	if len(w.held) > 0 || len(w.files) == 0 { // an empty file still has one part
 		if err := w.put(); err != nil {
 			return nil, err
 		}
@@ -36,7 +37,7 @@ func PutFile(ctx context.Context, objects Objects, name string, write func(io.Wr
 	return w.files, nil
 }
 
-// partWriter puts what is written to it as parts of a file.
+// partWriter stores its input as the parts of a file.
 type partWriter struct {
 	ctx     context.Context
 	objects Objects
@@ -66,8 +67,9 @@ func (w *partWriter) put() error {
 	return err
 }
 
-// GetFile writes the parts of a file to w. Each has the digest and the size that the list says, or it is an error of kind Corrupt;
-// one of kind Invalid says that a part is larger than those that PutFile makes. What WithArrivals gives ctx is told of the whole file.
+// GetFile writes the parts of a file to w. It fails with Corrupt if a part has the wrong digest or size, and with
+// Invalid if a part is larger than PutFile would make it. A WithArrivals callback receives progress over the whole
+// file.
 func GetFile(ctx context.Context, objects Objects, parts []File, w io.Writer) error {
 	read := 0
 	told := WithArrivals(ctx, func(bytes int) { Arrived(ctx, read+bytes) })
@@ -90,22 +92,22 @@ func GetFile(ctx context.Context, objects Objects, parts []File, w io.Writer) er
 	return nil
 }
 
-// arrivals is the key of a context's function that Arrived calls.
+// arrivals is the context key of the progress callback.
 type arrivals struct{}
 
-// WithArrivals returns a context under which Objects.Get may call f, with how many bytes of its object have come by then.
+// WithArrivals returns a context under which Objects.Get may call f with the number of bytes received so far.
 func WithArrivals(ctx context.Context, f func(bytes int)) context.Context {
 	return context.WithValue(ctx, arrivals{}, f)
 }
 
-// Arrived tells who waits for an object how many bytes of it have come.
+// Arrived reports the bytes received so far to ctx's progress callback, if any.
 func Arrived(ctx context.Context, bytes int) {
 	if f, ok := ctx.Value(arrivals{}).(func(int)); ok {
 		f(bytes)
 	}
 }
 
-// Parts returns the lists of parts that the files of a list have, in its order.
+// Parts groups a list of parts by file, preserving order.
 func Parts(files []File) [][]File {
 	var out [][]File
 	for i, f := range files {

@@ -5,19 +5,19 @@ type Epoch uint64
 
 // Bounds on lists of messages about leases.
 const (
-	maxLeases = 1024 // of one worker
-	maxRuns   = 4096 // of a cluster, in one list
+	maxLeases = 1024 // per worker
+	maxRuns   = 4096 // per list
 )
 
 // Register announces a worker. Reply: Done, or Failure of kind Refused.
 type Register struct {
 	Command Command
-	Class   string // replay class: engine, precision, code generator's version, and what else its bits depend on
+	Class   string // replay class: engine, precision, code generator version and anything else that affects the bits
 	Engine  string // the engine's name
 	Drey    string // version of drey
-	Host    string // where the worker is, for people
-	Slots   uint32 // packs that it runs at once
-	Width   uint32 // chains of the largest pack that it takes; 0: any
+	Host    string // host name, for display
+	Slots   uint32 // number of packs that it runs concurrently
+	Width   uint32 // largest pack that it accepts, in chains; 0 means any
 }
 
 func (m *Register) fields(c *codec) {
@@ -49,9 +49,9 @@ func (m *LeaseRef) visit(c *codec) {
 // Lease asks for packs. Reply: LeaseReply.
 type Lease struct {
 	Command Command
-	Slots   uint32     // packs that the worker has room for in all: it is granted leases until it holds so many
-	Runs    []RunID    // whose programs it has compiled already
-	Held    []LeaseRef // that it knows of: the reply leaves them out
+	Slots   uint32     // total capacity in packs: leases are granted until the worker holds this many
+	Runs    []RunID    // runs whose programs it has already compiled
+	Held    []LeaseRef // leases that it knows of, which the reply omits
 }
 
 func (m *Lease) fields(c *codec) {
@@ -64,19 +64,19 @@ func (m *Lease) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Lease) Subject() Subject { return control(m, m.Command.Party) }
 
-// Grant is a lease of a pack and where to go on.
+// Grant is a lease on a pack and the point from which to continue.
 type Grant struct {
 	Lease     LeaseRef
-	Manifest  Payload // Manifest of the run, encoded; an object of Inputs
-	Key       []byte  // of who signed it, as Submit had it
-	Signature []byte  // likewise: a worker with a trust root checks it, and need not trust the coordinator
+	Manifest  Payload // the run's encoded Manifest; if large, an object in Inputs
+	Key       []byte  // signer's public key, from Submit
+	Signature []byte  // from Submit: a worker with a trust root verifies it and need not trust the coordinator
 	Chain     uint32  // the pack's first chain
-	Chains    uint32  // how many it has
-	Next      uint64  // the block to make first
-	Head      Digest  // of the committed block before it; zero if Next is 0
-	State     Payload // Content of that block, whose end state the pack goes on from, Columns left out; an object of Outcome; empty if Next is 0
+	Chains    uint32  // number of chains
+	Next      uint64  // index of the first block to produce
+	Head      Digest  // digest of the previous committed block; zero if Next is 0
+	State     Payload // that block's Content without Columns, for its end state; if large, an object in Outcome; empty if Next is 0
 	Decision  uint64  // version of the adaptation decision in force, 0 before the first
-	Target    uint64  // draws of each chain that are wanted now
+	Target    uint64  // current target, in draws per chain
 }
 
 func (m *Grant) visit(c *codec) {
@@ -93,14 +93,14 @@ func (m *Grant) visit(c *codec) {
 	c.u64("Target", &m.Target)
 }
 
-// LeaseReply has the leases that the worker holds and does not know of, those of earlier replies too, which may have been lost: as
-// many as there is room for in a message. None means that there is nothing to do now.
+// LeaseReply lists the leases that the worker holds but does not know of, as many as fit in a message. It includes
+// those of earlier replies, which may have been lost. An empty list means there is no work now.
 type LeaseReply struct {
 	Grants         []Grant
-	DurationMillis uint32 // a lease ends that long after its last renewal; a worker stops itself at three quarters
-	RetryMillis    uint32 // when to ask again, if there is room for more packs
-	// Moved are runs of Grants that have gone over from workers of another replay class: what their states hold of the density is that
-	// of another program.
+	DurationMillis uint32 // a lease expires this long after its last renewal; the worker stops at three quarters of it
+	RetryMillis    uint32 // when to ask again, if the worker has free slots
+	// Moved lists the runs in Grants that migrated from another replay class. The density values cached in their states
+	// come from a different program.
 	Moved []RunID
 }
 
@@ -113,7 +113,7 @@ func (m *LeaseReply) fields(c *codec) {
 	})
 }
 
-// Renew prolongs leases. Reply: RenewReply.
+// Renew extends leases. Reply: RenewReply.
 type Renew struct {
 	Command Command
 	Leases  []LeaseRef
@@ -127,14 +127,14 @@ func (m *Renew) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Renew) Subject() Subject { return control(m, m.Command.Party) }
 
-// LeaseState says how a lease is. It repeats what notices and decisions have said, which may be lost.
+// LeaseState is the current state of a lease. It repeats notices and decisions, which may have been lost.
 type LeaseState struct {
 	Lease     LeaseRef
 	Held      bool   // false: drop the pack
 	Committed uint64 // blocks of the pack in the ledger
-	Head      Digest // of the last of them
+	Head      Digest // digest of the last committed block
 	Decision  uint64 // version of the adaptation decision in force
-	Target    uint64 // draws of each chain that are wanted now
+	Target    uint64 // current target, in draws per chain
 }
 
 func (m *LeaseState) visit(c *codec) {
@@ -150,7 +150,7 @@ func (m *LeaseState) visit(c *codec) {
 type RenewReply struct {
 	Leases         []LeaseState
 	DurationMillis uint32 // from now
-	Drain          bool   // the worker is to finish: release its leases and ask for no more
+	Drain          bool   // the worker must release its leases and request no more
 }
 
 func (m *RenewReply) fields(c *codec) {
@@ -159,14 +159,14 @@ func (m *RenewReply) fields(c *codec) {
 	c.flag("Drain", &m.Drain)
 }
 
-// Unfit begins the reason of a Release by a worker that can't make the run, though others may.
+// Unfit prefixes the reason of a Release when this worker cannot execute the run but others might.
 const Unfit = "unfit: "
 
-// Release gives leases back; without any it says that the worker ends. Reply: Done.
+// Release returns leases. With no leases it announces that the worker is exiting. Reply: Done.
 type Release struct {
 	Command Command
 	Leases  []LeaseRef
-	Reason  string // drained, preempted, failed: what
+	Reason  string // drained, preempted, or failed with the cause
 	Failed  bool   // the pack itself fails: the run is paused with the reason as evidence
 }
 
@@ -180,9 +180,9 @@ func (m *Release) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Release) Subject() Subject { return control(m, m.Command.Party) }
 
-// LeaseExpired tells a worker that a lease is no longer its own.
+// LeaseExpired tells a worker that it has lost a lease.
 type LeaseExpired struct {
-	Worker PartyID // whose it was
+	Worker PartyID // former holder
 	Lease  LeaseRef
 	Reason string
 }
@@ -198,7 +198,7 @@ func (m *LeaseExpired) Subject() Subject { return Subject{Channel: Notices, Part
 
 // Drain tells a worker to release its leases and ask for no more.
 type Drain struct {
-	Worker PartyID // who is to drain
+	Worker PartyID // the worker to drain
 	Reason string
 }
 

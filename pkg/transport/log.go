@@ -14,10 +14,10 @@ type Attribute struct {
 // LogRecord is a line of a run's log, from any party.
 type LogRecord struct {
 	Run        RunID   // or NoRun
-	Party      PartyID // who logs
-	Sequence   uint64  // of the party's records of the run
+	Party      PartyID // sender
+	Sequence   uint64  // per party and run
 	Time       int64   // ns since 1970, UTC, by the party's clock
-	Level      int64   // as slog has it: -4 debug, 0 info, 4 warning, 8 error
+	Level      int64   // slog level: -4 debug, 0 info, 4 warning, 8 error
 	Text       string
 	Attributes []Attribute
 }

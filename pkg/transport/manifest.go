@@ -18,52 +18,52 @@ const (
 	maxSettings = 256
 )
 
-// Manifest is what a run is: its program and data by digest, and all that decides its draws. Who has it, and the objects that
-// it names, can make any block of the run. It travels as the payload of Submit and of Grant.
+// Manifest defines a run: its program and data by digest, and every setting that determines its draws. Together with
+// the objects that it names, it suffices to produce any block of the run. It is the payload of Submit and Grant.
 type Manifest struct {
-	Program   Object      // of Inputs: the model's programs and what describes them
-	Columns   []Object    // of Inputs: a data column each, raw elements, in the order in which programs take them
+	Program   Object      // in Inputs: the model's programs and their description
+	Columns   []Object    // in Inputs: raw data columns, in the programs' argument order
 	Precision string      // f64, f32 or mixed
-	Engine    string      // that workers use, by name; empty for any
+	Engine    string      // name of the engine that workers must use; empty for any
 	Seed      uint64      // of all randomness
-	Chains    uint32      // of the run
-	Width     uint32      // chains of a pack: pack p has those from p·Width on
-	Super     uint32      // chains that start at one point; 1 for each its own
-	Pooled    bool        // warmup is pooled over all chains; else each chain adapts by itself
+	Chains    uint32      // total number of chains
+	Width     uint32      // chains per pack: pack p starts at chain p·Width
+	Super     uint32      // chains per superchain, which share an initial point; 1 for none
+	Pooled    bool        // pool adaptation over all chains, instead of adapting each separately
 	Warmup    []Step      // blocks of warmup
-	Block     uint32      // draws of each chain in a block of sampling
-	Draws     uint64      // of each chain in sampling, as submitted
-	Thin      uint32      // transitions a draw of sampling takes
-	Save      bool        // the draws of warmup are kept
+	Block     uint32      // draws per chain in a sampling block
+	Draws     uint64      // sampling draws per chain, as submitted
+	Thin      uint32      // thinning interval in sampling
+	Save      bool        // save warmup draws
 	Stop      StopRule    // when sampling may end before Draws
-	Lease     uint32      // ms that a lease lasts without renewal
-	Late      uint32      // ms without a block after which a pack is leased a second time; 0: never
-	Classes   []string    // replay classes that may run it; none: that of the first worker
-	Kernel    KernelSpec  // how chains move
-	Inits     []InitSpec  // the programs of starting points
-	Starts    []StartSpec // where chains start: one for all, or one for each
+	Lease     uint32      // lease duration in ms
+	Late      uint32      // ms without a block before a pack is leased a second time; 0 means never
+	Classes   []string    // allowed replay classes; empty means the first worker's
+	Kernel    KernelSpec  // transition kernel
+	Inits     []InitSpec  // programs that compute initial points
+	Starts    []StartSpec // initial points: one for all chains, or one per chain
 	Keep      []string    // sites whose draws are kept, in the program's order
-	About     []byte      // JSON, run.json as it stands before the first draw: for the sink and for people
-	Files     []File      // of Inputs: the copies of what the run was given that About's files name, for the run's directory
-	Deadline  uint32      // ms that half of the packs wait at an open barrier for those that are late; 0: no barrier is open
-	Open      uint32      // windows of warmup, from the first on, whose barriers are open: a decision may do without packs that are late
+	About     []byte      // run.json as of before the first draw, for the sink and for display
+	Files     []File      // in Inputs: copies of the input files that About lists, for the run directory
+	Deadline  uint32      // ms that half of the packs wait for late ones at an open barrier; 0 means no barrier is open
+	Open      uint32      // number of leading warmup windows with open barriers, whose decisions may exclude late packs
 }
 
 // Object names an object of a bucket.
 type Object struct {
 	Digest Digest // of its bytes
-	Size   uint64 // of them
+	Size   uint64 // in bytes
 }
 
 // Step is a block of warmup.
 type Step struct {
-	Draws   uint32 // transitions of each chain
-	Barrier bool   // a decision follows it, which all packs wait for; it ends a window, or a round of one
-	Window  uint32 // that it is of, from 0
-	Round   uint32 // of the window, from 0
+	Draws   uint32 // transitions per chain
+	Barrier bool   // ends a window or round: all packs wait for the decision that follows
+	Window  uint32 // warmup window, from 0
+	Round   uint32 // round within the window, from 0
 }
 
-// StopRule ends sampling once it holds for all parameters. A bound of 0 asks for nothing.
+// StopRule ends sampling once all parameters satisfy it. A zero threshold is disabled.
 type StopRule struct {
 	Every uint32  // blocks between evaluations; 0: there is no rule
 	RHat  float64 // at most
@@ -76,20 +76,20 @@ type KernelSpec struct {
 	settings.Kernels
 	TargetAcceptance float64
 	Metric           string
-	StepSize         float64   // of all transitions; 0: found in warmup
-	InverseMass      []float64 // that warmup begins with: D numbers, or D² row by row; none: the default
+	StepSize         float64   // fixed step size; 0 means adapt it in warmup
+	InverseMass      []float64 // initial inverse mass matrix: D values, or D² in row-major order; empty for the default
 }
 
-// InitSpec is a program of starting points, in the program object under its name, and the sites whose values it takes.
+// InitSpec names an initialisation program within the program object, and the sites whose values it takes as input.
 type InitSpec struct {
 	Program string
 	Sites   []string
 }
 
-// StartSpec is where a chain starts.
+// StartSpec specifies a chain's initial point.
 type StartSpec struct {
-	Init  uint32   // index of Inits
-	Given [][]byte // of the values of its sites, raw elements
+	Init  uint32   // index into Inits
+	Given [][]byte // raw values of that program's sites
 }
 
 func (m *Manifest) fields(c *codec) {
@@ -173,7 +173,7 @@ func (k *KernelSpec) visit(c *codec) {
 	c.where = outer
 }
 
-// lateSetting is a setting of a kernel that has no field of its own in the message.
+// lateSetting is a kernel setting without a dedicated field in the message.
 type lateSetting struct {
 	Key   string // in run.json
 	Value string // JSON
@@ -184,10 +184,10 @@ func (s *lateSetting) visit(c *codec) {
 	c.text("Value", &s.Value, maxText)
 }
 
-// early are the settings that have fields.
+// early lists the settings that have dedicated fields.
 var early = []string{"max_tree_depth", "trajectory_length", "trajectory_jitter"}
 
-// late returns the settings of the kernel that have no fields.
+// late returns the kernel's settings that have no dedicated field.
 func (k *KernelSpec) late() (out []lateSetting) {
 	s := settings.Settings{Kernel: k.Name, Kernels: k.Kernels}
 	for _, d := range settings.All() {
@@ -201,7 +201,7 @@ func (k *KernelSpec) late() (out []lateSetting) {
 			continue
 		}
 		value, err := json.Marshal(d.Field(&s))
-		if err != nil { // a number that isn't finite, which no setting is
+		if err != nil { // a non-finite number, which no valid setting is
 			value = []byte("null")
 		}
 		out = append(out, lateSetting{d.Key, string(value)})
@@ -209,7 +209,7 @@ func (k *KernelSpec) late() (out []lateSetting) {
 	return out
 }
 
-// set takes the settings that a manifest has as late ones.
+// set applies the late settings of a decoded manifest.
 func (k *KernelSpec) set(c *codec, late []lateSetting) {
 	if c.mode != reading {
 		return
@@ -239,7 +239,7 @@ func (s *StartSpec) visit(c *codec) {
 	list(c, "Given", &s.Given, maxSites, func(c *codec, b *[]byte) { c.bytes("Value", b, MaxContent) })
 }
 
-// check refuses a manifest that contradicts itself.
+// check rejects an inconsistent manifest.
 func (m *Manifest) check() error {
 	switch {
 	case m.Chains < 1 || m.Width < 1 || m.Width > maxChains || m.Width > m.Chains:
@@ -272,13 +272,13 @@ func (m *Manifest) Packs() uint32 {
 	return uint32((uint64(m.Chains) + uint64(m.Width) - 1) / uint64(m.Width))
 }
 
-// Pack returns the chains of a pack: the first and how many.
+// Pack returns a pack's first chain and number of chains.
 func (m *Manifest) Pack(p PackID) (first, chains uint32) {
 	first = uint32(p) * m.Width
 	return first, min(m.Width, m.Chains-first)
 }
 
-// IsOpen reports whether the decision after a block of warmup may do without packs that are late.
+// IsOpen reports whether the decision after a warmup block may exclude late packs.
 func (m *Manifest) IsOpen(s Step) bool { return s.Barrier && s.Window < m.Open }
 
 // Start returns where a chain starts.

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// Version is the version of the wire form. A program reads the messages of its own version only: a change of meaning or
-// form raises it; a new type of message does not, nor a list at the end of one, which is left out where it is empty.
+// Version is the wire format version. A program reads only messages of its own version. Changing a meaning or an
+// encoding increments it. Adding a message type, or a trailing list that is omitted when empty, does not.
 const Version = 1
 
 // magic is the first byte of every message: no text and no JSON begins with it.
@@ -21,7 +21,7 @@ const (
 	checksumBytes = 4 // CRC-32C of all before it
 )
 
-// MaxMessage is the largest encoded message in bytes that a transport carries; NATS allows a MiB with the headers.
+// MaxMessage is the maximum encoded message size in bytes. NATS allows 1 MiB including headers.
 const MaxMessage = 768 << 10
 
 // MaxContent is the largest encoded content of a block or of moments, which may travel as an object.
@@ -32,10 +32,10 @@ type Message interface {
 	fields(c *codec)
 }
 
-// Sealed is a Message that is published or requested, rather than one that replies or is the content of another.
+// Sealed is a Message that is published or sent as a request, as opposed to a reply or the content of another message.
 type Sealed interface {
 	Message
-	// Subject returns where the message is published; nobody else's subject opens it.
+	// Subject returns the message's subject. Open rejects it on any other.
 	Subject() Subject
 }
 
@@ -44,7 +44,7 @@ type consistent interface {
 	check() error
 }
 
-// identified is a Sealed with an identity beyond its subject, for the transport's filter of duplicates.
+// identified is a Sealed with an ID for the transport's deduplication.
 type identified interface {
 	id() string
 }
@@ -52,7 +52,7 @@ type identified interface {
 // Type is the number of a message on the wire.
 type Type uint16
 
-// messageTypes has for each Type its struct. Numbers are never used again for anything else.
+// messageTypes maps each Type to its constructor. Numbers are never reused.
 var messageTypes = map[Type]func() Message{
 	1: func() Message { return new(Done) }, 2: func() Message { return new(Failure) },
 	10: func() Message { return new(Register) }, 11: func() Message { return new(Lease) }, 12: func() Message { return new(LeaseReply) },
@@ -108,8 +108,8 @@ func limit(m Message) int {
 	return MaxMessage
 }
 
-// Encode returns the wire form of a message: the same bytes for the same message everywhere. An error is of kind Invalid and
-// names the field that is too long or does not fit the others.
+// Encode returns the canonical wire encoding of a message. An error has kind Invalid and names the field that is too
+// long or inconsistent.
 func Encode(m Message) ([]byte, error) {
 	c := codec{mode: writing, buf: make([]byte, 0, encoded(m))}
 	if err := c.message(m); err != nil {
@@ -150,7 +150,7 @@ func (c *codec) message(m Message) error {
 	return nil
 }
 
-// fits returns an error if a message of so many bytes is too long.
+// fits returns an error if size exceeds the message's limit.
 func fits(m Message, size int) error {
 	if size > limit(m) {
 		return Errorf(Invalid, "encode "+NameOf(m), "the message has %d bytes, at most %d", size, limit(m))
@@ -158,9 +158,9 @@ func fits(m Message, size int) error {
 	return nil
 }
 
-// encoded returns about how many bytes a message has, so that a large one is written in one piece of memory.
+// encoded estimates a message's encoded size, so that a large one needs a single allocation.
 func encoded(m Message) int {
-	const rest = 1024 // all that is small
+	const rest = 1024 // allowance for the small fields
 	switch m := m.(type) {
 	case *Block:
 		return rest + len(m.Content.Inline)
@@ -179,9 +179,8 @@ func encoded(m Message) int {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Decode returns the message whose wire form is b. It never panics; an error is of kind Corrupt and says what is wrong:
-// truncated, too long, damaged, another version, an unknown type, a field with an illegal value. Byte slices of the message
-// share b's memory.
+// Decode decodes a message. It never panics. An error has kind Corrupt and names the problem: truncated, too long,
+// damaged, another version, an unknown type or an invalid field. Byte slices in the message alias b.
 func Decode(b []byte) (Message, error) {
 	m, err := decode(b)
 	if err != nil {
@@ -241,14 +240,14 @@ func Seal(m Sealed) (Envelope, error) {
 	return e, e.Subject.Check()
 }
 
-// Direct is a Transport within one process, which carries what Hand returns: messages as they are. Neither who sent one nor who
-// received it changes it any more, or what it refers to.
+// Direct is an in-process Transport that carries the unencoded messages that Hand returns. Neither sender nor receiver
+// may then modify a message or anything that it refers to.
 type Direct interface {
 	Transport
 	Direct()
 }
 
-// Hand returns the envelope of a message for a transport: sealed, or with the message itself for one that is Direct.
+// Hand returns a message's envelope for t: sealed, or holding the message itself if t is Direct.
 func Hand(t Transport, m Sealed) (Envelope, error) {
 	if _, ok := t.(Direct); !ok {
 		return Seal(m)
@@ -260,8 +259,8 @@ func Hand(t Transport, m Sealed) (Envelope, error) {
 	return e, e.Subject.Check()
 }
 
-// Open decodes what an envelope carries. A message whose subject is another than the envelope's is an error of kind Refused:
-// the sender is not who the message says.
+// Open decodes an envelope. If the message's subject differs from the envelope's, the sender is not who the message
+// claims, and the error has kind Refused.
 func Open(e Envelope) (Sealed, error) {
 	if e.message != nil {
 		return e.message, nil
@@ -280,7 +279,7 @@ func Open(e Envelope) (Sealed, error) {
 	return s, nil
 }
 
-// control returns the subject of a request: its name is the verb.
+// control returns the subject of a control request, whose verb is the message's name.
 func control(m Message, from PartyID) Subject {
 	return Subject{Channel: Control, Verb: strings.ToLower(NameOf(m)), Party: from}
 }
@@ -292,7 +291,7 @@ func Fields(m Message) []Field {
 	return c.doc
 }
 
-// Messages returns one of each message, empty, by number.
+// Messages returns an empty message of every type, keyed by number.
 func Messages() map[Type]Message {
 	out := map[Type]Message{}
 	for n, make := range messageTypes {

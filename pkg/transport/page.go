@@ -1,6 +1,6 @@
 package transport
 
-// OpenPage asks for a link to the page that shows runs, for somebody who may change them there. Reply: PageLink.
+// OpenPage requests a dashboard link with permission to modify runs. Reply: PageLink.
 type OpenPage struct {
 	Command Command
 }
@@ -10,7 +10,7 @@ func (m *OpenPage) fields(c *codec) { m.Command.visit(c) }
 // Subject implements Sealed.
 func (m *OpenPage) Subject() Subject { return control(m, m.Command.Party) }
 
-// LookPage asks for a link to that page, for somebody who may look. Reply: PageLink.
+// LookPage requests a read-only dashboard link. Reply: PageLink.
 type LookPage struct {
 	Command Command
 }
@@ -20,7 +20,7 @@ func (m *LookPage) fields(c *codec) { m.Command.visit(c) }
 // Subject implements Sealed.
 func (m *LookPage) Subject() Subject { return control(m, m.Command.Party) }
 
-// PageLink has a link, which is good for once where the cluster wants credentials.
+// PageLink holds a dashboard link. It is single-use if the cluster requires credentials.
 type PageLink struct {
 	URL string
 }

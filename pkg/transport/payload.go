@@ -15,16 +15,16 @@ func DigestOf(data []byte) Digest { return sha256.Sum256(data) }
 // String returns the digest in hexadecimal.
 func (d Digest) String() string { return hex.EncodeToString(d[:]) }
 
-// MaxInline is the largest payload in bytes that travels within its message.
+// MaxInline is the size in bytes of the largest payload that is sent inline.
 const MaxInline = 512 << 10
 
-// Payload is bytes within a message, or their name in an object store if they are too many.
+// Payload holds bytes inline or, if they are too large, refers to them in an object store.
 type Payload struct {
 	Size   uint64 // bytes
 	Digest Digest // of the bytes
 	Inline []byte // the bytes; empty when they are an object
-	known  bool   // Digest was computed in this process, of these very bytes
-	// message is what the bytes encode, which nobody needs in a process that has it; nil: there are bytes.
+	known  bool   // Digest was computed from these bytes in this process
+	// message is the unencoded message, which replaces the bytes within a process; otherwise nil.
 	message Message
 }
 
@@ -38,15 +38,16 @@ func Pack(ctx context.Context, objects Objects, data []byte) (Payload, error) {
 	return Payload{Size: uint64(len(data)), Digest: name, known: true}, err
 }
 
-// Enclose returns a payload that is a message itself, for a transport that is Direct: its bytes are never written, and it is not to be
-// changed any more. The digest is that of the bytes, and NaNs become canonical. Without draws it leaves the data of columns out, for where
-// the chains' states after them tell blocks apart.
+// Enclose returns a payload that holds m unencoded, for a Direct transport. m must not be modified afterwards. The
+// digest is that of the encoding, and NaNs are made canonical. If draws is false the digest omits column data, for
+// cases where the chains' end states suffice to distinguish blocks.
 func Enclose(m Message, draws bool) (Payload, error) {
 	digest, size, err := digested(m, draws)
 	return Payload{Size: uint64(size), Digest: digest, message: m}, err
 }
 
-// Message returns the message that a payload is or encodes, in at most limit bytes, whose digest it has checked.
+// Message returns the enclosed message, or decodes the payload after verifying its digest. It accepts at most limit
+// bytes.
 func (p *Payload) Message(ctx context.Context, objects Objects, limit int64) (Message, error) {
 	if p.message != nil && p.Size <= uint64(limit) {
 		return p.message, nil
@@ -61,7 +62,7 @@ func (p *Payload) Message(ctx context.Context, objects Objects, limit int64) (Me
 // IsObject reports whether the bytes are an object.
 func (p *Payload) IsObject() bool { return p.Size > 0 && len(p.Inline) == 0 && p.message == nil }
 
-// Unpack returns the bytes of a payload, at most limit of them, whose digest it has checked.
+// Unpack returns the payload's bytes after verifying their digest. It accepts at most limit bytes.
 func (p *Payload) Unpack(ctx context.Context, objects Objects, limit int64) ([]byte, error) {
 	switch {
 	case p.Size > uint64(limit):

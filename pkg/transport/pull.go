@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// Preparing begins the text of an error of kind Unavailable: the files that Pull asks for are being put, and who asks again, with the same Command, gets
-// them. What follows says how far they are.
+// Preparing prefixes an Unavailable error while the files for a Pull are being uploaded; progress follows it. Repeating
+// the request with the same Command eventually returns the files.
 const Preparing = "the run's files are being put together to be fetched"
 
-// Prepares reports whether an error says that files are being put, and returns what it says: Preparing, and how far they are.
+// Prepares reports whether err is a Preparing error, and returns its text from Preparing on.
 func Prepares(err error) (text string, is bool) {
 	var e *Error
 	if !errors.As(err, &e) || e.Kind != Unavailable || e.Err == nil {
@@ -19,21 +19,21 @@ func Prepares(err error) (text string, is bool) {
 	return Preparing + far, is
 }
 
-// Pull asks for a run's directory as far as the ledger is. Its files are put into Outcome, from where who asks fetches them.
+// Pull requests a run's directory up to the committed blocks. The files are put in Outcome for the requester to fetch.
 // Reply: Pulled.
 type Pull struct {
 	Command Command
 	Run     RunID
-	Only    *Excerpt // what is wanted of it; nil: all
+	Only    *Excerpt // the subset wanted; nil for everything
 }
 
-// Excerpt is what is wanted of a run. The reply to one with a site that the run has not, or without draws of a phase, has no draws, but its run.json describes
-// all sites.
+// Excerpt selects part of a run. If it names an unknown site or selects neither phase, the reply has no draws, but its
+// run.json describes all sites.
 type Excerpt struct {
-	Sampling, Warmup bool     // the draws of these
-	Stats            bool     // the sampler's statistics too
-	Inputs           bool     // the copies of inputs too
-	Sites            []string // by their names or those of elements; none: all but auxiliary ones
+	Sampling, Warmup bool     // phases whose draws to include
+	Stats            bool     // include sampler statistics
+	Inputs           bool     // include the copies of inputs
+	Sites            []string // site or element names; empty means all non-auxiliary sites
 }
 
 func (m *Pull) fields(c *codec) {
@@ -54,8 +54,8 @@ func (m *Pull) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Pull) Subject() Subject { return control(m, m.Command.Party) }
 
-// Handed asks another coordinator for the files of a client's Pull, which it may have begun to put when it led. Reply: Pulled, an error that Prepares, or
-// one of kind NotFound.
+// Handed asks another coordinator for the files of a client's Pull, which it may have started uploading as leader.
+// Reply: Pulled, a Preparing error or NotFound.
 type Handed struct {
 	To      PartyID
 	Command Command // of the Pull
@@ -69,9 +69,10 @@ func (m *Handed) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Handed) Subject() Subject { return addressed(Copies, m, m.To) }
 
-// Pulled replies to Pull and Handed. Written in this order the files make at any moment a directory that is not one of a run, or a whole one.
+// Pulled replies to Pull and Handed. If the files are written in this order, the directory is recognised as a run only
+// once it is complete.
 type Pulled struct {
-	Files []File // of Outcome
+	Files []File // in Outcome
 }
 
 func (m *Pulled) fields(c *codec) {

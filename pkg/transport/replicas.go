@@ -1,12 +1,12 @@
 package transport
 
-// MoveReplicas asks another worker for trajectories of a run's tempered replicas, once HoldRows has had it open the run. It may be answered any number
-// of times. Reply: ReplicasMoved.
+// MoveReplicas asks another worker to simulate trajectories for a run's tempered replicas, after HoldRows has made it
+// open the run. It is idempotent. Reply: ReplicasMoved.
 type MoveReplicas struct {
 	To       PartyID
 	Run      RunID
 	Manifest Digest // of its bytes
-	Width    uint32 // numbers that a trajectory depends on
+	Width    uint32 // input values per trajectory
 	Errands  []float64
 }
 
@@ -23,7 +23,7 @@ func (m *MoveReplicas) check() error { return checkWidth("Errands", m.Errands, m
 // Subject implements Sealed.
 func (m *MoveReplicas) Subject() Subject { return addressed(Rows, m, m.To) }
 
-// ReplicasMoved has where each trajectory has ended, in as many numbers each.
+// ReplicasMoved holds the trajectories' end states, all of equal width.
 type ReplicasMoved struct{ Ends []float64 }
 
 func (m *ReplicasMoved) fields(c *codec) { c.floats("Ends", &m.Ends, MaxMessage/8) }

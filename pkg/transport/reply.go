@@ -5,13 +5,13 @@ import (
 	"errors"
 )
 
-// maxText bounds what people read: reasons, names, log lines.
+// maxText limits human-readable text: reasons, names and log lines.
 const maxText = 4 << 10
 
-// Command identifies a request, so that carrying it out twice is carrying it out once. A party counts its commands from 0
-// and takes a new, larger Incarnation when it forgets where it was.
+// Command identifies a request to make it idempotent. A party numbers its commands from 0 and takes a larger
+// Incarnation whenever it loses count.
 type Command struct {
-	Party       PartyID // who asks
+	Party       PartyID // sender
 	Incarnation uint64  // of the party's process
 	Sequence    uint64  // of the command within it
 }
@@ -25,15 +25,15 @@ func (m *Command) visit(c *codec) {
 	c.where = outer
 }
 
-// Done replies that a request was carried out, and that there is nothing else to say.
+// Done is the reply to a successful request that has no result.
 type Done struct{}
 
 func (m *Done) fields(*codec) {}
 
-// Failure replies that a request was not carried out.
+// Failure is the reply to a failed request.
 type Failure struct {
 	Kind Kind   // of the error
-	Op   string // what was done
+	Op   string // the operation
 	Run  RunID  // the run it is about, or NoRun
 	Text string // what is wrong and what to do
 }
@@ -45,7 +45,7 @@ func (m *Failure) fields(c *codec) {
 	c.text("Text", &m.Text, maxText)
 }
 
-// Fail returns the reply for an error; a long text is cut.
+// Fail returns the reply for an error, truncating long text.
 func Fail(err error) *Failure {
 	f := &Failure{Kind: KindOf(err), Run: NoRun, Text: err.Error()}
 	var e *Error
@@ -56,7 +56,7 @@ func Fail(err error) *Failure {
 	return f
 }
 
-// cut returns at most n bytes of a text, as UTF-8.
+// cut truncates text to at most n bytes of valid UTF-8.
 func cut(text string, n int) string {
 	out := make([]byte, 0, min(n, len(text)))
 	for _, r := range text { // an illegal byte becomes the replacement character
@@ -69,7 +69,7 @@ func cut(text string, n int) string {
 	return string(out)
 }
 
-// Err returns the error that Fail was given, as far as it travels.
+// Err reconstructs the error given to Fail from the transmitted fields.
 func (m *Failure) Err() error {
 	e := &Error{Kind: m.Kind, Op: m.Op, Run: m.Run, Err: errors.New(m.Text)}
 	if e.Run == NoRun {
@@ -111,7 +111,7 @@ func Answer(ctx context.Context, r Received, reply Message, err error) error {
 	if err == nil {
 		return r.Reply(ctx, payload)
 	}
-	failure, other := Encode(Fail(err)) // who asked would wait for nothing
+	failure, other := Encode(Fail(err)) // do not leave the requester waiting
 	if other == nil {
 		other = r.Reply(ctx, failure)
 	}

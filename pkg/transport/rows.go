@@ -11,13 +11,14 @@ const (
 	maxSharers = 256
 )
 
-// Sharers says which rows a worker has of a run whose passes workers share, and asks who may take a part of them. Reply: SharerList.
+// Sharers reports which shards a worker holds of a data-parallel run, and asks which workers can share its passes over
+// the data. Reply: SharerList.
 type Sharers struct {
 	Command Command
 	Run     RunID
-	Held    uint32  // shards that it has in memory
-	Of      uint32  // all
-	Rate    float64 // passes per second that it took part in, lately
+	Held    uint32  // shards in its memory
+	Of      uint32  // total number of shards
+	Rate    float64 // recent passes per second
 }
 
 func (m *Sharers) fields(c *codec) {
@@ -31,13 +32,13 @@ func (m *Sharers) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Sharers) Subject() Subject { return control(m, m.Command.Party) }
 
-// SharerList has workers by name, who asks among them.
+// SharerList lists workers by name, including the requester.
 type SharerList struct{ Workers []Sharer }
 
-// Sharer is one of them.
+// Sharer is an entry of a SharerList.
 type Sharer struct {
 	Worker PartyID
-	Slots  uint32 // as in Register: its cores, by which its part is measured
+	Slots  uint32 // as in Register: its cores, which determine its share
 }
 
 func (m *SharerList) fields(c *codec) {
@@ -47,8 +48,8 @@ func (m *SharerList) fields(c *codec) {
 	})
 }
 
-// Span is shards that follow one another.
-type Span struct{ From, Until uint32 } // of which Until is not one
+// Span is a range of consecutive shards.
+type Span struct{ From, Until uint32 } // half-open
 
 func spans(c *codec, v *[]Span) {
 	list(c, "Shards", v, maxSpans, func(c *codec, s *Span) {
@@ -57,7 +58,7 @@ func spans(c *codec, v *[]Span) {
 	})
 }
 
-// Spans returns numbers, which ascend, as spans.
+// Spans compresses ascending shard numbers into spans.
 func Spans(shards []int) (out []Span) {
 	for _, i := range shards {
 		if n := len(out); n > 0 && out[n-1].Until == uint32(i) {
@@ -69,7 +70,7 @@ func Spans(shards []int) (out []Span) {
 	return out
 }
 
-// maxShards is how many shards a request names at most: 17 thousand million rows.
+// maxShards limits the shards in a request: 17 billion rows.
 const maxShards = 1 << 20
 
 // Shards is the inverse of Spans.
@@ -93,7 +94,7 @@ func checkSpans(spans []Span) error {
 	return nil
 }
 
-// HoldRows asks another worker to have shards of a run's rows ready. It is sent again until they are. Reply: Holding.
+// HoldRows asks another worker to load shards of a run's data. It is repeated until they are ready. Reply: Holding.
 type HoldRows struct {
 	To        PartyID
 	Run       RunID
@@ -117,19 +118,19 @@ func (m *HoldRows) check() error { return checkSpans(m.Shards) }
 // Subject implements Sealed.
 func (m *HoldRows) Subject() Subject { return addressed(Rows, m, m.To) }
 
-// Holding says whether the shards of HoldRows are there.
+// Holding reports whether the shards requested by HoldRows are loaded.
 type Holding struct{ Ready bool }
 
 func (m *Holding) fields(c *codec) { c.flag("Ready", &m.Ready) }
 
-// SumRows asks another worker what shards of a run's rows add to the log likelihood at some positions. It may be answered any number of times.
+// SumRows asks another worker for shards' contributions to the log likelihood at some positions. It is idempotent.
 // Reply: RowSums.
 type SumRows struct {
 	To        PartyID
 	Run       RunID
 	Manifest  Digest // of its bytes
 	Order     uint8  // 0: values; 1: gradients too; 2: Hessians too
-	Width     uint32 // numbers of a position
+	Width     uint32 // dimension of a position
 	Positions []float64
 	Shards    []Span
 }
@@ -148,7 +149,7 @@ func (m *SumRows) check() error {
 	return cmp.Or(checkWidth("Positions", m.Positions, m.Width), checkSpans(m.Shards))
 }
 
-// checkWidth returns an error unless a field has whole rows of numbers.
+// checkWidth returns an error unless numbers consists of whole rows of the given width.
 func checkWidth(field string, numbers []float64, width uint32) error {
 	if width == 0 || len(numbers)%int(width) != 0 {
 		return fmt.Errorf("field %s: %d numbers for rows of %d", field, len(numbers), width)
@@ -159,13 +160,13 @@ func checkWidth(field string, numbers []float64, width uint32) error {
 // Subject implements Sealed.
 func (m *SumRows) Subject() Subject { return addressed(Rows, m, m.To) }
 
-// RowSums has what each shard adds at each position: the value, the gradient, the Hessian row by row, as far as they were asked for. Those of a
-// shard stand together.
+// RowSums holds each shard's contribution at each position, grouped by shard: the value, gradient and row-major
+// Hessian, up to the requested order.
 type RowSums struct{ Sums []float64 }
 
 func (m *RowSums) fields(c *codec) { c.floats("Sums", &m.Sums, MaxMessage/8) }
 
-// Holdings asks what workers have of the rows of a run. Reply: HoldingList.
+// Holdings asks which workers hold shards of a run. Reply: HoldingList.
 type Holdings struct {
 	Command Command
 	Run     RunID
@@ -179,7 +180,7 @@ func (m *Holdings) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Holdings) Subject() Subject { return control(m, m.Command.Party) }
 
-// HeldRows is what a worker has said by Sharers.
+// HeldRows is a worker's report from Sharers.
 type HeldRows struct {
 	Worker PartyID
 	Held   uint32
@@ -187,7 +188,7 @@ type HeldRows struct {
 	Rate   float64
 }
 
-// HoldingList has the workers by name that have some.
+// HoldingList lists the workers that hold shards, by name.
 type HoldingList struct{ Workers []HeldRows }
 
 func (m *HoldingList) fields(c *codec) {

@@ -1,6 +1,6 @@
 package transport
 
-// maxSignature is the bytes of an Ed25519 signature, maxKey of a public key.
+// Sizes in bytes of an Ed25519 signature and public key.
 const (
 	maxSignature = 64
 	maxKey       = 32
@@ -9,15 +9,15 @@ const (
 // MaxName bounds the bytes of a run's name.
 const MaxName = 4 * MaxToken
 
-// Submit starts a run from a manifest. Reply: Submitted. The same manifest by the same command is one run.
+// Submit starts a run from a manifest. Repeating the same command and manifest creates only one run. Reply: Submitted.
 type Submit struct {
 	Command   Command
-	Name      string  // for people; may be empty
-	Manifest  Payload // Manifest, encoded; an object of Inputs
-	Key       []byte  // Ed25519 public key of who signs, or empty
-	Signature []byte  // by it, of the manifest's bytes; or empty
+	Name      string  // display name; may be empty
+	Manifest  Payload // encoded Manifest; if large, an object in Inputs
+	Key       []byte  // signer's Ed25519 public key, or empty
+	Signature []byte  // over the manifest's bytes, or empty
 
-	AllowedMillis uint64 // of work on it, after which the run stops; 0: as long as it takes
+	AllowedMillis uint64 // limit on working time, after which the run stops; 0 for none
 }
 
 func (m *Submit) fields(c *codec) {
@@ -29,7 +29,7 @@ func (m *Submit) fields(c *codec) {
 	allowed(c, &m.AllowedMillis)
 }
 
-// allowed carries how long a run may be worked on, which came to the end of messages later.
+// allowed visits a run's time limit, an optional trailing field.
 func allowed(c *codec, millis *uint64) {
 	c.more(func() bool { return *millis > 0 }, func(c *codec) { c.u64("AllowedMillis", millis) })
 }
@@ -49,7 +49,7 @@ type Stop struct {
 	Command Command
 	Run     RunID
 	Reason  string
-	Wait    bool // until all packs have as many blocks as the foremost, and at least one of sampling
+	Wait    bool // first let all packs catch up with the furthest, and finish at least one sampling block
 }
 
 func (m *Stop) fields(c *codec) {
@@ -66,9 +66,9 @@ func (m *Stop) Subject() Subject { return control(m, m.Command.Party) }
 type Extend struct {
 	Command Command
 	Run     RunID
-	Target  uint64 // draws of each chain when the run is complete: a total, so that a repeated command adds nothing
+	Target  uint64 // total draws per chain, so that repeating the command adds nothing
 
-	AllowedMillis uint64 // as in Submit, from now on; 0 leaves a run that goes on the time that it has
+	AllowedMillis uint64 // as in Submit, from now on; 0 keeps an active run's current limit
 }
 
 func (m *Extend) fields(c *codec) {
@@ -81,7 +81,7 @@ func (m *Extend) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Extend) Subject() Subject { return control(m, m.Command.Party) }
 
-// Resume lets a run go on that was stopped or paused. Reply: Done.
+// Resume continues a stopped or paused run. Reply: Done.
 type Resume struct {
 	Command Command
 	Run     RunID
@@ -98,11 +98,11 @@ func (m *Resume) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Resume) Subject() Subject { return control(m, m.Command.Party) }
 
-// Remove takes a run out of the cluster for good, with all that it has stored. Reply: Done.
+// Remove permanently deletes a run and its stored data from the cluster. Reply: Done.
 type Remove struct {
 	Command Command
 	Run     RunID
-	Force   bool // also where it goes on
+	Force   bool // even if it is still running
 }
 
 func (m *Remove) fields(c *codec) {
@@ -144,7 +144,7 @@ func (m *RunEnd) fields(c *codec) {
 // Subject implements Sealed.
 func (m *RunEnd) Subject() Subject { return Subject{Channel: Decisions, Run: m.Run} }
 
-// RunState is how far a run is.
+// RunState is the lifecycle state of a run.
 type RunState uint8
 
 // The states of a run.
@@ -152,14 +152,14 @@ const (
 	Waiting RunState = iota // for workers
 	Warming                 // in warmup
 	Sampling
-	Stopped // before its target, by a person or since its time was over; it can be resumed
+	Stopped // before its target, by a user or its time limit; can be resumed
 	Failed  // a pack failed; RunEnd says why
 	Complete
-	Stopping // by a person, once all chains have as many draws as the foremost
+	Stopping // stop requested; waiting for all chains to catch up with the furthest
 	runStates
 )
 
-// Ended reports whether a run does not go on by itself.
+// Ended reports whether the run is stopped, failed or complete.
 func (s RunState) Ended() bool { return s >= Stopped && s <= Complete }
 
 // String returns the state in a word.

@@ -6,13 +6,13 @@ import "time"
 const (
 	maxParameters  = 256
 	maxDivergences = 128
-	maxPosition    = 512 // numbers of a position
+	maxPosition    = 512 // coordinates per position
 	maxPlaces      = 16
 	maxListed      = 2048 // chains and packs
 	maxWorkers     = 2048
 )
 
-// Status asks how a run is. Reply: RunStatus.
+// Status requests a run's status. Reply: RunStatus.
 type Status struct {
 	Command Command
 	Run     RunID
@@ -26,7 +26,7 @@ func (m *Status) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Status) Subject() Subject { return control(m, m.Command.Party) }
 
-// StatisticPrefix begins the Name of a ParameterStatus that is the mean of a kernel's own statistic, of which nothing else is told.
+// StatisticPrefix prefixes the Name of a ParameterStatus that reports only the mean of a kernel-specific statistic.
 const StatisticPrefix = "stat:"
 
 // ParameterStatus is the diagnostics of one element of a site, over committed draws. What can't be computed yet is NaN.
@@ -40,14 +40,14 @@ type ParameterStatus struct {
 	NestedRHat float64
 }
 
-// ChainStatus is a chain's, over committed draws.
+// ChainStatus holds a chain's diagnostics over committed draws.
 type ChainStatus struct {
 	Chain       uint32
-	Worker      string // who made its last block
+	Worker      string // producer of its last block
 	StepSize    float64
 	Acceptance  float64 // mean acceptance rate
 	EBFMI       float64
-	Leapfrogs   uint64 // for as many draws as the chain has that is furthest: so chains can be compared while they go
+	Leapfrogs   uint64 // scaled to the furthest chain's draw count, so that running chains are comparable
 	Divergences uint32
 }
 
@@ -55,24 +55,25 @@ type ChainStatus struct {
 type DivergencePoint struct {
 	Chain    uint32
 	Draw     uint64
-	Position []float64 // where its trajectory began, in the order of the status' Names
+	Position []float64 // start of the trajectory, ordered like RunStatus.Names
 }
 
-// DivergencePlace says where divergent trajectories begin, as one parameter has it: by chance a tenth of them begins in each tail.
+// DivergencePlace locates the starts of divergent trajectories in one parameter's marginal. By chance, a tenth would
+// fall in each tail.
 type DivergencePlace struct {
 	Name   string
-	Count  uint32  // of divergences that are told apart
-	Low    uint32  // of them, that begin below the 10 % quantile of all draws
-	High   uint32  // that begin above the 90 % quantile
-	Median float64 // of the shares of all draws that lie below where they begin
+	Count  uint32  // divergences located
+	Low    uint32  // number that start below the 10 % quantile of all draws
+	High   uint32  // number that start above the 90 % quantile
+	Median float64 // median fractional rank of their starts
 }
 
-// LeaseStatus is a pack's.
+// LeaseStatus is the state of a pack's lease.
 type LeaseStatus struct {
 	Lease     LeaseRef
-	Worker    string // who holds it; empty if nobody does
+	Worker    string // holder; empty if none
 	Committed uint64 // blocks in the ledger
-	Behind    uint64 // blocks fewer than the foremost pack
+	Behind    uint64 // blocks behind the furthest pack
 }
 
 // RunStatus is the state of a run: the reply to Status, and published as it changes.
@@ -81,37 +82,37 @@ type RunStatus struct {
 	Name        string
 	State       RunState
 	Error       string  // why it failed
-	Notice      string  // what keeps it from going on, and what to do; empty where nothing does
-	Window      uint32  // of warmup
-	Windows     uint32  // of warmup, all
-	Transitions uint64  // of each chain in warmup, made and planned: it may end early
+	Notice      string  // what blocks progress and what to do about it; empty if nothing does
+	Window      uint32  // current warmup window
+	Windows     uint32  // total warmup windows
+	Transitions uint64  // warmup transitions per chain, done and planned; warmup may end early
 	Committed   uint64  // draws of all chains in the ledger
-	Target      uint64  // of them
-	Seconds     float64 // that it has been going on, waiting for workers included
-	Warmup      float64 // seconds of warmup, until the last chain had ended it
+	Target      uint64  // target for Committed
+	Seconds     float64 // elapsed time, including waiting for workers
+	Warmup      float64 // seconds until the last chain finished warmup
 	Sampling    float64 // seconds since then
 	ESSRate     float64 // smallest ESS per second of sampling
-	SecondsLeft float64 // to the target, or to what its stop rule asks for; NaN if unknown
+	SecondsLeft float64 // until the target or the stop rule is met; NaN if unknown
 	NestedRHat  float64 // the largest
 	Leapfrogs   uint64
 	Divergences uint64
 	Parameters  []ParameterStatus // the worst, by R-hat and by ESS
 	Chains      []ChainStatus
-	Names       []string          // of the numbers of a DivergencePoint's position
+	Names       []string          // names of the coordinates of a DivergencePoint
 	Points      []DivergencePoint // the latest divergences
-	Places      []DivergencePlace // of parameters in whose tails divergences gather, the clearest first
-	Suspects    []uint32          // chains that ended pooled warmup unlike the others: they may be in a mode of their own
+	Places      []DivergencePlace // parameters with divergences concentrated in a tail, clearest first
+	Suspects    []uint32          // outlier chains after pooled warmup, which may be in a separate mode
 	Leases      []LeaseStatus
 
-	TimingDependent bool         // the clock may have a say in its draws: it has a deadline of warmup
-	Late            []LateStatus // the decisions of warmup that were taken without packs that were late
-	Compile         float64      // seconds that its program took to compile where that took longest, within those of waiting and of warmup
+	TimingDependent bool         // timing may affect the draws, because warmup has a deadline
+	Late            []LateStatus // warmup decisions that excluded late packs
+	Compile         float64      // longest compile time in seconds, included in the waiting and warmup times
 }
 
-// LateStatus is a decision of warmup that was taken without some packs.
+// LateStatus is a warmup decision that excluded some packs.
 type LateStatus struct {
-	Window   uint32 // of warmup, that it ended
-	Included uint32 // how many packs it was taken from
+	Window   uint32 // the warmup window that it ended
+	Included uint32 // number of packs used
 	Excluded []PackID
 }
 
@@ -197,8 +198,8 @@ func (m *RunStatus) Subject() Subject { return Subject{Channel: Progress, Run: m
 // Runs asks which runs there are. Reply: RunList.
 type Runs struct {
 	Command Command
-	Details bool // those of the reply too, and of fewer runs where there are very many
-	People  bool // those of the reply too, with the details
+	Details bool // fill in Details, listing fewer runs if there are very many
+	People  bool // fill in People, together with Details
 }
 
 func (m *Runs) fields(c *codec) {
@@ -210,35 +211,35 @@ func (m *Runs) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Runs) Subject() Subject { return control(m, m.Command.Party) }
 
-// RunSummary is a line of RunList.
+// RunSummary is an entry of a RunList.
 type RunSummary struct {
 	Run       RunID
 	Name      string
 	State     RunState
 	Chains    uint32
 	Committed uint64 // draws of all chains
-	Target    uint64 // of them
+	Target    uint64 // target for Committed
 	Submitted int64  // ns since 1970, UTC
 }
 
-// RunDetails are what a line of RunList says to who asks for it.
+// RunDetails holds the optional details of a RunList entry.
 type RunDetails struct {
 	Model    string
-	Progress float64 // part of its warmup that is done, or once that has ended of its draws: 0 to 1
-	Workers  uint32  // that hold packs of it
-	Bytes    uint64  // that its directory takes at the coordinator that leads
+	Progress float64 // completed fraction of warmup, then of sampling: 0 to 1
+	Workers  uint32  // workers that hold its packs
+	Bytes    uint64  // size of its directory on the leader
 }
 
-// RunPeople says whose a run is, and when its turn comes.
+// RunPeople gives a run's submitter and queue position.
 type RunPeople struct {
 	By    string // who submitted it: the name of a certificate, or USER@HOST as the submitter says; "" where that is not known
-	Place uint32 // among the runs that wait for workers: 1 gets some next; 0 where it doesn't wait
+	Place uint32 // position among the runs waiting for workers, from 1; 0 if not waiting
 }
 
 // RunList replies to Runs, the latest last.
 type RunList struct {
 	Runs    []RunSummary
-	Details []RunDetails // of each of Runs, or none
+	Details []RunDetails // one per run, or empty
 	People  []RunPeople  // likewise
 }
 
@@ -271,7 +272,7 @@ func (m *RunList) fields(c *codec) {
 // Workers asks which workers there are. Reply: WorkerList.
 type Workers struct {
 	Command Command
-	Ended   bool // those too that have ended lately, in good order: they drain, have no packs, and are silent
+	Ended   bool // include workers that recently exited cleanly: draining, without packs and silent
 }
 
 func (m *Workers) fields(c *codec) {
@@ -282,25 +283,25 @@ func (m *Workers) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Workers) Subject() Subject { return control(m, m.Command.Party) }
 
-// WorkerSummary is a line of WorkerList.
+// WorkerSummary is an entry of a WorkerList.
 type WorkerSummary struct {
 	Worker       PartyID
 	Host         string
 	Class        string // replay class
 	Slots        uint32
-	Packs        uint32  // that it holds leases of
+	Packs        uint32  // leases held
 	LeapfrogRate float64 // per second
-	SinceMillis  uint64  // since it was last heard of
+	SinceMillis  uint64  // since it was last heard from
 	Draining     bool
 }
 
-// SilentTime is how long nothing may be heard of a worker that is there: several heartbeats.
+// SilentTime is how long a live worker may be silent: several heartbeats.
 const SilentTime = 10 * time.Second
 
-// Lost reports whether a worker has died, or can't be heard: it has not said that it ends.
+// Lost reports whether a worker has been silent for longer than SilentTime, as when it has died or is unreachable.
 func (w *WorkerSummary) Lost() bool { return w.SinceMillis > uint64(SilentTime.Milliseconds()) }
 
-// HasEnded reports whether a worker has ended in good order.
+// HasEnded reports whether a worker has exited cleanly.
 func (w *WorkerSummary) HasEnded() bool { return w.Draining && w.Packs == 0 && w.Lost() }
 
 // WorkerList replies to Workers, by name.
@@ -321,27 +322,27 @@ func (m *WorkerList) fields(c *codec) {
 	})
 }
 
-// PackProgress is what a worker has made of a pack, committed or not.
+// PackProgress is a worker's progress on a pack, including uncommitted work.
 type PackProgress struct {
 	Lease       LeaseRef
-	Block       uint64 // that it is making
+	Block       uint64 // block in progress
 	Uncommitted uint32 // blocks that it has sent and not seen committed
-	Draws       uint64 // of each chain, in the phase
+	Draws       uint64 // per chain, in the current phase
 	Divergences uint64
 }
 
-// Heartbeat is what a worker says about itself every second or so. It proves nothing: leases are renewed by Renew.
+// Heartbeat is a worker's status report, sent about once a second. It does not renew leases; Renew does.
 type Heartbeat struct {
 	Worker       PartyID
 	Sequence     uint64  // of the heartbeat, so that late ones can be dropped
-	LeapfrogRate float64 // per second, lately
-	Busy         float64 // fraction of the time spent in programs, lately
+	LeapfrogRate float64 // recent leapfrog steps per second
+	Busy         float64 // recent fraction of time spent in programs
 	MemoryBytes  uint64  // of the process
 	Packs        []PackProgress
-	Compiled     []Compilation // of the runs that it has packs of, where it has compiled their program
-	Host         string        // where it is, as Register said: a new leader has not heard that
+	Compiled     []Compilation // compile times for the runs whose packs it holds
+	Host         string        // repeated from Register, which a new leader has not seen
 	Slots        uint32        // likewise
-	Leaving      bool          // it has given all packs back and is about to end
+	Leaving      bool          // it has released all packs and is about to exit
 }
 
 // Compilation is how long a worker took to compile the program of a run.

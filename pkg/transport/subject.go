@@ -9,21 +9,21 @@ import (
 // RunID names a run: a token of at most MaxToken letters, digits, '-' and '_'.
 type RunID string
 
-// NoRun stands in subjects of messages that are about no run.
+// NoRun is the run token of messages that concern no run.
 const NoRun RunID = "_"
 
-// PartyID names whoever publishes: a worker, a coordinator, a person's client. It is a token like a RunID.
+// PartyID names a publisher: a worker, a coordinator or a client. It is a token like a RunID.
 type PartyID string
 
-// letters are random ones at the end of a process's PartyID, after a hyphen.
+// letters is the length of the random suffix of a PartyID, after a hyphen.
 const letters = 8
 
-// NewPartyID returns the PartyID of a process that has a name, which others may have too.
+// NewPartyID returns a unique PartyID for a process whose name others may share.
 func NewPartyID(name string) PartyID {
 	return PartyID(name + "-" + strings.ToLower(rand.Text()[:letters])) // 40 bits: enough for all processes of a cluster
 }
 
-// Name returns the name that a PartyID of NewPartyID was made of: that of a certificate, where the cluster has them.
+// Name returns the name passed to NewPartyID: the certificate's name, if the cluster uses certificates.
 func (p PartyID) Name() string {
 	if at := len(p) - letters - 1; at > 0 && p[at] == '-' {
 		return string(p[:at])
@@ -37,20 +37,20 @@ type PackID uint32
 // MaxToken is the longest RunID or PartyID in bytes.
 const MaxToken = 64
 
-// Channel is a family of subjects with one way of delivery. The list is closed.
+// Channel is a family of subjects with one delivery mode. The set of channels is fixed.
 type Channel uint8
 
 // The channels.
 const (
 	Draws      Channel = iota // worker → sink: Block
 	Statistics                // worker → coordinator: Moments
-	Events                    // anyone → whoever reads the log of a run: LogRecord
+	Events                    // anyone → log readers: LogRecord
 	Decisions                 // coordinator → workers of a run: Decision, RunEnd
-	Progress                  // coordinator → whoever watches a run: RunStatus
-	Heartbeats                // worker → coordinator and whoever watches: Heartbeat
+	Progress                  // coordinator → watchers of a run: RunStatus
+	Heartbeats                // worker → coordinator and watchers: Heartbeat
 	Notices                   // coordinator → one worker: Committed, LeaseExpired, Drain
 	Control                   // anyone → coordinator: requests, each with a reply
-	Copies                    // coordinator → one coordinator: requests about the blocks that each keeps
+	Copies                    // coordinator → one coordinator: block replication requests
 	Rows                      // worker → one worker: requests for sums over rows of data
 	channels
 )
@@ -58,11 +58,11 @@ const (
 // Delivery is how the messages of a channel are delivered.
 type Delivery uint8
 
-// The ways of delivery.
+// The delivery modes.
 const (
-	Queue     Delivery = iota // stored; each goes to one of the subscribers, again and again until it is acknowledged
-	History                   // stored, the oldest dropped beyond a bound; each subscriber gets all from the oldest on
-	Broadcast                 // not stored; every subscriber of the moment gets it, unless it is slow
+	Queue     Delivery = iota // stored; each message goes to one subscriber and is redelivered until acknowledged
+	History                   // stored up to a limit, dropping the oldest; each subscriber reads all from the oldest on
+	Broadcast                 // not stored; goes to every current subscriber that keeps up
 	Service                   // not stored; one of the subscribers gets it and replies
 )
 
@@ -113,8 +113,8 @@ func (c Channel) String() string {
 // Delivery returns how messages of the channel are delivered.
 func (c Channel) Delivery() Delivery { return channelTable[c].delivery }
 
-// Addressed reports whether the party in the channel's subjects is who receives rather than who publishes. A Service that is
-// addressed is one of each party.
+// Addressed reports whether the party in the channel's subjects is the recipient rather than the publisher. In an
+// addressed Service each party serves its own requests.
 func (c Channel) Addressed() bool { return c == Notices || c == Copies || c == Rows }
 
 // Subject is where a message is published. Only the fields that its channel has tokens for are set.
@@ -122,11 +122,11 @@ type Subject struct {
 	Channel Channel
 	Run     RunID
 	Pack    PackID
-	Verb    string  // what is asked: the request's name in lower case
-	Party   PartyID // who publishes; to whom where the channel is addressed
+	Verb    string  // the request's name in lower case
+	Party   PartyID // the publisher, or the recipient if the channel is addressed
 }
 
-// String returns the subject as the wire has it: drey.CHANNEL and its tokens, with dots between.
+// String returns the subject's wire form: drey.CHANNEL and its tokens, separated by dots.
 func (s Subject) String() string {
 	b := []byte("drey." + s.Channel.String())
 	for _, p := range s.Channel.parts() {
@@ -152,7 +152,7 @@ func (c Channel) parts() []part {
 	return channelTable[c].parts
 }
 
-// Check returns an error of kind Invalid if a token of the subject is missing or no token.
+// Check returns an error of kind Invalid if a token of the subject is missing or malformed.
 func (s Subject) Check() error {
 	if s.Channel >= channels {
 		return Errorf(Invalid, "subject", "there is no channel %d", s.Channel)
@@ -218,14 +218,14 @@ func IsToken(text string) bool {
 	return true
 }
 
-// Filter chooses messages of a channel. An empty Run or Party stands for any.
+// Filter selects messages of a channel. An empty Run or Party matches any.
 type Filter struct {
 	Channel Channel
 	Run     RunID
 	Party   PartyID
 }
 
-// String returns the filter as a subject with * for what may be anything.
+// String returns the filter as a subject with * wildcards.
 func (f Filter) String() string {
 	tokens := []string{"drey", f.Channel.String()}
 	for _, p := range f.Channel.parts() {
@@ -241,8 +241,8 @@ func (f Filter) String() string {
 	return strings.Join(tokens, ".")
 }
 
-// Check returns an error of kind Invalid if no subject can match, or if the filter divides a queue or a service: all
-// subscribers of one share its messages. Of a service that each party has the filter names the party.
+// Check returns an error of kind Invalid if no subject can match, or if the filter narrows a queue or a service, whose
+// subscribers share all its messages. A filter on an addressed service must name the party.
 func (f Filter) Check() error {
 	if f.Channel >= channels {
 		return Errorf(Invalid, "subscribe", "there is no channel %d", f.Channel)
@@ -271,7 +271,7 @@ func (f Filter) Check() error {
 	return probe.Check()
 }
 
-// Match reports whether the filter chooses a subject.
+// Match reports whether s matches the filter.
 func (f Filter) Match(s Subject) bool {
 	return f.Channel == s.Channel && (f.Run == "" || f.Run == s.Run) && (f.Party == "" || f.Party == s.Party)
 }

@@ -6,22 +6,21 @@ import (
 	"time"
 )
 
-// Transport is one party's connection. Its methods may be called by any number of goroutines at once.
+// Transport is one party's connection. It is safe for concurrent use.
 //
-// Errors are of type *Error. Unavailable means that what was asked may or may not have happened: a message that was not
-// confirmed may be delivered, a request that had no reply may have been carried out. Whoever receives is idempotent.
+// Errors have type *Error. Unavailable means that the outcome is unknown: an unconfirmed message may still be
+// delivered, and an unanswered request may have been executed. Receivers must be idempotent.
 type Transport interface {
-	// Publish sends e on a channel that is not a Service. On a Queue or a History it returns once the message is stored,
-	// waiting for room in a full queue until ctx ends. On a Broadcast it returns at once, and the message may be lost. A
-	// message with the ID of one that the queue has seen lately may be dropped without an error.
-	// The transport keeps nothing of e.Payload after Publish returns.
+	// Publish sends e on a channel that is not a Service. On a Queue or a History it returns once the message is
+	// stored, waiting for space in a full queue until ctx ends. On a Broadcast it returns immediately, and the message
+	// may be lost. A queue may silently drop a message with a recently seen ID. Publish does not retain e.Payload.
 	Publish(ctx context.Context, e Envelope) error
 	// Request sends e on a Service channel and returns the payload of the reply. Without a subscriber it is Unavailable.
 	Request(ctx context.Context, e Envelope) ([]byte, error)
-	// Subscribe begins to receive what a filter chooses. What is published after it returns is delivered; on a Queue or a
-	// History so is what was stored before.
+	// Subscribe starts receiving the messages that match f. It delivers those published after it returns and, on a
+	// Queue or a History, those already stored.
 	Subscribe(ctx context.Context, f Filter) (Subscription, error)
-	// Objects returns the large payloads of a bucket.
+	// Objects returns a bucket's object store.
 	Objects(b Bucket) Objects
 	// Close ends the subscriptions and the connection. Messages delivered and not acknowledged are delivered to others.
 	Close() error
@@ -29,20 +28,20 @@ type Transport interface {
 
 // Subscription is a stream of messages. Next may be called by several goroutines; each message goes to one of them.
 type Subscription interface {
-	// Next waits for a message. On a Queue it waits also while Limits.Pending messages are delivered and not acknowledged.
-	// After Close, or when the transport is closed, it is an error of kind Unavailable; when ctx ends too.
+	// Next waits for a message. On a Queue it also waits while Limits.Pending messages are unacknowledged. It fails
+	// with Unavailable when the subscription or the transport is closed, or ctx ends.
 	Next(ctx context.Context) (Received, error)
-	// Close ends the subscription; what it has delivered and has not been acknowledged is delivered again, soon.
+	// Close ends the subscription. Its unacknowledged messages are soon redelivered.
 	Close() error
 }
 
-// Backlog is what a Subscription of a History is too.
+// Backlog is implemented by subscriptions to a History.
 type Backlog interface {
-	// Left returns how many stored messages Next has still to give, as of the last one that it gave: 0 at the end of what there was.
+	// Left returns the number of stored messages that remained when Next last returned: 0 once caught up.
 	Left() int
 }
 
-// Purger is what a Transport is too that keeps queues and histories.
+// Purger is implemented by transports that store queues and histories.
 type Purger interface {
 	// Purge removes the stored messages about a run.
 	Purge(ctx context.Context, run RunID) error
@@ -56,13 +55,13 @@ func Purge(ctx context.Context, t Transport, run RunID) error {
 	return nil
 }
 
-// Reclaimer is what a Transport is too whose queues wait for those that are gone, who had messages and did not acknowledge them.
+// Reclaimer is implemented by transports that can redeliver a dead subscriber's messages without waiting for AckWait.
 type Reclaimer interface {
-	// Reclaim has what was delivered of a queue and not acknowledged delivered again at once, whoever has it.
+	// Reclaim immediately redelivers all unacknowledged messages of a queue, whoever holds them.
 	Reclaim(ctx context.Context, c Channel) error
 }
 
-// Reclaim has a Reclaimer's unacknowledged messages delivered again; of another Transport they come after AckWait.
+// Reclaim calls t.Reclaim if t is a Reclaimer. Other transports redeliver after AckWait.
 func Reclaim(ctx context.Context, t Transport, c Channel) error {
 	if r, ok := t.(Reclaimer); ok {
 		return r.Reclaim(ctx, c)
@@ -70,16 +69,16 @@ func Reclaim(ctx context.Context, t Transport, c Channel) error {
 	return nil
 }
 
-// Sweeper is what a Transport is too whose objects stay until somebody removes them.
+// Sweeper is implemented by transports that keep objects until they are deleted.
 type Sweeper interface {
-	// Idle returns the objects of a bucket that were put last before a time, and removes what is left from then of others that are gone, or never were
-	// whole. Who puts an object that is there has put it too.
+	// Idle returns the objects of a bucket last put before the given time, and removes equally old remains of deleted
+	// or incomplete objects. Putting an existing object refreshes its time.
 	Idle(ctx context.Context, b Bucket, before time.Time) ([]Digest, error)
-	// Drop removes an object unless somebody has put it since that time, however shortly before.
+	// Drop atomically removes an object unless it has been put since the given time.
 	Drop(ctx context.Context, b Bucket, name Digest, before time.Time) error
 }
 
-// Idle returns the objects of a Sweeper's bucket that were put last before a time; none of another Transport's.
+// Idle calls t.Idle if t is a Sweeper, and otherwise returns no objects.
 func Idle(ctx context.Context, t Transport, b Bucket, before time.Time) ([]Digest, error) {
 	if s, ok := t.(Sweeper); ok {
 		return s.Idle(ctx, b, before)
@@ -87,7 +86,7 @@ func Idle(ctx context.Context, t Transport, b Bucket, before time.Time) ([]Diges
 	return nil, nil
 }
 
-// Drop removes an object that Idle has returned, unless somebody has put it since.
+// Drop removes an object returned by Idle, unless it has been put since.
 func Drop(ctx context.Context, t Transport, b Bucket, name Digest, before time.Time) error {
 	if s, ok := t.(Sweeper); ok {
 		return s.Drop(ctx, b, name, before)
@@ -98,10 +97,10 @@ func Drop(ctx context.Context, t Transport, b Bucket, name Digest, before time.T
 // Received is a message as it is delivered. The payload belongs to the receiver.
 type Received interface {
 	Envelope() Envelope
-	// Ack says that a message of a Queue is dealt with, so that it is never delivered again; it returns once the transport
-	// knows. An error means that it may be delivered again. On other channels it does nothing.
+	// Ack acknowledges a Queue message so that it is never redelivered, and waits for confirmation. After an error it
+	// may be redelivered. On other channels Ack does nothing.
 	Ack(ctx context.Context) error
-	// Retry gives a message of a Queue back, to be delivered again at once. On other channels it does nothing.
+	// Retry returns a Queue message for immediate redelivery. On other channels it does nothing.
 	Retry(ctx context.Context) error
 	// Reply answers a request. On other channels it is an error.
 	Reply(ctx context.Context, payload []byte) error
@@ -112,7 +111,7 @@ type Bucket uint8
 
 // The buckets.
 const (
-	Inputs  Bucket = iota // written by who submits: manifests, programs, data
+	Inputs  Bucket = iota // written by submitters: manifests, programs, data
 	Results               // written by workers: contents of blocks and moments
 	Outcome               // written by coordinators: metrics, states, segments
 	buckets
@@ -126,18 +125,19 @@ func (b Bucket) String() string {
 // Buckets returns all buckets.
 func Buckets() []Bucket { return []Bucket{Inputs, Results, Outcome} }
 
-// Objects are large payloads, named by the SHA-256 of their bytes. Putting the same bytes twice is one object.
+// Objects is a content-addressed store for large payloads, keyed by SHA-256. Putting the same bytes twice stores one
+// object.
 type Objects interface {
 	// Put stores an object of at most MaxObject bytes and returns its name once it is stored.
 	Put(ctx context.Context, data []byte) (Digest, error)
-	// Get returns an object whose bytes have the digest. Limit is the size in bytes that the caller accepts; a larger object
-	// is an error of kind Invalid, a missing one NotFound, one with other bytes Corrupt.
+	// Get returns the object with the given digest. It fails with Invalid if the object exceeds limit bytes, NotFound
+	// if it is missing, and Corrupt if its bytes do not match.
 	Get(ctx context.Context, name Digest, limit int64) ([]byte, error)
-	// Delete removes an object; one that is not there is no error.
+	// Delete removes an object. A missing object is not an error.
 	Delete(ctx context.Context, name Digest) error
 }
 
-// There returns an error unless an object is there, of which no byte is taken.
+// There returns an error unless the object exists. It does not download it.
 func There(ctx context.Context, in Objects, x Object) error {
 	if _, err := in.Get(ctx, x.Digest, 0); err != nil && (x.Size == 0 || KindOf(err) != Invalid) {
 		return err
@@ -145,10 +145,10 @@ func There(ctx context.Context, in Objects, x Object) error {
 	return nil
 }
 
-// glance is the key of a context under which an object is not expected to be there.
+// glance is the context key that marks a lookup as expected to miss.
 type glance struct{}
 
-// Lacks reports whether an object has to be put. It answers at once, where There gives servers time to find what one of them has just confirmed.
+// Lacks reports whether an object needs to be put. Unlike There, it does not wait for a recent write to replicate.
 func Lacks(ctx context.Context, in Objects, x Object) bool {
 	return There(context.WithValue(ctx, glance{}, true), in, x) != nil
 }
@@ -159,18 +159,19 @@ func Glances(ctx context.Context) bool { return ctx.Value(glance{}) != nil }
 // MaxObject is the largest object in bytes: what an engine with 32-bit addresses can hold.
 const MaxObject int64 = 4 << 30
 
-// Envelope is a message on its way.
+// Envelope is a message in transit.
 type Envelope struct {
 	Subject Subject
 	ID      string // equal for copies of one message; "" for a copy that no filter may take for a duplicate
 	Payload []byte // what Encode returned
-	message Sealed // the message itself, in the place of Payload, where Hand has put it
+	message Sealed // set by Hand instead of Payload
 }
 
 // maxID is the longest Envelope.ID in bytes: three tokens and some numbers.
 const maxID = 4 * MaxToken
 
-// Check returns an error of kind Invalid unless the envelope can be sent to a channel that is (service) or is not a Service.
+// Check returns an error of kind Invalid unless the envelope can be sent as a request (service is true) or published
+// (false).
 func (e Envelope) Check(service bool) error {
 	if err := e.Subject.Check(); err != nil {
 		return err
@@ -188,10 +189,10 @@ func (e Envelope) Check(service bool) error {
 	return nil
 }
 
-// Limits bound what a transport stores and how much of it is on its way. All connections to a bus use the same.
+// Limits bounds a transport's stored and in-flight messages. All connections to a bus use the same limits.
 type Limits struct {
 	Pending       int           // messages of a queue delivered and not acknowledged, over all its subscribers
-	AckWait       time.Duration // after which a message that was not acknowledged is delivered again
+	AckWait       time.Duration // redelivery timeout
 	QueueMessages int64         // in one queue; beyond it Publish waits
 	QueueBytes    int64         // likewise
 	HistoryBytes  int64         // of all histories; beyond it the oldest are dropped
@@ -203,7 +204,7 @@ func DefaultLimits() Limits {
 	return Limits{Pending: 1024, AckWait: 30 * time.Second, QueueMessages: 16384, QueueBytes: 2 << 30, HistoryBytes: 256 << 20}
 }
 
-// Validate returns all that is wrong with the limits.
+// Validate reports every invalid limit.
 func (l Limits) Validate() error {
 	var errs []error
 	for _, c := range []struct {

@@ -1,8 +1,9 @@
-// Package faulty is a transport that loses, repeats, delays and reorders what another one carries, and can be cut off.
+// Package faulty wraps a transport to inject faults: it drops, duplicates, delays and reorders messages, and simulates
+// partitions.
 //
-// Faults are those that the contract of transport.Transport allows: whoever is correct over any transport gets the same
-// results over this one. What goes wrong is a function of the seed, the operation, the subject and how many of its kind came
-// before, never of time or of other subjects.
+// It injects only faults that the transport.Transport contract allows, so correct code gets the same results over it.
+// Each fault is a function of the seed, the operation, the subject and the number of such operations so far. It never
+// depends on time or on other subjects.
 package faulty
 
 import (
@@ -14,7 +15,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Plan says how often faults happen: probabilities from 0 to 1, of each operation.
+// Plan gives the probability of each fault per operation.
 type Plan struct {
 	Seed      uint64
 	Drop      float64 // a message, a request or an acknowledgement is lost before it arrives
@@ -23,21 +24,21 @@ type Plan struct {
 	Delay     float64 // it arrives after later ones
 }
 
-// String returns the plan as a test prints it.
+// String formats the plan for test output.
 func (p Plan) String() string {
 	return fmt.Sprintf("seed %d: drop %g, lost %g, duplicate %g, delay %g", p.Seed, p.Drop, p.Lost, p.Duplicate, p.Delay)
 }
 
-// Direction is what a partition cuts.
+// Direction is the direction of traffic that a partition blocks.
 type Direction uint8
 
-// The directions, which can be added.
+// The directions, which can be combined.
 const (
 	Outbound Direction = 1 << iota // what this party sends: messages, requests, acknowledgements, objects
 	Inbound                        // what it receives
 )
 
-// Transport is a connection with faults over another.
+// Transport injects faults into another transport.
 type Transport struct {
 	inner transport.Transport
 	plan  Plan
@@ -45,20 +46,20 @@ type Transport struct {
 	mu      sync.Mutex // guards the fields below
 	counts  map[string]uint64
 	faults  map[string]int
-	late    []transport.Envelope // that were delayed, to go out after the next ones
+	late    []transport.Envelope // delayed messages, sent after later ones
 	cut     Direction
-	changed chan struct{} // closed and made anew when cut changes
+	changed chan struct{} // closed and replaced when cut changes
 }
 
 var _ transport.Transport = (*Transport)(nil)
 
-// Wrap returns a connection over inner, which it closes with itself.
+// Wrap returns a faulty transport over inner. Closing it closes inner.
 func Wrap(inner transport.Transport, plan Plan) *Transport {
 	return &Transport{inner: inner, plan: plan, counts: map[string]uint64{}, faults: map[string]int{}, changed: make(chan struct{})}
 }
 
-// Cut parts this party from the others until Heal, in the directions given. What it sends is an error that is Unavailable;
-// what it would receive waits, unless it is not stored: then it may be lost.
+// Cut partitions this party from the others in the given directions until Heal. Sends fail with Unavailable. Incoming
+// stored messages wait, and unstored ones may be lost.
 func (t *Transport) Cut(d Direction) { t.part(d) }
 
 // Heal ends a partition.
@@ -88,7 +89,7 @@ type fate struct {
 	drop, lost, duplicate, delay bool
 }
 
-// decide draws the fate of the next thing of a kind that this party sends on a subject; none gets through a partition.
+// decide draws the fate of the next outgoing operation on a subject. It fails during an outbound partition.
 func (t *Transport) decide(op, subject string) (fate, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -99,7 +100,7 @@ func (t *Transport) decide(op, subject string) (fate, error) {
 	return t.draw(op, subject), nil
 }
 
-// draw draws the fate of the next operation of a kind on a subject. The transport is locked.
+// draw draws the fate of the next operation of a kind on a subject. The caller holds t.mu.
 func (t *Transport) draw(op, subject string) fate {
 	key := op + " " + subject
 	n := t.counts[key]
@@ -130,8 +131,8 @@ func errDropped(op, subject string) error {
 	return transport.Errorf(transport.Unavailable, op, "a fault on %s", subject)
 }
 
-// Publish publishes with faults. On a Queue or a History whatever may be lost is an error; a delayed Broadcast goes out after
-// a later publication of this connection, or never. Copies have no ID, so that no filter takes them away.
+// Publish publishes with faults. On a Queue or a History any possible loss is reported as an error. A delayed Broadcast
+// is sent after a later publication on this connection, or never. Duplicates have no ID, so they escape deduplication.
 func (t *Transport) Publish(ctx context.Context, e transport.Envelope) error {
 	if err := e.Check(false); err != nil {
 		return err
@@ -174,7 +175,7 @@ func (t *Transport) hold(e transport.Envelope) {
 	t.late = append(t.late, e)
 }
 
-// release sends what was held back: broadcasts, and requests whose replies nobody waits for any more.
+// release sends the delayed broadcasts and requests. Nobody awaits the replies any more.
 func (t *Transport) release(ctx context.Context) error {
 	t.mu.Lock()
 	late := t.late
@@ -194,7 +195,7 @@ func (t *Transport) release(ctx context.Context) error {
 	return nil
 }
 
-// Request asks with faults. A delayed request is an error now and is carried out after the next one.
+// Request sends a request with faults. A delayed request fails now and is executed after the next one.
 func (t *Transport) Request(ctx context.Context, e transport.Envelope) ([]byte, error) {
 	if err := e.Check(true); err != nil {
 		return nil, err
@@ -227,7 +228,7 @@ func (t *Transport) Request(ctx context.Context, e transport.Envelope) ([]byte, 
 	return reply, nil
 }
 
-// Subscribe subscribes without a fault of its own, unless the party is cut off.
+// Subscribe subscribes, failing only during a partition.
 func (t *Transport) Subscribe(ctx context.Context, f transport.Filter) (transport.Subscription, error) {
 	t.mu.Lock()
 	cut := t.cut
@@ -242,7 +243,7 @@ func (t *Transport) Subscribe(ctx context.Context, f transport.Filter) (transpor
 	return &subscription{inner: s, t: t, done: make(chan struct{})}, nil
 }
 
-// Objects returns the other's objects with faults.
+// Objects returns the inner transport's object store, with faults.
 func (t *Transport) Objects(b transport.Bucket) transport.Objects {
 	return &objects{t.inner.Objects(b), t, b.String()}
 }
@@ -267,5 +268,5 @@ func (t *Transport) Drop(ctx context.Context, b transport.Bucket, name transport
 	return transport.Drop(ctx, t.inner, b, name, before)
 }
 
-// Close closes both connections; what was held back is lost.
+// Close closes the inner transport. Delayed messages are lost.
 func (t *Transport) Close() error { return t.inner.Close() }

@@ -22,7 +22,7 @@ type subscription struct {
 	ready []transport.Received
 }
 
-// Next delivers a message of a queue perhaps twice, or after the one that follows it.
+// Next returns the next message. Queue messages may be duplicated or swapped with their successor.
 func (s *subscription) Next(ctx context.Context) (transport.Received, error) {
 	if err := s.connected(ctx); err != nil {
 		return nil, err
@@ -40,8 +40,8 @@ func (s *subscription) Next(ctx context.Context) (transport.Received, error) {
 		return nil, err
 	}
 	r := &received{inner, s.t}
-	if err := s.connected(ctx); err != nil { // it came through before the cut, and its reader has gone
-		_ = inner.Retry(context.WithoutCancel(ctx)) // if this is lost as well, AckWait brings it back
+	if err := s.connected(ctx); err != nil { // received before the partition, but its reader has gone
+		_ = inner.Retry(context.WithoutCancel(ctx)) // if this is lost too, it is redelivered after AckWait
 		return nil, err
 	}
 	subject := inner.Envelope().Subject
@@ -67,7 +67,7 @@ func (s *subscription) Next(ctx context.Context) (transport.Received, error) {
 	return &received{overtaking, s.t}, nil
 }
 
-// Left implements transport.Backlog, where the subscription within does.
+// Left implements transport.Backlog if the inner subscription does.
 func (s *subscription) Left() int {
 	if b, ok := s.inner.(transport.Backlog); ok {
 		return b.Left()
@@ -81,7 +81,7 @@ func (s *subscription) later(r transport.Received) {
 	s.ready = append(s.ready, r)
 }
 
-// connected waits until nothing cuts what the party receives.
+// connected waits until there is no inbound partition.
 func (s *subscription) connected(ctx context.Context) error {
 	for {
 		s.t.mu.Lock()
@@ -109,13 +109,13 @@ func (s *subscription) Close() error {
 	return s.inner.Close()
 }
 
-// received is a message whose answers may be lost.
+// received is a message whose acknowledgement or reply may be lost.
 type received struct {
 	transport.Received
 	t *Transport
 }
 
-// Ack acknowledges, unless it is lost: then the message comes again.
+// Ack acknowledges the message. If the acknowledgement is dropped, the message is redelivered.
 func (r *received) Ack(ctx context.Context) error {
 	subject := r.Envelope().Subject.String()
 	f, err := r.t.decide("ack", subject)
@@ -151,7 +151,7 @@ func (r *received) Reply(ctx context.Context, payload []byte) error {
 	return r.Received.Reply(ctx, payload)
 }
 
-// objects are another's, with faults.
+// objects injects faults into an object store.
 type objects struct {
 	inner  transport.Objects
 	t      *Transport

@@ -1,7 +1,7 @@
-// Package memory is a transport within one process: local runs use it, and tests.
+// Package memory implements an in-process transport for local runs and tests.
 //
-// A Bus keeps queues, histories and objects in memory. Its connections behave as those of transport/nats do, except that
-// nothing outlives the process and that no duplicate is filtered.
+// A Bus keeps queues, histories and objects in memory. Its connections behave like those of transport/nats, except that
+// nothing outlives the process and duplicates are not filtered.
 package memory
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Bus is what connections of one process share. Its methods may be called by any number of goroutines at once.
+// Bus is the state shared by in-process connections. It is safe for concurrent use.
 type Bus struct {
 	queues  map[transport.Channel]*queue
 	history history
@@ -23,7 +23,7 @@ type Bus struct {
 	services  map[transport.Filter]*service
 }
 
-// New returns an empty bus. The limits' problems are an error of kind Invalid.
+// New returns an empty bus, or an error of kind Invalid if the limits are invalid.
 func New(limits transport.Limits) (*Bus, error) {
 	if err := limits.Validate(); err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func New(limits transport.Limits) (*Bus, error) {
 	return b, nil
 }
 
-// service returns the service of a channel, or of a party where each has one.
+// service returns a channel's service, or the given party's if the channel is addressed.
 func (b *Bus) service(c transport.Channel, party transport.PartyID) *service {
 	f := transport.Filter{Channel: c}
 	if c.Addressed() {
@@ -58,12 +58,12 @@ func (b *Bus) service(c transport.Channel, party transport.PartyID) *service {
 	return b.services[f]
 }
 
-// Connect returns a connection of its own.
+// Connect returns a new connection.
 func (b *Bus) Connect() transport.Transport {
 	return &connection{bus: b, done: make(chan struct{}), open: map[transport.Subscription]bool{}}
 }
 
-// connection is one party's.
+// connection is one party's connection to a Bus.
 type connection struct {
 	bus  *Bus
 	done chan struct{} // closed by Close
@@ -80,7 +80,7 @@ func errClosed(op string) error {
 	return transport.Errorf(transport.Unavailable, op, "the connection or the subscription is closed")
 }
 
-// errContext is the error for a context that ended while something was waited for.
+// errContext is the error for a context that ended during a wait.
 func errContext(ctx context.Context, op, awaited string) error {
 	return transport.Errorf(transport.Unavailable, op, "%s: %w", awaited, ctx.Err())
 }
@@ -223,14 +223,14 @@ func (c *connection) Close() error {
 	return nil
 }
 
-// ending is the end of a subscription.
+// ending holds a subscription's shutdown state.
 type ending struct {
 	done  chan struct{} // closed by Close
 	once  sync.Once
 	leave func(transport.Subscription)
 }
 
-// end closes a subscription once, and then does what.
+// end closes a subscription and calls what, at most once.
 func (e *ending) end(s transport.Subscription, what func()) error {
 	e.once.Do(func() {
 		close(e.done)
@@ -252,7 +252,7 @@ func (p plain) Reply(context.Context, []byte) error {
 	return transport.Errorf(transport.Invalid, "reply", "a message on %s is no request", p.envelope.Subject)
 }
 
-// copied returns an envelope with a payload of its own.
+// copied returns e with a copy of its payload.
 func copied(e transport.Envelope) transport.Envelope {
 	e.Payload = append([]byte(nil), e.Payload...)
 	return e

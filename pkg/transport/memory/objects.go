@@ -9,13 +9,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Objects are objects in the memory of the process. The zero value has none.
+// Objects is an in-memory object store. The zero value is empty.
 type Objects struct {
 	mu   sync.Mutex // guards the field below
 	held map[transport.Digest]object
 }
 
-// object is the bytes of one, and when they were put last.
+// object is a stored object and the time of its last Put.
 type object struct {
 	data []byte
 	put  time.Time
@@ -23,7 +23,7 @@ type object struct {
 
 var _ transport.Objects = (*Objects)(nil)
 
-// Has reports whether there is an object of a name.
+// Has reports whether the named object exists.
 func (b *Objects) Has(name transport.Digest) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -82,7 +82,7 @@ func (b *Objects) Delete(ctx context.Context, name transport.Digest) error {
 	return nil
 }
 
-// idle returns the objects that nobody has put since a time.
+// idle returns the objects last put before the given time.
 func (b *Objects) idle(before time.Time) (out []transport.Digest) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -94,7 +94,7 @@ func (b *Objects) idle(before time.Time) (out []transport.Digest) {
 	return out
 }
 
-// drop removes an object unless somebody has put it since.
+// drop removes an object if it was last put before the given time.
 func (b *Objects) drop(name transport.Digest, before time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -16,31 +16,31 @@ type queue struct {
 	limits transport.Limits
 
 	mu      sync.Mutex       // guards the fields below
-	changed chan struct{}    // closed and made anew at every change
-	ready   []*stored        // to be delivered, the first first
+	changed chan struct{}    // closed and replaced at every change
+	ready   []*stored        // awaiting delivery, in order
 	held    map[*stored]bool // delivered and not acknowledged
-	count   int64            // stored, delivered ones too
-	bytes   int64            // of them
+	count   int64            // stored messages, including delivered ones
+	bytes   int64            // their total size
 
-	published int64 // ever
+	published int64 // total number published
 }
 
 // stored is a message of a queue. Its fields are guarded by the queue.
 type stored struct {
 	envelope transport.Envelope
-	reader   *queueReader // who has it, if it is delivered
-	timer    *time.Timer  // ends the delivery
+	reader   *queueReader // current holder, if delivered
+	timer    *time.Timer  // acknowledgement timeout
 	gone     bool         // acknowledged
-	place    int64        // among those that were published
+	place    int64        // publication order
 }
 
-// signal wakes whoever waits for a change. The queue is locked.
+// signal wakes all waiters. The caller holds q.mu.
 func (q *queue) signal() {
 	close(q.changed)
 	q.changed = make(chan struct{})
 }
 
-// purge removes the messages about a run that are not delivered: who has the others acknowledges them.
+// purge removes a run's undelivered messages. Delivered ones are left for their holders to acknowledge.
 func (q *queue) purge(run transport.RunID) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -80,7 +80,7 @@ func (q *queue) publish(ctx context.Context, closed <-chan struct{}, e transport
 	}
 }
 
-// giveBack makes a delivered message ready again, before all others. The queue is locked.
+// giveBack requeues a delivered message at the front. The caller holds q.mu.
 func (q *queue) giveBack(m *stored) {
 	m.timer.Stop()
 	delete(m.reader.held, m)
@@ -90,12 +90,12 @@ func (q *queue) giveBack(m *stored) {
 	q.signal()
 }
 
-// reclaim gives back all that was delivered and not acknowledged.
+// reclaim requeues all unacknowledged messages.
 func (q *queue) reclaim() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	held := slices.SortedFunc(maps.Keys(q.held), func(a, b *stored) int { return cmp.Compare(b.place, a.place) })
-	for _, m := range held { // the last first: each comes before all others
+	for _, m := range held { // newest first, because each goes to the front
 		q.giveBack(m)
 	}
 }
@@ -123,7 +123,7 @@ func (r *queueReader) Next(ctx context.Context) (transport.Received, error) {
 	}
 }
 
-// take returns the next message, or what to wait for.
+// take returns the next message, or a channel to wait on.
 func (r *queueReader) take() (transport.Received, <-chan struct{}, error) {
 	q := r.queue
 	q.mu.Lock()

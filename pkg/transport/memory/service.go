@@ -7,19 +7,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// service hands requests to whoever serves.
+// service dispatches requests to subscribers.
 type service struct {
-	calls chan *call // without a buffer: a request is with a server or with its sender
+	calls chan *call // unbuffered, so a request is always held by a server or its sender
 
 	mu      sync.Mutex    // guards the fields below
 	servers int           // how many subscriptions there are
-	changed chan struct{} // closed and made anew when there are none
+	changed chan struct{} // closed and replaced when servers drops to zero
 }
 
-// call is a request under way.
+// call is a request in flight.
 type call struct {
 	plain
-	reply chan []byte // of one
+	reply chan []byte // capacity 1
 }
 
 func (s *service) request(ctx context.Context, closed <-chan struct{}, e transport.Envelope) ([]byte, error) {

@@ -7,12 +7,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// history holds the latest messages of the channels that are read from the start.
+// history holds the latest messages of the History channels.
 type history struct {
 	limit int64 // bytes
 
 	mu      sync.Mutex    // guards the fields below
-	changed chan struct{} // closed and made anew at every change
+	changed chan struct{} // closed and replaced at every change
 	first   int           // number of the oldest message
 	held    []transport.Envelope
 	bytes   int64
@@ -32,7 +32,7 @@ func (h *history) publish(e transport.Envelope) {
 	h.changed = make(chan struct{})
 }
 
-// purge empties the messages about a run, whose places stay: readers count them.
+// purge blanks a run's messages. Their slots remain, because readers track positions.
 func (h *history) purge(run transport.RunID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -70,7 +70,7 @@ func (r *historyReader) Next(ctx context.Context) (transport.Received, error) {
 	}
 }
 
-// take returns the next message that the filter chooses, or what to wait for.
+// take returns the next message that matches the filter, or a channel to wait on.
 func (r *historyReader) take() (transport.Received, <-chan struct{}) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -8,16 +8,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
 
-// Config says how to connect.
+// Config configures a connection.
 type Config struct {
-	URL      string            // of the server, or several with commas between
-	Server   *Server           // one in this process, instead of a URL
-	Party    transport.PartyID // who connects, and the user's name: replies come to inboxes of its name
-	Password string            // if the server wants one; a user and password in URL come before
+	URL      string            // server URL, or a comma-separated list
+	Server   *Server           // an in-process server, instead of a URL
+	Party    transport.PartyID // the connecting party; also the user name and the reply inbox prefix
+	Password string            // optional; credentials in URL take precedence
 	TLS      *tls.Config       // nil for none
 }
 
-// client returns the configuration as package natsclient has it: a connection within the process shows the server's secret.
+// client converts c to a natsclient.Config. An in-process connection authenticates with the server's secret.
 func (c *Config) client() natsclient.Config {
 	out := natsclient.Config{URL: c.URL, Party: c.Party, Password: c.Password, TLS: c.TLS}
 	if c.Server != nil {
@@ -26,12 +26,12 @@ func (c *Config) client() natsclient.Config {
 	return out
 }
 
-// Connect is natsclient.Connect, also to a server in this process.
+// Connect is like natsclient.Connect but also accepts an in-process Server.
 func Connect(ctx context.Context, cfg Config) (transport.Transport, error) {
 	return natsclient.Connect(ctx, cfg.client())
 }
 
-// Prepare is natsclient.Prepare, also of a server in this process.
+// Prepare is like natsclient.Prepare but also accepts an in-process Server.
 func Prepare(ctx context.Context, cfg Config, limits transport.Limits, copies int) error {
 	return natsclient.Prepare(ctx, cfg.client(), limits, copies)
 }

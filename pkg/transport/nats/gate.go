@@ -8,7 +8,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 )
 
-// gate lets connections in, or not.
+// gate authenticates connections.
 type gate struct {
 	secret string
 	admit  func(Claim) (*Permissions, error)

@@ -12,11 +12,11 @@ import (
 	"time"
 )
 
-// lines hands a server's lines to a logger. What it calls an error is mostly a client's. That a disk is full it tells nowhere else
-// but there, in the words of the operating system.
+// lines forwards the server's log to a logger. Most of what the server logs as errors are client errors. Its log is the
+// only place where it reports a full disk, using the operating system's message.
 type lines struct {
 	log  *slog.Logger
-	full *atomic.Bool // set where the disk is full
+	full *atomic.Bool // set when the disk is full
 	said *said
 }
 
@@ -40,7 +40,7 @@ func (l lines) Tracef(string, ...any) {}
 func (l lines) warn(line string) {
 	if slices.ContainsFunc(fullDisk, func(e syscall.Errno) bool { return strings.Contains(line, e.Error()) }) {
 		if l.full.Swap(true) {
-			return // once is enough: it says so of every message
+			return // log it once: the server repeats it for every message
 		}
 	}
 	if l.said.due(line, time.Now()) {
@@ -48,17 +48,18 @@ func (l lines) warn(line string) {
 	}
 }
 
-// A server says several times a second that another one is away. Such a line is logged again after a minute, and then each time after twice as long.
+// A server logs an unreachable peer several times a second. Repeated lines are suppressed for a minute, and then with
+// exponential backoff.
 const (
 	firstSilence = time.Minute
 	lastSilence  = time.Hour
-	mostSaid     = 1000 // lines that are remembered
+	mostSaid     = 1000 // distinct lines remembered
 )
 
-// attempts is what else differs in such lines.
+// attempts matches the counter that varies between repeated lines.
 var attempts = regexp.MustCompile(`\(attempt \d+\)`)
 
-// silence is until when a line isn't logged again, and for how long.
+// silence is the end and the length of a line's suppression.
 type silence struct {
 	until time.Time
 	time  time.Duration
@@ -82,7 +83,7 @@ func (s *said) due(line string, now time.Time) bool {
 		clear(s.next)
 	}
 	pause := firstSilence
-	if again && now.Sub(last.until) < lastSilence { // else it is about something new
+	if again && now.Sub(last.until) < lastSilence { // otherwise it is a new incident
 		pause = min(2*last.time, lastSilence)
 	}
 	s.next[line] = silence{now.Add(pause), pause}

@@ -9,17 +9,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// fullDisk are the errors of a disk without room, and of a user without quota.
+// fullDisk lists the errors for a full disk and an exceeded quota.
 var fullDisk = []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT}
 
-// A NATS server that has met a full disk stores nothing more until it is started again, even when there is room: it remembers the
-// error for each stream, or ends JetStream as a whole.
+// After hitting a full disk, a NATS server stores nothing until it is restarted, even if space is freed: it latches the
+// error per stream, or shuts JetStream down.
 const (
 	lookEvery  = time.Second
-	roomWanted = 4 << 20 // bytes that have room again before it is started anew: some messages of every stream
+	roomWanted = 4 << 20 // free bytes required for a restart: a few messages per stream
 )
 
-// Full returns an error while the server can't store messages, as its disk is full or was full until now.
+// Full returns an error while the server cannot store messages because its disk is or recently was full.
 func (s *Server) Full() error {
 	if s.full.Load() || !s.current().JetStreamEnabled() {
 		return transport.Errorf(transport.Unavailable, "server", "no space is left under %s: messages are not stored until there is", s.cfg.StoreDir)
@@ -27,7 +27,7 @@ func (s *Server) Full() error {
 	return nil
 }
 
-// watchDisk starts the server anew once a disk that was full has room, until Close.
+// watchDisk restarts the server when a full disk has space again. It runs until Close.
 func (s *Server) watchDisk() {
 	defer close(s.done)
 	tick := time.NewTicker(lookEvery)
@@ -61,7 +61,7 @@ func (s *Server) watchDisk() {
 	}
 }
 
-// hasRoom reports whether a file of the wanted size can be written where the messages are.
+// hasRoom reports whether roomWanted bytes can be written to the store directory.
 func (s *Server) hasRoom() bool {
 	f, err := os.CreateTemp(s.cfg.StoreDir, "room-*")
 	if err != nil {

@@ -1,7 +1,8 @@
-// Package nats starts a NATS server with JetStream in the process, and connects to that or another one (package natsclient).
+// Package nats embeds a NATS server with JetStream, and connects to it or to an external one through package
+// natsclient.
 //
-// What Publish has stored outlives a restart of the server. JetStream does not sync files before it confirms, so
-// a power failure may lose the last two minutes of it: the ledger notices, and the blocks are made again.
+// Stored messages survive a server restart. JetStream does not sync files before acknowledging, so a power failure may
+// lose the last two minutes of messages. The ledger detects this, and the blocks are recomputed.
 package nats
 
 import (
@@ -24,20 +25,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// ServerConfig says how an embedded server is started.
+// ServerConfig configures an embedded server.
 type ServerConfig struct {
 	Name     string      // among the servers of a cluster; default "drey"
-	StoreDir string      // where streams and objects are kept; made if it is not there
+	StoreDir string      // directory for streams and objects; created if missing
 	Listen   string      // HOST:PORT, of which port 0 is any free one; "" for connections within the process only
-	TLS      *tls.Config // of listening; nil for none. With ClientAuth set, clients need certificates
-	// Admit decides about each connection from outside the process; an error, which is logged, refuses it. nil admits everyone,
+	TLS      *tls.Config // for the listener; nil for none. With ClientAuth set, clients need certificates
+	// Admit authorises each external connection. An error rejects the connection and is logged. nil admits everyone
 	// with all permissions.
 	Admit   func(Claim) (*Permissions, error)
-	Cluster *Cluster     // the servers that keep streams together; nil for one server alone
-	Log     *slog.Logger // what the server has to say, refusals among it; nil for silence
+	Cluster *Cluster     // the servers that replicate streams; nil for a single server
+	Log     *slog.Logger // receives the server's log, including rejections; nil discards it
 }
 
-// Claim is what a connection says of itself.
+// Claim holds the credentials that a connection presents.
 type Claim struct {
 	User, Password string
 	TLS            *tls.ConnectionState // nil without TLS
@@ -48,21 +49,21 @@ type Claim struct {
 // nil *Permissions stands for all subjects.
 type Permissions struct {
 	Publish, Subscribe []string
-	Reply              bool // to requests that it gets, where it may not publish otherwise
+	Reply              bool // allow replies to received requests, even on subjects outside Publish
 }
 
-// Cluster says how a server joins others, so that what one has stored outlives its loss.
+// Cluster configures replication between servers, so that stored messages survive the loss of one.
 type Cluster struct {
 	Listen string      // HOST:PORT for the other servers
-	Peers  []string    // HOST:PORT of all of them, this one among them or not
+	Peers  []string    // HOST:PORT of all servers, optionally including this one
 	TLS    *tls.Config // on both sides of a connection; nil for none
 }
 
-// Server is a NATS server within the process. It starts anew by itself once a disk that was full has room again.
+// Server is an embedded NATS server. It restarts itself when a full disk has space again.
 type Server struct {
-	cfg    ServerConfig // with the ports that it has
-	secret string       // by which it knows connections from the process
-	full   atomic.Bool  // it has met a full disk since it was started
+	cfg    ServerConfig // with the ports actually bound
+	secret string       // authenticates in-process connections
+	full   atomic.Bool  // the disk has filled since the last start
 	stop   chan struct{}
 	done   chan struct{}
 
@@ -70,13 +71,14 @@ type Server struct {
 	server *server.Server
 }
 
-// startTimeout is how long a server may take until it is ready: usually 20 ms, more if it reads many streams from a slow disk.
+// startTimeout limits the server's startup. It usually takes 20 ms, longer with many streams on a slow disk.
 const startTimeout = time.Minute
 
-// maxStore lets streams reserve what they are allowed: the disk is the bound, and one that is full is an error of the write.
+// maxStore is large enough for streams to reserve their limits. The disk is the real bound: when it is full, writes
+// fail.
 const maxStore = 1 << 50
 
-// maxMemory is what streams in memory may take: drey has none, NATS itself keeps a little.
+// maxMemory limits in-memory streams. drey has none, but NATS itself uses a little.
 const maxMemory = 64 << 20
 
 // Start starts a server and waits until it is ready.
@@ -93,7 +95,7 @@ func Start(cfg ServerConfig) (*Server, error) {
 	return out, nil
 }
 
-// launch starts the server proper and waits until it is ready.
+// launch starts the underlying server and waits until it is ready.
 func (s *Server) launch() error {
 	opts, err := s.cfg.options()
 	if err != nil {
@@ -124,7 +126,7 @@ func (s *Server) launch() error {
 	return nil
 }
 
-// settle names the ports that a server has taken, for the next start.
+// settle records the bound ports, so that a restart reuses them.
 func (cfg *ServerConfig) settle(s *server.Server) {
 	if cfg.Listen != "" {
 		cfg.Listen = s.Addr().String()
@@ -136,7 +138,7 @@ func (cfg *ServerConfig) settle(s *server.Server) {
 	}
 }
 
-// free returns an error where the server could not begin: it would only be late, and not say why.
+// free checks that the server can start, since the server itself would time out without a reason.
 func (cfg *ServerConfig) free() error {
 	err := os.MkdirAll(cfg.StoreDir, 0o755)
 	if err == nil {
@@ -167,13 +169,13 @@ func (cfg *ServerConfig) free() error {
 	return nil
 }
 
-// maxPayload is what a connection may send at once: a message and its headers.
+// maxPayload is the NATS payload limit: a message and its headers.
 const maxPayload = transport.MaxMessage + 64<<10
 
-// tlsSeconds is what TLS may take: NATS's own 2 s are short on a machine that is busy.
+// tlsSeconds is the TLS handshake timeout. NATS's default of 2 s is too short on a busy machine.
 const tlsSeconds = 5
 
-// pingInterval is how long another server of the cluster may be silent until it is asked if it is there.
+// pingInterval is how long a cluster peer may be silent before it is pinged.
 const pingInterval = 3 * time.Second
 
 func (cfg *ServerConfig) options() (*server.Options, error) {
@@ -236,11 +238,11 @@ func (s *Server) current() *server.Server {
 	return s.server
 }
 
-// InProcessConn returns a connection within the process, to the server as it is now.
+// InProcessConn returns an in-process connection to the current server instance.
 func (s *Server) InProcessConn() (net.Conn, error) { return s.current().InProcessConn() }
 
-// Current returns an error while the server lacks something of what its cluster keeps: one that has lost its disk counts for nothing in an
-// election until it has it again.
+// Current returns an error until the server's replicas have caught up with the cluster. A server that lost its disk
+// does not count in elections until then.
 func (s *Server) Current() error {
 	if h := s.current().Healthz(nil); h.StatusCode != http.StatusOK {
 		return transport.Errorf(transport.Unavailable, "server", "its copies of streams are not current: %s", h.Error)

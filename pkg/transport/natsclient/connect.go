@@ -1,7 +1,8 @@
-// Package natsclient connects to the NATS servers of a cluster, with JetStream: its connections are transports. It is all of NATS that a
-// program needs which only submits runs, watches them and works.
+// Package natsclient implements transport.Transport over NATS with JetStream. It has no server, so it suffices for
+// programs that only submit runs, watch them or act as workers.
 //
-// Queues and histories are streams in files; objects are JetStream object stores; broadcasts and requests are plain messages.
+// Queues and histories are file-backed streams, objects are in JetStream object stores, and broadcasts and requests are
+// core NATS messages.
 package natsclient
 
 import (
@@ -21,26 +22,26 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Config says how to connect.
+// Config configures a connection.
 type Config struct {
-	URL      string            // of the server, or several with commas between
-	Server   Server            // one in this process, instead of a URL
-	Party    transport.PartyID // who connects, and the user's name: replies come to inboxes of its name
-	Password string            // if the server wants one; a user and password in URL come before
+	URL      string            // server URL, or a comma-separated list
+	Server   Server            // an in-process server, instead of a URL
+	Party    transport.PartyID // the connecting party; also the user name and the reply inbox prefix
+	Password string            // optional; credentials in URL take precedence
 	TLS      *tls.Config       // nil for none
-	Dial     Dialer            // makes connections to servers that are not to be reached from here; nil: URL says where they are
+	Dial     Dialer            // for servers that are not directly reachable; nil dials URL
 }
 
 // Dialer makes a connection to any server of a cluster, such as one through a tunnel.
 type Dialer func() (net.Conn, error)
 
-// Dial makes a connection, whatever the address.
+// Dial calls d, ignoring the address.
 func (d Dialer) Dial(_, _ string) (net.Conn, error) { return d() }
 
 // Server is a NATS server in this process, as package nats starts it.
 type Server interface{ InProcessConn() (net.Conn, error) }
 
-// inboxes is the prefix of the subjects of replies; the party's name follows, so that nobody reads another's.
+// inboxes is the prefix of reply subjects. The party's name follows, so that no party can read another's replies.
 const inboxes = "drey.inbox."
 
 // connection is a transport over a connection to a server.
@@ -52,12 +53,12 @@ type connection struct {
 	mu      sync.Mutex // guards the fields below
 	closed  bool
 	open    map[transport.Subscription]bool
-	refused map[*context.CancelCauseFunc]string // what is under way, by subject: ended if the server refuses it
+	refused map[*context.CancelCauseFunc]string // subjects of calls in flight, which are cancelled if the server denies them
 }
 
 var _ transport.Transport = (*connection)(nil)
 
-// Connect connects to a server whose streams Prepare has made. The connection is made anew whenever it is lost, until Close.
+// Connect connects to a server that Prepare has set up. It reconnects automatically until Close.
 func Connect(ctx context.Context, cfg Config) (transport.Transport, error) {
 	return connect(ctx, cfg)
 }
@@ -105,10 +106,10 @@ func connect(ctx context.Context, cfg Config) (*connection, error) {
 	return c, nil
 }
 
-// schemes are those of URLs that a NATS server is reached at.
+// schemes lists the URL schemes of NATS servers.
 var schemes = []string{"nats", "tls", "ws", "wss"}
 
-// CheckURL returns an error of kind Invalid unless all URLs of a list, with commas between, are of NATS servers.
+// CheckURL returns an error of kind Invalid unless list is a comma-separated list of NATS URLs.
 func CheckURL(list string) error {
 	for word := range strings.SplitSeq(list, ",") {
 		u, err := url.Parse(strings.TrimSpace(word))
@@ -119,7 +120,7 @@ func CheckURL(list string) error {
 	return nil
 }
 
-// Redacted returns URLs, with commas between, without the passwords and tokens in them: for logs and messages.
+// Redacted masks the passwords and tokens in a comma-separated list of URLs, for logs and messages.
 func Redacted(list string) string {
 	words := strings.Split(list, ",")
 	for i, word := range words {
@@ -133,21 +134,22 @@ func Redacted(list string) string {
 	return strings.Join(words, ",")
 }
 
-// A server whose machine is gone, or whose process sleeps, says nothing: after lostPings pings without an answer a connection to it
-// is lost, and another server of the cluster is tried while leases still last.
+// A crashed or suspended server is silent. After lostPings unanswered pings the client tries another server, before its
+// leases expire.
 const (
 	pingInterval = 3 * time.Second
 	lostPings    = 2
 )
 
-// An attempt to connect, at first and again, takes at most dialTime for each server, TLS included: of three servers two may be gone for good, and the
-// third is reached while a lease lasts. The pause between attempts is short beside a lease, and long beside an attempt.
+// Each connection attempt takes at most dialTime per server, including TLS, so that with two of three servers gone the
+// third is reached before a lease expires. The pause between attempts is short relative to a lease and long relative to
+// an attempt.
 const (
 	dialTime      = 5 * time.Second
 	reconnectWait = 200 * time.Millisecond
 )
 
-// problem hears of errors that belong to no call. A refused publication ends the call that waits for its confirmation.
+// problem handles asynchronous errors. A denied publication cancels the call that awaits its acknowledgement.
 func (c *connection) problem(_ *client.Conn, _ *client.Subscription, err error) {
 	if !errors.Is(err, client.ErrPermissionViolation) {
 		return
@@ -161,8 +163,7 @@ func (c *connection) problem(_ *client.Conn, _ *client.Subscription, err error) 
 	}
 }
 
-// refusable returns a context that ends when the server refuses to let a subject be published on, or the connection is
-// closed.
+// refusable returns a context that is cancelled when the server denies publishing on subject, or the connection closes.
 func (c *connection) refusable(ctx context.Context, subject string) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	key := &cancel
@@ -187,7 +188,7 @@ func errClosed(op string) error {
 	return transport.Errorf(transport.Unavailable, op, "the connection or the subscription is closed")
 }
 
-// fault gives an error of the client or the server its kind.
+// fault assigns a Kind to a client or server error.
 func fault(op string, err error) error {
 	var own *transport.Error
 	if errors.As(err, &own) {
@@ -195,7 +196,7 @@ func fault(op string, err error) error {
 	}
 	kind := transport.Unavailable
 	var untrusted *tls.CertificateVerificationError
-	var alert *net.OpError // where crypto/tls puts what the other side objects to
+	var alert *net.OpError // crypto/tls reports the peer's alerts as this type
 	switch {
 	case errors.As(err, &untrusted), errors.As(err, &alert) && alert.Op == "remote error":
 		kind = transport.Refused
@@ -244,7 +245,7 @@ func (c *connection) Close() error {
 	return errors.Join(errs...)
 }
 
-// adopt notes a new subscription, to be closed with the connection.
+// adopt registers a subscription to be closed with the connection.
 func (c *connection) adopt(s transport.Subscription) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -12,14 +12,14 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// partSize is the bytes of one message of an object: few messages, which in base64 are still below every server's limit.
+// partSize is an object's chunk size in bytes: large, yet below every server's message limit when base64-encoded.
 const partSize = 512 << 10
 
-// replyTime is how long a server may take to answer a question: one that dies sends no reply, and those who take its place may have
-// answered long before the caller's own time is over.
+// replyTime limits each request to a server. A dead server never replies, and its successor may be ready long before
+// the caller's deadline.
 const replyTime = 5 * time.Second
 
-// objects are those of a JetStream object store.
+// objects is a JetStream object store.
 type objects struct {
 	c      *connection
 	bucket transport.Bucket
@@ -50,7 +50,8 @@ func (o *objects) Put(ctx context.Context, data []byte) (transport.Digest, error
 	if err != nil {
 		return name, fault("put", err)
 	}
-	// The client removes what was there before, in the end, and waits for the reply, which a client without the right to has to do without.
+	// Put ends by purging the previous version and awaiting the reply, which a client without purge permission never
+	// gets.
 	ctx, release := o.c.refusable(ctx, "$JS.API.STREAM.PURGE.OBJ_"+o.bucket.String())
 	defer release()
 	meta := jetstream.ObjectMeta{Name: name.String(), Opts: &jetstream.ObjectMetaOptions{ChunkSize: partSize}}
@@ -81,15 +82,15 @@ func (o *objects) Get(ctx context.Context, name transport.Digest, limit int64) (
 		if transport.DigestOf(data) == name {
 			return data, nil
 		}
-		if info.NUID == last { // else it may have been put anew meanwhile, which removes the parts that were there
+		if info.NUID == last { // otherwise it may have been replaced meanwhile, which removes the old parts
 			return nil, transport.Errorf(transport.Corrupt, "get", "object %s is damaged where NATS keeps it", name)
 		}
 		last = info.NUID
 	}
 }
 
-// has reports whether the server has the very bytes under a name, and counts them as put now: what it says of their digest is what a client once
-// told it, and its disk may have lost some since.
+// has reports whether the server stores exactly data under name, and if so refreshes its put time. It compares the
+// bytes, because the stored digest is only a client's claim and the disk may have lost data since.
 func (o *objects) has(ctx context.Context, name transport.Digest, data []byte) bool {
 	info, err := o.find(ctx, name)
 	if err != nil || info.Size != uint64(len(data)) {
@@ -105,11 +106,11 @@ func (o *objects) has(ctx context.Context, name transport.Digest, data []byte) b
 	return err == nil && len(data) == 0 && o.renew(ctx, info)
 }
 
-// errOther ends the reading of an object that has other bytes.
+// errOther aborts reading an object whose bytes differ.
 var errOther = errors.New("other bytes")
 
-// look is find, which looks again for a moment for what is not there: a server that slept may still take itself for the leader when
-// it wakes up, and does not have what the others confirmed meanwhile.
+// look is like find but briefly retries a missing object. A server that was suspended may still consider itself the
+// leader and lack what the others have acknowledged meanwhile.
 func (o *objects) look(ctx context.Context, name transport.Digest) (*about, error) {
 	for pause := 50 * time.Millisecond; ; pause *= 2 {
 		info, err := o.find(ctx, name)
@@ -124,7 +125,7 @@ func (o *objects) look(ctx context.Context, name transport.Digest) (*about, erro
 	}
 }
 
-// find returns what the server has under a name.
+// find returns the named object's metadata.
 func (o *objects) find(ctx context.Context, name transport.Digest) (*about, error) {
 	subject := o.subjectAbout(name)
 	msg, err := o.lead(ctx, wanted{LastBySubject: subject})
@@ -144,7 +145,7 @@ func (o *objects) find(ctx context.Context, name transport.Digest) (*about, erro
 	return info, nil
 }
 
-// wanted is a message of a stream: the last of a subject, or its first from a sequence number on.
+// wanted selects a stream message: a subject's last, or its first from a sequence number on.
 type wanted struct {
 	LastBySubject string `json:"last_by_subj,omitempty"`
 	Sequence      uint64 `json:"seq,omitempty"`
@@ -158,8 +159,8 @@ type answer struct {
 	Data     []byte    `json:"data"`
 }
 
-// lead asks the leader of the bucket's servers for a message. Where a stream allows direct reads, as those of object stores do, the
-// client asks any of them, also one that slept and does not have yet what the others confirmed.
+// lead requests a message from the stream's leader. Object stores allow direct reads, so the NATS client would ask any
+// replica, including a stale one.
 func (o *objects) lead(ctx context.Context, w wanted) (*answer, error) {
 	select {
 	case <-o.c.done:
@@ -193,9 +194,10 @@ func (o *objects) lead(ctx context.Context, w wanted) (*answer, error) {
 	return out.Message, nil
 }
 
-// parts gives f the bytes of an object, message by message: the client's own way of reading makes a consumer, and whoever may
-// do that may have the server send messages on subjects of others. Any server may give them, which is several times faster than the
-// leader's replies in JSON; what one does not have the leader has. Where parts are lost it ends early, without an error.
+// parts calls f with each chunk of an object. It avoids the NATS client's reader, which creates a consumer: that
+// permission would let a party have the server send messages on other parties' subjects. Chunks are read from any
+// replica, several times faster than the leader's JSON replies, with the leader as fallback. If chunks are lost it
+// returns early without an error.
 func (o *objects) parts(ctx context.Context, info *jetstream.ObjectInfo, f func([]byte) error) error {
 	once, cancel := context.WithTimeout(ctx, replyTime)
 	stream, err := o.c.js.Stream(once, "OBJ_"+o.bucket.String())
@@ -206,7 +208,7 @@ func (o *objects) parts(ctx context.Context, info *jetstream.ObjectInfo, f func(
 	subject := "$O." + o.bucket.String() + ".C." + info.NUID
 	for after, read := uint64(0), uint64(0); read < info.Size; {
 		part, err := o.part(ctx, stream, subject, after)
-		for pause := firstAgain; read > 0 && pause <= lastAgain && outage(err); pause *= 2 { // what has come need not come again
+		for pause := firstAgain; read > 0 && pause <= lastAgain && outage(err); pause *= 2 { // retry, to keep the parts already read
 			select {
 			case <-time.After(pause):
 			case <-ctx.Done():
@@ -230,13 +232,13 @@ func (o *objects) parts(ctx context.Context, info *jetstream.ObjectInfo, f func(
 	return nil
 }
 
-// Pauses until a part of an object is asked for again whose servers don't answer: ten seconds in all, besides the time of the questions.
+// Backoff for retrying a chunk while servers do not reply: 12.7 s in total, plus the time of the requests.
 const (
 	firstAgain = 100 * time.Millisecond
 	lastAgain  = 6400 * time.Millisecond
 )
 
-// outage reports whether an error is one that passes.
+// outage reports whether an error is transient.
 func outage(err error) bool {
 	return err != nil && !errors.Is(err, jetstream.ErrMsgNotFound) && transport.KindOf(fault("", err)) == transport.Unavailable
 }

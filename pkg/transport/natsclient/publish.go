@@ -12,10 +12,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// attempt is how long one attempt to store a message waits for the confirmation: it is lost if the server restarts.
+// attempt limits the wait for a publish acknowledgement, which is lost if the server restarts.
 const attempt = 2 * time.Second
 
-// The pause before a message is offered again doubles from the first to the last.
+// The pause between retries doubles from firstPause to lastPause.
 const (
 	firstPause = 5 * time.Millisecond
 	lastPause  = 250 * time.Millisecond
@@ -45,7 +45,7 @@ func (c *connection) Publish(ctx context.Context, e transport.Envelope) error {
 	return c.store(ctx, msg)
 }
 
-// store offers a message to its stream until it is stored: while the queue is full, or the server away.
+// store publishes a message to its stream, retrying while the queue is full or the server is unreachable.
 func (c *connection) store(ctx context.Context, msg *client.Msg) error {
 	pause := firstPause
 	for {
@@ -72,13 +72,13 @@ func (c *connection) store(ctx context.Context, msg *client.Msg) error {
 	}
 }
 
-// NATS's numbers of errors after which a message is offered again.
+// NATS error codes after which a publish is retried.
 const (
 	storeFull jetstream.ErrorCode = 10077 // a stream that is full and discards new messages
-	inProcess jetstream.ErrorCode = 10158 // an earlier attempt with the same ID is not stored by most servers yet
+	inProcess jetstream.ErrorCode = 10158 // an earlier attempt with the same ID has not reached a quorum yet
 )
 
-// temporary reports whether the same message may be stored if it is offered again.
+// temporary reports whether retrying the publish may succeed.
 func temporary(err error) bool {
 	var api *jetstream.APIError
 	if errors.As(err, &api) {
@@ -88,7 +88,7 @@ func temporary(err error) bool {
 		client.ErrReconnectBufExceeded, jetstream.ErrNoStreamResponse)
 }
 
-// ErrLost is why a request had no answer whose server can't be reached any more. The connection is made anew once it can.
+// ErrLost means that a request got no reply because the server became unreachable. The client reconnects when it can.
 var ErrLost = errors.New("the connection to the server is lost")
 
 func (c *connection) Request(ctx context.Context, e transport.Envelope) ([]byte, error) {

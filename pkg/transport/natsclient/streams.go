@@ -10,14 +10,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// duplicates is how long a queue remembers IDs, in memory: a few attempts to publish. It only spares work; nothing relies on it.
+// duplicates is a queue's in-memory deduplication window, long enough for a few publish attempts. It is only an
+// optimisation.
 const duplicates = 30 * time.Second
 
 // consumer is the name of the one durable consumer of a queue, which all its subscribers share.
 const consumer = "drey"
 
-// Prepare makes the streams, consumers and object stores that are not there, and gives those that are the limits. Copies is
-// how many servers of a cluster keep each: 1 for a single server. Coordinators call it; workers need not be allowed to.
+// Prepare creates missing streams, consumers and object stores, and applies the limits to existing ones. copies is the
+// replication factor, 1 for a single server. Only coordinators need permission to call it.
 func Prepare(ctx context.Context, cfg Config, limits transport.Limits, copies int) error {
 	if err := limits.Validate(); err != nil {
 		return err
@@ -67,9 +68,9 @@ func consumerConfig(limits transport.Limits) jetstream.ConsumerConfig {
 	}
 }
 
-// Reclaim implements transport.Reclaimer: the server forgets who has which messages with the consumer, and a new one gets all that are stored.
+// Reclaim implements transport.Reclaimer by recreating the consumer, which redelivers all stored messages.
 func (c *connection) Reclaim(ctx context.Context, channel transport.Channel) error {
-	cfg := consumerConfig(transport.DefaultLimits()) // where somebody has removed the consumer, and died before there was another
+	cfg := consumerConfig(transport.DefaultLimits()) // in case someone deleted the consumer and died before recreating it
 	err := insist(ctx, func(ctx context.Context) error {
 		old, err := c.js.Consumer(ctx, stream(channel), consumer)
 		if err == nil {
@@ -94,8 +95,7 @@ func (c *connection) Reclaim(ctx context.Context, channel transport.Channel) err
 	return nil
 }
 
-// insist repeats f, each time for a while, as long as servers of a cluster have not agreed on who of them leads: until then they
-// do not answer.
+// insist retries f, with a timeout per attempt. Servers do not reply while they are electing a leader.
 func insist(ctx context.Context, f func(context.Context) error) error {
 	pause := firstPause
 	for {

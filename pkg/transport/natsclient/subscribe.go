@@ -13,21 +13,21 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// ahead is how many messages of a queue a subscription fetches before they are asked for.
+// ahead is the number of queue messages that a subscription prefetches.
 const ahead = 32
 
-// heartbeat is how often the server says that a request for messages is in its hands. After two without, Next asks again:
-// the server may have been away, and the client omits a request if the one before is still being written when it would
-// be due.
+// heartbeat is the interval at which the server confirms a pending pull request. After two missed heartbeats Next pulls
+// again: the server may have been down, and the client skips a pull that falls due while the previous one is being
+// written.
 const heartbeat = time.Second
 
-// requestLife is how long a request for messages holds before it is made anew.
+// requestLife is the expiry of a pull request, after which it is reissued.
 const requestLife = 30 * time.Second
 
-// farewell bounds what closing a subscription waits for the server.
+// farewell limits how long closing a subscription waits for the server.
 const farewell = time.Second
 
-// servers is the group of those that serve requests, of whom one gets each.
+// servers is the queue group of a service: each request goes to one member.
 const servers = "drey"
 
 func (c *connection) Subscribe(ctx context.Context, f transport.Filter) (transport.Subscription, error) {
@@ -58,7 +58,7 @@ func (c *connection) Subscribe(ctx context.Context, f transport.Filter) (transpo
 	return s, nil
 }
 
-// listener is a subscription of what is not stored.
+// listener is a subscription to unstored messages.
 type listener struct {
 	c    *connection
 	sub  *client.Subscription
@@ -76,7 +76,7 @@ func (c *connection) listen(ctx context.Context, f transport.Filter) (*listener,
 		return nil, err
 	}
 	l := &listener{c: c, sub: sub, done: make(chan struct{})}
-	if err := flush(ctx, c.conn); err != nil { // from now on the server knows
+	if err := flush(ctx, c.conn); err != nil { // ensure that the server has registered it
 		return nil, errors.Join(err, l.Close())
 	}
 	return l, nil
@@ -93,7 +93,7 @@ func (l *listener) Next(ctx context.Context) (transport.Received, error) {
 	for {
 		msg, err := l.sub.NextMsgWithContext(ctx)
 		switch {
-		case errors.Is(err, client.ErrSlowConsumer): // some were lost, which broadcasts may be
+		case errors.Is(err, client.ErrSlowConsumer): // messages were dropped, which is allowed for broadcasts
 			continue
 		case errors.Is(err, client.ErrBadSubscription), errors.Is(err, client.ErrConnectionClosed):
 			return nil, errClosed("next")
@@ -115,13 +115,13 @@ func (l *listener) Close() error {
 			err = nil
 		}
 		if err == nil && l.c.conn.IsConnected() {
-			_ = flush(context.Background(), l.c.conn) // so that no request comes here any more; a server that is away sends none
+			_ = flush(context.Background(), l.c.conn) // so that no more requests are routed here; an unreachable server sends none
 		}
 	})
 	return err
 }
 
-// envelope makes an envelope of a message, unless its subject is none that this version has.
+// envelope wraps a message in an Envelope. It returns false for a subject unknown to this version.
 func envelope(subject string, payload []byte) (transport.Envelope, bool) {
 	s, err := transport.ParseSubject(subject)
 	return transport.Envelope{Subject: s, Payload: payload}, err == nil
@@ -144,7 +144,7 @@ func (r *request) Reply(ctx context.Context, payload []byte) error {
 	if r.envelope.Subject.Channel.Delivery() != transport.Service || r.msg.Reply == "" {
 		return errNoRequest(r.envelope.Subject)
 	}
-	if !strings.HasPrefix(r.msg.Reply, inboxes) { // who asks must not choose where this party publishes
+	if !strings.HasPrefix(r.msg.Reply, inboxes) { // the requester must not choose where this party publishes
 		return errNoRequest(r.envelope.Subject)
 	}
 	if len(payload) > transport.MaxMessage {
@@ -165,12 +165,12 @@ type reader struct {
 	c        *connection
 	messages jetstream.MessagesContext
 	queue    bool          // messages are to be acknowledged
-	turn     chan struct{} // holds one token, for the one who waits for a message
+	turn     chan struct{} // semaphore: one goroutine at a time waits for a message
 	once     sync.Once
 
 	mu     sync.Mutex // guards the fields below
 	closed bool
-	held   map[*stored]bool // delivered and neither acknowledged nor given back
+	held   map[*stored]bool // delivered and neither acknowledged nor returned
 	left   int              // messages of a history after the last one that was delivered
 }
 
@@ -233,7 +233,7 @@ func (r *reader) Next(ctx context.Context) (transport.Received, error) {
 	for {
 		msg, err := r.messages.Next(jetstream.NextContext(ctx))
 		switch {
-		case errors.Is(err, jetstream.ErrNoHeartbeat): // the server is away; the client asks again
+		case errors.Is(err, jetstream.ErrNoHeartbeat): // the server is unreachable; the client pulls again
 			continue
 		case errors.Is(err, jetstream.ErrMsgIteratorClosed), errors.Is(err, client.ErrConnectionClosed):
 			return nil, errClosed("next")
@@ -241,7 +241,7 @@ func (r *reader) Next(ctx context.Context) (transport.Received, error) {
 			return nil, fault("next", err)
 		}
 		e, ok := envelope(msg.Subject(), msg.Data())
-		if !ok { // of another version, or no message of drey: it must not come again for ever
+		if !ok { // from another version or not from drey: prevent endless redelivery
 			if r.queue {
 				if err := msg.Term(); err != nil {
 					return nil, fault("next", err)
@@ -290,7 +290,7 @@ func (r *reader) Close() error {
 	return errors.Join(errs...)
 }
 
-// returnFetched gives back what was fetched ahead. If the server is away, it notices after AckWait.
+// returnFetched returns prefetched messages to the queue. An unreachable server redelivers them after AckWait.
 func (r *reader) returnFetched() error {
 	if !r.queue || !r.c.conn.IsConnected() {
 		r.messages.Stop()
@@ -311,7 +311,7 @@ func (r *reader) returnFetched() error {
 	if err := flush(context.Background(), r.c.conn); err != nil && transport.KindOf(fault("close", err)) != transport.Unavailable {
 		return fault("close", err)
 	}
-	return nil // if the server is away, it notices after AckWait
+	return nil // an unreachable server redelivers after AckWait
 }
 
 // stored is a message of a stream.

@@ -15,7 +15,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// about is what a server has about an object: the last message on a subject of its own.
+// about is an object's metadata: the last message on its metadata subject.
 type about struct {
 	jetstream.ObjectInfo
 	subject  string
@@ -23,20 +23,21 @@ type about struct {
 	time     time.Time
 }
 
-// write publishes what is said of an object, unless somebody else did since it was read: then the object may be gone, or another one.
+// write publishes an object's metadata by compare-and-swap. It fails if the metadata changed since it was read, because
+// the object may have been deleted or replaced.
 func (o *objects) write(ctx context.Context, a *about) error {
 	text, err := json.Marshal(a.ObjectInfo)
 	if err != nil {
 		return err
 	}
 	msg := client.NewMsg(a.subject)
-	msg.Header.Set(jetstream.MsgRollup, jetstream.MsgRollupSubject) // the one before goes
+	msg.Header.Set(jetstream.MsgRollup, jetstream.MsgRollupSubject) // replace the previous message
 	msg.Data = text
 	_, err = o.c.js.PublishMsg(ctx, msg, jetstream.WithExpectLastSequencePerSubject(a.sequence))
 	return err
 }
 
-// renew has an object count as put just now; false says that it has to be put.
+// renew refreshes an object's put time. If it returns false, the object must be put again.
 func (o *objects) renew(ctx context.Context, a *about) bool {
 	ctx, release := o.c.refusable(ctx, a.subject)
 	defer release()
@@ -52,7 +53,7 @@ func (c *connection) Idle(ctx context.Context, b transport.Bucket, before time.T
 	if err != nil {
 		return nil, fault("look for idle objects", err)
 	}
-	parts, err := o.parted(ctx, stream) // before what there is about them: who is putting an object says it last
+	parts, err := o.parted(ctx, stream) // list parts before metadata, which a Put writes last
 	if err != nil {
 		return nil, fault("look for idle objects", err)
 	}
@@ -92,7 +93,7 @@ func (o *objects) parted(ctx context.Context, stream jetstream.Stream) (map[stri
 	return out, nil
 }
 
-// dropParts removes parts that belong to no object: whoever put them went away before the last.
+// dropParts removes the orphaned parts of interrupted uploads.
 func (o *objects) dropParts(ctx context.Context, stream jetstream.Stream, parts map[string]string, before time.Time) error {
 	for _, subject := range parts {
 		last, err := stream.GetLastMsgForSubject(ctx, subject)
@@ -109,7 +110,7 @@ func (o *objects) dropParts(ctx context.Context, stream jetstream.Stream, parts 
 	return nil
 }
 
-// all returns what the server has about objects, also about those that were removed.
+// all returns the metadata of all objects, including deleted ones.
 func (o *objects) all(ctx context.Context, stream jetstream.Stream) (out []*about, err error) {
 	consumer, err := stream.OrderedConsumer(ctx, jetstream.OrderedConsumerConfig{
 		FilterSubjects: []string{"$O." + o.bucket.String() + ".M.>"}, DeliverPolicy: jetstream.DeliverLastPerSubjectPolicy,
@@ -168,13 +169,13 @@ func (c *connection) Drop(ctx context.Context, b transport.Bucket, name transpor
 	return fault("drop", err)
 }
 
-// overtaken reports whether a server refused what it would have taken before another message came; with others it has another code for that.
+// overtaken reports whether a compare-and-swap publish lost a race. Clustered servers use a second error code for this.
 func overtaken(err error) bool {
 	var api *jetstream.APIError
 	return errors.As(err, &api) && (api.ErrorCode == jetstream.JSErrCodeStreamWrongLastSequence || api.ErrorCode == jetstream.JSErrCodeStreamWrongLastSequenceConstant)
 }
 
-// subjectAbout returns where the server has what it says of an object.
+// subjectAbout returns the subject of an object's metadata.
 func (o *objects) subjectAbout(name transport.Digest) string {
 	return "$O." + o.bucket.String() + ".M." + base64.URLEncoding.EncodeToString([]byte(name.String()))
 }

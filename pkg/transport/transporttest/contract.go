@@ -1,4 +1,4 @@
-// Package transporttest is the contract of transport.Transport as a test, which every transport passes.
+// Package transporttest is the conformance test suite for implementations of transport.Transport.
 package transporttest
 
 import (
@@ -14,26 +14,26 @@ import (
 // Connect returns a new connection to one bus, closed at the end of the test.
 type Connect func(t *testing.T) transport.Transport
 
-// Open makes a bus of its own for a test.
+// Open creates a fresh bus for a test.
 type Open func(t *testing.T, limits transport.Limits) Connect
 
-// patience is how long a test waits for what must happen: it says that something hangs, not how fast it is.
+// patience is how long a test waits for an expected event. It detects hangs and does not measure speed.
 const patience = 20 * time.Second
 
-// moment is how long a test looks for what must not happen. A transport that is right passes however long it is.
+// moment is how long a test watches for a forbidden event. A correct transport passes with any value.
 const moment = 40 * time.Millisecond
 
-// hour is an AckWait that no test lives to see.
+// hour is an AckWait that never expires during a test.
 const hour = time.Hour
 
-// Limits are those of tests that say nothing about them.
+// Limits returns the default limits for tests.
 func Limits() transport.Limits {
 	l := transport.DefaultLimits()
 	l.AckWait = hour
 	return l
 }
 
-// Run checks that a transport without faults keeps the contract.
+// Run checks that a fault-free transport satisfies the contract.
 func Run(t *testing.T, open Open) {
 	for _, c := range []struct {
 		name string

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// RunWithFaults checks what a transport keeps whatever goes wrong, for whoever repeats what was Unavailable.
+// RunWithFaults checks the guarantees that hold under faults, given that callers retry on Unavailable.
 func RunWithFaults(t *testing.T, open Open) {
 	t.Run("queue/each at least once", func(t *testing.T) { atLeastOnce(t, open) })
 	t.Run("service/until there is a reply", func(t *testing.T) { untilReply(t, open) })
@@ -17,7 +17,7 @@ func RunWithFaults(t *testing.T, open Open) {
 	t.Run("invalid/messages", func(t *testing.T) { invalidMessages(t, open) })
 }
 
-// insist repeats what is Unavailable.
+// insist retries what while it fails with Unavailable.
 func insist(t *testing.T, what func() error) {
 	t.Helper()
 	for {

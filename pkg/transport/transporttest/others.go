@@ -48,7 +48,7 @@ func fromTheStart(t *testing.T, open Open) {
 	nothing(t, ofA)
 }
 
-// purged: of a run that is purged no stored message comes, and others do.
+// purged checks that purging a run removes its stored messages and no others.
 func purged(t *testing.T, open Open) {
 	connect := open(t, Limits())
 	c := connect(t)
@@ -175,7 +175,7 @@ func oneOfSeveral(t *testing.T, open Open) {
 	}
 }
 
-// ofEachParty: of a service that is addressed each party gets its own requests, and nobody those of one that is not there.
+// ofEachParty checks that an addressed service routes each request only to its addressee, even an absent one.
 func ofEachParty(t *testing.T, open Open) {
 	connect := open(t, Limits())
 	c := connect(t)
@@ -218,7 +218,7 @@ func noReply(t *testing.T, open Open) {
 			t.Error(err)
 		}
 		taken <- r
-		cancel() // the one who asks has no more time
+		cancel() // the requester gives up
 	}()
 	_, err := c.Request(ctx, request("lease", ""))
 	want(t, transport.Unavailable, err)
@@ -283,7 +283,7 @@ func objects(t *testing.T, open Open) {
 	want(t, transport.NotFound, err)
 }
 
-// idleObjects: an object is idle from when it was put last, and one that is put again just before it is dropped stays.
+// idleObjects checks that idle time counts from the last Put, and that a Put just before Drop keeps the object.
 func idleObjects(t *testing.T, open Open) {
 	c := open(t, Limits())(t)
 	in := c.Objects(transport.Inputs)
@@ -395,5 +395,5 @@ func closed(t *testing.T, open Open) {
 	want(t, transport.Unavailable, err)
 	_, err = c.Subscribe(within(t), transport.Filter{Channel: transport.Draws})
 	want(t, transport.Unavailable, err)
-	publish(t, connect(t), 2) // others go on
+	publish(t, connect(t), 2) // other connections still work
 }

@@ -63,7 +63,7 @@ func redelivered(t *testing.T, open Open) {
 	connect := open(t, limits)
 	publish(t, connect(t), 1)
 	crashed, other := draws(t, connect(t)), connect(t)
-	lost := expect(t, crashed, 1) // by a consumer that is never heard of again
+	lost := expect(t, crashed, 1) // by a consumer that then crashes
 	again := expect(t, draws(t, other), 1)
 	acknowledge(t, again...)
 	acknowledge(t, lost...) // late, and harmless
@@ -122,7 +122,8 @@ func connectionGivesBack(t *testing.T, open Open) {
 	acknowledge(t, expect(t, draws(t, connect(t)), 1)...)
 }
 
-// reclaimed: what somebody has who is never heard of again comes at once to who reclaims it, and no acknowledgement of his does harm.
+// reclaimed checks that Reclaim redelivers a dead consumer's messages at once, and that its late acknowledgements are
+// harmless.
 func reclaimed(t *testing.T, open Open) {
 	connect := open(t, Limits())
 	publisher, other := connect(t), connect(t)
@@ -134,7 +135,7 @@ func reclaimed(t *testing.T, open Open) {
 	s := draws(t, other)
 	all := expect(t, s, 1, 2, 3)
 	acknowledge(t, all[0])
-	_ = lost[1].Ack(within(t)) // it counts or not
+	_ = lost[1].Ack(within(t)) // may or may not take effect
 	acknowledge(t, all[1:]...)
 	publish(t, publisher, 4)
 	acknowledge(t, expect(t, s, 4)...)
@@ -156,7 +157,7 @@ func pendingBounded(t *testing.T, open Open) {
 	takeFromEither(t, a, b)
 }
 
-// takeFromEither returns the next message of two subscriptions of a queue, of which it is not known which gets it.
+// takeFromEither returns the next message from whichever subscription to a queue receives it.
 func takeFromEither(t *testing.T, subscriptions ...transport.Subscription) transport.Received {
 	t.Helper()
 	for range patience / moment {
@@ -188,7 +189,7 @@ func fullByBytes(t *testing.T, open Open) {
 	limits.QueueBytes = 2 * transport.MaxMessage
 	connect := open(t, limits)
 	publisher, s := connect(t), draws(t, connect(t))
-	big := func(n int) transport.Envelope { // with an ID: an attempt that was given up may still arrive
+	big := func(n int) transport.Envelope { // with an ID, since an abandoned attempt may still arrive
 		e := message(n)
 		e.Payload = make([]byte, transport.MaxMessage*3/4)
 		return e
@@ -217,7 +218,7 @@ func sameID(t *testing.T, open Open) {
 	publish(t, publisher, 1, 1)
 	acknowledge(t, expect(t, s, 1)...)
 	again := message(1)
-	again.ID = "" // what no filter may drop
+	again.ID = "" // bypass deduplication
 	must(t, publisher.Publish(within(t), again))
 	acknowledge(t, expect(t, s, 1)...)
 }
