@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// Array is the draws of one site or statistic: chains × draws × the site's shape, read from disk when it is asked for.
-// Its draws are the common prefix of the chains. It is valid until its Reader is closed.
+// Array holds the draws of one site or statistic, with shape chains × draws × the site's shape, and reads them from
+// disk on demand. It covers the chains' common prefix and is valid until its Reader is closed.
 type Array struct {
 	r     *Reader
 	phase Phase
@@ -16,8 +16,8 @@ type Array struct {
 	col   int
 	shape []int // chains, draws, then the site's
 
-	renamed bool   // another column of an export has the site's name
-	names   Naming // of an export's columns
+	renamed bool   // the site's name collides with another export column
+	names   Naming // naming of export columns
 
 	err error // guarded by r.mu
 }
@@ -57,7 +57,7 @@ func (r *Reader) array(site Site, col int, phase Phase) *Array {
 // Shape returns the number of chains, of draws, and the site's shape.
 func (a *Array) Shape() []int { return slices.Clone(a.shape) }
 
-// Site returns the description of the site; of a statistic it has no kind.
+// Site returns the site's description. A statistic has no Kind.
 func (a *Array) Site() Site { return a.site }
 
 // At returns one element as a float64 (Bool is 0 or 1, 64-bit integers round), given its chain, draw and position in
@@ -105,14 +105,14 @@ func (a *Array) Err() error {
 	return a.err
 }
 
-// Element returns all draws of one element, by its flat row-major position in the site: a slice a chain. Chains lie one after
-// another in memory.
+// Element returns all draws of one element as [chain][draw], given its flat row-major index in the site. The chains are
+// contiguous in memory.
 func (a *Array) Element(element int) ([][]float64, error) {
 	return a.First(context.Background(), element, a.shape[1])
 }
 
-// First returns the first draws of each chain, of one element, as Element does. It reads no others, and ends with an error when ctx does.
-// It panics if there are fewer.
+// First is like Element but reads only the first draws of each chain, and fails if ctx is cancelled. It panics if there
+// are fewer draws.
 func (a *Array) First(ctx context.Context, element, draws int) ([][]float64, error) {
 	a.check(element)
 	if draws < 0 || draws > a.shape[1] {
@@ -125,8 +125,8 @@ func (a *Array) First(ctx context.Context, element, draws int) ([][]float64, err
 	return out[0], nil
 }
 
-// Bits appends to dst the draws of one element in one chain as bit patterns in the low bits of a word (I32
-// sign-extended, Bool 0 or 1), for what a float64 would round.
+// Bits appends to dst the draws of one element in one chain, for values that a float64 would round. Each is a bit
+// pattern in the low bits of a word (I32 sign-extended, Bool 0 or 1).
 func (a *Array) Bits(dst []uint64, chain, element int) ([]uint64, error) {
 	err := a.each(chain, element, func(bits uint64) { dst = append(dst, bits) })
 	return dst, err
@@ -150,7 +150,7 @@ func (a *Array) Draw(dst []float64, chain, draw int) error {
 				if s, err = a.r.strip(b, a.col, i, false); err != nil {
 					return err
 				}
-			} else { // in a segment the elements of a row are together
+			} else { // segments store a row's elements contiguously
 				s.at = i
 			}
 			dst[i] = s.float(s.index(row))

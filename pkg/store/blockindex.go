@@ -12,7 +12,7 @@ import (
 	"slices"
 )
 
-// blockRecord is what an index file says of a block, and where its draws and its state are.
+// blockRecord is a block's index entry, with the locations of its draws and state.
 type blockRecord struct {
 	pack     uint32
 	index    uint64
@@ -22,27 +22,27 @@ type blockRecord struct {
 	chains   int
 	phase    Phase
 	first    int64
-	draws    int // of each chain
+	draws    int // per chain
 	counts   blockCounts
-	kept     bool // its draws are stored: in the segment of the index file's number, or in tables
+	kept     bool // its draws are stored, in the segment numbered like its index file or in tables
 	cut      bool // Block.Cut
-	gathered bool // it is in the catalog: its draws are in tables, its state in a file of states
+	gathered bool // it is in the catalog, with its draws in tables and its state in a states file
 
-	file     int   // number of the index file, or of the file of states
-	row      int   // the first of the segment, if kept there
+	file     int   // number of the index file or the states file
+	row      int   // its first row in the segment, if stored there
 	state    int64 // offset of the state in that file
 	stateLen int
 	stateSum uint32 // CRC-32C
 }
 
-// blockCounts are a block's counts, over its chains.
+// blockCounts are a block's totals over its chains.
 type blockCounts struct {
 	Leapfrogs   uint64
 	Divergences uint32
 }
 
-// An index file, little-endian: magic, format, run ID (16 bytes), number of blocks; for each its header and state; last the
-// SHA-256 of all before it. The rows of the segment of the same number are those of the blocks that are kept, in order.
+// Index file layout, little-endian: magic, format, run ID (16 bytes), block count, each block's header and state, and
+// the SHA-256 of all preceding bytes. The segment with the same number holds the rows of the kept blocks, in order.
 const indexHead = frameHead + 4
 
 var indexFrame = frame{
@@ -64,7 +64,7 @@ type indexHeader struct {
 	StateLen         uint64
 }
 
-// Flags of a block: what blockRecord says under these names.
+// Block flags, for the blockRecord fields of the same names.
 const (
 	flagKept = 1 << iota
 	flagCut
@@ -75,7 +75,7 @@ var (
 	castagnoli       = crc32.MakeTable(crc32.Castagnoli)
 )
 
-// recordOf returns the record of a block, without its place.
+// recordOf returns a block's record, without its location.
 func recordOf(b *Block) blockRecord {
 	return blockRecord{
 		pack: b.Pack, index: b.Index, previous: b.Previous, digest: b.Digest, chain: b.Chain, chains: b.Chains, phase: b.Phase, first: b.First, draws: b.Draws,
@@ -83,7 +83,7 @@ func recordOf(b *Block) blockRecord {
 	}
 }
 
-// header returns a record as files have it.
+// header returns the record's on-disk form.
 func (r *blockRecord) header() indexHeader {
 	h := indexHeader{
 		Pack: r.pack, Index: r.index, Previous: r.previous, Digest: r.digest, Chain: uint32(r.chain), Chains: uint32(r.chains),
@@ -98,10 +98,10 @@ func (r *blockRecord) header() indexHeader {
 	return h
 }
 
-// sound reports whether a header can be a block's.
+// sound reports whether the header is plausible.
 func (h *indexHeader) sound() bool { return h.Phase < phases && h.Chains > 0 && h.First >= 0 }
 
-// record returns the record of a header, without its place.
+// record converts a header to a record, without its location.
 func (h *indexHeader) record() blockRecord {
 	return blockRecord{
 		pack: h.Pack, index: h.Index, previous: h.Previous, digest: h.Digest, chain: int(h.Chain), chains: int(h.Chains), phase: Phase(h.Phase),
@@ -109,7 +109,7 @@ func (h *indexHeader) record() blockRecord {
 	}
 }
 
-// encodeIndex returns the index file of blocks and their records, in that file's number.
+// encodeIndex encodes blocks as the index file with the given number, and returns their records.
 func encodeIndex(runID string, file int, blocks []Block) ([]byte, []blockRecord, error) {
 	out, err := indexFrame.begin(runID)
 	if err != nil {
@@ -127,7 +127,7 @@ func encodeIndex(runID string, file int, blocks []Block) ([]byte, []blockRecord,
 	return seal(out), records, err
 }
 
-// appendTo appends what an index file has of a block, whose state is given.
+// appendTo appends the block's header and state to an index file.
 func (r *blockRecord) appendTo(out, state []byte) ([]byte, error) {
 	h := r.header()
 	out, err := binary.Append(out, binary.LittleEndian, &h)
@@ -143,7 +143,7 @@ func parseIndex(b []byte, runID string, file int) ([]blockRecord, error) {
 	return indexRecords(body, file)
 }
 
-// skimIndex is parseIndex without a look at the digest.
+// skimIndex is like parseIndex but does not verify the digest.
 func skimIndex(b []byte, runID string, file int) ([]blockRecord, error) {
 	body, err := indexFrame.trust(b, runID, indexHead-frameHead)
 	if err != nil {
@@ -152,7 +152,7 @@ func skimIndex(b []byte, runID string, file int) ([]blockRecord, error) {
 	return indexRecords(body, file)
 }
 
-// indexRecords returns the records of an index file without its digest.
+// indexRecords parses an index file whose digest has been stripped.
 func indexRecords(body []byte, file int) ([]blockRecord, error) {
 	count := binary.LittleEndian.Uint32(body[indexHead-4:])
 	at, row := indexHead, 0
@@ -183,9 +183,9 @@ func indexRecords(body []byte, file int) ([]blockRecord, error) {
 	return out, nil
 }
 
-// readIndexes calls f with the records of each index file of a run, in the order of their numbers. After a crash an index may be there
-// without its segment, whose blocks are as if they had not been written. One that goes away meanwhile is left out: a catalog has its blocks.
-// read returns the records of the file of a number.
+// readIndexes calls f with the records of each index file of a run, in numerical order; read loads file n. A crash may
+// leave an index without its segment, and such blocks are treated as unwritten. A file that disappears meanwhile is
+// skipped, since a catalog has its blocks.
 func readIndexes(dir string, read func(n int) ([]blockRecord, error), f func([]blockRecord)) error {
 	files, err := numbers(dir, indexName)
 	if err != nil {
@@ -211,7 +211,7 @@ func readIndexes(dir string, read func(n int) ([]blockRecord, error), f func([]b
 	return nil
 }
 
-// readIndex returns the records of the index file of a number.
+// readIndex returns the records of index file n.
 func readIndex(dir string, run *Run, n int) ([]blockRecord, error) {
 	return readIndexBy(parseIndex, dir, run, n)
 }
@@ -229,7 +229,7 @@ func readIndexBy(parse func(b []byte, runID string, file int) ([]blockRecord, er
 	return records, nil
 }
 
-// readState returns the state of a block, whose sum it has checked.
+// readState reads a block's state and verifies its checksum.
 func (r *blockRecord) readState(dir string) ([]byte, error) {
 	if r.gathered {
 		return r.stateIn(filepath.Join(dir, statesName(r.file)))
@@ -237,7 +237,7 @@ func (r *blockRecord) readState(dir string) ([]byte, error) {
 	return r.stateIn(filepath.Join(dir, indexName(r.file)))
 }
 
-// stateIn returns the state of a block from the file that it is in.
+// stateIn reads a block's state from the file at path.
 func (r *blockRecord) stateIn(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {

@@ -16,32 +16,31 @@ import (
 	"github.com/drey-sampler/drey/pkg/scalar"
 )
 
-// Block is draws of a pack: chains that follow one another, advanced together. Its identity is (Pack, Index); where several of one
-// identity are stored, the ledger says by digest which of them counts.
+// Block holds draws of a pack: consecutive chains that advance together. It is identified by (Pack, Index). If several
+// blocks with one identity are stored, the ledger selects one by digest.
 type Block struct {
 	Pack     uint32
 	Index    uint64
-	Previous [sha256.Size]byte // digest of the block before
+	Previous [sha256.Size]byte // digest of the previous block
 	Digest   [sha256.Size]byte
 	Chain    int   // the first chain
-	Chains   int   // how many follow one another
+	Chains   int   // number of consecutive chains
 	Phase    Phase // of its draws
 	First    int64 // number of the first draw, from 0 in each phase
-	Draws    int   // of each chain
+	Draws    int   // per chain
 	// Leapfrogs and Divergences are counts over the block's transitions.
 	Leapfrogs   uint64
 	Divergences uint32
 	// Columns are those of Schema.Columns, each [chain][draw][element], little-endian, Bool one byte, NaN canonical; nil where draws
 	// are not kept.
 	Columns [][]byte
-	State   []byte // to go on from, opaque here
-	// Cut says that the block was left unfinished: readers have it until the ledger has another in its place, and Unfinished has its
-	// State.
+	State   []byte // opaque state to resume from
+	// Cut marks a partial block. Readers see it until the ledger replaces it, and Unfinished returns its State.
 	Cut bool
 }
 
-// Count returns the counts over the first n draws of each chain: where all draws are kept from the statistics among Columns, else the
-// part of the block's counts that falls to them.
+// Count returns the totals over the first n draws of each chain. They are exact if Columns has the statistics of every
+// transition; otherwise the block's totals are prorated.
 func (b *Block) Count(n int, s *Schema, thin int) (leapfrogs, divergences int64) {
 	switch {
 	case n >= b.Draws:
@@ -61,9 +60,9 @@ func (b *Block) Count(n int, s *Schema, thin int) (leapfrogs, divergences int64)
 
 // Column describes a column of Block.Columns.
 type Column struct {
-	Name     string // a statistic's or a site's, as segments name it
+	Name     string // statistic or site, as named in segments
 	DType    DType
-	Elements int // of one draw
+	Elements int // per draw
 }
 
 // Columns returns the columns of a run's segments: the statistics, then the sites.
@@ -75,8 +74,8 @@ func (s *Schema) Columns() []Column {
 	return out
 }
 
-// BlockWriter stores the blocks of a run that a ledger puts in order. Blocks come in any order, more than once, and from several
-// lineages; Open reads those that the ledger names. Its methods may be called from several goroutines.
+// BlockWriter stores the blocks of a run with a ledger. Blocks may arrive in any order, repeatedly and from several
+// lineages; Open reads those that the ledger names. It is safe for concurrent use.
 type BlockWriter struct {
 	w *Writer
 
@@ -84,13 +83,13 @@ type BlockWriter struct {
 	next    int        // number of the next segment and index file
 	packs   [][]blockRecord
 	ledger  Ledger
-	durable bool // ledger is what its file says
+	durable bool // ledger matches its file
 	catalog *catalog
-	held    []uint64 // of Hold: blocks of each pack
+	held    []uint64 // set by Hold: blocks per pack
 	closed  bool
 }
 
-// CreateBlocks makes dir the directory of a new run of some packs, as Create does.
+// CreateBlocks is like Create for a run with a ledger and the given number of packs.
 func CreateBlocks(dir string, run Run, copies []Copy, packs int, overwrite bool, opts Options) (*BlockWriter, error) {
 	w, err := Create(dir, run, copies, overwrite, opts)
 	if err != nil {
@@ -103,8 +102,8 @@ func CreateBlocks(dir string, run Run, copies []Copy, packs int, overwrite bool,
 	return b, nil
 }
 
-// OpenBlocks opens the directory of a run to go on with it. A directory without a ledger that no blocks were stored in is taken
-// for one whose creation was cut off.
+// OpenBlocks opens a run directory to resume it. A directory with neither a ledger nor blocks is treated as one whose
+// creation was interrupted.
 func OpenBlocks(dir string, packs int, opts Options) (*BlockWriter, error) {
 	run, err := ReadRun(dir)
 	if err != nil {
@@ -174,7 +173,7 @@ func openBlocks(dir string, run *Run, packs int, opts Options) (*BlockWriter, er
 	return b, err
 }
 
-// retreat takes the blocks that were cut off out of the ledger that readers have.
+// retreat removes partial blocks from the ledger that was read from disk.
 func (b *BlockWriter) retreat() {
 	for i := range b.ledger.Heads {
 		h := &b.ledger.Heads[i]
@@ -189,8 +188,8 @@ func (b *BlockWriter) retreat() {
 	}
 }
 
-// Write makes blocks durable: one segment with the draws that are kept, then the index. After an error nothing counts as stored,
-// and the blocks can be written again.
+// Write makes blocks durable: one segment with the kept draws, then the index. After an error nothing counts as stored,
+// and the call can be retried.
 func (b *BlockWriter) Write(blocks []Block) error {
 	if len(blocks) == 0 {
 		return nil
@@ -234,7 +233,7 @@ func (b *BlockWriter) Write(blocks []Block) error {
 	return nil
 }
 
-// check refuses a block that does not fit the run.
+// check rejects a block that does not fit the run.
 func (b *BlockWriter) check(k *Block) error {
 	bad := func(format string, args ...any) error {
 		return fmt.Errorf("block %d of pack %d: %s", k.Index, k.Pack, fmt.Sprintf(format, args...))
@@ -263,29 +262,30 @@ func (b *BlockWriter) check(k *Block) error {
 	return nil
 }
 
-// Needs reports whether a block has to be written before the ledger is asked about it: not if it is durable, or if the ledger has
-// gone on from its place.
+// Needs reports whether a block must be written before it is offered to the ledger. It need not be if it is already
+// durable or the ledger has moved past its index.
 func (b *BlockWriter) Needs(pack uint32, index uint64, digest [sha256.Size]byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.record(pack, digest) == nil && index+1 >= b.ledger.Heads[pack].Blocks
 }
 
-// Has reports whether a block is durable that the ledger given to SetLedger does not have yet, or that is its last.
+// Has reports whether a block is durable. It knows of uncommitted blocks and the latest ones in the ledger given to
+// SetLedger, not of older ones.
 func (b *BlockWriter) Has(pack uint32, digest [sha256.Size]byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.record(pack, digest) != nil
 }
 
-// Ledger returns what SetLedger was told last, or what the directory had when it was opened.
+// Ledger returns the last ledger passed to SetLedger, or the one found when the directory was opened.
 func (b *BlockWriter) Ledger() Ledger {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return Ledger{b.ledger.Draws, slices.Clone(b.ledger.Heads)}
 }
 
-// State returns the state after a block: the last that a pack has committed, or one after it.
+// State returns the end state of a pack's last committed block or of a later one.
 func (b *BlockWriter) State(pack uint32, digest [sha256.Size]byte) ([]byte, error) {
 	for try := 0; ; try++ {
 		b.mu.Lock()
@@ -303,15 +303,15 @@ func (b *BlockWriter) State(pack uint32, digest [sha256.Size]byte) ([]byte, erro
 	}
 }
 
-// Lose forgets a block whose state can't be read: it is needed again, from whoever has it or makes it anew.
+// Lose forgets a block whose state is unreadable, so that it is fetched or recomputed.
 func (b *BlockWriter) Lose(pack uint32, digest [sha256.Size]byte) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.packs[pack] = slices.DeleteFunc(b.packs[pack], func(r blockRecord) bool { return r.digest == digest })
 }
 
-// Unfinished returns the state of the block that was cut off last after a pack's first index blocks, the last of which has a digest;
-// nil if there is none.
+// Unfinished returns the state of the latest partial block that follows a pack's first index blocks, the last of which
+// has digest previous. It returns nil if there is none.
 func (b *BlockWriter) Unfinished(pack uint32, index uint64, previous [sha256.Size]byte) ([]byte, error) {
 	b.mu.Lock()
 	r := b.cutAfter(pack, Head{index, previous})
@@ -324,7 +324,7 @@ func (b *BlockWriter) Unfinished(pack uint32, index uint64, previous [sha256.Siz
 	return own.readState(b.w.dir)
 }
 
-// cutAfter returns the record of the block that was cut off last after the end of a lineage, nil if there is none.
+// cutAfter returns the record of the latest partial block after head h, or nil.
 func (b *BlockWriter) cutAfter(pack uint32, h Head) *blockRecord {
 	for i := range slices.Backward(b.packs[pack]) {
 		if r := &b.packs[pack][i]; r.cut && r.index == h.Blocks && (h.Blocks == 0 || r.previous == h.Digest) {
@@ -346,8 +346,7 @@ func (b *BlockWriter) record(pack uint32, digest [sha256.Size]byte) *blockRecord
 	return nil
 }
 
-// SetLedger says what the ledger has, which only grows, and writes it down for readers. Where it can't be written they see what
-// it had before.
+// SetLedger records the ledger, which only grows, and saves it for readers. If saving fails, they see the previous one.
 func (b *BlockWriter) SetLedger(l Ledger) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -365,8 +364,8 @@ func (b *BlockWriter) SetLedger(l Ledger) error {
 	return b.saveLedger()
 }
 
-// forget drops the records of blocks that no chain goes on from any more: the last may be one that was cut off, which chains do not
-// go on from alone.
+// forget drops the records of blocks that no chain can resume from any more. It keeps the last two, because the last
+// may be a partial block, which is not sufficient by itself.
 func (b *BlockWriter) forget() {
 	for i := range b.packs {
 		done := b.ledger.Heads[i].Blocks
@@ -374,7 +373,7 @@ func (b *BlockWriter) forget() {
 	}
 }
 
-// saveLedger writes the ledger down, with the blocks after it that were cut off.
+// saveLedger writes the ledger file, including any partial block after each head.
 func (b *BlockWriter) saveLedger() error {
 	l := Ledger{b.ledger.Draws, slices.Clone(b.ledger.Heads)}
 	for i, h := range l.Heads {
@@ -395,7 +394,8 @@ func (b *BlockWriter) saveLedger() error {
 	return err
 }
 
-// Counts returns the totals over the draws that the ledger file has; where it is not written down yet, those that were noted last.
+// Counts returns the totals over the draws in the ledger file or, while Hold defers that file, the last recorded
+// totals.
 func (b *BlockWriter) Counts() (RunCounts, error) {
 	b.mu.Lock()
 	held := b.held != nil
@@ -411,7 +411,7 @@ func (b *BlockWriter) Counts() (RunCounts, error) {
 	return out, errors.Join(err, r.Close())
 }
 
-// Fresh reports whether no block was stored, or is in the ledger.
+// Fresh reports whether no block has been stored or committed.
 func (b *BlockWriter) Fresh() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

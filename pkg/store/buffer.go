@@ -2,7 +2,7 @@ package store
 
 // buffer collects the rows of one chain until they become a segment. Warmup rows come before sampling rows.
 type buffer struct {
-	cols     [][]byte // one a column, capacity rows each; nil until the first row
+	cols     [][]byte // one per column, capacity rows each; nil until the first row
 	capacity int
 	grown    bool          // beyond the chain's share
 	n        int           // rows held
@@ -19,7 +19,7 @@ func (b *buffer) reserve(cols []column, capacity int) {
 	}
 }
 
-// grow doubles the room.
+// grow doubles the capacity.
 func (b *buffer) grow(cols []column) {
 	b.capacity, b.grown = 2*b.capacity, true
 	for i := range cols {
@@ -41,7 +41,7 @@ func (b *buffer) push(cols []column, phase Phase, row [][]byte) {
 	b.next[phase]++
 }
 
-// batches appends the rows held to out, one batch a phase.
+// batches appends the buffered rows to out, one batch per phase.
 func (b *buffer) batches(out []rows, chain int, cols []column) []rows {
 	part := func(phase Phase, from, to int) {
 		if from == to {
@@ -59,7 +59,7 @@ func (b *buffer) batches(out []rows, chain int, cols []column) []rows {
 	return out
 }
 
-// empty forgets the rows held, which are durable now; a buffer that had grown gives its memory back.
+// empty discards the buffered rows, which are now durable. A buffer that has grown releases its memory.
 func (b *buffer) empty() {
 	if b.grown {
 		b.cols, b.grown = nil, false

@@ -11,37 +11,36 @@ import (
 	"slices"
 )
 
-// catalog says what of a run's blocks was put together, and where it is: their draws in tables, their states in other files. What it
-// names never changes; a new catalog takes the place of an old one, and what only the old one named is removed then.
+// catalog lists a run's consolidated blocks and their locations: draws in tables, states in states files. These files
+// are immutable. When a new catalog replaces an old one, files that it no longer names are deleted.
 type catalog struct {
-	Generation uint64 `json:"generation"` // 1 of the first one
-	Segments   int    `json:"segments"`   // numbers below it were given to segments, and are to none again: an old reader may still ask for them
-	Files      int    `json:"files"`      // numbers below it were given to tables and files of states
+	Generation uint64 `json:"generation"` // from 1
+	Segments   int    `json:"segments"`   // lower segment numbers are never reused: an old reader may still ask for them
+	Files      int    `json:"files"`      // next number for a table or a states file
 	Parts      []part `json:"parts"`
-	Beyond     part   `json:"beyond"` // draws that did not count when it was written: what last blocks have beyond those asked for
+	Beyond     part   `json:"beyond"` // surplus draws: those that the last blocks had beyond the target at the time
 
-	blocks []blockRecord // of each pack its first, in order; their file is that of their states
+	blocks []blockRecord // each pack's leading blocks, in order; their file field is the states file
 }
 
-// part is what was put together at once. The rows of its tables, one after another, are its runs', one after another: of each chain of
-// a run its draws.
+// part is the output of one consolidation. Its tables, concatenated, hold its runs in order, each chain by chain.
 type part struct {
-	States int         `json:"states"` // number of the file of the states after its blocks
-	Bytes  int64       `json:"bytes"`  // of its draws, as they are in memory
+	States int         `json:"states"` // number of the file with its blocks' end states
+	Bytes  int64       `json:"bytes"`  // in-memory size of its draws
 	Runs   []partRun   `json:"runs"`
 	Tables []partTable `json:"tables"`
 }
 
-// partRun is draws of chains that follow one another.
+// partRun is a range of draws of consecutive chains.
 type partRun struct {
 	Chain  int   `json:"chain"` // the first
 	Chains int   `json:"chains"`
 	Phase  Phase `json:"phase"`
 	First  int64 `json:"first"`
-	Draws  int   `json:"draws"` // of each chain
+	Draws  int   `json:"draws"` // per chain
 }
 
-// partTable is a table: its number, and the rows of each of its row groups.
+// partTable gives a table's number and the row count of each row group.
 type partTable struct {
 	Number int   `json:"number"`
 	Groups []int `json:"groups"`
@@ -50,8 +49,8 @@ type partTable struct {
 	Digests [][]byte `json:"digests,omitempty"`
 }
 
-// The catalog file, little-endian: magic, format, run ID (16 bytes); length and JSON of what is said above; number of blocks; of each
-// the header that an index has and where its state is; last the SHA-256 of all before it.
+// Catalog file layout, little-endian: magic, format, run ID (16 bytes), the length and JSON of the catalog, block
+// count, each block's index header and state location, and the SHA-256 of all preceding bytes.
 var catalogFrame = frame{
 	magic: "drey-cat", format: 1, name: "catalog",
 	damaged: errors.New("the catalog is damaged (its digest does not match): restore it from a copy"),

@@ -10,7 +10,7 @@ import (
 type PriorCheck struct {
 	Checked   bool            `json:"checked"`
 	Reason    string          `json:"reason,omitempty"` // why the check was not made
-	Draws     int             `json:"draws"`            // that each chain had then
+	Draws     int             `json:"draws"`            // per chain, at the time of the check
 	Priors    []string        `json:"priors"`           // the sites whose priors were checked
 	Conflicts []PriorConflict `json:"conflicts"`        // at most one for each site, the strongest first
 }
@@ -39,7 +39,7 @@ type DroppedRows struct {
 	Columns []string `json:"columns"` // in which values are missing
 }
 
-// CurrentPriorCheck returns the run's PriorCheck if it was made with so many draws in each chain, else nil.
+// CurrentPriorCheck returns the run's PriorCheck if it was made with the given number of draws per chain, else nil.
 func (r *Run) CurrentPriorCheck(draws int) *PriorCheck {
 	if r.PriorCheck == nil || r.PriorCheck.Draws != draws {
 		return nil

@@ -21,9 +21,9 @@ const (
 type column struct {
 	name  string // in the Arrow schema
 	dtype scalar.Type
-	width int  // elements a row
+	width int  // elements per row
 	bytes int  // of the column's part of a row passed to Append
-	plain bool // no list around it
+	plain bool // not wrapped in a list
 }
 
 // columns returns the columns after chain, draw and phase.

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// Compact writes the draws of a run to dir, a new directory that stands for itself: a finished run's, in segments of many draws,
-// without what a ledger does not name, with the copies of its inputs and nothing to go on from. It returns the names of its files, that
-// of run.json last: written in this order to another place they are no run until they are all there.
+// Compact writes a self-contained copy of a finished run to the new directory dir. The copy has large segments and the
+// run's inputs, but no uncommitted draws and no state to resume from. Compact returns the file names with run.json
+// last, so a copy made in that order is not recognised as a run until it is complete.
 func (r *Reader) Compact(dir string, opts Options) (names []string, err error) {
 	c := compaction{r: r, run: *r.run, phases: []Phase{Warmup, Sampling}}
 	for col := range r.cols {
@@ -20,16 +20,16 @@ func (r *Reader) Compact(dir string, opts Options) (names []string, err error) {
 	return c.write(dir, opts)
 }
 
-// Excerpt is what is wanted of a run.
+// Excerpt selects part of a run.
 type Excerpt struct {
-	Phases []Phase  // whose draws are wanted
-	Sites  []string // by their names or those of elements; nil: all but auxiliary ones
-	Stats  bool     // the sample statistics too
-	Inputs bool     // the copies of inputs too
+	Phases []Phase  // phases whose draws to include
+	Sites  []string // site or element names; nil means all non-auxiliary sites
+	Stats  bool     // include sample statistics
+	Inputs bool     // include the copies of inputs
 }
 
-// Extract does what Compact does with a part of a run. It leaves all draws out, and describes all sites, where no phase is wanted, or where the run has no
-// site of a name: who reads that finds out what it has.
+// Extract is like Compact for part of a run. If e selects no phase or names an unknown site, it writes no draws but
+// describes all sites, so that the caller can see what is available.
 func (r *Reader) Extract(dir string, e Excerpt, opts Options) ([]string, error) {
 	c := compaction{r: r, run: *r.run}
 	if !e.Inputs {
@@ -56,7 +56,7 @@ func (r *Reader) Extract(dir string, e Excerpt, opts Options) ([]string, error) 
 	return c.write(dir, opts)
 }
 
-// named returns the names of the sites, in the schema's order, that some names are of, or of elements of them; false if one is of none.
+// named resolves site or element names to site names in schema order. known is false if any name is unknown.
 func (s *Schema) named(names []string) (sites []string, known bool) {
 	found := map[string]bool{}
 	for _, site := range s.Sites {
@@ -72,12 +72,12 @@ func (s *Schema) named(names []string) (sites []string, known bool) {
 // compaction is a run being written to another directory.
 type compaction struct {
 	r       *Reader
-	run     Run // as it is described there
+	run     Run // the description written to the copy
 	phases  []Phase
 	cols    []int // of r, in the order of the new schema
 	w       *Writer
 	batches []rows
-	held    int // bytes of them
+	held    int // their size in bytes
 }
 
 // write writes the directory, and returns the names of its files.
@@ -113,7 +113,7 @@ func (c *compaction) write(dir string, opts Options) (names []string, err error)
 	return append(names, runFile), nil
 }
 
-// add takes the draws of a chain that all chains have.
+// add appends a chain's draws, up to the common prefix.
 func (c *compaction) add(chain int, phase Phase) error {
 	c.r.mu.Lock()
 	defer c.r.mu.Unlock()

@@ -8,13 +8,13 @@ import (
 	"io"
 )
 
-// mostPlain is the length of a description up to which it travels as JSON, which clusters of all versions read.
+// mostPlain is the largest description sent as plain JSON, which clusters of every version can read.
 const mostPlain = 256 << 10
 
-// mostUnpacked bounds what a packed description may become.
+// mostUnpacked limits a description's decompressed size.
 const mostUnpacked = 256 << 20
 
-// Description returns a run's description as it travels to a cluster: JSON, packed where names of very many groups make it long.
+// Description encodes the run for submission to a cluster: JSON, gzipped if it is long, as with very many group names.
 func (r *Run) Description() ([]byte, error) {
 	text, err := json.Marshal(r)
 	if err != nil || len(text) <= mostPlain {

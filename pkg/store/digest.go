@@ -5,9 +5,9 @@ import (
 	"encoding/hex"
 )
 
-// Digest returns the SHA-256 over the raw little-endian values of the common prefix of a phase: for each site in the
-// schema's order, for each chain, its draws (Bool one byte an element, NaN canonical); then the statistics likewise.
-// Runs with the same draws have the same digest, however they are cut into segments.
+// Digest returns the SHA-256 of the raw little-endian values in a phase's common prefix: by site in schema order, then
+// by chain, then by draw (one byte per Bool, NaN canonical), followed by the statistics likewise. It does not depend on
+// how the draws are split into segments.
 func (r *Reader) Digest(phase Phase) (string, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -17,11 +17,11 @@ import (
 const (
 	runFile        = "run.json"
 	lockFile       = ".drey-lock"
-	checkpointFile = "checkpoint" // of runs of earlier versions, which nobody reads
+	checkpointFile = "checkpoint" // written by earlier versions; never read
 	ledgerFile     = "ledger"
-	logFile        = "coordinator.log"      // of a run's own coordinator
-	snapshotFile   = "coordinator.snapshot" // likewise
-	OutcomeFile    = "outcome"              // what it keeps beside its log
+	logFile        = "coordinator.log"      // log of a single-machine run's coordinator
+	snapshotFile   = "coordinator.snapshot" // its snapshot
+	OutcomeFile    = "outcome"              // data that it stores beside its log
 	catalogFile    = "catalog"
 	segmentPrefix  = "segment-"
 	segmentSuffix  = ".arrow"
@@ -32,13 +32,13 @@ const (
 	tableSuffix    = ".parquet"
 
 	DataFile              = "data.arrow"               // the data columns
-	DataFilesFile         = "data-files.json"          // which files have the data, where these are too many for a copy
+	DataFilesFile         = "data-files.json"          // references to the data files, if the data are too large to copy
 	ProgramFile           = "model.drey"               // the program file of a model that was written elsewhere
-	ModelText             = "model-text."              // and the extension of its language: another text that a model was read from
+	ModelText             = "model-text."              // prefix, plus the language's extension: an additional model source text
 	InitFile              = "init.json"                // --init
 	InverseMassMatrixFile = "inverse-mass-matrix.json" // --inverse-mass-matrix
 	LikelihoodFile        = "log-likelihood.json"      // the program of the model's log likelihood
-	ExpansionFile         = "expansion.json"           // what stands in for many rows while chains propose
+	ExpansionFile         = "expansion.json"           // the approximation that replaces a large data set in proposals
 	TransportFile         = "transport.json"           // the guide of --transport
 	PosteriorPredictive   = "posterior_predictive"     // run directory of posterior predictive draws
 	PriorPredictive       = "prior_predictive"         // run directory of prior predictive draws
@@ -63,7 +63,7 @@ func owned(name string) bool {
 	return segment || index || gathered(name)
 }
 
-// gathered reports whether a name is that of a file which only a catalog names.
+// gathered reports whether name is that of a table or a states file.
 func gathered(name string) bool {
 	_, draws := numbered(name, drawsName)
 	_, beyond := numbered(name, beyondName)
@@ -81,7 +81,7 @@ func beyondName(n int) string { return fmt.Sprintf("%s%06d%s", beyondPrefix, n, 
 
 func statesName(n int) string { return fmt.Sprintf("%s%06d", statesPrefix, n) }
 
-// numbered returns the number that a function makes a name from; false if it makes it from none.
+// numbered returns the n for which form(n) is name, or false if there is none.
 func numbered(name string, form func(int) string) (n int, ok bool) {
 	for _, c := range name {
 		if c >= '0' && c <= '9' && n <= 1<<40 {
@@ -94,7 +94,7 @@ func numbered(name string, form func(int) string) (n int, ok bool) {
 // segments returns the numbers of the directory's segments in order.
 func segments(dir string) ([]int, error) { return numbers(dir, segmentName) }
 
-// numbers returns the numbers of the directory's files of one kind of names in order.
+// numbers returns the sorted numbers of the files in dir whose names match form.
 func numbers(dir string, form func(int) string) ([]int, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -110,8 +110,8 @@ func numbers(dir string, form func(int) string) ([]int, error) {
 	return out, nil
 }
 
-// removal lists the paths of what a run directory owns, in the order to remove them: run.json first, so that a
-// directory half removed is no run any more. An error names what in it is not a run's, and what to do instead.
+// removal lists a run directory's files in deletion order: run.json first, so that a half-deleted directory is no
+// longer a run. An error names any foreign files and suggests an alternative.
 func removal(dir, instead string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -138,7 +138,7 @@ func removal(dir, instead string) ([]string, error) {
 			ours = true
 			paths = append([]string{path}, paths...)
 		case name == lockFile:
-			ours = true // held and kept; a directory that goes away loses it with its inner paths
+			ours = true // the lock is held and kept; a deleted subdirectory's lock goes with its contents
 		default:
 			paths = append(paths, path)
 		}
@@ -169,7 +169,7 @@ func prepare(fsys FS, dir string, overwrite bool) (*lock, error) {
 	if err != nil {
 		return nil, err
 	}
-	// What was empty a moment ago may hold another's finished run by now.
+	// Check again under the lock: another process may have finished a run here meanwhile.
 	paths, err := occupied(dir, overwrite)
 	if err == nil {
 		err = clear(fsys, dir, paths)
@@ -180,11 +180,11 @@ func prepare(fsys FS, dir string, overwrite bool) (*lock, error) {
 	return l, nil
 }
 
-// Vacant reports whether dir can take a run without removing anything: it is not there, is empty, or has the lock alone of a
-// run that could not begin.
+// Vacant reports whether dir can take a run without deleting anything: it is missing, is empty, or holds only the lock
+// file of a run that failed to start.
 func Vacant(dir string) bool {
 	entries, err := os.ReadDir(dir)
-	return err != nil || vacant(entries) // what can't be read is refused when it is written
+	return err != nil || vacant(entries) // an unreadable directory fails later, on writing
 }
 
 func vacant(entries []os.DirEntry) bool {

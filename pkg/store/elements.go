@@ -6,15 +6,15 @@ import (
 	"sort"
 )
 
-// Element is a number of each draw: one of a site's, by its flat row-major position.
+// Element identifies a scalar element of a site by its flat row-major index.
 type Element struct {
 	Site  string
 	Index int
 }
 
-// Elements returns the first draws of each chain, of the elements that are asked for: [element][chain][draw], in which the chains of an
-// element lie one after another in memory. It opens each file once for all of them, and ends with an error when ctx does. It
-// panics if a site has no such element, or a chain fewer draws.
+// Elements returns the first draws of each chain for the wanted elements, as [element][chain][draw], with each
+// element's chains contiguous in memory. It opens each file once and fails if ctx is cancelled. It panics if an element
+// is out of range or a chain has fewer draws.
 func (r *Reader) Elements(ctx context.Context, phase Phase, draws int, wanted []Element) ([][][]float64, error) {
 	if n := r.Len(phase); draws < 0 || draws > n {
 		panic(fmt.Sprintf("store: the first %d draws of %d", draws, n))
@@ -39,7 +39,8 @@ func (r *Reader) Elements(ctx context.Context, phase Phase, draws int, wanted []
 // place is an element of a column.
 type place struct{ col, element int }
 
-// rowsAtOnce is how many rows are read of one element after another: what a cache line has of the next elements is there then.
+// rowsAtOnce is the tile height for reading one element at a time, small enough that the next elements are still in
+// cache.
 const rowsAtOnce = 64
 
 // gather returns the first draws of each chain of some elements.
@@ -58,7 +59,7 @@ func (r *Reader) gather(ctx context.Context, phase Phase, draws int, wanted []pl
 	err := r.steady(func(l *layout) error {
 		stored := l.stored[phase]
 		tables := sort.Search(len(stored), func(i int) bool { return stored[i].table == nil })
-		for i := range wanted { // tables have each element by itself
+		for i := range wanted { // tables store each element separately
 			if err := r.copyExtents(ctx, stored[:tables], wanted[i:i+1], out[i:i+1], draws); err != nil {
 				return err
 			}
@@ -71,8 +72,8 @@ func (r *Reader) gather(ctx context.Context, phase Phase, draws int, wanted []pl
 	return out, nil
 }
 
-// copyExtents copies the first draws of some elements from extents, which are in the order of files: there may be many more than can be open.
-// The caller holds mu.
+// copyExtents copies the first draws of the wanted elements from extents, which are in file order because there may be
+// many more files than can be open. The caller holds mu.
 func (r *Reader) copyExtents(ctx context.Context, extents []*extent, wanted []place, out [][][]float64, draws int) error {
 	strips := make([]strip, len(wanted))
 	for _, b := range extents {
@@ -83,7 +84,7 @@ func (r *Reader) copyExtents(ctx context.Context, extents []*extent, wanted []pl
 			return err
 		}
 		for i, w := range wanted {
-			if i > 0 && b.table == nil && w.col == wanted[i-1].col { // in a segment the elements of a row are together
+			if i > 0 && b.table == nil && w.col == wanted[i-1].col { // segments store a row's elements contiguously
 				strips[i] = strips[i-1]
 				strips[i].at = w.element
 				continue

@@ -2,7 +2,7 @@ package store
 
 // Evidence is the bridge sampling estimate of a run's log marginal likelihood.
 type Evidence struct {
-	Draws       int    `json:"draws"`                 // that each chain had: it is out of date once there are more
+	Draws       int    `json:"draws"`                 // per chain; the estimate is stale once there are more
 	Unavailable string `json:"unavailable,omitempty"` // why there is no estimate
 	LogEvidence Float  `json:"log_evidence"`
 	Error       Float  `json:"log_evidence_se"` // Monte Carlo standard error

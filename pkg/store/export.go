@@ -18,14 +18,14 @@ import (
 // Selection says which draws to export.
 type Selection struct {
 	Phase Phase
-	Sites []string // in this order; nil: all but auxiliary ones, in the schema's order
-	Stats bool     // the sample statistics too, before the sites; predictive draws have none
+	Sites []string // in this order; nil means all non-auxiliary sites, in schema order
+	Stats bool     // include sample statistics, before the sites; predictive draws have none
 	Names Naming   // of the columns of elements; "": as the run has them
 }
 
 // Selected returns the arrays that a selection names.
 func (r *Reader) Selected(sel Selection) ([]*Array, error) {
-	out, taken := []*Array{}, []string{"chain", "draw"} // names of columns that no site can have
+	out, taken := []*Array{}, []string{"chain", "draw"} // reserved column names
 	if sel.Stats {
 		for _, s := range r.run.Schema.StatSites() {
 			a, err := r.Stat(s.Name, sel.Phase)
@@ -57,11 +57,11 @@ func (r *Reader) Selected(sel Selection) ([]*Array, error) {
 	return out, nil
 }
 
-// renamedPrefix begins the name of a site that is exported beside a column of its own name.
+// renamedPrefix is added to an exported site whose name collides with another column.
 const renamedPrefix = "site:"
 
-// ColumnNames returns the names of an exported array's columns: its labels, or its flat names if these were chosen. A site named as a
-// column before it is, such as chain, is called site:chain.
+// ColumnNames returns an exported array's column names: its labels, or its flat names under ByIndex. A site whose name
+// collides with an earlier column, such as chain, becomes site:chain.
 func (a *Array) ColumnNames() []string {
 	s := a.site
 	s.Name = a.ColumnName()
@@ -71,7 +71,7 @@ func (a *Array) ColumnNames() []string {
 	return Labels(s)
 }
 
-// ColumnName returns the name of an exported array that is one column, as ColumnNames has it.
+// ColumnName returns an exported array's name without indices, prefixed as in ColumnNames.
 func (a *Array) ColumnName() string {
 	if a.renamed {
 		return renamedPrefix + a.site.Name
@@ -79,8 +79,8 @@ func (a *Array) ColumnName() string {
 	return a.site.Name
 }
 
-// WriteCSV writes a header line, then a line a draw: chain, draw and the elements of the selected sites.
-// Numbers are the shortest that read back to the same bits; special ones are NaN, Inf and -Inf.
+// WriteCSV writes a header, then one line per draw: chain, draw and the elements of the selected sites. Numbers use the
+// shortest form that round-trips; non-finite ones are NaN, Inf and -Inf.
 func (r *Reader) WriteCSV(w io.Writer, sel Selection) error {
 	arrays, err := r.Selected(sel)
 	if err != nil {
@@ -111,8 +111,8 @@ func (r *Reader) WriteCSV(w io.Writer, sel Selection) error {
 	return finish(b, err)
 }
 
-// WriteJSON writes an array of objects, one a draw and a line, with the keys that WriteCSV has as columns. NaN and
-// infinities are null.
+// WriteJSON writes an array with one object per draw and line, whose keys are WriteCSV's columns. NaN and infinities
+// are null.
 func (r *Reader) WriteJSON(w io.Writer, sel Selection) error {
 	arrays, err := r.Selected(sel)
 	if err != nil {
@@ -167,7 +167,8 @@ func finish(b *bufio.Writer, err error) error {
 	return nil
 }
 
-// CSVCell writes a text in a cell of a CSV file. What a spreadsheet would take for a formula gets an apostrophe, with which it stays text.
+// CSVCell escapes text as a CSV cell. It prefixes an apostrophe to anything that a spreadsheet would interpret as a
+// formula.
 func CSVCell(s string) string {
 	if s != "" && strings.ContainsRune("=+-@\t\r", rune(s[0])) {
 		s = "'" + s
@@ -206,10 +207,10 @@ func (r *Reader) eachRow(arrays []*Array, phase Phase, f func(chain, draw int, v
 	return nil
 }
 
-// errEnough ends a table that nobody reads on.
+// errEnough stops iteration when the consumer breaks out of the loop.
 var errEnough = errors.New("enough")
 
-// Table returns the table that WriteCSV writes: the names of its columns, and its rows, whose numbers are float64s and whose truth values are bools. A row is valid
+// Table returns the column names and rows that WriteCSV would write, with float64 and bool values. A row is valid only
 // until the next one.
 func (r *Reader) Table(sel Selection) (names []string, rows iter.Seq2[[]any, error], err error) {
 	arrays, err := r.Selected(sel)

@@ -6,14 +6,14 @@ import (
 	"path/filepath"
 )
 
-// Flush makes all draws appended durable, in one segment.
+// Flush makes all appended draws durable, in one segment.
 func (w *Writer) Flush() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.writeHeld()
 }
 
-// writeHeld writes the rows held as a segment.
+// writeHeld writes the buffered rows as a segment.
 func (w *Writer) writeHeld() error {
 	var batches []rows
 	for c := range w.chains {
@@ -37,9 +37,9 @@ func (w *Writer) writeHeld() error {
 	return nil
 }
 
-// Finish flushes and records how the run ended: its state, the error that ended it (or nil), and what change sets (nil
-// for nothing), which is the place for times and counts. It returns what could not be written; a run whose last draws could
-// not be is Failed.
+// Finish flushes and records how the run ended: its state, its cause (or nil), and any edits by change (or nil),
+// typically times and counts. It returns any write errors. A run whose last draws could not be written is marked
+// Failed.
 func (w *Writer) Finish(state State, cause error, change func(*Run)) error {
 	flushed := w.Flush()
 	if flushed != nil && cause == nil {

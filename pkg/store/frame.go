@@ -8,12 +8,12 @@ import (
 	"fmt"
 )
 
-// frame is what a kind of file has around its body, little-endian: magic, format and the run's ID before it, the SHA-256 of all that
-// after it.
+// frame describes the little-endian envelope of a file type: magic, format and run ID before the body, and the SHA-256
+// of all preceding bytes after it.
 type frame struct {
 	magic   string // magicBytes
 	format  uint32
-	name    string // in errors
+	name    string // for error messages
 	damaged error
 }
 
@@ -23,7 +23,7 @@ const (
 	frameHead  = magicBytes + 4 + runIDBytes // before the body
 )
 
-// begin returns what stands before the body.
+// begin returns the header that precedes the body.
 func (k *frame) begin(runID string) ([]byte, error) {
 	id, err := hex.DecodeString(runID)
 	if err != nil || len(id) != runIDBytes {
@@ -32,13 +32,14 @@ func (k *frame) begin(runID string) ([]byte, error) {
 	return append(binary.LittleEndian.AppendUint32([]byte(k.magic), k.format), id...), nil
 }
 
-// seal returns a file that lacks only its digest with it.
+// seal appends the digest to a file's contents.
 func seal(b []byte) []byte {
 	sum := sha256.Sum256(b)
 	return append(b, sum[:]...)
 }
 
-// open returns the file b of a run without its digest, everything before the body checked. The body has at least so many bytes.
+// open verifies the digest and header of file b and returns it without the digest. The body must have at least least
+// bytes.
 func (k *frame) open(b []byte, runID string, least int) ([]byte, error) {
 	if len(b) < frameHead+least+sha256.Size {
 		return nil, k.damaged
@@ -49,7 +50,7 @@ func (k *frame) open(b []byte, runID string, least int) ([]byte, error) {
 	return k.trust(b, runID, least)
 }
 
-// trust is open without a look at the digest.
+// trust is like open but does not verify the digest.
 func (k *frame) trust(b []byte, runID string, least int) ([]byte, error) {
 	if len(b) < frameHead+least+sha256.Size || string(b[:magicBytes]) != k.magic {
 		return nil, k.damaged

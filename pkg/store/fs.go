@@ -11,11 +11,11 @@ import (
 	"github.com/drey-sampler/drey/internal/text/message"
 )
 
-// FS is what a Writer does to the file system; tests put failing and crashing ones in its place. A Writer calls it from
-// one goroutine at a time, and from others for copies of inputs and while it gathers.
+// FS abstracts a Writer's file system operations, so that tests can inject failures and crashes. A Writer serialises
+// its calls, except for input copies and Gather, which run concurrently with them.
 type FS interface {
 	Mkdir(dir string) error               // with its parents; no error if it exists
-	Create(path string) (File, error)     // empties an existing file
+	Create(path string) (File, error)     // truncates an existing file
 	Rename(oldpath, newpath string) error // replaces newpath
 	Remove(path string) error
 	SyncDir(dir string) error // makes names in dir durable
@@ -33,7 +33,7 @@ type OS struct{}
 // Mkdir makes dir and its parents.
 func (OS) Mkdir(dir string) error { return os.MkdirAll(dir, 0o755) }
 
-// Create opens path for writing, emptied.
+// Create creates or truncates path for writing.
 func (OS) Create(path string) (File, error) { return os.Create(path) }
 
 // Rename replaces newpath by oldpath.
@@ -47,23 +47,23 @@ func (OS) SyncDir(dir string) error { return syncDir(dir) }
 
 const tempSuffix = ".tmp"
 
-// writeBuffer is the size of one write: large enough to be cheap, small beside a segment.
+// writeBuffer is the size of one write: large enough to be efficient, yet small relative to a segment.
 const writeBuffer = 64 << 10
 
-// atomicFile makes path hold what write writes, or leaves it as it was: temporary name, sync, rename, sync of the
-// directory. An error names path; the temporary file is removed if that can be done.
+// atomicFile atomically replaces path with the output of write: it writes a temporary file, syncs it, renames it and
+// syncs the directory. On failure the error names path, and the temporary file is removed if possible.
 func atomicFile(fsys FS, path string, write func(io.Writer) error) error {
 	return atomicFiles(fsys, []content{{path, write}})
 }
 
-// content is what a file is to hold.
+// content is a file to be written.
 type content struct {
 	path  string
 	write func(io.Writer) error
 }
 
-// atomicFiles does for files of one directory what atomicFile does for one, in their order, with one sync of the directory: after a
-// crash later files may be there without earlier ones.
+// atomicFiles is like atomicFile for several files in one directory, written in order with a single directory sync.
+// After a crash, later files may exist without earlier ones.
 func atomicFiles(fsys FS, files []content) (err error) {
 	renamed := 0
 	defer func() {
@@ -98,7 +98,7 @@ type syncWriter struct {
 	file File
 }
 
-// sync makes durable what was written.
+// sync flushes the buffer and syncs the file.
 func (w *syncWriter) sync() error {
 	if err := w.Flush(); err != nil {
 		return err

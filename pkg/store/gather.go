@@ -11,35 +11,37 @@ import (
 	"slices"
 )
 
-// Sizes of what Gather writes, of draws as they are in memory.
+// Target sizes for Gather's output. Byte sizes refer to draws in memory.
 const (
-	tableBytes = 128 << 20 // of a table
-	groupBytes = 16 << 20  // of a row group, which Gather holds in memory
-	groupRows  = 1024      // of a row group, at least: each of its columns has a header
+	tableBytes = 128 << 20 // per table
+	groupBytes = 16 << 20  // per row group, which Gather holds in memory
+	groupRows  = 1024      // minimum per row group, since each of its columns has a header
 )
 
-// FewSegments is how many segments a run may have for Gather to leave it as it is: a reader opens them as fast as a table.
+// FewSegments is the number of segments up to which Gather does nothing, because they open as fast as a table.
 const FewSegments = 8
 
-// mostElements is how many elements a draw may have for Gather to make tables of a run: each is a column of its own.
+// mostElements is the most elements per draw for which Gather writes tables, since each becomes a column.
 const mostElements = 10_000
 
-// Scattered reports whether the directory of a run that a ledger puts in order has more segments than FewSegments.
+// Scattered reports whether dir holds a run with a ledger and more than FewSegments segments.
 func Scattered(dir string) bool {
 	n, err := segments(dir)
 	return err == nil && len(n) > FewSegments && HasLedger(dir)
 }
 
-// Gather puts what the ledger has of the run together: the draws in Parquet tables, the states in one file. Then the catalog names
-// these, and what they stand for is removed. It may be called while others write, read and call SetLedger, but not while another
-// Gather runs. Each block that is put together is given to check, whose error ends it; what is written is read back and compared. A run of
-// few segments, or of draws of very many elements, stays as it is. After an error, or once ctx ends, the run is as it was.
+// Gather consolidates the run's committed blocks: draws into Parquet tables and states into one file. It then updates
+// the catalog and deletes the originals. It may run concurrently with writes, reads and SetLedger, but not with another
+// Gather.
+//
+// Each block is passed to check, whose error aborts the operation, and the output is read back and verified. A run with
+// few segments or very many elements per draw is left as it is. After an error or cancellation the run is unchanged.
 func (b *BlockWriter) Gather(ctx context.Context, check func(*Block) error) error {
 	schema := b.Run().Schema
 	return b.gather(ctx, check, gatherSizes{FewSegments, tableBytes, max(groupRows, groupBytes/schema.RowBytes())})
 }
 
-// gatherSizes are the segments that may stay as they are, the bytes of a table, and the rows of a row group.
+// gatherSizes holds the segment threshold, the bytes per table and the rows per row group.
 type gatherSizes struct {
 	few, table, rows int
 }
@@ -56,28 +58,28 @@ func (b *BlockWriter) gather(ctx context.Context, check func(*Block) error, size
 	if err != nil {
 		named := b.named()
 		for _, name := range slices.DeleteFunc(g.written, func(name string) bool { return named[name] }) {
-			_ = g.fsys.Remove(filepath.Join(g.dir, name)) // what can't be removed is when the run is opened again
+			_ = g.fsys.Remove(filepath.Join(g.dir, name)) // on failure it is removed when the run is next opened
 		}
 		return err
 	}
 	return sweep(g.fsys, g.dir, g.source.run, g.next, false)
 }
 
-// gathering is the writing of a part.
+// gathering is the state of one consolidation.
 type gathering struct {
 	ctx     context.Context
 	fsys    FS
 	dir     string
-	source  *Reader // of all draws, those that do not count among them
+	source  *Reader // all draws, including surplus ones
 	next    *catalog
-	take    [][]blockRecord // of each pack, the blocks whose states are written
-	part    part            // what counts
-	beyond  part            // and what does not
+	take    [][]blockRecord // per pack, the blocks whose states are written
+	part    part            // the draws that count
+	beyond  part            // surplus draws
 	written []string        // names of files that are in no catalog yet
 	sizes   gatherSizes
 }
 
-// plan says what is to be put together; nil if nothing is.
+// plan determines what to consolidate, or returns nil if there is nothing to do.
 func (b *BlockWriter) plan(ctx context.Context, sizes gatherSizes) (*gathering, error) {
 	b.mu.Lock()
 	if b.closed {
@@ -104,7 +106,7 @@ func (b *BlockWriter) plan(ctx context.Context, sizes gatherSizes) (*gathering, 
 	}
 	g := &gathering{ctx: ctx, fsys: b.w.fsys, dir: b.w.dir, source: source, sizes: sizes}
 	g.next = &catalog{Generation: old.Generation + 1, Segments: old.Segments, Files: old.Files, Parts: slices.Clone(old.Parts)}
-	// Small parts at the end are written again with what has come since, so that there are never many.
+	// Small trailing parts are rewritten together with the new draws, to keep the number of parts low.
 	for n := len(g.next.Parts); n > 0 && g.next.Parts[n-1].Bytes < int64(sizes.table/2); n-- {
 		g.next.Parts = g.next.Parts[:n-1]
 	}
@@ -123,12 +125,13 @@ func elements(s *Schema) int {
 	return n
 }
 
-// overdue reports whether draws count now that did not when the catalog was written.
+// overdue reports whether some of the catalog's surplus draws now count.
 func (c *catalog) overdue(draws uint64) bool {
 	return slices.ContainsFunc(c.Beyond.Runs, func(r partRun) bool { return r.Phase == Sampling && uint64(r.First) < draws })
 }
 
-// choose takes the blocks that are in no part that stays; false if those of no part are in few segments.
+// choose selects the blocks outside the retained parts. It returns false if the unconsolidated blocks span only a few
+// segments.
 func (g *gathering) choose(few int) bool {
 	stay := map[int]bool{}
 	for i := range g.next.Parts {
@@ -152,7 +155,7 @@ func (g *gathering) choose(few int) bool {
 	return len(scattered) > few
 }
 
-// divide sets the runs of what counts and of what does not: of each chain what follows the parts that stay.
+// divide splits each chain's draws after the retained parts into those that count and surplus ones.
 func (g *gathering) divide(draws uint64) {
 	type place struct {
 		chain int
@@ -187,7 +190,7 @@ func (g *gathering) divide(draws uint64) {
 	}
 }
 
-// write writes all files of the next catalog, under their names.
+// write writes all files of the next catalog under their final names.
 func (g *gathering) write(check func(*Block) error) error {
 	if err := g.writeStates(check); err != nil {
 		return err
@@ -208,7 +211,7 @@ func (g *gathering) write(check func(*Block) error) error {
 	return nil
 }
 
-// create writes the next file durably, has it looked at, and gives it its name.
+// create durably writes the next file, verifies it with look, and renames it into place.
 func (g *gathering) create(name func(int) string, write func(*syncWriter) error, look func(temp string) error) (number int, err error) {
 	number = g.next.Files
 	path := filepath.Join(g.dir, name(number))
@@ -228,7 +231,7 @@ func (g *gathering) create(name func(int) string, write func(*syncWriter) error,
 	return number, nil
 }
 
-// writeStates writes the states after the blocks that are taken, in the ledger's order.
+// writeStates writes the end states of the selected blocks, in ledger order.
 func (g *gathering) writeStates(check func(*Block) error) error {
 	var records []blockRecord
 	write := func(w *syncWriter) error {
@@ -283,7 +286,7 @@ func (g *gathering) block(rec *blockRecord, check func(*Block) error) (blockReco
 	return *rec, b.State, err
 }
 
-// replace puts a catalog in the place of the one before.
+// replace installs a new catalog.
 func (b *BlockWriter) replace(c *catalog) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -302,7 +305,7 @@ func (b *BlockWriter) replace(c *catalog) error {
 	})
 	if err != nil {
 		if there, again := readCatalog(b.w.dir, &run); again == nil {
-			b.catalog = there // it may be the new one, which is not durable
+			b.catalog = there // it may be the new one, though not durable
 		}
 		return err
 	}
@@ -321,7 +324,7 @@ func (b *BlockWriter) replace(c *catalog) error {
 	return nil
 }
 
-// named returns the names of the files of the catalog that is there.
+// named returns the file names in the current catalog.
 func (b *BlockWriter) named() map[string]bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

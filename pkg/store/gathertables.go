@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/store/internal/table"
 )
 
-// rowRun is consecutive draws of a chain in a row group.
+// rowRun is a range of one chain's draws in a row group.
 type rowRun struct {
 	chain int
 	phase Phase
@@ -16,8 +16,8 @@ type rowRun struct {
 	n     int
 }
 
-// groups cuts the runs of a part into row groups of so many rows at most. A group is of one phase, and a chain that fits into one is in
-// one.
+// groups splits a part's runs into row groups of at most most rows. A group has one phase, and a chain that fits in a
+// group is not split.
 func groups(runs []partRun, most int) (out [][]rowRun) {
 	var group []rowRun
 	rows := 0
@@ -68,7 +68,7 @@ func (g *gathering) writeTables(p *part, name func(int) string) error {
 	return nil
 }
 
-// writeTable writes row groups as a table, and sets its number and sums.
+// writeTable writes row groups as a table and sets its number and checksums.
 func (g *gathering) writeTable(all [][]rowRun, into *partTable, name func(int) string) (err error) {
 	columns := g.source.leaves().columns
 	wrote := make([][sha256.Size]byte, len(all))
@@ -81,7 +81,7 @@ func (g *gathering) writeTable(all [][]rowRun, into *partTable, name func(int) s
 			if wrote[i], err = g.writeGroup(w, all[i]); err != nil {
 				return err
 			}
-			if err := out.sync(); err != nil { // a little at a time: others wait for the same disk
+			if err := out.sync(); err != nil { // sync incrementally, since others wait for the same disk
 				return err
 			}
 		}
@@ -110,7 +110,7 @@ func (g *gathering) writeTable(all [][]rowRun, into *partTable, name func(int) s
 	return err
 }
 
-// about returns the JSON of the schema, which segments have too.
+// about returns the schema's JSON, as stored in segments.
 func (g *gathering) about() string {
 	text, _ := g.source.schema.Meta.Get("drey")
 	return text
@@ -136,7 +136,7 @@ func (g *gathering) writeGroup(w *table.Writer, runs []rowRun) (out [sha256.Size
 	return [sha256.Size]byte(sum.Sum(nil)), err
 }
 
-// collect returns the values of the draws of a row group: of each column, as a block has it.
+// collect returns a row group's values by column, laid out as in a Block.
 func (g *gathering) collect(runs []rowRun) ([][]byte, error) {
 	r := g.source
 	r.mu.Lock()
@@ -167,7 +167,7 @@ func (g *gathering) collect(runs []rowRun) ([][]byte, error) {
 	return out, nil
 }
 
-// element returns the values of a leaf among those of its column; those of a column of several elements in scratch.
+// element extracts a leaf's values from its column, using scratch if the column has several elements.
 func (g *gathering) element(values [][]byte, leaf int, scratch []byte) (b, used []byte) {
 	first := g.source.leaves().first
 	col := len(first) - 1
@@ -186,7 +186,7 @@ func (g *gathering) element(values [][]byte, leaf int, scratch []byte) (b, used 
 	return scratch, scratch
 }
 
-// placesOf returns chain, draw and phase of the rows of a group.
+// placesOf returns the chain, draw and phase columns of a row group.
 func placesOf(runs []rowRun) [firstColumn][]byte {
 	var out [firstColumn][]byte
 	for _, r := range runs {
@@ -199,7 +199,7 @@ func placesOf(runs []rowRun) [firstColumn][]byte {
 	return out
 }
 
-// readGroup returns the digest of the values of a row group of so many rows.
+// readGroup reads a row group back and returns the digest of its values.
 func readGroup(ctx context.Context, t *table.Table, columns []table.Column, group, rows int) (out [sha256.Size]byte, err error) {
 	sum := sha256.New()
 	for leaf := range columns {

@@ -2,12 +2,11 @@ package store
 
 import "sync"
 
-// Indexes remembers what the index files of a run directory say, which do not change once they are written: who opens the directory
-// again and again, as the draws of a run that goes on are looked at, reads only those that are new. The zero value knows of none. Its
-// methods may be called from several goroutines.
+// Indexes caches a run directory's index files, which do not change once written. A caller that repeatedly opens a live
+// run then reads only the new ones. The zero value is an empty cache. It is safe for concurrent use.
 type Indexes struct {
-	// Skim leaves the digests of the files unchecked, which are mostly of the chains' states and take nine tenths of the time. It is for pictures of a
-	// run that goes on, not for results. Draws have their own sums.
+	// Skim skips verifying the files' digests, which mostly cover chain states and take nine tenths of the time. Use it
+	// for live plots, not for results. Draws have their own checksums.
 	Skim bool
 
 	mu     sync.Mutex // guards what follows
@@ -15,13 +14,13 @@ type Indexes struct {
 	blocks int
 }
 
-// mostKnown is how many blocks are remembered: about 25 MB. Files of more are read each time.
+// mostKnown is the cache's capacity in blocks, about 25 MB. Further files are read each time.
 const mostKnown = 1 << 17
 
-// Open opens the directory, which is the same each time, as the function Open does.
+// Open is like the function Open but uses the cache. dir must be the same in every call.
 func (x *Indexes) Open(dir string) (*Reader, error) { return open(dir, x) }
 
-// read returns the records of the index file of a number, which belong to x. Where x is nil nothing is remembered.
+// read returns the records of index file n, which remain owned by x. A nil x caches nothing.
 func (x *Indexes) read(dir string, run *Run, n int) ([]blockRecord, error) {
 	if x == nil {
 		return readIndex(dir, run, n)

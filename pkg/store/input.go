@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// Keep adds a copy of an input to a run that has none of that name yet; run.json names it once it is durable. Blocks are written
-// meanwhile.
+// Keep adds a copy of an input that the run does not have yet, and lists it in run.json once it is durable. Blocks may
+// be written concurrently.
 func (b *BlockWriter) Keep(in Input, write func(io.Writer) error) error {
 	if !inputName(in.Name) {
 		return fmt.Errorf("%q is no name of an input's copy: use one of %v", in.Name, inputNames)
@@ -27,7 +27,7 @@ func (b *BlockWriter) Keep(in Input, write func(io.Writer) error) error {
 	})
 }
 
-// copies returns what writes copies of a run's inputs once more.
+// copies returns a Copy for each of the given input files of the run.
 func (r *Reader) copies(files []Input) []Copy {
 	var out []Copy
 	for _, f := range files {

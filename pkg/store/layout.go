@@ -12,25 +12,25 @@ import (
 	"sort"
 )
 
-// layout is where the draws of a run are. It does not change; where files are put together with others, another takes its place.
+// layout maps a run's draws to files. It is immutable, and is replaced when files are consolidated.
 type layout struct {
 	generation uint64             // of the catalog
-	extents    [phases][][]extent // of each chain, in the order of draws, without gaps
-	stored     [phases][]*extent  // each once, in the order of files and rows
-	rows       [phases][][]extent // of each chain, what is in tables, draws that do not count among them
-	packs      [][]blockRecord    // of a run with a ledger: each pack's blocks that count
+	extents    [phases][][]extent // per chain, in draw order, without gaps
+	stored     [phases][]*extent  // each extent once, in file and row order
+	rows       [phases][][]extent // per chain, the extents in tables, including surplus draws
+	packs      [][]blockRecord    // with a ledger: each pack's committed blocks
 }
 
-// extent is a run of consecutive draws of a chain, or of each of some chains, in one batch of a segment, or of a chain in a row group of
-// a table.
+// extent is a range of consecutive draws: of one or more chains in a segment's batch, or of one chain in a table's row
+// group.
 type extent struct {
 	table         *tableFile
 	segment       int   // number of the segment, or of the row group of the table
-	row           int   // of the first draw: the rows of a segment's batches are counted on
-	chain, chains int   // the first chain, and how many follow one another
+	row           int   // row of the first draw, counted across a segment's batches
+	chain, chains int   // the first chain and the number of consecutive chains
 	stride        int   // rows from one chain to the next
 	first         int64 // number of the first draw
-	n             int   // of each chain
+	n             int   // draws per chain
 }
 
 // tableFile is a table of the catalog.
@@ -53,11 +53,11 @@ func newLayout(chains int) *layout {
 	return l
 }
 
-// moves is how often a reader looks for draws again because their files were put together with others meanwhile. That happens when a
-// run ends: twice within one reading is rare, and a file that is gone for good is no reason to go on.
+// moves limits how often a reader relocates draws whose files were consolidated meanwhile. Consolidation happens when a
+// run ends, so twice in one read is rare, and a permanently missing file must not cause endless retries.
 const moves = 8
 
-// locate returns where the blocks of the ledger are.
+// locate returns the layout of the committed blocks.
 func (r *Reader) locate() (*layout, error) {
 	for try := 0; ; try++ {
 		c, err := readCatalog(r.dir, r.run)
@@ -75,7 +75,7 @@ func (r *Reader) locate() (*layout, error) {
 	}
 }
 
-// follow lays the blocks out that the ledger names, in the ledger's order, whatever else is stored.
+// follow lays out the committed blocks in ledger order, ignoring any others.
 func (r *Reader) follow(c *catalog) (*layout, error) {
 	stored := map[[sha256.Size]byte]blockRecord{}
 	add := func(records []blockRecord) {
@@ -113,7 +113,7 @@ func (r *Reader) follow(c *catalog) (*layout, error) {
 	return l, nil
 }
 
-// addTables adds what is in the tables of a catalog to rows.
+// addTables adds the extents of a catalog's tables to rows.
 func (l *layout) addTables(dir string, c *catalog) error {
 	order := 0
 	add := func(p *part, name func(int) string) error {
@@ -135,7 +135,8 @@ func (l *layout) addTables(dir string, c *catalog) error {
 	return add(&c.Beyond, beyondName)
 }
 
-// addPart adds what is in the tables of a part; false if its runs do not fit its tables, or leave gaps.
+// addPart adds the extents of a part's tables. It returns false if the part's runs do not match its tables or leave
+// gaps.
 func (l *layout) addPart(p *part, tables []*tableFile) bool {
 	group, row := 0, 0
 	for _, run := range p.Runs {
@@ -191,7 +192,7 @@ func first(extents []extent, draws int64) []extent {
 	return out
 }
 
-// lay appends the draws of a pack's blocks to its chains, up to so many draws of sampling.
+// lay appends a pack's blocks to its chains' extents, up to the given number of sampling draws.
 func (l *layout) lay(dir string, lineage []blockRecord, draws int64) error {
 	var inTables, have [phases]int64
 	var common [phases][]extent
@@ -225,7 +226,7 @@ func (l *layout) lay(dir string, lineage []blockRecord, draws int64) error {
 	for p := range common {
 		for chain := lineage[0].chain; chain < lineage[0].chain+lineage[0].chains; chain++ {
 			if inTables[p] == 0 {
-				l.extents[p][chain] = common[p] // one list for all: a run may have very many
+				l.extents[p][chain] = common[p] // shared, since a run may have very many chains
 				continue
 			}
 			rows := first(l.rows[p][chain], inTables[p])
@@ -254,7 +255,7 @@ func (l *layout) order() {
 	}
 }
 
-// place returns the place of a table before all segments, or that of segments.
+// place returns a sort key that orders tables before segments (a nil t).
 func (t *tableFile) place() int {
 	if t == nil {
 		return math.MaxInt
@@ -262,7 +263,7 @@ func (t *tableFile) place() int {
 	return t.order
 }
 
-// find returns the block that holds a draw.
+// find returns the extent that holds a draw.
 func (l *layout) find(phase Phase, chain int, draw int64) *extent {
 	return holding(l.extents[phase][chain], draw)
 }
@@ -272,8 +273,8 @@ func holding(extents []extent, draw int64) *extent {
 	return &extents[i]
 }
 
-// steady calls f with where the draws are, again where files of them have gone because they were put together with others. The caller
-// holds mu.
+// steady calls f with the current layout, and retries if files have disappeared through consolidation. The caller holds
+// mu.
 func (r *Reader) steady(f func(*layout) error) error {
 	for try := 0; ; try++ {
 		err := f(r.at.Load())
@@ -286,7 +287,7 @@ func (r *Reader) steady(f func(*layout) error) error {
 	}
 }
 
-// moved reports whether draws that could not be read are elsewhere now; if not, why they can't be read. The caller holds mu.
+// moved reports whether unreadable draws have been relocated; if not, it returns the error. The caller holds mu.
 func (r *Reader) moved(reason error, try int) (bool, error) {
 	if !errors.Is(reason, fs.ErrNotExist) || r.ledger == nil || try == moves {
 		return false, reason
@@ -302,8 +303,8 @@ func (r *Reader) moved(reason error, try int) (bool, error) {
 	return true, r.tables.close()
 }
 
-// along calls f with the rows of a chain's draws from first to end-1, a block at a time. Of a block f may be called again, unless it
-// returned nil. The caller holds mu.
+// along calls f with the rows of a chain's draws [first, end), one extent at a time. If f fails, it may be called again
+// for the same draws. The caller holds mu.
 func (r *Reader) along(phase Phase, chain, first, end int, f func(b *extent, row, n int) error) error {
 	for try := 0; first < end; {
 		b := r.at.Load().find(phase, chain, int64(first))

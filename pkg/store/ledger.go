@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 )
 
-// Ledger is what counts of the blocks of a run: each pack's lineage, by its last block, and how many draws.
+// Ledger says which stored draws count: each pack's lineage, given by its last block, and a draw limit.
 type Ledger struct {
-	Draws uint64 // of each chain in sampling, at most; what a last block has beyond them does not count
+	Draws uint64 // limit on sampling draws per chain; a last block's surplus does not count
 	Heads []Head // by pack
 }
 
@@ -22,8 +22,8 @@ type Head struct {
 	Digest [sha256.Size]byte
 }
 
-// The ledger file, little-endian: magic, format, run ID (16 bytes), draws, number of packs; for each its head; last the SHA-256
-// of all before it.
+// Ledger file layout, little-endian: magic, format, run ID (16 bytes), draws, pack count, each pack's head, and the
+// SHA-256 of all preceding bytes.
 const ledgerHead = frameHead + 8 + 4
 
 var ledgerFrame = frame{
@@ -63,7 +63,7 @@ func parseLedger(b []byte, runID string) (*Ledger, error) {
 	return l, nil
 }
 
-// HasLedger reports whether a directory is that of a run whose blocks a ledger puts in order.
+// HasLedger reports whether a run directory has a ledger.
 func HasLedger(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, ledgerFile))
 	return err == nil
@@ -86,8 +86,8 @@ func readLedger(dir string, run *Run) (*Ledger, error) {
 	return l, nil
 }
 
-// Counts returns the totals over the draws that the ledger has. Of a block whose last draws do not count they are those of its first
-// draws; where draws are thinned out, the share of those.
+// Counts returns the totals over the committed draws. A block with surplus draws contributes only the draws that count,
+// prorated if the run is thinned.
 func (r *Reader) Counts() (out RunCounts, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -98,7 +98,7 @@ func (r *Reader) Counts() (out RunCounts, err error) {
 	return out, err
 }
 
-// count does what Counts does. The caller holds mu.
+// count implements Counts. The caller holds mu.
 func (r *Reader) count(l *layout) (out RunCounts, err error) {
 	for _, lineage := range l.packs {
 		for i := range lineage {
@@ -121,7 +121,8 @@ func (r *Reader) count(l *layout) (out RunCounts, err error) {
 	return out, nil
 }
 
-// Warmed returns how many transitions of warmup the ledger has of every chain, stored or not; 0 of runs without one.
+// Warmed returns the number of warmup transitions that every chain has committed, whether or not their draws are
+// stored. It is 0 for a run without a ledger.
 func (r *Reader) Warmed() int {
 	least := -1
 	for _, lineage := range r.at.Load().packs {
@@ -138,13 +139,13 @@ func (r *Reader) Warmed() int {
 	return max(least, 0)
 }
 
-// Packs returns the number of packs of a run that a ledger puts in order, 0 of other runs.
+// Packs returns the number of packs, or 0 for a run without a ledger.
 func (r *Reader) Packs() int { return len(r.at.Load().packs) }
 
 // Blocks returns how many blocks a pack has in the ledger.
 func (r *Reader) Blocks(pack int) int { return len(r.at.Load().packs[pack]) }
 
-// Block returns a block of the ledger with all that was written of it.
+// Block reads a committed block in full.
 func (r *Reader) Block(pack, index int) (out Block, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -169,7 +170,7 @@ func (r *Reader) block(l *layout, rec *blockRecord) (Block, error) {
 	return out, err
 }
 
-// columns returns the draws of a block, as Block has them. The caller holds mu.
+// columns returns a block's draws, laid out as Block.Columns. The caller holds mu.
 func (r *Reader) columns(l *layout, rec *blockRecord) ([][]byte, error) {
 	var out [][]byte
 	for i := range r.cols {
@@ -182,7 +183,7 @@ func (r *Reader) columns(l *layout, rec *blockRecord) ([][]byte, error) {
 	return out, nil
 }
 
-// column returns a column of a block, of one in tables also the draws that do not count. The caller holds mu.
+// column returns one column of a block, including surplus draws if it is in tables. The caller holds mu.
 func (r *Reader) column(l *layout, rec *blockRecord, col int) ([]byte, error) {
 	if !rec.gathered {
 		b := extent{segment: rec.file, row: rec.row, chains: 1, n: rec.chains * rec.draws}
@@ -202,7 +203,7 @@ func (r *Reader) column(l *layout, rec *blockRecord, col int) ([]byte, error) {
 			b := *holding(rows, draw)
 			skip := int(draw - b.first)
 			n := min(b.n-skip, int(last-draw))
-			b.row, b.first, b.n = b.row+skip, draw, n // a table has a chain's draws of many blocks together
+			b.row, b.first, b.n = b.row+skip, draw, n // a table stores a chain's draws from many blocks contiguously
 			v, err := r.whole(&b, col)
 			if err != nil {
 				return nil, err

@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/text/message"
 )
 
-// lock is the right to write a run directory. It ends with its process, however that ends.
+// lock is the write lock on a run directory. It is released when its process exits, even in a crash.
 type lock struct{ f *os.File }
 
 // acquire locks dir for writing. Its error names the process that holds the lock.
@@ -25,12 +25,12 @@ func acquire(dir string) (*lock, error) {
 	ok := false
 	for try := 0; try < 3 && !ok && err == nil; try++ {
 		if try > 0 {
-			time.Sleep(5 * time.Millisecond) // inUse of another process holds the lock for some microseconds
+			time.Sleep(5 * time.Millisecond) // another process's inUse holds the lock for a few microseconds
 		}
 		ok, err = tryLock(f)
 	}
 	if ok {
-		// The text is for people; on a full disk the lock holds without it.
+		// The text is informational; on a full disk the lock works without it.
 		if err := f.Truncate(0); err == nil {
 			_, _ = fmt.Fprintf(f, "process %d\n", os.Getpid())
 		}
@@ -56,7 +56,7 @@ func (l *lock) release() error {
 func inUse(dir string) string {
 	f, err := os.OpenFile(filepath.Join(dir, lockFile), os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrPermission) {
-		f, err = os.Open(filepath.Join(dir, lockFile)) // a reader of another's run
+		f, err = os.Open(filepath.Join(dir, lockFile)) // reading another user's run
 	}
 	if err != nil {
 		return ""
@@ -80,7 +80,7 @@ func holderName(f *os.File) string {
 	return "another process"
 }
 
-// ErrInUse is in the error for a directory that another process writes.
+// ErrInUse is wrapped by the error for a directory that another process is writing.
 var ErrInUse = errors.New("in use")
 
 func inUseError(dir, holder string) error {

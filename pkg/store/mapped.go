@@ -13,19 +13,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/scalar"
 )
 
-// mapped is an open segment. Its memory goes away with release.
+// mapped is a memory-mapped segment, valid until release is called.
 type mapped struct {
 	path    string
 	schema  *arrow.Schema
 	recs    []*arrow.Batch // their values lie in the mapped file
 	starts  []int          // number of each batch's first row in the segment
-	sums    [][]rowSum     // of each batch; nil of an earlier version
+	sums    [][]rowSum     // checksums per batch; nil for files from earlier versions
 	bytes   int            // of the file
 	release func()
 }
 
-// openSegment maps a segment, whose columns are those of the run's schema. Of one that is damaged it returns what can be read, with the
-// error, if salvage is true.
+// openSegment maps a segment with the run's schema. If the file is damaged and salvage is true, it returns the readable
+// part along with the error.
 func openSegment(path string, schema *arrow.Schema, salvage bool) (m *mapped, err error) {
 	data, release, err := mapFile(path)
 	if err != nil {
@@ -72,7 +72,7 @@ func (m *mapped) load(data []byte) error {
 	return problem
 }
 
-// batchesOf returns the record batches of a file. With an error they are those that can be found.
+// batchesOf returns a file's record batches, or with an error those that it could find.
 func batchesOf(data []byte) (out []batch, err error) {
 	rest := data[len(arrowStart):]
 	for i := 0; ; i++ {
@@ -92,7 +92,7 @@ func batchesOf(data []byte) (out []batch, err error) {
 	switch {
 	case !ok && bytes.HasPrefix(rest[8:], []byte(sumsMagic)):
 		return out, errors.New("its sums are damaged")
-	case !ok: // of an earlier version
+	case !ok: // an earlier version, without checksums
 		return out, nil
 	}
 	for i := range summed {
@@ -103,12 +103,12 @@ func batchesOf(data []byte) (out []batch, err error) {
 	return summed, nil
 }
 
-// arrowStart is what stands before the first message of an Arrow file: its magic, padded to eight bytes.
+// arrowStart precedes the first message of an Arrow file: its magic, padded to eight bytes.
 const arrowStart = "ARROW1\x00\x00"
 
 var errShort = errors.New("it ends inside a message")
 
-// nextMessage cuts a message off data: a continuation mark, the length of its metadata, metadata, body.
+// nextMessage consumes one message from data: continuation marker, metadata length, metadata and body.
 func nextMessage(data *[]byte) (meta, body []byte, err error) {
 	if len(*data) < 8 {
 		return nil, nil, errShort
@@ -151,7 +151,7 @@ func (m *mapped) values(i, col int, c *column) (vals view, err error) {
 	return view{dtype: c.dtype, raw: raw[:need]}, nil
 }
 
-// part returns n rows of a column from a row of the segment on. They lie in one batch.
+// part returns n rows of a column, starting at a row of the segment. They must lie in one batch.
 func (m *mapped) part(row, n, col int, c *column) (view, error) {
 	i := sort.SearchInts(m.starts, row+1) - 1
 	if i < 0 || row+n-m.starts[i] > m.recs[i].Rows {

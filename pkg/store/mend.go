@@ -13,9 +13,8 @@ import (
 	"slices"
 )
 
-// Mend has the directory of a run that is damaged be one that OpenBlocks opens: without the blocks that are damaged, and without the
-// ledger, so that readers have all whole draws that there are until the ledger has its blocks again (BlockWriter.Hold). No draw that is
-// whole is removed.
+// Mend repairs a damaged run directory so that OpenBlocks can open it. It drops the damaged blocks and the ledger, so
+// readers see all intact draws until the ledger has caught up again (see BlockWriter.Hold). No intact draw is deleted.
 func Mend(dir string, opts Options) error {
 	run, err := ReadRun(dir)
 	if err != nil {
@@ -57,7 +56,7 @@ func mend(fsys FS, dir string, run *Run) error {
 	return clear(fsys, dir, []string{filepath.Join(dir, ledgerFile)})
 }
 
-// mendIndex has the index file of a number name no block that is damaged. One that is damaged itself, or missing, becomes one of no blocks.
+// mendIndex strikes damaged blocks from index file n. A damaged or missing index is replaced by an empty one.
 func (r *Reader) mendIndex(fsys FS, n int) error {
 	path := filepath.Join(r.dir, indexName(n))
 	old, err := os.ReadFile(path)
@@ -71,7 +70,7 @@ func (r *Reader) mendIndex(fsys FS, n int) error {
 	records, err := parseIndex(old, r.run.ID, n)
 	struck := err != nil
 	bad := r.checkSegment(n)
-	if len(bad) > 0 && bad[0].rows.n == 0 { // it does not begin or end as a file should
+	if len(bad) > 0 && bad[0].rows.n == 0 { // the file's framing is damaged
 		if len(bad) > 1 || r.rewrite(fsys, n, records) != nil {
 			bad = []flaw{{rows: span{0, math.MaxInt}}}
 		}
@@ -82,7 +81,7 @@ func (r *Reader) mendIndex(fsys FS, n int) error {
 		if rec.kept && slices.ContainsFunc(bad, func(f flaw) bool {
 			return f.rows.n > 0 && f.rows.first < rec.row+rec.chains*rec.draws && rec.row-f.rows.first < f.rows.n
 		}) {
-			rec.digest, struck = [sha256.Size]byte{}, true // nobody finds it
+			rec.digest, struck = [sha256.Size]byte{}, true // a zero digest is never looked up
 		}
 		if text, err = rec.appendTo(text, old[rec.state:rec.state+int64(rec.stateLen)]); err != nil {
 			return err
@@ -97,7 +96,7 @@ func (r *Reader) mendIndex(fsys FS, n int) error {
 	})
 }
 
-// rewrite writes a segment again, all of whose rows are whole.
+// rewrite rewrites a segment whose rows are all intact.
 func (r *Reader) rewrite(fsys FS, n int, records []blockRecord) error {
 	path := filepath.Join(r.dir, segmentName(n))
 	m, _ := openSegment(path, r.schema, true)
@@ -124,8 +123,8 @@ func (r *Reader) rewrite(fsys FS, n int, records []blockRecord) error {
 	return atomicFile(fsys, path, func(out io.Writer) error { return writeSegment(out, r.schema, r.cols, all) })
 }
 
-// Hold has the ledger not be written down until it has as many blocks of each pack as are stored, or most: until then readers have what is
-// in the segments by themselves.
+// Hold defers writing the ledger file until each pack has committed as many blocks as are stored, up to most. Until
+// then readers use the segments alone.
 func (b *BlockWriter) Hold(most uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -139,7 +138,7 @@ func (b *BlockWriter) Hold(most uint64) {
 	}
 }
 
-// holding reports whether the ledger is not to be written down yet. mu is held.
+// holding reports whether Hold is still deferring the ledger file. The caller holds mu.
 func (b *BlockWriter) holding() bool {
 	for p, n := range b.held {
 		if b.ledger.Heads[p].Blocks < n {
@@ -150,8 +149,9 @@ func (b *BlockWriter) holding() bool {
 	return false
 }
 
-// After returns the digests of the blocks that are stored after a block of a pack, or before any: those up to the last that has a state
-// to go on from. fits says whether a block, by its Index, Phase, First and Draws alone, has what the run has in its place.
+// After returns the digests of the stored blocks that follow a given block of a pack (or its start), up to the last
+// that has a state to resume from. fits reports, from Index, Phase, First and Draws alone, whether a block matches the
+// run's schedule.
 func (b *BlockWriter) After(pack uint32, index uint64, previous [sha256.Size]byte, fits func(*Block) bool) (out [][sha256.Size]byte) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -177,8 +177,8 @@ func (b *BlockWriter) After(pack uint32, index uint64, previous [sha256.Size]byt
 	}
 }
 
-// Stored returns the digests of the blocks that may follow what the ledger had when the directory was opened, or are its last ones: whether
-// each has a state to go on from.
+// Stored returns the digests of the ledger's last blocks as of opening and of those that may follow them, each mapped
+// to whether it has a state to resume from.
 func (b *BlockWriter) Stored() map[[sha256.Size]byte]bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -191,13 +191,13 @@ func (b *BlockWriter) Stored() map[[sha256.Size]byte]bool {
 	return out
 }
 
-// IsDamaged reports whether an error is not about a disk that can't be read or written, or a directory in use.
+// IsDamaged reports whether err indicates corrupt or missing files, rather than an I/O failure or a directory in use.
 func IsDamaged(err error) bool {
 	var path *fs.PathError
 	return err != nil && !errors.Is(err, ErrInUse) && (!errors.As(err, &path) || errors.Is(err, fs.ErrNotExist))
 }
 
-// HasBlocks reports whether a directory has blocks that a ledger puts in order, even if it has lost the ledger.
+// HasBlocks reports whether dir holds a run with a ledger, even if the ledger file is lost.
 func HasBlocks(dir string) bool {
 	files, err := numbers(dir, indexName)
 	return err == nil && len(files) > 0 || HasLedger(dir)

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// WriteNPZ writes NumPy's archive of arrays: one for each of the selected sites and statistics, of the shape chains × draws × that of
-// the site, named as a column of it is. The arrays are not compressed and begin at multiples of npyAlign, so that a program can map them
-// into memory in the place of reading them.
+// WriteNPZ writes a NumPy .npz archive with one array per selected site and statistic, of shape chains × draws × the
+// site's shape and named by Array.ColumnName. The arrays are uncompressed and aligned to npyAlign, so they can be
+// memory-mapped.
 func (r *Reader) WriteNPZ(w io.Writer, sel Selection) error {
 	arrays, err := r.Selected(sel)
 	if err != nil {
@@ -30,12 +30,12 @@ func (r *Reader) WriteNPZ(w io.Writer, sel Selection) error {
 	return nil
 }
 
-// npzWriter writes an archive and knows where it is in it.
+// npzWriter writes an archive and tracks its offset.
 type npzWriter struct {
 	zip  *zip.Writer
 	w    io.Writer
 	at   int64 // bytes written
-	owed int64 // bytes that the zip package writes after an entry, but only before the next one
+	owed int64 // trailer bytes that package zip defers until the next entry
 }
 
 func (z *npzWriter) Write(b []byte) (int, error) {
@@ -72,7 +72,7 @@ func (z *npzWriter) add(a *Array, phase Phase) error {
 	return err
 }
 
-// raw calls write with the first draws of each chain, a piece after the other.
+// raw calls write with the first draws of each chain, piece by piece.
 func (a *Array) raw(phase Phase, chains, draws int, write func([]byte) error) error {
 	r := a.r
 	r.mu.Lock()
@@ -90,7 +90,8 @@ func (a *Array) raw(phase Phase, chains, draws int, write func([]byte) error) er
 	return nil
 }
 
-// pieces calls f with some draws of a chain: so many rows of a view, from one on. The caller holds the reader's lock.
+// pieces calls f with a chain's draws [first, end), as n rows of a view starting at row. The caller holds the reader's
+// lock.
 func (a *Array) pieces(phase Phase, chain, first, end int, f func(v view, row, n int) error) error {
 	return a.r.along(phase, chain, first, end, func(b *extent, row, n int) error {
 		v, err := a.r.whole(b, a.col)
@@ -101,7 +102,7 @@ func (a *Array) pieces(phase Phase, chain, first, end int, f func(v view, row, n
 	})
 }
 
-// AppendRaw appends the elements of the draws first … end−1 of a chain to dst: little-endian, row by row, a Bool a byte.
+// AppendRaw appends a chain's draws [first, end) to dst: little-endian, row by row, one byte per Bool.
 func (a *Array) AppendRaw(dst []byte, chain, first, end int) ([]byte, error) {
 	if chain < 0 || chain >= a.shape[0] || first < 0 || first > end || end > a.shape[1] {
 		return dst, fmt.Errorf("draws %d to %d of chain %d of %s, which has shape %v", first, end, chain, a.site.Name, a.shape)
@@ -122,13 +123,13 @@ const (
 	zipHeader = 30
 	// zipDescriptor and zip64Descriptor are the sizes of what follows an entry, with a signature: APPNOTE.TXT 4.3.9.
 	zipDescriptor, zip64Descriptor = 16, 24
-	// fillerID marks an extra field that has nothing to say: Android's zipalign writes it.
+	// fillerID marks a padding extra field, as written by Android's zipalign.
 	fillerID = 0xd935
 	// fillerHeader is the size of its identifier and length.
 	fillerHeader = 4
 )
 
-// filler returns an extra field after which what follows it, at the given place without it, is aligned.
+// filler returns an extra field that aligns data which would otherwise start at offset at.
 func filler(at int64) []byte {
 	n := (npyAlign - (at+fillerHeader)%npyAlign) % npyAlign
 	field := binary.LittleEndian.AppendUint16(nil, fillerID)
@@ -138,7 +139,7 @@ func filler(at int64) []byte {
 // npyTypes are NumPy's names of the element types.
 var npyTypes = map[DType]string{F64: "<f8", F32: "<f4", I32: "<i4", I64: "<i8", U32: "<u4", U64: "<u8", Bool: "|b1"}
 
-// npyHeader returns what stands before the data of an array in row-major order: numpy.lib.format, version 1.0.
+// npyHeader returns the header of a row-major array: numpy.lib.format, version 1.0.
 func npyHeader(d DType, shape []int) []byte {
 	var sizes strings.Builder
 	for _, n := range shape {

@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// Part says which draws are wanted of a run: who watches one reads what is new of a few chains, however many there are.
+// Part selects a range of draws of some chains, so that a live viewer can read only what is new however many chains
+// there are.
 type Part struct {
 	Phase      Phase
 	First, End int       // draws First … End−1 of each chain
@@ -15,8 +16,8 @@ type Part struct {
 	Stats      []string  // sample statistics, which come after the elements
 }
 
-// Part returns the draws of a part: [element][chain][draw]. It opens only the files that have some, each once, and ends with an error when ctx does. It panics if
-// a site has no such element, or a chain fewer draws.
+// Part returns the selected draws as [element][chain][draw]. It opens only the files that hold them, each once, and
+// fails if ctx is cancelled. It panics if an element is out of range or a chain has fewer draws.
 func (r *Reader) Part(ctx context.Context, p Part) ([][][]float64, error) {
 	var wanted []place
 	for _, e := range p.Elements {

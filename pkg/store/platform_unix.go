@@ -23,7 +23,7 @@ func tryLock(f *os.File) (ok bool, err error) {
 	return err == nil, err
 }
 
-// mapFile returns the content of the file as read-only memory and how to let it go.
+// mapFile maps a file read-only and returns a function that unmaps it.
 func mapFile(path string) ([]byte, func(), error) {
 	f, err := os.Open(path)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// lockOffset is far behind the lock file's text: a locked range of a file can't be read by others on Windows.
+// lockOffset is far beyond the lock file's text, because Windows prevents others from reading a locked range.
 const lockOffset = 1 << 30
 
 // tryLock takes an exclusive lock on f for as long as it is open; ok is false if another open file holds one.
@@ -21,7 +21,7 @@ func tryLock(f *os.File) (ok bool, err error) {
 	return err == nil, err
 }
 
-// mapFile returns the content of the file as read-only memory and how to let it go.
+// mapFile maps a file read-only and returns a function that unmaps it.
 func mapFile(path string) ([]byte, func(), error) {
 	f, err := os.Open(path)
 	if err != nil {

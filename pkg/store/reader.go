@@ -14,34 +14,34 @@ import (
 	"github.com/drey-sampler/drey/pkg/scalar"
 )
 
-// Bounds of the segments that are open at a time: a long run has more than a process may map, and what is mapped and read counts
-// as the process's memory.
+// Limits on the segments mapped at once. A long run has more than a process may map, and touched pages count towards
+// its memory.
 const (
 	maxMapped      = 64
 	maxMappedBytes = 256 << 20
 )
 
-// Reader reads a run directory as it was when it was opened. Its methods may be called from several goroutines.
+// Reader reads a snapshot of a run directory, taken when it was opened. It is safe for concurrent use.
 type Reader struct {
 	dir     string
 	run     *Run
 	schema  *arrow.Schema
 	cols    []column
-	leaves  func() leaves // made when the first table is opened: there may be very many
-	numbers []int         // of the segments of a run without a ledger
-	ledger  *Ledger       // as it was; nil of a run that has none
-	indexes *Indexes      // what is known of its index files; nil: nothing
-	damage  *Damage       // what OpenWhole left out; nil: nothing
-	draws   int64         // of such a run: those of each chain in sampling that count
+	leaves  func() leaves // built when the first table is opened, since there may be very many
+	numbers []int         // segment numbers of a run without a ledger
+	ledger  *Ledger       // as of opening; nil if the run has none
+	indexes *Indexes      // index cache, or nil
+	damage  *Damage       // what OpenWhole omitted, or nil
+	draws   int64         // with a ledger: the limit on sampling draws per chain
 	at      atomic.Pointer[layout]
 
 	mu     sync.Mutex // guards what follows
 	open   []*mapped  // the least recently used first
-	mapped int        // bytes of them
+	mapped int        // their total size in bytes
 	tables tables
 }
 
-// Open opens a run directory. A directory without segments is a run of no draws.
+// Open opens a run directory. A directory without segments is a run with no draws.
 func Open(dir string) (*Reader, error) { return open(dir, nil) }
 
 func open(dir string, known *Indexes) (*Reader, error) {
@@ -57,7 +57,7 @@ func open(dir string, known *Indexes) (*Reader, error) {
 		return nil, err
 	}
 	r, err := openAt(dir, run, ledger, known)
-	if err == nil && ledger != nil && run.State == Running { // it goes on, or was killed
+	if err == nil && ledger != nil && run.State == Running { // still running, or killed
 		if run.Counts, err = r.Counts(); err != nil {
 			return nil, errors.Join(err, r.Close())
 		}
@@ -65,7 +65,7 @@ func open(dir string, known *Indexes) (*Reader, error) {
 	return r, err
 }
 
-// unledgered returns an error for a directory without a ledger that had one.
+// unledgered returns an error if the directory has lost its ledger.
 func unledgered(dir string) error {
 	files, err := numbers(dir, indexName)
 	if _, gathered := os.Stat(filepath.Join(dir, catalogFile)); err != nil || len(files) == 0 && gathered != nil {
@@ -74,7 +74,7 @@ func unledgered(dir string) error {
 	return fmt.Errorf("%s is missing", filepath.Join(dir, ledgerFile))
 }
 
-// newReader returns a reader of a run that knows of no draws yet.
+// newReader returns a reader with no layout yet.
 func newReader(dir string, run *Run) (*Reader, error) {
 	r := &Reader{dir: dir, run: run, cols: run.Schema.columns(), leaves: sync.OnceValue(run.Schema.leaves)}
 	var err error
@@ -82,7 +82,7 @@ func newReader(dir string, run *Run) (*Reader, error) {
 	return r, err
 }
 
-// openAt opens a run directory for what a ledger has, or without one for what is in the segments.
+// openAt opens the draws that ledger names or, if it is nil, all draws in the segments.
 func openAt(dir string, run *Run, ledger *Ledger, known *Indexes) (*Reader, error) {
 	r, err := newReader(dir, run)
 	if err != nil {
@@ -155,7 +155,7 @@ func (r *Reader) indexBatch(l *layout, m *mapped, segment, batch int) error {
 	return nil
 }
 
-// add appends a block to those of its chain.
+// add appends an extent to its chain's.
 func (r *Reader) add(l *layout, phase Phase, b extent) error {
 	extents := l.extents[phase][b.chain]
 	have := end(extents)
@@ -172,7 +172,7 @@ func (r *Reader) add(l *layout, phase Phase, b extent) error {
 	return nil
 }
 
-// segment returns an open segment. The caller holds mu, or is alone.
+// segment returns an open segment. The caller holds mu or has exclusive access.
 func (r *Reader) segment(n int) (*mapped, error) {
 	path := filepath.Join(r.dir, segmentName(n))
 	if i := slices.IndexFunc(r.open, func(m *mapped) bool { return m.path == path }); i >= 0 {
@@ -205,7 +205,7 @@ func (r *Reader) view(b *extent, col int) (view, error) {
 // Dir returns the run directory.
 func (r *Reader) Dir() string { return r.dir }
 
-// Run returns the run's description; of a run that goes on, or was killed, the times are those that were noted last.
+// Run returns the run's description. For a live or killed run, the times are the last ones recorded.
 func (r *Reader) Run() *Run { return r.run }
 
 // Live reports whether a process is writing the directory now.
@@ -221,10 +221,10 @@ func (r *Reader) Lengths(phase Phase) []int {
 	return out
 }
 
-// Len returns the number of draws that every chain has in a phase: the common prefix that all results are of.
+// Len returns the length of the chains' common prefix in a phase, on which all results are based.
 func (r *Reader) Len(phase Phase) int { return slices.Min(r.Lengths(phase)) }
 
-// Notice says, if chains have unequal numbers of draws in a phase, that the common prefix is used; else "".
+// Notice returns a note that only the common prefix is used if the chains differ in length in a phase, else "".
 func (r *Reader) Notice(phase Phase) string {
 	lengths := r.Lengths(phase)
 	lo, hi := slices.Min(lengths), slices.Max(lengths)
@@ -234,7 +234,7 @@ func (r *Reader) Notice(phase Phase) string {
 	return fmt.Sprintf("the chains have %d to %d %s draws: what comes after draw %d of each is left out", lo, hi, phase, lo)
 }
 
-// Close lets the segments and tables go. Arrays of the Reader can't be used after it.
+// Close releases the segments and tables. The Reader's Arrays must not be used afterwards.
 func (r *Reader) Close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -7,8 +7,9 @@ import (
 	"path/filepath"
 )
 
-// Remove removes a run directory and all in it. Nothing is removed where another process writes it, or where it has files that are not a
-// run's. After a crash it is no run any more, and Remove goes on; a directory that is not there is no error.
+// Remove deletes a run directory. It deletes nothing if another process is writing it or it contains foreign files. If
+// Remove is interrupted, the directory is no longer a run, and calling Remove again finishes the job. A missing
+// directory is not an error.
 func Remove(dir string, opts Options) error {
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -24,9 +25,9 @@ func Remove(dir string, opts Options) error {
 	if err != nil {
 		return err
 	}
-	paths, err := removal(dir, "") // what another process wrote until it let the directory go
+	paths, err := removal(dir, "") // list again: another process may have written until we took the lock
 	if err == nil {
-		first := min(1, len(paths)) // run.json: without it nobody takes what is left for a run
+		first := min(1, len(paths)) // run.json, so that the remainder is not mistaken for a run
 		err = errors.Join(clear(fsys, dir, paths[:first]), clear(fsys, dir, paths[first:]))
 	}
 	if err = errors.Join(err, l.release()); err != nil {

@@ -16,14 +16,14 @@ import (
 
 // Versions of the run directory. This package reads both.
 const (
-	FormatVersion = 1 // of a run that one version of drey has made
-	formatMadeBy  = 2 // of one that several have made: earlier versions of drey do not go on with it
+	FormatVersion = 1 // a run produced by one version of drey
+	formatMadeBy  = 2 // a run produced by several versions; older releases cannot resume it
 )
 
-// State says how far a run has come.
+// State is the lifecycle state of a run.
 type State string
 
-// The states. A run that was killed stays Running in its file; Reader.Live tells it from one that goes on.
+// The states. A killed run remains Running in its file; Reader.Live distinguishes it from a live one.
 const (
 	Running     State = "running"
 	Done        State = "done"
@@ -55,8 +55,8 @@ func (f *Float) UnmarshalJSON(b []byte) error {
 type Run struct {
 	Format  int    `json:"format"`                // version of the directory's layout
 	ID      string `json:"id"`                    // random, 32 hex digits; the other files name it
-	Cluster string `json:"cluster_run,omitempty"` // the run's id on the cluster that makes it
-	// SubmittedBy is who submitted it there, as USER@HOST, and Priority how much of the workers it gets beside others.
+	Cluster string `json:"cluster_run,omitempty"` // the run's ID on its cluster
+	// SubmittedBy is the submitter, as USER@HOST. Priority sets the run's share of the cluster's workers.
 	SubmittedBy string    `json:"submitted_by,omitempty"`
 	Priority    Priority  `json:"priority,omitempty"`
 	Model       string    `json:"model"`
@@ -72,21 +72,24 @@ type Run struct {
 	Created     string    `json:"created"` // UTC, RFC 3339
 	Seconds     Seconds   `json:"seconds"`
 	Counts      RunCounts `json:"counts"`
-	Warmup      *Warmed   `json:"warmup,omitempty"`   // nil while it goes on
-	MadeBy      []Maker   `json:"made_by,omitempty"`  // the versions that made the draws, in order; none where it was one
-	Segments    int       `json:"segments,omitempty"` // of a run without a ledger, once it has ended
+	Warmup      *Warmed   `json:"warmup,omitempty"`   // nil until warmup ends
+	MadeBy      []Maker   `json:"made_by,omitempty"`  // the versions that produced the draws, in order; empty if there was only one
+	Segments    int       `json:"segments,omitempty"` // segment count of a finished run without a ledger
 	// Defaults says, by key in Settings, why each default that depends on the run was chosen.
 	Defaults map[string]string `json:"defaults,omitempty"`
-	// SubsampleOf is how many rows the plate has that Settings.Subsample names; 0 in runs without one, and in those from before it was recorded.
+	// SubsampleOf is the size of the plate that Settings.Subsample names. It is 0 without subsampling and in older
+	// runs.
 	SubsampleOf int `json:"subsample_of,omitempty"`
-	// ColumnNames are those that exports of the run have unless they are asked for others; "" is ByCoords.
+	// ColumnNames is the default naming of export columns; "" means ByCoords.
 	ColumnNames Naming `json:"column_names,omitempty"`
-	// Events and ReferenceLevels are those of a formula's binary outcomes and factors, by column: what the signs of its coefficients mean.
+	// Events and ReferenceLevels give, by column, the event of a formula's binary outcomes and the reference level of
+	// its factors. They determine what the coefficients' signs mean.
 	Events          map[string]string `json:"events,omitempty"`
 	ReferenceLevels map[string]string `json:"reference_levels,omitempty"`
-	// TimingDependent says that the clock may have had a say in the draws: the same program, seed and version need not give them again.
+	// TimingDependent means that timing may have affected the draws, so the same program, seed and version may not
+	// reproduce them.
 	TimingDependent bool `json:"timing_dependent,omitempty"`
-	// StoppedAfter is the time that the run was allowed, where that interrupted it.
+	// StoppedAfter is the time limit, if it interrupted the run.
 	StoppedAfter string `json:"stopped_after,omitempty"`
 	// DroppedRows is nil where the model uses all rows of its data.
 	DroppedRows *DroppedRows `json:"dropped_rows,omitempty"`
@@ -96,17 +99,17 @@ type Run struct {
 	PriorCheck *PriorCheck `json:"prior_data_conflict,omitempty"`
 	// Language is what the model was written in; "" for Go, and in runs from before it was recorded.
 	Language string `json:"language,omitempty"`
-	// Like is the ID of the earlier run whose draws gave this one its starts and its metric.
+	// Like is the ID of the earlier run whose draws supplied this one's initial points and metric.
 	Like string `json:"like,omitempty"`
 	// Normalised says that lp has the normalising constants that the model's language would drop, as Stan's ~ does.
 	Normalised bool `json:"normalised,omitempty"`
-	// Evidence is what bridge sampling made of the draws of tempering or smc; nil where it has not been tried.
+	// Evidence is the bridge sampling estimate from tempering or smc draws; nil if it has not been attempted.
 	Evidence *Evidence `json:"evidence,omitempty"`
 
-	changed bool // its file is not what was written
+	changed bool // run.json does not match its digest
 }
 
-// Priority says how much of a cluster's workers a run gets beside others that want them; "" is Normal.
+// Priority sets a run's share of a cluster's workers when runs compete; "" means Normal.
 type Priority string
 
 // The priorities.
@@ -116,7 +119,7 @@ const (
 	High   Priority = "high"
 )
 
-// Share returns how much a run gets beside others: one with 4 gets four times as much as one with 1.
+// Share returns the priority's weight. Workers are allocated in proportion to it.
 func (p Priority) Share() uint64 {
 	switch p {
 	case Low:
@@ -127,26 +130,26 @@ func (p Priority) Share() uint64 {
 	return 4
 }
 
-// Maker is a version that made draws of a run.
+// Maker is a version that produced some of a run's draws.
 type Maker struct {
 	Class string `json:"replay_class"` // engine, code generator, version of drey
-	// Until is how many draws of sampling there were when the next version went on: of the chain that had fewest, and of that with most.
-	// Missing for the last one.
+	// Until is the minimum and maximum number of sampling draws per chain when the next version took over. The last
+	// version has none.
 	Until []int64 `json:"until,omitempty"`
 }
 
-// Warmed is how the warmup of a run went.
+// Warmed summarises a run's warmup.
 type Warmed struct {
-	Transitions int            `json:"transitions"`        // of each chain: fewer than Settings.Warmup where it ended early
-	Suspects    []int          `json:"suspects,omitempty"` // chains that ended it unlike the others: they may be in a mode of their own
-	Late        []LateDecision `json:"late,omitempty"`     // its decisions that were taken without packs that were late
+	Transitions int            `json:"transitions"`        // per chain; fewer than Settings.Warmup if it ended early
+	Suspects    []int          `json:"suspects,omitempty"` // outlier chains at its end, which may be in a separate mode
+	Late        []LateDecision `json:"late,omitempty"`     // decisions that excluded late packs
 }
 
-// LateDecision is a decision of pooled warmup that was taken without some of the run's packs: pack p has chains p·Settings.Batch on.
+// LateDecision is a pooled warmup decision that excluded some packs. Pack p starts at chain p·Settings.Batch.
 type LateDecision struct {
-	Window   int   `json:"window"`   // of warmup, that it ended
-	Included int   `json:"included"` // how many packs it was taken from
-	Excluded []int `json:"excluded"` // the packs that it did without
+	Window   int   `json:"window"`   // the warmup window that it ended
+	Included int   `json:"included"` // number of packs used
+	Excluded []int `json:"excluded"` // the packs excluded
 }
 
 // Program names the executable that made a run: the one that resumes, extends and predicts it.
@@ -156,7 +159,7 @@ type Program struct {
 	BuiltIn    bool   `json:"built_in"`    // the model is one of drey's own
 }
 
-// Versions are those that can change a bit of the draws.
+// Versions lists the versions that can affect the draws' bits.
 type Versions struct {
 	Drey          string `json:"drey"`
 	Go            string `json:"go"`
@@ -233,7 +236,7 @@ func ReadRun(dir string) (*Run, error) {
 		Format int `json:"format"`
 	}
 	r := new(Run)
-	if err := json.Unmarshal(b, &version); err != nil { // a power failure in the run's first second leaves it empty, or cut
+	if err := json.Unmarshal(b, &version); err != nil { // a power failure in the run's first second can leave it empty or truncated
 		return nil, fmt.Errorf("%s is not whole (%w): restore it from a copy, or begin the run anew", path, err)
 	}
 	if version.Format < 1 || version.Format > formatMadeBy {
@@ -264,7 +267,7 @@ func signRun(text []byte) []byte {
 	return fmt.Appendf(bytes.TrimSuffix(text, []byte(runEnd)), "%s%x\"%s", runDigest, sha256.Sum256(text), runEnd)
 }
 
-// Changed returns an error where run.json is not what drey wrote.
+// Changed returns an error if run.json was modified after drey wrote it.
 func (r *Run) Changed(dir string) error {
 	if !r.changed {
 		return nil

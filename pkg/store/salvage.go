@@ -12,8 +12,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store/internal/table"
 )
 
-// salvage opens a run directory that lacks files, or has damaged ones, for all draws that its segments and tables have by themselves.
-// reason is why it can't be read by its ledger. Of draws that are stored twice the bits are the same.
+// salvage opens a run directory with missing or damaged files, recovering all draws from its segments and tables alone.
+// reason is why it cannot be read through its ledger. Draws that are stored twice are bit-identical.
 func salvage(dir string, run *Run, reason error) (*Reader, error) {
 	r, err := newReader(dir, run)
 	if err != nil {
@@ -74,7 +74,7 @@ func (r *Reader) faults() (out []string) {
 	return out
 }
 
-// join puts the pieces of a chain in order, each draw once. What is between them is lost.
+// join sorts a chain's pieces, drops duplicate draws and records gaps as lost.
 func (d *Damage) join(p Phase, chain int, pieces []extent, most int64) (out []extent) {
 	slices.SortStableFunc(pieces, func(a, b extent) int { return cmp.Compare(a.first, b.first) })
 	next := int64(0)
@@ -93,7 +93,7 @@ func (d *Damage) join(p Phase, chain int, pieces []extent, most int64) (out []ex
 	return out
 }
 
-// findSegments adds what segments have of each chain.
+// findSegments adds each chain's extents from the segments.
 func (r *Reader) findSegments(l *layout, d *Damage) error {
 	files, err := segments(r.dir)
 	if err != nil {
@@ -111,7 +111,7 @@ func (r *Reader) findSegments(l *layout, d *Damage) error {
 		whole := err == nil
 		for i := range m.recs {
 			bad, summed := m.damaged(i, r.cols)
-			if !summed && !whole { // of a damaged file only what is known to be whole
+			if !summed && !whole { // from a damaged file, take only verified rows
 				continue
 			}
 			for _, rows := range others[n] {
@@ -127,7 +127,7 @@ func (r *Reader) findSegments(l *layout, d *Damage) error {
 	return nil
 }
 
-// others returns the rows of each segment that are of blocks in whose place the ledger has another.
+// others returns each segment's rows from blocks that the ledger has superseded.
 func (r *Reader) others() map[int][]span {
 	type place struct {
 		pack  uint32
@@ -145,7 +145,7 @@ func (r *Reader) others() map[int][]span {
 		return nil
 	}
 	for _, n := range files {
-		if records, err := readIndex(r.dir, r.run, n); err == nil { // of one that is damaged nothing is known
+		if records, err := readIndex(r.dir, r.run, n); err == nil { // skip damaged indexes
 			all = append(all, records...)
 		}
 	}
@@ -166,7 +166,7 @@ func (r *Reader) others() map[int][]span {
 	return out
 }
 
-// findRows adds the draws of a batch but for some rows.
+// findRows adds a batch's draws, except the bad rows.
 func (r *Reader) findRows(l *layout, m *mapped, segment, batch int, bad []span) {
 	rec := m.recs[batch]
 	n := rec.Rows
@@ -181,14 +181,14 @@ func (r *Reader) findRows(l *layout, m *mapped, segment, batch int, bad []span) 
 	}
 }
 
-// key is which draw a row is.
+// key identifies the draw in a row.
 type key struct {
 	chain int32
 	draw  int64
 	phase Phase
 }
 
-// take adds runs of consecutive draws of a chain among rows that are in a file from from.row on.
+// take adds an extent for each range of consecutive draws of a chain in rows, which start at from.row in their file.
 func (l *layout) take(rows span, at func(row int) key, from extent) {
 	for first, end := rows.first, rows.first+rows.n; first < end; {
 		k, n := at(first), 1
@@ -204,7 +204,7 @@ func (l *layout) take(rows span, at func(row int) key, from extent) {
 	}
 }
 
-// findTables adds what tables have of each chain.
+// findTables adds each chain's extents from the tables.
 func (r *Reader) findTables(l *layout, d *Damage) error {
 	order := 0
 	for _, name := range []func(int) string{drawsName, beyondName} {
@@ -223,7 +223,7 @@ func (r *Reader) findTables(l *layout, d *Damage) error {
 	return nil
 }
 
-// findGroups adds what the row groups of a table have that can be read.
+// findGroups adds the extents of a table's readable row groups.
 func (r *Reader) findGroups(l *layout, file *tableFile) error {
 	t, err := table.Open(file.path, r.leaves().columns)
 	if err != nil {

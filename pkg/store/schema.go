@@ -32,8 +32,9 @@ func (d DType) Size() int { return d.Type().Size() }
 // Kind says what a site is in its model.
 type Kind string
 
-// The kinds. Latent and deterministic sites are a model's own; auxiliary ones are made by a reparametrisation and shown
-// only when they are asked for; predictive ones are drawn given the others, and so are discrete ones, latent variables that chains sum out.
+// The kinds. Latent and deterministic sites are declared by the model. Auxiliary sites come from a reparametrisation
+// and are shown only on request. Predictive sites are drawn conditional on the others, as are discrete sites: latent
+// variables that the sampler marginalises out.
 const (
 	Latent        Kind = "latent"
 	Deterministic Kind = "deterministic"
@@ -46,12 +47,12 @@ const (
 type Site struct {
 	Name    string              `json:"name"`
 	Shape   []int               `json:"shape"`            // empty for a scalar
-	Dims    []string            `json:"dims,omitempty"`   // the axes' names (plates), one an axis, or none
-	Coords  map[string][]string `json:"coords,omitempty"` // dim → the names of its positions
+	Dims    []string            `json:"dims,omitempty"`   // axis (plate) names, one per axis, or none
+	Coords  map[string][]string `json:"coords,omitempty"` // dim → its coordinate labels
 	DType   DType               `json:"dtype"`
 	Kind    Kind                `json:"kind"`
-	FromOne bool                `json:"from_one,omitempty"` // names of elements count from 1
-	// Centred says of a latent site that its distribution depends on others, and that another parametrisation would sample it apart from these.
+	FromOne bool                `json:"from_one,omitempty"` // element names use 1-based indices
+	// Centred marks a latent site whose distribution depends on other sites and that has a non-centred parametrisation.
 	Centred bool `json:"centred,omitempty"`
 	// NonCentred says how to write that parametrisation, where the model's text shows it: in Stan programs.
 	NonCentred string `json:"non_centred,omitempty"`
@@ -70,7 +71,7 @@ func (s *Site) Size() int {
 type Schema struct {
 	Sites       []Site `json:"sites"`
 	SampleStats bool   `json:"sample_stats"`        // rows carry the sampler's statistics; predictive draws have none
-	Stats       []Site `json:"own_stats,omitempty"` // scalars that this sampler tells besides those that all have
+	Stats       []Site `json:"own_stats,omitempty"` // scalar statistics specific to this sampler
 }
 
 // Stats are the sample statistics of one draw, stored under ArviZ's names.
@@ -169,10 +170,10 @@ func (s *Site) validate() error {
 	return nil
 }
 
-// Naming says how the columns of an export name the elements of a plate whose positions have names.
+// Naming selects how export columns name the elements of a plate with coordinate labels.
 type Naming string
 
-// The ways: a[Linz], as summaries do, and a[3], as exports did before there was a choice.
+// ByCoords gives a[Linz], as in summaries. ByIndex gives a[3], as in exports of earlier releases.
 const (
 	ByCoords Naming = "coords"
 	ByIndex  Naming = "index"
@@ -183,8 +184,7 @@ func FlatNames(s Site) []string {
 	return flat(&s, func(_, i int) string { return strconv.Itoa(i + s.first()) })
 }
 
-// Labels returns the names of a site's elements as people read them, in the same order: those of a plate with coords have them in the
-// place of numbers, a[Linz].
+// Labels is like FlatNames but uses coordinate labels instead of indices where a plate has them: a[Linz].
 func Labels(s Site) []string {
 	coords := make([][]string, len(s.Shape))
 	for k, dim := range s.Dims {
@@ -200,7 +200,7 @@ func Labels(s Site) []string {
 	})
 }
 
-// first returns what the first place of a dimension is called.
+// first returns the index base, 0 or 1.
 func (s *Site) first() int {
 	if s.FromOne {
 		return 1
@@ -208,7 +208,7 @@ func (s *Site) first() int {
 	return 0
 }
 
-// distinct reports whether names tell what they name apart.
+// distinct reports whether names are unique and non-empty.
 func distinct(names []string) bool {
 	seen := make(map[string]bool, len(names))
 	for _, name := range names {
@@ -220,7 +220,7 @@ func distinct(names []string) bool {
 	return true
 }
 
-// flat returns the names of a site's elements, with what position returns for place i of axis k.
+// flat returns the names of a site's elements, with position(k, i) as the label of index i on axis k.
 func flat(s *Site, position func(k, i int) string) []string {
 	if len(s.Shape) == 0 {
 		return []string{s.Name}

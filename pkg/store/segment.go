@@ -26,21 +26,21 @@ func (p Phase) String() string {
 	return "sampling"
 }
 
-// rows is a run of consecutive draws of chains that follow one another in one phase, a slice of bytes a column.
+// rows is a range of draws of consecutive chains in one phase, as one byte slice per column.
 type rows struct {
 	chain  int // the first
 	chains int
 	phase  Phase
 	first  int64    // number of the first draw
-	n      int      // of each chain
+	n      int      // draws per chain
 	cols   [][]byte // [chain][draw][element], as Append takes them: little-endian, Bool one byte an element
 }
 
-// batchBytes bounds what is copied to join runs of rows to one batch: a batch has a header for each column, hundreds of bytes that
-// a run of few draws of one chain does not have.
+// batchBytes limits the bytes copied to merge ranges of rows into one batch. Merging saves per-column headers, which
+// take hundreds of bytes and can outweigh a few draws of one chain.
 const batchBytes = 4 << 20
 
-// longRun is the size of a run of rows beside which the headers are nothing.
+// longRun is the size above which a range's header overhead is negligible.
 const longRun = 1 << 20
 
 // writeSegment writes runs of rows as one Arrow IPC file, in their order.
@@ -66,7 +66,7 @@ func writeSegment(w io.Writer, schema *arrow.Schema, cols []column, runs []rows)
 	return f.Close()
 }
 
-// together returns how many of the first runs become a batch. Long ones aren't joined, which would copy them.
+// together returns how many leading runs form one batch. Long ones are not merged, to avoid copying them.
 func together(runs []rows) int {
 	held := 0
 	for i := range runs {
@@ -84,7 +84,7 @@ func together(runs []rows) int {
 	return len(runs)
 }
 
-// record wraps runs of rows as an Arrow batch; values of one alone are not copied (Bool is packed).
+// record wraps runs of rows as an Arrow batch. A single run's values are not copied, except that Bools are packed.
 func record(schema *arrow.Schema, cols []column, runs []rows) *arrow.Batch {
 	n := 0
 	for i := range runs {
@@ -112,7 +112,7 @@ func record(schema *arrow.Schema, cols []column, runs []rows) *arrow.Batch {
 	return out
 }
 
-// places returns the columns that say which draws n rows are.
+// places returns the chain, draw and phase columns of n rows.
 func places(schema *arrow.Schema, runs []rows, n int) []arrow.Array {
 	chain, draw, phase := make([]byte, 4*n), make([]byte, 8*n), make([]byte, n)
 	at := 0
@@ -135,7 +135,7 @@ func places(schema *arrow.Schema, runs []rows, n int) []arrow.Array {
 	}
 }
 
-// pack turns bytes 0 and 1 into Arrow's bits, the first in the lowest place.
+// pack converts bytes of 0 and 1 to an Arrow bitmap, least significant bit first.
 func pack(b []byte) []byte {
 	out := make([]byte, (len(b)+7)/8)
 	for i, v := range b {

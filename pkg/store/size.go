@@ -6,7 +6,8 @@ import (
 	"path/filepath"
 )
 
-// Size returns how many bytes the files of a run directory have, those of predictive draws too. What goes away meanwhile is left out.
+// Size returns the total size in bytes of a run directory, including predictive draws. Files that disappear meanwhile
+// are skipped.
 func Size(dir string) (bytes int64, err error) {
 	err = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
 		if err == nil && e.Type().IsRegular() {

@@ -8,13 +8,15 @@ import (
 	"path/filepath"
 )
 
-// spentStates is how many bytes shorter an index file becomes at least for DropStates to write it again, which takes two syncs of a disk.
+// spentStates is the minimum saving in bytes for DropStates to rewrite an index file, which costs two disk syncs.
 const spentStates = 256 << 10
 
-// DropStates removes the states that nobody goes on from any more: those after blocks before the last one that each pack has in the ledger
-// given to SetLedger, and those of blocks that were cut off and that the ledger has whole. Reader.Block has such a block without its
-// State, so that no other coordinator can be given it. It writes index files again, each at once, where that makes them much shorter; State
-// is not called meanwhile. After an error, or a crash, the run is whole, and states that were to go may be there.
+// DropStates deletes the states that are no longer needed for resuming: those of blocks before each pack's head in the
+// ledger given to SetLedger, and those of partial blocks that have since been committed in full. Reader.Block then
+// returns such blocks without State, so they cannot be replicated to another coordinator.
+//
+// It atomically rewrites the index files that would shrink substantially. State must not be called concurrently. After
+// an error or a crash the run is intact, though some obsolete states may remain.
 func (b *BlockWriter) DropStates() error { return b.dropStates(spentStates) }
 
 func (b *BlockWriter) dropStates(least int) error {
@@ -35,7 +37,7 @@ func (b *BlockWriter) dropStates(least int) error {
 	return nil
 }
 
-// spent reports whether nobody goes on from a block's state. mu is held.
+// spent reports whether a block's state is obsolete. The caller holds mu.
 func (b *BlockWriter) spent(r *blockRecord) bool {
 	if int(r.pack) >= len(b.ledger.Heads) {
 		return false
@@ -44,7 +46,7 @@ func (b *BlockWriter) spent(r *blockRecord) bool {
 	return r.index+1 < done || r.cut && r.index < done
 }
 
-// shorten writes the index file of a number without the states that are spent, if they have so many bytes. mu is held.
+// shorten rewrites index file n without its obsolete states, if they take at least least bytes. The caller holds mu.
 func (b *BlockWriter) shorten(n, least int) error {
 	path := filepath.Join(b.w.dir, indexName(n))
 	old, err := os.ReadFile(path)
@@ -93,7 +95,7 @@ func (b *BlockWriter) shorten(n, least int) error {
 	return err
 }
 
-// moved takes note of where the states of a file are now. mu is held.
+// moved records the new locations of a file's states. The caller holds mu.
 func (b *BlockWriter) moved(records []blockRecord) {
 	for _, r := range records {
 		if int(r.pack) >= len(b.packs) {

@@ -11,11 +11,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/scalar"
 )
 
-// A segment has sums between its last message and its footer, where readers of Arrow files do not look: sumsMagic, the length u32 and
-// the CRC-32C u32 of what follows; for each record batch its batchSums and, for a few rows after another, a rowSum. All little-endian; zeros up to a multiple of eight bytes. Segments of earlier versions have none.
+// A segment stores checksums between its last message and its footer, where Arrow readers do not look. The layout is
+// sumsMagic, the length (u32) and CRC-32C (u32) of the rest, then for each record batch a batchSums and one rowSum per
+// range of rows. It is little-endian and zero-padded to a multiple of eight bytes. Segments from earlier versions have
+// no checksums.
 const sumsMagic = "drey-sum"
 
-// batchSums is what the sums have of a batch.
+// batchSums is the checksum header of a batch.
 type batchSums struct {
 	Offset uint64 // of its message in the file
 	Head   uint32 // bytes of the message before its body
@@ -23,21 +25,21 @@ type batchSums struct {
 	Runs   uint32
 }
 
-// rowSum is the CRC-32C of the values of some rows, column after column, a truth value in a byte.
+// rowSum is the CRC-32C of a range of rows, column by column, with one byte per Bool.
 type rowSum struct{ Rows, Sum uint32 }
 
-// span is rows that follow one another.
+// span is a range of rows.
 type span struct{ first, n int }
 
-// sumRows sets the sums of runs that follow one another from the first row of a batch on, a column after another, and returns how many of
-// them the batch has whole.
+// sumRows computes the checksums of consecutive runs of rows from the start of a batch, column by column. It returns
+// how many runs the batch contains in full.
 func sumRows(rec *arrow.Batch, cols []column, runs []rowSum) int {
 	whole, scratch := len(runs), []byte(nil)
 	for i := range rec.Columns {
 		size, bits := [firstColumn]int{4, 8, 1}[min(i, colPhase)], false // of chain, draw and phase
 		if i >= firstColumn {
 			c := &cols[i-firstColumn]
-			size, bits = c.bytes, c.dtype == scalar.Bool // of which each takes a bit
+			size, bits = c.bytes, c.dtype == scalar.Bool // Bools are bit-packed
 		}
 		raw, first := rawValues(&rec.Columns[i]), 0
 		for k := range runs[:whole] {
@@ -58,13 +60,14 @@ func sumRows(rec *arrow.Batch, cols []column, runs []rowSum) int {
 	return whole
 }
 
-// A sum is of rows of about summedBytes, or of one in summedPart of a large batch: what a changed bit costs. Sums of few rows take more time.
+// A checksum covers about summedBytes, or 1/summedPart of a large batch. That is how much a flipped bit destroys;
+// smaller ranges would be slower.
 const (
 	summedBytes = 32 << 10
 	summedPart  = 100
 )
 
-// sumsOf returns the sums of a batch.
+// sumsOf returns a batch's checksums.
 func sumsOf(rec *arrow.Batch, cols []column) ([]rowSum, error) {
 	row := 4 + 8 + 1
 	for i := range cols {
@@ -80,15 +83,15 @@ func sumsOf(rec *arrow.Batch, cols []column) ([]rowSum, error) {
 	return out, nil
 }
 
-// summing is a writer of an Arrow file that puts its sums before the footer.
+// summing passes an Arrow file through and inserts its checksums before the footer.
 type summing struct {
 	w       io.Writer
-	rows    [][]rowSum // of each batch, to be set before the file ends
+	rows    [][]rowSum // per batch; must be set before the file ends
 	batches []batchSums
-	at      uint64 // bytes taken
-	skip    uint64 // of a body, or of what stands before the first message
-	held    []byte // the beginning of a message, as far as it came
-	over    bool   // all messages have come
+	at      uint64 // bytes consumed
+	skip    uint64 // bytes left of a body or of the file's preamble
+	held    []byte // the message header received so far
+	over    bool   // all messages have been seen
 }
 
 func newSumming(w io.Writer) *summing { return &summing{w: w, skip: uint64(len(arrowStart))} }
@@ -128,7 +131,7 @@ func (s *summing) Write(p []byte) (int, error) {
 	return len(p), err
 }
 
-// message notes the beginning of a message, the first of which is the schema.
+// message records a message header. The first message is the schema.
 func (s *summing) message() {
 	size, _ := arrow.BodyLen(s.held[8:]) // of our own message: it can't fail
 	s.skip = uint64(size)
@@ -148,14 +151,14 @@ func (s *summing) encode() []byte {
 	return append(out, make([]byte, -len(out)&7)...)
 }
 
-// batch is a record batch of a file: its message, and the sums of its rows if the file has sums.
+// batch is a record batch's message and its row checksums, if the file has them.
 type batch struct {
 	meta, body []byte
 	sums       []rowSum
 }
 
-// readSums returns the batches of a file whose sums b begins with; false if it does not, or if they are damaged. Of a batch whose message
-// does not begin as it was written there is no more than the sums.
+// readSums returns the batches of file data, given b, which starts at its checksums. It returns false if they are
+// absent or damaged. A batch with a corrupt message header has only its checksums set.
 func readSums(data, b []byte) (out []batch, ok bool) {
 	const head = len(sumsMagic) + 8
 	if len(b) < head || !bytes.HasPrefix(b, []byte(sumsMagic)) {
@@ -188,7 +191,7 @@ func readSums(data, b []byte) (out []batch, ok bool) {
 	return out, true
 }
 
-// damaged returns the rows of batch i that do not match their sums, and whether it has sums.
+// damaged returns the rows of batch i that fail their checksums, and whether it has checksums.
 func (m *mapped) damaged(i int, cols []column) (bad []span, summed bool) {
 	if m.sums[i] == nil {
 		return nil, false

@@ -8,9 +8,10 @@ import (
 	"strings"
 )
 
-// sweep removes from the directory of a run what a catalog stands for, and what was being written for a catalog that never came: an
-// index all of whose blocks the catalog has, or are of no lineage, with its segment; tables and states that it does not name. With
-// alone, nobody is writing a segment: those without an index are removed too. What can't be removed is when the run is opened again.
+// sweep deletes the files that a catalog supersedes and those left by an unfinished consolidation: indexes, with their
+// segments, whose blocks are all in the catalog or in no lineage, and tables and states files that the catalog does not
+// name. If alone is set, no segment is being written, so segments without an index are deleted too. Failed deletions
+// are retried when the run is next opened.
 func sweep(fsys FS, dir string, run *Run, c *catalog, alone bool) error {
 	if err := fsys.SyncDir(dir); err != nil { // so that the catalog is durable
 		return diskError(dir, err)
@@ -50,7 +51,7 @@ func sweep(fsys FS, dir string, run *Run, c *catalog, alone bool) error {
 			done = done && (has[records[i].digest] || records[i].index < heads[records[i].pack])
 		}
 		if done && fsys.Remove(filepath.Join(dir, indexName(n))) == nil {
-			_ = fsys.Remove(filepath.Join(dir, segmentName(n))) // there is none where no draws were kept
+			_ = fsys.Remove(filepath.Join(dir, segmentName(n))) // absent if no draws were kept
 		}
 	}
 	for _, n := range segs {

@@ -7,20 +7,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/store/internal/table"
 )
 
-// maxChunks bounds the bytes of the columns of row groups that a reader holds: enough to follow a chain through all columns of some
-// row groups, as many as tables hold a chain.
+// maxChunks is the size in bytes of a reader's column chunk cache: enough to follow one chain through all columns of
+// the row groups that hold it.
 const maxChunks = 128 << 20
 
 // maxTables bounds the tables that are open.
 const maxTables = 64
 
-// tables are the tables that a reader has open, and what it has read of them.
+// tables holds a reader's open tables and cached column chunks.
 type tables struct {
 	open   map[*tableFile]*openTable
 	chunks map[chunkKey]*chunk
 	bytes  int // of the chunks
 	clock  int
-	latest chunkKey // of a chunk that is read once, which is held until the next is
+	latest chunkKey // the last read-once chunk, kept only until the next
 	once   []byte
 }
 
@@ -29,7 +29,7 @@ type openTable struct {
 	used int
 }
 
-// chunk is a column of a row group: little-endian values, of truth values bits.
+// chunk is a column of a row group: little-endian values, with Bools bit-packed.
 type chunk struct {
 	raw  []byte
 	used int
@@ -43,7 +43,7 @@ type chunkKey struct {
 // leaves are the columns of a run's tables: chain, draw and phase, then each element of each column.
 type leaves struct {
 	columns []table.Column
-	first   []int // of each column, the first of its elements
+	first   []int // per column, the index of its first leaf
 }
 
 var tableTypes = map[scalar.Type]table.Type{
@@ -54,7 +54,8 @@ var tableTypes = map[scalar.Type]table.Type{
 // TableType returns the type of the Parquet columns of a site's elements.
 func TableType(d DType) table.Type { return tableTypes[d.Type()] }
 
-// leaves returns the columns of tables. Those of a site have flat names, whatever exports have, if it has not the name of another column.
+// leaves returns the table columns. A site's elements use flat names regardless of the export naming, unless the site's
+// name collides with another column.
 func (s *Schema) leaves() leaves {
 	l := leaves{columns: []table.Column{{Name: "chain", Type: table.Int32, Key: true}, {Name: "draw", Type: table.Int64, Key: true}, {Name: "phase", Type: table.Int8, Key: true}}}
 	cols := s.columns()
@@ -72,7 +73,7 @@ func (s *Schema) leaves() leaves {
 	return l
 }
 
-// strip is the values of one element of a column in the rows of a block: that of a row at at+row*step.
+// strip is a strided view of one element in an extent: the value for a row is at index at+row*step.
 type strip struct {
 	view
 	at, step int
@@ -80,7 +81,7 @@ type strip struct {
 
 func (s *strip) index(row int) int { return s.at + row*s.step }
 
-// strip returns the values of an element. Those that are read once are not held. The caller holds mu for as long as it uses them.
+// strip returns an element's values, bypassing the cache if once is set. The caller holds mu while using them.
 func (r *Reader) strip(b *extent, col, element int, once bool) (strip, error) {
 	if b.table == nil {
 		v, err := r.view(b, col)
@@ -93,7 +94,7 @@ func (r *Reader) strip(b *extent, col, element int, once bool) (strip, error) {
 	return strip{view{dtype: r.cols[col].dtype, raw: raw}.rows(b.row, b.n, 1), 0, 1}, nil
 }
 
-// whole returns the values of a column in a block's rows, all elements of a row together. The caller holds mu for as long as it uses them.
+// whole returns a column's values in an extent, in row-major order. The caller holds mu while using them.
 func (r *Reader) whole(b *extent, col int) (view, error) {
 	c := &r.cols[col]
 	if b.table == nil {
@@ -195,7 +196,7 @@ func (r *Reader) table(file *tableFile) (*openTable, error) {
 	return t.open[file], nil
 }
 
-// close lets all tables go.
+// close closes all tables.
 func (t *tables) close() error {
 	var errs []error
 	for _, f := range t.open {

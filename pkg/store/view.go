@@ -12,7 +12,7 @@ import (
 type view struct {
 	dtype scalar.Type
 	raw   []byte
-	skip  int // of Bool: bits of raw before the first element
+	skip  int // for Bool: bit offset of the first element
 }
 
 // rows returns n rows from the given one on.

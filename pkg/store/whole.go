@@ -20,20 +20,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/store/internal/table"
 )
 
-// drawSpan is draws of each chain that follow one another.
+// drawSpan is a range of draws in every chain.
 type drawSpan struct{ first, n int64 }
 
-// Damage is what of a run's files can't be read, or is not what was written. It is an error.
+// Damage is an error that describes a run's unreadable or corrupt files.
 type Damage struct {
 	Dir    string
-	Faults []string // a file each, or draws of a chain
-	Left   int      // draws of sampling that every chain has whole
-	Gone   int64    // draws of sampling that were left out of every chain, as far as that is known
+	Faults []string // one per file or range of a chain's draws
+	Left   int      // sampling draws that are intact in every chain
+	Gone   int64    // sampling draws dropped from every chain, as far as is known
 	gone   [phases][]drawSpan
 	remedy string
 }
 
-// shownFaults is how many faults an error tells.
+// shownFaults is the number of faults that the error message lists.
 const shownFaults = 5
 
 func (d *Damage) Error() string {
@@ -51,8 +51,8 @@ func (d *Damage) Error() string {
 	return fmt.Sprintf("%s is damaged:\n  %s\n%s: %s", d.Dir, strings.Join(faults, "\n  "), left, d.remedy)
 }
 
-// OpenWhole opens a run directory as Open does, and compares all draws with their sums. Draws of a chain that are damaged or missing are
-// left out of all chains: Damage says which. An error says that nothing can be read.
+// OpenWhole is like Open but verifies the checksums of all draws. Draws that are damaged or missing in one chain are
+// dropped from all chains, and Reader.Damage reports them. An error means that nothing can be read.
 func OpenWhole(dir string) (*Reader, error) {
 	r, err := Open(dir)
 	if err == nil {
@@ -77,7 +77,7 @@ func (r *Reader) Damage() error {
 	return r.damage
 }
 
-// flaw is rows of a segment or a table that are damaged.
+// flaw is a damaged range of rows in a segment or a table.
 type flaw struct {
 	table   *tableFile
 	segment int // number of the segment, or of the row group of the table
@@ -85,7 +85,7 @@ type flaw struct {
 	reason  string
 }
 
-// check compares the draws that count with their sums, a file after another on each core.
+// check verifies the checksums of the draws that count, processing files in parallel.
 func (r *Reader) check() []flaw {
 	type file struct {
 		table   *tableFile
@@ -134,11 +134,11 @@ func each(n int, f func(i int)) {
 	wg.Wait()
 }
 
-// checkSegment returns what of a segment does not match its sums.
+// checkSegment returns the parts of a segment that fail their checksums.
 func (r *Reader) checkSegment(n int) []flaw {
 	m, err := openSegment(filepath.Join(r.dir, segmentName(n)), r.schema, true)
 	if errors.Is(err, os.ErrNotExist) {
-		return nil // it was put together with others: reading goes on there
+		return nil // it was consolidated; reading continues from the tables
 	}
 	if m == nil {
 		return []flaw{{segment: n, rows: span{0, math.MaxInt}, reason: err.Error()}}
@@ -155,7 +155,7 @@ func (r *Reader) checkSegment(n int) []flaw {
 		}
 		next = m.starts[i] + m.recs[i].Rows
 		bad, summed := m.damaged(i, r.cols)
-		if err != nil && !summed { // of a damaged file only what is known to be whole
+		if err != nil && !summed { // from a damaged file, take only verified rows
 			bad = []span{{0, m.recs[i].Rows}}
 		}
 		for _, rows := range bad {
@@ -168,7 +168,7 @@ func (r *Reader) checkSegment(n int) []flaw {
 	return out
 }
 
-// checkTable returns the row groups of a table that can't be read, where the file does not match its sum.
+// checkTable returns a table's unreadable row groups if the file fails its checksum.
 func (r *Reader) checkTable(t *tableFile) []flaw {
 	if sum, err := sumFile(t.path); t.sum == 0 || err == nil && sum == t.sum || errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -208,7 +208,7 @@ func sumFile(path string) (uint32, error) {
 	return sum.Sum32(), nil
 }
 
-// leave leaves out of all chains what is damaged of one.
+// leave drops from all chains the draws that are damaged in any.
 func (r *Reader) leave(bad []flaw) (*Reader, error) {
 	l := r.at.Load()
 	type place struct {
@@ -239,7 +239,7 @@ func (r *Reader) leave(bad []flaw) (*Reader, error) {
 			}
 		}
 	}
-	if len(d.Faults) == 0 { // what is damaged does not count
+	if len(d.Faults) == 0 { // the damage is outside the draws that count
 		return r, nil
 	}
 	return r.without(l, d)
@@ -276,7 +276,7 @@ func (d *Damage) lose(p Phase, chain int, s drawSpan, reason string) {
 	d.Faults = append(d.Faults, fmt.Sprintf("%s draws %d to %d of chain %d are lost (%s)", p, s.first, s.first+s.n-1, chain, reason))
 }
 
-// without has the reader have all draws of a layout but those that are lost. It is an error if none are left.
+// without gives the reader layout l minus the lost draws. It fails if none remain.
 func (r *Reader) without(l *layout, d *Damage) (*Reader, error) {
 	out := newLayout(len(l.extents[0]))
 	out.generation, out.rows, out.packs = l.generation, l.rows, l.packs
@@ -306,7 +306,7 @@ func (r *Reader) without(l *layout, d *Damage) (*Reader, error) {
 	return r, nil
 }
 
-// union returns draws that are in any of some spans, in order.
+// union merges spans into sorted, disjoint ones.
 func union(spans []drawSpan) (out []drawSpan) {
 	slices.SortFunc(spans, func(a, b drawSpan) int { return cmp.Compare(a.first, b.first) })
 	for _, s := range spans {
@@ -319,7 +319,7 @@ func union(spans []drawSpan) (out []drawSpan) {
 	return out
 }
 
-// cut returns extents without the draws that are gone, numbered anew without gaps.
+// cut removes the lost draws from extents and renumbers the rest without gaps.
 func cut(extents []extent, gone []drawSpan) (out []extent) {
 	next := int64(0)
 	keep := func(b extent, first, end int64) {
@@ -341,8 +341,8 @@ func cut(extents []extent, gone []drawSpan) (out []extent) {
 	return out
 }
 
-// Number returns the number that a draw, of those that there are of a phase, has in the run: a larger one where OpenWhole left draws out
-// before it.
+// Number maps the index of a readable draw to its original number in the phase, which is larger if OpenWhole dropped
+// earlier draws.
 func (r *Reader) Number(p Phase, draw int) int {
 	if r.damage == nil {
 		return draw

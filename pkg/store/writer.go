@@ -17,13 +17,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/scalar"
 )
 
-// DefaultBufferBytes is that of Options: a segment this large costs far more to sample than to sync.
+// DefaultBufferBytes is the default Options.BufferBytes. A segment this large takes far longer to sample than to sync.
 const DefaultBufferBytes = 16 << 20
 
-// Options are a Writer's means. The zero value is for production.
+// Options configures a Writer. The zero value gives the defaults.
 type Options struct {
 	FS          FS  // nil: the operating system's
-	BufferBytes int // of rows held over all chains before a segment is written; 0: DefaultBufferBytes
+	BufferBytes int // buffered over all chains before a segment is written; 0 means DefaultBufferBytes
 }
 
 // Copy is the content of one of Run.Files.
@@ -38,11 +38,11 @@ type Row struct {
 	Phase  Phase
 	Draw   int64    // from 0 in each chain and phase, kept draws only
 	Stats  Stats    // stored if the schema has sample statistics
-	Values [][]byte // one a site in the schema's order: its elements, row-major, little-endian, Bool one byte; not kept
+	Values [][]byte // one per site in schema order: row-major, little-endian, one byte per Bool; not retained
 }
 
-// Writer stores a run. Its methods may be called from several goroutines; calls of Append for one chain must be in the
-// order of its draws. A failed write keeps the rows held: a later Flush tries again.
+// Writer stores a run. It is safe for concurrent use, but each chain's draws must be appended in order. After a failed
+// write the rows stay buffered, and a later Flush retries.
 type Writer struct {
 	dir  string
 	fsys FS
@@ -54,7 +54,7 @@ type Writer struct {
 	schema  *arrow.Schema
 	cols    []column
 	chains  []buffer
-	row     [][]byte // scratch of Append: the columns of a row; those of statistics are its own memory
+	row     [][]byte // Append's scratch row; it owns the memory of the statistics columns
 	held    int      // rows in the buffers
 	segment int      // number of the next segment
 }

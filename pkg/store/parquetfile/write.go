@@ -12,8 +12,8 @@ import (
 // groupRows is the size from which a row group is closed, Parquet's usual one. Row groups hold whole chains.
 const groupRows = 1 << 20
 
-// Write writes the selected draws: the columns of Reader.WriteCSV in their own types (chain int32, draw int64), a row a
-// draw, none of them nullable. It holds one column of one row group in memory.
+// Write writes the selected draws, one row per draw. The columns are those of Reader.WriteCSV, non-nullable and in
+// their own types (chain int32, draw int64). It holds one column of one row group in memory.
 func Write(w io.Writer, r *store.Reader, sel store.Selection) error {
 	arrays, err := r.Selected(sel)
 	if err != nil {
@@ -49,14 +49,14 @@ type leaf struct {
 	element int
 }
 
-// group is the chains from from to to-1 as one row group.
+// group is the row group of chains [from, to).
 type group struct {
 	from, to, draws int
 	leaves          []leaf
 	number          func(draw int) int
 }
 
-// column returns the values of a column, each of so many bytes.
+// column returns the values of column i, size bytes each.
 func (g *group) column(i, size int) (out []byte, err error) {
 	bits := make([]uint64, 0, g.draws)
 	for c := g.from; c < g.to; c++ {

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/parquet"
 )
 
-// Table is an open table. Its methods are for one goroutine at a time.
+// Table is an open table. It is not safe for concurrent use.
 type Table struct {
 	f    *os.File
 	file *parquet.File
@@ -52,7 +52,7 @@ func (t *Table) load() error {
 	return nil
 }
 
-// Groups returns the rows of each row group.
+// Groups returns the row count of each row group.
 func (t *Table) Groups() []int {
 	out := make([]int, len(t.file.Groups))
 	for g := range out {
@@ -61,7 +61,7 @@ func (t *Table) Groups() []int {
 	return out
 }
 
-// Read returns the values of a column in a row group of so many rows.
+// Read returns a column's values in a row group with the given row count.
 func (t *Table) Read(group, col, rows int) ([]byte, error) {
 	out, err := t.read(group, col, rows)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package table writes and reads Parquet files of columns of numbers, none of them nullable, a column of a row group at a time.
-// Every bit of a value comes back, those of a NaN too.
+// Package table writes and reads Parquet files of non-nullable numeric columns, one column chunk at a time. Values
+// round-trip bit for bit, including NaNs.
 package table
 
 import (
@@ -12,7 +12,8 @@ import (
 // Type is the type of a column's values.
 type Type int
 
-// The types. Values are passed as their little-endian bytes: an Int8 in four of them, as Parquet stores it, a Bool in one, 0 or 1.
+// Column types. Values are passed as little-endian bytes: four for an Int8, as Parquet stores it, and one (0 or 1) for
+// a Bool.
 const (
 	Float64 Type = iota
 	Float32
@@ -24,7 +25,7 @@ const (
 	Bool
 )
 
-// Size returns the bytes of a value.
+// Size returns the size of a value in bytes.
 func (t Type) Size() int {
 	switch t {
 	case Float64, Int64, Uint64:
@@ -39,11 +40,11 @@ func (t Type) Size() int {
 type Column struct {
 	Name string
 	Type Type
-	// Key says that rows are looked up by it: readers of the file are told its least and greatest value in each row group.
+	// Key marks a lookup column, whose minimum and maximum are stored for each row group.
 	Key bool
 }
 
-// stored returns how the file has the column.
+// stored returns the column's Parquet description.
 func (c *Column) stored() (parquet.Column, error) {
 	types := []parquet.Column{
 		Float64: {Type: parquet.Double}, Float32: {Type: parquet.Float}, Int64: {Type: parquet.Int64}, Int32: {Type: parquet.Int32},
@@ -60,7 +61,7 @@ func (c *Column) stored() (parquet.Column, error) {
 // Writer writes a table.
 type Writer = parquet.Writer
 
-// NewWriter begins a table in w, which it does not close. about is what the file's metadata say under the key "drey", unless it is empty.
+// NewWriter starts a table in w, which it does not close. A non-empty about is stored under the metadata key "drey".
 func NewWriter(w io.Writer, cols []Column, about string) (*Writer, error) {
 	stored := make([]parquet.Column, len(cols))
 	for i := range cols {
