@@ -6,9 +6,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/mixed"
 )
 
-// Bundle is a model as programs: what runs, and what travels to other machines. f is the model's float type, D the
-// length of the position, the concatenated latent sites on unconstrained space; "columns" stands for the data columns in
-// the order of the manifest. Results are named in Func.Out, by site where they belong to one.
+// Bundle is a model compiled to tensor programs: the form in which it runs and is sent to other machines. In the
+// signatures below, f is the model's float type, D is the dimension of the position (the concatenated latent sites on
+// unconstrained space), and "columns" are the data columns in manifest order. Results are named in Func.Out, by site
+// where applicable.
 type Bundle struct {
 	Manifest Manifest
 
@@ -17,56 +18,61 @@ type Bundle struct {
 	LogDensity *tensor.Func
 	// Init: (seed u64, chain u32, attempt u32, value of each of Options.Given…, columns…) → position.
 	Init *tensor.Func
-	// StartCheck takes what Init takes and has three results for each site of Options.Given whose support the data and the
-	// given values decide: bool, whether each element of its batch is in the support, bool[], whether all have places on
-	// unconstrained space, if that is decided too, and the value. CheckStart reads them.
+	// StartCheck takes Init's arguments and returns three results for each site in Options.Given whose support depends
+	// only on the data and the given values: whether each batch element is in the support (bool); whether all map to
+	// finite unconstrained points, where that can be determined (bool[]); and the value. CheckStart interprets them.
 	StartCheck *tensor.Func
 	// Unconstrain: (value of each latent and auxiliary site…, columns…) → position.
 	Unconstrain *tensor.Func
 	// Constrain: (position, columns…) → values of Manifest.Kept, in its order.
 	Constrain *tensor.Func
-	// SiteLogDensity: (position, columns…) → the log density of each random site and factor, unsummed, masked and scaled,
-	// without Jacobians; the largest one for any values of discrete sites that are summed out.
+	// SiteLogDensity: (position, columns…) → the log density of each random site and factor, unsummed, masked and
+	// scaled, without Jacobians. It is maximised over the values of marginalised discrete sites.
 	SiteLogDensity *tensor.Func
-	// Predictive: (position, seed u64, chain u32, draw u32, columns…) → drawn values of the sites that Observe declares and
-	// the deterministic sites, given the latent ones, and of the discrete sites, given the data too. Nil where Manifest.Unavailable says why.
+	// Predictive: (position, seed u64, chain u32, draw u32, columns…) → draws of the sites declared by Observe and of
+	// the deterministic sites, given the latent ones, and of the discrete sites, given also the data. If it is nil,
+	// Manifest.Unavailable says why.
 	Predictive *tensor.Func
-	// Prior: (seed u64, chain u32, draw u32, columns…) → drawn values of all sites of the manifest; observations are drawn
-	// whether they have data or not. Nil where Manifest.Unavailable says why.
+	// Prior: (seed u64, chain u32, draw u32, columns…) → draws of all sites in the manifest, including observations
+	// whether or not they have data. If it is nil, Manifest.Unavailable says why.
 	Prior *tensor.Func
-	// DataCheck: (position, columns…) → two results for each observed site whose support the data alone decide, at any
-	// position: bool, whether each element of its batch is in the support, and the observed value. CheckData reads them.
+	// DataCheck: (position, columns…) → two results for each observed site whose support depends only on the data:
+	// whether each batch element is in the support (bool), and the observed value. Any position will do. CheckData
+	// interprets them.
 	DataCheck *tensor.Func
 
-	// Supports says in words what StartCheck checks, by site.
+	// Supports describes, by site, the support that StartCheck checks.
 	Supports map[string]string
-	// Gaps says of sites whose log density is computed from missing elements which column has them.
+	// Gaps maps each site whose log density depends on missing values to the column that has them.
 	Gaps map[string]string
-	// Notes says what is likely to be a mistake in the model, though it can run.
+	// Notes holds warnings about likely mistakes in a model that can nevertheless run.
 	Notes []string
 
-	// Density is LogDensity without the gradient, from which Reduce makes another; nil where the gradient is not that of its operations alone,
-	// and of imported models.
+	// Density is LogDensity without the gradient; Reduce rewrites and differentiates it. It is nil for imported models
+	// and for those with custom derivatives.
 	Density *tensor.Func
 
-	// Surrogate is how the rows are asked for that LogDensity has an expansion of; nil where it has all.
+	// Surrogate gives access to the rows that LogDensity approximates or omits. It is nil if LogDensity covers all
+	// rows.
 	Surrogate *Surrogate
 
-	// Guide is the model's own, where Options.Guide asked for it; else its programs are nil.
+	// Guide is the model's own variational approximation, if Options.Guide requested it. Otherwise its programs are
+	// nil.
 	Guide Guide
 
-	// Conditionals: (position, seed u64, chain u32, draw u32, columns…) → the position with each site of Options.Own drawn from what the model says is
-	// its distribution given the others, as they were. nil without any.
+	// Conditionals: (position, seed u64, chain u32, draw u32, columns…) → the position with each site in Options.Own
+	// redrawn from the full conditional that the model supplies, given the other sites' input values. It is nil if
+	// there are no such sites.
 	Conditionals *tensor.Func
 
 	Digest string // SHA-256 of the canonical text of LogDensity, hexadecimal
 }
 
-// Names of parameters and results of programs. Data columns, parameters of the model, discrete sites and plate indices are prefixed, so that no name of the model
-// meets another.
+// Names of program parameters and results. Data columns, model parameters, discrete sites and plate indices are
+// prefixed so that the model's names cannot collide.
 const (
 	beta      = "beta"
-	sum       = "sum"   // of rows that are elsewhere
+	sum       = "sum"   // log likelihood of the rows outside the program
 	slope     = "slope" // its gradient
 	rowPrefix = "row:"
 

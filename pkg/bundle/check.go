@@ -28,8 +28,8 @@ func (b *Bundle) CheckData(results []*tensor.Array) error {
 	return nil
 }
 
-// CheckStart returns an error for the first given starting value that is no start, given the results of StartCheck. It
-// panics if results are not those of StartCheck.
+// CheckStart returns an error for the first invalid initial value, given the results of StartCheck. It panics if
+// results are not those of StartCheck.
 func (b *Bundle) CheckStart(results []*tensor.Array) error {
 	for i := 0; i < len(b.StartCheck.Out); i += 3 {
 		name, inside, finite, x := b.StartCheck.Out[i].Name, results[i], results[i+1], results[i+2]
@@ -74,8 +74,8 @@ func elementOf(y *tensor.Array, n, e int) []float64 {
 	return out
 }
 
-// remedy says what to do about two common observations outside of a support: shares that a table has with few digits, and categories that count from 1,
-// as Stan's do. It returns "" for others.
+// remedy suggests a fix for two common support violations: proportions rounded to few digits, and 1-based categories as
+// in Stan. It returns "" otherwise.
 func remedy(site *SiteInfo, y []float64) string {
 	sum := 0.0
 	for _, x := range y {
@@ -92,8 +92,8 @@ func remedy(site *SiteInfo, y []float64) string {
 	return ""
 }
 
-// NonFinite names the first element of the results of SiteLogDensity that is not finite, with its value ("obs[3] = -Inf")
-// and, of NaN, what makes it, or returns "" where all are finite: for a position whose log density is not.
+// NonFinite explains a non-finite log density, given the results of SiteLogDensity. It names the first non-finite
+// element with its value ("obs[3] = -Inf") and likely cause, or returns "" if all are finite.
 func (b *Bundle) NonFinite(results []*tensor.Array) string {
 	for i, out := range b.SiteLogDensity.Out {
 		for e, x := range results[i].Float64s() {
@@ -105,7 +105,7 @@ func (b *Bundle) NonFinite(results []*tensor.Array) string {
 	return ""
 }
 
-// cause says what makes the log density of a site x.
+// cause returns the likely reason why a site's log density is x.
 func (b *Bundle) cause(site string, x float64) string {
 	s := b.Manifest.Site(site)
 	random := s != nil && s.Distribution != ""

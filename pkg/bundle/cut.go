@@ -11,23 +11,23 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// ErrSummed says that chains read sums in the place of the rows, so that there are none to take out.
+// ErrSummed means that sufficient statistics have already replaced the rows, so there are none to separate.
 var ErrSummed = errors.New("chains read sums in the place of the rows already")
 
-// Cut takes the sum over a plate's rows out of the log density; "" is the plate with the most rows. The error names the site that stands in
-// the way, and says why, or is ErrSummed.
+// Cut separates the sum over a plate's rows from the rest of the log density; "" selects the plate with the most rows.
+// The error is ErrSummed, or names the site that prevents the separation and says why.
 func (r *Reduced) Cut(plate string) (*reduce.Cut, error) {
 	return r.cut(plate, func(f *tensor.Func, rows int) (*reduce.Cut, error) { return reduce.CutRows(f, r.array, rows) })
 }
 
-// CutPart is Cut for a part of data that come in parts: for the plate that has a row for each of theirs.
+// CutPart is Cut for one shard of sharded data. It selects the plate whose size is the shard's row count.
 func (r *Reduced) CutPart() (*reduce.Cut, error) {
 	return r.cut("", func(f *tensor.Func, _ int) (*reduce.Cut, error) {
 		return reduce.CutRows(f, r.array, r.Columns[0].Shape[0])
 	})
 }
 
-// CutMany is Cut for all of them. Their parts have added up to totals.
+// CutMany is Cut for the whole of sharded data, given the totals accumulated over the shards.
 func (r *Reduced) CutMany(totals []float64) (*reduce.Cut, error) {
 	return r.cut("", func(f *tensor.Func, _ int) (*reduce.Cut, error) {
 		return reduce.CutMany(f, totals, r.Columns[0].Shape[0])
@@ -65,18 +65,18 @@ func (r *Reduced) cut(plate string, cut func(f *tensor.Func, rows int) (*reduce.
 	return nil, fmt.Errorf("%s%w", plate, o)
 }
 
-// isSummed reports whether sums are all that is left of some rows.
+// isSummed reports whether sufficient statistics have entirely replaced some rows.
 func (r *Reduced) isSummed() bool {
 	return slices.ContainsFunc(r.Sums, func(s reduce.Sum) bool { return s.Kinds == 0 && !s.Left })
 }
 
-// isRows reports whether so many rows are those of an observed site, or their kinds. Else they belong to sums: the factor that stands for the
-// rows of a regression has rows too.
+// isRows reports whether n is the number of rows, or of distinct rows, of an observed site. Otherwise it belongs to
+// sufficient statistics: the matrix factor that replaces a regression's data has rows too.
 func (r *Reduced) isRows(n int) bool {
 	return r.observing(n) != nil || slices.ContainsFunc(r.Sums, func(s reduce.Sum) bool { return s.Kinds == n })
 }
 
-// observing returns the observed site that has so many rows, or numbers; nil for none.
+// observing returns the observed site with the given number of rows or elements, or nil.
 func (r *Reduced) observing(rows int) *SiteInfo {
 	for i := range r.Manifest.Sites {
 		s := &r.Manifest.Sites[i]
@@ -87,7 +87,7 @@ func (r *Reduced) observing(rows int) *SiteInfo {
 	return nil
 }
 
-// PlateOf names the plate that has the rows of a cut, "" where it has no name.
+// PlateOf returns the name of a cut's plate, or "" if it has none.
 func (r *Reduced) PlateOf(c *reduce.Cut) string {
 	if s := r.observing(c.Rows); s != nil && s.Shape[0] == c.Rows && len(s.Dims) > 0 {
 		return s.Dims[0]
@@ -95,7 +95,7 @@ func (r *Reduced) PlateOf(c *reduce.Cut) string {
 	return ""
 }
 
-// sizeOf returns the number of elements of the plate that observed sites are in, 0 where there is none.
+// sizeOf returns the size of the named plate if it contains observed sites, else 0.
 func (r *Reduced) sizeOf(plate string) int {
 	for _, s := range r.Manifest.Sites {
 		if i := slices.Index(s.Dims, plate); i >= 0 && s.Kind == Observed {
@@ -121,7 +121,7 @@ func (r *Reduced) platesWithData() string {
 	return fmt.Sprintf("plates with data: %s", strings.Join(names, ", "))
 }
 
-// siteAt returns the site that has an element of the position, nil for none.
+// siteAt returns the site that owns an element of the position, or nil.
 func (r *Reduced) siteAt(element int) *SiteInfo {
 	for i := range r.Manifest.Sites {
 		if s := &r.Manifest.Sites[i]; s.IsLatent() && element >= s.Offset && element < s.Offset+s.UnconstrainedSize {

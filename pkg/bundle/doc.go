@@ -1,3 +1,4 @@
-// Package bundle has a model as programs: their description, what they become for the model's data, and what a kernel samples. Chains, workers and files need no more
-// of a model.
+// Package bundle represents a model as tensor programs and a manifest that describes them. It also specialises these
+// programs to the data, for example with sufficient statistics or subsampling, and defines the target density that
+// kernels sample. A Bundle is all that chains, workers and program files need of a model.
 package bundle

@@ -12,19 +12,20 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// Proxy says what stands in for each row while a subsample estimates the sum over all of them.
+// Proxy selects the control variate for estimating the log likelihood from a subsample of rows.
 type Proxy string
 
-// The proxies: a Taylor expansion of each row's log likelihood, and nothing.
+// The proxies: a first- or second-order Taylor expansion of each row's log likelihood, or none.
 const (
 	Taylor1 Proxy = "taylor1"
 	Taylor2 Proxy = "taylor2"
 	NoProxy Proxy = "none"
 )
 
-// Estimate sets Surrogate.Estimate of r, which Expand has made of a cut without changing its columns before: the log density where the rows are
-// estimated from size of them. Sources: Dang, Quiroz, Kohn, Tran & Villani (2019), "Hamiltonian Monte Carlo with energy conserving subsampling",
-// equations 5 to 9; the control variates are those of Bardenet, Doucet & Holmes (2017).
+// Estimate sets r's Surrogate.Estimate: the log density with the sum over rows estimated from a subsample of the given
+// size. r must come from Expand with cut c, with its columns otherwise unchanged. Sources: Dang, Quiroz, Kohn, Tran &
+// Villani (2019), "Hamiltonian Monte Carlo with energy conserving subsampling", equations 5 to 9; the control variates
+// are those of Bardenet, Doucet & Holmes (2017).
 func (r *Reduced) Estimate(c *reduce.Cut, size int, proxy Proxy) error {
 	if err := r.estimate(c, size, proxy); err != nil {
 		return err
@@ -43,7 +44,7 @@ func (r *Reduced) Estimate(c *reduce.Cut, size int, proxy Proxy) error {
 	return nil
 }
 
-// estimate is Estimate for rows that are read once: nothing of them is computed beforehand.
+// estimate is Estimate for rows that are used only once, so nothing is precomputed from them.
 func (r *Reduced) estimate(c *reduce.Cut, size int, proxy Proxy) error {
 	s := r.Surrogate
 	each, err := c.Each(size)
@@ -80,7 +81,7 @@ func (r *Reduced) estimate(c *reduce.Cut, size int, proxy Proxy) error {
 	return nil
 }
 
-// RowParams returns what Estimate takes of a subsample's rows.
+// RowParams returns the parameters of Estimate that take the subsample's rows.
 func (s *Surrogate) RowParams() []tensor.Param {
 	return s.Estimate.In[len(s.Estimate.In)-len(s.Columns):]
 }
@@ -93,7 +94,7 @@ func (r *Reduced) columnAt(name string) int {
 	return i
 }
 
-// estimate is the program of an estimate while it is made.
+// estimate builds the program of a subsample estimate.
 type estimate struct {
 	cut    *reduce.Cut
 	s      *Surrogate
@@ -104,8 +105,9 @@ type estimate struct {
 	centre int // the first of the expansion's columns
 }
 
-// curves returns a program of the rows along a line through the centre: (centre f[P], rows, shared…, columns…, direction f[P], direction f[P]) → for
-// each row, its log likelihood, the first derivative along the line, that again, and the second one.
+// curves returns a program for directional derivatives at the centre: (centre f[P], rows, shared…, columns…, direction
+// f[P], direction f[P]) → for each row, its log likelihood, the first derivative along each direction, and the second
+// derivative.
 func (k *estimate) curves() (*tensor.Func, error) {
 	f, err := grad.JVP(k.each, 0)
 	if err != nil {
@@ -114,10 +116,11 @@ func (k *estimate) curves() (*tensor.Func, error) {
 	return grad.JVP(f, 0)
 }
 
-// products are those of a program with the position, and what else is linear in it: each is there once, so that the gradient goes through it once.
+// products deduplicates the operations that are linear in the position, so that the gradient passes through each only
+// once.
 type products struct{ seen []tensor.Value }
 
-// emit returns the result of an instruction, the one that there is if it is there already.
+// emit returns the result of an instruction, reusing an identical earlier one.
 func (p *products) emit(n *tensor.Node, in []tensor.Value) tensor.Value {
 	for _, v := range p.seen {
 		if d := v.Node(); d.Op == n.Op && slices.Equal(d.In, in) && reflect.DeepEqual(d.Attr, n.Attr) {
@@ -129,7 +132,7 @@ func (p *products) emit(n *tensor.Node, in []tensor.Value) tensor.Value {
 	return v
 }
 
-// copied is the rule for a copy of the rows' own log likelihood, before apart is that for their expansions.
+// copied is the rewrite rule for the rows' exact log likelihood. It runs before apart, the rule for their expansions.
 func (p *products) copied(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 	if linearIn(n, in) == nil {
 		return nil, false
@@ -137,7 +140,7 @@ func (p *products) copied(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bo
 	return []tensor.Value{p.emit(n, in)}, true
 }
 
-// linearIn returns the operands that an instruction is linear in, nil where it isn't one of those that apart takes apart.
+// linearIn returns the operands in which an instruction is linear, or nil if apart does not handle it.
 func linearIn(n *tensor.Node, in []tensor.Value) []tensor.Value {
 	switch n.Op {
 	case tensor.OpSlice, tensor.OpReshape, tensor.OpDot:
@@ -148,7 +151,8 @@ func linearIn(n *tensor.Node, in []tensor.Value) []tensor.Value {
 	return nil
 }
 
-// apart takes what is linear in a difference apart: X·(φ − φ*) is X·φ − X·φ*. The first of these is there already for the rows' own log likelihood.
+// apart distributes a linear operation over a difference: X·(φ − φ*) becomes X·φ − X·φ*. The exact log likelihood has
+// already computed the first term.
 func (p *products) apart(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 	for i, x := range linearIn(n, in) {
 		d := x.Node()
@@ -170,10 +174,11 @@ func (p *products) apart(n *tensor.Node, in []tensor.Value) ([]tensor.Value, boo
 	return nil, false
 }
 
-// halved returns half of a product d·H·d whose first factor alone has a gradient. That of the result is H·d, as it should be, and takes half the work.
+// halved returns half of a product d·H·d in which only the first factor carries a gradient. The result has the correct
+// gradient H·d at half the cost.
 func halved(x tensor.Value) tensor.Value { return x.Sub(x.StopGradient().Mul(0.5)) }
 
-// trace computes the log density with the estimate in it, and the estimate's variance.
+// trace computes the estimated log density and the estimate's variance.
 func (k *estimate) trace(args []tensor.Value) []tensor.Value {
 	first := len(args) - len(k.s.Columns)
 	columns, some := args[1:first], args[first:]
@@ -199,9 +204,9 @@ func (k *estimate) trace(args []tensor.Value) []tensor.Value {
 		}
 	}
 	mean := off.Sum().Div(m)
-	variance := off.Sub(mean.StopGradient()).Square().Sum().Mul(n * n / (m * m)) // whose derivative by the mean is 0
+	variance := off.Sub(mean.StopGradient()).Square().Sum().Mul(n * n / (m * m)) // its derivative with respect to the mean is 0
 	sum = sum.Add(mean.Mul(n))
-	if k.proxy != NoProxy { // without one the variance is so large that to correct for it would replace the likelihood
+	if k.proxy != NoProxy { // without a proxy, the bias correction would swamp the likelihood
 		sum = sum.Sub(variance.Mul(0.5))
 	}
 	return []tensor.Value{k.s.rest.ApplyWith(nil, about...)[0].Add(sum), variance}

@@ -10,34 +10,37 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// Surrogate is how a bundle's rows are asked for that its log density lacks. Where it has a second-order expansion in their place, the density of the
-// model is LogDensity + Sum(Values) - Expansion(Values); else it is LogDensity + Sum(Values), which Whole computes.
+// Surrogate gives access to the rows that a bundle's LogDensity does not evaluate. If a second-order expansion replaces
+// them, the model's log density is LogDensity + Sum(Values) - Expansion(Values). Otherwise it is LogDensity +
+// Sum(Values), which Whole computes.
 type Surrogate struct {
-	// Values: (position, columns…) → f[P], the numbers through which the position reaches the rows.
+	// Values: (position, columns…) → f[P], the quantities through which the rows depend on the position.
 	Values *tensor.Func
-	// Expansion: (values f[P], columns…) → f[], what LogDensity has for the sum over rows; nil where it has nothing.
+	// Expansion: (values f[P], columns…) → f[], LogDensity's approximation of the sum over rows; nil if it omits them.
 	Expansion *tensor.Func
-	// Whole: (position, sum f[], its gradient f[P] with respect to values, columns…) → (log density f[], gradient f[D]), with what was asked of the
-	// rows; nil where LogDensity has an expansion.
+	// Whole: (position, sum f[], its gradient f[P] with respect to values, columns…) → (log density f[], gradient
+	// f[D]), given the rows' sum computed elsewhere; nil if LogDensity has an expansion.
 	Whole *tensor.Func
-	// Sum: (values f[P], rows i32[], shared…, columns…) → f[], the sum over rows that stand in columns of the height that it was traced for.
+	// Sum: (values f[P], rows i32[], shared…, columns…) → f[], the sum over the rows in columns of the height for which
+	// it was traced.
 	Sum *tensor.Func
 	// Shared and Columns name the columns that Sum takes.
 	Shared, Columns []string
-	Rows            int // that there are
-	// Estimate: (position, columns…, m rows of each of Columns…) → (log density f[], its variance f[], gradient f[D]), where the sum over rows is
-	// estimated from these; nil unless Reduced.Estimate has made it.
+	Rows            int // total number of rows
+	// Estimate: (position, columns…, m rows of each of Columns…) → (log density f[], its variance f[], gradient f[D]),
+	// with the sum over rows estimated from those m. It is nil unless Reduced.Estimate has set it.
 	Estimate *tensor.Func
-	// Before takes what Estimate does, and returns what that takes besides: what it needs of the rows wherever the position is. nil where that is little.
+	// Before precomputes the position-independent functions of the subsample's rows, which Estimate takes as extra
+	// arguments. It takes Estimate's other arguments, and is nil if there is little to precompute.
 	Before *tensor.Func
-	// At is what Expansion was made of; it does not travel.
+	// At holds the coefficients of Expansion. It is not serialised.
 	At *Expansion
 
 	centre string       // the first of the columns that Expansion takes
 	rest   *tensor.Func // (position, columns…) → f[], the log density without the rows
 }
 
-// Expansion is the second-order Taylor expansion of a sum over rows about Centre, P numbers.
+// Expansion is the second-order Taylor expansion of a sum over rows about Centre, a vector of length P.
 type Expansion struct {
 	Centre   []float64 `json:"centre"`
 	Value    float64   `json:"value"`
@@ -45,10 +48,12 @@ type Expansion struct {
 	Hessian  []float64 `json:"hessian"` // P·P, symmetric
 }
 
-// Finder finds where the sum over rows of a cut is to be expanded. s has Sum and the names of its columns, which columns has among others.
+// Finder chooses the centre and computes the expansion of a cut's sum over rows. s has Sum and the names of its
+// columns, which are among columns.
 type Finder func(s *Surrogate, columns []dataset.Column) (*Expansion, error)
 
-// Expand returns r with an expansion in the place of the rows of a cut, which are summed in parts of at most height.
+// Expand returns r with the rows of a cut replaced by a Taylor expansion. The exact sum is computed in chunks of at
+// most height rows.
 func (r *Reduced) Expand(c *reduce.Cut, height int, find Finder) (*Reduced, error) {
 	out, b := *r, *r.Bundle
 	out.Bundle = &b
@@ -152,7 +157,7 @@ func (r *Reduced) expansion() (*tensor.Func, error) {
 	return f, nil
 }
 
-// expanded returns the log density, with its gradient, that has the expansion in the place of the rows.
+// expanded returns the log density and its gradient with the rows replaced by the expansion.
 func expanded(s *Surrogate) (*tensor.Func, error) {
 	f, err := tensor.TraceLike(s.rest, func(args []tensor.Value) []tensor.Value {
 		values := s.Values.ApplyWith(nil, args...)

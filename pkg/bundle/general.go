@@ -12,26 +12,28 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// General is a bundle whose log density and whose Constrain take what is particular to a data set from one more column: the sums of its rows, and their own
-// constants. So they are compiled once for many data sets, and where sums are all that they read, for any number of rows. It is safe for concurrent use.
+// General is a bundle whose log density and Constrain read everything specific to a data set, its sufficient statistics
+// and their constants, from one extra column. They are therefore compiled once for many data sets, and for any number
+// of rows if they read only sufficient statistics. It is safe for concurrent use.
 type General struct {
-	*Reduced               // its last column has no elements: For computes them
-	Summed   bool          // whether the log density has sums in the place of rows
+	*Reduced               // its last column is empty: For fills it
+	Summed   bool          // whether the log density uses sufficient statistics
 	numbers  *eval.Program // (position, the model's columns…) → the elements of that column; the position is not read
 }
 
 // generalColumn is the name of that column.
 const generalColumn = reducedPrefix + "general"
 
-// generalPart is a program of a General, which takes pieces of the column after the model's columns, and what they are made by.
+// generalPart is one program of a General, which takes pieces of the extra column after the model's columns, together
+// with the sources of those pieces.
 type generalPart struct {
 	rest      *tensor.Func
-	before    *tensor.Func // of the first pieces; nil without sums
+	before    *tensor.Func // computes the first pieces; nil without sufficient statistics
 	constants []*tensor.Array
 }
 
-// General returns the General of a bundle of f64, given columns of the shapes that it takes; nil where it takes indices of subsamples too, has programs
-// for other kernels, or a gradient that is not that of its operations alone.
+// General returns the General of an f64 bundle, given columns of the shapes that it takes. It returns nil if the bundle
+// subsamples, has a guide or conditionals, or has custom derivatives.
 func (b *Bundle) General(columns []dataset.Column) (*General, error) {
 	if len(b.LogDensity.In) != 1+len(columns) || b.Density == nil || b.Conditionals != nil || b.Guide != (Guide{}) || hasCall(b.LogDensity.Body) || hasCall(b.Constrain.Body) {
 		return nil, nil
@@ -67,14 +69,14 @@ func (b *Bundle) General(columns []dataset.Column) (*General, error) {
 	return g, g.take(programs[0], programs[1])
 }
 
-// partOf returns the part that computes whole, which finish makes of f.
+// partOf returns the part that computes whole, where whole is finish(f).
 func partOf(f, whole *tensor.Func, finish func(*tensor.Func) (*tensor.Func, error)) (p generalPart, err error) {
 	if p.before, p.rest, err = reduce.HoistSums(f); err != nil {
 		return p, err
 	}
 	if p.before != nil && !slices.ContainsFunc(p.before.Out, func(o tensor.Param) bool { return o.DType != tensor.F64 && o.DType != tensor.Bool }) {
 		for i := len(f.In); i < len(p.rest.In); i++ {
-			p.rest.In[i].Finite = p.rest.In[i].DType == tensor.F64 // as For sees to
+			p.rest.In[i].Finite = p.rest.In[i].DType == tensor.F64 // For guarantees it
 		}
 		if whole, err = finish(simplify.Run(p.rest)); err != nil {
 			return p, err
@@ -101,7 +103,8 @@ func (p generalPart) pieces(args []tensor.Value) (out []any) {
 	return out
 }
 
-// taking returns the program that has a column in the place of the parameters from first on. They are its elements from *at on, which it moves past them.
+// taking returns the program with its parameters from first on replaced by column. It reads them from offset *at and
+// advances *at.
 func (p generalPart) taking(first int, column dataset.Column, at *int) (*tensor.Func, error) {
 	last := column.Param()
 	last.Name, last.Finite = DataPrefix+last.Name, true
@@ -124,7 +127,8 @@ func (p generalPart) taking(first int, column dataset.Column, at *int) (*tensor.
 	return simplify.Run(f), nil
 }
 
-// For returns the bundle with the columns of a data set; nil where one of their sums is not finite, which the rows may be all the same.
+// For returns the bundle for a data set's columns. It returns nil if a sufficient statistic is not finite, which can
+// happen even with finite rows.
 func (g *General) For(columns []dataset.Column) (*Reduced, error) {
 	in := []*tensor.Array{tensor.NewArray(tensor.F64, g.LogDensity.In[0].Shape)}
 	for _, c := range columns {
@@ -141,8 +145,8 @@ func (g *General) For(columns []dataset.Column) (*Reduced, error) {
 	return &r, nil
 }
 
-// Code returns a text that is the same for the bundles of Generals whose chains run the same programs, whatever the shapes of the columns that these don't
-// read; "" for other bundles. inits are the programs of their starts.
+// Code returns a key that is equal for General bundles whose chains run the same programs, regardless of the shapes of
+// unread columns. It returns "" for other bundles. inits are their initialisation programs.
 func (b *Bundle) Code(inits ...*tensor.Func) string {
 	m := &b.Manifest
 	if len(m.Columns) == 0 || m.Columns[len(m.Columns)-1].Name != generalColumn || b.Guide != (Guide{}) || b.Conditionals != nil || b.Surrogate != nil {
@@ -155,7 +159,7 @@ func (b *Bundle) Code(inits ...*tensor.Func) string {
 	}
 	for _, s := range m.Sites {
 		if s.Kind != Observed && s.Kind != FactorSite {
-			s.Constraint = "" // in words, which may tell of the data
+			s.Constraint = "" // its text may depend on the data
 			fmt.Fprint(&text, s)
 		}
 	}

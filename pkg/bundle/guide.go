@@ -2,22 +2,23 @@ package bundle
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// Guide are the programs that guides need besides the log density. The first four are those of a guide that is written in the modelling language. P is the
-// number of its parameters and of the model's, on unconstrained space; "indices" stands for those of the subsampled plates.
+// Guide holds the programs for variational inference. The first four belong to a guide (variational approximation)
+// written in the modelling language. P is the number of guide and model parameters on unconstrained space; "indices"
+// are those of the subsampled plates.
 type Guide struct {
-	// Start: (seed u64, columns…) → the first value of each parameter.
+	// Start: (seed u64, columns…) → the initial value of each parameter.
 	Start *tensor.Func
 	// Draw: (parameters f[P], seed u64, columns…) → (position, the guide's log density there on unconstrained space).
 	Draw *tensor.Func
-	// Gradient: (parameters f[P], seed u64, pull f[D], columns…) → the gradient f[P] of position·pull less that log density. With it a step takes the
-	// model's LogDensity, which may read sums in the place of rows.
+	// Gradient: (parameters f[P], seed u64, pull f[D], columns…) → the gradient f[P] of position·pull minus the guide's
+	// log density. A step can then use the model's LogDensity, which may use sufficient statistics.
 	Gradient *tensor.Func
-	// Bound stands in its place where a step needs more than that, or fewer rows of the guide: (parameters f[P], seed u64, columns…, indices…) →
-	// unbiased estimates of the ELBO f[] and of its gradient f[P].
+	// Bound replaces Gradient when a step needs more than that, or subsamples the guide: (parameters f[P], seed u64,
+	// columns…, indices…) → unbiased estimates of the ELBO f[] and of its gradient f[P].
 	Bound *tensor.Func
 
-	// Annealed is the log density that a guide anneals towards, where that is another than LogDensity: of all rows, or (position, columns…, indices…, weights
-	// f[rows] of each subsampled plate…) with a weight for each row.
+	// Annealed is the log density that a guide anneals towards, if it differs from LogDensity. It covers all rows, or
+	// takes (position, columns…, indices…, weights f[rows] of each subsampled plate…) with one weight per row.
 	Annealed *tensor.Func
 }
 
@@ -29,7 +30,7 @@ func (g Guide) Size() (n int) {
 	return n
 }
 
-// Loss says how Guide.Bound estimates. The names follow NumPyro's.
+// Loss selects the ELBO estimator of Guide.Bound. The names follow NumPyro's.
 type Loss string
 
 // The losses.
@@ -38,13 +39,13 @@ const (
 	TraceLoss Loss = "trace"
 	// GraphLoss multiplies a score only by the terms that depend on the draw: TraceGraph_ELBO.
 	GraphLoss Loss = "graph"
-	// MeanFieldLoss is GraphLoss with the formula of a site's Kullback–Leibler divergence, where there is one: TraceMeanField_ELBO.
+	// MeanFieldLoss is GraphLoss with analytic Kullback–Leibler divergences where available: TraceMeanField_ELBO.
 	MeanFieldLoss Loss = "mean-field"
-	// EnumLoss is GraphLoss with the exact mean over discrete sites whose values can be listed: TraceEnum_ELBO.
+	// EnumLoss is GraphLoss with exact expectations over enumerable discrete sites: TraceEnum_ELBO.
 	EnumLoss Loss = "enum"
 )
 
-// Apply computes, in the current trace, a program whose parameters after the leading ones stand in the environment.
+// Apply applies f in the current trace to the leading arguments, looking up the rest in e by name.
 func (e Env) Apply(f *tensor.Func, lead ...tensor.Value) []tensor.Value {
 	args := make([]any, len(f.In))
 	for i, p := range f.In {

@@ -6,8 +6,8 @@ type Kind string
 // The kinds of sites.
 const (
 	Latent        Kind = "latent"        // a random variable to be inferred
-	Auxiliary     Kind = "auxiliary"     // a latent site that a reparametrisation put in another's place
-	Discrete      Kind = "discrete"      // a latent site that is summed out: in manifests only
+	Auxiliary     Kind = "auxiliary"     // a latent site introduced by a reparametrisation
+	Discrete      Kind = "discrete"      // a marginalised latent site; in manifests only
 	Observed      Kind = "observed"      // a random variable with data
 	Deterministic Kind = "deterministic" // a function of other sites
 	FactorSite    Kind = "factor"        // a term of the log density

@@ -8,15 +8,17 @@ type Model interface {
 	PriorAndLikelihood(b *Bundle, priors []string) (*tensor.Func, error)
 }
 
-// LogLikelihood traces the program of a model's log likelihood, observation by observation: (values f[…] of all latent and auxiliary sites, one
-// after another in the manifest's order, columns…) → three results for each site that Observe declares. The first has its name: its log density,
-// an element for each of its batch, scaled, without Jacobians. The others do not depend on the values: bool, which elements are in no mask, and
-// f64, what was observed, NaN where that is not known. b is the model's bundle. The error says why a model has no such program.
+// LogLikelihood traces the pointwise log likelihood of m, whose bundle is b: (values f[…] of all latent and auxiliary
+// sites, concatenated in manifest order, columns…) → three results for each site declared by Observe. The first, named
+// after the site, is the scaled log density of each batch element, without Jacobians. The other two do not depend on
+// the values: which elements are unmasked (bool), and the observations (f64, NaN if unknown). The error says why a
+// model has no such program.
 func (b *Bundle) LogLikelihood(m Model) (*tensor.Func, error) { return m.LogLikelihood(b) }
 
-// PriorAndLikelihood returns the program of the two parts of a model's log density, without Jacobians: (values f[…] of all latent and auxiliary
-// sites, one after another in the manifest's order, columns…) → the sum of the priors, and that of what Observe declares and of factors. priors
-// are the sites whose priors count; none: all. A factor that is the prior of a site with a flat density counts as that prior. b is the model's bundle.
+// PriorAndLikelihood traces the two components of the log density of m, whose bundle is b, without Jacobians: (values
+// f[…] of all latent and auxiliary sites, concatenated in manifest order, columns…) → the log prior, and the log
+// likelihood of the sites declared by Observe and of factors. priors lists the sites whose priors count; empty means
+// all. A factor that acts as the prior of a site with a flat density counts as that prior.
 func (b *Bundle) PriorAndLikelihood(m Model, priors []string) (*tensor.Func, error) {
 	return m.PriorAndLikelihood(b, priors)
 }

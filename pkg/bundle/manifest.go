@@ -14,22 +14,22 @@ type Manifest struct {
 	Plates    []PlateInfo         `json:"plates,omitempty"`
 	// Unavailable says why a program of the bundle is missing: its name → the reason.
 	Unavailable map[string]string `json:"unavailable,omitempty"`
-	// Reference is where the particles of a run under smc begin; nil: at a wide normal distribution about 0.
+	// Reference is the initial distribution of smc particles; nil means a wide normal distribution centred at 0.
 	Reference *Reference `json:"reference,omitempty"`
-	// Modes are those that chains jump between under tempering and smc; nil unless several are known.
+	// Modes lists the modes that chains jump between under tempering and smc; nil unless several are known.
 	Modes []Mode `json:"modes,omitempty"`
 }
 
 // Mode is a local maximum of the log density on unconstrained space, with its Laplace approximation.
 type Mode struct {
 	Position []float64 `json:"position"`
-	// Factor is the lower Cholesky factor of minus the Hessian: D² numbers, row by row.
+	// Factor is the lower Cholesky factor of the negative Hessian: D² values in row-major order.
 	Factor []float64 `json:"factor"`
 	// LogDensity is the height of the approximation: that of the mode, or less where the approximation is far too wide.
 	LogDensity float64 `json:"log_density"`
 }
 
-// Reference is a normal distribution of the position, whose elements are independent.
+// Reference is a normal distribution over the position with diagonal covariance.
 type Reference struct {
 	Mean []float64 `json:"mean"`
 	SD   []float64 `json:"sd"`
@@ -42,29 +42,30 @@ type SiteInfo struct {
 	DType     string   `json:"dtype"`
 	Shape     []int    `json:"shape"`               // of the value, on constrained space
 	Dims      []string `json:"dims"`                // a name for each dimension: the plate's, the site's own, or NAME_dim_I
-	FromOne   bool     `json:"from_one,omitempty"`  // places that have no names count from 1 in the output
-	Generated bool     `json:"generated,omitempty"` // a deterministic site that only predictions have: it is random
-	// Distribution names the distribution of a latent or observed site, Constraint says its support in words.
+	FromOne   bool     `json:"from_one,omitempty"`  // unlabelled indices are 1-based in the output
+	Generated bool     `json:"generated,omitempty"` // a random generated quantity: a deterministic site that exists only in predictions
+	// Distribution names the distribution of a latent or observed site, and Constraint describes its support.
 	Distribution string `json:"distribution,omitempty"`
 	Constraint   string `json:"constraint,omitempty"`
-	// Offset and UnconstrainedSize say which elements of the position a latent or auxiliary site has.
+	// Offset and UnconstrainedSize locate a latent or auxiliary site within the position.
 	Offset            int `json:"offset"`
 	UnconstrainedSize int `json:"unconstrained_size"`
 	// Weighted says that the log density of an observed site is multiplied by weights.
 	Weighted bool `json:"weighted,omitempty"`
-	// Point says that a latent site is a parameter without a prior, of which a fit finds one value.
+	// Point marks a parameter without a prior, for which a fit returns a point estimate.
 	Point bool `json:"point,omitempty"`
-	// Centred says that the distribution of a latent site depends on other latent ones, and that it can be sampled apart from these: see NonCentred.
+	// Centred marks a latent site whose distribution depends on other latent sites and that has a non-centred
+	// parametrisation: see NonCentred.
 	Centred bool `json:"centred,omitempty"`
-	// SummedOut says that the value is known only once discrete sites are drawn, which the log density sums out: this is one, or is computed from
-	// them. Values says how many a discrete site has, Terms how many numbers a log density adds up for it, and StepByStep that its elements are a
-	// chain: each depends on the one before.
+	// SummedOut marks a marginalised discrete site, or a site computed from one: its value is known only once the
+	// discrete sites are drawn. Values is the size of a discrete site's support, and Terms is the number of terms that
+	// the log density sums for it. StepByStep means that its elements form a Markov chain.
 	SummedOut  bool `json:"summed_out,omitempty"`
 	Values     int  `json:"values,omitempty"`
 	Terms      int  `json:"terms,omitempty"`
 	StepByStep bool `json:"step_by_step,omitempty"`
-	// Drawn says that a latent site is discrete and not summed out: its part of the position is its values. If these can be listed, they are the Values
-	// whole numbers from Lowest on.
+	// Drawn marks a discrete latent site that is sampled rather than marginalised, so the position holds its values. If
+	// its support is enumerable, it is the Values integers starting at Lowest.
 	Drawn  bool `json:"drawn,omitempty"`
 	Lowest int  `json:"lowest,omitempty"`
 }
@@ -93,7 +94,8 @@ func (m *Manifest) Site(name string) *SiteInfo {
 	return nil
 }
 
-// Kept returns the sites that Constrain gives, in its order: latent, auxiliary and deterministic ones, but for those that are summed out.
+// Kept returns the sites that Constrain outputs, in order: the latent, auxiliary and deterministic ones, except
+// marginalised and generated ones.
 func (m *Manifest) Kept() []SiteInfo {
 	var out []SiteInfo
 	for _, s := range m.Sites {
@@ -104,7 +106,7 @@ func (m *Manifest) Kept() []SiteInfo {
 	return out
 }
 
-// IsLatent reports whether the site has a part of the position.
+// IsLatent reports whether the site is part of the position.
 func (s *SiteInfo) IsLatent() bool { return s.Kind == Latent || s.Kind == Auxiliary }
 
 // ColumnInfos describes columns.

@@ -7,12 +7,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// Sum is what was asked of rows that are outside of a program: what they add to the log density, f[], and the gradient of that, f[P], with respect to
+// Sum is the contribution of the rows outside a program: their log likelihood f[] and its gradient f[P] with respect to
 // Surrogate.Values.
 type Sum struct{ Value, Gradient tensor.Value }
 
-// Outside returns r without the rows of a cut: its log density is the rest, and Surrogate.Whole takes what they add, which is summed elsewhere in parts
-// of at most height rows.
+// Outside returns r without the rows of a cut. Its log density is the remainder, and Surrogate.Whole adds the rows'
+// contribution, which is computed elsewhere in chunks of at most height rows.
 func (r *Reduced) Outside(c *reduce.Cut, height int) (*Reduced, error) {
 	out, b := *r, *r.Bundle
 	out.Bundle = &b
@@ -46,7 +46,8 @@ func (r *Reduced) Outside(c *reduce.Cut, height int) (*Reduced, error) {
 	return &out, nil
 }
 
-// Fetching is Outside for a fit that reads so many of the rows at a time: Surrogate.Estimate takes them, and nothing takes what all add.
+// Fetching is Outside for a fit that reads minibatches of the given size. Surrogate.Estimate takes the minibatch, and
+// Surrogate.Whole is nil.
 func (r *Reduced) Fetching(c *reduce.Cut, height, size int) (*Reduced, error) {
 	out, err := r.Outside(c, height)
 	if err != nil {

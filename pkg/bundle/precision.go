@@ -8,15 +8,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Precision says in which floats a model computes.
+// Precision selects the floating-point types in which a model computes.
 type Precision string
 
 // The precisions.
 const (
 	F64 Precision = "f64" // the default
-	F32 Precision = "f32" // everything, energies and accept decisions too: for models without long sums
-	// Mixed: what runs over the rows of the data in f32; sums over rows, positions, momenta, energies, accept decisions and
-	// the metric in f64. Package tensor/mixed has the rule. A model without an axis of more than mixed.LongAxis elements
+	F32 Precision = "f32" // everything, including energies and accept decisions; for models without long sums
+	// Mixed computes per-row operations in f32, and sums over rows, positions, momenta, energies, accept decisions and
+	// the metric in f64. Package tensor/mixed defines the rule. A model with no axis longer than mixed.LongAxis
 	// computes as in F64.
 	Mixed Precision = "mixed"
 )

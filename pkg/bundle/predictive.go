@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Drawn splits the results of Predictive or Prior: the first ones are values of sites. Each of the others is the largest
-// draw, float[], of a site whose data have an integer type, for CheckDrawn.
+// Drawn splits the results of Predictive or Prior into the site values and the rest. Each of the rest is the largest
+// draw, float[], of a site with integer data, for CheckDrawn.
 func (b *Bundle) Drawn(f *tensor.Func) (sites, rest []tensor.Param) {
 	n := len(f.Out)
 	for n > 0 && b.Manifest.Site(f.Out[n-1].Name) == nil {
@@ -19,8 +19,8 @@ func (b *Bundle) Drawn(f *tensor.Func) (sites, rest []tensor.Param) {
 	return f.Out[:n], f.Out[n:]
 }
 
-// CheckDrawn returns an error if a draw is none, or does not fit the type of its site. result is one of the others that
-// Drawn returns, largest its value.
+// CheckDrawn returns an error if a draw is NaN or overflows its site's type. result is an element of Drawn's rest, and
+// largest is its value.
 func (b *Bundle) CheckDrawn(result tensor.Param, largest float64) error {
 	site := b.Manifest.Site(strings.TrimPrefix(result.Name, DrawnPrefix))
 	dtype := tensor.ParseDType(site.DType)
@@ -42,7 +42,7 @@ func (b *Bundle) CheckDrawn(result tensor.Param, largest float64) error {
 	return nil
 }
 
-// TakesRun reports whether Predictive, of CompilePredictions, takes the columns of the run after its own.
+// TakesRun reports whether Predictive, as built by CompilePredictions, takes the original run's columns after its own.
 func (b *Bundle) TakesRun() bool {
 	return slices.ContainsFunc(b.Predictive.In, func(p tensor.Param) bool {
 		return len(p.Name) > len(BeforePrefix) && p.Name[:len(BeforePrefix)] == BeforePrefix

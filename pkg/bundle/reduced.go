@@ -12,26 +12,26 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// Reduced is a bundle whose log density reads fewer rows of the data, since these are known: sums of them, or one row of each kind. Its
-// programs take the model's columns and then those that the sums are in, so that it runs wherever a bundle does.
+// Reduced is a bundle specialised to its data, whose log density reads sufficient statistics or distinct rows instead
+// of all rows. Its programs take the model's columns followed by the added ones, so it runs wherever a bundle does.
 type Reduced struct {
 	*Bundle
 	Columns []dataset.Column
-	Read    []dataset.Column // those of them that the log density reads
-	Sums    []reduce.Sum     // what became of the rows
-	added   []dataset.Column // those after the model's
+	Read    []dataset.Column // the columns that the log density reads
+	Sums    []reduce.Sum     // how the rows were reduced
+	added   []dataset.Column // the columns after the model's
 }
 
 // reducedPrefix begins the names of the columns that Reduce adds.
 const reducedPrefix = "reduced:"
 
-// Whole returns a bundle with the columns of its model as they are.
+// Whole returns the bundle with its model's columns, unreduced.
 func (b *Bundle) Whole(columns []dataset.Column) *Reduced {
 	return &Reduced{Bundle: b, Columns: columns, Read: columns}
 }
 
-// Reduce returns what a bundle becomes for the columns of its model: Whole, where its log density has to read all rows, or reads no more than
-// sums would be. The log density and its gradient are the same but for rounding.
+// Reduce specialises a bundle to its model's columns. It returns Whole if the log density must read all rows, or if
+// sufficient statistics would be no smaller. The log density and its gradient are unchanged up to rounding.
 func (b *Bundle) Reduce(columns []dataset.Column, mixed bool) (*Reduced, error) {
 	if len(b.LogDensity.In) != 1+len(columns) { // it takes indices of subsamples
 		return b.Whole(columns), nil
@@ -55,13 +55,13 @@ func (b *Bundle) Reduce(columns []dataset.Column, mixed bool) (*Reduced, error) 
 	if density, err = r.wider(density, known); err != nil {
 		return nil, err
 	}
-	if !hasCall(density.Body) { // an engine for a device may have another form of what is called
+	if !hasCall(density.Body) { // a device engine may have its own implementation of the call
 		density = simplify.Run(density)
 	}
 	return r, r.take(density, constrain)
 }
 
-// once returns f with what data alone decide in columns, which it adds.
+// once hoists the data-only computations of f into new columns.
 func (r *Reduced) once(f *tensor.Func) (*tensor.Func, error) {
 	f, data, err := reduce.HoistData(f, r.array)
 	if err == nil {
@@ -70,7 +70,7 @@ func (r *Reduced) once(f *tensor.Func) (*tensor.Func, error) {
 	return f, err
 }
 
-// array returns the elements of a parameter of the log density after the position, in the column's own memory where that will do.
+// array returns the column for a parameter of the log density after the position, without copying if possible.
 func (r *Reduced) array(param int) *tensor.Array { return r.Columns[param-1].Shared() }
 
 // add adds columns, which the last parameters of f take.
@@ -83,10 +83,10 @@ func (r *Reduced) add(f *tensor.Func, data []*tensor.Array) {
 	}
 }
 
-// sums returns the program LogDensity with sums in the place of rows, where that is worth it, and adds their columns.
+// sums returns LogDensity rewritten to use sufficient statistics, if that pays off, and adds their columns.
 func (r *Reduced) sums(mixed bool) (*tensor.Func, error) {
 	if r.Density == nil && hasCall(r.LogDensity.Body) {
-		return r.LogDensity, nil // a function with derivatives of its own has them because they are faster
+		return r.LogDensity, nil // keep custom derivatives, which exist because they are faster
 	}
 	f, err := r.plainDensity()
 	if err != nil {
@@ -98,7 +98,7 @@ func (r *Reduced) sums(mixed bool) (*tensor.Func, error) {
 	}
 	g, err := WithGradient(s.Func, mixed && r.Density != nil)
 	if err != nil && r.Density == nil {
-		return r.LogDensity, nil // its own gradient is one of functions whose loops have none: incomplete gamma functions of JAX, say
+		return r.LogDensity, nil // it has loops that cannot be differentiated, such as JAX's incomplete gamma functions
 	}
 	if err != nil {
 		return nil, err
@@ -119,7 +119,7 @@ func hasCall(r *tensor.Region) bool {
 	})
 }
 
-// take makes programs that take all columns those of r, and gives the others that chains run the columns.
+// take installs density and constrain, which take all columns, and widens the chains' other programs to match.
 func (r *Reduced) take(density, constrain *tensor.Func) (err error) {
 	r.read(density, 1)
 	b := *r.Bundle
@@ -132,7 +132,7 @@ func (r *Reduced) take(density, constrain *tensor.Func) (err error) {
 	return err
 }
 
-// read sets Read: what a log density reads of the columns, the first of which is a parameter of so high an index.
+// read sets Read to the columns that density uses. first is the parameter index of the first column.
 func (r *Reduced) read(density *tensor.Func, first int) {
 	used := usedBy(density)
 	r.Read = nil
@@ -161,10 +161,10 @@ func usedBy(f *tensor.Func) map[tensor.Value]bool {
 	return used
 }
 
-// Take returns a program of the model's, whose last parameters are its columns, as one that takes those of r.
+// Take widens a program whose last parameters are the model's columns so that it takes r's columns.
 func (r *Reduced) Take(f *tensor.Func) (*tensor.Func, error) { return r.wider(f, 0) }
 
-// wider returns a program that takes the first known of the columns that were added as one that takes all.
+// wider widens a program that takes only the first known added columns so that it takes all.
 func (r *Reduced) wider(f *tensor.Func, known int) (*tensor.Func, error) {
 	if len(r.added) == known {
 		return f, nil
@@ -183,7 +183,8 @@ func (r *Reduced) wider(f *tensor.Func, known int) (*tensor.Func, error) {
 	return g, nil
 }
 
-// plainDensity returns the log density without its gradient, where there is no Density the first result of the program that has both.
+// plainDensity returns the log density without its gradient: Density if there is one, else the first result of
+// LogDensity.
 func (b *Bundle) plainDensity() (*tensor.Func, error) {
 	if b.Density != nil {
 		return b.Density, nil
@@ -195,11 +196,11 @@ func (b *Bundle) plainDensity() (*tensor.Func, error) {
 	return simplify.Run(f), nil
 }
 
-// Without Density the gradient may have been made by rules of the model's own, which its log density doesn't show. So it is compared with that
-// of the sums.
+// Without Density, the gradient may come from custom rules that the log density does not reveal, so it is compared with
+// the gradient of the reduced program.
 const (
 	comparedAt = 3    // positions, within ±1
-	comparedTo = 1e-6 // of the largest derivative: f32 has no more digits after many rows
+	comparedTo = 1e-6 // relative to the largest derivative: f32 has no more digits after many rows
 )
 
 // agrees reports whether f, which takes more data than LogDensity, has the same gradients.
@@ -229,7 +230,7 @@ func (r *Reduced) agrees(f *tensor.Func, more []*tensor.Array) (bool, error) {
 	return true, nil
 }
 
-// near reports whether two gradients are the same, or both none.
+// near reports whether gradient x matches y within comparedTo, or y is not finite.
 func near(x, y []float64) bool {
 	largest, off := 0.0, 0.0
 	for i := range y {

@@ -7,26 +7,26 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Package ode solves equations by calls of these names. Their results are the solution at each time and then what the way back needs: times and lengths of the
-// steps, what was there before them, the times at which they end, and how many there were.
+// Names of the solver calls that package ode emits. Their results are the solution at each time, followed by what the
+// backward pass needs: the steps' times and lengths, their initial states, their end times, and the step count.
 const (
 	dormandPrince = "ode.DormandPrince"
 	rosenbrock    = "ode.Rosenbrock"
 )
 
-// How a solution ended.
+// Solver outcomes.
 const (
 	reachedAll = iota
 	tooManySteps
-	unbounded // its last values are many times as large as those before
+	unbounded // the solution blew up: see growth
 )
 
-// growth is how many times larger than at the start, or than 1, the last values of a solution are that has a pole ahead. A stiff equation stops among values
-// of the size that it has all along.
+// growth is the factor by which a solution's last values must exceed max(its initial values, 1) to indicate a pole. A
+// stiff equation stops at values of ordinary size.
 const growth = 1e6
 
-// WatchSolvers returns a program with the parameters of f that says how the solutions ended that f computes; nil where it has none, or has them within loops alone.
-// SolverGaveUp puts its results into words.
+// WatchSolvers returns a program with f's parameters that reports the outcome of each ODE solve in f. It returns nil if
+// f has no solves outside loops. SolverGaveUp interprets its results.
 func WatchSolvers(f *tensor.Func) (*tensor.Func, error) {
 	solves := func(n *tensor.Node) bool {
 		return n.Op == tensor.OpCall && (n.Attr.Name == dormandPrince || n.Attr.Name == rosenbrock) && slices.Contains(f.Body.Nodes, n)
@@ -56,7 +56,8 @@ func WatchSolvers(f *tensor.Func) (*tensor.Func, error) {
 	return w, nil
 }
 
-// ended says how a solution ended, given the arguments of the solver and its results. Where the equation itself isn't finite the solver is not to blame.
+// ended returns the outcome of a solve, given its arguments and results. Non-finite arguments do not count as a solver
+// failure.
 func ended(in, out []tensor.Value) tensor.Value {
 	finite := tensor.Lift(true)
 	for _, v := range in {
@@ -71,7 +72,8 @@ func ended(in, out []tensor.Value) tensor.Value {
 	return tensor.Select(gaveUp, tensor.Select(grows, unbounded, tooManySteps), reachedAll)
 }
 
-// SolverGaveUp says which solver gave up, why, and what to do, given a program of WatchSolvers and its results; "" where none did.
+// SolverGaveUp says which solver failed, why and what to do, given a program from WatchSolvers and its results. It
+// returns "" if none failed.
 func SolverGaveUp(w *tensor.Func, results []*tensor.Array) string {
 	for i, r := range results {
 		switch name := w.Out[i].Name; {

@@ -15,12 +15,13 @@ import (
 // stillPrefix begins the names of the parameters that take what Still.Sums returns.
 const stillPrefix = "still:"
 
-// Still is a log density with sums in the place of rows that hold while only some elements of the position move: those of a mixture given its labels, say.
+// Still is a log density that uses conditional sufficient statistics, which stay valid while only some elements of the
+// position move. An example is a mixture given its labels.
 type Still struct {
 	before, rest *tensor.Func
 }
 
-// StillOf returns the Still of the first program of Split; nil where it has no such sums, or gradients of its own.
+// StillOf returns the Still of Split's first program, or nil if it has no such statistics or has custom derivatives.
 func StillOf(own *tensor.Func, moves []bool) (*Still, error) {
 	if hasCall(own.Body) {
 		return nil, nil
@@ -37,7 +38,7 @@ func StillOf(own *tensor.Func, moves []bool) (*Still, error) {
 		rest.In[len(f.In)+i].Name = stillPrefix + strconv.Itoa(i)
 	}
 	if rest, err = WithGradient(simplify.Run(rest), false); err != nil {
-		return nil, nil // its own gradient is one of functions whose loops have none, as in Reduced.sums
+		return nil, nil // it has loops that cannot be differentiated, as in Reduced.sums
 	}
 	rest, err = tensor.TraceLike(rest, func(args []tensor.Value) []tensor.Value {
 		out := rest.ApplyWith(nil, args...)
@@ -49,14 +50,14 @@ func StillOf(own *tensor.Func, moves []bool) (*Still, error) {
 	return &Still{simplify.Run(before), simplify.Run(rest)}, nil
 }
 
-// Sums computes, in the current trace, the sums that hold for a position's other elements.
+// Sums computes, in the current trace, the sufficient statistics given the position's fixed elements.
 func (s *Still) Sums(e Env, position tensor.Value) []tensor.Value { return e.Apply(s.before, position) }
 
-// With returns the target given the sums.
+// With returns the target given the sufficient statistics.
 func (s *Still) With(sums []tensor.Value) Target { return Target{LogDensity: s.rest, still: sums} }
 
-// Agrees reports whether s has the gradients of own, which it was made of, for a model's columns. They may have been made by rules that the log
-// density doesn't show.
+// Agrees reports whether s has the same gradients as own, from which it was derived, for a model's columns. They can
+// differ if own uses custom rules that its log density does not reveal.
 func (s *Still) Agrees(own *tensor.Func, m *Manifest, columns []dataset.Column) (bool, error) {
 	for k := range comparedAt {
 		in := []*tensor.Array{tensor.ArrayOf(own.Float, []int{m.Dimension}, m.somewhere(k))}
@@ -82,7 +83,7 @@ func (s *Still) Agrees(own *tensor.Func, m *Manifest, columns []dataset.Column) 
 	return true, nil
 }
 
-// somewhere returns one of some positions at which gradients are compared: within ±1, but for the values of discrete sites.
+// somewhere returns the k-th test position for comparing gradients: within ±1, except for the values of discrete sites.
 func (m *Manifest) somewhere(k int) []float64 {
 	at := make([]float64, m.Dimension)
 	for i := range at {

@@ -14,10 +14,10 @@ type Target struct {
 	LogDensity *tensor.Func
 	// Surrogate is the bundle's, nil where LogDensity has no expansion in it.
 	Surrogate *Surrogate
-	// Apart says that the data of the rows that Surrogate sums over aren't in the program.
+	// Apart means that the rows that Surrogate sums over are not among the program's inputs.
 	Apart bool
 
-	still []tensor.Value // of Still.With
+	still []tensor.Value // set by Still.With
 }
 
 // Env holds what is fixed within a step: the data columns, the model's parameters without a prior, the values of discrete
@@ -25,16 +25,17 @@ type Target struct {
 type Env struct {
 	Data, Params, Discrete, Index map[string]tensor.Value
 	Beta                          tensor.Value
-	// Warming, bool[], says within a step that it is one of warmup.
+	// Warming, bool[], is true during a warmup step.
 	Warming tensor.Value
-	// Early, bool[], says that it is one in which the chain is on its way to the posterior; absent where that is not known.
+	// Early, bool[], is true while the chain is still converging to the posterior; absent if unknown.
 	Early tensor.Value
 
-	// Held, f[D], has the elements of the position that other kernels move, and Holds, bool[D], says which these are. In their place Target.At takes
-	// standard normal numbers. Both are absent where one kernel moves all.
+	// Held, f[D], holds the elements of the position that other kernels update, and Holds, bool[D], marks them.
+	// Target.At treats the corresponding elements of its argument as standard normal dummies. Both are absent if one
+	// kernel updates everything.
 	Held, Holds tensor.Value
 
-	// Sum is what rows add that are outside of the program, at the place where the target is evaluated.
+	// Sum is the contribution of the rows outside the program, at the position where the target is evaluated.
 	Sum Sum
 
 	rows  []tensor.Value // of Target.Estimate
@@ -63,23 +64,23 @@ func (t Target) At(e Env, position tensor.Value) (logDensity, gradient tensor.Va
 	return out[0], out[1]
 }
 
-// Outside reports whether there are rows outside of the program: the environment has what they add.
+// Outside reports whether some rows are outside the program, with their contribution in Env.Sum.
 func (t Target) Outside() bool { return t.Surrogate != nil && t.Surrogate.Whole != nil }
 
-// Values returns the numbers through which a position reaches the rows that LogDensity lacks, f[P].
+// Values returns the quantities f[P] through which the rows missing from LogDensity depend on a position.
 func (t Target) Values(e Env, position tensor.Value) tensor.Value {
 	return e.Apply(t.Surrogate.Values, position)[0]
 }
 
-// Expansion returns what LogDensity has in the place of those rows, f[].
+// Expansion returns LogDensity's approximation f[] of the sum over those rows.
 func (t Target) Expansion(e Env, values tensor.Value) tensor.Value {
 	return e.Apply(t.Surrogate.Expansion, values)[0]
 }
 
-// Fetched reports whether rows are to be fetched, since the program hasn't got them.
+// Fetched reports whether rows must be fetched because the program does not hold them.
 func (t Target) Fetched() bool { return t.Apart }
 
-// Rows returns what Estimate takes of some rows, i32[m]: zeros where they are to be fetched.
+// Rows returns Estimate's row arguments for index, i32[m], or zeros if the rows must be fetched.
 func (t Target) Rows(e Env, index tensor.Value) []tensor.Value {
 	var out []tensor.Value
 	if t.Apart {
@@ -94,7 +95,7 @@ func (t Target) Rows(e Env, index tensor.Value) []tensor.Value {
 	return out
 }
 
-// Ready returns what Estimate takes besides of some rows, which is the same at all positions: arrays with a row for each.
+// Ready precomputes Estimate's extra, position-independent arguments for rows: arrays with one row for each.
 func (t Target) Ready(e Env, rows []tensor.Value, position tensor.Value) []tensor.Value {
 	f := t.Surrogate.Before
 	if f == nil {
@@ -107,14 +108,14 @@ func (t Target) Ready(e Env, rows []tensor.Value, position tensor.Value) []tenso
 	return e.Apply(f, position)
 }
 
-// Estimate returns the log density where the sum over rows is estimated from some of them, with its gradient and the estimate's variance.
+// Estimate returns the log density estimated from a subsample of rows, its gradient and the estimate's variance.
 func (t Target) Estimate(e Env, rows []tensor.Value, position tensor.Value) (logDensity, gradient, variance tensor.Value) {
 	e.rows = rows
 	out := e.Apply(t.Surrogate.Estimate, position)
 	return out[0], out[2], out[1]
 }
 
-// Subsample returns how many rows there are, and how many an estimate takes.
+// Subsample returns the total number of rows and the subsample size.
 func (t Target) Subsample() (of, m int) {
 	if t.Surrogate.Estimate == nil {
 		tensor.Fail("estimate", "the model's bundle has none")

@@ -8,9 +8,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// Split returns a program like Bundle.LogDensity as two of the same kind whose log densities add up to its: own has the terms that some elements of the
-// position reach, and the gradient by these elements; rest has the other terms. All other derivatives are given as zero. So a kernel that moves those
-// elements alone reads no rows but theirs, and sums where these have become sums.
+// Split splits a program like Bundle.LogDensity into two of the same form whose log densities sum to the original. own
+// has the terms that depend on the elements marked in moves, and the gradient with respect to those elements. rest has
+// the other terms. All other derivatives are returned as zero. A kernel that updates only those elements then reads
+// only their rows or sufficient statistics.
 func Split(f *tensor.Func, moves []bool) (own, rest *tensor.Func, err error) {
 	half := func(reached bool) (*tensor.Func, error) {
 		g, err := tensor.TraceLike(f, func(args []tensor.Value) []tensor.Value {
@@ -22,7 +23,7 @@ func Split(f *tensor.Func, moves []bool) (own, rest *tensor.Func, err error) {
 			}
 			return []tensor.Value{t.sum(out[0], false), tensor.ZerosLike(args[0])}
 		})
-		if err != nil || hasCall(g.Body) { // an engine for a device may have another form of what is called
+		if err != nil || hasCall(g.Body) { // a device engine may have its own implementation of the call
 			return g, err
 		}
 		return simplify.Run(g), nil
@@ -34,14 +35,14 @@ func Split(f *tensor.Func, moves []bool) (own, rest *tensor.Func, err error) {
 	return own, rest, err
 }
 
-// terms tells the terms of a log density that some elements of a position reach.
+// terms finds the terms of a log density that depend on the moving elements of a position.
 type terms struct {
 	position tensor.Value
 	moves    []bool
-	known    map[*tensor.Node]bool // of algebra.DependsOn
+	known    map[*tensor.Node]bool // cache for algebra.DependsOn
 }
 
-// mark notes the slices of the position that v is computed from, and that have none of the elements.
+// mark records, for each slice of the position that v uses, whether it contains a moving element.
 func (t terms) mark(v tensor.Value, seen map[*tensor.Node]bool) {
 	n := v.Node()
 	if seen[n] {
@@ -61,7 +62,7 @@ func (t terms) mark(v tensor.Value, seen map[*tensor.Node]bool) {
 	}
 }
 
-// sum returns that of the terms of v, f[], which the elements reach, or of the others.
+// sum adds up the terms of v, f[], that depend on the moving elements, or the others if reached is false.
 func (t terms) sum(v tensor.Value, reached bool) tensor.Value {
 	n, depends := v.Node(), algebra.DependsOn(v, t.position, t.known)
 	switch {
@@ -69,7 +70,7 @@ func (t terms) sum(v tensor.Value, reached bool) tensor.Value {
 		return t.sum(n.In[0], reached).Add(t.sum(n.In[1], reached))
 	case depends && n.Op == tensor.OpSub:
 		return t.sum(n.In[0], reached).Sub(t.sum(n.In[1], reached))
-	case depends && n.Op == tensor.OpNeg: // NumPyro's is that of a potential energy
+	case depends && n.Op == tensor.OpNeg: // NumPyro's log density is a negated potential energy
 		return t.sum(n.In[0], reached).Neg()
 	case depends == reached:
 		return v
@@ -77,7 +78,7 @@ func (t terms) sum(v tensor.Value, reached bool) tensor.Value {
 	return tensor.ZerosLike(v)
 }
 
-// gradient returns the elements' part of a gradient, f[D], with zeros around it.
+// gradient returns g, f[D], with the fixed elements zeroed.
 func (t terms) gradient(g tensor.Value) tensor.Value {
 	var parts []any
 	for low, high := 0, 0; low < len(t.moves); low = high {
@@ -93,7 +94,8 @@ func (t terms) gradient(g tensor.Value) tensor.Value {
 	return tensor.Concat(0, parts...)
 }
 
-// between returns a slice of a vector that depends on no more of what the vector is put together from than it has to.
+// between returns v[low:high], looking through concatenations so that it depends on as few of their operands as
+// possible.
 func between(v tensor.Value, low, high int) tensor.Value {
 	n := v.Node()
 	if n.Op != tensor.OpConcat {
