@@ -33,7 +33,7 @@ func TestMemoryOfManyChains(t *testing.T) {
 		require.Skip(t, "linux", "no /proc/self/status tells what a process has taken")
 	}
 	cmd := exec.Command(os.Args[0], "-test.run=^TestMemoryOfManyChains$")
-	cmd.Env = append(os.Environ(), scaleChild+"="+filepath.Join(t.TempDir(), "run"))
+	cmd.Env = append(os.Environ(), "GOGC=100", scaleChild+"="+filepath.Join(t.TempDir(), "run"))
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
