@@ -140,7 +140,7 @@ func missingSource(module string) (*modfile.File, string) {
 		if !filepath.IsAbs(dir) {
 			dir = filepath.Join(module, dir)
 		}
-		if !exists(filepath.Join(dir, "go.mod")) {
+		if !isModuleRoot(dir) {
 			return file, dir
 		}
 	}

@@ -65,11 +65,17 @@ func Find(importPath, dir string) (Package, bool) {
 // moduleAbove returns the root of the module that contains dir, or "".
 func moduleAbove(dir string) string {
 	for above := ""; above != dir; above, dir = dir, filepath.Dir(dir) {
-		if info, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil && !info.IsDir() {
+		if isModuleRoot(dir) {
 			return dir
 		}
 	}
 	return ""
+}
+
+// isModuleRoot reports whether dir has a go.mod file.
+func isModuleRoot(dir string) bool {
+	info, err := os.Stat(filepath.Join(dir, "go.mod"))
+	return err == nil && !info.IsDir()
 }
 
 // workingDir returns the working directory with symbolic links resolved, or "" if it has been deleted.

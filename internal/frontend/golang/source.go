@@ -42,7 +42,7 @@ func Unpack(source fs.FS) (string, error) {
 		return "", err
 	}
 	dir := filepath.Join(cache, digest)
-	if exists(filepath.Join(dir, "go.mod")) {
+	if isModuleRoot(dir) {
 		return dir, nil
 	}
 	if err := writeTree(dir, files); err != nil {
@@ -82,8 +82,7 @@ func writeTree(dir string, files map[string][]byte) error {
 			return err
 		}
 	}
-	complete := func() bool { return exists(filepath.Join(dir, "go.mod")) }
-	if os.Rename(staging, dir) == nil || complete() {
+	if os.Rename(staging, dir) == nil || isModuleRoot(dir) {
 		return nil
 	}
 	// A cache cleaner has deleted the files and left their directories.
