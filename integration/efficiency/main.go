@@ -32,7 +32,7 @@ func parse(args []string) (settings, []survey.Target, error) {
 	var s settings
 	flags := flag.NewFlagSet("efficiency", flag.ContinueOnError)
 	pattern := flags.String("models", "", "regular expression of the names of models; all where empty")
-	flags.BoolVar(&s.others, "others", false, "twenty other models, in the place of those of the table")
+	flags.BoolVar(&s.others, "others", false, "measure twenty other models instead of the table's")
 	flags.IntVar(&s.seeds, "seeds", 1, "runs of each model, with seeds 1, 2, …")
 	flags.IntVar(&s.again, "again", 12, "runs of a model that seems worse than before: one run of a funnel, or of several modes, is mostly noise")
 	flags.IntVar(&s.workers, "workers", runtime.GOMAXPROCS(0), "runs at a time")

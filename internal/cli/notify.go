@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/view/webhook"
 )
 
-// notifyFlag is --notify: a webhook that is told when a run ends.
+// notifyFlag is --notify: a webhook that is called when a run ends.
 type notifyFlag struct{ url string }
 
 func (n *notifyFlag) add(f *pflag.FlagSet) {

@@ -27,7 +27,7 @@ func TestMemoryOfManyChains(t *testing.T) {
 		return
 	}
 	if testing.Short() { // memory use differs under the race detector
-		t.Skip("long: thousands of chains")
+		t.Skip("skipped: samples thousands of chains, which -short leaves out")
 	}
 	if _, err := os.Stat("/proc/self/status"); err != nil {
 		require.Skip(t, "linux", "no /proc/self/status tells what a process has taken")
