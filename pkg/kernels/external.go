@@ -23,7 +23,7 @@ type External[S Located] struct {
 
 // ExternalState is the state of External. Between transitions Question holds the values at the chain's position.
 type ExternalState[S Located] struct {
-	Moving   S
+	Moving   S `tensor:"dynamic"`
 	Question HostRequest
 	Asked    tensor.Value // bool[]: the response will be available in the next tick
 }
@@ -60,7 +60,7 @@ func (c External[S]) Begin(k rng.Key, t Target, e bundle.Env, p Params, s Extern
 // Tick either issues a request or runs the kernel's tick.
 func (c External[S]) Tick(k rng.Key, t Target, e bundle.Env, p Params, s ExternalState[S]) (ExternalState[S], tensor.Value) {
 	type moved struct {
-		Moving S
+		Moving S `tensor:"dynamic"`
 		Done   tensor.Value
 	}
 	m := tensor.Cond(s.Asked,

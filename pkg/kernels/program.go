@@ -28,6 +28,7 @@ type Transition struct {
 }
 
 // Spec describes the programs of one chain under one kernel with parameters P, state S and adaptation state A.
+// S may be the interface Located, so that one instance of Spec serves many kernels.
 type Spec[P any, S Located, A any] struct {
 	Name   string
 	Kernel Kernel[P, S, Info]
@@ -58,7 +59,7 @@ type Control struct {
 
 // Chain is the complete state of a running chain. It can stay in the engine's memory between calls.
 type Chain[S, A any] struct {
-	State   S
+	State   S `tensor:"dynamic"`
 	Adapt   A
 	Running tensor.Value // bool[]: a transition is in progress
 	Counts  Counts

@@ -40,7 +40,7 @@ type restricted[S Located] struct {
 }
 
 type restrictedState[S Located] struct {
-	Own   S
+	Own   S     `tensor:"dynamic"`
 	Place Point // its point, with the placeholders
 }
 

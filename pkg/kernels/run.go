@@ -124,7 +124,7 @@ func writeRow(to, row, v tensor.Value) tensor.Value {
 
 // transitionEnd is what the end of a transition changes, apart from the buffers.
 type transitionEnd[S, A any] struct {
-	State   S
+	State   S `tensor:"dynamic"`
 	Adapt   A
 	Running tensor.Value
 	Counts  Counts

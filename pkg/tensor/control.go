@@ -7,12 +7,12 @@ import "slices"
 func While[C any](init C, cond func(C) Value, body func(C) C) C {
 	s := layoutOf(OpWhile, init)
 	out := WhileN(s.values(init),
-		func(v []Value) Value { return cond(build(s, init, v)) },
+		func(v []Value) Value { return cond(build(init, v)) },
 		func(v []Value) []Value {
-			c := body(build(s, init, v))
+			c := body(build(init, v))
 			return s.sameAs(OpWhile, c, "body")
 		})
-	return build(s, init, out)
+	return build(init, out)
 }
 
 // Cond returns then() where pred, a Bool scalar, is true, else els(). Both return the same structure.
@@ -26,7 +26,7 @@ func Cond[R any](pred Value, then, els func() R) R {
 			return s.values(proto)
 		},
 		func() []Value { return s.sameAs(OpCond, els(), "else branch") })
-	return build(s, proto, out)
+	return build(proto, out)
 }
 
 // Scan runs f over the leading axis of the Values of xs, carrying c, and stacks the Values of the results y along a new
@@ -41,12 +41,12 @@ func Scan[C, X, Y any](init C, xs X, f func(C, X) (C, Y)) (C, Y) {
 	var sy *layout
 	var proto Y
 	carry, ys := ScanN(sc.values(init), vx, vx[0].Dim(0), false, func(c, x []Value) ([]Value, []Value) {
-		nc, y := f(build(sc, init, c), build(sx, xs, x))
+		nc, y := f(build(init, c), build(xs, x))
 		proto = y
 		sy = layoutOf(OpScan, y)
 		return sc.sameAs(OpScan, nc, "body"), sy.values(y)
 	})
-	return build(sc, init, carry), build(sy, proto, ys)
+	return build(init, carry), build(proto, ys)
 }
 
 // WhileN is While over a slice of Values.

@@ -14,18 +14,25 @@ type layout struct {
 var valueType = reflect.TypeFor[Value]()
 
 // visit calls f with the reflect.Value of each Value in x: exported struct fields, arrays and slices, in order. If x is
-// settable, slices are copied first so that the original is left unchanged.
+// settable, slices and the contents of interfaces are copied first so that the original is left unchanged.
 func visit(x reflect.Value, path string, f func(path string, v reflect.Value)) {
 	switch {
 	case x.Type() == valueType:
 		f(path, x)
 	case x.Kind() == reflect.Struct:
 		for i := range x.NumField() {
-			if x.Type().Field(i).IsExported() {
-				visit(x.Field(i), path+"."+x.Type().Field(i).Name, f)
+			if field := x.Type().Field(i); isCarried(field) {
+				visit(x.Field(i), path+"."+field.Name, f)
 			}
 		}
-	case x.Kind() == reflect.Array:
+	case x.Kind() == reflect.Interface && !x.IsNil():
+		c := reflect.New(x.Elem().Type()).Elem()
+		c.Set(x.Elem())
+		visit(c, path, f)
+		if x.CanSet() {
+			x.Set(c)
+		}
+	case x.Kind() == reflect.Array && holdsValues(x.Type().Elem()):
 		for i := range x.Len() {
 			visit(x.Index(i), fmt.Sprintf("%s[%d]", path, i), f)
 		}
@@ -41,13 +48,18 @@ func visit(x reflect.Value, path string, f func(path string, v reflect.Value)) {
 	}
 }
 
+// isCarried reports whether a struct field may hold Values of the struct. See Flatten for interfaces.
+func isCarried(f reflect.StructField) bool {
+	return f.IsExported() && (f.Type.Kind() != reflect.Interface || f.Tag.Get("tensor") == "dynamic")
+}
+
 func holdsValues(t reflect.Type) bool {
 	switch {
 	case t == valueType:
 		return true
 	case t.Kind() == reflect.Struct:
 		for i := range t.NumField() {
-			if t.Field(i).IsExported() && holdsValues(t.Field(i).Type) {
+			if f := t.Field(i); isCarried(f) && (f.Type.Kind() == reflect.Interface || holdsValues(f.Type)) {
 				return true
 			}
 		}
@@ -95,19 +107,24 @@ func (s *layout) sameAs(op Op, x any, what string) []Value {
 }
 
 // build returns proto with its valid Values replaced by vals, in order.
-func build[T any](s *layout, proto T, vals []Value) T {
-	out := proto
+func build[T any](proto T, vals []Value) T {
+	replace(&proto, vals)
+	return proto
+}
+
+// replace is build for a pointer. It is not generic, so it is compiled once rather than for each type.
+func replace(pointer any, vals []Value) {
 	i := 0
-	visit(reflect.ValueOf(&out).Elem(), "", func(_ string, v reflect.Value) {
+	visit(reflect.ValueOf(pointer).Elem(), "", func(_ string, v reflect.Value) {
 		if v.Interface().(Value).IsValid() {
 			v.Set(reflect.ValueOf(vals[i]))
 			i++
 		}
 	})
-	return out
 }
 
-// Flatten returns the valid Values of x (a Value, struct, array or slice of them) in field order.
+// Flatten returns the valid Values of x (a Value, struct, array or slice of them) in field order. A field of
+// interface type is skipped, here and in the carries of loops, unless it has the tag `tensor:"dynamic"`.
 func Flatten(x any) []Value { return (*layout)(nil).values(x) }
 
 // Unflatten returns proto with its valid Values replaced, in order, by vals. It panics if the numbers differ.
@@ -115,7 +132,7 @@ func Unflatten[T any](proto T, vals []Value) T {
 	if n := len(Flatten(proto)); n != len(vals) {
 		Fail("unflatten", "%d values for the %d of %T", len(vals), n, proto)
 	}
-	return build(nil, proto, vals)
+	return build(proto, vals)
 }
 
 // Paths returns the field paths of the valid Values of x, in the order of Flatten: "Position", "Tree.Left[0]".

@@ -65,12 +65,12 @@ func traceMethod[S svi.MethodState](t *tracer, c svi.Config, m svi.Method[S], al
 		return nil, errors.New("the rows to fetch belong to no plate")
 	}
 	if t.fetches() {
-		return traceWith(t, svi.Fetching[S]{Fit: k}, fitWarmup())
+		return traceWith(t, erase(svi.Fetching[S]{Fit: k}), fitWarmup())
 	}
 	if t.externalRows() {
-		return traceWith(t, kernels.External[svi.State[S]]{Kernel: k}, fitWarmup())
+		return traceWith(t, withExternalRows(erase(k)), fitWarmup())
 	}
-	return traceWith(t, k, fitWarmup())
+	return traceWith(t, erase(k), fitWarmup())
 }
 
 // fetches reports whether a fit reads minibatches of rows that are outside its programs.

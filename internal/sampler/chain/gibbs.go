@@ -90,8 +90,8 @@ func (c Config) checkWalkers(k Kernel, moves kernels.Block) error {
 }
 
 // composeGibbs composes a main kernel with its blocks.
-func composeGibbs[S kernels.Located](t *tracer, k kernels.Kernel[kernels.Params, S, kernels.Info], blocks []kernels.Block) (kernels.Gibbs, error) {
-	main, spare := kernels.AsGibbsBlock[S], 0
+func composeGibbs(t *tracer, k erasedKernel, blocks []kernels.Block) (kernels.Gibbs, error) {
+	main, spare := kernels.AsGibbsBlock[kernels.Located], 0
 	for _, b := range blocks {
 		spare += b.Size()
 	}

@@ -21,14 +21,14 @@ func mixedHMC() implementation {
 			return nil, err
 		}
 		if blocks = blocks[1:]; len(blocks) == 0 { // drop the block of the discrete sites
-			return traceWith(t, mixed, stepAndMetric())
+			return traceWith(t, erase(mixed), stepAndMetric())
 		}
-		g, err := composeGibbs(t, mixed, blocks)
+		g, err := composeGibbs(t, erase(mixed), blocks)
 		if err != nil {
 			return nil, err
 		}
 		g.Mixed = spans
-		return traceWith(t, g, stepAndMetric())
+		return traceWith(t, erase(g), stepAndMetric())
 	}
 	return r
 }

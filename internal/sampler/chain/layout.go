@@ -45,7 +45,7 @@ type layout struct {
 type momentParts struct{ count, mean, m2 int }
 
 // layoutOf computes a chain's layout. a holds the parts of its adaptation state that the host accesses.
-func layoutOf[S kernels.Located, A any](p *kernels.Programs[S, A], a adapt.State) *layout {
+func layoutOf[A any](p *kernels.Programs[kernels.Located, A], a adapt.State) *layout {
 	values := tensor.Flatten(p.Chain)
 	at := func(v tensor.Value) int { return slices.Index(values, v) }
 	all := func(part any) (out []int) {
@@ -74,17 +74,17 @@ func layoutOf[S kernels.Located, A any](p *kernels.Programs[S, A], a adapt.State
 	}
 	l.loss, l.steps = progressIndex(l.params, "Loss"), progressIndex(l.params, "Steps")
 	l.open, l.values, l.answer = -1, -1, -1
-	if s, ok := any(x.State).(kernels.Requester); ok {
+	if s, ok := x.State.(kernels.Requester); ok {
 		q := s.Asks()
 		l.open, l.values, l.answer = at(q.Open), at(q.Values), at(q.Answer)
 	}
 	l.told, l.shared = -1, -1
-	if s, ok := any(x.State).(kernels.PooledState); ok {
+	if s, ok := x.State.(kernels.PooledState); ok {
 		told, mean := s.Shared()
 		l.told, l.shared = at(told), at(mean)
 	}
 	l.fetch.open = -1
-	if s, ok := any(x.State).(kernels.Fetcher); ok {
+	if s, ok := x.State.(kernels.Fetcher); ok {
 		if f, held := s.Fetches(); f.Open.IsValid() {
 			l.fetch = fetchLayout{at(f.Open), at(f.Index), at(f.Ahead), at(held), all(b.Held.Rows), all(b.Held.Fresh)}
 		}

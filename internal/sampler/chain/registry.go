@@ -78,13 +78,13 @@ func implement[A any, S kernels.Located, K interface {
 		return nil
 	}
 	r.check = func(s settings.Kernels) error { return build(s).Validate() }
-	r.part = func(s settings.Kernels) kernels.AnyKernel { return kernels.AsGibbsBlock(build(s), nil) }
+	r.part = func(s settings.Kernels) kernels.AnyKernel { return kernels.AsGibbsBlock(erase(build(s)), nil) }
 	r.trace = func(t *tracer) (*traced, error) {
 		k := build(t.cfg.Kernels)
 		if many, ok := any(k).(interface{ Batched() K }); ok && t.cfg.Batch > 0 {
 			k = many.Batched()
 		}
-		return traceKernel(t, k, w)
+		return traceKernel(t, erase(k), w)
 	}
 	return r
 }

@@ -62,7 +62,8 @@ func (t *tracer) kernel() (*traced, error) {
 	return k.trace(t)
 }
 
-func traceKernel[S kernels.Located, A any](t *tracer, k kernels.Kernel[kernels.Params, S, kernels.Info], w warmupOf[A]) (*traced, error) {
+// traceKernel traces a kernel, composed with the configured Gibbs blocks if there are any.
+func traceKernel[A any](t *tracer, k erasedKernel, w warmupOf[A]) (*traced, error) {
 	blocks, err := t.cfg.GibbsBlocks(t.bundle)
 	if err != nil {
 		return nil, err
@@ -75,10 +76,10 @@ func traceKernel[S kernels.Located, A any](t *tracer, k kernels.Kernel[kernels.P
 		if err != nil {
 			return nil, err
 		}
-		return traceWith(t, g, w)
+		return traceWith(t, erase(g), w)
 	}
 	if t.externalRows() {
-		return traceWith(t, kernels.External[S]{Kernel: k}, w)
+		return traceWith(t, withExternalRows(k), w)
 	}
 	return traceWith(t, k, w)
 }
@@ -106,13 +107,14 @@ func (t *tracer) env(v []tensor.Value) bundle.Env {
 	return e
 }
 
-func traceWith[S kernels.Located, A any](t *tracer, k kernels.Kernel[kernels.Params, S, kernels.Info], w warmupOf[A]) (*traced, error) {
+// traceWith traces the programs of a kernel under a warmup.
+func traceWith[A any](t *tracer, k erasedKernel, w warmupOf[A]) (*traced, error) {
 	target := bundle.Target{LogDensity: t.bundle.LogDensity, Surrogate: t.bundle.Surrogate, Apart: t.cfg.Rows != nil}
 	a, err := w.trace(t, target)
 	if err != nil {
 		return nil, err
 	}
-	spec := kernels.Spec[kernels.Params, S, A]{
+	spec := kernels.Spec[kernels.Params, kernels.Located, A]{
 		Name: string(t.cfg.Kernel), Kernel: k, Target: target, Adapt: a, Early: a.early, Float: target.Float(),
 		Data: slices.Concat(t.sums(), t.columns), Env: t.env, Capacity: t.capacity, Abreast: t.cfg.Batch > 0, Rolled: t.rolled,
 	}
@@ -129,13 +131,8 @@ func traceWith[S kernels.Located, A any](t *tracer, k kernels.Kernel[kernels.Par
 		layout: layoutOf(p, known), first: a.first, windows: a.windows,
 	}
 	if a.tune != nil {
-		out.tune, err = spec.BetweenWith(p, "tune", a.tuneInputs, func(key rng.Key, e bundle.Env, s S, x A, in []tensor.Value) (A, []tensor.Value) {
-			if g, ok := any(k).(interface {
-				Given(bundle.Env, S) bundle.Env
-			}); ok {
-				e = g.Given(e, s)
-			}
-			return a.tune(key, e, s.Current(), x, in)
+		out.tune, err = spec.BetweenWith(p, "tune", a.tuneInputs, func(key rng.Key, e bundle.Env, s kernels.Located, x A, in []tensor.Value) (A, []tensor.Value) {
+			return a.tune(key, k.Given(e, s), s.Current(), x, in)
 		})
 	}
 	return out, err
