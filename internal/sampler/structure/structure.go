@@ -1,0 +1,101 @@
+package structure
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/drey-sampler/drey/internal/sampler/sparse"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/simplify"
+)
+
+// Structure describes the Hessian of a log density in coordinates v, which may differ from the position.
+type Structure struct {
+	// Coordinates: (v f[D], columns…) → (position f[D], log|det ∂position/∂v| f[]). It is nil if v is the position.
+	Coordinates *tensor.Func
+	Global      []int32      // coefficients, scales and correlations: elements of v, ascending
+	Local       []int32      // the other elements, ascending
+	Group       []int32      // for each of Local: its site, or its row or column of a matrix site, numbered from 0
+	Graph       sparse.Graph // which of Local (by index into Local) meet in the Hessian, apart from dense reductions
+	// Detached: (v f[D], anchor f[D], columns…) → (log density f[], gradient in v f[D]). Every dense reduction of local
+	// elements that is used nonlinearly (a soft sum-to-zero constraint, u − mean(u)) is computed from anchor, so that
+	// the Hessian in Local has the pattern Graph. It is nil if there is no such reduction.
+	Detached *tensor.Func
+}
+
+// few is the most elements of an array that is treated as a handful of scalars: a site of coefficients, a reduction
+// whose terms may all interact, the results of the reductions to detach. A dense block of that size costs as many
+// gradients to measure, and little to factorise.
+const few = 32
+
+// Analyse returns the structure of an unreduced bundle. It returns an error with the reason if the Hessian is dense or
+// the program cannot be analysed. If the model has no local elements, Local is empty and there is no error.
+func Analyse(b *bundle.Bundle, columns []dataset.Column) (_ *Structure, err error) {
+	defer catch(&err)
+	for _, site := range b.Manifest.Sites {
+		if site.Drawn {
+			return nil, fmt.Errorf("%s is a discrete parameter", site.Name)
+		}
+	}
+	if len(b.LogDensity.In) != 1+len(columns) {
+		return nil, errors.New("the log density subsamples its data")
+	}
+	density, err := densityOf(b)
+	if err != nil {
+		return nil, err
+	}
+	return analyse(density, columns, &b.Manifest)
+}
+
+// densityOf returns the log density without its gradient.
+func densityOf(b *bundle.Bundle) (*tensor.Func, error) {
+	if b.Density != nil {
+		return b.Density, nil
+	}
+	f, err := tensor.TraceLike(b.LogDensity, func(args []tensor.Value) []tensor.Value {
+		return b.LogDensity.ApplyWith(nil, args...)[:1]
+	})
+	if err != nil {
+		return nil, err
+	}
+	return simplify.Run(f), nil
+}
+
+// analyse returns the structure of density: (v, columns…) → log density.
+func analyse(density *tensor.Func, columns []dataset.Column, m *bundle.Manifest) (_ *Structure, err error) {
+	defer catch(&err)
+	params := newParameters(m)
+	in := newInterpreter(density, params)
+	in.run(columns)
+	params.promoteScalars()
+	p := newPattern(in.sets, &in.interactions)
+	graph := p.graph()
+	if params.promoteHubs(p.local, graph) {
+		graph = params.restrict(p.local, graph)
+	}
+	s := &Structure{Graph: graph}
+	s.Global, s.Local = params.split()
+	s.Group = params.groups(s.Local)
+	if dense := p.denseReductions(); len(dense) > 0 && len(s.Local) > 0 {
+		if s.Detached, err = detach(density, dense); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// refusal is the panic that ends an analysis early.
+type refusal string
+
+// catch turns a panic into an error. That includes bugs: the caller can always sample without the structure.
+func catch(err *error) {
+	switch r := recover().(type) {
+	case nil:
+	case refusal:
+		*err = errors.New(string(r))
+	default:
+		*err = fmt.Errorf("the log density cannot be analysed: %v", r)
+	}
+}
