@@ -139,13 +139,22 @@ func pick(cond bool, a, b string) string {
 	return b
 }
 
-// boundText formats a bound for messages. It looks through type conversions, which do not change integer bounds.
-func boundText(v tensor.Value) string {
+// staticBound returns a bound that is one known number. It looks through type conversions, which do not change integer
+// bounds.
+func staticBound(v tensor.Value) (float64, bool) {
 	for v.Node() != nil && v.Node().Op == tensor.OpConvert {
 		v = v.Node().In[0]
 	}
 	if x, ok := tensor.Static(v); ok && len(x) == 1 {
-		return fmt.Sprint(x[0])
+		return x[0], true
+	}
+	return 0, false
+}
+
+// boundText formats a bound for messages.
+func boundText(v tensor.Value) string {
+	if x, ok := staticBound(v); ok {
+		return fmt.Sprint(x)
 	}
 	if v.Rank() > 0 {
 		return "a bound for each element"

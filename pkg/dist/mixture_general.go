@@ -18,7 +18,8 @@ type MixtureGeneralDist struct {
 
 // MixtureGeneral returns a mixture of distributions from different families, weighted by the probabilities of mixing.
 // Component labels are marginalised. The components must share one support, or be continuous with one of them supported
-// on the real line, which is then the mixture's support.
+// on the real line, which is then the mixture's support. If their bounds are computed or are arrays, the support is the
+// smallest interval that contains those of all components.
 func MixtureGeneral(mixing CategoricalDist, components ...Distribution) MixtureGeneralDist {
 	if len(components) != mixing.categories() {
 		tensor.Fail("MixtureGeneral", "mixing of %d components, but there are %d", mixing.categories(), len(components))
@@ -50,11 +51,73 @@ func commonSupport(components []Distribution) Constraint {
 		case all && !first.Discrete():
 			first = s
 		case had && !s.Discrete():
-		case s.String() != first.String() || s.Discrete() != first.Discrete():
-			tensor.Fail("MixtureGeneral", "the supports of the components differ: %s, %s", first, s)
+		default:
+			both, ok := enclosing(first, s)
+			if !ok {
+				tensor.Fail("MixtureGeneral", "the supports of the components differ: %s, %s", first, s)
+			}
+			first = both
 		}
 	}
 	return first
+}
+
+// enclosing returns the smallest set of the same kind that contains a and b. It reports false if they are of different
+// kinds, or if their bounds are scalars that are known to differ.
+func enclosing(a, b Constraint) (Constraint, bool) {
+	switch a := a.(type) {
+	case bounded:
+		b, ok := b.(bounded)
+		if !ok {
+			return nil, false
+		}
+		lo, okLo := looser(a.lo, b.lo, tensor.Value.Min)
+		hi, okHi := looser(a.hi, b.hi, tensor.Value.Max)
+		out := bounded{lo: lo, hi: hi, openLo: a.openLo && b.openLo, openHi: a.openHi && b.openHi}
+		if a.name == b.name {
+			out.name = a.name
+		}
+		return out, okLo && okHi
+	case integers:
+		b, ok := b.(integers)
+		if !ok {
+			return nil, false
+		}
+		lo, okLo := looser(a.lo, b.lo, tensor.Value.Min)
+		hi, okHi := looser(a.hi, b.hi, tensor.Value.Max)
+		out := integers{lo: lo, hi: hi}
+		if a.name == b.name {
+			out.name = a.name
+		}
+		return out, okLo && okHi
+	case independent:
+		b, ok := b.(independent)
+		if !ok || a.n != b.n {
+			return nil, false
+		}
+		a.base, ok = enclosing(a.base, b.base)
+		return a, ok
+	}
+	return a, a.String() == b.String() && a.Discrete() == b.Discrete()
+}
+
+// looser combines two bounds on the same side with outer. It reports false if only one is present, or if they are
+// different known scalars.
+func looser(a, b tensor.Value, outer func(x tensor.Value, y any) tensor.Value) (tensor.Value, bool) {
+	if !a.IsValid() || !b.IsValid() {
+		return a, a.IsValid() == b.IsValid()
+	}
+	x, okX := staticBound(a)
+	y, okY := staticBound(b)
+	switch {
+	case okX && okY:
+		return a, x == y
+	case a.Node() == b.Node():
+		return a, true
+	case a.DType() != b.DType():
+		a, b = number(a), number(b)
+	}
+	return outer(a, b), true
 }
 
 func (d MixtureGeneralDist) Support() Constraint               { return d.support }

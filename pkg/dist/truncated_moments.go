@@ -28,26 +28,27 @@ func nodes(rank int) (logp, logq, weight tensor.Value) {
 	return logp, logq, weight.Div(weight.Sum())
 }
 
-// undefined reports whether the integral for the mean diverges, as it does for a Cauchy base that lacks either bound.
-func (d TruncatedDist) undefined() bool {
-	_, cauchy := d.Base.(CauchyDist)
-	return cauchy && !(d.Low.IsValid() && d.High.IsValid())
-}
-
+// Mean is not finite if a heavy tail of the base remains. It is then NaN or infinite, as the base's mean is.
 func (d TruncatedDist) Mean() tensor.Value {
-	if d.undefined() {
-		return d.filled(tensor.Lift(math.NaN()))
-	}
 	mean, _ := d.integrate()
-	return d.filled(mean)
+	return d.filled(d.ifExists(1, mean, Mean))
 }
 
+// Variance is not finite if a heavy tail of the base remains. It is then NaN or infinite, as the base's variance is.
 func (d TruncatedDist) Variance() tensor.Value {
-	if d.undefined() {
-		return d.filled(tensor.Lift(math.NaN()))
-	}
 	_, variance := d.integrate()
-	return d.filled(variance)
+	return d.filled(d.ifExists(2, variance, Variance))
+}
+
+// ifExists returns the quadrature result if the moment of the given order exists, and otherwise the base's moment.
+// Quadrature alone gives a finite number for a divergent integral.
+func (d TruncatedDist) ifExists(order float64, integral tensor.Value, moment func(Distribution) tensor.Value) tensor.Value {
+	t := tailsOf(d)
+	index := heavier(t.lower, t.upper)
+	if !index.IsValid() {
+		return integral
+	}
+	return tensor.Select(index.Gt(order), integral, moment(d.Base))
 }
 
 // split divides the quadrature rule at a probability, given its log (below) and the log of its complement (above). The

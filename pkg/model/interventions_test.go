@@ -106,3 +106,14 @@ func TestOtherCoordinates(t *testing.T) {
 		})
 	}
 }
+
+func TestSeriesReparamRejectsPositiveAxis(t *testing.T) {
+	fn := func(c *model.Context, _ none) {
+		c.Sample("x", dist.ToEvent(dist.Expand(dist.Normal(0, 1), 2, 4, 2), 3))
+	}
+	for _, r := range []model.Reparameterization{model.HaarReparam{Axis: 1}, model.DiscreteCosineReparam{Axis: 1}} {
+		m := newModel(t, model.With(fn, model.Reparam(map[string]model.Reparameterization{"x": r})), nil)
+		_, err := model.Compile(m, model.Options{})
+		wantError(t, err, `site "x"`, "Axis is 1, want a negative axis")
+	}
+}
