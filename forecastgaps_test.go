@@ -187,7 +187,7 @@ func TestForecastsSideBySide(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := p.PredictRows(ctx, drey.Data{"day": []float64{4}}); err == nil || !strings.Contains(err.Error(), "CirculantNormal is one distribution of all rows") {
+	if _, err := p.PredictRows(ctx, drey.Data{"day": []float64{4}}); err == nil || !strings.Contains(err.Error(), "CirculantNormal is a joint distribution of all rows") {
 		t.Errorf("a series that doesn't go on: %v", err)
 	}
 }

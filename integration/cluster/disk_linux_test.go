@@ -29,8 +29,8 @@ func TestDiskFills(t *testing.T) {
 	}{
 		{"draws in warmup", "runs", 0, "blocks can't be stored: they wait until they can"},
 		{"draws in sampling", "runs", 4000, "blocks can't be stored: they wait until they can"},
-		{"messages in warmup", "nats", 0, "the disk of messages is full"},
-		{"messages in sampling", "nats", 4000, "the disk of messages is full"},
+		{"messages in warmup", "nats", 0, "the message store's disk is full"},
+		{"messages in sampling", "nats", 4000, "the message store's disk is full"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -61,7 +61,7 @@ func TestDiskFills(t *testing.T) {
 				t.Fatal(err)
 			}
 			if c.folder == "nats" {
-				coordinator.says(t, "the disk of messages has room again")
+				coordinator.says(t, "the message store's disk has space again")
 			}
 			s.check(t, u, run)
 		})

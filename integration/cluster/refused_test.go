@@ -112,12 +112,12 @@ func forge(t *testing.T, url, certs, run string, coordinator *process) {
 		}
 		coordinator.says(t, logged)
 	}
-	ask("nonsense", []byte("nonsense"), "this is no message of drey")
+	ask("nonsense", []byte("nonsense"), "not a drey message")
 	other, err := transport.Encode(&transport.Lease{Command: transport.Command{Party: "worker-1"}, Slots: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	ask("another's name inside", other, "Lease for drey.ctl.lease.worker-1 came on drey.ctl.lease.worker-forger")
+	ask("another's name inside", other, "Lease for drey.ctl.lease.worker-1 arrived on drey.ctl.lease.worker-forger")
 	ask("damaged", append(bytes.Clone(other[:len(other)-1]), other[len(other)-1]^1), "the checksum is wrong")
 	_, err = w.Request(ctx, transport.Envelope{Subject: lease, Payload: make([]byte, transport.MaxMessage+1)})
 	if transport.KindOf(err) != transport.Invalid || err == nil {

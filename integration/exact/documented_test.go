@@ -105,11 +105,11 @@ func TestOwnDrawsRefused(t *testing.T) {
 	unit := dist.Normal(0, 1)
 	for want, fn := range map[string]func(c *model.Context, _ none){
 		`add c.Conditional("x", distribution)`: func(c *model.Context, _ none) { c.Sample("x", unit) },
-		"has the shape [], and its Conditional [2]": func(c *model.Context, _ none) {
+		"has shape [], but its Conditional has shape [2]": func(c *model.Context, _ none) {
 			c.Sample("x", unit)
 			c.Conditional("x", dist.Normal([]float64{0, 0}, 1))
 		},
-		"want whole numbers in both": func(c *model.Context, _ none) {
+		"both must be discrete": func(c *model.Context, _ none) {
 			c.Sample("x", dist.Poisson(1))
 			c.Conditional("x", unit)
 		},
@@ -121,7 +121,7 @@ func TestOwnDrawsRefused(t *testing.T) {
 			c.Sample("y", dist.Normal(c.Sample("x", unit), 1))
 			c.Conditional("x", unit)
 		}, model.Reparam(map[string]model.Reparameterization{"y": model.LocScaleReparam{}})),
-		`depends on "c", which is summed out`: func(c *model.Context, _ none) {
+		`depends on "c", which is marginalised`: func(c *model.Context, _ none) {
 			loc := c.Sample("c", dist.Bernoulli(0.5)).Float()
 			c.Sample("x", dist.Normal(loc, 1))
 			c.Conditional("x", dist.Normal(loc, 1))

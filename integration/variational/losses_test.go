@@ -153,7 +153,7 @@ func TestUnbiasedLosses(t *testing.T) {
 	if trace, graph, enum := of(bundle.TraceLoss, 4), of(bundle.GraphLoss, 4), of(bundle.EnumLoss, 4); !(trace > 1.5*graph && graph > 1.5*enum) {
 		t.Errorf("standard errors of %v by trace, %v by graph and %v by enum", trace, graph, enum)
 	}
-	if _, err := (switches{bundle.EnumLoss, true, true, 3}).compile(); err == nil || !strings.Contains(err.Error(), `site "other": depends on a site that is summed out and`) {
+	if _, err := (switches{bundle.EnumLoss, true, true, 3}).compile(); err == nil || !strings.Contains(err.Error(), `site "other": depends on both a marginalised site and`) {
 		t.Errorf("both kinds of sums in a term: %v", err)
 	}
 }

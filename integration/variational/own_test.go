@@ -66,11 +66,11 @@ func TestWrongGuides(t *testing.T) {
 	for want, guide := range map[string]program{
 		"is not in the guide":         func(c *model.Context, _ struct{}) { positive(c) },
 		"no latent site of this name": func(c *model.Context, _ struct{}) { c.Sample("y", positive(c)) },
-		"nothing to fit":              func(c *model.Context, _ struct{}) { c.Sample("x", dist.LogNormal(0, 1)) },
-		"draws any real number":       func(c *model.Context, _ struct{}) { c.Sample("x", dist.Normal(c.Param("loc", 0, dist.Real), 1)) },
-		"give it the same plates":     func(c *model.Context, _ struct{}) { c.Plate("i", 2).Sample("x", positive(c)) },
-		"of the same support":         func(c *model.Context, _ struct{}) { c.Sample("x", dist.Bernoulli(0.5)) },
-		"belong to the model":         func(c *model.Context, _ struct{}) { c.Factor("f", 1.0) },
+		"no parameters to fit":        func(c *model.Context, _ struct{}) { c.Sample("x", dist.LogNormal(0, 1)) },
+		"samples any real number":     func(c *model.Context, _ struct{}) { c.Sample("x", dist.Normal(c.Param("loc", 0, dist.Real), 1)) },
+		"use the same plates":         func(c *model.Context, _ struct{}) { c.Plate("i", 2).Sample("x", positive(c)) },
+		"with the same support":       func(c *model.Context, _ struct{}) { c.Sample("x", dist.Bernoulli(0.5)) },
+		"belong in the model":         func(c *model.Context, _ struct{}) { c.Factor("f", 1.0) },
 	} {
 		if _, err := plan.New(fitting(settings.Fit{Guide: "own"}), plan.Model{Model: guided(t, gamma, guide)}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)

@@ -78,7 +78,7 @@ func TestPowerFailure(t *testing.T) {
 				defer stop()
 				r, err := local.Resume(ctx, dir, m, nil)
 				if lost>>4 == 1 {
-					if err == nil || !strings.Contains(err.Error(), "begin the run anew") {
+					if err == nil || !strings.Contains(err.Error(), "start the run again") {
 						t.Errorf("without run.json: %v", err)
 					}
 					return

@@ -397,7 +397,7 @@ func TestNoLog(t *testing.T) {
 	dir := killed(t, whole, func(name string) bool {
 		return name == "run.json" || name == "data.arrow" || strings.HasPrefix(name, "segment-")
 	})
-	if _, err := local.Extend(context.Background(), dir, 10, localtest.Schools(t), nil); err == nil || !strings.Contains(err.Error(), "can't go on") {
+	if _, err := local.Extend(context.Background(), dir, 10, localtest.Schools(t), nil); err == nil || !strings.Contains(err.Error(), "can't be resumed") {
 		t.Errorf("extended without blocks: %v", err)
 	}
 	if n := summarise(t, dir).Draws; n != 120 {

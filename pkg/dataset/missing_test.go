@@ -113,7 +113,7 @@ func TestMissing(t *testing.T) {
 		}], days, "want a date such as 2024-03-31"},
 		{"a Partial", oneField[struct {
 			X model.Partial `drey:"x,missing=0"`
-		}], numbers, "what its Fill returns"},
+		}], numbers, "use Fill"},
 	} {
 		if _, err := c.bind(c.data); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %s", c.name, err, c.want)

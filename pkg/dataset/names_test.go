@@ -67,5 +67,5 @@ func TestOtherOutcome(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = model.Compile(m, model.Options{})
-	wantError(t, err, "optional columns that the data don't have: correct; columns of the data that the model doesn't use: right")
+	wantError(t, err, "optional columns missing from the data: correct; columns of the data that the model doesn't use: right")
 }

@@ -22,7 +22,7 @@ func (t *Trace) nameOperand() {
 			named.Of, named.OfSite = tensor.Value{}, s.Name
 			named.Msg += "; it is site " + strconv.Quote(s.Name)
 			if s.Kind.Random() {
-				named.Msg += fmt.Sprintf(" (support: %s): give it a distribution that fits, as HalfNormal is positive, or take its Exp() or Sigmoid()", s.Dist.Support())
+				named.Msg += fmt.Sprintf(" (support: %s): use a distribution with the right support, such as HalfNormal for a positive value, or apply Exp() or Sigmoid()", s.Dist.Support())
 			}
 			r = &named
 		}

@@ -137,9 +137,9 @@ func (b *estimator) sort(h *learning, guide, model *Trace) {
 		sums, lists := onSummed.has(s.LogDensity()), onListed.has(s.LogDensity())
 		switch {
 		case sums && lists:
-			s.fail("depends on a site that is summed out and on one whose values in the guide are enumerated: have both in the guide, or neither")
+			s.fail("depends on both a marginalised site and a site enumerated in the guide: put both in the guide, or neither")
 		case lists && t.guide && slices.Contains(h.discrete, s.Name):
-			s.fail("is drawn, for it has no finite list of values, and depends on a site that is enumerated: take the loss %s", bundle.GraphLoss)
+			s.fail("is sampled because it has no finite support, but depends on an enumerated site: use the loss %s", bundle.GraphLoss)
 		case sums:
 			b.parts[t] = ofSummed
 		case lists:

@@ -309,7 +309,7 @@ func (k *compiler) describe(t *Trace, f *tensor.Func) (err error) {
 	}
 	k.nameGroups()
 	if len(k.m.Columns) > 0 && !slices.ContainsFunc(t.Sites, func(s *Site) bool { return s.Kind == Observed || s.Kind == FactorSite }) {
-		note := "the model observes nothing, so that its draws are those of the prior, whatever the data"
+		note := "the model has no observed sites, so its draws come from the prior, whatever the data"
 		if k.m.Language == Go {
 			note += ": Observe takes a column"
 		}

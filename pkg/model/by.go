@@ -14,10 +14,10 @@ import (
 // with the group names.
 func (c *Context) SampleBy(name string, d dist.Distribution, by Groups, opts ...SiteOption) tensor.Value {
 	if len(c.plates) > 0 {
-		tensor.Fail("SampleBy", "site %q has a variable for each group, and is in plate %q: declare it outside, or write Plate, Sample and At", name, c.plates[0].Name)
+		tensor.Fail("SampleBy", "site %q has a variable for each group, and is in plate %q: declare it outside, or use Plate, Sample and At", name, c.plates[0].Name)
 	}
 	if by.plate == "" {
-		tensor.Fail("SampleBy", "site %q: the groups are no column of the data: write Plate, Sample and At", name)
+		tensor.Fail("SampleBy", "site %q: the groups are not a data column: use Plate, Sample and At", name)
 	}
 	return c.Plate(by.plate, by.Len()).Sample(name, d, opts...).At(by.Value)
 }

@@ -25,7 +25,7 @@ func (nonCentred) Reparam(s *Site) tensor.Value {
 	case byQuantile:
 		return UniformReparam{}.Reparam(s)
 	}
-	s.fail("NonCentred of %s, which has no location and scale, and no quantile function that is known here: leave it out", s.distribution())
+	s.fail("NonCentred of %s, which has neither a location and scale nor a quantile function: remove it from NonCentred", s.distribution())
 	return tensor.Value{}
 }
 

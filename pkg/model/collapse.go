@@ -70,10 +70,10 @@ func (h *collapsing) Process(s *Site) {
 	switch s.Dist.(type) {
 	case dist.BetaDist, dist.GammaDist, dist.DirichletDist, dist.NormalDist:
 	default:
-		s.fail("Collapse of %s, which is no conjugate prior (want Beta, Gamma, Dirichlet or Normal): leave it out", s.distribution())
+		s.fail("Collapse of %s, which is not a conjugate prior (want Beta, Gamma, Dirichlet or Normal): remove it from Collapse", s.distribution())
 	}
 	if s.inner != nil {
-		s.fail("Collapse of a variable in a step of a Scan or a branch of a Cond: leave it out")
+		s.fail("Collapse of a variable in a step of a Scan or a branch of a Cond: remove it from Collapse")
 	}
 	s.Kind = Collapsed
 	h.parents = append(h.parents, s)
@@ -88,7 +88,7 @@ func (h *collapsing) Postprocess(s *Site) {
 		known := map[*tensor.Node]bool{}
 		switch {
 		case s.Kind == Deterministic && algebra.DependsOn(s.Value, parent.Value, known):
-			s.fail("is computed from %q, which Collapse integrates out and has no draws: leave one of them out", parent.Name)
+			s.fail("is computed from %q, which has no draws because Collapse integrates it out: remove this site, or do not collapse that one", parent.Name)
 		case s.logProb.IsValid() && algebra.DependsOn(s.logProb, parent.Value, known):
 			h.children = append(h.children, s.childOf(parent))
 		}
@@ -112,7 +112,7 @@ func (s *Site) childOf(parent *Site) child {
 		_, _, ok = c.likelihood.Evidence(parent.Dist, s.Value, c.from.Slope, c.from.Rest)
 	}
 	if !ok {
-		s.fail("depends on %q, whose prior (%s) is not conjugate to that: leave %[1]q out of Collapse", parent.Name, parent.distribution())
+		s.fail("depends on %q, whose prior (%s) is not conjugate to this site: remove %[1]q from Collapse", parent.Name, parent.distribution())
 	}
 	return c
 }
@@ -151,7 +151,7 @@ func (h *collapsing) finish() {
 func (h *collapsing) separate(parent *Site, rest tensor.Value) {
 	for _, other := range h.parents {
 		if other != parent && algebra.DependsOn(rest, other.Value, map[*tensor.Node]bool{}) {
-			parent.fail("can't be integrated out together with %q, for they depend on each other or on the same data: leave one out of Collapse", other.Name)
+			parent.fail("can't be integrated out together with %q, because they depend on each other or on the same data: remove one from Collapse", other.Name)
 		}
 	}
 }

@@ -73,7 +73,7 @@ func (in *inner) match(other *inner) {
 	for i, s := range in.sites {
 		k := slices.Index(names(other), s.Name)
 		if k < 0 {
-			s.fail("is in one branch of a Cond alone: declare it in both, or before the Cond")
+			s.fail("is in only one branch of a Cond: declare it in both, or before the Cond")
 		}
 		t := other.sites[k]
 		other.sites[k] = other.sites[i]
@@ -86,6 +86,6 @@ func (in *inner) match(other *inner) {
 		}
 	}
 	if n := len(in.sites); len(other.sites) > n {
-		other.sites[n].fail("is in one branch of a Cond alone: declare it in both, or before the Cond")
+		other.sites[n].fail("is in only one branch of a Cond: declare it in both, or before the Cond")
 	}
 }

@@ -61,9 +61,9 @@ func TestCondWants(t *testing.T) {
 		els  func(c *model.Context) tensor.Value
 		want string
 	}{
-		"another site":  {one("b", 2), "is in one branch of a Cond alone"},
-		"another shape": {one("a", 3), "in the other branch: want the same"},
-		"one more":      {func(c *model.Context) tensor.Value { one("b", 2)(c); return one("a", 2)(c) }, "is in one branch of a Cond alone"},
+		"another site":  {one("b", 2), "is in only one branch of a Cond"},
+		"another shape": {one("a", 3), "in the other branch"},
+		"one more":      {func(c *model.Context) tensor.Value { one("b", 2)(c); return one("a", 2)(c) }, "is in only one branch of a Cond"},
 	} {
 		_, err := model.Compile(newModel(t, func(m *model.Context, _ none) {
 			p := m.Sample("p", dist.Normal(0, 1))

@@ -36,7 +36,7 @@ func (k *compiler) conditionals() (*tensor.Func, error) {
 		for _, s := range t.Sites {
 			if l, ok := k.layout.slots[s.Name]; ok && slices.Contains(k.opts.Own, s.Name) {
 				if h.of[s.Name] == nil {
-					unsaid = fmt.Errorf("model %s: %q is to have draws of your own, which only a model in Go can have: add c.Conditional(%[2]q, distribution) there", k.m.Name, s.Name)
+					unsaid = fmt.Errorf("model %s: %q needs a user-defined conditional, which only Go models support: add c.Conditional(%[2]q, distribution) to the model", k.m.Name, s.Name)
 					continue
 				}
 				u := s.bijector().Inverse(k.drawGiven(t, s, h.of[s.Name], keyOf(lead[1:], rng.PurposeProposal)))
@@ -52,14 +52,14 @@ func (k *compiler) conditionals() (*tensor.Func, error) {
 // treats as fixed.
 func (k *compiler) drawGiven(t *Trace, s *Site, d dist.Distribution, key rng.Key) tensor.Value {
 	if len(k.layout.at(s).steps) > 0 || s.gaps != nil {
-		s.fail("is in a Scan, and can't have draws of your own: give it another kernel")
+		s.fail("is in a Scan, where a Conditional is not supported: use another kernel for it")
 	}
 	shape, own := s.shape(), slices.Concat(d.Batch(), d.Event())
 	if both, ok := tensor.BroadcastShapes(shape, own); !ok || !slices.Equal(both, shape) {
-		s.fail("has the shape %v, and its Conditional %v: want the same", shape, own)
+		s.fail("has shape %v, but its Conditional has shape %v", shape, own)
 	}
 	if d.Support().Discrete() != s.Dist.Support().Discrete() {
-		s.fail("has values that are %s, and its Conditional %s: want whole numbers in both, or in neither", s.Dist.Support(), d.Support())
+		s.fail("has values that are %s, but those of its Conditional are %s: both must be discrete or both continuous", s.Dist.Support(), d.Support())
 	}
 	if !slices.Equal(own, shape) {
 		d = dist.Expand(d, shape[:len(shape)-len(d.Event())]...)
@@ -70,11 +70,11 @@ func (k *compiler) drawGiven(t *Trace, s *Site, d dist.Distribution, key rng.Key
 		switch {
 		case other == s:
 		case held && moved.has(other.Value):
-			s.fail("bounds the support of %q, which would change with it: give it another kernel than draws of your own", other.Name)
+			s.fail("bounds the support of %q, which would change with it: update it with a kernel instead of a Conditional", other.Name)
 		case k.layout.replaced[other.Name] && (s.stands == nil || s.stands.Name != other.Name) && moved.has(other.Value):
-			s.fail("is part of the reparametrisation of %q, which would change with it: sample that site as it is written, or give this one another kernel", other.Name)
+			s.fail("is part of the reparametrisation of %q, which would change with it: remove the reparametrisation, or use another kernel for this site", other.Name)
 		case k.layout.discrete.has(other) && dependentsOf([]tensor.Value{other.Value}).has(x):
-			s.fail("has a Conditional that depends on %q, which is summed out: have chains draw it, with 'discrete: %[1]s' or 'own: %[1]s'", other.Name)
+			s.fail("has a Conditional that depends on %q, which is marginalised: sample it instead, with 'discrete: %[1]s' or 'own: %[1]s'", other.Name)
 		}
 	}
 	return x

@@ -56,7 +56,7 @@ func (h continuing) Postprocess(s *Site) {
 // mustBegin fails unless the new rows start with the training rows, which a series needs in order to continue.
 func (s *Site) mustBegin(order dataset.Succession) {
 	if !order.Begins() {
-		s.fail("goes on from row to row: %s", cmp.Or(order.Doubt, "begin the data with the rows of the run"))
+		s.fail("is a series that continues across rows: %s", cmp.Or(order.Doubt, "the new data must begin with the training rows"))
 	}
 }
 
@@ -74,7 +74,7 @@ func (s *Site) following(x tensor.Value, k rng.Key) tensor.Value {
 	}
 	v, ok := dist.GoOn(d, x, s.stream(k))
 	if !ok {
-		s.fail("%s is one distribution of all rows, and doesn't say what follows those of the run: a MultivariateNormal, a gp.Marginal and a model.Scan do, and a distribution of your own that is a dist.Series", s.distribution())
+		s.fail("%s is a joint distribution of all rows that can't be conditioned on the training rows: forecasts need a MultivariateNormal, a gp.Marginal, a model.Scan or a custom dist.Series", s.distribution())
 	}
 	return s.typed(d, v)
 }

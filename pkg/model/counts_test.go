@@ -187,7 +187,7 @@ func TestShapesThatFitByAccident(t *testing.T) {
 				t.Errorf("%s: no error", c.name)
 				continue
 			}
-			wantError(t, err, `site "y"`, "would be repeated", "batch shape", "counts_test.go:")
+			wantError(t, err, `site "y"`, "would be broadcast", "batch shape", "counts_test.go:")
 			continue
 		}
 		if err != nil {
@@ -209,7 +209,7 @@ func TestOtherShapesThatFitByAccident(t *testing.T) {
 			c.Mask([][]bool{{true}, {false}, {true}}).Plate("n", 3).Sample("x", dist.Normal(0, 1))
 		}, []string{`site "x"`, "mask bool[3,1]", "[3]"}},
 		"factor":    {func(c *model.Context) { c.Sample("x", dist.Normal(0, 1)); c.Plate("n", 3).Factor("f", column) }, []string{`site "f"`, "[3,1]", "[3 3]"}},
-		"condition": {model.Program(func(c *model.Context) { c.Plate("a", 3).Plate("b", 2).Sample("x", dist.Normal(0, 1)) }).With(model.Condition(map[string]any{"x": []float64{1, 2, 3}})), []string{`site "x"`, "[2 3]", "would be repeated"}},
+		"condition": {model.Program(func(c *model.Context) { c.Plate("a", 3).Plate("b", 2).Sample("x", dist.Normal(0, 1)) }).With(model.Condition(map[string]any{"x": []float64{1, 2, 3}})), []string{`site "x"`, "[2 3]", "would be broadcast"}},
 	} {
 		m := newModel(t, func(c *model.Context, _ none) { c.Sample("z", dist.Normal(0, 1)); of.fn(c) }, nil)
 		_, err := model.Compile(m, model.Options{})

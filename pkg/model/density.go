@@ -22,7 +22,7 @@ func (s *Site) LogDensity() tensor.Value {
 func (s *Site) masked() tensor.Value {
 	if s.mask.IsValid() {
 		if s.mask.DType() != tensor.Bool {
-			s.fail("mask %s, want bool: say where it counts, as x.Gt(0) does", s.mask)
+			s.fail("mask %s, want bool: use a condition such as x.Gt(0)", s.mask)
 		}
 		return tensor.Select(s.mask, s.logProb, 0.0)
 	}
@@ -57,7 +57,7 @@ func (s *Site) evaluate() {
 	case s.Kind.Random() && !s.isPoint():
 		s.logProb = s.Dist.LogProb(s.Value)
 		if _, ok := tensor.BroadcastShapes(s.logProb.Shape(), s.Batch); !ok || s.logProb.Rank() > len(s.Batch) {
-			s.fail("the log density %s of its distribution has not the batch shape %v", s.logProb, s.Batch)
+			s.fail("the log density %s of its distribution does not have the batch shape %v", s.logProb, s.Batch)
 		}
 	}
 	s.checkFits("mask", s.mask)
@@ -71,6 +71,6 @@ func (s *Site) checkFits(what string, v tensor.Value) {
 	}
 	got, ok := tensor.BroadcastShapes(v.Shape(), s.Batch)
 	if !ok || tensor.NumElements(got) != tensor.NumElements(s.Batch) {
-		s.fail("%s %s does not broadcast to batch shape %v%s: want one for each element, or for all", what, v, s.Batch, s.plateNote())
+		s.fail("%s %s does not broadcast to batch shape %v%s: want a scalar or one value per element", what, v, s.Batch, s.plateNote())
 	}
 }

@@ -19,7 +19,7 @@ func (s *Site) dimNames(shape []int) []string {
 		}
 	}
 	if len(s.dims) > len(shape) {
-		s.fail("has %d names of dimensions for shape %v, want %d at most", len(s.dims), shape, len(shape))
+		s.fail("has %d dimension names for shape %v, want at most %d", len(s.dims), shape, len(shape))
 	}
 	copy(out[len(shape)-len(s.dims):], s.dims)
 	return out

@@ -31,7 +31,7 @@ func (s *Site) isDiscrete() bool { return s.wanted() && s.Dist.Support().Discret
 // add registers a site and gives it a placeholder derived from anchor. It fails if the support cannot be enumerated.
 func (d *discretes) add(s *Site, anchor tensor.Value) {
 	if s.scale != 1 || s.scales.IsValid() {
-		s.fail("is a discrete latent variable whose log density is scaled, and to what power its values are summed is not said: scale what depends on it")
+		s.fail("is a discrete latent variable with a scaled log density, which makes its marginalisation ambiguous: scale the sites that depend on it instead")
 	}
 	d.list(s, anchor)
 }
@@ -48,7 +48,7 @@ func (d *discretes) list(s *Site, anchor tensor.Value) {
 // listed enumerates the support of one element of a discrete site, [K, event…]. It fails if the support is not finite.
 func (s *Site) listed() *tensor.Array {
 	if n, ok := dist.SupportSize(s.Dist); !ok {
-		s.fail("is a discrete latent variable that can't be summed out: %s has no finite list of values (%s)%s", s.distribution(), s.Dist.Support(), s.unlisted(n))
+		s.fail("is a discrete latent variable that can't be marginalised: %s has no finite support (%s)%s", s.distribution(), s.Dist.Support(), s.unlisted(n))
 	}
 	v := dist.EnumerateSupport(s.Dist)
 	v = v.Reshape(append([]int{v.Dim(0)}, s.Dist.Event()...)...)
@@ -56,17 +56,17 @@ func (s *Site) listed() *tensor.Array {
 		return []tensor.Value{tensor.In(in[0], v)}
 	})
 	if err != nil {
-		s.fail("its values can't be listed: %v", err)
+		s.fail("its values can't be enumerated: %v", err)
 	}
 	out, err := eval.Run(f, []*tensor.Array{tensor.NewArray(tensor.F64, nil)})
 	if err != nil {
-		s.fail("its values can't be listed: %v", err)
+		s.fail("its values can't be enumerated: %v", err)
 	}
 	return out[0]
 }
 
 func (s *Site) unlisted(int) string {
-	return ": dist.Truncated(d, 0, 50) bounds a count, GammaPoisson and mixtures have a sum done already, or observe it"
+	return ": bound it with dist.Truncated(d, 0, 50), use a marginal distribution such as GammaPoisson or a mixture, or observe it"
 }
 
 // placeholder returns an arbitrary valid value for a discrete site. It is computed from varies, so that its dependents
@@ -148,7 +148,7 @@ func (t *Trace) factors(position tensor.Value, discrete []tensor.Value) []result
 	for _, s := range t.Sites {
 		if s.jacobian.IsValid() {
 			if d.has(s.Value) {
-				s.fail("has a support that depends on a discrete latent site, which is summed out: let the support be the same for all its values")
+				s.fail("has a support that depends on a marginalised discrete site: use the same support for all values of that site")
 			}
 			a.Add(s.jacobian, 1)
 		}

@@ -79,7 +79,7 @@ func (f Function) Trace(t Task) (*Traced, error) {
 		s, err := StructureOf(m)
 		return &Traced{Structure: s}, err
 	default:
-		err = fmt.Errorf("no program %q of a model can be traced", t.Program)
+		err = fmt.Errorf("unknown model program %q", t.Program)
 	}
 	if err != nil {
 		return nil, err

@@ -104,8 +104,8 @@ func TestCompileErrors(t *testing.T) {
 		{"scale", func(c *model.Context, d vector) { c.Scale(-1).Sample("mu", dist.Normal(0, 1)) }, []string{`site "mu"`, "scale -1"}},
 		{"dims", func(c *model.Context, d vector) {
 			c.Sample("mu", dist.Normal(0, 1), model.Dims("a"))
-		}, []string{`site "mu"`, "1 names of dimensions for shape []"}},
-		{"not the same sites", changing(), []string{"appears in one run of the model and not in another"}},
+		}, []string{`site "mu"`, "1 dimension names for shape []"}},
+		{"not the same sites", changing(), []string{"appears in one execution of the model but not in another"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := newModel(t, c.fn, model.Data{"y": []float64{1, 2, 3}})
@@ -146,7 +146,7 @@ func TestUnseededSampleIsAnError(t *testing.T) {
 		model.Record(func(c *model.Context) { c.Sample("mu", dist.Normal(0, 1)) })
 		return nil
 	})
-	wantError(t, err, `site "mu"`, "nothing seeds, substitutes or conditions it", "error_test.go:")
+	wantError(t, err, `site "mu"`, "no handler seeds, substitutes or conditions it", "error_test.go:")
 }
 
 func TestOptionErrors(t *testing.T) {
@@ -157,8 +157,8 @@ func TestOptionErrors(t *testing.T) {
 	}{
 		{model.Options{Init: "middle"}, []string{`unknown start strategy "middle"`}},
 		{model.Options{Init: model.InitValue}, []string{`"value" needs the names`}},
-		{model.Options{Given: []string{"thet"}}, []string{`a start is given for "thet"`, `did you mean "theta"?`}},
-		{model.Options{Given: []string{"obs"}}, []string{`a start is given for "obs"`, "no latent site"}},
+		{model.Options{Given: []string{"thet"}}, []string{`an initial value is given for "thet"`, `did you mean "theta"?`}},
+		{model.Options{Given: []string{"obs"}}, []string{`an initial value is given for "obs"`, "not a latent site"}},
 	} {
 		_, err := model.Compile(m, c.opts)
 		wantError(t, err, c.want...)

@@ -27,7 +27,7 @@ func (h averaging) Process(s *Site) {
 	}
 	shape := s.shape() // a joint distribution over all rows also has a mean per row
 	if len(shape) != 1 || shape[0]%h.blocks != 0 {
-		s.fail("is no number for each row by itself, and has no average over rows")
+		s.fail("is not one independent scalar per row, so it can't be averaged over rows")
 	}
 	weights := s.weights().Reshape(h.blocks, shape[0]/h.blocks)
 	average := func(x tensor.Value) tensor.Value {
@@ -88,7 +88,7 @@ func (s *Site) expect() (means []tensor.Value, categorical bool) {
 // The model's function has to be in this process.
 func (m *Model) Expectations(b *Bundle) (*tensor.Func, error) {
 	if m.imported != nil || m.tracer != nil {
-		return nil, fmt.Errorf("model %s: expectations need its function, which another program has", m.Name)
+		return nil, fmt.Errorf("model %s: expectations need the model's function, which is in another executable", m.Name)
 	}
 	lead := append([]tensor.Param{latentValues(b)}, keyParams()...)
 	return m.as(b.Manifest.Sites).trace("expectations", lead, nil, func(p Program, lead, _ []tensor.Value) []result {
@@ -127,7 +127,7 @@ func (h expecting) Process(s *Site) {
 		return
 	}
 	if len(s.shape()) != 1 {
-		s.fail("is no number for each row by itself, and has no average over rows")
+		s.fail("is not one independent scalar per row, so it can't be averaged over rows")
 	}
 	h.observed[s.Name] = s.Value
 	means, categorical := s.expect()

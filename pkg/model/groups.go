@@ -53,7 +53,7 @@ func (m *Model) Unnamed(manifest *Manifest) []string {
 		same := func(names []string) bool { return slices.Equal(names, c.Groups) }
 		site := unnamed(manifest, len(c.Groups))
 		if telling && site != "" && !slices.ContainsFunc(slices.Collect(maps.Values(manifest.Coords)), same) {
-			notes = append(notes, fmt.Sprintf("the elements of %q have numbers, not names: if they are the groups of %q, call their plate %[2]q", site, c.Name))
+			notes = append(notes, fmt.Sprintf("the elements of %q are numbered, not labelled: if they are the groups of %q, name their plate %[2]q", site, c.Name))
 		}
 	}
 	return notes

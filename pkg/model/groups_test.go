@@ -37,7 +37,7 @@ func TestGroupNamesAreCoordinates(t *testing.T) {
 			t.Errorf("coords of %s: %q, want %q", dim, got, want)
 		}
 	}
-	if notes := m.Unnamed(&b.Manifest); len(notes) != 1 || !strings.Contains(notes[0], `the elements of "c" have numbers, not names: if they are the groups of "guide"`) {
+	if notes := m.Unnamed(&b.Manifest); len(notes) != 1 || !strings.Contains(notes[0], `the elements of "c" are numbered, not labelled: if they are the groups of "guide"`) {
 		t.Errorf("notes %q", notes)
 	}
 	m, err = model.New("rows", tensor.F64, func(c *model.Context, d visits) {
@@ -102,5 +102,5 @@ func TestFill(t *testing.T) {
 	if err == nil {
 		_, err = model.Compile(m, model.Options{})
 	}
-	wantError(t, err, `column "x" is filled with the text "2024-03-01", which takes dates`)
+	wantError(t, err, `column "x" is filled with the text "2024-03-01", which requires dates`)
 }

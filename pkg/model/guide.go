@@ -19,7 +19,7 @@ func (f Function) WithGuide(guide Function) Function {
 	switch {
 	case f.wrong != nil || guide.call == nil && guide.wrong == nil:
 	case guide.wrong != nil || !reflect.DeepEqual(f.fields, guide.fields):
-		f.wrong = schemaError("the guide takes other data than the model: give both functions the same struct")
+		f.wrong = schemaError("the guide and the model take different data types: give both functions the same struct")
 	default:
 		f.guide = guide.call
 	}
@@ -27,7 +27,7 @@ func (f Function) WithGuide(guide Function) Function {
 }
 
 // ErrNoGuide is returned if Options.Guide is set for a model without a custom guide.
-var ErrNoGuide = errors.New("the model has no guide of its own: a model in Go gets one with the option drey.OwnGuide")
+var ErrNoGuide = errors.New("the model has no custom guide: add one to a Go model with the option drey.OwnGuide")
 
 var seedParam = tensor.Param{Name: inSeed, DType: tensor.U64}
 
@@ -55,7 +55,7 @@ func (k *compiler) guide() (g bundle.Guide, err error) {
 		h := &learning{seed: lead[0]}
 		k.runGuide(h, columns, false)
 		if len(h.starts) == 0 {
-			tensor.Fail("guide", "it has nothing to fit: c.Param declares a parameter")
+			tensor.Fail("guide", "it has no parameters to fit: declare one with c.Param")
 		}
 		discrete = len(h.discrete) > 0
 		return h.starts
@@ -106,7 +106,7 @@ func (k *compiler) runGuide(h *learning, columns []tensor.Value, densities bool)
 	guide = Record(anchored(k.m.guide(columns, k.m.Statics), h.seed).With(rows, handle(h.listedValues), handle(h)))
 	for _, s := range guide.Sites {
 		if _, ok := k.layout.slots[s.Name]; s.Kind.Random() && !ok {
-			s.fail("is in the guide, and the model has no latent site of this name that a guide can draw")
+			s.fail("is in the guide, but the model has no latent site of this name that a guide can sample")
 		}
 	}
 	return guide, record(anchored(k.m.bind(columns), h.seed).With(rows, handle(h.summedValues), handle(guided{guide: guide, of: h, layout: &k.layout, places: !densities})), densities)
@@ -156,11 +156,11 @@ func (h *learning) Process(s *Site) {
 	case s.Kind == ParamSite && !s.substituted:
 		s.Value = h.param(s, s.Value)
 	case s.Kind == Observed || s.Kind == FactorSite:
-		s.fail("is in the guide, which only draws: observations and factors belong to the model")
+		s.fail("is in the guide, which may only sample: observations and factors belong in the model")
 	case !s.wanted():
 	case s.isDiscrete() && !isDelta(s.Dist):
 		if len(s.Dist.Event()) > 0 {
-			s.fail("is discrete, and its values are vectors: leave it out of the guide, so that it is summed out")
+			s.fail("is discrete, and its values are vectors: remove it from the guide so that it is marginalised")
 		}
 		if _, finite := dist.SupportSize(s.Dist); finite && h.lists {
 			h.listed.list(s, h.seed)
@@ -235,7 +235,7 @@ func smoothDraw(d dist.Distribution, k rng.Key) tensor.Value {
 	}
 	cdf, ok := one.(dist.CDF)
 	if !ok {
-		tensor.Fail("guide", "draws of %s have no gradient: take another distribution", (&Site{Dist: one}).distribution())
+		tensor.Fail("guide", "draws of %s are not differentiable: use another distribution", (&Site{Dist: one}).distribution())
 	}
 	x = x.StopGradient()
 	below := cdf.CDF(x)
@@ -293,26 +293,26 @@ func (h guided) value(s *Site) tensor.Value {
 	case s.isPoint() && drawn == nil:
 		return h.of.param(s, s.first)
 	case s.isPoint() && drawn.Kind != ParamSite:
-		s.fail("is a Param of the model, and no Param in the guide: leave it out there, or give it a prior here")
+		s.fail("is a Param in the model but not in the guide: remove it from the guide, or give it a prior in the model")
 	case s.isPoint():
 	case drawn == nil || !drawn.Kind.Random():
-		s.fail("is not in the guide: each latent site of the model that is not summed out needs a Sample of its name there")
+		s.fail("is not in the guide: the guide must Sample every latent site that is not marginalised")
 	case drawn.Dist.Support().Discrete() != s.isDiscrete() && !isDelta(drawn.Dist):
-		s.fail("has the support %s, and %s in the guide: take a distribution of the same support there", s.Dist.Support(), drawn.Dist.Support())
+		s.fail("has the support %s, but %s in the guide: use a distribution with the same support in the guide", s.Dist.Support(), drawn.Dist.Support())
 	case drawn.Dist.Support().String() == dist.Real.String() && s.Dist.Support().String() != dist.Real.String():
-		s.fail("has the support %s, and the guide draws any real number: take a distribution of that support there", s.Dist.Support())
+		s.fail("has the support %s, but the guide samples any real number: use a distribution with that support in the guide", s.Dist.Support())
 	}
 	x := s.part("the guide's value", drawn.Value, len(s.shape()))
 	for _, p := range s.Plates {
 		if axis := len(s.Batch) + p.Dim; p.index.IsValid() && !drawn.shares(p) && x.Rank() == len(s.shape()) {
 			if x.Dim(axis) != p.Size {
-				s.fail("is in the subsampled plate %q, and not in the guide: declare it in a plate of that name there", p.Name)
+				s.fail("is in the subsampled plate %q, but not in the guide: declare it in a plate of that name in the guide", p.Name)
 			}
 			x = x.Take(p.index, axis)
 		}
 	}
 	if !slices.Equal(x.Shape(), s.shape()) {
-		s.fail("has the shape %v, and %v in the guide: give it the same plates there", s.shape(), x.Shape())
+		s.fail("has shape %v, but %v in the guide: use the same plates in both", s.shape(), x.Shape())
 	}
 	return x
 }

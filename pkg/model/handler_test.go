@@ -159,7 +159,7 @@ func TestBlockHidesSites(t *testing.T) {
 		model.Record(model.Program(pair).With(model.Block("a"), model.Seed(k)))
 		return nil
 	})
-	wantError(t, err, `site "a"`, "hidden from what would give it one")
+	wantError(t, err, `site "a"`, "blocked from the handler")
 }
 
 // rows is a model with an observed vector and a factor.

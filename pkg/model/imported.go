@@ -91,7 +91,7 @@ func (k *importer) sites() error {
 			continue
 		}
 		if s.Offset != at || s.UnconstrainedSize < 1 || s.UnconstrainedSize > manifest.Dimension-at {
-			return k.problem("site %q has elements %d … %d of a position of length %d, want them from %d on", s.Name, s.Offset, s.Offset+s.UnconstrainedSize-1, manifest.Dimension, at)
+			return k.problem("site %q has elements %d … %d of a position of length %d, want them to start at %d", s.Name, s.Offset, s.Offset+s.UnconstrainedSize-1, manifest.Dimension, at)
 		}
 		at += s.UnconstrainedSize
 	}
@@ -109,9 +109,9 @@ func (k *importer) site(s *SiteInfo) error {
 	case dtype == tensor.Invalid || s.Kind == Latent && !s.Drawn && dtype != k.m.Float:
 		return k.problem("the %s site %q has dtype %q in a model of %s", s.Kind, s.Name, s.DType, k.m.Float)
 	case s.Drawn && (s.Kind != Latent || dtype != tensor.I32 && dtype != tensor.I64 || s.UnconstrainedSize != tensor.NumElements(s.Shape)):
-		return k.problem("site %q is drawn: want a latent site of i32 or i64, with an element of the position for each of its own", s.Name)
+		return k.problem("site %q is sampled as discrete: want a latent site of i32 or i64, with one position coordinate per element", s.Name)
 	case s.Values < 0 || s.Values > mostWhole || s.Lowest < -mostWhole || s.Lowest > mostWhole-s.Values:
-		return k.problem("site %q has %d values from %d on: want whole numbers within ±%d", s.Name, s.Values, s.Lowest, mostWhole)
+		return k.problem("site %q has %d values starting at %d: want integers within ±%d", s.Name, s.Values, s.Lowest, mostWhole)
 	case len(s.Dims) != len(s.Shape):
 		return k.problem("site %q has %d names for %d dimensions", s.Name, len(s.Dims), len(s.Shape))
 	}
@@ -231,7 +231,7 @@ func (k *importer) siteDensities() error {
 	seen := map[string]bool{}
 	for _, out := range f.Out {
 		if out.Name == "" || seen[out.Name] || out.DType != k.m.Float {
-			return k.problem("program site_log_density: the result %q is %s; want %s and names that differ", out.Name, out.DType, k.m.Float)
+			return k.problem("program site_log_density: the result %q is %s; want %s and distinct names", out.Name, out.DType, k.m.Float)
 		}
 		seen[out.Name] = true
 	}

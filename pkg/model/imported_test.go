@@ -100,7 +100,7 @@ func TestImportedModelIsOnlySampled(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.Predictive != nil || !strings.Contains(got.Manifest.Unavailable["predictive"], "where the model was written") {
+	if got.Predictive != nil || !strings.Contains(got.Manifest.Unavailable["predictive"], "in the original library") {
 		t.Errorf("predictive: %v", got.Manifest.Unavailable)
 	}
 	if len(got.DataCheck.Out) != 0 {
@@ -112,9 +112,9 @@ func TestImportedModelIsOnlySampled(t *testing.T) {
 		t.Errorf("the log density by site is %v, want %v", sites[0].Float64s(), whole[0].Float64s())
 	}
 	_, err = model.CompilePrior(back)
-	fails(t, "prior", err, "none of them draws its sites")
+	fails(t, "prior", err, "none of which samples its sites")
 	_, err = model.Compile(back, model.Options{Init: model.InitMedian})
-	fails(t, "median", err, "need the prior")
+	fails(t, "median", err, "needs the prior")
 	_, err = model.Compile(back, model.Options{Given: []string{"bound"}})
 	fails(t, "given", err, "no program unconstrain")
 	_, err = model.Compile(back.With(model.Block("width")), model.Options{})

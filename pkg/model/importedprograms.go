@@ -9,13 +9,13 @@ import (
 )
 
 // noDraws says why there are no predictive programs.
-const noDraws = "the model was imported as programs, and none of them draws its sites: draw them where the model was written, given the run's draws"
+const noDraws = "the model was imported as programs, none of which samples its sites: sample them in the original library, given the run's draws"
 
 // compile returns the bundle.
 func (k *importer) compile(opts Options) (*Bundle, error) {
 	for _, name := range opts.Drawn {
 		if slices.Contains(k.from.SummedOut, name) {
-			return nil, k.problem("its programs sum %q out: for chains to draw it, export the model with drawn=[%[1]q]", name)
+			return nil, k.problem("its programs marginalise %q: to sample it, export the model with drawn=[%[1]q]", name)
 		}
 	}
 	b := &Bundle{
@@ -40,7 +40,7 @@ func (k *importer) compile(opts Options) (*Bundle, error) {
 // withoutJacobians returns LogDensity as the sum of the per-site log densities.
 func (k *importer) withoutJacobians() (*tensor.Func, error) {
 	if len(k.from.SummedOut) > 0 {
-		return nil, k.problem("site %q is summed out, and then the programs have no density without Jacobians, whose mode delta is: take --guide laplace", k.from.SummedOut[0])
+		return nil, k.problem("site %q is marginalised, so the programs lack the density without Jacobians that the delta guide maximises: use --guide laplace", k.from.SummedOut[0])
 	}
 	f, err := tensor.TraceLike(k.from.LogDensity, func(args []tensor.Value) []tensor.Value {
 		sum := tensor.ZerosLike(args[0]).Sum()
@@ -98,7 +98,7 @@ func (k *importer) drawing(program **tensor.Func, name string, lead []tensor.Par
 		s := k.from.Manifest.Site(out.Name)
 		switch {
 		case s == nil || !slices.Contains(kinds, s.Kind) || seen[out.Name]:
-			return k.problem("program %s: the result %q is no site that it draws, or one that it draws twice", name, out.Name)
+			return k.problem("program %s: the result %q is not a site that it samples, or occurs twice", name, out.Name)
 		case out.DType != tensor.ParseDType(s.DType) || !slices.Equal(out.Shape, s.Shape):
 			return k.problem("program %s: site %q is %s, want %s of shape %v", name, out.Name, tensor.FormatShape(out.DType, out.Shape), s.DType, s.Shape)
 		}
@@ -150,7 +150,7 @@ func (k *importer) dataCheck() error {
 		j := i / 2 * 2 // the first of the pair
 		s := k.from.Manifest.Site(f.Out[j].Name)
 		if len(f.Out)%2 != 0 || s == nil || s.Kind != Observed || i == j && out.DType != tensor.Bool || i > j && (out.Name != valuePrefix+s.Name || !slices.Equal(out.Shape, s.Shape)) {
-			return k.problem("program data_check: result %d, %q, is not of a pair: an observed site's elements inside its support, then its value", i, out.Name)
+			return k.problem("program data_check: result %d, %q, is not part of a pair (an observed site's support mask, then its value)", i, out.Name)
 		}
 		if i > j && !slices.Equal(f.Out[j].Shape, out.Shape[:min(len(f.Out[j].Shape), len(out.Shape))]) {
 			return k.problem("program data_check: %v elements of site %q, whose shape is %v, are checked", f.Out[j].Shape, s.Name, out.Shape)
@@ -175,13 +175,13 @@ func (k *importer) dataCheck() error {
 // the prior. User-supplied values go through Unconstrain.
 func (k *importer) start(opts Options) (*tensor.Func, error) {
 	if opts.Init == InitMedian || opts.Init == InitMean {
-		return nil, k.problem("starts of strategy %q need the prior of each site, which a model that was imported as programs does not have: use %s or %s, or give values", opts.Init, InitUniform, InitPrior)
+		return nil, k.problem("the initialisation strategy %q needs the prior of each site, which a model imported as programs lacks: use %s or %s, or give values", opts.Init, InitUniform, InitPrior)
 	}
 	if opts.Init == InitPrior && (k.from.Prior == nil || k.from.Unconstrain == nil) {
-		return nil, k.problem("starts from the prior need the programs prior and unconstrain: use %s, or give values", InitUniform)
+		return nil, k.problem("initialising from the prior needs the programs prior and unconstrain: use %s, or give values", InitUniform)
 	}
 	if len(opts.Given) > 0 && k.from.Unconstrain == nil {
-		return nil, k.problem("starts can't be given: the program file has no program unconstrain")
+		return nil, k.problem("initial values can't be given: the program file has no program unconstrain")
 	}
 	c := &compiler{m: k.m, manifest: k.from.Manifest}
 	given, err := c.valueParams(opts.Given)

@@ -66,7 +66,7 @@ func (s *Site) part(what string, v tensor.Value, rank int) tensor.Value {
 	}
 	for i, in := range scans[max(0, len(scans)-more):] {
 		if more > len(scans) || v.Dim(0) != in.time.Size {
-			s.fail("%s %s: its axis %d should be the %d steps of %q, and what is left belong to one step: several values a step need a Plate",
+			s.fail("%s %s: its axis %d should be the %d steps of %q, and the other axes belong to one step: use a Plate for several values per step",
 				what, v, i, in.time.Size, in.time.Name)
 		}
 		v = v.At(in.step)

@@ -68,7 +68,7 @@ func (h lifting) Process(s *Site) {
 	}
 	h.usage.use(s.Name)
 	if want, got := s.Value.Shape(), slices.Concat(d.Batch(), d.Event()); len(want) > 0 && !slices.Equal(want, got) {
-		s.fail("a prior of shape %v for a parameter of shape %v: want the same", got, want)
+		s.fail("the prior has shape %v, but the parameter has shape %v", got, want)
 	}
 	s.Kind, s.Dist, s.Value, s.Constraint = Latent, d, tensor.Value{}, nil
 	s.place()

@@ -89,7 +89,7 @@ func (h laying) Process(s *Site) {
 		h.layout.slots[s.Name] = l
 		h.layout.dim += l.size()
 	} else if !slices.Equal(old.whole(), l.whole()) {
-		s.fail("has %v unconstrained numbers here and %v in the other branch: want the same", l.whole(), old.whole())
+		s.fail("has %v unconstrained coordinates here, but %v in the other branch", l.whole(), old.whole())
 	}
 	if s.stands != nil {
 		h.layout.replaced[s.stands.Name] = true
@@ -140,7 +140,7 @@ func (h positioned) Process(s *Site) {
 func (l *layout) at(s *Site) slot {
 	sl, ok := l.slots[s.Name]
 	if !ok {
-		s.fail("appears in one run of the model and not in another: a model must declare the same sites each time")
+		s.fail("appears in one execution of the model but not in another: a model must declare the same sites each time")
 	}
 	return sl
 }

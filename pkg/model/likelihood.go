@@ -13,13 +13,13 @@ import (
 // LogLikelihood traces the program of Bundle.LogLikelihood. b is the model's bundle.
 func (m *Model) LogLikelihood(b *Bundle) (f *tensor.Func, err error) {
 	if m.imported != nil && (m.imported.source.SiteLogDensity == nil || m.imported.from.Unconstrain == nil) {
-		return nil, errors.New("its program file has the log density as a whole: compute that of each observation where the model was written, from the run's draws, and use ArviZ there")
+		return nil, errors.New("its program file has only the joint log density: compute the pointwise log likelihood from the run's draws in the original library, and use ArviZ")
 	}
 	if !slices.ContainsFunc(b.Manifest.Sites, func(s SiteInfo) bool { return s.Kind == Observed || s.Name == m.likelihood }) {
-		return nil, errors.New("it observes nothing (what a Factor adds to the density belongs to no observation)")
+		return nil, errors.New("it has no observed sites (a Factor is not an observation)")
 	}
 	if i := slices.IndexFunc(b.Manifest.Sites, func(s SiteInfo) bool { return s.Kind == Collapsed }); i >= 0 {
-		return nil, fmt.Errorf("%q is integrated out (Collapse), and observations depend on each other without it: run the model without Collapse", b.Manifest.Sites[i].Name)
+		return nil, fmt.Errorf("%q is integrated out (Collapse), which makes the observations dependent: run the model without Collapse", b.Manifest.Sites[i].Name)
 	}
 	if m.imported != nil {
 		return m.imported.logLikelihood(b)

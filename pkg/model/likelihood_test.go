@@ -102,7 +102,7 @@ func TestNoLogLikelihood(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := b.LogLikelihood(m); err == nil || !strings.Contains(err.Error(), "it observes nothing") {
+	if _, err := b.LogLikelihood(m); err == nil || !strings.Contains(err.Error(), "it has no observed sites") {
 		t.Errorf("%v", err)
 	}
 }

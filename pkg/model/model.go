@@ -271,10 +271,10 @@ func (m *Model) named(err error) error {
 		if len(lacking) > 1 {
 			which = "one of " + which
 		}
-		return fmt.Errorf("model %s: the model calculates with a column that the data don't have (%s), at %s:%d; if it only says how the run's rows were observed, as whether a time is censored, any value will do", m.Name, which, e.File, e.Line)
+		return fmt.Errorf("model %s: the model uses a column that is missing from the data (%s), at %s:%d; if it only describes how the training rows were observed, such as a censoring indicator, any value will do", m.Name, which, e.File, e.Line)
 	}
 	if len(optional) > 0 {
-		notes := append([]string{"optional columns that the data don't have: " + phrase.Names(optional)}, m.Notes...) // an unused column may be the missing one
+		notes := append([]string{"optional columns missing from the data: " + phrase.Names(optional)}, m.Notes...) // an unused column may be the missing one
 		return &namedError{m.Name, fmt.Errorf("%w; %s", err, strings.Join(notes, "; "))}
 	}
 	return &namedError{m.Name, err}

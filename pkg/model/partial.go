@@ -54,7 +54,7 @@ func (p Partial) Fill(x any) tensor.Value {
 // day converts a date to the column's units.
 func (p Partial) day(text string) float64 {
 	if p.done == nil || !p.done.Date || p.column.Rank() != 1 {
-		tensor.Fail("fill", "column %q is filled with the text %q, which takes dates: let its field have the tag option date", p.name, text)
+		tensor.Fail("fill", "column %q is filled with the text %q, which requires dates: add the tag option date to its field", p.name, text)
 	}
 	days, err := dates.Days(text, "")
 	if err != nil {
@@ -71,7 +71,7 @@ func (p Partial) day(text string) float64 {
 
 // Instead explains what to use instead of a Partial, which is not a valid operand.
 func (p Partial) Instead() string {
-	return fmt.Sprintf("column %q may have missing elements: use what Impute or Fill returns for it, which has them all", p.name)
+	return fmt.Sprintf("column %q may have missing elements: use the complete column that Impute or Fill returns", p.name)
 }
 
 // missingSuffix ends the names of sites of missing elements.

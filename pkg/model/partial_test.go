@@ -211,7 +211,7 @@ func TestImputeErrors(t *testing.T) {
 	data := model.Data{"income": []float64{1, gap}, "mean": 1}
 	for want, d := range map[string]dist.Distribution{
 		`site "income": column "income" has missing elements, and a discrete value (a non-negative integer) can't be inferred: Observe leaves them out`: dist.Poisson(2),
-		`those of a vector are inferred where it can be any (not a vector that sums to 0)`:                                                              dist.ZeroSumNormal(1, 2),
+		`inferred only for an unconstrained vector (not a vector that sums to 0)`:                                                                       dist.ZeroSumNormal(1, 2),
 	} {
 		m, err := model.New("m", tensor.F64, func(c *model.Context, s survey) {
 			c.Sample("mu", dist.Normal(0, 1))

@@ -21,7 +21,7 @@ type gaps struct {
 func (c *Context) imputeStep(name string, d dist.Distribution, y Partial, opts []SiteOption) tensor.Value {
 	if len(d.Event()) > 0 && len(y.missing) > 0 {
 		if !c.predicts() {
-			tensor.Fail("impute", "site %q: column %q has missing elements, and in steps of a Scan only those of single numbers are inferred: observe the numbers of a vector one by one, each given those before it, or leave those rows out", name, y.name)
+			tensor.Fail("impute", "site %q: column %q has missing elements, but only missing scalars can be inferred inside a Scan: observe the elements of a vector one by one, each conditional on the earlier ones, or drop those rows", name, y.name)
 		}
 		return c.predictStep(name, d, y, opts)
 	}

@@ -14,7 +14,7 @@ import (
 // imputeVectors implements Impute for vectors with missing entries. Each completed vector has one joint density.
 func (c *Context) imputeVectors(name string, d dist.Distribution, y Partial, opts []SiteOption) tensor.Value {
 	if !dist.Unbounded(d.Support()) && !c.predicts() {
-		tensor.Fail("impute", "site %q: column %q has missing elements, and those of a vector are inferred where it can be any (not %s)", name, y.name, d.Support())
+		tensor.Fail("impute", "site %q: column %q has missing elements, which can be inferred only for an unconstrained vector (not %s)", name, y.name, d.Support())
 	}
 	part := c.partOf(name, d, y)
 	s := &Site{Name: name + missingSuffix, Kind: Latent, Dist: missingEntries{part}, imputed: true}
@@ -33,7 +33,7 @@ func (c *Context) observeEntries(name string, d dist.Distribution, y Partial, op
 	}
 	normal, ok := d.(dist.MultivariateNormalDist)
 	if !ok || c.inner != nil {
-		tensor.Fail("observe", "site %q: column %q has missing elements, and a part of a vector is observed of a MultivariateNormal alone, outside of a Scan: leave those rows out, or Impute infers the others", name, y.name)
+		tensor.Fail("observe", "site %q: column %q has missing elements, but only a MultivariateNormal outside a Scan can be partially observed: drop those rows, or infer the missing elements with Impute", name, y.name)
 	}
 	filled := tensor.Select(y.column.IsNaN(), 0.0, y.column)
 	v := c.Observe(name, knownEntries{normal, y.column}, filled, append(opts, func(s *Site) { s.partly = y.column })...)
@@ -97,7 +97,7 @@ func (missingEntries) LogProb(x tensor.Value) tensor.Value { return tensor.Zeros
 
 func (d missingEntries) Sample(k rng.Key, sample ...int) tensor.Value {
 	if len(sample) > 0 {
-		tensor.Fail("impute", "several draws of missing entries at a time")
+		tensor.Fail("impute", "missing entries can be sampled only one draw at a time")
 	}
 	return d.at(givenEntries(d.base, d.of, k))
 }
@@ -120,7 +120,7 @@ func (d partlyKnown) LogProb(tensor.Value) tensor.Value { return tensor.Lift(0.0
 
 func (d partlyKnown) Sample(k rng.Key, sample ...int) tensor.Value {
 	if len(sample) > 0 {
-		tensor.Fail("observe", "several draws at a time of what is known in part")
+		tensor.Fail("observe", "a partially observed value can be sampled only one draw at a time")
 	}
 	return d.draw(d.Distribution, k)
 }
@@ -154,7 +154,7 @@ func givenEntries(d dist.Distribution, y Partial, k rng.Key) tensor.Value {
 		normal, ok = dist.NormalOf(d, k.Seed)
 	}
 	if !ok {
-		tensor.Fail("impute", "missing entries of %s can't be predicted from those that column %q has: that takes a MultivariateNormal, or a series whose last values alone are missing", (&Site{Dist: d}).distribution(), y.name)
+		tensor.Fail("impute", "missing entries of %s can't be predicted from those that column %q has: this needs a MultivariateNormal, or a series in which only the last values are missing", (&Site{Dist: d}).distribution(), y.name)
 	}
 	return givenNormal(normal, y.column, k)
 }

@@ -55,7 +55,7 @@ func (c *Context) Plate(name string, size int, opts ...PlateOption) *Context {
 func (c *Context) checkPlate(s *Site) {
 	p := s.plate
 	if p.Size < 1 {
-		s.fail("size %d, want at least 1: the Dim or Len of a column says how many there are", p.Size)
+		s.fail("size %d, want at least 1: use the Dim or Len of a column", p.Size)
 	}
 	if p.Rows < 1 || p.Rows > p.Size {
 		s.fail("subsample of %d elements of %d", p.Rows, p.Size)
@@ -66,7 +66,7 @@ func (c *Context) checkPlate(s *Site) {
 	used := map[int]string{}
 	for _, q := range c.plates {
 		if q.Name == p.Name {
-			s.fail("is nested in itself: declare sites in the one there is, or give the inner one another name")
+			s.fail("is nested in itself: declare the sites in the outer plate, or rename the inner one")
 		}
 		used[q.Dim] = q.Name
 	}
@@ -76,9 +76,9 @@ func (c *Context) checkPlate(s *Site) {
 	}
 	switch {
 	case p.Dim > 0:
-		s.fail("axis %d, want a negative one: -1 is the last of the batch shape", p.Dim)
+		s.fail("axis %d, want a negative axis: -1 is the last batch axis", p.Dim)
 	case used[p.Dim] != "":
-		s.fail("axis %d is plate %q's: choose another, or leave model.Dim out", p.Dim, used[p.Dim])
+		s.fail("axis %d is already used by plate %q: choose another, or omit model.Dim", p.Dim, used[p.Dim])
 	}
 }
 
@@ -96,7 +96,7 @@ func (p *Plate) choose(s *Site) {
 		k := s.key.With(rng.PurposeSubsample).Site(p.Name)
 		p.index = k.Uniform(p.Size).Argsort(0).Slice(0, 0, p.Rows)
 	default:
-		s.fail("is subsampled, and nothing seeds or gives its indices")
+		s.fail("is subsampled, but no handler seeds it or sets its indices")
 	}
 }
 

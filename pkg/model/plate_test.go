@@ -129,14 +129,14 @@ func TestPlateErrors(t *testing.T) {
 		{"nested in itself", func(c *model.Context) { c.Plate("n", 3).Plate("n", 3) }, []string{`plate "n"`, "nested in itself"}},
 		{"empty", func(c *model.Context) { c.Plate("n", 0) }, []string{`plate "n"`, "size 0"}},
 		{"two sizes", func(c *model.Context) { c.Plate("n", 3); c.Plate("n", 4) }, []string{`plate "n"`, "size 4 here and 3 before"}},
-		{"axis taken", func(c *model.Context) { c.Plate("n", 3).Plate("m", 4, model.Dim(-1)) }, []string{`plate "m"`, `axis -1 is plate "n"'s`}},
-		{"positive axis", func(c *model.Context) { c.Plate("m", 4, model.Dim(1)) }, []string{`plate "m"`, "axis 1, want a negative one"}},
+		{"axis taken", func(c *model.Context) { c.Plate("n", 3).Plate("m", 4, model.Dim(-1)) }, []string{`plate "m"`, `axis -1 is already used by plate "n"`}},
+		{"positive axis", func(c *model.Context) { c.Plate("m", 4, model.Dim(1)) }, []string{`plate "m"`, "axis 1, want a negative axis"}},
 		{"coords", func(c *model.Context) { c.Plate("m", 4, model.Coords("a")) }, []string{`plate "m"`, "1 coords for 4 elements"}},
 		{"subsample", func(c *model.Context) { c.Plate("m", 4, model.Subsample(5)) }, []string{`plate "m"`, "subsample of 5 elements of 4"}},
 		{"no plate", func(c *model.Context) { c.Index() }, []string{"index: outside of any plate"}},
 		{"rows", func(c *model.Context) { c.Plate("m", 4).Rows(tensor.Lift([]float64{1, 2})) }, []string{`plate: "m"`, "want 4 of them"}},
 		{"batch", func(c *model.Context) { c.Plate("m", 4).Sample("a", dist.Normal([]float64{1, 2}, 1)) }, []string{`site "a"`, "batch shape [2]", `plate "m"`, "the plate has 4"}},
-		{"no index", func(c *model.Context) { c.Plate("m", 4, model.Subsample(2)) }, []string{`plate "m"`, "nothing seeds or gives its indices"}},
+		{"no index", func(c *model.Context) { c.Plate("m", 4, model.Subsample(2)) }, []string{`plate "m"`, "no handler seeds it or sets its indices"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := tryEvaluate(func(tensor.Value, rng.Key) []tensor.Value {

@@ -40,9 +40,9 @@ func (m *Model) Precision() Precision {
 func (m *Model) Mixed() (*Model, error) {
 	switch {
 	case m.imported != nil:
-		return nil, m.imported.problem("its programs compute in %s: export it anew for another precision", m.Float)
+		return nil, m.imported.problem("its programs compute in %s: export it again for another precision", m.Float)
 	case m.Float != tensor.F64:
-		return nil, fmt.Errorf("model %s: mixed precision of a model that is bound in %s: bind it in f64", m.Name, m.Float)
+		return nil, fmt.Errorf("model %s: mixed precision needs a model bound in f64, not %s", m.Name, m.Float)
 	}
 	out := *m
 	out.mixed = true

@@ -97,7 +97,7 @@ func TestMixedRefuses(t *testing.T) {
 		m    *model.Model
 		want string
 	}{
-		{single, "bound in f32"}, {double, `"y": y[5] = -1e+39 is too large for f32`}, {imported, "export it anew"},
+		{single, "bound in f64, not f32"}, {double, `"y": y[5] = -1e+39 is too large for f32`}, {imported, "export it again"},
 	} {
 		if _, err := w.m.Mixed(); err == nil || !strings.Contains(err.Error(), w.want) {
 			t.Errorf("%v, want %s", err, w.want)

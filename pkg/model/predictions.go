@@ -109,7 +109,7 @@ func (o *observations) notes() []string {
 	if o.anew == "" || len(o.known) == 0 || len(o.wanted) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("the new rows have %s, but predictions of %s don't use that: %q is drawn from the model for them. For what the rows tell of themselves add them to the data of the run, with %[2]s empty, and predict the run's own rows",
+	return []string{fmt.Sprintf("the new rows have %s, but predictions of %s ignore it: %q is drawn from the model for these rows. To condition on it, add the rows to the training data with %[2]s empty, and predict the training rows",
 		phrase.Names(o.known), phrase.Names(o.wanted), o.anew)}
 }
 
@@ -130,7 +130,7 @@ type valued struct {
 
 func (h valued) Process(s *Site) {
 	if s.Kind == Collapsed {
-		s.fail("was integrated out (Collapse): its draws need the rows of the run, not new ones; run the model without Collapse")
+		s.fail("was integrated out (Collapse): it can be drawn only for the training rows; run the model without Collapse")
 	}
 	if !s.wanted() {
 		return
@@ -141,11 +141,11 @@ func (h valued) Process(s *Site) {
 	}
 	was, ok := h.drawn[s.Name]
 	if !ok {
-		s.fail("is needed for predictions, and the run did not store it")
+		s.fail("is needed for predictions, but the run did not store it")
 	}
 	shape, steps := s.shape(), s.steps()
 	if len(was.Shape) != len(steps)+len(shape) {
-		s.fail("has the shape %v with these data, and %v in the run", slices.Concat(steps, shape), was.Shape)
+		s.fail("has shape %v with these data, but %v in the run", slices.Concat(steps, shape), was.Shape)
 	}
 	v := h.values[s.Name]
 	for _, in := range s.scans() {
@@ -167,7 +167,7 @@ func (h valued) ofNewRows(s *Site, v tensor.Value, dim string) {
 	if !h.newRows {
 		hint := ""
 		if h.rows.grouped(dim) {
-			hint = fmt.Sprintf("; for one that each group of %q has, whatever row it stands in, let the plate have their Len() elements, and look them up with At", dim)
+			hint = fmt.Sprintf("; for one element per group of %q, size the plate with the groups' Len() and index it with At", dim)
 		}
 		s.fail("has an element for each row (dimension %q), and new rows have none: --new-groups draws them from the model%s", dim, hint)
 	}
@@ -192,7 +192,7 @@ func (h valued) longer(s *Site, v tensor.Value, was []int) tensor.Value {
 	}
 	for i := range shape {
 		if shape[i] < was[i] || shape[i] > was[i] && i >= n {
-			s.fail("has the shape %v with these data, and %v in the run", shape, was)
+			s.fail("has shape %v with these data, but %v in the run", shape, was)
 		}
 	}
 	return s.Draw(h.key).DynamicUpdate(v, slices.Repeat([]any{int32(0)}, len(shape))...)
@@ -202,7 +202,7 @@ func (h valued) longer(s *Site, v tensor.Value, was []int) tensor.Value {
 // other is informed by the training data.
 func (h valued) discrete(s *Site) tensor.Value {
 	if !h.rows.any(h.rows.run[s.Name]) {
-		s.fail("is summed out, and only the run's own data tell its values: predictions for other rows need a site that each of them has for itself")
+		s.fail("is marginalised, so its values can be inferred only from the training data: predictions for new rows need a site with one element per row")
 	}
 	return s.Draw(h.key)
 }

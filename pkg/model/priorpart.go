@@ -12,7 +12,7 @@ import (
 // PriorAndLikelihood traces the program of Bundle.PriorAndLikelihood. b is the model's bundle.
 func (m *Model) PriorAndLikelihood(b *Bundle, priors []string) (*tensor.Func, error) {
 	if b.Unconstrain == nil || b.SiteLogDensity == nil {
-		return nil, errors.New("its program file has the log density as a whole: the prior can't be told from the likelihood")
+		return nil, errors.New("its program file has only the joint log density: the prior can't be separated from the likelihood")
 	}
 	var latent []string
 	for i := range b.Manifest.Sites {

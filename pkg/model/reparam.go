@@ -127,10 +127,10 @@ func (s *Site) byErrors(name string, d dist.Driven, c float64, back func(tensor.
 // otherReparam suggests an alternative for a site that a reparametrisation does not support.
 func (s *Site) otherReparam() string {
 	if _, ok := dist.AsTransformed(s.Dist); ok {
-		return "leave it out, or take TransformReparam"
+		return "remove it, or use TransformReparam"
 	}
 	if s.hasQuantiles() {
-		return "leave it out, or take UniformReparam"
+		return "remove it, or use UniformReparam"
 	}
 	return "leave it out"
 }

@@ -15,7 +15,7 @@ type CircularReparam struct{}
 // Reparam implements Reparameterization.
 func (CircularReparam) Reparam(s *Site) tensor.Value {
 	if len(s.Dist.Event()) > 0 {
-		s.fail("CircularReparam of %s, whose values are no numbers", s.distribution())
+		s.fail("CircularReparam of %s, whose values are not scalars", s.distribution())
 	}
 	plane := dist.ToEvent(dist.Expand(dist.Normal(0, 1), append(append([]int{}, s.Batch...), 2)...), 1)
 	v := s.Auxiliary(s.Name+"_plane", plane, func(x tensor.Value) tensor.Value { return tensor.Stack(-1, x.Cos(), x.Sin()) })
@@ -31,7 +31,7 @@ type ProjectedNormalReparam struct{}
 func (ProjectedNormalReparam) Reparam(s *Site) tensor.Value {
 	d, ok := s.Dist.(dist.ProjectedNormalDist)
 	if !ok {
-		s.fail("ProjectedNormalReparam of %s", s.distribution())
+		s.fail("ProjectedNormalReparam needs a ProjectedNormal, not %s", s.distribution())
 	}
 	v := s.Auxiliary(s.Name+"_normal", dist.ToEvent(dist.Normal(d.Concentration, 1), 1), func(x tensor.Value) tensor.Value { return x })
 	return v.Div(v.Square().Sum(-1).Sqrt().ExpandDims(-1))
@@ -56,7 +56,7 @@ type UniformReparam struct{}
 // Reparam implements Reparameterization.
 func (UniformReparam) Reparam(s *Site) tensor.Value {
 	if !s.hasQuantiles() {
-		s.fail("UniformReparam of %s, whose quantile function is not known here", s.distribution())
+		s.fail("UniformReparam of %s, which has no quantile function", s.distribution())
 	}
 	return s.Dist.(dist.ICDF).ICDF(s.Auxiliary(s.Name+"_base", dist.Expand(dist.Uniform(0, 1), s.Batch...), s.Dist.(dist.CDF).CDF))
 }
@@ -80,7 +80,7 @@ type UnitJacobianReparam struct {
 func (r UnitJacobianReparam) Reparam(s *Site) tensor.Value {
 	events := len(s.Dist.Event())
 	if need := r.Transform.DomainDim(); events < need {
-		s.fail("a transform of %d axes of %s, whose values have %d: dist.ToEvent(d, %d) makes the last ones of its batch their own", need, s.distribution(), events, need-events)
+		s.fail("the transform needs %d event dimensions, but %s has %d: dist.ToEvent(d, %d) turns batch dimensions into event dimensions", need, s.distribution(), events, need-events)
 	}
 	t := dist.Compose(dist.InverseTransform(s.bijector()), r.Transform)
 	d := s.Dist
@@ -99,7 +99,7 @@ type HaarReparam struct {
 
 // Reparam implements Reparameterization.
 func (r HaarReparam) Reparam(s *Site) tensor.Value {
-	return UnitJacobianReparam{dist.HaarTransformAlong(min(r.Axis, -1), r.Flip), "haar"}.Reparam(s)
+	return UnitJacobianReparam{dist.HaarTransformAlong(s.seriesAxis(r.Axis), r.Flip), "haar"}.Reparam(s)
 }
 
 // DiscreteCosineReparam replaces a series X with its discrete cosine transform, X_dct. Axis counts from the right, and
@@ -111,5 +111,13 @@ type DiscreteCosineReparam struct {
 
 // Reparam implements Reparameterization.
 func (r DiscreteCosineReparam) Reparam(s *Site) tensor.Value {
-	return UnitJacobianReparam{dist.DiscreteCosineTransformAlong(min(r.Axis, -1), r.Smooth), "dct"}.Reparam(s)
+	return UnitJacobianReparam{dist.DiscreteCosineTransformAlong(s.seriesAxis(r.Axis), r.Smooth), "dct"}.Reparam(s)
+}
+
+// seriesAxis validates the Axis of a series reparametrisation, and maps its zero value to the last axis.
+func (s *Site) seriesAxis(axis int) int {
+	if axis > 0 {
+		s.fail("Axis is %d, want a negative axis: -1 is the last", axis)
+	}
+	return min(axis, -1)
 }

@@ -20,7 +20,7 @@ func (m *Model) WithData(data Data) (*Model, error) {
 	p := m.imported.source
 	for _, c := range p.Columns {
 		if _, ok := data[c.Name]; ok && !slices.Contains(p.Given, c.Name) {
-			return nil, fmt.Errorf("data %q can't be replaced: the programs were made for its values; export the model anew with others", c.Name)
+			return nil, fmt.Errorf("data %q can't be replaced: the programs are specialised to its values; export the model again with the new data", c.Name)
 		}
 	}
 	columns, notes, err := dataset.Replace(p.Columns, p.Given, data, m.imported.indexes)

@@ -84,9 +84,9 @@ func TestImportedDraws(t *testing.T) {
 		t.Errorf("unavailable: %v", got.Manifest.Unavailable)
 	}
 	for name, change := range map[string]func(p *model.Imported){
-		`result "mu" is no site`:              func(p *model.Imported) { p.Predictive.Out[0].Name = "mu" },
-		`result "bound" is no site that it`:   func(p *model.Imported) { p.Predictive.Out[0].Name = "bound" },
-		"program data_check: result 0, \"z\"": func(p *model.Imported) { p.DataCheck.Out[0].Name = "z" },
+		`result "mu" is not a site`:            func(p *model.Imported) { p.Predictive.Out[0].Name = "mu" },
+		`result "bound" is not a site that it`: func(p *model.Imported) { p.Predictive.Out[0].Name = "bound" },
+		"program data_check: result 0, \"z\"":  func(p *model.Imported) { p.DataCheck.Out[0].Name = "z" },
 	} {
 		p := withDraws(t, asImported(t, m, b), m, b)
 		change(&p)

@@ -12,7 +12,7 @@ import (
 // or a new group if newGroups is true. Variables that the new data omit keep their values, except for per-row columns.
 func (m *Model) WithRows(data Data, newGroups bool) (*Model, error) {
 	if m.again == nil {
-		return nil, fmt.Errorf("model %s: its programs are made for the rows that it was exported with: export it with the new ones, or predict in Python", m.Name)
+		return nil, fmt.Errorf("model %s: its programs are specialised to the rows it was exported with: export it with the new rows, or predict in Python", m.Name)
 	}
 	if m.complete != nil {
 		all, err := m.complete(data)
@@ -33,7 +33,7 @@ func (m *Model) WithRows(data Data, newGroups bool) (*Model, error) {
 	}
 	out, err := m.again(all)
 	if message.Is(err, message.MissingColumn) {
-		err = fmt.Errorf("%w\npredictions need all columns but what is predicted; one that says how the run's rows were observed, as whether a time is censored, may have any value", err)
+		err = fmt.Errorf("%w\npredictions need every column except the response; a column that only describes how the training rows were observed, such as a censoring indicator, may hold any value", err)
 	}
 	if err != nil {
 		return nil, err

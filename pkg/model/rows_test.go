@@ -45,7 +45,7 @@ func TestRowsWithoutOutcome(t *testing.T) {
 	if rows, err = m.WithRows(model.Data{"marriage": []float64{1, 2}}, false); err == nil {
 		_, err = model.CompilePredictions(rows, nil, false)
 	}
-	wantError(t, err, "calculates with a column that the data don't have (one of age, divorce)")
+	wantError(t, err, "uses a column that is missing from the data (one of age, divorce)")
 }
 
 // TestLongLoopsAreSaid: a Go loop over many steps makes a long program.
@@ -79,7 +79,7 @@ func TestKnownOfNewRows(t *testing.T) {
 			truth := row.Sample("truth", dist.Normal(0, 1))
 			row.Observe("measured", dist.Normal(truth, 0.1), d.X)
 			row.Observe("bright", dist.Normal(truth, 1), d.Y)
-		}, `have measured, but predictions of bright don't use that: "truth" is drawn`},
+		}, `have measured, but predictions of bright ignore it: "truth" is drawn`},
 		{"a predictor", func(c *model.Context, d stars) {
 			row := c.Plate("star", d.X.Dim(0))
 			row.Observe("bright", dist.Normal(row.Sample("own", dist.Normal(0, 1)).Add(d.X), 1), d.Y)

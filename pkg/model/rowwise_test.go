@@ -132,7 +132,7 @@ func TestAsManyRowsAsGroups(t *testing.T) {
 			}
 		})
 	}
-	for _, c := range []struct{ name, plate, want string }{{"rows", "visit", "--new-groups draws them"}, {"rows that are called as groups", "shop", "let the plate have their Len() elements"}} {
+	for _, c := range []struct{ name, plate, want string }{{"rows", "visit", "--new-groups draws them"}, {"rows that are called as groups", "shop", "size the plate with the groups' Len()"}} {
 		for _, now := range []model.Data{fewer, same, more, three} {
 			_, err := otherRows(t, func(c2 *model.Context, d monthly) tensor.Value { return effects(c2, c.plate, d.Month.Dim(0)) }, three, now)
 			wantError(t, err, `has an element for each row (dimension "`+c.plate+`")`, c.want)

@@ -28,7 +28,7 @@ func Scan[C any](c *Context, name string, steps int, state C, step func(c *Conte
 	end, path := c.scan(name, steps, tensor.Flatten(state), func(c *Context, v []tensor.Value, t tensor.Value) []tensor.Value {
 		next := step(c, tensor.Unflatten(state, v), t)
 		if got := tensor.Paths(next); !slices.Equal(got, paths) {
-			tensor.Fail("scan", "%q: a step returns %d Values %v, and the state before has %d %v: want the same", name, len(got), got, len(paths), paths)
+			tensor.Fail("scan", "%q: a step returns %d Values %v, but the previous state has %d %v", name, len(got), got, len(paths), paths)
 		}
 		return tensor.Flatten(next)
 	}, opts)
@@ -75,20 +75,20 @@ func (c *Context) time(name string, steps int, opts []PlateOption) *Plate {
 	s.File, s.Line = tensor.CallerOutside()
 	switch {
 	case p.Size < 1:
-		s.fail("%d steps, want at least 1: the Dim of a column says how many there are", p.Size)
+		s.fail("%d steps, want at least 1: use the Dim of a column", p.Size)
 	case p.Rows != p.Size || p.Dim != -1:
-		s.fail("steps of a Scan can't be subsampled or put at another axis")
+		s.fail("the steps of a Scan can't be subsampled or moved to another axis")
 	case p.Coords != nil && len(p.Coords) != p.Size:
 		s.fail("%d coords for %d steps, want one for each", len(p.Coords), p.Size)
 	}
 	for _, q := range c.plates {
 		if q.Name == name {
-			s.fail("is inside a plate of the same name: give one of them another")
+			s.fail("is inside a plate of the same name: rename one of them")
 		}
 	}
 	for in := c.inner; in != nil; in = in.outer {
 		if in.time != nil && in.time.Name == name {
-			s.fail("is inside a Scan of the same name: give one of them another")
+			s.fail("is inside a Scan of the same name: rename one of them")
 		}
 	}
 	c.visit(s, nil)
@@ -102,7 +102,7 @@ func (c *Context) traced(state []tensor.Value) tensor.Value {
 			return v
 		}
 	}
-	tensor.Fail("scan", "nothing here is traced: let the state depend on an input")
+	tensor.Fail("scan", "no value is traced: make the state depend on an input")
 	return tensor.Value{}
 }
 
@@ -133,11 +133,11 @@ func (in *inner) checked(state, next []tensor.Value) []tensor.Value {
 			v = tensor.Real("scan", v)
 		}
 		if v.DType() != want.DType() {
-			tensor.Fail("scan", "%q: a step makes %s of the state %s: want the same type", in.time.Name, v, want)
+			tensor.Fail("scan", "%q: a step returns %s for the state %s: want the same type", in.time.Name, v, want)
 		}
 		shape, ok := tensor.BroadcastShapes(v.Shape(), want.Shape())
 		if !ok || !slices.Equal(shape, want.Shape()) {
-			tensor.Fail("scan", "%q: a step makes %s of the state %s: let the state begin with that shape", in.time.Name, v, want)
+			tensor.Fail("scan", "%q: a step returns %s for the state %s: give the initial state that shape", in.time.Name, v, want)
 		}
 		out[i] = v.BroadcastTo(shape...)
 	}

@@ -301,16 +301,16 @@ func TestWrongSteps(t *testing.T) {
 		"too few data": {step(func(c *model.Context, x, t tensor.Value) tensor.Value {
 			return c.Observe("y", dist.Normal(x, 1), []float64{1, 2, 3})
 		}), `site "y": observed value float[3]: its axis 0 should be the 4 steps of "day"`},
-		"another type": {step(func(c *model.Context, x, t tensor.Value) tensor.Value { return x.Convert(tensor.F32) }), `"day": a step makes f32[] of the state f64[]`},
+		"another type": {step(func(c *model.Context, x, t tensor.Value) tensor.Value { return x.Convert(tensor.F32) }), `"day": a step returns f32[] for the state f64[]`},
 		"another shape": {func(c *model.Context, d signals) {
 			model.Scan(c, "day", d.T, c.Plate("p", 2).Sample("mu", dist.Normal(0, 1)), func(c *model.Context, x, t tensor.Value) tensor.Value { return tensor.Concat(0, x, x) })
-		}, `let the state begin with that shape`},
+		}, `give the initial state that shape`},
 		"a site twice": {step(func(c *model.Context, x, t tensor.Value) tensor.Value {
 			c.Sample("x", dist.Normal(0, 1))
 			return c.Sample("x", dist.Normal(0, 1))
 		}), `site "x": the name is used twice`},
 		"the name of one outside": {step(func(c *model.Context, x, t tensor.Value) tensor.Value { return c.Sample("mu", dist.Normal(0, 1)) }), `site "mu": the name is used twice`},
-		"a parameter":             {step(func(c *model.Context, x, t tensor.Value) tensor.Value { return c.Param("p", 1.0, dist.Positive) }), `site "p": is a parameter in a Scan`},
+		"a parameter":             {step(func(c *model.Context, x, t tensor.Value) tensor.Value { return c.Param("p", 1.0, dist.Positive) }), `site "p": is a parameter inside a Scan`},
 		"a step in itself": {step(func(c *model.Context, x, t tensor.Value) tensor.Value {
 			y, _ := model.Scan(c, "day", 2, x, func(c *model.Context, x, t tensor.Value) tensor.Value { return x })
 			return y

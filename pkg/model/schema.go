@@ -116,7 +116,7 @@ func parseField(sf reflect.StructField) (dataset.Field, error) {
 	case sf.Type == reflect.TypeFor[Partial]():
 		f.Kind = dataset.Partial
 	case sf.Type != reflect.TypeFor[tensor.Value]():
-		return f, fmt.Errorf("its Go type is %s, want tensor.Value, model.Groups, model.Partial or int (or the tag `drey:\"-\"`, if it is no data)", sf.Type)
+		return f, fmt.Errorf("its Go type is %s, want tensor.Value, model.Groups, model.Partial or int (or the tag `drey:\"-\"`, if it is not data)", sf.Type)
 	}
 	for _, opt := range parts[1:] {
 		if err := option(&f, opt); err != nil {
@@ -152,10 +152,10 @@ func option(f *dataset.Field, opt string) error {
 		f.Index = value
 	case key == "levels" && f.Kind == dataset.Groups:
 		if f.Levels = strings.Split(value, "|"); !different(f.Levels) {
-			return fmt.Errorf("option %q: want the names of different levels from the lowest on, as levels=bad|fair|good", opt)
+			return fmt.Errorf("option %q: want distinct levels in ascending order, such as levels=bad|fair|good", opt)
 		}
 	case key == "missing" && f.Kind == dataset.Partial:
-		return fmt.Errorf("option %q does not apply to a Partial, whose missing elements are inferred: what its Fill returns has another value for them", opt)
+		return fmt.Errorf("option %q does not apply to a Partial, whose missing elements are inferred: use Fill to replace them with a value", opt)
 	case key == "missing" && value != "":
 		f.Missing = value
 	case f.Kind == dataset.Groups:
@@ -164,7 +164,7 @@ func option(f *dataset.Field, opt string) error {
 		return fmt.Errorf("option %q is for a field of type model.Groups", opt)
 	case key == "columns":
 		if f.Columns = strings.Split(value, "|"); !different(f.Columns) {
-			return fmt.Errorf("option %q: want the names of different columns, as columns=age|income", opt)
+			return fmt.Errorf("option %q: want distinct column names, such as columns=age|income", opt)
 		}
 	case key == "infinite" && value == "":
 		f.Infinite = true

@@ -70,7 +70,7 @@ type Site struct {
 func (s *Site) place() {
 	s.scale = 1
 	if s.Kind == ParamSite && s.inner != nil {
-		s.fail("is a parameter in a Scan or a Cond: declare it before")
+		s.fail("is a parameter inside a Scan or a Cond: declare it outside")
 	}
 	for _, p := range s.Plates {
 		s.scale *= p.scale()
@@ -84,7 +84,7 @@ func (s *Site) place() {
 	case s.Kind == FactorSite:
 		s.Batch = s.within(s.Value.Shape(), "the factor's shape")
 		if s.Value.Rank() > s.depth() && tensor.NumElements(s.Batch) != s.Value.Size() {
-			s.fail("%s has more dimensions than there are plates%s, and would count as shape %v: give it the shape that is meant", s.Value, s.plateNote(), s.Batch)
+			s.fail("%s has more dimensions than there are plates%s, and would be treated as shape %v: reshape it explicitly", s.Value, s.plateNote(), s.Batch)
 		}
 	}
 	if s.Value.IsValid() && s.Kind == Observed {
@@ -148,7 +148,7 @@ func (s *Site) fitObserved() {
 // fitting returns advice for a mismatch between shapes and plates.
 func (s *Site) fitting() string {
 	if len(s.Plates) > 1 {
-		return "a plate in a plate has all combinations; for rows that belong to groups use c.Plate for each, and At for the group of a row, or c.SampleBy"
+		return "nested plates are crossed; for grouped rows, use separate plates and index the groups with At, or use c.SampleBy"
 	}
 	return "At looks up an element for each row, and a column's Dim(0) is the size of the plate of its rows"
 }
@@ -156,7 +156,7 @@ func (s *Site) fitting() string {
 // keepSize fails where a value with batch shape own would be repeated to fill batch.
 func (s *Site) keepSize(what string, own, batch []int) {
 	if s.Value.Rank() > 0 && tensor.NumElements(own) != tensor.NumElements(batch) {
-		s.fail("%s %s would be repeated to batch shape %v, for its distribution has batch shape %v%s: only a single number is; give the data, or the distribution's parameters, the shape that is meant",
+		s.fail("%s %s would be broadcast to batch shape %v, because its distribution has batch shape %v%s: only scalars are broadcast; reshape the data or the distribution's parameters",
 			what, s.Value, batch, s.Dist.Batch(), s.plateNote())
 	}
 }
@@ -204,9 +204,9 @@ func (s *Site) act() {
 		e.Absent = true
 		panic(e)
 	case s.hidden:
-		s.fail("has no value: it is hidden from what would give it one")
+		s.fail("has no value: it is blocked from the handler that would set it")
 	default:
-		s.fail("has no value: nothing seeds, substitutes or conditions it")
+		s.fail("has no value: no handler seeds, substitutes or conditions it")
 	}
 }
 

@@ -182,7 +182,7 @@ func (k *compiler) valueParams(names []string) ([]tensor.Param, error) {
 			} else if near := spelling.Nearest(name, legal); near != "" {
 				hint = fmt.Sprintf("; did you mean %q?", near)
 			}
-			return nil, fmt.Errorf("model %s: a start is given for %q, which is no latent site (latent: %s)%s", k.m.Name, name, strings.Join(legal, ", "), hint)
+			return nil, fmt.Errorf("model %s: an initial value is given for %q, which is not a latent site (latent: %s)%s", k.m.Name, name, strings.Join(legal, ", "), hint)
 		}
 		out[i] = tensor.Param{Name: valuePrefix + name, DType: tensor.ParseDType(s.DType), Shape: s.Shape}
 	}

@@ -42,7 +42,7 @@ func InitWithin(radius float64) InitStrategy {
 func (s InitStrategy) Validate() error {
 	if text, ok := strings.CutPrefix(string(s), radiusPrefix); ok {
 		if r, err := strconv.ParseFloat(text, 64); err != nil || !(r > 0) || math.IsInf(r, 0) {
-			return fmt.Errorf("start strategy %q: the radius %q is no positive number", s, text)
+			return fmt.Errorf("start strategy %q: the radius %q is not a positive number", s, text)
 		}
 		return nil
 	}

@@ -29,7 +29,7 @@ func StructureOf(m *Model) (_ *Structure, err error) {
 	defer m.recovered(&err)
 	switch {
 	case m.imported != nil:
-		return nil, fmt.Errorf("model %s: it was exported as programs, which don't say how its sites depend on one another: numpyro.render_model draws it in Python", m.Name)
+		return nil, fmt.Errorf("model %s: it was exported as programs, which do not record the dependencies between sites: numpyro.render_model draws it in Python", m.Name)
 	case m.tracer != nil:
 		out, err := m.traced(Task{Program: graphAlone})
 		if err != nil {

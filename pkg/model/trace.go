@@ -71,9 +71,9 @@ func (r recorder) Process(s *Site) {
 		return
 	}
 	if old := r.trace.declared(s); old != nil {
-		remedy := "give one of them another"
+		remedy := "rename one of them"
 		if old.Kind == s.Kind && old.File == s.File && old.Line == s.Line {
-			remedy = "in a loop use a Plate, for a part that is used again model.Scope"
+			remedy = "use a Plate instead of a loop, or model.Scope for a reused submodel"
 		}
 		s.fail("the name is used twice: first at %s:%d; %s", old.File, old.Line, remedy)
 	}
@@ -131,6 +131,6 @@ func (r recorder) plate(s *Site) {
 		return
 	}
 	if old := r.trace.Plates[i]; old.Size != s.plate.Size || old.Rows != s.plate.Rows {
-		s.fail("has size %d here and %d before: give one of them another name", s.plate.Size, old.Size)
+		s.fail("has size %d here and %d before: rename one of them", s.plate.Size, old.Size)
 	}
 }

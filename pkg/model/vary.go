@@ -74,15 +74,15 @@ func (c *Context) Vary(by Groups, sd dist.Distribution, options ...VaryOption) t
 	v.name = cmp.Or(v.name, by.plate)
 	switch {
 	case by.plate == "":
-		tensor.Fail("Vary", "the groups are no column of the data")
+		tensor.Fail("Vary", "the groups are not a data column")
 	case len(c.plates) > 0:
 		tensor.Fail("Vary", "effects of %q have a plate of their own, and are in plate %q: declare them outside", by.plate, c.plates[0].Name)
 	case len(v.names) == 0:
-		tensor.Fail("Vary", "nothing differs by %q: add model.Level(), or model.Slope(name, x)", by.plate)
+		tensor.Fail("Vary", "no effect varies by %q: add model.Level(), or model.Slope(name, x)", by.plate)
 	case v.centred && v.standardised:
 		tensor.Fail("Vary", "effects of %q are Centred or Standardised, not both", by.plate)
 	case slices.ContainsFunc(v.others, func(g Groups) bool { return g.plate != by.plate }):
-		tensor.Fail("Vary", "the columns of AlsoIn have other groups than %q: give the tags of all the same groups=", by.plate)
+		tensor.Fail("Vary", "the columns of AlsoIn have different groups from %q: give all their tags the same groups=", by.plate)
 	}
 	r := v.effects(c, by, sd)
 	own := r.At(by.Value)
@@ -179,7 +179,7 @@ func (c *Context) SampleAs(r Reparameterization, name string, d dist.Distributio
 // both names.
 func (c *Context) Correlation(name string, concentration float64, of ...string) tensor.Value {
 	if len(of) < 2 || !(concentration > 0) {
-		tensor.Fail("Correlation", "site %q: of %d quantities with concentration %v, want at least 2, and more than 0", name, len(of), concentration)
+		tensor.Fail("Correlation", "site %q: %d dimensions with concentration %v, want at least 2 dimensions and a positive concentration", name, len(of), concentration)
 	}
 	var pairs []string
 	var places []int32

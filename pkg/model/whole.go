@@ -122,6 +122,6 @@ func (k *compiler) compileDrawing(reason error) (*Bundle, error) {
 	if named, ok := reason.(*namedError); ok {
 		why = named.err
 	}
-	b.Notes = append(b.Notes, fmt.Sprintf("chains draw %s by Gibbs steps, an element at a time. To sum out would mix better, but: %s", strings.Join(names, ", "), why))
+	b.Notes = append(b.Notes, fmt.Sprintf("sampling %s by single-site Gibbs steps. Marginalising would mix better, but: %s", strings.Join(names, ", "), why))
 	return b, nil
 }

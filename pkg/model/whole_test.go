@@ -29,7 +29,7 @@ func TestDrawnSites(t *testing.T) {
 		}, nil, 0, 2, "meet in a reduce_sum", []float64{1, 0, 3}, []float64{2, 0, 3}, math.Log(0.25*0.75) - 2 + normal},
 		{"a support by it", func(c *model.Context, _ struct{}) {
 			c.Sample("u", dist.Uniform(0, c.Sample("z", dist.Bernoulli(0.5)).Add(1).Float()))
-		}, nil, 0, 2, "support that depends on a discrete", []float64{1, 0}, []float64{2, 0}, math.Log(0.5 * 0.25)},
+		}, nil, 0, 2, "support that depends on a marginalised", []float64{1, 0}, []float64{2, 0}, math.Log(0.5 * 0.25)},
 		{"asked for", func(c *model.Context, _ struct{}) {
 			c.Sample("x", dist.Normal(c.Sample("z", dist.Bernoulli(0.25)).Float(), 1))
 		}, []string{"z"}, 0, 2, "", []float64{1, 1}, []float64{-1, 1}, math.Log(0.25) + normal},

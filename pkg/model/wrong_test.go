@@ -70,12 +70,12 @@ func TestWrongModels(t *testing.T) {
 		{"one name for two variables", func(c *model.Context, d shops) {
 			c.Sample("b", normal01())
 			c.Sample("b", normal01())
-		}, []string{`site "b"`, "used twice: first at", "give one of them another"}},
+		}, []string{`site "b"`, "used twice: first at", "rename one of them"}},
 		{"one name in a loop", func(c *model.Context, d shops) {
 			for range 2 {
 				c.Sample("b", normal01())
 			}
-		}, []string{`site "b"`, "used twice", "in a loop use a Plate"}},
+		}, []string{`site "b"`, "used twice", "use a Plate instead of a loop"}},
 		{"a model in it twice", func(c *model.Context, d shops) {
 			part := model.Program(func(c *model.Context) { c.Sample("level", normal01()) })
 			part(c)
@@ -83,7 +83,7 @@ func TestWrongModels(t *testing.T) {
 		}, []string{`site "level"`, "used twice", "model.Scope"}},
 		{"a deterministic site called as its variable", func(c *model.Context, d shops) {
 			c.Deterministic("b", c.Sample("b", normal01()).Exp())
-		}, []string{`site "b"`, "used twice", "give one of them another"}},
+		}, []string{`site "b"`, "used twice", "rename one of them"}},
 		{"scoped twice alike", func(c *model.Context, d shops) {
 			part := model.Program(func(c *model.Context) { c.Sample("level", normal01()) }).With(model.Scope("north"))
 			part(c)
@@ -134,7 +134,7 @@ func TestWrongModels(t *testing.T) {
 		{"a column of predictions", func(c *model.Context, d shops) {
 			b := c.Sample("b", normal01())
 			c.Observe("y", dist.Normal(b.Mul(d.Age).ExpandDims(1), 1), d.Age)
-		}, []string{`site "y"`, "would be repeated to batch shape [4 4]", "the shape that is meant"}},
+		}, []string{`site "y"`, "would be broadcast to batch shape [4 4]", "reshape"}},
 		{"a plate of another size", func(c *model.Context, d shops) {
 			c.Plate("row", 3).Observe("y", dist.Normal(c.Sample("b", normal01()), 1), d.Age)
 		}, []string{`site "y"`, "plates row = 3", "Dim(0) is the size of the plate"}},
@@ -145,25 +145,25 @@ func TestWrongModels(t *testing.T) {
 		{"crossed plates", func(c *model.Context, d shops) {
 			b := c.Sample("b", normal01())
 			c.Plate("city", d.City.Len()).Plate("row", 4).Observe("y", dist.Normal(b, 1), d.Age)
-		}, []string{`site "y"`, "plates city = 3, row = 4", "use c.Plate for each, and At", "c.SampleBy"}},
+		}, []string{`site "y"`, "plates city = 3, row = 4", "use separate plates", "c.SampleBy"}},
 		{"crossed plates with effects", func(c *model.Context, d shops) {
 			city := c.Plate("city", d.City.Len())
 			a := city.Sample("a", normal01())
 			city.Plate("row", 4).Observe("y", dist.Normal(a.At(d.City), 1), d.Age)
-		}, []string{`site "y"`, `plate "city"`, "the plate has 3", "use c.Plate for each, and At"}},
+		}, []string{`site "y"`, `plate "city"`, "the plate has 3", "use separate plates"}},
 		{"two plates on one axis", func(c *model.Context, d shops) {
 			c.Plate("city", 3, model.Dim(-1)).Plate("row", 4, model.Dim(-1)).Sample("a", normal01())
-		}, []string{`plate "row"`, `axis -1 is plate "city"'s`, "leave model.Dim out"}},
+		}, []string{`plate "row"`, `axis -1 is already used by plate "city"`, "omit model.Dim"}},
 		{"a plate in itself", func(c *model.Context, d shops) {
 			c.Plate("row", 4).Plate("row", 4).Sample("a", normal01())
-		}, []string{`plate "row"`, "nested in itself", "another name"}},
+		}, []string{`plate "row"`, "nested in itself", "rename"}},
 		{"an axis from the left", func(c *model.Context, d shops) {
 			c.Plate("row", 4, model.Dim(1)).Sample("a", normal01())
-		}, []string{`plate "row"`, "axis 1", "want a negative one"}},
+		}, []string{`plate "row"`, "axis 1", "want a negative axis"}},
 		{"a plate of two sizes", func(c *model.Context, d shops) {
 			c.Plate("row", 4).Sample("a", normal01())
 			c.Plate("row", 3).Sample("b", normal01())
-		}, []string{`plate "row"`, "size 3 here and 4 before", "another name"}},
+		}, []string{`plate "row"`, "size 3 here and 4 before", "rename"}},
 		{"an empty plate", func(c *model.Context, d shops) { c.Plate("row", 0).Sample("a", normal01()) }, []string{`plate "row"`, "size 0", "the Dim or Len of a column"}},
 		{"labels of other groups", func(c *model.Context, d shops) {
 			c.Plate("city", 4, model.Coords(d.City.Names()...)).Sample("a", normal01())
@@ -234,7 +234,7 @@ func TestWrongModels(t *testing.T) {
 		{"a number with a value for each row", func(c *model.Context, d shops) {
 			c.Observe("age", dist.Normal(c.Sample("a", normal01()).At(d.City), 1), d.Age)
 		}, []string{"a single number has no elements to look up", "Plate"}},
-		{"nothing observed", func(c *model.Context, d shops) { c.Sample("a", dist.Normal(d.Age, 1)) }, []string{"the model observes nothing", "Observe"}},
+		{"nothing observed", func(c *model.Context, d shops) { c.Sample("a", dist.Normal(d.Age, 1)) }, []string{"the model has no observed sites", "Observe"}},
 		{"a probability that may be anything", func(c *model.Context, d shops) {
 			c.Observe("coin", dist.Bernoulli(c.Sample("a", normal01())), 1)
 		}, []string{"chains can leave", "Bernoulli: probs is -1, want in [0, 1]", `site "a" (support: real)`, "Sigmoid()", "wrong_test.go:"}},
@@ -287,17 +287,17 @@ func TestWrongModels(t *testing.T) {
 		// Variables
 		{"counts together without a bound", func(c *model.Context, d shops) {
 			c.Sample("z", dist.ToEvent(dist.Poisson([]float64{3, 4}), 1))
-		}, []string{`site "z"`, "can't be summed out", "Truncated"}},
+		}, []string{`site "z"`, "can't be marginalised", "Truncated"}},
 		{"nothing to infer", func(c *model.Context, d shops) { c.Observe("age", dist.Normal(50, 10), d.Age) }, []string{"no latent sites", "Sample declares one"}},
 		{"names as numbers", func(c *model.Context, d shops) { c.Sample("b", normal01()).Mul(d.City) }, []string{"mul: i32[4] are numbers of groups", "At looks up an element for each row"}},
 		{"a look-up by floats", func(c *model.Context, d shops) { c.Plate("k", 4).Sample("b", normal01()).At(d.Age) }, []string{"indices are f64[4], want i32", "index=J"}},
 		{"a model's if", func(c *model.Context, d shops) {
 			tensor.Select(c.Sample("b", normal01()), 1, 0)
 		}, []string{"the condition is f64[], want bool", "x.Gt(0)"}},
-		{"dimensions of a number", func(c *model.Context, d shops) { c.Sample("b", normal01(), model.Dims("k")) }, []string{`site "b"`, "1 names of dimensions for shape []", "want 0 at most"}},
+		{"dimensions of a number", func(c *model.Context, d shops) { c.Sample("b", normal01(), model.Dims("k")) }, []string{`site "b"`, "1 dimension names for shape []", "want at most 0"}},
 		{"weights of another length", func(c *model.Context, d shops) {
 			c.Scale([]float64{1, 2}).Observe("age", dist.Normal(c.Sample("b", normal01()), 1), d.Age)
-		}, []string{`site "age"`, "scale float[2]", "[4]", "want one for each element"}},
+		}, []string{`site "age"`, "scale float[2]", "[4]", "one value per element"}},
 		{"a mask of numbers", func(c *model.Context, d shops) {
 			c.Mask(d.Age).Observe("age", dist.Normal(c.Sample("b", normal01()), 1), d.Age)
 		}, []string{`site "age"`, "mask f64[4], want bool", "x.Gt(0)"}},
@@ -329,21 +329,21 @@ func TestWrongModels(t *testing.T) {
 			model.Collapse("b")), []string{`site "b"`, "Collapse of Gumbel", "want Beta, Gamma, Dirichlet or Normal"}},
 		{"a likelihood that is not conjugate", model.With(func(c *model.Context, d shops) {
 			c.Observe("share", dist.Logistic(c.Sample("b", normal01()), c.Sample("s", dist.HalfNormal(1))), d.Share)
-		}, model.Collapse("b")), []string{`site "share"`, `depends on "b"`, "(Normal) is not conjugate", `leave "b" out of Collapse`}},
+		}, model.Collapse("b")), []string{`site "share"`, `depends on "b"`, "(Normal) is not conjugate", `remove "b" from Collapse`}},
 		{"a function of what is integrated out", model.With(func(c *model.Context, d shops) {
 			c.Deterministic("twice", c.Sample("b", normal01()).Mul(c.Sample("s", dist.HalfNormal(1))))
-		}, model.Collapse("b")), []string{`site "twice"`, `computed from "b"`, "leave one of them out"}},
+		}, model.Collapse("b")), []string{`site "twice"`, `computed from "b"`, "remove this site"}},
 		{"two variables of the same data integrated out", model.With(func(c *model.Context, d shops) {
 			mean := c.Sample("a", normal01()).Add(c.Sample("b", normal01()))
 			c.Observe("share", dist.Normal(mean, c.Sample("s", dist.HalfNormal(1))), d.Share)
-		}, model.Collapse("a", "b")), []string{`site "a"`, `together with "b"`, "the same data", "leave one out"}},
+		}, model.Collapse("a", "b")), []string{`site "a"`, `together with "b"`, "the same data", "remove one"}},
 		{"steps that depend on what is integrated out", model.With(func(c *model.Context, d shops) {
 			b := c.Sample("b", normal01())
 			model.Scan(c, "step", 4, c.Sample("s", normal01()), func(c *model.Context, x, _ tensor.Value) tensor.Value {
 				c.Observe("share", dist.Normal(b.Add(x), 1), d.Share)
 				return x
 			})
-		}, model.Collapse("b")), []string{`site "share"`, `depends on "b"`, `leave "b" out of Collapse`}},
+		}, model.Collapse("b")), []string{`site "share"`, `depends on "b"`, `remove "b" from Collapse`}},
 		{"an experiment on no site", model.With(func(c *model.Context, d shops) { c.Sample("tau", normal01()) },
 			model.Do(map[string]any{"tao": 1.0})), []string{`do: no latent site "tao"`, `did you mean "tau"?`}},
 		{"an experiment of another length", model.With(func(c *model.Context, d shops) {
@@ -352,7 +352,7 @@ func TestWrongModels(t *testing.T) {
 		{"a prior for a variable", model.With(func(c *model.Context, d shops) { c.Sample("tau", normal01()) },
 			model.Lift(map[string]dist.Distribution{"tau": normal01()})), []string{`lift: no param site "tau"`}},
 		{"a prior of another length", model.With(func(c *model.Context, d shops) { c.Param("w", []float64{1, 2, 3}, dist.Real) },
-			model.Lift(map[string]dist.Distribution{"w": dist.Normal([]float64{0, 0}, 1)})), []string{`site "w"`, "a prior of shape [2] for a parameter of shape [3]", "want the same"}},
+			model.Lift(map[string]dist.Distribution{"w": dist.Normal([]float64{0, 0}, 1)})), []string{`site "w"`, "the prior has shape [2], but the parameter has shape [3]"}},
 		{"a scoped name without its prefix", model.With(func(c *model.Context, d shops) { c.Sample("tau", normal01()) },
 			model.Scope("north"), model.Condition(map[string]any{"tau": 1.0})), []string{`no latent site "tau"`, `did you mean "north/tau"?`}},
 		{"a Gamma decentred", model.With(func(c *model.Context, d shops) { c.Sample("theta", dist.Gamma(1, 1)) }, locScale(0)), []string{`site "theta"`, "LocScaleReparam of Gamma", "UniformReparam"}},

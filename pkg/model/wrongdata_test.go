@@ -74,5 +74,5 @@ func TestNothingToObserve(t *testing.T) {
 	}) {
 		c.Observe("y", dist.Normal(c.Sample("a", normal01()).Mul(d.X), 1), d.Y)
 	}
-	wantError(t, complaint(t, fn, model.Data{"x": []float64{1, 2}, "y": []float64{1, 2}}), `site "y"`, "the data don't have: yield")
+	wantError(t, complaint(t, fn, model.Data{"x": []float64{1, 2}, "y": []float64{1, 2}}), `site "y"`, "missing from the data: yield")
 }

@@ -249,7 +249,7 @@ func (r *blockRecord) stateIn(path string) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if crc32.Checksum(b, castagnoli) != r.stateSum {
-		return nil, fmt.Errorf("%s is damaged: the state after block %d of pack %d does not match its sum", path, r.index, r.pack)
+		return nil, fmt.Errorf("%s is damaged: the state after block %d of pack %d does not match its checksum", path, r.index, r.pack)
 	}
 	return b, nil
 }

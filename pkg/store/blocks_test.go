@@ -210,7 +210,7 @@ func TestLedgerOrder(t *testing.T) {
 			}
 		}
 	}
-	if _, err := OpenBlocks(plain, blockPacks, Options{}); err == nil || !strings.Contains(err.Error(), "can't go on") || !strings.Contains(err.Error(), plain) {
+	if _, err := OpenBlocks(plain, blockPacks, Options{}); err == nil || !strings.Contains(err.Error(), "can't be resumed") || !strings.Contains(err.Error(), plain) {
 		t.Errorf("a run without a ledger goes on: %v", err)
 	}
 }
@@ -495,7 +495,7 @@ func TestDamagedIndex(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, indexName(3))); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Open(dir); err == nil || !strings.Contains(err.Error(), "is in the ledger and not in the store") {
+	if _, err := Open(dir); err == nil || !strings.Contains(err.Error(), "is in the ledger but not in the store") {
 		t.Errorf("an index is missing: %v", err)
 	}
 }

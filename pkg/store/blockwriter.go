@@ -149,7 +149,7 @@ func openBlocks(dir string, run *Run, packs int, opts Options) (*BlockWriter, er
 		return nil, err
 	}
 	if ledger == nil && len(segs) > 0 && len(indexes) == 0 {
-		return nil, fmt.Errorf("%s can't go on: it is the run of an earlier drey, or was fetched from a cluster; its draws can be read, and more of them take a new run", dir)
+		return nil, fmt.Errorf("%s can't be resumed: it was written by an earlier drey or fetched from a cluster; its draws can be read, but more draws need a new run", dir)
 	}
 	for _, n := range slices.Concat(segs, indexes) {
 		b.next = max(b.next, n+1)
@@ -256,7 +256,7 @@ func (b *BlockWriter) check(k *Block) error {
 			return bad("column %s has %d bytes, want %d", c.name, len(k.Columns[i]), k.Chains*k.Draws*c.bytes)
 		}
 		if c.dtype == scalar.Bool && slices.ContainsFunc(k.Columns[i], func(v byte) bool { return v > 1 }) {
-			return bad("column %s has truth values that are neither 0 nor 1", c.name)
+			return bad("column %s has booleans that are neither 0 nor 1", c.name)
 		}
 	}
 	return nil
@@ -292,7 +292,7 @@ func (b *BlockWriter) State(pack uint32, digest [sha256.Size]byte) ([]byte, erro
 		r := b.record(pack, digest)
 		if r == nil {
 			b.mu.Unlock()
-			return nil, fmt.Errorf("%s has no block %x of pack %d: the store has lost what the ledger has; restore it from a copy", b.w.dir, digest[:8], pack)
+			return nil, fmt.Errorf("%s has no block %x of pack %d: it is in the ledger but missing from the store; restore it from a copy", b.w.dir, digest[:8], pack)
 		}
 		own := *r
 		b.mu.Unlock()

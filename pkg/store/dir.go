@@ -144,7 +144,7 @@ func removal(dir, instead string) ([]string, error) {
 		}
 	}
 	if len(foreign) > 0 {
-		return nil, fmt.Errorf("%s holds files that are not a run's (%s): nothing was removed; %smove them away",
+		return nil, fmt.Errorf("%s holds files that do not belong to a run (%s): nothing was removed; %smove them away",
 			dir, phrase.Some(foreign, 3), instead)
 	}
 	if len(paths) > 0 && !ours {
@@ -204,9 +204,9 @@ func occupied(dir string, overwrite bool) ([]string, error) {
 		return removal(dir, "choose another --out, or ")
 	}
 	if _, err := os.Stat(filepath.Join(dir, runFile)); err == nil {
-		return nil, message.Errorf("%s already holds a run: go on with it by drey resume %s, replace it with --overwrite, or choose another --out", dir, dir)
+		return nil, message.Errorf("%s already holds a run: continue it with drey resume %s, replace it with --overwrite, or choose another --out", dir, dir)
 	}
-	return nil, message.Errorf("%s is not empty: choose another --out; drey resume goes on with a run, and --overwrite replaces one", dir)
+	return nil, message.Errorf("%s is not empty: choose another --out; drey resume continues a run, and --overwrite replaces one", dir)
 }
 
 func clear(fsys FS, dir string, paths []string) error {

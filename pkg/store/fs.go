@@ -129,7 +129,7 @@ func diskError(path string, err error) error {
 		if _, missing := os.Stat(filepath.Join(filepath.Dir(path), runFile)); missing != nil {
 			return fmt.Errorf("%s: the disk is full: free some space and run again: %w", path, err)
 		}
-		return fmt.Errorf("%s: the disk is full; what was stored before is kept: free some space, then go on with drey resume %s: %w",
+		return fmt.Errorf("%s: the disk is full; the draws stored so far are kept: free some space, then continue with drey resume %s: %w",
 			path, filepath.Dir(path), err)
 	}
 	if errors.Is(err, os.ErrPermission) {

@@ -336,5 +336,5 @@ func same(path string, group int, wrote, read [sha256.Size]byte) error {
 	if wrote == read {
 		return nil
 	}
-	return fmt.Errorf("%s: what was read of row group %d is not what was written: the disk or the memory is faulty", path, group)
+	return fmt.Errorf("%s: row group %d differs when read back: the disk or the memory is faulty", path, group)
 }

@@ -12,7 +12,7 @@ import (
 // be written concurrently.
 func (b *BlockWriter) Keep(in Input, write func(io.Writer) error) error {
 	if !inputName(in.Name) {
-		return fmt.Errorf("%q is no name of an input's copy: use one of %v", in.Name, inputNames)
+		return fmt.Errorf("%q is not a valid name for a stored input: use one of %v", in.Name, inputNames)
 	}
 	if err := atomicFile(b.w.fsys, filepath.Join(b.w.dir, in.Name), write); err != nil {
 		return err
@@ -20,7 +20,7 @@ func (b *BlockWriter) Keep(in Input, write func(io.Writer) error) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
-		return fmt.Errorf("%s was closed before it had %s", b.w.dir, in.Name)
+		return fmt.Errorf("%s was closed before %s was stored", b.w.dir, in.Name)
 	}
 	return b.w.Update(func(r *Run) {
 		r.Files = append(slices.DeleteFunc(slices.Clone(r.Files), func(f Input) bool { return f.Name == in.Name }), in)

@@ -34,7 +34,7 @@ func TestKeep(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, InitFile)); err == nil {
 		t.Error("half a copy is there")
 	}
-	if err := b.Keep(Input{Name: "../run.json"}, text("{}", nil)); err == nil || !strings.Contains(err.Error(), "no name of an input") {
+	if err := b.Keep(Input{Name: "../run.json"}, text("{}", nil)); err == nil || !strings.Contains(err.Error(), "not a valid name for a stored input") {
 		t.Errorf("a name of no input: %v", err)
 	}
 	for range 2 { // the second as after a crash between the file and run.json

@@ -100,7 +100,7 @@ func (r *Reader) follow(c *catalog) (*layout, error) {
 		for i := int(head.Blocks) - 1; i >= 0; i-- {
 			rec, ok := stored[digest]
 			if !ok || int(rec.pack) != pack || rec.index != uint64(i) {
-				return nil, fmt.Errorf("%s: block %d of pack %d, %x, is in the ledger and not in the store: restore it from a copy", r.dir, i, pack, digest[:8])
+				return nil, fmt.Errorf("%s: block %d of pack %d, %x, is in the ledger but not in the store: restore it from a copy", r.dir, i, pack, digest[:8])
 			}
 			lineage[i], digest = rec, rec.previous
 		}

@@ -28,7 +28,7 @@ const ledgerHead = frameHead + 8 + 4
 
 var ledgerFrame = frame{
 	magic: "drey-ldg", format: 1, name: "ledger",
-	damaged: errors.New("the ledger is damaged (its digest does not match): a coordinator that opens the run writes it again"),
+	damaged: errors.New("the ledger is damaged (its digest does not match): a coordinator rebuilds it when it opens the run"),
 }
 
 var headBytes = binary.Size(Head{})
@@ -176,7 +176,7 @@ func (r *Reader) columns(l *layout, rec *blockRecord) ([][]byte, error) {
 	for i := range r.cols {
 		values, err := r.column(l, rec, i)
 		if err != nil {
-			return nil, fmt.Errorf("%w: block %d of pack %d is not what its index says", err, rec.index, rec.pack)
+			return nil, fmt.Errorf("%w: block %d of pack %d does not match its index", err, rec.index, rec.pack)
 		}
 		out = append(out, values)
 	}

@@ -46,11 +46,11 @@ func openSegment(path string, schema *arrow.Schema, salvage bool) (m *mapped, er
 // load reads the batches. The run's own schema stands in for the file's, which may be damaged.
 func (m *mapped) load(data []byte) error {
 	if len(data) < len(arrowStart)+len(arrow.Magic) {
-		return errors.New("it is not a whole Arrow file")
+		return errors.New("it is not a complete Arrow file")
 	}
 	batches, problem := batchesOf(data)
 	if magic := []byte(arrow.Magic); problem == nil && (!bytes.HasPrefix(data, magic) || !bytes.HasSuffix(data, magic)) {
-		problem = errors.New("it is not a whole Arrow file")
+		problem = errors.New("it is not a complete Arrow file")
 	}
 	rows := 0
 	for i := range batches {
@@ -91,13 +91,13 @@ func batchesOf(data []byte) (out []batch, err error) {
 	summed, ok := readSums(data, rest[8:])
 	switch {
 	case !ok && bytes.HasPrefix(rest[8:], []byte(sumsMagic)):
-		return out, errors.New("its sums are damaged")
+		return out, errors.New("its checksums are damaged")
 	case !ok: // an earlier version, without checksums
 		return out, nil
 	}
 	for i := range summed {
 		if summed[i].meta == nil {
-			return summed, fmt.Errorf("batch %d does not begin as it was written", i)
+			return summed, fmt.Errorf("batch %d has a damaged header", i)
 		}
 	}
 	return summed, nil
@@ -114,7 +114,7 @@ func nextMessage(data *[]byte) (meta, body []byte, err error) {
 		return nil, nil, errShort
 	}
 	if binary.LittleEndian.Uint32(*data) != 0xffffffff {
-		return nil, nil, errors.New("a message does not start as one")
+		return nil, nil, errors.New("a message has an invalid prefix")
 	}
 	n := uint64(binary.LittleEndian.Uint32((*data)[4:]))
 	rest := (*data)[8:]
@@ -155,7 +155,7 @@ func (m *mapped) values(i, col int, c *column) (vals view, err error) {
 func (m *mapped) part(row, n, col int, c *column) (view, error) {
 	i := sort.SearchInts(m.starts, row+1) - 1
 	if i < 0 || row+n-m.starts[i] > m.recs[i].Rows {
-		return view{}, fmt.Errorf("%s is damaged: no batch of it has the rows %d to %d", m.path, row, row+n-1)
+		return view{}, fmt.Errorf("%s is damaged: no batch contains rows %d to %d", m.path, row, row+n-1)
 	}
 	v, err := m.values(i, col, c)
 	if err != nil {

@@ -32,7 +32,7 @@ func Mend(dir string, opts Options) error {
 
 func mend(fsys FS, dir string, run *Run) error {
 	if _, err := os.Stat(filepath.Join(dir, catalogFile)); err == nil {
-		return fmt.Errorf("%s has tables, which only a coordinator mends", dir)
+		return fmt.Errorf("%s has tables, which only a coordinator can repair", dir)
 	}
 	r, err := newReader(dir, run)
 	if err != nil {

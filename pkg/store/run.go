@@ -205,7 +205,7 @@ func (r *Run) Validate() error {
 	}
 	for _, f := range r.Files {
 		if !inputName(f.Name) {
-			errs = append(errs, fmt.Errorf("%q is no name of an input's copy: use one of %v", f.Name, inputNames))
+			errs = append(errs, fmt.Errorf("%q is not a valid name for a stored input: use one of %v", f.Name, inputNames))
 		}
 	}
 	switch r.State {
@@ -225,7 +225,7 @@ func ReadRun(dir string) (*Run, error) {
 			return nil, fmt.Errorf("%s: no such directory", dir)
 		}
 		if files, err := segments(dir); err == nil && len(files) > 0 {
-			return nil, fmt.Errorf("%s is missing: restore it from a copy, or begin the run anew; any Arrow library reads the draws in %s", path, filepath.Join(dir, segmentPrefix+"*"+segmentSuffix))
+			return nil, fmt.Errorf("%s is missing: restore it from a copy, or start the run again; any Arrow library reads the draws in %s", path, filepath.Join(dir, segmentPrefix+"*"+segmentSuffix))
 		}
 		return nil, fmt.Errorf("%s is not a run directory: it has no %s", dir, runFile)
 	}
@@ -237,7 +237,7 @@ func ReadRun(dir string) (*Run, error) {
 	}
 	r := new(Run)
 	if err := json.Unmarshal(b, &version); err != nil { // a power failure in the run's first second can leave it empty or truncated
-		return nil, fmt.Errorf("%s is not whole (%w): restore it from a copy, or begin the run anew", path, err)
+		return nil, fmt.Errorf("%s is incomplete (%w): restore it from a copy, or start the run again", path, err)
 	}
 	if version.Format < 1 || version.Format > formatMadeBy {
 		return nil, fmt.Errorf("%s has format %d, this drey reads up to %d: use a newer drey", path, version.Format, formatMadeBy)

@@ -86,7 +86,7 @@ func (d *Damage) join(p Phase, chain int, pieces []extent, most int64) (out []ex
 			continue
 		}
 		if b.first > next {
-			d.lose(p, chain, drawSpan{next, b.first - next}, "no whole file has them")
+			d.lose(p, chain, drawSpan{next, b.first - next}, "they are in no intact file")
 		}
 		out, next = append(out, b), b.first+int64(b.n)
 	}

@@ -78,7 +78,7 @@ func sumsOf(rec *arrow.Batch, cols []column) ([]rowSum, error) {
 		out = append(out, rowSum{Rows: uint32(min(most, left))})
 	}
 	if sumRows(rec, cols, out) < len(out) {
-		return nil, errors.New("a column of a batch is short")
+		return nil, errors.New("a column of a batch is truncated")
 	}
 	return out, nil
 }

@@ -43,7 +43,7 @@ func (d *Damage) Error() string {
 	}
 	left := fmt.Sprintf("results are of the %d draws that all chains have whole", d.Left)
 	if d.Left == 0 {
-		left = "there is no draw that all chains have whole"
+		left = "no draw is intact in all chains"
 	}
 	if d.Gone == 0 && d.Left > 0 {
 		left = fmt.Sprintf("the %d draws of each chain are whole", d.Left)
@@ -159,7 +159,7 @@ func (r *Reader) checkSegment(n int) []flaw {
 			bad = []span{{0, m.recs[i].Rows}}
 		}
 		for _, rows := range bad {
-			out = append(out, flaw{segment: n, rows: span{m.starts[i] + rows.first, rows.n}, reason: "they do not match their sum"})
+			out = append(out, flaw{segment: n, rows: span{m.starts[i] + rows.first, rows.n}, reason: "they do not match their checksum"})
 		}
 	}
 	if err != nil {
@@ -256,16 +256,16 @@ func (b *extent) name() string {
 func (r *Reader) damaged() *Damage {
 	d := &Damage{Dir: r.dir}
 	if r.run.changed {
-		d.Faults = append(d.Faults, runFile+" is not what drey wrote: do not trust what is said of the run")
+		d.Faults = append(d.Faults, runFile+" was changed since drey wrote it: the run's metadata may be wrong")
 	}
 	_, logged := os.Stat(filepath.Join(r.dir, logFile))
 	switch {
 	case r.run.Cluster != "":
 		d.remedy = "drey pull " + r.run.Cluster + " fetches the run again"
 	case logged == nil:
-		d.remedy = "drey resume " + r.dir + " makes the others again"
+		d.remedy = "drey resume " + r.dir + " regenerates the other draws"
 	default:
-		d.remedy = "make it again, or restore it from a copy"
+		d.remedy = "run it again, or restore it from a copy"
 	}
 	return d
 }

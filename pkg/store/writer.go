@@ -87,7 +87,7 @@ func Create(dir string, run Run, copies []Copy, overwrite bool, opts Options) (*
 func (w *Writer) begin(copies []Copy) error {
 	for _, c := range copies {
 		if !inputName(c.Name) {
-			return fmt.Errorf("%q is no name of an input's copy: use one of %v", c.Name, inputNames)
+			return fmt.Errorf("%q is not a valid name for a stored input: use one of %v", c.Name, inputNames)
 		}
 		if err := atomicFile(w.fsys, filepath.Join(w.dir, c.Name), c.Write); err != nil {
 			return err

@@ -97,7 +97,7 @@ func (c *codec) choice(name string, v *uint8, n uint8) {
 	}
 	c.u8(name, v)
 	if c.err == nil && *v >= n {
-		c.fail(name, "%d is none of its %d values", *v, n)
+		c.fail(name, "%d is not one of its %d values", *v, n)
 	}
 }
 
@@ -226,7 +226,7 @@ func (c *codec) token(name string, v *string) {
 	}
 	c.text(name, v, MaxToken)
 	if c.err == nil && !IsToken(*v) {
-		c.fail(name, "%q is no token: 1 to %d letters, digits, - and _", *v, MaxToken)
+		c.fail(name, "%q is not a valid token: 1 to %d letters, digits, - and _", *v, MaxToken)
 	}
 }
 
@@ -265,7 +265,7 @@ func (c *codec) more(says func() bool, visit func(*codec)) {
 		visit(c)
 	case c.mode == reading && c.err == nil && len(c.buf) > 0:
 		if visit(c); c.err == nil && !says() {
-			c.fail("its end", "fields that say nothing")
+			c.fail("its end", "optional fields are present but empty")
 		}
 	}
 }

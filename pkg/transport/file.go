@@ -82,7 +82,7 @@ func GetFile(ctx context.Context, objects Objects, parts []File, w io.Writer) er
 			return err
 		}
 		if uint64(len(data)) != p.Object.Size {
-			return Errorf(Corrupt, "get", "object %s has %d bytes, %s is to have %d there", p.Object.Digest, len(data), p.Name, p.Object.Size)
+			return Errorf(Corrupt, "get", "object %s has %d bytes, but %s expects %d", p.Object.Digest, len(data), p.Name, p.Object.Size)
 		}
 		if _, err := w.Write(data); err != nil {
 			return err

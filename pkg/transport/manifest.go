@@ -245,11 +245,11 @@ func (m *Manifest) check() error {
 	case m.Chains < 1 || m.Width < 1 || m.Width > maxChains || m.Width > m.Chains:
 		return fmt.Errorf("field Width: packs of %d of %d chains", m.Width, m.Chains)
 	case m.Super < 1 || m.Chains%m.Super != 0:
-		return fmt.Errorf("field Super: %d chains that start at one point do not divide %d chains", m.Super, m.Chains)
+		return fmt.Errorf("field Super: %d chains per superchain do not divide %d chains", m.Super, m.Chains)
 	case m.Block < 1 || m.Thin < 1 || m.Lease < 1:
 		return fmt.Errorf("fields Block, Thin, Lease: %d, %d and %d, want at least 1 each", m.Block, m.Thin, m.Lease)
 	case len(m.Starts) != 1 && uint64(len(m.Starts)) != uint64(m.Chains):
-		return fmt.Errorf("field Starts: %d for %d chains, want one, or one for each", len(m.Starts), m.Chains)
+		return fmt.Errorf("field Starts: %d for %d chains, want one, or one per chain", len(m.Starts), m.Chains)
 	}
 	if (m.Deadline > 0) != (m.Open > 0) || m.Open > 0 && !m.Pooled {
 		return fmt.Errorf("fields Deadline, Open: %d ms and %d windows, want both or none, and pooled warmup", m.Deadline, m.Open)

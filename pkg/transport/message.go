@@ -194,7 +194,7 @@ func decode(b []byte) (Message, error) {
 	case len(b) < headerBytes+checksumBytes:
 		return nil, fmt.Errorf("the message is truncated: %d bytes", len(b))
 	case b[0] != magic:
-		return nil, fmt.Errorf("this is no message of drey: it begins with byte %#02x", b[0])
+		return nil, fmt.Errorf("not a drey message: it begins with byte %#02x", b[0])
 	case b[1] != Version:
 		return nil, fmt.Errorf("a message of version %d, this program reads version %d: run the same version of drey everywhere", b[1], Version)
 	}
@@ -271,10 +271,10 @@ func Open(e Envelope) (Sealed, error) {
 	}
 	s, ok := m.(Sealed)
 	if !ok {
-		return nil, Errorf(Refused, "open", "%s came on %s, where it never does", NameOf(m), e.Subject)
+		return nil, Errorf(Refused, "open", "%s arrived on the unexpected subject %s", NameOf(m), e.Subject)
 	}
 	if s.Subject() != e.Subject {
-		return nil, Errorf(Refused, "open", "%s for %s came on %s", NameOf(m), s.Subject(), e.Subject)
+		return nil, Errorf(Refused, "open", "%s for %s arrived on %s", NameOf(m), s.Subject(), e.Subject)
 	}
 	return s, nil
 }

@@ -69,7 +69,7 @@ func (p *Payload) Unpack(ctx context.Context, objects Objects, limit int64) ([]b
 		return nil, Errorf(Invalid, "payload", "%d bytes, at most %d are accepted here", p.Size, limit)
 	case uint64(len(p.Inline)) == p.Size:
 		if !p.known && DigestOf(p.Inline) != p.Digest {
-			return nil, Errorf(Corrupt, "payload", "the bytes are not those of digest %s", p.Digest)
+			return nil, Errorf(Corrupt, "payload", "the bytes do not match digest %s", p.Digest)
 		}
 		return p.Inline, nil
 	}

@@ -166,7 +166,7 @@ func (s Subject) Check() error {
 
 // ParseSubject is the inverse of Subject.String.
 func ParseSubject(text string) (Subject, error) {
-	bad := Errorf(Invalid, "subject", "%.200q is no subject of drey", text)
+	bad := Errorf(Invalid, "subject", "%.200q is not a drey subject", text)
 	tokens := strings.Split(text, ".")
 	if len(tokens) < 2 || tokens[0] != "drey" {
 		return Subject{}, bad
@@ -250,9 +250,9 @@ func (f Filter) Check() error {
 	d := f.Channel.Delivery()
 	switch own := d == Service && f.Channel.Addressed(); {
 	case own && f.Party == "":
-		return Errorf(Invalid, "subscribe", "%s is a service of each party: say of which", f.Channel)
+		return Errorf(Invalid, "subscribe", "%s is a per-party service: name the party", f.Channel)
 	case !own && (d == Queue || d == Service) && (f.Run != "" || f.Party != ""):
-		return Errorf(Invalid, "subscribe", "%s is one queue: subscribe to all of it", f.Channel)
+		return Errorf(Invalid, "subscribe", "%s is a single queue: subscribe without a filter", f.Channel)
 	}
 	probe := Subject{Channel: f.Channel}
 	for _, p := range f.Channel.parts() {
@@ -266,7 +266,7 @@ func (f Filter) Check() error {
 		}
 	}
 	if probe.Run != or(f.Run, probe.Run) || probe.Party != or(f.Party, probe.Party) {
-		return Errorf(Invalid, "subscribe", "subjects of %s do not name what the filter asks for", f.Channel)
+		return Errorf(Invalid, "subscribe", "subjects of %s lack a field that the filter uses", f.Channel)
 	}
 	return probe.Check()
 }

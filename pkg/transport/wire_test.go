@@ -215,7 +215,7 @@ func TestFieldsThatCameLater(t *testing.T) {
 			t.Errorf("%s: fields that came later change those before", NameOf(m))
 		}
 		silent := append(slices.Clone(body), make([]byte, len(full)-len(plain))...)
-		if _, err := Decode(seal(silent)); err == nil || !strings.Contains(err.Error(), "say nothing") && !strings.Contains(err.Error(), "after its end") {
+		if _, err := Decode(seal(silent)); err == nil || !strings.Contains(err.Error(), "present but empty") && !strings.Contains(err.Error(), "after its end") {
 			t.Errorf("%s with fields that say nothing: %v", NameOf(m), err)
 		}
 		if _, err := Decode(seal(full[:len(body)+1])); err == nil && len(full) > len(plain)+1 {
@@ -291,12 +291,12 @@ func TestBadMessages(t *testing.T) {
 		{"cut and sealed", "Block: Content.Inline: the message is truncated", seal(body[:len(body)-1])},
 		{"more", "Block: 1 bytes after its end", seal(append(slices.Clone(body), 0))},
 		{"long token", "Block: Run: a length of 255, at most 64", seal(change(4, 255))},
-		{"no token", `Block: Run: ".-3" is no token`, seal(change(8, '.'))},
+		{"no token", `Block: Run: ".-3" is not a valid token`, seal(change(8, '.'))},
 		{"too long", "at most 786432", seal(append(slices.Clone(body), make([]byte, MaxMessage)...))},
 		{"index", "Block: field Digest", seal(change(4+4+3+4+8+4+4, 77))},
-		{"flag", "RenewReply: Drain: 2 is none of its 2 values", seal(append([]byte{magic, Version, 14, 0}, 0, 0, 0, 0, 0, 0, 0, 0, 2))},
+		{"flag", "RenewReply: Drain: 2 is not one of its 2 values", seal(append([]byte{magic, Version, 14, 0}, 0, 0, 0, 0, 0, 0, 0, 0, 2))},
 		{"count", "truncated: 1000 elements in 0 bytes", seal([]byte{magic, Version, 53, 0, 0xE8, 3, 0, 0})},
-		{"element", `RunList: Runs[0].Run: "" is no token`, seal([]byte{magic, Version, 53, 0, 1, 0, 0, 0, 0, 0, 0, 0})},
+		{"element", `RunList: Runs[0].Run: "" is not a valid token`, seal([]byte{magic, Version, 53, 0, 1, 0, 0, 0, 0, 0, 0, 0})},
 	} {
 		_, err := Decode(c.b)
 		if err == nil || KindOf(err) != Corrupt || !strings.Contains(err.Error(), c.text) {

@@ -149,7 +149,7 @@ func TestDrawn(t *testing.T) {
 	if x := start[0].Float64s(); x[0] != 3 {
 		t.Errorf("the start is %v, want 3", x)
 	}
-	for want, opts := range map[string]model.Options{`drawn=["z"]`: {Drawn: []string{"z"}}, `"z" is summed out`: {NoJacobians: true}} {
+	for want, opts := range map[string]model.Options{`drawn=["z"]`: {Drawn: []string{"z"}}, `"z" is marginalised`: {NoJacobians: true}} {
 		if _, err := model.Compile(m, opts); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want an error with %s", opts, err, want)
 		}
@@ -214,8 +214,8 @@ func TestRefused(t *testing.T) {
 		{"float", replace(`"float": "f64"`, `"float": "f16"`), `precision "f16"`},
 		{"dimension", replace(`"dimension": 1`, `"dimension": 2`), "1 elements of a position of length 2"},
 		{"kind", replace(`"latent"`, `"observed"`), "0 elements of a position of length 1"},
-		{"drawn floats", replace(`"offset"`, `"drawn": true, "offset"`), `site "x" is drawn: want a latent site of i32 or i64`},
-		{"values", replace(`"offset"`, `"lowest": 2147483640, "values": 9, "offset"`), "has 9 values from 2147483640 on"},
+		{"drawn floats", replace(`"offset"`, `"drawn": true, "offset"`), `site "x" is sampled as discrete: want a latent site of i32 or i64`},
+		{"values", replace(`"offset"`, `"lowest": 2147483640, "values": 9, "offset"`), "has 9 values starting at 2147483640"},
 		{"huge site", replace(`"shape": []`, `"shape": [65536, 65536]`), `site "x": the shape [65536 65536]`},
 		{"negative", replace(`"shape": [2]`, `"shape": [-2]`), `data "y": the shape [-2]`},
 		{"huge data", replace(`"shape": [2]`, `"shape": [2147483647]`), "exceed the limit"},

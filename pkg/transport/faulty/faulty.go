@@ -95,7 +95,7 @@ func (t *Transport) decide(op, subject string) (fate, error) {
 	defer t.mu.Unlock()
 	if t.cut&Outbound != 0 {
 		t.faults["cut"]++
-		return fate{}, transport.Errorf(transport.Unavailable, op, "a partition on %s", subject)
+		return fate{}, transport.Errorf(transport.Unavailable, op, "simulated partition on %s", subject)
 	}
 	return t.draw(op, subject), nil
 }
@@ -128,7 +128,7 @@ func uniform(seed uint64, text string, n uint64) float64 {
 }
 
 func errDropped(op, subject string) error {
-	return transport.Errorf(transport.Unavailable, op, "a fault on %s", subject)
+	return transport.Errorf(transport.Unavailable, op, "simulated fault on %s", subject)
 }
 
 // Publish publishes with faults. On a Queue or a History any possible loss is reported as an error. A delayed Broadcast
@@ -234,7 +234,7 @@ func (t *Transport) Subscribe(ctx context.Context, f transport.Filter) (transpor
 	cut := t.cut
 	t.mu.Unlock()
 	if cut != 0 {
-		return nil, transport.Errorf(transport.Unavailable, "subscribe", "a partition on %s", f)
+		return nil, transport.Errorf(transport.Unavailable, "subscribe", "simulated partition on %s", f)
 	}
 	s, err := t.inner.Subscribe(ctx, f)
 	if err != nil {

@@ -99,7 +99,7 @@ func (s *subscription) connected(ctx context.Context) error {
 		case <-changed:
 		case <-s.done:
 		case <-ctx.Done():
-			return transport.Errorf(transport.Unavailable, "next", "a partition: %w", ctx.Err())
+			return transport.Errorf(transport.Unavailable, "next", "simulated partition: %w", ctx.Err())
 		}
 	}
 }

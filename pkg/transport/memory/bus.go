@@ -249,7 +249,7 @@ func (p plain) Envelope() transport.Envelope { return p.envelope }
 func (p plain) Ack(context.Context) error    { return nil }
 func (p plain) Retry(context.Context) error  { return nil }
 func (p plain) Reply(context.Context, []byte) error {
-	return transport.Errorf(transport.Invalid, "reply", "a message on %s is no request", p.envelope.Subject)
+	return transport.Errorf(transport.Invalid, "reply", "a message on %s is not a request", p.envelope.Subject)
 }
 
 // copied returns e with a copy of its payload.

@@ -22,7 +22,7 @@ const (
 // Full returns an error while the server cannot store messages because its disk is or recently was full.
 func (s *Server) Full() error {
 	if s.full.Load() || !s.current().JetStreamEnabled() {
-		return transport.Errorf(transport.Unavailable, "server", "no space is left under %s: messages are not stored until there is", s.cfg.StoreDir)
+		return transport.Errorf(transport.Unavailable, "server", "no space is left under %s: messages are not stored until space is freed", s.cfg.StoreDir)
 	}
 	return nil
 }
@@ -44,7 +44,7 @@ func (s *Server) watchDisk() {
 			continue
 		}
 		if !said {
-			s.cfg.Log.Warn("the disk of messages is full: free some space, and they are stored again", "dir", s.cfg.StoreDir)
+			s.cfg.Log.Warn("the message store's disk is full: free some space to resume storing messages", "dir", s.cfg.StoreDir)
 			said = true
 		}
 		if !s.hasRoom() {
@@ -53,10 +53,10 @@ func (s *Server) watchDisk() {
 		s.current().Shutdown()
 		s.current().WaitForShutdown()
 		if err := s.launch(); err != nil {
-			s.cfg.Log.Warn("the server of messages does not start again: it is tried every second", "reason", err)
+			s.cfg.Log.Warn("the message server failed to restart: retrying every second", "reason", err)
 			continue
 		}
-		s.cfg.Log.Info("the disk of messages has room again: the server goes on", "dir", s.cfg.StoreDir)
+		s.cfg.Log.Info("the message store's disk has space again: the server has resumed", "dir", s.cfg.StoreDir)
 		said = false
 	}
 }

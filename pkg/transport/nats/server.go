@@ -148,7 +148,7 @@ func (cfg *ServerConfig) free() error {
 		}
 	}
 	if err != nil {
-		return transport.Errorf(transport.Invalid, "start server", "%w: name a directory that can be written", err)
+		return transport.Errorf(transport.Invalid, "start server", "%w: choose a writable directory", err)
 	}
 	addresses := []string{cfg.Listen}
 	if cfg.Cluster != nil {
@@ -160,7 +160,7 @@ func (cfg *ServerConfig) free() error {
 		}
 		l, err := net.Listen("tcp", a)
 		if err != nil {
-			return transport.Errorf(transport.Invalid, "start server", "%w: name an address of this computer that nobody listens at", err)
+			return transport.Errorf(transport.Invalid, "start server", "%w: choose a free address on this machine", err)
 		}
 		if err := l.Close(); err != nil {
 			return transport.Errorf(transport.Invalid, "start server", "%w", err)
@@ -245,7 +245,7 @@ func (s *Server) InProcessConn() (net.Conn, error) { return s.current().InProces
 // does not count in elections until then.
 func (s *Server) Current() error {
 	if h := s.current().Healthz(nil); h.StatusCode != http.StatusOK {
-		return transport.Errorf(transport.Unavailable, "server", "its copies of streams are not current: %s", h.Error)
+		return transport.Errorf(transport.Unavailable, "server", "its stream replicas are out of date: %s", h.Error)
 	}
 	return nil
 }

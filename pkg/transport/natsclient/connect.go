@@ -65,7 +65,7 @@ func Connect(ctx context.Context, cfg Config) (transport.Transport, error) {
 
 func connect(ctx context.Context, cfg Config) (*connection, error) {
 	if !transport.IsToken(string(cfg.Party)) {
-		return nil, transport.Errorf(transport.Invalid, "connect", "%q is no name of a party: 1 to %d letters, digits, - and _", cfg.Party, transport.MaxToken)
+		return nil, transport.Errorf(transport.Invalid, "connect", "%q is not a valid party name: 1 to %d letters, digits, - and _", cfg.Party, transport.MaxToken)
 	}
 	c := &connection{done: make(chan struct{}), open: map[transport.Subscription]bool{}, refused: map[*context.CancelCauseFunc]string{}}
 	options := []client.Option{
@@ -114,7 +114,7 @@ func CheckURL(list string) error {
 	for word := range strings.SplitSeq(list, ",") {
 		u, err := url.Parse(strings.TrimSpace(word))
 		if err != nil || !slices.Contains(schemes, u.Scheme) || u.Hostname() == "" {
-			return transport.Errorf(transport.Invalid, "connect", "%q is no URL of a cluster: want nats://HOST:PORT", word)
+			return transport.Errorf(transport.Invalid, "connect", "%q is not a cluster URL: want nats://HOST:PORT", word)
 		}
 	}
 	return nil
@@ -181,7 +181,7 @@ func (c *connection) refusable(ctx context.Context, subject string) (context.Con
 	}
 }
 
-var errNoServer = errors.New("neither a URL nor a server in the process to connect to")
+var errNoServer = errors.New("no URL or in-process server to connect to")
 
 // errClosed is what everything returns after Close.
 func errClosed(op string) error {

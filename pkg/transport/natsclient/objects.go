@@ -83,7 +83,7 @@ func (o *objects) Get(ctx context.Context, name transport.Digest, limit int64) (
 			return data, nil
 		}
 		if info.NUID == last { // otherwise it may have been replaced meanwhile, which removes the old parts
-			return nil, transport.Errorf(transport.Corrupt, "get", "object %s is damaged where NATS keeps it", name)
+			return nil, transport.Errorf(transport.Corrupt, "get", "object %s is damaged in the NATS object store", name)
 		}
 		last = info.NUID
 	}

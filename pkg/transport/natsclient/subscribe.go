@@ -157,7 +157,7 @@ func (r *request) Reply(ctx context.Context, payload []byte) error {
 }
 
 func errNoRequest(s transport.Subject) error {
-	return transport.Errorf(transport.Invalid, "reply", "a message on %s is no request", s)
+	return transport.Errorf(transport.Invalid, "reply", "a message on %s is not a request", s)
 }
 
 // reader is a subscription of a stream.

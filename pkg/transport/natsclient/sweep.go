@@ -104,7 +104,7 @@ func (o *objects) dropParts(ctx context.Context, stream jetstream.Stream, parts 
 			err = stream.Purge(ctx, jetstream.WithPurgeSubject(subject))
 		}
 		if err != nil {
-			return fault("remove what is left of an object", err)
+			return fault("remove the remains of an object", err)
 		}
 	}
 	return nil

@@ -50,7 +50,7 @@ def test_log_density():
     normal = drey.LogDensity(lambda values, data: -0.5 * jnp.sum((data["y"] - values["mu"]) ** 2), {"mu": ()})
     post = drey.sample(normal, y=y, chains=2, draws=50, seed=1, progress=False)
     assert np.array_equal(post.constant_data["y"], y)
-    with pytest.raises(AttributeError, match="no observed_data: .* the log density as a whole"):
+    with pytest.raises(AttributeError, match="no observed_data: .* only the joint log density"):
         post.observed_data
     with pytest.raises(drey.Error, match="no pointwise log likelihood"):
         post.log_likelihood

@@ -303,7 +303,7 @@ func TestRefused(t *testing.T) {
 		for want, m := range map[string]transport.Sealed{
 			"not by a key that is trusted": signed,
 			"the run's description":        broken,
-			"are not those of digest":      tampered,
+			"do not match digest":          tampered,
 			"there is no run":              &transport.Status{Command: c.next(), Run: "nobody"},
 			"no run nobody":                &transport.Stop{Command: c.next(), Run: "nobody"},
 			"register first":               &transport.Lease{Command: transport.Command{Party: "stranger", Sequence: 1}, Slots: 4},
