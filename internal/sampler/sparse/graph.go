@@ -12,6 +12,8 @@ func (g Graph) Len() int { return max(len(g.Start)-1, 0) }
 // Neighbours returns the neighbours of i in ascending order. The slice aliases Adjacent.
 func (g Graph) Neighbours(i int) []int32 { return g.Adjacent[g.Start[i]:g.Start[i+1]] }
 
+func (g Graph) degree(i int32) int32 { return g.Start[i+1] - g.Start[i] }
+
 // Builder collects the edges of a Graph, in memory proportional to the number of nodes and distinct edges.
 type Builder struct {
 	start, higher []int32 // the distinct neighbours above i are higher[start[i]:start[i+1]], in no order
@@ -99,3 +101,12 @@ func (b *Builder) Graph() Graph {
 
 // filled returns n copies of v.
 func filled(n int, v int32) []int32 { return slices.Repeat([]int32{v}, n) }
+
+// identity returns 0, 1, …, n-1.
+func identity(n int) []int32 {
+	s := make([]int32, n)
+	for i := range s {
+		s[i] = int32(i)
+	}
+	return s
+}
