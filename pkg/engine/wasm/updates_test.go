@@ -77,3 +77,24 @@ func TestRowToRow(t *testing.T) {
 		t.Errorf("%d bytes, and %d where the row is computed", copied, computed)
 	}
 }
+
+// TestMaskedIndices checks that a masked index is still clamped if the mask doesn't keep it within the axis.
+func TestMaskedIndices(t *testing.T) {
+	const n = 8
+	at := tensor.ArrayOf(tensor.I32, []int{6}, []float64{3, -1, 7, 8, -12, 1 << 30})
+	args := []*tensor.Array{random(rand.New(rand.NewPCG(13, 14)), n), at}
+	in := []tensor.Param{{Name: "x", DType: tensor.F64, Shape: []int{n}}, {Name: "at", DType: at.DType, Shape: at.Shape}}
+	for _, mask := range []int{n - 1, n, 2*n - 1, -2} {
+		f, err := tensor.Trace("masked", tensor.F64, in, func(v []tensor.Value) []tensor.Value {
+			last, ys := tensor.Scan(v[0], v[1], func(x, at tensor.Value) (tensor.Value, tensor.Value) {
+				i := at.And(mask)
+				return x.SetRow(i, x.Row(i).Add(1)), x.DynamicSlice([]any{i}, 2)
+			})
+			return []tensor.Value{last, ys}
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		sameBits(t, f.Name, f, args)
+	}
+}

@@ -2,6 +2,7 @@ package module
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/drey-sampler/drey/pkg/engine/native"
 	"github.com/drey-sampler/drey/pkg/engine/wasm/internal/avx"
@@ -214,7 +215,11 @@ func (e *emitter) dynamic(w schedule.View) local {
 		if t.Back {
 			e.a.i32c(t.Limit)
 		}
-		e.clamped(start, t.Limit)
+		if isMasked(e.p.View(t.Start).Root, t.Limit) {
+			e.a.get(start)
+		} else {
+			e.clamped(start, t.Limit)
+		}
 		if t.Back {
 			e.a.op(opI32Sub)
 		}
@@ -227,6 +232,15 @@ func (e *emitter) dynamic(w schedule.View) local {
 	e.a.set(x)
 	e.offsets[key] = x
 	return x
+}
+
+// isMasked reports whether the scalar v is an index masked by a constant from 0 to limit, so that it needs no clamping.
+func isMasked(v tensor.Value, limit int) bool {
+	n := v.Node()
+	return n.Op == tensor.OpAnd && slices.ContainsFunc(n.In, func(operand tensor.Value) bool {
+		mask, ok := tensor.Static(operand)
+		return ok && len(mask) == 1 && mask[0] >= 0 && mask[0] <= float64(limit)
+	})
 }
 
 // address returns the static address of an array (or of a scalar that is kept in memory).
