@@ -52,12 +52,24 @@ func (in *interpreter) control(n *tensor.Node) []value {
 	case n.Op == tensor.OpCond:
 		return in.branch(n)
 	}
+	if n.Op == tensor.OpScan && n.Attr.Length > few && in.loops == 0 {
+		in.shareCaptures(inputs[len(n.In):], n.Attr.Length)
+	}
 	in.loops++
 	defer func() { in.loops-- }()
 	if n.Op == tensor.OpScan {
 		return in.scan(n)
 	}
 	return in.while(n)
+}
+
+// shareCaptures treats the scalars that every step of a loop reads as if they were broadcast along it.
+func (in *interpreter) shareCaptures(captures []tensor.Value, length int) {
+	for _, v := range captures {
+		if d := in.of(v).on; len(d) > 0 && size(v) == 1 {
+			in.values[v.Node()] = value{on: in.repeat(in.whole(d, 1), length)}
+		}
+	}
 }
 
 func (in *interpreter) branch(n *tensor.Node) []value {

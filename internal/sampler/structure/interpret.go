@@ -173,7 +173,7 @@ func (in *interpreter) elementwise(n *tensor.Node, count int) dependence {
 
 // noteScales marks the parameters of a short array that is mapped to a bounded range.
 func (in *interpreter) noteScales(d dependence, count int) {
-	if len(d) != 1 || count > few || in.loops > 0 {
+	if len(d) != 1 || count > several || in.loops > 0 {
 		return
 	}
 	for _, id := range in.elements(d[0], count) {

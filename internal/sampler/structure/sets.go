@@ -27,7 +27,7 @@ func newSets(p *parameters) *sets {
 	n := len(p.global)
 	return &sets{
 		params: p, dimension: int32(n), start: []int32{0}, reduction: map[int32]tensor.Value{},
-		spent: make([]bool, n), recent: make([]int32, n), seen: make([]uint32, n),
+		spent: slices.Clone(p.global), recent: make([]int32, n), seen: make([]uint32, n),
 	}
 }
 

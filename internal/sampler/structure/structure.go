@@ -67,6 +67,7 @@ func densityOf(b *bundle.Bundle) (*tensor.Func, error) {
 func analyse(density *tensor.Func, columns []dataset.Column, m *bundle.Manifest) (_ *Structure, err error) {
 	defer catch(&err)
 	params := newParameters(m)
+	params.promoteScalars() // before the run too, which can then skip what depends only on them
 	in := newInterpreter(density, params)
 	in.run(columns)
 	params.promoteScalars()
