@@ -102,12 +102,12 @@ func TestStan(t *testing.T) {
 	for name, want := range map[string]summary{
 		"brms_crossed":   {Global: 6, Groups: 2, Edges: rows},
 		"brms_slopes":    {Global: 6, Groups: 2, Edges: groups},
-		"brms_car":       {Global: 3, Groups: 1, Edges: groups},
-		"bym_soft":       {Global: 3, Groups: 2, Edges: 2 * groups, Detached: true},
+		"brms_car":       {Global: 3, Groups: 1, Edges: groups, Within: groups},
+		"bym_soft":       {Global: 3, Groups: 2, Edges: 2 * groups, Within: groups, Detached: true},
 		"centred_slopes": {Global: 6, Groups: 2, Edges: groups},
 		"irt":            {Global: 3, Groups: 3, Edges: 2*rows + items},
 		"ragged":         {Global: 2, Groups: 2, Edges: rows},
-		"volatility":     {Global: 3, Groups: 1, Edges: groups - 1},
+		"volatility":     {Global: 3, Groups: 1, Edges: groups - 1, Within: groups - 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			text := must(os.ReadFile(filepath.Join("testdata", name+".stan")))

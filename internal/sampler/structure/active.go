@@ -54,6 +54,10 @@ func linkRegions(r *tensor.Region, sources map[*tensor.Node][]tensor.Value) {
 				link(p, n.In[i])
 			}
 			for i, v := range inner.Results {
+				if n.Attr.Custom != nil {
+					sources[results[i].Node()] = n.In
+					continue
+				}
 				link(results[i], v)
 				if i < carries {
 					link(results[i], n.In[i])

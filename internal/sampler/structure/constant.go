@@ -32,6 +32,15 @@ func (in *interpreter) deferred(n *tensor.Node) *constant {
 	return c
 }
 
+// maxEvaluated is the most elements of a condition or a narrow matrix that is computed to find its zeros. Ignoring
+// them can only add to the pattern.
+const maxEvaluated = 1 << 21
+
+// isStored reports whether the array can be read without computing or copying it.
+func (c *constant) isStored() bool {
+	return c.array != nil || c.column != nil && c.column.DType.Size() == 8
+}
+
 // foldSteps is the cost of evaluating an instruction, in units of interpreting one.
 const foldSteps = 4
 

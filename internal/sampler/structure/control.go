@@ -33,7 +33,7 @@ func (in *interpreter) inputs(n *tensor.Node) []tensor.Value {
 	return inputs
 }
 
-// control returns the results of an instruction with regions. A call with a custom derivative is judged by its body.
+// control returns the results of an instruction with regions.
 func (in *interpreter) control(n *tensor.Node) []value {
 	inputs := in.inputs(n)
 	known, varies := true, false
@@ -41,14 +41,14 @@ func (in *interpreter) control(n *tensor.Node) []value {
 		known, varies = known && v.known != nil, varies || len(v.on) > 0
 	}
 	// An integer result may be a counter that depends only on the data.
-	matters := func(v tensor.Value) bool { return varies && in.active[v.Node()] || v.DType() == tensor.I32 }
+	matters := func(v tensor.Value) bool { return varies && in.propagates(v.Node()) || v.DType() == tensor.I32 }
 	switch {
 	case known && (in.loops == 0 || n.Op == tensor.OpScan || n.Op == tensor.OpWhile):
 		return in.deferredRegions(n, inputs)
 	case !known && !slices.ContainsFunc(n.Results(), matters):
 		return make([]value, n.NumResults())
 	case n.Op == tensor.OpCall:
-		return in.region(n.Regions[0], in.all(n.In))
+		return in.call(n)
 	case n.Op == tensor.OpCond:
 		return in.branch(n)
 	}
@@ -72,13 +72,25 @@ func (in *interpreter) shareCaptures(captures []tensor.Value, length int) {
 	}
 }
 
+// call judges a custom derivative by the body, whose derivative it is.
+func (in *interpreter) call(n *tensor.Node) []value {
+	if n.Attr.Custom != nil {
+		in.customs++
+		defer func() { in.customs-- }()
+	}
+	return in.region(n.Regions[0], in.all(n.In))
+}
+
 func (in *interpreter) branch(n *tensor.Node) []value {
 	if c := in.of(n.In[0]).known; c != nil {
 		return in.region(n.Regions[1-in.array(c).Bits[0]], nil)
 	}
 	out, other := in.region(n.Regions[0], nil), in.region(n.Regions[1], nil)
 	for i, v := range n.Results() {
-		out[i] = value{on: in.join(out[i].on, other[i].on, size(v))}
+		count := size(v)
+		d, tested := in.join(out[i].on, other[i].on, count), in.repeat(in.whole(in.of(n.In[0]).on, 1), count)
+		out[i] = value{on: in.join(d, tested, count)}
+		in.interact(out[i].on, tested, count) // only within a custom derivative does a condition have a dependence
 	}
 	return out
 }

@@ -26,6 +26,7 @@ type interpreter struct {
 	sets         *sets
 	interactions interactions
 	loops        int // the loops around the current instruction
+	customs      int // the calls with a custom derivative around it
 	steps        int // instructions so far
 	allocated    int // elements of layers so far
 }
@@ -102,7 +103,7 @@ func (in *interpreter) operation(n *tensor.Node, outermost bool) value {
 	switch {
 	case known:
 		return value{known: in.deferred(n)}
-	case !varies || !in.active[n] || !isDifferentiable(n) || count == 0:
+	case !varies || !in.propagates(n) || count == 0:
 		return value{}
 	case n.Op == tensor.OpSelect:
 		return value{on: in.choose(n, count)}
@@ -119,12 +120,37 @@ func (in *interpreter) operation(n *tensor.Node, outermost bool) value {
 	return value{on: d}
 }
 
+// propagates reports whether the result of n inherits the dependence of its operands. The body of a call with a custom
+// derivative may reach its result by comparisons alone, as bisection does, so there they count too. Only reductions of
+// truth values, which test validity or convergence, do not.
+func (in *interpreter) propagates(n *tensor.Node) bool {
+	if in.customs > 0 {
+		return n.DType.IsFloat() || !n.Op.IsReduction() && !isRanking(n.Op)
+	}
+	return in.active[n]
+}
+
+func isRanking(op tensor.Op) bool {
+	return op == tensor.OpArgMin || op == tensor.OpArgMax || op == tensor.OpArgsort
+}
+
+// A short array that is broadcast to a huge one is taken to hold coefficients, to save the memory of its layer.
+const (
+	maxCoefficients = 4 * few
+	maxRepeated     = 1 << 24
+)
+
 // structural returns the dependence of an operation that is not elementwise.
 func (in *interpreter) structural(n *tensor.Node, count int) dependence {
 	switch n.Op {
 	case tensor.OpReshape:
 		return in.of(n.In[0]).on
-	case tensor.OpTranspose, tensor.OpBroadcast, tensor.OpSlice, tensor.OpReverse:
+	case tensor.OpBroadcast:
+		if x := n.In[0]; count > maxRepeated && size(x) <= maxCoefficients {
+			in.sets.promote(in.whole(in.of(x).on, size(x)), count)
+		}
+		fallthrough
+	case tensor.OpTranspose, tensor.OpSlice, tensor.OpReverse:
 		return in.gather(in.of(n.In[0]).on, size(n.In[0]), count, func() []int32 { return in.positions(viewOf(n)) })
 	case tensor.OpDynamicSlice, tensor.OpTake:
 		return in.indexed(n, count)
@@ -183,13 +209,15 @@ func (in *interpreter) noteScales(d dependence, count int) {
 	}
 }
 
-// maxMask is the most elements of a condition that is evaluated. Ignoring a condition can only add to the pattern.
-const maxMask = 1 << 21
-
 // choose returns the dependence of a select. Where the data decide, an element depends only on the chosen operand.
 func (in *interpreter) choose(n *tensor.Node, count int) dependence {
 	condition, a, b := in.of(n.In[0]).known, in.of(n.In[1]).on, in.of(n.In[2]).on
-	if condition == nil || count > maxMask || slices.Equal(a, b) {
+	if tested := in.of(n.In[0]).on; len(tested) > 0 { // see propagates
+		d := in.join(in.join(a, b, count), tested, count)
+		in.interact(d, tested, count)
+		return d
+	}
+	if condition == nil || count > maxEvaluated || slices.Equal(a, b) {
 		return in.join(a, b, count)
 	}
 	mask := in.array(condition).Bits

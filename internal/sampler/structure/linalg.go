@@ -94,6 +94,9 @@ func (in *interpreter) sparseRows(f factor) [][]int32 {
 	if f.known == nil || f.contracted <= several {
 		return nil
 	}
+	if !f.known.isStored() && f.size() > maxEvaluated && f.contracted <= maxCoefficients {
+		return nil
+	}
 	a := in.array(f.known)
 	magnitude := uint64(1)<<(8*a.DType.Size()-1) - 1
 	nonzero := 0

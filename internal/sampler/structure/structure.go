@@ -42,6 +42,11 @@ func Analyse(b *bundle.Bundle, columns []dataset.Column) (_ *Structure, err erro
 	if len(b.LogDensity.In) != 1+len(columns) {
 		return nil, errors.New("the log density subsamples its data")
 	}
+	for _, c := range columns {
+		if len(c.Bytes) != c.DType.Size()*tensor.NumElements(c.Shape) {
+			return nil, fmt.Errorf("column %s is not in memory", c.Name)
+		}
+	}
 	density, err := densityOf(b)
 	if err != nil {
 		return nil, err

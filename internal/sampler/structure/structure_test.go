@@ -118,14 +118,14 @@ var patterns = []struct {
 	{"dummy variables and a covariate", shapes{{21}}, func(x []value) value {
 		z := matrix(40, 21, func(i, j int) float64 { return indicator(j == 0 || j == 1+i/4 || j == 11+i%10) })
 		return squares(z.MatMul(x[0]))
-	}, summary{Global: 1, Groups: 1, Edges: 40}},
+	}, summary{Global: 1, Groups: 1, Edges: 40, Within: 40}},
 	{"sparse quadratic form", shapes{{}, {40}}, func(x []value) value {
 		sums := tensor.ZerosLike(x[1]).ScatterAdd(0, levels(39, 40, 1), x[1].Slice(0, 1, 40))
 		return x[1].Dot(sums).Mul(x[0].Exp())
-	}, summary{Global: 1, Groups: 1, Edges: 39}},
+	}, summary{Global: 1, Groups: 1, Edges: 39, Within: 39}},
 	{"soft sum-to-zero constraint", shapes{{40}}, func(x []value) value {
 		return squares(differences(x[0])).Add(squares(x[0].Sum()))
-	}, summary{Groups: 1, Edges: 39, Detached: true}},
+	}, summary{Groups: 1, Edges: 39, Within: 39, Detached: true}},
 	{"centring", shapes{{40}}, func(x []value) value {
 		return x[0].Sub(x[0].Mean()).Softplus().Sum()
 	}, summary{Groups: 1, Detached: true}},
@@ -142,7 +142,7 @@ var patterns = []struct {
 			total = total.Add(squares(x[1].At(i).Sub(x[1].At(i.Sub(1))).Mul(x[0])))
 		}, &total)
 		return total
-	}, summary{Global: 1, Groups: 1, Edges: 39}},
+	}, summary{Global: 1, Groups: 1, Edges: 39, Within: 39}},
 	{"loop that assigns", shapes{{10}, {40}}, func(x []value) value {
 		mean := x[1]
 		tensor.For(0, 39, func(i value) { mean = mean.SetRow(i, mean.At(i).Add(x[0].At(i.Div(4)))) }, &mean)
@@ -151,23 +151,34 @@ var patterns = []struct {
 	{"scan that carries the last state", shapes{{40}}, func(x []value) value {
 		_, steps := tensor.Scan(x[0].At(0), x[0], func(last, h value) (value, value) { return h, h.Sub(last) })
 		return squares(steps)
-	}, summary{Groups: 1, Edges: 39}},
+	}, summary{Groups: 1, Edges: 39, Within: 39}},
 	{"sum by a loop, used nonlinearly", shapes{{40}}, func(x []value) value {
 		sum, terms := tensor.Scan(x[0].At(0), x[0], func(sum, h value) (value, value) { return sum.Add(h), h.Exp() })
 		return squares(sum).Add(terms.Sum())
 	}, summary{Groups: 1, Detached: true}},
 	{"branch on a parameter", shapes{{}, {40}}, func(x []value) value {
 		return tensor.Cond(x[0].Gt(0), func() value { return squares(differences(x[1])) }, func() value { return squares(x[1]) })
-	}, summary{Global: 1, Groups: 1, Edges: 39}},
+	}, summary{Global: 1, Groups: 1, Edges: 39, Within: 39}},
 	{"custom derivative of an iteration", shapes{{40}}, func(x []value) value {
 		root := func(a []value) []value {
 			far := func(y []value) value { return y[0].Mul(y[0]).Sub(a[0]).Abs().Gt(1e-14).Any() }
 			return tensor.WhileN(a, far, func(y []value) []value { return []value{y[0].Add(a[0].Div(y[0])).Div(2)} })
 		}
-		vjp := func(_, out, ct []value) []value { return []value{ct[0].Div(out[0].Mul(2))} }
-		return tensor.CustomVJP("root", []value{differences(x[0]).Exp()}, root, vjp)[0].Sum()
-	}, summary{Groups: 1, Edges: 39}},
+		return tensor.CustomVJP("root", []value{differences(x[0]).Exp()}, root, rootVJP)[0].Sum()
+	}, summary{Groups: 1, Edges: 39, Within: 39}},
+	{"custom derivative of a bisection", shapes{{40}}, func(x []value) value {
+		root := func(a []value) []value {
+			y := tensor.ZerosLike(a[0])
+			for step := 2.0; step > 1e-16; step /= 2 {
+				y = tensor.Select(y.Add(step).Square().Le(a[0]), y.Add(step), y)
+			}
+			return []value{y}
+		}
+		return tensor.CustomVJP("root", []value{differences(x[0]).Add(2)}, root, rootVJP)[0].Sum()
+	}, summary{Groups: 1, Edges: 39, Within: 39}},
 }
+
+func rootVJP(_, out, ct []value) []value { return []value{ct[0].Div(out[0].Mul(2))} }
 
 func TestPatterns(t *testing.T) {
 	for _, c := range patterns {
@@ -198,6 +209,30 @@ func TestRefusals(t *testing.T) {
 		s, err := structure.Analyse(compile(t, shapes{{3000}}, nil, c.density), nil)
 		if s != nil || err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("got the error %v, want %q", err, c.want)
+		}
+	}
+}
+
+func TestColumnElsewhere(t *testing.T) {
+	columns := []dataset.Column{{Name: "group", DType: tensor.I32, Shape: []int{100}}}
+	b := compile(t, shapes{{40}}, columns, func(x []value) value { return squares(x[0].At(x[1])) })
+	if _, err := structure.Analyse(b, columns); err == nil || !strings.Contains(err.Error(), "group is not in memory") {
+		t.Errorf("got the error %v", err)
+	}
+}
+
+// BenchmarkLoop analyses a sequential loop of 100,000 steps, each of which assigns an element of a long vector.
+func BenchmarkLoop(b *testing.B) {
+	const steps = 100_000
+	model := compile(b, shapes{{}, {steps}}, nil, func(x []value) value {
+		mean := x[1]
+		tensor.For(1, steps-1, func(i value) { mean = mean.SetRow(i, x[1].At(i.Sub(1)).Mul(x[0]).Tanh()) }, &mean)
+		return squares(x[1].Sub(mean))
+	})
+	b.ReportAllocs()
+	for b.Loop() {
+		if _, err := structure.Analyse(model, nil); err != nil {
+			b.Fatal(err)
 		}
 	}
 }

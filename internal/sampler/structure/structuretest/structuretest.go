@@ -16,6 +16,7 @@ import (
 // Summary counts the parts of a structure.
 type Summary struct {
 	Global, Groups, Edges int
+	Within                int // edges between elements of the same group
 	Spurious              int // edges whose second derivative is zero
 	Detached, Coordinates bool
 }
@@ -57,6 +58,9 @@ func Check(t testing.TB, b *bundle.Bundle, columns []dataset.Column) Summary {
 		_, g := gradient(moved)
 		for l, j := range s.Local {
 			_, edge := slices.BinarySearch(s.Graph.Neighbours(k), int32(l))
+			if edge && k < l && s.Group[k] == s.Group[l] {
+				out.Within++
+			}
 			if changed := differ(g[j], base[j]); changed && !edge && k != l {
 				t.Fatalf("elements %d and %d have no edge, but the gradient moves from %v to %v", i, j, base[j], g[j])
 			} else if !changed && edge && k < l {
