@@ -123,6 +123,7 @@ nav:
       - internals/engine.md
       - internals/wasm.md
       - internals/xla.md
+      - internals/structure.md
       - internals/wire.md
       - internals/failures.md
       - internals/adding-a-distribution.md

@@ -104,8 +104,10 @@ func TestStan(t *testing.T) {
 		"brms_slopes":    {Global: 6, Groups: 2, Edges: groups},
 		"brms_car":       {Global: 3, Groups: 1, Edges: groups, Within: groups},
 		"bym_soft":       {Global: 3, Groups: 2, Edges: 2 * groups, Within: groups, Detached: true},
+		"bym_exact":      {Global: 3, Groups: 2, Edges: 2*groups - 3, Within: groups - 2, Detached: true, Coordinates: true},
 		"centred_slopes": {Global: 6, Groups: 2, Edges: groups},
 		"irt":            {Global: 3, Groups: 3, Edges: 2*rows + items},
+		"noncentred_ar":  {Global: 3, Groups: 1, Edges: groups - 1, Within: groups - 1, Coordinates: true},
 		"ragged":         {Global: 2, Groups: 2, Edges: rows},
 		"volatility":     {Global: 3, Groups: 1, Edges: groups - 1, Within: groups - 1},
 	} {

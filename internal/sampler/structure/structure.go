@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/sampler/sparse"
+	"github.com/drey-sampler/drey/internal/sampler/structure/coordinates"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -15,10 +16,12 @@ import (
 type Structure struct {
 	// Coordinates: (v f[D], columns…) → (position f[D], log|det ∂position/∂v| f[]). It is nil if v is the position.
 	Coordinates *tensor.Func
-	Global      []int32      // coefficients, scales and correlations: elements of v, ascending
-	Local       []int32      // the other elements, ascending
-	Group       []int32      // for each of Local: its site, or its row or column of a matrix site, numbered from 0
-	Graph       sparse.Graph // which of Local (by index into Local) meet in the Hessian, apart from dense reductions
+	// Density: (v f[D], columns…) → the log density of v, Jacobian included. It is nil if Coordinates is.
+	Density *tensor.Func
+	Global  []int32      // coefficients, scales and correlations: elements of v, ascending
+	Local   []int32      // the other elements, ascending
+	Group   []int32      // for each of Local: its site, or its row or column of a matrix site, numbered from 0
+	Graph   sparse.Graph // which of Local (by index into Local) meet in the Hessian, apart from dense reductions
 	// Detached: (v f[D], anchor f[D], columns…) → (log density f[], gradient in v f[D]). Every dense reduction of local
 	// elements that is used nonlinearly (a soft sum-to-zero constraint, u − mean(u)) is computed from anchor, so that
 	// the Hessian in Local has the pattern Graph. It is nil if there is no such reduction.
@@ -51,7 +54,26 @@ func Analyse(b *bundle.Bundle, columns []dataset.Column) (_ *Structure, err erro
 	if err != nil {
 		return nil, err
 	}
+	if s, err := sparsified(density, columns, &b.Manifest); err == nil && s != nil && len(s.Local) > 0 {
+		return s, nil
+	}
 	return analyse(density, columns, &b.Manifest)
+}
+
+// sparsified returns the structure after a change of variables that makes the Hessian sparse, or nil if there is none.
+func sparsified(density *tensor.Func, columns []dataset.Column, m *bundle.Manifest) (_ *Structure, err error) {
+	defer catch(&err)
+	data := func(param int) *tensor.Array { return columns[param-1].Shared() }
+	forward, rewritten, err := coordinates.Sparsify(density, data, m)
+	if err != nil || forward == nil {
+		return nil, err
+	}
+	s, err := analyse(rewritten, columns, m)
+	if err != nil {
+		return nil, err
+	}
+	s.Coordinates, s.Density = forward, rewritten
+	return s, nil
 }
 
 // densityOf returns the log density without its gradient.

@@ -26,7 +26,8 @@ func compile(t testing.TB, sites shapes, columns []dataset.Column, density func(
 	for i, shape := range sites {
 		size := tensor.NumElements(shape)
 		m.Sites = append(m.Sites, bundle.SiteInfo{
-			Name: fmt.Sprint("x", i), Kind: bundle.Latent, Shape: shape, Offset: m.Dimension, UnconstrainedSize: size,
+			Name: fmt.Sprint("x", i), Kind: bundle.Latent, DType: "f64", Shape: shape,
+			Offset: m.Dimension, UnconstrainedSize: size,
 		})
 		m.Dimension += size
 	}
@@ -126,6 +127,9 @@ var patterns = []struct {
 	{"soft sum-to-zero constraint", shapes{{40}}, func(x []value) value {
 		return squares(differences(x[0])).Add(squares(x[0].Sum()))
 	}, summary{Groups: 1, Edges: 39, Within: 39, Detached: true}},
+	{"non-centred random walk", shapes{{}, {40}}, func(x []value) value {
+		return x[1].Mul(x[0].Exp()).Cumsum(0).Softplus().Sum().Add(squares(x[1]))
+	}, summary{Global: 1, Groups: 1, Edges: 39, Within: 39, Coordinates: true}},
 	{"centring", shapes{{40}}, func(x []value) value {
 		return x[0].Sub(x[0].Mean()).Softplus().Sum()
 	}, summary{Groups: 1, Detached: true}},
