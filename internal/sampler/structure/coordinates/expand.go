@@ -49,6 +49,7 @@ func (e *expander) elements(v tensor.Value) []id {
 		}
 	} else if e.worthExpanding(n) {
 		out = e.instruction(n, e.elements)
+		delete(e.layouts, n) // only loops use one again
 	}
 	if out == nil {
 		return e.makeOpaque(v)

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/loops"
 )
 
-// steps returns the length of a cumulative sum or loop that could have an innovation at most steps, and otherwise 0.
+// steps returns the length of a cumulative sum or loop that could have innovations, and otherwise 0.
 func (p *program) steps(n *tensor.Node) int {
 	length := 0
 	switch n.Op {
@@ -21,10 +21,15 @@ func (p *program) steps(n *tensor.Node) int {
 	case tensor.OpWhile:
 		length = tripCount(n)
 	}
-	if length < p.minimum.length || p.reads(n).count() < max((length+1)/2, p.minimum.site) {
+	if length < p.minimum.length || !p.couldDrive(n, length) {
 		return 0
 	}
 	return length
+}
+
+// couldDrive reports whether n reads enough of the position for an innovation at half of the steps.
+func (p *program) couldDrive(n *tensor.Node, steps int) bool {
+	return p.reads(n).count() >= max((steps+1)/2, p.minimum.site)
 }
 
 // staticInt returns the value of an integer constant.

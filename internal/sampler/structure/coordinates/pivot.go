@@ -85,6 +85,10 @@ func (p *pivoter) computable(x id) bool {
 	return true
 }
 
+func (p *pivoter) allComputable(xs []id) bool {
+	return !slices.ContainsFunc(xs, func(x id) bool { return !p.computable(x) })
+}
+
 // pin keeps the slots that an opaque value reads from changing. It fails if one has changed already.
 func (p *pivoter) pin(opaque int32) bool {
 	if p.pinnedOpaque[opaque] {
@@ -226,7 +230,7 @@ func (p *pivoter) centre(states [][]id) bool {
 	if roles == nil {
 		return false
 	}
-	gaps, stepsWithPivot := make([]int, len(states[0])), 0
+	gaps, stepsWithPivot := map[int]int{}, 0
 	for t, row := range states {
 		before := len(p.exchanges)
 		for i, state := range row {

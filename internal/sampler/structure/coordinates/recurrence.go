@@ -1,6 +1,6 @@
 package coordinates
 
-// This file changes variables from the innovations of cumulative sums and scans to their states.
+// This file changes variables from the innovations of cumulative sums and loops to their states.
 
 import (
 	"slices"
@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
-// recurrence is a cumulative sum or Scan whose states have become coordinates.
+// recurrence is an instruction that computes states which have become coordinates.
 type recurrence struct {
 	node *tensor.Node
 	// results holds the scalars of each result. It is nil for one that is unused or still needs the loop.
@@ -21,34 +21,35 @@ type recurrence struct {
 // recurrences returns the change to the states of all recurrences that can be inverted, or nil.
 func (s *search) recurrences(density *tensor.Func) *change {
 	p := s.program(density)
-	if !slices.ContainsFunc(density.Body.Nodes, func(n *tensor.Node) bool { return p.steps(n) > 0 }) {
+	hasLoop := slices.ContainsFunc(density.Body.Nodes, func(n *tensor.Node) bool { return p.steps(n) > 0 })
+	if !hasLoop && len(p.unrolledLoops()) == 0 {
 		return nil
 	}
 	p = s.program(p.normalise())
-	pivots, uses := newPivoter(p.expander()), useCounts(p.f.Body)
+	pivots, uses, unrolled := newPivoter(p.expander()), useCounts(p.f.Body), p.unrolledLoops()
 	var found []*recurrence
 	for _, n := range p.f.Body.Nodes {
-		if p.steps(n) == 0 {
-			continue
-		}
-		var r *recurrence
+		var more []*recurrence
 		before := len(pivots.exchanges)
-		switch n.Op {
-		case tensor.OpCumsum:
-			r = pivots.cumsum(n)
-		case tensor.OpScan:
-			r = pivots.scan(n, uses)
+		switch {
+		case unrolled[n] != nil:
+			more = pivots.unrolled(n, unrolled[n])
+		case n.Op == tensor.OpCumsum && p.steps(n) > 0:
+			more = pivots.cumsum(n)
+		case n.Op == tensor.OpScan && p.steps(n) > 0:
+			more = pivots.scan(n, uses)
 		}
-		if r == nil {
+		if more == nil {
 			pivots.undo(before)
-			continue
 		}
-		for k, v := range n.Results() {
-			if r.results[k] != nil {
-				pivots.values[v] = r.results[k]
+		for _, r := range more {
+			for k, v := range r.node.Results() {
+				if r.results[k] != nil {
+					pivots.values[v] = r.results[k]
+				}
 			}
 		}
-		found = append(found, r)
+		found = append(found, more...)
 	}
 	if len(found) == 0 {
 		return nil
@@ -56,7 +57,7 @@ func (s *search) recurrences(density *tensor.Func) *change {
 	return pivots.change(found)
 }
 
-func (p *pivoter) cumsum(n *tensor.Node) *recurrence {
+func (p *pivoter) cumsum(n *tensor.Node) []*recurrence {
 	x := p.elements(n.In[0])
 	steps, series := offsets(n.Shape, []int{n.Attr.Axis}), offsets(n.Shape, otherAxes(len(n.Shape), n.Attr.Axis))
 	if n.Attr.Reverse {
@@ -76,42 +77,53 @@ func (p *pivoter) cumsum(n *tensor.Node) *recurrence {
 	if !p.centre(states) {
 		return nil
 	}
-	return &recurrence{node: n, results: [][]id{sums}}
+	return []*recurrence{{node: n, results: [][]id{sums}}}
 }
 
-// stateCarries returns the carries of a Scan that feed another carry or a used output. The others are accumulators,
-// such as a running sum of log densities.
+// writtenInPlace reports whether carry k of a Scan is an array of which each step writes a part.
+func writtenInPlace(n *tensor.Node, k int) bool {
+	_, ok := written(withoutReshapes(n.Regions[0].Results[k]).Node())
+	return ok && n.In[k].Size() >= n.Attr.Length
+}
+
+// stateCarries returns the carries of a Scan that are written in place, or feed another carry or a used output. The
+// others are accumulators, such as a running sum of log densities.
 func stateCarries(n *tensor.Node, uses map[tensor.Value]int) (out []int) {
 	body, results := n.Regions[0], n.Results()
 	for k, param := range body.Params[:n.Attr.Index] {
-		known := map[*tensor.Node]bool{}
+		isState, known := writtenInPlace(n, k), map[*tensor.Node]bool{}
 		for j, v := range body.Results {
-			if j != k && (j < n.Attr.Index || uses[results[j]] > 0) && algebra.DependsOn(v, param, known) {
-				out = append(out, k)
-				break
-			}
+			isState = isState || j != k && (j < n.Attr.Index || uses[results[j]] > 0) && algebra.DependsOn(v, param, known)
+		}
+		if isState {
+			out = append(out, k)
 		}
 	}
 	return out
 }
 
-func (p *pivoter) scan(n *tensor.Node, uses map[tensor.Value]int) *recurrence {
+// scanStates returns the initial states of a Scan and those after each step. Of an array that is written in place,
+// these are the elements that the step writes.
+func scanStates(n *tensor.Node, carries []int, history [][]id) [][]id {
+	states := make([][]id, n.Attr.Length+1)
+	for _, k := range carries {
+		size, inPlace := n.In[k].Size(), writtenInPlace(n, k)
+		for i, x := range history[k] {
+			if !inPlace || i >= size && x != history[k][i-size] {
+				states[i/size] = append(states[i/size], x)
+			}
+		}
+	}
+	return states
+}
+
+func (p *pivoter) scan(n *tensor.Node, uses map[tensor.Value]int) []*recurrence {
 	carries := stateCarries(n, uses)
 	if len(carries) == 0 || n.Attr.Reverse {
 		return nil
 	}
 	history := p.unroll(n, carries)
-	if history == nil {
-		return nil
-	}
-	states := make([][]id, n.Attr.Length+1)
-	for _, k := range carries {
-		size := n.In[k].Size()
-		for t := range states {
-			states[t] = append(states[t], history[k][t*size:(t+1)*size]...)
-		}
-	}
-	if !p.centre(states) {
+	if history == nil || !p.centre(scanStates(n, carries, history)) {
 		return nil
 	}
 	r := &recurrence{node: n, results: make([][]id, len(history))}
@@ -121,21 +133,24 @@ func (p *pivoter) scan(n *tensor.Node, uses map[tensor.Value]int) *recurrence {
 			continue
 		}
 		xs := history[k][max(0, len(history[k])-v.Size()):] // of a carry, its last value
-		if len(xs) == v.Size() && !slices.ContainsFunc(xs, func(x id) bool { return !p.computable(x) }) {
+		switch {
+		case len(xs) == v.Size() && p.allComputable(xs):
 			r.results[k] = xs
-		} else if slices.Contains(carries, k) {
+		case slices.Contains(carries, k):
 			return nil
-		} else {
+		default:
 			needsLoop = true
 		}
 	}
 	if needsLoop {
 		r.before = make([][]id, n.Attr.Index)
 		for _, k := range carries {
-			r.before[k] = history[k][:n.Attr.Length*n.In[k].Size()]
+			if r.before[k] = history[k][:n.Attr.Length*n.In[k].Size()]; !p.allComputable(r.before[k]) {
+				return nil
+			}
 		}
 	}
-	return r
+	return []*recurrence{r}
 }
 
 // unroll expands all steps of a forward Scan. It returns the concatenated values of each result: those of the listed
@@ -183,9 +198,9 @@ func (e *expander) unroll(n *tensor.Node, carries []int) [][]id {
 // change traces the programs for the pivots made. It returns nil if they cannot be vectorised.
 func (p *pivoter) change(found []*recurrence) *change {
 	scales, counts := p.distinctScales()
-	roots := [][]id{p.position, scales}
+	roots, replaced := [][]id{p.position, scales}, map[*tensor.Node]*recurrence{}
 	for _, r := range found {
-		roots = slices.Concat(roots, r.results, r.before)
+		roots, replaced[r.node] = append(append(roots, r.results...), r.before...), r
 	}
 	forwardPlan, rewrittenPlan := p.vectorise(roots[:2]), p.vectorise(roots)
 	if forwardPlan == nil || rewrittenPlan == nil {
@@ -204,8 +219,8 @@ func (p *pivoter) change(found []*recurrence) *change {
 			if r, ok := p.positionSlice(n); ok && r.To > r.From {
 				return []tensor.Value{e.gather(p.position[r.From:r.To])}, true
 			}
-			if i := slices.IndexFunc(found, func(r *recurrence) bool { return r.node == n }); i >= 0 {
-				return found[i].emit(e, c, in), true
+			if r := replaced[n]; r != nil {
+				return r.emit(e, c, in), true
 			}
 			return nil, false
 		}

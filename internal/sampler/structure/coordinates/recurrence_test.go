@@ -102,6 +102,27 @@ var invertible = []struct {
 			return tensor.Stack(0, h.At(0).Add(h.At(1)), p.ar1(h.At(1), z))
 		}).Take(0, 1)
 	}},
+	{"unrolled and stacked", 1, 2, func(p parameters) tensor.Value {
+		h, all := p.mu, []any{}
+		for t := range p.z.Size() {
+			h = p.ar1(h, p.z.At(t))
+			all = append(all, h)
+		}
+		return tensor.Stack(0, all...)
+	}},
+	{"unrolled in place", 3, 2, func(p parameters) tensor.Value {
+		h := p.z.Reshape(-1, 3).Mul(p.sigma)
+		h = h.Set(h.At(0).Add(p.mu), 0)
+		for t := 1; t < h.Dim(0); t++ {
+			h = h.Set(h.At(t).Add(h.At(t-1).Mul(p.phi)), t)
+		}
+		return h
+	}},
+	{"scan in place", 3, 2, func(p parameters) tensor.Value {
+		h := p.z.Reshape(-1, 3).Mul(p.sigma)
+		tensor.For(1, h.Dim(0)-1, func(t tensor.Value) { h = h.SetRow(t, h.Row(t).Add(h.Row(t.Sub(1)).Mul(p.phi))) }, &h)
+		return h
+	}},
 	{"JAX scan", 1, 2, func(p parameters) tensor.Value { return jaxScan(p.z, false, p.ar1).Mul(p.times()) }},
 	{"JAX reverse scan", 1, 2, func(p parameters) tensor.Value { return jaxScan(p.z, true, p.ar1).Mul(p.times()) }},
 }
@@ -280,7 +301,8 @@ func TestSparsify(t *testing.T) {
 	if before, after := p.neighbours(t, p.density, 2), p.neighbours(t, rewritten, 2); before != 39 || after != 2 {
 		t.Errorf("%d neighbours in the Hessian become %d, want 39 and 2", before, after)
 	}
-	if forward, _, err := Sparsify(p.density, func(int) *tensor.Array { return nil }, p.manifest); forward != nil || err == nil {
+	noData := func(int) *tensor.Array { return nil }
+	if forward, _, err := Sparsify(p.density, noData, p.manifest); forward != nil || err == nil {
 		t.Errorf("without data: found %t, error %v; want only an error", forward != nil, err)
 	}
 
@@ -297,6 +319,21 @@ func TestSparsify(t *testing.T) {
 		if forward, _, err := Sparsify(test.density, test.data, test.manifest); (forward != nil) != test.want || err != nil {
 			t.Errorf("%s: found %t, error %v; want %t", name, forward != nil, err, test.want)
 		}
+	}
+}
+
+// The steps of an unrolled loop must share their instructions.
+func TestUnrolledLoopIsVectorised(t *testing.T) {
+	p := newProblem(t, 200, func(p parameters) tensor.Value {
+		all := []any{p.mu}
+		for t := range p.z.Size() {
+			all = append(all, p.ar1(all[t].(tensor.Value), p.z.At(t)))
+		}
+		return tensor.Stack(0, all...)
+	})
+	forward, _, err := Sparsify(p.density, p.data, p.manifest)
+	if forward == nil || len(forward.Body.Nodes) > 50 {
+		t.Errorf("want a short program, got error %v and\n%v", err, forward)
 	}
 }
 

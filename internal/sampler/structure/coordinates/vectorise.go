@@ -10,6 +10,8 @@ import (
 const (
 	// maxBatches limits the size of the traced program. Only a computation that is still sequential exceeds it.
 	maxBatches = 2048
+	// manyBatches is more than the body of a loop needs, and indicates that one was unrolled.
+	manyBatches = 128
 	// maxRuns is the number of slices up to which concatenating them is preferred to a gather.
 	maxRuns = 8
 )
@@ -32,17 +34,26 @@ type plan struct {
 	members [][]id
 	batch   map[batchKey]int32
 	address []address // of each scalar
+	// byOrigin keeps the scalars of different instructions apart, so that operands are more often slices.
+	byOrigin bool
 }
 
 const batchOfV = 1
 
 // vectorise plans the computation of roots. It returns nil if that needs too many instructions.
 func (e *expander) vectorise(roots [][]id) *plan {
-	p := &plan{expander: e, keys: make([]batchKey, batchOfV+1), members: make([][]id, batchOfV+1),
+	if p := e.plan(roots, true, manyBatches); p != nil {
+		return p
+	}
+	return e.plan(roots, false, maxBatches)
+}
+
+func (e *expander) plan(roots [][]id, byOrigin bool, limit int) *plan {
+	p := &plan{expander: e, byOrigin: byOrigin, keys: make([]batchKey, batchOfV+1), members: make([][]id, batchOfV+1),
 		batch: map[batchKey]int32{}, address: make([]address, len(e.scalars))}
 	for _, xs := range roots {
 		for _, x := range xs {
-			if p.place(x); len(p.keys) > maxBatches {
+			if p.place(x); len(p.keys) > limit {
 				return nil
 			}
 		}
@@ -60,7 +71,10 @@ func (p *plan) place(x id) int32 {
 	if x == unknown || p.address[x].vector != 0 {
 		return p.address[x].vector
 	}
-	key := batchKey{op: s.op, dtype: s.dtype, origin: s.origin}
+	key := batchKey{op: s.op, dtype: s.dtype}
+	if p.byOrigin || s.op == opOpaque {
+		key.origin = s.origin
+	}
 	for k, operand := range s.in {
 		key.in[k] = p.place(operand)
 	}
