@@ -200,12 +200,17 @@ type role struct {
 
 const severalSteps = -1
 
-// roles classifies the scalars of a recurrence. It returns nil if a state cannot be analysed.
+// roles classifies the scalars of a recurrence. It returns nil if a state cannot be analysed, or if none reads an
+// earlier one.
 func (p *pivoter) roles(states [][]id) []role {
-	roles := make([]role, len(p.scalars))
+	roles, recurrent := make([]role, len(p.scalars)), false
 	for t, row := range states {
 		step := int32(t + 1)
-		earlier := func(x id) bool { return roles[x].stateAt != 0 && roles[x].stateAt < step }
+		earlier := func(x id) bool {
+			is := roles[x].stateAt != 0 && roles[x].stateAt < step
+			recurrent = recurrent || is && p.scalars[x].op != tensor.OpConst
+			return is
+		}
 		for _, state := range row {
 			if !p.walk(state, earlier) {
 				return nil
@@ -219,6 +224,9 @@ func (p *pivoter) roles(states [][]id) []role {
 			}
 			roles[state].stateAt = cmp.Or(roles[state].stateAt, step)
 		}
+	}
+	if !recurrent {
+		return nil
 	}
 	return roles
 }

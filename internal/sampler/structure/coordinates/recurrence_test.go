@@ -176,6 +176,11 @@ func TestRefusals(t *testing.T) {
 		"moving average": func(p parameters) tensor.Value {
 			return p.z.Slice(0, 1, 12).Add(p.z.Slice(0, 0, 11).Mul(p.phi)).Cumsum(0)
 		},
+		"independent steps": func(p parameters) tensor.Value {
+			h := p.z
+			tensor.For(0, 11, func(t tensor.Value) { h = h.SetRow(t, h.Row(t).Mul(p.sigma)) }, &h)
+			return h
+		},
 		"state as scale": stepping(func(_ parameters, h, z tensor.Value) tensor.Value { return h.Add(h.Mul(z)) }),
 		"reflected":      stepping(func(_ parameters, h, z tensor.Value) tensor.Value { return h.Add(z).Abs() }),
 		"log of state":   stepping(func(_ parameters, h, z tensor.Value) tensor.Value { return h.Add(9.0).Log().Add(z) }),
