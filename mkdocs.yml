@@ -57,6 +57,7 @@ nav:
       - models/data-files.md
       - models/missing-data.md
       - models/time-series.md
+      - models/spatial.md
       - models/discrete-variables.md
       - models/gaussian-processes.md
       - models/neural-networks.md
@@ -103,6 +104,7 @@ nav:
           - reference/go/dataset.md
           - reference/go/regress.md
           - reference/go/gp.md
+          - reference/go/gmrf.md
           - reference/go/ode.md
           - reference/go/network.md
           - reference/go/rng.md

@@ -10,7 +10,7 @@ import (
 // modellingPackages are the packages that models and their programs import, besides the root package.
 var modellingPackages = []string{
 	"pkg/model", "pkg/dist", "pkg/tensor", "pkg/tensor/linalg", "pkg/tensor/special", "pkg/dataset", "pkg/regress", "pkg/gp",
-	"pkg/ode", "pkg/network", "pkg/rng",
+	"pkg/gmrf", "pkg/ode", "pkg/network", "pkg/rng",
 }
 
 const goIntroduction = `# Go API reference

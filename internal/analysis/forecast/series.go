@@ -7,13 +7,22 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/pkg/gmrf"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // The time column of a table, and the series of panel data.
 
-// TimeColumn returns the column that orders the rows in time. In order of preference that is one of dates, one that
-// increases over all rows, one that increases within each group, or fitted.RowNumber.
+// TimeColumn returns the column that orders the rows in time. In order of preference that is the one of a latent
+// series, one of dates, one that increases over all rows, one that increases within each group, or
+// fitted.RowNumber.
 func TimeColumn(t *fitted.Table) string {
+	for _, col := range t.Columns {
+		runsOver := func(s store.Site) bool { return slices.Contains(s.Dims, col.Name+gmrf.StepSuffix) }
+		if t.Info != nil && slices.ContainsFunc(t.Info.Schema.Sites, runsOver) {
+			return col.Name
+		}
+	}
 	overall, withinGroups := "", ""
 	for i := range t.Columns {
 		col := &t.Columns[i]

@@ -29,6 +29,7 @@ var below = map[string][]string{
 	"pkg/bundle":  {"pkg/dist", "pkg/dataset"},
 	"pkg/model":   {"pkg/bundle"},
 	"pkg/gp":      {"pkg/model"},
+	"pkg/gmrf":    {"pkg/model", "internal/sampler/sparse"},
 	"pkg/regress": {"pkg/model"},
 	"pkg/network": {"pkg/model"},
 	"pkg/kernels": {"pkg/bundle"},
@@ -57,11 +58,12 @@ var below = map[string][]string{
 	"internal/format/arrow":   {},
 	"internal/format/parquet": {},
 
-	"internal/frontend": {"internal/format", "internal/version/build", "pkg/gp", "pkg/ode", "pkg/regress"},
+	"internal/frontend": {"internal/format", "internal/version/build", "pkg/gmrf", "pkg/gp", "pkg/ode", "pkg/regress"},
 
 	// Workers run a model's programs without the modelling language, so they and their dependencies have their own
 	// rows.
-	"internal/sampler":           {"internal/sampler/job", "internal/sampler/engines", "internal/version", "pkg/model"},
+	"internal/sampler":           {"internal/sampler/job", "internal/sampler/engines", "internal/sampler/sparse", "internal/version", "pkg/model"},
+	"internal/sampler/sparse":    {"pkg/tensor"},
 	"internal/sampler/engines":   {"pkg/engine"},
 	"internal/sampler/compiled":  {"pkg/engine"},
 	"internal/sampler/mapreduce": {"internal/format", "internal/sampler/compiled"},
@@ -86,7 +88,7 @@ var below = map[string][]string{
 	"internal/cli/languages": {"internal/cmdstan", "internal/cli"},
 	".":                      {"internal/cli"},
 
-	"examples": {"pkg/gp", "pkg/network", "pkg/ode", ".", "bench/recipe"},
+	"examples": {"pkg/gmrf", "pkg/gp", "pkg/network", "pkg/ode", ".", "bench/recipe"},
 	"docs":     {"internal/text"}, // the pages that drey help shows
 	"cmd":      {"docs", "examples", "internal/daemon", "internal/cli/languages"},
 	"deploy":   {"deploy/manifests"},

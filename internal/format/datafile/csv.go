@@ -8,11 +8,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/text/charset"
 )
 
 // parseCSV reads a header line and rows of equal length.
 func (o Options) parseCSV(path string, data []byte) (Columns, error) {
-	data = belowTitle(newlines(decodeText(data)))
+	data = belowTitle(charset.Newlines(charset.Decode(data)))
 	how, err := o.dialectOf(path, data)
 	if err != nil {
 		return nil, err

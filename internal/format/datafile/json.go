@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/drey-sampler/drey/internal/text/charset"
 )
 
 // maxAxes limits the nesting depth of arrays.
@@ -16,7 +18,7 @@ const maxAxes = 32
 // object per line. It has its own scanner because encoding/json rejects NaN, reports no lines, and boxes every number
 // of what may be a matrix with a million rows.
 func parseJSON(path string, data []byte) (Columns, error) {
-	p := &jsonParser{path: path, begin: map[string]int{}, data: decodeText(data)}
+	p := &jsonParser{path: path, begin: map[string]int{}, data: charset.Decode(data)}
 	if p.peek() == '[' {
 		start := p.pos
 		p.pos++
@@ -34,7 +36,7 @@ func parseJSON(path string, data []byte) (Columns, error) {
 
 // parseJSONLines reads one record per line.
 func parseJSONLines(path string, data []byte) (Columns, error) {
-	return (&jsonParser{path: path, data: decodeText(data)}).records()
+	return (&jsonParser{path: path, data: charset.Decode(data)}).records()
 }
 
 type jsonParser struct {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/text/charset"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
@@ -134,7 +135,7 @@ func (o Options) parserOf(data []byte) func(path string, data []byte) (Columns, 
 	case isStata(data):
 		return parseStata
 	}
-	if text := bytes.TrimLeft(decodeText(data), " \t\r\n"); len(text) > 0 && (text[0] == '{' || text[0] == '[') {
+	if text := bytes.TrimLeft(charset.Decode(data), " \t\r\n"); len(text) > 0 && (text[0] == '{' || text[0] == '[') {
 		return parseJSON
 	}
 	return o.parseCSV

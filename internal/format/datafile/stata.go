@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+
+	"github.com/drey-sampler/drey/internal/text/charset"
 )
 
 // Stata's .dta files (help dta). Releases 113 to 115 are plain structures, and 117 to 119 wrap the same sections in
@@ -96,7 +98,7 @@ func (s *stata) texts(n, size int) []string {
 	for i := range out {
 		if s.err == nil {
 			text, _, _ := bytes.Cut(all[i*size:(i+1)*size], []byte{0})
-			out[i] = string(decodeText(text))
+			out[i] = string(charset.Decode(text))
 		}
 	}
 	return out
@@ -267,7 +269,7 @@ func (s *stata) column(k int, cell func(row int) []byte) Column {
 		default:
 			text, _, _ := bytes.Cut(b, []byte{0})
 			gone = len(text) == 0
-			c.Strings = append(c.Strings, string(decodeText(text)))
+			c.Strings = append(c.Strings, string(charset.Decode(text)))
 		}
 		if gone {
 			missing = append(missing, row)

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/drey-sampler/drey/internal/text/charset"
 )
 
 // Stata stores categories as numbers with a table of value labels, and times as numbers since 1960 in a unit that the
@@ -57,7 +59,7 @@ func (s *stata) labelSet() map[int]string {
 	for i := 0; i < n && s.err == nil; i++ {
 		if at := int(s.order.Uint32(places[4*i:])); at < len(texts) {
 			text, _, _ := bytes.Cut(texts[at:], []byte{0})
-			out[int(int32(s.order.Uint32(numbers[4*i:])))] = string(decodeText(text))
+			out[int(int32(s.order.Uint32(numbers[4*i:])))] = string(charset.Decode(text))
 		}
 	}
 	return out

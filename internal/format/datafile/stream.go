@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/drey-sampler/drey/internal/text/charset"
 )
 
 // Sizes in bytes, which tests change: the size from which a text file is streamed instead of loaded whole, and the size
@@ -70,7 +72,7 @@ func (o Options) openStream(path string, f io.ReaderAt, size int64) (*csvText, e
 // isRepresentative reports whether head suffices to infer the dialect: it is UTF-8, has no title, and contains all rows
 // that inference looks at, whatever the separator.
 func isRepresentative(head []byte) bool {
-	if len(head) == 0 || !bytes.Equal(head, belowTitle(decodeText(head))) {
+	if len(head) == 0 || !bytes.Equal(head, belowTitle(charset.Decode(head))) {
 		return false
 	}
 	for _, s := range append([]rune{' '}, separators...) {

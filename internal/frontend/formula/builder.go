@@ -19,6 +19,10 @@ type builder struct {
 	priors      []priorSpec
 	used        map[int]bool // by index into priors
 
+	graphs []adjacency
+	times  map[string]bool    // the columns that latent series run over
+	steps  map[string]float64 // of the time axes so far, by name
+
 	current      *response
 	imputed      map[*column]expr // the variables of columns whose missing values are imputed
 	descriptions []string         // the family and link of each response
@@ -53,7 +57,7 @@ func (f *Formula) build(data model.Data, float tensor.DType) (_ *builder, err er
 		program:    program{idents: map[string]bool{}, defined: map[string]expr{}}, significantDigits: f.digits,
 		centring: f.centring, priors: f.priors, used: map[int]bool{}, imputed: map[*column]expr{},
 		bambi: f.defaults == bambiPriors, unversioned: f.unversioned, events: map[string]string{},
-		references: map[string]string{},
+		references: map[string]string{}, graphs: f.graphs, times: timeColumns(responses), steps: map[string]float64{},
 	}
 	if f.unversioned {
 		b.stored = data
@@ -61,6 +65,7 @@ func (f *Formula) build(data model.Data, float tensor.DType) (_ *builder, err er
 	for _, c := range b.columns {
 		b.withField(c)
 	}
+	b.bindAreas(responses)
 	own := 0 // responses other than imputed predictors
 	for i, o := range responses {
 		if o.familySpec != nil && o.familySpec.isCall("mixture") {
@@ -167,7 +172,7 @@ func (b *builder) bound() *model.Bound {
 		out.Dropped = b.dropped
 	}
 	out.Notes, out.EmptyCells = append(out.Notes, b.emptyCells...), b.emptyCells
-	out.Notes = append(out.Notes, b.typeNotes...)
+	out.Notes = append(out.Notes, b.notes...)
 	return out
 }
 

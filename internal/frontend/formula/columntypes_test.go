@@ -83,8 +83,8 @@ func TestDeclaredCategories(t *testing.T) {
 	age.Called[11] = "99 or more"
 	data := tableWith(t, strings.Repeat("1|", 11)+"1")
 	data["x"] = age
-	if _, b := built(t, "y ~ x", data); b.column("x").levels != nil || len(b.typeNotes) != 1 {
-		t.Errorf("an age with one label: levels %q, notes %q", b.column("x").levels, b.typeNotes)
+	if _, b := built(t, "y ~ x", data); b.column("x").levels != nil || len(b.notes) != 1 {
+		t.Errorf("an age with one label: levels %q, notes %q", b.column("x").levels, b.notes)
 	}
 }
 

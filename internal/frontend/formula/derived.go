@@ -64,6 +64,11 @@ func (t *modelFrame) complete(rows model.Data) (model.Data, error) {
 			rows[c.field.Name] = selectRows(c.data, make([]int, n))
 		}
 	}
+	for _, c := range t.columns {
+		if unknown := c.unknownAreas(rows); unknown != nil {
+			return nil, fmt.Errorf("%s, and fit the model again: an area needs no rows for that", c.graph.lacks(c, unknown))
+		}
+	}
 	return rows, nil
 }
 

@@ -3,8 +3,8 @@
 // The notation is that of Wilkinson & Rogers (1973) as R implements it, with the random effects of lme4 (Bates et al.
 // 2015) and the families, addition terms and distributional parameters of brms (Bürkner 2017). A formula relates a
 // response to a linear predictor through a family and a link. The linear predictor is a sum of terms: fixed effects,
-// random intercepts and slopes, smooths and offsets. A term is a product of factors (categorical columns, coded by
-// contrasts) and covariates (numeric ones).
+// random intercepts and slopes, smooths, latent fields and offsets. A term is a product of factors (categorical
+// columns, coded by contrasts) and covariates (numeric ones).
 //
 // Compilation has four stages:
 //

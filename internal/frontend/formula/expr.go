@@ -32,7 +32,7 @@ type scope struct {
 	column    func(*column) any
 }
 
-// literal is a constant: an int, a float64, a string, a []float64 or nil.
+// literal is a constant: an int, a float64, a string, a []float64 or nil. It may also be a package-level variable.
 type literal struct {
 	source string
 	value  any

@@ -16,6 +16,7 @@ type Formula struct {
 	families   []*node // one for all responses, or one for each
 	priors     []priorSpec
 	orders     []levelOrder
+	graphs     []adjacency
 	centring   string            // the parameterisation of random effects: "centred", "noncentred" or "" (automatic)
 	defaults   string            // the rule for default priors; "" if the text names none
 	digits     significantDigits // of default priors
@@ -53,10 +54,14 @@ type levelOrder struct {
 const priorDigits = 4
 
 // Read parses a formula. Further statements follow on their own lines or after a semicolon: "sigma ~ x", "family
-// poisson", "prior price ~ Normal(0, 1)", "prior bambi", "levels taste = bad|fair|good".
-func Read(text string) (_ *Formula, err error) {
+// poisson", "prior price ~ Normal(0, 1)", "prior bambi", "levels taste = bad|fair|good". It reads the adjacency files
+// of car(), relative to the working directory.
+func Read(text string) (*Formula, error) { return read(text, false) }
+
+func read(text string, stored bool) (_ *Formula, err error) {
 	f := &Formula{Text: strings.TrimSpace(text), digits: priorDigits}
 	defer f.recovered(&err)
+	f.cutGraphs()
 	all := []rune(f.Text)
 	for at := 0; at < len(all); {
 		end := endOf(all, at)
@@ -66,12 +71,15 @@ func Read(text string) (_ *Formula, err error) {
 	if len(f.statements) == 0 {
 		fail(-1, "a formula has a ~ between the response and its predictors: y ~ x")
 	}
+	for _, s := range f.statements {
+		f.loadGraphs(s.right, stored)
+	}
 	return f, nil
 }
 
-// ReadStored parses the formula of a stored run.
+// ReadStored parses the formula of a stored run. It reads no files.
 func ReadStored(text string) (*Formula, error) {
-	f, err := Read(text)
+	f, err := read(text, true)
 	if err == nil && f.defaults == "" {
 		f.defaults, f.unversioned = bambiPriors, true
 	}
@@ -79,12 +87,16 @@ func ReadStored(text string) (*Formula, error) {
 }
 
 // Stored returns the text to store with a run. It names the rule for default priors, so that the run keeps its priors
-// if the default changes.
+// if the default changes, and includes the graphs.
 func (f *Formula) Stored() string {
+	text := f.Text
 	if f.defaults == "" {
-		return f.Text + "\nprior " + autoscaledPriors
+		text += "\nprior " + autoscaledPriors
 	}
-	return f.Text
+	for _, g := range f.graphs {
+		text += "\n" + g.line()
+	}
+	return text
 }
 
 // Unversioned reports whether the formula comes from a stored run that uses Bambi's priors implicitly.
@@ -220,7 +232,8 @@ func (f *Formula) recovered(err *error) {
 func (f *Formula) TargetAccept() float64 {
 	var narrows func(n *node) bool
 	narrows = func(n *node) bool {
-		return n.op == "|" || n.op == "||" || n.isCall("s", "t2", "gp", "me") || slices.ContainsFunc(n.args, narrows)
+		return n.op == "|" || n.op == "||" || n.isCall("s", "t2", "gp", "me") || n.isCall(fieldCalls...) ||
+			slices.ContainsFunc(n.args, narrows)
 	}
 	if slices.ContainsFunc(f.statements, func(s statement) bool { return narrows(s.right) }) {
 		return settings.FunnelTargetAccept

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/gmrf"
 	"github.com/drey-sampler/drey/pkg/gp"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/regress"
@@ -74,6 +75,12 @@ func newLibrary() map[string]any {
 		"regress.ConditionalDirichletMultinomial": regress.ConditionalDirichletMultinomial,
 		"regress.ExtendedBeta":                    regress.ExtendedBeta, "regress.Mixture": regress.Mixture,
 		"regress.OrderedIntercepts": regress.OrderedIntercepts, "regress.Panel": regress.Panel,
+
+		"gmrf.Areas": gmrf.Areas, "gmrf.Levels": gmrf.Levels, "gmrf.Times": gmrf.Times, "gmrf.Periods": gmrf.Periods,
+		"gmrf.BYM2": gmrf.BYM2, "gmrf.ICAR": gmrf.ICAR, "gmrf.CAR": gmrf.CAR, "gmrf.IID": gmrf.IID,
+		"gmrf.RW1": gmrf.RW1, "gmrf.RW2": gmrf.RW2, "gmrf.AR1": gmrf.AR1, "gmrf.Effect": gmrf.Effect,
+		"gmrf.Axis.Dated": gmrf.Axis.Dated, "gmrf.Structure.WithTrend": gmrf.Structure.WithTrend,
+		"gmrf.Structure.SumToZero": gmrf.Structure.SumToZero, "gmrf.Structure.Anchored": gmrf.Structure.Anchored,
 
 		"gp.HilbertSpace": gp.HilbertSpace, "gp.SquaredExponential": gp.SquaredExponential, "gp.Within": gp.Within,
 

@@ -28,6 +28,7 @@ type column struct {
 	needed  bool          // new data must have it for predictions
 	ordered bool          // the user gave the order of its levels
 	trials  string        // the expression for the trials, if it contains both this column and the response
+	graph   adjacency     // whose areas are its levels, if it is the column of a car()
 
 	levels  []string  // nil for a numeric column
 	numbers []float64 // as the model sees them; level indices for a factor
@@ -50,10 +51,10 @@ func (c *column) rowName(i int) string {
 
 // modelFrame holds the columns that a formula uses, like R's model.frame.
 type modelFrame struct {
-	typeNotes []string // on columns whose type was guessed
-	columns   []*column
-	rows      int
-	omitted   string // describes the dropped rows; "" if there are none
+	notes   []string // on how columns were read, such as a type that was guessed
+	columns []*column
+	rows    int
+	omitted string // describes the dropped rows; "" if there are none
 	// stored holds the data of an unversioned run, and is otherwise nil. It includes the run's derived factors, whose
 	// levels would now be sorted differently.
 	stored  model.Data
@@ -89,7 +90,7 @@ func readModelFrame(all columnUses, data model.Data, float tensor.DType) *modelF
 			c.data.Spelled = sync.OnceValues(c.data.Spelled)
 		}
 		if note := typeNote(u, c); note != "" {
-			t.typeNotes = append(t.typeNotes, note)
+			t.notes = append(t.notes, note)
 		}
 		t.columns = append(t.columns, c)
 	}

@@ -155,8 +155,8 @@ func (e *codedTerm) describe() string {
 	}[c.contrast]
 }
 
-// completePredictor declares the smooths and random effects of a linear predictor, adds its offsets, and returns the
-// sum of all its terms.
+// completePredictor declares the smooths, latent fields and random effects of a linear predictor, adds its offsets, and
+// returns the sum of all its terms.
 func (b *builder) completePredictor(p *linearPredictor) expr {
 	for _, n := range p.smooths {
 		if n.isCall("gp") {
@@ -166,6 +166,9 @@ func (b *builder) completePredictor(p *linearPredictor) expr {
 			b.comment("%s: a penalised spline, whose smoothness is estimated from the data.", n)
 			b.declarePenalisedPart(p, n)
 		}
+	}
+	for _, factors := range p.fields {
+		b.declareField(p, factors)
 	}
 	for _, g := range p.random {
 		b.declareRandomEffects(p, g)

@@ -268,6 +268,8 @@ func truncateToSupport(prior expr, n *node, takes support) expr {
 		return call("dist.Truncated", prior, 1, nil)
 	case takes == proportion && (reaches(-beside) || reaches(1+beside)):
 		return call("dist.Truncated", prior, 0, 1)
+	case takes == correlation && (reaches(-1-beside) || reaches(1+beside)):
+		return call("dist.Truncated", prior, -1, 1)
 	}
 	return prior
 }

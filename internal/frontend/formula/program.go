@@ -13,6 +13,7 @@ type program struct {
 	body    []stmt
 	idents  map[string]bool // the Go identifiers in use
 	defined map[string]expr // variables of common subexpressions, by their source
+	globals []string        // the declarations of package-level variables that the body uses, as Go source
 }
 
 // stmt is one line of a program. Without a value it is a comment or a blank line.
@@ -104,7 +105,7 @@ func oneLine(text string) string {
 }
 
 // reserved lists the identifiers of the generated file and Go's keywords.
-const reserved = "c d dist drey gp model regress tensor nil float64 main Model Rows " +
+const reserved = "c d dist drey gmrf gp model regress tensor nil float64 main Model Rows " +
 	"break case chan const continue default defer else fallthrough for func go goto if import interface map " +
 	"package range return select struct switch type var"
 

@@ -130,7 +130,8 @@ func (b *builder) checkFamilyTerms(o *response) {
 			(p != o.mean || f.name() != "gaussian" || len(o.additions) > 0 || o.distParams["sigma"] != nil ||
 				o.multivariate || o.number != "") {
 			fail(p.autoregression.at,
-				"ar() models the residuals of a single gaussian response without addition terms or a formula for sigma")
+				"ar() models the residuals of a single gaussian response without addition terms or a formula for sigma: "+
+					"ar1() is a latent series for any model")
 		}
 	}
 	allowed := map[string]bool{

@@ -71,6 +71,9 @@ func (f *Formula) Source(data model.Data, file string, table bool) (Source, erro
 	fmt.Fprintf(&w, ")\n\n// Rows holds the data, with one field per column.\ntype Rows struct {\n%s}\n\n", fields)
 	fmt.Fprintf(&w, "// Model declares the parameters and their priors, builds the linear predictor and observes the response.\nfunc Model(c *model.Context, d Rows) {\n%s\n}\n\n", body)
 	fmt.Fprintf(&w, "func main() { drey.Main(Model, drey.Name(%q), drey.DataFile(%q)%s) }\n", f.Name(), out.File, options)
+	for _, declaration := range b.globals {
+		w.WriteString("\n" + declaration)
+	}
 	out.Main = []byte(w.String())
 	return out, nil
 }
@@ -78,7 +81,7 @@ func (f *Formula) Source(data model.Data, file string, table bool) (Source, erro
 // packages returns the names of the drey packages that the generated program imports.
 func (b *builder) packages() []string {
 	numbers := slices.ContainsFunc(b.columns, func(c *column) bool { return c.field.Kind == dataset.Numbers })
-	return slices.DeleteFunc([]string{"dist", "gp", "model", "regress", "tensor"}, func(name string) bool {
+	return slices.DeleteFunc([]string{"dist", "gmrf", "gp", "model", "regress", "tensor"}, func(name string) bool {
 		return name != "model" && !(name == "tensor" && numbers) &&
 			!slices.ContainsFunc(b.body, func(s stmt) bool { return usesPackage(s.value, name) })
 	})

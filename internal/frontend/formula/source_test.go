@@ -26,7 +26,10 @@ func TestSource(t *testing.T) {
 	for _, c := range features {
 		all = append(all, c.formula)
 	}
-	data := few()
+	for _, c := range fieldFormulas {
+		all = append(all, c[0]+withGraph)
+	}
+	data := fewWithTimes()
 	data["type"], data["d"], data["1st"] = data["x"], data["price"], []string{"\"\n", "\\", "*/", "*/"}
 	var program, want strings.Builder
 	program.WriteString(preamble)
@@ -45,13 +48,14 @@ func TestSource(t *testing.T) {
 		}
 		fmt.Fprintln(&want, i, digest(t, m))
 		head, own, _ := strings.Cut(string(source.Main), "// Rows holds")
-		own, _, _ = strings.Cut(own, "func main()")
-		for _, name := range []string{"dist", "gp", "regress", "tensor"} {
+		own = regexp.MustCompile(`func main.*`).ReplaceAllString(own, "")
+		for _, name := range []string{"dist", "gmrf", "gp", "regress", "tensor"} {
 			if uses := regexp.MustCompile(`\b` + name + `\.[A-Z]`).MatchString(own); uses != strings.Contains(head, "pkg/"+name) {
 				t.Errorf("%s: the import of %s is wrong in\n%s", text, name, source.Main)
 			}
 		}
-		own = strings.NewReplacer("type Rows", fmt.Sprint("type Rows", i), "d Rows", fmt.Sprint("d Rows", i), "func Model", fmt.Sprint("func Model", i)).Replace(own)
+		own = strings.NewReplacer("type Rows", fmt.Sprint("type Rows", i), "d Rows", fmt.Sprint("d Rows", i), "func Model", fmt.Sprint("func Model", i),
+			"threeGraph", fmt.Sprint("threeGraph", i)).Replace(own)
 		fmt.Fprintf(&program, "//%s\nfunc init() { show(%d, Model%[2]d, model.Data{%s}) }\n", own, i, literals(m.Columns))
 	}
 	path := filepath.Join(t.TempDir(), "main.go")
@@ -84,6 +88,7 @@ import (
 
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/gmrf"
 	"github.com/drey-sampler/drey/pkg/gp"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/regress"

@@ -180,7 +180,7 @@ func (o *response) predictors() []*linearPredictor {
 	return all
 }
 
-// factors returns the variables of all terms, except the grouping factors.
+// factors returns the variables of all terms, except those of grouping factors and latent fields.
 func (s *rightSide) factors() []*node {
 	all := slices.Concat(slices.Concat(s.fixed...), s.offsets, s.smooths)
 	for _, g := range s.random {

@@ -12,6 +12,7 @@ const (
 	proportion    support = "between 0 and 1"
 	rightOpenUnit support = "in [0, 1)"
 	closedUnit    support = "in [0, 1]"
+	correlation   support = "between -1 and 1"
 	aboveOne      support = "above 1"
 	counts        support = "a non-negative integer"
 	binary        support = "0 or 1"
@@ -33,6 +34,8 @@ func (s support) contains(x float64) bool {
 		return x >= 0 && x < 1
 	case closedUnit:
 		return x >= 0 && x <= 1
+	case correlation:
+		return x > -1 && x < 1
 	case aboveOne:
 		return x > 1
 	case counts:

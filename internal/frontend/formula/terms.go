@@ -77,6 +77,7 @@ type rightSide struct {
 	offsets        []*node
 	smooths        []*node // s(), t2() and gp()
 	autoregression *node   // ar()
+	fields         [][]fieldFactor
 }
 
 // parseTerms expands the right side of a formula. The intercept is included unless it is removed.
@@ -84,6 +85,12 @@ func parseTerms(n *node) rightSide {
 	s := rightSide{fixed: termList{nil}}
 	s.add(n, true)
 	slices.SortStableFunc(s.fixed, func(a, b term) int { return len(a) - len(b) })
+	for _, t := range s.fixed {
+		if isField(t) {
+			s.fields = append(s.fields, parseField(t))
+		}
+	}
+	s.fixed = slices.DeleteFunc(s.fixed, isField)
 	return s
 }
 
@@ -127,7 +134,8 @@ func (s *rightSide) add(n *node, plus bool) {
 // addRandomEffect adds (terms | group). The nested grouping a/b stands for a and a:b.
 func (s *rightSide) addRandomEffect(n *node) {
 	inner := parseTerms(n.args[0])
-	if len(inner.random) > 0 || len(inner.offsets) > 0 || len(inner.smooths) > 0 || inner.autoregression != nil {
+	if len(inner.random) > 0 || len(inner.offsets) > 0 || len(inner.smooths) > 0 || inner.autoregression != nil ||
+		inner.fields != nil {
 		fail(n.at, "only ordinary terms are allowed before |")
 	}
 	if len(inner.fixed) == 0 {

@@ -70,6 +70,7 @@ func usesOf(responses []*response, r interpretation) (all columnUses) {
 			}
 		}
 	}
+	all.fields(responses)
 	for _, o := range responses {
 		var own columnUses
 		own.find(o.node, o)
@@ -135,6 +136,8 @@ func (all *columnUses) find(n *node, o *response) {
 			}
 			all.groups(by[0], o)
 		}
+	case n.isCall(fieldCalls...):
+		fail(n.at, "%s() must be a term of its own", n.name)
 	case n.isCall("cens"):
 		a := n.arguments(1, "x", "y2")
 		if all.find(a["x"], o); a["y2"] != nil && a["y2"].op == "column" {

@@ -1,4 +1,5 @@
-package datafile
+// Package charset converts text files to UTF-8 with Unix line endings.
+package charset
 
 import (
 	"bytes"
@@ -7,9 +8,9 @@ import (
 	"unicode/utf8"
 )
 
-// decodeText converts a text file to UTF-8 without a byte order mark. It also accepts UTF-16, which is Excel's "Unicode
+// Decode converts a text file to UTF-8 without a byte order mark. It also accepts UTF-16, which is Excel's "Unicode
 // text", and Windows-1252, which includes Latin-1.
-func decodeText(data []byte) []byte {
+func Decode(data []byte) []byte {
 	switch {
 	case bytes.HasPrefix(data, []byte("\ufeff")):
 		return data[len("\ufeff"):]
@@ -51,8 +52,8 @@ func fromUTF16(data []byte, order binary.ByteOrder) []byte {
 	return out
 }
 
-// newlines converts the bare \r line endings of classic Mac OS to newlines.
-func newlines(data []byte) []byte {
+// Newlines converts the bare \r line endings of classic Mac OS to newlines.
+func Newlines(data []byte) []byte {
 	if bytes.IndexByte(data, '\n') >= 0 || bytes.IndexByte(data, '\r') < 0 {
 		return data
 	}

@@ -1,0 +1,14 @@
+package sparse
+
+import "math"
+
+// AnalyseComplete returns the layout of the complete factor of a matrix whose entries are known, so it has no probes.
+// It returns nil if the factor would have more than 2³⁰ entries.
+func AnalyseComplete(g Graph) *Layout {
+	const limit = math.MaxInt32 / 2
+	order, ok := eliminationOrder(g, limit)
+	if !ok {
+		return nil
+	}
+	return newLayout(g, g, order, limit)
+}
