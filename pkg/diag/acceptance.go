@@ -3,6 +3,7 @@ package diag
 import (
 	"math"
 	"slices"
+	"sort"
 )
 
 // TailAcceptance is the mean acceptance rate of a Metropolis-adjusted sampler in one tail of a parameter.
@@ -26,32 +27,57 @@ const (
 // WorstTailAcceptance returns the tail of draws with the lower acceptance rate. Both arguments are [chain][draw].
 // The result is zero for fewer than 400 draws, for a constant, and if a draw is NaN.
 func WorstTailAcceptance(draws, acceptance [][]float64) TailAcceptance {
-	sorted := slices.Concat(draws...)
-	slices.Sort(sorted)
-	n := len(sorted)
-	if n < 10*minTailDraws || !(sorted[0] < sorted[n-1]) { // NaN sorts first
+	var rates []float64 // the chains may differ in length, so they become one
+	for c, chain := range draws {
+		rates = append(rates, acceptance[c][:len(chain)]...)
+	}
+	return newPool([][]float64{slices.Concat(draws...)}).worstTailAcceptance([][]float64{rates})
+}
+
+// WorstTailAcceptance is like the function WorstTailAcceptance, for the most recently summarised draws.
+func (w *Workspace) WorstTailAcceptance(acceptance [][]float64) TailAcceptance {
+	return w.pool.worstTailAcceptance(acceptance)
+}
+
+func (p *pool) worstTailAcceptance(acceptance [][]float64) TailAcceptance {
+	n := len(p.flat)
+	if n < 10*minTailDraws || p.hasNaN {
+		return TailAcceptance{}
+	}
+	if p.rank(); p.sorted[0] == p.sorted[n-1] {
 		return TailAcceptance{}
 	}
 	size := max(minTailDraws, int(acceptanceTail*float64(n)))
-	low, high := sorted[size-1], sorted[n-size]
-	rate := func(within func(x float64) bool) float64 {
-		sum, count := 0.0, 0.0
-		for c, chain := range draws {
-			for d, x := range chain {
-				if a := acceptance[c][d]; within(x) && !math.IsNaN(a) {
-					sum, count = sum+a, count+1
-				}
-			}
+	low, high := p.sorted[size-1], p.sorted[n-size]
+	rate := func(tail []int32) float64 {
+		p.values = p.values[:0]
+		for _, at := range tail {
+			p.values = append(p.values, acceptance[int(at)/p.draws][int(at)%p.draws])
 		}
-		return sum / count
+		return meanOfNumbers([][]float64{p.values}, len(tail))
 	}
-	worst := TailAcceptance{
-		Bound: low, Rate: rate(func(x float64) bool { return x <= low }), Overall: rate(func(float64) bool { return true }),
-	}
-	if upper := rate(func(x float64) bool { return x >= high }); upper < worst.Rate {
+	worst := TailAcceptance{Bound: low, Rate: rate(p.order[:countAtMost(p.sorted, low)]), Overall: meanOfNumbers(acceptance, p.draws)}
+	if upper := rate(p.order[sort.SearchFloat64s(p.sorted, high):]); upper < worst.Rate {
 		worst.Upper, worst.Bound, worst.Rate = true, high, upper
 	}
 	return worst
+}
+
+// meanOfNumbers returns the mean of the first n elements of all rows, ignoring NaNs.
+func meanOfNumbers(rows [][]float64, n int) float64 {
+	sum, count := 0.0, 0
+	for _, row := range rows {
+		if s := shiftedSum(row[:n], 0); !math.IsNaN(s) {
+			sum, count = sum+s, count+n
+			continue
+		}
+		for _, x := range row[:n] {
+			if !math.IsNaN(x) {
+				sum, count = sum+x, count+1
+			}
+		}
+	}
+	return sum / float64(count)
 }
 
 // Collapsed reports whether the rate in the tail is less than half the overall one. In the tails of regressions and

@@ -35,3 +35,15 @@ func TestWorstTailAcceptance(t *testing.T) {
 		}
 	}
 }
+
+// TestTailAcceptanceInWorkspace: the draws of several chains are matched with their own rates.
+func TestTailAcceptanceInWorkspace(t *testing.T) {
+	draws, rates := ar1Chains(1, 4, 250, 0.5), ar1Chains(2, 4, 250, 0)
+	rates[2][7] = math.NaN()
+	var w diag.Workspace
+	w.Summarise(draws, 0.9)
+	got, want := w.WorstTailAcceptance(rates), diag.WorstTailAcceptance(draws, rates)
+	if got.Upper != want.Upper || got.Bound != want.Bound || got.Rate != want.Rate || !(math.Abs(got.Overall-want.Overall) < 1e-12) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}

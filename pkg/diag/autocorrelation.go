@@ -38,7 +38,7 @@ func Autocorrelation(chain []float64) []float64 {
 }
 
 const (
-	productLags = 4  // lags that products computes in one pass
+	productLags = 4  // lags that multiply adds
 	mostDirect  = 48 // up to this lag, direct products are cheaper than an FFT
 	lagGrowth   = 8  // an FFT computes this multiple of the lags already known
 	reachMargin = 4  // an FFT computes this multiple of the lags that reach predicts
@@ -53,8 +53,11 @@ type correlogram struct {
 	draws   int
 	means   []float64   // of the rows
 	memory  []float64   // backing array of centred
-	centred [][]float64 // the rows minus their means
+	centred [][]float64 // the rows minus their means, each followed by widestProducts zeros
 	lags    []float64   // autocovariances computed so far, from lag 0
+
+	ahead                [widestProducts]float64 // sums of products, from the last pass of multiply
+	aheadFirst, aheadEnd int                     // the range of their lags
 
 	transforms  [bits.UintSize]*transform // cached FFT plans, indexed by the bit length of their size
 	power       []complex128
@@ -63,21 +66,19 @@ type correlogram struct {
 
 // load resets g to a copy of rows. It returns false if they contain a NaN or an infinity.
 func (g *correlogram) load(rows [][]float64) bool {
-	g.draws = len(rows[0])
-	if n := len(rows) * g.draws; cap(g.memory) < n {
-		g.memory = make([]float64, n)
-	}
+	g.draws, g.aheadEnd = len(rows[0]), 0
+	stride := g.draws + widestProducts
+	g.memory = sized(g.memory, len(rows)*stride)
 	g.means, g.centred, g.lags = g.means[:0], g.centred[:0], g.lags[:0]
 	for i, row := range rows {
 		m := quickMean(row)
 		if math.IsNaN(m) || math.IsInf(m, 0) {
 			return false
 		}
-		to := g.memory[:cap(g.memory)][i*g.draws : (i+1)*g.draws]
-		for k, v := range row {
-			to[k] = v - m
-		}
-		g.means, g.centred = append(g.means, m), append(g.centred, to)
+		to := g.memory[i*stride : (i+1)*stride]
+		subtract(to, row, m)
+		clear(to[g.draws:])
+		g.means, g.centred = append(g.means, m), append(g.centred, to[:g.draws])
 	}
 	return true
 }
@@ -89,36 +90,6 @@ func quickMean(x []float64) float64 {
 		return m
 	}
 	return m + shiftedSum(x, m)/float64(len(x))
-}
-
-// shiftedSum returns Σ(x − m).
-func shiftedSum(x []float64, m float64) float64 {
-	var a, b, c, d float64
-	for ; len(x) >= 4; x = x[4:] {
-		a += x[0] - m
-		b += x[1] - m
-		c += x[2] - m
-		d += x[3] - m
-	}
-	for _, v := range x {
-		a += v - m
-	}
-	return (a + b) + (c + d)
-}
-
-// squaredDistances returns Σ(x − m)², with four accumulators like quickMean.
-func squaredDistances(x []float64, m float64) float64 {
-	var a, b, c, d float64
-	for ; len(x) >= 4; x = x[4:] {
-		a += float64((x[0] - m) * (x[0] - m))
-		b += float64((x[1] - m) * (x[1] - m))
-		c += float64((x[2] - m) * (x[2] - m))
-		d += float64((x[3] - m) * (x[3] - m))
-	}
-	for _, v := range x {
-		a += float64((v - m) * (v - m))
-	}
-	return (a + b) + (c + d)
 }
 
 // rhat returns the R-hat of the rows that were loaded: see potentialScaleReduction.
@@ -161,42 +132,24 @@ func reach(lag int, half, whole float64) int {
 	return lag + int(min(float64(lag-lag/2)*math.Log(noise/whole)/math.Log(whole/half), math.MaxInt32/2))
 }
 
-// multiply computes the next productLags lags directly.
+// multiply adds the next productLags lags, computed directly. It may compute more, but releases them at the same pace,
+// so that the choice between products and an FFT does not depend on the CPU.
 func (g *correlogram) multiply() {
 	first := len(g.lags)
-	var sums [productLags]float64
-	for _, row := range g.centred {
-		s := products(row, first)
-		for k := range sums {
-			sums[k] += s[k]
+	if first >= g.aheadEnd {
+		var sums [widestProducts]float64
+		clear(g.ahead[:])
+		for _, row := range g.centred {
+			n := products(&sums, row, first)
+			for k, s := range sums[:n] {
+				g.ahead[k] += s
+			}
+			g.aheadFirst, g.aheadEnd = first, first+n
 		}
 	}
-	for k := range min(productLags, g.draws-first) {
-		g.lags = append(g.lags, sums[k]/(float64(g.draws)*float64(len(g.centred))))
+	for _, sum := range g.ahead[first-g.aheadFirst:][:min(productLags, g.draws-first, g.aheadEnd-first)] {
+		g.lags = append(g.lags, sum/(float64(g.draws)*float64(len(g.centred))))
 	}
-}
-
-// products returns Σ x(t)·x(t+k) for productLags consecutive lags k, starting at lag. The conversions prevent fused
-// multiply-add.
-func products(x []float64, lag int) (sums [productLags]float64) {
-	var a, b, c, d float64
-	if end := len(x) - lag - (productLags - 1); end > 0 {
-		y := x[lag:]
-		for i, v := range x[:end] {
-			w := y[i : i+productLags]
-			a += float64(v * w[0])
-			b += float64(v * w[1])
-			c += float64(v * w[2])
-			d += float64(v * w[3])
-		}
-	}
-	sums = [productLags]float64{a, b, c, d}
-	for k := range sums { // the last products of all lags but the largest
-		for i := max(0, len(x)-lag-(productLags-1)); i+lag+k < len(x); i++ {
-			sums[k] += float64(x[i] * x[i+lag+k])
-		}
-	}
-	return sums
 }
 
 // transform computes at least the given number of lags (at most all) by FFTs of blocks of that length: Rader (1970),

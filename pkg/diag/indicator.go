@@ -33,22 +33,12 @@ func (b *indicator) within(rows [][]float64, low, high float64) {
 		row := b.memory[i*words : (i+1)*words]
 		ones := 0
 		for k := range row {
-			word, some := uint64(0), x[min(64*k, len(x)):min(64*(k+1), len(x))]
-			for j := len(some) - 1; j >= 0; j-- {
-				word += word + oneIf(some[j] <= high)&^oneIf(some[j] < low)
-			}
+			word := maskWithin(x[min(64*k, len(x)):min(64*(k+1), len(x))], low, high)
 			row[k] = word
 			ones += bits.OnesCount64(word)
 		}
 		b.rows, b.ones = append(b.rows, row), append(b.ones, ones)
 	}
-}
-
-func oneIf(holds bool) uint64 {
-	if holds {
-		return 1
-	}
-	return 0
 }
 
 // autocovariance returns the autocovariance at lag, averaged over the rows, each about its own mean, with divisor
@@ -76,7 +66,7 @@ func (b *indicator) autocovariance(lag int) float64 {
 	return sum / (float64(b.draws) * float64(len(b.rows)))
 }
 
-func at(row []uint64, draw int) int { return int(row[draw/64] >> (draw % 64) & 1) }
+func at(row []uint64, draw int) int { return int(row[draw>>6] >> (draw & 63) & 1) }
 
 // means returns each row's fraction of ones, reusing dst.
 func (b *indicator) means(dst []float64) []float64 {

@@ -73,7 +73,7 @@ func (p *pool) chainQuantiles(low, high float64) (lows, highs []float64) {
 	lowAt, lowWeight := quantilePlace(p.draws, low)
 	highAt, highWeight := quantilePlace(p.draws, high)
 	for i, at := range p.order {
-		c, value := int(at)/p.draws, p.sorted[i]
+		c, value := uint32(at)/uint32(p.draws), p.sorted[i]
 		if seen[c] == lowAt {
 			lows[c] = between(before[c], value, lowWeight)
 		}

@@ -3,6 +3,7 @@ package diag
 import (
 	"math"
 	"slices"
+	"sort"
 )
 
 // Place locates a subset of a parameter's draws, such as the starts of divergent trajectories, within all its draws.
@@ -38,27 +39,60 @@ func PlaceAmong(some []float64, all [][]float64) Place {
 			}
 		}
 	}
-	p := Place{Median: math.NaN()}
-	if total == 0 || len(some) == 0 {
-		return p
+	if total == 0 {
+		return placeOf(nil)
 	}
-	p.Count = len(some)
 	shares := make([]float64, 0, len(some)) // ascending, like some
 	below := 0
 	for i, x := range at {
 		below += between[i]
-		share := (float64(below) + float64(equal[i])/2) / float64(total)
-		for ; len(shares) < len(some) && some[len(shares)] == x; shares = append(shares, share) {
-			switch {
-			case share < placeTail:
-				p.Low++
-			case share > 1-placeTail:
-				p.High++
-			}
+		for len(shares) < len(some) && some[len(shares)] == x {
+			shares = append(shares, fractionalRank(below, equal[i], total))
 		}
 		below += equal[i]
 	}
-	p.Median = quantileOfSorted(shares, 0.5)
+	return placeOf(shares)
+}
+
+// PlaceAmong is like the function PlaceAmong, within the most recently summarised draws. It takes O(log N) time for each
+// of some.
+func (w *Workspace) PlaceAmong(some []float64) Place {
+	p := &w.pool
+	p.sortValues()
+	all := p.sorted[:countAtMost(p.sorted, math.Inf(1))] // without NaNs
+	p.values = p.values[:0]
+	for _, x := range some {
+		if math.IsNaN(x) || len(all) == 0 {
+			continue
+		}
+		below := sort.SearchFloat64s(all, x)
+		p.values = append(p.values, fractionalRank(below, countAtMost(all[below:], x), len(all)))
+	}
+	slices.Sort(p.values)
+	return placeOf(p.values)
+}
+
+// countAtMost returns how many elements of ascending x, with NaNs last, are at most bound.
+func countAtMost(x []float64, bound float64) int {
+	return sort.Search(len(x), func(i int) bool { return !(x[i] <= bound) })
+}
+
+// fractionalRank returns the share of all draws that are below a value, with those equal to it counting half.
+func fractionalRank(below, equal, all int) float64 {
+	return (float64(below) + float64(equal)/2) / float64(all)
+}
+
+// placeOf returns the Place of a subset from its ascending fractional ranks.
+func placeOf(shares []float64) Place {
+	p := Place{Count: len(shares), Median: quantileOfSorted(shares, 0.5)}
+	for _, share := range shares {
+		switch {
+		case share < placeTail:
+			p.Low++
+		case share > 1-placeTail:
+			p.High++
+		}
+	}
 	return p
 }
 

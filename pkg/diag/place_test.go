@@ -72,3 +72,17 @@ func TestGathered(t *testing.T) {
 		t.Error("few draws")
 	}
 }
+
+// TestPlaceInWorkspace compares the search in sorted draws with the count over unsorted ones.
+func TestPlaceInWorkspace(t *testing.T) {
+	draws := ar1Chains(7, 3, 200, 0.5)
+	draws[0][3], draws[2][9] = draws[1][5], math.Inf(1)
+	var w diag.Workspace
+	for range 2 {
+		w.Summarise(draws, 0.9)
+		if got, want := w.PlaceAmong(draws[1][:40]), diag.PlaceAmong(draws[1][:40], draws); got != want {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+		draws[1][0] = math.NaN()
+	}
+}

@@ -27,8 +27,9 @@ type pool struct {
 	distances   []float64 // buffer for foldedScores
 	merged      []int32
 	bits        indicator
-	means       []float64 // row means of bits
-	bins        []uint16  // buffer for leastRHat
+	means       []float64   // row means of bits
+	split       [][]float64 // buffer for halves
+	bins        []uint16    // buffer for leastRHat
 }
 
 func newPool(draws [][]float64) *pool {
@@ -44,8 +45,13 @@ func (p *pool) load(draws [][]float64) {
 	for _, chain := range draws {
 		p.flat = append(p.flat, chain...)
 	}
-	p.hasNaN = slices.ContainsFunc(p.flat, math.IsNaN)
-	p.measured, p.unit = p.flat, unitOf([][]float64{p.flat})
+	least, most, hasNaN := extent(p.flat)
+	p.hasNaN, p.measured = hasNaN, p.flat
+	if largest := max(-least, most); !hasNaN && !math.IsInf(largest, 0) {
+		p.unit = unitFor(largest)
+	} else {
+		p.unit = unitOf([][]float64{p.flat})
+	}
 	if p.unit != 1 {
 		p.scaled = sized(p.scaled, len(p.flat))
 		for i, v := range p.flat {
@@ -85,11 +91,8 @@ func (p *pool) rank() {
 	if len(p.order) > 0 {
 		return
 	}
-	p.order = p.radix.order(p.order, p.flat)
-	p.sorted = sized(p.sorted, len(p.flat))
-	for i, at := range p.order {
-		p.sorted[i] = p.flat[at]
-	}
+	p.order, p.sorted = sized(p.order, len(p.flat)), sized(p.sorted, len(p.flat))
+	p.radix.sort(p.order, p.sorted, p.flat)
 }
 
 // rows returns x, laid out as flat is, as one row a chain. The rows are views of x.
@@ -102,14 +105,15 @@ func (p *pool) rows(x []float64) [][]float64 {
 }
 
 // halves splits x, laid out like flat, into two rows per chain. The middle draw of an odd-length chain is dropped. The
-// rows are views of x.
+// rows are views of x, and the next call overwrites the list.
 func (p *pool) halves(x []float64) [][]float64 {
 	half := p.draws / 2
-	rows := make([][]float64, 0, 2*p.chains)
-	for _, row := range p.rows(x) {
-		rows = append(rows, row[:half], row[p.draws-half:])
+	p.split = p.split[:0]
+	for c := range p.chains {
+		row := x[c*p.draws : (c+1)*p.draws]
+		p.split = append(p.split, row[:half], row[p.draws-half:])
 	}
-	return rows
+	return p.split
 }
 
 // inHalves returns sorted and order without the draws that halves leaves out. rank has been called.

@@ -39,7 +39,9 @@ func TestSortedOrder(t *testing.T) {
 				}
 				return 0
 			})
-			if got := new(radix).order(nil, values); !slices.Equal(got, want) {
+			got, sorted := make([]int32, n), make([]float64, n)
+			new(radix).sort(got, sorted, values)
+			if !slices.Equal(got, want) || !slices.Equal(sorted, slices.Sorted(slices.Values(values))) {
 				t.Fatalf("%d numbers like %v are out of order", n, values[0])
 			}
 		}

@@ -72,21 +72,32 @@ func (p *pool) foldedScores() (z []float64, ok bool) {
 	if math.IsInf(median, 0) || math.IsNaN(median) {
 		return nil, false
 	}
-	// Distances decrease up to the median and increase after it, so merging from both ends sorts them. Their bit
-	// patterns have the same order, and selecting between integers needs no branch.
+	median = min(max(median, values[(n-1)/2]), values[n/2]) // halving rounds subnormal numbers
 	p.distances, p.merged, p.scored = sized(p.distances, n), sized(p.merged, n), sized(p.scored, len(p.flat))
-	unsorted, distances, merged := p.scored[:n], p.distances, p.merged
-	for i, v := range values {
-		unsorted[i] = math.Abs(v - median)
-	}
-	for at, left := n-1, 0; at >= 0; at-- {
-		from, step := left+at, 0
-		if math.Float64bits(unsorted[left]) > math.Float64bits(unsorted[from]) {
-			step = 1
-		}
-		from -= at & -step
-		distances[at], merged[at], left = unsorted[from], order[from], left+step
-	}
+	subtract(p.scored, values, median)
+	mergeByMagnitude(p.distances, p.merged, order, p.scored[:n])
 	p.ranks.set(p.scored, p.distances, p.merged)
 	return p.scored, true
+}
+
+// mergeByMagnitude sets magnitudes to the ascending absolute values of x, and merged to the matching elements of order.
+// x is ascending, has an even length and changes sign in the middle.
+//
+// Magnitudes fall towards the middle, so merging the halves sorts them. Each step of a merge waits for the one before,
+// so two merges run together: the largest come from the ends, and the smallest from the middle. Magnitudes have the
+// order of their bit patterns, and selecting between integers needs no branch.
+func mergeByMagnitude(magnitudes []float64, merged, order []int32, x []float64) {
+	n := len(x)
+	magnitudes, merged, order = magnitudes[:n], merged[:n], order[:n]
+	size := func(i int) uint64 { return math.Float64bits(x[i]) &^ (1 << 63) }
+	outer, inner := 0, n/2-1 // in the left half; their partners in the right half follow from the count
+	for low, high := 0, n-1; low < high; low, high = low+1, high-1 {
+		step := int(oneIf(size(outer) > size(outer+high)))
+		from := outer + high&(step-1)
+		magnitudes[high], merged[high], outer = math.Float64frombits(size(from)), order[from], outer+step
+
+		step = int(oneIf(size(inner) <= size(inner+low+1)))
+		from = inner + (low+1)&(step-1)
+		magnitudes[low], merged[low], inner = math.Float64frombits(size(from)), order[from], inner-step
+	}
 }

@@ -105,3 +105,25 @@ func BenchmarkSummarise(b *testing.B) {
 		})
 	}
 }
+
+// BenchmarkSummariseMany is the summary of a large model: many parameters, so that branches cannot be learnt.
+func BenchmarkSummariseMany(b *testing.B) {
+	for _, c := range []struct {
+		name  string
+		draws int
+		rho   float64
+	}{{"mixed", 1000, 0.3}, {"antithetic", 1000, -0.4}, {"sticky", 1000, 0.85}, {"short", 40, 0.3}} {
+		b.Run(c.name, func(b *testing.B) {
+			var parameters [64][][]float64
+			for i := range parameters {
+				parameters[i] = ar1Chains(uint64(i), 4, c.draws, c.rho)
+			}
+			w := diag.Workspace{Brief: true}
+			b.ReportAllocs()
+			for i := 0; b.Loop(); i++ {
+				w.Summarise(parameters[i%len(parameters)], 0.9)
+			}
+			b.ReportMetric(float64(b.Elapsed())/float64(b.N*4*c.draws), "ns/value")
+		})
+	}
+}

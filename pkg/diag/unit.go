@@ -21,6 +21,11 @@ func unitOf(rows [][]float64) float64 {
 			}
 		}
 	}
+	return unitFor(largest)
+}
+
+// unitFor is unitOf, given the largest finite magnitude.
+func unitFor(largest float64) float64 {
 	_, exponent := math.Frexp(largest)
 	if largest == 0 || -mostExponent <= exponent && exponent <= mostExponent {
 		return 1

@@ -106,7 +106,7 @@ var below = map[string][]string{
 // foreign lists the third-party modules that each package, with its subpackages, imports. A package without a row
 // imports none.
 var foreign = map[string][]string{
-	"pkg/diag":                             {"gonum.org/v1/gonum"},
+	"pkg/diag":                             {"gonum.org/v1/gonum", "golang.org/x/sys"},
 	"pkg/engine/native":                    {"golang.org/x/sys"},
 	"pkg/engine/wasm":                      {"github.com/tetratelabs/wazero"},
 	"pkg/engine/xla":                       {"golang.org/x/sys"},
