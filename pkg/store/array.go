@@ -118,7 +118,7 @@ func (a *Array) First(ctx context.Context, element, draws int) ([][]float64, err
 	if draws < 0 || draws > a.shape[1] {
 		panic(fmt.Sprintf("store: the first %d draws of %s, which has %d of each chain", draws, a.site.Name, a.shape[1]))
 	}
-	out, err := a.r.gather(ctx, a.phase, draws, []place{{a.col, element}})
+	out, err := a.r.gather(ctx, nil, a.phase, draws, []place{{a.col, element}})
 	if err != nil {
 		return nil, err
 	}
@@ -143,15 +143,14 @@ func (a *Array) Draw(dst []float64, chain, draw int) error {
 	return a.r.steady(func(l *layout) error {
 		b := l.find(a.phase, chain, int64(draw))
 		row := b.at(chain) + draw - int(b.first)
-		var s strip
 		for i := range dst {
-			if b.table != nil || i == 0 {
-				var err error
-				if s, err = a.r.strip(b, a.col, i, false); err != nil {
-					return err
-				}
-			} else { // segments store a row's elements contiguously
-				s.at = i
+			s, err := a.r.strip(b, a.col, i, false)
+			if err != nil {
+				return err
+			}
+			if b.table == nil { // segments store a row's elements contiguously
+				s.floats(dst, s.index(row), 1)
+				break
 			}
 			dst[i] = s.float(s.index(row))
 		}

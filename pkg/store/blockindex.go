@@ -116,6 +116,11 @@ func encodeIndex(runID string, file int, blocks []Block) ([]byte, []blockRecord,
 		return nil, nil, err
 	}
 	out = binary.LittleEndian.AppendUint32(out, uint32(len(blocks)))
+	size := sha256.Size
+	for i := range blocks {
+		size += indexHeaderBytes + len(blocks[i].State)
+	}
+	out = slices.Grow(out, size)
 	for i := range blocks {
 		b := &blocks[i]
 		r := recordOf(b)

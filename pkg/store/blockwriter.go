@@ -403,7 +403,7 @@ func (b *BlockWriter) Counts() (RunCounts, error) {
 	if held {
 		return b.w.Run().Counts, nil
 	}
-	r, err := Open(b.w.dir)
+	r, err := (&Indexes{Skim: true}).Open(b.w.dir) // the digests mostly cover states, which are not read
 	if err != nil {
 		return RunCounts{}, err
 	}

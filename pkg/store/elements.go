@@ -16,6 +16,12 @@ type Element struct {
 // element's chains contiguous in memory. It opens each file once and fails if ctx is cancelled. It panics if an element
 // is out of range or a chain has fewer draws.
 func (r *Reader) Elements(ctx context.Context, phase Phase, draws int, wanted []Element) ([][][]float64, error) {
+	return r.ElementsInto(ctx, nil, phase, draws, wanted)
+}
+
+// ElementsInto is like Elements but stores the draws in buffer, so that a large run can be read in batches without
+// allocating each. It panics unless buffer is nil or has room for all of them.
+func (r *Reader) ElementsInto(ctx context.Context, buffer []float64, phase Phase, draws int, wanted []Element) ([][][]float64, error) {
 	if n := r.Len(phase); draws < 0 || draws > n {
 		panic(fmt.Sprintf("store: the first %d draws of %d", draws, n))
 	}
@@ -33,7 +39,7 @@ func (r *Reader) Elements(ctx context.Context, phase Phase, draws int, wanted []
 		}
 		places[i] = place{col, e.Index}
 	}
-	return r.gather(ctx, phase, draws, places)
+	return r.gather(ctx, buffer, phase, draws, places)
 }
 
 // place is an element of a column.
@@ -43,12 +49,17 @@ type place struct{ col, element int }
 // cache.
 const rowsAtOnce = 64
 
-// gather returns the first draws of each chain of some elements.
-func (r *Reader) gather(ctx context.Context, phase Phase, draws int, wanted []place) ([][][]float64, error) {
+// gather returns the first draws of each chain of some elements, in buffer unless that is nil.
+func (r *Reader) gather(ctx context.Context, buffer []float64, phase Phase, draws int, wanted []place) ([][][]float64, error) {
 	chains := r.run.Settings.Chains
 	out := make([][][]float64, len(wanted))
 	for i := range out {
-		all := make([]float64, chains*draws)
+		var all []float64
+		if buffer == nil { // separately, so that a caller who keeps one element does not keep all
+			all = make([]float64, chains*draws)
+		} else {
+			all = buffer[i*chains*draws:]
+		}
 		out[i] = make([][]float64, chains)
 		for c := range out[i] {
 			out[i][c] = all[c*draws : (c+1)*draws : (c+1)*draws]

@@ -19,6 +19,10 @@ import (
 const (
 	maxMapped      = 64
 	maxMappedBytes = 256 << 20
+
+	// Mapping a segment again costs little next to reading a draw of wideRow bytes, so runs with such draws keep less.
+	wideRow         = 256 << 10
+	wideMappedBytes = 32 << 20
 )
 
 // Reader reads a snapshot of a run directory, taken when it was opened. It is safe for concurrent use.
@@ -185,7 +189,11 @@ func (r *Reader) segment(n int) (*mapped, error) {
 		return nil, err
 	}
 	r.open, r.mapped = append(r.open, m), r.mapped+m.bytes
-	for len(r.open) > 1 && (len(r.open) > maxMapped || r.mapped > maxMappedBytes) {
+	limit := maxMappedBytes
+	if r.run.Schema.RowBytes() >= wideRow {
+		limit = wideMappedBytes
+	}
+	for len(r.open) > 1 && (len(r.open) > maxMapped || r.mapped > limit) {
 		r.mapped -= r.open[0].bytes
 		r.open[0].release()
 		r.open = slices.Delete(r.open, 0, 1)
