@@ -72,6 +72,9 @@ func (r *refresher) close() error {
 func (c *Chain) adopt(s engine.Session, answers *responder) error {
 	l := c.p.layout
 	for k, i := range l.kernel {
+		if c.part(i) == nil {
+			continue
+		}
 		if err := s.Put(k, c.part(i)); err != nil {
 			return err
 		}
@@ -87,12 +90,16 @@ func (c *Chain) adopt(s engine.Session, answers *responder) error {
 			return err
 		}
 	}
+	clear(c.part(l.running))
+	c.resize()
 	for k, i := range l.kernel {
+		if c.part(i) == nil {
+			continue
+		}
 		if err := s.Get(k, c.part(i)); err != nil {
 			return err
 		}
 	}
-	clear(c.part(l.running))
 	c.home = nil
 	for _, i := range []int{l.logDensity, l.gradient} {
 		if firstNonFinite(c.p.floats(c, i)) >= 0 {

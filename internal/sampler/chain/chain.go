@@ -21,7 +21,7 @@ type Chain struct {
 	window  int // current warmup window; len(c.windows()) while sampling
 	// decision is the latest decision of pooled warmup; nil before the first.
 	decision        *adapt.Decision
-	parts           [][]byte // the arrays listed in layout.state
+	parts           [][]byte // the arrays listed in layout.state; nil for one outside its lifetime
 	warmupLeapfrogs int64    // total at the end of warmup
 	// earlierDivergences is the total before sampling or, during warmup, before the windows that reduceStepSize
 	// inspects.
@@ -36,15 +36,19 @@ type Chain struct {
 // NewChain returns an unstarted chain with the given global index.
 func (p *Program) NewChain(index int, start Start) *Chain {
 	c := &Chain{p: p, index: index, start: start, parts: make([][]byte, len(p.layout.state))}
-	total := 0
-	for _, i := range p.layout.state {
-		total += p.layout.size(i)
+	l, total := p.layout, 0
+	for k, i := range l.state {
+		if l.lifetimes[k] == always {
+			total += l.size(i)
+		}
 	}
 	memory := make([]byte, total)
-	for k, i := range p.layout.state {
-		n := p.layout.size(i)
-		c.parts[k], memory = memory[:n:n], memory[n:]
+	for k, i := range l.state {
+		if n := l.size(i); l.lifetimes[k] == always {
+			c.parts[k], memory = memory[:n:n], memory[n:]
+		}
 	}
+	c.resize()
 	c.status.warmup.Store(int64(c.warmupEnd()))
 	return c
 }

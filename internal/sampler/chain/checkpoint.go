@@ -1,7 +1,6 @@
 package chain
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -17,30 +16,30 @@ const CheckpointVersion uint32 = 3
 //
 // The format is little-endian: the window, u32; four i64 totals (warmup leapfrog steps, earlierDivergences, and draws
 // delivered during and after warmup); the latest pooled decision, as a u32 length and bytes; the number of parts, u32;
-// and each part, as a u32 length and bytes. Trailing zeros of layout.sparse parts are omitted.
+// and each part, as a u32 length and bytes. Trailing zeros of layout.sparse parts are omitted, and a part outside
+// its lifetime is empty.
 func (c *Chain) AppendState(dst []byte) []byte {
 	if !c.started {
 		panic("chain: AppendState of a chain that has not begun")
 	}
 	size := 64 // the header's size without a decision
+	var decision []byte
+	if c.decision != nil {
+		decision = c.decision.Append(nil)
+	}
 	parts := slices.Clone(c.parts)
 	for k, part := range parts {
 		if c.p.layout.sparse(k) {
-			parts[k] = bytes.TrimRight(part, "\x00")
+			parts[k] = trimZeros(part)
 		}
 		size += 4 + len(parts[k])
 	}
-	dst = slices.Grow(dst, size)
+	dst = slices.Grow(dst, size+len(decision))
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(c.window))
 	for _, n := range []int64{c.warmupLeapfrogs, c.earlierDivergences, c.keptWarmup, c.kept} {
 		dst = binary.LittleEndian.AppendUint64(dst, uint64(n))
 	}
-	at := len(dst)
-	dst = binary.LittleEndian.AppendUint32(dst, 0)
-	if c.decision != nil {
-		dst = c.decision.Append(dst)
-		binary.LittleEndian.PutUint32(dst[at:], uint32(len(dst)-at-4))
-	}
+	dst = append(binary.LittleEndian.AppendUint32(dst, uint32(len(decision))), decision...)
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(len(c.parts)))
 	for _, part := range parts {
 		dst = binary.LittleEndian.AppendUint32(dst, uint32(len(part)))
@@ -68,23 +67,25 @@ func (c *Chain) RestoreState(version uint32, state []byte) error {
 	if d.Err != nil || !ok || !c.p.validWindow(window, decision) || parts != len(c.parts) || min(totals[0], totals[1], totals[2], totals[3]) < 0 {
 		return c.errMismatch()
 	}
-	fresh := make([][]byte, parts)
+	l, fresh := c.p.layout, make([][]byte, parts)
 	for k := range fresh {
 		d.Int(&length)
-		if fresh[k] = d.Next(length); d.Err != nil || len(fresh[k]) > len(c.parts[k]) || len(fresh[k]) < len(c.parts[k]) && !c.p.layout.sparse(k) {
+		size := l.size(l.state[k])
+		if fresh[k] = d.Next(length); d.Err != nil || len(fresh[k]) > size || len(fresh[k]) < size && !l.sparse(k) {
 			return c.errMismatch()
 		}
 	}
 	if len(d.In) != 0 {
 		return c.errMismatch()
 	}
+	c.window, c.decision, c.started, c.home = window, decision, true, nil
+	c.warmupLeapfrogs, c.earlierDivergences, c.keptWarmup, c.kept = totals[0], totals[1], totals[2], totals[3]
+	copy(c.part(l.running), fresh[l.part(l.running)])
+	c.resize()
 	for k, part := range fresh {
 		clear(c.parts[k][copy(c.parts[k], part):])
 	}
-	c.window, c.decision = window, decision
-	c.warmupLeapfrogs, c.earlierDivergences, c.keptWarmup, c.kept = totals[0], totals[1], totals[2], totals[3]
-	clear(c.part(c.p.layout.row))
-	c.started, c.home = true, nil
+	clear(c.part(l.row))
 	c.refreshStatus()
 	return nil
 }

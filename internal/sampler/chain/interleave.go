@@ -39,8 +39,11 @@ func (x *interleaver) put(s engine.Session, param int, d tensor.DType, chains []
 	return s.Put(param, all)
 }
 
-// putPart writes part k of the chains' state.
+// putPart writes part k of the chains' state, if they have it.
 func (x *interleaver) putPart(s engine.Session, param int, d tensor.DType, chains []*Chain, k int) error {
+	if first(chains).parts[k] == nil {
+		return nil
+	}
 	return x.put(s, param, d, chains, func(c *Chain) []byte { return c.parts[k] })
 }
 
@@ -62,9 +65,12 @@ func (x *interleaver) putNumbers(s engine.Session, param int, chains []*Chain, o
 	return s.Put(param, all)
 }
 
-// getPart reads part k of the state of the non-nil chains.
+// getPart reads part k of the state of the non-nil chains, if they have it.
 func (x *interleaver) getPart(s engine.Session, result int, d tensor.DType, chains []*Chain, k int) error {
 	part := first(chains).parts[k]
+	if part == nil {
+		return nil
+	}
 	if x.width == 1 {
 		return s.Get(result, part)
 	}

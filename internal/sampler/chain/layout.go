@@ -17,6 +17,9 @@ type layout struct {
 	kernel []int          // the kernel's, which come first
 	adapt  []int          // the adaptation's, which follow
 
+	dimension int        // of the position
+	lifetimes []lifetime // by index into state
+
 	draw, row, skipped, leapfrogs, divergences, running int
 	logDensity, gradient                                int // at the current point
 
@@ -95,6 +98,12 @@ func layoutOf[A any](p *kernels.Programs[kernels.Located, A], a adapt.State) *la
 			l.state = append(l.state, i)
 		}
 	}
+	l.dimension, l.lifetimes = place.Position.Dim(0), make([]lifetime, len(l.state))
+	l.limit(slices.Concat(l.window, all(a.Moments)), duringWarmup)
+	if onlyPointPersists(x.State) {
+		l.limit(l.kernel, withinTransition)
+		l.limit(all(place), always)
+	}
 	return l
 }
 
@@ -112,10 +121,10 @@ func (l *layout) part(param int) int {
 	return k
 }
 
-// sparse reports whether part k of a chain's state is large and usually ends in zeros.
+// sparse reports whether part k of a chain's state is large, and usually absent or ending in zeros.
 func (l *layout) sparse(k int) bool {
 	i := l.state[k]
-	return i == l.vectors || i == l.recentPositions || i == l.recentGradients
+	return i == l.vectors || i == l.recentPositions || i == l.recentGradients || l.lifetimes[k] != always
 }
 
 // dtype returns the type of part k of a chain's state.

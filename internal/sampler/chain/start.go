@@ -85,7 +85,8 @@ const (
 func (s *starter) start(chains []*Chain) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.exe.DataBytes() >= cacheBytes { // copying the data is cheaper than a start, and the chains' session needs the memory
+	// Copying the data is cheaper than a start, and the chains' session needs the memory.
+	if s.exe.DataBytes() >= cacheBytes || s.dim >= hugeDimension {
 		defer func() { err = errors.Join(err, s.free()) }()
 	}
 	if err := s.prepare(chains); err != nil {

@@ -161,7 +161,10 @@ func (t *tracer) start(begin *tensor.Func, k *traced) (*tensor.Func, error) {
 		ok := density.IsFinite().And(chain[k.layout.gradient].IsFinite().All())
 		ok = ok.And(density.Abs().Lt(maxInitialDensity).Or(v[startAttempt].Convert(tensor.I32).Ge(strictStarts)))
 		out := []tensor.Value{ok, position}
-		for _, i := range k.layout.state {
+		for part, i := range k.layout.state {
+			if !t.cfg.holds(k.layout, part, false, false) {
+				chain[i] = ok // a placeholder, which is not read
+			}
 			out, names = append(out, chain[i]), append(names, init.Out[i].Name)
 		}
 		return out

@@ -48,14 +48,16 @@ func (t *tuner) chain() int {
 }
 
 // tune updates the adaptation state of chains, at most one batch, whose state is saved in their parts.
-func (t *tuner) tune(chains []*Chain, occasion int32) error {
+func (t *tuner) tune(chains []*Chain, occasion int32) (err error) {
 	if t.exe == nil {
 		return nil
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.p.layout.dimension >= hugeDimension {
+		defer func() { err = errors.Join(err, t.closeSession()) }()
+	}
 	if t.session == nil {
-		var err error
 		if t.session, err = t.exe.NewSession(); err != nil {
 			return err
 		}
@@ -102,6 +104,11 @@ func (t *tuner) put(chains []*Chain, occasion int32) error {
 func (t *tuner) free() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	return t.closeSession()
+}
+
+// closeSession is free for a caller that holds mu.
+func (t *tuner) closeSession() error {
 	if t.session == nil {
 		return nil
 	}

@@ -68,6 +68,7 @@ func (p *Program) beginSampling(c *Chain) {
 	l := p.layout
 	c.warmupLeapfrogs, c.earlierDivergences = c.number(l.leapfrogs), c.number(l.divergences)
 	clear(c.part(l.skipped))
+	c.resize()
 	c.status.divergences.Store(0) // restart the count now, so that a displayed value never decreases
 	c.status.leapfrogs.Store(0)
 	c.status.warm.Store(true)

@@ -240,7 +240,16 @@ func (w *Worker) restore() error {
 // save reads the members' states from the session, whose buffers must be empty.
 func (w *Worker) save() error {
 	l := w.p.layout
+	if w.singleLane() { // which parts the chain has depends on this one
+		if err := w.run.Get(l.running, w.lead.part(l.running)); err != nil {
+			return err
+		}
+		w.lead.resize()
+	}
 	for k, i := range l.state {
+		if w.lead.Warm() && slices.Contains(l.adapt, i) { // constant after warmup
+			continue
+		}
 		if err := w.lanes.getPart(w.run, i, l.dtype(k), w.members, k); err != nil {
 			return err
 		}
