@@ -375,7 +375,9 @@ func (r *session) pending(s *coordinator.Spec) int {
 // backlog returns how many uncommitted blocks, with their chains' states, all packs may have together.
 func (r *session) backlog(s *coordinator.Spec) int {
 	bytes := r.plan.Width() * (int(s.BlockDraws) + stateDraws) * r.drawBytes
-	return max(minPending*slots(r.plan), backlogBytes/max(1, bytes))
+	threads, draws := slots(r.plan), r.plan.Width()*int(s.BlockDraws)*r.drawBytes
+	least := min(minPending*threads, max(threads+1, backlogBytes/max(1, draws))) // large blocks: one being stored
+	return max(least, backlogBytes/max(1, bytes))
 }
 
 // worker returns the worker's configuration.

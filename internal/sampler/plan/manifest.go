@@ -21,7 +21,10 @@ const (
 	blockBytes    = 2 << 20 // target size of a block, which makes per-block costs negligible
 	minBlockRows  = 128     // minimum draws per chain and block, within maxRowBytes; a state is about 20 draws long
 	maxRowBytes   = 16 << 20
-	largeRow      = 64 << 10  // above this draw size blocks get longer, since each carries a state
+	largeRow      = 4 << 10   // above this draw size blocks get longer, since each carries a state
+	hugeRow       = 256 << 10 // above this one they have a minimum length, however long a draw takes
+	minHugeRows   = 4         // draws, even beyond maxRowBytes; after warmup a state is about as long
+	minHugeWarmup = 32        // transitions; in warmup a state is about 20 draws long
 	MaxPacks      = 1024      // packs that a worker holds at once
 	leaseMillis   = 3_600_000 // the worker never outlives its coordinator
 )
@@ -70,6 +73,9 @@ func (p *Plan) Manifest(run *store.Run) (*transport.Manifest, error) {
 		warm = max(warm, fitRounds)
 	} else if p.Config.ShareRows == Yes { // chains that wait for each other underfill the passes
 		warm, draws = max(warm, minBlock), max(draws, minBlock)
+	}
+	if run.Schema.RowBytes() >= hugeRow && p.Chain.Batch == 0 {
+		warm, draws, rows = max(warm, minHugeWarmup), max(draws, minHugeRows), max(rows, minHugeRows)
 	}
 	if draws = min(draws, rows); p.Config.SaveWarmup {
 		warm = min(warm, rows)
