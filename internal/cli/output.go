@@ -150,7 +150,11 @@ func (c *command) report(d results.Draws, dir string, how summaryOptions) error 
 	end := c.busy(how.outputFlags, "summarising the draws")
 	run := c.host("summary").Wrap(d, plan.Model{})
 	run.Dir = cmp.Or(run.Dir, dir)
-	s, err := run.Summarise(how.prob)
+	summarise := run.Summarise
+	if how.json {
+		summarise = run.SummariseFully
+	}
+	s, err := summarise(how.prob)
 	if err == nil {
 		err = summary.Explain(s, d, func() summary.Data { return summary.StoredData(run.Inputs) })
 	}

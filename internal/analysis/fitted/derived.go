@@ -85,9 +85,18 @@ func (r *Run) DataOwner() (*Inputs, error) {
 	return cmp.Or(parent, r.Inputs), err
 }
 
-// Summarise returns the summary of the draws. That of predictive draws has the observed values too.
+// Summarise returns the summary of the draws for tables and plots: see results.Brief. That of predictive draws has the
+// observed values too.
 func (r *Run) Summarise(prob float64) (*results.Summary, error) {
-	s, err := results.Summarise(r.Draws, prob)
+	return r.withObserved(results.Brief(r.Draws, prob))
+}
+
+// SummariseFully is Summarise with all that the summary's JSON has.
+func (r *Run) SummariseFully(prob float64) (*results.Summary, error) {
+	return r.withObserved(results.Summarise(r.Draws, prob))
+}
+
+func (r *Run) withObserved(s *results.Summary, err error) (*results.Summary, error) {
 	if err != nil || r.Info.Schema.SampleStats {
 		return s, err
 	}

@@ -230,8 +230,11 @@ func (p *predictor) run(ctx context.Context, to func() chain.Sink) error {
 	})
 }
 
-// predictBatch is the number of draws handed over at a time.
-const predictBatch = 256
+// Draws are handed over in batches of at most this many, and of about this size.
+const (
+	maxBatchDraws = 256
+	maxBatchBytes = 4 << 20
+)
 
 // predictThread makes the draws of a chain.
 type predictThread struct {
@@ -241,6 +244,7 @@ type predictThread struct {
 	values      [][]float64      // of the latent sites
 	bytes       [][]byte         // the same, as the program takes them
 	batch       chain.Batch
+	capacity    int // of the batch, in draws
 }
 
 func (p *predictor) newThread() (*predictThread, error) {
@@ -265,8 +269,13 @@ func (p *predictor) newThread() (*predictThread, error) {
 		put(t.unconstrain, len(p.posterior))
 		t.allocate(p.bundle.Unconstrain.In)
 	}
+	row := 1
 	for i := range p.sites {
-		t.batch.Values = append(t.batch.Values, make([]byte, 0, predictBatch*p.sites[i].Size()*p.sites[i].DType.Size()))
+		row += p.sites[i].Size() * p.sites[i].DType.Size()
+	}
+	t.capacity = min(max(maxBatchBytes/row, 1), maxBatchDraws)
+	for i := range p.sites {
+		t.batch.Values = append(t.batch.Values, make([]byte, 0, t.capacity*p.sites[i].Size()*p.sites[i].DType.Size()))
 	}
 	if err != nil {
 		return nil, errors.Join(err, t.close())
@@ -304,7 +313,7 @@ func (t *predictThread) chain(ctx context.Context, c int, to chain.Sink) error {
 		for i := range b.Values {
 			b.Values[i] = append(b.Values[i], t.draw.Raw(i)...)
 		}
-		if b.Len++; b.Len < predictBatch && d < t.p.from.Draws-1 {
+		if b.Len++; b.Len < t.capacity && d < t.p.from.Draws-1 {
 			continue
 		}
 		chain.AddProgress(ctx, float64(b.Len)/float64(t.p.from.Draws*t.p.from.Chains))

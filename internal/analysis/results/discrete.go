@@ -6,20 +6,18 @@ import (
 	"strconv"
 
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // maxStates is the largest number of values of a discrete variable that are shown as probabilities. With more, it is
 // summarised as a number.
 const maxStates = 12
 
-// summaries returns p with its statistics. A discrete variable yields one Parameter per value, whose mean is that
-// value's probability.
-func (p *Parameter) summaries(w *diag.Workspace, draws [][]float64, prob float64, diverged divergenceStarts) []Parameter {
+// probabilities returns one Parameter per value of a discrete variable, whose mean is that value's probability, or nil
+// if it has too many values.
+func (p *Parameter) probabilities(w *diag.Workspace, draws [][]float64, prob float64, diverged divergenceStarts) []Parameter {
 	states := statesOf(draws)
-	if p.Kind != store.Discrete || len(states) == 0 {
-		p.describe(w, draws, prob, diverged)
-		return []Parameter{*p}
+	if len(states) == 0 {
+		return nil
 	}
 	out := make([]Parameter, len(states))
 	is := make([][]float64, len(draws))
@@ -36,6 +34,17 @@ func (p *Parameter) summaries(w *diag.Workspace, draws [][]float64, prob float64
 		out[i] = *p
 		out[i].Name, out[i].Label = fmt.Sprintf("%s=%s", p.Name, value), fmt.Sprintf("%s = %s", p.Label, value)
 		out[i].describe(w, is, prob, diverged)
+	}
+	return out
+}
+
+// expand replaces each parameter by its probabilities, if it has any.
+func expand(parameters []Parameter, probabilities [][]Parameter) (out []Parameter) {
+	for i, some := range probabilities {
+		if some == nil {
+			some = parameters[i : i+1]
+		}
+		out = append(out, some...)
 	}
 	return out
 }

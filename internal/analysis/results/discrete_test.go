@@ -11,7 +11,7 @@ import (
 // and is summarised as a number.
 func TestStates(t *testing.T) {
 	p := &Parameter{Name: "z[1]", Label: "z[Linz]", Site: "z", Kind: store.Discrete}
-	got := p.summaries(&diag.Workspace{}, [][]float64{{0, 2, 2, 2}, {2, 0, 2, 2}}, 0.9, divergenceStarts{})
+	got := p.probabilities(&diag.Workspace{}, [][]float64{{0, 2, 2, 2}, {2, 0, 2, 2}}, 0.9, divergenceStarts{})
 	if len(got) != 2 || got[0].Name != "z[1]=0" || got[1].Label != "z[Linz] = 2" || got[0].Mean != 0.25 || got[1].Mean != 0.75 {
 		t.Errorf("%+v", got)
 	}
@@ -19,7 +19,7 @@ func TestStates(t *testing.T) {
 	for i := range many {
 		many[i] = float64(i)
 	}
-	if got := p.summaries(&diag.Workspace{}, [][]float64{many}, 0.9, divergenceStarts{}); len(got) != 1 || got[0].Name != "z[1]" || got[0].Mean != 19.5 {
+	if got := p.probabilities(&diag.Workspace{}, [][]float64{many}, 0.9, divergenceStarts{}); got != nil {
 		t.Errorf("%+v", got)
 	}
 }

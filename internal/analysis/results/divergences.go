@@ -26,8 +26,8 @@ func divergenceStartsOf(diverging [][]float64) divergenceStarts {
 	return out
 }
 
-// place locates the starts of divergent transitions in the distribution of one parameter.
-func (v divergenceStarts) place(draws [][]float64) diag.Place {
+// place locates the starts of divergent transitions in the distribution of the parameter that w has just summarised.
+func (v divergenceStarts) place(w *diag.Workspace, draws [][]float64) diag.Place {
 	var some []float64
 	for c, list := range v {
 		for _, d := range list {
@@ -37,7 +37,7 @@ func (v divergenceStarts) place(draws [][]float64) diag.Place {
 	if len(some) == 0 {
 		return diag.Place{}
 	}
-	return diag.PlaceAmong(some, draws)
+	return w.PlaceAmong(some)
 }
 
 // DivergenceClusters returns the non-auxiliary parameters in whose tails divergent transitions start more often than by

@@ -2,7 +2,6 @@ package results
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -186,28 +185,19 @@ func (s neckSearch) run(d Draws) (best *Neck, err error) {
 
 // eachLatent calls visit with the draws, by chain, of every element of the latent sites.
 func eachLatent(d Draws, visit func(name, label string, draws [][]float64)) error {
-	var elements []store.Element
+	var sites []store.Site
 	var names, labels []string
 	for _, site := range d.Run().Schema.Sites {
 		if site.Kind == store.Latent {
-			names, labels = append(names, store.FlatNames(site)...), append(labels, store.Labels(site)...)
-			for k := range site.Size() {
-				elements = append(elements, store.Element{Site: site.Name, Index: k})
-			}
+			sites, names, labels = append(sites, site), append(names, store.FlatNames(site)...), append(labels, store.Labels(site)...)
 		}
 	}
-	draws := d.Len(store.Sampling)
-	batch := max(1, maxHeldBytes/(8*draws*d.Run().Settings.Chains))
-	for first := 0; first < len(elements); first += batch {
-		some, err := d.Elements(context.Background(), store.Sampling, draws, elements[first:min(first+batch, len(elements))])
-		if err != nil {
-			return err
-		}
-		for i, x := range some {
+	return eachBatch(d, sites, d.Len(store.Sampling), func(first int, draws [][][]float64) error {
+		for i, x := range draws {
 			visit(names[first+i], labels[first+i], x)
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // tail returns the lower (sign 1) or upper (sign -1) tail of a parameter if it is a neck, or nil.

@@ -1,7 +1,6 @@
 package results
 
 import (
-	"context"
 	"math"
 	"runtime"
 	"slices"
@@ -76,7 +75,8 @@ const roundingUlps = 8
 
 // describe computes the parameter's statistics from its draws.
 func (p *Parameter) describe(w *diag.Workspace, draws [][]float64, prob float64, diverged divergenceStarts) {
-	p.Summary, p.DivergenceStarts = w.Summarise(draws, prob), diverged.place(draws)
+	p.Summary = w.Summarise(draws, prob)
+	p.DivergenceStarts = diverged.place(w, draws)
 	if p.SD > 0 && p.SD <= roundingUlps*p.rounding*math.Abs(p.Mean) {
 		p.Summary = w.Summarise(repeated(p.Median, draws), prob)
 	}
@@ -126,48 +126,8 @@ func summarise(d Draws, prob float64, brief bool) (*Summary, error) {
 			return nil, err
 		}
 	}
-	var elements []store.Element
-	var parameters []Parameter
-	for _, site := range run.Schema.Sites {
-		if site.Kind == store.Auxiliary && !slices.Contains(run.Settings.Save, site.Name) {
-			continue
-		}
-		labels, rounding := store.Labels(site), 0x1p-52
-		if site.DType == store.F32 {
-			rounding = 0x1p-23
-		}
-		for k, name := range store.FlatNames(site) {
-			parameters = append(parameters, Parameter{Name: name, Label: labels[k], Site: site.Name, Kind: site.Kind, rounding: rounding})
-			elements = append(elements, store.Element{Site: site.Name, Index: k})
-		}
-	}
-	spaces, done := workspaces(run.Settings.Chains*s.Draws, brief)
-	defer done()
-	together := max(len(spaces), maxHeldBytes/max(1, 8*run.Settings.Chains*s.Draws))
-	for first := 0; first < len(elements); first += together {
-		some := elements[first:min(first+together, len(elements))]
-		draws, err := d.Elements(context.Background(), store.Sampling, s.Draws, some)
-		described := make([][]Parameter, len(some))
-		if err == nil {
-			err = chain.Parallel(len(some), func(worker, i int) error {
-				described[i] = parameters[first+i].summaries(&spaces[worker], draws[i], prob, diverged)
-				if s.Subsampling != nil && len(described[i]) == 1 { // categories have no mean
-					p := &described[i][0]
-					p.Shift = s.Subsampling.shift(draws[i]) / p.SD
-				}
-				if s.acceptance != nil && parameters[first+i].Kind == store.Latent {
-					described[i][0].Acceptance = diag.WorstTailAcceptance(draws[i], s.acceptance)
-				}
-				if s.Superchains > 0 && len(described[i]) == 1 {
-					described[i][0].useNested(draws[i], s.Superchains)
-				}
-				return nil
-			})
-		}
-		if err != nil {
-			return nil, err
-		}
-		s.Parameters = append(s.Parameters, slices.Concat(described...)...)
+	if err := s.describeAll(d, diverged, brief); err != nil {
+		return nil, err
 	}
 	for first := 0; first < len(s.Parameters); {
 		site, end := run.Schema.Site(s.Parameters[first].Site), first+1
@@ -181,6 +141,74 @@ func summarise(d Draws, prob float64, brief bool) (*Summary, error) {
 		s.Subsampling.findLargestShift(s.Parameters)
 	}
 	return s, nil
+}
+
+// describeAll sets Parameters.
+func (s *Summary) describeAll(d Draws, diverged divergenceStarts, brief bool) error {
+	run := s.Run
+	sites := slices.DeleteFunc(slices.Clone(run.Schema.Sites), func(site store.Site) bool {
+		return site.Kind == store.Auxiliary && !slices.Contains(run.Settings.Save, site.Name)
+	})
+	s.Parameters = parametersOf(sites)
+	spaces, done := workspaces(run.Settings.Chains*s.Draws, brief)
+	defer done()
+	var discrete [][]Parameter // by parameter; a discrete one may become several
+	if slices.ContainsFunc(sites, func(site store.Site) bool { return site.Kind == store.Discrete }) {
+		discrete = make([][]Parameter, len(s.Parameters))
+	}
+	err := eachBatch(d, sites, s.Draws, func(first int, draws [][][]float64) error {
+		return chain.Parallel(len(draws), func(worker, i int) error {
+			p, w := &s.Parameters[first+i], &spaces[worker]
+			if p.Kind == store.Discrete {
+				if discrete[first+i] = p.probabilities(w, draws[i], s.Prob, diverged); len(discrete[first+i]) > 1 {
+					return nil // categories have no mean
+				}
+			}
+			if discrete != nil && discrete[first+i] != nil {
+				p = &discrete[first+i][0]
+			} else {
+				p.describe(w, draws[i], s.Prob, diverged)
+			}
+			s.addKernelChecks(p, w, draws[i])
+			return nil
+		})
+	})
+	if discrete != nil {
+		s.Parameters = expand(s.Parameters, discrete)
+	}
+	return err
+}
+
+// addKernelChecks adds the diagnostics that only some runs have, for a parameter that w has just summarised.
+func (s *Summary) addKernelChecks(p *Parameter, w *diag.Workspace, draws [][]float64) {
+	if s.Subsampling != nil {
+		p.Shift = s.Subsampling.shift(draws) / p.SD
+	}
+	if s.acceptance != nil && p.Kind == store.Latent {
+		p.Acceptance = w.WorstTailAcceptance(s.acceptance)
+	}
+	if s.Superchains > 0 {
+		p.useNested(draws, s.Superchains)
+	}
+}
+
+// parametersOf returns the elements of sites, without statistics.
+func parametersOf(sites []store.Site) []Parameter {
+	all := slices.Grow([]Parameter(nil), countElements(sites))
+	for _, site := range sites {
+		names, rounding := store.FlatNames(site), 0x1p-52
+		if site.DType == store.F32 {
+			rounding = 0x1p-23
+		}
+		labels := names
+		if len(site.Coords) > 0 {
+			labels = store.Labels(site)
+		}
+		for k, name := range names {
+			all = append(all, Parameter{Name: name, Label: labels[k], Site: site.Name, Kind: site.Kind, rounding: rounding})
+		}
+	}
+	return all
 }
 
 // workspacePool holds *[]diag.Workspace for runs of at most maxPooledDraws. Allocating them takes a fifth of the time
@@ -219,9 +247,6 @@ func (s *Summary) SetObserved(observed map[string][]float64) {
 		at[p.Site]++
 	}
 }
-
-// maxHeldBytes bounds the draws in memory. The files of a run are read once for each batch of this size.
-const maxHeldBytes = 128 << 20
 
 // readSampleStats computes the diagnostics that come from the sampler's statistics, and returns where divergent
 // transitions start.

@@ -2,6 +2,7 @@ package plot
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/view/canvas"
@@ -90,27 +91,48 @@ func Check(y string, all []CheckData, prob float64) canvas.Figure {
 }
 
 func (k *CheckData) draw(c *canvas.Canvas, left, right, top, height, prob float64) float64 {
-	observed, predicted := pooled([][]float64{k.Observed}), pooled(k.Predicted)
-	both := pooled([][]float64{observed, predicted})
 	bottom := top + height + canvas.LineHeight + gap(c, apart)
-	if len(both) == 0 {
+	values, integers := k.distinctValues()
+	if len(values) == 0 {
 		return bottom
 	}
 	p := panel{x: axisOf(left+4, right-rightEdge, nil), y: unitAxis(c, top, top+height)}
-	counts := countsOf(both)
+	observed := pooled([][]float64{k.Observed})
 	switch {
 	case k.censored():
 		return k.survival(c, p, left) + gap(c, apart)
-	case k.Levels == nil && counts != nil && both[0] == 0 && both[len(both)-1] == 1 && len(counts) == 2:
+	case k.Levels == nil && integers && slices.Equal(values, []float64{0, 1}):
 		return k.calibration(c, p, left, prob) + gap(c, apart)
-	case counts != nil || k.Levels != nil:
-		k.frequencies(c, p, left, both, prob)
+	case integers && len(values) > 1 || k.Levels != nil:
+		k.frequencies(c, p, left, values, prob)
 	case len(observed) < fewRows:
 		k.rows(c, p, left, prob)
 	default:
-		k.densities(c, p, observed, predicted)
+		k.densities(c, p, observed, sampleOf(k.Predicted, rangeSample))
 	}
 	return bottom
+}
+
+// rangeSample is how many replicated values determine the range of a density overlay, at most.
+const rangeSample = 1 << 18
+
+// distinctValues returns the finite values of the data and the replicates in ascending order, and whether they are a few
+// integers. If they are not, and are not categories either, it returns only some.
+func (k *CheckData) distinctValues() (values []float64, integers bool) {
+	integers = true
+	for _, set := range append([][]float64{k.Observed}, k.Predicted...) {
+		for _, x := range set {
+			i, found := slices.BinarySearch(values, x)
+			if found || !finite(x) {
+				continue
+			}
+			values = slices.Insert(values, i, x)
+			if integers = integers && x == math.Round(x) && len(values) <= maxBars; !integers && k.Levels == nil {
+				return values, false
+			}
+		}
+	}
+	return values, integers
 }
 
 // fewRows is the number of rows below which a density estimate is uninformative.
@@ -173,24 +195,20 @@ func (k *CheckData) densities(c *canvas.Canvas, p panel, observed, predicted []f
 
 // density returns the weighted kernel density estimate of a data set.
 func (k *CheckData) density(set []float64, low, high float64) curve {
-	var rows []int
-	total := 0.0
+	values, weights, total := make([]float64, 0, len(set)), make([]float64, 0, len(set)), 0.0
 	for row, y := range set {
 		if finite(y) {
-			rows, total = append(rows, row), total+k.Weights[row]
+			values, weights, total = append(values, y), append(weights, k.Weights[row]), total+k.Weights[row]
 		}
 	}
-	slices.SortFunc(rows, func(a, b int) int { return cmp.Compare(set[a], set[b]) })
-	sorted, weights := make([]float64, len(rows)), make([]float64, len(rows))
-	for i, row := range rows {
-		sorted[i], weights[i] = set[row], k.Weights[row]*float64(len(rows))/total
+	for i := range weights {
+		weights[i] *= float64(len(weights)) / total
 	}
-	return weightedDensity(sorted, weights, low, high)
+	return weightedDensity(values, weights, low, high)
 }
 
 // frequencies draws the observed and predicted frequency of each value.
-func (k *CheckData) frequencies(c *canvas.Canvas, p panel, left float64, both []float64, prob float64) {
-	values := slices.Compact(slices.Clone(both))
+func (k *CheckData) frequencies(c *canvas.Canvas, p panel, left float64, values []float64, prob float64) {
 	observed := k.countsIn(k.Observed)
 	sets := make([]map[float64]float64, len(k.Predicted))
 	for i, set := range k.Predicted {

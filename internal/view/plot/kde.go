@@ -21,19 +21,19 @@ func densityOf(sorted []float64, low, high float64) curve {
 }
 
 // weightedDensity is densityOf with weights whose mean is 1; nil means all 1. As in R, weights do not affect the
-// bandwidth.
-func weightedDensity(sorted, weights []float64, low, high float64) curve {
+// bandwidth. The values must be finite, but need not be sorted.
+func weightedDensity(values, weights []float64, low, high float64) curve {
 	out := curve{make([]float64, gridPoints), make([]float64, gridPoints)}
 	step := (high - low) / (gridPoints - 1)
 	for i := range out.x {
 		out.x[i] = low + step*float64(i)
 	}
-	n := float64(len(sorted))
+	n := float64(len(values))
 	if n == 0 || !(step > 0) {
 		return out
 	}
 	counts := make([]float64, gridPoints)
-	for i, x := range sorted {
+	for i, x := range values {
 		if x < low || x > high {
 			continue
 		}
@@ -45,8 +45,9 @@ func weightedDensity(sorted, weights []float64, low, high float64) curve {
 		counts[k] += w * (1 - (at - float64(k)))
 		counts[k+1] += w * (at - float64(k))
 	}
+	sorted := sampleOf([][]float64{values}, quartileSample)
 	spread := quantile(sorted, 0.75) - quantile(sorted, 0.25)
-	width := deviation(sorted)
+	width := deviation(values)
 	if spread > 0 {
 		width = min(width, spread/1.34)
 	}
@@ -66,6 +67,24 @@ func weightedDensity(sorted, weights []float64, low, high float64) curve {
 	}
 	out.y[0], out.y[gridPoints-1] = 2*out.y[0], 2*out.y[gridPoints-1] // the end points are their own reflections, and cover half a step
 	return out
+}
+
+// quartileSample is how many values determine the quartiles in a bandwidth, at most. That gives it to about 1 %.
+const quartileSample = 1 << 14
+
+// sampleOf is pooled for about most of the values, if there are more. They are picked by the golden ratio sequence,
+// because a fixed stride could fall in step with a balanced design.
+func sampleOf(sets [][]float64, most int) []float64 {
+	if len(sets) == 0 || len(sets)*len(sets[0]) <= most {
+		return pooled(sets)
+	}
+	some := make([]float64, most)
+	for i := range some {
+		set := sets[i%len(sets)]
+		_, at := math.Modf(float64(i) * math.Phi)
+		some[i] = set[int(at*float64(len(set)))]
+	}
+	return pooled([][]float64{some})
 }
 
 // mirrored reflects a grid index that is out of range.

@@ -186,7 +186,8 @@ func (b *builder) chainPlots(ctx context.Context) Block {
 			continue
 		}
 		// Not every kind applies: a model with one parameter has no pairs.
-		if p, err := runplot.Draw(ctx, b.run, runplot.Options{Kind: kind.name, Prob: b.Prob, Quiet: true}); err == nil {
+		options := runplot.Options{Kind: kind.name, Prob: b.Prob, Quiet: true, Summary: b.summary}
+		if p, err := runplot.Draw(ctx, b.run, options); err == nil {
 			out.Details = append(out.Details, Block{Text: kind.caption}, figure(p))
 		}
 	}

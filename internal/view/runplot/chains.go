@@ -53,12 +53,14 @@ func ofChains(ctx context.Context, run *fitted.Run, o Options) (canvas.Figure, e
 }
 
 // selectForChains returns the named parameters, or else those with the worst diagnostics.
-func selectForChains(run *fitted.Run, o Options) ([]*results.Parameter, error) {
-	s, err := run.Summarise(o.Prob)
-	if err != nil {
-		return nil, err
+func selectForChains(run *fitted.Run, o Options) (selected []*results.Parameter, err error) {
+	s := o.Summary
+	if s == nil {
+		if s, err = run.Summarise(o.Prob); err != nil {
+			return nil, err
+		}
 	}
-	selected, err := summary.Named(s, o.Sites)
+	selected, err = summary.Named(s, o.Sites)
 	if err != nil {
 		return nil, fitted.Invalid(err)
 	}

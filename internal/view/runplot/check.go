@@ -20,7 +20,7 @@ import (
 
 const (
 	maxReplicates = 200
-	maxNumbers    = 2 << 24 // in all replicates together
+	maxNumbers    = 5 << 20 // in all replicates together, though there are at least 20
 	maxPanels     = 12
 )
 

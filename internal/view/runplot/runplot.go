@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/forecast"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
+	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/view/canvas"
 	"github.com/drey-sampler/drey/internal/view/plot"
 	"github.com/drey-sampler/drey/internal/view/summary"
@@ -52,6 +53,8 @@ type Options struct {
 	Prob    float64 // of credible and predictive intervals
 	Predict bool    // make temporary posterior predictive draws if the plot needs them and the run has none
 	Quiet   bool    // no notes about parameters that a plot of chains leaves out
+	// Summary is that of the run at Prob, if the caller has it. A plot of chains then does not compute it again.
+	Summary *results.Summary
 }
 
 // Validate reports options that do not go together.

@@ -53,8 +53,12 @@ func magnitude(x float64) int { return int(math.Floor(math.Log10(x))) }
 
 // needsExponent reports whether x is shorter, or only readable, with an exponent.
 func (f format) needsExponent(x float64) bool {
+	const shortest = len("1e-01") // with an exponent
+	if a := math.Abs(x); !(a < 1) || len("0.")+f.decimals <= shortest {
+		return a >= exponentFrom
+	}
 	short := f.scientific(x)
-	return math.Abs(x) >= exponentFrom || math.Abs(x) < 1 && short != "0" && len(f.plain(x)) > len(short)
+	return short != "0" && len(f.plain(x)) > len(short)
 }
 
 // text formats x.

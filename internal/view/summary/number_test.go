@@ -46,7 +46,7 @@ func TestCells(t *testing.T) {
 		run := &store.Run{Schema: store.Schema{SampleStats: true}}
 		for _, col := range columnsOf(&results.Summary{Run: run, Prob: 0.9}) {
 			if !strings.HasPrefix(col.name, "ess") && col.name != "r_hat" {
-				row = append(row, col.cell(&p))
+				row = append(row, col.cell(&p, formatOf(&p)))
 			}
 		}
 		if got := strings.TrimSpace(strings.Join(row, " ")); got != c.want {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/text/message"
-	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/svi"
@@ -30,10 +29,10 @@ func (c *column) of(p *results.Parameter) (x float64, has bool) {
 	return c.number(p), !c.error || !constant(p)
 }
 
-// cell formats the column's value for p.
-func (c *column) cell(p *results.Parameter) string {
+// cell formats the column's value for p, whose format is f.
+func (c *column) cell(p *results.Parameter, f format) string {
 	if x, has := c.of(p); has {
-		return c.text(x, formatOf(p))
+		return c.text(x, f)
 	}
 	return ""
 }
@@ -158,8 +157,28 @@ func Sort(s *results.Summary, all []*results.Parameter, word string) (named bool
 		slices.SortStableFunc(all, sortOrders()[i].by)
 		return true
 	}
-	slices.SortStableFunc(all, func(a, b *results.Parameter) int { return cmp.Compare(badness(s, b), badness(s, a)) })
+	worstFirst(s, all, func(*results.Parameter) float64 { return 0 })
 	return false
+}
+
+// worstFirst sorts parameters by descending badness, then by an ascending key, and otherwise keeps their order. It
+// computes the keys once, since there may be a million.
+func worstFirst(s *results.Summary, all []*results.Parameter, then func(*results.Parameter) float64) {
+	type keyed struct {
+		badness, then float64
+		place         int
+		p             *results.Parameter
+	}
+	keys := make([]keyed, len(all))
+	for i, p := range all {
+		keys[i] = keyed{badness(s, p), then(p), i, p}
+	}
+	slices.SortFunc(keys, func(a, b keyed) int {
+		return cmp.Or(cmp.Compare(b.badness, a.badness), cmp.Compare(a.then, b.then), a.place-b.place)
+	})
+	for i := range keys {
+		all[i] = keys[i].p
+	}
 }
 
 // Named returns the parameters with the given site or element names, in the model's order; all for no names.
@@ -239,73 +258,6 @@ func spreadOverSites(all []*results.Parameter, most int) []*results.Parameter {
 	return out
 }
 
-// gaps are the spacings between columns; the first that fits is used.
-var gaps = []int{2, 1}
-
-// lines renders the table at most most columns wide. For long names it first drops columns and then, unless wholeNames
-// is set, shortens the names.
-func (c *selection) lines(s *results.Summary, most int, wholeNames bool) []string {
-	columns := columnsOf(s)
-	cells := make([][]string, len(columns))
-	widths := make([]int, len(columns))
-	for i, col := range columns {
-		cells[i] = []string{col.name}
-		for _, p := range c.rows {
-			cells[i] = append(cells[i], col.cell(p))
-		}
-		for _, cell := range cells[i] {
-			widths[i] = max(widths[i], screen.Width(cell))
-		}
-	}
-	names := []string{""}
-	longest := 0
-	for _, p := range c.rows {
-		names = append(names, p.Label)
-		longest = max(longest, screen.Width(screen.Printable(p.Label)))
-	}
-	room := func(gap int) int {
-		room := most
-		for _, w := range widths {
-			room -= gap + w
-		}
-		return room
-	}
-	gap := gaps[len(gaps)-1]
-	for room(gap) < longest {
-		first := -1
-		for i, col := range columns {
-			if col.spare > 0 && (first < 0 || col.spare > columns[first].spare) {
-				first = i
-			}
-		}
-		if first < 0 {
-			break
-		}
-		columns, cells, widths = slices.Delete(columns, first, first+1), slices.Delete(cells, first, first+1), slices.Delete(widths, first, first+1)
-	}
-	if room(gaps[0]) >= longest {
-		gap = gaps[0]
-	}
-	if !wholeNames {
-		longest = min(longest, room(gap))
-	}
-	names = screen.Names(names, longest)
-	width := 0
-	for _, name := range names {
-		width = max(width, screen.Width(name))
-	}
-	lines := make([]string, len(names))
-	for row := range lines {
-		lines[row] = screen.Pad(names[row], width)
-		for i := range cells {
-			cell := cells[i][row]
-			lines[row] += strings.Repeat(" ", gap+widths[i]-screen.Width(cell)) + cell
-		}
-		lines[row] = strings.TrimRight(lines[row], " ")
-	}
-	return lines
-}
-
 // omitted counts the omitted rows and says how to see them, or returns "".
 func (c *selection) omitted(how string) string {
 	var parts []string
@@ -328,18 +280,19 @@ func MostDiagnostic(s *results.Summary, diverging bool) []*results.Parameter {
 	if diverging {
 		out = s.DivergenceClusters()
 	}
-	first := len(out)
+	first, listed := len(out), map[*results.Parameter]bool{}
+	for _, p := range out {
+		listed[p] = true
+	}
 	for i := range s.Parameters {
-		if p := &s.Parameters[i]; !p.Fixed && !constant(p) && p.Kind != store.Discrete && !slices.Contains(out[:first], p) {
+		if p := &s.Parameters[i]; !p.Fixed && !constant(p) && p.Kind != store.Discrete && !listed[p] {
 			out = append(out, p)
 		}
 	}
 	if !s.Run.Schema.SampleStats {
 		return out
 	}
-	slices.SortStableFunc(out[first:], func(a, b *results.Parameter) int {
-		return cmp.Or(cmp.Compare(badness(s, b), badness(s, a)), cmp.Compare(math.Min(a.ESSBulk, a.ESSTail), math.Min(b.ESSBulk, b.ESSTail)))
-	})
+	worstFirst(s, out[first:], func(p *results.Parameter) float64 { return math.Min(p.ESSBulk, p.ESSTail) })
 	return out
 }
 
@@ -353,7 +306,7 @@ func Cells(s *results.Summary, all []*results.Parameter) (header []string, rows 
 	for _, p := range all {
 		row := []string{p.Label}
 		for _, col := range columns {
-			row = append(row, col.cell(p))
+			row = append(row, col.cell(p, formatOf(p)))
 		}
 		rows = append(rows, row)
 	}

@@ -1,6 +1,7 @@
 package summary
 
 import (
+	"bufio"
 	"cmp"
 	"fmt"
 	"io"
@@ -48,21 +49,26 @@ func Table(w io.Writer, s *results.Summary, v View) error {
 		below = append(below, screen.Cut(line, columns))
 	}
 	below = append(below, screen.Fill(about(s, &v), columns)...)
+	var rows selection
 	if s.Draws > 0 {
 		const others = 2 // the header and the prompt
 		most := selection{left: len(s.Parameters), constant: len(s.Parameters)}
 		room := cmp.Or(v.Rows, screen.Rows) - len(above) - len(below) - others - len(screen.Wrap(most.omitted(v.More), columns))
-		rows, err := selectRows(s, &v, max(minRows, room))
-		if err != nil {
+		var err error
+		if rows, err = selectRows(s, &v, max(minRows, room)); err != nil {
 			return err
 		}
-		above = append(above, rows.lines(s, columns, v.File)...)
 		if more := rows.omitted(v.More); more != "" {
-			above = append(above, screen.Wrap(more, columns)...)
+			below = append(screen.Wrap(more, columns), below...)
 		}
 	}
-	_, err := fmt.Fprintln(w, strings.Join(append(above, below...), "\n"))
-	return err
+	out := bufio.NewWriterSize(w, 64<<10)
+	fmt.Fprintln(out, strings.Join(above, "\n"))
+	if s.Draws > 0 {
+		writeRows(out, s, rows.rows, columns, v.File)
+	}
+	fmt.Fprintln(out, strings.Join(below, "\n"))
+	return out.Flush()
 }
 
 // Notes returns the notes and then the warnings of a run.
