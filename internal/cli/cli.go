@@ -112,6 +112,7 @@ const ballast = 32 << 20
 // command down gracefully, and the second kills it.
 func Main(p *Program, args []string) int {
 	defer runtime.KeepAlive(make([]byte, ballast))
+	paceCollector()
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
 	signals := make(chan os.Signal, 1)
