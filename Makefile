@@ -7,6 +7,16 @@ export CGO_ENABLED ?= 0
 # Compiling and tracing allocate much and keep little, so collecting garbage less often saves CPU time.
 test test-short lint: export GOGC ?= 400
 
+# With an empty build cache, compiling and linking are nearly half of make test. Leaving out DWARF and the compiler's
+# concurrent back end (go runs packages in parallel anyway) saves a fifth of that and does not change the machine code.
+# Large libraries that drey does not link, and that tests barely run, are not optimised. All targets but the release
+# use these flags, so that they share one build cache. For a binary to debug: make build QUICK=
+COMPILER = -c=1 -dwarf=false
+QUICK    = -ldflags=-w '-gcflags=all=$(COMPILER)' $(foreach prefix,github.com/apache/ k8s.io/api,'-gcflags=$(prefix)...=$(COMPILER) -N -l')
+USER_GOFLAGS := $(shell go env GOFLAGS)
+export GOFLAGS := $(QUICK) $(USER_GOFLAGS)
+image wheel dist: export GOFLAGS := $(USER_GOFLAGS)
+
 TIMEOUT  = -timeout 30m
 FUZZTIME = 10s
 SOAK     = 2m
@@ -16,7 +26,7 @@ GOBENCH  = go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 # With RECORD=1, a benchmark writes its tables into the manual.
 RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 
-.PHONY: docs reference test-site
+.PHONY: docs reference test-site test-manual
 .PHONY: help run build test test-short test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel dist test-browser check-page
 .PHONY: formulas traps kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan lint-python
@@ -73,6 +83,9 @@ docs: ## build the manual as a site in bin/site, with MkDocs; warnings are error
 
 reference: ## regenerate the CLI, Go, Python and distribution pages of docs/reference
 	go run ./integration/reference
+
+test-manual: ## the manual's examples; with PYTHON set, also those in Python
+	go run ./internal/dev/gotest $(TIMEOUT) ./integration/manual
 
 test-site: docs ## the site's search, in Chromium
 	DREY_REQUIRE=browser,site go run ./internal/dev/gotest $(TIMEOUT) -run TestSite ./integration/browser

@@ -33,7 +33,7 @@ func TestScripts(t *testing.T) {
 			e.Setenv("DREY_SOURCES", root)
 			e.Setenv("XDG_CACHE_HOME", filepath.Join(e.WorkDir, "cache")) // scripts have no home
 			// With other settings than this test's, a script's go command would compile all of drey again.
-			for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOPATH", "GOFLAGS", "CGO_ENABLED"} {
+			for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOPATH", "GOFLAGS", "GOGC", "CGO_ENABLED"} {
 				if v := goEnv(name); v != "" {
 					e.Setenv(name, v)
 				}
