@@ -1,4 +1,4 @@
 // Package xla tests that what XLA computes is what the other engines compute, for whole transitions and posteriors: a tick of
 // NUTS from recorded states, the first draws of chains, and means within Monte Carlo error. The tests are skipped where
-// there is no plugin for CPUs: make test-xla fetches it, and runs them on all models rather than one.
+// there is no plugin for CPUs: make test-xla fetches it, and also runs the slow tests, on all models.
 package xla

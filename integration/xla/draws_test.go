@@ -60,7 +60,7 @@ const (
 
 // begin sets what the host controls: draws up to a number, of which every so many-th is kept.
 func begin(p *program, until, every uint64) {
-	p.put(inTicks, scalar(tensor.I32, 1<<30), scalar(tensor.U32, until), scalar(tensor.I32, every), scalar(tensor.I32, 0), scalar(tensor.U64, 5))
+	p.put(inTicks, scalarBytes(tensor.I32, 1<<30), scalarBytes(tensor.U32, until), scalarBytes(tensor.I32, every), scalarBytes(tensor.I32, 0), scalarBytes(tensor.U64, 5))
 }
 
 // TestFirstDraws runs chains with a fixed step size and metric from one state each on XLA, all at once, and on the wasm engine,
@@ -117,12 +117,12 @@ func alone(t testing.TB, s *subject, p *kernels.Programs[kernels.NUTSState, chos
 	for i := range n {
 		init.put(0, vector(startOf(r, s.dim())...))
 		begin(host, burnedDraws, 0)
-		host.put(inRunChain, append([][]byte{scalar(tensor.U32, uint64(i))}, init.run()...)...)
+		host.put(inRunChain, append([][]byte{scalarBytes(tensor.U32, uint64(i))}, init.run()...)...)
 		chain := host.run()
 		chain[skipped] = make([]byte, engine.SizeOf(run.Out[skipped]))
 		begin(host, burnedDraws+firstDraws, 1)
 		host.put(kernels.ControlInputs, chain...)
-		states = append(states, append([][]byte{scalar(tensor.U32, uint64(i))}, chain...))
+		states = append(states, append([][]byte{scalarBytes(tensor.U32, uint64(i))}, chain...))
 		draws = append(draws, host.run()[positionsOf(run)])
 	}
 	return states, draws

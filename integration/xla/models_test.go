@@ -117,7 +117,7 @@ func each(t *testing.T, test func(t *testing.T, s *subject)) {
 // skipIfSlow leaves all models but the first to make test-xla, since XLA takes most of a minute to compile each.
 func skipIfSlow(t *testing.T, model string) {
 	t.Helper()
-	if model != subjects[0].name && !require.Required("xla") {
-		t.Skip("skipped: make test-xla runs it")
+	if model != subjects[0].name {
+		require.SlowXLA(t)
 	}
 }

@@ -18,6 +18,7 @@ import (
 
 // TestPosteriors compares the means of a run on XLA with those of a longer run on the wasm engine, as a user makes them.
 func TestPosteriors(t *testing.T) {
+	require.SlowXLA(t)
 	needXLA(t)
 	type posterior struct {
 		name string
@@ -31,7 +32,6 @@ func TestPosteriors(t *testing.T) {
 	}
 	for _, p := range posteriors {
 		t.Run(p.name, func(t *testing.T) {
-			skipIfSlow(t, p.name)
 			const seed = 1
 			short := plan.DefaultConfig()
 			short.Engine, short.Chains, short.Warmup, short.Draws = xla.Prefix+require.Platform(), 32, 200, 60

@@ -116,8 +116,8 @@ func agree(p tensor.Param, got, want []byte, tolerance float64) string {
 	return ""
 }
 
-// scalar returns the bytes of a scalar.
-func scalar(d tensor.DType, bits uint64) []byte {
+// scalarBytes returns the bytes of a scalar.
+func scalarBytes(d tensor.DType, bits uint64) []byte {
 	return engine.Bytes(&tensor.Array{DType: d, Bits: []uint64{bits}})
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/kernels"
@@ -155,7 +156,7 @@ func newTape(t testing.TB, s *subject, k *ticks) *tape {
 	for i := range tapeChains {
 		init.put(0, vector(startOf(r, s.dim())...))
 		stepSize := s.stepSize * (0.5 + 0.5*float64(i)/(tapeChains-1))
-		lead := [][]byte{scalar(tensor.U64, 11), scalar(tensor.U32, uint64(i)), scalar(tensor.U32, 0), vector(stepSize)}
+		lead := [][]byte{scalarBytes(tensor.U64, 11), scalarBytes(tensor.U32, uint64(i)), scalarBytes(tensor.U32, 0), vector(stepSize)}
 		c := &taped{in: append(lead, init.run()...)}
 		for c.draw() < burnedDraws {
 			a.next(c)
@@ -262,6 +263,7 @@ const (
 // integers and booleans exactly, but where a number of a decision is as good as its threshold. Such ticks are counted,
 // whether they differ or not.
 func TestTick(t *testing.T) {
+	require.SlowXLA(t)
 	e := open(t)
 	n := rounds
 	if testing.Short() {

@@ -15,6 +15,7 @@ import (
 // TestXLAPack compares 64 chains vectorised by XLA with the exact posterior, in one pack and in several including
 // narrower ones. No draws are lost, even when the run is extended.
 func TestXLAPack(t *testing.T) {
+	require.SlowXLA(t)
 	if err := xla.Built(); err != nil {
 		require.Skip(t, "xla", err.Error())
 	}

@@ -34,6 +34,14 @@ func Skip(t testing.TB, what, why string) {
 	t.Skipf("skipped: %s", why)
 }
 
+// SlowXLA leaves a test that spends many seconds in XLA's compiler to make test-xla, which requires XLA.
+func SlowXLA(t testing.TB) {
+	t.Helper()
+	if !Required("xla") {
+		t.Skip("skipped: make test-xla runs it")
+	}
+}
+
 // Required reports whether Variable names what.
 func Required(what string) bool {
 	names := strings.FieldsFunc(os.Getenv(Variable), func(r rune) bool { return r == ',' || r == ' ' })

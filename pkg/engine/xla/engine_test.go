@@ -31,6 +31,7 @@ func open(t testing.TB) engine.Engine {
 func TestContract(t *testing.T) { enginetest.Run(t, open(t), enginetest.NoAllocation) }
 
 func TestClose(t *testing.T) {
+	require.SlowXLA(t)
 	n := 2
 	if testing.Short() {
 		n = 1

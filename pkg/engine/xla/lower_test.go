@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/engine/enginetest"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
@@ -14,6 +15,7 @@ import (
 // TestLowered: what GPUs and TPUs get in the place of a look-up's gradient and of a long f64 sum compiles on XLA, and computes
 // what it says.
 func TestLowered(t *testing.T) {
+	require.SlowXLA(t)
 	e := open(t)
 	r := rand.New(rand.NewPCG(8, 0))
 	const rows = 300

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/enginetest"
 	"github.com/drey-sampler/drey/pkg/engine/reference"
@@ -140,6 +141,9 @@ func onEngines(t *testing.T, f *tensor.Func, x *tensor.Array, names []string) {
 	near := func(x, y float64) bool { return x == y || x != x && y != y || math.Abs(x-y) <= 1e-5*(1+math.Abs(y)) }
 	for name, open := range map[string]func(t testing.TB) engine.Engine{"wasm": func(testing.TB) engine.Engine { return wasm.Engine{} }, "xla": open} {
 		t.Run(name, func(t *testing.T) {
+			if name == "xla" {
+				require.SlowXLA(t)
+			}
 			for i, got := range enginetest.Evaluate(t, open(t), f, args) {
 				if w := want[i]; !slices.EqualFunc(got.Float64s(), w.Float64s(), near) {
 					t.Errorf("%s is %v, want %v", names[i], got.Float64s(), w.Float64s())

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	eightschools "github.com/drey-sampler/drey/examples/eight-schools"
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -85,6 +86,7 @@ func (x inTurnExecutable) NewSession() (engine.Session, error) {
 
 // TestReadingBesideRunning: draws that are read while the pack goes on are those that are read before it does, to the bit.
 func TestReadingBesideRunning(t *testing.T) {
+	require.SlowXLA(t)
 	const width, draws = 4, 300
 	data, err := eightschools.Data()
 	if err != nil {
