@@ -3,7 +3,6 @@ package dist
 import (
 	"encoding/binary"
 	"math"
-	"slices"
 	"testing"
 
 	"gonum.org/v1/gonum/stat/distuv"
@@ -116,7 +115,7 @@ const kolmogorovStride = 50
 
 // kolmogorov returns the asymptotic p-value of the Kolmogorov–Smirnov statistic of x, which it sorts.
 func kolmogorov(x []float64, cdf func(float64) float64) float64 {
-	slices.Sort(x)
+	radixSort(x)
 	n := float64(len(x))
 	worst := 0.0
 	for i := 0; i < len(x); i += kolmogorovStride {
@@ -143,13 +142,27 @@ func kolmogorovTail(worst, n float64) float64 {
 	return min(1, max(0, sum))
 }
 
+// tally counts each value of x. Small integers, which most are, bypass the map.
+func tally(x []float64) map[float64]int {
+	var small [1024]int
+	counts := map[float64]int{}
+	for _, v := range x {
+		if v >= 0 && v < float64(len(small)) && v == math.Trunc(v) {
+			small[int(v)]++
+		} else {
+			counts[v]++
+		}
+	}
+	for k, n := range small {
+		counts[float64(k)] = n
+	}
+	return counts
+}
+
 // chiSquare returns the p-value of the counts of x against a probability mass function, with values pooled until at
 // least 20 are expected.
 func chiSquare(x []float64, pmf func(k float64) float64) float64 {
-	counts := map[float64]int{}
-	for _, v := range x {
-		counts[v]++
-	}
+	counts := tally(x)
 	n := float64(len(x))
 	stat, bins, expected, got, left := 0.0, 0, 0.0, 0.0, 1.0
 	seen := 0
