@@ -3,11 +3,14 @@
 package cluster
 
 import (
+	"bytes"
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -45,12 +48,47 @@ func (s schools) check(t *testing.T, u user, run string) {
 	}
 	pulled := filepath.Join(t.TempDir(), "pulled")
 	u.must(t, "pull", run, pulled)
-	if got, want := export(t, pulled), s.alone(t); got != want {
-		t.Errorf("other draws: %d lines of %d begin alike", alike(got, want), strings.Count(want, "\n"))
-	}
+	s.compare(t, pulled)
 	if t.Failed() {
 		t.Log(u.must(t, "logs", run))
 	}
+}
+
+// references holds a *reference for the arguments of each run.
+var references sync.Map
+
+// reference is the digest of the draws of a run of one process. The draws themselves take tens of megabytes.
+type reference struct {
+	mu     sync.Mutex // guards digest
+	digest []byte
+}
+
+// compare checks that a run directory has the draws of a run of one process. Tests check several copies of the same
+// run, so that run is made once, and again only to describe a difference.
+func (s schools) compare(t *testing.T, dir string) {
+	t.Helper()
+	got := export(t, dir)
+	if !bytes.Equal(digest(got), s.reference(t)) {
+		want := s.alone(t)
+		t.Errorf("%s has other draws: %d lines of %d begin alike", dir, alike(got, want), strings.Count(want, "\n"))
+	}
+}
+
+func (s schools) reference(t *testing.T) []byte {
+	t.Helper()
+	entry, _ := references.LoadOrStore(fmt.Sprintf("%q", s.args()), &reference{})
+	r := entry.(*reference)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.digest == nil {
+		r.digest = digest(s.alone(t))
+	}
+	return r.digest
+}
+
+func digest(text string) []byte {
+	sum := sha256.Sum256([]byte(text))
+	return sum[:]
 }
 
 // alone returns the draws of a run of one process.

@@ -4,7 +4,6 @@ package cluster
 
 import (
 	"path/filepath"
-	"strings"
 	"testing"
 )
 
@@ -26,9 +25,7 @@ func TestRunsArePutTogether(t *testing.T) {
 	together := func() {
 		t.Helper()
 		await(t, "the run's files are put together", func() bool { return count("segment-*") == 0 && count("draws-*.parquet") > 0 })
-		if got, want := export(t, dir), s.alone(t); got != want {
-			t.Errorf("other draws: %d lines of %d begin alike", alike(got, want), strings.Count(want, "\n"))
-		}
+		s.compare(t, dir)
 	}
 	u.must(t, "watch", run)
 	coordinator.kill()

@@ -107,9 +107,7 @@ func (g *group) has(t *testing.T, id, run string, s schools) {
 		text, err := os.ReadFile(filepath.Join(dir, "run.json"))
 		return err == nil && strings.Contains(string(text), `"state": "done"`)
 	})
-	if got, want := export(t, dir), s.alone(t); got != want {
-		t.Errorf("%s has other draws: %d lines of %d begin alike", id, alike(got, want), strings.Count(want, "\n"))
-	}
+	s.compare(t, dir)
 }
 
 // TestLeaderKilled: of three coordinators the one that leads is killed, in warmup or in sampling, and its disk is lost. The run ends without

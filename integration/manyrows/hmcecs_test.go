@@ -41,7 +41,7 @@ func TestHMCECS(t *testing.T) {
 	for _, c := range some {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			reference := c.sample(t, chain.NUTS, nil)
+			reference := c.reference(t)
 			r := compare.Means(c.against(reference, c.sample(t, chain.HMCECS, subsampled)), seed)
 			if t.Logf("%v", r); r.Fails(len(some)) {
 				t.Errorf("the means are not those of nuts: %v", r)

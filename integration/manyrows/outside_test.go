@@ -170,7 +170,7 @@ func TestOutsideMeans(t *testing.T) {
 	for i, c := range all {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			reference, run := c.sample(t, chain.NUTS, nil), c.sample(t, chain.NUTS, outside)
+			reference, run := c.reference(t), c.sample(t, chain.NUTS, outside)
 			estimates := c.against(reference, run)
 			r := compare.Means(estimates, seed)
 			if t.Logf("%v", r); r.Fails(len(all)) {

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+	"sync"
 	"testing"
 	"time"
 
@@ -34,16 +35,37 @@ func (c Case) model(t *testing.T) *model.Model {
 	return m
 }
 
+func config(k chain.Kernel, bundle func(*model.Model, *model.Bundle) (*model.Reduced, error)) sampling.Config {
+	cfg := sampling.DefaultConfig(seed)
+	cfg.Chain.Kernel, cfg.Chain.Warmup, cfg.Chain.Transitions, cfg.Bundle = k, 500, transitions, bundle
+	return cfg
+}
+
 // sample runs a kernel until the means of all quantities are precise.
 func (c Case) sample(t *testing.T, k chain.Kernel, bundle func(*model.Model, *model.Bundle) (*model.Reduced, error)) *sampling.Run {
 	t.Helper()
-	cfg := sampling.DefaultConfig(seed)
-	cfg.Chain.Kernel, cfg.Chain.Warmup, cfg.Chain.Transitions, cfg.Bundle = k, 500, transitions, bundle
-	run, err := sampling.Sample(c.model(t), cfg, c.Quantities)
+	run, err := sampling.Sample(c.model(t), config(k, bundle), c.Quantities)
 	if err != nil {
 		t.Fatalf("%s: %v", k, err)
 	}
 	t.Logf("%s: %d draws a chain, %d leapfrogs, bulk ESS from %.0f on", k, len(run.Draws[0][0]), run.Leapfrogs, run.LeastESS)
+	return run
+}
+
+// references holds the memoised reference run of each case, by name.
+var references sync.Map
+
+// reference returns the run of NUTS on all rows. Several tests compare with it, so it is sampled once.
+func (c Case) reference(t *testing.T) *sampling.Run {
+	t.Helper()
+	m := c.model(t)
+	once, _ := references.LoadOrStore(c.Name, sync.OnceValues(func() (*sampling.Run, error) {
+		return sampling.Sample(m, config(chain.NUTS, nil), c.Quantities)
+	}))
+	run, err := once.(func() (*sampling.Run, error))()
+	if err != nil {
+		t.Fatalf("the reference: %v", err)
+	}
 	return run
 }
 
@@ -72,7 +94,7 @@ func TestSurrogate(t *testing.T) {
 	for i, c := range all {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			reference, run := c.sample(t, chain.NUTS, nil), c.sample(t, chain.Surrogate, expanded)
+			reference, run := c.reference(t), c.sample(t, chain.Surrogate, expanded)
 			estimates := c.against(reference, run)
 			r := compare.Means(estimates, seed)
 			if t.Logf("%v", r); r.Fails(len(all)) {
@@ -91,7 +113,7 @@ func TestSurrogate(t *testing.T) {
 // TestUncorrected: chains that leave the choice by all rows out, and so draw from the expansion, are caught.
 func TestUncorrected(t *testing.T) {
 	c := Cases()[7]
-	reference, wrong := c.sample(t, chain.NUTS, nil), c.sample(t, chain.NUTS, expanded)
+	reference, wrong := c.reference(t), c.sample(t, chain.NUTS, expanded)
 	if r := compare.Means(c.against(reference, wrong), seed); !r.Fails(1) {
 		t.Errorf("%s without the correction passes: %v", c.Name, r)
 	} else {
