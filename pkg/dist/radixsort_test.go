@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// radixSort is slices.Sort, several times faster for a million numbers. It sorts their bits, least significant digit
+// radixSort is slices.Sort, about twice as fast for a million numbers. It sorts their bits, least significant digit
 // first, after mapping them to integers in the same order.
 func radixSort(x []float64) {
 	const (
