@@ -12,19 +12,24 @@ import (
 
 // execute runs all blocks after data and transformed data.
 func (b *boundProgram) execute(m *interpreter, h handler) error {
-	m.keys, m.level = h.key, autodiffLevel{localsAreVars: true, propto: !b.keepsConstants}
 	return m.catch(func() {
-		m.parameters(b, h)
-		if len(m.jacobians) == 0 {
-			m.addDummyParameter(b, h)
-		}
-		m.transformed(b, h)
-		if b.tree.Model != nil {
-			m.scoped(func() outcome { return m.run(b.tree.Model.Statements, nil) })
-		}
+		m.logDensity(b, h)
 		m.emitSites(b, h)
 		m.generate(b, h)
 	})
+}
+
+// logDensity runs the blocks that define the log density, whose terms it leaves in m.terms.
+func (m *interpreter) logDensity(b *boundProgram, h handler) {
+	m.keys, m.level = h.key, autodiffLevel{localsAreVars: true, propto: !b.keepsConstants}
+	m.parameters(b, h)
+	if len(m.jacobians) == 0 {
+		m.addDummyParameter(b, h)
+	}
+	m.transformed(b, h)
+	if b.tree.Model != nil {
+		m.scoped(func() outcome { return m.run(b.tree.Model.Statements, nil) })
+	}
 }
 
 // parameters runs the parameters block.
@@ -65,6 +70,7 @@ func (m *interpreter) parameter(d *syntax.Declaration, h handler) {
 		m.declare(d.Name, values.FromSlice(v.Type, v.Shape, nil), true)
 		return
 	}
+	m.countParameters(v.Size())
 	c := m.constraint(d.Type, v.Shape)
 	n := len(v.Shape) - c.EventDim()
 	v.Traced = h.latent(siteName(d.Name), c, v.Shape[:n:n], v.Shape[n:])

@@ -40,6 +40,9 @@ type interpreter struct {
 	keys        func() (rng.Key, bool) // returns the random key, or false if there is none
 	printed     []string               // output of print statements
 	rejection   rejection              // set once the generated quantities have run
+	dimension   int                    // number of elements of the parameters so far
+	whiles      []syntax.Pos           // the loops whose lengths depend on parameters
+	detached    []syntax.Pos           // those whose results count as constants: see checkGradient
 }
 
 // newInterpreter returns an interpreter with the data and transformed data in scope.
@@ -66,7 +69,7 @@ func (m *interpreter) catch(f func()) (err error) {
 		if !ok {
 			panic(r)
 		}
-		err = &syntax.Error{Pos: m.pos, Message: message}
+		err = &syntax.Error{Pos: m.pos, Message: message, Limit: exceedsLimit(r)}
 	}()
 	f()
 	return nil
@@ -149,13 +152,7 @@ func (m *interpreter) shape(d *syntax.SizedType) []int {
 	if d.Constraint != "" && d.Kind == syntax.Matrix && len(d.Sizes) == 1 {
 		out = append(out, out[len(out)-1])
 	}
-	elements := 1.0
-	for _, n := range out {
-		elements *= float64(n)
-	}
-	if elements > maxElements {
-		panic(syntax.Errorf(d.Pos, "%s elements are more than a variable can have", values.FormatShape(out)))
-	}
+	values.CheckSize(out...)
 	return out
 }
 
@@ -181,6 +178,7 @@ func partOf(d *syntax.SizedType, i int) *syntax.SizedType {
 }
 
 func unassigned(t syntax.Type, shape []int) *values.Value {
+	values.Reserve(nil, shape...)
 	x := make([]float64, tensor.NumElements(shape))
 	for i := range x {
 		x[i] = uninitialized
@@ -214,6 +212,3 @@ func (m *interpreter) formatPrint(s *syntax.PrintStmt) string {
 	}
 	return text
 }
-
-// maxElements limits the size of a variable to 8 GB.
-const maxElements = 1 << 30

@@ -14,6 +14,7 @@ import (
 type loopStrategy struct {
 	sequential bool
 	reason     string          // why the loop is sequential
+	tooLarge   bool            // the reason is a limit
 	private    map[string]bool // variables that are privatized: each iteration has its own copy
 	sizes      [][]int         // per iteration, the sizes that vary; iterations with equal sizes are vectorized together
 }
@@ -78,6 +79,9 @@ func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
 	if m.lowerToScan(it) {
 		return outcome{}
 	}
+	if how.tooLarge && m.state.Trace.IsValid() && len(it.index) > maxUnrolled*m.state.Lanes.Len() && !hasReturn(s.Body) && !hasJump(s.Body, false) {
+		panic(syntax.Limitf(s.Pos, "this loop is too long to unroll, and too large to vectorise: %s", how.reason))
+	}
 	return m.unroll(it, then, how.reason)
 }
 
@@ -100,6 +104,7 @@ func (m *interpreter) iterations(s *syntax.For) *iterations {
 		it.tracedBounds = []*values.Value{from, to}
 		return it
 	}
+	m.checkIterations(from, to)
 	for l := range m.state.Lanes.Len() {
 		first, last := from.Lane(l)[0], to.Lane(l)[0]
 		if n := last - first; n != n && m.state.Lanes.IsActive(l) {

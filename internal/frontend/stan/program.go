@@ -1,6 +1,7 @@
 package stan
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -151,17 +152,18 @@ func leavesOf(d *syntax.Declaration) (out []*syntax.Declaration) {
 // dryRun runs the program with placeholders for its parameters.
 func (b *boundProgram) dryRun() error {
 	var problem error
+	var whiles []syntax.Pos
 	_, err := tensor.Trace("stan", tensor.F64, []tensor.Param{{Name: "any", DType: tensor.F64}}, func(in []tensor.Value) []tensor.Value {
 		h := &dryRunHandler{any: in[0]}
 		m := b.newInterpreter(&values.State{Float: tensor.F64, Trace: in[0], Constants: b.constants})
 		problem = b.execute(m, h)
-		b.notes = append(b.notes, truncateLines(m.printed)...)
+		b.notes, whiles = append(b.notes, truncateLines(m.printed)...), m.whiles
 		return in
 	})
-	if problem == nil {
-		problem = err
+	if err := cmp.Or(problem, err); err != nil {
+		return err
 	}
-	return problem
+	return b.checkGradient(whiles)
 }
 
 // columns returns the model's data fields: the declared data and the other constant arrays that the traces need.

@@ -46,7 +46,7 @@ func (m *interpreter) vectorize(it *iterations, how *loopStrategy) bool {
 			}
 			how.private[c.variable.name] = true
 		case *values.VectorizeError:
-			if how.reason = c.Reason; c.Sizes != nil && how.splitBySize(c, a.lanes) {
+			if how.reason, how.tooLarge = c.Reason, c.Limit; c.Sizes != nil && how.splitBySize(c, a.lanes) {
 				continue
 			}
 			if len(counters) == 0 {
@@ -189,9 +189,13 @@ func vectorizeFailure(r any, inner *values.Lanes) any {
 		if c.lanes.Within(inner) {
 			return r
 		}
+	case *values.Error:
+		if !c.Memory {
+			return &values.VectorizeError{Reason: c.Message, Limit: c.Limit}
+		}
 	default:
 		if why, ok := panicMessage(r); ok {
-			return &values.VectorizeError{Reason: why}
+			return &values.VectorizeError{Reason: why, Limit: exceedsLimit(r)}
 		}
 	}
 	panic(r)

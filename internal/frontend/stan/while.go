@@ -115,6 +115,7 @@ func (m *interpreter) tracedWhile(s *syntax.While, cond *values.Value) {
 		checks.value = &values.Value{Type: syntax.Of(syntax.Real), Lanes: here, Traced: state[len(state)-1]}
 		m.terms = append(m.terms, checks)
 	}
+	m.noteWhile(s.Pos, state[1:])
 	endless := enter(state)
 	for _, v := range vars {
 		m.set(v, sp.Select(endless, unassigned(v.typ, v.value.Shape), v.value))

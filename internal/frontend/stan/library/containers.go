@@ -193,6 +193,7 @@ func repeat(s *values.State, t syntax.Type, v *values.Value, by ...int) *values.
 	v = s.InLanes(v)
 	out := &values.Value{Type: t, Shape: slices.Concat(by, v.Shape), Lanes: v.Lanes}
 	if v.Known() {
+		values.Reserve(v.Lanes, out.Shape...)
 		out.Numbers = make([]float64, 0, out.Size()*v.Lanes.Len())
 		for l := range v.Lanes.Len() {
 			for range tensor.NumElements(by) {
@@ -251,6 +252,7 @@ func generated(f func(i, n int, a []float64) float64) evalFunc {
 			here = append(here, s.InLanes(v))
 			out.Lanes = cmp.Or(s.InLanes(v).Lanes, out.Lanes)
 		}
+		values.Reserve(out.Lanes, n)
 		more := make([]float64, len(here))
 		for l := range out.Lanes.Len() {
 			for i, v := range here {

@@ -124,6 +124,7 @@ func squareMatrixFunc(f func(x tensor.Value) tensor.Value) evalFunc {
 }
 
 func identity(n int) *values.Value {
+	values.Reserve(nil, n, n)
 	x := make([]float64, n*n)
 	for i := range n {
 		x[i*n+i] = 1

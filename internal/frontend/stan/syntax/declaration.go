@@ -55,6 +55,7 @@ func (d *SizedType) elementType() string {
 }
 
 func (p *parser) sizedType() *SizedType {
+	defer p.nest()()
 	d := &SizedType{Pos: p.peek().Pos}
 	if p.accept("array") {
 		p.expect("[", "'array'")

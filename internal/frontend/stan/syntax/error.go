@@ -12,6 +12,7 @@ type Error struct {
 	Message string
 	Remedy  error  // follows Message, for front ends that can apply it; may be nil
 	Text    string // the source line, or "" if unknown
+	Limit   bool   // the program exceeds a limit; the message is one line, without the source
 }
 
 // Errorf returns an Error.
@@ -36,9 +37,10 @@ func (e *Error) Error() string {
 		return where + ": " + text
 	}
 	number := fmt.Sprint(e.Line)
+	line, before := excerpt([]rune(e.Text), e.Column-1)
 	var under strings.Builder
-	for i, c := range []rune(e.Text) {
-		if i >= e.Column-1 {
+	for i, c := range line {
+		if i >= before {
 			break
 		}
 		if c != '\t' {
@@ -46,7 +48,18 @@ func (e *Error) Error() string {
 		}
 		under.WriteRune(c)
 	}
-	return fmt.Sprintf("%s: %s\n  %s | %s\n  %s | %s^", where, text, number, e.Text, strings.Repeat(" ", len(number)), under.String())
+	return fmt.Sprintf("%s: %s\n  %s | %s\n  %s | %s^", where, text, number, string(line), strings.Repeat(" ", len(number)), under.String())
+}
+
+// excerpt shortens a very long line to the part around an offset. It also returns the offset in that part.
+func excerpt(line []rune, at int) ([]rune, int) {
+	const longest, context = 300, 50
+	if len(line) <= longest {
+		return line, at
+	}
+	at = min(max(at, 0), len(line))
+	from, to := max(at-context, 0), min(at+context, len(line))
+	return []rune("…" + string(line[from:to]) + "…"), at - from + 1
 }
 
 // Unwrap returns the remedy, which has the fields of the message.
@@ -55,7 +68,7 @@ func (e *Error) Unwrap() error { return e.Remedy }
 // WithLine adds the source line to err, if err has a position in the program.
 func (t *Source) WithLine(err error) error {
 	e := new(Error)
-	if !errors.As(err, &e) || e.Text != "" || e.Line < 1 {
+	if !errors.As(err, &e) || e.Text != "" || e.Line < 1 || e.Limit {
 		return err
 	}
 	if lines := strings.Split(t.files[e.File], "\n"); e.Line <= len(lines) {

@@ -17,6 +17,7 @@ func (p *parser) expression() Expr {
 	if !p.accept("?") {
 		return cond
 	}
+	defer p.nest()()
 	c := &Ternary{expr: expr{Pos: at}, Cond: cond, Then: p.expression()}
 	p.expect(":", "what a condition chooses first")
 	c.Else = p.expression()
@@ -40,6 +41,7 @@ func (p *parser) binary(level int) Expr {
 }
 
 func (p *parser) prefix() Expr {
+	defer p.nest()()
 	t := p.peek()
 	if t.kind == tokPunct && (t.text == "-" || t.text == "+" || t.text == "!") {
 		p.next++

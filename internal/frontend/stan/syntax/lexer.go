@@ -46,6 +46,16 @@ type Source struct {
 	files     map[string]string // by the name in the #include; "" is the main file
 	include   func(name string) (string, error)
 	including []string // the stack of files being read
+	// directives holds the #include on each line that has one. The keys have no column.
+	directives map[Pos]directive
+	bytes      int // read so far
+	includes   int // followed so far
+}
+
+// directive is an #include.
+type directive struct {
+	before string // the text that precedes it on its line
+	name   string
 }
 
 // lexer splits one file into tokens.
@@ -60,6 +70,11 @@ type lexer struct {
 func (t *Source) tokens(file, text string) ([]token, error) {
 	t.files[file] = text
 	l := &lexer{source: t, file: file, rest: text, line: 1, column: 1}
+	if room := maxSourceBytes - t.bytes; len(text) > room {
+		l.skip(room)
+		return nil, Limitf(l.pos(), "the program is too long: the limit is %d MB, with its included files", maxSourceBytes/1_000_000)
+	}
+	t.bytes += len(text)
 	for {
 		if err := l.skipSpace(); err != nil {
 			return nil, err
@@ -225,6 +240,9 @@ func (l *lexer) afterValue() bool {
 // directive handles #include. In older programs, # began a comment.
 func (l *lexer) directive() error {
 	at := l.pos()
+	whole := l.source.files[l.file]
+	before := whole[:len(whole)-len(l.rest)]
+	before = before[strings.LastIndexByte(before, '\n')+1:]
 	line := l.skip(l.lineEnd())
 	name, ok := strings.CutPrefix(line, "#include")
 	if !ok {
@@ -232,6 +250,13 @@ func (l *lexer) directive() error {
 	}
 	name, _, _ = strings.Cut(name, "//")
 	name = strings.Trim(strings.TrimSpace(name), "\"<>")
+	if name == "" {
+		return Errorf(at, "#include needs the name of a file")
+	}
+	if l.source.includes++; l.source.includes > maxIncludes {
+		return Limitf(at, "the program includes too many files: the limit is %d, counting repeats", maxIncludes)
+	}
+	l.source.directives[Pos{File: l.file, Line: at.Line}] = directive{before, name}
 	for _, f := range l.source.including {
 		if f == name {
 			return Errorf(at, "%s includes itself", name)

@@ -8,7 +8,7 @@ import (
 // Parse parses a program. include returns the text of an included file; if it is nil, #include is an error. The Source
 // is returned even on error, for Source.WithLine.
 func Parse(text string, include func(name string) (string, error)) (prog *Program, t *Source, err error) {
-	t = &Source{files: map[string]string{}, include: include}
+	t = &Source{files: map[string]string{}, include: include, directives: map[Pos]directive{}}
 	tokens, err := t.tokens("", text)
 	if err != nil {
 		return nil, t, t.WithLine(err)
@@ -31,14 +31,18 @@ func (t *Source) Expanded() string { return t.expand("") }
 
 func (t *Source) expand(file string) string {
 	var out strings.Builder
+	at := Pos{File: file}
 	for line := range strings.Lines(t.files[file]) {
-		name, ok := strings.CutPrefix(strings.TrimSpace(line), "#include")
+		at.Line++
+		d, ok := t.directives[at]
 		if !ok {
 			out.WriteString(line)
 			continue
 		}
-		name, _, _ = strings.Cut(name, "//")
-		out.WriteString(strings.TrimRight(t.expand(strings.Trim(strings.TrimSpace(name), "\"<>")), "\n") + "\n")
+		if strings.TrimSpace(d.before) != "" {
+			out.WriteString(d.before + " ")
+		}
+		out.WriteString(strings.TrimRight(t.expand(d.name), "\n") + "\n")
 	}
 	return out.String()
 }
@@ -47,6 +51,7 @@ func (t *Source) expand(file string) string {
 type parser struct {
 	tokens []token
 	next   int
+	depth  int // of nesting
 	// inBounds is set inside <lower=…>, where > ends an expression.
 	inBounds bool
 }
@@ -199,6 +204,7 @@ func (p *parser) functions() []*Function {
 
 // unsizedType parses a type without sizes, as in a function's signature.
 func (p *parser) unsizedType() Type {
+	defer p.nest()()
 	at := p.peek()
 	depth := 0
 	if p.accept("array") {

@@ -6,6 +6,15 @@ var assignments = []string{"=", "+=", "-=", "*=", "/=", ".*=", "./="}
 
 // statement parses one statement. A declaration of several variables yields one statement for each.
 func (p *parser) statement() []Statement {
+	defer p.nest()()
+	list := p.uncheckedStatement()
+	for _, s := range list {
+		checkHeights(s)
+	}
+	return list
+}
+
+func (p *parser) uncheckedStatement() []Statement {
 	t := p.peek()
 	if p.atDeclaration() && !(t.text == "array" && p.lookahead(1).text != "[") {
 		return p.declaration()
@@ -38,7 +47,7 @@ func (p *parser) atArrayExpr() bool {
 	for i, depth := 0, 0; p.lookahead(i).kind != tokEOF; i++ {
 		switch t := p.lookahead(i); {
 		case t.kind != tokPunct:
-		case t.text == ";":
+		case t.text == ";", depth > maxNesting:
 			return false
 		case t.text == "{":
 			depth++

@@ -89,13 +89,10 @@ func (c *checker) find(name string) *variable {
 	return nil
 }
 
-// add declares a variable.
+// add declares a variable. As in stanc, it may have the name of a function, which can still be called.
 func (c *checker) add(at syntax.Pos, name string, v *variable) {
-	switch {
-	case c.find(name) != nil:
+	if c.find(name) != nil {
 		fail(at, "there is a variable %s already", name)
-	case c.functions[name] != nil:
-		fail(at, "%s is a function of this program: give the variable another name", name)
 	}
 	v.origin = c.block
 	c.scopes[len(c.scopes)-1][name] = v

@@ -4,12 +4,18 @@ import "fmt"
 
 // Error says why a program can't run with its data. Operations panic with it, and package stan adds the source
 // position.
-type Error struct{ Message string }
+type Error struct {
+	Message string
+	Limit   bool // the program is valid, but exceeds one of drey's limits
+	// Memory means that the limit is this machine's. No other loop strategy is tried then, because the traced program,
+	// and with it the draws, must not depend on how much memory is free.
+	Memory bool
+}
 
 func (p *Error) Error() string { return p.Message }
 
 // Fail panics with an Error.
-func Fail(format string, args ...any) { panic(&Error{fmt.Sprintf(format, args...)}) }
+func Fail(format string, args ...any) { panic(&Error{Message: fmt.Sprintf(format, args...)}) }
 
 // VectorizeError says why a loop can't be vectorized. Operations panic with it, and the loop is retried another way.
 type VectorizeError struct {
@@ -18,6 +24,7 @@ type VectorizeError struct {
 	// vectorized together.
 	Sizes []int
 	Lanes *Lanes
+	Limit bool // all iterations together exceed a limit
 }
 
 func (c *VectorizeError) Error() string { return c.Reason }

@@ -68,12 +68,13 @@ func (s *State) Resolve(t syntax.Type, shape []int, by []Index) *Selection {
 		}
 	}
 	p.Count = tensor.NumElements(p.Shape)
-	lanes := 1
+	var lanes *Lanes
 	if own {
-		lanes = s.Lanes.Len()
+		lanes = s.Lanes
 	}
-	p.Offsets = make([]int, 0, lanes*p.Count)
-	for l := range lanes {
+	Reserve(lanes, p.Shape...)
+	p.Offsets = make([]int, 0, lanes.Len()*p.Count)
+	for l := range lanes.Len() {
 		p.Offsets = appendOffsets(p.Offsets, shape, axes, l, 0)
 	}
 	return p
@@ -149,6 +150,7 @@ func (s *State) Range(from, to *Value) *Value {
 			size = sizes[i]
 		}
 	}
+	Reserve(l, max(size, 0))
 	for i := range sizes {
 		for k := range size {
 			out.Numbers = append(out.Numbers, from.Lane(i)[0]+float64(k))
@@ -204,6 +206,7 @@ func (s *State) Take(v *Value, p *Selection) *Value {
 		out.Lanes = s.Lanes
 	}
 	if v.Known() {
+		Reserve(out.Lanes, p.Shape...)
 		out.Numbers = make([]float64, 0, p.Count*out.Lanes.Len())
 		for l := range out.Lanes.Len() {
 			from := v.Lane(l)

@@ -26,7 +26,7 @@ func (s *State) batchArgs(args []*Value) ([]tensor.Value, *Lanes) {
 // Batched applies f to the values as tensors. If any has a lane axis, all have it as their first axis, and so must f's
 // result.
 func (s *State) Batched(args []*Value, t syntax.Type, shape []int, f func(x []tensor.Value) tensor.Value) *Value {
-	if tensor.NumElements(shape) == 0 {
+	if CheckSize(shape...) == 0 {
 		return FromSlice(t, shape, nil)
 	}
 	return s.Apply(args, func(s *State, args []*Value) *Value {
@@ -93,6 +93,7 @@ func emptyProduct(x, y *Value) *Value {
 		shape = append(shape, y.Shape[len(y.Shape)-1])
 		kind = []syntax.Kind{syntax.RowVector, syntax.Matrix}[len(shape)-1]
 	}
+	Reserve(nil, shape...)
 	return FromSlice(syntax.Of(kind), shape, make([]float64, tensor.NumElements(shape)))
 }
 
@@ -166,7 +167,7 @@ func SolveTensors(a, b tensor.Value, kind MatrixKind) tensor.Value {
 		l := a.Cholesky()
 		return l.TriangularSolve(l.TriangularSolve(b, true, false), true, true)
 	}
-	return linalg.Solve(a, b)
+	return linalg.Solve(tensor.In(b, a), b) // the factorisation is a traced loop, even if a is a literal
 }
 
 // Stack stacks values of equal shape along a new first dimension.
@@ -193,10 +194,11 @@ func (s *State) Concat(t syntax.Type, shape []int, axis int, args []*Value, stac
 		}
 	}
 	out := &Value{Type: t, Shape: shape, Lanes: l}
-	if out.Size() == 0 {
+	if CheckSize(shape...) == 0 {
 		return FromSlice(t, shape, nil)
 	}
 	if AllKnown(here) {
+		Reserve(l, shape...)
 		out.Numbers = make([]float64, 0, out.Size()*l.Len())
 		before := tensor.NumElements(shape[:axis])
 		for lane := range l.Len() {

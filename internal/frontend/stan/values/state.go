@@ -49,6 +49,7 @@ func (s *State) in(v *Value, l *Lanes) *Value {
 func (s *State) gatherLanes(v *Value, at []int, l *Lanes) *Value {
 	out := &Value{Type: v.Type, Shape: v.Shape, Lanes: l}
 	if v.Known() {
+		Reserve(l, v.Shape...)
 		out.Numbers = make([]float64, 0, v.Size()*len(at))
 		for _, i := range at {
 			out.Numbers = append(out.Numbers, v.Lane(i)...)
@@ -67,6 +68,7 @@ func (s *State) Broadcast(v *Value, l *Lanes) *Value {
 	case v.Lanes != nil:
 		return s.in(v, l)
 	case v.Known():
+		Reserve(l, v.Shape...)
 		return &Value{Type: v.Type, Shape: v.Shape, Lanes: l, Numbers: slices.Repeat(v.Numbers, l.Len())}
 	}
 	return &Value{Type: v.Type, Shape: v.Shape, Lanes: l, Traced: v.Traced.BroadcastTo(withLanes(l, v.Shape)...)}
@@ -185,6 +187,7 @@ func (s *State) Fold(args []*Value, f func(t *State, args []*Value) *Value) *Val
 	if err != nil {
 		panic(err)
 	}
+	Reserve(out.Lanes, out.Shape...)
 	folder := folders.Get().(*eval.Folder)
 	defer folders.Put(folder)
 	results, err := folder.Run(program, given)
@@ -230,6 +233,7 @@ func (s *State) Map(kind syntax.Kind, args []*Value, f func(x []tensor.Value) te
 
 // Wrap returns a tensor as a traced value, broadcast to the given shape and lanes.
 func (s *State) Wrap(t syntax.Type, shape []int, l *Lanes, x tensor.Value) *Value {
+	CheckSize(shape...)
 	out := &Value{Type: t, Shape: shape, Lanes: l}
 	if out.Size() == 0 {
 		return FromSlice(t, shape, nil)
