@@ -21,7 +21,7 @@ func (b *boundProgram) read(data model.Data) error {
 	data = SplitComplex(data, namesOf(list))
 	m := b.newInterpreter(&values.State{Float: tensor.F64})
 	return m.catch(func() {
-		b.notes = inferSizes(list, data)
+		b.notes = append(b.Notes(), inferSizes(list, data)...)
 		for _, d := range list {
 			m.pos = d.Pos
 			v := dataValue(m, d, data)

@@ -247,3 +247,24 @@ func TestRaggedLoops(t *testing.T) {
 	compare(t, densityOf(t, head+"model { int at = 1; for (g in 1:G) { segment(y, at, n[g]) ~ normal(a, 1); at += n[g]; } }", nil),
 		densityOf(t, head+"model { y ~ normal(a, 1); }", nil))
 }
+
+// TestOldArrays checks that the array syntax before Stan 2.33 means what the current one does, and gets a note.
+func TestOldArrays(t *testing.T) {
+	const rest = ` model { for (i in 1:2) { v[i] ~ normal(first(x)[i], n[i]); } b ~ normal(m, 1); x[2] ~ std_normal(); }`
+	const old = `functions { real[] first(real[,] x) { real y[size(x[1])] = x[1]; return y; } }
+data { int<lower=1> n[2], m; } parameters { real<lower=0> x[2, 3], b; vector[4] v[2]; }` + rest
+	const current = `functions { array[] real first(array[,] real x) { array[size(x[1])] real y = x[1]; return y; } }
+data { array[2] int<lower=1> n; int m; } parameters { array[2, 3] real<lower=0> x; real<lower=0> b; array[2] vector[4] v; }` + rest
+	data := model.Data{"n": []int{2, 3}, "m": 4}
+	compare(t, densityOf(t, old, data), densityOf(t, current, data))
+	for text, notes := range map[string]int{old: 1, current: 0} {
+		p, _ := Read(text, nil)
+		m, err := p.Function().New(model.F64, "m", data)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(m.Notes) != notes || notes > 0 && !strings.HasPrefix(m.Notes[0], "line 1: the program uses the array syntax") {
+			t.Errorf("notes: %q", m.Notes)
+		}
+	}
+}

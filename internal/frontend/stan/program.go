@@ -41,6 +41,15 @@ func (p *Program) Seeded(seed uint32) *Program { return &Program{p.tree, p.sourc
 // Text returns the source with all includes expanded.
 func (p *Program) Text() string { return p.source.Expanded() }
 
+// Notes returns remarks on the text of a valid program.
+func (p *Program) Notes() []string {
+	if len(p.tree.OldArrays) == 0 {
+		return nil
+	}
+	return []string{p.tree.OldArrays[0].Place() + ": the program uses the array syntax that Stan 2.33 removed; " +
+		"drey reads real x[N] as array[N] real x"}
+}
+
 // Go returns the source of a Go main package with the same model. name is the base name of the program's file.
 func (p *Program) Go(name string) ([]byte, error) {
 	source, err := convert.Source(p.tree, name)

@@ -17,6 +17,8 @@ type Program struct {
 	TransformedParameters *Block
 	Model                 *Block
 	GeneratedQuantities   *Block
+	// OldArrays holds the places that use the array syntax which Stan 2.33 removed: real x[N], and real[] in signatures.
+	OldArrays []Pos
 }
 
 // Function is a user-defined function.

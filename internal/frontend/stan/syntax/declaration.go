@@ -32,7 +32,7 @@ func (p *parser) declaration() []Statement {
 		v := &Declaration{Pos: p.peek().Pos, Type: d}
 		v.Name = p.name("a variable")
 		if p.is("[") {
-			fail(p.peek().Pos, "sizes of an array stand before its type: array[N] %s %s", d.elementType(), v.Name)
+			v.Type = p.oldArray(d, v.Name)
 		}
 		if p.accept("=") {
 			v.Value = p.expression()
@@ -46,12 +46,16 @@ func (p *parser) declaration() []Statement {
 	return out
 }
 
-// elementType returns the keyword of the element type.
-func (d *SizedType) elementType() string {
-	if d.Constraint != "" {
-		return d.Constraint
+// oldArray parses the sizes in real x[N], and returns the type of array[N] real x.
+func (p *parser) oldArray(element *SizedType, name string) *SizedType {
+	at := p.take().Pos
+	if len(element.ArrayDims) > 0 {
+		fail(at, "%s has array sizes both before its type and after its name: write them all in array[…]", name)
 	}
-	return d.Kind.String()
+	p.oldArrays = append(p.oldArrays, at)
+	d := *element
+	d.ArrayDims = p.sizes()
+	return &d
 }
 
 func (p *parser) sizedType() *SizedType {

@@ -6,6 +6,14 @@ import (
 	"strings"
 )
 
+// Place names the line for messages, with its file if that is an included one.
+func (p Pos) Place() string {
+	if p.File == "" {
+		return fmt.Sprintf("line %d", p.Line)
+	}
+	return fmt.Sprintf("%s, line %d", p.File, p.Line)
+}
+
 // Error is an error at a position in a program.
 type Error struct {
 	Pos
@@ -29,10 +37,7 @@ func (e *Error) Error() string {
 	if e.Line == 0 {
 		return text
 	}
-	where := fmt.Sprintf("line %d, column %d", e.Line, e.Column)
-	if e.File != "" {
-		where = e.File + ", " + where
-	}
+	where := fmt.Sprintf("%s, column %d", e.Place(), e.Column)
 	if e.Text == "" {
 		return where + ": " + text
 	}

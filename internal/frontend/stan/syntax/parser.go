@@ -53,7 +53,8 @@ type parser struct {
 	next   int
 	depth  int // of nesting
 	// inBounds is set inside <lower=…>, where > ends an expression.
-	inBounds bool
+	inBounds  bool
+	oldArrays []Pos
 }
 
 func fail(at Pos, format string, args ...any) { panic(Errorf(at, format, args...)) }
@@ -138,6 +139,7 @@ func (p *parser) program() *Program {
 		b := p.blockBody(at)
 		*[]**Block{nil, &prog.Data, &prog.TransformedData, &prog.Parameters, &prog.TransformedParameters, &prog.Model, &prog.GeneratedQuantities}[i] = b
 	}
+	prog.OldArrays = p.oldArrays
 	return prog
 }
 
@@ -209,12 +211,7 @@ func (p *parser) unsizedType() Type {
 	depth := 0
 	if p.accept("array") {
 		p.expect("[", "'array'")
-		for depth = 1; p.accept(","); depth++ {
-		}
-		if !p.is("]") {
-			fail(p.peek().Pos, "the types of functions have no sizes: array[] for one dimension, array[,] for two")
-		}
-		p.next++
+		depth = p.unsizedDims()
 	}
 	if p.is("tuple") {
 		return ArrayOf(Type{Kind: Tuple, Parts: p.unsizedTupleParts()}, depth)
@@ -227,6 +224,10 @@ func (p *parser) unsizedType() Type {
 		}
 		fail(at.Pos, "here should be a type, not %s", t)
 	}
+	if next := p.lookahead(1).text; depth == 0 && p.is("[") && (next == "]" || next == ",") {
+		p.oldArrays = append(p.oldArrays, p.take().Pos)
+		depth = p.unsizedDims()
+	}
 	if p.is("[") {
 		fail(p.peek().Pos, "the types of functions have no sizes, and arrays are written first: array[] %s", kind)
 	}
@@ -234,6 +235,18 @@ func (p *parser) unsizedType() Type {
 		fail(p.peek().Pos, "the types of functions have no bounds")
 	}
 	return ArrayOf(Of(kind), depth)
+}
+
+// unsizedDims parses the commas and the closing bracket of array[,], and returns the number of dimensions.
+func (p *parser) unsizedDims() int {
+	n := 1
+	for p.accept(",") {
+		n++
+	}
+	if !p.accept("]") {
+		fail(p.peek().Pos, "the types of functions have no sizes: array[] for one dimension, array[,] for two")
+	}
+	return n
 }
 
 func (p *parser) unsizedTupleParts() []Type {
