@@ -12,7 +12,8 @@ import (
 //
 // With two structures, the field is their interaction: its precision matrix is the Kronecker product of theirs. IID or
 // ICAR in space with IID or a random walk in time give types I to IV of Knorr-Held (2000), and IID levels with any
-// series give one series per group. Intrinsic structures are then Anchored unless they are SumToZero.
+// series give one series per group. An intrinsic structure sums to 0 for each element of the other axis, unless it is
+// Anchored.
 //
 // The site of that name is deterministic and has a labelled dimension for each axis, with time last. Chains sample the
 // auxiliary site NAME_base, the field in units of sd before it is centred, and for BYM2 also NAME_iid_base.
@@ -93,11 +94,11 @@ type summand struct {
 func summands(structures []Structure) []summand {
 	all := []summand{{}}
 	for _, s := range structures {
-		isCentred := s.constraint == centred || s.constraint == centredIfAlone && len(structures) == 1
+		r := role{anchored: s.anchored, interaction: len(structures) > 1}
 		var products []summand
 		for _, t := range all {
 			for _, p := range s.parts {
-				f := field{append(slices.Clone(t.field.axes), s.axis), append(slices.Clone(t.field.precisions), p.precision(isCentred))}
+				f := field{append(slices.Clone(t.field.axes), s.axis), append(slices.Clone(t.field.precisions), p.precision(r))}
 				product := summand{f, t.suffix + p.suffix, t.weight}
 				if p.weight.IsValid() {
 					product.weight = p.weight

@@ -50,9 +50,9 @@ func referenceCases(t *testing.T) map[string][]Structure {
 		"rw1": {RW1(steps(6))}, "rw1 shortest": {RW1(steps(2))},
 		"rw2": {RW2(steps(7))}, "rw2 shortest": {RW2(steps(3))}, "rw2 long": {RW2(steps(200))},
 		"ar1": {AR1(steps(5), -0.6)}, "ar1 shortest": {AR1(steps(1), 0.5)},
-		"type 1": {IID(areas), IID(steps(4))}, "type 2": {RW2(steps(4)), IID(areas)},
-		"type 3": {ICAR(areas), IID(steps(4))}, "type 4": {ICAR(areas), RW1(steps(4))},
-		"type 4 constrained": {ICAR(areas).SumToZero(), RW2(steps(4)).SumToZero()},
+		"type 1": {IID(areas), IID(steps(4))}, "type 2": {RW2(steps(4)).Anchored(), IID(areas)},
+		"type 3": {ICAR(areas), IID(steps(4))}, "type 4": {ICAR(areas).Anchored(), RW1(steps(4)).Anchored()},
+		"type 4 constrained": {ICAR(areas), RW2(steps(4))},
 		"car by ar1":         {CAR(areas, 0.7), AR1(steps(4), 0.8)},
 	}
 	for _, rho := range []float64{0, 0.5, 0.99, 0.99999} {

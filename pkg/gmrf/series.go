@@ -73,20 +73,35 @@ func simulate(p series, start lags, innovations tensor.Value) (end lags, path te
 type randomWalk struct {
 	order, n int
 	scaling  float64 // the precision of a difference
-	centred  bool
+	role
 }
 
-// nullSpace returns the level and slope of u, and the functions of time that they multiply. Those are orthonormal if
-// the walk is centred; otherwise the level and slope are those at the middle step.
+// constraints returns how many of level and slope centring removes.
+func (p randomWalk) constraints() int {
+	switch {
+	case p.anchored:
+		return 0
+	case p.interaction:
+		return 1
+	}
+	return p.order
+}
+
+// nullSpace returns the level and slope of u, and the functions of time that they multiply. They are those at the middle
+// step if the walk is anchored, and otherwise those of the least squares line. What centring removes has unit length.
 func (p randomWalk) nullSpace(u tensor.Value) (coefficients, basis []tensor.Value) {
-	if p.centred {
+	if !p.anchored {
 		root := reciprocalRoot(float64(p.n))
 		coefficients, basis = []tensor.Value{u.Sum(-1).ExpandDims(-1).Mul(root)}, []tensor.Value{tensor.Lift(root)}
 		if p.order == 1 {
 			return coefficients, basis
 		}
 		trend := tensor.Lift(unitTrend(p.n))
-		return append(coefficients, u.Mul(trend).Sum(-1).ExpandDims(-1)), append(basis, trend)
+		slope := u.Mul(trend).Sum(-1).ExpandDims(-1)
+		if p.interaction {
+			slope, trend = slope.Mul(root), trend.Div(root)
+		}
+		return append(coefficients, slope), append(basis, trend)
 	}
 	middle := (p.n - 1) / 2
 	level := u.Slice(-1, middle, middle+1)
@@ -112,7 +127,7 @@ func (p randomWalk) logDet() tensor.Value {
 	if p.order == 2 {
 		factors = append(factors, stepSD(p.n), stepSD(p.n))
 	}
-	for i := 0; p.centred && i < p.order; i++ {
+	for range p.constraints() {
 		factors = append(factors, float64(p.n))
 	}
 	return tensor.Lift(logProduct(factors) + float64(float64(p.n-p.order)*logProduct([]float64{p.scaling})))
@@ -133,11 +148,8 @@ func (p randomWalk) colour(z tensor.Value, _ int) tensor.Value {
 }
 
 func (p randomWalk) centre(u tensor.Value, _ int) tensor.Value {
-	if !p.centred {
-		return u
-	}
 	coefficients, basis := p.nullSpace(u)
-	for i, c := range coefficients {
+	for i, c := range coefficients[:p.constraints()] {
 		u = u.Sub(c.Mul(basis[i]))
 	}
 	return u

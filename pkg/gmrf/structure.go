@@ -6,27 +6,21 @@ import (
 
 // Structure is the prior of a field along one axis, with a standard deviation of about 1.
 type Structure struct {
-	axis       Axis
-	parts      []part
-	constraint constraint
-	trend      tensor.Value // see WithTrend; absent for none
+	axis     Axis
+	parts    []part
+	anchored bool
+	trend    tensor.Value // see WithTrend; absent for none
 }
 
 // part is one of the independent fields whose weighted sum is a Structure.
 type part struct {
 	suffix    string       // of its site's name
 	weight    tensor.Value // absent for 1
-	precision func(centred bool) precision
+	precision func(role) precision
 }
 
-// constraint says how the level of an intrinsic field is identified.
-type constraint int
-
-const (
-	centredIfAlone constraint = iota
-	centred
-	anchored
-)
+// role says how a structure is used, which decides how an intrinsic one is identified.
+type role struct{ anchored, interaction bool }
 
 // precision is a positive definite matrix Q = BᵀB with a sparse B. Its methods act along one axis of an array, which
 // is counted from the end. For a series it is the last.
@@ -41,13 +35,13 @@ type precision interface {
 	centre(u tensor.Value, axis int) tensor.Value
 }
 
-func single(a Axis, p func(centred bool) precision) Structure {
+func single(a Axis, p func(role) precision) Structure {
 	return Structure{axis: a, parts: []part{{precision: p}}}
 }
 
 // IID returns independent standard normal effects, on any axis.
 func IID(a Axis) Structure {
-	return single(a, func(bool) precision { return independent{a.size()} })
+	return single(a, func(role) precision { return independent{a.size()} })
 }
 
 // ICAR returns the intrinsic conditional autoregressive field of Besag, York & Mollié (1991) on an axis from Areas.
@@ -55,7 +49,7 @@ func IID(a Axis) Structure {
 // are standard normal (Freni-Sterrantino, Ventrucci & Rue 2018).
 func ICAR(areas Axis) Structure {
 	g := graphOf("gmrf.ICAR", areas)
-	return single(areas, func(centred bool) precision { return intrinsicCAR(g, centred) })
+	return single(areas, func(r role) precision { return intrinsicCAR(g, !r.anchored) })
 }
 
 // BYM2 returns √rho·ICAR + √(1 − rho)·IID, so that the scalar rho in [0, 1] is the spatial share of the variance
@@ -75,7 +69,7 @@ func BYM2(areas Axis, rho any) Structure {
 func CAR(areas Axis, rho any) Structure {
 	g := graphOf("gmrf.CAR", areas)
 	r := scalar("gmrf.CAR", "rho", rho, "in [0, 1)", func(x float64) bool { return x >= 0 && x < 1 })
-	return single(areas, func(bool) precision { return properCAR(g, r) })
+	return single(areas, func(role) precision { return properCAR(g, r) })
 }
 
 // RW1 returns a random walk on a time axis, with independent normal differences. It sums to 0, and is scaled so that
@@ -83,13 +77,14 @@ func CAR(areas Axis, rho any) Structure {
 func RW1(times Axis) Structure { return walk("gmrf.RW1", times, 1) }
 
 // RW2 is like RW1 with independent second differences, which gives a smoother curve. The constraint also removes its
-// linear trend, about which the prior says nothing: see WithTrend.
+// linear trend, about which the prior says nothing: see WithTrend. In an interaction each series keeps its trend, and
+// the change that this makes over one standard deviation of the times is standard normal.
 func RW2(times Axis) Structure { return walk("gmrf.RW2", times, 2) }
 
 func walk(op string, times Axis, order int) Structure {
 	requireTimes(op, times, order+1)
 	scaling := walkScaling(order, times.size())
-	return single(times, func(centred bool) precision { return randomWalk{order, times.size(), scaling, centred} })
+	return single(times, func(r role) precision { return randomWalk{order, times.size(), scaling, r} })
 }
 
 // AR1 returns a stationary autoregressive series on a time axis, with variance 1 and the scalar correlation phi in
@@ -97,7 +92,7 @@ func walk(op string, times Axis, order int) Structure {
 func AR1(times Axis, phi any) Structure {
 	requireTimes("gmrf.AR1", times, 1)
 	p := scalar("gmrf.AR1", "phi", phi, "in (-1, 1)", func(x float64) bool { return x > -1 && x < 1 })
-	return single(times, func(bool) precision { return autoregression{times.size(), p} })
+	return single(times, func(role) precision { return autoregression{times.size(), p} })
 }
 
 // WithTrend adds a linear trend with mean 0 to the effect of a structure on a time axis. The scalar slope is per unit of
@@ -108,19 +103,14 @@ func (s Structure) WithTrend(slope any) Structure {
 	return s
 }
 
-// SumToZero makes an ICAR, BYM2, RW1 or RW2 structure sum to 0 in an interaction too, for each element of the other
-// axis, as in Knorr-Held (2000). Each constraint makes a block of the Hessian dense, which slows sampling.
-func (s Structure) SumToZero() Structure {
-	s.constraint = centred
-	return s
-}
-
 // Anchored replaces the sum-to-zero constraints of an ICAR, BYM2, RW1 or RW2 structure with a standard normal prior on
 // one element: the middle step of a series, or the area with the least variance in each component. For RW2, the change
-// that the slope at that step makes over one standard deviation of the times is standard normal too. This is the
-// default in interactions.
+// that the slope at that step makes over one standard deviation of the times is standard normal too.
+//
+// This keeps the Hessian of a large interaction sparse. But the interaction then overlaps with the main effects and the
+// intercept, and the data determine only their sum.
 func (s Structure) Anchored() Structure {
-	s.constraint = anchored
+	s.anchored = true
 	return s
 }
 

@@ -26,6 +26,14 @@ func (r row) cell(column int) string {
 	return r.cells[column]
 }
 
+// filled returns the number of cells that are not empty.
+func (r row) filled() (n int) {
+	for _, cell := range r.cells {
+		n += min(1, len(cell))
+	}
+	return n
+}
+
 // readTable reads the lines from first on as a matrix if they have the shape of one, and otherwise as an edge list.
 func (l *listing) readTable(lines []string, first int) error {
 	rows, err := splitRows(lines, first)
@@ -38,8 +46,11 @@ func (l *listing) readTable(lines []string, first int) error {
 	if i := slices.IndexFunc(rows[:min(len(rows), 5)], isEdgeHeader); i >= 0 { // a title may precede it
 		return l.readEdges(rows[i], rows[i+1:])
 	}
-	m, square := matrixOf(rows)
 	const widestEdgeList = 3 // two areas and a weight
+	for rows[0].filled() == 1 && rows[len(rows)-1].filled() > widestEdgeList {
+		rows = withoutEmptyColumns(rows[1:]) // the title of a matrix
+	}
+	m, square := matrixOf(rows)
 	switch width := len(rows[len(rows)-1].cells); {
 	case square && (m.all(isIndicator) || width > widestEdgeList && len(m.body) > 2):
 		return l.readMatrix(m)
@@ -56,34 +67,46 @@ func (l *listing) readTable(lines []string, first int) error {
 	return l.readEdges(row{}, rows)
 }
 
-// splitRows returns the nonempty rows, without columns that are empty at the end of all of them.
+// splitRows returns the table without its empty rows and columns.
 func splitRows(lines []string, first int) ([]row, error) {
 	r := csv.NewReader(strings.NewReader(strings.Join(lines[first:], "\n")))
 	r.Comma, r.FieldsPerRecord, r.LazyQuotes = separatorOf(lines[first:]), -1, true
 	r.TrimLeadingSpace = r.Comma != '\t'
 	var rows []row
-	width := 0
 	for {
 		cells, err := r.Read()
 		if errors.Is(err, io.EOF) {
-			break
+			return withoutEmptyColumns(rows), nil
 		} else if err != nil {
 			return nil, err
 		}
-		filled := 0
 		for i := range cells {
-			if cells[i] = strings.TrimSpace(cells[i]); cells[i] != "" {
-				filled = i + 1
-			}
+			cells[i] = strings.TrimSpace(cells[i])
 		}
-		if line, _ := r.FieldPos(0); filled > 0 {
-			rows, width = append(rows, row{cells, first + line}), max(width, filled)
+		if line, _ := r.FieldPos(0); (row{cells: cells}).filled() > 0 {
+			rows = append(rows, row{cells, first + line})
+		}
+	}
+}
+
+func withoutEmptyColumns(rows []row) []row {
+	used := map[int]bool{}
+	for _, r := range rows {
+		for column, cell := range r.cells {
+			if cell != "" {
+				used[column] = true
+			}
 		}
 	}
 	for i, r := range rows {
-		rows[i].cells = r.cells[:min(width, len(r.cells))]
+		rows[i].cells = r.cells[:0]
+		for column, cell := range r.cells {
+			if used[column] {
+				rows[i].cells = append(rows[i].cells, cell)
+			}
+		}
 	}
-	return rows, nil
+	return rows
 }
 
 // separatorOf returns the separator that most of the first lines have outside quotes, or a space if none has any.
@@ -172,12 +195,14 @@ func (l *listing) readEdges(header row, rows []row) error {
 // areaNamer returns the function that names the area in a cell. If all areas are numbers, NA is a missing neighbour, and
 // 7.0 is area 7, as pandas writes it in a column with missing values.
 func areaNamer(rows []row, from, to int) func(string) string {
-	isWord := func(cell string) bool { return cell != "" && cell != "NA" && !isNumber(cell) }
+	isWord := func(cell string) bool {
+		return !slices.Contains([]string{"", "na", "n/a", "nan", "null"}, strings.ToLower(cell)) && !isNumber(cell)
+	}
 	if slices.ContainsFunc(rows, func(r row) bool { return isWord(r.cell(from)) || isWord(r.cell(to)) }) {
 		return func(cell string) string { return cell }
 	}
 	return func(cell string) string {
-		if x, err := strconv.ParseFloat(cell, 64); err != nil {
+		if x, _ := strconv.ParseFloat(cell, 64); !isNumber(cell) {
 			return ""
 		} else if strings.Contains(cell, "e+") {
 			return strconv.FormatFloat(x, 'f', -1, 64)
@@ -212,7 +237,7 @@ func matrixOf(rows []row) (m matrix, square bool) {
 	width, corner := len(rows[len(rows)-1].cells), rows[0].cell(0)
 	switch n := len(rows); {
 	case width == n && len(rows[0].cells) == n && (isIndicator(corner) || isNumber(corner)),
-		width == n+1 && corner != "": // no names, or only those of the rows
+		width == n+1 && corner != "" && (isIndicator(rows[0].cell(1)) || isNumber(rows[0].cell(1))): // no names, or only those of the rows
 		m.body = rows
 	case n > 1 && (width == n || width == n-1):
 		m.header, m.body = rows[0], rows[1:]
@@ -282,7 +307,7 @@ func (m matrix) names() (rows, columns []string, err error) {
 		return columns, columns, nil
 	}
 	for i, name := range rows {
-		if syntacticName(name) != syntacticName(columns[i]) {
+		if !strings.EqualFold(syntacticName(name), syntacticName(columns[i])) {
 			return nil, nil, atLine(m.body[i].line, "row %d of the matrix is named %q, but column %[1]d is %[3]q", i+1, name, columns[i])
 		}
 	}

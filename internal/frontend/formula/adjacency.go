@@ -123,16 +123,20 @@ func (c *column) unknownAreas(data model.Data) []string {
 
 // lacks describes areas that are not in the graph.
 func (a adjacency) lacks(c *column, areas []string) string {
-	return fmt.Sprintf("%s has %s that %s lacks: %s. The graph has %s. "+
-		"Spell them alike, or add the areas to the file, with their neighbours or as islands",
+	return fmt.Sprintf("%s has %s that %s lacks: %s (the graph has %s): "+
+		"correct the spelling, or add them to the file, with their neighbours or as islands",
 		c.field.Name, count(len(areas), "area"), a.file, phrase.Names(areas), phrase.Names(a.Areas()))
 }
 
 // noteAreas reports what is often a mistake in a graph: areas without rows, islands and several components.
 func (b *builder) noteAreas(c *column) {
 	var facts []string
-	if empty := len(c.levels) - len(distinct(c.numbers)); empty > 0 {
-		facts = append(facts, fmt.Sprintf("%d without rows", empty))
+	empty := slices.Clone(c.levels)
+	for _, level := range c.numbers {
+		empty[int(level)] = ""
+	}
+	if empty = slices.DeleteFunc(empty, func(name string) bool { return name == "" }); len(empty) > 0 {
+		facts = append(facts, fmt.Sprintf("%d without rows (%s)", len(empty), phrase.Names(empty)))
 	}
 	sizes := c.graph.Components()
 	connected := len(slices.DeleteFunc(slices.Clone(sizes), func(n int) bool { return n == 1 }))
@@ -147,11 +151,8 @@ func (b *builder) noteAreas(c *column) {
 	}
 }
 
-// distinct returns the different values of x in increasing order.
-func distinct(x []float64) []float64 { return slices.Compact(slices.Sorted(slices.Values(x))) }
-
-// areaAxis returns the gmrf.Axis of a car().
-func (b *builder) areaAxis(f fieldFactor) expr {
+// areaAxis returns the gmrf.Axis of a car(), and its number of areas.
+func (b *builder) areaAxis(f fieldFactor) (_ expr, size int) {
 	c, g := b.groupingFactor(f.columns...), findGraph(b.graphs, f.file.name)
 	name, key := c.field.Name, graphPrefix+f.file.name
 	if b.defined[key] == nil {
@@ -167,5 +168,5 @@ func (b *builder) areaAxis(f fieldFactor) expr {
 	if !slices.Equal(c.levels, g.Areas()) { // the column's name is that of the dimension of its levels
 		name = b.defined[key].String()
 	}
-	return b.defineOnce(c.field.Name+" areas", call("gmrf.Areas", name, c.expr(), b.defined[key]))
+	return b.defineOnce(c.field.Name+" areas", call("gmrf.Areas", name, c.expr(), b.defined[key])), len(g.Areas())
 }

@@ -2,6 +2,8 @@ package formula
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -27,45 +29,77 @@ func (b *builder) declareField(p *linearPredictor, factors []fieldFactor) {
 		sd.aliases = []string{p.prefix + "sdcar"} // brms's
 	}
 	scale := b.declare(sd)
+	axes, large := make([]expr, len(factors)), !alone
+	for i, f := range factors {
+		var size int
+		axes[i], size = b.axis(f)
+		large = large && size > maxConstrained
+	}
 	var structures []expr
-	for _, f := range factors {
-		structures = append(structures, b.structure(p, f, name, alone))
+	for i, f := range factors {
+		s := b.structure(p, f, axes[i], name, alone)
+		if isIntrinsic := asCall(s, "gmrf.BYM2", "gmrf.ICAR", "gmrf.RW1", "gmrf.RW2") != nil; isIntrinsic {
+			s = b.identified(s, f, name, large)
+		}
+		structures = append(structures, s)
 	}
 	p.summands = append(p.summands, b.define(name, call("gmrf.Effect", rootContext(), name, scale, structures)))
 }
 
-// structure returns the gmrf.Structure of one factor of the named field, and declares its hyperparameters.
-func (b *builder) structure(p *linearPredictor, f fieldFactor, field string, alone bool) (s *callExpr) {
+// maxConstrained is the most elements that the shorter axis of an interaction may have for it to sum to 0 by default.
+// Up to there, the constraints along one axis are short and those along the other are few, so the Hessian is sparse
+// apart from small blocks and a term of low rank.
+const maxConstrained = 32
+
+// identified anchors an intrinsic structure if the user asks for that, or by default in a large interaction.
+func (b *builder) identified(s *callExpr, f fieldFactor, field string, large bool) *callExpr {
+	if f.constr == bySize && large {
+		note := fmt.Sprintf("%s has more than %d elements along both axes, so it is not constrained to sum to 0, and only "+
+			"its sum with the main effects is well determined. constr = TRUE separates them, but may be slow", field, maxConstrained)
+		if !slices.Contains(b.notes, note) {
+			b.notes = append(b.notes, note)
+		}
+	} else if f.constr != anchored {
+		return s
+	}
+	return s.then("Anchored")
+}
+
+// axis returns the gmrf.Axis of a factor, and its number of elements.
+func (b *builder) axis(f fieldFactor) (_ expr, size int) {
 	switch {
 	case f.call == "car":
-		s = b.spatialStructure(p, f, field, alone)
-	case !f.isTime(b.times):
-		by := b.groupingFactor(f.columns...)
-		s = call("gmrf.IID", b.defineOnce(by.field.Name+" levels", call("gmrf.Levels", by.field.Name, by.expr())))
+		return b.areaAxis(f)
+	case f.isTime(b.times):
+		return b.timeAxis(f)
+	}
+	by := b.groupingFactor(f.columns...)
+	return b.defineOnce(by.field.Name+" levels", call("gmrf.Levels", by.field.Name, by.expr())), len(by.levels)
+}
+
+// structure returns the gmrf.Structure of one factor of the named field, and declares its hyperparameters.
+func (b *builder) structure(p *linearPredictor, f fieldFactor, axis expr, field string, alone bool) *callExpr {
+	switch {
+	case f.call == "car":
+		return b.spatialStructure(p, f, axis, field, alone)
 	case f.call == "ar1":
-		s = call("gmrf.AR1", b.timeAxis(f), b.declare(parameter{
+		return call("gmrf.AR1", axis, b.declare(parameter{
 			name: "phi_" + field, aliases: []string{p.prefix + "ar"}, prior: call("dist.Uniform", -1, 1),
 			description: "correlation of consecutive steps", support: correlation,
 		}))
-	default:
-		s = call("gmrf."+strings.ToUpper(f.call), b.timeAxis(f))
-	}
-	if f.call == "rw2" && alone && f.constr != "Anchored" && !p.fixed.has(f.columns) {
+	case f.call == "rw2" && alone && f.constr != anchored && !p.fixed.has(f.columns):
 		unit := p.scale.unit / momentsOf(b.column(f.columns[0].name).numbers).sd
-		s = s.then("WithTrend", b.declare(parameter{
+		return call("gmrf.RW2", axis).then("WithTrend", b.declare(parameter{
 			name: "slope_" + field, aliases: []string{p.prefix + "b"}, prior: call("dist.Normal", 0, b.rounded(priorWidth*unit)),
 			description: "slope of the linear trend", unit: unit,
 		}))
 	}
-	if f.constr != "" {
-		return s.then(f.constr)
-	}
-	return s
+	return call("gmrf."+strings.ToUpper(f.call), axis)
 }
 
 // spatialStructure is structure for car(). The default type is BYM2, or ICAR in an interaction (Knorr-Held 2000).
-func (b *builder) spatialStructure(p *linearPredictor, f fieldFactor, field string, alone bool) *callExpr {
-	kind, areas := cmp.Or(f.carType, "BYM2"), b.areaAxis(f)
+func (b *builder) spatialStructure(p *linearPredictor, f fieldFactor, areas expr, field string, alone bool) *callExpr {
+	kind := cmp.Or(f.carType, "BYM2")
 	if kind == "ICAR" || f.carType == "" && !alone {
 		return call("gmrf.ICAR", areas)
 	}

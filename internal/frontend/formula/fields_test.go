@@ -93,6 +93,24 @@ func TestFieldLikelihood(t *testing.T) {
 	}
 }
 
+func TestFieldConstraints(t *testing.T) {
+	data := model.Data{}
+	var g, time, short []float64
+	for i := range maxConstrained + 1 {
+		g, time, short = append(g, float64(i)), append(time, float64(i)), append(short, float64(i%maxConstrained))
+	}
+	data["y"], data["g"], data["t"], data["short"] = g, g, time, short
+	for formula, want := range map[string][2]bool{ // anchored, and with a note
+		"rw1(t)": {}, "rw1(short):iid(g)": {}, "rw1(t, constr = TRUE):iid(g)": {}, "ar1(t):iid(g)": {}, "ar1(t, g)": {},
+		"rw1(t):iid(g)": {true, true}, "rw1(short, g)": {true}, "rw2(t, constr = FALSE)": {true},
+	} {
+		_, b := built(t, "y ~ "+formula, data)
+		if got := [2]bool{strings.Contains(b.source(), "Anchored"), len(b.notes) > 0}; got != want {
+			t.Errorf("%s: notes %q for\n%s", formula, b.notes, b.source())
+		}
+	}
+}
+
 func TestTimeSteps(t *testing.T) {
 	for want, times := range map[string]any{
 		"1990 1995 2000 2005 2010":                    []float64{2010, 1990, 2000, 2005},
@@ -172,7 +190,7 @@ func TestStoredGraph(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := "has 4 areas: 1 without rows, 1 island"; len(m.Notes) != 1 || !strings.HasSuffix(m.Notes[0], want) {
+	if want := `has 4 areas: 1 without rows (d;"#), 1 island`; len(m.Notes) != 1 || !strings.HasSuffix(m.Notes[0], want) {
 		t.Errorf("notes %q, want %q", m.Notes, want)
 	}
 	if _, err := m.WithRows(model.Data{"three": []string{"d;\"#"}}, false); err != nil {

@@ -20,9 +20,18 @@ type fieldFactor struct {
 	file    *node   // the adjacency file of car()
 	carType string  // a value of carTypes; "" for the default
 	step    float64 // between times; 0 to infer it
-	constr  string  // the method of gmrf.Structure that the constr argument selects; "" for the default
+	constr  constraint
 	at      int
 }
+
+// constraint is the user's choice between a sum-to-zero constraint and an anchor.
+type constraint int
+
+const (
+	bySize constraint = iota // see maxConstrained
+	constrained
+	anchored
+)
 
 func (f fieldFactor) isSeries() bool { return f.call != "car" && f.call != "iid" }
 
@@ -87,13 +96,14 @@ func parseCAR(n *node) fieldFactor {
 			fail(kind.at, "unknown type %s: the types of car() are bym2, icar and proper", kind.word())
 		}
 	}
-	if f.carType == "CAR" && f.constr != "" {
+	if f.carType == "CAR" && f.constr != bySize {
 		fail(a["constr"].at, "a proper CAR field has no sum-to-zero constraint")
 	}
 	return f
 }
 
-// parseSeries interprets rw1(), rw2() or ar1(). A series by group is its interaction with iid(group).
+// parseSeries interprets rw1(), rw2() or ar1(). A series by group is its interaction with iid(group), except that
+// by default each group has its own level.
 func parseSeries(n *node) []fieldFactor {
 	names := []string{"time", "gr", "step", "constr"}
 	if n.isCall("ar1") {
@@ -109,6 +119,9 @@ func parseSeries(n *node) []fieldFactor {
 	}
 	if a["gr"] == nil {
 		return []fieldFactor{f}
+	}
+	if f.constr == bySize {
+		f.constr = anchored
 	}
 	return []fieldFactor{parseIID(a["gr"]), f}
 }
@@ -126,14 +139,14 @@ func parseIID(n *node) fieldFactor {
 }
 
 // constraint interprets constr, which is INLA's name for the sum-to-zero constraint.
-func (a arguments) constraint() string {
+func (a arguments) constraint() constraint {
 	switch {
 	case a["constr"] == nil:
-		return ""
+		return bySize
 	case a.boolean("constr"):
-		return "SumToZero"
+		return constrained
 	}
-	return "Anchored"
+	return anchored
 }
 
 // fieldFactorsOf returns the factors of all latent fields of some responses.

@@ -80,7 +80,7 @@ func newLibrary() map[string]any {
 		"gmrf.BYM2": gmrf.BYM2, "gmrf.ICAR": gmrf.ICAR, "gmrf.CAR": gmrf.CAR, "gmrf.IID": gmrf.IID,
 		"gmrf.RW1": gmrf.RW1, "gmrf.RW2": gmrf.RW2, "gmrf.AR1": gmrf.AR1, "gmrf.Effect": gmrf.Effect,
 		"gmrf.Axis.Dated": gmrf.Axis.Dated, "gmrf.Structure.WithTrend": gmrf.Structure.WithTrend,
-		"gmrf.Structure.SumToZero": gmrf.Structure.SumToZero, "gmrf.Structure.Anchored": gmrf.Structure.Anchored,
+		"gmrf.Structure.Anchored": gmrf.Structure.Anchored,
 
 		"gp.HilbertSpace": gp.HilbertSpace, "gp.SquaredExponential": gp.SquaredExponential, "gp.Within": gp.Within,
 

@@ -12,11 +12,12 @@ import (
 
 // The evenly spaced steps of a latent series. They include those that have no rows, so gaps are modelled exactly.
 
-// timeAxis returns the gmrf.Axis of a series.
-func (b *builder) timeAxis(f fieldFactor) expr {
+// timeAxis returns the gmrf.Axis of a series, and its number of steps.
+func (b *builder) timeAxis(f fieldFactor) (_ expr, size int) {
 	c := b.column(f.columns[0].name)
 	name, least := c.field.Name, map[string]int{"rw1": 2, "rw2": 3, "ar1": 2}[f.call]
-	if n := len(distinct(c.numbers)); n < least {
+	times := slices.Compact(slices.Sorted(slices.Values(c.numbers)))
+	if n := len(times); n < least {
 		fail(f.at, "%s needs %d distinct values of %s, which has %d", f, least, name, n)
 	}
 	if c.levels != nil {
@@ -26,9 +27,8 @@ func (b *builder) timeAxis(f fieldFactor) expr {
 		if f.step != 0 {
 			fail(f.at, "%s is categorical, so each of its levels is a step: remove the argument step", name)
 		}
-		return b.defineOnce(name+" steps", call("gmrf.Periods", name, b.fixedLevels(f.columns[0]).expr()))
+		return b.defineOnce(name+" steps", call("gmrf.Periods", name, b.fixedLevels(f.columns[0]).expr())), len(c.levels)
 	}
-	times := distinct(c.numbers)
 	step, source := f.step, numberLiteral(f.step)
 	if step == 0 {
 		step, source = inferStep(f, times, c.field.Scaling.Date)
@@ -50,7 +50,7 @@ func (b *builder) timeAxis(f fieldFactor) expr {
 		b.notes = append(b.notes, fmt.Sprintf("%s has %.0f evenly spaced steps: %d without rows", name, steps, empty))
 	}
 	b.steps[name] = step
-	return b.defineOnce(name+" steps", axis)
+	return b.defineOnce(name+" steps", axis), int(steps)
 }
 
 // inferStep returns the longest step on whose multiples the sorted times lie, and its source.

@@ -61,6 +61,13 @@ def walk(order: int, n: int, centred: bool) -> Field:
     return q + anchors.T @ anchors, eye
 
 
+def walk_with_trend(n: int) -> Field:
+    """Returns RW2 as in an interaction: the least squares slope on standardised times is standard normal."""
+    d, x = np.diff(np.eye(n), 2, axis=0), np.arange(n) - (n - 1) / 2
+    slope = np.linalg.pinv(x[:, None] / x.std())
+    return scaled(d.T @ d) + 1 / n + slope.T @ slope, np.eye(n) - 1 / n
+
+
 def ar1(n: int, phi: float) -> Field:
     return np.linalg.inv(phi ** np.abs(np.subtract.outer(np.arange(n), np.arange(n)))), np.eye(n)
 
@@ -134,9 +141,9 @@ fields = {
     "ar1 shortest": ar1(1, 0.5),
     "type 1": times(iid(8), iid(4)),
     "type 2": times(iid(8), walk(2, 4, False)),
-    "type 3": times(icar(W, False), iid(4)),
+    "type 3": times(icar(W, True), iid(4)),
     "type 4": times(icar(W, False), walk(1, 4, False)),
-    "type 4 constrained": times(icar(W, True), walk(2, 4, True)),
+    "type 4 constrained": times(icar(W, True), walk_with_trend(4)),
     "car by ar1": times(car(W, 0.7), ar1(4, 0.8)),
 }
 
