@@ -18,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/native"
 	"github.com/drey-sampler/drey/pkg/engine/wasm/internal/avx"
+	"github.com/drey-sampler/drey/pkg/engine/wasm/internal/cores"
 	"github.com/drey-sampler/drey/pkg/engine/wasm/internal/module"
 	"github.com/drey-sampler/drey/pkg/engine/wasm/internal/schedule"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -27,7 +28,12 @@ import (
 const Generator = "drey-wasm-4"
 
 // Engine compiles programs to WebAssembly. The zero value is ready to use.
-type Engine struct{}
+type Engine struct {
+	// Threads, if above 1, lets a session run long independent passes over rows concurrently while fewer than Threads
+	// goroutines of the process are busy with such programs. Run then allocates a little. Results do not depend on it.
+	// It has no effect without machine code, which needs amd64 with AVX2.
+	Threads int
+}
 
 var _ engine.Engine = Engine{}
 
@@ -39,11 +45,11 @@ const maxMemory = 1 << 32
 
 // Compile generates and compiles the module of f. It fails where the program's memory exceeds 4 GiB, counting twice what
 // its arrays take.
-func (Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, error) {
+func (e Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, error) {
 	if err := engine.CheckOptions(f, opt); err != nil {
 		return nil, err
 	}
-	x, m, err := generate(f, opt)
+	x, m, err := generate(f, opt, e.Threads)
 	if err != nil {
 		return nil, err
 	}
@@ -80,28 +86,29 @@ func giveWay() { runtime.Gosched() }
 type Executable struct {
 	spare sync.Pool // of *[]byte: memory of sessions of machine code that were closed
 
-	f        *tensor.Func
-	runtime  wazero.Runtime
-	compiled wazero.CompiledModule
-	machine  *native.Code // in place of both
-	in, out  []schedule.Slot
-	initial  []module.Segment
-	runs     map[int]*module.Runs // by parameter of indices
-	pauses   bool                 // the program may return before it is done
-	bytes    int                  // of a session's memory
-	calls    []module.Call
-	loops    []*avx.Code
+	f          *tensor.Func
+	runtime    wazero.Runtime
+	compiled   wazero.CompiledModule
+	machine    *native.Code // in place of both
+	in, out    []schedule.Slot
+	initial    []module.Segment
+	runs       map[int]*module.Runs // by parameter of indices
+	pauses     bool                 // the program may return before it is done
+	concurrent bool                 // it may use several threads
+	bytes      int                  // of a session's memory
+	calls      []module.Call
+	loops      []*avx.Code
 }
 
 // generate returns the layout and the code of f. A mistake of the generator comes back as an error that names the
 // program, not as a panic of the process that compiles it.
-func generate(f *tensor.Func, opt engine.Options) (x *Executable, m *module.Module, err error) {
+func generate(f *tensor.Func, opt engine.Options, threads int) (x *Executable, m *module.Module, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			x, m, err = nil, nil, fmt.Errorf("wasm: %s: the code generator failed: %v; please report the program", f.Name, r)
 		}
 	}()
-	p, err := planOf(f, opt)
+	p, err := planOf(f, opt, threads)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -113,6 +120,7 @@ func generate(f *tensor.Func, opt engine.Options) (x *Executable, m *module.Modu
 		return nil, nil, fmt.Errorf("wasm: %s needs %d MiB of memory, counting its arrays twice; the wasm engine addresses 4096 MiB", f.Name, m.Pages>>4)
 	}
 	x = &Executable{f: f, in: p.In, out: p.Out, initial: m.Initial, runs: m.Runs, pauses: p.Heavy > 0, bytes: m.Pages << 16, calls: m.Calls, loops: m.Loops}
+	x.concurrent = m.Concurrent
 	if m.Machine != nil {
 		x.machine, err = native.Load(m.Machine)
 	}
@@ -120,8 +128,8 @@ func generate(f *tensor.Func, opt engine.Options) (x *Executable, m *module.Modu
 }
 
 // planOf decides all that the code of f has to follow.
-func planOf(f *tensor.Func, opt engine.Options) (*schedule.Plan, error) {
-	o := schedule.Options{Donated: map[int]int{}, Vector: module.HasVector, MachineCode: assembles(), Limits: limits}
+func planOf(f *tensor.Func, opt engine.Options, threads int) (*schedule.Plan, error) {
+	o := schedule.Options{Donated: map[int]int{}, Vector: module.HasVector, MachineCode: assembles(), Threads: threads, Limits: limits}
 	for _, d := range opt.Donate {
 		o.Donated[d.In] = d.Out
 	}
@@ -210,6 +218,10 @@ func copyYielding(dst, src []byte) {
 }
 
 func (s *session) Run() error {
+	if s.x.concurrent {
+		cores.Enter()
+		defer cores.Leave()
+	}
 	for {
 		if !s.x.pauses {
 			return s.call()
@@ -270,7 +282,13 @@ func (s *session) Close() error {
 
 // put copies a parameter to its place.
 func put(mem []byte, p schedule.Slot, data []byte) {
-	if p.Row == 0 {
+	switch {
+	case p.Unused:
+		return
+	case p.Below > 0:
+		putClamped(mem[p.Addr:], data, int32(p.Below-1))
+		return
+	case p.Row == 0:
 		copyYielding(mem[p.Addr:], data)
 		return
 	}
@@ -279,5 +297,13 @@ func put(mem []byte, p schedule.Slot, data []byte) {
 		if (at-p.Addr)/p.Row%128 == 0 {
 			giveWay()
 		}
+	}
+}
+
+// putClamped copies I32 indices, clamping them to 0 … highest.
+func putClamped(dst, src []byte, highest int32) {
+	for at := 0; at < len(src); at += 4 {
+		i := int32(binary.LittleEndian.Uint32(src[at:]))
+		binary.LittleEndian.PutUint32(dst[at:], uint32(min(max(i, 0), highest)))
 	}
 }

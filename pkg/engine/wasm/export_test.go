@@ -14,7 +14,7 @@ func init() { onlyMachineCode = true }
 func LowerLimits() (restore func()) {
 	all, fuel := limits, firstFuel
 	firstFuel = 1e-9
-	limits = schedule.Limits{Rows: 8, Heavy: 1, Long: 1, Brief: limits.Brief, Chain: 6, Block: 1, Body: 1, Matrix: 1}
+	limits = schedule.Limits{Rows: 8, Heavy: 1, Long: 1, Brief: limits.Brief, Chain: 6, Block: 1, Body: 1, Matrix: 1, Part: 1, Large: 2}
 	return func() { limits, firstFuel = all, fuel }
 }
 
@@ -41,7 +41,7 @@ func WithoutMachineCode() (restore func()) {
 
 // Pipelines returns the numbers of stages of a program's pipelines.
 func Pipelines(f *tensor.Func) ([]int, error) {
-	p, err := planOf(f, engine.Options{})
+	p, err := planOf(f, engine.Options{}, 1)
 	if err != nil {
 		return nil, err
 	}
@@ -63,9 +63,30 @@ func Pipelines(f *tensor.Func) ([]int, error) {
 
 // Memory returns the bytes that a program's arrays take.
 func Memory(f *tensor.Func) (int, error) {
-	p, err := planOf(f, engine.Options{})
+	p, err := planOf(f, engine.Options{}, 1)
 	if err != nil {
 		return 0, err
 	}
 	return p.Top, nil
+}
+
+// Parts returns the number of parts of each item of a program that may run on several threads.
+func Parts(f *tensor.Func) (parts []int, err error) {
+	p, err := planOf(f, engine.Options{}, 2)
+	if err != nil {
+		return nil, err
+	}
+	var visit func(rp *schedule.Region)
+	visit = func(rp *schedule.Region) {
+		for _, it := range rp.Items {
+			if it.Parts != nil {
+				parts = append(parts, len(it.Parts))
+			}
+			for _, sub := range it.Regions {
+				visit(sub)
+			}
+		}
+	}
+	visit(p.Root)
+	return parts, nil
 }

@@ -95,7 +95,12 @@ func sameBits(t *testing.T, what string, f *tensor.Func, args []*tensor.Array) {
 
 func sameBitsAs(t *testing.T, what string, f *tensor.Func, args, want []*tensor.Array) {
 	t.Helper()
-	x, err := wasm.Engine{}.Compile(f, engine.Options{})
+	sameBitsOn(t, wasm.Engine{}, what, f, args, want)
+}
+
+func sameBitsOn(t *testing.T, e wasm.Engine, what string, f *tensor.Func, args, want []*tensor.Array) {
+	t.Helper()
+	x, err := e.Compile(f, engine.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -85,3 +85,28 @@ func (m *machine) goAhead(f *fetching, units int) {
 		f.lines = 0
 	}
 }
+
+// Columns with at least prefetchFrom rows do not stay in a core's own caches, and the CPU's prefetcher stops at every
+// page boundary. So a loop in a pipeline requests the block that is prefetchRows ahead.
+const (
+	prefetchFrom = 16 << 10
+	prefetchRows = 256
+)
+
+// prefetchColumns prefetches a later block of count rows of each column that a loop with one dimension reads.
+func (b *body) prefetchColumns(count int) {
+	if !b.s.within || b.l.Dims[0] < prefetchFrom {
+		return
+	}
+	done := map[int]bool{}
+	for _, f := range b.l.Operands {
+		a := f.Acc
+		if f.Scalar.IsValid() || a.Short || inner(a) != natural(a) || done[a.Addr] {
+			continue
+		}
+		done[a.Addr] = true
+		for at := 0; at < count*inner(a); at += schedule.CacheLine {
+			b.Fetch(native.At(b.pointers[keyOf(a)].reg, a.Addr+prefetchRows*inner(a)+at))
+		}
+	}
+}

@@ -281,8 +281,12 @@ func (b *body) take(n *tensor.Node) native.Reg {
 	stride := w.Strides[n.Attr.Axis] * w.Root.DType().Size()
 	return b.gather(func(k int) native.Operand {
 		b.LoadInt32(native.AX, b.place(index.Acc, k))
+		still := from.Still() && from.Dyn == 0
+		if still && stride == 8 {
+			return native.At(native.Memory, from.Addr).By(native.AX, 8)
+		}
 		b.Times(native.AX, native.AX, stride)
-		if from.Still() && from.Dyn == 0 {
+		if still {
 			return native.At(native.Memory, from.Addr).By(native.AX, 1)
 		}
 		o := b.place(*from, k)

@@ -158,6 +158,17 @@ func loopOf(s Stage) *Loop {
 	return nil
 }
 
+// blockStart points r at the current block of an array with the given bytes per row, apart from the array's address.
+// short says that memory has only one block of it.
+func (m *machine) blockStart(r native.Reg, stride int, short bool) {
+	if short {
+		m.Move(r, native.Memory)
+		return
+	}
+	m.Times(r, native.First, stride)
+	m.Add(r, native.Memory)
+}
+
 // constant returns the place of a constant in four lanes.
 func (m *machine) constant(bits uint64) native.Operand {
 	return native.At(native.Memory, m.memory.Quad(bits))

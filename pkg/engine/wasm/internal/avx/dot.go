@@ -8,6 +8,7 @@ type Dot struct {
 	A, B, Out    int  // addresses; without InOrder a is the matrix
 	StepA, StepB int  // bytes from row to row
 	Rows, Width  int  // of the matrix
+	Short        bool // memory has only a block of the vector that goes with the rows: a with InOrder, else the result
 }
 
 func (s *Dot) begins() []numbers {
@@ -24,13 +25,8 @@ func (s *Dot) write(m *machine, count int) {
 	}
 	const tile = 8
 	rows, out := pointerRegs[0], pointerRegs[1]
-	for _, x := range []struct {
-		reg    native.Reg
-		stride int
-	}{{rows, s.StepA}, {out, 8}} {
-		m.Times(x.reg, native.First, x.stride)
-		m.Add(x.reg, native.Memory)
-	}
+	m.blockStart(rows, s.StepA, false)
+	m.blockStart(out, 8, s.Short)
 	if count >= tile {
 		m.Zero(native.DX)
 		top := m.Here()
@@ -129,10 +125,8 @@ func (s *Dot) running(m *machine, count int) {
 		at := func(base native.Reg, addr int, i native.Reg) native.Operand {
 			return native.At(base, addr+32*(from+int(i)))
 		}
-		m.Times(scales, native.First, s.StepA)
-		m.Add(scales, native.Memory)
-		m.Times(rows, native.First, s.StepB)
-		m.Add(rows, native.Memory)
+		m.blockStart(scales, s.StepA, s.Short)
+		m.blockStart(rows, s.StepB, false)
 		for i := range n {
 			m.Load(i, at(native.Memory, s.Out, i))
 		}

@@ -41,12 +41,7 @@ func (s *Fold) write(m *machine, count int) {
 	for _, f := range s.l.Folds {
 		x := s.l.Leaves[f.Node.In[0]].Acc
 		for i, a := range []schedule.Access{x, f.Acc} {
-			r := pointerRegs[i]
-			m.Times(r, native.First, a.Strides[0])
-			if a.Short {
-				m.Zero(r)
-			}
-			m.Add(r, native.Memory)
+			m.blockStart(pointerRegs[i], a.Strides[0], a.Short)
 		}
 		rows := func(n int) {
 			b.count = n

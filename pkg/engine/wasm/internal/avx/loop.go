@@ -119,6 +119,7 @@ func (s *Loop) write(m *machine, count int) {
 	dims[0] = count
 	if len(dims) == 1 {
 		b.loadSums()
+		b.prefetchColumns(count)
 		if len(b.order) < len(pointerRegs) {
 			b.next = b.fetching(pointerRegs[len(b.order)], count, 4)
 		}
@@ -157,12 +158,7 @@ func (b *body) point() {
 		p.reg = pointerRegs[len(b.order)]
 		b.pointers[key] = &p
 		b.order = append(b.order, &p)
-		if a.Short {
-			b.Move(p.reg, native.Memory)
-		} else {
-			b.Times(p.reg, native.First, a.Strides[0])
-			b.Add(p.reg, native.Memory)
-		}
+		b.blockStart(p.reg, a.Strides[0], a.Short)
 		if at, ok := b.s.Starts[a.Dyn]; ok {
 			b.LoadInt32(native.AX, native.At(native.Memory, at))
 			b.Add(p.reg, native.AX)

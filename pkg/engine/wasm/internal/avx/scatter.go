@@ -4,12 +4,13 @@ import "github.com/drey-sampler/drey/pkg/engine/native"
 
 // Scatter adds numbers into a vector, in index order. What is known of the indices says how.
 type Scatter struct {
-	Out, Length int // address of the vector, and its elements
-	Updates     int // address
-	Indices     int // address, of i32s
-	Kind, Masks int // addresses of what the host notes of the indices; 0 if it notes nothing
-	Sums        int // address of the sums up to each row, 0 where short runs are not summed with masks
-	Carry       int // address of the sum of the run so far, where runs are short
+	Out, Length int  // address of the vector, and its elements
+	Updates     int  // address
+	Indices     int  // address, of i32s
+	Kind, Masks int  // addresses of what the host notes of the indices; 0 if it notes nothing
+	Sums        int  // address of the sums up to each row, 0 where short runs are not summed with masks
+	Carry       int  // address of the sum of the run so far, where runs are short
+	Short       bool // memory has only a block of the updates
 }
 
 // Kinds of indices.
@@ -21,19 +22,18 @@ const (
 
 func (s *Scatter) begins() []numbers { return []numbers{{at: s.Carry, n: 1}} }
 
-// Registers: updates and indices of the block, the index of a row, that of the run so far.
+// Registers: updates, indices and masks of the block, the index of a row, that of the run so far.
 const (
 	scatterUpdates = native.BX
 	scatterIndices = native.Reg(8)
+	scatterMasks   = native.Reg(9)
 	scatterRow     = native.AX
 	scatterRun     = native.DX
 )
 
 func (s *Scatter) write(m *machine, count int) {
-	m.Times(scatterUpdates, native.First, 8)
-	m.Add(scatterUpdates, native.Memory)
-	m.Times(scatterIndices, native.First, 4)
-	m.Add(scatterIndices, native.Memory)
+	m.blockStart(scatterUpdates, 8, s.Short)
+	m.blockStart(scatterIndices, 4, false)
 	if s.Kind == 0 {
 		s.direct(m, count)
 		return
@@ -50,7 +50,7 @@ func (s *Scatter) write(m *machine, count int) {
 	s.inRuns(m, count)
 	over := m.Skip()
 	m.Land(random)
-	s.direct(m, count)
+	s.unchecked(m, count)
 	m.Land(over)
 	if done >= 0 {
 		m.Land(done)
@@ -79,6 +79,19 @@ func (s *Scatter) direct(m *machine, count int) {
 	})
 }
 
+// unchecked is direct for indices that are all in range, unrolled: the loop would take a third of the instructions.
+func (s *Scatter) unchecked(m *machine, count int) {
+	to := native.At(native.Memory, s.Out).By(scatterRow, 8)
+	m.AddInt(scatterIndices, s.Indices) // so that displacements fit in a byte
+	m.AddInt(scatterUpdates, s.Updates+128)
+	for i := range count {
+		m.LoadInt32(scatterRow, native.At(scatterIndices, 4*i))
+		m.V(native.LoadSD, 0, 0, to)
+		m.V(native.AddSD, 0, 0, native.At(scatterUpdates, 8*i-128))
+		m.StoreFirst(to, 0, 1)
+	}
+}
+
 // inRuns keeps the sum of the current index in a register; all indices are in range.
 func (s *Scatter) inRuns(m *machine, count int) {
 	to := native.At(native.Memory, s.Out).By(scatterRun, 8)
@@ -99,9 +112,10 @@ func (s *Scatter) inRuns(m *machine, count int) {
 func (s *Scatter) masked(m *machine, count int) {
 	carry := native.At(native.Memory, s.Carry)
 	m.V(native.LoadSD, 0, 0, carry)
+	m.blockStart(scatterMasks, 8, false)
 	s.each(m, count, func(_, update native.Operand) {
 		row := func(addr int) native.Operand {
-			return native.At(scatterUpdates, addr).By(native.CX, 8)
+			return native.At(scatterMasks, addr).By(native.CX, 8)
 		}
 		m.V(native.LoadSD, 1, 0, row(s.Masks))
 		m.V(native.AndPD, 0, 0, native.Register(1))

@@ -24,7 +24,8 @@ type emitter struct {
 	natives []Call                 // what the module calls, by number
 	codes   []*avx.Code            // the machine code among that
 	// routines are natives that machine code of the module can call by itself.
-	routines map[int][]byte
+	routines   map[int][]byte
+	concurrent bool // some call may use several threads
 }
 
 func newEmitter(p *schedule.Plan, k *native.Kernels) *emitter {
@@ -82,7 +83,11 @@ func (e *emitter) item(it *schedule.Item) {
 	case schedule.Cond:
 		e.cond(it)
 	case schedule.Pipeline:
-		e.pipeline(it)
+		if it.Parts != nil {
+			e.parts(it)
+		} else {
+			e.pipeline(it)
+		}
 	}
 }
 

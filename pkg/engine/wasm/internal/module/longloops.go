@@ -24,47 +24,65 @@ func (e *emitter) longLoops(items []*schedule.Item, rows int) bool {
 	if !e.p.Options.MachineCode || work < limits.Long && (len(items) > 1 || work < limits.Brief) {
 		return false
 	}
+	return e.attempt(func() bool {
+		c := e.compileLong(items, rows)
+		if c == nil {
+			return false
+		}
+		if c.Routine {
+			if begin := c.stages[0].begin; begin != nil {
+				begin()
+			}
+			e.routines[len(e.natives)] = c.Bytes
+		}
+		code := c.Code // the call must not keep the plan alive
+		e.callNative(func(mem []byte, _ [3]int) { code.Run(mem) }, [3]local{e.a.base, e.a.base, e.a.base})
+		e.collect(c)
+		return true
+	})
+}
+
+// longCode is the machine code of some items.
+type longCode struct {
+	*avx.Code
+	stages []*longStage
+}
+
+// compileLong returns machine code that runs the items over all rows, and writes what that takes from the module. It
+// returns nil if there is none; then the caller must discard what was written.
+func (e *emitter) compileLong(items []*schedule.Item, rows int) *longCode {
 	var describe []func() *longStage
 	for _, it := range items {
 		d := e.longStageOf(it, len(items) > 1)
 		if d == nil {
-			return false
+			return nil
 		}
 		describe = append(describe, d)
 	}
-	return e.attempt(func() bool {
-		var stages []*longStage
-		var code []avx.Stage
-		for _, d := range describe {
-			s := d()
-			if s == nil {
-				return false
-			}
-			stages, code = append(stages, s), append(code, s.Stage)
+	c := &longCode{}
+	var code []avx.Stage
+	for _, d := range describe {
+		s := d()
+		if s == nil {
+			return nil
 		}
-		return e.callCode(avx.Compile(code, rows, work, limits.Long, avx.Memory{Alloc: e.alloc, Quad: e.quad}), stages)
-	})
+		c.stages, code = append(c.stages, s), append(code, s.Stage)
+	}
+	c.Code = avx.Compile(code, rows, schedule.Work(items), e.p.Options.Limits.Long, avx.Memory{Alloc: e.alloc, Quad: e.quad})
+	if c.Code == nil {
+		return nil
+	}
+	return c
 }
 
-// callCode writes a call of machine code, if there is any.
-func (e *emitter) callCode(c *avx.Code, stages []*longStage) bool {
-	if c == nil {
-		return false
-	}
-	e.codes = append(e.codes, c)
-	if c.Routine {
-		if begin := stages[0].begin; begin != nil {
-			begin()
-		}
-		e.routines[len(e.natives)] = c.Bytes
-	}
-	e.callNative(func(mem []byte, _ [3]int) { c.Run(mem) }, [3]local{e.a.base, e.a.base, e.a.base})
-	for _, s := range stages {
+// collect writes what follows a call of c, and has c loaded with the module.
+func (e *emitter) collect(c *longCode) {
+	e.codes = append(e.codes, c.Code)
+	for _, s := range c.stages {
 		if s.collect != nil {
 			s.collect()
 		}
 	}
-	return true
 }
 
 // longStageOf returns what describes an item to machine code, and writes what that takes from the module, before everything; nil if there is no machine
@@ -135,7 +153,7 @@ func (e *emitter) longDot(n *tensor.Node) *longStage {
 	s := dotStage{e: e, n: n}
 	s.open()
 	p := s.p
-	d := &avx.Dot{InOrder: n.Attr.Dot.Order == tensor.SumIndex, A: p.a.Addr, B: p.b.Addr, Out: p.out.Addr}
+	d := &avx.Dot{InOrder: n.Attr.Dot.Order == tensor.SumIndex, A: p.a.Addr, B: p.b.Addr, Out: p.out.Addr, Short: p.a.Short || p.out.Short}
 	if p.a.Dyn != 0 || p.b.Dyn != 0 || !d.InOrder && p.rows.out[0] != 8 {
 		return nil
 	}
@@ -154,7 +172,8 @@ func (e *emitter) longScatter(n *tensor.Node) *longStage {
 		return nil
 	}
 	e.inPlace(n)
-	d := &avx.Scatter{Out: s.out.Addr, Length: n.Shape[0], Updates: s.upd.Addr, Indices: s.idx.Addr, Sums: s.sums, Carry: e.alloc(8)}
+	d := &avx.Scatter{Out: s.out.Addr, Length: n.Shape[0], Updates: s.upd.Addr, Indices: s.idx.Addr, Sums: s.sums, Carry: e.alloc(8),
+		Short: s.upd.Short}
 	if s.runs != nil {
 		d.Kind, d.Masks = s.runs.kind, s.runs.masks
 	}

@@ -12,14 +12,15 @@ import (
 
 // Module is the code of a plan, and what it needs to run.
 type Module struct {
-	Pages   int           // of 64 KiB: its memory
-	Initial []Segment     // what memory begins with
-	Runs    map[int]*Runs // by parameter of indices
-	Calls   []Call        // what the code calls, by number
-	Loops   []*avx.Code   // the machine code among that
-	Machine []byte        // the whole as machine code, nil where there is none
-	Lacks   error         // why there is none, where there could be
-	body    []byte
+	Pages      int           // of 64 KiB: its memory
+	Initial    []Segment     // what memory begins with
+	Runs       map[int]*Runs // by parameter of indices
+	Calls      []Call        // what the code calls, by number
+	Loops      []*avx.Code   // the machine code among that
+	Machine    []byte        // the whole as machine code, nil where there is none
+	Lacks      error         // why there is none, where there could be
+	Concurrent bool          // some call may use several threads
+	body       []byte
 }
 
 // Write writes the code of a plan, which calls k for large matrices unless k is nil. Code that is to run often is put in order.
@@ -29,7 +30,7 @@ func Write(p *schedule.Plan, k *native.Kernels, often bool) *Module {
 	if often {
 		e.a.code = arrange(e.a, p.Options.Limits.Block, e.isConstant)
 	}
-	m := &Module{Runs: e.runs, Calls: e.natives, Loops: e.codes, body: e.a.body()}
+	m := &Module{Runs: e.runs, Calls: e.natives, Loops: e.codes, Concurrent: e.concurrent, body: e.a.body()}
 	if p.Options.MachineCode {
 		m.Machine, m.Lacks = e.machine()
 	}

@@ -25,7 +25,10 @@ type scatterStage struct {
 
 func (s *scatterStage) open() {
 	s.out, s.upd, s.idx = s.e.resultAccess(s.n), s.e.accessOf(s.n.In[2]), s.e.accessOf(s.n.In[1])
-	p := indexParam(s.n)
+	p, ok := s.e.p.Clamped(s.n.In[1], s.n.Shape[0])
+	if !ok {
+		p = indexParam(s.n)
+	}
 	if _, changes := s.e.p.Options.Donated[p]; p < 0 || changes {
 		return
 	}
@@ -70,7 +73,7 @@ func (s *scatterStage) carried() []local {
 
 func (s *scatterStage) rows(first local, count int) {
 	e, a := s.e, s.e.a
-	pi, pu := e.affine(s.idx.Dyn, []local{first}, s.idx.Strides), e.affine(s.upd.Dyn, []local{first}, s.upd.Strides)
+	pi, pu := e.blockStart(s.idx, first, s.idx.Strides), e.blockStart(s.upd, first, s.upd.Strides)
 	a.prove(pi)
 	a.prove(pu)
 	if s.runs == nil {

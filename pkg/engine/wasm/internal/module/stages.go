@@ -92,6 +92,14 @@ func (e *emitter) stageOf(it *schedule.Item) stage {
 	return &dotStage{e: e, n: n}
 }
 
+// blockStart returns a new local with the offset of the block of x that begins at row first.
+func (e *emitter) blockStart(x schedule.Access, first local, strides []int) local {
+	if x.Short {
+		return e.affine(x.Dyn, nil, nil)
+	}
+	return e.affine(x.Dyn, []local{first}, strides)
+}
+
 // loopStage is a fused loop.
 type loopStage struct {
 	e  *emitter
@@ -200,12 +208,12 @@ func (s *dotStage) carried() []local { return nil }
 func (s *dotStage) rows(first local, count int) {
 	e, p := s.e, s.p
 	if s.n.Attr.Dot.Order == tensor.SumIndex {
-		pa, pb := e.affine(p.a.Dyn, []local{first}, p.inner.a), e.affine(p.b.Dyn, []local{first}, p.inner.b)
+		pa, pb := e.blockStart(p.a, first, p.inner.a), e.blockStart(p.b, first, p.inner.b)
 		p.indexTile(pa, pb, p.out.Dyn, count, p.cols.dims[0])
 		return
 	}
 	sa, so := p.rows.a[0], p.rows.out[0]
-	pa, po := e.affine(p.a.Dyn, []local{first}, p.rows.a), e.affine(p.out.Dyn, []local{first}, p.rows.out)
+	pa, po := e.blockStart(p.a, first, p.rows.a), e.blockStart(p.out, first, p.rows.out)
 	for done := 0; done < count; {
 		r := min(p.v.rows, count-done)
 		if r < p.v.rows {

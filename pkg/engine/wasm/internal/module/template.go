@@ -73,7 +73,7 @@ func (e *emitter) resultAccess(n *tensor.Node) schedule.Access {
 	for i := range st {
 		st[i] *= size
 	}
-	return schedule.Access{DType: n.DType, Addr: e.address(n.Results()[0]), Dyn: e.a.base, Strides: st, Short: false}
+	return schedule.Access{DType: n.DType, Addr: e.address(n.Results()[0]), Dyn: e.a.base, Strides: st, Short: e.p.InBlocks(n.Results()[0])}
 }
 
 // concat brings the parts that were not computed in their place there; neighbouring doubles are stored as a pair.

@@ -8,11 +8,15 @@ func (p *Plan) markHeavy(rp *Region) (ids []int) {
 	for _, it := range rp.Items {
 		switch it.Kind {
 		case Pipeline:
-			if it.Heavy {
-				p.Heavy++
-				it.ID = p.Heavy
-				it.IDs = []int{it.ID}
+			var own []int
+			for _, pl := range it.pipelines() {
+				if pl.Heavy {
+					p.Heavy++
+					pl.ID, pl.IDs = p.Heavy, []int{p.Heavy}
+					own = append(own, pl.ID)
+				}
 			}
+			it.IDs = own
 		case While:
 			it.IDs = p.markHeavy(it.Regions[1])
 		case Cond:

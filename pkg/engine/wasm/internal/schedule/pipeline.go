@@ -19,25 +19,44 @@ func (p *Plan) pipelines(rp *Region) {
 	}
 	for i := 0; i < len(rp.Items); i++ {
 		if n := p.stageRows(rp.Items[i]); n >= p.Options.Limits.Rows {
-			i += p.join(rp, i, n)
+			moved := p.join(rp, i, n)
+			if n < p.Options.Limits.Large {
+				i += moved
+			} else if moved > 0 {
+				i-- // what moved may be another long pass
+			}
 		}
 	}
 }
 
-// join makes a pipeline of item i and what can follow it over the same n rows. Of the items between, those that need nothing of it
-// move before it, and the others behind it: so the gradients of several chains in one program read the data once. The number of
-// items that moved before it is returned.
+// join makes a pipeline of item i and what can follow it over the same n rows: so the gradients of several chains in one
+// program read the data once. It returns the number of items that moved before it.
 func (p *Plan) join(rp *Region, i, n int) int {
 	r := &run{p: p, n: n, made: map[*tensor.Node]bool{}}
-	r.add(rp.Items[i])
-	late := &run{p: p, made: map[*tensor.Node]bool{}}
-	var before, behind []*Item // in the order that they have
-	var moved [2]int           // how many of each lie before the last stage
-	end := i + 1
-	for k, it := range rp.Items[i+1:] {
+	before, behind, end := r.collect(rp.Items, i, func(it *Item) bool { return p.stageRows(it) == n && r.fits(it) })
+	if len(r.stages) < 2 && Work(r.stages) < p.Options.Limits.Heavy {
+		rp.Items[i].After = r.after
+		return 0
+	}
+	pl := &Item{Kind: Pipeline, Stages: r.stages, Rows: n, After: r.after, Heavy: Work(r.stages) >= p.Options.Limits.Heavy}
+	for _, s := range r.stages {
+		pl.Nodes = append(pl.Nodes, s.Nodes...)
+	}
+	rp.Items = slices.Concat(rp.Items[:i], before, []*Item{pl}, behind, rp.Items[end:])
+	return len(before)
+}
+
+// collect adds items[i] to the run, and the later items that joins accepts, the last of which is items[end-1]. Of the items
+// in between, it returns those that need nothing of the run and can move before it, and those that must move behind it.
+func (r *run) collect(items []*Item, i int, joins func(*Item) bool) (before, behind []*Item, end int) {
+	r.add(items[i])
+	late := &run{p: r.p, made: map[*tensor.Node]bool{}}
+	var moved [2]int // how many of each lie before the last stage
+	end = i + 1
+	for k, it := range items[i+1:] {
 		stays := late.needs(it)
 		switch {
-		case !stays && p.stageRows(it) == n && r.fits(it):
+		case !stays && joins(it):
 			r.add(it)
 			moved, end = [2]int{len(before), len(behind)}, i+k+2
 		case stays || r.needs(it) || len(behind) > 0 && changes(it):
@@ -47,16 +66,7 @@ func (p *Plan) join(rp *Region, i, n int) int {
 			before = append(before, it)
 		}
 	}
-	if len(r.stages) < 2 && Work(r.stages) < p.Options.Limits.Heavy {
-		rp.Items[i].After = r.after
-		return 0
-	}
-	pl := &Item{Kind: Pipeline, Stages: r.stages, Rows: n, After: r.after, Heavy: Work(r.stages) >= p.Options.Limits.Heavy}
-	for _, s := range r.stages {
-		pl.Nodes = append(pl.Nodes, s.Nodes...)
-	}
-	rp.Items = slices.Concat(rp.Items[:i], before[:moved[0]], []*Item{pl}, behind[:moved[1]], rp.Items[end:])
-	return moved[0]
+	return before[:moved[0]], behind[:moved[1]], end
 }
 
 // run is a pipeline that is being put together.

@@ -31,6 +31,7 @@ type Item struct {
 	After   []*tensor.Node // scalar instructions, in dependency order
 
 	Stages []*Item // of a pipeline
+	Parts  []*Item // independent pipelines that may run concurrently; Stages has those of all
 	Rows   int     // of a pipeline
 	Heavy  bool    // a pipeline that can be suspended
 	ID     int     // its number
@@ -61,6 +62,7 @@ type Plan struct {
 	solid  map[tensor.Value]bool // views that are copied into memory of their own
 	backed map[tensor.Value]bool // scalars that have a place in memory because their region can be suspended
 	short  map[tensor.Value]bool // arrays of which memory has a block of rows
+	unused map[tensor.Value]bool // parameters that nothing reads
 	words  map[*tensor.Node]bool // whether integers and truth values belong to F32s
 	live   *liveness
 	places *placement
@@ -71,6 +73,7 @@ type Options struct {
 	Donated     map[int]int                             // parameters that a run changes, and the results that they become
 	Vector      func(op tensor.Op, d tensor.DType) bool // whether there is an instruction for vectors with elements of d
 	MachineCode bool                                    // long loops can become machine code
+	Threads     int                                     // that may be busy with independent pipelines; one if 0
 	Limits      Limits
 }
 
@@ -86,15 +89,23 @@ type Limits struct {
 	// Matrix is the rows of a matrix whose factorisation, or its adjoint, is worth a call of machine code; a triangular system needs twice as many,
 	// and a product as much work as one of two such matrices.
 	Matrix int
+	// Part is the work of a pipeline that is worth waking another thread for: some 100 µs.
+	Part int
+	// Large is the number of rows from which indices are clamped when they are put, and the items that a pipeline
+	// displaces may form pipelines too.
+	Large int
 }
 
 // Usual are the limits of all programs but those of tests.
-var Usual = Limits{Rows: 64, Heavy: 300_000, Long: 6000, Brief: 250, Chain: 60, Block: 250, Body: 100, Matrix: 20}
+var Usual = Limits{Rows: 64, Heavy: 300_000, Long: 6000, Brief: 250, Chain: 60, Block: 250, Body: 100, Matrix: 20,
+	Part: 500_000, Large: 4096}
 
 // Slot is where a parameter or result lies in memory.
 type Slot struct {
 	Addr, Size int
-	Row, Width int // of a matrix whose rows begin further apart than they are long: both in bytes
+	Row, Width int  // of a matrix whose rows begin further apart than they are long: both in bytes
+	Below      int  // of I32 indices that must be clamped to 0 … Below-1 when they are put; otherwise 0
+	Unused     bool // a parameter that the program never reads, and that has no memory
 }
 
 // firstAddress is that of the arrays: what lies before is for calls and pauses.
@@ -103,6 +114,10 @@ const firstAddress = 64
 // New returns the plan of f.
 func New(f *tensor.Func, o Options) (*Plan, error) {
 	f, err := prepare(f)
+	if err != nil {
+		return nil, err
+	}
+	f, below, err := clamped(f, o)
 	if err != nil {
 		return nil, err
 	}
@@ -115,6 +130,12 @@ func New(f *tensor.Func, o Options) (*Plan, error) {
 	}
 	body := p.Func.Body
 	p.markUsed(body)
+	p.unused = map[tensor.Value]bool{}
+	for i, v := range body.Params {
+		if _, donated := o.Donated[i]; !donated && !p.used.of(v.Node()) {
+			p.unused[v] = true
+		}
+	}
 	for n := -1; n < len(p.solid); { // what becomes solid changes the views built on it, which may have to follow
 		n = len(p.solid)
 		p.chooseSolid(body)
@@ -125,6 +146,9 @@ func New(f *tensor.Func, o Options) (*Plan, error) {
 		p.split(p.Root)
 	}
 	p.pipelines(p.Root)
+	if o.MachineCode && o.Threads > 1 {
+		p.concurrent(p.Root)
+	}
 	p.sink(p.Root)
 	p.markHeavy(p.Root)
 	p.markBacked(p.Root)
@@ -132,14 +156,14 @@ func New(f *tensor.Func, o Options) (*Plan, error) {
 	p.live = newLiveness(p, o.Donated)
 	p.places = newPlacement(p.live, firstAddress)
 	p.Top = p.places.top
-	p.slots(f)
+	p.slots(f, below)
 	return p, nil
 }
 
 // slots notes where parameters and results lie; f has the parameters as they come.
-func (p *Plan) slots(f *tensor.Func) {
+func (p *Plan) slots(f *tensor.Func, below map[int]int) {
 	for i, v := range p.Func.Body.Params {
-		at := Slot{Addr: p.places.addr(p.live.ids[v]), Size: v.Size() * v.DType().Size()}
+		at := Slot{Addr: p.places.addr(p.live.ids[v]), Size: v.Size() * v.DType().Size(), Below: below[i], Unused: p.unused[v]}
 		if come := f.Body.Params[i]; v.Size() > come.Size() {
 			at.Row, at.Width = 8*v.Shape()[1], 8*come.Shape()[1]
 		}

@@ -2,17 +2,17 @@ package schedule
 
 import "github.com/drey-sampler/drey/pkg/tensor"
 
-// What passes between the loops of one pipeline is needed for a block of rows at a time: memory has room for a block of it, and a model's
+// What passes between the stages of one pipeline is needed for a block of rows at a time: memory has room for a block of it, and a model's
 // temporaries don't grow with the data.
 
-// shorten finds the Values that loops of a pipeline make, and that nobody but loops of the same pipeline reads.
+// shorten finds the Values that stages of a pipeline make, and that only stages of the same pipeline read.
 func (p *Plan) shorten() {
 	within := map[*Item]*Item{} // the pipeline of a stage
-	p.eachItem(p.Root, func(it *Item) {
+	p.eachPipeline(p.Root, func(it *Item) {
 		for _, s := range it.Stages {
 			within[s] = it
 			for _, n := range s.Nodes {
-				if v := n.Results()[0]; s.Kind == Loop && !IsScalar(v) && perRow(n, it.Rows) {
+				if v := n.Results()[0]; !IsScalar(v) && perRow(n, it.Rows) {
 					p.short[v] = true
 				}
 			}
@@ -21,11 +21,13 @@ func (p *Plan) shorten() {
 	p.keepWhole(p.Func.Body, within)
 }
 
-func (p *Plan) eachItem(rp *Region, f func(*Item)) {
+func (p *Plan) eachPipeline(rp *Region, f func(*Item)) {
 	for _, it := range rp.Items {
-		f(it)
+		for _, pl := range it.pipelines() {
+			f(pl)
+		}
 		for _, sub := range it.Regions {
-			p.eachItem(sub, f)
+			p.eachPipeline(sub, f)
 		}
 	}
 }
@@ -36,10 +38,11 @@ func (p *Plan) keepWhole(r *tensor.Region, within map[*Item]*Item) {
 		if !p.used.of(n) || IsView(n.Op) && !p.solid[n.Results()[0]] && !IsScalar(n.Results()[0]) {
 			continue // who reads a view is asked
 		}
-		for _, x := range n.In {
+		for i, x := range n.In {
 			p.whole(x, func(made *Item) bool {
 				it := p.where.of(n)
-				return it != nil && it.Kind == Loop && within[it] != nil && within[it] == within[made]
+				indices := n.Op == tensor.OpScatterAdd && i < 2
+				return it != nil && !indices && within[it] != nil && within[it] == within[made]
 			})
 		}
 		for _, sub := range n.Regions {
@@ -64,6 +67,9 @@ func (p *Plan) whole(x tensor.Value, suits func(made *Item) bool) {
 
 // Elements returns how many elements of v are in memory.
 func (p *Plan) Elements(v tensor.Value) int {
+	if p.unused[v] {
+		return 0
+	}
 	if p.short[v] {
 		return v.Size() / firstLong(v.Shape()) * ShortRows
 	}
