@@ -57,6 +57,7 @@ func RunWorker(ctx context.Context, cfg config.Worker) (err error) {
 			slots = 1
 		}
 	}
+	engine = engines.WithThreads(engine, slots)
 	t, err := retryConnect(ctx, log.With("url", natsclient.Redacted(cfg.NATS)), func(ctx context.Context) (transport.Transport, error) {
 		c := natsclient.Config{URL: cfg.NATS, Party: name}
 		if cfg.Credentials != nil {

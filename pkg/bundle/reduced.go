@@ -61,6 +61,33 @@ func (b *Bundle) Reduce(columns []dataset.Column, mixed bool) (*Reduced, error) 
 	return r, r.take(density, constrain)
 }
 
+// Arrange returns r with the rows of a large data set sorted and split for a fast pass (see reduce.Arrange), or r itself
+// if there are none. The log density and its gradient are unchanged up to rounding. It comes last: the result's rows
+// cannot be cut from the rest any more.
+func (r *Reduced) Arrange() (*Reduced, error) {
+	if len(r.LogDensity.In) != 1+len(r.Columns) || !slices.ContainsFunc(r.Read, isLong) {
+		return r, nil
+	}
+	a, err := reduce.Arrange(simplify.Run(r.LogDensity), r.array)
+	if a == nil || err != nil {
+		return r, err
+	}
+	out, b := *r, *r.Bundle
+	out.Bundle, out.added = &b, slices.Clip(r.added)
+	out.add(a.Func, a.Data)
+	for _, f := range []**tensor.Func{&b.Constrain, &b.Init, &b.SiteLogDensity} {
+		if *f, err = out.wider(*f, len(r.added)); err != nil {
+			return nil, err
+		}
+	}
+	b.Manifest.Columns, b.LogDensity = ColumnInfos(out.Columns), simplify.Run(a.Func)
+	out.read(b.LogDensity, 1)
+	return &out, nil
+}
+
+// isLong reports whether a column has enough elements for Arrange.
+func isLong(c dataset.Column) bool { return tensor.NumElements(c.Shape) >= reduce.MinArrangedRows }
+
 // once hoists the data-only computations of f into new columns.
 func (r *Reduced) once(f *tensor.Func) (*tensor.Func, error) {
 	f, data, err := reduce.HoistData(f, r.array)

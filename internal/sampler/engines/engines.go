@@ -56,6 +56,15 @@ func Open(name string, gpuMemory float64) (engine.Engine, error) {
 	return nil, fmt.Errorf("unknown engine %q (want one of %s)", name, strings.Join(Names(), ", "))
 }
 
+// WithThreads returns an engine whose programs may use idle cores, up to the given number of busy threads in the
+// process. Results do not change. Only wasm needs to be told: XLA has its own thread pool.
+func WithThreads(e engine.Engine, threads int) engine.Engine {
+	if _, ok := e.(wasm.Engine); ok {
+		return wasm.Engine{Threads: threads}
+	}
+	return e
+}
+
 // Slow returns a warning if the engine has to interpret programs on this machine, and "" if it compiles them.
 func Slow(name string) string {
 	if name != Wasm || !wasm.Interpreted() {

@@ -56,6 +56,7 @@ func New(cfg Config, m Model) (*Plan, error) {
 	if p.Engine, err = engines.Open(cfg.Engine, cfg.GPUMemory); err != nil {
 		return nil, err
 	}
+	p.Engine = engines.WithThreads(p.Engine, cfg.Threads())
 	if p.Config.Seed == nil {
 		if p.Config.Seed, err = DrawSeed(); err != nil {
 			return nil, err

@@ -41,7 +41,9 @@ func (p *Plan) chooseLikelihood() (err error) {
 	}
 	switch {
 	case len(p.Config.Transport.Text) > 0:
-		err = p.transport()
+		if err = p.arrangeRows(); err == nil {
+			err = p.transport()
+		}
 	case p.fetches():
 		err = p.useFetching()
 	case likelihood == settings.SurrogateLikelihood:
@@ -49,7 +51,9 @@ func (p *Plan) chooseLikelihood() (err error) {
 	case likelihood == settings.SubsampledLikelihood:
 		err = p.useSubsample()
 	default:
-		err = p.shareRows()
+		if err = p.shareRows(); err == nil && p.Config.ShareRows == No {
+			err = p.arrangeRows()
+		}
 	}
 	if err != nil {
 		return err
@@ -66,6 +70,22 @@ func (p *Plan) chooseLikelihood() (err error) {
 			}
 		}
 		p.Starts[i].Init = inits[init]
+	}
+	return nil
+}
+
+// arrangeRows sorts and splits the rows that the chains read themselves. Like shareRows, it must depend only on the job.
+// Gibbs blocks are left alone, because their own sufficient statistics need each sum in one piece.
+func (p *Plan) arrangeRows() error {
+	if !p.Config.Reduce || p.Model.Rows != nil || p.usesGibbs() {
+		return nil
+	}
+	err := chain.Guard(func() (err error) {
+		p.Run, err = p.Run.Arrange()
+		return err
+	})
+	if err != nil {
+		return message.Errorf("%w; --no-reduce leaves the rows as they are", err)
 	}
 	return nil
 }

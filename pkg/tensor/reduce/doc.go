@@ -30,6 +30,10 @@
 //	HoistSums   sufficient statistics of data supplied later
 //	HoistFixed  sufficient statistics of the data and of the parameters that a Gibbs update holds fixed
 //
+// # Layout
+//
+// Arrange sorts the rows that remain by a grouping factor, and splits them into parts that several cores can sum.
+//
 // # Separating the likelihood
 //
 // CutRows splits a log density into a sum over rows and a remainder, so that the rows can be sharded, subsampled or
