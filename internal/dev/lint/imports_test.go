@@ -45,7 +45,8 @@ var below = map[string][]string{
 	"pkg/engine/native":                 {"pkg/lanes"},
 	"pkg/engine/wasm/internal/schedule": {"pkg/tensor"},
 	"pkg/engine/wasm/internal/avx":      {"pkg/engine/wasm/internal/schedule", "pkg/engine/native"},
-	"pkg/engine/wasm/internal/module":   {"pkg/engine/wasm/internal/avx"},
+	"pkg/engine/wasm/internal/cores":    {},
+	"pkg/engine/wasm/internal/module":   {"pkg/engine/wasm/internal/avx", "pkg/engine/wasm/internal/cores"},
 
 	"internal/text":          {},
 	"internal/settings":      {},

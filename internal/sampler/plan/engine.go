@@ -27,6 +27,9 @@ func (p *Plan) choose() error {
 	if p.Config.Engine != engines.Auto || !ok {
 		return nil
 	}
+	if platform == "cpu" && p.arranged && p.Config.Chains <= fewChains {
+		return nil
+	}
 	threads := min(p.Config.Threads(), p.Config.Chains)
 	c := engineChoice{platform: platform, leapfrogs: typicalLeapfrogs * float64(p.Config.Chains) * (float64(p.Config.Warmup) + float64(p.Config.Draws)*float64(p.Config.Thin))}
 	each := float64(p.Bundle.Manifest.Dimension) / float64(threads)
@@ -67,6 +70,10 @@ func (p *Plan) choose() error {
 	}
 	return p.use(platform, width, why)
 }
+
+// fewChains is the number of chains up to which XLA is not benchmarked on a CPU for arranged rows. It needs many chains
+// to fill its vectors in a gather or scatter-add, and the benchmark of a million rows takes 10 s and 300 MB.
+const fewChains = 8
 
 // trialBytes is the largest data size for which XLA is benchmarked on a CPU. It copies the data for each chain of a
 // pack, and no larger model was faster there (docs/benchmarks.md).

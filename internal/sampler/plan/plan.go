@@ -35,6 +35,7 @@ type Plan struct {
 
 	given        settings.Settings // before defaults were resolved
 	reasons      map[string]string // for the defaults that were chosen, by key in run.json
+	arranged     bool              // arrangeRows changed Run
 	hasBlockSums bool              // what tryBlockSums found
 	modes        []bundle.Mode     // what findModes found
 }

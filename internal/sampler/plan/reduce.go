@@ -80,13 +80,15 @@ func (p *Plan) arrangeRows() error {
 	if !p.Config.Reduce || p.Model.Rows != nil || p.usesGibbs() {
 		return nil
 	}
+	before := p.Run
 	err := chain.Guard(func() (err error) {
-		p.Run, err = p.Run.Arrange()
+		p.Run, err = before.Arrange()
 		return err
 	})
 	if err != nil {
 		return message.Errorf("%w; --no-reduce leaves the rows as they are", err)
 	}
+	p.arranged = p.Run != before
 	return nil
 }
 
