@@ -41,8 +41,8 @@ func Cases() []Case {
 		{"negative binomial", regression(func(eta tensor.Value, c *model.Context) dist.Distribution {
 			return dist.NegativeBinomial2(eta.Exp(), c.Sample("r", dist.Gamma(2, 0.5)))
 		}), 300, overdispersed, append(elements("b", 3), sampling.Quantity{Name: "r", Site: "r"})},
-		{"logistic hierarchy", hierarchy(func(eta tensor.Value) dist.Distribution { return dist.BernoulliLogits(eta) }), 600, bernoulli, levels()},
-		{"poisson hierarchy", hierarchy(func(eta tensor.Value) dist.Distribution { return dist.Poisson(eta.Exp()) }), 400, poisson, levels()},
+		{"logistic hierarchy", hierarchy(nonCentred, func(eta tensor.Value) dist.Distribution { return dist.BernoulliLogits(eta) }), 600, bernoulli, levels()},
+		{"poisson hierarchy", hierarchy(centred, func(eta tensor.Value) dist.Distribution { return dist.Poisson(eta.Exp()) }), 400, poisson, levels()},
 		{"mixture", mixture, 300, twoPeaks, append(elements("m", 2), sampling.Quantity{Name: "w", Site: "w"}, sampling.Quantity{Name: "s", Site: "s"})},
 		{"few rows", regression(func(eta tensor.Value, _ *model.Context) dist.Distribution { return dist.BernoulliLogits(eta) }), 12, bernoulli, elements("b", 3)},
 	}
@@ -55,12 +55,24 @@ func regression(outcome func(eta tensor.Value, c *model.Context) dist.Distributi
 	}
 }
 
-func hierarchy(outcome func(eta tensor.Value) dist.Distribution) func(*model.Context, Rows) {
+// groupLevels declares the site "level", normal with mean mu and standard deviation tau.
+type groupLevels func(c *model.Context, n int, mu, tau tensor.Value) tensor.Value
+
+// nonCentred suits groups whose rows say little about their level.
+func nonCentred(c *model.Context, n int, mu, tau tensor.Value) tensor.Value {
+	return c.Deterministic("level", mu.Add(tau.Mul(c.Plate("group", n).Sample("z", dist.Normal(0, 1)))))
+}
+
+// centred suits groups whose rows determine their level, where nonCentred needs far longer trajectories.
+func centred(c *model.Context, n int, mu, tau tensor.Value) tensor.Value {
+	return c.Plate("group", n).Sample("level", dist.Normal(mu, tau))
+}
+
+func hierarchy(levels groupLevels, outcome func(eta tensor.Value) dist.Distribution) func(*model.Context, Rows) {
 	return func(c *model.Context, d Rows) {
 		mu, tau := c.Sample("mu", dist.Normal(0, 1)), c.Sample("tau", dist.HalfNormal(1))
 		b := c.Sample("b", dist.Normal(0, 2))
-		level := mu.Add(tau.Mul(c.Plate("group", d.J).Sample("z", dist.Normal(0, 1))))
-		eta := c.Deterministic("level", level).At(d.Group).Add(b.Mul(d.X.Slice(1, 1, 2).Reshape(d.Y.Dim(0))))
+		eta := levels(c, d.J, mu, tau).At(d.Group).Add(b.Mul(d.X.Slice(1, 1, 2).Reshape(d.Y.Dim(0))))
 		c.Plate("row", d.Y.Dim(0)).Observe("y", outcome(eta), d.Y)
 	}
 }
