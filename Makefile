@@ -9,13 +9,13 @@ test test-short lint: export GOGC ?= 400
 
 # With an empty build cache, compiling and linking are nearly half of make test. Leaving out DWARF and the compiler's
 # concurrent back end (go runs packages in parallel anyway) saves a fifth of that and does not change the machine code.
-# Large libraries that drey does not link, and that tests barely run, are not optimised. All targets but the release
+# Large libraries that drey does not link, and that tests barely run, are not optimised. All targets that CI runs
 # use these flags, so that they share one build cache. For a binary to debug: make build QUICK=
 COMPILER = -c=1 -dwarf=false
 QUICK    = -ldflags=-w '-gcflags=all=$(COMPILER)' $(foreach prefix,github.com/apache/ k8s.io/api,'-gcflags=$(prefix)...=$(COMPILER) -N -l')
 USER_GOFLAGS := $(shell go env GOFLAGS)
 export GOFLAGS := $(QUICK) $(USER_GOFLAGS)
-image wheel dist: export GOFLAGS := $(USER_GOFLAGS)
+image wheel dist reference: export GOFLAGS := $(USER_GOFLAGS)
 
 TIMEOUT  = -timeout 30m
 FUZZTIME = 10s
