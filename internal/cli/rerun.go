@@ -33,7 +33,7 @@ func (c *command) rerunCommand(run *store.Run, dir string) string {
 		line = append(line, "--data", shellQuote(run.Files[i].Source))
 	}
 	for _, f := range run.Files {
-		if flag := map[string]string{store.InitFile: "--init", store.InverseMassMatrixFile: "--inverse-mass-matrix", store.TransportFile: "--transport"}[f.Name]; flag != "" {
+		if flag := map[string]string{store.InitFile: "--init", store.InverseMassMatrixFile: "--inverse-mass-matrix", store.TransportFile: "--transport"}[f.Name]; flag != "" && f.Role != plan.MapRole {
 			line = append(line, flag, shellQuote(cmp.Or(f.Source, f.Name)))
 		}
 	}

@@ -56,7 +56,7 @@ func (r *run) sample() error {
 // configure returns the configuration of a single-chain run, as far as it is common to all methods.
 func (r *run) configure(c chain) (cfg plan.Config, err error) {
 	cfg = plan.DefaultConfig()
-	cfg.Chains, cfg.Seed, cfg.Workers = 1, &c.seed, 1
+	cfg.Chains, cfg.Seed, cfg.Workers, cfg.KernelGiven = 1, &c.seed, 1, true
 	s, err := r.readInit(c)
 	if err != nil {
 		return cfg, err

@@ -32,6 +32,7 @@ func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progres
 	if err != nil {
 		return nil, err
 	}
+	cfg.Context = ctx
 	p, err := trace(cfg, m)
 	if err != nil {
 		return nil, err

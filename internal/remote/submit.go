@@ -35,7 +35,7 @@ func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.R
 		}
 		terms.Lanes = slices.ContainsFunc(workers, onXLA)
 	}
-	terms.By = submitter()
+	terms.By, cfg.Context = submitter(), ctx
 	p, err := plan.New(cfg.OnCluster(terms), s.Model)
 	if err != nil {
 		return "", nil, err

@@ -23,6 +23,12 @@ var kernelTable = []KernelTraits{
 		Trajectory: FixedTrajectory, DivergesBelow: stanTargetAccept,
 	},
 	{
+		Name: "split", Summary: "split HMC with a transport map, for multilevel, spatial and time-series models",
+		Settings:     []string{"share-rows"},
+		TargetAccept: stanTargetAccept, FitsMap: true, Metric: CorrelatedMetric, Gibbs: true,
+		Trajectory: AdaptedTrajectory, DivergesBelow: stanTargetAccept,
+	},
+	{
 		Name: "mala", Summary: "Metropolis-adjusted Langevin algorithm",
 		Settings:     []string{"share-rows"},
 		TargetAccept: 0.574, // Roberts & Rosenthal (1998)

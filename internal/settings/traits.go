@@ -29,6 +29,9 @@ type KernelTraits struct {
 	NoStepSize    bool
 	Metric        MetricTrait
 
+	// FitsMap marks a kernel that samples in the coordinates of a transport map, if one can be fitted to the posterior.
+	FitsMap bool
+
 	GradientFree bool
 	Likelihood   LikelihoodTrait
 	Tempering    TemperingTrait

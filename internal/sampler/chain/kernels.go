@@ -12,6 +12,7 @@ type Kernel string
 const (
 	NUTS  Kernel = "nuts"
 	HMC   Kernel = "hmc"
+	Split Kernel = "split"
 	MALA  Kernel = "mala"
 	Slice Kernel = "slice"
 	// Surrogate needs a bundle with an expansion of its rows: package surrogate makes it.
@@ -35,6 +36,7 @@ const (
 // The kernels that need no more than a constructor. The others register themselves, each in a file kernel_*.go.
 func init() {
 	register(implement(HMC, stepAndMetric(), hmcOf))
+	register(implement(Split, stepAndMetric(), func(settings.Kernels) kernels.Split { return kernels.Split{} }))
 	register(implement(MALA, stepAndMetric(), func(settings.Kernels) kernels.MALA { return kernels.MALA{} }))
 	register(implement(Slice, stepAndMetric(), sliceOf))
 	register(implement(Barker, stepAndMetric(), func(settings.Kernels) kernels.Barker { return kernels.Barker{} }))

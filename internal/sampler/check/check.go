@@ -115,6 +115,7 @@ type Config struct {
 func Model(ctx context.Context, m plan.Model, c Config) (*Report, error) {
 	cfg := plan.DefaultConfig()
 	cfg.Seed, cfg.Engine, cfg.Reduce, cfg.Predictions = &c.Seed, engines.Wasm, !c.AllRows, true
+	cfg.KernelGiven = true // fitting a transport map is sampling, not checking
 	p, err := plan.New(cfg, m)
 	if err != nil {
 		return nil, err

@@ -114,7 +114,7 @@ func (b *bridge) regionOf(x []float64) (k int) {
 	}
 	best := math.Inf(-1)
 	for i, m := range b.modes {
-		if height := m.LogDensity - laplace(m).squaredDistance(x)/2; height > best {
+		if height := m.LogDensity - laplaceMode(m).squaredDistance(x)/2; height > best {
 			k, best = i, height
 		}
 	}
@@ -146,7 +146,7 @@ func (b *bridge) proposal(k int) (normal, bool) {
 		}
 	}
 	if len(b.modes) > 0 {
-		return laplace(b.modes[k]), true
+		return laplaceMode(b.modes[k]), true
 	}
 	return fitNormal(points, false)
 }

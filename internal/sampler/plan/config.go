@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -63,6 +64,8 @@ type Config struct {
 	// DropConstants keeps lp as in CmdStan, without normalising constants, even if the run reports an evidence or an
 	// ELBO.
 	DropConstants bool
+
+	Context context.Context // if not nil, cancelling it interrupts the fit of a transport map
 
 	Began time.Time // start of the run's total time; default now
 	// Stage, if not nil, is called a few times per second with the current preparation step and its duration, once
@@ -261,7 +264,9 @@ func (c *Config) ReadDocuments(dir string, run *store.Run) error {
 		case store.InverseMassMatrixFile:
 			doc = &c.InverseMassMatrix
 		case store.TransportFile:
-			doc = &c.Transport
+			if doc = &c.Transport; f.Role == MapRole {
+				doc = &c.Map
+			}
 		case store.ExpansionFile:
 			doc = &c.Expansion
 		default:

@@ -61,6 +61,8 @@ var defaults = []struct {
 	}},
 	{"metric", []rule{
 		{value: ifMetric(settings.NoMetric, adapt.MetricUnit), why: "the kernel has no mass matrix"},
+		{value: ifKernel(func(k traits) bool { return k.FitsMap }, adapt.MetricUnit), applies: (*Plan).hasMap,
+			when: "with a transport map", why: "the transport map has made the posterior nearly standard normal"},
 		{value: ifMetric(settings.GradientMetric, adapt.MetricGradients),
 			why: "the variance of multimodal draws measures the distance between the modes, not their width"},
 		{value: ifMetric(settings.CorrelatedMetric, adapt.MetricDenseGradients), applies: (*Plan).affordsDense,

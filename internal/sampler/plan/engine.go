@@ -24,7 +24,7 @@ func (p *Plan) ChooseEngine() error {
 // or if wasm would finish before XLA has compiled. A run whose data exceed wasm's memory goes to XLA.
 func (p *Plan) choose() error {
 	platform, ok := accelerator()
-	if p.Config.Engine != engines.Auto || !ok {
+	if p.Config.Engine != engines.Auto || !ok || p.hasMap() && platform == "cpu" { // a map's sparse solves don't suit XLA
 		return nil
 	}
 	if platform == "cpu" && p.arranged && p.Config.Chains <= fewChains {

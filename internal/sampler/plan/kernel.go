@@ -27,10 +27,13 @@ const manyChains, fewDraws = 256, 100
 // chooseKernel returns the plan for KernelAuto, and reports the reason. A few chains get NUTS, since no kernel fails
 // less often on the posteriors of docs/inference/samplers.md.
 func chooseKernel(cfg Config, m Model) (*Plan, error) {
-	cfg.Kernel, cfg.Funnel = string(chain.NUTS), false // the candidates are compared with their general defaults
+	cfg.Kernel, cfg.KernelGiven, cfg.Funnel = string(chain.NUTS), false, false // the candidates are compared with their general defaults
 	p, err := New(cfg, m)
 	if err != nil {
 		return nil, err
+	}
+	if p.hasMap() {
+		return p, nil
 	}
 	kernel, why := p.suitedKernel()
 	if string(kernel) != cfg.Kernel {

@@ -149,7 +149,7 @@ func (m Model) copies(cfg Config) ([]store.Input, []store.Copy, error) {
 	}{
 		{"program", m.File.Name, m.File.Document},
 		{"init", store.InitFile, cfg.Init}, {"inverse_mass_matrix", store.InverseMassMatrixFile, cfg.InverseMassMatrix},
-		{"transport", store.TransportFile, cfg.Transport},
+		{"transport", store.TransportFile, cfg.Transport}, {MapRole, store.TransportFile, cfg.Map},
 	} {
 		if len(d.doc.Text) == 0 {
 			continue

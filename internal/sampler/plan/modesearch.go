@@ -57,7 +57,7 @@ func searchModes(d *Density, s modeSearch) []bundle.Mode {
 		case n > 0:
 			start, f.mirrors = f.mirrors[n-1], f.mirrors[:n-1]
 		case i%4 == 3 && len(f.modes) > 0: // near a known mode, which may be far narrower than the search's scale
-			start = laplace(f.modes[random.Intn(len(f.modes))]).transform(scaled(z, math.Ldexp(1, random.Intn(5)-1)))
+			start = laplaceMode(f.modes[random.Intn(len(f.modes))]).transform(scaled(z, math.Ldexp(1, random.Intn(5)-1)))
 		default: // 1/16 to 2 times the scale: in high dimensions each scale covers only a thin shell
 			start = scaled(z, math.Ldexp(1+random.Float64(), -random.Intn(5)))
 			for j := range start {
@@ -84,7 +84,7 @@ func scaled(x []float64, by float64) []float64 {
 }
 
 // laplaceMass returns the log of the Laplace approximation of the integral over a mode.
-func laplaceMass(m bundle.Mode) float64 { return m.LogDensity + laplace(m).logVolume() }
+func laplaceMass(m bundle.Mode) float64 { return m.LogDensity + laplaceMode(m).logVolume() }
 
 // modeFinder collects distinct modes.
 type modeFinder struct {
@@ -105,7 +105,7 @@ func (f *modeFinder) optimise(start []float64) {
 	end := f.density.Maximise(start, 200+20*len(start))
 	f.evaluations += max(1, end.Evaluations)
 	known := func(m bundle.Mode) bool { // a spike on top of a known mode counts as a new one
-		return laplace(m).squaredDistance(end.Position) < sameMode && end.LogDensity < f.at(m.Position).LogDensity+sameMode
+		return laplaceMode(m).squaredDistance(end.Position) < sameMode && end.LogDensity < f.at(m.Position).LogDensity+sameMode
 	}
 	if !end.Converged || slices.ContainsFunc(f.modes, known) {
 		return
@@ -170,7 +170,7 @@ func (f *modeFinder) probe(m bundle.Mode) float64 {
 		for j := range z {
 			z[j] = nearlyNormal(random)
 		}
-		best = max(best, f.at(laplace(m).transform(z)).LogDensity+float64(lanes.Dot(z, z)/2))
+		best = max(best, f.at(laplaceMode(m).transform(z)).LogDensity+float64(lanes.Dot(z, z)/2))
 	}
 	return best + margin
 }

@@ -17,8 +17,8 @@ type normal struct {
 	ofPrecision bool
 }
 
-// laplace returns the Laplace approximation at a mode.
-func laplace(m bundle.Mode) normal { return normal{m.Position, m.Factor, true} }
+// laplaceMode returns the Laplace approximation at a mode.
+func laplaceMode(m bundle.Mode) normal { return normal{m.Position, m.Factor, true} }
 
 // fitNormal fits a normal distribution to some points, with correlations only if dense. It reports false if the
 // covariance is singular.

@@ -39,7 +39,9 @@ func (p *Plan) chooseLikelihood() (err error) {
 	if likelihood == settings.SurrogateLikelihood && !slices.ContainsFunc(p.Run.Sums, helpsSharded) {
 		p.Run = p.Model.Whole(p.Bundle)
 	}
+	fitted, err := p.chooseMap()
 	switch {
+	case err != nil:
 	case len(p.Config.Transport.Text) > 0:
 		if err = p.arrangeRows(); err == nil {
 			err = p.transport()
@@ -54,6 +56,9 @@ func (p *Plan) chooseLikelihood() (err error) {
 		if err = p.shareRows(); err == nil && p.Config.ShareRows == No {
 			err = p.arrangeRows()
 		}
+	}
+	if err == nil && fitted != nil {
+		p.Run, err = fitted.Apply(p.Run)
 	}
 	if err != nil {
 		return err

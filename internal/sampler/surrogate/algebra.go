@@ -4,23 +4,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/dense"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
-
-// choleskySolve solves L·Lᵀ·x = b.
-func choleskySolve(n int, l, b []float64) []float64 {
-	x := make([]float64, n)
-	for i := range n {
-		x[i] = (b[i] - lanes.Dot(l[i*n:i*n+i], x[:i])) / l[i*n+i]
-	}
-	for i := n - 1; i >= 0; i-- {
-		for k := i + 1; k < n; k++ {
-			x[i] -= float64(l[k*n+i] * x[k])
-		}
-		x[i] /= l[i*n+i]
-	}
-	return x
-}
 
 // maxEigenDim is the largest Hessian that the search diagonalises. Larger ones would take minutes.
 const maxEigenDim = 300
@@ -32,7 +18,7 @@ func absCurvature(n int, hessian []float64) []float64 {
 	if n > maxEigenDim || lanes.Factor(slices.Clone(a), n) {
 		return a
 	}
-	vectors := jacobiEigen(n, a)
+	vectors := dense.Eigen(n, a)
 	out := make([]float64, n*n)
 	for k := range n {
 		by := math.Abs(a[k*n+k])
@@ -60,7 +46,7 @@ func makeConcave(n int, rows, all []float64) {
 		return
 	}
 	a := slices.Clone(all)
-	vectors := jacobiEigen(n, a)
+	vectors := dense.Eigen(n, a)
 	for k := range n {
 		up := a[k*n+k]
 		if up <= 0 {
@@ -71,58 +57,5 @@ func makeConcave(n int, rows, all []float64) {
 				rows[i*n+j] -= float64(up * float64(vectors[i*n+k]*vectors[j*n+k]))
 			}
 		}
-	}
-}
-
-// jacobiEigen diagonalises a symmetric matrix in place and returns its eigenvectors as columns. Source: Golub & Van
-// Loan (2013), Matrix Computations, section 8.5.
-func jacobiEigen(n int, a []float64) (v []float64) {
-	v = make([]float64, n*n)
-	for i := range n {
-		v[i*n+i] = 1
-	}
-	for range 30 {
-		off, all := 0.0, 0.0
-		for i := range n {
-			for j := range n {
-				if all += float64(a[i*n+j] * a[i*n+j]); i != j {
-					off += float64(a[i*n+j] * a[i*n+j])
-				}
-			}
-		}
-		if off <= 1e-24*all || all != all {
-			break
-		}
-		for p := range n {
-			for q := p + 1; q < n; q++ {
-				jacobiRotate(n, a, v, p, q)
-			}
-		}
-	}
-	return v
-}
-
-// jacobiRotate zeroes element (p, q).
-func jacobiRotate(n int, a, v []float64, p, q int) {
-	if a[p*n+q] == 0 {
-		return
-	}
-	tau := (a[q*n+q] - a[p*n+p]) / float64(2*a[p*n+q])
-	t := 1 / (math.Abs(tau) + math.Sqrt(1+float64(tau*tau)))
-	if tau < 0 {
-		t = -t
-	}
-	c := 1 / math.Sqrt(1+float64(t*t))
-	s := float64(t * c)
-	mix := func(m []float64, i, j int) {
-		x, y := m[i], m[j]
-		m[i], m[j] = float64(c*x)-float64(s*y), float64(s*x)+float64(c*y)
-	}
-	for k := range n {
-		mix(a, k*n+p, k*n+q)
-	}
-	for k := range n {
-		mix(a, p*n+k, q*n+k)
-		mix(v, k*n+p, k*n+q)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/dense"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/lanes"
@@ -155,7 +156,7 @@ func (f *optimizer) step(at *iterate, damping float64) (step []float64, distance
 			a[i*f.n+i] += float64(damping * max(d, 1e-8))
 		}
 		if lanes.Factor(a, f.n) || damping > maxDamping {
-			step = choleskySolve(f.n, a, at.all.Gradient)
+			step = dense.CholeskySolve(f.n, a, at.all.Gradient)
 			return step, lanes.Dot(step, at.all.Gradient), damping
 		}
 	}

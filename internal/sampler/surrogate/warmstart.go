@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/dense"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
@@ -59,7 +60,7 @@ func (f *optimizer) chordMethod(at *iterate) ([]float64, error) {
 		if err != nil {
 			return nil, err
 		}
-		step := choleskySolve(f.n, a, now.all.Gradient)
+		step := dense.CholeskySolve(f.n, a, now.all.Gradient)
 		distance := lanes.Dot(step, now.all.Gradient)
 		if !(distance <= chordGain*left) {
 			break

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/dense"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/lanes"
@@ -48,7 +49,7 @@ func TestManyShards(t *testing.T) {
 		if n != groups+1 || !lanes.Factor(a, n) {
 			t.Fatalf("%s: %d values, Hessian %v", name, n, at.Hessian)
 		}
-		if step := choleskySolve(n, a, at.Gradient); lanes.Dot(step, at.Gradient) > 0.01 { // the prior moves it by less
+		if step := dense.CholeskySolve(n, a, at.Gradient); lanes.Dot(step, at.Gradient) > 0.01 { // the prior moves it by less
 			t.Errorf("%s: the largest likelihood is %v away from the centre %v", name, step, at.Centre)
 		}
 	}

@@ -1,0 +1,85 @@
+package laplace
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/dense"
+)
+
+// A factor without the entries between crossed groups, or without a dense constraint, leaves a few directions too wide
+// or too narrow. The Lanczos method finds them as the extreme eigenvectors of the whitened Hessian.
+const (
+	maxLanczos, lanczosRound = 80, 16
+	maxDirections            = 32
+	// Eigenvalues within this range are left as they are.
+	minEigenvalue, maxEigenvalue = 0.6, 1.6
+)
+
+// findDirections returns orthonormal directions in z, and the stretch along each.
+func (p *problem) findDirections(g *normal) (directions [][]float64, stretches []float64) {
+	if p.exact() {
+		return nil, nil
+	}
+	a := p.average(g.theta, g.mean, p.offset(g))
+	var basis [][]float64
+	var diagonal, beside []float64
+	var found []ritzPair
+	for v := p.signs(len(p.z)); len(basis) < min(maxLanczos, len(v)); {
+		length := norm(v)
+		if !(length > 1e-4) { // the space is exhausted
+			break
+		}
+		basis, beside = append(basis, scale(v, 1/length)), append(beside, length)
+		v = p.product(a, g, v)
+		diagonal = append(diagonal, dot(v, basis[len(basis)-1]))
+		for _, b := range slices.Backward(basis) {
+			addScaled(v, -dot(b, v), b)
+		}
+		if len(basis)%lanczosRound == 0 {
+			before := len(found)
+			if found = outliers(diagonal, beside); len(found) <= before || 4*len(found) <= len(basis) {
+				break
+			}
+		}
+	}
+	for _, pair := range outliers(diagonal, beside) {
+		d := make([]float64, len(p.z))
+		for i, b := range basis {
+			addScaled(d, pair.vector[i], b)
+		}
+		directions, stretches = append(directions, d), append(stretches, 1/math.Sqrt(pair.value)-1)
+	}
+	return directions, stretches
+}
+
+// ritzPair is an eigenvalue with its eigenvector in the Lanczos basis.
+type ritzPair struct {
+	value  float64
+	vector []float64
+}
+
+// outliers returns the eigenpairs of a tridiagonal matrix that are furthest from 1. beside[i] lies left of diagonal[i].
+func outliers(diagonal, beside []float64) (pairs []ritzPair) {
+	n := len(diagonal)
+	t := make([]float64, n*n)
+	for i := range n {
+		if t[i*n+i] = diagonal[i]; i > 0 {
+			t[i*n+i-1], t[(i-1)*n+i] = beside[i], beside[i]
+		}
+	}
+	vectors := dense.Eigen(n, t)
+	for k := range n {
+		if value := max(math.Abs(t[k*n+k]), 1e-8); value < minEigenvalue || value > maxEigenvalue {
+			pair := ritzPair{value, make([]float64, n)}
+			for i := range n {
+				pair.vector[i] = vectors[i*n+k]
+			}
+			pairs = append(pairs, pair)
+		}
+	}
+	ratio := func(p ritzPair) float64 { return max(p.value, 1/p.value) }
+	slices.SortStableFunc(pairs, func(a, b ritzPair) int { return cmp.Compare(ratio(b), ratio(a)) })
+	return pairs[:min(len(pairs), maxDirections)]
+}

@@ -1,0 +1,213 @@
+package laplace
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+
+	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/pkg/bundle"
+)
+
+// MaxGlobal bounds the global parameters, whose dense Hessian takes a gradient for each of them.
+const MaxGlobal = 200
+
+const (
+	// The lengths of the pilot chain's phases. Wide elements of θ need a longer look, and cheap models can afford one.
+	adaptDraws, pilotDraws, widePilotDraws, cheapLocals = 30, 70, 160, 1000
+	// maxRounds bounds the batches of points before the pilot chain, and maxRefits the fits that follow it.
+	maxRounds, maxRefits = 4, 2
+)
+
+// Result is a map that has passed its checks.
+type Result struct {
+	Map *Map
+	// StepSize suits kernels.Split with a unit metric, and Steps is then the mean number of leapfrog steps per draw.
+	StepSize, Steps float64
+	// Correlation is the pilot chain's lag-one autocorrelation in its slowest coordinate.
+	Correlation float64
+	Gradients   int // the cost of the fit
+}
+
+// A Refusal says why a posterior has no good map. Other errors are failures of the engine, or cancellation.
+type Refusal struct{ Reason error }
+
+func (r *Refusal) Error() string { return r.Reason.Error() }
+
+// Unwrap returns the reason.
+func (r *Refusal) Unwrap() error { return r.Reason }
+
+// Fit fits and checks the map of a run in f64, whose structure is s. The step size aims at the given acceptance rate.
+func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, targetAccept float64) (_ *Result, err error) {
+	if len(s.Global) > MaxGlobal {
+		return nil, &Refusal{fmt.Errorf("%d parameters affect all others, and the limit is %d", len(s.Global), MaxGlobal)}
+	}
+	d, err := openDensity(ctx, run, s)
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		if closed := d.close(); closed != nil {
+			err = closed
+		}
+	}()
+	c, r, refusal := fit(d, &run.Manifest, s, targetAccept)
+	switch {
+	case d.err != nil && !errors.Is(d.err, errTooLong):
+		return nil, d.err
+	case d.err != nil || refusal != nil:
+		return nil, &Refusal{cmp.Or(d.err, refusal)}
+	}
+	m, err := c.trace(run, s.Coordinates, r.states)
+	return &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, d.count}, err
+}
+
+// fit returns the pilot chain with its maps and its last report, or the reason why there is no good map.
+func fit(d *density, manifest *bundle.Manifest, s *structure.Structure, targetAccept float64) (*pilot, report, error) {
+	s = withLocal(s, strays(manifest, s))
+	p := newProblem(d, manifest, s)
+	m, err := p.findMode()
+	debug(p, "mode", m, err)
+	if err != nil {
+		return nil, report{}, err
+	}
+	p.classify(m)
+	if other, itsMode := p.absorb(manifest, s, m); other != nil {
+		p, m = other, itsMode
+		debug(p, "absorbed", m)
+	}
+	c := &pilot{problem: p, mode: m, step: 0.5, target: targetAccept}
+	err = c.fitMaps()
+	debug(p, "maps", c, err)
+	if err != nil {
+		return nil, report{}, err
+	}
+	r, err := c.tune()
+	return c, r, err
+}
+
+// fitMaps sets the pilot's maps. The profiles of wide elements need a local map, and that needs the range of the
+// profiles, so both are then fitted twice. Points are added until the map predicts new ones well.
+func (c *pilot) fitMaps() (err error) {
+	if c.global, c.points, err = c.fitGlobal(c.mode, nil); err != nil {
+		return err
+	}
+	if err := c.refit(c.design(c.mode)); err != nil || len(c.mode.wide) == 0 {
+		return err
+	}
+	var stations []*normal
+	if c.global, stations, err = c.fitGlobal(c.mode, c.local); err != nil {
+		return err
+	}
+	c.points = append(c.points, stations...)
+	for round := 0; round < maxRounds && len(c.z) > 0; round++ {
+		last, known := c.local, len(c.points)
+		if err := c.refit(c.design(c.mode)); err != nil {
+			return err
+		}
+		debug(c.problem, "validate", known, c.divergence(last, c.points[known:]), c.divergence(c.local, c.points[known:]))
+		if c.divergence(last, c.points[known:]) < 0.5+2*c.divergence(c.local, c.points[known:]) {
+			break
+		}
+	}
+	return nil
+}
+
+// refit adds points at some values of u, and fits the local map to all points.
+func (c *pilot) refit(us [][]float64) error {
+	if len(c.z) == 0 {
+		c.local = c.mode.tangent
+		return nil
+	}
+	more, err := c.conditionals(c.mode, c.global, cmp.Or(c.local, c.mode.tangent), us)
+	if err != nil {
+		return err
+	}
+	c.points = append(c.points, more...)
+	last := c.local
+	if c.local = c.fitLocal(c.mode, c.global, c.points); last != nil {
+		c.local.directions, c.local.stretches = last.directions, last.stretches
+	} else {
+		c.local.directions, c.local.stretches = c.findDirections(c.local.at(c.global.centre))
+	}
+	return nil
+}
+
+// tune runs the pilot chain, and refits the maps where it finds them wanting. It returns the chain's last report.
+func (c *pilot) tune() (report, error) {
+	draws := pilotDraws
+	if len(c.mode.wide) > 0 {
+		if draws = widePilotDraws; len(c.z) < cheapLocals {
+			draws *= 3
+		}
+	}
+	q := append(make([]float64, len(c.mode.theta)), c.normals(len(c.z))...)
+	for refits := 0; ; refits++ {
+		c.now = c.state(q)
+		if c.run(adaptDraws, 2); quarterPeriod/c.step > maxSteps {
+			return report{}, errPoorMap
+		}
+		r := c.run(draws, 0.7)
+		debug(c.problem, "pilot", c, r, len(r.troubles))
+		if refits == maxRefits {
+			return r, c.check(r)
+		}
+		if len(r.troubles) > 0 && len(c.z) > 0 {
+			if err := c.refit(c.around(r.troubles)); err != nil {
+				return r, err
+			}
+		}
+		if q = c.now.q; c.recentre(r, q) {
+			if err := c.refit(c.design(c.mode)); err != nil {
+				return r, err
+			}
+		} else if len(r.troubles) == 0 || len(c.z) == 0 {
+			return r, c.check(r)
+		}
+	}
+}
+
+// recentre moves the global map to the pilot's draws if they lie far from it, and reports whether it did. It updates q,
+// which keeps its θ. The variational approximation of a model that is not linear in x can be several sd off.
+func (c *pilot) recentre(r report, q []float64) bool {
+	moved := false
+	for k, mean := range r.mean {
+		sd := math.Sqrt(r.variance[k])
+		if wide := k < len(c.global.paths); math.Abs(mean) > 1 || sd < 0.55 || sd > 1.5 || wide && (math.Abs(mean) > 0.5 || sd > 1.3) {
+			sd = clamp(sd, 0.3, 3)
+			c.global.shift[k] += float64(mean * c.global.gain[k])
+			c.global.gain[k] *= sd
+			q[k], moved = (q[k]-mean)/sd, true
+		}
+	}
+	return moved
+}
+
+var (
+	errPoorMap   = fmt.Errorf("the map needs more than %d leapfrog steps per draw", maxSteps)
+	errDivergent = errors.New("the pilot chain diverged under the map")
+	errPoorTails = errors.New("the map is inaccurate in the tails")
+)
+
+// check returns an error if the pilot chain diverged. Otherwise it shortens the step until the chain reaches the tails of
+// every scale.
+func (c *pilot) check(r report) error {
+	if r.divergences > 0 {
+		return errDivergent
+	}
+	tails := indices(len(c.mode.wide))
+	for i, k := range c.mode.narrow {
+		if c.transformed[k] {
+			tails = append(tails, len(c.mode.wide)+i)
+		}
+	}
+	for ; quarterPeriod/c.step <= maxSteps && c.err == nil; c.step *= 0.7 {
+		if c.reachesTails(tails, r.states) {
+			return nil
+		}
+		debug(c.problem, "tails", c.step)
+	}
+	return errPoorTails
+}

@@ -1,0 +1,251 @@
+package laplace
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/dense"
+	"github.com/drey-sampler/drey/pkg/lanes"
+)
+
+// This file finds the mode of θ's marginal density by a damped Newton method. The joint mode would be useless: it has
+// the scales of centred effects at 0.
+
+const (
+	maxClimb = 60
+	// roughTolerance is the tolerance of conditional while θ is still moving.
+	roughTolerance = 1
+	// minCurvature is the least curvature assumed for a transformed element, whose density can be flat far from its mode.
+	minCurvature = 0.25
+	// sameMode is the distance, in standard deviations, within which two searches have found the same mode.
+	sameMode = 3
+)
+
+var (
+	errNoMode       = errors.New("the search for the mode of the global parameters did not converge")
+	errSeveralModes = errors.New("the posterior has several modes")
+)
+
+// mode is the Laplace approximation of the posterior at the mode of θ.
+type mode struct {
+	*normal
+	tangent    *localMap // from linearise
+	covariance []float64 // of θ
+	deviation  []float64 // the standard deviations of θ
+	// wide lists the elements of θ that need a path in the globalMap, and narrow the others.
+	wide, narrow []int
+}
+
+// findMode searches from the origin and from a random point, as dispersed chains would, so that a map of one mode does
+// not hide another from R-hat.
+func (p *problem) findMode() (*mode, error) {
+	k, n := len(p.transformed), len(p.z)
+	start := func(spread float64) *normal {
+		return &normal{
+			theta: scale(each(p.normals(k), func(x float64) float64 { return clamp(x, -2, 2) }), square(spread)), mean: scale(p.signs(n), spread),
+			lower: make([]float64, len(p.layout.Row)), sd: slices.Repeat([]float64{0.1}, n),
+		}
+	}
+	first := p.climb(start(1e-3), nil)
+	second := p.climb(start(1), first)
+	switch {
+	case first == nil && second == nil:
+		return nil, errNoMode
+	case first == nil:
+		return second, nil
+	case second != nil && second != first:
+		return nil, errSeveralModes
+	}
+	return first, nil
+}
+
+// climb searches from a guess. It returns known as soon as it is near that, and nil if it fails.
+func (p *problem) climb(guess *normal, known *mode) *mode {
+	theta, g := guess.theta, p.conditional(guess, roughTolerance)
+	value := p.bound(g)
+	m := &mode{deviation: slices.Repeat([]float64{0.01}, len(theta))}
+	all := indices(len(theta))
+	for i := 0; i < maxClimb && finite(value); i++ {
+		if known != nil && p.near(known, g) {
+			return known
+		}
+		m.normal, m.tangent = g, p.linearise(g, m.deviation, m.tangent)
+		_, gradient := p.marginal(m.tangent, g.theta)
+		curvature := p.curvature(m.tangent, g.theta, gradient, all, m.deviation)
+		if curvature == nil {
+			return nil
+		}
+		m.covariance = inverse(len(theta), curvature)
+		for k := range theta {
+			m.deviation[k] = math.Sqrt(m.covariance[k*len(theta)+k])
+		}
+		step := p.newtonStep(curvature, gradient, all)
+		gain := dot(step, gradient) / 2
+		if os.Getenv("LCLIMB") != "" {
+			debug(p, "climb", fmt.Sprintf("%.1f gain %.2f %.2f", value, gain, g.theta))
+		}
+		if gain < 0.05 && i > 0 {
+			return m
+		}
+		next, nextValue := p.lineSearch(m.tangent, g, value, step, gain)
+		if next == nil { // within the noise of the bound
+			if gain < 2+float64(len(theta)) {
+				return m
+			}
+			return nil
+		}
+		g, value = next, nextValue
+	}
+	return nil
+}
+
+// near reports whether g belongs to a known mode. Symmetric modes, as in a factor model, differ only in x.
+func (p *problem) near(known *mode, g *normal) bool {
+	for k, t := range g.theta {
+		if math.Abs(t-known.theta[k]) > sameMode*known.deviation[k] {
+			return false
+		}
+	}
+	predicted, distance := known.tangent.at(g.theta).mean, 0.0
+	for i, x := range g.mean {
+		distance += square((x - predicted[i]) / max(g.sd[i], known.sd[i]))
+	}
+	return distance <= 4*float64(len(g.mean))
+}
+
+// lineSearch returns the first point along a step that raises the bound, or nil. It doubles a step that gains more than
+// predicted, since Newton's method approaches a large scale by only a factor of √e per step.
+func (p *problem) lineSearch(tangent *localMap, g *normal, value float64, step []float64, gain float64) (*normal, float64) {
+	try := func(by float64) (*normal, float64) {
+		guess := *g
+		guess.theta = plus(g.theta, by, step)
+		if guess.mean = tangent.at(guess.theta).mean; !p.quadratic {
+			guess.mean = p.better(&guess, g.mean)
+		}
+		next := p.conditional(&guess, roughTolerance)
+		return next, p.bound(next)
+	}
+	for by := 1.0; by > 1e-3; by /= 3 {
+		next, v := try(by)
+		if by == 1 && v-value > max(1.15*gain, 10) {
+			if further, w := try(2); w > v {
+				return further, w
+			}
+		}
+		if v > value {
+			return next, v
+		}
+		if by*gain < 0.5 {
+			break
+		}
+	}
+	return nil, 0
+}
+
+// better returns g.mean or another value of x, whichever has the higher density.
+func (p *problem) better(g *normal, other []float64) []float64 {
+	if len(other) == 0 || p.at(g.theta, g.mean).value > p.at(g.theta, other).value {
+		return g.mean
+	}
+	return other
+}
+
+// curvature returns the negative Hessian of the marginal log density in the free elements of θ, made positive definite;
+// nil if it is not finite. gradient is that at θ, and sd gives the scale of each element.
+func (p *problem) curvature(m *localMap, theta, gradient []float64, free []int, sd []float64) []float64 {
+	n := len(free)
+	h := make([]float64, n*n)
+	for i, k := range free {
+		step := differenceStep * sd[k] / 10
+		_, after := p.marginal(m, moved(theta, k, step))
+		for j, l := range free {
+			half := (gradient[l] - after[l]) / (2 * step)
+			h[i*n+j] += half
+			h[j*n+i] += half
+		}
+	}
+	if !finite(sum(h)) {
+		return nil
+	}
+	for i, k := range free {
+		if p.transformed[k] && math.Abs(h[i*n+i]) < minCurvature {
+			h[i*n+i] = minCurvature
+		}
+	}
+	return absolute(n, h)
+}
+
+// absolute replaces the eigenvalues of a symmetric matrix, scaled to a unit diagonal, by their absolute values (Dauphin
+// et al. 2014). It returns nil if the diagonal has a zero.
+func absolute(n int, h []float64) []float64 {
+	if lanes.Factor(slices.Clone(h), n) {
+		return h
+	}
+	unit := make([]float64, n)
+	for i := range unit {
+		if unit[i] = math.Sqrt(math.Abs(h[i*n+i])); unit[i] == 0 {
+			return nil
+		}
+	}
+	for i := range h {
+		h[i] /= unit[i/n] * unit[i%n]
+	}
+	vectors, out := dense.Eigen(n, h), make([]float64, n*n)
+	for i := range out {
+		for k := range n {
+			out[i] += float64(max(math.Abs(h[k*n+k]), 1e-8) * vectors[i/n*n+k] * vectors[i%n*n+k])
+		}
+		out[i] *= unit[i/n] * unit[i%n]
+	}
+	return out
+}
+
+// newtonStep returns a step in all of θ that changes only the free elements. It damps the transformed elements until
+// none moves by more than 1, and lets coefficients, which can be in any units, go all the way.
+func (p *problem) newtonStep(curvature, gradient []float64, free []int) []float64 {
+	n, step := len(free), make([]float64, len(gradient))
+	right := make([]float64, n)
+	for i, k := range free {
+		right[i] = gradient[k]
+	}
+	damping := make([]float64, n)
+	for range 200 {
+		a := slices.Clone(curvature)
+		for i := range free {
+			a[i*n+i] += damping[i]
+		}
+		lanes.Factor(a, n)
+		long := false
+		for i, s := range dense.CholeskySolve(n, a, right) {
+			if step[free[i]] = s; p.transformed[free[i]] && math.Abs(s) > 1 {
+				damping[i], long = max(float64(1.5*damping[i]), curvature[i*n+i]/64), true
+			}
+		}
+		if !long {
+			break
+		}
+	}
+	return step
+}
+
+// inverse inverts a positive definite matrix.
+func inverse(n int, a []float64) (out []float64) {
+	l := slices.Clone(a)
+	lanes.Factor(l, n)
+	for i := range n {
+		out = append(out, dense.CholeskySolve(n, l, moved(make([]float64, n), i, 1))...)
+	}
+	return out
+}
+
+// indices returns 0, 1, …, n−1.
+func indices(n int) []int {
+	out := make([]int, n)
+	for i := range out {
+		out[i] = i
+	}
+	return out
+}

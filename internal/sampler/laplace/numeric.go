@@ -1,0 +1,154 @@
+package laplace
+
+import (
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/rng"
+)
+
+// This file has arithmetic that gives the same bits on every machine: no product is fused with a sum, and exp and log
+// don't come from package math, whose versions differ between architectures.
+
+func dot(x, y []float64) float64 {
+	var a, b, c, d float64
+	y = y[:len(x)]
+	i := 0
+	for ; i+4 <= len(x); i += 4 {
+		p, q := x[i:i+4:i+4], y[i:i+4:i+4]
+		a, b, c, d = a+float64(p[0]*q[0]), b+float64(p[1]*q[1]), c+float64(p[2]*q[2]), d+float64(p[3]*q[3])
+	}
+	for ; i < len(x); i++ {
+		a += float64(x[i] * y[i])
+	}
+	return (a + c) + (b + d)
+}
+
+func norm(x []float64) float64 { return math.Sqrt(dot(x, x)) }
+
+// addScaled adds a·x to y.
+func addScaled(y []float64, a float64, x []float64) {
+	y = y[:len(x)]
+	i := 0
+	for ; i+4 <= len(x); i += 4 {
+		p, q := x[i:i+4:i+4], y[i:i+4:i+4]
+		q[0], q[1], q[2], q[3] = q[0]+float64(a*p[0]), q[1]+float64(a*p[1]), q[2]+float64(a*p[2]), q[3]+float64(a*p[3])
+	}
+	for ; i < len(x); i++ {
+		y[i] += float64(a * x[i])
+	}
+}
+
+// plus returns y + a·x.
+func plus(y []float64, a float64, x []float64) []float64 {
+	out := slices.Clone(y)
+	addScaled(out, a, x)
+	return out
+}
+
+// scale multiplies x by a in place, and returns it.
+func scale(x []float64, a float64) []float64 {
+	for i := range x {
+		x[i] *= a
+	}
+	return x
+}
+
+// multiply multiplies x by y elementwise in place, and returns it.
+func multiply(x, y []float64) []float64 {
+	for i := range x {
+		x[i] *= y[i]
+	}
+	return x
+}
+
+// slope returns the difference quotient (after − before)/h.
+func slope(before, after []float64, h float64) []float64 { return scale(plus(after, -1, before), 1/h) }
+
+func sum(x []float64) (s float64) {
+	for _, v := range x {
+		s += v
+	}
+	return s
+}
+
+// each returns f of each element.
+func each(x []float64, f func(float64) float64) []float64 {
+	out := make([]float64, len(x))
+	for i, v := range x {
+		out[i] = f(v)
+	}
+	return out
+}
+
+// moved returns x with h added to element k.
+func moved(x []float64, k int, h float64) []float64 {
+	out := slices.Clone(x)
+	out[k] += h
+	return out
+}
+
+func finite(x float64) bool { return x-x == 0 }
+
+func clamp(x, lo, hi float64) float64 { return min(max(x, lo), hi) }
+
+func square(x float64) float64 { return float64(x * x) }
+
+// ln 2 as a sum, whose first part has trailing zeros so that small multiples of it are exact.
+const ln2Hi, ln2Lo = 6.93147180369123816490e-01, 1.90821492927058770002e-10
+
+// exp has a relative error of a few units in the last place.
+func exp(x float64) float64 {
+	if !(math.Abs(x) < 700) {
+		return math.Exp(x * math.Inf(1)) // 0, +Inf or NaN
+	}
+	k := math.Floor(float64(x*math.Log2E) + 0.5)
+	r := x - float64(k*ln2Hi) - float64(k*ln2Lo)
+	series := 1.0 / 479001600
+	for _, c := range [...]float64{1.0 / 39916800, 1.0 / 3628800, 1.0 / 362880, 1.0 / 40320, 1.0 / 5040, 1.0 / 720, 1.0 / 120, 1.0 / 24, 1.0 / 6, 0.5, 1, 1} {
+		series = float64(series*r) + c
+	}
+	return series * math.Float64frombits(uint64(int64(k)+1023)<<52)
+}
+
+// log has a relative error of a few units in the last place.
+func log(x float64) float64 {
+	if !(x > 0) || math.IsInf(x, 1) {
+		return math.Log(x) // infinite or NaN
+	}
+	f, k := math.Frexp(x)
+	if f < math.Sqrt2/2 {
+		f, k = 2*f, k-1
+	}
+	s := (f - 1) / (f + 1)
+	s2, series := square(s), 1.0/21
+	for _, c := range [...]float64{1.0 / 19, 1.0 / 17, 1.0 / 15, 1.0 / 13, 1.0 / 11, 1.0 / 9, 1.0 / 7, 1.0 / 5, 1.0 / 3, 1} {
+		series = float64(series*s2) + c
+	}
+	return float64(float64(k)*math.Ln2) + float64(2*s*series)
+}
+
+// random draws the fit's random numbers.
+type random struct{ *rng.Stream }
+
+// normals returns n standard normal numbers, by Marsaglia's polar method.
+func (r random) normals(n int) []float64 {
+	out := make([]float64, 0, n+1)
+	for len(out) < n {
+		a, b := float64(int32(r.Uint32()))/(1<<31), float64(int32(r.Uint32()))/(1<<31)
+		if s := square(a) + square(b); s < 1 && s > 0 {
+			by := math.Sqrt(-2 * log(s) / s)
+			out = append(out, a*by, b*by)
+		}
+	}
+	return out[:n]
+}
+
+// signs returns n numbers that are 1 or −1.
+func (r random) signs(n int) []float64 {
+	out := make([]float64, n)
+	for i := range out {
+		out[i] = float64(int(r.Uint32()&2) - 1)
+	}
+	return out
+}

@@ -1,0 +1,161 @@
+package laplace
+
+import (
+	"math"
+	"slices"
+)
+
+// This file runs a pilot chain of kernels.Split in the map's coordinates, on the host. It adapts the step size, and
+// measures whether the map is worth using.
+
+const (
+	quarterPeriod = math.Pi / 2
+	// maxSteps bounds the leapfrog steps per draw. A map that needs more is too poor to be trusted in its tails.
+	maxSteps = 16
+	// maxEnergyError is the energy error from which a trajectory counts as divergent, as in Stan.
+	maxEnergyError = 1000
+	// largeEnergyError marks a trajectory that has met an error of the map.
+	largeEnergyError = 30
+	// The tail check starts trajectories tailDistance standard deviations out. Their mean acceptance probability must be
+	// tailAcceptance.
+	tailDistance, tailAcceptance = 3, 0.3
+	// keptStates is the number of the pilot's states that the run's chains start from.
+	keptStates = 4
+)
+
+// pilot is a chain on q = (u, z).
+type pilot struct {
+	*problem
+	mode   *mode
+	points []*normal // that the local map was fitted to
+	global *globalMap
+	local  *localMap
+	now    state
+	step   float64
+	target float64 // acceptance rate
+}
+
+type state struct {
+	q, gradient []float64
+	value       float64
+}
+
+func (c *pilot) state(q []float64) state {
+	k := len(c.transformed)
+	theta, logDet, pull := c.global.at(q[:k])
+	e := c.mapped(c.local, theta, q[k:])
+	return state{q, append(pull(e.global), e.local...), e.value + logDet}
+}
+
+// trajectory returns a proposal, its energy error, and its number of steps.
+func (c *pilot) trajectory(from state) (to state, energyError float64, steps int) {
+	steps = max(1, int(quarterPeriod/c.step+c.Float64()))
+	kick, drift := rotation(quarterPeriod * (0.85 + float64(0.3*c.Float64())) / float64(steps))
+	momentum := c.normals(len(from.q))
+	to, energyError = from, from.value-dot(momentum, momentum)/2
+	for range steps {
+		addScaled(momentum, kick, to.gradient)
+		if to = c.state(plus(to.q, drift, momentum)); !finite(to.value) {
+			return to, math.Inf(1), steps
+		}
+		addScaled(momentum, kick, to.gradient)
+	}
+	if energyError += dot(momentum, momentum)/2 - to.value; !finite(energyError) {
+		return to, math.Inf(1), steps
+	}
+	return to, energyError, steps
+}
+
+// rotation returns tan(ε/2) and sin ε, by Lambert's continued fraction.
+func rotation(epsilon float64) (tangent, sine float64) {
+	x, fraction := epsilon/2, 19.0
+	for odd := 17.0; odd > 0; odd -= 2 {
+		fraction = odd - square(x)/fraction
+	}
+	tangent = x / fraction
+	return tangent, 2 * tangent / (1 + square(tangent))
+}
+
+// report describes a stretch of the pilot chain.
+type report struct {
+	steps, acceptance float64 // means over the draws
+	divergences       int
+	mean, variance    []float64 // of u
+	// correlation is the lag-one autocorrelation of the slowest coordinate, less its sampling error.
+	correlation float64
+	states      [][]float64
+	troubles    [][]float64 // values of u at which trajectories with large energy errors began
+}
+
+// run makes transitions, and adapts the step size with the given gain by the Robbins–Monro method.
+func (c *pilot) run(draws int, gain float64) report {
+	k, n := len(c.transformed), float64(draws)
+	r := report{mean: make([]float64, k), variance: make([]float64, k)}
+	jumps, sums, squares := make([]float64, len(c.now.q)), make([]float64, len(c.now.q)), make([]float64, len(c.now.q))
+	logStep := 0.0
+	for i := 0; i < draws && c.err == nil; i++ {
+		before := c.now.q
+		to, energyError, steps := c.trajectory(c.now)
+		acceptance := exp(min(0, -energyError))
+		if c.Float64() < acceptance {
+			c.now = to
+		}
+		if energyError > maxEnergyError {
+			r.divergences++
+		}
+		if energyError > largeEnergyError {
+			r.troubles = append(r.troubles, slices.Clone(before[:k]))
+		}
+		r.steps, r.acceptance = r.steps+float64(steps)/n, r.acceptance+acceptance/n
+		c.step = clamp(c.step*exp((acceptance-c.target)*gain/math.Sqrt(float64(i+4))), quarterPeriod/(2*maxSteps), quarterPeriod)
+		if 2*i >= draws {
+			logStep += log(c.step) / float64(draws/2)
+		}
+		for j, q := range c.now.q {
+			jumps[j], sums[j], squares[j] = jumps[j]+square(q-before[j]), sums[j]+q, squares[j]+square(q)
+		}
+		if (draws-1-i)%(draws/keptStates) == 0 && len(r.states) < keptStates {
+			r.states = append(r.states, c.now.q)
+		}
+	}
+	c.step = min(exp(logStep), quarterPeriod)
+	for j := range jumps {
+		variance := squares[j]/n - square(sums[j]/n)
+		if j < k {
+			r.mean[j], r.variance[j] = sums[j]/n, variance
+		}
+		// The largest of many estimates exceeds the truth by about √(2 log count) standard errors.
+		count, estimate := float64(len(jumps)), 1-jumps[j]/n/(2*variance)
+		if j < k {
+			count = float64(k)
+		}
+		if estimate > r.correlation {
+			r.correlation = max(r.correlation, estimate-math.Sqrt(2*log(count)*max(0, 1-square(estimate))/n))
+		}
+	}
+	return r
+}
+
+// reachesTails reports whether trajectories are accepted from far out in each tail of the given elements of u. By
+// reversibility the chain then also gets there. A map that is wrong in a tail would otherwise give intervals that are too
+// narrow, in a run without any warning.
+func (c *pilot) reachesTails(elements []int, states [][]float64) bool {
+	for _, k := range elements {
+		attempts := 2 * len(states)
+		for _, sign := range []float64{-1, 1} {
+			accepted, needed := 0.0, tailAcceptance*float64(attempts)
+			for i := 0; i < attempts && (accepted < min(needed, 0.6*float64(i+1)) || k < len(c.global.paths)); i++ {
+				q := slices.Clone(states[i%len(states)])
+				q[k] = sign * tailDistance
+				_, energyError, _ := c.trajectory(c.state(q))
+				if accepted += exp(min(0, -energyError)); energyError > maxEnergyError {
+					return false
+				}
+				if i == attempts-1 && accepted < needed {
+					return false
+				}
+			}
+		}
+	}
+	return true
+}

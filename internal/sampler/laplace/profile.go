@@ -1,0 +1,276 @@
+package laplace
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/lanes"
+)
+
+// This file fits the globalMap. It follows each wide element of θ far into both tails, integrates the later elements out
+// by Laplace's method (Tierney & Kadane 1986), and matches the quantiles of the result to those of a normal distribution.
+
+const (
+	// The width of an element of θ is how much one standard deviation of it changes a scale, on the log scale. Between
+	// these limits it counts as wide if its tails are not normal.
+	neverWide, alwaysWide = 0.1, 0.28
+	// maxWide bounds the wide elements, since a map that is a sum over them describes a few only.
+	maxWide = 12
+	// A profile ends where the log density has fallen by profileDrop, which leaves out about 10⁻⁵ of the mass.
+	profileDrop = 10
+	maxStations = 16 // on each side
+)
+
+var (
+	errTooWide = errors.New("too many scale parameters are poorly determined")
+	errTail    = errors.New("a global parameter has a tail that the map cannot follow")
+)
+
+// station is a point on a profile.
+type station struct {
+	*normal
+	value     float64
+	logScales []float64 // of the narrow elements
+}
+
+// classify sorts the elements of θ into wide and narrow ones.
+func (p *problem) classify(m *mode) {
+	top := p.bound(m.normal)
+	for k, sd := range m.deviation {
+		sensitivity := 0.0
+		if p.transformed[k] {
+			sensitivity = 1
+		} else if len(p.z) > 0 {
+			if i := slices.Index(m.tangent.logSD[0].terms, term{1 + k}); i >= 0 {
+				sensitivity = norm(m.tangent.logSD[0].coefficients[i]) / math.Sqrt(float64(len(p.z)))
+			}
+		}
+		if width := sensitivity * sd; width > alwaysWide || width > neverWide && !p.normalTails(m, k, top) {
+			m.wide = append(m.wide, k)
+		} else {
+			m.narrow = append(m.narrow, k)
+		}
+	}
+}
+
+// normalTails reports whether the log density falls by about 4.5 within three standard deviations of element k, on both
+// sides.
+func (p *problem) normalTails(m *mode, k int, top float64) bool {
+	n := len(m.theta)
+	for _, distance := range []float64{-3, 3} {
+		guess := m.tangent.at(plus(m.theta, distance/m.deviation[k], m.covariance[k*n:][:n]))
+		if drop := top - p.bound(p.conditional(guess, fineTolerance)); !(drop > 3 && drop < 8) {
+			return false
+		}
+	}
+	return true
+}
+
+// profiler fits a globalMap.
+type profiler struct {
+	*problem
+	mode     *mode
+	local    *localMap // a map for the whole range of θ; nil if there is none yet
+	narrow   []int
+	out      *globalMap
+	stations []*normal
+}
+
+// fitGlobal returns the map of θ, and the conditional distributions that it computed on the way. Without a local map it
+// can't optimise the other elements along a profile, and takes them from the covariance matrix.
+func (p *problem) fitGlobal(m *mode, local *localMap) (*globalMap, []*normal, error) {
+	wide, narrow := m.wide, m.narrow
+	if len(wide) > maxWide {
+		return nil, nil, errTooWide
+	}
+	k := len(m.theta)
+	f := &profiler{problem: p, mode: m, local: local, narrow: narrow, out: &globalMap{
+		shift: make([]float64, k), gain: slices.Repeat([]float64{1}, k), centre: m.theta,
+		root: rootOf(submatrix(inverse(k, m.covariance), k, narrow), narrow, k),
+	}}
+	for i, axis := range wide {
+		stations := f.profile(axis, slices.Concat(narrow, wide[i+1:]))
+		if stations == nil {
+			return nil, nil, errTail
+		}
+		f.addPath(axis, stations)
+	}
+	return f.out, f.stations, nil
+}
+
+func submatrix(a []float64, n int, keep []int) (out []float64) {
+	for _, i := range keep {
+		for _, j := range keep {
+			out = append(out, a[i*n+j])
+		}
+	}
+	return out
+}
+
+// profile returns the stations along an axis in ascending order, or nil if a tail does not end.
+func (f *profiler) profile(axis int, free []int) []station {
+	middle := f.visit(f.mode.normal, f.out.centre, free)
+	if !finite(middle.value) {
+		return nil
+	}
+	below, above := f.walk(middle, axis, free, -1), f.walk(middle, axis, free, 1)
+	if below == nil || above == nil {
+		return nil
+	}
+	slices.Reverse(below)
+	return slices.Concat(below, []station{middle}, above)
+}
+
+// walk goes outwards in steps that lower the density by about as much as one standard deviation of a normal would.
+func (f *profiler) walk(from station, axis int, free []int, sign float64) (out []station) {
+	k, top, start := len(from.theta), from.value, from.theta[axis]
+	sd := f.mode.deviation[axis]
+	depth := func(s station) float64 { return math.Sqrt(2 * max(0, top-s.value)) }
+	for step, tries := min(sd, 0.7), 0; len(out) < maxStations && tries < 2*maxStations; tries++ {
+		theta := moved(from.theta, axis, sign*step)
+		if math.Abs(theta[axis]-start) < 2*sd { // further out, the other elements usually level off
+			for _, j := range free {
+				theta[j] += float64(sign * step * f.mode.covariance[j*k+axis] / square(sd))
+			}
+		}
+		next := f.visit(from.normal, theta, free)
+		change := depth(next) - depth(from)
+		if !(change < 2) {
+			step /= 2
+			continue
+		}
+		out, from, top = append(out, next), next, max(top, next.value)
+		f.stations = append(f.stations, next.normal)
+		if top-next.value > profileDrop {
+			return out
+		}
+		step = min(step*clamp(1/max(change, 0.1), 0.6, 1.7), max(3, sd))
+	}
+	return nil
+}
+
+// visit returns the station near θ. Its value comes from a new conditional fit and not from the local map, whose errors
+// would otherwise hide the tail in which it is wrong.
+func (f *profiler) visit(last *normal, theta []float64, free []int) station {
+	s := station{logScales: make([]float64, len(f.narrow))}
+	guess, logVolume := *last, 0.0
+	if f.local != nil {
+		var curvature []float64
+		if theta, curvature = f.optimise(theta, free); curvature == nil {
+			return station{value: math.Inf(-1)}
+		}
+		f.measure(&s, curvature, len(free))
+		lanes.Factor(curvature, len(free))
+		for i := range free {
+			logVolume -= log(curvature[i*len(free)+i])
+		}
+		guess = *f.local.at(theta)
+	}
+	guess.theta = theta
+	if f.local != nil && !f.quadratic {
+		guess.mean = f.better(&guess, last.mean)
+	}
+	s.normal = f.conditional(&guess, fineTolerance)
+	s.value = f.bound(s.normal) + logVolume
+	return s
+}
+
+// measure sets a station's scales from the curvature of n free elements, of which the narrow ones come first.
+func (f *profiler) measure(s *station, curvature []float64, n int) {
+	for i, r := range f.out.root {
+		precision := 0.0
+		for a, j := range f.narrow[:i+1] {
+			for b, l := range f.narrow[:i+1] {
+				precision += float64(r[j] * curvature[a*n+b] * r[l])
+			}
+		}
+		s.logScales[i] = -log(precision) / 2
+	}
+}
+
+// optimise maximises the marginal density over the free elements, and returns its curvature there; nil if it fails.
+func (f *profiler) optimise(theta []float64, free []int) (_, curvature []float64) {
+	value, gradient := f.marginal(f.local, theta)
+	if len(free) == 0 {
+		return theta, []float64{}
+	}
+	for range 4 {
+		if curvature = f.curvature(f.local, theta, gradient, free, f.mode.deviation); curvature == nil {
+			break
+		}
+		step := f.newtonStep(curvature, gradient, free)
+		gain := dot(step, gradient) / 2
+		for by := 1.0; by > 0.1; by /= 3 {
+			next := plus(theta, by, step)
+			if v, g := f.marginal(f.local, next); v > value {
+				theta, value, gradient = next, v, g
+				break
+			}
+		}
+		if gain < 1 {
+			break
+		}
+	}
+	return theta, curvature
+}
+
+// normalCDF has the standard normal distribution function at −3.5, −3, …, 0.
+var normalCDF = [knots + 1]float64{0.000232629, 0.001349898, 0.006209665, 0.022750132, 0.066807201, 0.158655254, 0.308537539, 0.5}
+
+// addPath appends the path through a profile, and moves the centre to its median.
+func (f *profiler) addPath(axis int, stations []station) {
+	quantile := quantileFunction(axis, stations)
+	at := func(halves int) (theta, logScales []float64) { // halves/2 standard deviations from the median
+		probability := normalCDF[knots-max(halves, -halves)]
+		if halves > 0 {
+			probability = 1 - probability
+		}
+		i, share := quantile(probability)
+		between := func(a, b []float64) []float64 { return plus(a, share, plus(b, -1, a)) }
+		return between(stations[i].theta, stations[i+1].theta), between(stations[i].logScales, stations[i+1].logScales)
+	}
+	path := path{axis: axis}
+	centre, atCentre := at(0)
+	for j := range knots {
+		below, _ := at(2*(j-lastKnot) - 1)
+		above, _ := at(2*(j-lastKnot) + 1)
+		_, logScales := at(2 * (j - lastKnot))
+		path.slopes[j], path.logScales[j] = plus(above, -1, below), plus(logScales, -1, atCentre)
+	}
+	for i, r := range f.out.root {
+		scale(r, exp(atCentre[i]))
+	}
+	f.out.centre, f.out.paths = centre, append(f.out.paths, path)
+}
+
+// quantileFunction integrates a profile. The result gives the station below a quantile, and the share of the way to the
+// next one.
+func quantileFunction(axis int, stations []station) func(probability float64) (int, float64) {
+	const cells = 32 // between two stations
+	last, top := len(stations)-1, math.Inf(-1)
+	for _, s := range stations {
+		top = max(top, s.value)
+	}
+	width := func(i, j int) float64 { return stations[j].theta[axis] - stations[i].theta[axis] }
+	rise := func(i int) float64 { return (stations[i+1].value - stations[i].value) / width(i, i+1) }
+	bend := func(i int) float64 { // half the second derivative near station i
+		i = min(max(i, 1), last-1)
+		return (rise(i) - rise(i-1)) / width(i-1, i+1)
+	}
+	mass := []float64{0}
+	for i := range last {
+		h := width(i, i+1)
+		for c := range cells {
+			share := (float64(c) + 0.5) / cells
+			curve := float64((1-share)*bend(i)) + float64(share*bend(i+1))
+			value := stations[i].value - top + float64(share*h*(rise(i)-float64((1-share)*h*curve)))
+			mass = append(mass, mass[len(mass)-1]+float64(h*exp(value)))
+		}
+	}
+	return func(probability float64) (int, float64) {
+		target := float64(probability * mass[len(mass)-1])
+		c, _ := slices.BinarySearch(mass[1:], target)
+		return c / cells, (float64(c%cells) + (target-mass[c])/(mass[c+1]-mass[c])) / cells
+	}
+}
