@@ -26,8 +26,43 @@ type groupSet struct {
 }
 
 type groupColumn struct {
-	name string
-	raw  *raw
+	name  string
+	raw   *raw
+	found *occurrences // empty until distinct is called
+}
+
+// occurrences describes the distinct values of a column, numbered in order of first appearance.
+type occurrences struct {
+	first []int   // by value, its first row
+	of    []int64 // by row, its value's number
+}
+
+// distinct finds the column's distinct values, once: with a million rows, hashing them is most of the time of binding.
+func (c groupColumn) distinct() *occurrences {
+	switch r := c.raw; {
+	case c.found.of != nil:
+	case r.texts != nil: // maps with plain keys are several times faster
+		*c.found = occurrencesOf(r.size(), func(i int) string { return r.texts[i] })
+	case r.ints != nil && r.spelled == nil:
+		*c.found = occurrencesOf(r.size(), func(i int) int64 { return r.ints[i] })
+	default:
+		*c.found = occurrencesOf(r.size(), r.key)
+	}
+	return c.found
+}
+
+func occurrencesOf[K comparable](rows int, key func(row int) K) occurrences {
+	o, numbers := occurrences{of: make([]int64, rows)}, map[K]int64{}
+	for i := range o.of {
+		k := key(i)
+		n, ok := numbers[k]
+		if !ok {
+			n, o.first = int64(len(o.first)), append(o.first, i)
+			numbers[k] = n
+		}
+		o.of[i] = n
+	}
+	return o
 }
 
 // groupSets returns the sets that need encoding: Groups, string columns, and index columns whose number of groups the
@@ -48,7 +83,7 @@ func groupSets(fields []Field, raws map[string]*raw, statics map[string]int) []g
 		if i < 0 {
 			i, all = len(all), append(all, groupSet{name: name, size: f.limit(statics)})
 		}
-		all[i].columns = append(all[i].columns, groupColumn{f.Name, r})
+		all[i].columns = append(all[i].columns, groupColumn{f.Name, r, new(occurrences)})
 		if f.Levels != nil {
 			all[i].levels = f.Levels
 		}
@@ -137,7 +172,7 @@ func (s groupSet) names() ([]string, error) {
 	}
 	labels := map[groupKey]string{}
 	for _, c := range s.columns {
-		for i := range c.raw.size() {
+		for _, i := range c.distinct().first {
 			key := c.raw.key(i)
 			if key.number != key.number {
 				return nil, fmt.Errorf("data %q: %s is NaN (a missing value?), which is no group", c.name, c.raw.where(c.name, i))
@@ -168,30 +203,26 @@ func (s groupSet) lookUp(names []string) error {
 }
 
 func (c groupColumn) lookUp(places map[string]int64, names []string) error {
-	known := map[groupKey]int64{} // so that each number is formatted once
-	codes := make([]int64, c.raw.size())
+	found := c.distinct()
+	codes := make([]int64, len(found.first))
 	var others []string
 	first := 0 // row of the first unknown label
-	for i := range codes {
-		key := c.raw.key(i)
-		k, ok := known[key]
-		if !ok {
-			label := c.raw.label(i)
-			if k, ok = places[label]; !ok && strings.Trim(label, "0123456789") == "" { // older runs dropped leading zeros
-				k, ok = places[strings.TrimLeft(label, "0")]
-			}
-			if !ok && label == "0" && c.raw.texts == nil { // and could label this group -0
-				k, ok = places["-0"]
-			}
-			if !ok {
-				if len(others) == 0 {
-					first = i
-				}
-				others = append(others, strconv.Quote(label))
-			}
-			known[key] = k
+	for n, i := range found.first {
+		label := c.raw.label(i)
+		k, ok := places[label]
+		if !ok && strings.Trim(label, "0123456789") == "" { // older runs dropped leading zeros
+			k, ok = places[strings.TrimLeft(label, "0")]
 		}
-		codes[i] = k
+		if !ok && label == "0" && c.raw.texts == nil { // and could label this group -0
+			k, ok = places["-0"]
+		}
+		if !ok {
+			if len(others) == 0 {
+				first = i
+			}
+			others = append(others, strconv.Quote(label))
+		}
+		codes[n] = k
 	}
 	if len(others) > 0 {
 		near := ""
@@ -203,7 +234,10 @@ func (c groupColumn) lookUp(places map[string]int64, names []string) error {
 		return fmt.Errorf("data %q: %s: no group is called %s%s (groups: %s)",
 			c.name, c.raw.where(c.name, first), phrase.Names(others), near, phrase.Names(names))
 	}
-	c.raw.ints, c.raw.floats, c.raw.texts = codes, nil, nil
+	for i, n := range found.of {
+		found.of[i] = codes[n]
+	}
+	c.raw.ints, c.raw.floats, c.raw.texts, *c.found = found.of, nil, nil, occurrences{}
 	return nil
 }
 
