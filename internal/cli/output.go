@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"math"
@@ -166,9 +165,9 @@ func (c *command) report(d results.Draws, dir string, how summaryOptions) error 
 	if how.json {
 		s.HPDI = how.hpdi
 		summary.Annotate(s, c.vocabulary())
-		text, err := json.Marshal(s)
+		text, err := s.MarshalJSON() // json.Marshal would scan and copy it, which may be hundreds of megabytes
 		if err == nil {
-			_, err = fmt.Fprintf(c.Out, "%s\n", text)
+			_, err = c.Out.Write(append(text, '\n'))
 		}
 		return err
 	}

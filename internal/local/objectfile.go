@@ -3,6 +3,7 @@ package local
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -14,21 +15,23 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
-	bus "github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
 // objectFile is the coordinator's content-addressed store beside its log, for the reports and mass matrices of pooled
 // warmup. It is an append-only file in the run directory. A record is the digest, the length (u32, little-endian) and
 // the bytes.
 type objectFile struct {
-	bus.Objects // the file's contents
-	file        *os.File
-	durable     func(*os.File) error // as for coordinator.Journal
+	file    *os.File
+	durable func(*os.File) error // as for coordinator.Journal
 
 	mu    sync.Mutex // guards the fields below
+	index map[transport.Digest]objectSpan
 	size  int64
 	dirty bool // some records may not be synced
 }
+
+// objectSpan is where the bytes of an object are in the file.
+type objectSpan struct{ offset, size int64 }
 
 var _ transport.Objects = (*objectFile)(nil)
 
@@ -41,19 +44,8 @@ func openObjectFile(dir string, durable func(*os.File) error) (*objectFile, erro
 	if err != nil {
 		return nil, err
 	}
-	o := &objectFile{file: f, durable: durable}
-	b, err := io.ReadAll(f)
-	at := 0
-	for err == nil && len(b)-at >= recordHeader {
-		name := transport.Digest(b[at:])
-		end := at + recordHeader + int(binary.LittleEndian.Uint32(b[at+len(name):]))
-		if end > len(b) || transport.DigestOf(b[at+recordHeader:end]) != name {
-			break
-		}
-		_, err = o.Objects.Put(context.Background(), b[at+recordHeader:end])
-		at = end
-	}
-	o.size = int64(at)
+	o := &objectFile{file: f, durable: durable, index: map[transport.Digest]objectSpan{}}
+	err = o.scan()
 	if err == nil {
 		err = o.truncate()
 	}
@@ -61,6 +53,25 @@ func openObjectFile(dir string, durable func(*os.File) error) (*objectFile, erro
 		return nil, errors.Join(err, f.Close())
 	}
 	return o, nil
+}
+
+// scan indexes the records up to the first that is torn or damaged.
+func (o *objectFile) scan() error {
+	for {
+		var header [recordHeader]byte
+		if _, err := o.file.ReadAt(header[:], o.size); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		name, sum := transport.Digest(header[:]), sha256.New()
+		at := objectSpan{o.size + int64(recordHeader), int64(binary.LittleEndian.Uint32(header[len(name):]))}
+		n, err := io.Copy(sum, io.NewSectionReader(o.file, at.offset, at.size))
+		if err != nil || n < at.size || transport.Digest(sum.Sum(nil)) != name {
+			return err
+		}
+		o.index[name], o.size = at, at.offset+at.size
+	}
 }
 
 // truncate truncates the file after its last complete record.
@@ -73,11 +84,11 @@ func (o *objectFile) truncate() error {
 }
 
 // Put implements transport.Objects. The object is on disk after the next sync.
-func (o *objectFile) Put(ctx context.Context, data []byte) (transport.Digest, error) {
+func (o *objectFile) Put(_ context.Context, data []byte) (transport.Digest, error) {
 	name := transport.DigestOf(data)
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.Has(name) {
+	if _, ok := o.index[name]; ok {
 		return name, nil
 	}
 	record := binary.LittleEndian.AppendUint32(bytes.Clone(name[:]), uint32(len(data)))
@@ -86,16 +97,44 @@ func (o *objectFile) Put(ctx context.Context, data []byte) (transport.Digest, er
 	if _, err := o.file.Write(record); err != nil {
 		return name, transport.Errorf(transport.Unavailable, "put", "%w", errors.Join(err, o.truncate()))
 	}
+	o.index[name] = objectSpan{o.size + int64(recordHeader), int64(len(data))}
 	o.size += int64(len(record))
-	return o.Objects.Put(context.WithoutCancel(ctx), data)
+	return name, nil
 }
 
-// Delete implements transport.Objects. It does nothing, since the file is small.
+// find returns the place of an object, and whether it exists.
+func (o *objectFile) find(name transport.Digest) (objectSpan, bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	at, ok := o.index[name]
+	return at, ok
+}
+
+// Get implements transport.Objects.
+func (o *objectFile) Get(_ context.Context, name transport.Digest, limit int64) ([]byte, error) {
+	at, ok := o.find(name)
+	if err := checkObject(name, ok, at.size, limit); err != nil {
+		return nil, err
+	}
+	data := make([]byte, at.size)
+	if _, err := o.file.ReadAt(data, at.offset); err != nil {
+		return nil, transport.Errorf(transport.Unavailable, "get", "%w", err)
+	}
+	if transport.DigestOf(data) != name {
+		return nil, transport.Errorf(transport.Corrupt, "get", "%s is damaged: object %s does not match its digest", o.file.Name(), name)
+	}
+	return data, nil
+}
+
+// Delete implements transport.Objects. It does nothing, since the file is small next to the draws.
 func (o *objectFile) Delete(context.Context, transport.Digest) error { return nil }
 
 // has reports whether the store has all that the machine's packs wait for: pending warmup reports, and mass matrices.
 func (o *objectFile) has(m *coordinator.Machine) bool {
-	there := func(p *transport.Payload) bool { return p.Size == 0 || len(p.Inline) > 0 || o.Has(p.Digest) }
+	there := func(p *transport.Payload) bool {
+		_, stored := o.find(p.Digest)
+		return p.Size == 0 || len(p.Inline) > 0 || stored
+	}
 	for _, run := range m.Runs() {
 		for _, report := range m.Reports(run) {
 			if len(report) == len(transport.Digest{}) { // see shell.reportOf
@@ -138,20 +177,3 @@ func (o *objectFile) sync() error {
 }
 
 func (o *objectFile) close() error { return o.file.Close() }
-
-// persistentTransport is a transport whose Outcome bucket is persistent.
-type persistentTransport struct {
-	transport.Transport
-	outcome transport.Objects
-}
-
-// Direct implements transport.Direct, as the wrapped transport does.
-func (k persistentTransport) Direct() {}
-
-// Objects returns the large payloads of a bucket.
-func (k persistentTransport) Objects(b transport.Bucket) transport.Objects {
-	if b == transport.Outcome {
-		return k.outcome
-	}
-	return k.Transport.Objects(b)
-}

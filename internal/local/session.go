@@ -54,6 +54,7 @@ type session struct {
 
 	bus       *bus.Bus
 	id        transport.RunID
+	reports   reportStore
 	objects   *objectFile        // nil for a run in memory
 	stored    *store.BlockWriter // likewise
 	storeErr  chan error         // receives the first storage error
@@ -173,7 +174,7 @@ func (r *session) coordinate(ctx context.Context, leads chan<- struct{}) error {
 		return err
 	}
 	sh, err := shell.New(shell.Config{
-		Name: coordinatorName, Machine: syncingMachine{r.machine, r.objects, r.fault}, Transport: r.connect(), Sink: s, Decide: warmup.Decide,
+		Name: coordinatorName, Machine: syncingMachine{r.machine, r.objects, &r.reports, r.fault}, Transport: r.connect(), Sink: s, Decide: warmup.Decide,
 		OnLead: func() { close(leads) }, Faulty: faulty, Log: log,
 	})
 	if err != nil {
@@ -192,17 +193,15 @@ func (r *session) fault(err error) {
 
 // connect returns a connection for the coordinator or the worker.
 func (r *session) connect() transport.Transport {
-	if r.objects == nil {
-		return r.bus.Connect()
-	}
-	return persistentTransport{r.bus.Connect(), r.objects}
+	return localTransport{r.bus.Connect(), r.objects, &r.reports}
 }
 
-// syncingMachine is a state machine that syncs the objects that a command refers to before logging it, and reports
-// failures.
+// syncingMachine is a state machine that syncs the objects that a command refers to before logging it, releases
+// those that a decision has used, and reports failures.
 type syncingMachine struct {
 	shell.Machine
 	outcome *objectFile
+	reports *reportStore
 	fault   func(error)
 }
 
@@ -217,6 +216,9 @@ func (c syncingMachine) Propose(ctx context.Context, cmd coordinator.Command) (c
 	}
 	if err != nil && ctx.Err() == nil {
 		c.fault(err)
+	}
+	if _, decides := cmd.(*coordinator.Decide); decides && err == nil && out.Code == coordinator.OK {
+		c.reports.release()
 	}
 	return out, err
 }

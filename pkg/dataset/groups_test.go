@@ -79,7 +79,7 @@ func TestLevels(t *testing.T) {
 		Taste model.Groups `drey:"taste,levels=bad|bad"`
 	}
 	_, _, err = model.Bind[twice](model.Data{"taste": "bad"}, tensor.F64)
-	wantError(t, err, "different levels")
+	wantError(t, err, "distinct levels")
 }
 
 func TestGroupsThatShareNumbers(t *testing.T) {

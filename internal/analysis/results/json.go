@@ -77,6 +77,8 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 		fmt.Fprintf(&b, "%c%q:%s", "{,"[min(i, 1)], f.name, text)
 	}
 	b.WriteString(`,"parameters":{`)
+	b.Grow(parameterJSONBytes * len(s.Parameters))
+	low, high := QuantileNames(s.Prob)
 	for i := range s.Parameters {
 		p := &s.Parameters[i]
 		if i > 0 {
@@ -87,7 +89,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 			return nil, err
 		}
 		b.Write(append(name, ':'))
-		p.encode(&b, s.Prob, s.HPDI)
+		b.Write(p.appendJSON(b.AvailableBuffer(), low, high, s.HPDI))
 	}
 	b.WriteByte('}')
 	if labels := s.labels(); len(labels) > 0 {
@@ -112,9 +114,11 @@ func (s *Summary) labels() map[string]string {
 	return out
 }
 
-// encode writes the parameter's object; the quantiles are named in percent: q5, q95.
-func (p *Parameter) encode(b *bytes.Buffer, prob float64, hpdi bool) {
-	low, high := QuantileNames(prob)
+// parameterJSONBytes is about the length of a parameter's entry.
+const parameterJSONBytes = 360
+
+// appendJSON appends the parameter's object. low and high are the names of the quantiles.
+func (p *Parameter) appendJSON(b []byte, low, high string, hpdi bool) []byte {
 	type number struct {
 		name string
 		x    float64
@@ -128,15 +132,15 @@ func (p *Parameter) encode(b *bytes.Buffer, prob float64, hpdi bool) {
 	}
 	sep := byte('{')
 	for _, f := range fields {
-		text := []byte("null")
-		if !math.IsNaN(f.x) && !math.IsInf(f.x, 0) {
-			text = strconv.AppendFloat(nil, f.x, 'g', -1, 64)
+		b = append(append(append(b, sep, '"'), f.name...), '"', ':')
+		if math.IsNaN(f.x) || math.IsInf(f.x, 0) {
+			b = append(b, "null"...)
+		} else {
+			b = strconv.AppendFloat(b, f.x, 'g', -1, 64)
 		}
-		b.WriteByte(sep)
-		fmt.Fprintf(b, "%q:%s", f.name, text)
 		sep = ','
 	}
-	b.WriteByte('}')
+	return append(b, '}')
 }
 
 // QuantileNames returns the names of the quantiles at the ends of a central interval: q5 and q95 for 0.9.

@@ -130,11 +130,12 @@ func (w *decisionService) adapt(ctx context.Context, s *submission, cmd *coordin
 		return err
 	}
 	b.Step = stepOf(s.manifest, taken, cmd.K)
-	for _, d := range taken {
+	for _, d := range slices.Backward(taken) {
 		if d.Metric.Size > 0 {
 			if b.Metric, err = d.Metric.Unpack(ctx, w.outcome, transport.MaxContent); err != nil {
 				return err
 			}
+			break
 		}
 	}
 	x, err := w.decideWarmup(b)
