@@ -77,6 +77,7 @@ nav:
       - inference/gibbs.md
       - inference/variational-inference.md
       - inference/large-data.md
+      - inference/many-parameters.md
       - inference/gpus-and-tpus.md
   - Clusters:
       - clusters/concepts.md
