@@ -10,7 +10,7 @@ import (
 // The patterns can't exclude tests, so golang.Unpack skips them. TestSourceIsComplete fails if a pattern is missing.
 //
 //go:embed go.mod go.sum LICENSE *.go
-//go:embed pkg/*.go pkg/*/*.go pkg/*/*/*.go pkg/*/*/*/*.go pkg/*/*/*/*/*.go pkg/engine/native/*.s pkg/engine/xla/internal/dl/*.s
+//go:embed pkg/*.go pkg/*/*.go pkg/*/*/*.go pkg/*/*/*/*.go pkg/*/*/*/*/*.go pkg/diag/*.s pkg/engine/native/*.s pkg/engine/xla/internal/dl/*.s
 //go:embed internal/*/*.go internal/*/*/*.go internal/*/*/*/*.go internal/cli/skeleton internal/dashboard/files
 //go:embed deploy/manifests
 var source embed.FS
