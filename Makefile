@@ -29,7 +29,7 @@ RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 .PHONY: docs reference test-site test-manual
 .PHONY: help run build test test-short test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel dist test-browser check-page
-.PHONY: formulas traps kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan lint-python
+.PHONY: formulas traps kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan bench-structured lint-python
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' Makefile
@@ -155,6 +155,11 @@ bench-stan: ## ten Stan programs with drey and with CmdStan: about 13 minutes
 	sh bench/peers/setup.sh && sh bench/peers/setup-cmdstan.sh
 	go build -o bin/drey ./cmd/drey
 	$(RECORDER) bench/.venv/bin/python bench/peers/stan_programs.py bin/drey
+
+bench-structured: ## large multilevel, spatial and time-series models: several hours; FLAGS=--tools=drey reruns only drey
+	sh bench/peers/setup.sh && sh bench/peers/setup-cmdstan.sh && sh bench/structured/setup.sh
+	bench/.venv/bin/python -m unittest -q bench.structured.tests.test_harness && go build -o bin/drey ./cmd/drey
+	$(RECORDER) bench/.venv/bin/python -m bench.structured $(FLAGS)
 
 bench-peers: ## drey against NumPyro, nutpie and CmdStan: about two hours
 	sh bench/peers/setup.sh

@@ -1,0 +1,1 @@
+"""The benchmark of large multilevel, spatial and time-series posteriors; bench/README.md describes it."""
