@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -121,5 +122,25 @@ func TestFieldRecovery(t *testing.T) {
 		if mean, sd := meanAndSD(post.Draws(site).Chains()); !(math.Abs(mean-want) < 3*sd && sd < want/2) {
 			t.Errorf("%s is %.2f ± %.2f, want %v", site, mean, sd, want)
 		}
+	}
+}
+
+// TestFieldForecast checks that a forecast follows the series' column, although another one increases with the rows.
+func TestFieldForecast(t *testing.T) {
+	data := drey.Data{"x": []float64{1, 2, 3, 4}, "year": []float64{2004, 2003, 2002, 2001}, "y": []float64{1, 3, 1, 3}}
+	post, err := drey.Formula(t.Context(), "y ~ x + ar1(year)", data, drey.Seed(1), drey.Chains(1), drey.Draws(10))
+	if err != nil {
+		t.Fatal(err)
+	}
+	forecast, err := post.Forecast(t.Context(), 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	table, err := forecast.PredictionTable(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := table.Column("year").Values; !slices.Equal(got, []float64{2005, 2006}) {
+		t.Errorf("years %v, want 2005 and 2006", got)
 	}
 }

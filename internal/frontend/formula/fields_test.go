@@ -79,17 +79,20 @@ func TestFieldSites(t *testing.T) {
 func TestFieldLikelihood(t *testing.T) {
 	u, v := []float64{0.3, -1, 2, 0.7, -0.4}, []float64{1, 0.5, -0.5, 0, 2}
 	walk := []float64{1, -2, 0, 3} // its mean is 0.5, and its slope 0.8
-	got := densities(t, `y ~ 0 + car(three, "map") + rw2(x); prior sigma ~ constant(1)`+withGraph, few(), at{
+	values := at{
 		"sd_car(three)": {2}, "rho_car(three)": {0.36}, "car(three)": u, "car(three)_iid": v,
 		"sd_rw2(x)": {3}, "slope_rw2(x)": {-1}, "rw2(x)": walk,
-	})
+	}
 	want := 0.0
 	for i := range y {
 		space := 2 * (0.6*(u[three[i]]-0.5) + 0.8*v[three[i]])
 		want += normal(y[i], space+3*(walk[int(x[i])]-0.5-0.8*(x[i]-1.5))-(x[i]-1.5), 1)
 	}
-	if math.Abs(got["y"]-want) > 1e-10 {
-		t.Errorf("log likelihood %v, want %v", got["y"], want)
+	for _, order := range []string{"", "; levels three = c|a|b"} {
+		got := densities(t, `y ~ 0 + car(three, "map") + rw2(x); prior sigma ~ constant(1)`+order+withGraph, few(), values)
+		if math.Abs(got["y"]-want) > 1e-10 {
+			t.Errorf("%q: log likelihood %v, want %v", order, got["y"], want)
+		}
 	}
 }
 
