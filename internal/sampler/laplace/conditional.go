@@ -1,7 +1,9 @@
 package laplace
 
 import (
+	"fmt"
 	"math"
+	"os"
 	"slices"
 )
 
@@ -14,7 +16,11 @@ const (
 	// probeSize is the step of the finite differences of gradients, in conditional standard deviations.
 	probeSize = 1e-4
 	// maxNewton and maxConjugate bound the iterations of Newton's method and of each linear solve.
-	maxNewton, maxConjugate = 40, 80
+	maxNewton, maxConjugate = 30, 80
+	// With more colours than cheapColours, a Hessian costs more than a linear solve by conjugate gradients.
+	cheapColours = 4
+	// tolerancePerElement loosens the tolerance for large models, whose skewness leaves a larger error anyway.
+	tolerancePerElement = 5e-5
 )
 
 // normal is a distribution of x given θ, with precision (I+N)·diag(sd)⁻²·(I+N)ᵀ.
@@ -125,10 +131,15 @@ func (p *problem) product(a *average, g *normal, z []float64) []float64 {
 // solve returns H⁻¹·gradient for the mean negative Hessian H. If the factor lacks entries, it preconditions conjugate
 // gradients, which stop when the whitened residual is below the tolerance.
 func (p *problem) solve(a *average, g *normal, gradient []float64, tolerance float64) []float64 {
-	r := p.whiten(g, gradient)
 	if p.exact() {
-		return p.spread(g, r)
+		return p.spread(g, p.whiten(g, gradient))
 	}
+	return p.conjugate(a, g, gradient, tolerance)
+}
+
+// conjugate is solve for a factor that is only approximate.
+func (p *problem) conjugate(a *average, g *normal, gradient []float64, tolerance float64) []float64 {
+	r := p.whiten(g, gradient)
 	z, direction, rr := make([]float64, len(r)), slices.Clone(r), dot(r, r)
 	for k := 0; k < maxConjugate && rr > square(tolerance); k++ {
 		hd := p.product(a, g, direction)
@@ -154,9 +165,14 @@ func (p *problem) conditional(guess *normal, tolerance float64) *normal {
 	if len(g.mean) == 0 {
 		return &g
 	}
-	for range maxNewton {
+	refining := tolerance < roughTolerance // the guess has a useful factor
+	tolerance += tolerancePerElement * float64(len(g.mean))
+	for i := range maxNewton {
 		offset, before := p.offset(&g), g.sd
 		a := p.average(g.theta, g.mean, offset)
+		if refining && !p.quadratic && p.layout.Colours > cheapColours {
+			a = p.approach(a, &g, offset, tolerance)
+		}
 		if !finite(a.value + sum(a.gradient)) {
 			return nil
 		}
@@ -170,17 +186,34 @@ func (p *problem) conditional(guess *normal, tolerance float64) *normal {
 		for i, sd := range g.sd {
 			changed += square((sd - before[i]) / (sd + before[i]))
 		}
+		if i > 5 && os.Getenv("LCLIMB") != "" {
+			debug(p, "newton", i, length, changed, fmt.Sprintf("%.2f", g.theta))
+		}
 		if !finite(length + changed) {
 			return nil
 		}
 		// Differences over a poor guess of the sd are inaccurate, even for a quadratic.
-		if p.quadratic && changed < 0.9*float64(len(step)) && length < 1e8 || length+changed/4 < tolerance {
+		if p.quadratic && changed < 0.9*float64(len(step)) && length < 1e8 || length+changed/20 < tolerance {
 			g.mean = plus(g.mean, 1, step)
 			return &g
 		}
 		g.mean = p.ascend(a, g.mean, offset, step, length)
 	}
 	return nil
+}
+
+// approach moves g's mean towards the optimum without a new factor, and returns the average there.
+func (p *problem) approach(a *average, g *normal, offset []float64, tolerance float64) *average {
+	for range 4 {
+		size := norm(p.whiten(g, a.gradient))
+		if !(square(size) > tolerance/2) {
+			break
+		}
+		step := p.conjugate(a, g, a.gradient, max(math.Sqrt(tolerance)/2, size/20))
+		g.mean = p.ascend(a, g.mean, offset, step, dot(step, a.gradient))
+		a = p.average(g.theta, g.mean, offset)
+	}
+	return a
 }
 
 // ascend returns the mean after a Newton step, which it shortens until the mean log density rises.

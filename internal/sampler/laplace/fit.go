@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -97,6 +98,7 @@ func (c *pilot) fitMaps() (err error) {
 	if err := c.refit(c.design(c.mode)); err != nil || len(c.mode.wide) == 0 {
 		return err
 	}
+	c.orderByRange()
 	var stations []*normal
 	if c.global, stations, err = c.fitGlobal(c.mode, c.local); err != nil {
 		return err
@@ -113,6 +115,15 @@ func (c *pilot) fitMaps() (err error) {
 		}
 	}
 	return nil
+}
+
+// orderByRange puts the wide elements with the longest tails first, so that the others can follow them.
+func (c *pilot) orderByRange() {
+	span := map[int]float64{}
+	for k, axis := range c.mode.wide {
+		span[axis] = c.global.along(k, lastKnot)[axis] - c.global.along(k, -lastKnot)[axis]
+	}
+	slices.SortStableFunc(c.mode.wide, func(a, b int) int { return cmp.Compare(span[b], span[a]) })
 }
 
 // refit adds points at some values of u, and fits the local map to all points.
