@@ -3,7 +3,7 @@
 import jax.numpy as jnp
 from numpyro.distributions.util import sum_rightmost
 
-from drey_export import constraint, file, indices
+from drey_export import constraint, file, indices, sampled_indices
 from drey_export import layout as _layout  # log_density has a parameter of that name
 from drey_export.arguments import Arguments
 from drey_export.errors import ExportError, tracing
@@ -39,7 +39,7 @@ def log_density(
     with tracing():
         programs, outputs = export.trace_programs(forward_mode_differentiation)
     sites = export.sites(outputs)
-    notes = indices.notes(indices.of_programs(programs))
+    notes = indices.notes(indices.of_programs(programs)) + sampled_indices.notes(programs, sites)
     manifest = {
         "model": name,
         "float": precision,

@@ -9,7 +9,7 @@ from __future__ import annotations
 import itertools
 import os
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -90,6 +90,26 @@ def out_of_range(closed: Any, arguments: Sequence[Any], named: Mapping[str, Any]
     """
     if not _has_indexing(closed.jaxpr):
         return []
+    known = [x for x in [*closed.consts, *arguments] if x is not None]
+    program, sites = trace_extremes(closed, arguments)
+    if not sites:
+        return []
+    found = []
+    for i, (low, high) in enumerate(map(np.asarray, jax.jit(jax.extend.core.jaxpr_as_fun(program))(*known))):
+        eqn, size = sites[i]
+        if (index := offending(low, high, size)) is not None:
+            _, used = needed_by(program.jaxpr, i)
+            sources = list(itertools.compress(known, used))
+            columns = {name: x for name, x in named.items() if any(np.array_equal(x, y) for y in sources)}
+            found.append(BadIndex(index, size, element_with(index, columns), user_line(eqn), is_update(eqn)))
+    return found
+
+
+def trace_extremes(closed: Any, arguments: Sequence[Any]) -> tuple[Any, list[tuple[Any, int]]]:
+    """Traces a function from the constants and known arguments of a closed jaxpr to the ranges of its known indices.
+
+    Also returns the equation and the size of the axis for each range.
+    """
     inputs = [*closed.consts, *arguments]
     sites: list[tuple[Any, int]] = []
 
@@ -99,21 +119,27 @@ def out_of_range(closed: Any, arguments: Sequence[Any], named: Mapping[str, Any]
         sites.extend((eqn, size) for eqn, size, _ in checks)
         return [extreme for _, _, extreme in checks]
 
-    known = [x for x in inputs if x is not None]
-    program = jax.make_jaxpr(extremes)(*known)
-    if not sites:
-        return []
-    found = []
-    for i, (low, high) in enumerate(map(np.asarray, jax.jit(jax.extend.core.jaxpr_as_fun(program))(*known))):
-        eqn, size = sites[i]
-        if low < 0 or high >= size:
-            index = int(high if high >= size else low - size)  # JAX has added the size to a negative index
-            _, used = needed_by(program.jaxpr, i)
-            sources = list(itertools.compress(known, used))
-            columns = {name: x for name, x in named.items() if any(np.array_equal(x, y) for y in sources)}
-            is_update = eqn.primitive.name in _SCATTERS
-            found.append(BadIndex(index, size, element_with(index, columns), user_line(eqn), is_update))
-    return found
+    return jax.make_jaxpr(extremes)(*[x for x in inputs if x is not None]), sites
+
+
+def offending(low: int, high: int, size: int) -> int | None:
+    """Returns an end of a range of indices that is outside an axis, as the model wrote it, or None."""
+    if high >= size:
+        return int(high)
+    return int(low - size) if low < 0 else None  # JAX has added the size to a negative index
+
+
+def is_update(eqn: Any) -> bool:
+    """Reports whether an indexing equation writes rather than reads."""
+    return eqn.primitive.name in _SCATTERS
+
+
+def equations(jaxpr: Any) -> Iterator[Any]:
+    """Yields the equations of a jaxpr and of those that it calls."""
+    for eqn in jaxpr.eqns:
+        yield eqn
+        for inner in _inner(eqn):
+            yield from equations(inner)
 
 
 def element_with(index: int, columns: Mapping[str, Any]) -> str:
@@ -135,7 +161,7 @@ def _inner(eqn: Any) -> list[Any]:
 
 
 def _has_indexing(jaxpr: Any) -> bool:
-    return any(eqn.primitive.name in _INDEXING or any(map(_has_indexing, _inner(eqn))) for eqn in jaxpr.eqns)
+    return any(eqn.primitive.name in _INDEXING for eqn in equations(jaxpr))
 
 
 def _call(closed: Any, arguments: Sequence[Any]) -> tuple[list[Any], list[Check]]:
@@ -160,10 +186,8 @@ def _evaluate(jaxpr: Any, inputs: Sequence[Any]) -> tuple[list[Any], list[Check]
 def _equation(eqn: Any, operands: Sequence[Any]) -> tuple[list[Any], list[Check]]:
     """Is _evaluate for one equation. Results that are left out are unknown."""
     name, inner = eqn.primitive.name, _inner(eqn)
-    if name == "scan":
-        return _scan(eqn, operands)
-    if name == "cond":
-        return _cond(eqn, operands)
+    if control_flow := {"scan": _scan, "cond": _cond, "while": _while}.get(name):
+        return _bind(eqn, operands), control_flow(eqn, operands)
     if name in _CALLS:
         return _call(inner[0], operands)
     checks = [
@@ -171,14 +195,27 @@ def _equation(eqn: Any, operands: Sequence[Any]) -> tuple[list[Any], list[Check]
         for index, size in _indices(eqn, operands)
         if index is not None and np.size(index) > 0
     ]
-    if any(x is None for x in operands) or eqn.effects or inner and name not in _SCATTERS:
-        return [], checks
+    return [] if inner and name not in _SCATTERS else _bind(eqn, operands), checks
+
+
+def _bind(eqn: Any, operands: Sequence[Any]) -> list[Any]:
+    """Returns the results of an equation, or none if an operand is unknown."""
+    if any(x is None for x in operands) or eqn.effects:
+        return []
     results = eqn.primitive.bind(*operands, **eqn.params)
-    return results if eqn.primitive.multiple_results else [results], checks
+    return list(results) if eqn.primitive.multiple_results else [results]
 
 
 def _indices(eqn: Any, operands: Sequence[Any]) -> list[tuple[Any, int]]:
-    """Returns the indices of single elements that an equation takes, each with the size of its axis.
+    """Returns the indices of single elements that an equation takes, each with the size of its axis."""
+    axes = checked_axes(eqn)
+    if eqn.primitive.name == "dynamic_slice":
+        return [(operands[1 + i], size) for i, size in axes]
+    return [(jnp.asarray(operands[1])[..., i], size) for i, size in axes if operands[1] is not None]
+
+
+def checked_axes(eqn: Any) -> list[tuple[int, int]]:
+    """Returns the positions of an equation's indices of single elements, each with the size of its axis.
 
     Longer windows are documented to shift into the array, and mode="clip" or "fill" is the model's own choice.
     """
@@ -188,9 +225,7 @@ def _indices(eqn: Any, operands: Sequence[Any]) -> list[tuple[Any, int]]:
     shape, called = eqn.invars[0].aval.shape, _api_function(eqn)
     single = [axis for axis, n in enumerate(eqn.params.get("slice_sizes", ())) if n == 1]
     if name == "dynamic_slice":  # which has lost the mode of x.at[i].get
-        return [(operands[1 + axis], shape[axis]) for axis in single if called != "get"]
-    if operands[1] is None:
-        return []
+        return [(axis, shape[axis]) for axis in single if called != "get"]
     mode, numbers = eqn.params["mode"].name, eqn.params["dimension_numbers"]
     if name == "gather" and (mode == "PROMISE_IN_BOUNDS" or called in _SUBSCRIPTS):
         axes = numbers.start_index_map
@@ -198,7 +233,7 @@ def _indices(eqn: Any, operands: Sequence[Any]) -> list[tuple[Any, int]]:
         axes, single = numbers.scatter_dims_to_operand_dims, numbers.inserted_window_dims
     else:
         return []
-    return [(jnp.asarray(operands[1])[..., i], shape[axis]) for i, axis in enumerate(axes) if axis in single]
+    return [(i, shape[axis]) for i, axis in enumerate(axes) if axis in single]
 
 
 def _api_function(eqn: Any) -> str:
@@ -208,21 +243,44 @@ def _api_function(eqn: Any) -> str:
     return str(inside[-1].function_name).rpartition(".")[2].strip("_") if inside else ""
 
 
-def _cond(eqn: Any, operands: Sequence[Any]) -> tuple[list[Any], list[Check]]:
+def _cond(eqn: Any, operands: Sequence[Any]) -> list[Check]:
     """Checks the branch that the data choose, or all branches if parameters choose."""
     which, *arguments = operands
     checks = []
     for i, branch in enumerate(eqn.params["branches"]):
         taken = True if which is None else which == i
         checks += [(e, size, jnp.where(taken, extreme, 0)) for e, size, extreme in _call(branch, arguments)[1]]
-    return [], checks
+    return checks
 
 
-def _scan(eqn: Any, operands: Sequence[Any]) -> tuple[list[Any], list[Check]]:
+def _while(eqn: Any, operands: Sequence[Any]) -> list[Check]:
+    """Runs a while loop, if all its operands are known."""
+    test, body = eqn.params["cond_jaxpr"], eqn.params["body_jaxpr"]
+    if any(x is None for x in operands) or eqn.effects or not (_has_indexing(test) or _has_indexing(body)):
+        return []
+    a, b = itertools.accumulate([eqn.params["cond_nconsts"], eqn.params["body_nconsts"]])
+    test_consts, body_consts, first = operands[:a], operands[a:b], list(operands[b:])
+    run = jax.extend.core.jaxpr_as_fun
+
+    def step(state: tuple[list[Any], list[Any]]) -> tuple[list[Any], list[Any]]:
+        carry, ranges = state
+        after = run(body)(*body_consts, *carry)
+        found = _call(test, [*test_consts, *after])[1] + _call(body, [*body_consts, *carry])[1]
+        both = [jnp.concatenate([old, new]) for old, (_, _, new) in zip(ranges, found, strict=True)]
+        return list(after), [jnp.array([x.min(), x.max()]) for x in both]
+
+    checks = _call(test, [*test_consts, *first])[1]
+    checks += [(e, size, 0 * x) for e, size, x in _call(body, [*body_consts, *first])[1]]  # the body may never run
+    start = first, [x for _, _, x in checks]
+    _, ranges = jax.lax.while_loop(lambda state: jnp.any(run(test)(*test_consts, *state[0])[0]), step, start)
+    return [(e, size, x) for (e, size, _), x in zip(checks, ranges, strict=True)]
+
+
+def _scan(eqn: Any, operands: Sequence[Any]) -> list[Check]:
     """Runs the known part of a loop: its counter, for example, and the data that it iterates over."""
     body, length = eqn.params["jaxpr"], eqn.params["length"]
     if length == 0 or not _has_indexing(body):
-        return [], []
+        return []
     if "num_consts" in eqn.params:
         a, b = eqn.params["num_consts"], eqn.params["num_consts"] + eqn.params["num_carry"]
     else:
@@ -241,4 +299,4 @@ def _scan(eqn: Any, operands: Sequence[Any]) -> tuple[list[Any], list[Check]]:
     _, extremes = jax.lax.scan(step, carry, xs, length=length, reverse=eqn.params["reverse"])
     if known != [x is not None for x in carry]:  # more of the carry depends on parameters after the first step
         return _scan(eqn, [*consts, *(x if ok else None for x, ok in zip(carry, known, strict=True)), *xs])
-    return [], [(*site, jnp.array([x[:, 0].min(), x[:, 1].max()])) for site, x in zip(sites, extremes, strict=True)]
+    return [(*site, jnp.array([x[:, 0].min(), x[:, 1].max()])) for site, x in zip(sites, extremes, strict=True)]

@@ -7,7 +7,7 @@ import jax
 import jax.numpy as jnp
 import numpy as np
 
-from drey_export import checks, file, indices, initvals, layout, observations, samplers, special, whole
+from drey_export import checks, file, indices, initvals, layout, observations, sampled_indices, samplers, special, whole
 from drey_export.errors import ExportError, located, tracing
 from drey_export.lowering import Programs, spec
 from drey_export.predict import WHICH, key_of
@@ -47,6 +47,8 @@ def pymc_model(model, path="model.drey", *, name=None, precision="f64", shifts=N
     lowered, refused = programs.lower(optional=optional, elsewhere=export.place_of)
     export.unavailable.update({k: why for k, why in refused.items() if k in ("predictive", "prior")})
     sites, dims = export.sites(outputs), {k: export.dims(k, x.shape) for k, x in observations.columns_of_pymc(model).items()}
+    notes = [whole.note(unasked, _NOT_SUMMED)] if unasked else []
+    notes += sampled_indices.notes(programs, sites, updates=True)
     manifest = {
         "model": name,
         "language": "pymc",
@@ -55,7 +57,7 @@ def pymc_model(model, path="model.drey", *, name=None, precision="f64", shifts=N
         **export.coords([*(s["dims"] for s in sites), *dims.values()]),
         "sites": sites,
         "unavailable": export.unavailable,
-        **({"notes": [whole.note(unasked, _NOT_SUMMED)]} if unasked else {}),
+        **({"notes": notes} if notes else {}),
     }
     file.write(path, manifest, lowered, programs.data, programs.given, dims)
 

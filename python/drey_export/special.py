@@ -1,4 +1,4 @@
-"""Functions that PyTensor has in JAX only where TensorFlow Probability is installed: those of normal distributions with bounds."""
+"""Functions that PyTensor lacks in JAX: linear splines and, without TensorFlow Probability, those of truncated normal distributions."""
 
 import functools
 import importlib.util
@@ -11,6 +11,8 @@ import jax.numpy as jnp
 _FAR = {8: 10.0, 4: 5.0}
 _LOWEST = {8: -26.0, 4: -9.0}
 _TERMS = 12  # at x = 10 the next one is below 1e-16
+
+_ZERO_OUTSIDE = 1  # SciPy's code for ext="zeros"
 
 
 def erfcx(x):
@@ -29,13 +31,24 @@ def erfcinv(x):
     return -jax.scipy.special.ndtri(0.5 * x) / math.sqrt(2)
 
 
+def linear_spline(op, **_):
+    """The density of pymc.Interpolated in JAX: linear between the knots, and 0 outside."""
+    knots, values = op.spline.get_knots(), op.spline.get_coeffs()
+    if len(knots) != len(values) or op.spline.ext != _ZERO_OUTSIDE:
+        raise NotImplementedError(f"{op} is supported only for linear splines that are 0 outside their knots")
+    return lambda x: jnp.interp(x, knots, values, left=0.0, right=0.0)
+
+
 @functools.cache
 def register():
     """Tells PyTensor of these functions, where it has none."""
-    if importlib.util.find_spec("tensorflow_probability") is not None:
-        return
+    from pymc.distributions.dist_math import SplineWrapper
     from pytensor.link.jax.dispatch import jax_funcify
     from pytensor.scalar import math as scalar
 
+    if SplineWrapper not in jax_funcify.registry:
+        jax_funcify.register(SplineWrapper, linear_spline)
+    if importlib.util.find_spec("tensorflow_probability") is not None:
+        return
     for op, function in ((scalar.Erfcx, erfcx), (scalar.Erfcinv, erfcinv)):
         jax_funcify.register(op, lambda op, f=function, **_: f)
