@@ -153,6 +153,31 @@ func TestEachPriorChecks(t *testing.T) {
 	}
 }
 
+// The data sets share a compiled prior, but each must be checked with its own scale. With the prior's sd s, the shift is
+// Cov(mu, -mu²/2s²) / sd = -mean × sd / s².
+func TestEachPriorChecksWithOwnScales(t *testing.T) {
+	const program = `data { real s; real y; } parameters { real mu; } model { mu ~ normal(0, s); y ~ normal(mu, 1); }`
+	scales, sets := map[string]float64{"a": 0.3, "b": 0.7, "c": 3}, map[string]drey.Data{}
+	for name, s := range scales {
+		sets[name] = drey.Data{"s": s, "y": 20.0}
+	}
+	each, err := drey.StanEach(t.Context(), program, sets, drey.Seed(1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, fit := range each.Fits {
+		if fit.Err != nil {
+			t.Fatal(fit.Err)
+		}
+		s := scales[fit.Name]
+		variance := s * s / (1 + s*s)
+		want, got := -20*variance*math.Sqrt(variance)/(s*s), fit.Summary.PriorCheck
+		if len(got.Conflicts) != 1 || math.Abs(float64(got.Conflicts[0].Shift)/want-1) > 0.12 {
+			t.Errorf("prior sd %v: %+v, want a shift of %v", s, got, want)
+		}
+	}
+}
+
 func TestEachRefusals(t *testing.T) {
 	sets := map[string]drey.Data{"a": {"y": []float64{1, 2, 4}}}
 	if _, err := drey.FormulaEach(t.Context(), "y ~ 1", sets, drey.Out(t.TempDir())); err == nil {

@@ -62,11 +62,12 @@ type PriorChecks struct {
 	Tracing sync.Locker // held while the model is traced
 
 	evaluators evaluatorPool
+	traced     termsCache // guarded by Tracing
 }
 
 // Check is CheckPriors.
 func (c *PriorChecks) Check(ctx context.Context, m plan.Model, b *model.Bundle, d results.Draws) *store.PriorCheck {
-	return checkPriors(ctx, &priorChecker{tracing: c.Tracing, evaluators: &c.evaluators, model: m, bundle: b, draws: d})
+	return checkPriors(ctx, &priorChecker{tracing: c.Tracing, evaluators: &c.evaluators, traced: &c.traced, model: m, bundle: b, draws: d})
 }
 
 // Close frees the compiled programs. No Check may be under way.
@@ -87,6 +88,7 @@ func checkPriors(ctx context.Context, k *priorChecker) *store.PriorCheck {
 type priorChecker struct {
 	tracing    sync.Locker
 	evaluators *evaluatorPool // may be nil
+	traced     *termsCache    // may be nil
 
 	model  plan.Model
 	bundle *model.Bundle

@@ -76,7 +76,7 @@ func (s *Source) start(d results.Draws, f *tensor.Func, threads int) (*evaluatio
 func (e *evaluation) close() error {
 	var err error
 	for _, t := range e.threads {
-		err = errors.Join(err, e.source.evaluators.put(e.density, t.program))
+		err = errors.Join(err, e.source.evaluators.put(e.density, e.source.digest, t.program))
 	}
 	return err
 }
@@ -140,7 +140,7 @@ type thread struct {
 }
 
 func (e *evaluation) newThread() (*thread, error) {
-	program, err := e.source.evaluators.get(e.engine, e.density)
+	program, err := e.source.evaluators.get(e.engine, e.density, e.source.digest)
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package loo
 
 import (
 	"errors"
-	"fmt"
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -20,13 +19,21 @@ type evaluatorPool struct {
 }
 
 // get returns an evaluator of f for the caller's exclusive use. Its inputs may hold the values of an earlier use.
-func (p *evaluatorPool) get(eng engine.Engine, f *tensor.Func) (*chain.Evaluator, error) {
+func (p *evaluatorPool) get(eng engine.Engine, f *tensor.Func, digest string) (*chain.Evaluator, error) {
 	if p != nil {
-		if e := p.take(fmt.Sprint(f.Digest())); e != nil {
+		if e := p.take(digestOf(f, digest)); e != nil {
 			return e, nil
 		}
 	}
 	return chain.NewEvaluator(eng, f)
+}
+
+// digestOf returns the digest of f, which it computes unless it is known.
+func digestOf(f *tensor.Func, known string) string {
+	if known != "" {
+		return known
+	}
+	return f.Digest()
 }
 
 func (p *evaluatorPool) take(digest string) *chain.Evaluator {
@@ -41,11 +48,11 @@ func (p *evaluatorPool) take(digest string) *chain.Evaluator {
 }
 
 // put returns an evaluator of f to the pool, or closes it if the pool is full.
-func (p *evaluatorPool) put(f *tensor.Func, e *chain.Evaluator) error {
+func (p *evaluatorPool) put(f *tensor.Func, digest string, e *chain.Evaluator) error {
 	if p == nil {
 		return e.Close()
 	}
-	digest := fmt.Sprint(f.Digest())
+	digest = digestOf(f, digest)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.size >= plan.MaxCached {

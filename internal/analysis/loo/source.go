@@ -30,7 +30,8 @@ type Source struct {
 	data     func() datafile.Columns // nil if the run stores its data in a file
 	masked   bool                    // masks must be inferred from log densities of 0: imported programs don't declare them
 
-	evaluators *evaluatorPool // may be nil
+	evaluators *evaluatorPool // may be nil; it is used only for program
+	digest     string         // of program, if it is known
 }
 
 // resultsPerSite is the number of the program's results for each site: log density, mask and observed values.

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -24,11 +23,18 @@ const largeColumns = 64 << 10
 
 // openTerms compiles the sums of groups of results of b.SiteLogDensity.
 func (k *priorChecker) openTerms(b *model.Bundle, groups [][]string) (*terms, error) {
-	s, err := locked(k.tracing, func() (*Source, error) { return traceTerms(k.model, b, groups) })
+	s, err := locked(k.tracing, func() (*Source, error) {
+		traced, err := k.traced.get(k.model, b, groups)
+		if err != nil {
+			return nil, err
+		}
+		s := &Source{manifest: &b.Manifest, program: traced.program, digest: traced.digest, evaluators: k.evaluators}
+		s.columns = pick(slices.Concat(k.model.Columns, traced.constants), traced.kept)
+		return s, s.useSufficientStatistics()
+	})
 	if err != nil {
 		return nil, err
 	}
-	s.evaluators = k.evaluators
 	e, err := s.start(k.draws, s.program, 1)
 	return &terms{e}, err
 }
@@ -40,57 +46,13 @@ func locked[T any](l sync.Locker, f func() (T, error)) (T, error) {
 	return f()
 }
 
-func traceTerms(m plan.Model, b *model.Bundle, groups [][]string) (*Source, error) {
-	f, err := m.SumsOfTerms(b, groups)
-	if err != nil {
-		return nil, err
+// pick returns the columns for some parameters of a program whose first parameter is the draw.
+func pick(columns []model.Column, params []int) []model.Column {
+	out := make([]model.Column, len(params))
+	for i, param := range params {
+		out[i] = columns[param-1]
 	}
-	s := &Source{manifest: &b.Manifest, program: f, columns: m.Columns}
-	if err := s.dropUnreadColumns(); err != nil {
-		return nil, err
-	}
-	return s, s.useSufficientStatistics()
-}
-
-// dropUnreadColumns removes the columns that the program does not read, which an engine would copy all the same.
-func (s *Source) dropUnreadColumns() error {
-	f := simplify.Run(s.program)
-	read := map[*tensor.Node]bool{f.Body.Params[0].Node(): true}
-	markRead(f.Body, read)
-	params, columns := f.In[:1:1], []model.Column{}
-	for i, c := range s.columns {
-		if read[f.Body.Params[1+i].Node()] {
-			params, columns = append(params, f.In[1+i]), append(columns, c)
-		}
-	}
-	g, err := tensor.Trace(f.Name, f.Float, params, func(args []tensor.Value) []tensor.Value {
-		all := make([]any, len(f.In))
-		anchor := args[0]
-		for i, p := range f.In {
-			if read[f.Body.Params[i].Node()] {
-				all[i], args = args[0], args[1:]
-			} else {
-				all[i] = tensor.In(anchor, tensor.Zeros(p.DType, p.Shape...))
-			}
-		}
-		return f.Apply(all...)
-	})
-	s.program, s.columns = g, columns
-	return err
-}
-
-func markRead(r *tensor.Region, read map[*tensor.Node]bool) {
-	for _, v := range r.Results {
-		read[v.Node()] = true
-	}
-	for _, n := range r.Nodes {
-		for _, v := range n.In {
-			read[v.Node()] = true
-		}
-		for _, inner := range n.Regions {
-			markRead(inner, read)
-		}
-	}
+	return out
 }
 
 // useSufficientStatistics replaces many rows by sufficient statistics where there are any. The chains do so too, and
@@ -103,11 +65,12 @@ func (s *Source) useSufficientStatistics() error {
 	if r == nil || err != nil {
 		return err
 	}
-	s.program = r.Func
 	for i, a := range r.Data {
 		s.columns = append(s.columns, dataset.ColumnOf(fmt.Sprint("sums:", i), a))
 	}
-	return s.dropUnreadColumns()
+	program, kept := simplify.Used(r.Func, 1)
+	s.program, s.digest, s.columns = program, "", pick(s.columns, kept)
+	return nil
 }
 
 // evaluate returns each sum in n evenly spaced draws, chain after chain: [sum][draw].
