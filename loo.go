@@ -55,6 +55,9 @@ func (p *Posterior) LOO(ctx context.Context, site string) (*LOO, error) {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
 	e, err := s.Estimate(ctx, p.draws, site)
+	if err == nil {
+		e.Failed, err = summary.FailedDiagnostics(p.draws)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}

@@ -66,8 +66,12 @@ func (c *command) compare() *cobra.Command {
 				err := cluster.withDirectory(cmd.Context(), args[i:i+1], func(at runLocation) error {
 					return c.withRun("compare "+others, at, func(r *fitted.Run) error {
 						e, err := r.LOO(cmd.Context(), site)
+						if err != nil {
+							return suggestSite(err)
+						}
 						estimates = append(estimates, e)
-						return suggestSite(err)
+						e.Failed, err = summary.FailedDiagnostics(r.Draws)
+						return err
 					})
 				})
 				if err != nil {

@@ -37,6 +37,8 @@ type Estimate struct {
 	LOO, WAIC   diag.Predictive
 	Guide       string // the guide, if the run is a variational fit
 	Weighted    bool   // the log likelihood of each observation is multiplied by a weight
+	// Failed lists the convergence diagnostics that the run fails. Callers set it for comparisons; "" if there are none.
+	Failed string
 }
 
 // Estimate computes PSIS-LOO and WAIC for an observed site; "" means the only one.

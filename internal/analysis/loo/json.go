@@ -66,10 +66,12 @@ func Table(names []string, estimates []*Estimate, compared []diag.Comparison) an
 		DSE       store.Float `json:"dse"`
 		Weight    store.Float `json:"weight"`
 		PseudoBMA store.Float `json:"pseudo_bma"`
+		Failed    string      `json:"failed_diagnostics,omitempty"`
 	}
 	out := make([]line, len(names))
 	for i, c := range compared {
-		out[c.Rank] = line{names[i], c.Rank, estimates[i].summary(), store.Float(c.ELPDDiff), store.Float(c.SEDiff), store.Float(c.Weight), store.Float(c.PseudoBMA)}
+		out[c.Rank] = line{names[i], c.Rank, estimates[i].summary(), store.Float(c.ELPDDiff), store.Float(c.SEDiff), store.Float(c.Weight), store.Float(c.PseudoBMA),
+			estimates[i].Failed}
 	}
 	return map[string]any{"models": out}
 }

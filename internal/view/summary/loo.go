@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/pkg/diag"
@@ -145,11 +146,36 @@ func Comparison(w io.Writer, names []string, estimates []*loo.Estimate, compared
 	if slices.ContainsFunc(estimates, func(e *loo.Estimate) bool { return e.Weighted }) {
 		wrap(&b, weightsNote)
 	}
+	for _, i := range order {
+		if failed := estimates[i].Failed; failed != "" {
+			wrap(&b, fmt.Sprintf("%s may not have converged, so this comparison is unreliable: %s. Its summary says what to do.",
+				screen.Printable(names[i]), failed))
+		}
+	}
 	if unsure > 0 {
 		wrapWarning(&b, "bad_k counts the observations with a high pareto_k, for which elpd_loo is unreliable: drey loo DIR lists them.")
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// FailedDiagnostics lists the signs that an MCMC run has not converged to its posterior, or returns "". A low effective
+// sample size alone is not among them: it adds noise to elpd_loo, but no bias.
+func FailedDiagnostics(d results.Draws) (string, error) {
+	s, err := results.Brief(d, 0.9)
+	if err != nil || !s.Run.Schema.SampleStats || s.Fit != nil {
+		return "", err
+	}
+	var parts []string
+	if names := failing(s, func(p *results.Parameter) bool { return p.RHat > maxRHat }); names != "" {
+		parts = append(parts, fmt.Sprintf("R-hat is above %g for %s", maxRHat, names))
+	}
+	if s.Divergences > 0 {
+		parts = append(parts, Count(s.Divergences, "transition")+" diverged")
+	} else if s.Halving.Warns() {
+		parts = append(parts, "the chains may miss a narrow region")
+	}
+	return strings.Join(parts, ", and "), nil
 }
 
 // trimCommonDir removes the directories that all paths start with.
