@@ -102,7 +102,7 @@ func New(cfg Config, m Model) (*Plan, error) {
 	}
 	p.Trace = store.Float(time.Since(traced).Seconds())
 	if m.Notice != nil {
-		for _, line := range slices.Concat(m.Notes, m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.subsampleNotes(), p.fixedParams(), p.unreadRows()) {
+		for _, line := range slices.Concat(m.unsummarisedNotes(), m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.subsampleNotes(), p.fixedParams(), p.unreadRows()) {
 			m.Notice(line)
 		}
 	}
