@@ -20,9 +20,9 @@ const source = "../../internal/view/summary/"
 const pythonCases = "../../python/tests/run/test_advice.py"
 
 // notFollowedHere has the remedies without a case in this package, each by a part of its text, with the reason.
+// The tests of package summary trigger them from constructed summaries.
 var notFollowedHere = map[string]string{
 	"--warmup-deadline expired":            "a fact, no remedy",
-	"check its predictions":                "asks for a judgement of the user's",
 	"use a larger subsample (--subsample)": "only for runs of versions that didn't record the subsample",
 	"widen the search":                     "tempering and smc cross between the modes of every small model that was tried",
 }

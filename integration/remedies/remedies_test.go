@@ -32,6 +32,10 @@ var goModels = []cli.Model{
 		c.Factor("positive", tensor.Select(c.Sample("x", dist.Normal(0, 1)).Gt(0), 0.0, math.Inf(-1)))
 	}, nil),
 	cli.ModelOf("go-half-normal", "", func(c *model.Context, _ struct{}) { c.Sample("x", dist.HalfNormal(1)) }, nil),
+	cli.ModelOf("go-subsampled", "", func(c *model.Context, _ struct{}) {
+		mu, row := c.Sample("mu", dist.Normal(0, 1)), c.Plate("row", 4, model.Subsample(2))
+		row.Observe("y", dist.Normal(mu, 1), row.Rows(tensor.In(mu, []float64{0.5, 1, 1.5, 2})))
+	}, nil),
 	// The likelihood has a second mode at -1, far out in the tail of the prior.
 	cli.ModelOf("go-lost", "", func(c *model.Context, _ struct{}) {
 		c.Factor("squared", c.Sample("x", dist.Normal(1, 0.05)).Square().Sub(1).Square().Mul(-1e4))
