@@ -132,6 +132,22 @@ func TestHiddenNeck(t *testing.T) {
 	}
 }
 
+// TestUnstableStepInFunnel: the draws' tail shows nothing of the neck, but a trajectory has reached into it.
+func TestUnstableStepInFunnel(t *testing.T) {
+	x, err := matching("^normal-gamma$")
+	if err != nil {
+		t.Fatal(err)
+	}
+	seed, cfg := uint64(7), plan.DefaultConfig()
+	cfg.Seed = &seed
+	d, s := sampled(t, x[0], cfg)
+	v, err := judge(d, x[0].truths())
+	if err != nil || !v.wrong || s.Divergences > 0 || s.Halving.Neck != nil || len(v.warnings) != 1 ||
+		!strings.Contains(v.warnings[0], "b is centred and weakly identified") || !strings.Contains(v.warnings[0], "multiplier=lambda") {
+		t.Errorf("%+v, %+v, %d divergences, %v", v, s.Halving, s.Divergences, err)
+	}
+}
+
 // TestFewDraws: runs too short to have tails have a record of halving and no neck; runs without halving have no record.
 func TestFewDraws(t *testing.T) {
 	seed, cfg := uint64(1), plan.DefaultConfig()

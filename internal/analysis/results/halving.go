@@ -21,6 +21,8 @@ type Halving struct {
 	Neck    *Neck `json:"neck"` // nil where none is found
 	// Spike locates the averted divergences. It is nil unless they cause a warning, cluster somewhere, and Neck is nil.
 	Spike *Spike `json:"spike,omitempty"`
+	// Funnel is nil unless it is the only reason for a warning.
+	Funnel *Funnel `json:"funnel,omitempty"`
 
 	draws int         // of all chains
 	marks []drawIndex // the transitions that Averted counts
@@ -67,12 +69,16 @@ const (
 
 // Warns reports whether the chains may have missed a part of the posterior.
 func (h *Halving) Warns() bool {
-	return h != nil && (h.Neck != nil || h.Averted >= max(fewestAverted, h.draws/avertedPart))
+	return h != nil && (h.Neck != nil || h.Funnel != nil || h.Averted >= max(fewestAverted, h.draws/avertedPart))
 }
 
 // Symptom says what Warns is about, in a clause without a capital or a full stop.
 func (h *Halving) Symptom() string {
 	n := h.Neck
+	if f := h.Funnel; f != nil {
+		return fmt.Sprintf("%s is centred and weakly identified, and a step had an energy error above %g in %d of %d transitions",
+			f.Site, unstableError, f.Transitions, h.draws)
+	}
 	if n == nil {
 		return fmt.Sprintf("%d transitions would have diverged without step halving, %s", h.Averted, h.where())
 	}
@@ -106,6 +112,8 @@ func (h *Halving) Marked(chain int) (draws []int) {
 	spots := h.marks
 	if h.Neck != nil {
 		spots = slices.Concat(spots, h.Neck.marks)
+	} else if h.Funnel != nil {
+		spots = h.Funnel.marks
 	}
 	for _, s := range spots {
 		if s.chain == chain {
@@ -154,6 +162,8 @@ func HalvingOf(d Draws) (*Halving, error) {
 	}
 	if err == nil && h.Neck == nil && h.Warns() {
 		h.Spike, err = h.findSpike(d)
+	} else if err == nil && h.Neck == nil {
+		h.Funnel, err = findFunnel(d, stepError)
 	}
 	return h, err
 }

@@ -13,6 +13,10 @@ func halvingWarning(s *results.Summary) string {
 	if !h.Warns() || s.Divergences > 0 {
 		return ""
 	}
+	if h.Funnel != nil {
+		return fmt.Sprintf("The chains may miss a narrow region, like the neck of a funnel: %s. R-hat can't detect the missing mass; %s.",
+			h.Symptom(), nonCentringRemedy(s))
+	}
 	if h.Neck == nil {
 		return s.Style.Sprintf("%s: the density has a spike or a steep wall that the chains may cross too rarely; compare with a run ten times as long (--draws %d).",
 			h.Symptom(), 10*s.Draws)
