@@ -76,11 +76,22 @@ func fit(d *density, manifest *bundle.Manifest, s *structure.Structure, targetAc
 	}
 	p.classify(m)
 	if other, itsMode := p.absorb(manifest, s, m); other != nil {
-		p, m = other, itsMode
-		debug(p, "absorbed", m)
+		debug(other, "absorbed", itsMode)
+		// This fails in the neck of a centred funnel, where the effects must follow their mean more closely than a fit can.
+		if c, r, err := other.fitAround(itsMode, targetAccept); err == nil {
+			return c, r, nil
+		}
+	}
+	return p.fitAround(m, targetAccept)
+}
+
+// fitAround is fit, given the mode.
+func (p *problem) fitAround(m *mode, targetAccept float64) (*pilot, report, error) {
+	if p.err != nil {
+		return nil, report{}, p.err
 	}
 	c := &pilot{problem: p, mode: m, step: 0.5, target: targetAccept}
-	err = c.fitMaps()
+	err := c.fitMaps()
 	debug(p, "maps", c, err)
 	if err != nil {
 		return nil, report{}, err

@@ -26,7 +26,7 @@ type Map struct {
 const (
 	columnPrefix = "map:"
 	startsColumn = "starts" // f[S, D]: chain c starts from row c mod S
-	// Version is that of the stored form, which docs/reference/file-formats.md describes.
+	// Version is that of the stored form, which docs/reference/run-directory.md describes.
 	Version = 1
 )
 

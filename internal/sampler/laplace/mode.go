@@ -40,7 +40,8 @@ type mode struct {
 }
 
 // findMode searches from the origin and from a random point, as dispersed chains would, so that a map of one mode does
-// not hide another from R-hat.
+// not hide another from R-hat. Modes often differ only in a sign, so the second start has the opposite signs. It also
+// keeps away from the saddle between such modes, at which the first search can end.
 func (p *problem) findMode() (*mode, error) {
 	k, n := len(p.transformed), len(p.z)
 	start := func(spread float64) *normal {
@@ -49,8 +50,15 @@ func (p *problem) findMode() (*mode, error) {
 			lower: make([]float64, len(p.layout.Row)), sd: slices.Repeat([]float64{0.1}, n),
 		}
 	}
-	first := p.climb(start(1e-3), nil)
-	second := p.climb(start(1), first)
+	origin, far := start(1e-3), start(1)
+	for i, t := range origin.theta {
+		far.theta[i] = math.Copysign(max(math.Abs(far.theta[i]), 1), -t)
+	}
+	for i, x := range origin.mean {
+		far.mean[i] = math.Copysign(far.mean[i], -x)
+	}
+	first := p.climb(origin, nil)
+	second := p.climb(far, first)
 	switch {
 	case first == nil && second == nil:
 		return nil, errNoMode

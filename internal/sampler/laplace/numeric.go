@@ -84,7 +84,7 @@ func each(x []float64, f func(float64) float64) []float64 {
 // moved returns x with h added to element k.
 func moved(x []float64, k int, h float64) []float64 {
 	out := slices.Clone(x)
-	out[k] += h
+	out[k] += float64(h) // h may be a product, once this is inlined
 	return out
 }
 
