@@ -1,0 +1,123 @@
+package laplace
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/sampler/sparse"
+	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+const targetAccept = 0.8
+
+// firstGlobal returns the structure in which the first elements are global, and the others local and independent.
+func firstGlobal(globals, locals int) *structure.Structure {
+	s := &structure.Structure{Group: make([]int32, locals), Graph: sparse.NewBuilder(locals).Graph()}
+	for i := range int32(globals + locals) {
+		s.Local = append(s.Local, i)
+	}
+	s.Global, s.Local = s.Local[:globals:globals], s.Local[globals:]
+	return s
+}
+
+// TestNormalTargets fits the smallest problems. A normal posterior must become standard normal.
+func TestNormalTargets(t *testing.T) {
+	for _, size := range [][2]int{{1, 0}, {2, 0}, {0, 1}, {0, 2}, {1, 1}, {2, 2}} {
+		t.Run(fmt.Sprintf("%d global %d local", size[0], size[1]), func(t *testing.T) {
+			run := runOf(func(c *model.Context) {
+				var mean any = 30.0
+				for i := range size[0] {
+					mean = c.Sample(fmt.Sprint("theta", i), dist.Normal(mean, 3))
+				}
+				if size[1] > 0 {
+					c.Plate("i", size[1]).Sample("x", dist.Normal(mean, 0.5))
+				}
+			})
+			mapped := must(must(Fit(t.Context(), run, firstGlobal(size[0], size[1]), targetAccept)).Map.Apply(run))
+			q := []float64{1, -2, 0.5, 1.5}[:size[0]+size[1]]
+			if _, gradient := evaluator(mapped.LogDensity, mapped.Columns)(q); !(norm(plus(gradient, 1, q)) < 0.1) {
+				t.Errorf("the gradient at %v is %v", q, gradient)
+			}
+		})
+	}
+}
+
+const funnelGroups = 30
+
+// funnel is a centred multilevel model whose data allow a scale of 0.
+func funnel() (*bundle.Reduced, *structure.Structure) {
+	y := generator{rand.New(rand.NewPCG(1, 2))}.normals(funnelGroups, 1.1)
+	return runOf(func(c *model.Context) {
+		mu, tau := c.Sample("mu", dist.Normal(0, 1)), c.Sample("tau", dist.HalfNormal(1))
+		x := c.Plate("group", funnelGroups).Sample("x", dist.Normal(mu, tau))
+		c.Factor("y", dist.Normal(x, 1).LogProb(tensor.Lift(y)).Sum())
+	}), firstGlobal(2, funnelGroups)
+}
+
+func TestFitIsRepeatable(t *testing.T) {
+	run, s := funnel()
+	first, second := must(Fit(t.Context(), run, s, targetAccept)), must(Fit(t.Context(), run, s, targetAccept))
+	if !bytes.Equal(must(first.Map.Encode()), must(second.Map.Encode())) || first.StepSize != second.StepSize {
+		t.Error("two fits of the same model differ")
+	}
+}
+
+func TestCancellationIsNoRefusal(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	run, s := funnel()
+	if _, err := Fit(ctx, run, s, targetAccept); !errors.Is(err, context.Canceled) || errors.As(err, new(*Refusal)) {
+		t.Errorf("got %v", err)
+	}
+}
+
+// TestWrongTailIsCaught makes the local map too wide where a funnel's scale is more than 2.5 standard deviations out. A
+// pilot chain rarely gets there, and a run would miss that tail.
+func TestWrongTailIsCaught(t *testing.T) {
+	for _, side := range []float64{-1, 1} {
+		run, s := funnel()
+		c, r, err := fit(open(t, run, s), &run.Manifest, s, targetAccept)
+		if err != nil || len(c.global.paths) == 0 {
+			t.Fatalf("the funnel has no map with a wide element: %v", err)
+		}
+		axis := c.global.paths[0].axis
+		from, to := c.global.along(0, 2.5*side)[axis], c.global.along(0, 3*side)[axis]
+		c.local.features = append(c.local.features, feature{softplus, axis, from, 8 / (to - from)})
+		part := &c.local.logSD[0]
+		part.terms = append(part.terms, term{len(c.local.features) - 1})
+		part.coefficients = append(part.coefficients, slices.Repeat([]float64{0.5}, part.size))
+		if err := c.check(r); !errors.Is(err, errPoorTails) {
+			t.Errorf("side %v: got %v, with the step size %v", side, err, c.step)
+		}
+	}
+}
+
+// TestSeveralModesAreRefused: chains that all start in the mode of one map would hide the others from R-hat.
+func TestSeveralModesAreRefused(t *testing.T) {
+	const size = 6
+	for element := range size {
+		run := runOf(func(c *model.Context) {
+			x := c.Plate("i", size).Sample("x", dist.Normal(0, 2))
+			c.Factor("sign", x.At(element).Square().Sub(1.0).Square().Mul(-20.0))
+		})
+		if _, err := Fit(t.Context(), run, firstGlobal(size, 0), targetAccept); !errors.Is(err, errSeveralModes) {
+			t.Errorf("two signs of global element %d: got %v", element, err)
+		}
+	}
+	run := runOf(func(c *model.Context) {
+		x := c.Plate("i", size).Sample("x", dist.Normal(0, 2))
+		c.Factor("signs", x.Square().Sub(1.0).Square().Sum().Mul(-20.0))
+	})
+	if _, err := Fit(t.Context(), run, firstGlobal(0, size), targetAccept); !errors.As(err, new(*Refusal)) {
+		t.Errorf("two signs of each local element: got %v", err)
+	}
+}
