@@ -94,7 +94,10 @@ func (r *run) configureSampling(cfg *plan.Config) (every int) {
 		cfg.TargetAccept = a.at("adapt.delta").float()
 	}
 	if own && engaged && !a.at("algorithm.metric").changed() && !a.at("algorithm.metric_file").changed() && !cfg.SaveWarmup {
-		cfg.WarmupGiven = a.at("num_warmup").changed()
+		cfg.WarmupGiven, cfg.KernelGiven = a.at("num_warmup").changed(), false
+		if cfg.InitStrategy == string(model.InitWithin(2)) { // the default under its own name, which allows a transport map
+			cfg.InitStrategy = plan.DefaultConfig().InitStrategy
+		}
 		return every
 	}
 	cfg.Metric, cfg.Adapt = string(metrics[a.at("algorithm.metric").value]), plan.AdaptPerChain

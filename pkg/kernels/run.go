@@ -76,10 +76,10 @@ func (c Spec[P, S, A]) tick(ctl Control, env bundle.Env, x Chain[S, A]) Chain[S,
 	state, done := c.Kernel.Tick(key, c.Target, env, params, state)
 	x.State = state
 	if c.Abreast {
-		return c.finishBatched(ctl, x, done)
+		return c.finishBatched(ctl, env, x, done)
 	}
 	return tensor.Cond(done,
-		func() Chain[S, A] { return c.finish(ctl, x) },
+		func() Chain[S, A] { return c.finish(ctl, env, x) },
 		func() Chain[S, A] {
 			x.Running = tensor.In(done, true)
 			return x
@@ -87,8 +87,8 @@ func (c Spec[P, S, A]) tick(ctl Control, env bundle.Env, x Chain[S, A]) Chain[S,
 }
 
 // finish ends a transition: it updates adaptation and the counters, and stores the draw unless thinning drops it.
-func (c Spec[P, S, A]) finish(ctl Control, x Chain[S, A]) Chain[S, A] {
-	state, info := c.Kernel.End(x.State)
+func (c Spec[P, S, A]) finish(ctl Control, env bundle.Env, x Chain[S, A]) Chain[S, A] {
+	state, info := c.end(env, x.State)
 	at := state.Current()
 	adapt, n := c.updateAdaptation(ctl, x, at, info)
 	kept := tensor.Cond(n.Skipped.Eq(ctl.Every),
@@ -98,6 +98,16 @@ func (c Spec[P, S, A]) finish(ctl Control, x Chain[S, A]) Chain[S, A] {
 		func() drawStore { return drawStore{x.Buffers, n.Row, n.Skipped} })
 	n.Draw, n.Row, n.Skipped = n.Draw.Add(1), kept.Row, kept.Skipped
 	return Chain[S, A]{state, adapt, tensor.In(n.Row, false), n, kept.Buffers}
+}
+
+// end is Kernel.End. A density in the coordinates of a transport map has the map's log Jacobian as a third result. That is
+// subtracted, so that a draw's log density is the model's own.
+func (c Spec[P, S, A]) end(env bundle.Env, s S) (S, Info) {
+	state, info := c.Kernel.End(s)
+	if t, ok := c.Target.(bundle.Target); ok && len(t.LogDensity.Out) == 3 {
+		info.LogDensity = info.LogDensity.Sub(env.Apply(t.LogDensity, state.Current().Position)[2])
+	}
+	return state, info
 }
 
 // updateAdaptation returns the adaptation state and the counters after a transition, before its draw is stored.
@@ -132,8 +142,8 @@ type transitionEnd[S, A any] struct {
 }
 
 // finishBatched is the batched form of finish. It runs after every tick and has no effect unless done.
-func (c Spec[P, S, A]) finishBatched(ctl Control, x Chain[S, A], done tensor.Value) Chain[S, A] {
-	state, info := c.Kernel.End(x.State)
+func (c Spec[P, S, A]) finishBatched(ctl Control, env bundle.Env, x Chain[S, A], done tensor.Value) Chain[S, A] {
+	state, info := c.end(env, x.State)
 	at := state.Current()
 	next := tensor.Cond(done,
 		func() transitionEnd[S, A] {

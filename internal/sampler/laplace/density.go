@@ -17,7 +17,7 @@ import (
 )
 
 // maxGradients bounds the cost of a fit. It is about a tenth of what four default NUTS chains spend on these models.
-const maxGradients = 40_000
+const maxGradients = 30_000
 
 var errTooLong = errors.New("fitting the map takes too many gradients")
 
@@ -29,12 +29,12 @@ type evaluation struct {
 
 // density evaluates a model on the host. After the first failure, which err records, every value is NaN.
 type density struct {
-	ctx      context.Context
-	full     *hostProgram
-	detached *hostProgram // see structure.Structure.Detached; nil if there is none
-	position []byte
-	count    int
-	err      error
+	ctx          context.Context
+	full         *hostProgram
+	detached     *hostProgram // see structure.Structure.Detached; nil if there is none
+	position     []byte
+	count, limit int // of gradients
+	err          error
 }
 
 // hostProgram is a compiled program whose results are a log density and its gradient.
@@ -68,7 +68,7 @@ func (p *hostProgram) close() error {
 
 // openDensity compiles a model.
 func openDensity(ctx context.Context, run *bundle.Reduced, s *structure.Structure) (*density, error) {
-	d := &density{ctx: ctx, position: make([]byte, 8*run.Manifest.Dimension)}
+	d := &density{ctx: ctx, limit: maxGradients, position: make([]byte, 8*run.Manifest.Dimension)}
 	f, err := inCoordinates(run, s.Coordinates)
 	if err != nil {
 		return nil, err
@@ -140,7 +140,7 @@ func (p *problem) put(f *hostProgram, param int, theta, x []float64) {
 }
 
 func (p *problem) run(f *hostProgram, globals int) evaluation {
-	if p.count++; p.err == nil && p.count > maxGradients {
+	if p.count++; p.err == nil && p.count > p.limit {
 		p.err = errTooLong
 	}
 	if p.err == nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/structure"
@@ -61,6 +62,7 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, targe
 	case d.err != nil || refusal != nil:
 		return nil, &Refusal{cmp.Or(d.err, refusal)}
 	}
+	debug(c.problem, "kept", len(c.local.keptEntries()))
 	m, err := c.trace(run, s.Coordinates, r.states)
 	return &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, d.count}, err
 }
@@ -75,14 +77,21 @@ func fit(d *density, manifest *bundle.Manifest, s *structure.Structure, targetAc
 		return nil, report{}, err
 	}
 	p.classify(m)
+	if len(m.wide) > maxWideCrossed && !p.layout.Complete && os.Getenv("LWIDE") == "" {
+		return nil, report{}, errTooWide
+	}
 	if other, itsMode := p.absorb(manifest, s, m); other != nil {
 		debug(other, "absorbed", itsMode)
 		// This fails in the neck of a centred funnel, where the effects must follow their mean more closely than a fit can.
 		if c, r, err := other.fitAround(itsMode, targetAccept); err == nil {
-			return c, r, nil
+			return c, r, p.checkModes(m)
 		}
 	}
-	return p.fitAround(m, targetAccept)
+	c, r, err := p.fitAround(m, targetAccept)
+	if err != nil {
+		return nil, r, err
+	}
+	return c, r, p.checkModes(m)
 }
 
 // fitAround is fit, given the mode.
@@ -167,6 +176,7 @@ func (c *pilot) tune() (report, error) {
 	}
 	q := append(make([]float64, len(c.mode.theta)), c.normals(len(c.z))...)
 	for refits := 0; ; refits++ {
+		c.prune(c.local, c.extremes())
 		c.now = c.state(q)
 		if c.run(adaptDraws, 2); quarterPeriod/c.step > maxSteps {
 			return report{}, errPoorMap
@@ -189,6 +199,16 @@ func (c *pilot) tune() (report, error) {
 			return r, c.check(r)
 		}
 	}
+}
+
+// extremes returns the centre of θ, and a point in each tail of each wide element.
+func (c *pilot) extremes() [][]float64 {
+	centre, _, _ := c.global.at(make([]float64, len(c.mode.theta)))
+	thetas := [][]float64{centre}
+	for k := range c.global.paths {
+		thetas = append(thetas, c.global.along(k, -tailDistance), c.global.along(k, tailDistance))
+	}
+	return thetas
 }
 
 // recentre moves the global map to the pilot's draws if they lie far from it, and reports whether it did. It updates q,

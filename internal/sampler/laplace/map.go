@@ -25,7 +25,7 @@ type Map struct {
 
 const (
 	columnPrefix = "map:"
-	startsColumn = "starts" // f[S, D]: chain c starts from row c mod S
+	startsColumn = "starts" // f[S, D]: a chain starts from row (chain + seed) mod S
 	// Version is that of the stored form, which docs/reference/run-directory.md describes.
 	Version = 1
 )
@@ -67,12 +67,13 @@ func (m *Map) Apply(run *bundle.Reduced) (*bundle.Reduced, error) {
 	}
 	b.Init, err = m.widen(&b.Manifest, b.Init, func(env bundle.Env, args []tensor.Value) []tensor.Value {
 		starts := column(env, startsColumn)
-		return []tensor.Value{starts.At(args[1].Rem(starts.Dim(0)).Convert(tensor.I32))}
+		return []tensor.Value{starts.At(args[1].Add(args[0].Convert(tensor.U32)).Rem(starts.Dim(0)).Convert(tensor.I32))}
 	})
 	return &out, err
 }
 
-// compose returns f as a function of q. If it is a density, its results include the Jacobian.
+// compose returns f as a function of q. If it is a density, its results include the log Jacobian, which is also a
+// third result: see kernels.Spec.
 func (m *Map) compose(manifest *bundle.Manifest, f *tensor.Func, density bool) (*tensor.Func, error) {
 	return m.widen(manifest, f, func(env bundle.Env, args []tensor.Value) []tensor.Value {
 		mapped := env.Apply(m.forward, args[0])
@@ -81,7 +82,7 @@ func (m *Map) compose(manifest *bundle.Manifest, f *tensor.Func, density bool) (
 			return results
 		}
 		gradient := env.Apply(m.pullback, append([]tensor.Value{args[0], results[1]}, mapped[2:]...)...)[0]
-		return []tensor.Value{results[0].Add(mapped[1]), gradient}
+		return []tensor.Value{results[0].Add(mapped[1]), gradient, mapped[1]}
 	})
 }
 

@@ -39,35 +39,46 @@ type mode struct {
 	wide, narrow []int
 }
 
-// findMode searches from the origin and from a random point, as dispersed chains would, so that a map of one mode does
-// not hide another from R-hat. Modes often differ only in a sign, so the second start has the opposite signs. It also
-// keeps away from the saddle between such modes, at which the first search can end.
+// findMode searches from near the origin, or failing that from a random point.
 func (p *problem) findMode() (*mode, error) {
-	k, n := len(p.transformed), len(p.z)
-	start := func(spread float64) *normal {
-		return &normal{
-			theta: scale(each(p.normals(k), func(x float64) float64 { return clamp(x, -2, 2) }), square(spread)), mean: scale(p.signs(n), spread),
-			lower: make([]float64, len(p.layout.Row)), sd: slices.Repeat([]float64{0.1}, n),
+	for _, spread := range []float64{1e-3, 1} {
+		if m := p.climb(p.start(spread), nil); m != nil {
+			return m, nil
 		}
 	}
-	origin, far := start(1e-3), start(1)
-	for i, t := range origin.theta {
+	return nil, errNoMode
+}
+
+// checkModes searches again from a random point, as a dispersed chain would, so that a map of one mode does not hide
+// another from R-hat. Modes often differ only in a sign, so the start has the opposite signs. It also keeps away from the
+// saddle between such modes, at which the first search can end. The search has its own budget; one that fails says nothing.
+func (p *problem) checkModes(known *mode) error {
+	if p.err != nil {
+		return p.err
+	}
+	far := p.start(1)
+	for i, t := range known.theta {
 		far.theta[i] = math.Copysign(max(math.Abs(far.theta[i]), 1), -t)
 	}
-	for i, x := range origin.mean {
-		far.mean[i] = math.Copysign(far.mean[i], -x)
+	for i, x := range known.mean {
+		far.mean[i] = math.Copysign(1, -x)
 	}
-	first := p.climb(origin, nil)
-	second := p.climb(far, first)
-	switch {
-	case first == nil && second == nil:
-		return nil, errNoMode
-	case first == nil:
-		return second, nil
-	case second != nil && second != first:
-		return nil, errSeveralModes
+	p.limit = p.count + maxGradients/2
+	found := p.climb(far, known)
+	if errors.Is(p.err, errTooLong) {
+		p.err = nil
+	} else if found != nil && found != known {
+		return errSeveralModes
 	}
-	return first, nil
+	return nil
+}
+
+// start returns a random guess around the origin.
+func (p *problem) start(spread float64) *normal {
+	theta := each(p.normals(len(p.transformed)), func(x float64) float64 { return clamp(x, -2, 2) * square(spread) })
+	return &normal{
+		theta: theta, mean: scale(p.signs(len(p.z)), spread), lower: make([]float64, len(p.layout.Row)), sd: slices.Repeat([]float64{0.1}, len(p.z)),
+	}
 }
 
 // climb searches from a guess. It returns known as soon as it is near that, and nil if it fails.

@@ -17,6 +17,8 @@ const (
 	neverWide, alwaysWide = 0.1, 0.28
 	// maxWide bounds the wide elements, since a map that is a sum over them describes a few only.
 	maxWide = 12
+	// maxWideCrossed bounds them if the factor lacks entries, since the directions that replace those do not follow θ.
+	maxWideCrossed = 4
 	// A profile ends where the log density has fallen by profileDrop, which leaves out about 10⁻⁵ of the mass.
 	profileDrop = 10
 	maxStations = 16 // on each side

@@ -21,6 +21,7 @@ type tracer struct {
 	columns     []dataset.Column
 	features    []feature // those in use, sorted by shape
 	renumbered  []int     // the index in features of each of the local map's
+	entries     int       // of N, after pruning
 	levels      []int     // from sparse.Schedule
 }
 
@@ -87,8 +88,9 @@ func (t *tracer) addColumns(states [][]float64) {
 	if len(t.z) == 0 {
 		return
 	}
-	order, levels := sparse.Schedule(len(t.z), t.layout.Row, t.layout.Col)
-	t.levels = levels
+	kept := t.local.keptEntries()
+	order, levels := sparse.Schedule(len(t.z), permuted(t.layout.Row, kept), permuted(t.layout.Col, kept))
+	order, t.levels, t.entries = permuted(kept, order), levels, len(kept)
 	for _, name := range partNames {
 		for i, part := range t.parts()[name] {
 			rows := slices.Clone(part.coefficients)
@@ -97,7 +99,7 @@ func (t *tracer) addColumns(states [][]float64) {
 					rows[j] = permuted(rows[j], order)
 				}
 			}
-			if len(rows) > 0 {
+			if len(rows) > 0 && len(rows[0]) > 0 {
 				add(fmt.Sprint(name, i), matrix(rows))
 			}
 		}
@@ -153,7 +155,7 @@ func (t *tracer) forward(env bundle.Env, args []tensor.Value) []tensor.Value {
 		y := t.stretch(env, q.Slice(0, k, q.Dim(0))).Mul(sd)
 		w := y
 		saved = []tensor.Value{sd, y}
-		if len(t.layout.Row) > 0 {
+		if t.entries > 0 {
 			lower := t.expand(env, "lower", features)
 			w = sparse.Substitute(y, lower, column(env, "col"), column(env, "row"), t.levels, true)
 			saved = append(saved, w, lower)
@@ -185,7 +187,7 @@ func (t *tracer) pullback(env bundle.Env, args []tensor.Value) []tensor.Value {
 	if len(t.z) > 0 {
 		a := gradient.Slice(0, k, q.Dim(0))
 		toVectors["mean"] = a
-		if len(t.layout.Row) > 0 {
+		if t.entries > 0 {
 			row, col := column(env, "row"), column(env, "col")
 			a = sparse.Substitute(a, args[6], row, col, t.levels, false)
 			toVectors["lower"] = args[5].Take(row, 0).Mul(a.Take(col, 0)).Neg()
@@ -324,7 +326,8 @@ func (t *tracer) contract(env bundle.Env, name string, features, with tensor.Val
 	total, from := tensor.In(features, 0.0), 0
 	for i, part := range t.parts()[name] {
 		if len(part.terms) > 0 {
-			products := column(env, fmt.Sprint(name, i)).MatMul(with.Slice(0, from, from+part.size))
+			coefficients := column(env, fmt.Sprint(name, i))
+			products := coefficients.MatMul(with.Slice(0, from, from+coefficients.Dim(1)))
 			total = total.Add(t.terms(part, features).Mul(products).Sum())
 		}
 		from += part.size

@@ -57,11 +57,7 @@ func (p *problem) conditionals(m *mode, global *globalMap, guide *localMap, us [
 		if !p.quadratic {
 			guess.mean = p.better(guess, m.mean)
 		}
-		g := p.conditional(guess, fineTolerance)
-		if g == nil {
-			debug(p, "failed", u, theta, p.at(theta, guess.mean).value)
-		}
-		if g != nil {
+		if g := p.conditional(guess, fineTolerance); g != nil {
 			points = append(points, g)
 		} else if failed := i + 1 - len(points); 10*failed > len(us) {
 			return nil, errConditional
