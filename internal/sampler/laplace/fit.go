@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"os"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/structure"
@@ -71,13 +70,16 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, targe
 func fit(d *density, manifest *bundle.Manifest, s *structure.Structure, targetAccept float64) (*pilot, report, error) {
 	s = withLocal(s, strays(manifest, s))
 	p := newProblem(d, manifest, s)
+	if p.smallGroups() > maxWideCrossed && !p.layout.Complete { // their scales will be wide, so spare the search
+		return nil, report{}, errTooWide
+	}
 	m, err := p.findMode()
 	debug(p, "mode", m, err)
 	if err != nil {
 		return nil, report{}, err
 	}
 	p.classify(m)
-	if len(m.wide) > maxWideCrossed && !p.layout.Complete && os.Getenv("LWIDE") == "" {
+	if len(m.wide) > maxWideCrossed && !p.layout.Complete {
 		return nil, report{}, errTooWide
 	}
 	if other, itsMode := p.absorb(manifest, s, m); other != nil {

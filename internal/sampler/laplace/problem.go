@@ -48,6 +48,19 @@ func newProblem(model *density, manifest *bundle.Manifest, s *structure.Structur
 	return p
 }
 
+// fewLevels is the size of a group below which its scale is poorly determined, whatever the data.
+const fewLevels = 30
+
+// smallGroups counts the groups with fewer elements than that.
+func (p *problem) smallGroups() (count int) {
+	for i, end := range p.groups[1:] {
+		if end-p.groups[i] < fewLevels {
+			count++
+		}
+	}
+	return count
+}
+
 // reorder returns the graph whose node i is node order[i] of g.
 func reorder(g sparse.Graph, order []int) sparse.Graph {
 	if len(order) > 0 && slices.IsSorted(order) {
