@@ -26,6 +26,7 @@ var badFormulas = [][2]string{
 	{"y ~ x; theta1 + theta2 ~ x; family mixture(gaussian, student)", "one theta out"}, {"three ~ x; family mixture(cumulative, nmix = 2)" + ordered, "can't be in a mixture"},
 	{"y ~ x; family mixture(gaussian, student); prior theta ~ Dirichlet(1, 2, 3)", "1 or 2 numbers"}, {"y | cens(x - 1) ~ 1", "name the column of upper bounds"},
 	{"y | cens(x - 1, price) ~ 1", "price is not above y in row 2"}, {"y ~ ar(x, g)", "before of its g"}, {"y ~ ar(y, 2)", "p = 2"},
+	{"y ~ a*b*c*d*e*f*g*h*i*j*k*l*m*n*o*p*q*r*s*t", "the limit is 3000"},
 	{"y = x", "has a ~ between"}, {"y ~ ", "ends where a term is expected"}, {"y ~ x +", "ends where a term"}, {"y ~ (x", "')' is missing"}, {"y ~ x) + 1", "unexpected"},
 	{"y ~ prize", `no column "prize": did you mean "price"?`}, {"y ~ lgo(x)", "unknown function lgo"}, {"y ~ log(g)", `g is a factor, with levels such as "a"`}, {"y ~ 2", "put arithmetic in I(…)"},
 	{"y ~ one", `one is "a" in all rows`}, {"y ~ same", "same is 3 in all rows"}, {"same ~ x", "same is 3 in all rows"}, {"y ~ (1 | one)", `one is "a" in all rows`},

@@ -1,6 +1,9 @@
 package formula
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // term is an interaction of variables: columns or functions of columns. The empty term is the intercept.
 type term []*node
@@ -52,15 +55,37 @@ func (l termList) minus(m termList) termList {
 	return slices.DeleteFunc(slices.Clone(l), func(t term) bool { return m.has(t) })
 }
 
+// times returns the interactions of all pairs of terms. It stops as soon as there are more than maxTerms.
 func (l termList) times(m termList) termList {
 	var out termList
+	seen := map[string]bool{}
 	for _, t := range l {
 		for _, u := range m {
-			out = out.plus(termList{t.times(u)})
+			product := t.times(u)
+			if key := product.key(); !seen[key] {
+				seen[key], out = true, append(out, product)
+			}
+			if len(out) > maxTerms {
+				return out
+			}
 		}
 	}
 	return out
 }
+
+// key is equal for terms that are the same.
+func (t term) key() string {
+	names := make([]string, len(t))
+	for i, f := range t {
+		names[i] = f.String()
+	}
+	slices.Sort(names)
+	return strings.Join(names, "\x00")
+}
+
+// maxTerms limits the expansion of one operator, since a*b*… doubles the terms with each factor. It allows all
+// interactions of 11 variables, and the two-way interactions of 76.
+const maxTerms = 3000
 
 // randomEffect is (terms | by): terms whose coefficients vary by group.
 type randomEffect struct {
@@ -156,6 +181,14 @@ func (s *rightSide) addRandomEffect(n *node) {
 
 // expand expands the operators of Wilkinson-Rogers notation into terms.
 func expand(n *node) termList {
+	l := expandOperator(n)
+	if len(l) > maxTerms {
+		fail(n.at, "this %s expands to too many terms: the limit is %d; (a + b + c)^2 gives only the two-way interactions", n.op, maxTerms)
+	}
+	return l
+}
+
+func expandOperator(n *node) termList {
 	switch n.op {
 	case "column", "call":
 		return termList{{n}}
