@@ -19,7 +19,6 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // known has a closed-form posterior: m is normal with means centre and scales spread, and p is Beta(3, 9).
@@ -337,24 +336,6 @@ func TestCopies(t *testing.T) {
 	f.must("stan/bin/make", "STAN_THREADS=true", "@m"+exeSuffix())
 	if !strings.HasPrefix(f.text("m"+exeSuffix()), "MZ and all that{") || !strings.Contains(f.must("m", "info"), "STAN_THREADS=true") {
 		t.Error(f.text("m" + exeSuffix()))
-	}
-}
-
-func TestDump(t *testing.T) {
-	got, err := readDump("# note\nN <- 2\n\"y\" <-\nc(1.5, -Inf,\n 3L);\nk <- 3:1\none <- c(4)\nnone <- integer(0)\nx <- structure(1:6, .Dim = c(2, 3))\n")
-	want := model.Data{
-		"N": model.Array{F64: []float64{2}}, "y": model.Array{Shape: []int{3}, F64: []float64{1.5, math.Inf(-1), 3}}, "k": model.Array{Shape: []int{3}, F64: []float64{3, 2, 1}},
-		"one": model.Array{Shape: []int{1}, F64: []float64{4}}, "none": model.Array{Shape: []int{0}, F64: []float64{}}, "x": model.Array{Shape: []int{2, 3}, F64: []float64{1, 3, 5, 2, 4, 6}},
-	}
-	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%v, %v", got, err)
-	}
-	for text, want := range map[string]string{
-		"a <- 1\nb <- c(1, NA)": `line 2: b: "NA" is no number`, "{}": "nothing is assigned", "a <- 1:1e300": "is no number", "a <- structure(1:5, .Dim = c(2, 3))": "there are 5 numbers",
-	} {
-		if _, err := readDump(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v", text, err)
-		}
 	}
 }
 

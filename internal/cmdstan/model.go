@@ -141,17 +141,6 @@ func readValues(path string) (model.Data, error) {
 	if path == "" {
 		return model.Data{}, nil
 	}
-	if strings.EqualFold(filepath.Ext(path), ".r") {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return nil, err
-		}
-		data, err := readDump(string(text))
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", path, err)
-		}
-		return data, nil
-	}
 	columns, err := datafile.Read(path)
 	if err != nil {
 		return nil, err

@@ -17,7 +17,7 @@ import (
 )
 
 // formats lists the supported extensions, for messages.
-const formats = ".json, .csv, .tsv, .txt, .jsonl, .parquet, .arrow, .feather, .xlsx, .dta, .npy or .npz, and then .gz or .zip if it is packed"
+const formats = ".json, .csv, .tsv, .txt, .jsonl, .parquet, .arrow, .feather, .xlsx, .dta, .R, .npy or .npz, and then .gz or .zip if it is packed"
 
 // Read reads a data file by its name's ending. Errors name the file, the place in it and what to do; one that is a
 // column's alone is its Err.
@@ -30,6 +30,7 @@ const formats = ".json, .csv, .tsv, .txt, .jsonl, .parquet, .arrow, .feather, .x
 //     Commas, semicolons, tabs, bars or spaces separate columns. Excel's .xlsx is read alike.
 //   - Parquet and Arrow (file or stream), which Feather is, and Stata: columns of numbers, booleans, text, and lists of equal lengths. The
 //     column of the index that pandas adds is left out.
+//   - .R and .rdump: numbers, vectors and arrays in the format of R's dump, as CmdStan reads it.
 //   - .npy: one array, named after the file; .npz: its arrays.
 //   - A folder, or a pattern such as part-*.csv: the rows of all files, in the order of their names.
 //   - "-", and a pipe: standard input, by its content.
@@ -193,6 +194,8 @@ func (o Options) formatByName(path string) (fileFormat, error) {
 		k.parse = o.parseExcel
 	case ".dta":
 		k.parse = parseStata
+	case ".r", ".rdump":
+		k.parse = parseDump
 	case ".zip":
 		k.parse, k.archive = o.parseZip, true
 	default:
