@@ -40,9 +40,8 @@ func prepareStan(text string, options []Option) (*settings, binder, error) {
 	}
 	name := cmp.Or(s.name, "model")
 	file := plan.File{Document: plan.Document{Text: []byte(p.Text()), Source: name + ".stan"}, Name: stanFile}
-	f := p.Function()
 	return s, func(data Data) (plan.Model, error) {
-		m, err := f.New(s.precision, name, data)
-		return plan.Model{Model: m, DataSource: s.source(), File: file}, err
+		m, debugger, err := p.New(s.precision, name, data)
+		return plan.Model{Model: m, DataSource: s.source(), File: file, Debugger: debugger}, err
 	}, nil
 }

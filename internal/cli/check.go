@@ -13,9 +13,18 @@ import (
 )
 
 func (c *command) check() *cobra.Command {
-	in, precision, cfg, graph := modelFlags{}, string(c.Precision), check.Config{}, false
+	in, precision, cfg, graph, pedantic := modelFlags{}, string(c.Precision), check.Config{}, false, false
 	checked := func(cmd *cobra.Command, m *Model) error {
 		in.precision, in.precisionGiven = model.Precision(precision), cmd.Flags().Changed("precision")
+		if pedantic {
+			source, _ := m.from.(languageSource)
+			if source.text == nil || source.text.Pedantic == nil {
+				return usage("--warn-pedantic applies to a Stan program, and %s is not one", m.Name)
+			}
+			for _, line := range source.text.Pedantic() {
+				c.note("Warning: " + line + ".")
+			}
+		}
 		if graph {
 			return c.drawModel(m, in, "dot", plotFile{})
 		}
@@ -42,6 +51,9 @@ func (c *command) check() *cobra.Command {
 	cmd.Flags().Uint64Var(&cfg.Seed, "seed", 0, "random seed of the initial values")
 	cmd.Flags().BoolVar(&cfg.AllRows, "no-reduce", false, "check the model without sufficient statistics")
 	cmd.Flags().BoolVar(&graph, "graph", false, "print the model's graph for Graphviz instead")
+	if len(c.Languages) > 0 {
+		cmd.Flags().BoolVar(&pedantic, "warn-pedantic", false, "warn about likely mistakes in a Stan program")
+	}
 	return cmd
 }
 
@@ -72,6 +84,9 @@ func (c *command) checkModel(ctx context.Context, m *Model, in modelFlags, cfg c
 	}
 	if model.Priors != nil {
 		fmt.Fprintf(&b, "Families and priors:\n  %s\n", strings.Join(model.Priors(), "\n  "))
+	}
+	for _, s := range r.Sections {
+		fmt.Fprintln(&b, s)
 	}
 	for _, note := range r.Notes {
 		fmt.Fprintf(&b, "Note: %s.\n", note)

@@ -80,7 +80,8 @@ type Model struct {
 	// Funnel is plan.Config.Funnel for runs of the model.
 	Funnel bool
 
-	from modelSource // set instead of New for a model that was read from a file
+	namesMissingData bool        // as in Text
+	from             modelSource // set instead of New for a model that was read from a file
 }
 
 func (m *Model) source() modelSource {

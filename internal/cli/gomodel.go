@@ -48,7 +48,7 @@ func (f goSource) bind(in modelFlags) (plan.Model, error) {
 		if schema := new(model.SchemaError); errors.As(err, &schema) {
 			return out, err // a bug in the model, whatever the data
 		}
-		if data == nil {
+		if data == nil && !m.namesMissingData {
 			err = message.Errorf("%w\n%s has no default data: pass --data FILE", err, m.Name)
 		}
 		return out, asUsage(err)

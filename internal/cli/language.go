@@ -46,14 +46,20 @@ type Text struct {
 	Funnel bool
 	Source Writer // translates it into Go; may be nil
 	New    func(p model.Precision, name string, data model.Data) (*model.Model, error)
+	// Debug is New for a language that has a debugger; otherwise nil.
+	Debug func(p model.Precision, name string, data model.Data) (*model.Model, plan.Debugger, error)
+	// NamesMissingData says that the errors of New ask for --data where it is needed, so other errors get no such hint.
+	NamesMissingData bool
+	// Pedantic returns warnings about likely mistakes in the text. It may be nil.
+	Pedantic func() []string
 }
 
 // format returns the file format of the language.
 func (l Language) format() modelFormat {
 	kept := store.ModelText + strings.TrimPrefix(l.Extension, ".")
 	open := func(text *Text, source string) *Model {
-		m := &Model{Name: cmp.Or(text.Name, strings.TrimSuffix(source, filepath.Ext(source))), New: text.New, Funnel: text.Funnel}
-		m.from = languageSource{goSource{m}, plan.File{Document: plan.Document{Text: []byte(text.Whole), Source: source}, Name: kept}}
+		m := &Model{Name: cmp.Or(text.Name, strings.TrimSuffix(source, filepath.Ext(source))), New: text.New, Funnel: text.Funnel, namesMissingData: text.NamesMissingData}
+		m.from = languageSource{goSource{m}, plan.File{Document: plan.Document{Text: []byte(text.Whole), Source: source}, Name: kept}, text}
 		return m
 	}
 	opener := func(read func(path string) (*Text, error)) func(path, source string) (*Model, error) {
@@ -127,18 +133,30 @@ func (f formulaFlags) appendTo(formula string) string {
 type languageSource struct {
 	goSource
 	file plan.File
+	text *Text
 }
 
 var _ modelSource = languageSource{}
 
 func (w languageSource) bind(in modelFlags) (plan.Model, error) {
-	out, err := w.goSource.bind(in)
-	out.File = w.file
-	return out, err
+	return w.complete(func(s goSource) (plan.Model, error) { return s.bind(in) })
 }
 
 func (w languageSource) rebind(run *store.Run, dir string, precision model.Precision) (plan.Model, error) {
-	out, err := w.goSource.rebind(run, dir, precision)
-	out.File = w.file
+	return w.complete(func(s goSource) (plan.Model, error) { return s.rebind(run, dir, precision) })
+}
+
+// complete returns the model that bind makes, with its file and its debugger.
+func (w languageSource) complete(bind func(goSource) (plan.Model, error)) (plan.Model, error) {
+	m := *w.Model
+	var debugger plan.Debugger
+	if w.text.Debug != nil {
+		m.New = func(p model.Precision, name string, data model.Data) (bound *model.Model, err error) {
+			bound, debugger, err = w.text.Debug(p, name, data)
+			return bound, err
+		}
+	}
+	out, err := bind(goSource{&m})
+	out.File, out.Debugger = w.file, debugger
 	return out, err
 }

@@ -432,3 +432,20 @@ func TestUnresponsiveTool(t *testing.T) {
 		}
 	})
 }
+
+// TestPedantic checks that both stanc and make warn, and only if asked to.
+func TestPedantic(t *testing.T) {
+	f := newFolder(t, "stan", "parameters { real x; }\nmodel { x ~ normal(0, 100); }")
+	const want = "line 2: the argument 100 suggests"
+	for _, out := range []string{
+		f.must("stan/bin/stanc", "--warn-pedantic", "@m.stan"),
+		f.must("stan/bin/make", "STANCFLAGS += --warn-pedantic", "@m"+exeSuffix()),
+	} {
+		if !strings.Contains(out, want) {
+			t.Errorf("no warning in %q", out)
+		}
+	}
+	if out := f.must("stan/bin/stanc", "@m.stan"); out != "" {
+		t.Errorf("without the flag: %q", out)
+	}
+}

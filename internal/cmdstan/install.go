@@ -116,6 +116,7 @@ func (c *invocation) make(args []string) error {
 		if err != nil {
 			return err
 		}
+		c.warn(p, source, flags)
 		model.Name, model.Text = strings.TrimSuffix(filepath.Base(source), ".stan")+"_model", p.Text()
 		if err := model.write(target); err != nil {
 			return err

@@ -48,8 +48,8 @@ func load(name, text, dataFile string, seed uint32) (*loadedModel, error) {
 		if len(l.instance.Order()) == 0 {
 			return nil, errors.New("the model has no parameters: the method sample draws its generated quantities")
 		}
-		m, err := p.Function().New(model.F64, name, data)
-		l.repeater.Model = plan.Model{Model: m}
+		m, debugger, err := p.New(model.F64, name, data)
+		l.repeater.Model = plan.Model{Model: m, Debugger: debugger}
 		return m, err
 	})
 	return l, nil

@@ -55,6 +55,19 @@ func readProgram(path string, flags []string) (p *stan.Program, included []strin
 	return p, included, err
 }
 
+// warn writes the warnings of --warn-pedantic, if that is among the flags.
+func (c *invocation) warn(p *stan.Program, path string, flags []string) {
+	if !slices.Contains(flags, "--warn-pedantic") {
+		return
+	}
+	if shown, given := flagValue(flags, "filename-in-msg"); given {
+		path = shown
+	}
+	for _, line := range slices.Concat(p.Notes(), p.Pedantic()) {
+		_, _ = fmt.Fprintf(c.errs, "Warning in '%s', %s.\n", path, line) // the client may be gone
+	}
+}
+
 // stanc checks a program or describes its declarations. Instead of C++ it writes only a comment.
 func (c *invocation) stanc(args []string) error {
 	if slices.Contains(args, "--version") {
@@ -63,7 +76,7 @@ func (c *invocation) stanc(args []string) error {
 	}
 	i := slices.IndexFunc(args, func(word string) bool { return strings.HasSuffix(word, ".stan") && !strings.HasPrefix(word, "-") })
 	if i < 0 {
-		return errors.New("usage: stanc [--info] [--include-paths=DIR,…] FILE.stan")
+		return errors.New("usage: stanc [--info] [--warn-pedantic] [--include-paths=DIR,…] FILE.stan")
 	}
 	if k := slices.Index(args, "--include-paths"); k >= 0 && k+1 < len(args) {
 		args = append(slices.Clone(args), "--include-paths="+args[k+1])
@@ -72,6 +85,7 @@ func (c *invocation) stanc(args []string) error {
 	if err != nil {
 		return err
 	}
+	c.warn(p, args[i], args)
 	switch to, named := flagValue(args, "o"); {
 	case slices.Contains(args, "--info"):
 		c.printf("%s\n", info(p, included))

@@ -57,6 +57,7 @@ type invocation struct {
 	remote Remote
 	outMu  sync.Mutex // guards out
 	out    io.Writer
+	errs   io.Writer // for warnings; nil for a request that a host is handling
 }
 
 var tools = map[string]func(c *invocation, args []string) error{
@@ -92,7 +93,7 @@ func Called(args []string) (path string, rest []string) {
 func Main(ctx context.Context, path string, args []string, out, errs io.Writer, remote Remote) int {
 	t, err := readTool(path)
 	if err == nil {
-		err = (&invocation{tool: t, path: path, ctx: ctx, remote: remote, out: out}).do(tools[t.Kind], args)
+		err = (&invocation{tool: t, path: path, ctx: ctx, remote: remote, out: out, errs: errs}).do(tools[t.Kind], args)
 	}
 	switch {
 	case err == nil:

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/freemem"
+	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -18,7 +19,7 @@ const (
 // freeMemory returns the memory available to a run. Tests replace it.
 var freeMemory = freemem.Bytes
 
-// checkMemory returns an error if the chains, or the draws of a run without a directory, don't fit in memory.
+// checkMemory returns an error if a gradient, the chains, or the draws of a run without a directory, don't fit in memory.
 func checkMemory(p *plan.Plan, run *store.Run) error {
 	free := float64(freeMemory())
 	chains := float64(p.Config.Chains)
@@ -31,5 +32,5 @@ func checkMemory(p *plan.Plan, run *store.Run) error {
 		return &plan.InputError{Err: fmt.Errorf("%d × %d draws take %s of memory, and %s are free: store them in a directory, or use fewer",
 			p.Config.Chains, p.Config.Draws, phrase.Bytes(need), phrase.Bytes(free))}
 	}
-	return nil
+	return check.Memory(p, int64(free))
 }

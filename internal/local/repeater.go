@@ -9,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -69,7 +70,7 @@ func (r *Repeater) Run(ctx context.Context, cfg plan.Config, done func(share flo
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("interrupted: %w", context.Cause(ctx))
 		} else if err != nil {
-			return nil, err
+			return nil, check.ExplainStart(first.Plan, []chain.Start{start}, *cfg.Seed, err)
 		}
 		*phase += store.Float(time.Since(began).Seconds())
 		done(float64(c.Totals().Transitions) / float64(max(1, cfg.Warmup+cfg.Draws*cfg.Thin)))

@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -62,7 +63,7 @@ func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progres
 			diagnoseSolvers(p, result)
 			mem.Run().Evidence = evidence.Estimate(p, mem)
 		}
-		return result, err
+		return result, check.ExplainStart(p, p.Starts, *p.Config.Seed, err)
 	}
 	d := newDisk(cfg.Files.FS, cfg.Dir)
 	cfg.Files.FS = d
@@ -175,7 +176,7 @@ func runOnDisk(ctx context.Context, p *plan.Plan, f runFiles, events func(Progre
 	if cause == nil {
 		diagnoseSolvers(p, result)
 	}
-	return result, cause
+	return result, check.ExplainStart(p, p.Starts, *p.Config.Seed, cause)
 }
 
 // addSeconds adds the timings of two sessions of a run.

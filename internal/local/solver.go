@@ -6,6 +6,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -13,8 +14,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Where an ODE solver gives up, the density is NaN and trajectories diverge at any step size. To detect that, the
-// solver is run at points extrapolated from regular draws through divergent ones.
+// Where an ODE solver gives up or the model rejects, trajectories diverge at any step size. To detect that, the model
+// is run at points extrapolated from regular draws through divergent ones.
 const (
 	solverDraws   = 16 // divergent and regular, each
 	extrapolation = 2  // extrapolation factor
@@ -27,34 +28,21 @@ func solverNote(p *plan.Plan, d results.Draws) (note string, err error) {
 	if watch == nil || err != nil || p.Bundle.Unconstrain == nil {
 		return "", err
 	}
-	divergent, regular, err := divergentAndRegular(d)
-	if len(divergent) == 0 || len(regular) == 0 || err != nil {
-		return "", err
-	}
-	at, err := fitted.NewPositions(p, d)
-	if err != nil {
+	points, err := beyondDivergences(p, d)
+	if len(points) == 0 || err != nil {
 		return "", err
 	}
 	ends, err := chain.NewEvaluator(p.Engine, watch)
 	if err != nil {
-		return "", errors.Join(err, at.Close())
+		return "", err
 	}
-	defer func() { err = errors.Join(err, at.Close(), ends.Close()) }()
+	defer func() { err = errors.Join(err, ends.Close()) }()
 	for i, c := range p.Model.Columns {
 		err = errors.Join(err, ends.Put(1+i, c.Bytes))
 	}
-	for i, from := range divergent {
-		other := regular[i%len(regular)]
-		x, err1 := at.At(from[0], from[1])
-		y, err2 := at.At(other[0], other[1])
-		if err = errors.Join(err, err1, err2); err != nil {
-			return "", err
-		}
-		for k := range x {
-			x[k] += extrapolation * (x[k] - y[k])
-		}
+	for _, x := range points {
 		position := tensor.ArrayOf(watch.In[0].DType, watch.In[0].Shape, x)
-		if err = errors.Join(ends.Put(0, engine.Bytes(position)), ends.Run()); err != nil {
+		if err = errors.Join(err, ends.Put(0, engine.Bytes(position)), ends.Run()); err != nil {
 			return "", err
 		}
 		if why := model.SolverGaveUp(watch, ends.Results()); why != "" {
@@ -62,6 +50,44 @@ func solverNote(p *plan.Plan, d results.Draws) (note string, err error) {
 		}
 	}
 	return "", nil
+}
+
+// rejectionNotes says which reject statements of a model are reached near divergent transitions, and with what text.
+func rejectionNotes(p *plan.Plan, d results.Draws) ([]string, error) {
+	if p.Model.Debugger == nil || p.Bundle.Unconstrain == nil {
+		return nil, nil
+	}
+	points, err := beyondDivergences(p, d)
+	if len(points) == 0 || err != nil {
+		return nil, err
+	}
+	return check.Rejections(p, points, "points near divergent transitions")
+}
+
+// beyondDivergences returns positions that are extrapolated from regular draws through divergent ones.
+func beyondDivergences(p *plan.Plan, d results.Draws) (points [][]float64, err error) {
+	divergent, regular, err := divergentAndRegular(d)
+	if len(divergent) == 0 || len(regular) == 0 || err != nil {
+		return nil, err
+	}
+	at, err := fitted.NewPositions(p, d)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, at.Close()) }()
+	for i, from := range divergent {
+		other := regular[i%len(regular)]
+		x, err1 := at.At(from[0], from[1])
+		y, err2 := at.At(other[0], other[1])
+		if err = errors.Join(err1, err2); err != nil {
+			return nil, err
+		}
+		for k := range x {
+			x[k] += extrapolation * (x[k] - y[k])
+		}
+		points = append(points, x)
+	}
+	return points, nil
 }
 
 // divergentAndRegular returns some divergent and some regular draws, each as chain and index.
@@ -87,12 +113,17 @@ func divergentAndRegular(d results.Draws) (divergent, regular [][2]int, err erro
 	return divergent, regular, nil
 }
 
-// diagnoseSolvers passes solverNote to Config.Notice. A failure of the diagnosis does not fail the run.
+// diagnoseSolvers passes solverNote and rejectionNotes to Config.Notice. A failure of the diagnosis does not fail the run.
 func diagnoseSolvers(p *plan.Plan, r *Result) {
 	if p.Config.Notice == nil || r == nil {
 		return
 	}
 	if note, err := solverNote(p, r.Draws); err == nil && note != "" {
 		p.Config.Notice(note)
+	}
+	if notes, err := rejectionNotes(p, r.Draws); err == nil {
+		for _, note := range notes {
+			p.Config.Notice("Note: " + note)
+		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -90,7 +91,10 @@ func readStan(path string) (*cli.Text, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &cli.Text{Whole: p.Text(), New: p.Function().New}, nil
+	debug := func(precision model.Precision, name string, data model.Data) (*model.Model, plan.Debugger, error) {
+		return p.New(precision, name, data)
+	}
+	return &cli.Text{Whole: p.Text(), New: p.Function().New, Debug: debug, Pedantic: p.Pedantic, NamesMissingData: true}, nil
 }
 
 func convertStan(path string) ([]byte, error) {

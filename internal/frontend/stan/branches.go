@@ -61,7 +61,7 @@ func (m *interpreter) splitLanes(these []int, yes, no func() outcome) outcome {
 	others := complement(these, m.state.Lanes.Len())
 	a, b := m.inLaneSubset(these, yes), m.inLaneSubset(others, no)
 	if (a.value == nil) != (b.value == nil) {
-		panic(&values.VectorizeError{Reason: "some steps of a loop end a function, and others don't"})
+		panic(&values.VectorizeError{Reason: "some iterations of a loop end a function, and others don't"})
 	}
 	return m.joinOutcomes(a, b, func() *values.Value {
 		return m.state.Merge(m.state.Lanes, []*values.Value{a.value, b.value}, [][]int{these, others})
@@ -115,7 +115,7 @@ func hasReturn(s syntax.Statement) (found bool) {
 func (m *interpreter) joinOutcomes(yes, no outcome, value func() *values.Value) outcome {
 	switch {
 	case yes.signal != no.signal:
-		panic(&values.VectorizeError{Reason: "some steps of a loop end it, and others don't"})
+		panic(&values.VectorizeError{Reason: "some iterations of a loop end it, and others don't"})
 	case yes.value == nil:
 		return no
 	case no.value == nil:
@@ -141,7 +141,7 @@ func (m *interpreter) ifConvert(cond *values.Value, yes, no func() outcome) outc
 	}
 	for _, w := range slices.Concat(a.written, b.written) {
 		if sides[w] == 1 {
-			panic(&dependence{"a step may leave " + w.of.name + " as it is", w.of.private.original, w.of.lanes})
+			panic(&dependence{"an iteration may leave " + w.of.name + " as it is", w.of.private.original, w.of.lanes})
 		}
 		m.markWritten(w)
 	}

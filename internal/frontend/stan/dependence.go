@@ -57,9 +57,9 @@ func (m *interpreter) trackAccess(v *variable, p, lane int, kind access) {
 		if kind == writing {
 			m.markWritten(firstWrite{v, p})
 		} else if !c.written[p] && v.log != nil { // an earlier iteration of an inner loop may write it
-			panic(&dependence{"its steps depend on each other through " + v.name, v, v.log.by})
+			panic(&dependence{"its iterations depend on each other through " + v.name, v, v.log.by})
 		} else if !c.written[p] {
-			panic(&dependence{"a step reads " + v.name + " before it has written it", c.original, v.lanes})
+			panic(&dependence{"its iterations depend on each other through " + v.name, c.original, v.lanes})
 		}
 	}
 	w, here := v.log, m.state.Lanes
@@ -71,7 +71,7 @@ func (m *interpreter) trackAccess(v *variable, p, lane int, kind access) {
 			continue // reads commute with reads, and additions with additions
 		}
 		if in := last[p].After(here, lane); in != nil {
-			panic(&dependence{"its steps depend on each other through " + v.name, v, in})
+			panic(&dependence{"its iterations depend on each other through " + v.name, v, in})
 		}
 	}
 	last := &[][]values.Access{w.read, w.written, w.added}[kind][p]

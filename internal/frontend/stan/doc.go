@@ -13,5 +13,6 @@
 //   - unrolled (unroll.go).
 //
 // The subpackages are the stages: syntax parses, typecheck checks types, library has the built-in functions and
-// distributions, values has the operations on known and traced values, and convert translates a program to Go source.
+// distributions, pedantic warns about likely mistakes, values has the operations on known and traced values, and
+// convert translates a program to Go source.
 package stan

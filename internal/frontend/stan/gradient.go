@@ -70,6 +70,7 @@ func (b *boundProgram) checkGradient(loops []syntax.Pos) error {
 
 // noteWhile records a loop whose length depends on parameters, and detaches its results if checkGradient asks for that.
 func (m *interpreter) noteWhile(at syntax.Pos, results []tensor.Value) {
+	m.noteLoop(loopRun{pos: at, how: runsAsWhile})
 	if !slices.Contains(m.whiles, at) {
 		m.whiles = append(m.whiles, at)
 	}

@@ -1,7 +1,6 @@
 package stan
 
 import (
-	"fmt"
 	"runtime"
 	"slices"
 	"strconv"
@@ -43,6 +42,10 @@ type interpreter struct {
 	dimension   int                    // number of elements of the parameters so far
 	whiles      []syntax.Pos           // the loops whose lengths depend on parameters
 	detached    []syntax.Pos           // those whose results count as constants: see checkGradient
+	loopRuns    []loopRun
+	watcher     *watcher  // nil unless the arguments of print and reject are wanted
+	profiler    *profiler // nil unless profile blocks are counted
+	opaque      int       // the number of enclosing solvers and traced while loops, which watcher and profiler can't see into
 }
 
 // newInterpreter returns an interpreter with the data and transformed data in scope.
@@ -130,7 +133,7 @@ func (m *interpreter) scoped(f func() outcome) outcome {
 func (m *interpreter) inLaneSubset(some []int, f func() outcome) outcome {
 	l := m.state.Lanes
 	if l.IsScan() {
-		panic(&values.VectorizeError{Reason: "its steps differ in how often a loop within them turns"})
+		panic(&values.VectorizeError{Reason: "the length of an inner loop differs between its iterations"})
 	}
 	m.state.Lanes = &values.Lanes{Parent: l, ParentLane: some}
 	defer func() { m.state.Lanes = l }()
@@ -184,31 +187,4 @@ func unassigned(t syntax.Type, shape []int) *values.Value {
 		x[i] = uninitialized
 	}
 	return values.FromSlice(t, shape, x)
-}
-
-// formatPrint returns the text of a print, reject or fatal_error statement.
-func (m *interpreter) formatPrint(s *syntax.PrintStmt) string {
-	text := ""
-	for _, a := range s.Args {
-		if t, ok := a.(*syntax.String); ok {
-			text += t.Value
-			continue
-		}
-		v := m.eval(a)
-		switch {
-		case !v.Known():
-			text += "(depends on parameters)"
-		case v.Type.Is(syntax.Complex):
-			text += fmt.Sprintf("(%v,%v)", v.Parts[0].Numbers[0], v.Parts[1].Numbers[0])
-		case v.Type.IsComplex():
-			text += "(complex numbers)"
-		case v.Parts != nil:
-			text += "(a tuple)"
-		case len(v.Shape) == 0 && v.Lanes == nil:
-			text += fmt.Sprint(v.Numbers[0])
-		default:
-			text += fmt.Sprint(v.Numbers[:min(len(v.Numbers), 20)])
-		}
-	}
-	return text
 }

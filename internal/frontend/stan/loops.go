@@ -73,10 +73,12 @@ func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
 			m.strategies.put(s, how)
 		}
 		if !how.sequential {
+			m.noteLoop(loopRun{s.Pos, runsVectorized, len(it.index), ""})
 			return outcome{}
 		}
 	}
 	if m.lowerToScan(it) {
+		m.noteLoop(loopRun{s.Pos, runsAsScan, len(it.index), how.reason})
 		return outcome{}
 	}
 	if how.tooLarge && m.state.Trace.IsValid() && len(it.index) > maxUnrolled*m.state.Lanes.Len() && !hasReturn(s.Body) && !hasJump(s.Body, false) {
@@ -132,7 +134,7 @@ func (m *interpreter) iteration(body syntax.Statement) outcome {
 	m.fallOff, m.loop = sigContinue, nil
 	defer func() { m.fallOff, m.loop = edge, open }()
 	if out := m.scoped(func() outcome { return m.run([]syntax.Statement{body}, nil) }); out.signal == sigBreak || out.signal == sigReturn {
-		panic(&values.VectorizeError{Reason: "a step may end the loop"})
+		panic(&values.VectorizeError{Reason: "an iteration may end the loop"})
 	}
 	return outcome{}
 }

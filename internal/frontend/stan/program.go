@@ -57,7 +57,21 @@ func (p *Program) Go(name string) ([]byte, error) {
 }
 
 // Function returns the program as a model function, which is specialized anew for each data set.
-func (p *Program) Function() model.Function { return model.FunctionFor(p.bind) }
+func (p *Program) Function() model.Function {
+	return p.function(func(*boundProgram) {})
+}
+
+// function is Function, which also passes each specialization to bound.
+func (p *Program) function(bound func(*boundProgram)) model.Function {
+	return model.FunctionFor(func(data model.Data) (*model.Bound, error) {
+		b, err := p.bind(data)
+		if err != nil {
+			return nil, err
+		}
+		bound(b)
+		return b.model(), nil
+	})
+}
 
 // boundProgram is a program bound to its data.
 type boundProgram struct {
@@ -67,6 +81,7 @@ type boundProgram struct {
 	loops     *strategyCache
 	random    map[string]bool // the generated quantities that depend on random numbers
 	notes     []string
+	loopRuns  []loopRun           // of the dry run
 	levels    map[string][]string // the factor levels of int variables in the data; the first is 1
 
 	keepsConstants bool // ~ and _lupdf drop nothing
@@ -83,7 +98,7 @@ func (p *Program) with(data model.Data) (*boundProgram, error) {
 }
 
 // bind runs the program once with its data, to report errors and to collect the constant arrays that its traces need.
-func (p *Program) bind(data model.Data) (*model.Bound, error) {
+func (p *Program) bind(data model.Data) (*boundProgram, error) {
 	b, err := p.with(data)
 	if err != nil {
 		return nil, err
@@ -92,12 +107,17 @@ func (p *Program) bind(data model.Data) (*model.Bound, error) {
 		return nil, p.source.WithLine(err)
 	}
 	b.constants.Frozen = true
+	return b, nil
+}
+
+// model describes the program to package model.
+func (b *boundProgram) model() *model.Bound {
 	fields, columns := b.columns()
 	return &model.Bound{
 		Fields: fields, Data: columns, Notes: b.notes, Function: b.run, Anew: true, Complete: b.completeData, Likelihood: b.likelihood(),
-		Language: model.Stan, NonCentred: p.nonCentred(),
-		Normalised: b.normalised().run, Unnormalised: unnormalisedPriors(p.tree),
-	}, nil
+		Language: model.Stan, NonCentred: b.nonCentred(),
+		Normalised: b.normalised().run, Unnormalised: unnormalisedPriors(b.tree),
+	}
 }
 
 // transform runs the transformed data block.
@@ -166,7 +186,7 @@ func (b *boundProgram) dryRun() error {
 		h := &dryRunHandler{any: in[0]}
 		m := b.newInterpreter(&values.State{Float: tensor.F64, Trace: in[0], Constants: b.constants})
 		problem = b.execute(m, h)
-		b.notes, whiles = append(b.notes, truncateLines(m.printed)...), m.whiles
+		b.notes, b.loopRuns, whiles = append(b.notes, truncateLines(m.printed)...), m.loopRuns, m.whiles
 		return in
 	})
 	if err := cmp.Or(problem, err); err != nil {

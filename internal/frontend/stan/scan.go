@@ -55,8 +55,12 @@ func (m *interpreter) lowerToScan(all *iterations) (done bool) {
 	body := tensor.RegionOf(trace, params, func(p []tensor.Value) []tensor.Value {
 		return l.body(p)
 	})
-	last, made := loops.Run(body, state, len(all.index))
 	m.scope, m.state.Lanes, m.state.Trace = outer, nil, trace
+	from := m.mark()
+	last, made := loops.Run(body, state, len(all.index))
+	if m.profiler != nil && m.opaque == 0 {
+		m.profiler.scans = append(m.profiler.scans, copiedScan{span{from, m.mark()}, body})
+	}
 	l.finish(last, made)
 	return true
 }
@@ -85,7 +89,7 @@ func (l *scan) carry(v *variable, a *stepAccesses) {
 	l.vars = append(l.vars, c)
 	if c.recurrence == nil {
 		if v.value.Size()*len(l.all.index) > 10_000_000 {
-			panic(&values.VectorizeError{Reason: v.name + " is too large to go from step to step"})
+			panic(&values.VectorizeError{Reason: v.name + " is too large to carry between iterations"})
 		}
 		c.state = v.value
 		return
@@ -109,6 +113,7 @@ func (l *scan) body(p []tensor.Value) []tensor.Value {
 	m := l.m
 	step := p[len(p)-1]
 	m.state.Lanes = &values.Lanes{ParentLane: l.all.parentLane, Step: step}
+	m.watcher.enter(m.state.Lanes)
 	m.state.Trace, m.loopIndices = step, append(slices.Clip(m.loopIndices), step)
 	m.scope = &scope{l.outer, map[string]*variable{}}
 	for _, c := range l.vars {
@@ -180,6 +185,9 @@ func (l *scan) termOutputs(step tensor.Value) []tensor.Value {
 	}
 	for _, t := range l.terms {
 		take(&t.value)
+		if t.print != nil {
+			t.print.eachLeaf(take)
+		}
 		if t.observation != nil {
 			for i := range t.observation.args {
 				take(&t.observation.args[i])
@@ -233,7 +241,7 @@ func (m *interpreter) storeWindow(v *variable, p *values.Selection, x *values.Va
 	for l := range m.state.Lanes.Len() {
 		for _, i := range q.Lane(l) {
 			if i < v.window.lag*v.window.width && m.state.Lanes.IsActive(l) {
-				panic(&values.VectorizeError{Reason: "steps write rows of " + v.name + " that others have made"})
+				panic(&values.VectorizeError{Reason: "iterations write rows of " + v.name + " that others have made"})
 			}
 			at = append(at, l*v.value.Size()+i)
 		}
@@ -253,7 +261,7 @@ func (m *interpreter) windowSelection(v *variable, p *values.Selection) *values.
 			back := (row - i/t.width) * t.direction
 			if back < 0 || back > t.lag {
 				if m.state.Lanes.IsActive(l) {
-					panic(&values.VectorizeError{Reason: "steps read rows of " + v.name + " far from their own"})
+					panic(&values.VectorizeError{Reason: "iterations read rows of " + v.name + " far from their own"})
 				}
 				back = 0
 			}

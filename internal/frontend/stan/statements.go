@@ -81,7 +81,7 @@ func (m *interpreter) statement(s syntax.Statement, then *continuation) outcome 
 		}
 		return outcome{signal: sigReturn, value: m.state.InLanes(m.eval(s.Value)).As(m.returnType)}
 	case *syntax.Block:
-		return m.scoped(func() outcome { return m.run(s.Statements, then) })
+		return m.block(s, then)
 	case *syntax.PrintStmt:
 		m.printStmt(s)
 	case *syntax.CallStmt:
@@ -187,19 +187,6 @@ func (m *interpreter) storeTraced(v *variable, by []values.Index, x *values.Valu
 		panic(&values.VectorizeError{Reason: "an index depends on parameters"})
 	}
 	m.set(v, m.state.PutTraced(v.value, by, m.state.InLanes(x)))
-}
-
-// printStmt runs print, reject or fatal_error.
-func (m *interpreter) printStmt(s *syntax.PrintStmt) {
-	text := m.formatPrint(s)
-	switch {
-	case s.Keyword == "print":
-		m.printed = append(m.printed, text)
-	case len(m.conditions) == 0:
-		panic(syntax.Errorf(s.Pos, "the program rejects its data: %s", text))
-	default: // the density is 0 for the parameters that lead here
-		m.addTerm(&term{pos: s.Pos, reason: s.Keyword, value: values.Real(logZero)})
-	}
 }
 
 // sameExpr reports whether two expressions are syntactically equal.

@@ -24,6 +24,7 @@ type term struct {
 	rngCheck    bool          // the term checks an argument of a _rng function
 	value       *values.Value // nil if observation is set
 	observation *observation
+	print       *printCall // set for a term of value 0 that carries a message
 }
 
 // observation is data together with their distribution.
@@ -113,7 +114,8 @@ func (m *interpreter) truncated(s *syntax.Tilde, o *observation, x *values.Value
 }
 
 // density adds the log density of list[0] given the remaining arguments; drops says whether constants are dropped. A
-// known variate with traced parameters becomes an observed site, which prediction and drey loo use.
+// known variate with traced parameters becomes an observed site, which prediction and drey loo use. Its density
+// is traced later, so a profiler, which counts it where it stands, gets a plain term.
 func (m *interpreter) density(o *observation, list []syntax.Expr, drops bool) {
 	at := m.pos
 	for _, v := range m.values(list) {
@@ -124,7 +126,7 @@ func (m *interpreter) density(o *observation, list []syntax.Expr, drops bool) {
 	}
 	m.checkArguments(o.family, list, o.args, true)
 	all := slices.Concat(o.args, []*values.Value{orInfinite(o.low, -1), orInfinite(o.high, 1)})
-	if o.args[0].Known() && !values.AllKnown(all) && len(m.conditions) == 0 && o.family.Observable() {
+	if o.args[0].Known() && !values.AllKnown(all) && len(m.conditions) == 0 && o.family.Observable() && m.profiler == nil {
 		o.name, _ = baseVariable(list[0])
 		o.args[0] = m.state.Broadcast(o.args[0], m.state.Lanes) // it counts once per iteration, even if all share it
 		m.terms = append(m.terms, &term{pos: at, observation: o})
@@ -207,7 +209,7 @@ func orInfinite(v *values.Value, sign int) *values.Value {
 // target returns the log density accumulated so far.
 func (m *interpreter) target() *values.Value {
 	if m.state.Lanes != nil {
-		panic(&values.VectorizeError{Reason: "its steps read target()"})
+		panic(&values.VectorizeError{Reason: "its iterations read target()"})
 	}
 	sum := values.Real(0)
 	for _, f := range m.jacobians {

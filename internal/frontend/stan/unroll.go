@@ -71,6 +71,11 @@ type unrolledLoop struct {
 }
 
 func (m *interpreter) unroll(it *iterations, then *continuation, why string) outcome {
+	run := loopRun{it.Pos, runsUnrolled, len(it.index), why}
+	if m.state.Lanes.IsScan() {
+		run.reason = "it is inside a sequential loop"
+	}
+	m.noteLoop(run)
 	l := &unrolledLoop{it, m.state.Lanes, make([][]float64, m.state.Lanes.Len()), then, why}
 	for i, lane := range it.parentLane {
 		l.byLane[lane] = append(l.byLane[lane], it.index[i])
@@ -95,7 +100,7 @@ func (m *interpreter) unrollFrom(l *unrolledLoop, k int) outcome {
 		case len(on) < len(home):
 			return m.continueIn(on, func() outcome { return m.unrollFrom(l, k) })
 		case k == maxUnrolled && m.state.Trace.IsValid():
-			panic(syntax.Errorf(l.Pos, "this loop has more than %d steps that run one after the other, since %s", maxUnrolled, l.reason))
+			panic(syntax.Errorf(l.Pos, "this loop has more than %d iterations that must be unrolled, since %s", maxUnrolled, l.reason))
 		}
 		scope := m.scope
 		out := m.scoped(func() outcome {
@@ -117,7 +122,7 @@ func (m *interpreter) unrollFrom(l *unrolledLoop, k int) outcome {
 // continueIn runs the rest of a loop in the lanes in which it has not ended.
 func (m *interpreter) continueIn(these []int, rest func() outcome) outcome {
 	if m.inLaneSubset(these, rest).signal == sigReturn {
-		panic(&values.VectorizeError{Reason: "a step may end the function"})
+		panic(&values.VectorizeError{Reason: "an iteration may end the function"})
 	}
 	return outcome{}
 }

@@ -85,10 +85,10 @@ type valueUndo struct {
 }
 
 // snapshot is a point to which the interpreter can roll back.
-type snapshot struct{ changes, terms, accesses, firsts, told, when int }
+type snapshot struct{ changes, terms, accesses, firsts, told, when, loops int }
 
 func (m *interpreter) snapshot() snapshot {
-	return snapshot{len(m.changes), len(m.terms), len(m.accesses), len(m.firstWrites), len(m.printed), len(m.conditions)}
+	return snapshot{len(m.changes), len(m.terms), len(m.accesses), len(m.firstWrites), len(m.printed), len(m.conditions), len(m.loopRuns)}
 }
 
 // rollback undoes everything since a snapshot.
@@ -101,7 +101,7 @@ func (m *interpreter) rollback(to snapshot) {
 	for i := len(m.accesses) - 1; i >= to.accesses; i-- {
 		*m.accesses[i].at = m.accesses[i].was
 	}
-	m.accesses = m.accesses[:to.accesses]
+	m.accesses, m.loopRuns = m.accesses[:to.accesses], m.loopRuns[:to.loops]
 }
 
 // rollbackWrites undoes and returns the first writes to private copies since a snapshot.

@@ -145,6 +145,7 @@ func (m *interpreter) tryVectorize(a *vectorization, guess bool) (conflict any) 
 		}
 	}
 	m.state.Lanes = a.lanes
+	m.watcher.enter(a.lanes)
 	m.declareLoopVariable(a.iterations, a.index)
 	body := func() outcome { return m.iteration(a.Body) }
 	if groups := a.strategy.groups(len(a.index)); groups != nil {
@@ -235,7 +236,7 @@ func (m *interpreter) copyOut(c *variable, inner *values.Lanes) {
 	}
 	flat, here := m.state.Broadcast(c.value, inner).Flatten(), m.state.Lanes
 	if slices.ContainsFunc(m.conditions, func(c condition) bool { return c.lanes != v.lanes && c.lanes.Within(v.lanes) }) || m.recorder != nil && m.recorder.of[v] != nil {
-		panic(&values.VectorizeError{Reason: "each step writes " + v.name + ", which those of a loop further out share"})
+		panic(&values.VectorizeError{Reason: "each iteration writes " + v.name + ", which those of a loop further out share"})
 	}
 	m.state.Lanes = nil // the offsets run across all lanes
 	defer func() { m.state.Lanes = here }()

@@ -14,6 +14,12 @@ import (
 const maxWhileIterations = 10_000_000
 
 func (m *interpreter) while(s *syntax.While, then *continuation) outcome {
+	unrolled := loopRun{pos: s.Pos, how: runsUnrolled}
+	defer func() {
+		if unrolled.iterations > 0 {
+			m.noteLoop(unrolled)
+		}
+	}()
 	for turn := 0; ; turn++ {
 		m.pos = s.Pos
 		cond := m.state.InLanes(m.eval(s.Cond))
@@ -30,6 +36,7 @@ func (m *interpreter) while(s *syntax.While, then *continuation) outcome {
 		case turn == maxWhileIterations, turn == 50*maxUnrolled && m.state.Trace.IsValid():
 			panic(syntax.Errorf(s.Pos, "this loop has turned %d times: does it ever end?", turn))
 		}
+		unrolled.iterations += m.state.Lanes.Len()
 		switch out := m.step(sequentialLoop{body: s.Body, then: then, rest: again}); out.signal {
 		case sigBreak:
 			return outcome{}
@@ -91,7 +98,8 @@ func (m *interpreter) tracedWhile(s *syntax.While, cond *values.Value) {
 		return &values.Value{Type: syntax.Of(syntax.Int), Lanes: here, Traced: p[1]}
 	}
 	trace, turns, terms := sp.Trace, m.loopIndices, len(m.terms)
-	defer func() { sp.Trace, m.loopIndices = trace, turns }()
+	m.opaque++
+	defer func() { sp.Trace, m.loopIndices, m.opaque = trace, turns, m.opaque-1 }()
 	state = tensor.WhileN(state, func(p []tensor.Value) tensor.Value {
 		return p[1].Ne(0.0).Reshape(-1).Any().And(p[0].Lt(maxWhileIterations))
 	}, func(p []tensor.Value) []tensor.Value {

@@ -3,15 +3,15 @@
 package check
 
 import (
+	"cmp"
 	"context"
-	"encoding/binary"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/freemem"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -27,7 +27,8 @@ type Report struct {
 	Dimension  int     // of unconstrained space
 	LogDensity float64 // at the initial point
 	Sites      []Site
-	Notes      []string // how a run deviates from the model as written, and what predict cannot do
+	Notes      []string  // how a run deviates from the model as written, and what predict cannot do
+	Sections   []Section // from the model's Debugger
 }
 
 // Site is the result for one site.
@@ -120,6 +121,9 @@ func Model(ctx context.Context, m plan.Model, c Config) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := Memory(p, freemem.Bytes()); err != nil {
+		return nil, err
+	}
 	if err := compileAll(p); err != nil {
 		return nil, err
 	}
@@ -127,7 +131,7 @@ func Model(ctx context.Context, m plan.Model, c Config) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	k := &checker{ctx: ctx, model: m, reductions: append(p.Reductions(), many...), bundle: p.Bundle, engine: p.Engine, narrow: m.Precision() != model.F64}
+	k := &checker{ctx: ctx, plan: p, model: m, reductions: append(p.Reductions(), many...), bundle: p.Bundle, engine: p.Engine, narrow: m.Precision() != model.F64}
 	if k.density, err = chain.NewEvaluator(k.engine, k.bundle.LogDensity); err != nil {
 		return nil, err
 	}
@@ -137,10 +141,30 @@ func Model(ctx context.Context, m plan.Model, c Config) (*Report, error) {
 			return nil, err
 		}
 	}
-	if err := k.start(c.Seed); err != nil {
+	return k.run(c.Seed)
+}
+
+// run finds an initial point and reports on it. If there is none, the error includes what the model printed.
+func (k *checker) run(seed uint64) (*Report, error) {
+	if err := k.start(seed); err != nil {
+		if k.position == nil {
+			return nil, err
+		}
+		sections, _ := k.sections(seed, false) // if they fail too, the first error stands alone
+		for _, s := range sections {
+			err = fmt.Errorf("%w\n%s", err, s)
+		}
 		return nil, err
 	}
-	return k.report()
+	r, err := k.report()
+	if err != nil {
+		return nil, err
+	}
+	r.Sections, err = k.sections(seed, true)
+	for _, s := range r.Sections { // the notes repeat what the model printed of its data
+		r.Notes = slices.DeleteFunc(r.Notes, func(note string) bool { return slices.Contains(s.Lines, note) })
+	}
+	return r, err
 }
 
 // compileAll verifies that the engine can compile the sampler and the predictive program.
@@ -163,6 +187,7 @@ func compileAll(p *plan.Plan) error {
 // checker holds the state of a check.
 type checker struct {
 	ctx     context.Context
+	plan    *plan.Plan
 	model   plan.Model
 	bundle  *model.Bundle
 	engine  engine.Engine
@@ -196,30 +221,16 @@ func (k *checker) bytes(position []float64) []byte {
 
 // start finds the initial point of chain 0.
 func (k *checker) start(seed uint64) error {
-	e, err := chain.NewEvaluator(k.engine, k.bundle.Init)
-	if err != nil {
+	var found bool
+	var failed error
+	err := initialPoints(k.plan, k.plan.Starts[0], seed, 0, func(x []float64) bool {
+		k.position = x
+		k.value, k.gradient, failed = k.at(x)
+		found = finite(k.value) && !containsNonFinite(k.gradient)
+		return !found && failed == nil
+	})
+	if err = cmp.Or(err, failed); err != nil || found {
 		return err
-	}
-	defer e.Close()
-	for i, c := range k.model.Columns {
-		err = errors.Join(err, e.Put(3+i, c.Bytes))
-	}
-	err = errors.Join(err, e.Put(0, binary.LittleEndian.AppendUint64(nil, seed)))
-	for attempt := range uint32(checkStarts) {
-		err = errors.Join(err, e.Put(2, binary.LittleEndian.AppendUint32(nil, attempt)))
-		if err != nil {
-			return err
-		}
-		if err = e.Run(); err != nil {
-			return err
-		}
-		k.position = e.Results()[0].Float64s()
-		if k.value, k.gradient, err = k.at(k.position); err != nil {
-			return err
-		}
-		if finite(k.value) && !containsNonFinite(k.gradient) {
-			return nil
-		}
 	}
 	why, err := chain.SolverFailure(k.engine, k.bundle.SiteLogDensity, k.inputs())
 	if err != nil {

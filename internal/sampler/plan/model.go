@@ -24,6 +24,7 @@ type Model struct {
 	File       File          // the source that the model was read from; zero if there is none
 	Replaced   bool          // its data differ from those in a Whole File
 	Rows       *Rows         // all rows, if the model holds only the first ones; otherwise nil
+	Debugger   Debugger      // nil unless the model's language has one
 	// Notice, if not nil, receives one-line notes on unused data columns, subsampled plates that a run reads in full,
 	// and unavailable predictive draws.
 	Notice func(line string)

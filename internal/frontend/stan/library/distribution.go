@@ -169,5 +169,13 @@ func (d *Distribution) Observable() bool { return !d.factorOnly }
 // it. It returns -1 for other distributions.
 func (d *Distribution) LocationIndex() int { return slices.Index(d.params, location) }
 
+// ParameterSet returns the set that the density requires of parameter i, such as Positive, or "" if there is none.
+func (d *Distribution) ParameterSet(i int) string {
+	if i >= len(d.params) {
+		return ""
+	}
+	return d.params[i].set
+}
+
 // ordinal reports whether the parameters are a linear predictor for each variate and a vector of cutpoints.
 func (d *Distribution) ordinal() bool { return d.Categorical && slices.Contains(d.params, cutpoints) }

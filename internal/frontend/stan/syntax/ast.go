@@ -218,6 +218,7 @@ type (
 	Block struct {
 		Pos
 		Statements []Statement
+		Profile    string // the name in profile("name") { … }; "" for other blocks
 	}
 	// PrintStmt is print, reject or fatal_error.
 	PrintStmt struct {

@@ -110,11 +110,7 @@ func (p *parser) control(t token) Statement {
 		p.expect(";", "'"+t.text+"(…)'")
 		return s
 	case "profile":
-		p.next++
-		p.expect("(", "'profile'")
-		p.arguments(")")
-		at := p.expect("{", "'profile(…)'")
-		return p.blockBody(at)
+		return p.profile()
 	case "target", "jacobian":
 		if p.lookahead(1).text == "+=" {
 			p.next += 2
@@ -129,6 +125,19 @@ func (p *parser) control(t token) Statement {
 		fail(t.Pos, "increment_log_prob(x) is written target += x")
 	}
 	return nil
+}
+
+func (p *parser) profile() Statement {
+	p.next++
+	p.expect("(", "'profile'")
+	args := p.arguments(")")
+	b := p.blockBody(p.expect("{", "'profile(…)'"))
+	if len(args) > 0 {
+		if name, ok := args[0].(*String); ok {
+			b.Profile = name.Value
+		}
+	}
+	return b
 }
 
 func (p *parser) forLoop() Statement {

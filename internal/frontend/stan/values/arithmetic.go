@@ -290,7 +290,7 @@ func RequireInt(v *Value, what string) int {
 		for i, y := range v.Numbers {
 			sizes[i] = int(y)
 		}
-		panic(&VectorizeError{Reason: what + " differs between the steps of a loop", Sizes: sizes, Lanes: v.Lanes})
+		panic(&VectorizeError{Reason: what + " differs between the iterations of a loop", Sizes: sizes, Lanes: v.Lanes})
 	}
 	if x != math.Trunc(x) {
 		Fail("%s has no value yet", what)

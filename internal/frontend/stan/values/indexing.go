@@ -157,7 +157,7 @@ func (s *State) Range(from, to *Value) *Value {
 		}
 	}
 	if differ {
-		panic(&VectorizeError{Reason: "the sizes of slices differ between the steps of a loop", Sizes: sizes, Lanes: l})
+		panic(&VectorizeError{Reason: "the sizes of slices differ between the iterations of a loop", Sizes: sizes, Lanes: l})
 	}
 	out.Shape = []int{max(size, 0)}
 	return out

@@ -20,7 +20,7 @@ func (s *State) Merge(l *Lanes, parts []*Value, at [][]int) *Value {
 	each := make([]*Value, len(parts))
 	for i, v := range parts {
 		if !slices.Equal(v.Shape, out.Shape) {
-			cannotVectorize("sizes differ between the steps of a loop")
+			cannotVectorize("sizes differ between the iterations of a loop")
 		}
 		part := v.Lanes
 		if part == nil {

@@ -1,0 +1,89 @@
+package check_test
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/frontend/stan"
+	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/sampler/check"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+func stanModel(t *testing.T, text string) plan.Model {
+	t.Helper()
+	p, err := stan.Read(text, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m, d, err := p.New(model.F64, "m", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return plan.Model{Model: m, Debugger: d}
+}
+
+// limited rejects x above a limit. Initial points are uniform on (-2, 2).
+const limited = `parameters { real x; }
+model {
+  print("x is ", x);
+  if (x > %v) reject("the dose is ", x);
+  profile("prior") { for (i in 1:3) x ~ normal(0, 2); }
+}`
+
+func TestStanSections(t *testing.T) {
+	r, err := check.Model(t.Context(), stanModel(t, fmt.Sprintf(limited, 1)), check.Config{Seed: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := fmt.Sprint(r.Sections)
+	m := regexp.MustCompile(`(?s)line 5: vectorised, 3 iterations.*prior \(line 5\): \d+%.*initial point:\n  x is (\S+) .*` +
+		`not finite:\n  x is (\S+) .*line 4 rejects (\d+) of 100 initial points, the first with: the dose is (\S+)\]`).FindStringSubmatch(got)
+	if m == nil {
+		t.Fatal(got)
+	}
+	var valid, failing, count, dose float64
+	if _, err := fmt.Sscan(strings.Join(m[1:], " "), &valid, &failing, &count, &dose); err != nil {
+		t.Fatal(err)
+	}
+	if valid > 1 || failing <= 1 || dose != failing || count < 8 || count > 42 { // 25 ± 4 standard deviations
+		t.Error(got)
+	}
+}
+
+func TestRejectTexts(t *testing.T) {
+	const want = "line 4 rejects 100 of 100 initial points, the first with: the dose is "
+	always := stanModel(t, fmt.Sprintf(limited, -9))
+	if _, err := check.Model(t.Context(), always, check.Config{}); !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("check: %v", err)
+	}
+	var notes []string
+	cfg, seed := plan.DefaultConfig(), uint64(1)
+	cfg.Chains, cfg.Draws, cfg.Seed, cfg.Notice = 1, 200, &seed, func(line string) { notes = append(notes, line) }
+	if _, err := local.Run(t.Context(), cfg, always, nil); !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("run: %v", err)
+	}
+	if _, err := local.Run(t.Context(), cfg, stanModel(t, fmt.Sprintf(limited, 0)), nil); err != nil {
+		t.Fatal(err)
+	}
+	if !regexp.MustCompile(`line 4 rejects \d+ of \d+ points near divergent transitions, the first with: the dose is \d`).MatchString(fmt.Sprint(notes)) {
+		t.Errorf("notes: %q", notes)
+	}
+}
+
+func TestMemory(t *testing.T) {
+	p, err := plan.New(plan.DefaultConfig(), stanModel(t, `parameters { real<lower=0> a; }
+model { target += cholesky_decompose(add_diag(rep_matrix(a, 100, 100), 1)); }`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := check.Memory(p, 1e6); err != nil {
+		t.Error(err)
+	}
+	if err := check.Memory(p, 70e3); !strings.Contains(fmt.Sprint(err), "70 kB are free: its largest array is f64[100,100], from cholesky") {
+		t.Errorf("the factor alone takes 80 kB: %v", err)
+	}
+}

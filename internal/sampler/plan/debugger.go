@@ -1,0 +1,19 @@
+package plan
+
+import (
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// Debugger describes a model in terms of its source text. Stan programs have one.
+type Debugger interface {
+	// Loops returns a line for each loop that says how it runs.
+	Loops() []string
+	// Profiles returns a line for each profile block with its share of the gradient.
+	Profiles() ([]string, error)
+	// Watch returns a function of the position, f64[dimension], or nil if the model neither prints nor rejects. read
+	// turns its results into the lines printed up to the first rejection, and the place and text of that rejection, which
+	// are empty if there is none. generated says whether the generated quantities run too.
+	Watch(m *model.Manifest, generated bool) (
+		f *tensor.Func, read func([]*tensor.Array) (printed []string, place, text string), err error)
+}
