@@ -2,9 +2,8 @@ package results
 
 import (
 	"context"
+	"math"
 	"slices"
-
-	"gonum.org/v1/gonum/stat"
 
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -70,8 +69,8 @@ func momentsOf(d Draws, site store.Site) (means, sds []float64, err error) {
 			return nil, nil, err
 		}
 		for _, chains := range some {
-			mean, sd := stat.MeanStdDev(slices.Concat(chains...), nil)
-			means, sds = append(means, mean), append(sds, sd)
+			mean, variance := meanAndVariance(slices.Concat(chains...))
+			means, sds = append(means, mean), append(sds, math.Sqrt(variance))
 		}
 	}
 	return means, sds, nil
@@ -96,9 +95,20 @@ func WeaklyIdentified(site *store.Site, means, sds []float64) bool {
 			groups, within = append(groups, means[k]), within+sds[k]*sds[k]
 		}
 		const fewestGroups = 3 // to estimate a variance
-		if len(groups) < fewestGroups || within/float64(len(groups)) > stat.Variance(groups, nil) {
+		if _, between := meanAndVariance(groups); len(groups) < fewestGroups || within/float64(len(groups)) > between {
 			return true
 		}
 	}
 	return false
+}
+
+// meanAndVariance returns the mean and the sample variance of x.
+func meanAndVariance(x []float64) (mean, variance float64) {
+	for _, v := range x {
+		mean += v / float64(len(x))
+	}
+	for _, v := range x {
+		variance += (v - mean) * (v - mean) / float64(len(x)-1)
+	}
+	return mean, variance
 }
