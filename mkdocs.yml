@@ -72,6 +72,7 @@ nav:
       - workflow/refitting.md
   - Inference:
       - inference/samplers.md
+      - inference/structured-models.md
       - inference/warmup.md
       - inference/tempering-and-smc.md
       - inference/gibbs.md

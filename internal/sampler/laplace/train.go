@@ -25,7 +25,11 @@ var errConditional = errors.New("the local parameters are far from normal for so
 // even terms don't disturb each other.
 func (p *problem) design(m *mode) (us [][]float64) {
 	wide := len(m.wide)
-	for pair := range 7 + len(m.theta) + 8*wide {
+	pairs := 7 + len(m.theta) + 8*wide
+	if wide > 0 && len(p.z) >= cheapLocals { // points are costly, and fitMaps adds more where they are needed
+		pairs = 2 + len(m.theta) + 3*wide
+	}
+	for pair := range pairs {
 		u := scale(p.normals(len(m.theta)), designSpread)
 		if wide > 0 && pair%2 == 1 { // half of the points go to the tails of one wide element
 			scale(u[:wide], 1/designSpread)
