@@ -52,6 +52,26 @@ func TestIndicesOutOfRange(t *testing.T) {
 	}
 }
 
+// TestQuadsKeepBits checks indices of which some or all come in aligned fours, in either of two factors.
+func TestQuadsKeepBits(t *testing.T) {
+	defer wasm.LowerLimits()()
+	r := rand.New(rand.NewPCG(2, 3))
+	const rows = 150
+	for _, quads := range []int{28, 32, 60, 64, 100, 148} {
+		for factor := range 2 {
+			args := []*tensor.Array{indices(r, rows, 9), indices(r, rows, 9), random(r, 7, 2), random(r, rows)}
+			for i := range quads {
+				args[factor].Bits[i] = args[factor].Bits[i&^3]
+			}
+			sameBits(t, fmt.Sprintf("%d rows of factor %d", quads, factor), traceOf(t, args, func(v []tensor.Value) []tensor.Value {
+				table := v[2].Take(0, 1)
+				x := table.At(v[0]).Mul(v[3]).Add(v[2].Take(1, 1).At(v[1])).Softplus()
+				return []tensor.Value{x.Sum(), tensor.ZerosLike(table).ScatterAdd(0, v[0].Clamp(0, 6), x), table.ScatterAdd(0, v[1].Clamp(0, 6), x)}
+			}), args)
+		}
+	}
+}
+
 // TestPartsKeepBits runs independent regressions in a loop on several threads. An integer sum has no machine code, so
 // that the parts then run in turn, and pause.
 func TestPartsKeepBits(t *testing.T) {
@@ -138,15 +158,15 @@ func TestArrangedRows(t *testing.T) {
 	}
 }
 
-// BenchmarkGroupedRows measures the gradient over a million rows with two crossed factors.
+// BenchmarkGroupedRows measures the gradient over a million rows with two crossed factors, and over ten million.
 func BenchmarkGroupedRows(b *testing.B) {
 	for _, family := range []string{"gaussian", "bernoulli", "poisson"} {
 		for _, c := range []struct {
-			name    string
-			threads int
-		}{{"plain", 0}, {"arranged", 1}, {"threads", 8}} {
+			name          string
+			rows, threads int
+		}{{"plain", 1e6, 0}, {"arranged", 1e6, 1}, {"threads", 1e6, 8}, {"tenfold", 1e7, 1}} {
 			b.Run(family+"/"+c.name, func(b *testing.B) {
-				f, args := crossed(b, family, 1_000_000, 10_000, c.threads > 0)
+				f, args := crossed(b, family, c.rows, 10_000, c.threads > 0)
 				s := sessionOf(b, wasm.Engine{Threads: c.threads}, f)
 				for i, a := range args {
 					if err := s.Put(i, engine.Bytes(a)); err != nil {

@@ -29,7 +29,7 @@ const (
 	// maxParts bounds the size of the program, which has the instructions of a row once per part.
 	maxParts = 8
 	// streams is the number of stretches of the sorted rows that are interleaved. A scatter-add waits for the previous
-	// addition to the same element, which is then that many rows back.
+	// addition to the same element, which is then that many turns back.
 	streams = 8
 	// maxArrangedElements bounds the data that are copied: 512 MiB of f64.
 	maxArrangedElements = 1 << 26
@@ -76,7 +76,7 @@ func (p *rowPass) layOut(w *rewriter, limits layoutLimits) []*rowPart {
 	for _, size := range partSizes(p.rows, count, limits.step) {
 		rows := order[:size]
 		if order = order[size:]; by != nil {
-			rows = interleaved(rows)
+			rows = inQuads(rows, by)
 		}
 		parts = append(parts, l.newPart(rows, leaves))
 	}
@@ -210,13 +210,28 @@ func sortedRows(rows int, by *factor) []int32 {
 	return order
 }
 
-// interleaved cuts rows into stretches and takes one row of each in turn.
-func interleaved(rows []int32) []int32 {
-	length := (len(rows) + streams - 1) / streams
+// inQuads reorders rows that are sorted by a factor: first as many as possible in fours of one level, which a vector
+// can gather and scatter at once, and then the others. Both are interleaved.
+func inQuads(rows []int32, by *factor) []int32 {
+	const quad = 4
+	quads, rest := make([]int32, 0, len(rows)), []int32(nil)
+	for len(rows) > 0 {
+		if len(rows) >= quad && by.index[rows[0]] == by.index[rows[quad-1]] {
+			quads, rows = append(quads, rows[:quad]...), rows[quad:]
+		} else {
+			rest, rows = append(rest, rows[0]), rows[1:]
+		}
+	}
+	return append(interleaved(quads, quad), interleaved(rest, 1)...)
+}
+
+// interleaved cuts rows into stretches and takes some rows of each in turn. That number must divide that of all rows.
+func interleaved(rows []int32, some int) []int32 {
+	length := (len(rows)/some + streams - 1) / streams * some
 	out := make([]int32, 0, len(rows))
-	for i := range length {
-		for at := i; at < len(rows); at += length {
-			out = append(out, rows[at])
+	for first := 0; first < length; first += some {
+		for at := first; at < len(rows); at += length {
+			out = append(out, rows[at:at+some]...)
 		}
 	}
 	return out

@@ -29,6 +29,7 @@ type body struct {
 	spilled  []*inVector
 	free     []int // places in memory
 	next     fetching
+	quads    *schedule.Leaf // the indices that come in quads in the code that is being written
 }
 
 // inVector is the result of an instruction for the current vector.
@@ -279,7 +280,7 @@ func (b *body) take(n *tensor.Node) native.Reg {
 	}
 	w := b.l.Plan.View(n.In[0])
 	stride := w.Strides[n.Attr.Axis] * w.Root.DType().Size()
-	return b.gather(func(k int) native.Operand {
+	element := func(k int) native.Operand {
 		b.LoadInt32(native.AX, b.place(index.Acc, k))
 		still := from.Still() && from.Dyn == 0
 		if still && stride == 8 {
@@ -294,7 +295,13 @@ func (b *body) take(n *tensor.Node) native.Reg {
 			b.Address(native.AX, native.At(native.AX, 0).By(o.Index, o.Scale))
 		}
 		return native.At(o.Base, o.Disp).By(native.AX, 1)
-	})
+	}
+	if index != b.quads || !from.Still() {
+		return b.gather(element)
+	}
+	r := b.room()
+	b.V(native.BroadcastSD, r, 0, element(0))
+	return r
 }
 
 // store stores a result.

@@ -21,6 +21,7 @@ type Loop struct {
 	routine bool
 	Shared  []*schedule.Leaf // in their order
 	Offsets []schedule.Local // in their order
+	Quads   []Quads          // only of a loop with one dimension within a pipeline
 }
 
 // NewLoop returns a loop and makes room for what it takes from the module, nil if there is no machine code for it.
@@ -123,7 +124,7 @@ func (s *Loop) write(m *machine, count int) {
 		if len(b.order) < len(pointerRegs) {
 			b.next = b.fetching(pointerRegs[len(b.order)], count, 4)
 		}
-		b.row(count)
+		b.variants(count)
 		b.storeSums()
 		return
 	}

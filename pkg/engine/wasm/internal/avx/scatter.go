@@ -8,6 +8,7 @@ type Scatter struct {
 	Updates     int  // address
 	Indices     int  // address, of i32s
 	Kind, Masks int  // addresses of what the host notes of the indices; 0 if it notes nothing
+	Quads       int  // address of their QuadLimit, if Kind is not 0
 	Sums        int  // address of the sums up to each row, 0 where short runs are not summed with masks
 	Carry       int  // address of the sum of the run so far, where runs are short
 	Short       bool // memory has only a block of the updates
@@ -38,6 +39,16 @@ func (s *Scatter) write(m *machine, count int) {
 		s.direct(m, count)
 		return
 	}
+	other := m.SkipIf(native.First, native.GreaterEqual, native.At(native.Memory, s.Quads))
+	s.inQuads(m, count)
+	end := m.Skip()
+	m.Land(other)
+	s.byKind(m, count)
+	m.Land(end)
+}
+
+// byKind writes the code for each kind of indices.
+func (s *Scatter) byKind(m *machine, count int) {
 	m.LoadInt32(native.AX, native.At(native.Memory, s.Kind))
 	random := m.SkipIfInt(native.AX, native.Equal, RandomIndices)
 	done := -1
@@ -82,15 +93,23 @@ func (s *Scatter) direct(m *machine, count int) {
 // unchecked is direct for indices that are all in range, unrolled: the loop would take a third of the instructions.
 func (s *Scatter) unchecked(m *machine, count int) {
 	to := native.At(native.Memory, s.Out).By(scatterRow, 8)
-	m.AddInt(scatterIndices, s.Indices) // so that displacements fit in a byte
-	m.AddInt(scatterUpdates, s.Updates+128)
+	s.pointAtBlock(m)
 	for i := range count {
-		m.LoadInt32(scatterRow, native.At(scatterIndices, 4*i))
+		m.LoadInt32(scatterRow, blockIndex(i))
 		m.V(native.LoadSD, 0, 0, to)
-		m.V(native.AddSD, 0, 0, native.At(scatterUpdates, 8*i-128))
+		m.V(native.AddSD, 0, 0, blockUpdate(i))
 		m.StoreFirst(to, 0, 1)
 	}
 }
+
+// pointAtBlock moves the pointers for blockIndex and blockUpdate, whose displacements then fit in a byte.
+func (s *Scatter) pointAtBlock(m *machine) {
+	m.AddInt(scatterIndices, s.Indices)
+	m.AddInt(scatterUpdates, s.Updates+128)
+}
+
+func blockIndex(row int) native.Operand  { return native.At(scatterIndices, 4*row) }
+func blockUpdate(row int) native.Operand { return native.At(scatterUpdates, 8*row-128) }
 
 // inRuns keeps the sum of the current index in a register; all indices are in range.
 func (s *Scatter) inRuns(m *machine, count int) {

@@ -109,6 +109,9 @@ func (e *emitter) longLoop(it *schedule.Item, within bool) *longStage {
 	if s == nil {
 		return nil
 	}
+	if within && len(l.Domain) == 1 {
+		s.Quads = e.quadsOf(l.Nest)
+	}
 	a := e.a
 	for _, f := range s.Shared {
 		for half := range 2 {
@@ -139,6 +142,24 @@ func (e *emitter) longLoop(it *schedule.Item, within bool) *longStage {
 		}
 		l.finish()
 	}}
+}
+
+// mostQuads bounds the indices for which a loop has a variant, each of which is as long as the loop itself.
+const mostQuads = 4
+
+// quadsOf returns the indices of a loop's gathers that may come in quads.
+func (e *emitter) quadsOf(l *schedule.Nest) (all []avx.Quads) {
+	for _, n := range l.Nodes {
+		if n.Op != tensor.OpTake || n.In[1].Size() != l.Domain[0] || len(all) == mostQuads {
+			continue
+		}
+		index := l.Leaves[n.In[1]]
+		param, ok := e.p.Clamped(n.In[1], n.In[0].Dim(n.Attr.Axis))
+		if ok && !slices.ContainsFunc(all, func(q avx.Quads) bool { return q.Index == index }) {
+			all = append(all, avx.Quads{Index: index, Limit: e.indexRuns(param, l.Domain[0], e.p.In[param].Below).quads})
+		}
+	}
+	return all
 }
 
 func (e *emitter) longFold(it *schedule.Item, within bool) *longStage {
@@ -175,7 +196,7 @@ func (e *emitter) longScatter(n *tensor.Node) *longStage {
 	d := &avx.Scatter{Out: s.out.Addr, Length: n.Shape[0], Updates: s.upd.Addr, Indices: s.idx.Addr, Sums: s.sums, Carry: e.alloc(8),
 		Short: s.upd.Short}
 	if s.runs != nil {
-		d.Kind, d.Masks = s.runs.kind, s.runs.masks
+		d.Kind, d.Masks, d.Quads = s.runs.kind, s.runs.masks, s.runs.quads
 	}
 	return &longStage{Stage: d, collect: s.finish}
 }

@@ -12,6 +12,7 @@ type Runs struct {
 	n     int // indices
 	limit int // they are less than this in all scatters that take them
 	kind  int // address of an i32: RandomIndices, LongRuns or ShortRuns
+	quads int // address of an i32: avx.QuadLimit
 	masks int // address of 64 bits an index: zero where a run begins, else ones; 0 where nobody reads them
 	ends  int // address of the number of runs, i32, then of each run 8·(its last row) and its index, i32
 }
@@ -23,7 +24,7 @@ const longRun = 64
 func (e *emitter) indexRuns(param, n, limit int) *Runs {
 	r := e.runs[param]
 	if r == nil {
-		r = &Runs{n: n, limit: limit, kind: e.alloc(4)}
+		r = &Runs{n: n, limit: limit, kind: e.alloc(4), quads: e.alloc(4)}
 		e.runs[param] = r
 	}
 	r.limit = min(r.limit, limit)
@@ -55,6 +56,13 @@ func (r *Runs) Put(mem, data []byte) {
 		}
 	}
 	binary.LittleEndian.PutUint32(mem[r.kind:], uint32(kind))
+	quads := 0 // short runs are summed with masks, in all rows or none
+	for ; kind != avx.ShortRuns && quads+4 <= n; quads += 4 {
+		if x := index(quads); x != index(quads+1) || x != index(quads+2) || x != index(quads+3) {
+			break
+		}
+	}
+	binary.LittleEndian.PutUint32(mem[r.quads:], uint32(avx.QuadLimit(quads)))
 }
 
 // once reports whether all indices are in range and each has one run.
