@@ -16,18 +16,23 @@ const (
 	largeArray = 256
 	// cacheBytes is roughly the cache available to one core. With more data, memory traffic takes as long as computing.
 	cacheBytes = 4 << 20
+	// With more than one part in indexShare of the data in indices, gathers and scatter-adds take longer than reading,
+	// and the chains' tables of effects would compete for the caches.
+	indexShare = 8
 	// maxCPUBatch chains share one read of the data. More gain little, and wait for each other.
 	maxCPUBatch = 4
 )
 
 // BatchWidth returns the best Config.Batch for running some chains on wasm. It is a few if the data exceed the CPU's
-// caches, so that chains can share reads, and otherwise 0. XLA engines always batch.
+// caches and are not mostly grouped rows, so that chains can share reads, and otherwise 0. XLA engines always batch.
 func BatchWidth(columns []dataset.Column, chains int) int {
-	bytes := 0
+	bytes, indices := 0, 0
 	for _, c := range columns {
-		bytes += len(c.Bytes)
+		if bytes += len(c.Bytes); c.DType == tensor.I32 {
+			indices += len(c.Bytes)
+		}
 	}
-	if bytes < cacheBytes || chains < 2 {
+	if bytes < cacheBytes || chains < 2 || indices > bytes/indexShare {
 		return 0
 	}
 	groups := (chains + maxCPUBatch - 1) / maxCPUBatch

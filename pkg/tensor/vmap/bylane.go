@@ -36,22 +36,35 @@ func uses(n *tensor.Node, some map[tensor.Value]bool) bool {
 }
 
 // isLanewise reports whether an instruction should be computed lane by lane: it reads a large array that is shared by
-// the lanes or was itself computed lane by lane, and no large vectorised array.
+// the lanes or was itself computed lane by lane, and no large vectorised array other than the table of a gather.
 func (b *batcher) isLanewise(n *tensor.Node, made map[tensor.Value]bool) bool {
 	if n.Op.HasRegions() || !b.differ.any(n.In) {
 		return false
 	}
+	if b.gathersRows(n) {
+		return true
+	}
 	reads := false
 	for _, v := range n.In {
 		switch {
-		case v.Size() < b.large:
-		case made[v] || !b.differ.on[v] && !isFill(v):
+		case v.Size() < b.large, isFill(v) && !made[v]:
+		case made[v] || !b.differ.on[v]:
 			reads = true
-		case b.differ.on[v]:
+		default:
 			return false
 		}
 	}
 	return reads
+}
+
+// gathersRows reports whether n looks up the effects of many rows per group at indices that all lanes share. Vectorising
+// it would draw the whole pass over the rows into arrays with a short lane axis, which is four times as slow.
+func (b *batcher) gathersRows(n *tensor.Node) bool {
+	if n.Op != tensor.OpTake || b.differ.on[n.In[1]] {
+		return false
+	}
+	rows := n.In[1].Size()
+	return rows >= b.large && rows >= 2*n.In[0].Dim(n.Attr.Axis)
 }
 
 // isFill reports whether v needs no memory: it is a broadcast scalar or an iota.
