@@ -136,8 +136,8 @@ func HMC(trajectoryLength, jitter float64) Option {
 	}
 }
 
-// TargetAccept sets the target acceptance rate, Stan's adapt_delta (default: 0.95 for multilevel or smooth formulas and
-// some built-in models; 0.8 with the metrics that auto chooses; otherwise 0.9).
+// TargetAccept sets the target acceptance rate, Stan's adapt_delta (default: 0.95 for multilevel or smooth formulas
+// with fewer than 200 groups and some built-in models; 0.8 with the metrics that auto chooses; otherwise 0.9).
 //
 // These are the defaults for NUTS; drey help kernel NAME shows those of another kernel.
 func TargetAccept(rate float64) Option { return func(s *settings) { s.config.TargetAccept = rate } }

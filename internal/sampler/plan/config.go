@@ -56,7 +56,7 @@ type Config struct {
 	StopRHat, StopESS float64
 
 	// Funnel marks a model that is known to have a funnel, such as a multilevel formula. It raises the default target
-	// acceptance rate.
+	// acceptance rate, unless the model has hundreds of groups.
 	Funnel bool
 
 	Predictions bool // also compile the predictive programs into the plan's Bundle

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
@@ -98,8 +99,9 @@ var defaults = []struct {
 	}},
 	{"target-accept", []rule{ // docs/adr/0015-target-acceptance.md has the measurements
 		{value: ifKernel(func(k traits) bool { return k.UsesModelTarget }, settings.FunnelTargetAccept),
-			applies: (*Plan).hasFunnel, when: "for multilevel or smooth formulas and some built-in models",
-			why: "a scale near 0 makes a funnel, in which larger steps diverge"},
+			applies: (*Plan).hasFunnel,
+			when:    fmt.Sprintf("for multilevel or smooth formulas with fewer than %d groups and some built-in models", manyGroups),
+			why:     "a scale near 0 makes a funnel, in which larger steps diverge"},
 		{value: rate(func(k traits) float64 { return k.LargeSubsampleTarget }),
 			applies: func(p *Plan) bool { return p.subsampleOf() >= gaussianRows*p.Bundle.Manifest.Dimension },
 			when:    fmt.Sprintf("with %d or more rows per parameter", gaussianRows),
@@ -204,7 +206,7 @@ func (c Config) defaultBatch(engineName string, columns []model.Column) (chains 
 	if n := chain.BatchWidth(columns, (c.Chains+c.Threads()-1)/c.Threads()); n > 1 {
 		return n, "the data exceed the CPU's caches, so chains share their reads"
 	}
-	return 1, "the data fit in the CPU's caches, or each chain has its own thread"
+	return 1, "the data fit in the CPU's caches or are grouped rows, or each chain has its own thread"
 }
 
 func explainBatch(p *Plan, _ *settings.Definition) string {
@@ -239,7 +241,18 @@ func (p *Plan) resolveFit(subsamples bool) (svi.Config, error) {
 	return c, nil
 }
 
-func (p *Plan) hasFunnel() bool { return p.Config.Funnel && p.Config.Traits().UsesModelTarget }
+// manyGroups is the number of groups from which a model with a possible funnel gets the general defaults, under which
+// warmup shortens the steps if the posterior is far from normal or diverges. Trajectories are long there, so that a
+// fixed high target is costly, and the scales are often well determined. docs/adr/0063-grouped-rows.md has the evidence.
+const manyGroups = 200
+
+// hasFunnel reports whether the run assumes a funnel, whatever warmup finds.
+func (p *Plan) hasFunnel() bool {
+	large := func(s model.SiteInfo) bool {
+		return s.IsLatent() && slices.ContainsFunc(s.Shape, func(n int) bool { return n >= manyGroups })
+	}
+	return p.Config.Funnel && p.Config.Traits().UsesModelTarget && !slices.ContainsFunc(p.Bundle.Manifest.Sites, large)
+}
 
 func (p *Plan) onXLA() bool {
 	_, xla := engines.XLAPlatform(p.Engine.Name())

@@ -46,6 +46,17 @@ func TestDefaultTargetAccept(t *testing.T) {
 	}
 }
 
+// TestManyGroupsLeaveTheTargetToWarmup checks the number of groups from which a possible funnel is not assumed.
+func TestManyGroupsLeaveTheTargetToWarmup(t *testing.T) {
+	for levels, want := range map[int]float64{manyGroups - 1: 0.95, manyGroups: 0.8} {
+		cfg := DefaultConfig()
+		cfg.Funnel, cfg.KernelGiven = true, true
+		if c := ofLevels(t, cfg, 1000, levels).Config; c.TargetAccept != want || c.ShortenSteps != (want == 0.8) {
+			t.Errorf("%d groups: target %v, want %v; shortens %v", levels, c.TargetAccept, want, c.ShortenSteps)
+		}
+	}
+}
+
 // TestStoredSettingsAreFinal checks that resuming a run resolves nothing again, even where its settings are zero.
 func TestStoredSettingsAreFinal(t *testing.T) {
 	cfg := DefaultConfig()

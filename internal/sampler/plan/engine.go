@@ -72,7 +72,7 @@ func (p *Plan) choose() error {
 }
 
 // fewChains is the number of chains up to which XLA is not benchmarked on a CPU for arranged rows. It needs many chains
-// to fill its vectors in a gather or scatter-add, and the benchmark of a million rows takes 10 s and 300 MB.
+// to fill its vectors in a gather or scatter-add, and benchmarking it on a million rows costs seconds and hundreds of MB.
 const fewChains = 8
 
 // trialBytes is the largest data size for which XLA is benchmarked on a CPU. It copies the data for each chain of a
