@@ -1,9 +1,7 @@
 package laplace
 
 import (
-	"fmt"
 	"math"
-	"os"
 	"slices"
 )
 
@@ -167,7 +165,7 @@ func (p *problem) conditional(guess *normal, tolerance float64) *normal {
 	}
 	refining := tolerance < roughTolerance // the guess has a useful factor
 	tolerance += tolerancePerElement * float64(len(g.mean))
-	for i := range maxNewton {
+	for range maxNewton {
 		offset, before := p.offset(&g), g.sd
 		a := p.average(g.theta, g.mean, offset)
 		if refining && !p.quadratic && p.layout.Colours > cheapColours {
@@ -185,9 +183,6 @@ func (p *problem) conditional(guess *normal, tolerance float64) *normal {
 		length, changed := dot(step, a.gradient), 0.0
 		for i, sd := range g.sd {
 			changed += square((sd - before[i]) / (sd + before[i]))
-		}
-		if i > 5 && os.Getenv("LCLIMB") != "" {
-			debug(p, "newton", i, length, changed, fmt.Sprintf("%.2f", g.theta))
 		}
 		if !finite(length + changed) {
 			return nil

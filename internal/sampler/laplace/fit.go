@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/structure"
@@ -16,10 +15,10 @@ import (
 const MaxGlobal = 200
 
 const (
-	// The lengths of the pilot chain's phases. Wide elements of θ need a longer look, and cheap models can afford one.
-	adaptDraws, pilotDraws, widePilotDraws, cheapLocals = 30, 70, 160, 1000
-	// maxRounds bounds the batches of points before the pilot chain, and maxRefits the fits that follow it.
-	maxRounds, maxRefits = 4, 2
+	// A model with fewer than cheapLocals local parameters can afford more points and a longer pilot chain.
+	cheapLocals = 1000
+	// maxRounds bounds the batches of points that fitMaps adds.
+	maxRounds = 4
 )
 
 // Result is a map that has passed its checks.
@@ -61,7 +60,6 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, targe
 	case d.err != nil || refusal != nil:
 		return nil, &Refusal{cmp.Or(d.err, refusal)}
 	}
-	debug(c.problem, "kept", len(c.local.keptEntries()))
 	m, err := c.trace(run, s.Coordinates, r.states)
 	return &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, d.count}, err
 }
@@ -74,7 +72,6 @@ func fit(d *density, manifest *bundle.Manifest, s *structure.Structure, targetAc
 		return nil, report{}, errTooWide
 	}
 	m, err := p.findMode()
-	debug(p, "mode", m, err)
 	if err != nil {
 		return nil, report{}, err
 	}
@@ -83,7 +80,6 @@ func fit(d *density, manifest *bundle.Manifest, s *structure.Structure, targetAc
 		return nil, report{}, errTooWide
 	}
 	if other, itsMode := p.absorb(manifest, s, m); other != nil {
-		debug(other, "absorbed", itsMode)
 		// This fails in the neck of a centred funnel, where the effects must follow their mean more closely than a fit can.
 		if c, r, err := other.fitAround(itsMode, targetAccept); err == nil {
 			return c, r, p.checkModes(m)
@@ -102,9 +98,7 @@ func (p *problem) fitAround(m *mode, targetAccept float64) (*pilot, report, erro
 		return nil, report{}, p.err
 	}
 	c := &pilot{problem: p, mode: m, step: 0.5, target: targetAccept}
-	err := c.fitMaps()
-	debug(p, "maps", c, err)
-	if err != nil {
+	if err := c.fitMaps(); err != nil {
 		return nil, report{}, err
 	}
 	r, err := c.tune()
@@ -131,7 +125,6 @@ func (c *pilot) fitMaps() (err error) {
 		if err := c.refit(c.design(c.mode)); err != nil {
 			return err
 		}
-		debug(c.problem, "validate", known, c.divergence(last, c.points[known:]), c.divergence(c.local, c.points[known:]))
 		if c.divergence(last, c.points[known:]) < 0.5+2*c.divergence(c.local, c.points[known:]) {
 			break
 		}
@@ -166,92 +159,4 @@ func (c *pilot) refit(us [][]float64) error {
 		c.local.directions, c.local.stretches = c.findDirections(c.local.at(c.global.centre))
 	}
 	return nil
-}
-
-// tune runs the pilot chain, and refits the maps where it finds them wanting. It returns the chain's last report.
-func (c *pilot) tune() (report, error) {
-	draws := pilotDraws
-	if len(c.mode.wide) > 0 {
-		if draws = widePilotDraws; len(c.z) < cheapLocals {
-			draws *= 3
-		}
-	}
-	q := append(make([]float64, len(c.mode.theta)), c.normals(len(c.z))...)
-	for refits := 0; ; refits++ {
-		c.prune(c.local, c.extremes())
-		c.now = c.state(q)
-		if c.run(adaptDraws, 2); quarterPeriod/c.step > maxSteps {
-			return report{}, errPoorMap
-		}
-		r := c.run(draws, 0.7)
-		debug(c.problem, "pilot", c, r, len(r.troubles))
-		if refits == maxRefits {
-			return r, c.check(r)
-		}
-		if len(r.troubles) > 0 && len(c.z) > 0 {
-			if err := c.refit(c.around(r.troubles)); err != nil {
-				return r, err
-			}
-		}
-		if q = c.now.q; c.recentre(r, q) {
-			if err := c.refit(c.design(c.mode)); err != nil {
-				return r, err
-			}
-		} else if len(r.troubles) == 0 || len(c.z) == 0 {
-			return r, c.check(r)
-		}
-	}
-}
-
-// extremes returns the centre of θ, and a point in each tail of each wide element.
-func (c *pilot) extremes() [][]float64 {
-	centre, _, _ := c.global.at(make([]float64, len(c.mode.theta)))
-	thetas := [][]float64{centre}
-	for k := range c.global.paths {
-		thetas = append(thetas, c.global.along(k, -tailDistance), c.global.along(k, tailDistance))
-	}
-	return thetas
-}
-
-// recentre moves the global map to the pilot's draws if they lie far from it, and reports whether it did. It updates q,
-// which keeps its θ. The variational approximation of a model that is not linear in x can be several sd off.
-func (c *pilot) recentre(r report, q []float64) bool {
-	moved := false
-	for k, mean := range r.mean {
-		sd := math.Sqrt(r.variance[k])
-		if wide := k < len(c.global.paths); math.Abs(mean) > 1 || sd < 0.55 || sd > 1.5 || wide && (math.Abs(mean) > 0.5 || sd > 1.3) {
-			sd = clamp(sd, 0.3, 3)
-			c.global.shift[k] += float64(mean * c.global.gain[k])
-			c.global.gain[k] *= sd
-			q[k], moved = (q[k]-mean)/sd, true
-		}
-	}
-	return moved
-}
-
-var (
-	errPoorMap   = fmt.Errorf("the map needs more than %d leapfrog steps per draw", maxSteps)
-	errDivergent = errors.New("the pilot chain diverged under the map")
-	errPoorTails = errors.New("the map is inaccurate in the tails")
-)
-
-// check returns an error if the pilot chain diverged. Otherwise it shortens the step until the chain reaches the tails of
-// every scale.
-func (c *pilot) check(r report) error {
-	if r.divergences > 0 {
-		return errDivergent
-	}
-	tails := indices(len(c.mode.wide))
-	for i, k := range c.mode.narrow {
-		if c.transformed[k] {
-			tails = append(tails, len(c.mode.wide)+i)
-		}
-	}
-	for ; quarterPeriod/c.step <= maxSteps && c.err == nil; c.step *= 0.7 {
-		if c.reachesTails(tails, r.states) {
-			return nil
-		}
-		debug(c.problem, "tails", c.step)
-	}
-	return errPoorTails
 }

@@ -2,9 +2,7 @@ package laplace
 
 import (
 	"errors"
-	"fmt"
 	"math"
-	"os"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/dense"
@@ -103,9 +101,6 @@ func (p *problem) climb(guess *normal, known *mode) *mode {
 		}
 		step := p.newtonStep(curvature, gradient, all)
 		gain := dot(step, gradient) / 2
-		if os.Getenv("LCLIMB") != "" {
-			debug(p, "climb", fmt.Sprintf("%.1f gain %.2f %.2f", value, gain, g.theta))
-		}
 		if gain < 0.05 && i > 0 {
 			return m
 		}

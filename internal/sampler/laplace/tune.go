@@ -1,0 +1,102 @@
+package laplace
+
+import (
+	"errors"
+	"fmt"
+	"math"
+)
+
+// This file decides from the pilot chain whether to move, refit, accept or reject a map.
+
+const (
+	// The lengths of the pilot chain's phases. Wide elements of θ need a longer look.
+	adaptDraws, pilotDraws, widePilotDraws = 30, 70, 160
+	// maxRefits bounds the fits that follow the pilot chain's first run.
+	maxRefits = 2
+)
+
+var (
+	errPoorMap   = fmt.Errorf("the map needs more than %d leapfrog steps per draw", maxSteps)
+	errDivergent = errors.New("the pilot chain diverged under the map")
+	errPoorTails = errors.New("the map is inaccurate in the tails")
+)
+
+// tune runs the pilot chain, and refits the maps where it finds them wanting. It returns the chain's last report.
+func (c *pilot) tune() (report, error) {
+	draws := pilotDraws
+	if len(c.mode.wide) > 0 {
+		if draws = widePilotDraws; len(c.z) < cheapLocals {
+			draws *= 3
+		}
+	}
+	q := append(make([]float64, len(c.mode.theta)), c.normals(len(c.z))...)
+	for refits := 0; ; refits++ {
+		c.prune(c.local, c.extremes())
+		c.now = c.state(q)
+		if c.run(adaptDraws, 2); quarterPeriod/c.step > maxSteps {
+			return report{}, errPoorMap
+		}
+		r := c.run(draws, 0.7)
+		if refits == maxRefits {
+			return r, c.check(r)
+		}
+		if len(r.troubles) > 0 && len(c.z) > 0 {
+			if err := c.refit(c.around(r.troubles)); err != nil {
+				return r, err
+			}
+		}
+		if q = c.now.q; c.recentre(r, q) {
+			if err := c.refit(c.design(c.mode)); err != nil {
+				return r, err
+			}
+		} else if len(r.troubles) == 0 || len(c.z) == 0 {
+			return r, c.check(r)
+		}
+	}
+}
+
+// extremes returns the centre of θ, and a point in each tail of each wide element.
+func (c *pilot) extremes() [][]float64 {
+	centre, _, _ := c.global.at(make([]float64, len(c.mode.theta)))
+	thetas := [][]float64{centre}
+	for k := range c.global.paths {
+		thetas = append(thetas, c.global.along(k, -tailDistance), c.global.along(k, tailDistance))
+	}
+	return thetas
+}
+
+// recentre moves the global map to the pilot's draws if they lie far from it, and reports whether it did. It updates q,
+// which keeps its θ. The variational approximation of a model that is not linear in x can be several sd off.
+func (c *pilot) recentre(r report, q []float64) bool {
+	moved := false
+	for k, mean := range r.mean {
+		sd := math.Sqrt(r.variance[k])
+		if wide := k < len(c.global.paths); math.Abs(mean) > 1 || sd < 0.55 || sd > 1.5 || wide && (math.Abs(mean) > 0.5 || sd > 1.3) {
+			sd = clamp(sd, 0.3, 3)
+			c.global.shift[k] += float64(mean * c.global.gain[k])
+			c.global.gain[k] *= sd
+			q[k], moved = (q[k]-mean)/sd, true
+		}
+	}
+	return moved
+}
+
+// check returns an error if the pilot chain diverged. Otherwise it shortens the step until the chain reaches the tails of
+// every scale.
+func (c *pilot) check(r report) error {
+	if r.divergences > 0 {
+		return errDivergent
+	}
+	tails := indices(len(c.mode.wide))
+	for i, k := range c.mode.narrow {
+		if c.transformed[k] {
+			tails = append(tails, len(c.mode.wide)+i)
+		}
+	}
+	for ; quarterPeriod/c.step <= maxSteps && c.err == nil; c.step *= 0.7 {
+		if c.reachesTails(tails, r.states) {
+			return nil
+		}
+	}
+	return errPoorTails
+}
