@@ -312,7 +312,7 @@ func (r *runFlags) resolve() error {
 	if r.flags.Changed("seed") {
 		c.Seed = &r.seed
 	}
-	c.KernelGiven = r.flags.Changed("kernel")
+	c.KernelGiven = c.KernelGiven || r.flags.Changed("kernel") // a model's own program may have chosen it
 	c.WarmupGiven = !r.fits() && r.flags.Lookup(warmupFlag).Value.String() != plan.WarmupAuto
 	var problems []error
 	isStrategy, err := r.strategy()

@@ -57,6 +57,7 @@ func TestManyRowsNote(t *testing.T) {
 		"as many parameters": {own, localtest.Config(1), local.ManyRows, false},
 		"surrogate":          {logit, surrogate, local.ManyRows, false},
 	} {
+		c.cfg.KernelGiven = true
 		p, err := plan.New(c.cfg, plan.Model{Model: localtest.Bind(t, c.fn, rows(c.rows))})
 		if err != nil {
 			t.Fatal(name, err)

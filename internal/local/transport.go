@@ -121,7 +121,7 @@ func acceptFlow(ctx context.Context, fit plan.Config, m plan.Model, f *results.F
 	for i, transport := range []plan.Document{{}, flow} {
 		trial := plan.Config{Run: settings.Run{Settings: settings.Default(), Seed: new(^*fit.Seed)}} // independent of the run's own draws
 		trial.Precision, trial.InitStrategy, trial.Reduce, trial.Engine, trial.Draws = fit.Precision, fit.InitStrategy, fit.Reduce, fit.Engine, trialDraws
-		trial.Transport = transport
+		trial.Transport, trial.KernelGiven = transport, true
 		s, err := runAndRead(ctx, trial, m, func(d results.Draws) (*results.Summary, error) { return results.Summarise(d, 0.9) })
 		if err != nil {
 			return flow, "", err

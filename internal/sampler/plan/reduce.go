@@ -58,7 +58,9 @@ func (p *Plan) chooseLikelihood() (err error) {
 		}
 	}
 	if err == nil && fitted != nil {
-		p.Run, err = fitted.Apply(p.Run)
+		if p.Run, err = fitted.Apply(p.Run); err != nil && p.Config.stored {
+			err = fmt.Errorf("the model has changed since: the run's transport map does not fit it: %w", err)
+		}
 	}
 	if err != nil {
 		return err

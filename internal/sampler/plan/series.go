@@ -57,8 +57,8 @@ func NewSeries(cfg Config) *Series {
 	return &Series{cfg: cfg, traced: map[string]*traced{}, general: map[string]*general{}}
 }
 
-// Plan checks a model's data and returns their plan. It gives the same draws as New, with two exceptions: rounding
-// differs if the data are small and Reduce is set, and there are no mode jumps.
+// Plan checks a model's data and returns their plan. It gives the same draws as New, with three exceptions: rounding
+// differs if the data are small and Reduce is set, and there are no mode jumps and no transport maps.
 func (s *Series) Plan(m Model) (Member, error) {
 	t, err := s.trace(m)
 	if err != nil {

@@ -51,6 +51,12 @@ func (c Config) WarmStart(m Model, e PreviousRun) (Config, error) {
 	if err != nil {
 		return c, err
 	}
+	if c.refitsMap(e.Run) {
+		if m.Notice != nil {
+			m.Notice("no warm start: the earlier run used a transport map, and fitting a new one is faster")
+		}
+		return c, nil
+	}
 	n := min(all, warmStartDraws)
 	unconstrain, positions, starts := newHostProgram(b.Unconstrain, len(sites)), make([][]float64, n), make([]map[string]any, n)
 	for i := range n {
@@ -73,6 +79,13 @@ func (c Config) WarmStart(m Model, e PreviousRun) (Config, error) {
 	}
 	c.like = e.Run.ID
 	return c.withMetricOf(sites, positions)
+}
+
+// refitsMap reports whether the run will try a transport map like the earlier one's. Initial values would prevent that,
+// and leave it with NUTS on a posterior that NUTS samples slowly.
+func (c Config) refitsMap(earlier *store.Run) bool {
+	tuned := c.KernelGiven && c.Kernel != KernelAuto || c.TargetAccept != 0 || c.StepSize != 0 || c.Metric != MetricAuto
+	return HasMap(earlier) && (c.Traits().FitsMap || !tuned)
 }
 
 // withMetricOf returns the configuration with the metric estimated from some positions.

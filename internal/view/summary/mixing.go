@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/diag"
@@ -58,7 +59,11 @@ func highRHat(s *results.Summary, names, first string) string {
 	if do := cmp.Or(nonCentringRemedy(s), heavyTailRemedy(s)); do != "" {
 		return text + ": " + do + "."
 	}
-	return text + s.Style.Sprintf(": run longer (--warmup %d --draws %d).", 2*s.Run.Settings.Warmup, 2*max(s.Run.Settings.Draws, s.Draws))
+	draws := 2 * max(s.Run.Settings.Draws, s.Draws)
+	if plan.HasMap(s.Run) { // warmup adapts nothing
+		return text + s.Style.Sprintf(": run longer (--draws %d).", draws)
+	}
+	return text + s.Style.Sprintf(": run longer (--warmup %d --draws %d).", 2*s.Run.Settings.Warmup, draws)
 }
 
 // moreDrawsRemedy says how to get more additional draws per chain. A single chain must be rerun in any case.

@@ -5,11 +5,16 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// nonCentringRemedy says how to non-centre the sites that would gain from it, or returns "".
+// nonCentringRemedy says how to non-centre the sites that would gain from it, or returns "". A transport map
+// undoes either parameterisation.
 func nonCentringRemedy(s *results.Summary) string {
+	if plan.HasMap(s.Run) {
+		return ""
+	}
 	var sites []*store.Site
 	for i := range s.Run.Schema.Sites {
 		if site := &s.Run.Schema.Sites[i]; site.Centred && weaklyIdentified(s, site) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
@@ -168,6 +169,8 @@ func divergenceWarning(s *results.Summary) string {
 	switch most := 0.99; {
 	case set.Gibbs != "" && settings.TraitsOf(set.Kernel).GradientFree: // the settings apply to another kernel than the one that diverged
 		do = append(do, s.Style.Sprintf("assign the * block to a gradient-based kernel and run again with --target-accept %v", most))
+	case plan.HasMap(s.Run):
+		do = append(do, mapRemedy(s))
 	case set.StepSize > 0: // --target-accept has no effect on a fixed step size
 		do = append(do, s.Style.Sprintf("run again with --step-size %.2g", set.StepSize/2))
 	case set.ShortenSteps: // shortening has already raised the acceptance rate above the target
@@ -177,7 +180,7 @@ func divergenceWarning(s *results.Summary) string {
 	}
 	if apart := nonCentringRemedy(s); apart != "" && set.StepSize == 0 {
 		do = []string{apart} // smaller steps only reach a little further into the neck
-	} else if divergenceRate(s) >= boundaryDivergences && set.StepSize > 0 {
+	} else if divergenceRate(s) >= boundaryDivergences && set.StepSize > 0 && s.Run.Defaults["step_size"] == "" {
 		do = append(do, s.Style.Sprintf("omit --step-size"))
 	} else if divergenceRate(s) >= boundaryDivergences && !lowTargetAccept(set) {
 		return s.Style.Sprintf("%s diverged, which suggests a hard boundary or a discontinuity in the density that no step size can fix: %s, or use --kernel slice.",
@@ -191,6 +194,15 @@ func divergenceWarning(s *results.Summary) string {
 	}
 	return fmt.Sprintf("%s diverged%s: the curvature%s is too high for the step size, so the draws may be biased; %s.",
 		Count(s.Divergences, "transition"), where, there, strings.Join(do, ", or "))
+}
+
+// mapRemedy says what to do if a run's transport map may be inaccurate, and is "" without one. Tuning flags are no
+// remedy: without --kernel they would replace the map by NUTS with settings that were meant for the map.
+func mapRemedy(s *results.Summary) string {
+	if !plan.HasMap(s.Run) {
+		return ""
+	}
+	return s.Style.Sprintf("run again with --kernel nuts, which needs no transport map")
 }
 
 // lowTargetAccept reports whether the target acceptance rate is so low that trajectories diverge on smooth densities
@@ -274,7 +286,8 @@ func ebfmiWarning(s *results.Summary) string {
 	if len(low) == 0 || tooFewDraws(s) {
 		return ""
 	}
-	do := cmp.Or(nonCentringRemedy(s), heavyTailRemedy(s), s.Style.Sprintf("non-centre the parameters that share a scale, or run with a longer --warmup"))
+	do := cmp.Or(nonCentringRemedy(s), heavyTailRemedy(s), mapRemedy(s),
+		s.Style.Sprintf("non-centre the parameters that share a scale, or run with a longer --warmup"))
 	return fmt.Sprintf("E-BFMI is below %g in chain %s: the sampler may explore the tails poorly; %s.", minEBFMI, list(low), do)
 }
 

@@ -1,0 +1,96 @@
+package plan
+
+import (
+	"math"
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// localLevel returns a random walk observed with noise.
+func localLevel(t *testing.T, length int) Model {
+	t.Helper()
+	type series struct {
+		Y tensor.Value `drey:"y"`
+	}
+	y := make([]float64, length)
+	for i := range y {
+		y[i] = 3*math.Sin(float64(i)/3) + math.Sin(float64(i*i))
+	}
+	m, err := model.New("level", tensor.F64, func(c *model.Context, d series) {
+		x := c.Sample("x", dist.GaussianRandomWalk(c.Sample("scale", dist.HalfNormal(1)), length))
+		c.Plate("time", length).Observe("y", dist.Normal(x, 1), d.Y)
+	}, model.Data{"y": y})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Model{Model: m}
+}
+
+func mustPlan(t *testing.T, cfg Config, m Model) *Plan {
+	t.Helper()
+	p, err := New(cfg, m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// TestWhatTurnsTheMapOff checks that settings which were meant for NUTS still get NUTS, on the model's own density.
+func TestWhatTurnsTheMapOff(t *testing.T) {
+	m := localLevel(t, 2*minCoupledLocal)
+	if p := mustPlan(t, DefaultConfig(), m); !p.hasMap() || p.Config.Kernel != "split" {
+		t.Fatalf("the default is %s: %s", p.Config.Kernel, p.reasons["kernel"])
+	}
+	if mustPlan(t, DefaultConfig(), localLevel(t, 10)).hasMap() {
+		t.Error("a small model has a map")
+	}
+	for name, change := range map[string]func(*Config){
+		"kernel":         func(c *Config) { _ = c.SetKernel("nuts") },
+		"target-accept":  func(c *Config) { c.TargetAccept = 0.9 },
+		"step-size":      func(c *Config) { c.StepSize = 0.1 },
+		"max-tree-depth": func(c *Config) { c.MaxTreeDepth = 8 },
+		"metric":         func(c *Config) { c.Metric = MetricDefault },
+		"init":           func(c *Config) { c.Init.Text = []byte(`{"scale": 1}`) },
+	} {
+		cfg := DefaultConfig()
+		change(&cfg)
+		if p := mustPlan(t, cfg, m); p.hasMap() || p.Config.Kernel != "nuts" || p.Run.LogDensity != p.Bundle.LogDensity {
+			t.Errorf("%s: the kernel is %s, with a map: %v", name, p.Config.Kernel, p.hasMap())
+		}
+	}
+}
+
+// TestAfterRunWithMap checks what a stored map means for later runs.
+func TestAfterRunWithMap(t *testing.T) {
+	m := localLevel(t, 2*minCoupledLocal)
+	p := mustPlan(t, DefaultConfig(), m)
+	run, _, err := p.Describe()
+	if err != nil || !HasMap(&run) {
+		t.Fatalf("no run with a map: %v", err)
+	}
+	stored := ConfigOf(&run)
+	stored.Map = p.Config.Map
+	if mustPlan(t, stored, m).Run.LogDensity.Digest() != p.Run.LogDensity.Digest() {
+		t.Error("the run resumes with another program")
+	}
+	if _, err := New(stored, localLevel(t, 10)); err == nil || !strings.Contains(err.Error(), "the model has changed") {
+		t.Errorf("resuming another model gives %v", err)
+	}
+	earlier := PreviousRun{Run: &run, Draws: minWarmStartDraws, Read: func(_ string, _, draw int, dst []float64) error {
+		for i := range dst {
+			dst[i] = 2 + math.Sin(float64(draw*(i+1)))
+		}
+		return nil
+	}}
+	for _, nuts := range []bool{false, true} {
+		cfg := DefaultConfig()
+		cfg.KernelGiven = nuts
+		if cfg, err = cfg.WarmStart(m, earlier); err != nil || (len(cfg.Init.Text) > 0) != nuts {
+			t.Errorf("with NUTS %v, the warm start has %d bytes of initial values: %v", nuts, len(cfg.Init.Text), err)
+		}
+	}
+}
