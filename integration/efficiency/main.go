@@ -136,8 +136,8 @@ func sample(t survey.Target, w way, seed uint64) (figures, error) {
 		return figures{}, err
 	}
 	cfg := t.Config(seed)
-	cfg.Chain, cfg.MostDraws = p.Chain, cfg.Draws
-	cfg.Chain.Batch = 0
+	cfg.UsePlan(p)
+	cfg.MostDraws = cfg.Draws
 	cfg.Needs = sampling.Precision{RHat: math.Inf(1)} // so many draws, however good
 	r, err := sampling.Sample(m, cfg, quantities)
 	if err != nil {

@@ -146,7 +146,7 @@ func TestEachKernel(t *testing.T) {
 	if !*every {
 		t.Skip("skipped: make accuracy has it")
 	}
-	for _, k := range []chain.Kernel{chain.Barker, chain.MAMS, chain.Elliptical, chain.SA, chain.AIES, chain.ESS} {
+	for _, k := range []chain.Kernel{chain.Split, chain.Barker, chain.MAMS, chain.Elliptical, chain.SA, chain.AIES, chain.ESS} {
 		t.Run(string(k), func(t *testing.T) {
 			c := named(t, "ordered_normal_3")
 			c.Configure = func(c *sampling.Config) {

@@ -102,13 +102,13 @@ func sample(t survey.Target, kernel string, seed uint64) (*sampling.Run, error) 
 		return nil, err
 	}
 	choices := plan.DefaultConfig()
-	choices.Seed, choices.Kernel, choices.Batch = &seed, kernel, 1
+	choices.Seed, choices.Kernel, choices.KernelGiven, choices.Batch = &seed, kernel, true, 1
 	p, err := plan.New(choices, plan.Model{Model: m})
 	if err != nil {
 		return nil, err
 	}
 	cfg := t.Config(seed)
-	cfg.Chain = p.Chain
+	cfg.UsePlan(p)
 	return sampling.Once(m, cfg, quantities)
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -52,6 +53,9 @@ type Case struct {
 	// Bundle, which may be nil, returns what chains run of the model's bundle where that depends on the data: programs are made anew for
 	// each simulation.
 	Bundle func(m *model.Model, b *model.Bundle) (*model.Reduced, error)
+	// Plan, which may be nil, returns the programs and settings for the data of one simulation, or nil to skip it. Skipping
+	// by the data alone leaves the ranks uniform.
+	Plan func(m *model.Model) (*plan.Plan, error)
 	// Replace, which may be nil, returns the program that runs in the place of one, or nil: a planted bug.
 	Replace func(f *tensor.Func) (*tensor.Func, error)
 }
@@ -61,6 +65,7 @@ type Calibration struct {
 	P         []float64 // by quantity: p-value of Pearson's χ² test of uniform ranks
 	Leapfrogs int64
 	Longest   int // draws of the longest chain
+	Skipped   int // simulations for which Case.Plan returned nil
 }
 
 // Calibrate simulates and ranks. The result is a function of c alone.
@@ -78,6 +83,10 @@ func Calibrate(c Case) (out *Calibration, err error) {
 			return nil, err
 		}
 		draws, err := s.posterior(i, out)
+		if errors.Is(err, errSkipped) {
+			out.Skipped++
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -163,7 +172,7 @@ func newSimulator(c Case) (*simulator, error) {
 		wanted[q.Site] = true
 	}
 	c.Chain.Keep = func(site string) bool { return wanted[site] }
-	if s.c, s.bundle = c, b; c.Bundle != nil {
+	if s.c, s.bundle = c, b; c.Bundle != nil || c.Plan != nil {
 		return s, nil
 	}
 	if s.program, err = chain.Compile(s.data, b, c.Model.Columns, c.Chain, []chain.Start{s.start}); err != nil {
@@ -196,12 +205,12 @@ func (s *simulator) renew() error {
 	for i, column := range m.Columns {
 		m.Columns[i].Bytes = slices.Clone(s.prior.Raw(s.results[column.Name]))
 	}
-	r, err := s.c.Bundle(&m, s.bundle)
+	r, cfg, err := s.programsOf(&m)
 	if err != nil {
 		return err
 	}
 	s.start.Init = r.Init
-	p, err := chain.Compile(wasm.Engine{}, r.Bundle, r.Columns, s.c.Chain, []chain.Start{s.start})
+	p, err := chain.Compile(wasm.Engine{}, r.Bundle, r.Columns, cfg, []chain.Start{s.start})
 	if err != nil {
 		return err
 	}
@@ -210,6 +219,22 @@ func (s *simulator) renew() error {
 	}
 	s.program = p
 	return nil
+}
+
+var errSkipped = errors.New("the simulation is skipped")
+
+// programsOf returns what the chains run for one data set, and their settings.
+func (s *simulator) programsOf(m *model.Model) (*model.Reduced, chain.Config, error) {
+	if s.c.Plan == nil {
+		r, err := s.c.Bundle(m, s.bundle)
+		return r, s.c.Chain, err
+	}
+	p, err := s.c.Plan(m)
+	if p == nil || err != nil {
+		return nil, chain.Config{}, cmp.Or(err, errSkipped)
+	}
+	p.Chain.Keep = s.c.Chain.Keep
+	return p.Run, p.Chain, nil
 }
 
 // Parameters of model.Bundle.Prior.
@@ -253,7 +278,7 @@ func (s *simulator) posterior(i int, out *Calibration) ([][]float64, error) {
 	if s.c.Chain.Pooled {
 		return s.together(i, out)
 	}
-	if s.c.Bundle != nil {
+	if s.c.Bundle != nil || s.c.Plan != nil {
 		if err := s.renew(); err != nil {
 			return nil, err
 		}

@@ -66,7 +66,7 @@ func must(t *testing.T, program string, args ...string) (out, said string) {
 func unpack(t *testing.T, folder string) string {
 	t.Helper()
 	archive := "stored.tar.gz"
-	if folder == "kernels" || folder == "formula" || folder == "columns" {
+	if folder == "kernels" || folder == "formula" || folder == "columns" || folder == "map" {
 		archive = folder + ".tar.gz"
 	}
 	f, err := os.Open(filepath.Join("testdata", archive))

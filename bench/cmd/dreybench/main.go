@@ -53,6 +53,7 @@ type settings struct {
 	rows           int // of the logistic regression; 0: as many as the example has
 	columns        int // of those rows
 	kernel         string
+	kernelGiven    bool   // otherwise drey may choose a transport map, as for any run
 	subsample      string // of hmcecs
 	blocks         int    // of hmcecs
 	draws          int    // of the one run, where lengths are not given
@@ -81,6 +82,7 @@ func parse(args []string) (*settings, error) {
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
+	flags.Visit(func(f *flag.Flag) { s.kernelGiven = s.kernelGiven || f.Name == "kernel" })
 	if flags.NArg() > 0 {
 		return nil, fmt.Errorf("unexpected argument %q", flags.Arg(0))
 	}

@@ -98,7 +98,7 @@ func (s *settings) sample(ctx context.Context, m *model.Model, draws int, last b
 	cfg := plan.DefaultConfig()
 	cfg.Chains, cfg.Warmup, cfg.Draws, cfg.Seed = s.chains, s.warmup, draws, &s.seed
 	cfg.Engine, cfg.Batch = s.engine, s.batch
-	cfg.Kernel, cfg.Subsample, cfg.Blocks = s.kernel, s.subsample, s.blocks
+	cfg.Kernel, cfg.KernelGiven, cfg.Subsample, cfg.Blocks = s.kernel, s.kernelGiven, s.subsample, s.blocks
 	out, err := local.Run(ctx, cfg, plan.Model{Model: m}, nil)
 	if err != nil {
 		if out != nil {

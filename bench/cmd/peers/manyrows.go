@@ -24,7 +24,7 @@ func manyRows() []Case {
 		c := Case{Name: manyRowsCase(size), Model: "logistic-regression", Rows: size[0], Columns: size[1], Precision: "f64", Warmup: 300, Shorten: 5, Tools: []Tool{
 			{Name: toolSurrogate, Program: programDrey, Kernel: string(chain.Surrogate), Chains: 1, Lengths: [2]int{100, 2_100}},
 			{Name: toolHMCECS, Program: programDrey, Kernel: string(chain.HMCECS), Chains: 1, Lengths: [2]int{1_000, 16_000}},
-			{Name: toolNUTS, Program: programDrey, Chains: 1, Lengths: [2]int{50, 350}},
+			{Name: toolNUTS, Program: programDrey, Kernel: string(chain.NUTS), Chains: 1, Lengths: [2]int{50, 350}},
 			{Name: toolNumPyroHMCECS, Program: programNumPyro, Kernel: string(chain.HMCECS), Chains: 1, Method: "sequential", Lengths: [2]int{200, 2_200}},
 		}}
 		start := c

@@ -44,6 +44,15 @@ type Config struct {
 	Bundle func(m *model.Model, b *model.Bundle) (*model.Reduced, error)
 }
 
+// UsePlan gives the chains the settings of a plan, and its transport map if it has one. The map has its own initial values.
+func (c *Config) UsePlan(p *plan.Plan) {
+	c.Chain = p.Chain
+	c.Chain.Batch = 0
+	if len(p.Config.Map.Text) > 0 {
+		c.Start, c.Bundle = nil, func(*model.Model, *model.Bundle) (*model.Reduced, error) { return p.Run, nil }
+	}
+}
+
 // Precision is what every quantity must have.
 type Precision struct {
 	BulkESS, TailESS float64 // at least

@@ -1,0 +1,59 @@
+//go:build unix
+
+package cluster
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// answers writes binary outcomes of 30 people crossed with 12 items, and returns the file's path.
+func answers(t *testing.T) string {
+	t.Helper()
+	text := []byte("y,x,person,item\n")
+	for i := range 1200 {
+		person, item, x := i%30, i/100, math.Sin(float64(i))
+		logit := x + math.Sin(float64(person*person)) + math.Cos(float64(item*item))
+		text = fmt.Appendf(text, "%d,%.3f,p%d,i%d\n", int(1/(1+math.Exp(-logit))+float64(i*i*37%1009)/1009), x, person, item)
+	}
+	path := filepath.Join(t.TempDir(), "answers.csv")
+	if err := os.WriteFile(path, text, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// TestTransportMap: a run that gets a transport map by default has the draws of one machine on a cluster, with pooled
+// warmup and shared rows, although a worker is killed. Extending it, there or locally, gives those of one longer run.
+func TestTransportMap(t *testing.T) {
+	u, worker, _ := open(t)
+	first := worker()
+	half := schools{seed: 51, draws: 400, warmup: 60, batch: 2, of: []string{
+		"y ~ x + (1 | person) + (1 | item)", "--data", answers(t), "--adapt", "pooled", "--share-rows", "yes", "--no-reduce",
+	}}
+	whole := half
+	whole.draws *= 2
+	more := []string{"--draws", fmt.Sprint(half.draws)}
+
+	run := half.submit(t, u)
+	u.reaches(t, run, 100)
+	first.kill()
+	worker()
+	worker()
+	u.must(t, "watch", run)
+	u.must(t, append([]string{"extend", run}, more...)...)
+	whole.check(t, u, run)
+
+	dir := filepath.Join(t.TempDir(), "local")
+	user{}.must(t, slices.Concat([]string{"run", "--quiet", "--out", dir}, half.args())...)
+	user{}.must(t, append([]string{"extend", dir}, more...)...)
+	whole.compare(t, dir)
+	if about, err := os.ReadFile(filepath.Join(dir, "run.json")); err != nil || !strings.Contains(string(about), `"transport.json"`) {
+		t.Errorf("the run has no map: %v\n%s", err, about)
+	}
+}

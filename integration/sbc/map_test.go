@@ -1,0 +1,142 @@
+package sbc
+
+import (
+	"encoding/json"
+	"slices"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"
+)
+
+// This file calibrates the split kernel with a transport map that is fitted to each simulated data set.
+
+const crossedRows, crossedColumns, funnelGroups, latticeSide = 16, 10, 30, 6
+
+func crossedEffects(c *model.Context, d numbers) {
+	mu := c.Sample("mu", dist.Normal(0, 1))
+	theta := c.Plate("row", crossedRows).Sample("theta", dist.Normal(0, c.Sample("tau", dist.HalfNormal(1))))
+	other := c.Plate("column", crossedColumns).Sample("other", dist.Normal(0, c.Sample("omega", dist.HalfNormal(1))))
+	var rows, columns []int32
+	for i := range int32(d.Y.Dim(0)) {
+		rows, columns = append(rows, i%crossedRows), append(columns, i*7/3%crossedColumns)
+	}
+	mean := mu.Add(theta.Take(rows, 0)).Add(other.Take(columns, 0))
+	c.Plate("n", d.Y.Dim(0)).Observe("y", dist.Normal(mean, c.Sample("sigma", dist.LogNormal(0, 0.3))), d.Y)
+}
+
+// diseaseMap has Poisson counts on a square lattice, with an intrinsic CAR field that sums to zero.
+func diseaseMap(c *model.Context, d numbers) {
+	n := d.Y.Dim(0)
+	adjacency := make([]float64, n*n)
+	for i := range n {
+		for _, j := range []int{i + 1, i + latticeSide} {
+			if j < n && (j > i+1 || j%latticeSide > 0) {
+				adjacency[i*n+j], adjacency[j*n+i] = 1, 1
+			}
+		}
+	}
+	mu, tau := c.Sample("mu", dist.Normal(2, 0.5)), c.Sample("tau", dist.HalfNormal(0.7))
+	theta := c.Sample("theta", dist.ICAR(tau, tensor.ArrayOf(tensor.F64, []int{n, n}, adjacency)))
+	c.Plate("area", n).Observe("y", dist.Poisson(mu.Add(theta).Exp()), d.Y)
+}
+
+// centredFunnel is the model on which NUTS can't be calibrated.
+func centredFunnel(t *testing.T) *model.Model {
+	return bind(t, "funnel", hierarchy, model.Data{"y": make([]float64, funnelGroups)})
+}
+
+// planWithMap returns the plan of --kernel split, or nil if the map is refused.
+func planWithMap(m *model.Model) (*plan.Plan, error) {
+	cfg := plan.DefaultConfig()
+	cfg.Seed, cfg.Kernel, cfg.Engine, cfg.Chains = new(uint64(chainSeed)), string(chain.Split), engines.Wasm, 1
+	p, err := plan.New(cfg, plan.Model{Model: m})
+	if err != nil || len(p.Config.Map.Text) == 0 {
+		return nil, err
+	}
+	return p, nil
+}
+
+// planWithWrongJacobian is planWithMap with a log determinant that is half as large again.
+func planWithWrongJacobian(m *model.Model) (*plan.Plan, error) {
+	p, err := planWithMap(m)
+	if p == nil {
+		return nil, err
+	}
+	var stored map[string]any
+	if err := json.Unmarshal(p.Config.Map.Text, &stored); err != nil {
+		return nil, err
+	}
+	forward, err := stablehlo.Parse(stored["forward"].(string))
+	if err != nil {
+		return nil, err
+	}
+	wrong, err := tensor.TraceLike(forward, func(args []tensor.Value) []tensor.Value {
+		out := forward.ApplyWith(nil, args...)
+		out[1] = out[1].Mul(1.5)
+		return out
+	})
+	if err != nil {
+		return nil, err
+	}
+	if stored["forward"], err = stablehlo.Print(wrong); err != nil {
+		return nil, err
+	}
+	if p.Config.Map.Text, err = json.Marshal(stored); err != nil {
+		return nil, err
+	}
+	return plan.New(p.Config, p.Model)
+}
+
+// calibrateMap returns the smallest p-value. Most simulations must have had a map.
+func calibrateMap(t *testing.T, c Case) float64 {
+	t.Helper()
+	c.Chain, c.Thin, c.Seed = config(chain.Split), 5, simulateSeed
+	out, err := Calibrate(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("p = %.3g; the map was refused in %d of %d simulations; %d leapfrogs", out.P, out.Skipped, c.Simulations, out.Leapfrogs)
+	if 2*out.Skipped > c.Simulations {
+		t.Error("too few simulations had a map")
+	}
+	return slices.Min(out.P)
+}
+
+// TestMap has half of the simulations of other tests, because each fits and compiles its own map.
+func TestMap(t *testing.T) {
+	if !thorough() {
+		t.Skip("skipped: make sbc has it")
+	}
+	for name, c := range map[string]Case{
+		"crossed": {
+			Model:      bind(t, "crossed", crossedEffects, model.Data{"y": make([]float64, 4*crossedRows)}),
+			Quantities: quantities("mu", "tau", "omega", "sigma", "theta[0]"),
+		},
+		"funnel":  {Model: centredFunnel(t), Quantities: ofHierarchy},
+		"spatial": {Model: bind(t, "spatial", diseaseMap, model.Data{"y": make([]int, latticeSide*latticeSide)}), Quantities: ofHierarchy},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c.Plan, c.Simulations = planWithMap, *simulations/2
+			if p := calibrateMap(t, c); p < uniformLevel {
+				t.Errorf("ranks are not uniform: p = %.3g", p)
+			}
+		})
+	}
+}
+
+// TestMapWithWrongJacobian plants a bug in the funnel of TestMap.
+func TestMapWithWrongJacobian(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
+	c := Case{Model: centredFunnel(t), Quantities: ofHierarchy, Plan: planWithWrongJacobian, Simulations: *simulations / 8}
+	if p := calibrateMap(t, c); p > caughtLevel {
+		t.Errorf("a planted bug passes calibration: p = %.3g", p)
+	}
+}
