@@ -91,8 +91,8 @@ func Precision(p model.Precision) Option {
 	}
 }
 
-// Kernel sets the sampler (nuts, hmc, mala, slice, hmcecs, surrogate, barker, mams, tempering, smc, elliptical, sa,
-// aies, ess, mixedhmc, chees, laps, auto; default nuts).
+// Kernel sets the sampler (nuts, hmc, split, mala, slice, hmcecs, surrogate, barker, mams, tempering, smc, elliptical,
+// sa, aies, ess, mixedhmc, chees, laps, auto; default nuts).
 //
 // docs/inference/samplers.md describes them.
 func Kernel(name string) Option {

@@ -23,7 +23,7 @@ var kernelTable = []KernelTraits{
 		Trajectory: FixedTrajectory, DivergesBelow: stanTargetAccept,
 	},
 	{
-		Name: "split", Summary: "split HMC with a transport map, for multilevel, spatial and time-series models",
+		Name: "split", Summary: "split HMC with a transport map, for large multilevel models",
 		Settings:     []string{"share-rows"},
 		TargetAccept: stanTargetAccept, FitsMap: true, Metric: CorrelatedMetric, Gibbs: true,
 		Trajectory: AdaptedTrajectory, DivergesBelow: stanTargetAccept,
