@@ -57,6 +57,7 @@ func (p *Plan) chooseLikelihood() (err error) {
 			err = p.arrangeRows()
 		}
 	}
+	p.arrangement = nil
 	if err == nil && fitted != nil {
 		if p.Run, err = fitted.Apply(p.Run); err != nil && p.Config.stored {
 			err = fmt.Errorf("the model has changed since: the run's transport map does not fit it: %w", err)
@@ -84,19 +85,26 @@ func (p *Plan) chooseLikelihood() (err error) {
 // arrangeRows sorts and splits the rows that the chains read themselves. Like shareRows, it must depend only on the job.
 // Gibbs blocks are left alone, because their own sufficient statistics need each sum in one piece.
 func (p *Plan) arrangeRows() error {
+	run, err := p.arrangedRun()
+	p.arranged, p.Run = run != p.Run, run
+	return err
+}
+
+// arrangedRun returns what arrangeRows makes of p.Run. It computes that once, because the fit of a transport map needs it
+// before the rows may be shared.
+func (p *Plan) arrangedRun() (*model.Reduced, error) {
 	if !p.Config.Reduce || p.Model.Rows != nil || p.usesGibbs() {
-		return nil
+		return p.Run, nil
 	}
-	before := p.Run
-	err := chain.Guard(func() (err error) {
-		p.Run, err = before.Arrange()
-		return err
-	})
-	if err != nil {
-		return message.Errorf("%w; --no-reduce leaves the rows as they are", err)
+	if p.arrangement == nil {
+		if err := chain.Guard(func() (err error) {
+			p.arrangement, err = p.Run.Arrange()
+			return err
+		}); err != nil {
+			return nil, message.Errorf("%w; --no-reduce leaves the rows as they are", err)
+		}
 	}
-	p.arranged = p.Run != before
-	return nil
+	return p.arrangement, nil
 }
 
 // tryBlockSums finds out whether Gibbs blocks have sufficient statistics, if that is left to drey. They are accumulated

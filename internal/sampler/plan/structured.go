@@ -142,10 +142,14 @@ func (p *Plan) fitMap(asked bool) (*laplace.Result, *structure.Structure, error)
 			s.Global = append(s.Global, int32(i))
 		}
 	}
+	run, err := p.arrangedRun()
+	if err != nil {
+		return nil, nil, err
+	}
 	var fit *laplace.Result
 	err = chain.Guard(func() (err error) {
 		target := cmp.Or(p.Config.TargetAccept, chain.Split.DefaultTargetAccept())
-		fit, err = laplace.Fit(cmp.Or(p.Config.Context, context.Background()), p.Run, s, target)
+		fit, err = laplace.Fit(cmp.Or(p.Config.Context, context.Background()), run, s, target)
 		return err
 	})
 	return fit, s, err
