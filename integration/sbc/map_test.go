@@ -16,7 +16,7 @@ import (
 
 // This file calibrates the split kernel with a transport map that is fitted to each simulated data set.
 
-const crossedRows, crossedColumns, funnelGroups, latticeSide = 16, 10, 30, 6
+const crossedRows, crossedColumns, funnelGroups, latticeSide = 16, 10, 30, 7
 
 func crossedEffects(c *model.Context, d numbers) {
 	mu := c.Sample("mu", dist.Normal(0, 1))
@@ -30,19 +30,35 @@ func crossedEffects(c *model.Context, d numbers) {
 	c.Plate("n", d.Y.Dim(0)).Observe("y", dist.Normal(mean, c.Sample("sigma", dist.LogNormal(0, 0.3))), d.Y)
 }
 
+// sparseICAR is dist.ICAR with the density that Stan users write, over a list of edges. A sum over all pairs of areas would
+// have a dense Hessian.
+type sparseICAR struct {
+	dist.ICARDist
+	from, to []int32
+}
+
+func (d sparseICAR) ExpandTo([]int) dist.Distribution { return d }
+
+func (d sparseICAR) LogProb(x tensor.Value) tensor.Value {
+	squares := x.Take(d.from, 0).Sub(x.Take(d.to, 0)).Square().Sum()
+	return squares.Div(d.Scale.Square()).Mul(-0.5).Sub(d.Scale.Log().Mul(float64(x.Dim(0) - 1)))
+}
+
 // diseaseMap has Poisson counts on a square lattice, with an intrinsic CAR field that sums to zero.
 func diseaseMap(c *model.Context, d numbers) {
 	n := d.Y.Dim(0)
-	adjacency := make([]float64, n*n)
+	adjacency, field := make([]float64, n*n), sparseICAR{}
 	for i := range n {
 		for _, j := range []int{i + 1, i + latticeSide} {
 			if j < n && (j > i+1 || j%latticeSide > 0) {
 				adjacency[i*n+j], adjacency[j*n+i] = 1, 1
+				field.from, field.to = append(field.from, int32(i)), append(field.to, int32(j))
 			}
 		}
 	}
 	mu, tau := c.Sample("mu", dist.Normal(2, 0.5)), c.Sample("tau", dist.HalfNormal(0.7))
-	theta := c.Sample("theta", dist.ICAR(tau, tensor.ArrayOf(tensor.F64, []int{n, n}, adjacency)))
+	field.ICARDist = dist.ICAR(tau, tensor.ArrayOf(tensor.F64, []int{n, n}, adjacency))
+	theta := c.Sample("theta", field)
 	c.Plate("area", n).Observe("y", dist.Poisson(mu.Add(theta).Exp()), d.Y)
 }
 
