@@ -306,8 +306,12 @@ func (j *Job) check() error {
 	for _, plate := range chain.Subsampled(b) {
 		density = append(density, tensor.Param{DType: tensor.I32, Shape: []int{plate.Rows}})
 	}
+	results := []tensor.Param{scalar, gradient}
+	if len(b.LogDensity.Out) == 3 { // the log Jacobian of a transport map
+		results = append(results, scalar)
+	}
 	problems := []error{
-		checkSignature("log_density", b.LogDensity, density, []tensor.Param{scalar, gradient}),
+		checkSignature("log_density", b.LogDensity, density, results),
 		checkSignature("constrain", b.Constrain, append([]tensor.Param{position}, data...), kept),
 		checkSignature("site_log_density", b.SiteLogDensity, append([]tensor.Param{position}, data...), b.SiteLogDensity.Out),
 	}
