@@ -24,8 +24,9 @@ const (
 	// The default tries a map for minLocal or more local parameters, or for minCoupledLocal if they depend on each other,
 	// as nested or correlated effects do. NUTS samples smaller models in less time than the fit takes.
 	minLocal, minCoupledLocal = 200, 30
-	// It also tries one if the static bound on a gradient's time is at least minMapSeconds, whatever the structure.
-	minMapSeconds = 1e-3
+	// It also tries one if the static bound on a gradient's time is at least minMapSeconds, whatever the structure. With
+	// fewer than minOrdinary parameters NUTS needs few steps too, and its dispersed chains are worth more than the gain.
+	minMapSeconds, minOrdinary = 1e-3, 10
 	// minMapTransitions is the least work, over all chains, that repays the fit.
 	minMapTransitions = 1000
 	// NUTS needs about nutsStructured gradients per effective draw if there are many local parameters, and nutsOrdinary
@@ -98,9 +99,10 @@ func (p *Plan) mayChooseSplit() bool {
 		(p.Bundle.Manifest.Dimension >= minCoupledLocal || p.slowGradient()) && p.whyNoMap() == ""
 }
 
+// slowGradient reports whether a model without local parameters is slow enough for a map.
 func (p *Plan) slowGradient() bool {
 	w, ok := workOf(p.Run.LogDensity.Body)
-	return ok && w.all >= minMapSeconds
+	return ok && w.all >= minMapSeconds && p.Bundle.Manifest.Dimension >= minOrdinary
 }
 
 // whyNoMap explains why the run can't have a map; "" if it can.
