@@ -65,7 +65,9 @@ func (p *Plan) chooseMap() (*laplace.Map, error) {
 	case errors.As(err, new(*laplace.Refusal)) && asked:
 		p.announce(fmt.Sprintf("no transport map, because %v", err))
 		return nil, nil
-	case errors.As(err, new(*laplace.Refusal)):
+	case err != nil && c.Context != nil && c.Context.Err() != nil:
+		return nil, fmt.Errorf("interrupted: %w", context.Cause(c.Context))
+	case err != nil && !asked: // NUTS may well work where the fit could not even be compiled
 		p.announce(fmt.Sprintf("a transport map was tried and rejected, because %v", err))
 		return nil, nil
 	case fit == nil || err != nil:
@@ -192,7 +194,7 @@ func (p *Plan) useMap(fit *laplace.Result, s *structure.Structure) {
 	if len(s.Local) > 0 {
 		what = fmt.Sprintf("%d local and %d global parameters", len(s.Local), len(s.Global))
 	}
-	p.announce(fmt.Sprintf("a transport map for %s needs about %.0f gradients per draw", what, fit.Steps*float64(c.Thin)))
+	p.announce(fmt.Sprintf("a transport map for %s needs %.1f gradients per draw", what, fit.Steps*float64(c.Thin)))
 }
 
 // hasMap reports whether the chains move in the coordinates of a map.
