@@ -11,7 +11,8 @@ from pathlib import Path
 
 from bench.structured import results, tables, tools
 from bench.structured.front_ends import FRONT_ENDS
-from bench.structured.posteriors import INSTEVAL, MILLION, POSTERIORS, SUITE, NotInstalled
+from bench.structured.holdout import ALL, HOLDOUT
+from bench.structured.posteriors import INSTEVAL, MILLION, SUITE, NotInstalled
 from bench.structured.results import Case, Result
 
 LMER_ROUNDS = 3  # at least; it takes only seconds
@@ -36,7 +37,8 @@ def positive(text: str) -> int:
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m bench.structured", description=__doc__)
     add, models = parser.add_argument, [posterior.name for posterior in [*SUITE, MILLION]]
-    add("--models", type=names_among(POSTERIORS), default=models, help="comma-separated (default: all but ten-million)")
+    models += [posterior.name for posterior in HOLDOUT]
+    add("--models", type=names_among(ALL), default=models, help="comma-separated (default: all but ten-million)")
     add("--tools", type=names_among(tools.TOOLS), default=tools.TOOLS, help="likewise; --tools= only prints the tables")
     add("--parameterisations", type=names_among(tools.PARAMETERISATIONS), default=tools.PARAMETERISATIONS)
     add("--continue", dest="keep", action="store_true", help="keep earlier results, and add the missing ones")
@@ -54,7 +56,7 @@ def selected_cases(args: argparse.Namespace) -> Iterator[Case]:
     for name in args.models:
         for tool in args.tools:
             if tool in tools.PEERS:
-                if POSTERIORS[name] in SUITE:
+                if ALL[name] in SUITE:
                     yield from (Case(name, tool, parameterisation) for parameterisation in args.parameterisations)
             elif name == INSTEVAL.name or tool not in ("lmer", *FRONT_ENDS):
                 yield Case(name, tool)

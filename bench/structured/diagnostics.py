@@ -1,6 +1,7 @@
 """Selects the measured parameters, and computes their effective sample sizes and R-hat with ArviZ."""
 
 import warnings
+from types import ModuleType
 from typing import NamedTuple
 
 import numpy as np
@@ -21,6 +22,13 @@ class Stuck(Exception):
     """A parameter is constant or NaN throughout a chain."""
 
 
+def arviz() -> ModuleType:
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", FutureWarning)  # announces ArviZ 1.0
+        import arviz as az
+    return az
+
+
 def select(sites: list[Array]) -> Array:
     """Returns [chain, draw, parameter]: all global parameters, then evenly spaced elements of each local site."""
     flat = [site.reshape(*site.shape[:2], -1) for site in sites]
@@ -37,11 +45,7 @@ def diagnose(draws: Array) -> Diagnostics:
 
     The folded ESS is that of |x - median| (Vehtari et al. 2021). Antithetic draws raise the bulk ESS but not this one.
     """
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore", FutureWarning)  # announces ArviZ 1.0
-        import arviz as az
-
-    parameters = np.moveaxis(draws, 2, 0)
+    az, parameters = arviz(), np.moveaxis(draws, 2, 0)
     # ArviZ reports the number of draws as the ESS of a constant, but such a run has not sampled at all.
     if not np.all(np.ptp(draws, axis=1) > 0):
         raise Stuck
@@ -52,3 +56,13 @@ def diagnose(draws: Array) -> Diagnostics:
     r_hat = max(az.rhat(x) for x in chains)
     errors = [float(az.mcse(x).item()) for x in parameters]
     return Diagnostics(float(ess), float(r_hat), draws.mean(axis=(0, 1)).tolist(), errors)
+
+
+def marginals(sites: list[Array]) -> list[list[float]]:
+    """Returns [value, Monte Carlo standard error] of each global parameter's mean, sd, 5 % and 95 % quantile."""
+    az, estimates = arviz(), []
+    for x in np.moveaxis(select([site for site in sites if site[0, 0].size <= GLOBAL_SIZE]), 2, 0):
+        # The sd's error is by the delta method. ArviZ's own (method="sd") raises TypeError with recent NumPy.
+        estimates += [(x.mean(), az.mcse(x)), (x.std(), az.mcse((x - x.mean()) ** 2) / (2 * x.std()))]
+        estimates += [(np.quantile(x, p), az.mcse(x, method="quantile", prob=p)) for p in (0.05, 0.95)]
+    return [[float(value), np.asarray(error).item()] for value, error in estimates]

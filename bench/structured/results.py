@@ -35,6 +35,8 @@ class Result:
     r_hat: float = 0
     means: list[float] = field(default_factory=list)
     errors: list[float] = field(default_factory=list)
+    kernel: str = ""  # of drey
+    marginals: list[list[float]] = field(default_factory=list)  # of drey: see diagnostics.marginals
 
     @property
     def speed(self) -> float:

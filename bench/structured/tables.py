@@ -1,9 +1,11 @@
 """Formats the results as the marked tables of docs/benchmarks.md."""
 
+import math
 from collections.abc import Callable, Iterable
 from statistics import geometric_mean
 
-from bench.structured.posteriors import INSTEVAL, MILLION, POSTERIORS, SUITE, TEN_MILLION
+from bench.structured.holdout import ALL, HOLDOUT
+from bench.structured.posteriors import INSTEVAL, MILLION, SUITE, TEN_MILLION
 from bench.structured.results import MAX_R_HAT, Case, Result
 from bench.structured.tools import BASELINE, PARAMETERISATIONS, PEERS, TOOLS
 
@@ -119,6 +121,25 @@ def goal_table(results: Results) -> str:
     return marked("structured-goals", ["quantity", "goal", "measured"], rows)
 
 
+def largest_difference(a: Result, b: Result) -> float:
+    """Compares the means, sds and quantiles of two runs' global parameters, in Monte Carlo standard errors."""
+    return max(abs(x - y) / math.hypot(dx, dy) for (x, dx), (y, dy) in zip(a.marginals, b.marginals, strict=True))
+
+
+def holdout_table(results: Results) -> str:
+    rows, ratios = [], []
+    for name in (posterior.name for posterior in HOLDOUT):
+        drey, baseline = Case(name, "drey"), Case(name, BASELINE)
+        new, old, ratio = finished(results, drey), finished(results, baseline), speed_up(results, drey, [baseline])
+        row = [name, new.kernel if new else "", speed_cell(results, [drey]), speed_cell(results, [baseline])]
+        rows.append([*row, ratio_cell(ratio), f"{largest_difference(new, old):.1f}" if new and old else ""])
+        ratios += [ratio[0]] if ratio else []
+    if ratios:
+        rows.append([f"geometric mean of {len(ratios)}", "", "", "", f"{figure(geometric_mean(ratios))}×", ""])
+    header = ["posterior", "kernel", "drey", BASELINE, "speed-up", "largest difference"]
+    return marked("structured-holdout", header, rows)
+
+
 def run_row(case: Case, result: Result) -> list[str]:
     label = f"drey, from {FRONT_END_LABELS[case.tool]}" if case.tool in FRONT_END_LABELS else LABELS.get(case.tool)
     names = [case.posterior, f"{label or case.tool} {case.parameterisation}".strip(), result.length]
@@ -129,10 +150,12 @@ def run_row(case: Case, result: Result) -> list[str]:
 
 
 def run_table(results: Results) -> str:
-    cases = sorted(results, key=lambda case: (list(POSTERIORS).index(case.posterior), TOOLS.index(case.tool), case))
+    cases = sorted(results, key=lambda case: (list(ALL).index(case.posterior), TOOLS.index(case.tool), case))
     header = ["posterior", "tool", "chains × (warmup + draws)", "CPU s", "peak MB", "ESS", "R-hat", "divergences"]
     return marked("structured-runs", header, (run_row(case, results[case]) for case in cases))
 
 
 def all_tables(results: Results) -> str:
-    return "\n\n".join(table(results) for table in (speed_table, goal_table, run_table))
+    """Omits the held-out table if none of its posteriors has run, so that recording keeps the manual's."""
+    held_out = [holdout_table] if any(ALL[case.posterior] in HOLDOUT for case in results) else []
+    return "\n\n".join(table(results) for table in (speed_table, goal_table, *held_out, run_table))

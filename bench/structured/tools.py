@@ -5,11 +5,11 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import numpy as np
-from bench.structured import diagnostics, front_ends, process
+from bench.structured import diagnostics, front_ends, holdout, process
 from bench.structured.posteriors import BENCH, HERE, OUT, POSTERIORS, RSCRIPT, Sites, installed, write_stan_data
 from bench.structured.results import Case, Result
 from bench.structured.simulate import Array
@@ -67,7 +67,7 @@ def baseline_binary() -> Path:
 
 
 def with_drey(case: Case, settings: Settings, scratch: Path) -> Result:
-    posterior, is_front_end = POSTERIORS[case.posterior], case.tool in front_ends.FRONT_ENDS
+    posterior, is_front_end = holdout.ALL[case.posterior], case.tool in front_ends.FRONT_ENDS
     drey = (settings.baseline or baseline_binary()) if case.tool == BASELINE else settings.drey
     command = [drey, "run", *(front_ends.drey_arguments(case.tool) if is_front_end else posterior.drey_arguments())]
     command += [f"--chains={settings.chains}", f"--draws={settings.draws}", f"--seed={settings.seed}"]
@@ -75,9 +75,10 @@ def with_drey(case: Case, settings: Settings, scratch: Path) -> Result:
     usage = process.run([*command, "--engine=wasm", "--quiet", "--out", scratch / "run"], settings.limit)
     subprocess.run([drey, "export", scratch / "run", "--to", scratch / "draws.npz"], check=True, stdout=sys.stderr)
     with np.load(scratch / "draws.npz") as sites:
-        draws = diagnostics.select(front_ends.measured(case.tool, sites) if is_front_end else posterior.measured(sites))
+        measured = front_ends.measured(case.tool, sites) if is_front_end else posterior.measured(sites)
     run = json.loads((scratch / "run" / "run.json").read_text())
-    return result_of(usage, draws, run["warmup"]["transitions"], run["counts"]["divergences"])
+    result = result_of(usage, diagnostics.select(measured), run["warmup"]["transitions"], run["counts"]["divergences"])
+    return replace(result, kernel=run["settings"]["kernel"], marginals=diagnostics.marginals(measured))
 
 
 def compiled(program: str) -> Path:

@@ -75,7 +75,17 @@ class Tables(unittest.TestCase):
 
         self.assertEqual([len(results.disagreements(runs(mean))) for mean in (0.5, 1)], [0, 1])
 
+    def test_holdout_table_shows_an_interval_that_is_too_narrow(self):
+        def run(seed, sd):
+            draws = np.random.RandomState(seed).normal(0, sd, (2, 2000))
+            return Result(seconds=1, ess=100 * seed, kernel="split", marginals=diagnostics.marginals([draws]))
+
+        self.assertLess(tables.largest_difference(run(1, 1), run(2, 1)), 3)
+        self.assertGreater(tables.largest_difference(run(1, 1), run(2, 0.85)), 6)
+        printed = tables.holdout_table({Case("nested", "drey"): run(2, 1), Case("nested", tools.BASELINE): run(1, 1)})
+        self.assertIn("| nested | split | 200 | 100 | 2× |", printed)
+
     def test_manual_has_the_same_columns(self):
         manual = (BENCH.parent / "docs" / "benchmarks.md").read_text()
-        headers = re.findall(r"<!-- table: .*\n\n.*\n", tables.all_tables({}))
-        self.assertEqual([header in manual for header in headers], [True] * 3)
+        headers = re.findall(r"<!-- table: .*\n\n.*\n", tables.all_tables({Case("nested", "drey"): Result("failed")}))
+        self.assertEqual([header in manual for header in headers], [True] * 4)
