@@ -186,7 +186,7 @@ func (c *command) sampleOnCluster(ctx context.Context, cluster *clusterFlags, o 
 			c.note(fmt.Sprintf("the draws stay on the cluster, because %s can't be written here: %s pull %s DIR downloads them", runsDir, c.Name, id))
 		}
 		return c.withRun("summary", localLocation(at), func(r *fitted.Run) error {
-			if err := r.RecordPriorCheck(ctx, planned); err != nil {
+			if err := r.RecordChecks(ctx, planned); err != nil {
 				return err
 			}
 			evidence.Ensure(r)

@@ -5,16 +5,17 @@ import (
 	"errors"
 
 	"github.com/drey-sampler/drey/internal/analysis/evidence"
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// recordPriorCheck checks the draws in a run directory for prior-data conflict, and records the result in run.json. The
-// plan has the model's programs, which a later reader may be unable to trace. before is the run as this process found
-// it: one that was already complete stays untouched.
-func recordPriorCheck(ctx context.Context, p *plan.Plan, w *store.BlockWriter, before *store.Run) error {
+// recordChecks checks the draws in a run directory for prior-data conflict and unexplored tails, and records the results
+// in run.json. The plan has the model's programs, which a later reader may be unable to trace. before is the run as this
+// process found it: one that was already complete stays untouched.
+func recordChecks(ctx context.Context, p *plan.Plan, w *store.BlockWriter, before *store.Run) error {
 	if before.State == store.Done && before.Settings.Draws >= w.Run().Settings.Draws {
 		return nil
 	}
@@ -22,14 +23,14 @@ func recordPriorCheck(ctx context.Context, p *plan.Plan, w *store.BlockWriter, b
 	if err != nil {
 		return err
 	}
-	check := loo.CheckPriors(ctx, p.Model, p.Bundle, d)
-	if err := d.Close(); err != nil || ctx.Err() != nil { // the next summary repeats an interrupted check
+	priors, tails := loo.CheckPriors(ctx, p.Model, p.Bundle, d), fitted.CheckTails(ctx, p, d)
+	if err := d.Close(); err != nil || ctx.Err() != nil { // the next summary repeats an interrupted check of the priors
 		return err
 	}
-	return w.Update(func(run *store.Run) { run.PriorCheck = check })
+	return w.Update(func(run *store.Run) { run.PriorCheck, run.TailCheck = priors, tails })
 }
 
-// recordEvidence adds the bridge sampling estimate to the description of a finished run. See recordPriorCheck for
+// recordEvidence adds the bridge sampling estimate to the description of a finished run. See recordChecks for
 // before.
 func recordEvidence(p *plan.Plan, w *store.BlockWriter, before *store.Run) error {
 	if !p.HasEvidence() || before.State == store.Done && before.Settings.Draws >= w.Run().Settings.Draws {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/evidence"
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
@@ -60,6 +61,7 @@ func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progres
 		result := &Result{mem, state}
 		if err == nil {
 			mem.Run().PriorCheck = loo.CheckPriors(ctx, p.Model, p.Bundle, mem)
+			mem.Run().TailCheck = fitted.CheckTails(ctx, p, mem)
 			diagnoseSolvers(p, result)
 			mem.Run().Evidence = evidence.Estimate(p, mem)
 		}
@@ -163,7 +165,7 @@ func runOnDisk(ctx context.Context, p *plan.Plan, f runFiles, events func(Progre
 		cause = errors.Join(cause, r.objects.close())
 	}
 	if cause == nil {
-		cause = errors.Join(recordPriorCheck(ctx, p, w, &run), recordEvidence(p, w, &run))
+		cause = errors.Join(recordChecks(ctx, p, w, &run), recordEvidence(p, w, &run))
 	}
 	if err := errors.Join(f.journal.Close(), f.disk.flush(), w.Close()); err != nil {
 		return nil, errors.Join(cause, err)

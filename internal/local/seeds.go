@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -31,6 +32,7 @@ func RunSeeds(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64
 		d, err := sample(ctx, plan.Member{Plan: p, Outlined: run}, program, p.Starts)
 		if err == nil {
 			d.Run().PriorCheck = loo.CheckPriors(ctx, p.Model, p.Bundle, d)
+			d.Run().TailCheck = fitted.CheckTails(ctx, p, d)
 			err = errors.Join(use(d), d.Close())
 		}
 		if err = errors.Join(err, program.Close()); err != nil {

@@ -32,6 +32,15 @@ type PriorConflict struct {
 	Likelihood Float `json:"likelihood"`
 }
 
+// TailCheck is the result of probing the density beyond the range of a run's draws.
+type TailCheck struct {
+	Draws int `json:"draws"` // per chain, at the time of the check
+	// MissedMass is the estimated share of the posterior beyond the draws. It is 0 unless chance can't explain it.
+	MissedMass Float `json:"missed_mass"`
+	// Parameter is the element or site in whose tails that mass lies; "" if it lies far out in all parameters at once.
+	Parameter string `json:"parameter,omitempty"`
+}
+
 // DroppedRows says how many rows of the data a model left out because they have missing values.
 type DroppedRows struct {
 	Count   int      `json:"count"`
@@ -48,7 +57,17 @@ func (r *Run) CurrentPriorCheck(draws int) *PriorCheck {
 }
 
 // SavePriorCheck records a check in run.json of a directory that no process writes.
-func SavePriorCheck(dir string, check *PriorCheck) (err error) {
+func SavePriorCheck(dir string, check *PriorCheck) error {
+	return amendRun(dir, func(run *Run) { run.PriorCheck = check })
+}
+
+// SaveTailCheck records a check in run.json of a directory that no process writes.
+func SaveTailCheck(dir string, check *TailCheck) error {
+	return amendRun(dir, func(run *Run) { run.TailCheck = check })
+}
+
+// amendRun rewrites run.json of a directory that no process writes.
+func amendRun(dir string, change func(*Run)) (err error) {
 	l, err := acquire(dir)
 	if err != nil {
 		return err
@@ -61,7 +80,7 @@ func SavePriorCheck(dir string, check *PriorCheck) (err error) {
 	if err != nil {
 		return err
 	}
-	run.PriorCheck = check
+	change(run)
 	text, err := run.encode()
 	if err != nil {
 		return err

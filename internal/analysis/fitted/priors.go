@@ -41,15 +41,18 @@ func (r *Run) checkPriors(ctx context.Context) *store.PriorCheck {
 	return loo.CheckPriors(ctx, m, b, r.Draws)
 }
 
-// RecordPriorCheck checks a run that was downloaded from a cluster, given the plan that it was submitted with. The
-// directory keeps the result, since the model may not be available when it is read again.
-func (r *Run) RecordPriorCheck(ctx context.Context, p *plan.Plan) error {
-	check := loo.CheckPriors(ctx, p.Model, p.Bundle, r.Draws)
+// RecordChecks checks the priors and tails of a run that was downloaded from a cluster, given the plan that it was
+// submitted with. The directory keeps the results, since the model may not be available when it is read again.
+func (r *Run) RecordChecks(ctx context.Context, p *plan.Plan) error {
+	priors, tails := loo.CheckPriors(ctx, p.Model, p.Bundle, r.Draws), CheckTails(ctx, p, r.Draws)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	r.Draws.Run().PriorCheck = check
-	return store.SavePriorCheck(r.Dir, check)
+	r.Draws.Run().PriorCheck, r.Draws.Run().TailCheck = priors, tails
+	if err := store.SavePriorCheck(r.Dir, priors); err != nil || tails == nil {
+		return err
+	}
+	return store.SaveTailCheck(r.Dir, tails)
 }
 
 // Sensitivity returns the power-scaling sensitivities of all parameters (Kallioinen et al. 2024). priors are the sites

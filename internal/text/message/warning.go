@@ -14,6 +14,7 @@ const (
 	StepHalving            Kind = "step_halving"
 	TreeDepth              Kind = "tree_depth"
 	EBFMI                  Kind = "e_bfmi"
+	UnexploredTails        Kind = "unexplored_tails"
 	LowAcceptance          Kind = "low_acceptance"
 	Multimodality          Kind = "multimodality"
 	StuckChains            Kind = "stuck_chains"

@@ -25,6 +25,9 @@ func diagnostics(s *results.Summary) []Block {
 		return out
 	}
 	names, findings := samplerChecks(s)
+	if s.TailCheck() != nil {
+		names = append(names, "unexplored tails")
+	}
 	if check := s.PriorCheck(); check.Checked {
 		names = append(names, "prior-data conflict")
 	}
