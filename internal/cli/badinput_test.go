@@ -181,7 +181,7 @@ var badInput = []struct {
 	{"run schools --init uniform:-0.5", 2, []string{"--init uniform:-0.5", "positive radius"}},
 	{"run schools --init median --init-strategy mean", 2, []string{"--init median", "--init-strategy mean", "leave one out"}},
 	{"run schools --init nowhere.json", 2, []string{"--init", "nowhere.json"}},
-	{"run schools --init init-site.json", 2, []string{`"mux"`, "no latent site"}},
+	{"run schools --init init-site.json", 2, []string{`"mux"`, "not a latent site"}},
 	{"run schools --init init-shape.json", 2, []string{"init-shape.json", `site "theta"`, "[8]"}},
 	{"run schools --init init-list.json", 2, []string{"init-list.json", "length 2", "want 4"}},
 	{"run schools --init init-bad.json", 2, []string{"init-bad.json"}},

@@ -68,7 +68,7 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, targe
 func fit(d *density, manifest *bundle.Manifest, s *structure.Structure, targetAccept float64) (*pilot, report, error) {
 	s = withLocal(s, strays(manifest, s))
 	p := newProblem(d, manifest, s)
-	if p.smallGroups() > maxWideCrossed && !p.layout.Complete { // their scales will be wide, so spare the search
+	if p.smallGroups() > maxWide && !p.layout.Complete { // their scales will be wide, so spare the search
 		return nil, report{}, errTooWide
 	}
 	m, err := p.findMode()
@@ -76,10 +76,10 @@ func fit(d *density, manifest *bundle.Manifest, s *structure.Structure, targetAc
 		return nil, report{}, err
 	}
 	p.classify(m)
-	if len(m.wide) > maxWideCrossed && !p.layout.Complete {
+	if len(m.wide) > maxWide {
 		return nil, report{}, errTooWide
 	}
-	if other, itsMode := p.absorb(manifest, s, m); other != nil {
+	if other, itsMode := p.absorb(manifest, s, m); other != nil && len(itsMode.wide) <= maxWide {
 		// This fails in the neck of a centred funnel, where the effects must follow their mean more closely than a fit can.
 		if c, r, err := other.fitAround(itsMode, targetAccept); err == nil {
 			return c, r, p.checkModes(m)

@@ -15,10 +15,9 @@ const (
 	// The width of an element of θ is how much one standard deviation of it changes a scale, on the log scale. Between
 	// these limits it counts as wide if its tails are not normal.
 	neverWide, alwaysWide = 0.1, 0.28
-	// maxWide bounds the wide elements, since a map that is a sum over them describes a few only.
-	maxWide = 12
-	// maxWideCrossed bounds them if the factor lacks entries, since the directions that replace those do not follow θ.
-	maxWideCrossed = 4
+	// maxWide bounds the wide elements. A map that is a sum over them describes a few only, and the work of the regression
+	// grows as their cube: with four correlated effects per group, it took six times as long as NUTS.
+	maxWide = 4
 	// A profile ends where the log density has fallen by profileDrop, which leaves out about 10⁻⁵ of the mass.
 	profileDrop = 10
 	maxStations = 16 // on each side
@@ -83,9 +82,6 @@ type profiler struct {
 // can't optimise the other elements along a profile, and takes them from the covariance matrix.
 func (p *problem) fitGlobal(m *mode, local *localMap) (*globalMap, []*normal, error) {
 	wide, narrow := m.wide, m.narrow
-	if len(wide) > maxWide {
-		return nil, nil, errTooWide
-	}
 	k := len(m.theta)
 	f := &profiler{problem: p, mode: m, local: local, narrow: narrow, out: &globalMap{
 		shift: make([]float64, k), gain: slices.Repeat([]float64{1}, k), centre: m.theta,
