@@ -3,7 +3,7 @@
 import jax.numpy as jnp
 from numpyro.distributions.util import sum_rightmost
 
-from drey_export import constraint, file, indices, sampled_indices
+from drey_export import betainc, circulant, constraint, file, index_guards, indices, sampled_indices
 from drey_export import layout as _layout  # log_density has a parameter of that name
 from drey_export.arguments import Arguments
 from drey_export.errors import ExportError, tracing
@@ -36,10 +36,11 @@ def log_density(
     name = name or getattr(f, "__name__", "model")
     file.check_name(name)
     export = _Density(f, layout, data, deterministic, file.check_precision(precision))
-    with tracing():
+    with tracing(), betainc.differentiable(), circulant.in_real_numbers():
         programs, outputs = export.trace_programs(forward_mode_differentiation)
     sites = export.sites(outputs)
     notes = indices.notes(indices.of_programs(programs)) + sampled_indices.notes(programs, sites)
+    index_guards.install(programs)
     manifest = {
         "model": name,
         "float": precision,

@@ -25,7 +25,7 @@ _SCATTERS = ("scatter", "scatter-add", "scatter-sub", "scatter-mul", "scatter-mi
 _INDEXING = ("gather", "dynamic_slice", *_SCATTERS)
 
 # Primitives that call their only jaxpr with their own operands. Their names differ between versions of JAX.
-_CALLS = ("jit", "pjit", "closed_call", "core_call", "eval_jaxpr", "checkpoint", "remat", "remat2", "custom_jvp_call")
+CALLS = ("jit", "pjit", "closed_call", "core_call", "eval_jaxpr", "checkpoint", "remat", "remat2", "custom_jvp_call")
 
 # The functions of x.at[i] and jax.ops. Others, such as jnp.nonzero and jnp.repeat, rely on dropped updates.
 _UPDATES = ("set", "add", "subtract", "multiply", "min", "max")
@@ -138,7 +138,7 @@ def equations(jaxpr: Any) -> Iterator[Any]:
     """Yields the equations of a jaxpr and of those that it calls."""
     for eqn in jaxpr.eqns:
         yield eqn
-        for inner in _inner(eqn):
+        for inner in called_jaxprs(eqn):
             yield from equations(inner)
 
 
@@ -154,7 +154,7 @@ Check = tuple[Any, int, Any]
 """An equation, the size of an axis that it indexes, and an array of the smallest and the largest index there."""
 
 
-def _inner(eqn: Any) -> list[Any]:
+def called_jaxprs(eqn: Any) -> list[Any]:
     """Returns the jaxprs that an equation calls."""
     values = jax.tree.leaves(list(eqn.params.values()), is_leaf=lambda x: hasattr(x, "eqns"))
     return [x for x in values if hasattr(x, "eqns")]
@@ -185,14 +185,14 @@ def _evaluate(jaxpr: Any, inputs: Sequence[Any]) -> tuple[list[Any], list[Check]
 
 def _equation(eqn: Any, operands: Sequence[Any]) -> tuple[list[Any], list[Check]]:
     """Is _evaluate for one equation. Results that are left out are unknown."""
-    name, inner = eqn.primitive.name, _inner(eqn)
+    name, inner = eqn.primitive.name, called_jaxprs(eqn)
     if control_flow := {"scan": _scan, "cond": _cond, "while": _while}.get(name):
         return _bind(eqn, operands), control_flow(eqn, operands)
-    if name in _CALLS:
+    if name in CALLS:
         return _call(inner[0], operands)
     checks = [
         (eqn, size, jnp.array([jnp.min(index), jnp.max(index)]).astype(int))
-        for index, size in _indices(eqn, operands)
+        for index, size in single_indices(eqn, operands)
         if index is not None and np.size(index) > 0
     ]
     return [] if inner and name not in _SCATTERS else _bind(eqn, operands), checks
@@ -206,7 +206,7 @@ def _bind(eqn: Any, operands: Sequence[Any]) -> list[Any]:
     return list(results) if eqn.primitive.multiple_results else [results]
 
 
-def _indices(eqn: Any, operands: Sequence[Any]) -> list[tuple[Any, int]]:
+def single_indices(eqn: Any, operands: Sequence[Any]) -> list[tuple[Any, int]]:
     """Returns the indices of single elements that an equation takes, each with the size of its axis."""
     axes = checked_axes(eqn)
     if eqn.primitive.name == "dynamic_slice":
@@ -222,7 +222,7 @@ def checked_axes(eqn: Any) -> list[tuple[int, int]]:
     name = eqn.primitive.name
     if name not in _INDEXING:
         return []
-    shape, called = eqn.invars[0].aval.shape, _api_function(eqn)
+    shape, called = eqn.invars[0].aval.shape, api_function(eqn)
     single = [axis for axis, n in enumerate(eqn.params.get("slice_sizes", ())) if n == 1]
     if name == "dynamic_slice":  # which has lost the mode of x.at[i].get
         return [(axis, shape[axis]) for axis in single if called != "get"]
@@ -236,7 +236,7 @@ def checked_axes(eqn: Any) -> list[tuple[int, int]]:
     return [(i, shape[axis]) for i, axis in enumerate(axes) if axis in single]
 
 
-def _api_function(eqn: Any) -> str:
+def api_function(eqn: Any) -> str:
     """Returns the name, without underscores around it, of the function of JAX whose call made an equation."""
     frames = getattr(eqn.source_info.traceback, "frames", [])
     inside = list(itertools.takewhile(lambda frame: frame.file_name.startswith(_JAX), frames))
@@ -276,15 +276,20 @@ def _while(eqn: Any, operands: Sequence[Any]) -> list[Check]:
     return [(e, size, x) for (e, size, _), x in zip(checks, ranges, strict=True)]
 
 
+def scan_offsets(eqn: Any) -> tuple[int, int]:
+    """Returns where the carry begins and ends among the operands of a scan."""
+    if "num_consts" in eqn.params:
+        return eqn.params["num_consts"], eqn.params["num_consts"] + eqn.params["num_carry"]
+    a, b, _ = itertools.accumulate(len(list(part)) for part in eqn.params["ft_in"].unpack())
+    return a, b
+
+
 def _scan(eqn: Any, operands: Sequence[Any]) -> list[Check]:
     """Runs the known part of a loop: its counter, for example, and the data that it iterates over."""
     body, length = eqn.params["jaxpr"], eqn.params["length"]
     if length == 0 or not _has_indexing(body):
         return []
-    if "num_consts" in eqn.params:
-        a, b = eqn.params["num_consts"], eqn.params["num_consts"] + eqn.params["num_carry"]
-    else:
-        a, b, _ = itertools.accumulate(len(list(part)) for part in eqn.params["ft_in"].unpack())
+    a, b = scan_offsets(eqn)
     consts, carry, xs = operands[:a], list(operands[a:b]), list(operands[b:])
     sites: list[tuple[Any, int]] = []
     known: list[bool] = []

@@ -66,6 +66,14 @@ class Programs:
         self.data = {name: np.asarray(x) for name, x in data.items()}
         self.given = list(self.data)
         self._traced = {}
+        self._adjustments = {}
+
+    def __contains__(self, name):
+        return name in self._traced
+
+    def adjust(self, name, function):
+        """Makes a program return function(inputs, results) once it is lowered; inputs are its jaxpr's constants and arguments."""
+        self._adjustments[name] = function
 
     def given_data(self):
         """The types of the columns that functions get, by name."""
@@ -135,7 +143,9 @@ class Programs:
             own, columns = args[: len(arguments)], args[len(arguments) :]
             filled = [columns[names.index(c)].astype(v.aval.dtype) if isinstance(c, str) else c() for c, v in zip(constants, closed.jaxpr.constvars)]
             body = jax.extend.core.jaxpr_as_fun(jax.extend.core.ClosedJaxpr(closed.jaxpr, filled))
-            return body(*own, *(columns[i] for i in given))
+            inputs = [*own, *(columns[i] for i in given)]
+            results = body(*inputs)
+            return self._adjustments[name]([*filled, *inputs], results) if name in self._adjustments else results
 
         program.__name__ = name
         columns = [spec(x.shape, x.dtype) for x in self.data.values()]

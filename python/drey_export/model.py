@@ -11,7 +11,7 @@ from numpyro.distributions import biject_to
 from numpyro.infer import init_to_uniform
 from numpyro.infer.util import compute_log_probs, constrain_fn, potential_energy, unconstrain_fn
 
-from drey_export import constraint, enumeration, file, indices, layout, observations, sampled_indices, whole
+from drey_export import betainc, circulant, constraint, enumeration, file, index_guards, indices, layout, observations, sampled_indices, whole
 from drey_export.arguments import Arguments
 from drey_export.errors import ExportError, place, tracing, words_of
 from drey_export.lowering import Programs, needed_by, spec
@@ -70,11 +70,12 @@ def numpyro_model(
     if points.origins:
         places = Places(points)
         trace = outline(places, args, kwargs) or _trace(places, args, kwargs)
-    with tracing():
+    with tracing(), betainc.differentiable(), circulant.in_real_numbers():
         export, notes = _divided(partial(_Model, points, trace, arguments, float_dtype), trace, places, drawn)
         programs, outputs = export.trace_programs(forward_mode_differentiation)
         sites = export.sites(outputs, programs.given_data())
     notes += indices.notes(indices.of_programs(programs)) + sampled_indices.notes(programs, sites)
+    index_guards.install(programs)
 
     def elsewhere(operations):
         found = programs.scored_with(operations)

@@ -7,7 +7,7 @@ import jax
 import jax.numpy as jnp
 import numpy as np
 
-from drey_export import checks, file, indices, initvals, layout, observations, sampled_indices, samplers, special, whole
+from drey_export import betainc, checks, conversions, file, index_guards, indices, initvals, layout, observations, sampled_indices, samplers, special, whole
 from drey_export.errors import ExportError, located, tracing
 from drey_export.lowering import Programs, spec
 from drey_export.predict import WHICH, key_of
@@ -39,10 +39,11 @@ def pymc_model(model, path="model.drey", *, name=None, precision="f64", shifts=N
     export = _Model(model, file.check_precision(precision), shifts or {}, without)
     asked = whole.asked(drawn, export.whole)
     unasked = [k for k in export.whole if k not in asked]
-    with tracing(), checks.enforced(model.check_bounds):
+    with tracing(), checks.enforced(model.check_bounds), betainc.differentiable():
         programs, outputs = export.trace_programs()
     for bad in indices.of_programs(programs):  # PyMC raises for updates, too
         raise replace(bad, line=line_of_index(model, bad.index) or bad.line).error()
+    index_guards.install(programs, updates=True)
     optional = ("unconstrain", "site_log_density", "predictive", "prior", "start")
     lowered, refused = programs.lower(optional=optional, elsewhere=export.place_of)
     export.unavailable.update({k: why for k, why in refused.items() if k in ("predictive", "prior")})
@@ -341,7 +342,8 @@ def _jaxified(inputs, outputs):
     made = [v for v in ancestors(outputs) if v.owner]
     drawn = _drawn(outputs)
     try:
-        return get_jaxified_graph(inputs=inputs, outputs=outputs)
+        with conversions.in_use(inputs, outputs):
+            return get_jaxified_graph(inputs=inputs, outputs=outputs)
     except NotImplementedError as e:
         said = str(e).strip().splitlines()[0]
         place = next((_place(v) for v in made if str(v.owner.op) in said), "")

@@ -1,7 +1,8 @@
-"""Bounds checks of indices that depend on sampled values, which indices.py can't evaluate.
+"""Notes about indices that depend on sampled values, which indices.py can't evaluate.
 
-They are evaluated at a fixed set of trial positions. An index that is out of range where the density is positive gives
-a note rather than an error, since the posterior may have almost no mass there.
+index_guards.py rejects the points where they are out of range, but a rejected Gibbs proposal leaves no divergence to
+show it. So they are also evaluated at a fixed set of trial positions, to name the line. An index that is out of range
+where the density would be positive gives a note rather than an error, since the posterior may have no mass there.
 """
 
 from __future__ import annotations
@@ -34,12 +35,11 @@ def notes(programs: Programs, sites: Sequence[Site], *, updates: bool = False) -
     sites are those of the manifest. updates says that x.at[i] counts too, although JAX documents that it drops them.
     """
     found = [bad for name in ("log_density", "constrain") for bad in _out_of_range(programs, name, sites, updates)]
-    advice = "If the posterior has mass there, the results are wrong: bound the index, or clip it explicitly"
-    said = {
-        (bad.line, bad.size): f"for some values of the parameters, {bad}, and is "
-        f"{'ignored' if bad.is_update else 'clamped'}. {advice}"
-        for bad in found
-    }
+    advice = (
+        "Unless the result is masked, such points are rejected, or a deterministic value is NaN there. "
+        "If that is not intended, bound the index, or clip it explicitly"
+    )
+    said = {(bad.line, bad.size): f"for some values of the parameters, {bad}. {advice}" for bad in found}
     return list(said.values())
 
 

@@ -1,4 +1,4 @@
-"""For every distribution of NumPyro and PyMC, drey's engine computes the library's log density, or drey refuses it."""
+"""For every distribution of NumPyro and PyMC, drey's engine computes the library's log density."""
 
 import importlib
 import os
@@ -7,8 +7,6 @@ import subprocess
 from pathlib import Path
 
 import pytest
-
-from drey_export import ExportError
 
 ROOT = Path(__file__).resolve().parents[2]
 PER_MODEL = 12  # PyTensor's rewrites take more than linear time
@@ -28,16 +26,10 @@ def test_every_distribution_is_listed(library):
     assert library.exported() - set(library.CASES) - set(library.WITHOUT_CASE) == set()
 
 
-def test_refused(library, tmp_path):
-    for name in installed(library, library.REFUSED):
-        with pytest.raises(ExportError, match=library.REFUSED[name]):
-            library.write(tmp_path / "refused", [name])
-
-
 def test_log_densities(library, tmp_path):
     if shutil.which("go") is None:
         pytest.skip("skipped: no Go to evaluate program files with")
-    names = [name for name in installed(library, library.CASES) if name not in library.REFUSED]
+    names = installed(library, library.CASES)
     for i in range(0, len(names), PER_MODEL):
         library.write(tmp_path / names[i], names[i : i + PER_MODEL])
     command = ["go", "test", "-vet=off", "-count=1", "-v", "-run=^TestDistributions$", "./integration/imported"]

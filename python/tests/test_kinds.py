@@ -113,8 +113,8 @@ def printing():
 
 
 def circulant():
-    z = numpyro.sample("z", dist.CirculantNormal(jnp.zeros(4), covariance_rfft=jnp.ones(3)))
-    numpyro.sample("y", dist.Normal(z, 1), obs=np.ones(4))
+    z = numpyro.sample("z", dist.CirculantNormal(jnp.zeros(2050), covariance_rfft=jnp.ones(1026)))  # too large
+    numpyro.sample("y", dist.Normal(z[:4], 1), obs=np.ones(4))
 
 
 def singular():
