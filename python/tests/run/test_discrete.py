@@ -54,7 +54,7 @@ def test_a_count_beside_labels_that_are_summed_out(tmp_path: Path) -> None:
     weights += n * math.log(0.5 * 0.4) + np.log([[float(math.comb(k, 30))] for k in n.flat])
     right(post, "n", n, weights)
     right(post, "level", level, weights)
-    with pytest.raises(drey.Error, match=r"""sum "z" out.*drawn=\["z"\]"""):
+    with pytest.raises(drey.Error, match=r"""marginalise "z".*drawn=\["z"\]"""):
         drey.sample(tmp_path / "run" / "model.drey", kernel="gibbs(nuts: *, discrete: z)", progress=False)
 
 
