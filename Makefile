@@ -106,10 +106,10 @@ lint: cross ## gofmt, go vet, staticcheck; imports, comments and sizes are tests
 	go vet ./...
 	go tool staticcheck ./...
 
-cross: ## check that drey compiles for the other supported platforms
+cross: ## check that drey compiles for the other supported platforms, and has the same draws on arm64
 	for machine in linux/arm64 darwin/arm64 windows/amd64; do export GOOS=$${machine%/*} GOARCH=$${machine#*/}; \
 		go build -o /dev/null ./cmd/drey && go vet ./pkg/engine/xla/internal/pjrt || exit 1; done
-	go test ./internal/dev/lint -run TestCrossBuilds -cross
+	go run ./internal/dev/gotest $(TIMEOUT) -run 'TestCrossBuilds|TestSameBits|TestLibraries' ./internal/dev/lint ./integration/arm64 -cross
 
 generate: ## regenerate code
 	go generate ./...

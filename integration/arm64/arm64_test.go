@@ -1,6 +1,7 @@
 package main
 
 import (
+	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,11 +11,13 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
+var cross = flag.Bool("cross", false, "compile the sampler for linux/arm64, and compare its draws")
+
 // TestSameBits runs this command, built for linux/arm64, under qemu-user, and compares what it prints with what it prints
 // here: the draws have the same bits on both machines.
 func TestSameBits(t *testing.T) {
-	if testing.Short() {
-		t.Skip("skipped: takes half a minute")
+	if !*cross {
+		t.Skip("skipped: compiles drey for arm64, as make cross does: run that")
 	}
 	emulator := qemu()
 	if emulator == "" {

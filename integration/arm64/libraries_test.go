@@ -11,6 +11,9 @@ import (
 
 // TestLibraries: a program for linux/arm64 without cgo loads libraries of C.
 func TestLibraries(t *testing.T) {
+	if !*cross {
+		t.Skip("skipped: compiles for arm64, as make cross does: run that")
+	}
 	const glibc = "/usr/aarch64-linux-gnu"
 	emulator := qemu()
 	if emulator == "" {

@@ -1,4 +1,4 @@
-// Command arm64 prints digests of the draws of short runs of eight schools and radon, to compare machines with.
+// Command arm64 prints digests of the draws of short runs of a few examples, to compare machines with.
 package main
 
 import (
@@ -10,6 +10,7 @@ import (
 
 	eightschools "github.com/drey-sampler/drey/examples/eight-schools"
 	"github.com/drey-sampler/drey/examples/radon"
+	randomwalk "github.com/drey-sampler/drey/examples/random-walk"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -30,7 +31,7 @@ func main() {
 	}
 }
 
-// runs are the runs to compare: between them they take every kernel, metric and precision, and sums in the place of rows.
+// runs are the runs to compare: several kernels, metrics and precisions, and sufficient statistics.
 var runs = []struct {
 	name   string
 	model  func(tensor.DType) (*model.Model, error)
@@ -45,6 +46,17 @@ var runs = []struct {
 	{"hmc", schools, tensor.F64, chain.HMC, plan.MetricDefault},
 	{"sums", houses, tensor.F64, chain.NUTS, plan.MetricDefault},
 	{"sums-f32", houses, tensor.F32, chain.NUTS, plan.MetricDefault},
+	// A transport map is fitted by Go code, in which arm64 would fuse multiply-adds.
+	{"map-funnel", schools, tensor.F64, chain.Split, plan.MetricAuto},
+	{"map-series", walk, tensor.F64, chain.Split, plan.MetricAuto},
+}
+
+func walk(float tensor.DType) (*model.Model, error) {
+	data, err := randomwalk.Data()
+	if err != nil {
+		return nil, err
+	}
+	return model.New("random-walk", float, randomwalk.RandomWalk, data)
 }
 
 func schools(float tensor.DType) (*model.Model, error) {

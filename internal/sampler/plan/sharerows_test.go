@@ -52,7 +52,7 @@ func TestShareRows(t *testing.T) {
 			t.Fatal(err)
 		}
 		cfg := DefaultConfig()
-		cfg.Engine, cfg.ShareRows, cfg.Reduce = "wasm", c.say, false
+		cfg.Engine, cfg.ShareRows, cfg.Reduce, cfg.KernelGiven = "wasm", c.say, false, true
 		p, err := New(cfg, Model{Model: m})
 		if err != nil {
 			t.Fatalf("%s: %v", c.name, err)
