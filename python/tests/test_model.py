@@ -169,7 +169,7 @@ def twice():
 
 def without_gradient():
     a = numpyro.sample("a", dist.HalfNormal(1))
-    numpyro.factor("f", jax.scipy.special.betainc(a, 1.0, 0.5))
+    numpyro.factor("f", jax.lax.igamma_grad_a(a, 0.5))
 
 
 def gaps(x, y=None):
@@ -198,7 +198,7 @@ GAPS = np.array([1.0, np.nan])
         (branch, {}, rf"\(test_model.py:{branch.__code__.co_firstlineno + 2}\).*jax.lax.cond"),
         (subset, {}, rf"\(test_model.py:{subset.__code__.co_firstlineno + 2}\).*jnp.where"),
         (twice, {}, "does not run.*unique names"),
-        (without_gradient, {}, r"no log density with a gradient \(test_model.py.*Betainc"),
+        (without_gradient, {}, r"no log density with a gradient \(test_model.py.*igamma_grad_a"),
         (gaps, {"args": (np.ones(2), GAPS)}, "1 of the data of 'y' are NaN.*obs_mask"),
         (gaps, {"args": (GAPS, np.ones(2))}, "does not run.*the argument x has NaN"),
     ],
