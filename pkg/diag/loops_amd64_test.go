@@ -10,7 +10,7 @@ import (
 // TestSameBitsWithoutAVX: a stop rule must decide alike on every CPU.
 func TestSameBitsWithoutAVX(t *testing.T) {
 	if !useAVX {
-		t.Skip("this CPU has no AVX")
+		t.Skip("skipped: this CPU has no AVX")
 	}
 	defer func() { useAVX = true }()
 	r := rand.New(rand.NewPCG(5, 3))

@@ -57,7 +57,7 @@ func Open(name string, gpuMemory float64) (engine.Engine, error) {
 }
 
 // WithThreads returns an engine whose programs may use idle cores, up to the given number of busy threads in the
-// process. Results do not change. Only wasm needs to be told: XLA has its own thread pool.
+// process. Results do not change. It applies only to wasm, since XLA has its own thread pool.
 func WithThreads(e engine.Engine, threads int) engine.Engine {
 	if _, ok := e.(wasm.Engine); ok {
 		return wasm.Engine{Threads: threads}

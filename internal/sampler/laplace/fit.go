@@ -28,7 +28,6 @@ type Result struct {
 	StepSize, Steps float64
 	// Correlation is the pilot chain's lag-one autocorrelation in its slowest coordinate.
 	Correlation float64
-	Gradients   int // the cost of the fit
 }
 
 // A Refusal says why a posterior has no good map. Other errors are failures of the engine, or cancellation.
@@ -61,7 +60,7 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, targe
 		return nil, &Refusal{cmp.Or(d.err, refusal)}
 	}
 	m, err := c.trace(run, s.Coordinates, r.states)
-	return &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, d.count}, err
+	return &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation}, err
 }
 
 // fit returns the pilot chain with its maps and its last report, or the reason why there is no good map.

@@ -47,23 +47,23 @@ func (c *pilot) state(q []float64) state {
 	return state{q, append(pull(e.global), e.local...), e.value + logDet}
 }
 
-// trajectory returns a proposal, its energy error, and its number of steps.
-func (c *pilot) trajectory(from state) (to state, energyError float64, steps int) {
-	steps = max(1, int(quarterPeriod/c.step+c.Float64()))
+// trajectory returns a proposal and its energy error.
+func (c *pilot) trajectory(from state) (to state, energyError float64) {
+	steps := max(1, int(quarterPeriod/c.step+c.Float64()))
 	kick, drift := rotation(quarterPeriod * (0.85 + float64(0.3*c.Float64())) / float64(steps))
 	momentum := c.normals(len(from.q))
 	to, energyError = from, from.value-dot(momentum, momentum)/2
 	for range steps {
 		addScaled(momentum, kick, to.gradient)
 		if to = c.state(plus(to.q, drift, momentum)); !finite(to.value) {
-			return to, math.Inf(1), steps
+			return to, math.Inf(1)
 		}
 		addScaled(momentum, kick, to.gradient)
 	}
 	if energyError += dot(momentum, momentum)/2 - to.value; !finite(energyError) {
-		return to, math.Inf(1), steps
+		return to, math.Inf(1)
 	}
-	return to, energyError, steps
+	return to, energyError
 }
 
 // rotation returns tan(ε/2) and sin ε, by Lambert's continued fraction.
@@ -78,9 +78,8 @@ func rotation(epsilon float64) (tangent, sine float64) {
 
 // report describes a stretch of the pilot chain.
 type report struct {
-	steps, acceptance float64 // means over the draws
-	divergences       int
-	mean, variance    []float64 // of u
+	divergences    int
+	mean, variance []float64 // of u
 	// correlation is the lag-one autocorrelation of the slowest coordinate, less its sampling error.
 	correlation float64
 	states      [][]float64
@@ -95,7 +94,7 @@ func (c *pilot) run(draws int, gain float64) report {
 	logStep := 0.0
 	for i := 0; i < draws && c.err == nil; i++ {
 		before := c.now.q
-		to, energyError, steps := c.trajectory(c.now)
+		to, energyError := c.trajectory(c.now)
 		acceptance := exp(min(0, -energyError))
 		if c.Float64() < acceptance {
 			c.now = to
@@ -106,7 +105,6 @@ func (c *pilot) run(draws int, gain float64) report {
 		if energyError > largeEnergyError {
 			r.troubles = append(r.troubles, slices.Clone(before[:k]))
 		}
-		r.steps, r.acceptance = r.steps+float64(steps)/n, r.acceptance+acceptance/n
 		c.step = clamp(c.step*exp((acceptance-c.target)*gain/math.Sqrt(float64(i+4))), quarterPeriod/(2*maxSteps), quarterPeriod)
 		if 2*i >= draws {
 			logStep += log(c.step) / float64(draws/2)
@@ -147,7 +145,7 @@ func (c *pilot) reachesTails(elements []int, states [][]float64) bool {
 			for i := 0; i < attempts && (accepted < min(needed, 0.6*float64(i+1)) || k < len(c.global.paths)); i++ {
 				q := slices.Clone(states[i%len(states)])
 				q[k] = sign * tailDistance
-				_, energyError, _ := c.trajectory(c.state(q))
+				_, energyError := c.trajectory(c.state(q))
 				if accepted += exp(min(0, -energyError)); energyError > maxEnergyError {
 					return false
 				}
