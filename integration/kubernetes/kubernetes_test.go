@@ -39,7 +39,8 @@ func TestCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	now := person{m, filepath.Join(t.TempDir(), "drey")}
-	output(t, exec.Command("go", "build", "-trimpath", "-o", now.drey, "../../cmd/drey"))
+	// No flags: with the ambient GOFLAGS, the build reuses the packages that other targets have compiled.
+	output(t, exec.Command("go", "build", "-o", now.drey, "../../cmd/drey"))
 	m.image(t, "drey", chartTag, now.drey)
 	t.Run("without values", func(t *testing.T) { withoutValues(t, m, now) })
 	t.Run("in one command", func(t *testing.T) { inOneCommand(t, m, now) })
@@ -147,7 +148,7 @@ func build(t *testing.T, m *machines) (person, bool) {
 	}
 	output(t, exec.Command("tar", "-C", dir, "-xf", filepath.Join(dir, "source.tar")))
 	p := person{m, filepath.Join(dir, "drey-"+before)}
-	cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-o", p.drey, "./cmd/drey")
+	cmd := exec.Command("go", "build", "-buildvcs=false", "-o", p.drey, "./cmd/drey")
 	cmd.Dir = dir
 	output(t, cmd)
 	m.image(t, "drey", before, p.drey)
