@@ -80,7 +80,11 @@ func (c *command) startDashboard(ctx context.Context, flag *dashboardFlag, cfg *
 	take := out.page.Show(config.Running{Dir: cfg.Dir, Rule: cfg.StopRule(), Stop: func() { stop(errInterrupted) }})
 	update := show.update
 	show.update = func(p progress.Run) {
-		take(p.Status, p.Share())
+		now := config.Progress{Status: p.Status, Warmed: p.Warmed}
+		if p.Fit != nil {
+			now.Steps, now.Loss = p.Fit.Steps, p.Fit.Loss
+		}
+		take(now)
 		if update != nil {
 			update(p)
 		}

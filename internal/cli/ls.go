@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -19,6 +20,8 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/internal/view/convergence"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -43,6 +46,7 @@ func (c *command) ls() *cobra.Command {
 				dir := append(args, runsDir)[0]
 				none = fmt.Sprintf("%s has no runs: %s run starts one; --cluster nats://HOST:PORT lists those of a cluster", dir, c.Name)
 				runs, err = localRuns(dir, len(args) > 0)
+				addConvergence(cmd.Context(), runs)
 			} else {
 				err = f.connect(cmd.Context(), func(conn *client.Client) error {
 					list, err := conn.List(cmd.Context())
@@ -78,21 +82,45 @@ func (c *command) ls() *cobra.Command {
 
 // runLine is a run as drey ls --json prints it.
 type runLine struct {
-	Run       string      `json:"run"` // its id, or the path of its directory
-	Name      string      `json:"name"`
-	State     string      `json:"state"`
-	Chains    uint32      `json:"chains"`
-	Committed uint64      `json:"committed"`
-	Target    uint64      `json:"target"`
-	Submitted string      `json:"submitted"`
-	Model     string      `json:"model"`
-	Progress  store.Float `json:"progress"` // completed fraction of the current phase; null if unknown
-	Workers   uint32      `json:"workers"`
-	Bytes     uint64      `json:"bytes"`
-	By        string      `json:"submitted_by,omitempty"`
-	Place     uint32      `json:"place,omitempty"` // position in the queue for workers; 1 is next
+	Run         string      `json:"run"` // its id, or the path of its directory
+	Name        string      `json:"name"`
+	State       string      `json:"state"`
+	Chains      uint32      `json:"chains"`
+	Committed   uint64      `json:"committed"`
+	Target      uint64      `json:"target"`
+	Submitted   string      `json:"submitted"`
+	Model       string      `json:"model"`
+	Progress    store.Float `json:"progress"` // completed fraction of the current phase; null if unknown
+	Workers     uint32      `json:"workers"`
+	Bytes       uint64      `json:"bytes"`
+	By          string      `json:"submitted_by,omitempty"`
+	Place       uint32      `json:"place,omitempty"` // position in the queue for workers; 1 is next
+	RHat        store.Float `json:"r_hat"`           // the largest; null if unknown
+	ESS         store.Float `json:"ess"`             // the smallest; likewise
+	Convergence string      `json:"convergence"`     // see summary.Verdict; "" while the run is active, or if unknown
 
-	kind string // the kind of draws, if no sampler made them
+	kind  string // the kind of draws, if no sampler made them
+	ended bool   // of a local run
+}
+
+func (r *runLine) setConvergence(c transport.RunConvergence) {
+	r.RHat, r.ESS, r.Convergence = store.Float(c.RHat), store.Float(c.ESS), c.Verdict
+}
+
+// convergencePatience is the time after which drey ls starts to summarise no further run.
+const convergencePatience = 2 * time.Second
+
+// addConvergence sets the diagnostics of local runs.
+func addConvergence(ctx context.Context, runs []runLine) {
+	stored := make([]convergence.Run, len(runs))
+	for i := range runs {
+		if r := &runs[i]; r.ended {
+			stored[i] = convergence.Run{Dir: filepath.FromSlash(r.Run), Committed: r.Committed}
+		}
+	}
+	for i, c := range convergence.List(ctx, stored, convergencePatience) {
+		runs[i].setConvergence(c)
+	}
 }
 
 // clusterRuns returns the lines of a cluster's runs. Earlier versions send no details.
@@ -109,6 +137,9 @@ func clusterRuns(list *transport.RunList) []runLine {
 		if i < len(list.Details) {
 			d := list.Details[i]
 			line.Model, line.Progress, line.Workers, line.Bytes = d.Model, store.Float(d.Progress), d.Workers, d.Bytes
+		}
+		if line.setConvergence(convergence.Unknown()); i < len(list.Convergence) {
+			line.setConvergence(list.Convergence[i])
 		}
 		out = append(out, line)
 	}
@@ -156,6 +187,7 @@ func localRun(dir string) runLine {
 	out.Chains, out.Target = uint32(run.Settings.Chains), at.Target
 	if err == nil {
 		out.State, out.Committed, out.Progress = at.State.String(), at.Committed, store.Float(at.Progress)
+		out.ended = at.State.Ended()
 	}
 	return out
 }
@@ -164,6 +196,9 @@ func localRun(dir string) runLine {
 func (r *runLine) status() string {
 	if r.kind != "" && r.State == transport.Complete.String() {
 		return r.kind
+	}
+	if r.State == transport.Complete.String() && r.Convergence != "" && r.Convergence != summary.Converged {
+		return r.State + ", " + r.Convergence
 	}
 	if r.Place > 1 {
 		return fmt.Sprintf("%s, after %d", r.State, r.Place-1)
@@ -181,10 +216,11 @@ func (r *runLine) status() string {
 // listRuns writes one line per run. Local runs have no column of workers.
 func listRuns(w io.Writer, runs []runLine, here bool, most int) error {
 	columns := []column{
-		{name: "run"}, {name: "model", spare: 3}, {name: "by", spare: 2}, {name: "status"}, {name: "age", right: true}, {name: "chains", right: true, spare: 1},
-		{name: "workers", right: true}, {name: "disk", right: true},
+		{name: "run"}, {name: "model", spare: 5}, {name: "by", spare: 2}, {name: "status"},
+		{name: "r_hat", right: true, spare: 1}, {name: "ess", right: true, spare: 4},
+		{name: "age", right: true}, {name: "chains", right: true, spare: 3}, {name: "workers", right: true}, {name: "disk", right: true},
 	}
-	const by, workers = 2, 6 // their columns
+	const by, workers = 2, 8 // their columns
 	for i := range runs {
 		r := &runs[i]
 		since := ""
@@ -192,7 +228,8 @@ func listRuns(w io.Writer, runs []runLine, here bool, most int) error {
 			since = age(time.Since(at))
 		}
 		for k, cell := range []string{
-			r.Run, r.Model, r.By, r.status(), since, strconv.Itoa(int(r.Chains)), strconv.Itoa(int(r.Workers)), phrase.Bytes(r.Bytes),
+			r.Run, r.Model, r.By, r.status(), formatDiagnostic(r.RHat, 3), formatDiagnostic(r.ESS, 0),
+			since, strconv.Itoa(int(r.Chains)), strconv.Itoa(int(r.Workers)), phrase.Bytes(r.Bytes),
 		} {
 			columns[k].cells = append(columns[k].cells, cell)
 		}
@@ -204,4 +241,12 @@ func listRuns(w io.Writer, runs []runLine, here bool, most int) error {
 		columns = slices.Delete(columns, by, by+1)
 	}
 	return printTable(w, columns, most)
+}
+
+// formatDiagnostic formats a number with fixed decimals, or a dash if it is unknown.
+func formatDiagnostic(x store.Float, decimals int) string {
+	if math.IsNaN(float64(x)) {
+		return "-"
+	}
+	return strconv.FormatFloat(float64(x), 'f', decimals, 64)
 }

@@ -17,7 +17,7 @@ func TestListsFitTerminals(t *testing.T) {
 	now := time.Now().UTC()
 	long := runLine{
 		Run: "eight-schools-centred-0123456789", Model: "eight-schools-centred", State: transport.Sampling.String(), Chains: 1000, Progress: 0.437,
-		Workers: 100, Bytes: 123_456_789, Submitted: now.Add(-3 * time.Hour).Format(time.RFC3339),
+		RHat: 1.002, ESS: 1500, Workers: 100, Bytes: 123_456_789, Submitted: now.Add(-3 * time.Hour).Format(time.RFC3339),
 	}
 	short := long
 	short.Run, short.Model, short.Submitted, short.State = "eight-schools-0123456789", "eight-schools", now.Add(-2*time.Minute).Format(time.RFC3339), transport.Complete.String()
@@ -25,6 +25,9 @@ func TestListsFitTerminals(t *testing.T) {
 	local.Run, local.State = "runs/eight-schools-20261221T172422Z-4294967295", transport.Stopped.String()
 	stopped := short
 	stopped.State, stopped.Progress = transport.Stopped.String(), 1
+	unmixed := short
+	unmixed.RHat, unmixed.ESS, unmixed.Convergence = 1.6, 13.2, "not converged"
+	short.Convergence = "converged"
 	hers, his := short, short
 	hers.By, his.By, his.State, his.Place = "ann", "bob@laptop", transport.Waiting.String(), 2
 	workers := []transport.WorkerSummary{
@@ -40,19 +43,22 @@ func TestListsFitTerminals(t *testing.T) {
 	}{
 		{
 			"long", func(b *strings.Builder, most int) error { return listRuns(b, []runLine{long, short}, false, most) },
-			[]string{"sampling 43 %  3h   1000     100 123 MB", "done           2m"}, []string{"  eight-schools-centred  "},
+			[]string{"sampling 43 % 1.002  3h   1000     100 123 MB", "done          1.002  2m"}, []string{"  eight-schools-centred  "},
 		}, {
 			"short", func(b *strings.Builder, most int) error { return listRuns(b, []runLine{short}, false, most) },
-			[]string{"eight-schools-0123456789  eight-schools  done"}, nil,
+			[]string{"eight-schools-0123456789  done   1.002 1500"}, []string{"  eight-schools  done"},
+		}, {
+			"unmixed", func(b *strings.Builder, most int) error { return listRuns(b, []runLine{unmixed}, false, most) },
+			[]string{"done, not converged 1.600"}, []string{"1.600  13"},
 		}, {
 			"stopped", func(b *strings.Builder, most int) error { return listRuns(b, []runLine{stopped}, false, most) },
-			[]string{"stopped  2m"}, nil,
+			[]string{"stopped 1.002"}, nil,
 		}, {
 			"people", func(b *strings.Builder, most int) error { return listRuns(b, []runLine{hers, his}, false, most) },
-			[]string{"  ann         done  ", "  bob@laptop  waiting, after 1  2m"}, []string{"  eight-schools  ann "},
+			[]string{"  ann         done  ", "  bob@laptop  waiting, after 1"}, []string{"  eight-schools  ann "},
 		}, {
 			"local", func(b *strings.Builder, most int) error { return listRuns(b, []runLine{local}, true, most) },
-			[]string{local.Run + "  stopped 43 %  2m   1000 123 MB"}, []string{"  eight-schools  "},
+			[]string{local.Run + "  stopped 43 % 1.002  2m 123 MB"}, []string{"  eight-schools  "},
 		}, {
 			"workers", func(b *strings.Builder, most int) error { return listWorkers(b, workers, sums, most) },
 			[]string{"worker-abcdefgh  busy", "worker-ijklmnop  lost 2m", "worker-stuvwxyz  ended 1m", "worker-qrstuvwx  draining", "w                idle", "v                busy"}, []string{"host", "wasm 0123456789abcdef v0.1.0"},

@@ -18,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
 	"github.com/drey-sampler/drey/internal/cluster/metrics"
 	"github.com/drey-sampler/drey/internal/daemon/config"
+	"github.com/drey-sampler/drey/internal/view/convergence"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/nats"
 )
@@ -43,6 +44,8 @@ type process struct {
 	config.Coordinator
 	scaler *autoscale.Scaler // nil without autoscaling
 	limits *limitsFile       // nil without quotas
+
+	diagnostics *convergence.Cache // of runs that have ended
 }
 
 // RunCoordinator runs a coordinator until ctx ends, which is not an error.
@@ -50,8 +53,9 @@ func RunCoordinator(ctx context.Context, told config.Coordinator) (err error) {
 	if err := told.Validate(); err != nil {
 		return err
 	}
-	cfg := &process{Coordinator: told}
+	cfg := &process{Coordinator: told, diagnostics: convergence.NewCache()}
 	var open closers
+	open.add(cfg.diagnostics.Close)
 	defer func() { err = errors.Join(err, open.close()) }()
 	registry := metrics.NewMetrics("coordinator", cfg.Version)
 	events := metrics.NewEvents(transport.PartyID(cfg.ID))

@@ -60,8 +60,9 @@ func ServePage(cfg config.OwnPage) (config.Pages, error) {
 func (p *localDashboard) Link() string { return p.link }
 
 // Show implements config.Pages.
-func (p *localDashboard) Show(r config.Running) func(*transport.RunStatus, float64) {
-	return p.Folder.Show(r.Dir, r.Rule, r.Stop)
+func (p *localDashboard) Show(r config.Running) func(config.Progress) {
+	take := p.Folder.Show(r.Dir, r.Rule, r.Stop)
+	return func(now config.Progress) { take(dashboard.Progress(now)) }
 }
 
 // Close implements config.Pages.

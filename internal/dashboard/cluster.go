@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/internal/view/convergence"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -38,11 +39,13 @@ type clusterRun struct {
 	status  cached[*transport.RunStatus]
 	history History
 	indexes store.Indexes
+	fit     storedFit
 
-	mu    sync.Mutex // guards the fields below
-	run   *store.Run // nil until its directory exists
-	ended string     // state and draw count of the final summary, done or in progress
-	final *finalSummary
+	mu       sync.Mutex // guards the fields below
+	run      *store.Run // nil until its directory exists
+	ended    string     // state and draw count of the final summary, done or in progress
+	final    *finalSummary
+	tooLarge bool // for a final summary
 }
 
 // Cache lifetimes and timeouts of requests to the leader.
@@ -138,21 +141,32 @@ func (c *Cluster) Overview(ctx context.Context) (*Overview, error) {
 	if err != nil {
 		return nil, err
 	}
-	workers, heard, err := c.fleet.get(ctx, fleetTime, c.client.Workers)
+	workers, old, err := c.workers(ctx)
 	if err != nil {
 		return nil, err
 	}
-	old := time.Since(heard)
-	out := &Overview{Runs: runs, Workers: []Worker{}, Age: max(time.Since(told), old)}
 	at := c.runsByWorker(runs)
-	for _, w := range workers {
-		out.Workers = append(out.Workers, Worker{
+	for i := range workers {
+		workers[i].Runs = at[string(workers[i].Name)]
+	}
+	c.log.countReassignments(workers)
+	return &Overview{Runs: runs, Workers: workers, Age: max(time.Since(told), old)}, nil
+}
+
+// workers returns the registered workers, and the age of that list.
+func (c *Cluster) workers(ctx context.Context) ([]Worker, time.Duration, error) {
+	all, heard, err := c.fleet.get(ctx, fleetTime, c.client.Workers)
+	if err != nil {
+		return nil, 0, err
+	}
+	out, old := []Worker{}, time.Since(heard)
+	for _, w := range all {
+		out = append(out, Worker{
 			Name: w.Worker, Host: w.Host, Class: w.Class, Slots: w.Slots, Packs: w.Packs, Rate: Number(w.LeapfrogRate),
-			Silent: (time.Duration(w.SinceMillis)*time.Millisecond + old).Seconds(), Draining: w.Draining, Runs: at[string(w.Worker)],
+			Silent: (time.Duration(w.SinceMillis)*time.Millisecond + old).Seconds(), Draining: w.Draining,
 		})
 	}
-	c.log.countReassignments(out.Workers)
-	return out, nil
+	return out, old, nil
 }
 
 // runsByWorker returns the runs of which each worker holds packs.
@@ -205,7 +219,14 @@ func (c *Cluster) listRuns(ctx context.Context) ([]Run, error) {
 			d := list.Details[i]
 			out[i].Model, out[i].Progress, out[i].Workers, out[i].Bytes = d.Model, Number(d.Progress), d.Workers, d.Bytes
 		}
-		if s := c.latest(r.Run); s != nil && !out[i].Ended {
+		if !out[i].Ended {
+			run := c.description(r.Run, c.run(r.Run))
+			out[i].Fit = run != nil && convergence.IsFit(run)
+		}
+		if out[i].setConvergence(convergence.Unknown()); i < len(list.Convergence) {
+			out[i].setConvergence(list.Convergence[i])
+		}
+		if s := c.latest(r.Run); s != nil && !out[i].Ended && !out[i].Fit {
 			out[i].SecondsLeft = Number(s.SecondsLeft)
 		}
 	}
@@ -230,16 +251,26 @@ func (c *Cluster) Detail(ctx context.Context, run transport.RunID) (*RunDetail, 
 	}
 	f.history.Record(s, int(m.Chains))
 	c.backfill(run, m, f)
-	s, history, advice := c.diagnose(run, f, s, int(m.Chains))
-	return &RunDetail{Status: s, Chains: int(m.Chains), Width: int(m.Width), Part: fractionDone(s), Actions: actionsFor(s.State), Age: time.Since(at), History: history, Rule: m.Stop, Events: c.log.of(run), Advice: advice}, nil
+	out := &RunDetail{
+		Status: s, Chains: int(m.Chains), Width: int(m.Width), Part: fractionDone(s, m.Warmup), Actions: actionsFor(s.State), Age: time.Since(at),
+		History: &f.history, Rule: m.Stop, Events: c.log.of(run), Schedule: m.Warmup,
+	}
+	c.diagnose(run, f, out)
+	if workers, old, err := c.workers(ctx); err == nil && old <= answerTime { // without a leader, all would seem silent
+		out.Workers = c.log.withTroubles(run, workers)
+	}
+	return out, nil
 }
 
 // fractionDone returns the completed share of warmup or, after it, of the draws.
-func fractionDone(s *transport.RunStatus) float64 {
-	if s.State == transport.Warming {
-		return float64(s.Window) / float64(max(1, s.Windows))
+func fractionDone(s *transport.RunStatus, schedule []transport.Step) (part float64) {
+	if s.State != transport.Warming {
+		return float64(s.Committed) / float64(max(1, s.Target))
 	}
-	return float64(s.Committed) / float64(max(1, s.Target))
+	for _, l := range s.Leases {
+		part += warmupDone(schedule, s.Windows, l.Committed) / float64(len(s.Leases))
+	}
+	return part
 }
 
 // actionsFor returns the actions available in a state.
@@ -253,17 +284,14 @@ func actionsFor(s transport.RunState) []string {
 	return []string{Stop, Extend}
 }
 
-// Limits on rebuilding a history from stored draws.
-const (
-	backfillPoints   = 60
-	maxBackfillBytes = 1 << 30
-)
+// backfillPoints is the length of a history that is rebuilt from stored draws.
+const backfillPoints = 60
 
 // backfill rebuilds the history from before this coordinator followed the run, when the run is first opened.
 func (c *Cluster) backfill(run transport.RunID, m *transport.Manifest, f *clusterRun) {
 	f.history.replay.Do(func() {
 		path := c.path(run)
-		if size, err := store.Size(path); err != nil || size > maxBackfillBytes || f.history.complete(m) {
+		if size, err := store.Size(path); err != nil || size > convergence.MaxReadBytes || f.history.complete(m) {
 			return
 		}
 		c.work.Go(func() {
@@ -275,33 +303,44 @@ func (c *Cluster) backfill(run transport.RunID, m *transport.Manifest, f *cluste
 	})
 }
 
-// diagnose returns the status, history and warnings to show: provisional ones, or those of the final summary once it is
-// ready.
-func (c *Cluster) diagnose(run transport.RunID, f *clusterRun, s *transport.RunStatus, chains int) (*transport.RunStatus, *History, []string) {
+// description returns a run's description, or nil until its directory exists.
+func (c *Cluster) description(run transport.RunID, f *clusterRun) *store.Run {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.run == nil {
 		f.run, _ = store.ReadRun(c.path(run)) // it is written with the first draws
 	}
-	if f.run == nil {
-		return s, &f.history, nil
+	return f.run
+}
+
+// diagnose completes a run's diagnostics and warnings: provisional ones, or those of the final summary once it is ready.
+func (c *Cluster) diagnose(run transport.RunID, f *clusterRun, d *RunDetail) {
+	about, s := c.description(run, f), d.Status
+	if about == nil {
+		return
 	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	key := fmt.Sprint(s.State, s.Committed)
 	if s.State.Ended() && f.ended != key {
-		f.ended, f.final = key, nil
+		f.ended, f.final, f.tooLarge = key, nil, false
 		c.work.Go(func() {
 			v, err := summarise(c.life, c.path(run), &f.history)
 			f.mu.Lock()
 			defer f.mu.Unlock()
-			if f.final = v; err != nil { // replication may be incomplete: retry
+			if f.final, f.tooLarge = v, v == nil && err == nil; err != nil { // replication may be incomplete: retry
 				f.ended = ""
 			}
 		})
 	}
-	if f.final == nil || f.ended != key {
-		return s, &f.history, liveWarnings(f.run, s, chains)
+	if f.final != nil && f.ended == key {
+		f.final.apply(d)
+		return
 	}
-	return f.final.apply(s), f.final.history, f.final.advice
+	d.Advice, d.Fit = liveWarnings(about, s, d.Chains), f.fit.read(c.path(run), about)
+	if s.State.Ended() && d.Fit == nil && f.tooLarge {
+		d.Verdict = convergence.OfStatus(s, d.Chains).Verdict
+	}
 }
 
 // Draws implements Source.

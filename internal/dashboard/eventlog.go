@@ -2,6 +2,8 @@ package dashboard
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -20,9 +22,12 @@ type eventLog struct {
 
 	mu    sync.Mutex // guards the fields below
 	lines map[transport.RunID][]Event
-	lost  map[string]int // packs reassigned from each worker
-	taken map[string]int // packs reassigned to each worker
-	loose map[pack]bool  // packs whose lease has expired and that are still unassigned
+	lost  map[string]int    // packs reassigned from each worker
+	taken map[string]int    // packs reassigned to each worker
+	loose map[pack]bool     // packs whose lease has expired and that are still unassigned
+	hosts map[string]string // the machine of each worker that has registered
+	// troubles holds the Lost and Failure of the workers that had trouble with a run, by name.
+	troubles map[transport.RunID]map[string]*Worker
 }
 
 type pack struct {
@@ -35,6 +40,7 @@ const linesKept = 100
 
 func newEventLog(bus transport.Transport) *eventLog {
 	j := &eventLog{bus: bus, lines: map[transport.RunID][]Event{}, lost: map[string]int{}, taken: map[string]int{}, loose: map[pack]bool{}}
+	j.hosts, j.troubles = map[string]string{}, map[transport.RunID]map[string]*Worker{}
 	j.ctx, j.end = context.WithCancel(context.Background())
 	return j
 }
@@ -83,6 +89,8 @@ func (j *eventLog) forget() {
 	clear(j.lost)
 	clear(j.taken)
 	clear(j.loose)
+	clear(j.hosts)
+	clear(j.troubles)
 }
 
 // Log messages that are too frequent to show.
@@ -91,9 +99,17 @@ const (
 	ruleFails    = "stop rule does not hold yet"
 )
 
+// Log messages that describe workers.
+const (
+	workerRegistered = "worker registered"
+	packFailed       = "pack failed"
+	packTakenOver    = "pack taken over" // stands for a lease that is granted after another was lost
+)
+
 var (
 	leaseExpired   = "lease " + coordinator.Expired.String()
 	leaseOvertaken = "lease " + coordinator.Overtaken.String()
+	leaseReplaced  = "lease " + coordinator.Replaced.String()
 )
 
 // record stores a line. It keeps a granted lease only if the pack was reassigned, because grants are very frequent.
@@ -109,8 +125,13 @@ func (j *eventLog) record(l *transport.LogRecord) {
 	worker, at := attributes["worker"], pack{l.Run, attributes["pack"]}
 	text := l.Text
 	switch text {
-	case leaseExpired, leaseOvertaken:
+	case workerRegistered:
+		j.hosts[worker] = attributes["host"]
+	case packFailed:
+		j.trouble(l.Run, string(l.Party)).Failure = strings.TrimSuffix(attributes["reason"], ".")
+	case leaseExpired, leaseOvertaken, leaseReplaced:
 		j.lost[worker]++
+		j.trouble(l.Run, worker).Lost++
 		j.loose[at] = true
 	case leaseGranted:
 		if !j.loose[at] {
@@ -118,14 +139,44 @@ func (j *eventLog) record(l *transport.LogRecord) {
 		}
 		delete(j.loose, at)
 		j.taken[worker]++
-		text = "pack taken over"
+		text = packTakenOver
 	default:
 		if strings.HasPrefix(text, "lease ") || text == ruleFails {
 			return
 		}
 	}
-	lines := append(j.lines[l.Run], Event{time.Unix(0, l.Time).UnixMilli(), l.Level, l.Party, text, strings.Join(detail, ", ")})
+	lines := append(j.lines[l.Run], Event{
+		At: time.Unix(0, l.Time).UnixMilli(), Level: l.Level, Party: l.Party, Text: text, Detail: strings.Join(detail, ", "),
+		Sentence: sentenceOf(text, l.Party, l.Attributes),
+	})
 	j.lines[l.Run] = lines[max(0, len(lines)-linesKept):]
+}
+
+// trouble returns the record of a worker's trouble with a run. The caller holds mu.
+func (j *eventLog) trouble(run transport.RunID, worker string) *Worker {
+	if j.troubles[run] == nil {
+		j.troubles[run] = map[string]*Worker{}
+	}
+	if j.troubles[run][worker] == nil {
+		j.troubles[run][worker] = &Worker{Name: transport.PartyID(worker)}
+	}
+	return j.troubles[run][worker]
+}
+
+// withTroubles returns the workers with their lost packs and failures in one run, followed by those that had some and
+// are gone.
+func (j *eventLog) withTroubles(run transport.RunID, workers []Worker) []Worker {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(j.troubles[run])) {
+		t := j.troubles[run][name]
+		i := slices.IndexFunc(workers, func(w Worker) bool { return w.Name == t.Name })
+		if i < 0 {
+			i, workers = len(workers), append(workers, Worker{Name: t.Name, Host: j.hosts[name], Gone: true})
+		}
+		workers[i].Lost, workers[i].Failure = t.Lost, t.Failure
+	}
+	return workers
 }
 
 // of returns the latest lines of a run.

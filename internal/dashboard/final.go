@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/view/convergence"
 	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/diag"
@@ -19,27 +20,44 @@ type finalSummary struct {
 	parameters []transport.ParameterStatus
 	advice     []string
 	history    *History // ends with the diagnostics of parameters
+	verdict    string
+	fit        *Fit // nil for a sampler
 }
 
-// apply returns a status with the summary's diagnostics in place of the live ones.
-func (v *finalSummary) apply(live *transport.RunStatus) *transport.RunStatus {
-	s := *live
+// apply replaces the live diagnostics of a run with the summary's.
+func (v *finalSummary) apply(d *RunDetail) {
+	s := *d.Status
 	s.Parameters = v.parameters
-	if _, ess := worst(&s); s.Sampling > 0 {
+	if _, ess := s.Worst(); s.Sampling > 0 {
 		s.ESSRate = ess / s.Sampling
 	}
-	return &s
+	d.Status, d.History, d.Advice, d.Verdict, d.Fit, d.Final = &s, v.history, v.advice, v.verdict, v.fit, true
 }
 
-// Limits on final summaries. Larger runs keep their live diagnostics.
+// Limits on recomputing a history.
 const (
-	maxSummarised    = 20_000_000 // numbers
-	maxRecomputed    = 200_000    // draws per parameter up to which the history is recomputed
-	recomputedPoints = 20         // points of a recomputed history
+	maxEvenlyRecomputed = 200_000 // draws per parameter up to which the points are evenly spaced
+	recomputedPoints    = 20
 )
 
-// summarise returns the final summary of the run in dir, or nil if it is too large. The history is recomputed from the
-// draws of a small run, and is otherwise the live one.
+// prefixes returns the ascending numbers of draws per chain, below all, at which a history is recomputed. For a long run
+// they double, so that all of them cost no more than the whole run.
+func prefixes(all, chains int) (ends []int) {
+	if all*chains <= maxEvenlyRecomputed {
+		for n := 1; n < recomputedPoints; n++ {
+			ends = append(ends, all*n/recomputedPoints)
+		}
+		return ends
+	}
+	for end := all / 2; end >= all/(2*recomputedPoints) && end > 0; end /= 2 {
+		ends = append(ends, end)
+	}
+	slices.Reverse(ends)
+	return ends
+}
+
+// summarise returns the final summary of the run in dir, or nil if it is too large. The history is recomputed with the
+// summary's estimators. Many short chains have nested estimators, and keep the live history.
 func summarise(ctx context.Context, dir string, live *History) (*finalSummary, error) {
 	d, err := results.OpenOwn(dir)
 	if err != nil {
@@ -47,30 +65,23 @@ func summarise(ctx context.Context, dir string, live *History) (*finalSummary, e
 	}
 	defer d.Close()
 	run, draws := d.Run(), d.Len(store.Sampling)
-	numbers := 0
-	for _, site := range run.Schema.Sites {
-		numbers += site.Size() * draws * run.Settings.Chains
-	}
-	if draws == 0 || numbers > maxSummarised {
+	if draws == 0 || convergence.Numbers(d) > convergence.MaxSummarised {
 		return nil, nil
 	}
 	s, err := results.Summarise(d, interval)
 	if err != nil {
 		return nil, err
 	}
-	out := &finalSummary{advice: summary.NotesWithHelp(s), history: new(History)}
-	for i := range s.Parameters {
-		if p := &s.Parameters[i]; !p.Fixed {
-			out.parameters = append(out.parameters, transport.ParameterStatus{
-				Name: p.Label, Mean: p.Mean, SD: p.SD, MCSE: p.MCSEMean, ESS: p.ESSBulk, RHat: p.RHat, NestedRHat: math.NaN(),
-			})
-		}
+	out := &finalSummary{parameters: convergence.Parameters(s), advice: summary.NotesWithHelp(s), history: new(History), verdict: summary.Verdict(s)}
+	if s.Fit != nil {
+		out.fit = fitOf(s.Fit, run)
+		return out, nil
 	}
 	out.parameters = progress.WorstFirst(out.parameters)
 	last := &transport.RunStatus{Parameters: out.parameters, NestedRHat: math.NaN(), Seconds: float64(run.Seconds.Total)}
 	out.history.points = []point{pointOf(last, float64(draws))}
 	before := live
-	if draws*run.Settings.Chains <= maxRecomputed && s.Superchains == 0 { // many short chains have other estimators
+	if s.Superchains == 0 {
 		before = new(History)
 		err = out.recomputeHistory(ctx, d, before)
 	}
@@ -80,22 +91,23 @@ func summarise(ctx context.Context, dir string, live *History) (*finalSummary, e
 
 // recomputeHistory computes R-hat and ESS of the worst parameters for growing prefixes of the draws.
 func (v *finalSummary) recomputeHistory(ctx context.Context, d results.Draws, history *History) error {
-	some := v.parameters[:min(len(v.parameters), curvesShown)]
-	wanted := make([]store.Element, len(some))
-	for i, p := range some {
-		at, err := elementOf(&d.Run().Schema, p.Name)
-		if err != nil {
-			return err
+	var some []transport.ParameterStatus
+	var wanted []store.Element
+	for _, p := range v.parameters[:min(len(v.parameters), curvesShown)] {
+		if at, err := elementOf(&d.Run().Schema, p.Name); err == nil { // the probability of a category is not stored
+			some, wanted = append(some, p), append(wanted, at)
 		}
-		wanted[i] = at
 	}
-	chains, all := d.Run().Settings.Chains, d.Len(store.Sampling)
-	draws, err := d.Elements(ctx, store.Sampling, all, wanted)
+	chains := d.Run().Settings.Chains
+	ends := prefixes(d.Len(store.Sampling), chains)
+	if len(ends) == 0 || len(wanted) == 0 || ends[len(ends)-1] == 0 {
+		return nil
+	}
+	draws, err := d.Elements(ctx, store.Sampling, ends[len(ends)-1], wanted)
 	if err != nil {
 		return err
 	}
-	for n := range recomputedPoints {
-		end := all * (n + 1) / recomputedPoints
+	for _, end := range ends {
 		s := &transport.RunStatus{State: transport.Complete, Committed: uint64(end * chains), NestedRHat: math.NaN(), Seconds: math.NaN()}
 		for i, p := range some {
 			part := make([][]float64, chains)
@@ -118,7 +130,7 @@ const minDrawsForAdvice = 100
 // liveWarnings returns the warnings about a run in progress that more draws would not remove.
 func liveWarnings(run *store.Run, x *transport.RunStatus, chains int) []string {
 	s := &results.Summary{Run: run, Draws: int(x.Committed) / max(1, chains), Prob: interval, Divergences: int64(x.Divergences), Leapfrogs: int64(x.Leapfrogs)}
-	if s.Draws < minDrawsForAdvice {
+	if s.Draws < minDrawsForAdvice || convergence.IsFit(run) {
 		return nil
 	}
 	s.EBFMI = slices.Repeat([]float64{math.NaN()}, chains) // a status may list only some

@@ -1,10 +1,14 @@
 package dashboard
 
 import (
+	"math"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/view/convergence"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -34,8 +38,33 @@ func TestEndedOnCluster(t *testing.T) {
 		State: transport.Complete, Committed: 600, Sampling: 2, ESSRate: 5000, Parameters: []transport.ParameterStatus{{Name: "mu", ESS: 10000, RHat: 1}},
 	}
 	f.history.Record(live, 3)
-	c.diagnose("run", f, live, 3)
+	d := &RunDetail{Status: live, Chains: 3, History: &f.history, Age: time.Second}
+	c.diagnose("run", f, d)
 	c.work.Wait()
-	s, history, _ := c.diagnose("run", f, live, 3)
-	agreesWithSummary(t, dir, viewOf(&RunDetail{Status: s, Chains: 3, History: history, Age: time.Second}))
+	c.diagnose("run", f, d)
+	agreesWithSummary(t, dir, viewOf(d))
+}
+
+// TestPrefixes checks that the prefixes of a long run ascend, and have fewer draws in all than the run.
+func TestPrefixes(t *testing.T) {
+	if got, want := prefixes(100_000, 4), []int{3125, 6250, 12_500, 25_000, 50_000}; !slices.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
+	}
+}
+
+// TestVerdicts checks the list's verdicts on runs of eight schools. The second lookup finds them in the cache on disk.
+func TestVerdicts(t *testing.T) {
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	short, long := sampled(t, t.TempDir(), 10), sampled(t, t.TempDir(), 2000)
+	runs := []convergence.Run{{Dir: short}, {}, {Dir: long}, {Dir: t.TempDir()}}
+	got := convergence.List(t.Context(), runs, time.Minute)
+	if got[0].Verdict != summary.NotConverged || !(got[0].RHat > 1.01) || !(got[2].RHat < 1.01) || got[2].Verdict == summary.NotConverged {
+		t.Errorf("10 draws: %+v; 2,000 draws: %+v", got[0], got[2])
+	}
+	if got[1].Verdict != "" || got[3].Verdict != "" || !math.IsNaN(got[1].RHat) {
+		t.Errorf("an active run: %+v; an empty directory: %+v", got[1], got[3])
+	}
+	if again := convergence.List(t.Context(), runs, time.Minute); again[2] != got[2] {
+		t.Errorf("%+v from the cache, want %+v", again[2], got[2])
+	}
 }

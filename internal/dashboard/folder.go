@@ -14,13 +14,15 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/internal/view/convergence"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
 // Folder is the Source for local run directories, which may include a run of this process.
 type Folder struct {
-	dir string
+	dir         string
+	diagnostics *convergence.Cache // for the list
 
 	life context.Context
 	end  context.CancelFunc
@@ -35,6 +37,7 @@ type localRun struct {
 	dir     string
 	history History
 	indexes store.Indexes
+	fit     storedFit
 
 	follower *sink.Follower // used only by read, which never runs concurrently
 	known    chan struct{}  // closed once the directory was read
@@ -57,15 +60,20 @@ type ownRun struct {
 	rule transport.StopRule
 	stop func()
 
-	mu     sync.Mutex // guards the fields below
-	status *transport.RunStatus
-	part   float64
-	at     time.Time
+	mu     sync.Mutex // guards the field below
+	latest snapshot
+}
+
+// snapshot is the latest report of a run of this process.
+type snapshot struct {
+	Progress      // its Status is nil before the first report
+	fit      *Fit // nil for a sampler
+	at       time.Time
 }
 
 // NewFolder returns the Source for the run directories in dir, or for dir itself if it is one.
 func NewFolder(dir string) *Folder {
-	f := &Folder{dir: dir, runs: map[transport.RunID]*localRun{}}
+	f := &Folder{dir: dir, diagnostics: convergence.NewCache(), runs: map[transport.RunID]*localRun{}}
 	f.life, f.end = context.WithCancel(context.Background())
 	return f
 }
@@ -74,7 +82,7 @@ func NewFolder(dir string) *Folder {
 func (f *Folder) Close() error {
 	f.end()
 	f.work.Wait()
-	return nil
+	return f.diagnostics.Close()
 }
 
 func newLocalRun(dir string) *localRun {
@@ -82,12 +90,13 @@ func newLocalRun(dir string) *localRun {
 }
 
 // Show adds a run of this process, wherever its directory is. stop ends the run. The returned function reports its
-// status and the fraction done.
-func (f *Folder) Show(dir string, rule transport.StopRule, stop func()) func(*transport.RunStatus, float64) {
+// progress.
+func (f *Folder) Show(dir string, rule transport.StopRule, stop func()) func(Progress) {
 	k, o := newLocalRun(dir), &ownRun{rule: rule, stop: stop}
 	k.own = o
 	added := false
-	return func(s *transport.RunStatus, part float64) {
+	var fit *Fit
+	return func(p Progress) {
 		if !added { // its directory exists by the first status
 			run, err := store.ReadRun(dir)
 			if err != nil {
@@ -96,12 +105,16 @@ func (f *Folder) Show(dir string, rule transport.StopRule, stop func()) func(*tr
 			f.mu.Lock()
 			f.runs[transport.RunID(run.ID)] = k
 			f.mu.Unlock()
-			added = true
+			added, fit = true, newFit(run)
 		}
-		k.history.Record(s, len(s.Chains))
+		k.history.Record(p.Status, len(p.Status.Chains))
+		if fit != nil {
+			fit = new(*fit) // requests may be reading the last one
+			fit.add(int(p.Steps), p.Loss)
+		}
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		o.status, o.part, o.at = s, part, time.Now()
+		o.latest = snapshot{p, fit, time.Now()}
 	}
 }
 
@@ -137,53 +150,97 @@ func sameFile(a, b string) bool {
 	return err == nil && bad == nil && os.SameFile(x, y)
 }
 
+// listPatience is how long the list waits for the diagnostics of a run that it shows for the first time.
+const listPatience = 500 * time.Millisecond
+
 // Overview implements Source.
-func (f *Folder) Overview(context.Context) (*Overview, error) {
+func (f *Folder) Overview(ctx context.Context) (*Overview, error) {
 	dirs, err := f.dirs()
 	if err != nil {
 		return nil, err
 	}
 	out := &Overview{Runs: []Run{}, Workers: []Worker{}, Here: true}
+	ended := map[transport.RunID]convergence.Run{}
 	for _, dir := range dirs {
 		at, _ := sink.Look(dir)
 		if at == nil { // damaged, which drey ls reports
 			continue
 		}
-		run := at.Run
-		line := Run{
-			ID: transport.RunID(run.ID), Name: filepath.Base(dir), Model: run.Model, State: at.State.String(), Ended: at.State.Ended(), Chains: uint32(run.Settings.Chains),
-			Committed: at.Committed, Target: at.Target, Progress: Number(at.Progress), SecondsLeft: Number(math.NaN()),
+		line := f.listed(dir, at)
+		if out.Runs = append(out.Runs, line); line.Ended && at.State.Ended() {
+			ended[line.ID] = convergence.Run{Dir: dir, Committed: at.Committed}
 		}
-		if bytes, err := store.Size(dir); err == nil {
-			line.Bytes = uint64(bytes)
-		}
-		if began, err := time.Parse(time.RFC3339, run.Created); err == nil {
-			line.Submitted = began.UnixMilli()
-		}
-		f.mu.Lock()
-		k := f.runs[line.ID]
-		if k == nil {
-			k = newLocalRun(dir)
-			f.runs[line.ID] = k
-		}
-		f.mu.Unlock()
-		if s, part, _ := k.own.last(); s != nil {
-			line.State, line.Ended, line.Committed, line.Target, line.Progress, line.SecondsLeft = s.State.String(), s.State.Ended(), s.Committed, s.Target, Number(part), Number(s.SecondsLeft)
-		}
-		out.Runs = append(out.Runs, line)
 	}
 	slices.SortStableFunc(out.Runs, func(a, b Run) int { return cmp.Compare(a.Submitted, b.Submitted) })
+	stored := make([]convergence.Run, len(out.Runs))
+	for i := range stored {
+		stored[i] = ended[out.Runs[i].ID]
+	}
+	for i, c := range f.diagnostics.Lookup(ctx, stored, listPatience) {
+		if c.Verdict != "" {
+			out.Runs[i].setConvergence(c)
+		}
+	}
 	return out, nil
 }
 
-// last returns the latest status, or nil.
-func (o *ownRun) last() (s *transport.RunStatus, part float64, at time.Time) {
+// listed returns the row of a run directory, with the live estimates that are known.
+func (f *Folder) listed(dir string, at *sink.Here) Run {
+	run := at.Run
+	line := Run{
+		ID: transport.RunID(run.ID), Name: filepath.Base(dir), Model: run.Model, State: at.State.String(), Ended: at.State.Ended(), Chains: uint32(run.Settings.Chains),
+		Committed: at.Committed, Target: at.Target, Progress: Number(at.Progress), SecondsLeft: Number(math.NaN()), Fit: convergence.IsFit(run),
+	}
+	if bytes, err := store.Size(dir); err == nil {
+		line.Bytes = uint64(bytes)
+	}
+	if began, err := time.Parse(time.RFC3339, run.Created); err == nil {
+		line.Submitted = began.UnixMilli()
+	}
+	f.mu.Lock()
+	k := f.runs[line.ID]
+	if k == nil {
+		k = newLocalRun(dir)
+		f.runs[line.ID] = k
+	}
+	f.mu.Unlock()
+	k.mu.Lock()
+	s := k.status
+	k.mu.Unlock()
+	if own := k.own.last(); own.Status != nil {
+		s = own.Status
+		line.State, line.Ended, line.Committed, line.Target, line.Progress = s.State.String(), s.State.Ended(), s.Committed, s.Target, Number(own.part())
+		if !line.Fit {
+			line.SecondsLeft = Number(s.SecondsLeft)
+		}
+	}
+	live := convergence.Unknown()
+	if s != nil {
+		live.RHat, live.ESS = s.Worst()
+	}
+	line.setConvergence(live)
+	return line
+}
+
+// last returns the latest report. o may be nil.
+func (o *ownRun) last() snapshot {
 	if o == nil {
-		return nil, 0, at
+		return snapshot{}
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.status, o.part, o.at
+	return o.latest
+}
+
+// part returns the completed share of warmup or, after it, of the draws.
+func (s *snapshot) part() (sum float64) {
+	if s.Status.State != transport.Warming {
+		return float64(s.Status.Committed) / float64(max(1, s.Status.Target))
+	}
+	for _, x := range s.Warmed {
+		sum += x / float64(len(s.Warmed))
+	}
+	return sum
 }
 
 // run returns the cached state of a run.
@@ -211,13 +268,17 @@ func (f *Folder) Detail(ctx context.Context, id transport.RunID) (*RunDetail, er
 		return nil, err
 	}
 	name := filepath.Base(k.dir)
-	if s, part, at := k.own.last(); s != nil && !s.State.Ended() {
+	if own := k.own.last(); own.Status != nil && !own.Status.State.Ended() {
+		s := own.Status
 		now := *s
 		now.Run, now.Name, now.Chains = id, name, slices.Clone(s.Chains)
 		for i := range now.Chains {
 			now.Chains[i].Worker = "" // it is this process
 		}
-		out := &RunDetail{Status: &now, Age: time.Since(at), Chains: len(s.Chains), Part: part, Actions: []string{Stop}, History: &k.history, Rule: k.own.rule}
+		out := &RunDetail{
+			Status: &now, Age: time.Since(own.at), Chains: len(s.Chains), Part: own.part(), Actions: []string{Stop}, History: &k.history,
+			Rule: k.own.rule, Fit: own.fit, Warmed: own.Warmed,
+		}
 		if run, err := store.ReadRun(k.dir); err == nil {
 			out.Advice = liveWarnings(run, &now, len(s.Chains))
 		}
@@ -233,6 +294,9 @@ func (f *Folder) Detail(ctx context.Context, id transport.RunID) (*RunDetail, er
 // idleFactor is the pause between reads of a directory, as a multiple of the time that the last read took.
 const idleFactor = 20
 
+// endedKey identifies the draws that a final summary covers.
+func endedKey(at *sink.Here) string { return fmt.Sprint(at.State, at.Committed) }
+
 // read reads the new draws of the directory. After an error, the next read tries again.
 func (k *localRun) read(ctx context.Context, at *sink.Here) {
 	began, chains := time.Now(), at.Run.Settings.Chains
@@ -247,7 +311,7 @@ func (k *localRun) read(ctx context.Context, at *sink.Here) {
 		draws = r.Len(store.Sampling)
 		_ = r.Close() // read-only
 	}
-	key := fmt.Sprint(at.State, at.Committed)
+	key := endedKey(at)
 	k.mu.Lock()
 	k.draws = draws
 	due := at.State.Ended() && k.ended != key
@@ -291,10 +355,6 @@ func (f *Folder) storedDetail(ctx context.Context, k *localRun, id transport.Run
 		s = *k.status
 		advice = liveWarnings(at.Run, &s, chains)
 	}
-	history := &k.history
-	if k.final != nil && at.State.Ended() {
-		s.Parameters, history, advice = k.final.parameters, k.final.history, k.final.advice
-	}
 	took := at.Run.Seconds
 	s.Run, s.Name, s.State, s.Committed, s.Target, s.SecondsLeft = id, name, at.State, at.Committed, at.Target, math.NaN()
 	if all := uint64(k.draws * chains); at.State == transport.Complete && all > 0 {
@@ -302,10 +362,16 @@ func (f *Folder) storedDetail(ctx context.Context, k *localRun, id transport.Run
 	}
 	s.NestedRHat = math.NaN() // no two chains share a starting point
 	s.Error, s.Seconds, s.Sampling = at.Run.Error, float64(took.Total), float64(took.Sampling)
-	if _, ess := worst(&s); s.Sampling > 0 {
+	if _, ess := s.Worst(); s.Sampling > 0 {
 		s.ESSRate = ess / s.Sampling
 	}
-	return &RunDetail{Status: &s, Chains: chains, Part: at.Progress, History: history, Advice: advice}, nil
+	out := &RunDetail{Status: &s, Chains: chains, Part: at.Progress, History: &k.history, Advice: advice}
+	if k.final != nil && at.State.Ended() {
+		k.final.apply(out)
+	} else if out.Fit = k.fit.read(k.dir, at.Run); out.Fit == nil && k.ended == endedKey(at) { // too large for a summary
+		out.Verdict = convergence.OfStatus(&s, chains).Verdict
+	}
+	return out, nil
 }
 
 // Draws implements Source.
@@ -323,7 +389,7 @@ func (f *Folder) Apply(ctx context.Context, id transport.RunID, o Action) error 
 	if err != nil {
 		return err
 	}
-	if s, _, _ := k.own.last(); s == nil || s.State.Ended() || o.Do != Stop {
+	if s := k.own.last().Status; s == nil || s.State.Ended() || o.Do != Stop {
 		return transport.Errorf(transport.Invalid, "page", "a local dashboard can only stop the run that started it: use drey resume, extend or rm")
 	}
 	k.own.stop()

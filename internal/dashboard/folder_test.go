@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
@@ -37,6 +38,7 @@ func sampled(t *testing.T, folder string, draws int) string {
 func TestFolder(t *testing.T) {
 	folder := t.TempDir()
 	dir := sampled(t, folder, 2500)
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	if err := os.Mkdir(filepath.Join(folder, "no run"), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -78,6 +80,14 @@ func TestFolder(t *testing.T) {
 		t.Errorf("%d parameters, history of %v draws", len(s.Status.Parameters), c.Draws)
 	}
 	agreesWithSummary(t, dir, viewOf(s))
+	for end := time.Now().Add(time.Minute); o.Runs[0].Verdict == "" && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+		if o, err = f.Overview(t.Context()); err != nil { // the list computes diagnostics in the background
+			t.Fatal(err)
+		}
+	}
+	if line, v := o.Runs[0], viewOf(s); line.RHat != v.RHat || line.ESS != v.ESS || line.Verdict != v.Verdict {
+		t.Errorf("the list has %+v, the run's page R-hat %v, ESS %v and %q", line, v.RHat, v.ESS, v.Verdict)
+	}
 	if err := f.Apply(t.Context(), id, Action{Do: Remove}); transport.KindOf(err) != transport.Invalid {
 		t.Errorf("an order: %v", err)
 	}
@@ -95,7 +105,8 @@ func TestOwn(t *testing.T) {
 	take := f.Show(dir, transport.StopRule{ESS: 400}, func() { stopped = true })
 	status := after(100)
 	status.Chains = make([]transport.ChainStatus, 4)
-	take(status, 0.25)
+	status.Target = 1600
+	take(Progress{Status: status})
 	o, err := f.Overview(t.Context())
 	if err != nil || len(o.Runs) != 1 || o.Runs[0].Progress != 0.25 || o.Runs[0].Ended {
 		t.Fatalf("%+v, %v", o, err)
@@ -110,7 +121,7 @@ func TestOwn(t *testing.T) {
 	}
 	over := *status
 	over.State = transport.Stopped
-	take(&over, 0.25)
+	take(Progress{Status: &over})
 	if err := f.Apply(t.Context(), id, Action{Do: Stop}); err == nil {
 		t.Error("a run that has ended is stopped")
 	}

@@ -81,27 +81,13 @@ func (h *History) Prepend(before *History) {
 }
 
 func pointOf(s *transport.RunStatus, draws float64) point {
-	rhat, ess := worst(s)
+	rhat, ess := s.Worst()
 	p := point{draws: draws, seconds: s.Seconds, rhat: rhat, nested: s.NestedRHat, ess: ess, parameters: map[string]diagnostics{}}
 	for i := range s.Parameters {
 		x := &s.Parameters[i]
 		p.parameters[x.Name] = diagnostics{x.RHat, x.ESS}
 	}
 	return p
-}
-
-// worst returns the largest R-hat and the smallest ESS, or NaN while they are unknown.
-func worst(s *transport.RunStatus) (rhat, ess float64) {
-	rhat, ess = math.NaN(), math.NaN()
-	for _, p := range s.Parameters {
-		if !(p.RHat <= rhat) && !math.IsNaN(p.RHat) {
-			rhat = p.RHat
-		}
-		if !(p.ESS >= ess) && !math.IsNaN(p.ESS) {
-			ess = p.ESS
-		}
-	}
-	return rhat, ess
 }
 
 // curves is a history by column, as the charts take it.
@@ -119,6 +105,17 @@ type curve struct {
 	Name string   `json:"name"`
 	RHat []Number `json:"rhat"`
 	ESS  []Number `json:"ess"`
+}
+
+// endingWith returns a copy of the history whose last point is a status, so that the charts end at the numbers that
+// the tiles and the table show. Record may have skipped that status.
+func (h *History) endingWith(s *transport.RunStatus, chains int) *History {
+	out := new(History)
+	if len(s.Parameters) > 0 {
+		out.points = []point{pointOf(s, float64(s.Committed)/float64(max(1, chains)))}
+	}
+	out.Prepend(h)
+	return out
 }
 
 // curves returns the history, with separate curves for the named parameters.

@@ -57,3 +57,16 @@ func TestBegin(t *testing.T) {
 		t.Errorf("draws %v, want 10 30 50 60", got)
 	}
 }
+
+// TestChartEndsAtTile checks that the chart ends at the current status, although a long history records only some.
+func TestChartEndsAtTile(t *testing.T) {
+	var h History
+	for draws := 10; draws < 5000; draws += 10 {
+		s := after(draws)
+		h.Record(s, 4)
+		v := viewOf(&RunDetail{Status: s, Chains: 4, History: &h})
+		if c, last := v.History, len(v.History.ESS)-1; c.ESS[last] != v.ESS || c.RHat[last] != v.RHat {
+			t.Fatalf("after %d draws the tiles have %v and %v, the charts %v and %v", draws, v.ESS, v.RHat, c.ESS[last], c.RHat[last])
+		}
+	}
+}

@@ -15,6 +15,7 @@ import (
 type Outlier struct {
 	Chain  *uint32           `json:"chain,omitempty"`
 	Worker transport.PartyID `json:"worker,omitempty"`
+	Host   string            `json:"host,omitempty"` // the worker's machine
 	Why    []string          `json:"why"`
 }
 
@@ -152,12 +153,34 @@ func outlyingWorkers(all []Worker) []Outlier {
 		} else if w.Packs > 0 && w.Rate > 0 && speed(w) < slow*usual {
 			why = append(why, fmt.Sprintf("%s leapfrog steps per second per core, against a median of %s", formatNumber(math.Round(speed(w))), formatNumber(math.Round(usual))))
 		}
+		if w.Gone {
+			why = append(why, "it has left the cluster")
+		}
+		if w.Failure != "" {
+			why = append(why, "the run failed on it: "+w.Failure)
+		}
 		if w.Lost > 0 {
 			why = append(why, fmt.Sprintf("packs reassigned to other workers: %d", w.Lost))
 		}
 		if len(why) > 0 {
-			out = append(out, Outlier{Worker: w.Name, Why: why})
+			out = append(out, Outlier{Worker: w.Name, Host: w.Host, Why: why})
 		}
 	}
 	return out
+}
+
+// troubledWorkers returns the outlying workers that matter to a run: those that hold its packs, have lost some, or have
+// failed on it.
+func troubledWorkers(d *RunDetail) []Outlier {
+	involved := map[transport.PartyID]bool{}
+	for _, l := range d.Status.Leases {
+		involved[transport.PartyID(l.Worker)] = !d.Status.State.Ended()
+	}
+	for i := range d.Workers {
+		if w := &d.Workers[i]; w.Lost > 0 || w.Failure != "" {
+			involved[w.Name] = true
+		}
+	}
+	out := slices.DeleteFunc(outlyingWorkers(d.Workers), func(o Outlier) bool { return !involved[o.Worker] })
+	return out[:min(len(out), maxOutliers)]
 }

@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 
 	"github.com/drey-sampler/drey/internal/view/canvas"
@@ -19,6 +20,13 @@ const (
 	widest    = 2000
 )
 
+// theme takes the dashboard's colours, of which there is one for each of the tracedChains.
+var theme = func() *canvas.Theme {
+	out := *canvas.Inherited
+	out.Series = slices.Concat(out.Series, []string{"var(--series-6,#6a3d9a)", "var(--series-7,#7f8c00)"})
+	return &out
+}()
+
 // servePlot answers with an SVG in the dashboard's colours.
 func (s *Server) servePlot(w http.ResponseWriter, r *http.Request) error {
 	return s.withTraces(r, plottedChains, func(d *store.Reader, l *traceCache) error {
@@ -32,7 +40,7 @@ func (s *Server) servePlot(w http.ResponseWriter, r *http.Request) error {
 		}
 		w.Header().Set("Content-Type", "image/svg+xml")
 		w.Header().Set("Cache-Control", "no-store")
-		_, _ = w.Write([]byte(p.SVG(float64(min(max(width, narrowest), widest)), canvas.Inherited))) // the client may have disconnected
+		_, _ = w.Write([]byte(p.SVG(float64(min(max(width, narrowest), widest)), theme))) // the client may have disconnected
 		return nil
 	})
 }

@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"context"
+	"math"
 	"time"
 
 	"github.com/drey-sampler/drey/pkg/store"
@@ -45,6 +46,16 @@ type Run struct {
 	Bytes       uint64          `json:"bytes"`
 	Submitted   int64           `json:"submitted"` // ms since 1970
 	SecondsLeft Number          `json:"left"`
+	RHat        Number          `json:"rhat"`    // the largest
+	ESS         Number          `json:"ess"`     // the smallest
+	Verdict     string          `json:"verdict"` // see summary.Verdict; "" while it is active, or has not been checked
+	Fit         bool            `json:"fit"`     // it is a variational fit
+}
+
+func (r *Run) setConvergence(c transport.RunConvergence) {
+	if r.RHat, r.ESS, r.Verdict = Number(c.RHat), Number(c.ESS), c.Verdict; r.Fit { // its draws are not a Markov chain
+		r.RHat, r.ESS = Number(math.NaN()), Number(math.NaN())
+	}
 }
 
 // Worker is a row of the list of workers.
@@ -60,6 +71,8 @@ type Worker struct {
 	Runs     []transport.RunID `json:"runs"`  // runs of which it holds packs
 	Lost     int               `json:"lost"`  // packs reassigned from it since the dashboard started
 	Taken    int               `json:"taken"` // packs reassigned to it
+	Failure  string            `json:"-"`     // in a RunDetail: why the run last failed on it
+	Gone     bool              `json:"-"`     // in a RunDetail: it is no longer registered
 }
 
 // RunDetail is the state of a run and its history.
@@ -74,6 +87,21 @@ type RunDetail struct {
 	History *History
 	Rule    transport.StopRule
 	Events  []Event // the latest, the oldest first
+
+	Final    bool             // the diagnostics are those of the summary, not live estimates
+	Verdict  string           // as in Run
+	Fit      *Fit             // nil for a sampler
+	Warmed   []float64        // completed share of each chain's warmup, for a run of this process
+	Schedule []transport.Step // the planned warmup blocks, for a cluster's run
+	Workers  []Worker         // all workers; Lost counts the packs of this run only
+}
+
+// Progress is a snapshot of a run of this process.
+type Progress struct {
+	Status *transport.RunStatus
+	Warmed []float64 // completed fraction of each chain's warmup
+	Steps  int64     // optimiser steps of a variational fit
+	Loss   float64   // its loss, once it has made steps
 }
 
 // Event is a line of a run's log.
@@ -83,6 +111,8 @@ type Event struct {
 	Party  transport.PartyID `json:"party"`
 	Text   string            `json:"text"`
 	Detail string            `json:"detail"`
+	// Sentence says what Text and Detail do, for people.
+	Sentence string `json:"sentence"`
 }
 
 // Action is a user's request to change a run, as sent in JSON.

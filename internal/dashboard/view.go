@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -42,7 +43,12 @@ type runView struct {
 	Places      []divergencePlace `json:"places"`
 	Events      []Event           `json:"events"`
 	History     *curves           `json:"history"`
-	Age         float64           `json:"age"` // age of the data in seconds
+	Age         float64           `json:"age"`   // age of the data in seconds
+	Final       bool              `json:"final"` // the diagnostics are those of the summary
+	Verdict     string            `json:"verdict"`
+	Fit         *Fit              `json:"fit"`
+	Warmup      *warmupView       `json:"warmup"`
+	Troubled    []Outlier         `json:"troubled"` // workers
 }
 
 // stopRule holds the thresholds that end the run early; 0 means none.
@@ -96,7 +102,7 @@ const curvesShown = 5
 
 func viewOf(s *RunDetail) *runView {
 	x := s.Status
-	rhat, ess := worst(x)
+	rhat, ess := x.Worst()
 	odd := outlyingChains(x)
 	f := func(x float64) Number { return Number(x) }
 	out := &runView{
@@ -105,18 +111,23 @@ func viewOf(s *RunDetail) *runView {
 		RHat: f(rhat), Nested: f(x.NestedRHat), ESS: f(ess), ESSRate: f(x.ESSRate), Leapfrogs: x.Leapfrogs, Divergences: x.Divergences,
 		Rule: stopRule{s.Rule.RHat, s.Rule.ESS}, Parameters: []parameter{}, Chains: chainsOf(x, odd), Nodes: workerLoads(x, s.Chains, s.Width), Outliers: odd, Places: []divergencePlace{},
 		Events: append([]Event{}, s.Events...), Age: s.Age.Seconds(),
+		Final: s.Final, Verdict: s.Verdict, Fit: s.Fit, Warmup: warmupOf(s), Troubled: troubledWorkers(s),
 	}
-	for _, p := range progress.WorstFirst(x.Parameters) {
+	parameters := x.Parameters
+	if s.Fit == nil {
+		parameters = progress.WorstFirst(parameters)
+	}
+	var names []string
+	for _, p := range parameters {
+		if len(names) < curvesShown && !strings.HasPrefix(p.Name, transport.StatisticPrefix) {
+			names = append(names, p.Name)
+		}
 		out.Parameters = append(out.Parameters, parameter{p.Name, f(p.Mean), f(p.SD), f(p.MCSE), f(p.ESS), f(p.RHat), f(p.NestedRHat)})
 	}
 	for _, p := range x.Places {
 		out.Places = append(out.Places, divergencePlace{p.Name, p.Count, p.Low, p.High})
 	}
-	var names []string
-	for _, p := range out.Parameters[:min(curvesShown, len(out.Parameters))] {
-		names = append(names, p.Name)
-	}
-	out.History = s.History.curves(names)
+	out.History = s.History.endingWith(x, s.Chains).curves(names)
 	return out
 }
 

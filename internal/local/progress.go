@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/pace"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -22,6 +23,7 @@ type Progress struct {
 	// uncommitted draws. Its Seconds count from the start of the chains.
 	Status *transport.RunStatus
 	Shares []float64     // completed fraction of each chain's transitions, including warmup
+	Warmed []float64     // completed fraction of each chain's warmup
 	Fit    *chain.Status // of the first chain of a variational fit; nil for a sampler
 }
 
@@ -42,6 +44,8 @@ type progressReporter struct {
 	stopping atomic.Bool
 	warned   bool // of a straggler
 	advised  bool // the surrogate kernel has been considered
+
+	paces []pace.Warmup // by chain
 }
 
 func newProgressReporter(events func(Progress)) *progressReporter {
@@ -121,7 +125,7 @@ func (p *progressReporter) warn(now *Progress, chains []chainProgress, of *plan.
 // now returns the run's current progress.
 func (p *progressReporter) now(r *session, chains []chainProgress, last bool) Progress {
 	s := *p.latest.Load()
-	out := Progress{Status: &s, Shares: make([]float64, len(chains))}
+	out := Progress{Status: &s, Shares: make([]float64, len(chains)), Warmed: make([]float64, len(chains))}
 	s.Chains, s.Leases, s.Notice = mergeStatus(s.Chains, chains), nil, "" // the one worker is this process
 	s.Committed, s.Target, s.Divergences = 0, 0, 0
 	if r.plan.Config.IsVariational() {
@@ -137,9 +141,12 @@ func (p *progressReporter) now(r *session, chains []chainProgress, last bool) Pr
 		}
 		s.Divergences += uint64(s.Chains[i].Divergences)
 		out.Shares[i] = float64(x.Transitions) / float64(max(1, x.target))
+		out.Warmed[i] = min(1, float64(x.Transitions)/float64(max(1, x.Warmup)))
+		s.Transitions = max(s.Transitions, uint64(x.Warmup)) // the coordinator's first status may not have arrived
 		all, warm = all && x.Transitions == x.target, warm && x.Warm
 	}
 	s.Seconds, s.Sampling = time.Since(p.began).Seconds(), float64(r.monitor.seconds().Sampling)
+	p.observe(chains)
 	if left := secondsLeft(chains, s.Seconds); r.plan.Config.StopRule().Every == 0 || !(s.SecondsLeft < left) { // a stopping rule may end the run sooner
 		s.SecondsLeft = left
 	}
@@ -159,6 +166,19 @@ func (p *progressReporter) now(r *session, chains []chainProgress, last bool) Pr
 		s.SecondsLeft = math.NaN()
 	}
 	return out
+}
+
+// observe sets the recent time per transition of the chains that are in warmup.
+func (p *progressReporter) observe(chains []chainProgress) {
+	if p.paces == nil {
+		p.paces = make([]pace.Warmup, len(chains))
+	}
+	for i := range chains {
+		if c := &chains[i]; !c.Warm {
+			p.paces[i].Observe(float64(c.Transitions), float64(c.Warmup), c.WarmupTime.Seconds())
+			c.warmupPace = p.paces[i].Seconds()
+		}
+	}
 }
 
 // mergeStatus combines the coordinator's view of the chains with their own, more recent counts.
@@ -185,7 +205,8 @@ func mergeStatus(said []transport.ChainStatus, chains []chainProgress) []transpo
 // chainProgress is the progress of one chain.
 type chainProgress struct {
 	chain.Status
-	first, target int64 // transitions done before resuming, and the target, which caps Transitions
+	first, target int64   // transitions done before resuming, and the target, which caps Transitions
+	warmupPace    float64 // recent seconds per warmup transition; not positive if unknown
 }
 
 // chainProgress returns the progress of all chains. The worker does not load those that were complete before resuming.
@@ -201,7 +222,7 @@ func (r *session) chainProgress() []chainProgress {
 			s.Warm, s.Transitions = true, all
 		}
 		s.Transitions = min(s.Transitions, all) // the last block may overshoot
-		out[i] = chainProgress{s, r.monitor.first(i), all}
+		out[i] = chainProgress{Status: s, first: r.monitor.first(i), target: all}
 	}
 	return out
 }
@@ -215,6 +236,15 @@ func (c *chainProgress) steps() float64 {
 	return float64(c.Leapfrogs) / float64(max(1, n))
 }
 
+// secondsPerTransition returns the chain's time per transition in its current phase, if that is known.
+func (c *chainProgress) secondsPerTransition() (_ float64, ok bool) {
+	if !c.Warm {
+		return c.warmupPace, c.warmupPace > 0
+	}
+	n := c.Transitions - max(c.first, c.Warmup)
+	return c.SampleTime.Seconds() / float64(n), n > 0
+}
+
 // secondsLeft extrapolates the remaining time from the cost of transitions in the current phase. Chains share the
 // threads, so their total work counts, but the longest chain is a lower bound. It is NaN if unknown or if no work
 // remains.
@@ -222,12 +252,8 @@ func secondsLeft(chains []chainProgress, elapsed float64) float64 {
 	work, longest, spent, begun := 0.0, 0.0, 0.0, 0
 	for i := range chains {
 		c := &chains[i]
-		took, from := c.WarmupTime, c.first
-		if c.Warm {
-			took, from = c.SampleTime, max(c.first, c.Warmup)
-		}
-		if c.Transitions > from {
-			own := took.Seconds() / float64(c.Transitions-from) * float64(c.target-c.Transitions)
+		if each, ok := c.secondsPerTransition(); ok {
+			own := each * float64(c.target-c.Transitions)
 			work, longest, begun = work+own, max(longest, own), begun+1
 		}
 		spent += (c.WarmupTime + c.SampleTime).Seconds()

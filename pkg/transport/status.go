@@ -1,6 +1,9 @@
 package transport
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 // Bounds on what status messages list; the coordinator chooses the worst or latest.
 const (
@@ -109,6 +112,20 @@ type RunStatus struct {
 	Compile         float64      // longest compile time in seconds, included in the waiting and warmup times
 }
 
+// Worst returns the largest R-hat and the smallest ESS of the parameters, or NaN while they are unknown.
+func (m *RunStatus) Worst() (rhat, ess float64) {
+	rhat, ess = math.NaN(), math.NaN()
+	for _, p := range m.Parameters {
+		if !(p.RHat <= rhat) && !math.IsNaN(p.RHat) {
+			rhat = p.RHat
+		}
+		if !(p.ESS >= ess) && !math.IsNaN(p.ESS) {
+			ess = p.ESS
+		}
+	}
+	return rhat, ess
+}
+
 // LateStatus is a warmup decision that excluded some packs.
 type LateStatus struct {
 	Window   uint32 // the warmup window that it ended
@@ -200,12 +217,15 @@ type Runs struct {
 	Command Command
 	Details bool // fill in Details, listing fewer runs if there are very many
 	People  bool // fill in People, together with Details
+
+	Convergence bool // fill in Convergence, together with People
 }
 
 func (m *Runs) fields(c *codec) {
 	m.Command.visit(c)
 	c.more(func() bool { return m.Details }, func(c *codec) { c.flag("Details", &m.Details) })
 	c.more(func() bool { return m.People }, func(c *codec) { c.flag("People", &m.People) })
+	c.more(func() bool { return m.Convergence }, func(c *codec) { c.flag("Convergence", &m.Convergence) })
 }
 
 // Subject implements Sealed.
@@ -236,11 +256,20 @@ type RunPeople struct {
 	Place uint32 // position among the runs waiting for workers, from 1; 0 if not waiting
 }
 
+// RunConvergence summarises a run's convergence diagnostics. Unknown numbers are NaN.
+type RunConvergence struct {
+	RHat    float64 // the largest
+	ESS     float64 // the smallest
+	Verdict string  // such as "converged"; "" while the run is active, or if its draws have not been checked
+}
+
 // RunList replies to Runs, the latest last.
 type RunList struct {
 	Runs    []RunSummary
 	Details []RunDetails // one per run, or empty
 	People  []RunPeople  // likewise
+
+	Convergence []RunConvergence // likewise
 }
 
 func (m *RunList) fields(c *codec) {
@@ -265,6 +294,13 @@ func (m *RunList) fields(c *codec) {
 		list(c, "People", &m.People, maxRuns, func(c *codec, p *RunPeople) {
 			c.text("By", &p.By, MaxName)
 			c.u32("Place", &p.Place)
+		})
+	})
+	c.more(func() bool { return len(m.Convergence) > 0 }, func(c *codec) {
+		list(c, "Convergence", &m.Convergence, maxRuns, func(c *codec, x *RunConvergence) {
+			c.f64("RHat", &x.RHat)
+			c.f64("ESS", &x.ESS)
+			c.text("Verdict", &x.Verdict, MaxToken)
 		})
 	})
 }

@@ -106,9 +106,9 @@ func sample(t Type) Message {
 	case *MoveReplicas:
 		m.Width = 1
 	case *Runs:
-		m.Details, m.People = false, false
+		m.Details, m.People, m.Convergence = false, false, false
 	case *RunList:
-		m.Details, m.People = nil, nil
+		m.Details, m.People, m.Convergence = nil, nil, nil
 	case *Workers:
 		m.Ended = false
 	case *Submit:
@@ -197,6 +197,9 @@ func TestGoldenBytes(t *testing.T) {
 	runs.People, list.People = true, []RunPeople{{"ann", 0}, {"bob@lab", 2}}
 	check(52, runs, "-later-people")
 	check(53, list, "-later-people")
+	runs.Convergence, list.Convergence = true, []RunConvergence{{1.5, 12, "not converged"}, {1, 400, ""}}
+	check(52, runs, "-later-convergence")
+	check(53, list, "-later-convergence")
 }
 
 // TestFieldsThatCameLater: they are written where they say something, and nowhere else.

@@ -265,11 +265,11 @@ func (c *Client) Runs(ctx context.Context) ([]transport.RunSummary, error) {
 }
 
 // List returns all runs, oldest first, with as much detail as the coordinators' version supports. Older versions omit
-// Details, People or both.
+// Convergence, People or Details.
 func (c *Client) List(ctx context.Context) (*transport.RunList, error) {
 	var reply *transport.RunList
 	var err error
-	for _, m := range []*transport.Runs{{Details: true, People: true}, {Details: true}, {}} {
+	for _, m := range []*transport.Runs{{Details: true, People: true, Convergence: true}, {Details: true, People: true}, {Details: true}, {}} {
 		m.Command = c.command()
 		reply, err = ask[*transport.RunList](ctx, c, m, replyTimeout)
 		if err == nil || transport.KindOf(err) != transport.Corrupt { // older coordinators cannot decode the request

@@ -20,13 +20,20 @@ type Running struct {
 	Stop func() // stops it as an interrupt would
 }
 
+// Progress is a snapshot of a Running.
+type Progress struct {
+	Status *transport.RunStatus
+	Warmed []float64 // completed fraction of each chain's warmup
+	Steps  int64     // optimiser steps of a variational fit
+	Loss   float64   // its loss, once it has made steps
+}
+
 // Pages is a running dashboard.
 type Pages interface {
 	// Link returns a reusable link to the dashboard.
 	Link() string
-	// Show displays a run of this process from its start. The returned function takes the run's status and completed
-	// fraction.
-	Show(r Running) (take func(s *transport.RunStatus, part float64))
+	// Show displays a run of this process from its start. The returned function takes the run's progress.
+	Show(r Running) (take func(Progress))
 	// Close stops the dashboard.
 	Close() error
 }

@@ -34,18 +34,7 @@ func (r *Run) Share() float64 {
 }
 
 // Worst returns the largest R-hat and the smallest ESS of a mean, or NaN while they are unknown.
-func (r *Run) Worst() (rhat, ess float64) {
-	rhat, ess = math.NaN(), math.NaN()
-	for _, p := range r.Status.Parameters {
-		if !(p.RHat <= rhat) && !math.IsNaN(p.RHat) {
-			rhat = p.RHat
-		}
-		if !(p.ESS >= ess) && !math.IsNaN(p.ESS) {
-			ess = p.ESS
-		}
-	}
-	return rhat, ess
-}
+func (r *Run) Worst() (rhat, ess float64) { return r.Status.Worst() }
 
 // Render returns the display within the given size: progress, the worst parameters, workers, recent divergences and
 // chains. It drops what doesn't fit from the end. A local run gets one line in its first second and once it has ended.

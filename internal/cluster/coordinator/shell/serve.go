@@ -97,7 +97,7 @@ func (r *leaderTerm) dispatch(ctx context.Context, m transport.Sealed) (transpor
 	case *transport.Status:
 		return r.status.runStatus(ctx, m.Run)
 	case *transport.Runs:
-		return r.status.list(ctx, m.Details, m.People)
+		return r.status.list(ctx, m)
 	case *transport.Workers:
 		return r.workers.list(m.Ended), nil
 	case *transport.Join:

@@ -53,6 +53,8 @@ type Config struct {
 	// Page, if not nil, returns a dashboard link for a party and anyone it shares the link with. The link is read-only
 	// unless change is true.
 	Page func(ctx context.Context, who transport.PartyID, change bool) (string, error)
+	// Convergence, if not nil, returns the final diagnostics of each run, without a verdict where they are not known.
+	Convergence func(context.Context, []transport.RunSummary) []transport.RunConvergence
 	// Limits, if not nil, returns the current quotas on cores.
 	Limits func() *coordinator.Limits
 	// Keep is the retention period of finished runs that have been downloaded; others are kept twice as long. 0 keeps
@@ -223,6 +225,7 @@ func (s *Shell) newTerm(number uint64) *leaderTerm {
 		status: &statusService{name: s.cfg.Name, view: t.View, catalog: s.catalog, workers: s.workers, policy: people, coming: s.cfg.Coming, sink: keeps, out: out},
 	}
 	t.perform = r.perform
+	r.status.convergence = s.cfg.Convergence
 	r.storage.retention, r.storage.peersUpgraded = s.cfg.Keep, r.leases.useAssign.Load
 	t.View(func(m *coordinator.Machine) { r.leases.useAssign.Store(s.cfg.Membership == nil || m.UsesAssign()) })
 	return r

@@ -32,6 +32,9 @@ type statusService struct {
 	coming  func() string // Config.Coming
 	sink    *sink.Sink    // for diagnostics and sizes
 	out     *outbox
+	live    liveRuns
+
+	convergence func(context.Context, []transport.RunSummary) []transport.RunConvergence // Config.Convergence
 }
 
 // publish periodically broadcasts the status of active runs.
@@ -46,7 +49,9 @@ func (d *statusService) publish(ctx context.Context) error {
 		}
 		var running []coordinator.RunID
 		d.view(func(m *coordinator.Machine) {
-			for _, id := range m.Runs() {
+			all := m.Runs()
+			d.live.keep(all)
+			for _, id := range all {
 				if p, ok := m.Progress(id); ok && p.Status == coordinator.Running {
 					running = append(running, id)
 				}
@@ -101,8 +106,9 @@ func (d *statusService) runStatus(ctx context.Context, run transport.RunID) (tra
 			d.out.log.Warn("a run has no diagnostics", "run", string(run), "reason", err.Error())
 		}
 	}
+	perTransition := d.live.observe(out, &state)
 	if out.SecondsLeft = secondsLeft(out, s.manifest); out.State == transport.Warming {
-		out.SecondsLeft = secondsLeftInWarmup(out.Warmup, &state, s.manifest.Thin)
+		out.SecondsLeft = secondsLeftInWarmup(out, &state, s.manifest.Thin, perTransition)
 	}
 	return out, nil
 }
@@ -125,6 +131,9 @@ func secondsLeft(s *transport.RunStatus, m *transport.Manifest) float64 {
 	if s.State.Ended() || s.Committed == 0 || s.Sampling == 0 {
 		return math.NaN()
 	}
+	if s.Committed < min(uint64(m.Chains)*uint64(m.Block)/2, s.Target/10) { // most of the work so far is in uncommitted blocks
+		return math.NaN()
+	}
 	left := s.Sampling / float64(s.Committed) * float64(s.Target-min(s.Committed, s.Target))
 	if m.Stop.Every == 0 || m.Stop.ESS == 0 || !(s.ESSRate > 0) {
 		return left
@@ -137,14 +146,17 @@ func secondsLeft(s *transport.RunStatus, m *transport.Manifest) float64 {
 	return min(left, max(0, m.Stop.ESS/s.ESSRate-s.Sampling))
 }
 
-// secondsLeftInWarmup estimates when a run that is still in warmup will finish, from the time per transition so far.
-func secondsLeftInWarmup(took float64, s *coordinator.RunState, thin uint32) float64 {
+// secondsLeftInWarmup estimates when a run that is still in warmup will finish. recent is the time in which all packs
+// have lately made a transition, or NaN. Without it, the mean since the start is used once a pack has draws, since packs
+// that wait for a worker keep the run in warmup.
+func secondsLeftInWarmup(status *transport.RunStatus, s *coordinator.RunState, thin uint32, recent float64) float64 {
 	warmed, warmup, drawn := countTransitions(s)
-	if warmed == 0 {
-		return math.NaN()
-	}
 	drawn, draws := drawn*uint64(thin), uint64(len(s.Packs))*s.Draws*uint64(thin)
-	return took / float64(warmed+drawn) * float64(warmup-warmed+draws-drawn)
+	left := float64(warmup - warmed + draws - drawn)
+	if took := status.Warmup - status.Compile; math.IsNaN(recent) && drawn > 0 && took > 0 {
+		return took / float64(warmed+drawn) * left
+	}
+	return recent / float64(len(s.Packs)) * left
 }
 
 // progressState returns a run's state as clients see it.
@@ -193,7 +205,8 @@ func submitted(about *store.Run) int64 {
 }
 
 // list returns the runs, oldest first. If there are too many, only the most recent are listed.
-func (d *statusService) list(ctx context.Context, details, people bool) (transport.Message, error) {
+func (d *statusService) list(ctx context.Context, request *transport.Runs) (transport.Message, error) {
+	details, people := request.Details, request.Details && request.People
 	most := listedRuns
 	if details {
 		most = detailedRuns
@@ -221,7 +234,7 @@ func (d *statusService) list(ctx context.Context, details, people bool) (transpo
 			Committed: committedDraws(s.manifest, &state), Target: uint64(s.manifest.Chains) * state.Draws, Submitted: submitted(&about),
 		}
 		out.Runs = append(out.Runs, line)
-		if p := progress[id]; people && details {
+		if p := progress[id]; people {
 			x := transport.RunPeople{By: s.by}
 			if p.Status == coordinator.Running && p.Leases == 0 {
 				waiting++
@@ -235,7 +248,24 @@ func (d *statusService) list(ctx context.Context, details, people bool) (transpo
 			})
 		}
 	}
+	if people && request.Convergence {
+		out.Convergence = d.convergenceOf(ctx, out.Runs)
+	}
 	return out, nil
+}
+
+// convergenceOf returns the final diagnostics of each run or, until they are known, the latest live estimates.
+func (d *statusService) convergenceOf(ctx context.Context, runs []transport.RunSummary) []transport.RunConvergence {
+	out := make([]transport.RunConvergence, len(runs))
+	if d.convergence != nil {
+		out = d.convergence(ctx, runs)
+	}
+	for i := range out {
+		if out[i].Verdict == "" {
+			out[i].RHat, out[i].ESS = d.live.worst(runs[i].Run)
+		}
+	}
+	return out
 }
 
 // inputBytes returns the size of a run's program and data, which are stored outside its directory.

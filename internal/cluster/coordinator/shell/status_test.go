@@ -14,7 +14,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestLeftInWarmup checks that the remaining time is estimated from the first warmup block onwards.
+// TestLeftInWarmup checks that the remaining time is estimated from recent warmup blocks, and never from the first.
 func TestLeftInWarmup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -27,12 +27,21 @@ func TestLeftInWarmup(t *testing.T) {
 			t.Errorf("%s, %v s left before there is a block", s.State, s.SecondsLeft)
 		}
 		c.until(run, "all packs have a block", func(s *transport.RunStatus) bool { return s.Window == 1 })
-		s, done := c.status(run), 0.0
-		for _, l := range s.Leases {
-			done += []float64{0, 5, 12, 15}[l.Committed]
+		first := c.status(run)
+		if !math.IsNaN(first.SecondsLeft) {
+			t.Errorf("%v s left after the first block", first.SecondsLeft)
 		}
-		if all := 3 * (15 + 95.0); s.State != transport.Warming || math.Abs(s.SecondsLeft-s.Warmup/done*(all-done)) > 1e-6 {
-			t.Errorf("%s, %v s left after %v s for %v of %v transitions", s.State, s.SecondsLeft, s.Warmup, done, all)
+		c.until(run, "all packs have two", func(s *transport.RunStatus) bool { return s.Window == 2 })
+		done := func(s *transport.RunStatus) (transitions float64) {
+			for _, l := range s.Leases {
+				transitions += []float64{0, 5, 12, 15}[l.Committed]
+			}
+			return transitions
+		}
+		s := c.status(run)
+		want := (s.Warmup - first.Warmup) / (done(s) - done(first)) * (3*(15+95.0) - done(s))
+		if s.State != transport.Warming || !(math.Abs(s.SecondsLeft-want) < 1e-6) {
+			t.Errorf("%s, %v s left, want %v", s.State, s.SecondsLeft, want)
 		}
 	})
 }

@@ -1,0 +1,66 @@
+package shell
+
+import (
+	"maps"
+	"math"
+	"sync"
+
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/pace"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// liveRuns remembers what the statuses of this leader's term have shown. The zero value is empty.
+type liveRuns struct {
+	mu   sync.Mutex // guards the field below
+	runs map[transport.RunID]*liveRun
+}
+
+type liveRun struct {
+	rhat, ess float64
+	window    uint32 // the warmup blocks that every pack had at the last observation
+	warmup    pace.Warmup
+}
+
+// observe records a run's status. It returns the recent time in which all packs make a warmup transition, or NaN.
+func (l *liveRuns) observe(s *transport.RunStatus, state *coordinator.RunState) float64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.runs == nil {
+		l.runs = map[transport.RunID]*liveRun{}
+	}
+	r := l.runs[s.Run]
+	if r == nil {
+		r = &liveRun{window: s.Window} // it is not known when that block ended
+		l.runs[s.Run] = r
+	}
+	r.rhat, r.ess = s.Worst()
+	if s.Window > r.window { // packs commit in bursts, so only the end of a burst is a fair observation
+		warmed, warmup, drawn := countTransitions(state)
+		packs := float64(len(state.Packs))
+		r.window = s.Window
+		r.warmup.Observe(float64(warmed+drawn)/packs, float64(warmup)/packs, s.Warmup)
+	}
+	return r.warmup.Seconds()
+}
+
+// worst returns the latest live estimates of a run's largest R-hat and smallest ESS, or NaN.
+func (l *liveRuns) worst(run transport.RunID) (rhat, ess float64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if r := l.runs[run]; r != nil {
+		return r.rhat, r.ess
+	}
+	return math.NaN(), math.NaN()
+}
+
+// keep forgets all runs but the given ones.
+func (l *liveRuns) keep(runs []coordinator.RunID) {
+	kept := make(map[transport.RunID]bool, len(runs))
+	for _, id := range runs {
+		kept[transport.RunID(id)] = true
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	maps.DeleteFunc(l.runs, func(id transport.RunID, _ *liveRun) bool { return !kept[id] })
+}

@@ -1,0 +1,42 @@
+// Package pace estimates the time that a warmup transition takes, for predicting the end of a run.
+//
+// The mean since the start is a poor predictor. Until the mass matrix is first adapted, trajectories can be a hundred
+// times as long as later ones. The estimate therefore skips the first transitions, and then uses only recent ones.
+package pace
+
+import "math"
+
+const (
+	// The first skippedShare of warmup is skipped, but at most maxSkipped transitions: the default schedule of Stan has
+	// adapted the mass matrix once by then.
+	skippedShare, maxSkipped = 0.2, 100
+	// growth is the ratio of transitions between two marks. The estimate covers the last 17 % to 31 % of them.
+	growth = 1.2
+)
+
+// Warmup tracks the progress of a warmup. The zero value has no observations.
+type Warmup struct {
+	older, newer, last mark
+}
+
+// mark is an observation. It is unset while transitions is 0.
+type mark struct{ transitions, seconds float64 }
+
+// Observe records that a chain has made the given number of its planned transitions, in the given time.
+func (w *Warmup) Observe(transitions, planned, seconds float64) {
+	if transitions <= w.last.transitions || transitions < min(skippedShare*planned, maxSkipped) {
+		return
+	}
+	w.last = mark{transitions, seconds}
+	if transitions >= growth*w.newer.transitions {
+		w.older, w.newer = w.newer, w.last
+	}
+}
+
+// Seconds returns the recent time per transition, or NaN if it is too early to tell.
+func (w *Warmup) Seconds() float64 {
+	if w.older.transitions == 0 || w.last.seconds <= w.older.seconds {
+		return math.NaN()
+	}
+	return (w.last.seconds - w.older.seconds) / (w.last.transitions - w.older.transitions)
+}

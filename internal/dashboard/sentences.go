@@ -1,0 +1,99 @@
+package dashboard
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// sentences has a template for each common log message. {key} is the value of an attribute, and {party} the sender. A part
+// in brackets is left out if a value in it is missing.
+var sentences = map[string]string{
+	"run submitted":    "The run was submitted[ by {by}]",
+	"draws are wanted": "The target is {draws} draws per chain",
+	"program compiled": "Worker {party} compiled the model[ in {seconds} s]",
+	"warmup decided":   "Warmup updated its tuning[ to a step size of {step_size}][, from {included}][, without the late packs {excluded}]",
+	"stop rule holds":  "The stopping rule is met[: {figures}]",
+	"run stopping":     "The run stops once all chains have caught up[: {reason}]",
+	"run stopped":      "A stop was requested[ by {by}]",
+	"run resumed":      "The run was resumed[ by {by}]",
+	"run extended":     "The run was extended[ by {by}]",
+	"run is done":      "The run finished[ with {draws} draws per chain][, at its time limit of {after}]",
+	"run is stopped":   "The run stopped[ at its time limit of {after}][: {reason}]",
+	"run is failed":    "The run failed[: {reason}]",
+	leaseExpired:       "Worker {worker} lost pack {pack}, because it did not renew its lease in time",
+	leaseOvertaken:     "Worker {worker} lost pack {pack} to a faster worker",
+	leaseReplaced:      "Worker {worker} lost pack {pack}, because it was restarted",
+	packTakenOver:      "Worker {worker} took over pack {pack}",
+	packFailed:         "Pack {pack} failed on worker {party}[: {reason}]",
+	"worker":           "Worker {party} reported an error[ in pack {pack}][: {error}]",
+
+	"a block is sent again": "Worker {party} sent block {block} of pack {pack} again",
+	"block refused":         "Block {block} of pack {pack} was rejected[: {reason}]",
+
+	"blocks are made again, for the state after them is lost": "Pack {pack} repeats its blocks from {from}, because a checkpoint was lost",
+	"run goes over to workers of another version: repeated, it need not have the same bits": "The run moved from workers of {from} " +
+		"to {to}, so repeating it may give different draws",
+}
+
+var (
+	placeholder  = regexp.MustCompile(`\{(\w+)\}`)
+	templatePart = regexp.MustCompile(`\[[^]]*\]|[^[]+`)
+	longFraction = regexp.MustCompile(`^\d+\.\d{4,}(e-?\d+)?$`)
+)
+
+// sentenceOf words a log line as a sentence.
+func sentenceOf(text string, party transport.PartyID, attributes []transport.Attribute) string {
+	values := map[string]string{"party": string(party)}
+	for _, a := range attributes {
+		values[a.Key] = a.Value
+		if x, err := strconv.ParseFloat(a.Value, 64); err == nil && longFraction.MatchString(a.Value) {
+			values[a.Key] = formatNumber(x)
+		}
+	}
+	out, ok := fill(sentences[text], values)
+	if !ok {
+		out = plainSentence(text, attributes, values)
+	}
+	first, size := utf8.DecodeRuneInString(out)
+	return string(unicode.ToUpper(first)) + strings.TrimSuffix(out[size:], ".") + "."
+}
+
+// fill fills in a template. ok is false if it is empty, or a required value is missing.
+func fill(template string, values map[string]string) (out string, ok bool) {
+	for _, part := range templatePart.FindAllString(template, -1) {
+		complete := true
+		text := placeholder.ReplaceAllStringFunc(strings.Trim(part, "[]"), func(key string) string {
+			value := values[strings.Trim(key, "{}")]
+			complete = complete && value != ""
+			return value
+		})
+		if complete {
+			out += text
+		} else if part[0] != '[' {
+			return "", false
+		}
+	}
+	return out, out != ""
+}
+
+// plainSentence words a message without a template: its text, its attributes in parentheses, and its reason.
+func plainSentence(text string, attributes []transport.Attribute, values map[string]string) string {
+	var details, reasons []string
+	for _, a := range attributes {
+		if a.Key == "reason" || a.Key == "error" {
+			reasons = append(reasons, a.Value)
+		} else if !slices.Contains([]string{"epoch", "subject", "program"}, a.Key) { // these mean nothing to users
+			details = append(details, strings.ReplaceAll(a.Key, "_", " ")+" "+values[a.Key])
+		}
+	}
+	if len(details) > 0 {
+		text += " (" + strings.Join(details, ", ") + ")"
+	}
+	return strings.Join(append([]string{text}, reasons...), ": ")
+}
