@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/cluster/auth"
 	"github.com/drey-sampler/drey/internal/cluster/autoscale"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/replica"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
@@ -44,6 +43,7 @@ type process struct {
 	config.Coordinator
 	scaler *autoscale.Scaler // nil without autoscaling
 	limits *limitsFile       // nil without quotas
+	access *access           // nil without credentials
 
 	diagnostics *convergence.Cache // of runs that have ended
 }
@@ -60,10 +60,8 @@ func RunCoordinator(ctx context.Context, told config.Coordinator) (err error) {
 	registry := metrics.NewMetrics("coordinator", cfg.Version)
 	events := metrics.NewEvents(transport.PartyID(cfg.ID))
 	log := slog.New(events.Handler(registry.Handler(cfg.Log.Handler()))).With("coordinator", cfg.ID)
-	if cfg.Limits != "" {
-		if cfg.limits, err = openLimits(cfg.Limits, log); err != nil {
-			return err
-		}
+	if err := cfg.readPolicies(log); err != nil {
+		return err
 	}
 	state := &readiness{grouped: len(cfg.Peers) > 1}
 	if err := serveMetrics(&cfg.Common, &open, registry, state.check, log); err != nil {
@@ -83,7 +81,7 @@ func RunCoordinator(ctx context.Context, told config.Coordinator) (err error) {
 	if err != nil {
 		return err
 	}
-	t, err := cfg.connect(ctx, server, transport.PartyID(r.ID()), log.With("url", url))
+	t, err := cfg.connect(ctx, &open, server, transport.PartyID(r.ID()), log.With("url", url))
 	if err != nil || t == nil {
 		return err
 	}
@@ -119,6 +117,17 @@ func RunCoordinator(ctx context.Context, told config.Coordinator) (err error) {
 		return nil
 	})
 	return cfg.follow(ctx, sh, r, link, log)
+}
+
+// readPolicies reads the quotas and the revoked certificates, which are reread while the coordinator runs.
+func (c *process) readPolicies(log *slog.Logger) (err error) {
+	if c.Limits != "" {
+		c.limits, err = openLimits(c.Limits, log)
+	}
+	if err == nil && c.Credentials != nil {
+		c.access, err = newAccess(c.Credentials)
+	}
+	return err
 }
 
 // clusterMetrics returns a coordinator's view of its cluster, for its metrics.
@@ -160,7 +169,7 @@ func (c *process) startNATS(open *closers, log *slog.Logger) (server *nats.Serve
 	}
 	cfg := nats.ServerConfig{StoreDir: filepath.Join(c.Dir, "nats"), Listen: c.Listen, Log: log}
 	if c.Credentials != nil {
-		cfg.TLS, cfg.Admit = c.Credentials.ServerTLS(), admit
+		cfg.TLS, cfg.Admit = c.Credentials.ServerTLS(), c.access.admit
 	} else if host, _, _ := net.SplitHostPort(c.Listen); !loopback(host) {
 		log.Warn("whoever reaches this address may do everything: give --certs", "listen", c.Listen)
 	}
@@ -201,18 +210,28 @@ func (c *process) bind(port int) string {
 // prepareTimeout bounds one attempt to create the streams. Clustered NATS servers must first elect a leader.
 const prepareTimeout = 20 * time.Second
 
-// connect creates the streams and connects, waiting for NATS if necessary. It returns nil and no error if ctx ends
-// first.
-func (c *process) connect(ctx context.Context, server *nats.Server, as transport.PartyID, log *slog.Logger) (transport.Transport, error) {
+// connect creates the streams, starts the relay for users and connects, waiting for NATS if necessary. It returns nil
+// and no error if ctx ends first.
+func (c *process) connect(ctx context.Context, open *closers, server *nats.Server, as transport.PartyID, log *slog.Logger) (transport.Transport, error) {
 	cfg := nats.Config{URL: c.NATS, Server: server, Party: as}
 	if c.Credentials != nil {
 		cfg.TLS = c.Credentials.ClientTLS()
+		open.add(c.access.watch(server, log))
 	}
 	return retryConnect(ctx, log, func(ctx context.Context) (transport.Transport, error) {
 		if err := nats.Prepare(ctx, cfg, transport.DefaultLimits(), c.replicationFactor()); err != nil {
 			return nil, err
 		}
-		return nats.Connect(ctx, cfg)
+		stop, err := nats.Relay(ctx, cfg)
+		if err != nil {
+			return nil, err
+		}
+		t, err := nats.Connect(ctx, cfg)
+		if err != nil {
+			return nil, errors.Join(err, stop())
+		}
+		open.add(stop)
+		return t, nil
 	})
 }
 
@@ -305,10 +324,4 @@ func (c *process) replicationFactor() int {
 // peerAddress returns a peer's address: next is 0 for Raft and 1 for NATS, which uses the following port.
 func peerAddress(p config.Peer, next int) string {
 	return net.JoinHostPort(p.Host, strconv.Itoa(p.Port+next))
-}
-
-// admit authorises connections to the coordinator's NATS server.
-func admit(c nats.Claim) (*nats.Permissions, error) {
-	s, err := auth.Admit(c.User, c.TLS)
-	return (*nats.Permissions)(s), err
 }

@@ -30,7 +30,7 @@ func (p *clusterDashboard) link(ctx context.Context, who transport.PartyID, chan
 	case s == nil:
 		return "", transport.Errorf(transport.Unavailable, "page", "the page is not served yet")
 	}
-	return s.Link(ctx, dashboard.Visitor{Name: who.Name(), Change: change})
+	return s.LinkFor(ctx, who, change)
 }
 
 // serve starts the dashboard for the cluster at url, unless it is disabled.
@@ -48,6 +48,7 @@ func (p *clusterDashboard) serve(c *process, open *closers, t transport.Transpor
 	host, _, _ := net.SplitHostPort(c.Page)
 	if c.Credentials != nil {
 		cfg.Sessions = dashboard.NewSessions(t.Objects(transport.Outcome), false)
+		cfg.MayChange, cfg.Stamp = sh.MayChange, c.access.stamp
 		if c.PageURL == "" && !loopback(host) { // otherwise a proxy terminates TLS
 			cfg.TLS = c.Credentials.PageTLS()
 		}

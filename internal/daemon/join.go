@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/cluster/auth"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/replica"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/warmup"
@@ -31,7 +32,7 @@ func (c *process) shell(r *replica.Replica, t transport.Transport, log *slog.Log
 	keeps := sink.Config{Path: c.runDir, Scratch: scratch, Inputs: t.Objects(transport.Inputs), Figures: true, Log: log}
 	cfg := shell.Config{
 		Name: transport.PartyID(r.ID()), Version: c.Version, Machine: r, Transport: t, Decide: warmup.Decide, Verify: verify(&c.Common),
-		Check: job.Check, SharedRows: job.SharedRows, OnLead: led, Keep: c.Keep, Page: link, Log: log,
+		Check: job.Check, SharedRows: job.SharedRows, OnLead: led, Keep: c.Keep, Page: link, Restricted: auth.IsUser, Log: log,
 	}
 	cfg.Convergence = c.convergence
 	if len(c.Peers) > 1 {

@@ -96,7 +96,9 @@ func (s *Server) signOut(w http.ResponseWriter, r *http.Request) error {
 
 // share creates a read-only link.
 func (s *Server) share(w http.ResponseWriter, r *http.Request) error {
-	link, err := s.Link(r.Context(), Visitor{Name: visitor(r).Name})
+	who := visitor(r)
+	who.Change = false
+	link, err := s.Link(r.Context(), who)
 	if err == nil {
 		writeJSON(w, http.StatusOK, map[string]string{"link": link})
 	}
@@ -134,10 +136,14 @@ func (s *Server) run(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	x, err := s.cfg.Source.Detail(r.Context(), id)
-	if err == nil {
-		writeJSON(w, http.StatusOK, viewOf(x))
+	if err != nil {
+		return err
 	}
-	return err
+	if s.cfg.MayChange != nil && s.cfg.MayChange(visitor(r).Party, id) != nil {
+		x.Actions = nil
+	}
+	writeJSON(w, http.StatusOK, viewOf(x))
+	return nil
 }
 
 func (s *Server) serveAction(w http.ResponseWriter, r *http.Request) error {
@@ -152,7 +158,7 @@ func (s *Server) serveAction(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	o.By = visitor(r).Name
+	o.By, o.Party = visitor(r).Name, visitor(r).Party
 	if err := s.cfg.Source.Apply(r.Context(), id, o); err != nil {
 		return err
 	}

@@ -358,15 +358,22 @@ func (c *Cluster) Apply(ctx context.Context, run transport.RunID, o Action) erro
 	defer cancel()
 	defer c.list.invalidate()
 	defer c.run(run).status.invalidate()
+	conn := c.client
+	if o.Party != "" { // so that the leader checks ownership, as for any other request
+		var err error
+		if conn, err = client.New(c.bus, o.Party, nil); err != nil {
+			return err
+		}
+	}
 	switch o.Do {
 	case Stop:
-		return c.client.Stop(ctx, run, "stopped by "+cmp.Or(o.By, "a user")+", on the dashboard", o.Wait)
+		return conn.Stop(ctx, run, "stopped by "+cmp.Or(o.By, "a user")+", on the dashboard", o.Wait)
 	case Resume:
-		return c.client.Resume(ctx, run, 0)
+		return conn.Resume(ctx, run, 0)
 	case Extend:
-		return c.client.Extend(ctx, run, o.Draws, 0)
+		return conn.Extend(ctx, run, o.Draws, 0)
 	case Remove:
-		return c.client.Remove(ctx, run, false)
+		return conn.Remove(ctx, run, false)
 	}
 	return transport.Errorf(transport.Invalid, "page", "unknown action %q: want %s, %s, %s or %s", o.Do, Stop, Resume, Extend, Remove)
 }

@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -89,13 +90,22 @@ func bearerToken(r *http.Request) string {
 	return out
 }
 
+// stamp returns the stamp that a visitor's session must have.
+func (s *Server) stamp(who Visitor) string {
+	if s.cfg.Stamp == nil {
+		return ""
+	}
+	return s.cfg.Stamp(cmp.Or(who.Party, transport.PartyID(who.Name)))
+}
+
 // authenticated wraps a handler that requires a session.
 func (s *Server) authenticated(next func(http.ResponseWriter, *http.Request) error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		who := Visitor{Change: true}
 		if s.cfg.Sessions != nil {
 			var err error
-			if who, err = s.cfg.Sessions.Visitor(r.Context(), bearerToken(r)); errors.Is(err, errInvalidKey) {
+			who, err = s.cfg.Sessions.Visitor(r.Context(), bearerToken(r))
+			if errors.Is(err, errInvalidKey) || err == nil && who.Stamp != s.stamp(who) {
 				writeJSON(w, http.StatusUnauthorized, errorResponse{"this dashboard needs a sign-in link: drey page creates one"})
 				return
 			} else if err != nil {

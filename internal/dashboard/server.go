@@ -24,6 +24,11 @@ type Config struct {
 	Sessions *Sessions   // nil: no sign-in, and everyone has full access
 	TLS      *tls.Config // nil: none
 	Log      *slog.Logger
+
+	// MayChange, if not nil, returns an error if a party may not change a run. The run's actions are then not offered.
+	MayChange func(transport.PartyID, transport.RunID) error
+	// Stamp, if not nil, returns a text that changes when a party's credentials are revoked. That ends its sessions.
+	Stamp func(transport.PartyID) string
 }
 
 // Server serves the dashboard until Close.
@@ -108,6 +113,13 @@ func (s *Server) routes() http.Handler {
 
 // URL returns the dashboard's public address.
 func (s *Server) URL() string { return s.url }
+
+// LinkFor returns a sign-in link with the rights of a party. It is read-only unless change is true.
+func (s *Server) LinkFor(ctx context.Context, party transport.PartyID, change bool) (string, error) {
+	who := Visitor{Name: party.Name(), Change: change, Party: party}
+	who.Stamp = s.stamp(who)
+	return s.Link(ctx, who)
+}
 
 // Link returns a sign-in link for who, or the plain address if no sign-in is needed.
 func (s *Server) Link(ctx context.Context, who Visitor) (string, error) {

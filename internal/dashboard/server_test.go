@@ -137,7 +137,7 @@ func TestInside(t *testing.T) {
 		}
 		return map[string]string{"Authorization": "Bearer " + got.Session}
 	}
-	link, err := s.Link(t.Context(), Visitor{"ann", true})
+	link, err := s.Link(t.Context(), Visitor{Name: "ann", Change: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,10 @@ import (
 type Visitor struct {
 	Name   string `json:"name"`   // from the credentials behind the link; "" without sign-in
 	Change bool   `json:"change"` // may stop, resume, extend and remove runs
+	// Party asked for the link, and the visitor acts with its rights. It is "" without sign-in, and in sessions from
+	// versions without ownership.
+	Party transport.PartyID `json:"party,omitempty"`
+	Stamp string            `json:"stamp,omitempty"` // Config.Stamp when the link was made
 }
 
 // Sessions issues sign-in links and the sessions that they open. Both are stored as objects replicated to all

@@ -27,7 +27,7 @@ func objects(t *testing.T) transport.Objects {
 func TestDoors(t *testing.T) {
 	kept, ctx := objects(t), t.Context()
 	a, b := NewSessions(kept, false), NewSessions(kept, false)
-	for _, who := range []Visitor{{"ann", true}, {"bob", false}} {
+	for _, who := range []Visitor{{Name: "ann", Change: true}, {Name: "bob"}} {
 		link, err := a.Link(ctx, who)
 		if err != nil {
 			t.Fatal(err)

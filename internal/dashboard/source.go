@@ -121,6 +121,8 @@ type Action struct {
 	Wait  bool   `json:"wait"`  // for stop: first let all chains catch up with the leading one
 	Draws uint64 `json:"draws"` // for extend: the new total per chain
 	By    string `json:"-"`     // the user; "" without sign-in
+
+	Party transport.PartyID `json:"-"` // as in Visitor
 }
 
 // Values of Action.Do.

@@ -10,7 +10,7 @@ import (
 
 // Admit authorises a connection to a server that listens with ServerTLS, based on the certificate that TLS has
 // verified. user is the party that the connection claims to be. Admit returns the subjects it may use, or nil for all.
-func Admit(user string, state *tls.ConnectionState) (*Subjects, error) {
+func Admit(user string, state *tls.ConnectionState, revoked *Revocations) (*Subjects, error) {
 	if state == nil || len(state.PeerCertificates) == 0 {
 		return nil, errors.New("the connection shows no certificate")
 	}
@@ -18,9 +18,15 @@ func Admit(user string, state *tls.ConnectionState) (*Subjects, error) {
 	if err != nil {
 		return nil, err
 	}
+	if revoked.Contains(state.PeerCertificates[0]) {
+		return nil, fmt.Errorf("the certificate of %s %s is revoked", id.Role, id.Name)
+	}
 	party := transport.PartyID(user)
 	if !id.Covers(party) {
 		return nil, fmt.Errorf("the certificate of %s %s does not cover party %.80s: it covers %s and %s-…", id.Role, id.Name, party, id.Name, id.Name)
+	}
+	if id.Role == User && (!IsUser(party) || party.Name() != id.Name) { // ann must not act as ann-marie
+		return nil, fmt.Errorf("the certificate of %s %s does not cover party %.80s: want %s and 7 characters", id.Role, id.Name, party, id.Name+userMark)
 	}
 	return SubjectsOf(id.Role, party)
 }

@@ -73,7 +73,7 @@ func TestTrialSet(t *testing.T) {
 // can sign like the client's.
 func TestPerson(t *testing.T) {
 	dir := trial(t)
-	must(t, auth.WritePerson(dir, "ann", time.Now()))
+	must(t, auth.WritePerson(dir, auth.Identity{Role: auth.Client, Name: "ann"}, time.Now()))
 	c, err := auth.Load(filepath.Join(dir, "ann"))
 	must(t, err)
 	party, err := auth.NewParty(c, "client")
@@ -86,11 +86,11 @@ func TestPerson(t *testing.T) {
 		t.Error("what ann signs is refused")
 	}
 	for name, want := range map[string]string{"ann": "is there already", "client": "is there already", "a b": "no name", strings.Repeat("x", 60): "no name", "": "no name", "../x": "no name"} {
-		if err := auth.WritePerson(dir, name, time.Now()); err == nil || !strings.Contains(err.Error(), want) {
+		if err := auth.WritePerson(dir, auth.Identity{Role: auth.User, Name: name}, time.Now()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", name, err, want)
 		}
 	}
-	if err := auth.WritePerson(t.TempDir(), "ann", time.Now()); err == nil {
+	if err := auth.WritePerson(t.TempDir(), c.Identity, time.Now()); err == nil {
 		t.Error("there is no authority")
 	}
 }
@@ -187,7 +187,7 @@ func open(t *testing.T) *cluster {
 	s, err := nats.Start(nats.ServerConfig{
 		StoreDir: t.TempDir(), Listen: "127.0.0.1:0", TLS: coordinator.ServerTLS(), Log: slog.New(slog.NewTextHandler(c, nil)),
 		Admit: func(c nats.Claim) (*nats.Permissions, error) {
-			s, err := auth.Admit(c.User, c.TLS)
+			s, err := auth.Admit(c.User, c.TLS, nil)
 			return (*nats.Permissions)(s), err
 		},
 	})

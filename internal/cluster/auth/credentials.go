@@ -17,6 +17,7 @@ const (
 	KeyFile       = "tls.key"
 	RootFile      = "trust.pem"   // trusted public keys; if absent, runs need no signature
 	SigningFile   = "signing.pem" // the submitter's signing key
+	RevokedFile   = "revoked.txt" // certificates that a coordinator rejects; see ParseRevocations
 )
 
 // Credentials are a process's own certificate and keys, and what it trusts.
@@ -69,6 +70,9 @@ func Load(dir string) (*Credentials, error) {
 
 // Until returns the certificate's expiry time.
 func (c *Credentials) Until() time.Time { return c.cert.latest().Leaf.NotAfter }
+
+// Revocations reads the current list of revoked certificates from the credentials' directory.
+func (c *Credentials) Revocations() (*Revocations, error) { return readRevocations(c.cert.dir) }
 
 // optional returns a file's contents, or nil if it does not exist.
 func optional(path string) ([]byte, error) {
@@ -141,5 +145,5 @@ func (c *Credentials) Refused(cause error) error {
 	if c == nil {
 		return fmt.Errorf("wants credentials: --certs DIR, or DREY_CERTS in the environment (%w)", cause)
 	}
-	return fmt.Errorf("does not take these credentials, or they do not know it: they have to be of its authority, as drey certs makes them all at once (%w)", cause)
+	return fmt.Errorf("does not take these credentials, or they do not know it: they have to be of its authority, as drey certs makes them all at once, and not revoked (%w)", cause)
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/pkg/transport"
+	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
 
 // Role determines what a certificate's owner may do. It is stored as the organisational unit. The list is closed.
@@ -17,11 +18,12 @@ const (
 	Coordinator Role = "coordinator" // may do everything, including taking part in Raft
 	Server      Role = "server"      // an external NATS server
 	Worker      Role = "worker"
-	Client      Role = "client" // submits, watches and stops runs
+	Client      Role = "client" // an administrator: submits runs, changes those of anyone, and drains workers
+	User        Role = "user"   // submits runs, and changes only its own
 	Viewer      Role = "viewer" // watches runs and reads results; read-only
 )
 
-// Roles returns all roles.
+// Roles returns the roles that have a shared credential in a generated set: all but User.
 func Roles() []Role { return []Role{Coordinator, Server, Worker, Client, Viewer} }
 
 // Identity is the role and name in a certificate.
@@ -36,15 +38,14 @@ func IdentityOf(cert *x509.Certificate) (Identity, error) {
 	if !transport.IsToken(id.Name) {
 		return id, fmt.Errorf("the certificate's common name %q is no name: want 1 to %d letters, digits, - and _", id.Name, transport.MaxToken)
 	}
-	if units := cert.Subject.OrganizationalUnit; len(units) == 1 {
-		for _, r := range Roles() {
-			if string(r) == units[0] {
-				id.Role = r
-				return id, nil
-			}
+	roles := append(Roles(), User)
+	if units := cert.Subject.OrganizationalUnit; len(units) == 1 && slices.Contains(roles, Role(units[0])) {
+		if id.Role = Role(units[0]); id == (Identity{User, string(Client)}) {
+			return id, fmt.Errorf("a %s can't be called %s: it would own the runs of that shared certificate", User, Client)
 		}
+		return id, nil
 	}
-	return id, fmt.Errorf("the certificate of %s has organizational unit %q: want one role of %q", id.Name, cert.Subject.OrganizationalUnit, Roles())
+	return id, fmt.Errorf("the certificate of %s has organizational unit %q: want one role of %q", id.Name, cert.Subject.OrganizationalUnit, roles)
 }
 
 // Covers reports whether a party may use the credential.
@@ -69,6 +70,8 @@ func SubjectsOf(role Role, party transport.PartyID) (*Subjects, error) {
 		return workerSubjects(party), nil
 	case Client:
 		return clientSubjects(party), nil
+	case User:
+		return userSubjects(party), nil
 	case Viewer:
 		return viewerSubjects(party), nil
 	}
@@ -81,7 +84,7 @@ var workerVerbs = []transport.Sealed{&transport.Register{}, &transport.Lease{}, 
 // viewerVerbs are the read-only requests.
 var viewerVerbs = []transport.Sealed{&transport.Status{}, &transport.Runs{}, &transport.Workers{}, &transport.Pull{}, &transport.DataSets{}, &transport.GetData{}, &transport.Holdings{}, &transport.LookPage{}}
 
-// clientVerbs are the requests that only clients may make.
+// clientVerbs are the requests that only clients and users may make. The coordinator checks ownership.
 var clientVerbs = []transport.Sealed{
 	&transport.Submit{}, &transport.Stop{}, &transport.Extend{}, &transport.Resume{}, &transport.Remove{}, &transport.DrainWorker{},
 	&transport.PutData{}, &transport.DropData{}, &transport.OpenPage{},
@@ -112,13 +115,26 @@ func clientSubjects(party transport.PartyID) *Subjects {
 	return s
 }
 
+// userSubjects lets a user publish only to coordinators, and only in its own name. It has no JetStream subjects, with
+// which it could damage the objects of others: see natsclient.Relay.
+func userSubjects(party transport.PartyID) *Subjects {
+	s := watcherSubjects(party)
+	s.Publish = slices.Concat(s.Publish, requests(clientVerbs, party), []string{natsclient.RelaySubjects(party)})
+	return s
+}
+
 func viewerSubjects(party transport.PartyID) *Subjects {
+	s := watcherSubjects(party)
+	s.Publish = slices.Concat(s.Publish, history(transport.Events), reading(transport.Buckets()...))
+	return s
+}
+
+// watcherSubjects returns the read-only requests and the broadcasts.
+func watcherSubjects(party transport.PartyID) *Subjects {
 	s := &Subjects{Publish: requests(viewerVerbs, party), Subscribe: inbox(party)}
 	for _, c := range []transport.Channel{transport.Progress, transport.Decisions, transport.Heartbeats} {
 		s.Subscribe = append(s.Subscribe, transport.Filter{Channel: c}.String())
 	}
-	s.Publish = append(s.Publish, history(transport.Events)...)
-	s.Publish = append(s.Publish, reading(transport.Buckets()...)...)
 	return s
 }
 

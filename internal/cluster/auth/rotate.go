@@ -43,7 +43,11 @@ func Keep(k Keeper, hosts []string, now time.Time, least time.Duration) (written
 		if err != nil {
 			return written, err
 		}
-		if err := write(string(role), map[string][]byte{CertFile: pair.Cert, KeyFile: pair.Key, AuthorityFile: own.Cert}); err != nil {
+		renewed := map[string][]byte{CertFile: pair.Cert, KeyFile: pair.Key, AuthorityFile: own.Cert}
+		if revoked, ok := files[RevokedFile]; ok {
+			renewed[RevokedFile] = revoked
+		}
+		if err := write(string(role), renewed); err != nil {
 			return written, err
 		}
 	}

@@ -16,9 +16,10 @@ func HasAuthority(dir string) bool {
 	return err == nil
 }
 
-// WritePerson adds a credentials directory for a named user to a cluster's set. It has the client role and the clients'
-// signing key.
-func WritePerson(dir, name string, now time.Time) error {
+// WritePerson adds a credentials directory for a person to a cluster's set. The role is User or Client, and the signing
+// key is that of all clients.
+func WritePerson(dir string, id Identity, now time.Time) error {
+	name := id.Name
 	if name == "" || !transport.IsToken(string(transport.NewPartyID(name))) {
 		return fmt.Errorf("%q is no name for a certificate: want 1 to %d letters, digits, - and _", name, transport.MaxToken-9)
 	}
@@ -38,7 +39,7 @@ func WritePerson(dir, name string, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	pair, err := authority.Issue(now, Identity{Client, name}, nil)
+	pair, err := authority.Issue(now, id, nil)
 	if err != nil {
 		return err
 	}

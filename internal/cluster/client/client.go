@@ -9,8 +9,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -67,7 +65,8 @@ func DialThrough(ctx context.Context, through natsclient.Dialer, at string, cred
 	var signing *auth.SigningKey
 	if credentials != nil {
 		cfg.TLS, signing = credentials.ClientTLS(), credentials.Signing
-		if role := credentials.Identity.Role; role != auth.Client && role != auth.Viewer && role != auth.Coordinator {
+		cfg.Relayed = credentials.Identity.Role == auth.User
+		if role := credentials.Identity.Role; role == auth.Worker || role == auth.Server {
 			return nil, transport.Errorf(transport.Invalid, "connect", "the credentials are those of a %s, not of a client", role)
 		}
 	}
@@ -139,6 +138,9 @@ func askLonger[R transport.Message](ctx context.Context, c *Client, request tran
 		if err == nil || transport.KindOf(err) != transport.Unavailable {
 			return reply, err
 		}
+		if errors.Is(err, natsclient.ErrRejected) {
+			return reply, errRevoked
+		}
 		if far, prepares := transport.Prepares(err); prepares {
 			within, most = preparingTimeout, preparingTimeout
 			c.reportProgress(Fetching{Prepared: far})
@@ -157,6 +159,9 @@ func askLonger[R transport.Message](ctx context.Context, c *Client, request tran
 // errReadOnly rejects a viewer's attempt to make a change. The cluster would reject it too, with a less helpful
 // message.
 var errReadOnly = transport.Errorf(transport.Invalid, "client", "these credentials (%s) may look at runs and fetch them, not change anything: use those of a %s", auth.Viewer, auth.Client)
+
+// errRevoked ends the retries of a client that the cluster has disconnected and does not admit again.
+var errRevoked = transport.Errorf(transport.Refused, "", "the cluster no longer accepts these credentials: they have been revoked")
 
 // MayChange returns an error if the client's credentials are read-only.
 func (c *Client) MayChange() error {
@@ -194,65 +199,6 @@ func (c *Client) Submit(ctx context.Context, m *transport.Manifest, name string,
 		return "", err
 	}
 	return reply.Run, nil
-}
-
-// Find resolves word to a run. It may be an ID, a name (the latest run with that name wins), or a unique prefix of an
-// ID.
-func (c *Client) Find(ctx context.Context, word string) (transport.RunSummary, error) {
-	runs, err := c.Runs(ctx)
-	if err != nil {
-		return transport.RunSummary{}, err
-	}
-	slices.Reverse(runs) // newest first
-	var begins []transport.RunSummary
-	for _, r := range runs {
-		switch {
-		case string(r.Run) == word, r.Name == word && word != "":
-			return r, nil
-		case strings.HasPrefix(string(r.Run), word):
-			begins = append(begins, r)
-		}
-	}
-	none := func(format string, args ...any) error {
-		return transport.Errorf(transport.NotFound, "find", format, args...)
-	}
-	switch {
-	case len(begins) == 1 && word != "":
-		return begins[0], nil
-	case len(begins) > 1 && word != "":
-		return transport.RunSummary{}, none("%d runs begin with %q: name one by its whole id: %s", len(begins), word, listOf(begins))
-	case len(runs) == 0:
-		return transport.RunSummary{}, none("the cluster has no run %q: it has none yet (drey submit begins one)", word)
-	}
-	return transport.RunSummary{}, none("the cluster has no run %q: it has %s", word, listOf(runs))
-}
-
-// Latest returns the most recently submitted run.
-func (c *Client) Latest(ctx context.Context) (transport.RunSummary, error) {
-	runs, err := c.Runs(ctx)
-	if err != nil {
-		return transport.RunSummary{}, err
-	}
-	if len(runs) == 0 {
-		return transport.RunSummary{}, transport.Errorf(transport.NotFound, "find", "the cluster has no runs yet (drey submit begins one)")
-	}
-	return runs[len(runs)-1], nil
-}
-
-// listed is the number of runs that an error names.
-const listed = 5
-
-// listOf formats the first few runs.
-func listOf(runs []transport.RunSummary) string {
-	var names []string
-	for _, r := range runs {
-		if len(names) == listed {
-			names = append(names, fmt.Sprintf("%d more (drey ls)", len(runs)-listed))
-			break
-		}
-		names = append(names, fmt.Sprintf("%s (%s)", r.Run, r.State))
-	}
-	return strings.Join(names, ", ")
 }
 
 // Runs returns all runs, oldest first.

@@ -36,6 +36,11 @@ func Prepare(ctx context.Context, cfg Config, limits transport.Limits, copies in
 	return natsclient.Prepare(ctx, cfg.client(), limits, copies)
 }
 
+// Relay is like natsclient.Relay but also accepts an in-process Server.
+func Relay(ctx context.Context, cfg Config) (stop func() error, err error) {
+	return natsclient.Relay(ctx, cfg.client())
+}
+
 // CheckURL is natsclient.CheckURL.
 func CheckURL(list string) error { return natsclient.CheckURL(list) }
 

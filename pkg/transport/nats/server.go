@@ -67,8 +67,9 @@ type Server struct {
 	stop   chan struct{}
 	done   chan struct{}
 
-	mu     sync.Mutex // guards server
+	mu     sync.Mutex // guards the fields below
 	server *server.Server
+	gate   *gate // of server; nil without Admit
 }
 
 // startTimeout limits the server's startup. It usually takes 20 ms, longer with many streams on a slow disk.
@@ -104,8 +105,10 @@ func (s *Server) launch() error {
 	if err := s.cfg.free(); err != nil {
 		return err
 	}
+	var g *gate
 	if s.cfg.Admit != nil {
-		opts.CustomClientAuthentication = &gate{s.secret, s.cfg.Admit, s.cfg.Log}
+		g = &gate{secret: s.secret, admit: s.cfg.Admit, log: s.cfg.Log, admitted: map[uint64]Claim{}}
+		opts.CustomClientAuthentication = g
 	}
 	next, err := server.NewServer(opts)
 	if err != nil {
@@ -122,7 +125,7 @@ func (s *Server) launch() error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.server = next
+	s.server, s.gate = next, g
 	return nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	client "github.com/nats-io/nats.go"
@@ -30,6 +31,9 @@ type Config struct {
 	Password string            // optional; credentials in URL take precedence
 	TLS      *tls.Config       // nil for none
 	Dial     Dialer            // for servers that are not directly reachable; nil dials URL
+	// Relayed sends all JetStream requests through a Relay. The connection can then read objects and the history of
+	// Events, and store objects in Inputs.
+	Relayed bool
 }
 
 // Dialer makes a connection to any server of a cluster, such as one through a tunnel.
@@ -49,6 +53,10 @@ type connection struct {
 	conn *client.Conn
 	js   jetstream.JetStream
 	done chan struct{} // closed by Close
+
+	api      string      // prefix of the JetStream API's subjects
+	relayed  string      // prefix of the party's subjects at the relay; "" without Config.Relayed
+	rejected atomic.Bool // the server has rejected the credentials since the connection was lost
 
 	mu      sync.Mutex // guards the fields below
 	closed  bool
@@ -72,6 +80,7 @@ func connect(ctx context.Context, cfg Config) (*connection, error) {
 		client.Name("drey " + string(cfg.Party)), client.CustomInboxPrefix(inboxes + string(cfg.Party)),
 		client.PingInterval(pingInterval), client.MaxPingsOutstanding(lostPings), client.MaxReconnects(-1),
 		client.ReconnectWait(reconnectWait), client.ErrorHandler(c.problem), client.IgnoreAuthErrorAbort(),
+		client.ReconnectHandler(func(*client.Conn) { c.rejected.Store(false) }),
 	}
 	once := dialTime
 	if deadline, ok := ctx.Deadline(); ok {
@@ -99,11 +108,22 @@ func connect(ctx context.Context, cfg Config) (*connection, error) {
 	if c.conn, err = client.Connect(cfg.URL, options...); err != nil {
 		return nil, fault("connect", err)
 	}
-	if c.js, err = jetstream.New(c.conn); err != nil {
+	if c.js, err = c.jetStream(cfg); err != nil {
 		c.conn.Close()
 		return nil, fault("connect", err)
 	}
 	return c, nil
+}
+
+// jetStream chooses between the server's JetStream API and the relay's.
+func (c *connection) jetStream(cfg Config) (jetstream.JetStream, error) {
+	if !cfg.Relayed {
+		c.api = jetstream.DefaultAPIPrefix
+		return jetstream.New(c.conn)
+	}
+	c.relayed = relayPrefix(cfg.Party)
+	c.api = c.relayed + apiVerb + "."
+	return jetstream.NewWithAPIPrefix(c.conn, c.api)
 }
 
 // schemes lists the URL schemes of NATS servers.
@@ -151,6 +171,9 @@ const (
 
 // problem handles asynchronous errors. A denied publication cancels the call that awaits its acknowledgement.
 func (c *connection) problem(_ *client.Conn, _ *client.Subscription, err error) {
+	if errors.Is(err, client.ErrAuthorization) {
+		c.rejected.Store(true)
+	}
 	if !errors.Is(err, client.ErrPermissionViolation) {
 		return
 	}

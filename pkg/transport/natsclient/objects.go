@@ -46,6 +46,9 @@ func (o *objects) Put(ctx context.Context, data []byte) (transport.Digest, error
 	if o.has(ctx, name, data) {
 		return name, nil
 	}
+	if o.c.relayed != "" {
+		return name, o.putRelayed(ctx, name, data)
+	}
 	store, err := o.store(ctx)
 	if err != nil {
 		return name, fault("put", err)
@@ -54,12 +57,21 @@ func (o *objects) Put(ctx context.Context, data []byte) (transport.Digest, error
 	// gets.
 	ctx, release := o.c.refusable(ctx, "$JS.API.STREAM.PURGE.OBJ_"+o.bucket.String())
 	defer release()
-	meta := jetstream.ObjectMeta{Name: name.String(), Opts: &jetstream.ObjectMetaOptions{ChunkSize: partSize}}
-	if _, err := store.Put(ctx, meta, bytes.NewReader(data)); err != nil {
+	if _, err := store.Put(ctx, objectMeta(name), bytes.NewReader(data)); err != nil {
 		return name, fault("put", err)
 	}
 	return name, nil
 }
+
+func objectMeta(name transport.Digest) jetstream.ObjectMeta {
+	return jetstream.ObjectMeta{Name: name.String(), Opts: &jetstream.ObjectMetaOptions{ChunkSize: partSize}}
+}
+
+// streamName returns the name of the stream that holds the objects.
+func (o *objects) streamName() string { return "OBJ_" + o.bucket.String() }
+
+// chunkSubject returns the subject of an object's chunks.
+func (o *objects) chunkSubject(nuid string) string { return "$O." + o.bucket.String() + ".C." + nuid }
 
 func (o *objects) Get(ctx context.Context, name transport.Digest, limit int64) ([]byte, error) {
 	for last := ""; ; {
@@ -128,7 +140,7 @@ func (o *objects) look(ctx context.Context, name transport.Digest) (*about, erro
 // find returns the named object's metadata.
 func (o *objects) find(ctx context.Context, name transport.Digest) (*about, error) {
 	subject := o.subjectAbout(name)
-	msg, err := o.lead(ctx, wanted{LastBySubject: subject})
+	msg, err := o.c.lead(ctx, o.streamName(), wanted{LastBySubject: subject})
 	if errors.Is(err, jetstream.ErrMsgNotFound) {
 		return nil, jetstream.ErrObjectNotFound
 	}
@@ -154,6 +166,7 @@ type wanted struct {
 
 // answer is a message of a stream as its leader sends it.
 type answer struct {
+	Subject  string    `json:"subject"`
 	Sequence uint64    `json:"seq"`
 	Time     time.Time `json:"time"`
 	Data     []byte    `json:"data"`
@@ -161,9 +174,9 @@ type answer struct {
 
 // lead requests a message from the stream's leader. Object stores allow direct reads, so the NATS client would ask any
 // replica, including a stale one.
-func (o *objects) lead(ctx context.Context, w wanted) (*answer, error) {
+func (c *connection) lead(ctx context.Context, stream string, w wanted) (*answer, error) {
 	select {
-	case <-o.c.done:
+	case <-c.done:
 		return nil, errClosed("objects")
 	default:
 	}
@@ -173,7 +186,7 @@ func (o *objects) lead(ctx context.Context, w wanted) (*answer, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, replyTime)
 	defer cancel()
-	reply, err := o.c.conn.RequestWithContext(ctx, "$JS.API.STREAM.MSG.GET.OBJ_"+o.bucket.String(), text)
+	reply, err := c.conn.RequestWithContext(ctx, c.api+"STREAM.MSG.GET."+stream, text)
 	if err != nil {
 		return nil, err
 	}
@@ -200,12 +213,12 @@ func (o *objects) lead(ctx context.Context, w wanted) (*answer, error) {
 // returns early without an error.
 func (o *objects) parts(ctx context.Context, info *jetstream.ObjectInfo, f func([]byte) error) error {
 	once, cancel := context.WithTimeout(ctx, replyTime)
-	stream, err := o.c.js.Stream(once, "OBJ_"+o.bucket.String())
+	stream, err := o.c.js.Stream(once, o.streamName())
 	cancel()
 	if err != nil {
 		return err
 	}
-	subject := "$O." + o.bucket.String() + ".C." + info.NUID
+	subject := o.chunkSubject(info.NUID)
 	for after, read := uint64(0), uint64(0); read < info.Size; {
 		part, err := o.part(ctx, stream, subject, after)
 		for pause := firstAgain; read > 0 && pause <= lastAgain && outage(err); pause *= 2 { // retry, to keep the parts already read
@@ -249,7 +262,7 @@ func (o *objects) part(ctx context.Context, stream jetstream.Stream, subject str
 	defer cancel()
 	msg, err := stream.GetMsg(once, after+1, jetstream.WithGetMsgSubject(subject))
 	if errors.Is(err, jetstream.ErrMsgNotFound) {
-		return o.lead(ctx, wanted{Sequence: after + 1, NextBySubject: subject})
+		return o.c.lead(ctx, o.streamName(), wanted{Sequence: after + 1, NextBySubject: subject})
 	}
 	if err != nil {
 		return nil, err

@@ -91,6 +91,10 @@ func temporary(err error) bool {
 // ErrLost means that a request got no reply because the server became unreachable. The client reconnects when it can.
 var ErrLost = errors.New("the connection to the server is lost")
 
+// ErrRejected means that the connection was lost and that the server rejects its credentials, as it does once they are
+// revoked. The client keeps trying to reconnect.
+var ErrRejected = errors.New("the server no longer accepts these credentials")
+
 func (c *connection) Request(ctx context.Context, e transport.Envelope) ([]byte, error) {
 	if err := e.Check(true); err != nil {
 		return nil, err
@@ -108,6 +112,9 @@ func (c *connection) Request(ctx context.Context, e transport.Envelope) ([]byte,
 			if errors.Is(cause, context.DeadlineExceeded) && !c.conn.IsConnected() {
 				err = fmt.Errorf("%w: %w", ErrLost, cause)
 			}
+		}
+		if c.rejected.Load() {
+			err = fmt.Errorf("%w: %w", ErrRejected, err)
 		}
 		return nil, fault("request on "+subject, err)
 	}

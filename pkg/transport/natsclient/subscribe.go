@@ -45,7 +45,11 @@ func (c *connection) Subscribe(ctx context.Context, f transport.Filter) (transpo
 	case transport.Queue:
 		s, err = c.consume(ctx, f)
 	case transport.History:
-		s, err = c.replay(ctx, f)
+		if c.relayed != "" {
+			s, err = c.poll(ctx, f)
+		} else {
+			s, err = c.replay(ctx, f)
+		}
 	default:
 		s, err = c.listen(ctx, f)
 	}

@@ -24,7 +24,7 @@ type about struct {
 }
 
 // write publishes an object's metadata by compare-and-swap. It fails if the metadata changed since it was read, because
-// the object may have been deleted or replaced.
+// the object may have been deleted or replaced. Metadata that was not read from the stream is written unconditionally.
 func (o *objects) write(ctx context.Context, a *about) error {
 	text, err := json.Marshal(a.ObjectInfo)
 	if err != nil {
@@ -33,12 +33,19 @@ func (o *objects) write(ctx context.Context, a *about) error {
 	msg := client.NewMsg(a.subject)
 	msg.Header.Set(jetstream.MsgRollup, jetstream.MsgRollupSubject) // replace the previous message
 	msg.Data = text
-	_, err = o.c.js.PublishMsg(ctx, msg, jetstream.WithExpectLastSequencePerSubject(a.sequence))
+	var options []jetstream.PublishOpt
+	if a.sequence != 0 {
+		options = append(options, jetstream.WithExpectLastSequencePerSubject(a.sequence))
+	}
+	_, err = o.c.js.PublishMsg(ctx, msg, options...)
 	return err
 }
 
 // renew refreshes an object's put time. If it returns false, the object must be put again.
 func (o *objects) renew(ctx context.Context, a *about) bool {
+	if o.c.relayed != "" {
+		return o.bucket == transport.Inputs && o.c.askRelay(ctx, renewVerb, a.Name, nil, replyTime) == nil
+	}
 	ctx, release := o.c.refusable(ctx, a.subject)
 	defer release()
 	ctx, cancel := context.WithTimeout(ctx, replyTime)
@@ -161,7 +168,7 @@ func (c *connection) Drop(ctx context.Context, b transport.Bucket, name transpor
 	}
 	a.Deleted, a.Size, a.Chunks, a.Digest = true, 0, 0, ""
 	if err = o.write(ctx, a); err == nil {
-		err = stream.Purge(ctx, jetstream.WithPurgeSubject("$O."+b.String()+".C."+a.NUID))
+		err = stream.Purge(ctx, jetstream.WithPurgeSubject(o.chunkSubject(a.NUID)))
 	}
 	if err == nil || overtaken(err) { // it was put again just now
 		return nil

@@ -45,6 +45,9 @@ func (d *storageService) dropData(ctx context.Context, m *transport.DropData) (t
 	if i < 0 {
 		return nil, transport.Errorf(transport.NotFound, "data", "the cluster has no data set %s", m.Name)
 	}
+	if err := requireOwner(m.Command.Party, sets[i].Command.Party, "data set "+string(m.Name)); err != nil && d.restricted(m.Command.Party) {
+		return nil, err
+	}
 	needed, err := d.referenced(ctx, m.Name)
 	if err != nil {
 		return nil, err

@@ -25,6 +25,7 @@ type storageService struct {
 	sharedRows    func(context.Context, transport.Objects, *transport.Manifest) ([]string, error) // Config.SharedRows
 	retention     time.Duration                                                                   // Config.Keep
 	peersUpgraded func() bool                                                                     // whether every coordinator can decode the latest command format
+	restricted    func(transport.PartyID) bool                                                    // Config.Restricted
 
 	gcLock sync.RWMutex // read-locked from checking that objects exist until a run or data set refers to them
 

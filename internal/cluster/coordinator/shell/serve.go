@@ -35,6 +35,9 @@ func (r *leaderTerm) serve(ctx context.Context, control transport.Subscription) 
 // reply handles a request and sends the reply. Rejections are logged with their reason.
 func (r *leaderTerm) reply(ctx context.Context, q transport.Received) {
 	m, err := transport.Open(q.Envelope())
+	if err == nil {
+		err = r.authorise(m)
+	}
 	var reply transport.Message
 	if err == nil {
 		reply, err = r.dispatch(ctx, m)
@@ -109,7 +112,7 @@ func (r *leaderTerm) dispatch(ctx context.Context, m transport.Sealed) (transpor
 	case *transport.Pull:
 		files, err := r.cfg.Sink.Export(ctx, r.catalog, m, r.cfg.Transport.Objects(transport.Outcome))
 		r.catalog.recordExport(m.Run, files)
-		if err == nil && m.Only == nil {
+		if err == nil && m.Only == nil && r.MayChange(m.Command.Party, m.Run) == nil { // it shortens the run's retention
 			r.storage.markFetched(ctx, coordinator.RunID(m.Run))
 		}
 		return &transport.Pulled{Files: files}, err

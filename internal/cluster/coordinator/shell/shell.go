@@ -55,6 +55,8 @@ type Config struct {
 	Page func(ctx context.Context, who transport.PartyID, change bool) (string, error)
 	// Convergence, if not nil, returns the final diagnostics of each run, without a verdict where they are not known.
 	Convergence func(context.Context, []transport.RunSummary) []transport.RunConvergence
+	// Restricted reports whether a party may change only its own runs and data sets. If it is nil, none is restricted.
+	Restricted func(transport.PartyID) bool
 	// Limits, if not nil, returns the current quotas on cores.
 	Limits func() *coordinator.Limits
 	// Keep is the retention period of finished runs that have been downloaded; others are kept twice as long. 0 keeps
@@ -87,6 +89,9 @@ func New(cfg Config) (*Shell, error) {
 	}
 	if cfg.Machine == nil || cfg.Transport == nil || cfg.Sink == nil || cfg.Log == nil {
 		return nil, errors.New("shell: no machine, transport, sink or log")
+	}
+	if cfg.Restricted == nil {
+		cfg.Restricted = func(transport.PartyID) bool { return false }
 	}
 	workers := &registry{view: cfg.Machine.View, workers: map[transport.PartyID]*workerInfo{}, rejections: map[transport.RunID]rejection{}}
 	return &Shell{cfg: cfg, catalog: newBook(&cfg), workers: workers}, nil
@@ -220,7 +225,7 @@ func (s *Shell) newTerm(number uint64) *leaderTerm {
 		},
 		storage: &storageService{
 			proposer: t, catalog: s.catalog, temp: passing, sink: keeps, bus: bus, out: out,
-			sharedRows: s.cfg.SharedRows, cleanups: map[coordinator.RunID]chan struct{}{},
+			sharedRows: s.cfg.SharedRows, restricted: s.cfg.Restricted, cleanups: map[coordinator.RunID]chan struct{}{},
 		},
 		status: &statusService{name: s.cfg.Name, view: t.View, catalog: s.catalog, workers: s.workers, policy: people, coming: s.cfg.Coming, sink: keeps, out: out},
 	}
