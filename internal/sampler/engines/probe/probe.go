@@ -28,7 +28,11 @@ func All(ctx context.Context) []Report {
 		{Name: engines.Reference, Works: true, Advice: "slow by design: the other engines are tested against it"},
 	}
 	for _, platform := range slices.Backward(plugin.Platforms) {
-		reports = append(reports, inSubprocess(ctx, platform))
+		r := inSubprocess(ctx, platform)
+		if platform == "cuda" {
+			r.checkGPUs(listGPUs(ctx))
+		}
+		reports = append(reports, r)
 	}
 	return reports
 }
