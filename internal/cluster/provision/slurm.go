@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -138,9 +139,34 @@ func (c *Cluster) submitTasks(ctx context.Context, program string, daemon func(a
 	if err != nil {
 		return err
 	}
-	job, _, _ := strings.Cut(out, ";") // the Slurm cluster's name may follow
+	job := jobID(out)
+	if job == "" {
+		return fmt.Errorf("sbatch printed no job ID, but %q: if it has submitted a job, scancel --name=drey-%s cancels it", out, c.Name())
+	}
 	s.Jobs = append(s.Jobs, job)
 	return nil
+}
+
+// jobLine matches the output of sbatch --parsable, ID[;CLUSTER], and that of a site's wrapper that drops the flag.
+var jobLine = regexp.MustCompile(`(?m)^(?:Submitted batch job )?(\d+)(?:;\S+| on cluster \S+)?\s*$`)
+
+// jobID returns the last job ID in sbatch's output, which may include a greeting, or "" if there is none.
+func jobID(out string) string {
+	all := jobLine.FindAllStringSubmatch(out, -1)
+	if all == nil {
+		return ""
+	}
+	return all[len(all)-1][1]
+}
+
+// jobIDs returns the IDs of the cluster's jobs. Earlier versions recorded them together with sbatch's greeting.
+func (s *Slurm) jobIDs() (ids []string) {
+	for _, recorded := range s.Jobs {
+		if id := jobID(recorded); id != "" {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // installProgram copies drey, if it has changed, to the cluster's folder, which the nodes can see, and returns its
@@ -183,7 +209,8 @@ func output(cmd *exec.Cmd) (string, error) {
 
 // Count returns the numbers of running and pending workers.
 func (s *Slurm) Count(ctx context.Context) (working, waiting int, err error) {
-	if len(s.Jobs) == 0 {
+	jobs := s.jobIDs()
+	if len(jobs) == 0 {
 		return 0, 0, nil
 	}
 	// List all of the user's jobs: Slurm forgets jobs a few minutes after they end, and then rejects any query that
@@ -191,7 +218,7 @@ func (s *Slurm) Count(ctx context.Context) (working, waiting int, err error) {
 	out, err := output(exec.CommandContext(ctx, "squeue", "--user="+strconv.Itoa(os.Getuid()), "--noheader", "--array", "--format=%F %T"))
 	for line := range strings.Lines(out) {
 		job, state, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if !slices.Contains(s.Jobs, job) {
+		if !slices.Contains(jobs, job) {
 			continue
 		}
 		switch state {
@@ -210,7 +237,7 @@ func (s *Slurm) cancel(ctx context.Context) error {
 	if err != nil || working+waiting == 0 {
 		return err
 	}
-	_, err = output(exec.CommandContext(ctx, "scancel", append([]string{"--quiet"}, s.Jobs...)...))
+	_, err = output(exec.CommandContext(ctx, "scancel", append([]string{"--quiet"}, s.jobIDs()...)...))
 	return err
 }
 
