@@ -12,9 +12,11 @@ import (
 //go:embed go.mod go.sum LICENSE *.go
 //go:embed pkg/*.go pkg/*/*.go pkg/*/*/*.go pkg/*/*/*/*.go pkg/*/*/*/*/*.go pkg/diag/*.s pkg/engine/native/*.s pkg/engine/xla/internal/dl/*.s
 //go:embed internal/*/*.go internal/*/*/*.go internal/*/*/*/*.go internal/cli/skeleton internal/dashboard/files
-//go:embed deploy/manifests
+//go:embed deploy/manifests deploy/Dockerfile
+//go:embed cmd/drey/*.go examples/*/*.go examples/*/*.json docs/*.go docs/workflow/diagnostics.md
 var source embed.FS
 
-// Source returns the files of this module that are needed to compile a Go model. The drey command carries them, so that
-// drey init and drey run work without a clone or a published module. Programs that don't call Source don't link them.
+// Source returns the files of this module that are needed to compile a Go model, or the drey command for another
+// platform. The command carries them, so that drey init, drey run and drey image work without a clone or a published
+// module. Programs that don't call Source don't link them.
 func Source() fs.FS { return source }

@@ -13,10 +13,10 @@ import (
 	"github.com/drey-sampler/drey"
 )
 
-// TestSourceIsComplete: the embedded source has every file that the public packages are built from, on any platform.
+// TestSourceIsComplete: the embedded source has every file that the public packages and the command are built from, on any platform.
 func TestSourceIsComplete(t *testing.T) {
 	const module = "github.com/drey-sampler/drey"
-	list := exec.Command("go", "list", "-deps", "-json=ImportPath,GoFiles,CgoFiles,IgnoredGoFiles,SFiles,CFiles,HFiles,IgnoredOtherFiles,EmbedFiles", ".", "./pkg/...")
+	list := exec.Command("go", "list", "-deps", "-json=ImportPath,GoFiles,CgoFiles,IgnoredGoFiles,SFiles,CFiles,HFiles,IgnoredOtherFiles,EmbedFiles", ".", "./pkg/...", "./cmd/drey")
 	list.Stderr = os.Stderr
 	out, err := list.Output()
 	if err != nil {

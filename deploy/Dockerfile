@@ -13,12 +13,15 @@ ARG PLATFORM=cuda
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/*
 COPY --from=build /drey /drey
 ENV HOME=/opt/drey
+# GKE mounts the NVIDIA driver here, and does not run ldconfig.
+ENV LD_LIBRARY_PATH=/usr/local/nvidia/lib64
 RUN /drey xla install $PLATFORM --yes && chmod -R a+rX $HOME
 USER 65532:65532
 ENTRYPOINT ["/drey"]
 
-# One file, without a libc.
+# Without a libc. The root certificates are for object storage.
 FROM scratch
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/cert.pem
 COPY --from=build /drey /drey
 USER 65532:65532
 ENTRYPOINT ["/drey"]

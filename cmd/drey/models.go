@@ -36,7 +36,9 @@ import (
 	"github.com/drey-sampler/drey/examples/var2"
 	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/internal/cli/languages"
+	"github.com/drey-sampler/drey/internal/cluster/publish"
 	"github.com/drey-sampler/drey/internal/daemon"
+	"github.com/drey-sampler/drey/internal/frontend/golang"
 )
 
 // program returns the command line of drey with its models.
@@ -45,7 +47,8 @@ func program() *cli.Program {
 	schools.Funnel = true
 	admissions := cli.ModelOf("berkeley", "admissions to six departments, by sex", berkeley.Berkeley, berkeley.Data)
 	admissions.Funnel = true
-	p := cli.Drey(cli.Daemons{Coordinator: daemon.RunCoordinator, Worker: daemon.RunWorker, Page: daemon.ServePage}, slices.Concat(
+	images := publish.Publisher{Unpack: func() (string, error) { return golang.Unpack(drey.Source()) }}
+	p := cli.Drey(cli.Daemons{Coordinator: daemon.RunCoordinator, Worker: daemon.RunWorker, Page: daemon.ServePage, Images: images}, slices.Concat(
 		kind("Multilevel",
 			schools,
 			cli.ModelOf("radon", "radon in 919 houses of 85 counties", radon.Radon, radon.Data),

@@ -94,6 +94,7 @@ func TestRefusedValues(t *testing.T) {
 	for set, want := range map[string]string{
 		"coordinators.count=2": "/coordinators/count", "worker.cpu.max=3": "'worker'", "workers.cpu.max=many": "/workers/cpu/max",
 		"certificates.from=nowhere": "/certificates/from", "workers.cpu.idle=5": "/workers/cpu/idle", "workers.GPU.max=1": "GPU",
+		"runAsUser=0": "/runAsUser",
 	} {
 		if out, err := run("template", "drey", ".", "--set", set); err == nil || !strings.Contains(out, want) {
 			t.Errorf("--set %s: %v, want an error with %s\n%.500s", set, err, want, out)

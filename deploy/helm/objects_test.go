@@ -96,12 +96,14 @@ var values = map[string]map[string]any{
 	"none":               nil,
 	"three coordinators": {"coordinators": map[string]any{"count": 3}},
 	"all": {
+		"image":        map[string]any{"repository": "registry.example.org/drey"},
 		"coordinators": map[string]any{"count": 3}, "certificates": map[string]any{"from": "cert-manager"},
 		"workers":    map[string]any{"cuda": map[string]any{"max": 2}, "tpu": map[string]any{"max": 2}, "more": map[string]any{"max": 1}},
 		"page":       map[string]any{"port": 4280, "ingress": map[string]any{"host": "drey.example.org"}},
 		"monitoring": map[string]any{"pods": true, "alerts": true},
 	},
-	"least": {"scaling": false, "networkPolicies": false, "certificates": map[string]any{"from": "secrets"}},
+	"platform": platform,
+	"least":    {"scaling": false, "networkPolicies": false, "certificates": map[string]any{"from": "secrets"}},
 }
 
 // every runs a test for each of the values.
@@ -214,7 +216,7 @@ func TestRestricted(t *testing.T) {
 			if s == nil || s.RunAsNonRoot == nil || !*s.RunAsNonRoot || s.SeccompProfile == nil || s.SeccompProfile.Type != core.SeccompProfileTypeRuntimeDefault {
 				t.Errorf("%s: the pod may run as root, or without seccomp", name)
 			}
-			if none := p.Spec.AutomountServiceAccountToken; (none == nil || *none) && p.Spec.ServiceAccountName != name {
+			if none := p.Spec.AutomountServiceAccountToken; (none == nil || *none) && p.Spec.ServiceAccountName != name && p.Spec.ServiceAccountName != "scaler" {
 				t.Errorf("%s has a token of the API, and no service account of its own", name)
 			}
 			for _, c := range p.Spec.Containers {

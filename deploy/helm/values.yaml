@@ -2,10 +2,21 @@
 
 # The image of coordinators and workers.
 image:
-  repository: drey
+  repository: drey # REGISTRY/drey, from drey image --registry. A name without a slash is never pulled: the nodes must have it
   tag: "" # another one for each image, since only workers of one version share a run; default: the chart's appVersion
   pullPolicy: IfNotPresent
   pullSecrets: [] # names of Secrets for the registry
+
+# Settings of all pods, including the job that creates the certificates.
+podLabels: {}
+podAnnotations: {}
+env: [] # as in a container: [{name: AWS_REGION, value: eu-west-1}]
+envFrom: [] # likewise: [{secretRef: {name: storage}}]
+extraVolumes: []
+extraVolumeMounts: []
+priorityClass: ""
+runAsUser: 65532 # any ID but 0. auto leaves user and group to the platform, as OpenShift requires
+runAsGroup: 65532 # also owns the volumes
 
 # Coordinators give chains to workers, and store all draws.
 coordinators:
@@ -19,6 +30,14 @@ coordinators:
   nodeSelector: {}
   tolerations: []
   args: [] # more flags of drey coordinator
+  serviceAccount: "" # an existing one, which gets the right to scale the workers; default: the chart creates one
+  podLabels: {} # this and the next six add to, or override, the values for all pods
+  podAnnotations: {}
+  env: []
+  envFrom: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  priorityClass: ""
 
 # Workers run chains. Each group is a Deployment of its own, if max is not 0. Between min and max there are as many as have work.
 workers:
@@ -35,7 +54,15 @@ workers:
     nodeSelector: {}
     tolerations: [] # of nodes that are cheap because they may be taken away, for example
     args: [] # more flags of drey worker
-  cuda:
+    serviceAccount: "" # an existing one, for example with a cloud identity for object storage
+    podLabels: {} # this and the next six add to, or override, the values for all pods
+    podAnnotations: {}
+    env: []
+    envFrom: []
+    extraVolumes: []
+    extraVolumeMounts: []
+    priorityClass: ""
+  cuda: # its default image is the common one with -cuda after the tag: deploy/Dockerfile builds it
     max: 0
     resources:
       requests: {cpu: "1", memory: 8Gi}
@@ -43,7 +70,7 @@ workers:
     engine: xla:cuda
     tolerations:
       - {key: nvidia.com/gpu, operator: Exists, effect: NoSchedule}
-  tpu:
+  tpu: # likewise with -tpu
     max: 0
     resources:
       requests: {cpu: "1", memory: 8Gi}
@@ -78,3 +105,4 @@ monitoring:
   labels: {} # by which the operator finds them
 
 networkPolicies: true # nothing but workers and clients reaches the pods, and they reach nothing else
+extraEgress: [] # more egress rules for coordinators and workers, such as [{ports: [{port: 443}]}] for object storage

@@ -1,4 +1,5 @@
-// Command image makes the image of coordinators and workers without Docker: the same bits each time, with a list of what is in it.
+// Command image builds the image of a release from a clone, reproducibly and without Docker. An installed drey builds
+// its own with drey image.
 //
 //	go run ./deploy/image -tag 2 dist/image
 package main

@@ -1,21 +1,23 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/cluster/image"
 )
 
 func main() {
 	name := flag.String("name", "drey", "of the image")
 	tag := flag.String("tag", "1", "of the image")
-	machines := flag.String("machines", "amd64,arm64", "processors of nodes, separated by commas")
-	program := flag.String("program", "", "a program for Linux to take as it is, on the one machine of -machines (default: drey is built)")
+	machines := flag.String("machines", "amd64,arm64", "architectures of the nodes, separated by commas")
 	flag.Usage = func() {
-		fmt.Fprintln(os.Stderr, "usage: go run ./deploy/image [flags] DIR\nwrites DIR, an OCI layout, and DIR.tar, which docker load, podman load, ctr images import and kind load take")
+		fmt.Fprintln(os.Stderr, "usage, in the repository's root: go run ./deploy/image [flags] DIR\n"+
+			"writes DIR, an OCI layout, and DIR.tar, for docker load, podman load or ctr images import")
 		flag.PrintDefaults()
 	}
 	flag.Parse()
@@ -23,59 +25,29 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if err := write(flag.Arg(0), *name, *tag, strings.Split(*machines, ","), *program); err != nil {
+	if err := write(flag.Arg(0), *name, *tag, strings.Split(*machines, ",")); err != nil {
 		fmt.Fprintln(os.Stderr, "image:", err)
 		os.Exit(1)
 	}
 }
 
-// write makes an image for each machine, and all of them one.
-func write(dir, name, tag string, machines []string, program string) error {
-	if program != "" && len(machines) != 1 {
-		return fmt.Errorf("-program is for one machine: -machines has %d", len(machines))
-	}
-	if err := os.RemoveAll(dir); err != nil {
-		return err
-	}
-	l, err := newLayout(dir)
-	if err != nil {
-		return err
-	}
-	for _, machine := range machines {
-		path := program
-		if path == "" {
-			path = filepath.Join(dir, "drey")
-			if err := build(path, machine); err != nil {
-				return err
-			}
-		}
-		if err := l.add(path, machine); err != nil {
+// write compiles drey for each architecture, and writes one image with all of them.
+func write(dir, name, tag string, architectures []string) error {
+	var programs []image.Program
+	for _, architecture := range architectures {
+		p, err := image.Compile(context.Background(), ".", architecture)
+		if err != nil {
 			return err
 		}
-		if program == "" {
-			if err := os.Remove(path); err != nil {
-				return err
-			}
-		}
+		programs = append(programs, p)
 	}
-	digest, err := l.close(name, tag)
+	m, err := image.New(programs...)
 	if err != nil {
 		return err
 	}
-	if err := archive(dir, dir+".tar"); err != nil {
+	if err := errors.Join(os.RemoveAll(dir), m.WriteLayout(dir, name, tag), m.WriteArchive(dir+".tar", name, tag)); err != nil {
 		return err
 	}
-	fmt.Printf("%s:%s %s\n", name, tag, digest)
-	return nil
-}
-
-// build builds drey for Linux, with nothing in it that depends on where and when.
-func build(path, machine string) error {
-	cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w -buildid=", "-o", path, "github.com/drey-sampler/drey/cmd/drey")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+machine, "GOFLAGS=", "GOAMD64=v1")
-	cmd.Stderr = os.Stderr
-	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("build drey for %s: %w", machine, err)
-	}
+	fmt.Printf("%s:%s %s\n", name, tag, m.Index.Digest)
 	return nil
 }

@@ -13,7 +13,9 @@ spec:
     matchLabels: {app.kubernetes.io/name: drey, app.kubernetes.io/component: coordinator}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: drey, app.kubernetes.io/component: coordinator}
+      labels:
+        "app.kubernetes.io/component": "coordinator"
+        "app.kubernetes.io/name": "drey"
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 30
@@ -31,7 +33,7 @@ spec:
                 matchLabels: {app.kubernetes.io/name: drey, app.kubernetes.io/component: coordinator}
       containers:
         - name: coordinator
-          image: "drey:1"
+          image: "registry.invalid/drey:1"
           imagePullPolicy: IfNotPresent
           args:
             - coordinator

@@ -6,6 +6,6 @@ resources:
   - worker.yaml
   - network.yaml
 images:
-  - name: drey
-    newName: drey # of your registry
+  - name: registry.invalid/drey # a reserved domain, from which nothing can be pulled
+    newName: registry.invalid/drey # REGISTRY/drey, from drey image --registry
     newTag: "1" # another one for each image: pods that start later would else get a newer drey, and only workers of one version share a run

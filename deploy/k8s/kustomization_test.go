@@ -16,6 +16,7 @@ var update = flag.Bool("update", false, "write the manifests anew")
 
 // release is what the manifests are in the chart's words: three coordinators, Secrets that somebody has made, and as many workers as somebody wants.
 var release = helm.Release{Name: "drey", Namespace: "default", Values: map[string]any{
+	"image": map[string]any{"repository": "registry.invalid/drey"},
 	"coordinators": map[string]any{
 		"count": 3, "storage": map[string]any{"size": "200Gi"},
 		"resources": map[string]any{"requests": map[string]any{"cpu": "1", "memory": "2Gi"}, "limits": map[string]any{"memory": "2Gi"}},

@@ -12,7 +12,9 @@ spec:
     matchLabels: {app.kubernetes.io/name: drey, app.kubernetes.io/component: worker}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: drey, app.kubernetes.io/component: worker}
+      labels:
+        "app.kubernetes.io/component": "worker"
+        "app.kubernetes.io/name": "drey"
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 15
@@ -27,7 +29,7 @@ spec:
         - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
       containers:
         - name: worker
-          image: "drey:1"
+          image: "registry.invalid/drey:1"
           imagePullPolicy: IfNotPresent
           args:
             - worker
@@ -35,7 +37,10 @@ spec:
             - --certs=/certs
             - --observe=0.0.0.0:9222
             - --engine=auto
+            - --slots=$(CPU_LIMIT)
           env:
+            - name: CPU_LIMIT # rounded up
+              valueFrom: {resourceFieldRef: {resource: limits.cpu}}
             - name: GOMEMLIMIT # about 80 % of the limit
               value: "3276MiB"
           ports:

@@ -16,7 +16,9 @@ spec:
     matchLabels: {app.kubernetes.io/name: CLUSTER, app.kubernetes.io/component: worker}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: CLUSTER, app.kubernetes.io/component: worker}
+      labels:
+        "app.kubernetes.io/component": "worker"
+        "app.kubernetes.io/name": "CLUSTER"
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 15
@@ -26,12 +28,14 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      imagePullSecrets:
+        - name: "PULLSECRET"
       tolerations: # of a node that is lost, for little longer than the others wait for its workers
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
         - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
       containers:
         - name: worker
-          image: "IMAGE:TAG"
+          image: "REGISTRY/IMAGE:TAG"
           imagePullPolicy: IfNotPresent
           args:
             - worker
@@ -39,7 +43,10 @@ spec:
             - --certs=/certs
             - --observe=0.0.0.0:9222
             - --engine=auto
+            - --slots=$(CPU_LIMIT)
           env:
+            - name: CPU_LIMIT # rounded up
+              valueFrom: {resourceFieldRef: {resource: limits.cpu}}
             - name: GOMEMLIMIT # about 80 % of the limit
               value: "819MiB"
           ports:

@@ -16,7 +16,9 @@ spec:
     matchLabels: {app.kubernetes.io/name: CLUSTER, app.kubernetes.io/component: worker-cuda}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: CLUSTER, app.kubernetes.io/component: worker-cuda}
+      labels:
+        "app.kubernetes.io/component": "worker-cuda"
+        "app.kubernetes.io/name": "CLUSTER"
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 15
@@ -26,6 +28,8 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      imagePullSecrets:
+        - name: "PULLSECRET"
       tolerations: # of a node that is lost, for little longer than the others wait for its workers
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
         - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
@@ -34,7 +38,7 @@ spec:
           operator: Exists
       containers:
         - name: worker
-          image: "IMAGE:TAG"
+          image: "REGISTRY/IMAGE:TAG"
           imagePullPolicy: IfNotPresent
           args:
             - worker

@@ -10,8 +10,9 @@ import (
 // Cluster is what the chart's values say of a cluster.
 type Cluster struct {
 	Name, Namespace, Image string
-	Coordinators           int // one or three
-	Workers                int // at most
+	PullSecret             string // "" for none
+	Coordinators           int    // one or three
+	Workers                int    // at most
 	GPU                    bool
 }
 
@@ -31,7 +32,8 @@ var (
 const (
 	nameWord      = "CLUSTER"
 	namespaceWord = "NAMESPACE"
-	imageWord     = "IMAGE:TAG"
+	imageWord     = "REGISTRY/IMAGE:TAG"
+	secretWord    = "PULLSECRET"
 	workersWord   = "9999"
 )
 
@@ -44,8 +46,16 @@ func Of(c *Cluster) (before, objects string) {
 	if c.GPU {
 		workers = cuda
 	}
-	own := strings.NewReplacer(namespaceWord, c.Namespace, nameWord, c.Name, imageWord, c.Image, workersWord, strconv.Itoa(c.Workers))
-	for object := range strings.SplitSeq(own.Replace(text+"---\n"+workers), "---\n") {
+	text += "---\n" + workers
+	if c.PullSecret == "" {
+		text = strings.ReplaceAll(text, "      imagePullSecrets:\n        - name: \""+secretWord+"\"\n", "")
+	}
+	if !strings.Contains(c.Image, "/") { // as in the chart: it would come from Docker Hub's official images
+		text = strings.ReplaceAll(text, "imagePullPolicy: IfNotPresent", "imagePullPolicy: Never")
+	}
+	own := strings.NewReplacer(namespaceWord, c.Namespace, nameWord, c.Name, imageWord, c.Image, secretWord, c.PullSecret,
+		workersWord, strconv.Itoa(c.Workers))
+	for object := range strings.SplitSeq(own.Replace(text), "---\n") {
 		if strings.Contains(object, "helm.sh/hook:") {
 			before += object + "---\n"
 		} else {

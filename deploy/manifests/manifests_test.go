@@ -16,10 +16,15 @@ func release(c *Cluster) *helm.Release {
 	repository, tag, _ := strings.Cut(c.Image, ":")
 	workers := map[string]any{"cpu": map[string]any{"max": c.Workers}}
 	if c.GPU {
-		workers = map[string]any{"cpu": map[string]any{"max": 0}, "cuda": map[string]any{"max": c.Workers}}
+		workers = map[string]any{"cpu": map[string]any{"max": 0}, "cuda": map[string]any{"max": c.Workers, "image": map[string]any{"tag": tag}}}
+	}
+	var secrets []any
+	if c.PullSecret != "" {
+		secrets = []any{c.PullSecret}
 	}
 	return &helm.Release{Name: c.Name, Namespace: c.Namespace, Values: map[string]any{
-		"image": map[string]any{"repository": repository, "tag": tag}, "coordinators": map[string]any{"count": c.Coordinators}, "workers": workers,
+		"image":        map[string]any{"repository": repository, "tag": tag, "pullSecrets": secrets},
+		"coordinators": map[string]any{"count": c.Coordinators}, "workers": workers,
 	}}
 }
 
@@ -41,7 +46,7 @@ func rendered(t *testing.T, c *Cluster, workers bool) string {
 
 // TestFiles: the files are what the chart makes.
 func TestFiles(t *testing.T) {
-	words := Cluster{Name: nameWord, Namespace: namespaceWord, Image: imageWord, Coordinators: 1, Workers: 9999}
+	words := Cluster{Name: nameWord, Namespace: namespaceWord, Image: imageWord, PullSecret: secretWord, Coordinators: 1, Workers: 9999}
 	several, gpu := words, words
 	several.Coordinators, gpu.GPU = 3, true
 	for file, want := range map[string]string{
@@ -62,7 +67,7 @@ func TestFiles(t *testing.T) {
 func TestOf(t *testing.T) {
 	for _, c := range []Cluster{
 		{Name: "drey", Namespace: "default", Image: "drey:1", Coordinators: 1, Workers: 10},
-		{Name: "name", Namespace: "image", Image: "registry.example.org/team/drey:2.0", Coordinators: 3, Workers: 1, GPU: true},
+		{Name: "name", Namespace: "image", Image: "registry.example.org/team/drey:2.0", PullSecret: "pull", Coordinators: 3, Workers: 1, GPU: true},
 	} {
 		before, objects := Of(&c)
 		var first, others []string

@@ -31,7 +31,8 @@ spec:
   backoffLimit: 3
   template:
     metadata:
-      labels: {app.kubernetes.io/name: CLUSTER-certificates}
+      labels:
+        "app.kubernetes.io/name": "CLUSTER-certificates"
     spec:
       restartPolicy: Never
       serviceAccountName: CLUSTER-certificates
@@ -41,9 +42,11 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      imagePullSecrets:
+        - name: "PULLSECRET"
       containers:
         - name: certificates
-          image: "IMAGE:TAG"
+          image: "REGISTRY/IMAGE:TAG"
           imagePullPolicy: IfNotPresent
           args:
             - certs
@@ -76,9 +79,11 @@ spec:
     matchLabels: {app.kubernetes.io/name: CLUSTER, app.kubernetes.io/component: coordinator}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: CLUSTER, app.kubernetes.io/component: coordinator}
+      labels:
+        "app.kubernetes.io/component": "coordinator"
+        "app.kubernetes.io/name": "CLUSTER"
     spec:
-      serviceAccountName: CLUSTER-coordinator # which may change how many workers there are
+      serviceAccountName: "CLUSTER-coordinator" # which may change how many workers there are
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
@@ -86,9 +91,11 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      imagePullSecrets:
+        - name: "PULLSECRET"
       containers:
         - name: coordinator
-          image: "IMAGE:TAG"
+          image: "REGISTRY/IMAGE:TAG"
           imagePullPolicy: IfNotPresent
           args:
             - coordinator
@@ -268,4 +275,4 @@ metadata:
   labels: {app.kubernetes.io/name: CLUSTER}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: CLUSTER-coordinator}
 subjects:
-  - {kind: ServiceAccount, name: CLUSTER-coordinator, namespace: NAMESPACE}
+  - {kind: ServiceAccount, name: "CLUSTER-coordinator", namespace: NAMESPACE}

@@ -31,7 +31,8 @@ spec:
   backoffLimit: 3
   template:
     metadata:
-      labels: {app.kubernetes.io/name: CLUSTER-certificates}
+      labels:
+        "app.kubernetes.io/name": "CLUSTER-certificates"
     spec:
       restartPolicy: Never
       serviceAccountName: CLUSTER-certificates
@@ -41,9 +42,11 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      imagePullSecrets:
+        - name: "PULLSECRET"
       containers:
         - name: certificates
-          image: "IMAGE:TAG"
+          image: "REGISTRY/IMAGE:TAG"
           imagePullPolicy: IfNotPresent
           args:
             - certs
@@ -77,9 +80,11 @@ spec:
     matchLabels: {app.kubernetes.io/name: CLUSTER, app.kubernetes.io/component: coordinator}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: CLUSTER, app.kubernetes.io/component: coordinator}
+      labels:
+        "app.kubernetes.io/component": "coordinator"
+        "app.kubernetes.io/name": "CLUSTER"
     spec:
-      serviceAccountName: CLUSTER-coordinator # which may change how many workers there are
+      serviceAccountName: "CLUSTER-coordinator" # which may change how many workers there are
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
@@ -87,6 +92,8 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      imagePullSecrets:
+        - name: "PULLSECRET"
       affinity: # never two on one node: with it the cluster would stand still
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -95,7 +102,7 @@ spec:
                 matchLabels: {app.kubernetes.io/name: CLUSTER, app.kubernetes.io/component: coordinator}
       containers:
         - name: coordinator
-          image: "IMAGE:TAG"
+          image: "REGISTRY/IMAGE:TAG"
           imagePullPolicy: IfNotPresent
           args:
             - coordinator
@@ -292,4 +299,4 @@ metadata:
   labels: {app.kubernetes.io/name: CLUSTER}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: CLUSTER-coordinator}
 subjects:
-  - {kind: ServiceAccount, name: CLUSTER-coordinator, namespace: NAMESPACE}
+  - {kind: ServiceAccount, name: "CLUSTER-coordinator", namespace: NAMESPACE}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -42,6 +43,7 @@ func TestCluster(t *testing.T) {
 	// No flags: with the ambient GOFLAGS, the build reuses the packages that other targets have compiled.
 	output(t, exec.Command("go", "build", "-o", now.drey, "../../cmd/drey"))
 	m.image(t, "drey", chartTag, now.drey)
+	m.startRegistry(t)
 	t.Run("without values", func(t *testing.T) { withoutValues(t, m, now) })
 	t.Run("in one command", func(t *testing.T) { inOneCommand(t, m, now) })
 	t.Run("upgraded and losing nodes", func(t *testing.T) { losingNodes(t, m, now) })
@@ -54,18 +56,28 @@ func withoutValues(t *testing.T, m *machines, now person) {
 	now.run(t, "up", "k8s", "--namespace", "plain")
 	run := sampling{3, 4, 200}
 	run.check(t, now, now, run.begin(t, now, now), true)
+	if said := now.run(t, "down"); !strings.Contains(said, "left running") {
+		t.Errorf("drey down of a joined cluster prints %q", said)
+	}
 	output(t, m.command("helm", "uninstall", "drey", "--namespace", "plain"))
 }
 
-// inOneCommand: drey up makes a cluster of three coordinators, and drey down leaves nothing of it.
+// inOneCommand: given an empty registry, drey up pushes its image and creates a cluster of three coordinators. drey down
+// leaves nothing of it.
 func inOneCommand(t *testing.T, m *machines, now person) {
 	t.Setenv("DREY_HOME", t.TempDir())
-	now.run(t, "up", "k8s", "--namespace", "own", "--workers", "2")
+	now.run(t, "up", "k8s", "--namespace", "own", "--workers", "2", "--registry", registry)
+	if image := m.kubectl(t, "get", "statefulset", "--namespace", "own", "-o", "jsonpath={..image}"); !strings.HasPrefix(image, registry+"/drey:build-") {
+		t.Errorf("the coordinators run %s", image)
+	}
 	if n := m.kubectl(t, "get", "statefulset", "--namespace", "own", "-o", "jsonpath={.items[*].status.readyReplicas}"); n == "" || n == "1" {
 		t.Errorf("%q coordinators are ready, want most of three", n)
 	}
 	run := sampling{3, 4, 200}
 	run.check(t, now, now, run.begin(t, now, now), true)
+	if workers := now.run(t, "workers", "--json"); !strings.Contains(workers, `"slots":1`) || strings.Contains(workers, `"slots":2`) {
+		t.Errorf("workers with one CPU: %s", workers)
+	}
 	now.run(t, "down", "--yes")
 	await(t, "the cluster has gone", func() bool {
 		return m.kubectl(t, "get", "statefulsets,deployments,services,secrets,persistentvolumeclaims", "--namespace", "own", "-o", "jsonpath={.items[*].metadata.name}") == ""
@@ -77,21 +89,21 @@ func inOneCommand(t *testing.T, m *machines, now person) {
 func losingNodes(t *testing.T, m *machines, now person) {
 	t.Setenv("DREY_HOME", t.TempDir())
 	m.secrets(t, now)
-	if earlier, ok := build(t, m); ok {
-		m.install(t, before, false)
-		m.kubectl(t, "scale", "deployment", "drey-worker", "--replicas=3")
-		now.run(t, "up", "k8s")
-		run := sampling{5, 24, 1000}
-		id := run.begin(t, now, earlier)
-		m.install(t, chartTag, true)
-		run.check(t, now, earlier, id, wasm.Generator == beforeGenerator)
-	} else {
-		m.install(t, chartTag, true)
-		now.run(t, "up", "k8s")
+	earlier, ok := build(t, m)
+	if !ok {
+		earlier = now
+		now.run(t, fromManual(t, "drey image", "--tag 1")...)
 	}
+	m.install(t)
+	m.kubectl(t, "scale", "deployment", "drey-worker", "--replicas=3")
+	now.run(t, "up", "k8s")
+	run := sampling{5, 24, 1000}
+	id := run.begin(t, now, earlier)
+	m.upgrade(t, now)
+	run.check(t, now, earlier, id, !ok || wasm.Generator == beforeGenerator)
 
-	run := sampling{7, 200, 600}
-	id := run.begin(t, now, now)
+	run = sampling{7, 200, 600}
+	id = run.begin(t, now, now)
 	leads := m.leader(t)
 	other := (leads + 1) % coordinators
 	t.Logf("coordinator %d leads; the node of coordinator %d is drained", leads, other)
@@ -151,20 +163,51 @@ func build(t *testing.T, m *machines) (person, bool) {
 	cmd := exec.Command("go", "build", "-buildvcs=false", "-o", p.drey, "./cmd/drey")
 	cmd.Dir = dir
 	output(t, cmd)
-	m.image(t, "drey", before, p.drey)
+	m.image(t, registry+"/drey", "1", p.drey)
 	return p, true
 }
 
 const coordinators = 3
 
-// install has Helm make the cluster of an image, or upgrade it. Workers have little of a processor, so that runs last while nodes come and go.
-func (m *machines) install(t *testing.T, tag string, scaling bool) {
+// fromManual returns the arguments of the manual's command that starts with start and contains with, for the test's
+// registry.
+func fromManual(t *testing.T, start, with string) []string {
 	t.Helper()
+	page, err := os.ReadFile("../../docs/clusters/kubernetes.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(strings.NewReplacer("\\\n", "", "REGISTRY", registry, "deploy/helm", chart).Replace(string(page))) {
+		if strings.HasPrefix(line, start) && strings.Contains(line, with) {
+			return strings.Fields(line)[1:]
+		}
+	}
+	t.Fatalf("the manual has no command %s with %s", start, with)
+	return nil
+}
+
+// upgrade pushes an image and upgrades to it with the manual's commands. It also turns scaling on.
+func (m *machines) upgrade(t *testing.T, now person) {
+	t.Helper()
+	now.run(t, fromManual(t, "drey image", "--tag 2")...)
+	output(t, m.command(slices.Concat([]string{"helm"}, fromManual(t, "helm upgrade", "tag=2"), []string{"--set=scaling=true"})...))
+	m.kubectl(t, "rollout", "status", "statefulset/drey-coordinator", "--timeout=240s")
+}
+
+// install runs the manual's helm install, with a platform team's pod settings. Workers get a fraction of a CPU, so that
+// runs last while nodes come and go.
+func (m *machines) install(t *testing.T) {
+	t.Helper()
+	m.kubectl(t, "create", "priorityclass", "sampling", "--value=100")
+	m.kubectl(t, "create", "serviceaccount", "scaler")
 	values, err := json.Marshal(map[string]any{
-		"image":        map[string]any{"tag": tag},
-		"scaling":      scaling,
-		"certificates": map[string]any{"from": "secrets"},
-		"coordinators": map[string]any{"count": coordinators, "resources": map[string]any{"requests": map[string]any{"cpu": "100m", "memory": "200Mi"}}},
+		"scaling": false, "runAsUser": 1000680000, "runAsGroup": 0, "priorityClass": "sampling",
+		"podLabels": map[string]any{"team": "statistics"}, "podAnnotations": map[string]any{"example.org/inject": false},
+		"env":               []any{map[string]any{"name": "TMPDIR", "value": "/scratch"}},
+		"extraVolumes":      []any{map[string]any{"name": "scratch", "emptyDir": map[string]any{}}},
+		"extraVolumeMounts": []any{map[string]any{"name": "scratch", "mountPath": "/scratch"}},
+		"certificates":      map[string]any{"from": "secrets"},
+		"coordinators":      map[string]any{"serviceAccount": "scaler", "resources": map[string]any{"requests": map[string]any{"cpu": "100m", "memory": "200Mi"}}},
 		"workers": map[string]any{"cpu": map[string]any{"max": 3, "idle": "10s", "resources": map[string]any{
 			"requests": map[string]any{"cpu": "100m", "memory": "100Mi"}, "limits": map[string]any{"cpu": "200m", "memory": "1Gi"},
 		}}},
@@ -172,10 +215,9 @@ func (m *machines) install(t *testing.T, tag string, scaling bool) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	helm := m.command("helm", "upgrade", "--install", "drey", chart, "--values", "-")
+	helm := m.command(slices.Concat([]string{"helm"}, fromManual(t, "helm install", "tag=1"), []string{"--values=-"})...)
 	helm.Stdin = bytes.NewReader(values)
 	output(t, helm)
-	m.kubectl(t, "rollout", "status", "statefulset/drey-coordinator", "--timeout=240s")
 }
 
 // secrets has the cluster keep certificates.

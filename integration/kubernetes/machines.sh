@@ -65,6 +65,8 @@ boot() {
 		[plugins."io.containerd.grpc.v1.cri".cni]
 		  bin_dir = "/usr/lib/cni"
 		  conf_dir = "/srv/$n/network"
+		[plugins."io.containerd.grpc.v1.cri".registry.mirrors."$api:5000"]
+		  endpoint = ["http://$api:5000"]
 		[plugins."io.containerd.internal.v1.opt"]
 		  path = "/var/lib/opt"
 	END

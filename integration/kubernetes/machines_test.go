@@ -1,16 +1,19 @@
 package kubernetes
 
 import (
+	"bufio"
 	"bytes"
 	"flag"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/cluster/image"
 	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
@@ -37,6 +40,7 @@ func start(t *testing.T) *machines {
 	if !*wanted {
 		t.Skip("skipped: make test-kubernetes runs it")
 	}
+	t.Setenv("CGO_ENABLED", "0") // images have no libc
 	if *there != "" {
 		return &machines{dir: *there}
 	}
@@ -88,17 +92,57 @@ func (m *machines) script(t *testing.T, args ...string) {
 // image makes an image of a program, which the nodes that run and those that start later have.
 func (m *machines) image(t *testing.T, name, tag, program string) {
 	t.Helper()
-	at := filepath.Join(m.dir, "images", name+"-"+tag)
+	at := filepath.Join(m.dir, "images", path.Base(name)+"-"+tag+".tar")
 	if err := os.MkdirAll(filepath.Dir(at), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	output(t, exec.Command("go", "run", "../../deploy/image", "-name", name, "-tag", tag, "-machines", runtime.GOARCH, "-program", program, at))
+	p, err := image.ReadProgram(program)
+	if err != nil {
+		t.Fatal(err)
+	}
+	built, err := image.New(p)
+	if err == nil {
+		err = built.WriteArchive(at, name, tag)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	sockets, err := filepath.Glob(filepath.Join(m.dir, "[1-3]", "containerd.sock"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, s := range sockets {
-		output(t, exec.Command("ctr", "-a", s, "-n", "k8s.io", "images", "import", at+".tar"))
+		output(t, exec.Command("ctr", "-a", s, "-n", "k8s.io", "images", "import", at))
+	}
+}
+
+// registry is the address of the test's registry, in the control plane's network namespace. The nodes know it.
+const registry = "10.96.0.1:5000"
+
+// startRegistry starts an empty registry, and gives the test's commands Docker credentials for it.
+func (m *machines) startRegistry(t *testing.T) {
+	t.Helper()
+	dir := t.TempDir()
+	t.Setenv("DOCKER_CONFIG", dir)
+	config := `{"auths": {"` + registry + `": {"username": "ann", "password": "secret"}}}`
+	if err := os.WriteFile(filepath.Join(dir, "config.json"), []byte(config), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	output(t, exec.Command("go", "build", "-o", dir, "./registry"))
+	cmd := m.command(filepath.Join(dir, "registry"), registry)
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
+	if _, err := bufio.NewReader(out).ReadString('\n'); err != nil {
+		t.Fatalf("the registry does not start: %v", err)
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drey-sampler/drey/internal/cluster/provision"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/screen"
@@ -212,7 +213,7 @@ func (c *command) execute(ctx context.Context, root *cobra.Command, args []strin
 	rejectRepeatedFlags(root)
 	versionFlag(root)
 	root.SetArgs(versionFirst(args))
-	return root.ExecuteContext(ctx)
+	return root.ExecuteContext(provision.WithPrompts(ctx, c.note))
 }
 
 // stackVariable adds a stack trace to internal errors.

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/drey-sampler/drey/internal/cluster/provision"
 	"github.com/drey-sampler/drey/internal/daemon/config"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/version/build"
@@ -24,6 +25,7 @@ type Daemons struct {
 	Coordinator func(context.Context, config.Coordinator) error
 	Worker      func(context.Context, config.Worker) error
 	Page        func(config.OwnPage) (config.Pages, error) // the dashboard of local runs
+	Images      provision.Publisher                        // builds drey's container image
 }
 
 // Daemon returns the program that is one of drey's daemons: "coordinator" or "worker".

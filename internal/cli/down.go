@@ -66,6 +66,13 @@ func (c *command) endCluster(ctx context.Context, m *provision.Cluster, yes bool
 			return err
 		}
 	}
+	if k := m.Kubernetes; k != nil && k.Joined {
+		if err := m.DownKubernetes(ctx); err != nil {
+			return err
+		}
+		return say(c.Out, fmt.Sprintf("%s was left running in namespace %s of %s, because it was only joined; "+
+			"this machine's credentials for it were removed\n", m.Name(), k.Namespace, k.Context))
+	}
 	defer c.busy(outputFlags{}, "ending the cluster")()
 	if m.Kubernetes != nil {
 		return m.DownKubernetes(ctx)

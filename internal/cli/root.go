@@ -72,7 +72,7 @@ func (c *command) builtInCommands() (cluster, others []*cobra.Command) {
 			others = append(others, l.Command())
 		}
 	}
-	return []*cobra.Command{c.up(), c.down(), c.coordinator(), c.worker(), c.workers(), c.page(), c.drain(), c.dataSets(), c.certs(), c.tunnel(), c.crew()},
+	return []*cobra.Command{c.up(), c.down(), c.coordinator(), c.worker(), c.workers(), c.page(), c.drain(), c.dataSets(), c.certs(), c.image(), c.tunnel(), c.crew()},
 		append(others, c.models(), c.doctor(), c.xla())
 }
 
@@ -194,6 +194,8 @@ func expectedValue(e *pflag.InvalidValueError) string {
 		return "a list of blocks: " + e.Unwrap().Error()
 	}
 	switch kind := e.GetFlag().Value.Type(); {
+	case strings.Contains(kind, "|"): // first, because a word may start like a type: interval
+		return "one of " + kind + spelling.DidYouMean(e.GetValue(), strings.Split(kind, "|"))
 	case strings.HasPrefix(kind, "uint"):
 		return "a non-negative whole number"
 	case strings.HasPrefix(kind, "int"):

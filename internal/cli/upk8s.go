@@ -3,8 +3,8 @@ package cli
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
-	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -20,11 +20,15 @@ const kubernetesName = "drey"
 // maxPods is more workers than any cluster has nodes for.
 const maxPods = 10000
 
+// objectName matches the name of a Kubernetes object, or nothing.
+var objectName = regexp.MustCompile(`^[a-z0-9.-]*$`)
+
 func (c *command) upKubernetes() *cobra.Command {
 	name, where, want := kubernetesName, provision.Where{}, provision.Options{}
 	cmd := &cobra.Command{
 		Use: "k8s [flags]", Short: "Create a cluster on Kubernetes, or join an existing one", Args: arguments(),
 		Long: "Create a cluster in kubectl's current context, and wait until it is ready. " +
+			"drey builds its own image, and pushes it to --registry or loads it into kind, minikube, k3d or k3s. " +
 			"Workers start when a run is submitted, and stop after five idle minutes. " +
 			"Later commands use this cluster; drey down removes it. " +
 			"A cluster that someone else created is joined and left unchanged.",
@@ -38,6 +42,12 @@ func (c *command) upKubernetes() *cobra.Command {
 			if want.Image != "" && strings.LastIndexByte(want.Image, ':') <= strings.LastIndexByte(want.Image, '/') {
 				return usage("--image %q: want NAME:TAG, with a distinct tag for each image", want.Image)
 			}
+			if want.Image != "" && want.Registry != "" {
+				return usage("--image names an existing image, and --registry receives a new one: leave one of them out")
+			}
+			if !objectName.MatchString(want.PullSecret) {
+				return usage("--pull-secret %q: want the name of a Secret", want.PullSecret)
+			}
 			if want.GPU && want.Workers == 0 {
 				want.Workers = 1
 			}
@@ -47,8 +57,10 @@ func (c *command) upKubernetes() *cobra.Command {
 	f := cmd.Flags()
 	f.SortFlags = false
 	f.IntVar(&want.Workers, "workers", 0, "maximum number of workers (default: 10, with one CPU each)")
-	f.BoolVar(&want.GPU, "gpu", false, "give each worker a GPU")
-	f.StringVar(&want.Image, "image", "", "`NAME:TAG` of a drey image that the nodes can pull (default: drey:1, if the nodes have it)")
+	f.BoolVar(&want.GPU, "gpu", false, "give each worker a GPU; needs an --image with XLA")
+	addRegistryFlag(f, &want.Registry)
+	f.StringVar(&want.Image, "image", "", "`NAME:TAG` of an existing drey image, instead of building one")
+	f.StringVar(&want.PullSecret, "pull-secret", "", "`name` of a Secret with the nodes' credentials for the registry")
 	f.StringVar(&where.Context, "context", "", "`name` of the kubeconfig context (default: the current one)")
 	f.StringVar(&where.Namespace, "namespace", "", "`name` of the namespace, created if necessary (default: the context's)")
 	f.StringVar(&name, "name", name, "name of the cluster, for --cluster and drey down")
@@ -63,12 +75,10 @@ func (c *command) startKubernetes(ctx context.Context, name string, where provis
 	if m.Kubernetes == nil && !m.Called.IsZero() {
 		return usage("there is a cluster %s already, which is not on Kubernetes: choose another --name", name)
 	}
-	var doing atomic.Value
-	doing.Store("")
-	end := c.busyFunc(outputFlags{}, func() string { return doing.Load().(string) })
-	err = m.UpKubernetes(ctx, where, want, func(text string) { doing.Store(text) })
+	progress, end := c.busySteps()
+	err = m.UpKubernetes(ctx, where, want, c.Daemons.Images, progress)
 	if err == nil {
-		doing.Store("connecting")
+		progress("connecting")
 		err = c.cluster().connectThroughTunnel(ctx, m, func(conn *client.Client) error {
 			_, err := conn.Workers(ctx)
 			return err

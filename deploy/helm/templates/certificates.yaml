@@ -1,5 +1,6 @@
 {{- $name := .Release.Name }}
 {{- $from := .Values.certificates.from }}
+{{- $pod := list . dict }}
 {{- if eq $from "job" -}}
 # A job that makes the certificates, as Secrets, before all else. It leaves those that are there, and gives them new ones in time.
 apiVersion: v1
@@ -34,11 +35,11 @@ spec:
   backoffLimit: 3
   template:
     metadata:
-      labels: {app.kubernetes.io/name: {{ $name }}-certificates}
+      {{- include "drey.metadata" (append $pod (dict "app.kubernetes.io/name" (printf "%s-certificates" $name))) | nindent 6 }}
     spec:
       restartPolicy: Never
       serviceAccountName: {{ $name }}-certificates
-      {{- include "drey.pod" . | nindent 6 }}
+      {{- include "drey.pod" $pod | nindent 6 }}
       {{- with .Values.coordinators.nodeSelector }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}
@@ -49,21 +50,30 @@ spec:
       {{- end }}
       containers:
         - name: certificates
-          image: {{ include "drey.image" (list . dict) | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "drey.image" $pod | nindent 10 }}
           args:
             - certs
             - --secrets={{ $name }}
             - --hosts={{ include "drey.hosts" . }}
+          {{- with .Values.env }}
+          env:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           resources:
             requests: {cpu: 100m, memory: 64Mi}
             limits: {memory: 256Mi}
-          {{- include "drey.container" . | nindent 10 }}
+          {{- include "drey.container" $pod | nindent 10 }}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
+            {{- with include "drey.items" (append $pod "extraVolumeMounts") }}
+            {{- . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: tmp
           emptyDir: {}
+        {{- with include "drey.items" (append $pod "extraVolumes") }}
+        {{- . | nindent 8 }}
+        {{- end }}
 {{- else if eq $from "cert-manager" -}}
 # An authority of the cluster's own, and a certificate for each role: the organizational unit is the role. cert-manager renews them.
 apiVersion: cert-manager.io/v1

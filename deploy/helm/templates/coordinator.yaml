@@ -1,5 +1,6 @@
 {{- $name := .Release.Name }}
 {{- $c := .Values.coordinators }}
+{{- $pod := list . $c }}
 {{- $several := gt (int $c.count) 1 }}
 {{- $before := lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-coordinator" $name) }}
 {{- if $before }}
@@ -26,15 +27,18 @@ spec:
     matchLabels: {app.kubernetes.io/name: {{ $name }}, app.kubernetes.io/component: coordinator}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: {{ $name }}, app.kubernetes.io/component: coordinator}
+      {{- include "drey.metadata" (append $pod (dict "app.kubernetes.io/name" $name "app.kubernetes.io/component" "coordinator")) | nindent 6 }}
     spec:
       {{- if .Values.scaling }}
-      serviceAccountName: {{ $name }}-coordinator # which may change how many workers there are
+      serviceAccountName: {{ include "drey.account" . }} # which may change how many workers there are
       {{- else }}
       automountServiceAccountToken: false
+      {{- with $c.serviceAccount }}
+      serviceAccountName: {{ . | quote }}
+      {{- end }}
       {{- end }}
       terminationGracePeriodSeconds: 30
-      {{- include "drey.pod" . | nindent 6 }}
+      {{- include "drey.pod" $pod | nindent 6 }}
       {{- with $c.nodeSelector }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}
@@ -53,8 +57,7 @@ spec:
       {{- end }}
       containers:
         - name: coordinator
-          image: {{ include "drey.image" (list . dict) | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "drey.image" $pod | nindent 10 }}
           args:
             - coordinator
             - --dir=/data
@@ -89,6 +92,9 @@ spec:
             {{- with include "drey.memory" $c.resources }}
             {{- . | nindent 12 }}
             {{- end }}
+            {{- with include "drey.items" (append $pod "env") }}
+            {{- . | nindent 12 }}
+            {{- end }}
           ports:
             - {name: nats, containerPort: 4222}
             {{- if $several }}
@@ -108,16 +114,22 @@ spec:
             failureThreshold: 6
           resources:
             {{- toYaml $c.resources | nindent 12 }}
-          {{- include "drey.container" . | nindent 10 }}
+          {{- include "drey.container" $pod | nindent 10 }}
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: certs, mountPath: /certs, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- with include "drey.items" (append $pod "extraVolumeMounts") }}
+            {{- . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: certs
           secret: {secretName: {{ $name }}-coordinator, defaultMode: 0440}
         - name: tmp
           emptyDir: {}
+        {{- with include "drey.items" (append $pod "extraVolumes") }}
+        {{- . | nindent 8 }}
+        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data

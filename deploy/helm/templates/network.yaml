@@ -62,6 +62,9 @@ spec:
         - {protocol: TCP, port: 53}
         - {protocol: UDP, port: 5353}
         - {protocol: TCP, port: 5353}
+    {{- with .Values.extraEgress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 ---
 # Workers: to the coordinators' NATS, and nowhere else; metrics from anywhere in the cluster.
 apiVersion: networking.k8s.io/v1
@@ -90,4 +93,7 @@ spec:
         - {protocol: TCP, port: 53}
         - {protocol: UDP, port: 5353}
         - {protocol: TCP, port: 5353}
+    {{- with .Values.extraEgress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 {{- end }}

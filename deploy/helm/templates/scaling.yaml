@@ -1,12 +1,14 @@
 {{- $name := .Release.Name }}
 {{- if .Values.scaling -}}
 # The leading coordinator sets how many workers there are, and says of those that don't start what they wait for.
+{{- if not .Values.coordinators.serviceAccount }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $name }}-coordinator
   labels: {app.kubernetes.io/name: {{ $name }}}
 ---
+{{- end }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -24,5 +26,5 @@ metadata:
   labels: {app.kubernetes.io/name: {{ $name }}}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-coordinator}
 subjects:
-  - {kind: ServiceAccount, name: {{ $name }}-coordinator, namespace: {{ .Release.Namespace }}}
+  - {kind: ServiceAccount, name: {{ include "drey.account" . }}, namespace: {{ .Release.Namespace }}}
 {{- end }}

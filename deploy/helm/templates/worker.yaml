@@ -3,6 +3,7 @@
 {{- range $group, $w := .Values.workers }}
 {{- if $w.max }}
 {{- $component := include "drey.workers" $group }}
+{{- $pod := list $ $w }}
 {{- if not $first }}
 ---
 {{ end }}
@@ -29,11 +30,14 @@ spec:
     matchLabels: {app.kubernetes.io/name: {{ $name }}, app.kubernetes.io/component: {{ $component }}}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: {{ $name }}, app.kubernetes.io/component: {{ $component }}}
+      {{- include "drey.metadata" (append $pod (dict "app.kubernetes.io/name" $name "app.kubernetes.io/component" $component)) | nindent 6 }}
     spec:
       automountServiceAccountToken: false
+      {{- with $w.serviceAccount }}
+      serviceAccountName: {{ . | quote }}
+      {{- end }}
       terminationGracePeriodSeconds: 15
-      {{- include "drey.pod" $ | nindent 6 }}
+      {{- include "drey.pod" $pod | nindent 6 }}
       {{- with $w.runtimeClass }}
       runtimeClassName: {{ . | quote }}
       {{- end }}
@@ -49,8 +53,7 @@ spec:
         {{- end }}
       containers:
         - name: worker
-          image: {{ include "drey.image" (list $ ($w.image | default dict)) | quote }}
-          imagePullPolicy: {{ $.Values.image.pullPolicy }}
+          {{- include "drey.image" $pod | nindent 10 }}
           args:
             - worker
             - --cluster=nats://{{ $name }}:4222
@@ -59,12 +62,28 @@ spec:
             {{- with $w.engine }}
             - --engine={{ . }}
             {{- end }}
+            {{- /* Go uses at least two threads under any CPU limit, so the worker can't infer the limit from that. */}}
+            {{- $limited := and (($w.resources | default dict).limits | default dict).cpu (not (contains "xla" ($w.engine | default ""))) }}
+            {{- $slots := and $limited (not (contains "--slots" (join " " ($w.args | default list)))) }}
+            {{- if $slots }}
+            - --slots=$(CPU_LIMIT)
+            {{- end }}
             {{- range $w.args }}
             - {{ . | quote }}
             {{- end }}
-          {{- with include "drey.memory" ($w.resources | default dict) }}
+          {{- $memory := include "drey.memory" ($w.resources | default dict) }}
+          {{- if or $slots $memory $.Values.env $w.env }}
           env:
+            {{- if $slots }}
+            - name: CPU_LIMIT # rounded up
+              valueFrom: {resourceFieldRef: {resource: limits.cpu}}
+            {{- end }}
+            {{- with $memory }}
             {{- . | nindent 12 }}
+            {{- end }}
+            {{- with include "drey.items" (append $pod "env") }}
+            {{- . | nindent 12 }}
+            {{- end }}
           {{- end }}
           ports:
             - {name: observe, containerPort: 9222}
@@ -78,14 +97,20 @@ spec:
           resources: # a pack at once for each whole processor of the limit
             {{- toYaml . | nindent 12 }}
           {{- end }}
-          {{- include "drey.container" $ | nindent 10 }}
+          {{- include "drey.container" $pod | nindent 10 }}
           volumeMounts:
             - {name: certs, mountPath: /certs, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- with include "drey.items" (append $pod "extraVolumeMounts") }}
+            {{- . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: certs
           secret: {secretName: {{ $name }}-worker, defaultMode: 0440}
         - name: tmp # has a worker's part of the rows that don't fit in memory
           emptyDir: {}
+        {{- with include "drey.items" (append $pod "extraVolumes") }}
+        {{- . | nindent 8 }}
+        {{- end }}
 {{- end }}
 {{- end }}

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"os/exec"
 	"strings"
 	"time"
@@ -17,6 +19,7 @@ type Kubernetes struct {
 	Namespace    string `json:"namespace"`
 	Coordinators int    `json:"coordinators"`
 	Joined       bool   `json:"joined,omitempty"` // created and managed by someone else
+	Built        bool   `json:"built,omitempty"`  // drey built the image, which therefore has no libc
 
 	Options
 }
@@ -26,6 +29,9 @@ type Options struct {
 	Image   string `json:"image,omitempty"`   // for coordinators and workers, NAME:TAG
 	Workers int    `json:"workers,omitempty"` // maximum
 	GPU     bool   `json:"gpu,omitempty"`     // one per worker
+
+	Registry   string `json:"-"`                     // where to push a new image
+	PullSecret string `json:"pull_secret,omitempty"` // name of a Secret with the nodes' credentials for the registry
 }
 
 // errNoKubectl means that kubectl is not installed.
@@ -72,22 +78,72 @@ func (k *Kubernetes) get(ctx context.Context, into any, args ...string) error {
 // kubectl runs kubectl and returns its output. The error is kubectl's own, which explains problems with the kubeconfig,
 // the cluster or the user's permissions.
 func kubectl(ctx context.Context, input []byte, args ...string) ([]byte, error) {
+	k, err := startKubectl(ctx, input, args...)
+	if err != nil {
+		return nil, err
+	}
+	defer context.AfterFunc(ctx, k.kill)()
+	out, _ := io.ReadAll(k.stdout)
+	err = k.wait()
+	switch {
+	case err == nil:
+		return out, nil
+	case ctx.Err() != nil:
+		return nil, context.Cause(ctx)
+	}
+	return nil, fmt.Errorf("kubectl: %w", err)
+}
+
+// kubectlProcess is a running kubectl. Neither it nor its credential plugin outlives this process.
+type kubectlProcess struct {
+	cmd    *exec.Cmd
+	stdout io.Reader
+	stderr *promptWriter
+	tether *tether
+}
+
+// startKubectl starts kubectl. Without input it gets the terminal, for a credential plugin that asks for a password.
+func startKubectl(ctx context.Context, input []byte, args ...string) (*kubectlProcess, error) {
 	path, err := exec.LookPath("kubectl")
 	if err != nil {
 		return nil, errNoKubectl
 	}
-	cmd := exec.CommandContext(ctx, path, args...)
+	cmd := exec.Command(path, args...)
+	k := &kubectlProcess{cmd: cmd, stderr: newPromptWriter(ctx)}
 	cmd.SysProcAttr = detached() // Ctrl-C goes to this process, which stops its children
-	var said bytes.Buffer
-	cmd.Stdin, cmd.Stderr = bytes.NewReader(input), &said
-	out, err := cmd.Output()
-	if err == nil {
-		return out, nil
+	cmd.Stdin, cmd.Stderr = bytes.NewReader(input), k.stderr
+	cmd.WaitDelay = time.Second // a browser that a plugin has opened may keep standard error open
+	if input == nil && stdinIsTerminal() {
+		cmd.Stdin = os.Stdin
 	}
-	if ctx.Err() != nil {
-		return nil, context.Cause(ctx)
+	if k.stdout, err = cmd.StdoutPipe(); err != nil {
+		return nil, err
 	}
-	return nil, fmt.Errorf("kubectl: %s", lastLine(said.String(), err))
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+	if k.tether, err = newTether(cmd.Process); err != nil {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+		return nil, fmt.Errorf("kubectl: %w", err)
+	}
+	return k, nil
+}
+
+// kill stops kubectl and its credential plugin.
+func (k *kubectlProcess) kill() {
+	k.tether.kill()
+	_ = k.cmd.Process.Kill()
+}
+
+// wait waits for kubectl to exit. The error is the last line that it printed.
+func (k *kubectlProcess) wait() error {
+	err := k.cmd.Wait()
+	k.tether.release()
+	if said := k.stderr.finish(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
+		return errors.New(lastLine(said, err))
+	}
+	return nil
 }
 
 // lastLine returns the last line of a program's error output.

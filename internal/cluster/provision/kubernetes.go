@@ -21,7 +21,7 @@ type Where struct{ Context, Namespace string }
 // UpKubernetes starts the cluster on Kubernetes and reports what it is waiting for. An existing cluster that this
 // machine does not know is joined and left unchanged. It gives up after startTimeout, which allows for nodes to be
 // provisioned.
-func (c *Cluster) UpKubernetes(ctx context.Context, where Where, want Options, told func(string)) error {
+func (c *Cluster) UpKubernetes(ctx context.Context, where Where, want Options, p Publisher, told func(string)) error {
 	told("asking Kubernetes")
 	k, err := resolveContext(ctx, where.Context, where.Namespace)
 	if err != nil {
@@ -33,7 +33,7 @@ func (c *Cluster) UpKubernetes(ctx context.Context, where Where, want Options, t
 		}
 		k = known
 	}
-	if err := k.plan(ctx, c, want); err != nil {
+	if err := k.plan(ctx, c, want, p, told); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(c.dir, 0o700); err != nil {
@@ -73,14 +73,11 @@ type workload struct {
 	} `json:"status"`
 }
 
-// Defaults for a new cluster.
-const (
-	defaultImage   = "drey:1"
-	defaultWorkers = 10
-)
+// defaultWorkers is a new cluster's maximum number of workers.
+const defaultWorkers = 10
 
-// plan reads the current state and determines the desired one.
-func (k *Kubernetes) plan(ctx context.Context, c *Cluster, want Options) error {
+// plan reads the current state and determines the desired one, for which it may build an image.
+func (k *Kubernetes) plan(ctx context.Context, c *Cluster, want Options, p Publisher, told func(string)) error {
 	var s workload
 	if err := k.get(ctx, &s, "statefulset", c.Name()+"-coordinator"); err != nil {
 		return err
@@ -91,55 +88,27 @@ func (k *Kubernetes) plan(ctx context.Context, c *Cluster, want Options) error {
 	}
 	if k.Joined {
 		if want != (Options{}) {
-			return fmt.Errorf("others have made the cluster %s in namespace %s, and change it (docs/clusters/kubernetes.md): to join it, leave out --workers, --gpu and --image", c.Name(), k.Namespace)
+			return fmt.Errorf("others have made the cluster %s in namespace %s, and change it (docs/clusters/kubernetes.md): to join it, give only --name, --context and --namespace", c.Name(), k.Namespace)
 		}
 		return nil
 	}
 	if want.Workers > 0 {
 		k.Workers, k.GPU = want.Workers, want.GPU
 	}
-	k.Workers, k.Image = cmp.Or(k.Workers, defaultWorkers), cmp.Or(want.Image, k.Image, defaultImage)
+	k.Workers, k.PullSecret = cmp.Or(k.Workers, defaultWorkers), cmp.Or(want.PullSecret, k.PullSecret)
+	all, _ := k.nodes(ctx) // a user who may not list them gets one coordinator, and an image for amd64
 	if s.Spec.Replicas == 0 {
-		k.Coordinators = k.coordinatorCount(ctx)
+		k.Coordinators = all.coordinatorCount()
 	}
-	return nil
-}
-
-// coordinatorCount returns 3 if there are at least three schedulable nodes, so that one may fail, and otherwise 1. A
-// user who may not list the nodes gets 1.
-func (k *Kubernetes) coordinatorCount(ctx context.Context) int {
-	var nodes struct {
-		Items []struct {
-			Spec struct {
-				Unschedulable bool `json:"unschedulable"`
-				Taints        []struct {
-					Effect string `json:"effect"`
-				} `json:"taints"`
-			} `json:"spec"`
-		} `json:"items"`
-	}
-	if err := k.get(ctx, &nodes, "nodes"); err != nil {
-		return 1
-	}
-	free := 0
-	for _, n := range nodes.Items {
-		taken := n.Spec.Unschedulable
-		for _, t := range n.Spec.Taints {
-			taken = taken || t.Effect != "PreferNoSchedule"
-		}
-		if !taken {
-			free++
-		}
-	}
-	if free >= 3 {
-		return 3
-	}
-	return 1
+	return k.ensureImage(ctx, p, all, want, told)
 }
 
 // manifests returns the cluster's objects in two parts: those that must complete first, and the rest.
 func (k *Kubernetes) manifests(name string) (before, objects string) {
-	return manifests.Of(&manifests.Cluster{Name: name, Namespace: k.Namespace, Image: k.Image, Coordinators: k.Coordinators, Workers: k.Workers, GPU: k.GPU})
+	return manifests.Of(&manifests.Cluster{
+		Name: name, Namespace: k.Namespace, Image: k.Image, PullSecret: k.PullSecret,
+		Coordinators: k.Coordinators, Workers: k.Workers, GPU: k.GPU,
+	})
 }
 
 // apply creates or updates all objects.
@@ -244,7 +213,8 @@ func (k *Kubernetes) pollUntil(ctx context.Context, app, text string, told func(
 		if why = pods.Waiting(); !strings.Contains(why, "Image") {
 			image = time.Now()
 		} else if time.Since(image) > imageTimeout {
-			return fmt.Errorf("the nodes can't get the image: %s. --image names one that they can pull (docs/clusters/kubernetes.md says how to make it)", why)
+			return fmt.Errorf("the nodes can't get the image: %s. --registry pushes one to a registry that they can reach, "+
+				"and --pull-secret names a Secret with their credentials for it", why)
 		}
 		select {
 		case <-time.After(kubePollInterval):

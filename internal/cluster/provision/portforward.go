@@ -4,14 +4,11 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"os/exec"
 	"regexp"
-	"strings"
 	"sync"
 	"time"
 )
@@ -23,11 +20,11 @@ type Forward struct {
 	at   *Kubernetes
 	name string
 
-	mu   sync.Mutex // guards the fields below
-	next int        // index of the coordinator to try
-	cmd  *exec.Cmd  // the current forward, or nil
-	port string     // its local port
-	err  error      // the last Dial's error
+	mu   sync.Mutex      // guards the fields below
+	next int             // index of the coordinator to try
+	cmd  *kubectlProcess // the current forward, or nil
+	port string          // its local port
+	err  error           // the last Dial's error
 }
 
 // Forward returns a port forwarder to the cluster's coordinators. The caller must close it.
@@ -37,7 +34,8 @@ func (c *Cluster) Forward(ctx context.Context) *Forward {
 
 // Port-forwarding timeouts.
 const (
-	openTimeout  = 15 * time.Second // until kubectl listens; it may first have to ask for a password or a token
+	openTimeout  = 15 * time.Second // until kubectl listens
+	loginTimeout = 5 * time.Minute  // further, once a credential plugin has asked the user to log in
 	greetTimeout = 3 * time.Second  // until the coordinator's greeting; NATS servers speak first
 )
 
@@ -76,8 +74,8 @@ func (f *Forward) Close() error {
 
 func (f *Forward) end() {
 	if f.cmd != nil {
-		_ = f.cmd.Process.Kill()
-		_ = f.cmd.Wait()
+		f.cmd.kill()
+		_ = f.cmd.wait()
 		f.cmd = nil
 	}
 }
@@ -116,33 +114,31 @@ func (f *Forward) open() (err error) {
 }
 
 // listen starts kubectl to forward ports to the next coordinator, and returns the local port.
-func (f *Forward) listen(ports string) (*exec.Cmd, string, error) {
-	path, err := exec.LookPath("kubectl")
-	if err != nil {
-		return nil, "", errNoKubectl
-	}
-	cmd := exec.Command(path, "--context="+f.at.Context, "--namespace="+f.at.Namespace, "port-forward", "--address=127.0.0.1", "pod/"+f.pod(), ports)
-	cmd.SysProcAttr = detached()
-	var said strings.Builder
-	cmd.Stderr = &said
-	out, err := cmd.StdoutPipe()
+func (f *Forward) listen(ports string) (*kubectlProcess, string, error) {
+	k, err := startKubectl(f.ctx, nil, "--context="+f.at.Context, "--namespace="+f.at.Namespace,
+		"port-forward", "--address=127.0.0.1", "pod/"+f.pod(), ports)
 	if err != nil {
 		return nil, "", err
 	}
-	if err := cmd.Start(); err != nil {
-		return nil, "", err
+	waiting, cancel := context.WithCancel(f.ctx)
+	watched := make(chan struct{})
+	go func() {
+		defer close(watched)
+		expired := sleep(waiting, openTimeout) && (!k.stderr.prompted() || sleep(waiting, loginTimeout))
+		if expired || f.ctx.Err() != nil {
+			k.kill()
+		}
+	}()
+	line, _ := bufio.NewReader(k.stdout).ReadString('\n')
+	cancel()
+	<-watched
+	if m := listening.FindStringSubmatch(line); m != nil && f.ctx.Err() == nil {
+		k.stderr.finish()
+		go func() { _, _ = io.Copy(io.Discard, k.stdout) }() // it prints a line per connection
+		return k, m[1], nil
 	}
-	soon, cancel := context.WithTimeout(f.ctx, openTimeout)
-	defer cancel()
-	defer context.AfterFunc(soon, func() { _ = cmd.Process.Kill() })()
-	line, err := bufio.NewReader(out).ReadString('\n')
-	err = cmp.Or(soon.Err(), err)
-	if m := listening.FindStringSubmatch(line); m != nil && err == nil {
-		go func() { _, _ = io.Copy(io.Discard, out) }() // it prints a line per connection
-		return cmd, m[1], nil
-	}
-	_ = cmd.Process.Kill()
-	return nil, "", fmt.Errorf("kubectl port-forward: %s", lastLine(said.String(), errors.Join(err, cmd.Wait())))
+	k.kill()
+	return nil, "", fmt.Errorf("kubectl port-forward: %w", cmp.Or(k.wait(), io.ErrUnexpectedEOF))
 }
 
 // peekedConn is a connection whose first bytes have been buffered.
@@ -175,8 +171,8 @@ func (f *Forward) Page(open func(address string)) error {
 					break
 				}
 			}
-			_ = cmd.Process.Kill()
-			_ = cmd.Wait()
+			cmd.kill()
+			_ = cmd.wait()
 		}
 		sleep(f.ctx, time.Second)
 	}

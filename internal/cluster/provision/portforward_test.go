@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -21,6 +22,9 @@ import (
 const fakeVariable = "DREY_FAKE_KUBECTL"
 
 func TestMain(m *testing.M) {
+	if os.Getenv(forwardingVariable) != "" {
+		os.Exit(forwardAndWait())
+	}
 	if dir := os.Getenv(fakeVariable); dir != "" {
 		os.Exit(fakeKubectl(dir, os.Args[1:]))
 	}
@@ -56,11 +60,14 @@ func fakeKubectl(dir string, args []string) int {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
+	var open []net.Conn // keeps the garbage collector from closing them
+	defer func() { runtime.KeepAlive(open) }()
 	for {
 		conn, err := l.Accept()
 		if err != nil {
 			return 1
 		}
+		open = append(open, conn)
 		if state, _ := os.ReadFile(filepath.Join(dir, pod)); string(state) == "ends" {
 			fmt.Fprintln(os.Stderr, "error: lost connection to pod")
 			return 1

@@ -4,6 +4,7 @@ import (
 	"os"
 	"strconv"
 	"syscall"
+	"unsafe"
 
 	"golang.org/x/sys/windows"
 )
@@ -34,3 +35,32 @@ func startTime(pid int) string {
 	}
 	return strconv.FormatInt(creation.Nanoseconds()/100, 10)
 }
+
+// tether kills a process when this process ends, however it ends: that closes the only handle of its job object.
+// Children, such as a browser, are not part of the job.
+type tether struct{ job windows.Handle }
+
+func newTether(p *os.Process) (*tether, error) {
+	job, err := windows.CreateJobObject(nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	t := &tether{job}
+	var limits windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION
+	limits.BasicLimitInformation.LimitFlags = windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE | windows.JOB_OBJECT_LIMIT_SILENT_BREAKAWAY_OK
+	_, err = windows.SetInformationJobObject(job, windows.JobObjectExtendedLimitInformation,
+		uintptr(unsafe.Pointer(&limits)), uint32(unsafe.Sizeof(limits)))
+	if err != nil {
+		t.release()
+		return nil, err
+	}
+	// This fails if the process has exited already, and then there is nothing to kill.
+	_ = p.WithHandle(func(h uintptr) { _ = windows.AssignProcessToJobObject(job, windows.Handle(h)) })
+	return t, nil
+}
+
+// kill has nothing to do beyond the caller's Process.Kill.
+func (*tether) kill() {}
+
+// release frees the tether after the process has exited.
+func (t *tether) release() { _ = windows.CloseHandle(t.job) }

@@ -71,7 +71,8 @@ var below = map[string][]string{
 	"internal/sampler/chain":     {"internal/sampler/mapreduce", "pkg/adapt", "pkg/svi"},
 	"internal/sampler/job":       {"internal/sampler/chain", "pkg/transport"},
 
-	"internal/cluster":        {"internal/cluster/worker", "deploy/manifests"},
+	"internal/cluster":        {"internal/cluster/worker", "deploy/manifests", "internal/cluster/image"},
+	"internal/cluster/image":  {},
 	"internal/cluster/worker": {"internal/sampler/job"},
 
 	"internal/analysis": {"internal/sampler", "internal/frontend"},
@@ -92,7 +93,7 @@ var below = map[string][]string{
 	"examples": {"pkg/gmrf", "pkg/gp", "pkg/network", "pkg/ode", ".", "bench/recipe"},
 	"docs":     {"internal/text"}, // the pages that drey help shows
 	"cmd":      {"docs", "examples", "internal/daemon", "internal/cli/languages"},
-	"deploy":   {"deploy/manifests"},
+	"deploy":   {"deploy/manifests", "internal/cluster/image"},
 
 	"deploy/manifests": {},
 
@@ -122,6 +123,9 @@ var foreign = map[string][]string{
 	"internal/format/arrow":                {"github.com/klauspost/compress", "github.com/pierrec/lz4/v4"},
 	"internal/format/parquet":              {"github.com/andybalholm/brotli", "github.com/klauspost/compress", "github.com/pierrec/lz4/v4"},
 	"internal/cluster/coordinator/replica": {"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt"},
+	"internal/cluster/image":               {"github.com/klauspost/compress", "golang.org/x/crypto/x509roots/fallback"},
+	"internal/cluster/publish":             {"github.com/google/go-containerregistry"},
+	"integration/kubernetes/registry":      {"github.com/google/go-containerregistry"},
 	"internal/cluster/metrics":             {"github.com/prometheus/client_golang"},
 	"internal/view/canvas":                 {"golang.org/x/image"},
 	"internal/frontend/golang":             {"golang.org/x/mod"},

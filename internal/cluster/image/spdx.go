@@ -1,16 +1,16 @@
-package main
+package image
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"debug/buildinfo"
 	"encoding/json"
 	"fmt"
-	"os"
 	"runtime/debug"
 	"strings"
 )
 
-// SPDX 2.3 in JSON, as far as it is used here: https://spdx.github.io/spdx-spec/v2.3.
+// document is the subset of SPDX 2.3 that is used here: https://spdx.github.io/spdx-spec/v2.3.
 type document struct {
 	SPDXVersion       string         `json:"spdxVersion"`
 	DataLicense       string         `json:"dataLicense"`
@@ -18,7 +18,7 @@ type document struct {
 	Name              string         `json:"name"`
 	DocumentNamespace string         `json:"documentNamespace"`
 	CreationInfo      creation       `json:"creationInfo"`
-	Packages          []pack         `json:"packages"`
+	Packages          []module       `json:"packages"`
 	Relationships     []relationship `json:"relationships"`
 }
 
@@ -27,7 +27,7 @@ type creation struct {
 	Creators []string `json:"creators"`
 }
 
-type pack struct {
+type module struct {
 	SPDXID           string      `json:"SPDXID"`
 	Name             string      `json:"name"`
 	VersionInfo      string      `json:"versionInfo"`
@@ -49,19 +49,15 @@ type relationship struct {
 	Related string `json:"relatedSpdxElement"`
 }
 
-// bill returns the list of the modules that a program was built from, and of Go's standard library.
-func bill(program string) ([]byte, error) {
-	info, err := buildinfo.ReadFile(program)
+// billOfMaterials lists the modules that a program was built from, and Go's standard library.
+func billOfMaterials(program []byte) ([]byte, error) {
+	info, err := buildinfo.Read(bytes.NewReader(program))
 	if err != nil {
-		return nil, fmt.Errorf("%s: what it was built from: %w", program, err)
-	}
-	text, err := os.ReadFile(program)
-	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("image: read the program's build information: %w", err)
 	}
 	d := document{
 		SPDXVersion: "SPDX-2.3", DataLicense: "CC0-1.0", SPDXID: "SPDXRef-DOCUMENT", Name: "drey",
-		DocumentNamespace: fmt.Sprintf("https://github.com/drey-sampler/drey/spdx/%x", sha256.Sum256(text)),
+		DocumentNamespace: fmt.Sprintf("https://github.com/drey-sampler/drey/spdx/%x", sha256.Sum256(program)),
 		CreationInfo:      creation{epoch.UTC().Format("2006-01-02T15:04:05Z"), []string{"Tool: drey/deploy/image"}},
 	}
 	modules := append([]*debug.Module{&info.Main, {Path: "stdlib", Version: strings.TrimPrefix(info.GoVersion, "go")}}, info.Deps...)
@@ -69,7 +65,7 @@ func bill(program string) ([]byte, error) {
 		if m.Replace != nil {
 			m = m.Replace
 		}
-		p := pack{
+		p := module{
 			SPDXID: fmt.Sprintf("SPDXRef-%d", i), Name: m.Path, VersionInfo: m.Version, DownloadLocation: "NOASSERTION",
 			ExternalRefs: []reference{{"PACKAGE-MANAGER", "purl", "pkg:golang/" + m.Path + "@" + m.Version}},
 		}

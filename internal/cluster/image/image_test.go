@@ -1,11 +1,13 @@
-package main
+package image
 
 import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
+	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,15 +16,24 @@ import (
 	"testing"
 )
 
-// TestImage: an image has the program and what it was made of, each blob is what its descriptor says, and a second one is the same.
+// TestImage: an image holds the program, its bill of materials and roots; each blob matches its descriptor; and a second
+// build gives the same bytes.
 func TestImage(t *testing.T) {
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
+	data, err := os.ReadFile(program)
+	if err != nil {
+		t.Fatal(err)
+	}
 	dirs := []string{filepath.Join(t.TempDir(), "image"), filepath.Join(t.TempDir(), "elsewhere")}
 	for _, dir := range dirs {
-		if err := write(dir, "drey", "7", []string{"amd64"}, program); err != nil {
+		m, err := New(Program{"amd64", data})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := errors.Join(m.WriteLayout(dir, "drey", "7"), m.WriteArchive(dir+".tar", "drey", "7")); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -32,6 +43,12 @@ func TestImage(t *testing.T) {
 	}
 	if two, err := os.ReadFile(dirs[1] + ".tar"); err != nil || !bytes.Equal(one, two) {
 		t.Errorf("two images of one program differ (%v)", err)
+	}
+	archived := untar(t, one)
+	var docker []dockerManifest
+	if err := json.Unmarshal(archived["manifest.json"], &docker); err != nil || docker[0].RepoTags[0] != "docker.io/library/drey:7" ||
+		archived[docker[0].Config] == nil || archived[docker[0].Layers[0]] == nil {
+		t.Errorf("Docker's manifest is %s (%v)", archived["manifest.json"], err)
 	}
 
 	var index, all, image manifest
@@ -57,6 +74,24 @@ func TestImage(t *testing.T) {
 	if err != nil || fmt.Sprintf("sha256:%x", sha256.Sum256(files)) != c.RootFS.DiffIDs[0] {
 		t.Errorf("the layer is another than the configuration says (%v)", err)
 	}
+	contents := untar(t, files)
+	if roots := contents["etc/ssl/cert.pem"]; !x509.NewCertPool().AppendCertsFromPEM(roots) || !bytes.Contains(roots, []byte("MIIFazCCA1OgAwIBAgIRAIIQz7DSQONZRGPgu2OCiwAw")) {
+		t.Error("the roots lack ISRG Root X1")
+	}
+	if want, err := os.ReadFile(program); err != nil || !bytes.Equal(contents["drey"], want) {
+		t.Errorf("another program than was given (%v)", err)
+	}
+	var parts document
+	if err := json.Unmarshal(contents["drey.spdx.json"], &parts); err != nil || len(contents) != 5 {
+		t.Fatalf("%d files, %v", len(contents), err)
+	}
+	if !slices.ContainsFunc(parts.Packages, func(p module) bool { return p.Name == "stdlib" && p.VersionInfo != "" }) || len(parts.Relationships) != len(parts.Packages) {
+		t.Errorf("made of %+v", parts.Packages)
+	}
+}
+
+func untar(t *testing.T, files []byte) map[string][]byte {
+	t.Helper()
 	contents := map[string][]byte{}
 	for r := tar.NewReader(bytes.NewReader(files)); ; {
 		h, err := r.Next()
@@ -70,16 +105,7 @@ func TestImage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if want, err := os.ReadFile(program); err != nil || !bytes.Equal(contents["drey"], want) {
-		t.Errorf("another program than was given (%v)", err)
-	}
-	var parts document
-	if err := json.Unmarshal(contents["drey.spdx.json"], &parts); err != nil || len(contents) != 2 {
-		t.Fatalf("%d files, %v", len(contents), err)
-	}
-	if !slices.ContainsFunc(parts.Packages, func(p pack) bool { return p.Name == "stdlib" && p.VersionInfo != "" }) || len(parts.Relationships) != len(parts.Packages) {
-		t.Errorf("made of %+v", parts.Packages)
-	}
+	return contents
 }
 
 // blob reads a blob, and checks that it is the one that is meant.
@@ -100,9 +126,9 @@ func blob(t *testing.T, dir string, d descriptor, into any) []byte {
 	return text
 }
 
-func TestQualified(t *testing.T) {
-	for name, want := range map[string]bool{"drey": false, "team/drey": false, "localhost/drey": true, "registry:5000/drey": true, "example.org/drey": true} {
-		if qualified(name) != want {
+func TestHasRegistry(t *testing.T) {
+	for name, want := range map[string]bool{"drey": false, "team/drey": false, "localhost/drey": true, "registry:5000/drey": true, "example.org/drey": true, "drey.v2": false} {
+		if HasRegistry(name) != want {
 			t.Errorf("%s: %v", name, !want)
 		}
 	}

@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"regexp"
+	"sync/atomic"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/drey-sampler/drey/internal/cluster/provision"
+)
+
+// imageTag matches a tag of the OCI distribution specification, or nothing.
+var imageTag = regexp.MustCompile(`^(\w[\w.-]{0,127})?$`)
+
+func (c *command) image() *cobra.Command {
+	r, kubeContext := provision.ImageRequest{}, ""
+	cmd := &cobra.Command{
+		Use: "image [flags]", Short: "Build drey's container image, and push or load it", Args: arguments(),
+		Long: "Build a container image of this drey without Docker, and print its name. " +
+			"It is pushed to --registry, written to a file, or else loaded into the kind, minikube, k3d or k3s cluster " +
+			"of kubectl's context. drey up k8s does this itself; use drey image with Helm or kustomize.",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if r.Registry != "" && r.File != "" {
+				return usage("--registry and --to are both destinations: leave one of them out")
+			}
+			if !imageTag.MatchString(r.Tag) {
+				return usage("--tag %q: want up to 128 letters, digits, _, . and -", r.Tag)
+			}
+			for _, a := range r.Architectures {
+				if a != "amd64" && a != "arm64" {
+					return usage("--arch %q: want amd64, arm64 or both", a)
+				}
+			}
+			progress, end := c.busySteps()
+			name, err := provision.BuildImage(cmd.Context(), c.Daemons.Images, kubeContext, r, progress)
+			end()
+			if err != nil {
+				return err
+			}
+			return say(c.Out, name+"\n")
+		},
+	}
+	f := cmd.Flags()
+	f.SortFlags = false
+	addRegistryFlag(f, &r.Registry)
+	f.StringVar(&r.File, "to", "", "write a tar `file` for docker load or ctr images import")
+	f.StringVar(&r.Tag, "tag", "", "`tag` of the image (default: derived from its contents)")
+	f.StringSliceVar(&r.Architectures, "arch", nil, "`architectures`: amd64, arm64 or both (default: those of the nodes)")
+	f.StringVar(&kubeContext, "context", "", "`name` of the kubeconfig context (default: the current one)")
+	return cmd
+}
+
+func addRegistryFlag(f *pflag.FlagSet, registry *string) {
+	f.StringVar(registry, "registry", "", "push the image to `HOST/PATH`/drey, with your Docker credentials")
+}
+
+// busySteps is busy for a task that reports each of its steps.
+func (c *command) busySteps() (progress func(string), end func()) {
+	var step atomic.Value
+	step.Store("")
+	return func(text string) { step.Store(text) }, c.busyFunc(outputFlags{}, func() string { return step.Load().(string) })
+}
