@@ -13,6 +13,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
 // programs is the directory of drey, built once.
@@ -29,6 +31,9 @@ var programs = sync.OnceValues(func() (string, error) {
 
 func TestMain(m *testing.M) {
 	status := m.Run()
+	if !require.Required("browser") { // all tests were skipped, and cleaning up would start a browser and build drey
+		os.Exit(status)
+	}
 	if b, _ := started(); b != nil {
 		b.end()
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/kernels"
@@ -66,6 +67,7 @@ func begin(p *program, until, every uint64) {
 // TestFirstDraws runs chains with a fixed step size and metric from one state each on XLA, all at once, and on the wasm engine,
 // one after the other. Rounding grows along trajectories, so a chain may take another way now and then: one of a hundred.
 func TestFirstDraws(t *testing.T) {
+	require.SlowXLA(t)
 	const width, tolerance, share = 128, 1e-6, 0.99
 	e := open(t)
 	each(t, func(t *testing.T, s *subject) {

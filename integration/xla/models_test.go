@@ -107,17 +107,8 @@ func load[D any](t testing.TB, fn func(*model.Context, D), data func() (model.Da
 func each(t *testing.T, test func(t *testing.T, s *subject)) {
 	for _, s := range subjects {
 		t.Run(s.name, func(t *testing.T) {
-			skipIfSlow(t, s.name)
 			t.Parallel()
 			test(t, s.load(t))
 		})
-	}
-}
-
-// skipIfSlow leaves all models but the first to make test-xla, since XLA takes most of a minute to compile each.
-func skipIfSlow(t *testing.T, model string) {
-	t.Helper()
-	if model != subjects[0].name {
-		require.SlowXLA(t)
 	}
 }

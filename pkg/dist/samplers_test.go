@@ -93,8 +93,8 @@ func farthest(t *testing.T, d Distribution, x []float64) float64 {
 	if low, high := ends(d.Support()); allStatic(low, func(v float64) bool { return v == 0 }) && allStatic(high, func(v float64) bool { return v == 1 }) {
 		least, most = 1e-300, 1-1e-12
 	}
-	stride := max(1, len(x)/mostPlaces)
-	var places, share []float64 // how many draws are not above a place
+	stride := max(10, len(x)/mostPlaces) // at usualDraws, a thirtieth of the distance that the test finds
+	var places, share []float64          // how many draws are not above a place
 	for i := 0; i < len(x); i += stride {
 		if x[i] > least && x[i] < most {
 			upTo, _ := slices.BinarySearch(x, math.Nextafter(x[i], math.Inf(1)))

@@ -1,4 +1,4 @@
-package vae
+package examples_test
 
 import (
 	"context"
@@ -6,13 +6,14 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey"
+	"github.com/drey-sampler/drey/examples/vae"
 )
 
-// TestBars: no model's evidence is above the log 64 nats that a picture holds. One whose pixels are independent takes 64 times the entropy of a pixel, 34.8
+// TestVAE: no model's evidence is above the log 64 nats that a picture holds. One whose pixels are independent takes 64 times the entropy of a pixel, 34.8
 // nats: the codes have to save a fifth of the difference in a few steps.
-func TestBars(t *testing.T) {
-	data, _ := Bars()
-	fit, err := drey.Fit(context.Background(), VAE, data, drey.OwnGuide(Encoder), drey.Steps(200), drey.Setting("learning-rate", 0.01), drey.Draws(20), drey.Seed(1),
+func TestVAE(t *testing.T) {
+	data, _ := vae.Bars()
+	fit, err := drey.Fit(context.Background(), vae.VAE, data, drey.OwnGuide(vae.Encoder), drey.Steps(200), drey.Setting("learning-rate", 0.01), drey.Draws(20), drey.Seed(1),
 		drey.Save("z"))
 	if err != nil {
 		t.Fatal(err)

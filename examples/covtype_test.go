@@ -1,4 +1,4 @@
-package covtype_test
+package examples_test
 
 import (
 	"context"
