@@ -2,6 +2,7 @@ package bench_test
 
 import (
 	"context"
+	"fmt"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/bench"
 	"github.com/drey-sampler/drey/bench/recipe"
+	"github.com/drey-sampler/drey/internal/dev/benchtable"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -57,4 +59,6 @@ func BenchmarkHeartbeat(b *testing.B) {
 		}))
 	}
 	b.ReportMetric(float64(largest.Microseconds())/1e3, "ms-largest-gap")
+	fmt.Print(benchtable.Mark("heartbeat", benchtable.Header("longest wait, ms")+
+		benchtable.Row(fmt.Sprint(largest.Round(time.Millisecond).Milliseconds()))))
 }

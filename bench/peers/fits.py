@@ -26,6 +26,7 @@ from numpyro.infer import SVI, Trace_ELBO, autoguide
 import datasets
 import drey
 import models_numpyro
+from manual import figure, print_table
 
 RATE = 0.005
 GUIDES = {
@@ -102,8 +103,8 @@ def vae_of_drey(work: Path, steps: int) -> tuple[float, float]:
     return summary["fit"]["loss"], of_children() - began
 
 
-def vae() -> None:
-    """Prints its row, with the loss of one digit."""
+def vae() -> tuple[str, ...]:
+    """Prints its row, with the loss of one digit, and returns that of the manual."""
     package = importlib.util.find_spec("sklearn")  # whose file is all that is needed of it
     if package is None or package.origin is None:
         sys.exit("the digits are those of scikit-learn: pip install --no-deps scikit-learn")
@@ -116,17 +117,22 @@ def vae() -> None:
     theirs, seconds = of_numpyro(*autoencoder(jnp.array(pixels)), VAE_STEPS, VAE_DRAWS)
     n = len(pixels)
     print(f"| VAE | its own | {loss / n:.2f} | {theirs / n:.2f} | {(long - short) / VAE_STEPS * 1e6:.0f} | {seconds / VAE_STEPS * 1e6:.0f} |")
+    return "variational autoencoder", "its own", figure((long - short) / VAE_STEPS * 1e6), figure(seconds / VAE_STEPS * 1e6)
 
 
 def main() -> None:
     numpyro.enable_x64()
     print("| model | guide | loss: drey | NumPyro | µs a step: drey | NumPyro |\n|---|---|---|---|---|---|")
+    rows: list[tuple[str, ...]] = []
     for name, guide, more in [] if sys.argv[1:] == ["vae"] else CASES:
         model = models_numpyro.build(name, datasets.load(name))
         (loss, short), (_, long) = of_drey(model, guide, STEPS), of_drey(model, guide, STEPS + more)
         theirs, seconds = of_numpyro(model, GUIDES[guide](model), STEPS)
         print(f"| {name} | {guide} | {loss:.2f} | {theirs:.2f} | {(long - short) / more * 1e6:.3g} | {seconds / STEPS * 1e6:.3g} |", flush=True)
-    vae()
+        rows.append((name, f"`{guide}`", figure((long - short) / more * 1e6), figure(seconds / STEPS * 1e6)))
+    rows.append(vae())
+    if len(rows) > 1:
+        print_table("variational", ("model", "guide", "drey, µs per step", "NumPyro, µs per step"), rows)
 
 
 if __name__ == "__main__":

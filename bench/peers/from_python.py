@@ -4,12 +4,15 @@ Eight schools, 4 chains of 1,000 + 2,000 draws, a process a run, so that no one 
 """
 
 import argparse
+import functools
 import os
 import statistics
 import subprocess
 import sys
 import time
 from pathlib import Path
+
+from manual import figure, print_table
 
 HERE = Path(__file__).resolve().parent
 CHAINS, WARMUP, DRAWS = 4, 1000, 2000
@@ -25,7 +28,7 @@ def numpyro_by_drey(data):
     return lambda: drey.sample(model, chains=CHAINS, warmup=WARMUP, draws=DRAWS, seed=1, progress=False)["mu"]
 
 
-def numpyro(data):
+def numpyro(data, method):
     import jax
     import models_numpyro
     import numpy as np
@@ -34,7 +37,7 @@ def numpyro(data):
     model = models_numpyro.build("eight-schools", data)
 
     def run():
-        mcmc = MCMC(NUTS(model), num_warmup=WARMUP, num_samples=DRAWS, num_chains=CHAINS, chain_method="vectorized", progress_bar=False)
+        mcmc = MCMC(NUTS(model), num_warmup=WARMUP, num_samples=DRAWS, num_chains=CHAINS, chain_method=method, progress_bar=False)
         mcmc.run(jax.random.key(1))
         return np.asarray(mcmc.get_samples(group_by_chain=True)["mu"])
 
@@ -63,7 +66,9 @@ def nutpie(data):
     return run
 
 
-CONTESTANTS = {f.__name__: f for f in (numpyro_by_drey, numpyro, pymc_by_drey, nutpie)}
+METHODS = ("vectorized", "parallel", "sequential")  # of NumPyro's chains; the fastest counts
+CONTESTANTS = {f.__name__: f for f in (numpyro_by_drey, pymc_by_drey, nutpie)}
+CONTESTANTS |= {f"numpyro_{method}": functools.partial(numpyro, method=method) for method in METHODS}
 
 
 def measure(name):
@@ -72,6 +77,8 @@ def measure(name):
     import jax
 
     jax.config.update("jax_enable_x64", True)
+    if name == "numpyro_parallel":
+        jax.config.update("jax_num_cpu_devices", CHAINS)
     run = CONTESTANTS[name](datasets.load("eight-schools"))
     began = time.perf_counter()
     draws = run()
@@ -96,6 +103,13 @@ def main():
     print("| | seconds |\n|---|---|")
     for name, all_rounds in seconds.items():
         print(f"| {name} | {statistics.median(all_rounds):.3g} [{min(all_rounds):.3g}, {max(all_rounds):.3g}] |")
+    median = {name: statistics.median(all_rounds) for name, all_rounds in seconds.items()}
+    method = min(METHODS, key=lambda method: median[f"numpyro_{method}"])
+    rows = [
+        ("NumPyro", figure(median["numpyro_by_drey"]), f"NumPyro, {method}", figure(median[f"numpyro_{method}"])),
+        ("PyMC", figure(median["pymc_by_drey"]), "nutpie", figure(median["nutpie"])),
+    ]
+    print_table("from-python", ("model written in", "drey.sample, s", "peer", "peer, s"), rows)
 
 
 if __name__ == "__main__":

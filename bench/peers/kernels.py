@@ -1,4 +1,4 @@
-"""Samples the same posteriors with drey's kernels and with those of NumPyro and BlackJAX, and prints the table of docs/inference/samplers.md.
+"""Samples the same posteriors with drey's kernels and with those of NumPyro and BlackJAX, and prints a table of docs/benchmarks.md.
 
     go build -o bin/kernels ./bench/cmd/kernels && taskset -c 0 python bench/peers/kernels.py bin/kernels [KERNEL...]
 
@@ -31,6 +31,8 @@ import optax
 from blackjax.adaptation.laps import laps
 from blackjax.mcmc import adjusted_mclmc_dynamic
 from numpyro import infer
+
+from manual import print_table
 
 numpyro.enable_x64()
 KEY = jax.random.key(1)
@@ -262,6 +264,7 @@ CASES: list[tuple[str, str, str, str, Callable[[], Result]]] = [
 def main() -> None:
     program, wanted = sys.argv[1], sys.argv[2:]
     print("| kernel | peer | effective draws for 1,000 evaluations: drey | peer | times | for each second of the loop: drey | peer | times | whole: times |\n" + "|---" * 9 + "|")
+    rows = []
     for name, peer, model, flags, run in CASES:
         if wanted and name.split()[0] not in wanted:
             continue
@@ -272,6 +275,9 @@ def main() -> None:
         a, b, c, d = m / ours.evaluations * 1000, n / theirs.evaluations * 1000, m / seconds, n / peers
         whole = (theirs.besides + m / d) / (ours.besides + seconds)
         print(f"| `{name}` | {peer} | {a:.3g} | {b:.3g} | {a / b:.2f} | {c:.0f} | {d:.0f} | {c / d:.1f} | {whole:.1f} |", flush=True)
+        rows.append((f"`{name}`", peer, f"{c / d:.1f}×"))
+    if not wanted:
+        print_table("other-kernels", ("kernel", "peer", "speed-up"), rows)
 
 
 if __name__ == "__main__":

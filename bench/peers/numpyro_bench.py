@@ -18,7 +18,8 @@ def kernel(model, args, data):
     if args.kernel == "nuts":
         return numpyro.infer.NUTS(model, dense_mass=args.metric == "dense")
     beta = numpyro_hmcecs.most_probable(data["X"], data["y"])
-    inner = numpyro.infer.NUTS(numpyro_hmcecs.model(data, int(args.subsample.removeprefix("row="))), init_strategy=numpyro.infer.init_to_value(values={"beta": beta}))
+    subsampled = numpyro_hmcecs.model(data, int(args.subsample.removeprefix("row=")))
+    inner = numpyro.infer.NUTS(subsampled, dense_mass=args.metric == "dense", init_strategy=numpyro.infer.init_to_value(values={"beta": beta}))
     proxy = numpyro.infer.HMCECS.taylor_proxy({"beta": beta}, degree=2)
     return numpyro.infer.HMCECS(inner, num_blocks=args.blocks, proxy=proxy)
 

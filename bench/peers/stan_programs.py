@@ -16,6 +16,7 @@ import datasets
 import measure
 import recipe
 from cmdstan_bench import WORK, Array
+from manual import figure, print_table
 
 PROGRAMS = Path(__file__).resolve().parent / "stan"
 CHAINS = 4
@@ -50,8 +51,8 @@ def data_of(name: str) -> dict[str, Array]:
     return {"y": series[name]} if name in series else datasets.load(name)
 
 
-def with_cmdstan(program: Path, data: Path) -> Result:
-    settings = argparse.Namespace(chains=CHAINS, warmup=1000, draws=1000, seed=SEEDS.get(program.name, 1), metric="diag")
+def with_cmdstan(program: Path, data: Path, metric: str) -> Result:
+    settings = argparse.Namespace(chains=CHAINS, warmup=1000, draws=1000, seed=SEEDS.get(program.name, 1), metric=metric)
     files, seconds = cmdstan_bench.sample(program, data, settings)
     drawn = cmdstan_bench.columns(files)
     sampling = sum(float(x) for file in files for x in re.findall(r"([\d.]+) seconds \(Sampling\)", file.read_text()))
@@ -68,13 +69,9 @@ def with_drey(drey: str, name: str, data: Path) -> Result:
     return Result(seconds, 1e6 * cores * run["seconds"]["sampling"] / run["leapfrogs"], ess)
 
 
-def figure(x: float) -> str:
-    return f"{x:.0f}" if x >= 100 else f"{x:.3g}"
-
-
 def main() -> None:
     drey, *names = sys.argv[1:]
-    manual = ["| program | drey, s | CmdStan, s | speed-up | CmdStan, precompiled, s |", "|---" * 5 + "|"]
+    rows = []
     print("| program | to the summary, s | CmdStan | sooner by | CmdStan, compiled already | a step, µs | CmdStan | ESS a second | CmdStan, compiled already |")
     print("|---" * 9 + "|")
     for name in names or sorted(path.stem for path in PROGRAMS.glob("*.stan")):
@@ -82,12 +79,14 @@ def main() -> None:
         program, compiling = cmdstan_bench.compiled(name)
         data = WORK / "data.json"
         data.write_text(json.dumps(cmdstan_bench.stan_data(data_of(name))))
-        theirs, ours = with_cmdstan(program, data), with_drey(drey, name, data)
+        theirs = min((with_cmdstan(program, data, metric) for metric in ("diag", "dense")), key=lambda result: result.seconds)
+        ours = with_drey(drey, name, data)
         whole = compiling + theirs.seconds
         row = (ours.seconds, whole, whole / ours.seconds, theirs.seconds, ours.step, theirs.step, ours.ess / ours.seconds, theirs.ess / theirs.seconds)
         print(f"| {name} | {' | '.join(map(figure, row))} |", flush=True)
-        manual.append(f"| {name} | {figure(row[0])} | {figure(row[1])} | {figure(row[2])}× | {figure(row[3])} |")
-    print("", "<!-- table: stan-programs -->", *manual, "<!-- end of table -->", sep="\n")  # for bench/cmd/record
+        rows.append((name, figure(row[0]), figure(row[1]), f"{figure(row[2])}×", figure(row[3])))
+    if not names:
+        print_table("stan-programs", ("program", "drey, s", "CmdStan, s", "speed-up", "CmdStan, precompiled, s"), rows)
 
 
 if __name__ == "__main__":

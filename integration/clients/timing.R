@@ -22,16 +22,19 @@ compiling <- function(case, name) {
   }
   readRDS(note)
 }
-sooner <- function(ratios) sprintf("%.1f times sooner (%.1f to %.1f)", exp(mean(log(ratios))), min(ratios), max(ratios))
+speed_up <- function(ratios) sprintf("%.3g× [%.2g, %.2g]", exp(mean(log(ratios))), min(ratios), max(ratios))
 
 # Priors follow the data's scale, and stand in the program. With those of the small data it is one program for all sizes.
 small <- everyday()[1:10]
 sized <- function(rows) Map(function(case, x) c(case, list(prior = quietly(default_prior(x$formula, x$data, x$family)))), everyday(rows)[1:10], small)
 compiled <- mapply(compiling, sized(200), names(small))
 for (i in 1:2) seconds("drey", on(small$orders$data)(sales ~ 1)) # R loads its packages
+manual <- c("| rows | speed-up, first fit | speed-up, CmdStan precompiled |", "|---|---|---|")
 for (rows in as.integer(commandArgs(TRUE)[-(1:2)])) {
   unlink(kept[["drey"]], recursive = TRUE)
   took <- data.frame(t(sapply(sized(rows), function(case) c(drey_first = seconds("drey", case), drey = seconds("drey", case), cmdstan = seconds("real", case)))), compiled)
   print(round(took, 1))
-  cat(rows, "rows: the first time", sooner((took$cmdstan + compiled) / took$drey_first), "; compiled already", sooner(took$cmdstan / took$drey), "\n")
+  first <- speed_up((took$cmdstan + compiled) / took$drey_first)
+  manual <- c(manual, sprintf("| %d | %s | %s |", rows, first, speed_up(took$cmdstan / took$drey)))
 }
+cat("", "<!-- table: brms -->", manual, "<!-- end of table -->\n", sep = "\n") # for bench/cmd/record

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/dev/benchtable"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 )
 
@@ -24,14 +25,17 @@ const columns = 20
 const pandas = `import sys, time, pandas
 for _ in range(2):
     wall, cpu = time.perf_counter(), time.process_time()
-    table = pandas.read_csv(sys.argv[1])
+    table = pandas.read_csv(sys.argv[1], engine=sys.argv[2])
     print(time.perf_counter() - wall, time.process_time() - cpu)
     del table`
+
+// parsers are the values of read_csv's engine that may be the fastest.
+var parsers = [...]string{"c", "pyarrow"}
 
 func main() {
 	rows := flag.Int("rows", 2_000_000, "rows of the file, of 20 random normal numbers each")
 	rounds := flag.Int("rounds", 9, "how often each reads it")
-	python := flag.String("python", "python3", "a Python with pandas")
+	python := flag.String("python", "python3", "a Python with pandas and pyarrow")
 	read := flag.String("read", "", "time drey on this file, and nothing else")
 	flag.Parse()
 	var err error
@@ -70,25 +74,29 @@ func compare(rows, rounds int, python string) error {
 	if err != nil {
 		return err
 	}
-	var wall, cpu, ratio [2][]float64 // of drey, then of pandas
+	var wall, cpu [1 + len(parsers)][]float64 // of drey, then of pandas
 	for range rounds {
 		drey := exec.Command(self, "-read", path)
 		ours, err := lastLine(drey)
 		if err != nil {
 			return err
 		}
-		theirs, err := lastLine(exec.Command(python, "-c", pandas, path))
-		if err != nil {
-			return err
-		}
 		used := drey.ProcessState.UserTime() + drey.ProcessState.SystemTime() // with the start of the process, some milliseconds
 		wall[0], cpu[0] = append(wall[0], ours[0]), append(cpu[0], used.Seconds())
-		wall[1], cpu[1] = append(wall[1], theirs[0]), append(cpu[1], theirs[1])
-		ratio[0], ratio[1] = append(ratio[0], ours[0]/theirs[0]), append(ratio[1], used.Seconds()/theirs[1])
+		for i, parser := range parsers {
+			theirs, err := lastLine(exec.Command(python, "-c", pandas, path, parser))
+			if err != nil {
+				return err
+			}
+			wall[1+i], cpu[1+i] = append(wall[1+i], theirs[0]), append(cpu[1+i], theirs[1])
+		}
 	}
-	fmt.Printf("%d × %d numbers: median [least, most] of %d rounds\n\n| | wall time, s | processor, s |\n|---|---|---|\n", rows, columns, rounds)
-	fmt.Printf("| drey | %s | %s |\n| pandas | %s | %s |\n| drey / pandas | %s | %s |\n",
-		spread(wall[0]), spread(cpu[0]), spread(wall[1]), spread(cpu[1]), spread(ratio[0]), spread(ratio[1]))
+	table := fmt.Sprintf("%d × %d numbers, %d rounds.\n\n", rows, columns, rounds) +
+		benchtable.Header("reader", "wall time, s", "CPU time, s") + benchtable.Row("drey", spread(wall[0]), spread(cpu[0]))
+	for i, parser := range parsers {
+		table += benchtable.Row("pandas, "+parser, spread(wall[1+i]), spread(cpu[1+i]))
+	}
+	fmt.Print(benchtable.Mark("csv", table))
 	return nil
 }
 

@@ -24,6 +24,33 @@ var bestPeers = []Tool{
 	{Name: "cmdstan-dense", Program: programCmdStan, Metric: "dense"},
 }
 
+// withDense returns the tools, followed by each of NumPyro's with a dense mass matrix.
+func withDense(tools []Tool) []Tool {
+	for _, t := range tools {
+		if t.Program == programNumPyro {
+			t.Name, t.Metric = denseName(t.Name), "dense"
+			tools = append(tools, t)
+		}
+	}
+	return tools
+}
+
+func denseName(tool string) string { return tool + "-dense" }
+
+// bestTool returns the name of a program's tool that does best in a case, and "" if none was measured.
+func (r *Results) bestTool(caseName, program string, m Metric) (name string) {
+	var best Spread
+	for _, record := range r.Records {
+		if record.Case != caseName || !strings.HasPrefix(record.Tool, program) {
+			continue
+		}
+		if s := over(r.Records, caseName, record.Tool, m); s.N > 0 && (best.N == 0 || m.advantage(s.Median, best.Median) > 1) {
+			best, name = s, record.Tool
+		}
+	}
+	return name
+}
+
 func bestCase(model string) string { return groupBest + "-" + model }
 
 // bestCases returns runs as people make them: four chains, from the model's text to the summary.

@@ -106,14 +106,12 @@ func (r *Results) speedUp(c Case, tool, baseline string, m Metric) string {
 	return significant(m.advantage(ours.Median, theirs.Median)) + "×"
 }
 
-// latentRow joins the two cases of a model with latent variables. NumPyro's total is that of its faster chain method.
+// latentRow joins the two cases of a model with latent variables. NumPyro's total is that of its fastest chain method and
+// mass matrix.
 func (r *Results) latentRow(c Case) string {
 	step := func(tool string) string { return over(r.Records, c.Name, tool, microsPerLeapfrog).String() }
 	total := func(tool string) Spread { return over(r.Records, totalOf(c.Name), tool, secondsTotal) }
-	numpyro := total("numpyro-parallel")
-	if v := total("numpyro-vectorized"); v.N > 0 && (numpyro.N == 0 || v.Median < numpyro.Median) {
-		numpyro = v
-	}
+	numpyro := total(r.bestTool(totalOf(c.Name), programNumPyro, secondsTotal))
 	speedUp := r.speedUp(c, "drey", "numpyro", microsPerLeapfrog)
 	return benchtable.Row(c.Model, step("drey"), step("numpyro"), speedUp, total("drey").String(), numpyro.String())
 }

@@ -27,6 +27,7 @@ func manyRows() []Case {
 			{Name: toolNUTS, Program: programDrey, Kernel: string(chain.NUTS), Chains: 1, Lengths: [2]int{50, 350}},
 			{Name: toolNumPyroHMCECS, Program: programNumPyro, Kernel: string(chain.HMCECS), Chains: 1, Method: "sequential", Lengths: [2]int{200, 2_200}},
 		}}
+		c.Tools = withDense(c.Tools)
 		start := c
 		start.Name, start.StartToSummary, start.Once, start.Warmup, start.Draws, start.Tools = startCase(c.Name), true, true, 1000, 1000, nil
 		for _, t := range c.Tools[:3] {
@@ -55,7 +56,7 @@ func manyRowsTargets() (out []Target) {
 			Target{c.Name, essPerSecond, []string{toolNUTS}, 5, toolSurrogate},
 			Target{c.Name, essPerDraw, nil, 0.8, toolSurrogate}, // a draw is an evaluation of the density
 			Target{c.Name, essPerSecond, []string{toolNUTS}, 10, toolHMCECS},
-			Target{c.Name, essPerSecond, []string{toolNumPyroHMCECS}, 10, toolHMCECS})
+			Target{c.Name, essPerSecond, []string{toolNumPyroHMCECS, denseName(toolNumPyroHMCECS)}, 10, toolHMCECS})
 	}
 	return out
 }

@@ -69,7 +69,7 @@ func posteriorCases() []Case {
 		case "arma-arma11", "hmm_example-hmm_example", "hudson_lynx_hare-lotka_volterra", "one_comp_mm_elim_abs-one_comp_mm_elim_abs":
 			tools = slices.DeleteFunc(tools, func(t Tool) bool { return t.Program == programNutpie }) // PyMC has no loop over time, nor equations, for nutpie
 		}
-		out = append(out, Case{Name: name, Model: name, Posterior: true, Once: true, Precision: "f64", Warmup: 1000, Shorten: 1, Tools: tools})
+		out = append(out, Case{Name: name, Model: name, Posterior: true, Once: true, Precision: "f64", Warmup: 1000, Shorten: 1, Tools: withDense(tools)})
 	}
 	return out
 }
@@ -126,16 +126,20 @@ var hiddenModels = []struct {
 func hiddenCases() []Case {
 	var out []Case
 	for _, m := range hiddenModels {
+		totals := []Tool{
+			{Name: "drey", Program: programDrey, Chains: 4},
+			{Name: "numpyro-parallel", Program: programNumPyro, Chains: 4, Method: "parallel"},
+			{Name: "numpyro-vectorized", Program: programNumPyro, Chains: 4, Method: "vectorized"},
+		}
+		if m.name != "stochastic-volatility" { // warmup has too few draws for a dense matrix of 1,000 dimensions
+			totals = withDense(totals)
+		}
 		out = append(out,
 			Case{Name: m.name, Model: m.name, Hidden: true, Modes: m.modes, Precision: "f64", Warmup: 1000, Shorten: 3, Tools: []Tool{
 				{Name: "drey", Program: programDrey, Chains: 1, Lengths: m.drey},
 				{Name: "numpyro", Program: programNumPyro, Chains: 1, Method: "sequential", Lengths: m.numpyro},
 			}},
-			Case{Name: totalOf(m.name), Model: m.name, Hidden: true, Modes: m.modes, Precision: "f64", StartToSummary: true, Warmup: 1000, Draws: 1000, Tools: []Tool{
-				{Name: "drey", Program: programDrey, Chains: 4},
-				{Name: "numpyro-parallel", Program: programNumPyro, Chains: 4, Method: "parallel"},
-				{Name: "numpyro-vectorized", Program: programNumPyro, Chains: 4, Method: "vectorized"},
-			}})
+			Case{Name: totalOf(m.name), Model: m.name, Hidden: true, Modes: m.modes, Precision: "f64", StartToSummary: true, Warmup: 1000, Draws: 1000, Tools: totals})
 	}
 	return out
 }
@@ -159,10 +163,10 @@ func xlaCases() []Case {
 		} {
 			out = append(out, Case{
 				Name: xlaCase(c.model, c.chains, precision), Model: c.model, XLA: true, Precision: precision, Warmup: 300, Shorten: 3,
-				Tools: []Tool{
+				Tools: withDense([]Tool{
 					{Name: "drey", Program: programXLA, Chains: c.chains, Lengths: c.drey},
 					{Name: "numpyro", Program: programNumPyro, Chains: c.chains, Method: "vectorized", Lengths: c.lengths},
-				},
+				}),
 			})
 		}
 	}

@@ -135,7 +135,7 @@ func (r *Results) posteriors(b *strings.Builder, cases []Case) {
 		for _, tool := range c.Tools {
 			s := over(r.Records, c.Name, tool.Name, microsPerLeapfrog)
 			times[tool.Name] = s
-			if s.N > 0 && tool.Name != "drey" {
+			if s.N > 0 && tool.Name != "drey" && tool.Metric == "" {
 				best = min(best, s.Median)
 			}
 		}
@@ -144,8 +144,9 @@ func (r *Results) posteriors(b *strings.Builder, cases []Case) {
 			ratios = append(ratios, best/drey.Median)
 			ratio = significant(best/drey.Median) + "×"
 		}
+		numpyro := r.bestTool(c.Name, programNumPyro, essPerSecond)
 		both := func(m Metric) string {
-			return fmt.Sprintf("%s, %s", over(r.Records, c.Name, "drey", m), over(r.Records, c.Name, "numpyro", m))
+			return fmt.Sprintf("%s, %s", over(r.Records, c.Name, "drey", m), over(r.Records, c.Name, numpyro, m))
 		}
 		rows += fmt.Sprintf("| %s | %s | %s | %s | %s | %s | %s |\n", c.Name, times["drey"], times["nutpie"], times["numpyro"], ratio, both(essPerSecond), both(divergences))
 	}
