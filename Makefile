@@ -5,14 +5,16 @@
 export CGO_ENABLED ?= 0
 
 # Compiling and tracing allocate much and keep little, so collecting garbage less often saves CPU time.
-test test-short lint: export GOGC ?= 400
+test test-short test-long lint: export GOGC ?= 400
 
 # With an empty build cache, compiling and linking are nearly half of make test. Leaving out DWARF and the compiler's
 # concurrent back end (go runs packages in parallel anyway) saves a fifth of that and does not change the machine code.
 # Large libraries that drey does not link, and that tests barely run, are not optimised. All targets that CI runs
 # use these flags, so that they share one build cache. For a binary to debug: make build QUICK=
 COMPILER = -c=1 -dwarf=false
-QUICK    = -ldflags=-w '-gcflags=all=$(COMPILER)' $(foreach prefix,github.com/apache/ k8s.io/api,'-gcflags=$(prefix)...=$(COMPILER) -N -l')
+UNUSED   = github.com/apache/ github.com/goccy/ github.com/fxamacker/ github.com/json-iterator/ golang.org/x/net/
+UNUSED  += k8s.io/api sigs.k8s.io/ gonum.org/v1/gonum/lapack gonum.org/v1/gonum/blas
+QUICK    = -ldflags=-w '-gcflags=all=$(COMPILER)' $(foreach prefix,$(UNUSED),'-gcflags=$(prefix)...=$(COMPILER) -N -l')
 USER_GOFLAGS := $(shell go env GOFLAGS)
 export GOFLAGS := $(QUICK) $(USER_GOFLAGS)
 image wheel dist reference: export GOFLAGS := $(USER_GOFLAGS)
@@ -27,7 +29,7 @@ GOBENCH  = go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 
 .PHONY: docs reference test-site test-manual
-.PHONY: help run build test test-short test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
+.PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel dist test-browser check-page
 .PHONY: formulas traps kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan bench-structured lint-python
 
@@ -40,19 +42,23 @@ run: ## sample the eight schools model, and store the run under runs/
 build: ## build bin/drey
 	go build -o bin/ ./cmd/drey
 
-# Building first keeps the tests that build drey from each compiling it. The cluster tests mostly wait, so they start first.
+# Building first keeps the tests that build drey from each compiling it. Tests that mostly wait start first, and so does the
+# longest of the others, so that no core is idle at the end.
 test: build ## the tests that every change must pass
-	go run ./internal/dev/gotest $(TIMEOUT) ./integration/cluster ./...
+	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) ./integration/cluster ./pkg/dist ./pkg/transport/nats ./...
+
+test-long: ## the long statistical and fault-injection cases that make test leaves out or reduces
+	DREY_SUITE=long go run ./internal/dev/gotest $(TIMEOUT)
 
 test-short: ## the quick tests, for the edit-test loop
-	go run ./internal/dev/gotest $(TIMEOUT) -short ./...
+	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) -short ./...
 
 test-cmdstan: ## recompute the Stan reference values with the CmdStan in $CMDSTAN: about 35 minutes
 	go run ./internal/dev/gotest -timeout 2h -run AskCmdStan ./internal/frontend/stan -cmdstan "$${TMPDIR:-/tmp}/drey-cmdstan"
 	go run ./internal/dev/gotest $(TIMEOUT) -run 'AsCmdStan|CasesInLoops' ./internal/frontend/stan -all
 
 test-clients: ## sample with drey from brms, cmdstanr and cmdstanpy: half an hour, or an hour the first time
-	sh integration/clients/run.sh
+	$(RECORDER) sh integration/clients/run.sh
 
 test-xla: ## install XLA's CPU plugin and run the XLA tests
 	go run ./cmd/drey xla install cpu --yes
@@ -134,7 +140,7 @@ formulas: ## default priors of 100 random formulas against maximum likelihood, a
 	go run ./internal/dev/gotest $(TIMEOUT) ./internal/frontend/formula -run TestInvariance -formulas 100
 
 evidence: ## the log evidence of tempering and smc against exact values, 20 seeds each: about 10 minutes
-	go test -count=1 -v -timeout 1h -run TestCoverage ./integration/evidence -seeds 20
+	$(RECORDER) go test -count=1 -v -timeout 1h -run TestCoverage ./integration/evidence -seeds 20
 
 samplers: ## a million draws at each reference parameter of each distribution, about 20 minutes
 	go test -count=1 -v -timeout 2h -run 'TestSamplersOf|TestFunctionShapes' ./pkg/dist -every

@@ -16,8 +16,8 @@ const seed = 1
 // plantedBias is in posterior standard deviations.
 const plantedBias = 0.2
 
-// TestExact compares means, second moments and fractions below quantiles with the truth.
-func TestExact(t *testing.T) {
+// TestExactTargets compares means, second moments and fractions below quantiles with the truth.
+func TestExactTargets(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped: sampling 31 targets takes half a minute")
 	}

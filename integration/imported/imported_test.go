@@ -184,9 +184,9 @@ func closeTo(t *testing.T, what string, got, want []float64) {
 // seed of all runs; the rule of comparison makes it needless to choose one.
 const seed = 1
 
-// TestPosteriors: the posterior means are those that NumPyro's own NUTS draws, within the errors of both; a bias of 0.2
+// TestImportedPosteriors: the posterior means are those that NumPyro's own NUTS draws, within the errors of both; a bias of 0.2
 // posterior standard deviations in one of them is found.
-func TestPosteriors(t *testing.T) {
+func TestImportedPosteriors(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped: sampling takes seconds")
 	}

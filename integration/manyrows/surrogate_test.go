@@ -85,8 +85,8 @@ func (c Case) against(reference, run *sampling.Run) []compare.Estimate {
 	return estimates
 }
 
-// TestSurrogate: its means are those of NUTS on all rows, by the rule of the posteriors. A bias planted in one quantity must fail.
-func TestSurrogate(t *testing.T) {
+// TestSurrogateMeans: its means are those of NUTS on all rows, by the rule of the posteriors. A bias planted in one quantity must fail.
+func TestSurrogateMeans(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped: sampling takes half a minute")
 	}

@@ -73,8 +73,8 @@ func slots(m *model.Manifest, names []string) ([]int, error) {
 	return out, nil
 }
 
-// TestDensities compares differences of log densities, whose constants may differ, and gradients with the reference.
-func TestDensities(t *testing.T) {
+// TestReferenceDensities compares differences of log densities, whose constants may differ, and gradients with the reference.
+func TestReferenceDensities(t *testing.T) {
 	all := append(All(), of("eight_schools-eight_schools_centered", "eight_schools", centredSchools))
 	points := referencePoints(t)
 	if len(points) != len(all) {

@@ -23,7 +23,7 @@ const plantedBias = 0.2
 var long = []string{"diamonds-diamonds", "mcycle_gp-accel_gp", "one_comp_mm_elim_abs-one_comp_mm_elim_abs"}
 
 // family is how a name begins: nes1972-nes and nes2000-nes are one model on the answers of two years, and those of earnings are linear
-// regressions of one table. Samplers meet the same difficulties in all of a family, and TestDensities has every one.
+// regressions of one table. Samplers meet the same difficulties in all of a family, and TestReferenceDensities has every one.
 func family(name string) string {
 	if i := strings.IndexFunc(name, func(r rune) bool { return !unicode.IsLetter(r) }); i >= 0 {
 		return name[:i]
@@ -31,9 +31,9 @@ func family(name string) string {
 	return name
 }
 
-// TestPosteriors samples the first posterior of each family but the long ones until its means are precise enough, and compares them with
+// TestReferencePosteriors samples the first posterior of each family but the long ones until its means are precise enough, and compares them with
 // the reference draws' and, where there are any, with the exact ones. A bias planted in one quantity must fail.
-func TestPosteriors(t *testing.T) {
+func TestReferencePosteriors(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped: sampling posteriors takes a minute")
 	}

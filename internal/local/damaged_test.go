@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -21,7 +22,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// TestDamagedRun flips a bit in a run's files 200 times, truncates each file by a byte, and removes each once. Whatever
+// TestDamagedRun flips a bit in a run's files many times, truncates each file by a byte, and removes each once. Whatever
 // is readable must be what was drawn, and resuming must end with an error or with all draws.
 func TestDamagedRun(t *testing.T) {
 	run := damaged{dir: filepath.Join(t.TempDir(), "run"), model: plan.Model{Model: localtest.Bind(t, plain, nil)}, random: rand.New(rand.NewPCG(1, 2))}
@@ -55,7 +56,7 @@ func TestDamagedRun(t *testing.T) {
 		t.Run(name+" missing", func(t *testing.T) { run.check(t, name, "missing", nil) })
 		t.Run(name+" cut", func(t *testing.T) { run.check(t, name, "cut", run.files[name][:len(run.files[name])-1]) })
 	}
-	for i := range 200 {
+	for i := range require.Size(40, 200) {
 		name := names[i%len(names)]
 		changed := bytes.Clone(run.files[name])
 		at, bit := run.random.IntN(len(changed)), run.random.IntN(8)

@@ -7,6 +7,7 @@ import (
 
 	"gonum.org/v1/gonum/stat/distuv"
 
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/rng"
@@ -14,7 +15,7 @@ import (
 )
 
 const (
-	goodnessDraws = 1_000_000 // ten times as many on the second seed, where the first fails; a tenth with -short
+	goodnessDraws = 1_000_000 // ten times as many on the second seed, where the first fails; a tenth under make test
 	goodnessBlock = 20_000    // draws in one run of the program
 	goodnessP     = 1e-4
 )
@@ -86,11 +87,7 @@ func (d *drawer) number(e int) float64 {
 // judge fails t where the p-value of one of the tests is too small on both seeds. A test gets the columns of all draws.
 func judge(t *testing.T, d *drawer, tests ...func(columns [][]float64) float64) {
 	t.Helper()
-	n := goodnessDraws
-	if testing.Short() {
-		n /= 10
-	}
-	judgeDraws(t, d, n, tests...)
+	judgeDraws(t, d, require.Size(goodnessDraws/10, goodnessDraws), tests...)
 }
 
 // judgeDraws is judge with n draws.

@@ -30,11 +30,27 @@ func TestTruncatedHeavyTails(t *testing.T) {
 			return Truncated(MixtureSameFamily(Categorical(two), StudentT([]float64{5, 1}, 0, 1)), 2, nil).Mean()
 		}, []float64{nan}},
 	} {
-		got := program(t, tensor.F64, func(rng.Key) []tensor.Value { return []tensor.Value{c.of()} })[0].Float64s()
-		for i, want := range c.want {
-			if !(relative(got[i], want) < 1e-8) && !(math.IsNaN(want) && math.IsNaN(got[i])) {
-				t.Errorf("%s: %v, want %v", name, got, c.want)
+		t.Run(name, func(t *testing.T) {
+			got := program(t, tensor.F64, func(rng.Key) []tensor.Value { return []tensor.Value{c.of()} })[0].Float64s()
+			for i, want := range c.want {
+				if !(relative(got[i], want) < 1e-8) && !(math.IsNaN(want) && math.IsNaN(got[i])) {
+					t.Errorf("%v, want %v", got, c.want)
+				}
 			}
+		})
+	}
+}
+
+// Each tail of a mixture is the heaviest of its components' tails.
+func TestTailsOfMixtures(t *testing.T) {
+	got := program(t, tensor.F64, func(rng.Key) []tensor.Value {
+		general := tailsOf(MixtureGeneral(Categorical(two), Uniform(0, 1), Cauchy(0, 1)))
+		same := tailsOf(MixtureSameFamily(Categorical(two), StudentT([]float64{5, 3}, 0, 1)))
+		return []tensor.Value{general.lower, general.upper, same.lower, same.upper}
+	})
+	for i, want := range []float64{1, 1, 3, 3} {
+		if index := got[i].Float64s(); len(index) != 1 || index[0] != want {
+			t.Errorf("tail %d has the index %v, want %v", i, index, want)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"gonum.org/v1/gonum/stat/distuv"
 
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -48,7 +49,7 @@ func momentP(mean, want, sd float64, n int) float64 {
 }
 
 func TestUniformAndNormalFit(t *testing.T) {
-	const n = 1_000_000
+	n := require.Size(100_000, 1_000_000)
 	for _, d := range []tensor.DType{tensor.F64, tensor.F32} {
 		out := run(t, d, id{seed: 20240229, chain: 3, draw: 17}, func(k Key) []tensor.Value {
 			return []tensor.Value{k.Uniform(n), k.With(PurposeInit).Normal(n)}
@@ -69,7 +70,7 @@ func TestUniformAndNormalFit(t *testing.T) {
 		for i := 0; i+1 < n; i += 2 {
 			neighbours += z[i] * z[i+1]
 		}
-		check("the correlation within pairs", momentP(neighbours/(n/2), 0, 1, n/2))
+		check("the correlation within pairs", momentP(neighbours/float64(n/2), 0, 1, n/2))
 		slices.Sort(u)
 		slices.Sort(z)
 		check("the fit of uniforms", kolmogorovP(u, func(x float64) float64 { return x }))

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
 // histories returns the number of random histories of a test.
@@ -11,7 +13,7 @@ func histories() int64 {
 	if testing.Short() {
 		return 60
 	}
-	return 700
+	return require.Size[int64](150, 700)
 }
 
 // counted returns the digests of all blocks that count, by pack, and the number of draws per chain.

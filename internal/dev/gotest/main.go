@@ -1,36 +1,68 @@
 // Command gotest runs go test with its arguments and prints what it prints, and besides every test that was skipped, with
 // the reason, and how many tests there were. go test alone is silent about skips in packages that pass.
+//
+// With DREY_SUITE=quick it leaves out the tests that long.txt lists as moved. With DREY_SUITE=long it runs only the
+// tests of that list, and takes no packages.
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strconv"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
 func main() {
+	err := run(os.Getenv(require.SuiteVariable), os.Args[1:])
+	if err == nil {
+		return
+	}
+	if exit := new(exec.ExitError); !errors.As(err, &exit) || exit.ExitCode() < 0 { // else go test has said why
+		fmt.Fprintln(os.Stderr, "gotest:", err)
+	}
+	os.Exit(1)
+}
+
+func run(suite string, args []string) error {
+	long, err := parseLong(longText)
+	if err != nil {
+		return err
+	}
+	selection, err := long.arguments(suite)
+	if err != nil {
+		return err
+	}
 	// make lint runs go vet. More packages and tests at a time than there are CPUs keep those busy while cluster tests wait.
 	slots := strconv.Itoa(runtime.GOMAXPROCS(0) + 1)
 	defaults := []string{"test", "-json", "-vet=off", "-p", slots, "-parallel", slots}
-	cmd := exec.Command("go", append(defaults, os.Args[1:]...)...)
+	cmd := exec.Command("go", slices.Concat(defaults, selection, args)...)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "gotest:", err)
-		os.Exit(1)
+		return err
+	}
+	if err := cmd.Start(); err != nil {
+		return err
 	}
 	r := report{w: os.Stdout}
-	err = r.read(out)
-	if err := cmd.Wait(); err != nil && cmd.ProcessState.ExitCode() < 0 {
-		fmt.Fprintln(os.Stderr, "gotest:", err)
+	unread := r.read(out)
+	failed := cmd.Wait()
+	if suite == require.QuickSuite {
+		moved := len(long.moved())
+		fmt.Printf("make test-long runs %d more cases, and %d of these tests at full size\n", moved, len(long)-moved)
 	}
 	r.close()
-	if err != nil || !cmd.ProcessState.Success() {
-		os.Exit(1)
+	switch missing := long.missing(r.ran); {
+	case unread != nil:
+		return unread
+	case failed == nil && suite == require.LongSuite && len(missing) > 0:
+		return fmt.Errorf("long.txt lists tests that did not run: %s", strings.Join(missing, ", "))
 	}
+	return failed
 }

@@ -24,11 +24,12 @@ type report struct {
 	output                 map[string][]string // of the tests of a package, until they end
 	passed, failed, broken int                 // tests that passed and failed; packages that failed
 	skipped                []string            // a line a test
+	ran                    map[string]bool     // the tests that started
 }
 
 // read prints the events from r until EOF. A line that is not an event is printed unchanged.
 func (p *report) read(r io.Reader) error {
-	p.output = map[string][]string{}
+	p.output, p.ran = map[string][]string{}, map[string]bool{}
 	lines := bufio.NewReader(r)
 	for {
 		line, err := lines.ReadString('\n')
@@ -50,6 +51,8 @@ func (p *report) read(r io.Reader) error {
 func (p *report) event(e *event) {
 	key := e.Package + " " + e.Test
 	switch e.Action {
+	case "run":
+		p.ran[e.Test] = true
 	case "output":
 		if e.Test == "" && marksEnd(e) {
 			p.closing(e)

@@ -1,5 +1,5 @@
 // Package require skips tests whose prerequisites are missing, with a reason, or fails them if the prerequisite is
-// declared as required.
+// declared as required. It also sets the size of long tests.
 package require
 
 import (
@@ -15,6 +15,24 @@ const Variable = "DREY_REQUIRE"
 
 // PlatformVariable is the environment variable that selects the platform for XLA tests.
 const PlatformVariable = "DREY_XLA_PLATFORM"
+
+// SuiteVariable is the environment variable that selects one of the two suites. Without it, all tests run at full size.
+const SuiteVariable = "DREY_SUITE"
+
+// The values of SuiteVariable. internal/dev/gotest/long.txt divides the tests between them.
+const (
+	QuickSuite = "quick" // make test
+	LongSuite  = "long"  // make test-long
+)
+
+// Size returns the number of cases or draws for a test: reduced under make test and -short, and otherwise full. A test
+// that calls it must be listed as reduced in long.txt, or CI never runs it at full size.
+func Size[T any](reduced, full T) T {
+	if testing.Short() || os.Getenv(SuiteVariable) == QuickSuite {
+		return reduced
+	}
+	return full
+}
 
 // Platform returns the platform for XLA tests: cpu, unless PlatformVariable names another.
 func Platform() string {

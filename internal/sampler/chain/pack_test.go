@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/adapt"
@@ -122,8 +123,8 @@ func TestPacksMatchSingleChains(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			widths := []int{1, 3, 7}
-			if testing.Short() || name == "reference" {
+			widths := require.Size([]int{3}, []int{1, 3, 7})
+			if name == "reference" {
 				widths = []int{3}
 			}
 			config := func(batch int) *fixture {

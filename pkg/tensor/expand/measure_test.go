@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 	"github.com/drey-sampler/drey/pkg/tensor/expand"
@@ -81,10 +82,7 @@ type span struct {
 }
 
 func (s span) points(r *rand.Rand) []float64 {
-	n := s.n
-	if testing.Short() {
-		n /= 10
-	}
+	n := require.Size(s.n/10, s.n)
 	out := make([]float64, 0, n)
 	for range n {
 		if s.least == 0 {
