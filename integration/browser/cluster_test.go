@@ -5,7 +5,9 @@ package browser
 import (
 	"fmt"
 	"net/url"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -94,15 +96,20 @@ func TestCluster(t *testing.T) {
 	p.until(patience, `document.querySelector('.plot canvas') && /R-hat\s+1\.0/.test(document.querySelector('.figures').innerText)`)
 	p.until(patience, `document.querySelector('.picture path[stroke^="var(--warn"]')`) // divergences in the pairs
 
-	lost := c.workers[0]
-	name := lost.line(t, "worker=")
-	name, _, _ = strings.Cut(name, " ")
+	name, _ := p.eval(`document.querySelector('.nodes tbody th').innerText`).(string) // it holds a pack
+	lost := c.workers[slices.IndexFunc(c.workers, func(w *process) bool { return strings.Contains(w.out.String(), "worker="+name) })]
 	died := time.Now()
 	lost.kill()
 	p.click("nav a", "Workers")
 	p.until(noticed-time.Since(died), fmt.Sprintf(`[...document.querySelectorAll('tr')].some((r) => r.innerText.includes(%q) && r.querySelector('.badge.silent'))`, name))
 	p.click(".odd summary", name)
 	p.sees("No heartbeat")
+	p.click("nav a", "Runs")
+	p.click("tbody a", "eight-schools-centred")
+	host, _ := os.Hostname()
+	p.sees("Worker " + name + " on " + host)
+	p.sees("Worker " + name + " lost pack")
+	p.snapshot("troubled", 1440)
 	p.quiet(hostOf(t, here))
 
 	viewer := b.open(t, c.must("page", "--link", "--viewer"), 390, true)
@@ -138,6 +145,14 @@ func TestCluster(t *testing.T) {
 	p.click("tbody a", "eight-schools")
 	p.until(patience, `document.querySelector('.headline .badge.done')`)
 	p.sees("4,000 of 4,000 draws")
+	p.sees("The run finished with 1000 draws per chain.")
+	p.sees("Bulk ESS, as in the summary")
+	rhat, _ := p.eval(tile("Largest R-hat")).(string)
+	p.click("nav a", "Runs")
+	p.until(patience, fmt.Sprintf(`document.querySelector('td[data-name="R-hat"]').innerText === %q`, rhat))
+	if list := c.must("ls"); !strings.Contains(list, " "+rhat+" ") {
+		t.Errorf("the dashboard has an R-hat of %s, and drey ls says\n%s", rhat, list)
+	}
 }
 
 // hostOf returns the host of an address.

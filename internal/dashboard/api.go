@@ -16,13 +16,17 @@ type errorResponse struct {
 	Error string `json:"error"`
 }
 
-// Number is a float that JSON shows with six digits, or as null if it is not finite.
+// Number is a float that JSON shows with six or nine digits, or as null if it is not finite.
 type Number float64
 
 // MarshalJSON implements json.Marshaler.
 func (n Number) MarshalJSON() ([]byte, error) {
 	if x := float64(n); !math.IsNaN(x) && !math.IsInf(x, 0) {
-		return strconv.AppendFloat(nil, x, 'g', 6, 64), nil
+		digits := 6
+		if math.Abs(x) >= 100 { // a year or a price may vary only in its last digits
+			digits = 9
+		}
+		return strconv.AppendFloat(nil, x, 'g', digits, 64), nil
 	}
 	return []byte("null"), nil
 }

@@ -147,7 +147,7 @@ func outlyingWorkers(all []Worker) []Outlier {
 		if w.Silent > silentTime && !w.Draining {
 			text := fmt.Sprintf("no heartbeat for %.0f s", w.Silent)
 			if w.Packs > 0 {
-				text += ": its packs are reassigned when its leases expire"
+				text += ", so its packs will be reassigned when its leases expire"
 			}
 			why = append(why, text)
 		} else if w.Packs > 0 && w.Rate > 0 && speed(w) < slow*usual {

@@ -1,5 +1,6 @@
 // All chains at a glance: a dot for each, in a row for each thing that one may be unlike the others in.
-import { colour } from './charts.js';
+import { labelFont } from './axes.js';
+import { SERIES, colour } from './charts.js';
 import { h, list, say, set } from './dom.js';
 import { number, whole } from './format.js';
 import { sentence } from './workers.js';
@@ -9,7 +10,7 @@ const ROWS = [{ name: 'acceptance rate', key: 'acceptance' }, { name: 'step size
 /** A colour of the page, which is #rrggbb, as a point of an image. @param {string} hex */
 const word = (hex) => new Uint32Array(Uint8Array.from([1, 3, 5, 7], (i) => (i < 7 ? parseInt(hex.slice(i, i + 2), 16) : 255)).buffer)[0];
 
-const TALL = 44;
+const TALL = 48;
 const LEFT = 8;
 
 /** @param {(chain: number) => void} pick is called with a chain whose draws are wanted */
@@ -18,13 +19,17 @@ export function chains(pick) {
   const odd = h('ul.odd', { 'aria-label': 'Outlying chains' });
   const about = h('p.about', { 'aria-live': 'polite' });
   const some = h('p.about');
-  const element = h('div.chains', {}, odd, canvas, about, some);
+  const legend = h('ul.legend.dots');
+  const element = h('div.chains', {}, odd, canvas, legend, about, some);
   /** @type {any} */
   let run = null;
   /** @type {number|null} */
   let chosen = null;
 
   const place = (/** @type {number} */ i, /** @type {number} */ n, /** @type {number} */ width) => LEFT + ((i + 0.5) * (width - 2 * LEFT)) / n;
+
+  /** Dots have their worker's colour if each of several workers can have its own. */
+  const byWorker = () => run.chains.workers.length > 1 && run.chains.workers.length <= SERIES;
 
   let width = 0; // of the canvas, which is not asked for it at each update
   let image = new ImageData(1, 1);
@@ -40,7 +45,7 @@ export function chains(pick) {
     const c = canvas.getContext('2d');
     c.setTransform(ratio, 0, 0, ratio, 0, 0);
     c.clearRect(0, 0, width, height);
-    c.font = '11px system-ui, sans-serif';
+    c.font = labelFont();
     const unlike = new Set(run.odd.map((/** @type {any} */ o) => o.chain));
     const n = run.chains.chain ? run.chains.chain.length : 0;
     const radius = n > 500 ? 1.3 : n > 100 ? 2 : 3.2;
@@ -58,11 +63,11 @@ export function chains(pick) {
         if (v < low) low = v;
         if (v > high) high = v;
       }
-      const top = r * TALL + 18;
+      const top = r * TALL + 22;
       const bottom = (r + 1) * TALL - 5;
       later.push(() => {
         c.fillStyle = colour('muted');
-        c.fillText(row.name + (low < high ? `  ${number(low)} to ${number(high)}` : low === high ? '  ' + number(low) : ''), LEFT, r * TALL + 11);
+        c.fillText(row.name + (low < high ? `  ${number(low)} to ${number(high)}` : low === high ? '  ' + number(low) : ''), LEFT, r * TALL + 13);
         c.fillStyle = colour('faint');
         c.fillRect(0, bottom + 3, width, 1);
       });
@@ -73,11 +78,11 @@ export function chains(pick) {
       const y = (/** @type {number} */ i) => (top + bottom) / 2 - ((scale(values[i]) - middle) / room) * (bottom - top);
       // Dots of a colour are drawn together. What is odd stands above the others.
       const wrong = /** @type {number[]} */ ([]);
-      const right = /** @type {number[][]} */ (Array.from({ length: 6 }, () => []));
+      const right = /** @type {number[][]} */ (Array.from({ length: SERIES }, () => []));
       for (let i = 0; i < n; i++) {
         if (values[i] === null) continue;
         if (unlike.has(run.chains.chain[i])) wrong.push(i);
-        else right[run.chains.worker[i] % 6].push(i);
+        else right[byWorker() ? run.chains.worker[i] : 0].push(i);
       }
       const dots = (/** @type {number[]} */ all, /** @type {string} */ ink, /** @type {number} */ size) => {
         if (size < 2) { // of thousands of dots each is some points of an image
@@ -97,7 +102,7 @@ export function chains(pick) {
         }
         c.fill();
       };
-      right.forEach((all, k) => all.length && dots(all, 'series-' + k, radius));
+      right.forEach((all, k) => all.length && dots(all, byWorker() ? 'series-' + k : 'muted', radius));
       later.push(() => dots(wrong, 'warn', radius + 1));
     });
     if (radius < 2) c.putImageData(image, 0, 0);
@@ -142,6 +147,9 @@ export function chains(pick) {
       list(odd, r.odd.slice(0, most), (o) => String(o.chain), (o) => h('li', {}, h('button', { type: 'button', onclick: () => tell(o.chain) }, 'Chain ' + o.chain)), (e, o) => set(e.firstElementChild, { title: sentence(o.why) }));
       odd.hidden = r.odd.length === 0;
       canvas.hidden = !r.chains.chain;
+      /** @type {string[][]} */
+      const keys = !r.chains.chain ? [] : byWorker() ? r.chains.workers.map((/** @type {string} */ w, /** @type {number} */ i) => ['series-' + i, 'on ' + (w || 'an unknown worker')]) : [['muted', 'a chain, in order from the left']];
+      list(legend, r.odd.length ? [...keys, ['warn', 'outlier']] : keys, String, ([ink, name]) => h('li', {}, h('span', {}, h('i.' + ink), name)), () => {});
       if (!r.chains.chain) say(about, r.ended ? 'No chain has draws.' : 'Chains appear once they have draws.');
       else if (chosen === null) say(about, r.odd.length ? 'These chains are outliers. Select one to see why.' : 'No outlying chains. Select a dot for details.');
       const n = r.chains.chain ? r.chains.chain.length : 0;

@@ -1,4 +1,5 @@
 // Lines that grow while one looks at them, drawn by uPlot. Pictures that need not be live come from drey as SVG.
+import { axisWidth, labelFont, labelSize, tickLabels, yRange } from './axes.js';
 import { h, list, say } from './dom.js';
 
 const style = getComputedStyle(document.documentElement);
@@ -14,16 +15,16 @@ export function colour(name) {
   return known;
 }
 
-/** A mark that is so many times above all curves is only named: it would press them flat. */
-const FAR = 5;
+/** The steps of an x axis, which counts draws or optimiser steps. */
+const WHOLE = Array.from({ length: 36 }, (_, i) => [1, 2, 5][i % 3] * 10 ** Math.floor(i / 3));
 
 /** How many colours there are for series. */
-export const SERIES = 6;
+export const SERIES = 8;
 
 /**
  * @typedef {{name: string, values: (number|null)[], ink: string, dash?: boolean, wide?: boolean}} Line
  * @typedef {{value: number, text: string}} Mark
- * @typedef {{label: string, height?: number, log?: boolean, from?: number, format: (x: number|null) => string, tick?: (x: number) => string, x: (x: number) => string, legend?: boolean, pick?: (name: string) => void}} Options
+ * @typedef {{label: string, height?: number, from?: number, skip?: number, format: (x: number|null) => string, x: string, legend?: boolean, pick?: (name: string) => void}} Options
  */
 
 /**
@@ -33,7 +34,8 @@ export const SERIES = 6;
 export function chart(o) {
   const legend = h('ul.legend');
   const frame = h('div.plot', { role: 'img', 'aria-label': o.label });
-  const element = h('figure.empty', {}, frame, o.legend === false ? null : legend);
+  const cut = h('p.about', { hidden: true }, 'Early values are above the axis.');
+  const element = h('figure.empty', {}, frame, o.legend === false ? null : legend, cut);
   /** @type {any} */
   let plot = null;
   let form = '';
@@ -42,7 +44,7 @@ export function chart(o) {
   let stale = true;
   let wide = 0; // of the frame, which is not asked for it at each update
 
-  const height = () => o.height || 200;
+  const height = () => o.height || 220;
   const words = () => {
     const at = plot && plot.cursor.idx;
     const lines = shown[1];
@@ -60,7 +62,7 @@ export function chart(o) {
   const marks = (u) => {
     const { ctx, bbox } = u;
     ctx.save();
-    ctx.font = `${11 * devicePixelRatio}px system-ui, sans-serif`;
+    ctx.font = labelFont(devicePixelRatio);
     ctx.strokeStyle = ctx.fillStyle = colour('good');
     ctx.lineWidth = 1.5 * devicePixelRatio;
     ctx.setLineDash([6 * devicePixelRatio, 4 * devicePixelRatio]);
@@ -87,34 +89,28 @@ export function chart(o) {
 
   const make = () => {
     if (plot) plot.destroy();
-    const font = '11px system-ui, sans-serif';
-    const axis = { stroke: colour('muted'), font, grid: { stroke: colour('faint'), width: 1 }, ticks: { show: false } };
+    const font = labelFont();
+    const axis = { stroke: colour('muted'), font, grid: { stroke: colour('faint'), width: 1 }, ticks: { show: false }, values: (/** @type {any} */ _, /** @type {number[]} */ v) => tickLabels(v) };
     plot = new uPlot({
-      width: wide || 300, height: height(), legend: { show: false }, padding: [10, 10, 0, 0],
+      width: wide || 300, height: height(), legend: { show: false }, padding: [10, 22, 0, 0],
       cursor: { y: false, points: { size: 6 }, drag: { x: true, y: false } },
       scales: {
         x: { time: false },
-        y: { distr: o.log ? 3 : 1, range: o.log ? undefined : (/** @type {any} */ _, /** @type {number} */ low, /** @type {number} */ high) => range(low, high) },
+        y: { range },
       },
-      axes: [{ ...axis, size: 30, values: (/** @type {any} */ _, /** @type {number[]} */ v) => v.map(o.x) },
-        { ...axis, size: 56, values: (/** @type {any} */ _, /** @type {(number|null)[]} */ v) => v.map((x) => (x === null ? '' : (o.tick || o.format)(x))) }],
+      axes: [{ ...axis, size: 24, space: 64, incrs: WHOLE, label: o.x, labelFont: font, labelSize: labelSize() + 6 },
+        { ...axis, size: (/** @type {any} */ _, /** @type {string[]|null} */ labels) => axisWidth(labels) }],
       series: [{}, ...shown[1].map((l) => ({
-        stroke: colour(l.ink), width: l.wide ? 2.2 : 1.3, dash: l.dash ? [5, 4] : undefined, points: { show: shown[0].length === 1 }, spanGaps: false,
+        stroke: colour(l.ink), width: l.wide ? 6 : 1.5, dash: l.dash ? [5, 4] : undefined, points: { show: shown[0].length === 1 }, spanGaps: false,
       }))],
       hooks: { draw: [marks], setCursor: [words] },
     }, data(), frame);
   };
 
-  /** @param {number} low @param {number} high */
-  const range = (low, high) => {
-    for (const m of shown[2]) {
-      if (m.value > FAR * high) continue;
-      low = Math.min(low, m.value);
-      high = Math.max(high, m.value * 1.08);
-    }
-    if (o.from !== undefined) low = Math.min(o.from, low);
-    const room = (high - low || Math.abs(high) || 1) * 0.05;
-    return [o.from === undefined ? low - room : low, high + room];
+  const range = () => {
+    const y = yRange(shown[0], shown[1].map((l) => l.values), shown[2].map((m) => m.value), o);
+    cut.hidden = !y.cut;
+    return y.range;
   };
 
   const data = () => [shown[0], ...shown[1].map((l) => l.values)];

@@ -1,9 +1,14 @@
 // One run: whether it converges, what it draws, and who makes it.
+import { plotWidth } from './axes.js';
 import { SERIES, chart, picture } from './charts.js';
 import { chains } from './chains.js';
 import { ask, h, list, say } from './dom.js';
-import { amount, count, duration, number, percent, ratio, whole } from './format.js';
+import { lossCard } from './fit.js';
+import { count, duration, number, percent, ratio, whole } from './format.js';
 import { Problem, api, repeat } from './net.js';
+import { troubledNotes } from './troubled.js';
+import { MAX_RHAT, badgeOf, ess, mean, tiles } from './verdict.js';
+import { warmupCard, warmupProgress } from './warmup.js';
 
 const card = (/** @type {string} */ title, /** @type {string} */ kind, /** @type {any[]} */ ...children) => h('section.card.' + kind, { 'aria-label': title }, h('h2', {}, title), ...children);
 
@@ -38,13 +43,18 @@ export function run(main, id, trouble) {
   const figures = h('dl.figures');
   const notes = h('ul.notes');
 
-  const rhats = chart({ label: 'R-hat over the draws', log: true, format: (x) => (x === null ? '–' : ratio(1 + x)), tick: (x) => String(Number((1 + x).toFixed(4))), x: amount, pick: choose });
-  const esses = chart({ label: 'Effective sample size over the draws', from: 0, format: amount, x: amount, pick: choose });
+  const troubled = troubledNotes();
+  const warmup = warmupCard();
+  const losses = lossCard();
+
+  const rhats = chart({ label: 'R-hat over the draws', from: 1, skip: 0.25, format: ratio, x: 'draws per chain', pick: choose });
+  const esses = chart({ label: 'Effective sample size over the draws', from: 0, format: ess, x: 'draws per chain', pick: choose });
+  const estimator = h('p.about');
   const body = h('tbody');
   const search = h('input', { type: 'search', placeholder: 'Find a parameter', 'aria-label': 'Find a parameter', list: 'parameters', autocomplete: 'off' });
   const options = h('datalist', { id: 'parameters' });
   const more = h('p.about');
-  const trace = chart({ label: 'Trace plot, one line per chain', height: 230, format: number, x: amount });
+  const trace = chart({ label: 'Trace plot, one line per chain', height: 250, format: (x) => number(x, x !== null && Math.abs(x) >= 100 ? 7 : 3), x: 'draw' });
   const traceTitle = h('h2', {}, 'Draws');
   const traceNote = h('p.about');
   const ranks = h('div.picture');
@@ -63,15 +73,18 @@ export function run(main, id, trouble) {
   const chainsCard = card('Chains', 'half', dots.element);
   const makers = card('Workers', 'half', h('div.scroll', {}, h('table.nodes', {}, h('thead', {}, h('tr', {}, ...['Worker', 'Packs', 'Chains', 'Acceptance', 'Behind'].map((t, i) => h(i ? 'th.number' : 'th', { scope: 'col' }, t)))), nodes)), h('h2.second', {}, 'Events'), log);
   const waiting = h('p.none', {}, 'Loading ' + id + '…');
+  const rhatCard = card('R-hat', 'half', rhats.element);
+  const essCard = card('Effective sample size (ESS)', 'half', esses.element, estimator);
+  const parametersCard = card('Parameters', 'third', search, options,
+    h('div.scroll', {}, h('table.parameters', {}, h('thead', {}, h('tr', {}, ...['', 'mean', 'sd', 'ESS', 'R-hat'].map((t) => h('th.number', { scope: 'col' }, t)))), body), more));
+  const drawsCard = h('section.card.twothirds', { 'aria-label': 'Draws' }, traceTitle, trace.element, traceNote,
+    h('h2.second', {}, 'Ranks'), ranks, h('p.about', {}, 'If the chains agree, all bars are near the dashed lines.'));
+  const pairsCard = card('Pairs', 'half', h('label.beside', {}, 'Against ', other), pairs);
+  const energyPart = h('div', {}, h('h2.second', {}, 'Energy'), energy);
+  const densityCard = card('Density', 'half', density, h('p.about', {}, 'The dot is the median, and the bar the 90 % credible interval.'), energyPart);
+  const grid = h('div.grid', {}, warmup.element, losses.element, rhatCard, essCard, parametersCard, drawsCard, pairsCard, densityCard, chainsCard, makers);
   const all = h('div', { hidden: true },
-    h('div.headline.run', {}, h('div', {}, title, badge), buttons), h('div.progress', {}, bar, far), figures, notes,
-    h('div.grid', {},
-      card('R-hat', 'half', rhats.element), card('Effective sample size (ESS)', 'half', esses.element),
-      h('section.card.third', { 'aria-label': 'Parameters' }, h('h2', {}, 'Parameters'), search, options,
-        h('div.scroll', {}, h('table.parameters', {}, h('thead', {}, h('tr', {}, ...['', 'mean', 'sd', 'ESS', 'R-hat'].map((t) => h('th.number', { scope: 'col' }, t)))), body), more)),
-      h('section.card.twothirds', { 'aria-label': 'Draws' }, traceTitle, trace.element, traceNote, ranks),
-      h('section.card.half', { 'aria-label': 'Pairs' }, h('h2', {}, 'Pairs, with divergences'), h('label.beside', {}, 'Against ', other), pairs), card('Energy', 'half', energy, h('h2.second', {}, 'Density'), density),
-      chainsCard, makers));
+    h('div.headline.run', {}, h('div', {}, title, badge), buttons), h('div.progress', {}, bar, far), figures, notes, troubled.element, grid);
   main.append(waiting, all);
 
   /** Has the draws of a parameter shown. @param {string} name */
@@ -79,8 +92,15 @@ export function run(main, id, trouble) {
     if (!name || name === parameter) return;
     parameter = name;
     for (const row of body.children) row.classList.toggle('chosen', /** @type {any} */ (row).key === name);
+    offerPairs();
     drawn = -1;
     draws.now();
+  }
+
+  /** Lists the parameters that the chosen one can be plotted against, first those with divergences in their tails. */
+  function offerPairs() {
+    const names = [...now.places.map((/** @type {any} */ p) => p.name), ...[...body.children].map((/** @type {any} */ row) => row.key)];
+    list(other, [...new Set(names)].filter((n) => n !== parameter), (n) => n, (n) => h('option', { value: n }, n), () => {});
   }
 
   search.addEventListener('input', async () => {
@@ -127,6 +147,20 @@ export function run(main, id, trouble) {
     list(buttons, may ? r.orders : [], (k) => k, (k) => h('button', { type: 'button', onclick: () => can[/** @type {keyof can} */ (k)]() }, names[/** @type {keyof names} */ (k)]), () => {});
   }
 
+  /** Hides the cards that have nothing to show for this run. @param {any} r */
+  function arrange(r) {
+    const chosen = parameter !== '' || r.parameters.length > 0;
+    grid.classList.toggle('fit', Boolean(r.fit));
+    rhatCard.hidden = Boolean(r.fit) || r.rhat === null;
+    essCard.hidden = Boolean(r.fit) || r.ess === null;
+    parametersCard.hidden = !chosen && (r.committed === 0 || Boolean(r.warmup));
+    drawsCard.hidden = !chosen || Boolean(r.fit);
+    densityCard.hidden = !chosen || r.committed <= 3 * r.of;
+    pairsCard.hidden = densityCard.hidden || r.parameters.length < 2;
+    energyPart.hidden = Boolean(r.fit) || !(r.chains.ebfmi || []).some((/** @type {number|null} */ x) => x !== null);
+    chainsCard.hidden = Boolean(r.fit) || !r.chains.chain || !chosen;
+  }
+
   /** Shows how a run is, in some frames: all in one would be a jerk on a slow machine. @param {any} r */
   async function show(r) {
     now = r;
@@ -134,60 +168,61 @@ export function run(main, id, trouble) {
     all.hidden = false;
     say(title, r.name || r.id);
     title.title = r.id;
-    badge.className = 'badge ' + r.state;
-    say(badge, r.state === 'warmup' && r.windows ? `warmup, ${r.window + 1} of ${r.windows}` : r.state);
+    badge.className = badgeOf(r).classes;
+    say(badge, badgeOf(r).text);
     const part = r.part || 0;
+    bar.hidden = Boolean(r.fit) && !r.ended; // a fit ends when its loss settles
     bar.firstElementChild.style.width = 100 * Math.min(1, part) + '%';
     bar.setAttribute('aria-valuenow', String(Math.floor(100 * part)));
-    say(far, [`${whole(r.committed)} of ${whole(r.target)} draws`, duration(r.seconds), r.left && !r.ended ? `about ${duration(r.left)} left` : ''].filter(Boolean).join(' · '));
+    const made = r.fit && !r.committed ? '' : `${whole(r.committed)} of ${whole(r.target)} draws`;
+    say(far, [r.warmup ? warmupProgress(r.warmup) : made, r.seconds ? duration(r.seconds) : '', r.left && !r.ended && !r.fit ? `about ${duration(r.left)} left` : ''].filter(Boolean).join(' · '));
     orders(r);
-    const rate = r.sampling > 0 ? r.committed / r.sampling : null;
-    list(figures, /** @type {[string, string, string][]} */ ([
-      ['R-hat', ratio(r.rhat), r.rhat === null ? '' : r.rhat > (r.rule.rhat || 1.01) ? 'bad' : 'good'], ['Nested R-hat', ratio(r.nested), ''],
-      ['ESS', amount(r.ess), ''], ['ESS per second', amount(r.ess_rate), ''], ['Draws per second', amount(rate), ''],
-      ['Divergences', amount(r.divergences), r.divergences ? 'bad' : ''], ['Leapfrog steps', amount(r.leapfrogs), ''],
-    ]).filter(([name, text]) => name !== 'Nested R-hat' || text !== '–'), ([name]) => name, ([name]) => h('div', {}, h('dt', {}, name), h('dd')), (e, [, text, tone]) => {
+    arrange(r);
+    list(figures, tiles(r), ([name]) => name, ([name]) => h('div', {}, h('dt', {}, name), h('dd')), (e, [, text, tone]) => {
       say(e.lastElementChild, text);
       e.className = tone;
     });
     list(notes, [r.error, r.notice, ...r.advice].filter(Boolean), (t) => t, (t) => h('li', {}, t), (e, t) => e.classList.toggle('bad', t === r.error));
+    troubled.show(r.troubled);
+    warmup.show(r.warmup);
+    losses.show(r.fit, r.ended);
     await frame();
     await curves(r);
     await frame();
     const known = r.parameters.filter((/** @type {any} */ p) => !p.name.startsWith('stat:'));
     const rows = known.slice(0, SHOWN);
     more.hidden = known.length <= SHOWN;
-    say(more, `and ${count(known.length - SHOWN, 'other parameter')} with no worse diagnostics: search by name`);
+    say(more, `and ${count(known.length - SHOWN, 'other parameter')}${r.fit ? '' : ' with no worse diagnostics'}: search by name`);
     list(body, rows, (p) => p.name, (p) => h('tr', {}, h('th', { scope: 'row' }, h('button.plain', { type: 'button', onclick: () => choose(p.name) }, p.name)), ...Array.from({ length: 4 }, () => h('td.number'))), (e, p) => {
-      [number(p.mean), number(p.sd), amount(p.ess), ratio(p.rhat)].forEach((t, i) => say(e.children[i + 1], t));
-      e.lastElementChild.classList.toggle('bad', p.rhat > 1.01);
+      [mean(p), number(p.sd), ess(p.ess), ratio(p.rhat)].forEach((t, i) => say(e.children[i + 1], t));
+      e.lastElementChild.classList.toggle('bad', p.rhat > MAX_RHAT);
       e.classList.toggle('chosen', p.name === parameter);
     });
     if (!parameter && rows.length) choose(rows[0].name);
-    list(other, [...r.places.map((/** @type {any} */ p) => p.name), ...rows.map((/** @type {any} */ p) => p.name)].filter((n, i, both) => n !== parameter && both.indexOf(n) === i), (n) => n, (n) => h('option', { value: n }, n), () => {});
+    offerPairs();
     await frame();
     dots.show(r);
     await frame();
     list(nodes, r.nodes, (n) => n.worker, (n) => h('tr', {}, h('th', { scope: 'row' }, n.worker || 'unassigned'), ...Array.from({ length: 4 }, () => h('td.number'))), (e, n) => {
       [n.packs, n.chains || '–', number(n.acceptance), n.behind || ''].forEach((t, i) => say(e.children[i + 1], t));
-      e.classList.toggle('bad', silent.has(n.worker) || !n.worker);
-      e.title = silent.has(n.worker) ? 'No heartbeat' : '';
+      e.classList.toggle('bad', r.troubled.some((/** @type {any} */ t) => t.worker === n.worker) || !n.worker);
     });
     makers.hidden = r.nodes.length + r.events.length === 0;
     chainsCard.className = makers.hidden ? 'card' : 'card half';
-    list(log, [...r.events].reverse().slice(0, 30), (e) => e.at + e.text + e.detail, (e) => h('li', { title: e.detail }, h('time', {}, new Date(e.at).toLocaleTimeString()), h('span', {}, e.text), h('small', {}, e.detail.replace(/\d+\.\d{7,}/g, (/** @type {string} */ x) => number(Number(x))).replace(/\b([0-9a-f]{8})[0-9a-f]{56}\b/g, '$1'))), (e, x) => e.classList.toggle('bad', x.level >= 4));
+    makers.className = chainsCard.hidden ? 'card' : 'card half';
+    list(log, [...r.events].reverse().slice(0, 30), (e) => e.at + e.text + e.detail, (e) => h('li', { title: e.detail }, h('time', {}, new Date(e.at).toLocaleTimeString()), h('span', {}, e.sentence || e.text)), (e, x) => e.classList.toggle('bad', x.level >= 4));
   }
 
   /** @param {any} r */
   async function curves(r) {
     const x = r.history;
     const draws = x.draws || [];
-    const less = (/** @type {(number|null)[]} */ all) => all.map((v) => (v === null ? null : Math.max(v - 1, 1e-4)));
-    const own = (/** @type {'rhat'|'ess'} */ of) => x.parameters.map((/** @type {any} */ p, /** @type {number} */ i) => ({ name: p.name, values: of === 'rhat' ? less(p.rhat || []) : p.ess || [], ink: 'series-' + (i % SERIES) }));
-    const nested = (x.nested || []).some((/** @type {number|null} */ v) => v !== null) ? [{ name: 'nested, largest', values: less(x.nested), ink: 'muted', dash: true }] : [];
-    rhats.show(draws, [...own('rhat'), ...nested, { name: 'largest', values: less(x.rhat || []), ink: 'text', wide: true }], [{ value: (r.rule.rhat || 1.01) - 1, text: r.rule.rhat ? 'stops at ' + r.rule.rhat : 'threshold: 1.01' }]);
+    const own = (/** @type {'rhat'|'ess'} */ of) => x.parameters.map((/** @type {any} */ p, /** @type {number} */ i) => ({ name: p.name, values: p[of] || [], ink: 'series-' + (i % SERIES) }));
+    const nested = r.nested === null ? [] : [{ name: 'nested, largest', values: x.nested || [], ink: 'muted', dash: true }];
+    rhats.show(draws, [{ name: 'largest', values: x.rhat || [], ink: 'band', wide: true }, ...own('rhat'), ...nested], [{ value: r.rule.rhat || MAX_RHAT, text: r.rule.rhat ? 'stops at ' + r.rule.rhat : 'threshold: ' + MAX_RHAT }]);
+    say(estimator, r.final ? 'Bulk ESS, as in the summary.' : 'A live estimate, from batch means.');
     await frame();
-    esses.show(draws, [...own('ess'), { name: 'smallest', values: x.ess || [], ink: 'text', wide: true }], r.rule.ess ? [{ value: r.rule.ess, text: 'stops at ' + amount(r.rule.ess) }] : []);
+    esses.show(draws, [{ name: 'smallest', values: x.ess || [], ink: 'band', wide: true }, ...own('ess')], r.rule.ess ? [{ value: r.rule.ess, text: 'stops at ' + ess(r.rule.ess) }] : []);
   }
 
   let drawn = -1;
@@ -204,7 +239,7 @@ export function run(main, id, trouble) {
       trace.show(Array.from({ length }, (_, i) => i * t.step), t.chains.map((/** @type {number} */ c, /** @type {number} */ i) => ({ name: 'chain ' + c, values: t.values[i], ink: 'series-' + (i % SERIES) })));
       say(traceNote, t.draws ? [t.step > 1 ? `One draw in ${whole(t.step)}` : 'All draws', t.chains.length < t.of ? `${t.chains.length} of ${count(t.of, 'chain')}` : ''].filter(Boolean).join(', ') : 'The trace appears once all chains have draws.');
       if (t.draws > 3) {
-        await pictures(signal, wanted, chosen);
+        await pictures(signal, wanted, chosen, t.chains);
         drawn = at;
       }
     } catch (e) {
@@ -225,17 +260,27 @@ export function run(main, id, trouble) {
     return [...diverged, ...Array.from({ length: PAIRED }, (_, i) => Math.floor((i * now.of) / PAIRED))].map((c) => '&chain=' + c).join('');
   }
 
-  /** @param {AbortSignal} signal @param {string} name @param {string} chosen */
-  async function pictures(signal, name, chosen) {
-    const width = (/** @type {Element} */ e) => 'width=' + Math.max(280, Math.round(e.clientWidth));
+  /** @param {AbortSignal} signal @param {string} name @param {string} chosen @param {number[]} inTrace */
+  async function pictures(signal, name, chosen, inTrace) {
+    const width = (/** @type {Element} */ e) => 'width=' + plotWidth(e);
     const of = 'parameter=' + encodeURIComponent(name);
-    picture(ranks, await api(`${path}/picture/ranks?${of}${chosen}&${width(ranks)}`, { signal, text: true }));
-    if (other.value) picture(pairs, await api(`${path}/picture/pairs?${of}&parameter=${encodeURIComponent(other.value)}${paired()}&${width(pairs)}`, { signal, text: true }));
+    const same = inTrace.map((c) => '&chain=' + c).join(''); // so that a chain has one colour in both plots
+    if (!drawsCard.hidden) picture(ranks, await api(`${path}/picture/ranks?${of}${same}&${width(ranks)}`, { signal, text: true }));
+    if (other.value && !pairsCard.hidden) picture(pairs, await api(`${path}/picture/pairs?${of}&parameter=${encodeURIComponent(other.value)}${paired()}&${width(pairs)}`, { signal, text: true }));
+    if (densityCard.hidden) return;
     picture(density, await api(`${path}/picture/density?${of}${chosen}&${width(density)}`, { signal, text: true }));
-    picture(energy, await api(`${path}/picture/energy?${width(energy)}`, { signal, text: true }));
+    if (!energyPart.hidden) picture(energy, await api(`${path}/picture/energy?${width(energy)}`, { signal, text: true }));
   }
 
-  const silent = new Set();
+  let drawnWidth = 0; // plots are requested for a width, and their labels would shrink with it
+  const sizes = new ResizeObserver(([e]) => {
+    if (e.contentRect.width === drawnWidth) return;
+    drawnWidth = e.contentRect.width;
+    drawn = -1;
+    draws.now();
+  });
+  sizes.observe(grid);
+
   const updates = repeat(async (signal) => {
     try {
       await show(await api(path, { signal }));
@@ -255,15 +300,14 @@ export function run(main, id, trouble) {
     /** @param {any} o */
     overview(o) {
       may = o.you.change;
-      silent.clear();
-      for (const w of o.workers) if (w.silent > 4) silent.add(w.name);
       const line = o.runs.find((/** @type {any} */ r) => r.id === id);
-      if (now && line) document.title = `${line.ended ? line.state : percent(line.progress)} · ${now.name || id} · drey`;
+      if (now && line) document.title = `${line.ended || line.fit ? badgeOf(line).text : percent(line.progress)} · ${now.name || id} · drey`;
     },
     close() {
       updates();
       draws();
-      for (const c of [rhats, esses, trace, dots]) c.close();
+      sizes.disconnect();
+      for (const c of [rhats, esses, trace, dots, losses]) c.close();
     },
   };
 }

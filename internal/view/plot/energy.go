@@ -31,7 +31,7 @@ func Energy(energies [][]float64) canvas.Figure {
 		low, high := bulk(a, 1)
 		low2, high2 := bulk(b, 1)
 		low, high = min(low, low2), max(high, high2)
-		top := canvas.LineHeight + gap(c, 10)
+		top := energyLegend(c, bfmiText(diag.EBFMI(energies))) + gap(c, 10)
 		p := panel{x: axisOf(4, c.Width-rightEdge, []float64{low, high}), y: unitAxis(c, top, top+panelHeight(c, 200))}
 		p.drawXAxis(c)
 		var curves []curve
@@ -52,19 +52,24 @@ func Energy(energies [][]float64) canvas.Figure {
 			c.Path(canvas.Style{Ink: colourOf(i), Width: 1.8}, line)
 			c.Path(canvas.Style{Ink: colourOf(i), Alpha: 0.18}, slices.Concat([]canvas.Point{{X: line[0].X, Y: p.bottom()}}, line, []canvas.Point{{X: line[len(line)-1].X, Y: p.bottom()}}))
 		}
-		x := 4.0
-		for i, text := range []string{"marginal energy", "energy transition"} {
-			c.Text(x, canvas.LineHeight-2, text, canvas.Font{Ink: colourOf(i), Bold: true})
-			x += c.Measure(text, canvas.FontSize) + 20
-		}
-		if text := bfmiText(diag.EBFMI(energies)); text != "" {
-			y := canvas.LineHeight - 2
-			if c.Width-rightEdge-c.Measure(text, small) < x { // no room beside the legend
-				y += canvas.LineHeight + 4
-			}
-			c.Text(c.Width-rightEdge, y, text, canvas.Font{Ink: canvas.Muted, Size: small, Anchor: canvas.End})
-		}
 	}}
+}
+
+// energyLegend names the two curves and gives the E-BFMI, and returns its bottom.
+func energyLegend(c *canvas.Canvas, bfmi string) (bottom float64) {
+	x, bottom := 4.0, canvas.LineHeight
+	for i, text := range []string{"marginal energy", "energy transition"} {
+		c.Text(x, bottom-2, text, canvas.Font{Ink: colourOf(i), Bold: true})
+		x += c.Measure(text, canvas.FontSize) + 20
+	}
+	if bfmi == "" {
+		return bottom
+	}
+	if c.Width-rightEdge-c.Measure(bfmi, small) < x { // no room beside the names
+		bottom += canvas.LineHeight
+	}
+	c.Text(c.Width-rightEdge, bottom-2, bfmi, canvas.Font{Ink: canvas.Muted, Size: small, Anchor: canvas.End})
+	return bottom
 }
 
 // bfmiText formats the E-BFMI of the chains.
