@@ -212,7 +212,7 @@ func (w *warmingRun) Detail(ctx context.Context, id transport.RunID) (*dashboard
 		Leases: []transport.LeaseStatus{{Worker: "worker-a", Committed: 3}, {Lease: transport.LeaseRef{Pack: 1}, Worker: "worker-b", Committed: 1, Behind: 2}},
 	}
 	return &dashboard.RunDetail{
-		Status: s, Chains: 8, Width: 4, Part: 0.3, History: new(dashboard.History), Schedule: []transport.Step{{Draws: 100}, {Draws: 150}, {Draws: 250}, {Draws: 500}},
+		Status: s, By: "ann", Chains: 8, Width: 4, Part: 0.3, History: new(dashboard.History), Schedule: []transport.Step{{Draws: 100}, {Draws: 150}, {Draws: 250}, {Draws: 500}},
 		Workers: []dashboard.Worker{{Name: "worker-a", Host: "node-1", Packs: 1}, {Name: "worker-b", Host: "node-2", Packs: 1, Silent: 9}},
 		Events:  []dashboard.Event{{At: time.Now().UnixMilli(), Text: "run submitted", Detail: "by ann", Sentence: "The run was submitted by ann."}},
 	}, nil
@@ -229,7 +229,7 @@ func TestWarmup(t *testing.T) {
 	for _, width := range widths {
 		source := &warmingRun{stage: stage{chains: 8, parameters: 3, name: "theta"}}
 		p := b.open(t, serve(t, source)+"#/run/run", width, false)
-		p.sees("30 % of warmup (at most 1,000 transitions per chain)")
+		p.sees("30 % of warmup (at most 1,000 transitions per chain) · 12 s · by ann")
 		p.sees("Worker worker-b on node-2: no heartbeat for 9 s")
 		p.sees("The run was submitted by ann.")
 		p.expect(visibleCards, "Warmup, Workers")

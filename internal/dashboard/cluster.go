@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -256,6 +257,10 @@ func (c *Cluster) Detail(ctx context.Context, run transport.RunID) (*RunDetail, 
 		History: &f.history, Rule: m.Stop, Events: c.log.of(run), Schedule: m.Warmup,
 	}
 	c.diagnose(run, f, out)
+	listed, _ := c.list.last() // every open dashboard keeps it fresh
+	if i := slices.IndexFunc(listed, func(r Run) bool { return r.ID == run }); i >= 0 {
+		out.By = listed[i].By
+	}
 	if workers, old, err := c.workers(ctx); err == nil && old <= answerTime { // without a leader, all would seem silent
 		out.Workers = c.log.withTroubles(run, workers)
 	}

@@ -56,6 +56,7 @@ func sentenceOf(text string, party transport.PartyID, attributes []transport.Att
 			values[a.Key] = formatNumber(x)
 		}
 	}
+	values["by"] = transport.PartyID(values["by"]).Name()
 	out, ok := fill(sentences[text], values)
 	if !ok {
 		out = plainSentence(text, attributes, values)

@@ -88,6 +88,7 @@ type RunDetail struct {
 	Rule    transport.StopRule
 	Events  []Event // the latest, the oldest first
 
+	By       string           // as in Run
 	Final    bool             // the diagnostics are those of the summary, not live estimates
 	Verdict  string           // as in Run
 	Fit      *Fit             // nil for a sampler

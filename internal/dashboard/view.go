@@ -44,6 +44,7 @@ type runView struct {
 	Events      []Event           `json:"events"`
 	History     *curves           `json:"history"`
 	Age         float64           `json:"age"`   // age of the data in seconds
+	By          string            `json:"by"`    // its owner; "" if not known
 	Final       bool              `json:"final"` // the diagnostics are those of the summary
 	Verdict     string            `json:"verdict"`
 	Fit         *Fit              `json:"fit"`
@@ -111,7 +112,7 @@ func viewOf(s *RunDetail) *runView {
 		RHat: f(rhat), Nested: f(x.NestedRHat), ESS: f(ess), ESSRate: f(x.ESSRate), Leapfrogs: x.Leapfrogs, Divergences: x.Divergences,
 		Rule: stopRule{s.Rule.RHat, s.Rule.ESS}, Parameters: []parameter{}, Chains: chainsOf(x, odd), Nodes: workerLoads(x, s.Chains, s.Width), Outliers: odd, Places: []divergencePlace{},
 		Events: append([]Event{}, s.Events...), Age: s.Age.Seconds(),
-		Final: s.Final, Verdict: s.Verdict, Fit: s.Fit, Warmup: warmupOf(s), Troubled: troubledWorkers(s),
+		By: s.By, Final: s.Final, Verdict: s.Verdict, Fit: s.Fit, Warmup: warmupOf(s), Troubled: troubledWorkers(s),
 	}
 	parameters := x.Parameters
 	if s.Fit == nil {
