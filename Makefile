@@ -151,7 +151,7 @@ integration: ## everything under integration/
 soak: ## run a cluster for SOAK while killing its workers every 20 s
 	go test -count=1 -v -timeout 2h -run '^TestSoak$$' ./integration/cluster -soak $(SOAK)
 
-test-load: ## load tests: 10,000 chains with changing workers, and large fetches during elections; 15 minutes
+test-load: ## load tests: 10,000 chains with changing workers, large fetches during elections, 10 users at once; 15 minutes
 	go test -count=1 -v -timeout 2h -parallel 1 -run '^TestLoad' ./integration/cluster -load 10
 
 bench: ## Go benchmarks; BENCH=Schools selects some

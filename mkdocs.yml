@@ -88,6 +88,7 @@ nav:
       - clusters/dashboard.md
       - clusters/security.md
       - clusters/operations.md
+      - clusters/pipelines.md
   - Gallery:
       - gallery/examples.md
       - gallery/numpyro-examples.md

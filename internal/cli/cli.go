@@ -30,11 +30,12 @@ import (
 
 // Exit statuses.
 const (
-	ExitDone        = 0
-	ExitFailed      = 1
-	ExitUsage       = 2
-	ExitInterrupted = 130 // 128 + SIGINT, a shell's convention
-	exitBrokenPipe  = 141 // 128 + SIGPIPE: nobody reads the output
+	ExitDone         = 0
+	ExitFailed       = 1
+	ExitUsage        = 2
+	ExitNotConverged = 3   // only with --require-convergence
+	ExitInterrupted  = 130 // 128 + SIGINT, a shell's convention
+	exitBrokenPipe   = 141 // 128 + SIGPIPE: nobody reads the output
 )
 
 // Program is the program that owns the command line: drey with its built-in models, or a user's program with one model.
@@ -187,9 +188,12 @@ func (p *Program) Run(ctx context.Context, args []string, s Streams) int {
 		return ExitFailed
 	}
 	status := statusOf(err)
-	if jsonMessages() {
+	switch {
+	case c.jsonLog != nil:
+		c.jsonLog.Error("exiting", "reason", err.Error(), "status", status)
+	case jsonMessages():
 		c.reportError(err, status)
-	} else {
+	default:
 		p.printError(s.Err, err)
 	}
 	return status
@@ -204,6 +208,8 @@ func statusOf(err error) int {
 		return ExitUsage
 	case errors.Is(err, errInterrupted):
 		return ExitInterrupted
+	case errors.Is(err, errNotConverged):
+		return ExitNotConverged
 	}
 	return ExitFailed
 }

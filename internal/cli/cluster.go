@@ -260,21 +260,20 @@ func (c *clusterFlags) withDirectory(ctx context.Context, args []string, f func(
 	if len(args) > 0 && !c.isClusterRun(args[0]) {
 		return f(localLocation(args[0]))
 	}
-	return c.connect(ctx, func(conn *client.Client) (err error) {
-		r, err := findRun(ctx, conn, args)
-		if err != nil {
-			return err
-		}
-		dir, remove, err := c.scratch.directory("drey-pull-")
-		if err != nil {
-			return fmt.Errorf("temporary directory for the run: %w", err)
-		}
-		defer func() { err = errors.Join(err, remove()) }()
-		if err := c.pull(ctx, conn, r.Run, dir); err != nil {
-			return clusterError(err)
-		}
-		return f(runLocation{dir, string(r.Run), fmt.Sprintf("%s at %s", r.Run, natsclient.Redacted(c.address()))})
-	})
+	return c.withRun(ctx, args, func(conn *client.Client, r transport.RunSummary) error { return c.withDownload(ctx, conn, r.Run, f) })
+}
+
+// withDownload calls f with a temporary copy of a cluster run.
+func (c *clusterFlags) withDownload(ctx context.Context, conn *client.Client, run transport.RunID, f func(runLocation) error) (err error) {
+	dir, remove, err := c.scratch.directory("drey-pull-")
+	if err != nil {
+		return fmt.Errorf("temporary directory for the run: %w", err)
+	}
+	defer func() { err = errors.Join(err, remove()) }()
+	if err := c.pull(ctx, conn, run, dir); err != nil {
+		return clusterError(err)
+	}
+	return f(runLocation{dir, string(run), fmt.Sprintf("%s at %s", run, natsclient.Redacted(c.address()))})
 }
 
 // onCluster returns a command that acts on a cluster run.

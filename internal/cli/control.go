@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"strconv"
 	"strings"
 	"time"
@@ -70,11 +71,17 @@ func (c *command) drain() *cobra.Command {
 }
 
 func (c *command) logs() *cobra.Command {
-	follow := false
+	follow, asJSON := false, false
 	cmd := c.onCluster("logs", "Print the log of a run on a cluster", func(ctx context.Context, conn *client.Client, r transport.RunSummary) error {
-		return conn.Logs(ctx, r.Run, follow, func(l *transport.LogRecord) { _, _ = fmt.Fprintln(c.Out, logLine(l)) })
+		write := func(l *transport.LogRecord) { _, _ = fmt.Fprintln(c.Out, logLine(l)) }
+		if asJSON {
+			handler := slog.NewJSONHandler(c.Out, nil)
+			write = func(l *transport.LogRecord) { _ = handler.Handle(ctx, client.Record(l)) }
+		}
+		return conn.Logs(ctx, r.Run, follow, write)
 	})
 	cmd.Flags().BoolVar(&follow, "follow", false, "keep printing new log lines until interrupted")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object per line")
 	return cmd
 }
 

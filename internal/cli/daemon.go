@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,6 +44,7 @@ type daemonFlags struct {
 	observe  string
 	profiles bool
 	level    string
+	format   string
 }
 
 func (d *daemonFlags) add(f *pflag.FlagSet) {
@@ -51,6 +53,24 @@ func (d *daemonFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&d.observe, "observe", "", "serve metrics and health at `HOST:PORT`: /metrics, /healthz, /readyz (default: off)")
 	f.BoolVar(&d.profiles, "pprof", false, "also serve profiles at that address, under /debug/pprof/")
 	f.Var(&choiceFlag{&d.level, []string{"debug", "info", "warn", "error"}}, "log", "minimum log level")
+	f.Var(&choiceFlag{&d.format, []string{"text", "json"}}, "log-format", "format of log lines (default: $"+logFormatVariable+" or text)")
+}
+
+// logFormatVariable is the default of --log-format.
+const logFormatVariable = "DREY_LOG_FORMAT"
+
+// logHandler returns the handler that the flags select.
+func (c *command) logHandler(d *daemonFlags) (slog.Handler, error) {
+	options := &slog.HandlerOptions{Level: logLevels[d.level]}
+	switch format := cmp.Or(d.format, os.Getenv(logFormatVariable), "text"); format {
+	case "text":
+		return slog.NewTextHandler(c.Err, options), nil
+	case "json":
+		c.jsonLog = slog.New(slog.NewJSONHandler(c.Err, options))
+		return c.jsonLog.Handler(), nil
+	default:
+		return nil, usage("%s=%s: want text or json", logFormatVariable, format)
+	}
 }
 
 // logLevels are the values of --log.
@@ -58,15 +78,18 @@ var logLevels = map[string]slog.Level{"debug": slog.LevelDebug, "info": slog.Lev
 
 // daemonConfig converts the flags. A daemon prints its URL on standard output once it is ready.
 func (c *command) daemonConfig(d *daemonFlags) (config.Common, error) {
+	handler, err := c.logHandler(d)
+	if err != nil {
+		return config.Common{}, err
+	}
 	out := config.Common{
 		Observe: d.observe, Profiles: d.profiles, Version: build.Drey(),
-		Log:   slog.New(slog.NewTextHandler(c.Err, &slog.HandlerOptions{Level: logLevels[d.level]})),
+		Log:   slog.New(handler),
 		Ready: func(url string) { _, _ = fmt.Fprintln(c.Out, url) },
 	}
 	if d.profiles && d.observe == "" {
 		return out, usage("--pprof: profiles are served with metrics: add --observe HOST:PORT")
 	}
-	var err error
 	out.Credentials, err = d.cluster.credentials(os.Getenv(certsVariable))
 	return out, err
 }

@@ -33,15 +33,21 @@ func eachFiles(flags *runFlags, onCluster bool) ([]string, error) {
 			return nil, usage("run: --%s cannot be used with --each, which keeps summaries, not draws", name)
 		}
 	}
+	files, err := matchingFiles(flags)
+	if err == nil && flags.config.Draws == 0 {
+		return nil, usage("run: --draws 0: --each would have nothing to summarise")
+	}
+	return files, err
+}
+
+// matchingFiles returns the files that --data matches.
+func matchingFiles(flags *runFlags) ([]string, error) {
 	if flags.data.path == "" {
-		return nil, usage("run: --each needs files, in quotes: --data 'shops/*.csv'")
+		return nil, usage("%s: --each needs files, in quotes: --data 'shops/*.csv'", flags.command)
 	}
 	files, err := filepath.Glob(flags.data.path)
 	if err != nil || len(files) == 0 {
-		return nil, usage("run: --data %s: no file matches", flags.data.path)
-	}
-	if flags.config.Draws == 0 {
-		return nil, usage("run: --draws 0: --each would have nothing to summarise")
+		return nil, usage("%s: --data %s: no file matches", flags.command, flags.data.path)
 	}
 	return files, nil
 }
@@ -90,7 +96,10 @@ func (c *command) sampleEach(ctx context.Context, m *Model, flags *runFlags, clu
 		return err
 	}
 	all.Took = time.Since(c.began)
-	return c.reportEach(ctx, &all, flags.output.json)
+	if err := c.reportEach(ctx, &all, flags.output.json); err != nil || !flags.output.requireConvergence {
+		return err
+	}
+	return checkConvergenceOfEach(&all)
 }
 
 // withFitter calls use with a fitter for a number of files: the cluster's if --cluster names one, or else this machine's.

@@ -121,6 +121,8 @@ type outputFlags struct {
 	json, quiet bool
 	progress    string // one of progressWords
 	latest      bool   // not a flag: the run becomes the default of drey summary
+
+	requireConvergence bool
 }
 
 func (o *outputFlags) add(f *pflag.FlagSet) {

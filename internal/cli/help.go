@@ -51,7 +51,7 @@ func examples(p *Program) string {
 func writeUsage(cmd *cobra.Command) error {
 	var b strings.Builder
 	switch {
-	case !cmd.HasAvailableSubCommands():
+	case !cmd.HasAvailableSubCommands() || cmd.Name() == submitCommand:
 		fmt.Fprintf(&b, "Usage: %s\n\n", cmd.UseLine())
 		if cmd.Example != "" {
 			fmt.Fprintf(&b, "Examples:\n%s\n\n", cmd.Example)

@@ -37,7 +37,7 @@ func (n *notifyFlag) during(ctx context.Context, c *command, model string, run f
 	switch {
 	case errors.Is(err, errInterrupted):
 		text = model + " was interrupted: " + err.Error()
-	case err != nil:
+	case err != nil && (text == "" || !errors.Is(err, errNotConverged)): // else the outcome has the warnings
 		text = model + " failed: " + err.Error()
 	}
 	if problem := webhook.Post(context.WithoutCancel(ctx), n.url, text); problem != nil {

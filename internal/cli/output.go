@@ -162,6 +162,14 @@ func (c *command) report(d results.Draws, dir string, how summaryOptions) error 
 		return err
 	}
 	c.outcome = strings.Join(append([]string{summary.About(s) + ", in " + cmp.Or(how.run, dir)}, summary.Notes(s)...), "\n")
+	if err := c.printSummary(s, d, dir, how); err != nil || !how.requireConvergence {
+		return err
+	}
+	return checkConvergence(s)
+}
+
+// printSummary writes a summary as JSON, a table or a file.
+func (c *command) printSummary(s *results.Summary, d results.Draws, dir string, how summaryOptions) error {
 	if how.json {
 		s.HPDI = how.hpdi
 		summary.Annotate(s, c.vocabulary())

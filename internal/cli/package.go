@@ -44,7 +44,7 @@ func (c *command) withPackages(ctx context.Context, args []string) error {
 }
 
 // modelCommands take a model as their argument, which may be a Go package.
-var modelCommands = []string{"run", fitCommand, "check", "submit", "predict", "graph"}
+var modelCommands = []string{"run", fitCommand, "check", submitCommand, "predict", "graph"}
 
 // packageOf returns the Go package that a command line names as its model.
 func (c *command) packageOf(root *cobra.Command, args []string) (p userPackage, ok bool, err error) {

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -22,6 +23,7 @@ type command struct {
 	live        *progress.Live // the live display on Err, or nil
 	outcome     string         // the run's description and warnings, for --notify
 	eventWriter *events        // the JSON event writer on Err, or nil
+	jsonLog     *slog.Logger   // a daemon's log on Err if that is JSON, or nil
 	shutdown
 	tempDirs
 }

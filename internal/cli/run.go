@@ -55,6 +55,7 @@ func (c *command) runCommand(name, short string) *cobra.Command {
 		flags.addStop(cmd.Flags())
 		cmd.Flags().BoolVar(&flags.each, eachFlag, false, "fit the model to each file matching --data 'shops/*.csv', and write one table of summaries to --out")
 	}
+	addRequireConvergence(cmd.Flags(), &flags.output.requireConvergence)
 	shown.add(cmd.Flags())
 	notify.add(cmd.Flags())
 	cmd.Flags().StringVar(&cluster.url, "cluster", "", "run on a cluster: its name or nats:// `URL`")
@@ -287,6 +288,10 @@ func (c *command) finish(r *local.Result, cause error, dir string, o outputFlags
 			return fmt.Errorf("%w: %s of each chain kept in %s%s; to continue: %s resume %s", errInterrupted, summary.Count(r.Draws.Len(store.Sampling), "draw"), dir, chainsWithoutDraws(r.Draws), c.call(), dir)
 		}
 		return cause
+	}
+	if run := r.Draws.Run(); r.Draws.Len(store.Sampling) == 0 && run.StoppedAfter != "" {
+		return fmt.Errorf("the run was stopped after %s without draws%s; to continue: %s resume %s",
+			run.StoppedAfter, chainsWithoutDraws(r.Draws), c.call(), dir)
 	}
 	return c.report(r.Draws, dir, summaryOptions{prob: defaultProb, outputFlags: o})
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,9 +34,16 @@ func (s *submitFlags) add(f *pflag.FlagSet, p *Program) {
 	f.StringVar(&s.name, "name", "", "display name of the run (default: the model's name)")
 	f.DurationVar(&s.terms.Lease, "lease", s.terms.Lease, "`time` without a heartbeat after which a worker's packs are reassigned")
 	f.Var(&choiceFlag{(*string)(&s.terms.Priority), []string{string(store.Low), string(store.Normal), string(store.High)}}, "priority", "share of the workers; each level gets four times the time of the one below")
-	addDeadline(f, &s.terms)
+	if !s.run.fits() {
+		addDeadline(f, &s.terms)
+	}
 	f.StringVar(&s.terms.Folder, "shared-folder", "", "`directory` that all workers can read, for data that do not fit in memory (default: the cluster stores them)")
+	f.BoolVar(&s.run.each, eachFlag, false, "submit a run for each file matching --data 'shops/*.csv', and print each ID with its file")
 	s.run.addModel(f, p)
+	if s.run.fits() {
+		addMaxTime(f, &s.run.config.MaxTime)
+		return
+	}
 	s.run.addStop(f)
 	f.Lookup("batch").Usage = "chains per pack, the unit that a worker runs " +
 		"(default: 1, more with over 64 chains; at least 8 on XLA)"
@@ -68,10 +76,20 @@ func (s *submitFlags) ranges() error {
 	return errors.Join(append(problems, deadlineRange(s.run, s.terms))...)
 }
 
+const submitCommand = "submit"
+
+// submit returns drey submit. Fits have other flags, and so a subcommand.
 func (c *command) submit() *cobra.Command {
-	flags := &submitFlags{run: &runFlags{command: "submit"}, cluster: *c.cluster()}
+	cmd := c.submitAs(submitCommand, "Submit a run to a cluster and print its ID")
+	cmd.Example = fmt.Sprintf("  %s submit %s   submit a fit instead of an MCMC run", c.Name, c.useLine(fitCommand))
+	cmd.AddCommand(c.submitAs(fitCommand, "Submit a fit to a cluster and print its ID"))
+	return cmd
+}
+
+func (c *command) submitAs(name, short string) *cobra.Command {
+	flags := &submitFlags{run: &runFlags{command: name}, cluster: *c.cluster()}
 	cmd := &cobra.Command{
-		Use: c.useLine("submit"), Short: "Submit a run to a cluster and print its ID", Args: arguments("MODEL"),
+		Use: c.useLine(name), Short: short, Args: arguments("MODEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			m, err := c.find(args[0])
 			if err != nil {
@@ -92,46 +110,82 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 	if err := errors.Join(flags.ranges(), flags.run.resolve()); err != nil {
 		return err
 	}
-	if err := flags.run.data.downloadDataSet(ctx, &flags.cluster); err != nil {
-		return err
-	}
 	if flags.terms.Folder != "" {
 		if flags.terms.Folder, err = filepath.Abs(flags.terms.Folder); err != nil {
 			return err
 		}
 	}
-	model, err := c.bindModel(m, flags.run.inputs(), flags.run.output)
+	if flags.run.config.Seed == nil {
+		if flags.run.config.Seed, err = plan.DrawSeed(); err != nil {
+			return err
+		}
+	}
+	if flags.run.each {
+		return c.submitEach(ctx, m, flags)
+	}
+	if err := flags.run.data.downloadDataSet(ctx, &flags.cluster); err != nil {
+		return err
+	}
+	return c.withBoundModel(m, flags.run, func(cfg plan.Config, model plan.Model) error {
+		return flags.cluster.connect(ctx, func(conn *client.Client) error {
+			defer c.busy(flags.run.output, "submitting the run")()
+			id, _, err := submitRun(ctx, conn, cfg, model, flags.terms, cmp.Or(flags.name, m.Name))
+			if err != nil {
+				return clusterError(err)
+			}
+			if _, err = fmt.Fprintln(c.Out, id); err != nil {
+				return err
+			}
+			if s, err := conn.Status(ctx, id); err == nil && s.Notice != "" { // says what the run is waiting for
+				_, _ = fmt.Fprintf(c.Err, "%s: %s\n", id, s.Notice)
+			}
+			return nil
+		})
+	})
+}
+
+// withBoundModel calls f with the configuration and the model that the flags describe.
+func (c *command) withBoundModel(m *Model, flags *runFlags, f func(plan.Config, plan.Model) error) (err error) {
+	model, err := c.bindModel(m, flags.inputs(), flags.output)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, model.Rows.Close()) }()
-	cfg, err := flags.run.warmStart(flags.run.configFor(m), model)
+	cfg, err := flags.warmStart(flags.configFor(m), model)
 	if err != nil {
 		return err
 	}
-	if cfg.Seed == nil {
-		if cfg.Seed, err = plan.DrawSeed(); err != nil {
-			return err
-		}
-	}
 	model.Notice = c.note
+	return f(cfg, model)
+}
+
+// submitEach implements drey submit --each. If a file can't be submitted, the others still are.
+func (c *command) submitEach(ctx context.Context, m *Model, flags *submitFlags) error {
+	files, err := matchingFiles(flags.run)
+	if err != nil {
+		return err
+	}
 	return flags.cluster.connect(ctx, func(conn *client.Client) error {
-		defer c.busy(flags.run.output, "submitting the run")()
-		name := flags.name
-		if name == "" {
-			name = m.Name
-		}
-		id, _, err := submitRun(ctx, conn, cfg, model, flags.terms, name)
-		if err != nil {
+		if err := conn.Ready(ctx); err != nil {
 			return clusterError(err)
 		}
-		if _, err = fmt.Fprintln(c.Out, id); err != nil {
-			return err
+		var problems []error
+		for _, file := range files {
+			flags.run.data.path = file
+			err := c.withBoundModel(m, flags.run, func(cfg plan.Config, model plan.Model) error {
+				id, _, err := submitRun(ctx, conn, cfg, model, flags.terms, cmp.Or(flags.name, m.Name)+"-"+dataSetName(file))
+				if err == nil {
+					_, err = fmt.Fprintf(c.Out, "%s\t%s\n", id, file)
+				}
+				return err
+			})
+			if err != nil && (ctx.Err() != nil || transport.KindOf(err) == transport.Refused) { // the other files would fail too
+				return errors.Join(append(problems, err)...)
+			} else if err != nil {
+				problems = append(problems, fmt.Errorf("%s was not submitted: %s", file, err.Error()))
+			}
 		}
-		if s, err := conn.Status(ctx, id); err == nil && s.Notice != "" { // says what the run is waiting for
-			_, _ = fmt.Fprintf(c.Err, "%s: %s\n", id, s.Notice)
-		}
-		return nil
+		return errors.Join(problems...)
 	})
 }
 

@@ -50,6 +50,7 @@ func (c *command) summary() *cobra.Command {
 	cmd.Flags().Var(&choiceFlag{&how.view.Sort, summary.Orders()}, "sort", "order of the rows")
 	cmd.Flags().BoolVar(&how.view.All, "all", false, "show all rows instead of one screenful")
 	cmd.Flags().StringVar(&how.to, "to", "", "write the table at full precision to an .xlsx or .csv `file`")
+	addRequireConvergence(cmd.Flags(), &how.requireConvergence)
 	cluster.add(cmd.Flags())
 	return cmd
 }

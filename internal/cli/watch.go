@@ -20,18 +20,23 @@ import (
 
 func (c *command) watch() *cobra.Command {
 	f := c.cluster()
-	asJSON := false
+	asJSON, requireConvergence := false, false
 	cmd := &cobra.Command{
 		Use: "watch [RUN] [flags]", Short: "Show the progress of the latest cluster run, or of RUN", Args: optional("RUN"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return f.withRun(cmd.Context(), args, func(conn *client.Client, r transport.RunSummary) error {
-				return c.follow(cmd.Context(), conn, r.Run, clusterDisplay(c.Out, asJSON))
+				if err := c.follow(cmd.Context(), conn, r.Run, clusterDisplay(c.Out, asJSON)); err != nil || !requireConvergence {
+					return err
+				}
+				f.output.json = asJSON
+				return c.checkConvergenceOnCluster(cmd.Context(), f, conn, r.Run)
 			})
 		},
 	}
 	cmd.Flags().SortFlags = false
 	f.add(cmd.Flags())
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object per line")
+	addRequireConvergence(cmd.Flags(), &requireConvergence)
 	return cmd
 }
 
@@ -49,7 +54,7 @@ func clusterDisplay(w io.Writer, asJSON bool) func(progress.Run) {
 // workerPollInterval is the interval at which a watched cluster's workers are polled.
 const workerPollInterval = 2 * time.Second
 
-// follow shows a run's progress until it ends, and returns an error if it failed.
+// follow shows a run's progress until it ends, and returns an error if it failed or has no draws.
 func (c *command) follow(ctx context.Context, conn *client.Client, run transport.RunID, show func(progress.Run)) error {
 	var mu sync.Mutex // guards workers and rows
 	var workers []transport.WorkerSummary
@@ -91,6 +96,8 @@ func (c *command) follow(ctx context.Context, conn *client.Client, run transport
 		return err
 	case last.State == transport.Failed:
 		return fmt.Errorf("run %s failed: %s", run, last.Error)
+	case last.State == transport.Stopped && last.Committed == 0:
+		return fmt.Errorf("run %s was stopped without draws; to continue: %s resume %s", run, c.Name, run)
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from drey import flags, messages, process, task
 from drey import progress as displays
-from drey.errors import briefly
+from drey.errors import OptionError, briefly
 
 if TYPE_CHECKING:
     from drey.origins import Origin
@@ -21,16 +21,19 @@ def submit(model: Any = None, /, *args: Any, cluster: str | None = None, **more:
     """Begins a run on a cluster and returns at once.
 
     model and the keywords are as for sample; the options are the flags of `drey submit` (print(drey.options("submit")) lists
-    them). cluster is nats://HOST:PORT, by default what DREY_CLUSTER has in the environment.
+    them). cluster is nats://HOST:PORT, by default what DREY_CLUSTER has in the environment. With guide= the run is a fit, and the
+    options are those of `drey submit fit`.
     """
     keywords = more if cluster is None else {"cluster": cluster, **more}
     with tempfile.TemporaryDirectory(prefix="drey-") as inputs:
-        todo = task.prepare("submit", model, args, keywords, inputs)
+        todo = task.prepare("submit fit" if "guide" in more else "submit", model, args, keywords, inputs)
         with displays.shown(todo.display):
             return _submit(todo)
 
 
 def _submit(todo: task.Task) -> Run:
+    if todo.options.get("each"):
+        raise OptionError("there is no option 'each': call drey.submit for each data set, or use drey.sample_each")
     outcome = process.run(todo.arguments())
     if outcome.status not in (0, process.INTERRUPTED):
         raise todo.error(outcome)

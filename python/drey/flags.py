@@ -52,7 +52,7 @@ def known(command: str) -> Options:
 @functools.cache
 def description(command: str) -> Any:
     """Returns what the program says of a command's flags."""
-    return json.loads(process.call("help", command, "--json"))
+    return json.loads(process.call("help", *command.split(), "--json"))
 
 
 def describe(command: str = "run") -> str:

@@ -32,7 +32,7 @@ class Task:
 
     def arguments(self, *more: str) -> list[str]:
         """Returns the program's arguments."""
-        return [self.command, *more, *flags.arguments(self.options, self.inputs), "--", self.model]
+        return [*self.command.split(), *more, *flags.arguments(self.options, self.inputs), "--", self.model]
 
     def error(self, outcome: process.Outcome) -> Exception:
         """Returns why the program ended: if it was for an option that it hasn't, in Python's words."""
@@ -53,7 +53,7 @@ def prepare(command: str, model: Any, args: Sequence[Any], keywords: Mapping[str
         return Task(command, os.fspath(model), keywords, inputs)
     data, rest = models.divide(model, args, keywords, flags.known(command))
     labels = {name: rest.pop(name) for name in models.LABELS if name in rest}
-    fit_params = command == "fit" and rest.get("params") != "fixed" and rest.get("guide") not in ("pathfinder", "coupling")
+    fit_params = command.endswith("fit") and rest.get("params") != "fixed" and rest.get("guide") not in ("pathfinder", "coupling")
     with displays.shown(displays.display(rest.get("progress", True)), "tracing the model") as display:
         path, origin = models.program(model, args, data, labels, inputs, drawn=models.drawn(rest), fit_params=fit_params)
     todo = Task(command, path, rest, inputs, display)

@@ -10,12 +10,17 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 )
 
-// timeout bounds a request.
-const timeout = 10 * time.Second
+// Limits on a notification, which delays the end of a command.
+const (
+	timeout    = 10 * time.Second // of one request
+	maxRetries = 4
+	maxWait    = time.Minute // between requests, in total
+)
 
 // encode returns the request body for a host. Slack, Mattermost, Rocket.Chat and Google Chat read the key text, Discord
 // reads content, and ntfy shows the body as it is.
@@ -27,10 +32,13 @@ func encode(host, text string) (body []byte, kind string, err error) {
 	return body, "application/json", err
 }
 
-// Post sends a text to a webhook. The URL is a secret, so errors name only its host, and redirects are not followed.
+// Post sends a text to a webhook. If the service limits its rate (status 429), Post waits as long as it asks and tries
+// again. The URL is a secret, so errors name only its host, and redirects are not followed.
 func Post(ctx context.Context, address, text string) error {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
+	return post(ctx, address, text, time.After)
+}
+
+func post(ctx context.Context, address, text string, after func(time.Duration) <-chan time.Time) error {
 	const longest = 1900 // characters; Discord accepts 2,000
 	if runes := []rune(text); len(runes) > longest {
 		text = string(runes[:longest]) + "…"
@@ -43,7 +51,49 @@ func Post(ctx context.Context, address, text string) error {
 	if err != nil {
 		return err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
+	for retries, left := 0, maxWait; ; retries++ {
+		err := send(ctx, u, kind, body)
+		var limited *rateLimitError
+		if !errors.As(err, &limited) || retries == maxRetries {
+			return err
+		}
+		wait := retryDelay(limited.retryAfter, time.Now(), time.Second<<retries)
+		if wait > left {
+			return fmt.Errorf("%w, and asks to wait %v", err, wait.Round(time.Second))
+		}
+		left -= wait
+		select {
+		case <-after(wait):
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
+
+// rateLimitError is a response with status 429.
+type rateLimitError struct {
+	error
+	retryAfter string // the header's value
+}
+
+// retryDelay parses a Retry-After header, which has seconds or a date (RFC 9110, section 10.2.3). It also accepts
+// fractions of a second, and returns otherwise for any other value.
+func retryDelay(header string, now time.Time, otherwise time.Duration) time.Duration {
+	const most = 1e9 // seconds; more would overflow
+	if seconds, err := strconv.ParseFloat(header, 64); err == nil && seconds >= 0 {
+		return time.Duration(min(seconds, most) * float64(time.Second))
+	}
+	if at, err := http.ParseTime(header); err == nil {
+		return max(0, at.Sub(now))
+	}
+	return otherwise
+}
+
+// send makes one request.
+func send(ctx context.Context, u *url.URL, kind string, body []byte) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, u.String(), bytes.NewReader(body))
 	if err != nil {
 		return errors.New("invalid URL")
 	}
@@ -57,9 +107,13 @@ func Post(ctx context.Context, address, text string) error {
 		return fmt.Errorf("cannot reach %s: %w", u.Host, err)
 	}
 	defer response.Body.Close()
-	reply, _ := io.ReadAll(io.LimitReader(response.Body, 200)) // only for the message
-	if response.StatusCode >= 300 {
-		return fmt.Errorf("%s answers %s %s", u.Host, response.Status, strings.TrimSpace(string(reply)))
+	if response.StatusCode < 300 {
+		return nil
 	}
-	return nil
+	reply, _ := io.ReadAll(io.LimitReader(response.Body, 200)) // only for the message
+	err = errors.New(strings.TrimSpace(fmt.Sprintf("%s answers %s %s", u.Host, response.Status, bytes.TrimSpace(reply))))
+	if response.StatusCode == http.StatusTooManyRequests {
+		return &rateLimitError{err, response.Header.Get("Retry-After")}
+	}
+	return err
 }

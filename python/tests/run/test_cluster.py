@@ -54,6 +54,12 @@ def test_submit_watch_and_fetch(cluster, tmp_path):
     assert drey.open(tmp_path / "run").run["cluster_run"] == run.id
 
 
+def test_submit_fit(cluster):
+    options = {"guide": "multivariate", "steps": 200, "draws": 50, "seed": 5}
+    there = drey.submit("eight-schools", cluster=cluster, **options).result(progress=False)
+    assert np.array_equal(there["mu"], drey.fit("eight-schools", progress=False, **options)["mu"])
+
+
 def test_stop(cluster, monkeypatch):
     run = drey.submit("eight-schools", cluster=cluster, draws=50_000_000)
     once = Pressing()
