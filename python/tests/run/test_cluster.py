@@ -12,14 +12,18 @@ import drey
 from drey import binary, progress
 
 
-@pytest.fixture(scope="module")
-def cluster(tmp_path_factory):
+def free_address():
     with socket.socket() as free:
         free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
-    url = f"nats://127.0.0.1:{port}"
+        return f"127.0.0.1:{free.getsockname()[1]}"
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    address = free_address()
+    url = f"nats://{address}"
     directory = tmp_path_factory.mktemp("coordinator")
-    daemons = [daemon("coordinator", f"--dir={directory}", f"--listen=127.0.0.1:{port}"), daemon("worker", f"--cluster={url}")]
+    daemons = [daemon("coordinator", f"--dir={directory}", f"--listen={address}"), daemon("worker", f"--cluster={url}")]
     yield url
     for process in reversed(daemons):
         process.stdin.close()
@@ -58,6 +62,21 @@ def test_submit_fit(cluster):
     options = {"guide": "multivariate", "steps": 200, "draws": 50, "seed": 5}
     there = drey.submit("eight-schools", cluster=cluster, **options).result(progress=False)
     assert np.array_equal(there["mu"], drey.fit("eight-schools", progress=False, **options)["mu"])
+
+
+def test_ownership(tmp_path):
+    certs = tmp_path / "certs"
+    subprocess.run([binary.path(), "certs", certs, "--user=ann,bob"], check=True, capture_output=True)
+    address = free_address()
+    url = f"nats://{address}"
+    with daemon("coordinator", f"--dir={tmp_path / 'data'}", f"--listen={address}", "--page=none", f"--certs={certs / 'coordinator'}"):
+        run = drey.submit("eight-schools", cluster=url, certs=certs / "ann")
+        with pytest.raises(drey.Error, match="belongs to ann"):
+            drey.Run(run.id, url, certs / "bob").stop()
+        assert run.status()["state"] == "waiting"
+        run.stop()
+        with pytest.raises(drey.Error, match="without draws"):
+            run.result()
 
 
 def test_stop(cluster, monkeypatch):
