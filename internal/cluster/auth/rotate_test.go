@@ -33,7 +33,11 @@ func TestKeep(t *testing.T) {
 	keep([]string{"drey"}, now, "authority coordinator worker client viewer")
 	known := string(s["worker"][auth.AuthorityFile])
 	keep([]string{"drey"}, now, "")
+	s["coordinator"][auth.RevokedFile] = []byte("ann")
 	keep([]string{"drey", "127.0.0.1"}, now, "coordinator")
+	if string(s["coordinator"][auth.RevokedFile]) != "ann" {
+		t.Error("a new certificate has undone the revocations")
+	}
 	delete(s, "client")
 	keep([]string{"drey"}, now, "client")
 	s["worker"] = s["viewer"]

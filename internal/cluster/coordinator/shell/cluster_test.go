@@ -149,6 +149,7 @@ func (c *cluster) start() {
 	c.link = faulty.Wrap(c.bus.Connect(), c.faults())
 	cfg := shell.Config{Name: "coordinator", Version: c.version, Machine: j, Transport: &slowly{c.link, c.slow}, Sink: s, Decide: c.decider.Decide, Verify: c.verify, Log: log}
 	cfg.Keep = c.keep
+	cfg.Restricted = func(p transport.PartyID) bool { return p == "stranger" }
 	if c.members != nil {
 		cfg.Membership = c.members
 	}

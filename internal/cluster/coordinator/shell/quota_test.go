@@ -190,6 +190,11 @@ func TestKeep(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+		byStranger := c.next() // which must not shorten the retention
+		byStranger.Party = "stranger"
+		if _, err := ask[*transport.Pulled](c, &transport.Pull{Command: byStranger, Run: other}); err != nil {
+			t.Fatal(err)
+		}
 		runs := func(after time.Duration, want ...transport.RunID) {
 			t.Helper()
 			time.Sleep(after)
