@@ -22,6 +22,7 @@ type interpreter struct {
 	active       map[*tensor.Node]bool
 	values       map[*tensor.Node]value
 	captures     map[*tensor.Node][]tensor.Value
+	pairwise     map[*tensor.Node][][2]dependence // the interactions that wait for their weights
 	folder       *eval.Folder
 	sets         *sets
 	interactions interactions
@@ -33,7 +34,7 @@ type interpreter struct {
 
 func newInterpreter(f *tensor.Func, p *parameters) *interpreter {
 	return &interpreter{
-		program: f, active: activeNodes(f), folder: eval.NewFolder(), sets: newSets(p),
+		program: f, active: activeNodes(f), pairwise: pairwiseTerms(f), folder: eval.NewFolder(), sets: newSets(p),
 		values: map[*tensor.Node]value{}, captures: map[*tensor.Node][]tensor.Value{},
 	}
 }
@@ -185,14 +186,15 @@ func (in *interpreter) elementwise(n *tensor.Node, count int) dependence {
 	switch n.Op {
 	case tensor.OpAdd, tensor.OpSub, tensor.OpNeg, tensor.OpConvert, tensor.OpStopGradient:
 	case tensor.OpMul:
-		in.interact(a, b, count)
+		in.weigh(n, count)
+		in.interactIn(n, a, b, count)
 	case tensor.OpDiv:
-		in.interact(d, b, count)
+		in.interactIn(n, d, b, count)
 	case tensor.OpExp, tensor.OpSoftplus, tensor.OpSigmoid, tensor.OpTanh:
 		in.noteScales(d, count)
 		fallthrough
 	default:
-		in.interact(d, d, count)
+		in.interactIn(n, d, d, count)
 	}
 	return d
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/structure/structuretest"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -99,6 +100,14 @@ var patterns = []struct {
 		sd := x[1].Exp()
 		return squares(tensor.Add(x[0], sd.At(0).Mul(x[2]).At(levels(48, 3, 16)), sd.At(1).Mul(x[3]).At(levels(48, 12, 4))))
 	}, summary{Global: 3, Groups: 2, Edges: 12}},
+	{"ICAR with an adjacency matrix", shapes{{}, {40}}, func(x []value) value {
+		return dist.ICAR(x[0].Exp(), matrix(40, 40, func(i, j int) float64 { return indicator((i-j)*(i-j) == 1) })).LogProb(x[1])
+	}, summary{Global: 1, Groups: 1, Edges: 39, Within: 39}},
+	{"pairs that are also used without their weights", shapes{{12}, {40}}, func(x []value) value {
+		pairs := x[0].ExpandDims(1).Sub(x[0]).Square()
+		weights := matrix(12, 12, func(i, j int) float64 { return indicator(i == j+1) })
+		return tensor.Add(pairs.Mul(weights).Sum(), pairs.Sum(), squares(x[1]))
+	}, summary{Groups: 2, Edges: 66, Within: 66}},
 	{"a factor of two levels", shapes{{2}, {40}}, func(x []value) value {
 		return squares(x[0].At(levels(80, 2, 1)).Add(x[1].At(levels(80, 40, 2))))
 	}, summary{Groups: 2, Edges: 80}},
