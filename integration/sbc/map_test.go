@@ -3,6 +3,7 @@ package sbc
 import (
 	"encoding/json"
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -30,35 +31,31 @@ func crossedEffects(c *model.Context, d numbers) {
 	c.Plate("n", d.Y.Dim(0)).Observe("y", dist.Normal(mean, c.Sample("sigma", dist.LogNormal(0, 0.3))), d.Y)
 }
 
-// sparseICAR is dist.ICAR with the density that Stan users write, over a list of edges. A sum over all pairs of areas would
-// have a dense Hessian.
-type sparseICAR struct {
-	dist.ICARDist
-	from, to []int32
-}
-
-func (d sparseICAR) ExpandTo([]int) dist.Distribution { return d }
-
-func (d sparseICAR) LogProb(x tensor.Value) tensor.Value {
-	squares := x.Take(d.from, 0).Sub(x.Take(d.to, 0)).Square().Sum()
-	return squares.Div(d.Scale.Square()).Mul(-0.5).Sub(d.Scale.Log().Mul(float64(x.Dim(0) - 1)))
+// manyFactors has binary outcomes, and more poorly determined scales than an interpolated map can follow.
+func manyFactors(c *model.Context, d numbers) {
+	n := d.Y.Dim(0)
+	logits := c.Sample("mu", dist.Normal(0, 1))
+	for _, size := range []int{3, 4, 5, 7, 12} { // the last is the interaction of the first two
+		name := strconv.Itoa(size)
+		effects := c.Plate("level"+name, size).Sample("theta"+name, dist.Normal(0, c.Sample("tau"+name, dist.HalfNormal(0.5))))
+		logits = logits.Add(effects.Take(tensor.Iota(tensor.I32, 0, n).Rem(size), 0))
+	}
+	c.Plate("n", n).Observe("y", dist.BernoulliLogits(logits), d.Y)
 }
 
 // diseaseMap has Poisson counts on a square lattice, with an intrinsic CAR field that sums to zero.
 func diseaseMap(c *model.Context, d numbers) {
 	n := d.Y.Dim(0)
-	adjacency, field := make([]float64, n*n), sparseICAR{}
+	adjacency := make([]float64, n*n)
 	for i := range n {
 		for _, j := range []int{i + 1, i + latticeSide} {
 			if j < n && (j > i+1 || j%latticeSide > 0) {
 				adjacency[i*n+j], adjacency[j*n+i] = 1, 1
-				field.from, field.to = append(field.from, int32(i)), append(field.to, int32(j))
 			}
 		}
 	}
 	mu, tau := c.Sample("mu", dist.Normal(2, 0.5)), c.Sample("tau", dist.HalfNormal(0.7))
-	field.ICARDist = dist.ICAR(tau, tensor.ArrayOf(tensor.F64, []int{n, n}, adjacency))
-	theta := c.Sample("theta", field)
+	theta := c.Sample("theta", dist.ICAR(tau, tensor.ArrayOf(tensor.F64, []int{n, n}, adjacency)))
 	c.Plate("area", n).Observe("y", dist.Poisson(mu.Add(theta).Exp()), d.Y)
 }
 
@@ -133,6 +130,10 @@ func TestMap(t *testing.T) {
 		"crossed": {
 			Model:      bind(t, "crossed", crossedEffects, model.Data{"y": make([]float64, 4*crossedRows)}),
 			Quantities: quantities("mu", "tau", "omega", "sigma", "theta[0]"),
+		},
+		"factors": {
+			Model:      bind(t, "factors", manyFactors, model.Data{"y": make([]int, 420)}),
+			Quantities: quantities("mu", "tau3", "tau4", "tau7", "tau12", "theta3[0]", "theta12[0]"),
 		},
 		"funnel":  {Model: centredFunnel(t), Quantities: ofHierarchy},
 		"spatial": {Model: bind(t, "spatial", diseaseMap, model.Data{"y": make([]int, latticeSide*latticeSide)}), Quantities: ofHierarchy},

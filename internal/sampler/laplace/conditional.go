@@ -160,8 +160,8 @@ func (p *problem) conjugate(a *average, g *normal, gradient []float64, tolerance
 // standard deviations, is below the tolerance. It returns nil if it does not get there.
 func (p *problem) conditional(guess *normal, tolerance float64) *normal {
 	g := *guess
-	if len(g.mean) == 0 {
-		return &g
+	if !p.needsLocalMap() {
+		return &normal{theta: g.theta, mean: make([]float64, len(p.z)), sd: slices.Repeat([]float64{1}, len(p.z))}
 	}
 	refining := tolerance < roughTolerance // the guess has a useful factor
 	tolerance += tolerancePerElement * float64(len(g.mean))

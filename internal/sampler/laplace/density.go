@@ -1,16 +1,17 @@
 package laplace
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
 	"math"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
@@ -27,54 +28,27 @@ type evaluation struct {
 	global, local []float64
 }
 
-// density evaluates a model on the host. After the first failure, which err records, every value is NaN.
+// density evaluates a model on the host, by programs whose results are a log density and its gradient. After the
+// first failure, which err records, every value is NaN.
 type density struct {
 	ctx          context.Context
-	full         *hostProgram
-	detached     *hostProgram // see structure.Structure.Detached; nil if there is none
+	full         *compiled.Session
+	detached     *compiled.Session   // see structure.Structure.Detached; nil if there is none
+	changed      []*compiled.Session // the results of change
 	position     []byte
 	count, limit int // of gradients
 	err          error
 }
 
-// hostProgram is a compiled program whose results are a log density and its gradient.
-type hostProgram struct {
-	exe     *compiled.Func
-	session engine.Session
-}
-
-func compile(f *tensor.Func, columns []dataset.Column) (*hostProgram, error) {
-	data := make([][]byte, len(columns))
-	for i, c := range columns {
-		data[i] = c.Bytes
-	}
-	exe, err := compiled.Compile(wasm.Engine{}, f, data, engine.Options{}, nil)
-	if err != nil {
-		return nil, err
-	}
-	session, err := exe.NewSession()
-	if err != nil {
-		return nil, errors.Join(err, exe.Close())
-	}
-	return &hostProgram{exe, session}, nil
-}
-
-func (p *hostProgram) close() error {
-	if p == nil {
-		return nil
-	}
-	return errors.Join(p.session.Close(), p.exe.Close())
-}
-
 // openDensity compiles a model.
 func openDensity(ctx context.Context, run *bundle.Reduced, s *structure.Structure) (*density, error) {
 	d := &density{ctx: ctx, limit: maxGradients, position: make([]byte, 8*run.Manifest.Dimension)}
-	f, err := inCoordinates(run, s.Coordinates)
+	f, err := inCoordinates(run, s.Coordinates, nil)
 	if err != nil {
 		return nil, err
 	}
-	if d.full, err = compile(f, run.Columns); err == nil && s.Detached != nil {
-		d.detached, err = compile(s.Detached, run.Columns[:len(s.Detached.In)-2])
+	if d.full, err = compiled.Open(wasm.Engine{}, f, run.Columns); err == nil && s.Detached != nil {
+		d.detached, err = compiled.Open(wasm.Engine{}, s.Detached, run.Columns[:len(s.Detached.In)-2])
 	}
 	if err != nil {
 		return nil, errors.Join(err, d.close())
@@ -82,13 +56,33 @@ func openDensity(ctx context.Context, run *bundle.Reduced, s *structure.Structur
 	return d, nil
 }
 
-// inCoordinates returns a run's LogDensity as a function of the coordinates v of structure.Structure.
-func inCoordinates(run *bundle.Reduced, coordinates *tensor.Func) (*tensor.Func, error) {
+// standardisation is a change of coordinates after which x is nearly standard normal for every θ.
+type standardisation struct {
+	coordinates *tensor.Func      // like that of structure.Structure
+	columns     []dataset.Column  // that it reads
+	density     *compiled.Session // the model in these coordinates
+}
+
+// change compiles the model in other coordinates. Closing d frees the result.
+func (d *density) change(run *bundle.Reduced, coordinates *tensor.Func, columns []dataset.Column) (*standardisation, error) {
+	s := &standardisation{coordinates: coordinates, columns: columns}
+	f, err := inCoordinates(run, coordinates, columns)
+	if err == nil {
+		s.density, err = compiled.Open(wasm.Engine{}, f, slices.Concat(run.Columns, columns))
+	}
+	d.changed, d.err = append(d.changed, s.density), cmp.Or(d.err, err)
+	return s, err
+}
+
+// inCoordinates returns a run's LogDensity as a function of the coordinates v of structure.Structure. It takes the given
+// columns after the run's.
+func inCoordinates(run *bundle.Reduced, coordinates *tensor.Func, columns []dataset.Column) (*tensor.Func, error) {
 	if coordinates == nil {
 		return run.LogDensity, nil
 	}
-	return tensor.TraceLike(run.LogDensity, func(args []tensor.Value) []tensor.Value {
-		env := run.Manifest.DataEnv(args[1:])
+	params := slices.Concat(run.LogDensity.In, dataParams(columns))
+	return tensor.Trace(run.LogDensity.Name, tensor.F64, params, func(args []tensor.Value) []tensor.Value {
+		env := dataEnv(slices.Concat(run.Columns, columns), args[1:])
 		changed := env.Apply(coordinates, args[0])
 		out := env.Apply(run.LogDensity, changed[0])
 		return []tensor.Value{out[0].Add(changed[1]), pullCoordinates(env, coordinates, args[0], out[1])}
@@ -104,12 +98,21 @@ func pullCoordinates(env bundle.Env, coordinates *tensor.Func, v, gradient tenso
 	return pulled
 }
 
-func (d *density) close() error { return errors.Join(d.full.close(), d.detached.close()) }
+func (d *density) close() (err error) {
+	for _, p := range append(d.changed, d.full, d.detached) {
+		err = errors.Join(err, p.Close())
+	}
+	return err
+}
 
 // at evaluates the model.
 func (p *problem) at(theta, x []float64) evaluation {
-	p.put(p.full, 0, theta, x)
-	return p.run(p.full, len(theta))
+	f := p.full
+	if p.standard != nil {
+		f = p.standard.density
+	}
+	p.put(f, 0, theta, x)
+	return p.run(f, len(theta))
 }
 
 // anchored returns a function of x whose Hessian at the anchor has the sparse pattern, and its gradient there. known is
@@ -127,7 +130,7 @@ func (p *problem) anchored(theta, anchor, known []float64) (gradient func(x []fl
 	return gradient, gradient(anchor)
 }
 
-func (p *problem) put(f *hostProgram, param int, theta, x []float64) {
+func (p *problem) put(f *compiled.Session, param int, theta, x []float64) {
 	for i, v := range theta {
 		binary.LittleEndian.PutUint64(p.position[8*int(p.order[i]):], math.Float64bits(v))
 	}
@@ -135,11 +138,11 @@ func (p *problem) put(f *hostProgram, param int, theta, x []float64) {
 		binary.LittleEndian.PutUint64(p.position[8*int(at):], math.Float64bits(x[i]))
 	}
 	if p.err == nil {
-		p.err = f.session.Put(param, p.position)
+		p.err = f.Put(param, p.position)
 	}
 }
 
-func (p *problem) run(f *hostProgram, globals int) evaluation {
+func (p *problem) run(f *compiled.Session, globals int) evaluation {
 	if p.count++; p.err == nil && p.count > p.limit {
 		p.err = errTooLong
 	}
@@ -147,11 +150,11 @@ func (p *problem) run(f *hostProgram, globals int) evaluation {
 		p.err = context.Cause(p.ctx)
 	}
 	if p.err == nil {
-		p.err = f.session.Run()
+		p.err = f.Run()
 	}
 	var value [8]byte
 	if p.err == nil {
-		p.err = errors.Join(f.session.Get(0, value[:]), f.session.Get(1, p.position))
+		p.err = errors.Join(f.Get(0, value[:]), f.Get(1, p.position))
 	}
 	gradient := make([]float64, len(p.order))
 	e := evaluation{math.NaN(), gradient[:globals:globals], gradient[globals:]}

@@ -9,6 +9,9 @@
 // is a bijection with a known Jacobian, so a poor fit costs speed and never changes the posterior. A pilot chain then
 // checks the map, in the tails too. docs/adr/0062-laplace-transport.md has the reasons and the measurements.
 //
+// Many poorly determined scales are too much for that fit. If they belong to independent effects, as in MRP, spectral.go
+// gives the map of x in nearly closed form.
+//
 // Sources: Osmundsen, Kleppe & Liesenfeld (2021), "Importance sampling-based transport map Hamiltonian Monte Carlo for
 // Bayesian hierarchical models"; Rue, Martino & Chopin (2009), "Approximate Bayesian inference for latent Gaussian models
 // by using integrated nested Laplace approximations".

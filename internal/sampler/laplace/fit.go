@@ -19,7 +19,11 @@ const (
 	cheapLocals = 1000
 	// maxRounds bounds the batches of points that fitMaps adds.
 	maxRounds = 4
+	// An incomplete factor with more entries per element than maxIncompleteFill makes steps both costly and short.
+	maxIncompleteFill = 30
 )
+
+var errTooCoupled = errors.New("the local parameters are too densely coupled")
 
 // Result is a map that has passed its checks.
 type Result struct {
@@ -38,7 +42,8 @@ func (r *Refusal) Error() string { return r.Reason.Error() }
 // Unwrap returns the reason.
 func (r *Refusal) Unwrap() error { return r.Reason }
 
-// Fit fits and checks the map of a run in f64, whose structure is s. The step size aims at the given acceptance rate.
+// Fit fits and checks the map of a run in f64, whose structure is s. The step size aims at the given acceptance rate,
+// or if that is 0 at the one that gives the most effective draws per second.
 func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, targetAccept float64) (_ *Result, err error) {
 	if len(s.Global) > MaxGlobal {
 		return nil, &Refusal{fmt.Errorf("%d parameters affect all others, and the limit is %d", len(s.Global), MaxGlobal)}
@@ -52,7 +57,7 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, targe
 			err = closed
 		}
 	}()
-	c, r, refusal := fit(d, &run.Manifest, s, targetAccept)
+	c, r, refusal := fit(d, run, s, targetAccept)
 	switch {
 	case d.err != nil && !errors.Is(d.err, errTooLong):
 		return nil, d.err
@@ -64,11 +69,17 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, targe
 }
 
 // fit returns the pilot chain with its maps and its last report, or the reason why there is no good map.
-func fit(d *density, manifest *bundle.Manifest, s *structure.Structure, targetAccept float64) (*pilot, report, error) {
+func fit(d *density, run *bundle.Reduced, s *structure.Structure, targetAccept float64) (*pilot, report, error) {
+	manifest := &run.Manifest
 	s = withLocal(s, strays(manifest, s))
 	p := newProblem(d, manifest, s)
-	if p.smallGroups() > maxWide && !p.layout.Complete { // their scales will be wide, so spare the search
-		return nil, report{}, errTooWide
+	if p.smallGroups() > maxWide { // their scales will be wide, so spare the search
+		if c, r, err := p.fitSpectral(run, s, targetAccept); !errors.Is(err, errTooWide) || !p.layout.Complete {
+			return c, r, err
+		}
+	}
+	if err := p.affordable(); err != nil {
+		return nil, report{}, err
 	}
 	m, err := p.findMode()
 	if err != nil {
@@ -76,7 +87,7 @@ func fit(d *density, manifest *bundle.Manifest, s *structure.Structure, targetAc
 	}
 	p.classify(m)
 	if len(m.wide) > maxWide {
-		return nil, report{}, errTooWide
+		return p.fitSpectral(run, s, targetAccept)
 	}
 	if other, itsMode := p.absorb(manifest, s, m); other != nil && len(itsMode.wide) <= maxWide {
 		// This fails in the neck of a centred funnel, where the effects must follow their mean more closely than a fit can.
@@ -89,6 +100,20 @@ func fit(d *density, manifest *bundle.Manifest, s *structure.Structure, targetAc
 		return nil, r, err
 	}
 	return c, r, p.checkModes(m)
+}
+
+// affordable refuses a problem at once if its pattern shows that the fit would be wasted.
+func (p *problem) affordable() error {
+	if !p.layout.Complete && len(p.layout.Row) > maxIncompleteFill*len(p.z) {
+		return errTooCoupled
+	}
+	// A search takes about four iterations, each with a Hessian for every element of θ. A wide scale needs a second design.
+	wide := min(1, p.smallGroups())
+	hessians := 4*len(p.transformed) + 2*(1+wide)*p.designPairs(wide)
+	if !p.quadratic && 2*p.layout.Colours*hessians > maxGradients {
+		return errTooLong
+	}
+	return nil
 }
 
 // fitAround is fit, given the mode.
@@ -119,7 +144,7 @@ func (c *pilot) fitMaps() (err error) {
 		return err
 	}
 	c.points = append(c.points, stations...)
-	for round := 0; round < maxRounds && len(c.z) > 0; round++ {
+	for round := 0; round < maxRounds && c.needsLocalMap(); round++ {
 		last, known := c.local, len(c.points)
 		if err := c.refit(c.design(c.mode)); err != nil {
 			return err
@@ -142,7 +167,7 @@ func (c *pilot) orderByRange() {
 
 // refit adds points at some values of u, and fits the local map to all points.
 func (c *pilot) refit(us [][]float64) error {
-	if len(c.z) == 0 {
+	if !c.needsLocalMap() {
 		c.local = c.mode.tangent
 		return nil
 	}

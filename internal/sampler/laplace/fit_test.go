@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -85,7 +86,7 @@ func TestCancellationIsNoRefusal(t *testing.T) {
 func TestWrongTailIsCaught(t *testing.T) {
 	for _, side := range []float64{-1, 1} {
 		run, s := funnel()
-		c, r, err := fit(open(t, run, s), &run.Manifest, s, targetAccept)
+		c, r, err := fit(open(t, run, s), run, s, targetAccept)
 		if err != nil || len(c.global.paths) == 0 {
 			t.Fatalf("the funnel has no map with a wide element: %v", err)
 		}
@@ -119,5 +120,47 @@ func TestSeveralModesAreRefused(t *testing.T) {
 	})
 	if _, err := Fit(t.Context(), run, firstGlobal(0, size), targetAccept); !errors.As(err, new(*Refusal)) {
 		t.Errorf("two signs of each local element: got %v", err)
+	}
+}
+
+// TestModeOfStudentModel starts both kinds of search where the residuals are in the tails, and the Hessian is indefinite.
+func TestModeOfStudentModel(t *testing.T) {
+	const groups, rows, intercept = 80, 1200, 4.0
+	g := generator{rand.New(rand.NewPCG(1, 2))}
+	slopes, y, group, time := g.normals(groups, 0.1), g.normals(rows, 0.2), make([]int32, rows), make([]float64, rows)
+	for i := range y {
+		group[i], time[i] = int32(i%groups), float64(i/groups)
+		y[i] += intercept + slopes[group[i]]*time[i]
+	}
+	run := runOf(func(c *model.Context) {
+		mu, tau, sigma := c.Sample("mu", dist.Normal(0, 30)), c.Sample("tau", dist.HalfNormal(1)), c.Sample("sigma", dist.HalfNormal(1))
+		x := c.Plate("group", groups).Sample("x", dist.Normal(0, 1)).Mul(tau)
+		c.Factor("y", dist.StudentT(2, mu.Add(x.Take(group, 0).Mul(time)), sigma).LogProb(tensor.Lift(y)).Sum())
+	})
+	s := firstGlobal(3, groups)
+	p := newProblem(open(t, run, s), &run.Manifest, s)
+	if g, converged := p.meanField(p.start(1e-3)); !converged || !(math.Abs(g.theta[0]-intercept) < 0.1) {
+		t.Errorf("L-BFGS ends at %v; converged: %v", g.theta, converged)
+	}
+	m, err := p.findMode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !(math.Abs(m.theta[0]-intercept) < 4*m.deviation[0] && m.deviation[0] < 0.1) {
+		t.Errorf("the intercept is %v ± %v, want %v", m.theta[0], m.deviation[0], intercept)
+	}
+}
+
+// TestDefaultStepIsShorter: a quarter of the rejections takes half the step.
+func TestDefaultStepIsShorter(t *testing.T) {
+	run, s := funnel()
+	c := &pilot{problem: newProblem(open(t, run, s), &run.Manifest, s), mode: &mode{}, step: 1}
+	r, err := c.finish(report{rejection: 4 * runRejection, correlation: 0.5})
+	if err != nil || c.step != 0.5 || !(r.correlation < 0.5) {
+		t.Errorf("got the step size %v and the correlation %v: %v", c.step, r.correlation, err)
+	}
+	c.target = pilotAcceptance
+	if _, err := c.finish(report{rejection: 4 * runRejection}); err != nil || c.step != 0.5 {
+		t.Errorf("a given target changed the step size to %v: %v", c.step, err)
 	}
 }

@@ -39,6 +39,12 @@ func dataParams(columns []dataset.Column) (params []tensor.Param) {
 	return params
 }
 
+// dataEnv returns the environment in which columns have the given values.
+func dataEnv(columns []dataset.Column, values []tensor.Value) bundle.Env {
+	manifest := bundle.Manifest{Columns: bundle.ColumnInfos(columns)}
+	return manifest.DataEnv(values)
+}
+
 // Numbers returns the number of array elements that the map reads for each gradient, which determines its cost.
 func (m *Map) Numbers() (count int) {
 	for _, c := range m.columns {

@@ -18,8 +18,12 @@ const (
 	roughTolerance = 1
 	// minCurvature is the least curvature assumed for a transformed element, whose density can be flat far from its mode.
 	minCurvature = 0.25
+	// With more colours than costlyColours, one iteration of climb costs about as much as a whole search by L-BFGS.
+	costlyColours = 16
 	// sameMode is the distance, in standard deviations, within which two searches have found the same mode.
 	sameMode = 3
+	// sameLocalMode is the same for x: the mean of the squared distances of its elements.
+	sameLocalMode = 4
 )
 
 var (
@@ -40,11 +44,23 @@ type mode struct {
 // findMode searches from near the origin, or failing that from a random point.
 func (p *problem) findMode() (*mode, error) {
 	for _, spread := range []float64{1e-3, 1} {
-		if m := p.climb(p.start(spread), nil); m != nil {
+		if m := p.search(p.start(spread), nil); m != nil {
 			return m, nil
 		}
 	}
 	return nil, errNoMode
+}
+
+// search is climb from a distant guess, which L-BFGS moves first if climb fails without it. Where Hessians are costly, the
+// first search does that at once. The second doesn't, because from its start L-BFGS can go far down the neck of a funnel.
+func (p *problem) search(guess *normal, known *mode) *mode {
+	if p.layout.Colours <= costlyColours || known != nil {
+		if m := p.climb(guess, known); m != nil || !p.needsLocalMap() {
+			return m
+		}
+	}
+	nearer, _ := p.meanField(guess)
+	return p.climb(nearer, known)
 }
 
 // checkModes searches again from a random point, as a dispersed chain would, so that a map of one mode does not hide
@@ -54,21 +70,26 @@ func (p *problem) checkModes(known *mode) error {
 	if p.err != nil {
 		return p.err
 	}
-	far := p.start(1)
-	for i, t := range known.theta {
-		far.theta[i] = math.Copysign(max(math.Abs(far.theta[i]), 1), -t)
-	}
-	for i, x := range known.mean {
-		far.mean[i] = math.Copysign(1, -x)
-	}
 	p.limit = p.count + maxGradients/2
-	found := p.climb(far, known)
+	found := p.search(p.opposite(known.normal), known)
 	if errors.Is(p.err, errTooLong) {
 		p.err = nil
 	} else if found != nil && found != known {
 		return errSeveralModes
 	}
 	return nil
+}
+
+// opposite returns a random guess whose signs are opposite to g's.
+func (p *problem) opposite(g *normal) *normal {
+	far := p.start(1)
+	for i, t := range g.theta {
+		far.theta[i] = math.Copysign(max(math.Abs(far.theta[i]), 1), -t)
+	}
+	for i, x := range g.mean {
+		far.mean[i] = math.Copysign(1, -x)
+	}
+	return far
 }
 
 // start returns a random guess around the origin.
@@ -116,18 +137,26 @@ func (p *problem) climb(guess *normal, known *mode) *mode {
 	return nil
 }
 
-// near reports whether g belongs to a known mode. Symmetric modes, as in a factor model, differ only in x.
-func (p *problem) near(known *mode, g *normal) bool {
-	for k, t := range g.theta {
-		if math.Abs(t-known.theta[k]) > sameMode*known.deviation[k] {
+// within reports whether each element of θ is at most so many standard deviations from the mode.
+func (m *mode) within(theta []float64, deviations float64) bool {
+	for k, t := range theta {
+		if math.Abs(t-m.theta[k]) > deviations*m.deviation[k] {
 			return false
 		}
+	}
+	return true
+}
+
+// near reports whether g belongs to a known mode. Symmetric modes, as in a factor model, differ only in x.
+func (p *problem) near(known *mode, g *normal) bool {
+	if !known.within(g.theta, sameMode) {
+		return false
 	}
 	predicted, distance := known.tangent.at(g.theta).mean, 0.0
 	for i, x := range g.mean {
 		distance += square((x - predicted[i]) / max(g.sd[i], known.sd[i]))
 	}
-	return distance <= 4*float64(len(g.mean))
+	return distance <= sameLocalMode*float64(len(g.mean))
 }
 
 // lineSearch returns the first point along a step that raises the bound, or nil. It doubles a step that gains more than

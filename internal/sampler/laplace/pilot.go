@@ -1,6 +1,7 @@
 package laplace
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
@@ -32,7 +33,7 @@ type pilot struct {
 	local  *localMap
 	now    state
 	step   float64
-	target float64 // acceptance rate
+	target float64 // acceptance rate; 0 for the default
 }
 
 type state struct {
@@ -79,6 +80,7 @@ func rotation(epsilon float64) (tangent, sine float64) {
 // report describes a stretch of the pilot chain.
 type report struct {
 	divergences    int
+	rejection      float64   // the mean probability
 	mean, variance []float64 // of u
 	// correlation is the lag-one autocorrelation of the slowest coordinate, less its sampling error.
 	correlation float64
@@ -99,13 +101,14 @@ func (c *pilot) run(draws int, gain float64) report {
 		if c.Float64() < acceptance {
 			c.now = to
 		}
+		r.rejection += (1 - acceptance) / n
 		if energyError > maxEnergyError {
 			r.divergences++
 		}
 		if energyError > largeEnergyError {
 			r.troubles = append(r.troubles, slices.Clone(before[:k]))
 		}
-		c.step = clamp(c.step*exp((acceptance-c.target)*gain/math.Sqrt(float64(i+4))), quarterPeriod/(2*maxSteps), quarterPeriod)
+		c.step = clamp(c.step*exp((acceptance-cmp.Or(c.target, pilotAcceptance))*gain/math.Sqrt(float64(i+4))), quarterPeriod/(2*maxSteps), quarterPeriod)
 		if 2*i >= draws {
 			logStep += log(c.step) / float64(draws/2)
 		}

@@ -25,7 +25,12 @@ type problem struct {
 	// little kurtosis to weigh a skewed conditional against a normal one.
 	z, noise  []float64
 	quadratic bool // the log density is quadratic in x, so one point gives the mean gradient and Hessian
+	// standard is nil unless the problem is in coordinates that need no local map.
+	standard *standardisation
 }
+
+// needsLocalMap reports whether x has a distribution that must be fitted.
+func (p *problem) needsLocalMap() bool { return len(p.z) > 0 && p.standard == nil }
 
 // newProblem orders x by group, and analyses the pattern of its Hessian.
 func newProblem(model *density, manifest *bundle.Manifest, s *structure.Structure) *problem {

@@ -28,13 +28,15 @@ type tracer struct {
 // trace returns the pilot's map as programs. states are the chains' starting points.
 func (c *pilot) trace(run *bundle.Reduced, coordinates *tensor.Func, states [][]float64) (*Map, error) {
 	t := &tracer{pilot: c, coordinates: coordinates}
+	if c.standard != nil {
+		t.coordinates, t.columns = c.standard.coordinates, slices.Clone(c.standard.columns)
+	}
 	t.selectFeatures()
 	t.addColumns(states)
 	columns := slices.Concat(run.Columns, t.columns)
 	program := func(name string, in []tensor.Param, body func(env bundle.Env, args []tensor.Value) []tensor.Value) (*tensor.Func, error) {
-		manifest := bundle.Manifest{Columns: bundle.ColumnInfos(columns)}
 		f, err := tensor.Trace(name, tensor.F64, slices.Concat(in, dataParams(columns)), func(args []tensor.Value) []tensor.Value {
-			return body(manifest.DataEnv(args[len(in):]), args[:len(in)])
+			return body(dataEnv(columns, args[len(in):]), args[:len(in)])
 		})
 		if err != nil {
 			return nil, err

@@ -25,11 +25,7 @@ var errConditional = errors.New("the local parameters are far from normal for so
 // even terms don't disturb each other.
 func (p *problem) design(m *mode) (us [][]float64) {
 	wide := len(m.wide)
-	pairs := 7 + len(m.theta) + 8*wide
-	if wide > 0 && len(p.z) >= cheapLocals { // points are costly, and fitMaps adds more where they are needed
-		pairs = 2 + len(m.theta) + 3*wide
-	}
-	for pair := range pairs {
+	for pair := range p.designPairs(wide) {
 		u := scale(p.normals(len(m.theta)), designSpread)
 		if wide > 0 && pair%2 == 1 { // half of the points go to the tails of one wide element
 			scale(u[:wide], 1/designSpread)
@@ -38,6 +34,14 @@ func (p *problem) design(m *mode) (us [][]float64) {
 		us = append(us, u, scale(slices.Clone(u), -1))
 	}
 	return us
+}
+
+// designPairs returns the number of pairs in a design, given that of the wide elements.
+func (p *problem) designPairs(wide int) int {
+	if wide > 0 && len(p.z) >= cheapLocals { // points are costly, and fitMaps adds more where they are needed
+		return 2 + len(p.transformed) + 3*wide
+	}
+	return 7 + len(p.transformed) + 8*wide
 }
 
 // around returns random values of u near the given ones.

@@ -13,6 +13,8 @@ const (
 	adaptDraws, pilotDraws, widePilotDraws = 30, 70, 160
 	// maxRefits bounds the fits that follow the pilot chain's first run.
 	maxRefits = 2
+	// By default the pilot chain aims at pilotAcceptance, whose longer steps are cheaper and show errors of the map sooner.
+	pilotAcceptance, runRejection = 0.8, 0.08
 )
 
 var (
@@ -38,9 +40,9 @@ func (c *pilot) tune() (report, error) {
 		}
 		r := c.run(draws, 0.7)
 		if refits == maxRefits {
-			return r, c.check(r)
+			return c.finish(r)
 		}
-		if len(r.troubles) > 0 && len(c.z) > 0 {
+		if len(r.troubles) > 0 && c.needsLocalMap() {
 			if err := c.refit(c.around(r.troubles)); err != nil {
 				return r, err
 			}
@@ -49,10 +51,22 @@ func (c *pilot) tune() (report, error) {
 			if err := c.refit(c.design(c.mode)); err != nil {
 				return r, err
 			}
-		} else if len(r.troubles) == 0 || len(c.z) == 0 {
-			return r, c.check(r)
+		} else if len(r.troubles) == 0 || !c.needsLocalMap() {
+			return c.finish(r)
 		}
 	}
+}
+
+// finish sets the final step size and checks it. Unless a target was given, it shortens the step until about runRejection
+// of the trajectories are rejected, a share that falls as the square of the step. Storing and summarising a draw costs as
+// much as a few steps, and runs of rejections lower the tail ESS most, so that is faster than the usual 20 %.
+func (c *pilot) finish(r report) (report, error) {
+	if c.target == 0 && r.rejection > runRejection {
+		step := max(c.step*math.Sqrt(runRejection/r.rejection), min(c.step, quarterPeriod/maxSteps))
+		rejection := float64(r.rejection * square(step/c.step))
+		c.step, r.correlation = step, max(0, 1-(1-r.correlation)*(1-rejection)/(1-r.rejection))
+	}
+	return r, c.check(r)
 }
 
 // extremes returns the centre of θ, and a point in each tail of each wide element.

@@ -5,15 +5,15 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // LogDensity is the log density that the chains sampled, compiled without its gradient. It is not safe for concurrent use.
 type LogDensity struct {
-	program *chain.Evaluator
+	program *compiled.Session
 	float   tensor.DType
 	err     error
 }
@@ -36,27 +36,23 @@ func (p *Plan) OpenLogDensity() (*LogDensity, error) {
 	if err != nil {
 		return nil, err
 	}
-	used, d := newHostProgram(f, 1), &LogDensity{float: f.Float}
-	if d.program, err = chain.NewEvaluator(wasm.Engine{}, used.f); err != nil {
+	program, err := compiled.Open(wasm.Engine{}, f, p.Run.Columns)
+	if err != nil {
 		return nil, err
 	}
-	for i, column := range used.columns {
-		if err := d.program.Put(1+i, p.Run.Columns[column].Bytes); err != nil {
-			return nil, errors.Join(err, d.Close())
-		}
-	}
-	return d, nil
+	return &LogDensity{program: program, float: f.Float}, nil
 }
 
 // At returns the log density at a position. After an engine error, which Close returns, the density is 0 everywhere.
 func (d *LogDensity) At(x []float64) float64 {
+	var out []*tensor.Array
 	if d.err == nil {
-		d.err = errors.Join(d.program.Put(0, engine.Bytes(tensor.ArrayOf(d.float, []int{len(x)}, x))), d.program.Run())
+		out, d.err = d.program.Call(tensor.ArrayOf(d.float, []int{len(x)}, x))
 	}
 	if d.err != nil {
 		return math.Inf(-1)
 	}
-	return d.program.Results()[0].Float64s()[0]
+	return out[0].Float64s()[0]
 }
 
 // Close frees the program, and returns the first error of its evaluations.

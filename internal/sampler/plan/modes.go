@@ -5,9 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/lbfgs"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -92,7 +91,7 @@ func (p *Plan) densityUnavailable() error {
 
 // Density is a model's log density compiled together with L-BFGS. It is not safe for concurrent use.
 type Density struct {
-	program *chain.Evaluator
+	program *compiled.Session
 	float   tensor.DType
 	err     error
 }
@@ -110,16 +109,11 @@ func (p *Plan) OpenDensity() (*Density, error) {
 	if err != nil {
 		return nil, err
 	}
-	used, d := newHostProgram(f, 2), &Density{float: f.Float}
-	if d.program, err = chain.NewEvaluator(wasm.Engine{}, used.f); err != nil {
+	program, err := compiled.Open(wasm.Engine{}, f, run.Columns)
+	if err != nil {
 		return nil, err
 	}
-	for i, column := range used.columns {
-		if err := d.program.Put(2+i, run.Columns[column].Bytes); err != nil {
-			return nil, errors.Join(err, d.Close())
-		}
-	}
-	return d, nil
+	return &Density{program: program, float: f.Float}, nil
 }
 
 // normalisedRun returns the model's bundle with all normalising constants and in its own coordinates. That is usually
@@ -163,14 +157,14 @@ func optimiserOf(b *model.Bundle) (*tensor.Func, error) {
 // Maximise runs L-BFGS from start for at most the given evaluations; with 1 it just evaluates the density. After an
 // engine error, which Close returns, the density is 0 everywhere.
 func (d *Density) Maximise(start []float64, evaluations int) Optimum {
+	var out []*tensor.Array
 	if d.err == nil {
 		limit, from := tensor.ArrayOf(tensor.I32, nil, []float64{float64(evaluations)}), tensor.ArrayOf(d.float, []int{len(start)}, start)
-		d.err = errors.Join(d.program.Put(0, engine.Bytes(limit)), d.program.Put(1, engine.Bytes(from)), d.program.Run())
+		out, d.err = d.program.Call(limit, from)
 	}
 	if d.err != nil {
 		return Optimum{LogDensity: math.Inf(-1), Evaluations: evaluations}
 	}
-	out := d.program.Results()
 	return Optimum{
 		Position: out[0].Float64s(), Gradient: out[1].Float64s(), LogDensity: out[2].Float64s()[0],
 		Evaluations: int(out[3].Float64s()[0]), Converged: out[4].Float64s()[0] != 0,

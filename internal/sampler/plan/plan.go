@@ -36,7 +36,6 @@ type Plan struct {
 	given        settings.Settings // before defaults were resolved
 	reasons      map[string]string // for the defaults that were chosen, by key in run.json
 	arranged     bool              // arrangeRows changed Run
-	arrangement  *model.Reduced    // the result of arrangedRun, while chooseLikelihood needs it
 	hasBlockSums bool              // what tryBlockSums found
 	modes        []bundle.Mode     // what findModes found
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -39,11 +40,13 @@ func (p *Plan) chooseLikelihood() (err error) {
 	if likelihood == settings.SurrogateLikelihood && !slices.ContainsFunc(p.Run.Sums, helpsSharded) {
 		p.Run = p.Model.Whole(p.Bundle)
 	}
-	fitted, err := p.chooseMap()
+	// The fit of a transport map needs the arranged rows before they may be shared, and the chains may need them again.
+	arranged := sync.OnceValues(p.arrangedRun)
+	fitted, err := p.chooseMap(arranged)
 	switch {
 	case err != nil:
 	case len(p.Config.Transport.Text) > 0:
-		if err = p.arrangeRows(); err == nil {
+		if err = p.arrangeRows(arranged); err == nil {
 			err = p.transport()
 		}
 	case p.fetches():
@@ -54,10 +57,9 @@ func (p *Plan) chooseLikelihood() (err error) {
 		err = p.useSubsample()
 	default:
 		if err = p.shareRows(); err == nil && p.Config.ShareRows == No {
-			err = p.arrangeRows()
+			err = p.arrangeRows(arranged)
 		}
 	}
-	p.arrangement = nil
 	if err == nil && fitted != nil {
 		if p.Run, err = fitted.Apply(p.Run); err != nil && p.Config.stored {
 			err = fmt.Errorf("the model has changed since: the run's transport map does not fit it: %w", err)
@@ -84,27 +86,24 @@ func (p *Plan) chooseLikelihood() (err error) {
 
 // arrangeRows sorts and splits the rows that the chains read themselves. Like shareRows, it must depend only on the job.
 // Gibbs blocks are left alone, because their own sufficient statistics need each sum in one piece.
-func (p *Plan) arrangeRows() error {
-	run, err := p.arrangedRun()
+func (p *Plan) arrangeRows(arranged func() (*model.Reduced, error)) error {
+	run, err := arranged()
 	p.arranged, p.Run = run != p.Run, run
 	return err
 }
 
-// arrangedRun returns what arrangeRows makes of p.Run. It computes that once, because the fit of a transport map needs it
-// before the rows may be shared.
-func (p *Plan) arrangedRun() (*model.Reduced, error) {
+// arrangedRun returns what arrangeRows makes of p.Run.
+func (p *Plan) arrangedRun() (run *model.Reduced, err error) {
 	if !p.Config.Reduce || p.Model.Rows != nil || p.usesGibbs() {
 		return p.Run, nil
 	}
-	if p.arrangement == nil {
-		if err := chain.Guard(func() (err error) {
-			p.arrangement, err = p.Run.Arrange()
-			return err
-		}); err != nil {
-			return nil, message.Errorf("%w; --no-reduce leaves the rows as they are", err)
-		}
+	if err := chain.Guard(func() (err error) {
+		run, err = p.Run.Arrange()
+		return err
+	}); err != nil {
+		return nil, message.Errorf("%w; --no-reduce leaves the rows as they are", err)
 	}
-	return p.arrangement, nil
+	return run, nil
 }
 
 // tryBlockSums finds out whether Gibbs blocks have sufficient statistics, if that is left to drey. They are accumulated

@@ -43,8 +43,8 @@ const (
 const MapRole = "map"
 
 // chooseMap returns the transport map for p.Run, or nil. If the user has left the kernel to drey, it tries a map where one
-// may pay, and changes the kernel if it does.
-func (p *Plan) chooseMap() (*laplace.Map, error) {
+// may pay, and changes the kernel if it does. arranged returns the run that the map is fitted to.
+func (p *Plan) chooseMap(arranged func() (*model.Reduced, error)) (*laplace.Map, error) {
 	c := &p.Config
 	if len(c.Map.Text) > 0 {
 		m, err := laplace.Decode(c.Map.Text)
@@ -57,7 +57,7 @@ func (p *Plan) chooseMap() (*laplace.Map, error) {
 	if c.stored || !asked && !p.mayChooseSplit() {
 		return nil, nil
 	}
-	fit, s, err := p.fitMap(asked)
+	fit, s, err := p.fitMap(asked, arranged)
 	if err == nil && fit != nil && !asked {
 		err = p.mapPays(fit, s)
 	}
@@ -128,7 +128,7 @@ func (p *Plan) whyNoMap() string {
 }
 
 // fitMap analyses the model and fits its map. Unless a map was asked for, it returns nil where one is not worth trying.
-func (p *Plan) fitMap(asked bool) (*laplace.Result, *structure.Structure, error) {
+func (p *Plan) fitMap(asked bool, arranged func() (*model.Reduced, error)) (*laplace.Result, *structure.Structure, error) {
 	if why := p.whyNoMap(); why != "" {
 		return nil, nil, &laplace.Refusal{Reason: errors.New(why)}
 	}
@@ -146,14 +146,13 @@ func (p *Plan) fitMap(asked bool) (*laplace.Result, *structure.Structure, error)
 			s.Global = append(s.Global, int32(i))
 		}
 	}
-	run, err := p.arrangedRun()
+	run, err := arranged()
 	if err != nil {
 		return nil, nil, err
 	}
 	var fit *laplace.Result
 	err = chain.Guard(func() (err error) {
-		target := cmp.Or(p.Config.TargetAccept, chain.Split.DefaultTargetAccept())
-		fit, err = laplace.Fit(cmp.Or(p.Config.Context, context.Background()), run, s, target)
+		fit, err = laplace.Fit(cmp.Or(p.Config.Context, context.Background()), run, s, p.Config.TargetAccept)
 		return err
 	})
 	return fit, s, err
