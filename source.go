@@ -13,7 +13,7 @@ import (
 //go:embed pkg/*.go pkg/*/*.go pkg/*/*/*.go pkg/*/*/*/*.go pkg/*/*/*/*/*.go pkg/diag/*.s pkg/engine/native/*.s pkg/engine/xla/internal/dl/*.s
 //go:embed internal/*/*.go internal/*/*/*.go internal/*/*/*/*.go internal/cli/skeleton internal/dashboard/files
 //go:embed deploy/manifests deploy/Dockerfile
-//go:embed cmd/drey/*.go examples/*/*.go examples/*/*.json docs/*.go docs/workflow/diagnostics.md
+//go:embed cmd/drey/*.go examples/*/*.go examples/*/*.json bench/recipe/*.go docs/*.go docs/workflow/diagnostics.md
 var source embed.FS
 
 // Source returns the files of this module that are needed to compile a Go model, or the drey command for another
