@@ -97,6 +97,8 @@ type Executable struct {
 	concurrent bool                 // it may use several threads
 	bytes      int                  // of a session's memory
 	calls      []module.Call
+	safepoints []*module.Safepoint // by call
+	budget     int                 // module.Module.Budget
 	loops      []*avx.Code
 }
 
@@ -120,7 +122,7 @@ func generate(f *tensor.Func, opt engine.Options, threads int) (x *Executable, m
 		return nil, nil, fmt.Errorf("wasm: %s needs %d MiB of memory, counting its arrays twice; the wasm engine addresses 4096 MiB", f.Name, m.Pages>>4)
 	}
 	x = &Executable{f: f, in: p.In, out: p.Out, initial: m.Initial, runs: m.Runs, pauses: p.Heavy > 0, bytes: m.Pages << 16, calls: m.Calls, loops: m.Loops}
-	x.concurrent = m.Concurrent
+	x.concurrent, x.safepoints, x.budget = m.Concurrent, m.Safepoints, m.Budget
 	if m.Machine != nil {
 		x.machine, err = native.Load(m.Machine)
 	}
@@ -155,7 +157,9 @@ func (x *Executable) NewSession() (engine.Session, error) {
 	for _, d := range x.initial {
 		copy(mem[d.Offset:], d.Bytes)
 	}
-	return &session{x: x, mod: mod, mem: mem, held: held, ctx: &callContext{context.Background(), mem, x.calls}, run: mod.ExportedFunction("run"), stack: make([]uint64, 1), fuel: firstFuel}, nil
+	s := &session{x: x, mod: mod, mem: mem, held: held, run: mod.ExportedFunction("run"), stack: make([]uint64, 1), fuel: firstFuel}
+	s.ctx = &callContext{Context: context.Background(), session: s}
+	return s, nil
 }
 
 // Close frees the module.
@@ -176,14 +180,16 @@ func (x *Executable) Close() error {
 
 // session is an instance of the module with its memory, whose size never changes.
 type session struct {
-	x     *Executable
-	mod   api.Module
-	mem   []byte
-	held  any // see withMemory
-	ctx   *callContext
-	run   api.Function
-	stack []uint64
-	fuel  float64 // work that takes about callTime
+	x      *Executable
+	mod    api.Module
+	mem    []byte
+	held   any // see withMemory
+	ctx    *callContext
+	run    api.Function
+	stack  []uint64
+	fuel   float64 // work that takes about callTime
+	poller poller
+	err    error // of an earlier Run
 }
 
 // A call can not be preempted; heavy programs return after about callTime, from the speed measured so far.
@@ -218,10 +224,18 @@ func copyYielding(dst, src []byte) {
 }
 
 func (s *session) Run() error {
+	if s.err == nil { // an aborted program would go on from where it was suspended
+		s.err = s.runToEnd()
+	}
+	return s.err
+}
+
+func (s *session) runToEnd() error {
 	if s.x.concurrent {
 		cores.Enter()
 		defer cores.Leave()
 	}
+	s.poller.last = time.Time{}
 	for {
 		if !s.x.pauses {
 			return s.call()
@@ -234,7 +248,9 @@ func (s *session) Run() error {
 		if binary.LittleEndian.Uint32(s.mem[module.ResumeAt:]) == 0 {
 			return nil
 		}
-		giveWay()
+		if err := s.yield(nil); err != nil {
+			return err
+		}
 		s.fuel *= min(2, max(0.5, float64(callTime)/float64(time.Since(start)+1)))
 	}
 }
@@ -242,10 +258,11 @@ func (s *session) Run() error {
 func (s *session) call() error {
 	defer runtime.KeepAlive(s.held)
 	if s.mod == nil {
-		s.runMachine()
-		return nil
+		return s.runMachine()
 	}
-	if err := s.run.CallWithStack(s.ctx, s.stack); err != nil {
+	if err := s.run.CallWithStack(s.ctx, s.stack); s.ctx.aborted != nil {
+		return s.ctx.aborted
+	} else if err != nil {
 		return fmt.Errorf("wasm: %s: %w", s.x.f.Name, err)
 	}
 	return nil

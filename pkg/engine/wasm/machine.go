@@ -36,14 +36,16 @@ func (x *Executable) zeros() []byte {
 }
 
 // runMachine runs the machine code, which comes back for each call of a Call.
-func (s *session) runMachine() {
+func (s *session) runMachine() error {
 	for at := 0; ; {
 		s.x.machine.Run(at, s.mem, 0)
 		word := func(i int) int { return int(binary.LittleEndian.Uint32(s.mem[native.Mailbox+4*i:])) }
 		if at = word(0); at == 0 {
-			return
+			return nil
 		}
-		s.x.calls[word(1)](s.mem, [3]int{word(2), word(3), word(4)})
+		if err := s.serve(word(1), [3]int{word(2), word(3), word(4)}); err != nil {
+			return err
+		}
 	}
 }
 

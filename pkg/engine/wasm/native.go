@@ -28,11 +28,11 @@ var kernels = sync.OnceValue(func() *native.Kernels {
 // assembles reports whether long loops become machine code. Tests say otherwise.
 var assembles = native.Assembles
 
-// callContext is the context of a session's calls: what the module calls back finds the memory in it.
+// callContext is the context of a session's calls: what the module calls back finds the session in it.
 type callContext struct {
 	context.Context
-	mem     []byte
-	natives []module.Call
+	session *session
+	aborted error // what a poll has returned
 }
 
 // importNatives gives a runtime the function through which modules call machine code.
@@ -40,7 +40,9 @@ func importNatives(ctx context.Context, r wazero.Runtime) error {
 	call := api.GoFunc(func(ctx context.Context, stack []uint64) {
 		c := ctx.(*callContext)
 		at := [3]int{int(api.DecodeU32(stack[1])), int(api.DecodeU32(stack[2])), int(api.DecodeU32(stack[3]))}
-		c.natives[api.DecodeU32(stack[0])](c.mem, at)
+		if c.aborted = c.session.serve(int(api.DecodeU32(stack[0])), at); c.aborted != nil {
+			panic(c.aborted) // wazero unwinds the module's stack and returns
+		}
 	})
 	if _, err := r.NewHostModuleBuilder("n").NewFunctionBuilder().WithGoFunction(call, slices.Repeat([]api.ValueType{api.ValueTypeI32}, module.CallOperands), nil).Export("n").Instantiate(ctx); err != nil {
 		return fmt.Errorf("wasm: calls of machine code: %w", err)

@@ -10,10 +10,15 @@ func (e *emitter) while(it *schedule.Item) {
 	n := it.Nodes[0]
 	places := e.p.Addresses(n.Results())
 	cond, body := it.Regions[0], it.Regions[1]
-	if body.Suspends {
-		e.unlessResuming(func() { e.copies(n.In, places) })
-	} else {
+	begin, repeat := e.watchLoop(n)
+	enter := func() {
 		e.copies(n.In, places)
+		begin()
+	}
+	if body.Suspends {
+		e.unlessResuming(enter)
+	} else {
+		enter()
 	}
 	e.scoped(func() {
 		if !body.Suspends {
@@ -32,7 +37,7 @@ func (e *emitter) while(it *schedule.Item) {
 		}
 		e.region(body)
 		e.copies(body.Results, places)
-		e.a.br(0)
+		repeat()
 		e.a.end()
 		e.a.end()
 	})

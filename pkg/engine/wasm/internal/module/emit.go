@@ -26,6 +26,7 @@ type emitter struct {
 	// routines are natives that machine code of the module can call by itself.
 	routines   map[int][]byte
 	concurrent bool // some call may use several threads
+	safepoints safepoints
 }
 
 func newEmitter(p *schedule.Plan, k *native.Kernels) *emitter {

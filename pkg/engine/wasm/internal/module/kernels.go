@@ -30,12 +30,13 @@ func (e *emitter) callKernel(n *tensor.Node, k *native.Kernels) {
 	}
 	out := e.resultAccess(n)
 	f := e.kernel(n, k, in, out)
+	rows, columns := float64(n.Shape[len(n.Shape)-2]), float64(n.Shape[len(n.Shape)-1])
 	e.nested(n.Shape[:len(n.Shape)-2], func(is []local) {
 		at := [3]local{e.affine(out.Dyn, is, out.Strides)}
 		for i, x := range in {
 			at[i+1] = e.affine(x.Dyn, is, x.Strides)
 		}
-		e.callNative(f, at)
+		e.callLong(f, at, rows*rows*columns)
 	})
 }
 

@@ -20,6 +20,8 @@ type Module struct {
 	Machine    []byte        // the whole as machine code, nil where there is none
 	Lacks      error         // why there is none, where there could be
 	Concurrent bool          // some call may use several threads
+	Safepoints []*Safepoint  // by the number of a call; nil for most
+	Budget     int           // address of the i64 that the host sets to PollWork at a safepoint, 0 if there is none
 	body       []byte
 }
 
@@ -31,6 +33,10 @@ func Write(p *schedule.Plan, k *native.Kernels, often bool) *Module {
 		e.a.code = arrange(e.a, p.Options.Limits.Block, e.isConstant)
 	}
 	m := &Module{Runs: e.runs, Calls: e.natives, Loops: e.codes, Concurrent: e.concurrent, body: e.a.body()}
+	m.Safepoints, m.Budget = make([]*Safepoint, len(m.Calls)), e.safepoints.budget
+	for call, s := range e.safepoints.byCall {
+		m.Safepoints[call] = s
+	}
 	if p.Options.MachineCode {
 		m.Machine, m.Lacks = e.machine()
 	}

@@ -26,10 +26,10 @@ func (e *emitter) callProduct(n *tensor.Node) bool {
 		Rows: rows, Inner: inner, Columns: columns, Lanes: d.Order == tensor.SumLanes, Scratch: e.alloc(8*native.ProductRoom(inner)) / 8,
 	}
 	multiply := e.kernels.Multiply
-	e.callNative(func(mem []byte, at [3]int) {
+	e.callLong(func(mem []byte, at [3]int) {
 		p := p
 		p.Out.At, p.A.At, p.B.At = (at[0]+out.Addr)/8, (at[1]+a.Addr)/8, (at[2]+b.Addr)/8
 		multiply(float64s(mem, 0, len(mem)/8), p)
-	}, [3]local{out.Dyn, a.Dyn, b.Dyn})
+	}, [3]local{out.Dyn, a.Dyn, b.Dyn}, float64(rows)*float64(inner)*float64(columns))
 	return true
 }
