@@ -244,6 +244,9 @@ func (r *blockRecord) readState(dir string) ([]byte, error) {
 
 // stateIn reads a block's state from the file at path.
 func (r *blockRecord) stateIn(path string) ([]byte, error) {
+	if r.stateLen == 0 {
+		return nil, nil
+	}
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err

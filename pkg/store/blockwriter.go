@@ -297,10 +297,18 @@ func (b *BlockWriter) State(pack uint32, digest [sha256.Size]byte) ([]byte, erro
 		own := *r
 		b.mu.Unlock()
 		state, err := own.readState(b.w.dir)
-		if !errors.Is(err, fs.ErrNotExist) || try == moves {
+		if err == nil || try == moves || !errors.Is(err, fs.ErrNotExist) && !b.hasMoved(&own) {
 			return state, err
 		}
 	}
+}
+
+// hasMoved reports whether DropStates has moved a block's state since its record was copied.
+func (b *BlockWriter) hasMoved(old *blockRecord) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	r := b.record(old.pack, old.digest)
+	return r != nil && *r != *old
 }
 
 // Lose forgets a block whose state is unreadable, so that it is fetched or recomputed.

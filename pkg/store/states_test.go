@@ -111,6 +111,11 @@ func TestDropStatesLeavesSmallFiles(t *testing.T) {
 
 // TestDropStatesCrash: a crash at any operation leaves a run that goes on, from the same states.
 func TestDropStatesCrash(t *testing.T) {
+	t.Run("indexes", func(t *testing.T) { dropStatesCrash(t, func(*BlockWriter) error { return nil }) })
+	t.Run("gathered", func(t *testing.T) { dropStatesCrash(t, gatherAll) })
+}
+
+func dropStatesCrash(t *testing.T, prepare func(*BlockWriter) error) {
 	want := plainDigests(t)
 	const last = 5
 	crashes := 0
@@ -125,6 +130,9 @@ func TestDropStatesCrash(t *testing.T) {
 			if err := errors.Join(b.Write(batch), b.SetLedger(heads(i+1))); err != nil {
 				t.Fatal(err)
 			}
+		}
+		if err := prepare(b); err != nil {
+			t.Fatal(err)
 		}
 		fsys.failAt, fsys.sticky, fsys.err = fsys.ops+at, true, errCrash
 		err = b.dropStates(1)

@@ -14,14 +14,15 @@ const (
 	compactRetry    = 10 * time.Minute // before retrying a failed compaction; the disk may have been full
 )
 
-// CompactAll merges the segment files of finished runs, one run at a time, until ctx ends. Concurrent reads and writes
-// are safe.
+// CompactAll merges the segment files of finished runs and drops all but the last state of each chain, one run at a
+// time, until ctx ends. Concurrent reads and writes are safe.
 func (s *Sink) CompactAll(ctx context.Context, l View) {
 	ticker := time.NewTicker(compactInterval)
 	defer ticker.Stop()
 	type look struct {
 		blocks uint64 // the run's size at the last attempt
 		again  time.Time
+		done   bool // the attempt succeeded
 	}
 	looks := map[transport.RunID]look{}
 	for {
@@ -39,7 +40,10 @@ func (s *Sink) CompactAll(ctx context.Context, l View) {
 			for _, h := range ledger.Heads {
 				blocks += h.Blocks
 			}
-			if last, ok := looks[run]; ok && last.blocks == blocks && time.Now().Before(last.again) || !store.Scattered(s.cfg.Path(run)) {
+			if last, ok := looks[run]; ok && last.blocks == blocks && (last.done || time.Now().Before(last.again)) {
+				continue
+			}
+			if path := s.cfg.Path(run); !store.Scattered(path) && !store.MayDropStates(path) {
 				continue
 			}
 			begin := time.Now()
@@ -54,12 +58,12 @@ func (s *Sink) CompactAll(ctx context.Context, l View) {
 			default:
 				s.cfg.Log.Info("a run's files were put together", "run", string(run), "seconds", time.Since(begin).Seconds())
 			}
-			looks[run] = look{blocks, time.Now().Add(compactRetry)}
+			looks[run] = look{blocks, time.Now().Add(compactRetry), err == nil}
 		}
 	}
 }
 
-// compactRun merges a run's segment files.
+// compactRun merges a run's segment files, and then drops its obsolete states, without which blocks cannot be verified.
 func (s *Sink) compactRun(ctx context.Context, l View, run transport.RunID) error {
 	d, err := s.pin(ctx, l, run)
 	if err != nil {
@@ -72,6 +76,9 @@ func (s *Sink) compactRun(ctx context.Context, l View, run transport.RunID) erro
 			_, err := verified(run, &schema, b)
 			return err
 		})
+		if err == nil {
+			err = files.DropStates()
+		}
 	}
 	d.unpin()
 	if noted := s.Note(ctx, l, run); err == nil { // this closes the directory

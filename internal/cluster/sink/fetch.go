@@ -184,13 +184,26 @@ func (s *Sink) ask(ctx context.Context, m *transport.Fetch) (*transport.Fetched,
 }
 
 // checked converts a fetched block to the store's format. An error of kind Corrupt means that it does not match the
-// ledger.
+// ledger. A block other than the last of its pack may come without its state, and so with another digest.
 func (s *Sink) checked(ctx context.Context, l View, run transport.RunID, d *directory, b *transport.Block) (store.Block, error) {
+	foreign := transport.Errorf(transport.Corrupt, "fetch", "block %d of pack %d of run %s is not the ledger's", b.Index, b.Lease.Pack, b.Lease.Run)
 	lineage := l.Lineage(run, b.Lease.Pack, b.Index)
-	if b.Lease.Run != run || len(lineage) == 0 || lineage[0] != b.Digest {
-		return store.Block{}, transport.Errorf(transport.Corrupt, "fetch", "block %d of pack %d of run %s is not the ledger's", b.Index, b.Lease.Pack, b.Lease.Run)
+	if b.Lease.Run != run || len(lineage) == 0 {
+		return store.Block{}, foreign
 	}
-	block, err := s.received(ctx, d, b, transport.Outcome)
+	c, err := contentOf(ctx, s.cfg.Group.Transport.Objects(transport.Outcome), b)
+	if err != nil {
+		return store.Block{}, err
+	}
+	block, err := d.block(b, c)
+	if lineage[0] != b.Digest {
+		stateless := !slices.ContainsFunc(c.States, func(s transport.EndState) bool { return len(s.Bytes) > 0 })
+		follows := b.Index == 0 || slices.Index(l.Lineage(run, b.Lease.Pack, b.Index-1), b.Previous) == 0
+		if !stateless || !follows || len(lineage) == 1 {
+			return store.Block{}, foreign
+		}
+		block.Digest, block.State = lineage[0], nil
+	}
 	if err == nil && b.Content.IsObject() {
 		if err := s.cfg.Group.Transport.Objects(transport.Outcome).Delete(ctx, b.Content.Digest); err != nil {
 			s.cfg.Log.Debug("sink: remove an object", "error", err.Error())

@@ -121,20 +121,30 @@ func (k *member) stored(ctx context.Context, run transport.RunID, pack, index in
 		Previous: b.Previous, Digest: b.Digest, Leapfrogs: b.Leapfrogs, Divergences: b.Divergences,
 	}
 	out.Content, err = transport.Pack(ctx, k.sink.cfg.Group.Transport.Objects(transport.Outcome), text)
+	if len(b.State) == 0 { // a message's digest must match its content; the receiver finds the block's own in the ledger
+		out.Digest = transport.BlockDigest(run, out.Lease.Pack, b.Index, b.Previous, out.Content.Digest)
+	}
 	return out, err
 }
 
-// verified returns a block's content, or an error of kind Corrupt if it does not match the block's digest.
+// verified returns a block's content, or an error of kind Corrupt if it does not match the block's digest. A block
+// whose state was dropped has only the checksums of its files.
 func verified(run transport.RunID, schema *store.Schema, b *store.Block) ([]byte, error) {
 	text, err := contentBytes(schema, b)
-	if err == nil && transport.BlockDigest(run, transport.PackID(b.Pack), b.Index, b.Previous, transport.DigestOf(text)) != b.Digest {
+	if err == nil && len(b.State) > 0 && transport.BlockDigest(run, transport.PackID(b.Pack), b.Index, b.Previous, transport.DigestOf(text)) != b.Digest {
 		err = transport.Errorf(transport.Corrupt, "sink", "block %d of pack %d of run %s is damaged here: its bytes do not have its digest", b.Index, b.Pack, run)
 	}
 	return text, err
 }
 
-// contentBytes re-encodes a block's content exactly as its worker did.
-func contentBytes(schema *store.Schema, b *store.Block) ([]byte, error) {
+// withoutColumns returns the rest of a block's content. If its state was dropped, the chains' states are empty.
+func withoutColumns(b *store.Block) (*transport.Content, error) {
+	if len(b.State) == 0 {
+		return &transport.Content{
+			Chain: uint32(b.Chain), Chains: uint32(b.Chains), Warmup: b.Phase == store.Warmup, First: uint64(b.First), Draws: uint32(b.Draws),
+			States: make([]transport.EndState, b.Chains),
+		}, nil
+	}
 	m, err := transport.Decode(b.State)
 	if err != nil {
 		return nil, err
@@ -142,6 +152,15 @@ func contentBytes(schema *store.Schema, b *store.Block) ([]byte, error) {
 	c, ok := m.(*transport.Content)
 	if !ok {
 		return nil, transport.Errorf(transport.Corrupt, "fetch", "the state after block %d of pack %d is %s", b.Index, b.Pack, transport.NameOf(m))
+	}
+	return c, nil
+}
+
+// contentBytes re-encodes a block's content exactly as its worker did, but for a dropped state.
+func contentBytes(schema *store.Schema, b *store.Block) ([]byte, error) {
+	c, err := withoutColumns(b)
+	if err != nil {
+		return nil, err
 	}
 	columns := schema.Columns()
 	for i, data := range b.Columns {

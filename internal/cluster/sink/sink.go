@@ -235,6 +235,9 @@ func (s *Sink) State(ctx context.Context, l View, run transport.RunID, pack tran
 		}
 	}
 	state, err := d.blocks.State(uint32(pack), digest)
+	if err == nil && len(state) == 0 {
+		return nil, transport.Errorf(transport.Corrupt, "sink", "an earlier state of pack %d was dropped when run %s ended", pack, run)
+	}
 	if err == nil {
 		return state, nil
 	}
