@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,14 +14,24 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/metrics"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/daemon/config"
+	"github.com/drey-sampler/drey/internal/freemem"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
 
 // RunWorker runs a worker until ctx ends or the cluster drains it. Neither is an error, and the worker releases its
-// leases first.
-func RunWorker(ctx context.Context, cfg config.Worker) (err error) {
+// leases first. If a computation cannot be interrupted, the process is replaced by a new instance of itself.
+func RunWorker(ctx context.Context, cfg config.Worker) error {
+	err := runWorker(ctx, cfg)
+	if errors.Is(err, worker.ErrStuck) {
+		cfg.Log.Warn("the worker restarts", "reason", err.Error())
+		return fmt.Errorf("%w, and the worker cannot restart: %w", err, restart())
+	}
+	return err
+}
+
+func runWorker(ctx context.Context, cfg config.Worker) (err error) {
 	if err := cfg.Validate(); err != nil {
 		return err
 	}
@@ -85,11 +96,23 @@ func RunWorker(ctx context.Context, cfg config.Worker) (err error) {
 	w := worker.Config{
 		Name: name, Host: host, Version: cfg.Version, Slots: slots, Width: cfg.Batch, Engine: engine, Lanes: lanes, Share: true, Memory: cfg.Memory, Idle: cfg.Idle, Verify: verify(&cfg.Common), Log: log,
 	}
+	w.MemoryLimit, w.Restartable = memoryForRuns(cfg.MaxMemory), true
 	w.Packs = slots + timeSlicedRuns
 	if !lanes { // time-sliced chains advance together, and a worker that joins later takes some over
 		w.Packs, w.Backlog = max(slots, timeSlicedPacks), pendingBlocks*slots
 	}
 	return worker.Run(ctx, registry.Transport(t), w)
+}
+
+// ownMemory is what a worker keeps for itself, beside a sixteenth of the total: its code, its connection, compilations
+// and garbage.
+const ownMemory = 96 << 20
+
+// memoryForRuns returns the part of a worker's memory that runs may take, or 0 if the total is unknown. total is 0 for
+// the limit of its container or machine.
+func memoryForRuns(total int64) int64 {
+	total = cmp.Or(total, freemem.Total())
+	return max(total/2, total-total/16-ownMemory)
 }
 
 // A worker that runs chains one by one holds up to timeSlicedPacks packs, with pendingBlocks uncommitted blocks per

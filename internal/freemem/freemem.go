@@ -32,3 +32,6 @@ func Bytes() int64 {
 	}
 	return last.bytes
 }
+
+// Total returns the memory limit of this process's container or machine, or 0 if the system does not report it.
+func Total() int64 { return total() }

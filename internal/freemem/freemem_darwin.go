@@ -7,3 +7,8 @@ func free() (int64, bool) {
 	n, err := unix.SysctlUint64("hw.memsize")
 	return int64(n), err == nil
 }
+
+func total() int64 {
+	n, _ := free()
+	return n
+}

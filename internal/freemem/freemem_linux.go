@@ -26,9 +26,19 @@ func free() (int64, bool) {
 	return min(n, unused("/sys/fs/cgroup", groups)), true
 }
 
-// available reads the line "MemAvailable:   12345 kB" of /proc/meminfo.
-func available(info []byte) (int64, bool) {
-	_, rest, _ := bytes.Cut(info, []byte("MemAvailable:"))
+// total returns the machine's memory, or a container's limit if that is less.
+func total() int64 {
+	info, _ := os.ReadFile("/proc/meminfo") // without it the result is 0
+	n, _ := kilobytes(info, "MemTotal:")
+	groups, _ := os.ReadFile("/proc/self/cgroup") // without it there is no limit
+	return min(n, limit("/sys/fs/cgroup", groups))
+}
+
+func available(info []byte) (int64, bool) { return kilobytes(info, "MemAvailable:") }
+
+// kilobytes reads a line such as "MemAvailable:   12345 kB" of /proc/meminfo, and returns its bytes.
+func kilobytes(info []byte, name string) (int64, bool) {
+	_, rest, _ := bytes.Cut(info, []byte(name))
 	fields := bytes.Fields(rest)
 	if len(fields) == 0 {
 		return 0, false
@@ -40,6 +50,16 @@ func available(info []byte) (int64, bool) {
 // unused returns the headroom under the memory limits of the process's cgroups and their ancestors, for cgroup v1 and
 // v2. Inactive page cache does not count as used, because the kernel reclaims it.
 func unused(root string, groups []byte) int64 {
+	return leastOverGroups(root, groups, func(limit, used int64) int64 { return max(0, limit-used) })
+}
+
+// limit returns the lowest of those limits.
+func limit(root string, groups []byte) int64 {
+	return leastOverGroups(root, groups, func(limit, _ int64) int64 { return limit })
+}
+
+// leastOverGroups returns the minimum of f over the cgroups that have a memory limit.
+func leastOverGroups(root string, groups []byte, f func(limit, used int64) int64) int64 {
 	least := int64(math.MaxInt64)
 	for line := range strings.Lines(string(groups)) {
 		parts := strings.SplitN(strings.TrimSpace(line), ":", 3) // number:controllers:path
@@ -59,7 +79,7 @@ func unused(root string, groups []byte) int64 {
 			at := filepath.Join(root, dir, path)
 			if most, ok := number(filepath.Join(at, limit)); ok {
 				used, _ := number(filepath.Join(at, usage))
-				least = min(least, max(0, most-used+cached(filepath.Join(at, "memory.stat"))))
+				least = min(least, f(most, max(0, used-cached(filepath.Join(at, "memory.stat")))))
 			}
 			if path == "/" {
 				break

@@ -44,4 +44,9 @@ func TestUnused(t *testing.T) {
 			t.Errorf("unused(%q) = %d, want %d", groups, got, want)
 		}
 	}
+	for groups, want := range map[string]int64{"0::/pods/a\n": 5000, "12:memory:/old\n": 2000, "0::/elsewhere\n": math.MaxInt64} {
+		if got := limit(root, []byte(groups)); got != want {
+			t.Errorf("limit(%q) = %d, want %d", groups, got, want)
+		}
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
@@ -312,7 +313,9 @@ func (r *session) follow(ctx context.Context, ends transport.Subscription) (stor
 	broken := make(chan error, 1)
 	over := make(chan *transport.RunEnd, 1)
 	watched := r.progress.watch(r)
-	work.Go(func() { broken <- worker.Run(life, r.connect(), r.worker()) })
+	cfg, inLoop := r.worker(), atomic.Pointer[error]{}
+	cfg.InLoop = func(err error) { inLoop.Store(&err) }
+	work.Go(func() { broken <- worker.Run(life, r.connect(), cfg) })
 	work.Go(func() { over <- next[*transport.RunEnd](life, ends) })
 	late, end := timer(r.plan.Config.MaxTime)
 	defer end()
@@ -336,6 +339,9 @@ func (r *session) follow(ctx context.Context, ends transport.Subscription) (stor
 	stop()
 	work.Wait()
 	watched()
+	if loop := inLoop.Load(); loop != nil && state == store.Interrupted {
+		err = errors.Join(err, *loop)
+	}
 	return state, err
 }
 

@@ -81,6 +81,7 @@ var messageTypes = map[Type]func() Message{
 	72: func() Message { return new(Holdings) }, 73: func() Message { return new(HoldingList) },
 	74: func() Message { return new(Reads) },
 	75: func() Message { return new(MoveReplicas) }, 76: func() Message { return new(ReplicasMoved) },
+	77: func() Message { return new(MemoryUse) },
 	80: func() Message { return new(OpenPage) }, 81: func() Message { return new(LookPage) }, 82: func() Message { return new(PageLink) },
 }
 

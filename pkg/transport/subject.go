@@ -47,7 +47,7 @@ const (
 	Events                    // anyone → log readers: LogRecord
 	Decisions                 // coordinator → workers of a run: Decision, RunEnd
 	Progress                  // coordinator → watchers of a run: RunStatus
-	Heartbeats                // worker → coordinator and watchers: Heartbeat
+	Heartbeats                // worker → coordinator and watchers: Heartbeat, MemoryUse
 	Notices                   // coordinator → one worker: Committed, LeaseExpired, Drain
 	Control                   // anyone → coordinator: requests, each with a reply
 	Copies                    // coordinator → one coordinator: block replication requests

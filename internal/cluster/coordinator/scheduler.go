@@ -7,13 +7,27 @@ type SchedulerInput struct {
 	Slots   func(WorkerID) uint64 // packs a worker runs concurrently; 0 if it has not reported that
 	Claims  map[RunID]Claim       // for every run that may be scheduled
 	Pending []PackRef             // packs already chosen for a worker but not yet leased
+	// Age returns the ms since a pack that the worker holds was leased. If it is nil, packs do not take turns.
+	Age func(PackRef) uint64
 }
 
 // Claim is a run's entitlement to workers.
 type Claim struct {
 	Weight uint64   // relative share, at least 1: a run with 4 gets twice as much as one with 2
 	Quotas []*Quota // quotas that apply to the run
+	Fit    Fit      // of the run and the worker that is asking
 }
+
+// Fit says which packs of a run a worker may be given, as far as its memory goes.
+type Fit uint8
+
+// Degrees of fit.
+const (
+	Fits    Fit = iota
+	Crowded     // it has refused one before, so it gets none that another worker is making progress on
+	Full        // it has just refused one, so it gets one only in exchange for another
+	Unfit       // it gets none
+)
 
 // contender is a run with packs waiting for a worker.
 type contender struct {
@@ -53,6 +67,11 @@ func (m *Machine) Schedule(x *Acquire, t SchedulerInput) (take []PackRef, end ma
 		take = append(take, PackRef{c.id, c.waiting[0]})
 		c.waiting, c.leased, busy = c.waiting[1:], c.leased+1, busy+1
 	}
+	if len(take) == 0 {
+		if take, turned := m.rotate(w, runs, rations, &t); len(take) > 0 {
+			return take, map[WorkerID][]Tenure{w.id: turned}
+		}
+	}
 	if len(take) == 0 && room > 0 && busy < slots {
 		take = m.pickStraggler(w, rations, &t)
 	}
@@ -66,7 +85,7 @@ func (m *Machine) Schedule(x *Acquire, t SchedulerInput) (take []PackRef, end ma
 func (m *Machine) contenders(w *worker, slots uint64, t *SchedulerInput) (out []*contender) {
 	for _, r := range m.runs {
 		claim, known := t.Claims[r.id]
-		if r.status != Running || !known || !r.admits(w) {
+		if r.status != Running || !known || claim.Fit == Unfit || !r.admits(w) {
 			continue
 		}
 		c := &contender{run: r, Claim: claim}
@@ -115,7 +134,7 @@ const accelerated = "xla"
 // nextContender returns the run that gets a worker's next pack, or nil. spare is whether the worker has a free slot.
 func nextContender(runs []*contender, rations *quotaUsage, spare bool) (out *contender) {
 	for _, c := range runs {
-		if len(c.waiting) == 0 || !spare && c.extra == 0 || out != nil && c.leased*out.Weight >= out.leased*c.Weight || !rations.hasRoom(c.Quotas) && rations.victim(c) < 0 {
+		if len(c.waiting) == 0 || c.Fit == Full || !spare && c.extra == 0 || out != nil && c.leased*out.Weight >= out.leased*c.Weight || !rations.hasRoom(c.Quotas) && rations.victim(c) < 0 {
 			continue
 		}
 		out = c
@@ -129,7 +148,7 @@ func (m *Machine) pickStraggler(w *worker, rations *quotaUsage, t *SchedulerInpu
 	var pack int
 	for _, r := range m.runs {
 		claim, known := t.Claims[r.id]
-		if r.status != Running || !known || !r.admits(w) || late != nil && r.order > late.order || !rations.hasRoom(claim.Quotas) {
+		if r.status != Running || !known || claim.Fit != Fits || !r.admits(w) || late != nil && r.order > late.order || !rations.hasRoom(claim.Quotas) {
 			continue
 		}
 		if i := r.furthestBehind(w.id, 1, m.now); i >= 0 && !slices.Contains(t.Pending, PackRef{r.id, uint32(i)}) {

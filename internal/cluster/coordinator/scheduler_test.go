@@ -171,9 +171,9 @@ func TestBounds(t *testing.T) {
 	spec.Warmup = []Step{{Draws: 5, Barrier: true}, {Draws: 5, Barrier: true}}
 	s := newSharing(t, spec)
 	ann, all := &Quota{"ann", 3}, &Quota{"all", 4}
-	s.terms.Claims["r"] = Claim{1, []*Quota{ann, all}}
-	s.submit("hers", spec, Claim{1, []*Quota{all, ann}})
-	s.submit("his", spec, Claim{1, []*Quota{all}})
+	s.terms.Claims["r"] = Claim{Weight: 1, Quotas: []*Quota{ann, all}}
+	s.submit("hers", spec, Claim{Weight: 1, Quotas: []*Quota{all, ann}})
+	s.submit("his", spec, Claim{Weight: 1, Quotas: []*Quota{all}})
 	for _, w := range []WorkerID{"a", "b", "c"} {
 		s.join(w, 2, 64)
 		s.bounded()
@@ -198,10 +198,10 @@ func TestBounds(t *testing.T) {
 func TestBoundIsShared(t *testing.T) {
 	s := newSharing(t, sampling(8, 1000))
 	ann := &Quota{"ann", 4}
-	s.terms.Claims["r"] = Claim{1, []*Quota{ann}}
+	s.terms.Claims["r"] = Claim{Weight: 1, Quotas: []*Quota{ann}}
 	s.join("a", 2, 64)
 	s.join("b", 2, 64)
-	s.submit("short", sampling(4, 100), Claim{1, []*Quota{ann}})
+	s.submit("short", sampling(4, 100), Claim{Weight: 1, Quotas: []*Quota{ann}})
 	for range 3 {
 		s.ask("a")
 		s.ask("b")
@@ -210,7 +210,7 @@ func TestBoundIsShared(t *testing.T) {
 	if s.leased("r") != 2 || s.leased("short") != 2 {
 		t.Errorf("her runs have %d and %d leases", s.leased("r"), s.leased("short"))
 	}
-	s.submit("third", sampling(4, 100), Claim{1, []*Quota{ann}})
+	s.submit("third", sampling(4, 100), Claim{Weight: 1, Quotas: []*Quota{ann}})
 	ann.Max = 1 // no chain is stopped, and none begins
 	for _, w := range []WorkerID{"a", "b"} {
 		if s.ask(w); s.leased("r") != 2 || s.leased("short") != 2 || s.leased("third") != 0 {

@@ -35,6 +35,13 @@ type Config struct {
 	Lanes bool
 	// Memory is the budget in bytes for data that is read in shards. 0 means all free memory.
 	Memory int64
+	// MemoryLimit is the memory in bytes that runs may take together. Packs that do not fit are refused. 0 means no
+	// limit.
+	MemoryLimit int64
+	// Restartable lets Run return ErrStuck. Otherwise a call that cannot be interrupted is left running.
+	Restartable bool
+	// InLoop, if not nil, is called when the worker shuts down within a loop that may be endless. Its error names the loop.
+	InLoop func(error)
 	// Idle is how long the worker may be idle before it exits. 0 means forever.
 	Idle time.Duration
 	// Share lets the workers of a cluster split passes over a run's rows between them (data parallelism).

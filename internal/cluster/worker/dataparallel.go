@@ -87,8 +87,9 @@ func (w *worker) share(r *run, g *transport.Grant) (*sharing, error) {
 // open creates the local executor with the given number of threads.
 func (s *sharing) open(threads int) error {
 	j, lost := s.run.job, func(p mapreduce.Peer, err error) { s.skipPeer(p.(*peer).name, err) }
+	watched := s.run.watchdog.Engine(s.w.cfg.Engine)
 	if n := s.run.spread(); n > 0 {
-		own, err := chain.NewReplicaRunner(s.w.cfg.Engine, j.Bundle, j.Columns, threads)
+		own, err := chain.NewReplicaRunner(watched, j.Bundle, j.Columns, threads)
 		if err != nil {
 			return err
 		}
@@ -96,7 +97,7 @@ func (s *sharing) open(threads int) error {
 		s.work, s.what, s.slow = s.replicas, "replicas", true // the user asked for this explicitly
 		return nil
 	}
-	own, err := chain.NewPass(s.w.cfg.Engine, j.Bundle.Surrogate, j.Columns, j.Config.Rows, threads)
+	own, err := chain.NewPass(watched, j.Bundle.Surrogate, j.Columns, j.Config.Rows, threads)
 	if err != nil {
 		return err
 	}

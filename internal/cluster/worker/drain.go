@@ -53,9 +53,17 @@ func (w *worker) reportEnd(l *lease) {
 		w.cfg.Log.Info("lease ended", args...)
 		return
 	}
-	w.cfg.Log.Error("pack failed", args...)
+	short, refused := errors.AsType[transport.Shortage](cause)
+	if refused {
+		w.cfg.Log.Warn("pack refused", args...)
+	} else {
+		w.cfg.Log.Error("pack failed", args...)
+	}
 	var u unfit
 	elsewhere, reason := errors.As(cause, &u), cause.Error()
+	if refused {
+		reason = short.Error() // the coordinator parses it
+	}
 	if elsewhere {
 		reason = transport.Unfit + reason
 	}

@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 	"runtime/metrics"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -54,7 +55,9 @@ func (w *worker) sendHeartbeats(ctx context.Context) error {
 	ticker := time.NewTicker(heartbeatInterval)
 	defer ticker.Stop()
 	pace := rateMeter{made: time.Now(), at: time.Now()}
+	var told memoryReport
 	for sequence := uint64(0); ; sequence++ {
+		w.reportMemory(ctx, &told)
 		select {
 		case <-ctx.Done():
 			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
@@ -74,6 +77,26 @@ func (w *worker) sendHeartbeats(ctx context.Context) error {
 			l.mu.Unlock()
 		}
 		w.sendHeartbeat(ctx, m)
+	}
+}
+
+// memoryReport is the last MemoryUse that a worker has sent.
+type memoryReport struct {
+	runs []transport.RunMemory
+	at   time.Time
+}
+
+// memoryReportInterval is how often an unchanged MemoryUse is repeated, for a new leader.
+const memoryReportInterval = 30 * time.Second
+
+// reportMemory publishes the worker's use of memory, if it has changed or is due.
+func (w *worker) reportMemory(ctx context.Context, last *memoryReport) {
+	m := w.memory.use(w.cfg.Name)
+	if m.Limit == 0 || slices.Equal(m.Runs, last.runs) && time.Since(last.at) < memoryReportInterval {
+		return
+	}
+	if transport.Send(ctx, w.transport, m) == nil { // otherwise the next heartbeat tries again
+		*last = memoryReport{m.Runs, time.Now()}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -183,6 +184,7 @@ var errIdle = transport.Errorf(transport.NotFound, "worker", "the run's rows wer
 
 // load loads shards in batches, so that passes can proceed in between.
 func (x *servedRun) load(ctx context.Context, list []int) {
+	defer x.run.watchdog.Hold()()
 	for len(list) > 0 {
 		n := min(loadBatch, len(list))
 		if err := x.run.sharing.prepare(ctx, list[:n]); err != nil {
@@ -226,9 +228,12 @@ func (g *peerServer) serve(key servedKey, answer func(*sharing) (transport.Messa
 	x.users.Add(1)
 	x.mu.Unlock()
 	defer x.users.Done()
+	defer r.watchdog.Hold()()
 	reply, err := answer(r.sharing)
 	if err == nil {
 		r.sharing.answered.Add(1)
+	} else if watchdog.ErrorIn(err) != nil {
+		g.w.runs.discard(r)
 	}
 	return reply, err
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -19,11 +20,12 @@ type programCache struct {
 
 // cachedProgram is an entry of a programCache.
 type cachedProgram struct {
-	key     string
-	size    uint64 // size of the program text
-	program func() (*chain.Program, error)
-	starts  []chain.Start // the initialisations that program was compiled for
-	users   int
+	key      string
+	size     uint64 // size of the program text
+	program  func() (*chain.Program, error)
+	starts   []chain.Start      // the initialisations that program was compiled for
+	watchdog *watchdog.Watchdog // the one that program was compiled for
+	users    int
 }
 
 const (
@@ -50,7 +52,7 @@ func cacheKey(r *run, told string) (string, bool) {
 		m.Program = transport.Object{}
 	}
 	text, err := transport.Encode(&m)
-	return fmt.Sprint(r.batchSize, " ", code, string(text)), err == nil
+	return fmt.Sprint(r.batchSize, " ", r.job.Sources, code, string(text)), err == nil
 }
 
 // acquire returns the cache entry for a run, which the caller must release, or nil if the run must compile its own
@@ -62,7 +64,7 @@ func (a *programCache) acquire(r *run, told string, compile func() (*chain.Progr
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	k := &cachedProgram{key: key, size: r.manifest.Program.Size, program: sync.OnceValues(compile), starts: r.job.Starts}
+	k := &cachedProgram{key: key, size: r.manifest.Program.Size, program: sync.OnceValues(compile), starts: r.job.Starts, watchdog: r.watchdog}
 	if i := slices.IndexFunc(a.entries, func(k *cachedProgram) bool { return k.key == key }); i >= 0 {
 		k = a.entries[i]
 		a.entries = slices.Delete(a.entries, i, i+1)

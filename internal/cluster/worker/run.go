@@ -12,6 +12,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -23,16 +24,19 @@ type run struct {
 	manifest       *transport.Manifest
 	job            *job.Job
 	program        *chain.Program
-	releaseProgram func() error  // releases the cached program after this run's is closed; nil if it is not from the cache
-	sharing        *sharing      // splits passes over rows, or replicas, between workers; nil if there are none or no peers
-	compileTime    time.Duration // compile time
-	batchSize      int           // chains advanced per call of the program; 0 means one
+	releaseProgram func() error       // releases the cached program after this run's is closed; nil if it is not from the cache
+	sharing        *sharing           // splits passes over rows, or replicas, between workers; nil if there are none or no peers
+	compileTime    time.Duration      // compile time
+	batchSize      int                // chains advanced per call of the program; 0 means one
+	watchdog       *watchdog.Watchdog // of its programs; leases and peers hold it while they want results
+	footprint      footprint
 
 	ready chan struct{} // closed once program or err is set
 	err   error
 	// abandoned means that the lease ended during preparation, so another lease may retry.
 	abandoned bool
-	users     int // reference count of leases and slots; guarded by runs.mu
+	users     int  // reference count of leases and slots; guarded by runs.mu
+	discarded bool // it is not in runs.list any more; likewise
 
 	weight   float64 // scheduling weight
 	vruntime float64 // slot seconds used, divided by weight; guarded by scheduler.mu, as is the next field
@@ -76,7 +80,7 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 	}
 	if r.job == nil {
 		r.job, err = fetchInput(ctx, w.cfg.Log, func(ctx context.Context) (*job.Job, error) {
-			return job.Get(ctx, w.transport.Objects(transport.Inputs), manifest)
+			return w.fetchJob(ctx, r)
 		})
 		if errors.Is(err, job.ErrFolder) {
 			return unfit{err, maxPause}
@@ -87,7 +91,23 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 		}
 		r.job.Limit(w.cfg.Memory)
 	}
-	cfg := r.job.Config
+	if err = w.compileRun(r, g); err == nil {
+		err = w.reserveProgram(ctx, r)
+	}
+	if err != nil {
+		r.abandoned = ctx.Err() != nil
+		return errors.Join(err, r.close())
+	}
+	return nil
+}
+
+// compileRun compiles the program of a run whose job has been loaded. After an error the caller closes the run.
+func (w *worker) compileRun(r *run, g *transport.Grant) (err error) {
+	if err := w.checkGradient(r); err != nil {
+		return err
+	}
+	cfg, manifest := r.job.Config, r.manifest
+	r.watchdog = w.newWatchdog(r.job)
 	if r.batchSize = int(manifest.Width); !w.cfg.Lanes && r.job.Bundle.Surrogate == nil { // with a surrogate, chains share passes over the rows
 		r.batchSize = chain.BatchWidth(r.job.Columns, r.batchSize)
 	}
@@ -102,7 +122,7 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 	}
 	if w.cfg.Share && r.shares() {
 		if r.sharing, err = w.share(r, g); err != nil {
-			return errors.Join(err, r.job.Close())
+			return err
 		}
 		if r.sharing.rows != nil {
 			cfg.Pass = r.sharing
@@ -110,10 +130,7 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 			cfg.ReplicaMap = r.sharing
 		}
 	}
-	if err := w.program(r, cfg, told); err != nil {
-		return errors.Join(err, r.close())
-	}
-	return nil
+	return w.program(r, cfg, told)
 }
 
 // spread returns the number of replicas per chain that are moved outside the chain's program.
@@ -124,10 +141,11 @@ func (r *run) shares() bool { return r.job.Bundle.Surrogate != nil || r.spread()
 
 // program sets a run's program, from the cache or by compiling it.
 func (w *worker) program(r *run, cfg chain.Config, told string) (err error) {
+	watched := r.watchdog.Engine(w.cfg.Engine)
 	compile := func() (p *chain.Program, err error) {
 		begin := time.Now()
 		err = chain.Guard(func() (err error) {
-			p, err = chain.Compile(w.cfg.Engine, r.job.Bundle, r.job.Columns, cfg, r.job.Starts)
+			p, err = chain.Compile(watched, r.job.Bundle, r.job.Columns, cfg, r.job.Starts)
 			return err
 		})
 		took := time.Since(begin)
@@ -147,7 +165,7 @@ func (w *worker) program(r *run, cfg chain.Config, told string) (err error) {
 	r.releaseProgram = func() error { return w.programs.release(k) }
 	p, err := k.program()
 	if err == nil {
-		r.program, r.job.Starts = p.WithData(r.job.Bundle, r.job.Columns), k.starts
+		r.program, r.job.Starts, r.watchdog = p.WithData(r.job.Bundle, r.job.Columns), k.starts, k.watchdog
 	}
 	return err
 }
@@ -172,6 +190,8 @@ type unfit struct {
 	error
 	backoff time.Duration // how long the worker then requests no packs
 }
+
+func (u unfit) Unwrap() error { return u.error }
 
 // hasEngine reports whether the worker's engine matches a name. "xla" matches any XLA backend.
 func (w *worker) hasEngine(engine string) bool {

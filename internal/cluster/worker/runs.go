@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 	"errors"
+	"runtime/debug"
 	"slices"
 	"sync"
 
@@ -13,6 +14,7 @@ import (
 type runs struct {
 	prepare  func(ctx context.Context, r *run, g *transport.Grant) error
 	prepared func() // called once a program is ready
+	memory   *memory
 
 	mu   sync.Mutex // guards the field below
 	list []*run     // oldest first
@@ -28,6 +30,7 @@ func (rs *runs) open(ctx context.Context, g *transport.Grant) (*run, error) {
 		if !found {
 			if r.err = rs.prepare(ctx, r, g); r.err != nil {
 				rs.forget(r)
+				rs.memory.close(r)
 			}
 			close(r.ready)
 			rs.prepared()
@@ -101,31 +104,59 @@ func (rs *runs) addDecision(d *transport.Decision) {
 	}
 }
 
+// discard keeps an open run from being opened again. It is freed when its last user closes it.
+func (rs *runs) discard(r *run) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	rs.list, r.discarded = slices.DeleteFunc(rs.list, func(x *run) bool { return x == r }), true
+}
+
 // close drops a reference to a run and evicts the oldest unused programs.
 func (rs *runs) close(r *run) error {
 	rs.mu.Lock()
 	r.users--
 	rests := r.users == 0 && r.sharing != nil && r.sharing.rows != nil
-	var drop []*run
+	drop := rs.unused(idleRuns)
+	if r.users == 0 && r.discarded {
+		drop = append(drop, r)
+	}
+	rs.mu.Unlock()
+	if rests && !slices.Contains(drop, r) {
+		return errors.Join(r.sharing.rows.Own().Keep(nil), rs.free(drop)) // its rows may occupy most of the memory
+	}
+	return rs.free(drop)
+}
+
+// evict frees all but the given number of unused runs.
+func (rs *runs) evict(keep int) error {
+	rs.mu.Lock()
+	drop := rs.unused(keep)
+	rs.mu.Unlock()
+	if len(drop) == 0 {
+		return nil
+	}
+	defer debug.FreeOSMemory() // their data are in Go's heap
+	return rs.free(drop)
+}
+
+// unused removes and returns the unused runs, except for the latest ones. The caller holds mu.
+func (rs *runs) unused(keep int) (drop []*run) {
 	for i, idle := len(rs.list)-1, 0; i >= 0; i-- {
 		if x := rs.list[i]; x.users == 0 {
-			if idle++; idle > idleRuns {
+			if idle++; idle > keep {
 				drop, rs.list = append(drop, x), slices.Delete(rs.list, i, i+1)
 			}
 		}
 	}
-	rs.mu.Unlock()
-	if rests && !slices.Contains(drop, r) {
-		return errors.Join(r.sharing.rows.Own().Keep(nil), free(drop)) // its rows may occupy most of the memory
-	}
-	return free(drop)
+	return drop
 }
 
 // free frees the programs of unused runs.
-func free(list []*run) error {
+func (rs *runs) free(list []*run) error {
 	var errs []error
 	for _, r := range list {
 		errs = append(errs, r.close())
+		rs.memory.close(r)
 	}
 	return errors.Join(errs...)
 }
@@ -147,5 +178,5 @@ func (rs *runs) end() error {
 	defer rs.mu.Unlock()
 	list := rs.list
 	rs.list = nil
-	return free(list)
+	return rs.free(list)
 }

@@ -15,6 +15,16 @@ func (w *worker) sample(l *lease) error {
 		return err
 	}
 	defer func() { w.logError(l, w.runs.close(r)) }()
+	if err := w.memory.reserve(l.ctx, r, r.footprint.pack); err != nil {
+		return err
+	}
+	defer w.memory.release(r, r.footprint.pack)
+	context.AfterFunc(l.ctx, r.watchdog.Hold())
+	return w.afterInterrupt(r, w.sampleRun(l, r))
+}
+
+// sampleRun is sample for a run that is open.
+func (w *worker) sampleRun(l *lease, r *run) error {
 	end, err := w.endState(l)
 	if err != nil {
 		return err
@@ -162,7 +172,7 @@ func (w *worker) advance(l *lease, p *pack, at *cursor, previous transport.Diges
 					return err
 				}
 			}
-			done, err = m.advance(s, func() bool { return halted() || w.slots.shouldPreempt(s, p.run) })
+			done, err = m.advance(s, func() bool { return halted() || w.slots.shouldYield(s, p.run) })
 			if err == nil && !done && halted() {
 				if w.cfg.Cuts != nil {
 					w.cfg.Cuts.Keep(m.cut(l, previous))

@@ -28,7 +28,7 @@ func TestTurns(t *testing.T) {
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := newSlots(x.slots, nil)
+				s := newSlots(x.slots, nil, nil)
 				ctx, end := context.WithCancel(t.Context())
 				var packs sync.WaitGroup
 				for i := range x.runs {

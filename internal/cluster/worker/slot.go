@@ -15,6 +15,7 @@ type slot struct {
 	advance  advanceFunc
 	close    func() error
 	openTime time.Duration // time it took to open the sessions
+	opened   time.Time     // when that was done
 	since    time.Time     // when the current turn began; guarded by scheduler.mu
 }
 
@@ -24,11 +25,12 @@ type advanceFunc func(chains []*chain.Chain, g chain.Goal, sink chain.Sink) erro
 // slots is a worker's pool of slots.
 type slots struct {
 	scheduler
-	runs *runs
+	runs   *runs
+	memory *memory
 }
 
-func newSlots(n int, rs *runs) *slots {
-	s := &slots{runs: rs}
+func newSlots(n int, rs *runs, m *memory) *slots {
+	s := &slots{runs: rs, memory: m}
 	for range n {
 		s.free = append(s.free, &slot{})
 	}
@@ -43,30 +45,42 @@ func (s *slots) with(ctx context.Context, r *run, f func(*slot) error) error {
 	}
 	defer s.release(x, r)
 	err = chain.Guard(func() error {
-		if err := s.load(x, r); err != nil {
+		if err := s.load(ctx, x, r); err != nil {
 			return err
 		}
 		return f(x)
 	})
 	if err != nil && err != errStopped { // the sessions' state is no longer valid
-		err = errors.Join(err, s.clear(x))
+		return errors.Join(err, s.clear(x))
+	}
+	if err == nil && s.memory.isWanted(r.footprint.slot) {
+		return s.clear(x)
 	}
 	return err
 }
 
+// shouldYield reports whether r should give up its slot within a block, for its core or for its memory.
+func (s *slots) shouldYield(x *slot, r *run) bool {
+	return s.shouldPreempt(x, r) || s.memory.isWanted(r.footprint.slot) && time.Since(x.opened) > max(2*quantum, switchCostFactor*x.openTime)
+}
+
 // load makes a slot hold a run's sessions.
-func (s *slots) load(x *slot, r *run) error {
+func (s *slots) load(ctx context.Context, x *slot, r *run) error {
 	if x.run == r {
 		return nil
 	}
 	if err := s.clear(x); err != nil {
 		return err
 	}
-	begin := time.Now()
-	if err := x.open(r); err != nil {
+	if err := s.memory.take(ctx, r.footprint.slot); err != nil {
 		return err
 	}
-	x.openTime = time.Since(begin)
+	begin := time.Now()
+	if err := x.open(r); err != nil {
+		s.memory.give(r.footprint.slot)
+		return err
+	}
+	x.opened, x.openTime = time.Now(), time.Since(begin)
 	s.runs.retain(r)
 	x.run = r
 	return nil
@@ -102,13 +116,17 @@ func (s *slots) clear(x *slot) error {
 	if x.run == nil {
 		return nil
 	}
-	err := errors.Join(x.close(), s.runs.close(x.run))
-	x.run = nil
+	err := x.close()
+	s.memory.give(x.run.footprint.slot)
+	err = errors.Join(err, s.runs.close(x.run))
+	x.run, x.advance, x.close = nil, nil, nil
 	return err
 }
 
-// end frees all slots. None may be acquired afterwards.
-func (s *slots) end() error {
+// clearIdle frees the sessions of the slots that are not in use.
+func (s *slots) clearIdle() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	var errs []error
 	for _, x := range s.free {
 		errs = append(errs, s.clear(x))

@@ -9,23 +9,27 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
 // worker is the state of a worker process.
 type worker struct {
-	cfg       Config
-	class     string
-	transport transport.Transport
-	commands  commands
-	runs      *runs
-	programs  programCache
-	slots     *slots
-	peers     peerServer
-	counters  counters
-	signals   signals        // wakes the background loops
-	halted    atomic.Bool    // interrupts blocks in progress
-	holds     sync.WaitGroup // counts the leases' goroutines
+	cfg         Config
+	class       string
+	loopTimeout time.Duration
+	transport   transport.Transport
+	commands    commands
+	runs        *runs
+	programs    programCache
+	slots       *slots
+	peers       peerServer
+	memory      memory
+	counters    counters
+	signals     signals        // wakes the background loops
+	halted      atomic.Bool    // interrupts blocks in progress
+	stuck       atomic.Bool    // a call of the engine does not return
+	holds       sync.WaitGroup // counts the leases' goroutines
 
 	mu           sync.Mutex // guards the fields below
 	leases       []*lease
@@ -61,14 +65,10 @@ func Run(ctx context.Context, t transport.Transport, cfg Config) error {
 	if err := cfg.Validate(); err != nil {
 		return err
 	}
-	cfg = cfg.withDefaults()
-	w := &worker{
-		cfg: cfg, class: Class(cfg.Engine, cfg.Version), transport: t, commands: commands{incarnation: uint64(time.Now().UnixNano())},
-		signals: signals{acquire: make(chan struct{}, 1), renew: make(chan struct{}, 1), drain: make(chan string, 1), heartbeat: make(chan struct{}, 1)},
+	w, err := newWorker(t, cfg.withDefaults())
+	if err != nil {
+		return err
 	}
-	w.runs = &runs{prepare: w.prepare, prepared: func() { signal(w.signals.heartbeat) }}
-	w.peers = peerServer{w: w, list: map[servedKey]*servedRun{}}
-	w.slots = newSlots(cfg.Slots, w.runs)
 	if err := w.register(ctx); err != nil {
 		if ctx.Err() != nil {
 			return nil
@@ -95,7 +95,35 @@ func Run(ctx context.Context, t transport.Transport, cfg Config) error {
 	end()
 	services.Wait()
 	w.holds.Wait()
-	return errors.Join(w.slots.end(), w.runs.end(), w.programs.close())
+	if w.stuck.Load() && ctx.Err() == nil {
+		return ErrStuck
+	}
+	return errors.Join(w.slots.clearIdle(), w.runs.end(), w.programs.close())
+}
+
+func newWorker(t transport.Transport, cfg Config) (*worker, error) {
+	loopTimeout, err := watchdog.Timeout()
+	if err != nil {
+		return nil, err
+	}
+	w := &worker{
+		cfg: cfg, loopTimeout: loopTimeout,
+		class: Class(cfg.Engine, cfg.Version), transport: t, commands: commands{incarnation: uint64(time.Now().UnixNano())},
+		signals: signals{acquire: make(chan struct{}, 1), renew: make(chan struct{}, 1), drain: make(chan string, 1), heartbeat: make(chan struct{}, 1)},
+	}
+	w.runs = &runs{prepare: w.prepare, memory: &w.memory, prepared: func() { signal(w.signals.heartbeat) }}
+	w.peers = peerServer{w: w, list: map[servedKey]*servedRun{}}
+	w.slots = newSlots(cfg.Slots, w.runs, &w.memory)
+	w.memory = memory{limit: cfg.MemoryLimit, evict: w.evict, accounts: map[*run]*account{}}
+	return w, nil
+}
+
+// evict frees the sessions of idle slots and, if runs is true, the runs that are not in use.
+func (w *worker) evict(runs bool) {
+	w.logError(nil, w.slots.clearIdle())
+	if runs {
+		w.logError(nil, w.runs.evict(0))
+	}
 }
 
 // servePeers computes sums over rows for other workers.

@@ -167,6 +167,7 @@ type Worker struct {
 	Batch  int    // largest pack it accepts, in chains; 0 means any
 	Memory int64  // budget in bytes for data read in shards; 0 means all free memory
 
+	MaxMemory int64   // bytes that the process may use; 0 means the limit of its container or machine
 	GPUMemory float64 // as in plan.Config
 
 	Idle time.Duration // exit after being idle this long; 0 means never

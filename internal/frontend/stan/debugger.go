@@ -25,6 +25,9 @@ func (p *Program) New(precision model.Precision, name string, data model.Data) (
 	return m, d, err
 }
 
+// Files returns the names of the program's files, as the limits of its while loops index them.
+func (d *Debugger) Files() []string { return d.b.source.Files() }
+
 // Pedantic returns warnings like those of stanc --warn-pedantic, followed by a line on which of its checks drey lacks.
 func (p *Program) Pedantic() []string { return pedantic.Warnings(p.tree) }
 

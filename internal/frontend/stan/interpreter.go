@@ -43,6 +43,7 @@ type interpreter struct {
 	whiles      []syntax.Pos           // the loops whose lengths depend on parameters
 	detached    []syntax.Pos           // those whose results count as constants: see checkGradient
 	loopRuns    []loopRun
+	source      *syntax.Source
 	watcher     *watcher  // nil unless the arguments of print and reject are wanted
 	profiler    *profiler // nil unless profile blocks are counted
 	opaque      int       // the number of enclosing solvers and traced while loops, which watcher and profiler can't see into
@@ -51,6 +52,7 @@ type interpreter struct {
 // newInterpreter returns an interpreter with the data and transformed data in scope.
 func (b *boundProgram) newInterpreter(space *values.State) *interpreter {
 	m := &interpreter{state: space, strategies: b.loops, seed: b.seed, rejection: rejection{first: values.Real(0)}, scope: &scope{names: map[string]*variable{}}}
+	m.source = b.source
 	for name, v := range b.known {
 		m.scope.names[name] = &variable{name: name, typ: v.Type, value: v}
 	}

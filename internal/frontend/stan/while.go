@@ -6,11 +6,12 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
 
 // This file runs while loops: unrolled as long as the condition is known, and as a traced loop once it is not.
 
-// maxWhileIterations limits the iterations of a while loop.
+// maxWhileIterations limits the iterations of an unrolled while loop. A traced one has about the same limit.
 const maxWhileIterations = 10_000_000
 
 func (m *interpreter) while(s *syntax.While, then *continuation) outcome {
@@ -101,7 +102,7 @@ func (m *interpreter) tracedWhile(s *syntax.While, cond *values.Value) {
 	m.opaque++
 	defer func() { sp.Trace, m.loopIndices, m.opaque = trace, turns, m.opaque-1 }()
 	state = tensor.WhileN(state, func(p []tensor.Value) tensor.Value {
-		return p[1].Ne(0.0).Reshape(-1).Any().And(p[0].Lt(maxWhileIterations))
+		return p[1].Ne(0.0).Reshape(-1).Any().And(p[0].Lt(cost.SourceLimit(slices.Index(m.source.Files(), s.Pos.File), s.Pos.Line)))
 	}, func(p []tensor.Value) []tensor.Value {
 		sp.Trace, m.loopIndices = p[0], append(slices.Clip(turns), p[0])
 		on := enter(p)

@@ -3,6 +3,7 @@ package chain
 import (
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
@@ -36,7 +37,7 @@ type Evaluator struct {
 
 // NewEvaluator compiles a program.
 func NewEvaluator(eng engine.Engine, f *tensor.Func) (*Evaluator, error) {
-	exe, err := eng.Compile(simplify.Run(f), engine.Options{})
+	exe, err := watchdog.Compile(eng, simplify.Run(f), engine.Options{})
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ package compiled
 import (
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
@@ -19,6 +20,7 @@ type Func struct {
 	first    int      // index of the first data parameter
 	used     []int    // indices of the columns that the program reads
 	data     [][]byte // the elements of those columns
+	bytes    int64    // of a session
 	borrowed bool     // another Func owns exe and closes it
 }
 
@@ -39,9 +41,10 @@ func Compile(eng engine.Engine, f *tensor.Func, data [][]byte, opt engine.Option
 			return nil, err
 		}
 	}
-	if c.exe, err = eng.Compile(f, opt); err != nil {
+	if c.exe, err = watchdog.Compile(eng, f, opt); err != nil {
 		return nil, err
 	}
+	c.bytes = sessionBytes(c.exe, f)
 	return c, nil
 }
 
@@ -51,7 +54,7 @@ func (c *Func) WithData(data [][]byte) *Func {
 	if c == nil {
 		return nil
 	}
-	out := &Func{exe: c.exe, first: c.first, used: c.used, borrowed: true}
+	out := &Func{exe: c.exe, first: c.first, used: c.used, bytes: c.bytes, borrowed: true}
 	for _, i := range c.used {
 		out.data = append(out.data, data[i])
 	}

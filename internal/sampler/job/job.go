@@ -28,6 +28,8 @@ type Job struct {
 	Precision bundle.Precision
 	Config    chain.Config  // Batch is not transmitted: each worker chooses its own
 	Starts    []chain.Start // one for all chains, or one per chain
+	// Sources names the model's source files, for messages about its loops. It is empty if the model has none.
+	Sources []string
 	// Files are copies of the run's inputs, for its directory. Chains do not need them, and Get omits them.
 	Files []File
 	// Folder is a shared directory for rows that do not fit in memory. If it is "", they are stored as cluster objects.
@@ -80,7 +82,7 @@ func (j *Job) Put(ctx context.Context, inputs transport.Objects, m *transport.Ma
 			return err
 		}
 	}
-	text, err := encode(j.Bundle, tableOf(j.Config.Rows), folderOf(folder, bundles), m.Inits, inits)
+	text, err := j.encode(tableOf(j.Config.Rows), folderOf(folder, bundles), m.Inits, inits)
 	if err != nil {
 		return err
 	}
@@ -194,6 +196,7 @@ func Get(ctx context.Context, inputs transport.Objects, m *transport.Manifest) (
 		return nil, fmt.Errorf("the program: %w", err)
 	}
 	j := &Job{Bundle: b, Precision: bundle.Precision(m.Precision), Config: configOf(m)}
+	j.Sources = sourcesIn(text)
 	if float := b.Manifest.Float; m.Precision != float && (j.Precision != bundle.Mixed || float != string(bundle.F64)) {
 		return nil, fmt.Errorf("the manifest has precision %q, the program %q", m.Precision, b.Manifest.Float)
 	}

@@ -23,6 +23,7 @@ type object struct {
 	Version  int               `json:"version"`
 	Manifest bundle.Manifest   `json:"manifest"`
 	Programs map[string]string `json:"programs"`
+	Sources  []string          `json:"sources,omitempty"` // Job.Sources
 	Rows     *rows             `json:"rows,omitempty"`
 	// Table describes the columns of the out-of-core rows, which are stored in the objects that follow the data
 	// columns.
@@ -60,9 +61,11 @@ func programs(b *bundle.Bundle) []namedProgram {
 	}
 }
 
-// encode returns the program object for a bundle and its initialisation programs.
-func encode(b *bundle.Bundle, table []bundle.ColumnInfo, files *folder, specs []transport.InitSpec, inits []*tensor.Func) ([]byte, error) {
+// encode returns the program object for a job's bundle and its initialisation programs.
+func (j *Job) encode(table []bundle.ColumnInfo, files *folder, specs []transport.InitSpec, inits []*tensor.Func) ([]byte, error) {
+	b := j.Bundle
 	o := object{Format: formatName, Version: formatVersion, Manifest: b.Manifest, Programs: map[string]string{}, Table: table, Folder: files}
+	o.Sources = j.Sources
 	print := func(name string, f *tensor.Func) (err error) {
 		if o.Programs[name], err = stablehlo.Print(f); err != nil {
 			err = fmt.Errorf("program %s: %w", name, err)
@@ -161,4 +164,13 @@ func decode(text []byte, specs []transport.InitSpec) (*bundle.Bundle, []*tensor.
 	}
 	b.Digest = b.LogDensity.Digest()
 	return b, inits, nil
+}
+
+// sourcesIn returns the names of the source files in a program object that decode has accepted.
+func sourcesIn(text []byte) []string {
+	var o struct {
+		Sources []string `json:"sources"`
+	}
+	_ = json.Unmarshal(text, &o) // decode has read the same text
+	return o.Sources
 }

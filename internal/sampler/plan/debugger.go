@@ -9,6 +9,8 @@ import (
 type Debugger interface {
 	// Loops returns a line for each loop that says how it runs.
 	Loops() []string
+	// Files returns the names of the source files, indexed as in cost.SourceLimit. The main file's is "".
+	Files() []string
 	// Profiles returns a line for each profile block with its share of the gradient.
 	Profiles() ([]string, error)
 	// Watch returns a function of the position, f64[dimension], or nil if the model neither prints nor rejects. read

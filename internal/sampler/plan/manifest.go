@@ -54,6 +54,10 @@ func (p *Plan) Job() *job.Job {
 	if len(p.uniqueStarts()) == 1 && len(p.Starts[0].Given) == 0 {
 		j.Starts = p.Starts[:1]
 	}
+	if d := p.Model.Debugger; d != nil {
+		j.Sources = d.Files()
+		j.Sources[0] = p.Model.File.Source
+	}
 	return j
 }
 

@@ -34,6 +34,7 @@ func (c *reservations) backOff(run coordinator.RunID) {
 // assign runs the scheduler for a worker and returns all of its leases, including any new ones.
 func (d *leaseService) assign(ctx context.Context, cmd *coordinator.Acquire) ([]coordinator.Grant, error) {
 	terms := coordinator.SchedulerInput{Slots: d.workers.slots, Claims: d.policy.claims(ctx)}
+	d.placement.restrict(cmd.Worker, &terms)
 	var held []coordinator.Grant
 	var take []coordinator.PackRef
 	var end map[coordinator.WorkerID][]coordinator.Tenure

@@ -25,6 +25,7 @@ type leaseService struct {
 	faulty    func(transport.RunID, error) // Config.Faulty
 	renewals  chan *renewal
 	policy    *quotaPolicy
+	placement *placement
 	reserved  reservations
 	members   Membership  // nil for a standalone coordinator
 	useAssign atomic.Bool // every coordinator can decode Assign
@@ -61,6 +62,9 @@ func (d *leaseService) lease(ctx context.Context, m *transport.Lease) (transport
 	reply := &transport.LeaseReply{RetryMillis: uint32(d.workers.retry().Milliseconds())}
 	millis := uint32(coordinator.MaxLeaseMillis)
 	room := replyBytes
+	if grants, err = d.failHopeless(ctx, grants); err != nil {
+		return nil, err
+	}
 	for _, g := range grants {
 		if slices.ContainsFunc(m.Held, func(l transport.LeaseRef) bool { return leaseID(l) == g.Tenure }) {
 			continue
@@ -326,7 +330,7 @@ func (d *leaseService) release(ctx context.Context, m *transport.Release) (trans
 		leases = append(leases, leaseID(l))
 	}
 	if !m.Failed {
-		d.workers.recordRejection(m)
+		d.recordRefusal(m)
 		_, err := d.proposer.propose(ctx, &coordinator.Release{Worker: coordinator.WorkerID(m.Command.Party), Leases: leases})
 		return &transport.Done{}, err
 	}
@@ -340,7 +344,7 @@ func (d *leaseService) release(ctx context.Context, m *transport.Release) (trans
 		if holder != coordinator.WorkerID(m.Command.Party) {
 			continue // already revoked; the next holder will report the same failure
 		}
-		if _, err := d.proposer.propose(ctx, &coordinator.Fail{Tenure: t, Reason: m.Reason}); err != nil {
+		if _, err := d.proposer.propose(ctx, &coordinator.Fail{Tenure: t, Reason: d.locate(m.Reason, m.Command.Party)}); err != nil {
 			return nil, err
 		}
 	}
@@ -378,6 +382,9 @@ func (d *leaseService) watchHeartbeats(ctx context.Context) error {
 		if err != nil {
 			d.out.log.Info("message refused", "subject", q.Envelope().Subject.String(), "reason", err.Error())
 			continue
+		}
+		if use, ok := m.(*transport.MemoryUse); ok {
+			d.placement.reported(use)
 		}
 		if beat, ok := m.(*transport.Heartbeat); ok {
 			d.workers.update(beat.Worker, func(i *workerInfo) {

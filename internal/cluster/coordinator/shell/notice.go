@@ -31,8 +31,8 @@ func (d *statusService) notice(ctx context.Context, run transport.RunID, p *coor
 	if err := d.sink.Fault(run); err != nil {
 		return fmt.Sprintf("its draws wait, for coordinator %s can't store them: %v", d.name, err)
 	}
-	if p.Leases > 0 {
-		return ""
+	if text := d.placement.notice(coordinator.RunID(run), p.Leases); text != "" || p.Leases > 0 {
+		return text
 	}
 	refused := d.workers.rejectionReason(run)
 	c := candidates{byClass: map[string]int{}}

@@ -13,6 +13,7 @@ import (
 func (r *leaderTerm) perform(ctx context.Context, actions []coordinator.Action) {
 	committed := map[coordinator.Tenure]bool{} // packs, with a zero epoch
 	for _, a := range actions {
+		r.leases.placement.observe(a)
 		switch a := a.(type) {
 		case coordinator.LeaseGranted:
 			r.out.event(transport.RunID(a.Run), "lease granted", "pack", number(a.Pack), "worker", string(a.Worker), "epoch", number(a.Epoch))

@@ -24,6 +24,7 @@ type registry struct {
 type workerInfo struct {
 	host     string
 	slots    uint32
+	memory   uint64  // bytes that it has for runs; 0 if unknown
 	capacity uint32  // total packs it accepts, as of its last lease request
 	rate     float64 // leapfrog steps per second, from its last heartbeat
 	left     bool    // it has announced its exit
@@ -42,15 +43,26 @@ func (r *registry) update(worker transport.PartyID, change func(*workerInfo)) {
 	r.workers[worker].lastSeen = time.Now()
 }
 
-// slots returns how many packs a worker runs concurrently, or 0 if it has not told this coordinator.
-func (r *registry) slots(worker coordinator.WorkerID) uint64 {
+// info returns a copy of a worker's record, which is empty if it has reported nothing.
+func (r *registry) info(worker coordinator.WorkerID) workerInfo {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if i := r.workers[transport.PartyID(worker)]; i != nil {
-		return uint64(i.slots)
+		return *i
 	}
-	return 0
+	return workerInfo{}
 }
+
+// describe names a worker and its machine.
+func (i workerInfo) describe(worker transport.PartyID) string {
+	if i.host == "" {
+		return "worker " + string(worker)
+	}
+	return fmt.Sprintf("worker %s on %s", worker, i.host)
+}
+
+// slots returns how many packs a worker runs concurrently, or 0 if it has not told this coordinator.
+func (r *registry) slots(worker coordinator.WorkerID) uint64 { return uint64(r.info(worker).slots) }
 
 // How long an idle worker waits before asking for packs again. The delay grows with the number of workers, so that a
 // thousand idle ones make few requests.

@@ -211,13 +211,14 @@ func (s *Shell) newTerm(number uint64) *leaderTerm {
 	out := &outbox{name: s.cfg.Name, bus: bus, log: log, sequence: &s.sequence, ready: make(chan struct{}, 1)}
 	passing := &tempObjects{states: map[coordinator.Tenure][]transport.Digest{}}
 	people := &quotaPolicy{view: t.View, catalog: s.catalog, limits: s.cfg.Limits}
+	places := &placement{view: t.View, workers: s.workers, coming: s.cfg.Coming, began: t.began, runs: map[coordinator.RunID]*history{}}
 	reports := &reportBuffer{view: t.View, bus: bus, log: log, held: map[blockKey]*report{}}
 	r := &leaderTerm{
 		Shell: s, proposer: t, out: out, temp: passing, reports: reports,
 		leases: &leaseService{
 			proposer: t, catalog: s.catalog, workers: s.workers, temp: passing, sink: keeps, bus: bus, out: out,
 			version: s.cfg.Version, faulty: s.cfg.Faulty, renewals: make(chan *renewal),
-			policy: people, members: s.cfg.Membership,
+			policy: people, placement: places, members: s.cfg.Membership,
 		},
 		decider: &decisionService{
 			proposer: t, catalog: s.catalog, reports: reports, temp: passing, sink: keeps, outcome: outcome, out: out,
@@ -227,7 +228,7 @@ func (s *Shell) newTerm(number uint64) *leaderTerm {
 			proposer: t, catalog: s.catalog, temp: passing, sink: keeps, bus: bus, out: out,
 			sharedRows: s.cfg.SharedRows, restricted: s.cfg.Restricted, cleanups: map[coordinator.RunID]chan struct{}{},
 		},
-		status: &statusService{name: s.cfg.Name, view: t.View, catalog: s.catalog, workers: s.workers, policy: people, coming: s.cfg.Coming, sink: keeps, out: out},
+		status: &statusService{name: s.cfg.Name, view: t.View, catalog: s.catalog, workers: s.workers, policy: people, placement: places, coming: s.cfg.Coming, sink: keeps, out: out},
 	}
 	t.perform = r.perform
 	r.status.convergence = s.cfg.Convergence

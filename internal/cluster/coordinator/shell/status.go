@@ -24,15 +24,16 @@ const (
 
 // statusService reports on runs. It is read-only.
 type statusService struct {
-	name    transport.PartyID // of the coordinator
-	view    func(func(*coordinator.Machine))
-	catalog *catalog
-	workers *registry
-	policy  *quotaPolicy
-	coming  func() string // Config.Coming
-	sink    *sink.Sink    // for diagnostics and sizes
-	out     *outbox
-	live    liveRuns
+	name      transport.PartyID // of the coordinator
+	view      func(func(*coordinator.Machine))
+	catalog   *catalog
+	workers   *registry
+	policy    *quotaPolicy
+	placement *placement
+	coming    func() string // Config.Coming
+	sink      *sink.Sink    // for diagnostics and sizes
+	out       *outbox
+	live      liveRuns
 
 	convergence func(context.Context, []transport.RunSummary) []transport.RunConvergence // Config.Convergence
 }

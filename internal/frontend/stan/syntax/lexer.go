@@ -2,6 +2,8 @@ package syntax
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -51,6 +53,9 @@ type Source struct {
 	bytes      int // read so far
 	includes   int // followed so far
 }
+
+// Files returns the sorted names of the files. The first is "", for the main file.
+func (t *Source) Files() []string { return slices.Sorted(maps.Keys(t.files)) }
 
 // directive is an #include.
 type directive struct {

@@ -1,0 +1,105 @@
+package worker
+
+import (
+	"context"
+	"strings"
+	"sync/atomic"
+
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// A run's memory becomes known in three steps, each before what it covers is allocated: the data as they are fetched,
+// a lower bound for the gradient before it is compiled, and the rest before the first session is opened.
+
+// footprint is the memory of a run, in bytes.
+type footprint struct {
+	inputs int64 // its program and data
+	slot   int64 // its sessions on one slot
+	pack   int64 // the chains and blocks of one pack
+}
+
+const (
+	// programFactor is the memory of a traced and compiled program, as a multiple of its text.
+	programFactor = 10
+	// blockCopies is how many copies of a block's draws and states a pack holds: one being filled, and two encoded
+	// ones that wait for their commit. Config.Backlog keeps further ones few.
+	blockCopies = 3
+)
+
+// meteredInputs reserves memory for the objects that are fetched until done is set. Later ones are out-of-core rows,
+// which Config.Memory bounds.
+type meteredInputs struct {
+	transport.Objects
+	memory *memory
+	run    *run
+	done   atomic.Bool
+}
+
+// Get implements transport.Objects. Package job passes an object's size as the limit.
+func (in *meteredInputs) Get(ctx context.Context, name transport.Digest, size int64) ([]byte, error) {
+	if r := in.run; !in.done.Load() {
+		bytes := size
+		if name == r.manifest.Program.Digest {
+			bytes *= programFactor
+		}
+		if err := in.memory.expect(r, r.footprint.inputs+bytes, 0); err != nil {
+			return nil, err
+		}
+		if err := in.memory.reserve(ctx, r, bytes); err != nil {
+			return nil, err
+		}
+		r.footprint.inputs += bytes
+	}
+	return in.Objects.Get(ctx, name, size)
+}
+
+// fetchJob fetches a run's program and data, if they fit.
+func (w *worker) fetchJob(ctx context.Context, r *run) (*job.Job, error) {
+	w.memory.release(r, r.footprint.inputs) // of an earlier attempt
+	r.footprint.inputs = 0
+	in := &meteredInputs{Objects: w.transport.Objects(transport.Inputs), memory: &w.memory, run: r}
+	defer in.done.Store(true)
+	return job.Get(ctx, in, r.manifest)
+}
+
+// onDevice reports whether sessions are in an accelerator's memory, where XLA reports a shortage as an error.
+func (w *worker) onDevice() bool {
+	name := w.cfg.Engine.Name()
+	return strings.HasPrefix(name, "xla:") && name != "xla:cpu"
+}
+
+// checkGradient returns an error if a run's gradient cannot fit. Compiling a program with huge arrays can itself take
+// much memory. There is one gradient in the session that initialises chains, and one on the slot.
+func (w *worker) checkGradient(r *run) error {
+	if w.memory.limit == 0 || w.onDevice() {
+		return nil
+	}
+	peak, _ := compiled.PeakBytes(r.job.Bundle.LogDensity.Body)
+	return w.memory.expect(r, r.footprint.inputs+int64(min(2*peak, 1<<60)), 0)
+}
+
+// reserveProgram reserves what the packs of a compiled run share, if there is room for one of them as well.
+func (w *worker) reserveProgram(ctx context.Context, r *run) error {
+	if w.memory.limit == 0 {
+		return nil
+	}
+	f, m := r.program.Footprint(), r.manifest
+	if w.onDevice() {
+		f.Shared, f.Worker = 0, 0
+	}
+	if r.spread() > 0 { // replicas are moved in sessions of their own
+		f.Shared += f.Worker * int64(min(r.spread(), w.cfg.Slots))
+	}
+	row := int64(0)
+	for _, c := range columnsOf(r.program.Statistics(), r.program.Sites()) {
+		row += int64(c.Elements) * int64(c.DType.Size())
+	}
+	r.footprint.slot = f.Worker
+	r.footprint.pack = int64(min(m.Width, m.Chains)) * (f.Chain + blockCopies*(f.Chain+int64(m.Block)*row))
+	if err := w.memory.expect(r, r.footprint.inputs+f.Shared+r.footprint.slot+r.footprint.pack, r.footprint.slot); err != nil {
+		return err
+	}
+	return w.memory.reserve(ctx, r, f.Shared)
+}
