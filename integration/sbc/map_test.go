@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -133,7 +134,8 @@ func TestMap(t *testing.T) {
 		},
 		"factors": {
 			Model:      bind(t, "factors", manyFactors, model.Data{"y": make([]int, 420)}),
-			Quantities: quantities("mu", "tau3", "tau4", "tau7", "tau12", "theta3[0]", "theta12[0]"),
+			Quantities: append(quantities("mu", "tau3", "tau4", "tau7", "tau12"),
+				sampling.Quantity{Name: "theta3[0]", Site: "theta3"}, sampling.Quantity{Name: "theta12[0]", Site: "theta12"}),
 		},
 		"funnel":  {Model: centredFunnel(t), Quantities: ofHierarchy},
 		"spatial": {Model: bind(t, "spatial", diseaseMap, model.Data{"y": make([]int, latticeSide*latticeSide)}), Quantities: ofHierarchy},
