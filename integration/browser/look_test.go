@@ -53,7 +53,7 @@ func TestKeyboard(t *testing.T) {
 	p.sees("possibly in a separate mode")
 }
 
-// TestPictures writes those of a cluster's page, to be looked at and for the manual.
+// TestPictures writes those of a cluster's page, to be looked at.
 func TestPictures(t *testing.T) {
 	if *pictures == "" {
 		return
@@ -73,5 +73,20 @@ func TestPictures(t *testing.T) {
 		p.sees("busy")
 		p.picture(filepath.Join(*pictures, fmt.Sprintf("workers-%d.png", width)))
 		p.close()
+	}
+}
+
+// TestManualPictures writes the screenshots from which docs/pictures/page.png and page-phone.png are cut.
+func TestManualPictures(t *testing.T) {
+	if *pictures == "" {
+		return
+	}
+	for _, width := range widths {
+		p, run := watch(t, width, width < 500, "run", "eight-schools-centred", "--chains", "8", "--draws", "1000000", "--stop-ess", "20000")
+		p.until(3*patience, `document.querySelectorAll('.picture svg').length === 4`)
+		time.Sleep(8 * time.Second) // curves grow
+		p.snapshot("manual", width)
+		p.close()
+		run.kill()
 	}
 }

@@ -236,6 +236,9 @@ func TestWarmup(t *testing.T) {
 		p.expect(`[...document.querySelectorAll('.warming .bar')].map((e) => e.ariaLabel + ' ' + e.ariaValueNow).join()`, "Chains 0–3 50,Chains 4–7 10")
 		p.checkLegible(width)
 		p.snapshot("warmup", width)
+		if width != widths[0] {
+			continue
+		}
 		source.mu.Lock()
 		source.sampling = true
 		source.mu.Unlock()
@@ -243,4 +246,30 @@ func TestWarmup(t *testing.T) {
 		p.until(patience, `document.querySelectorAll('.chains .legend li').length === 8`) // seven workers, and an outlier
 		p.close()
 	}
+}
+
+// watch starts a local command with a dashboard, and opens its run's page.
+func watch(t *testing.T, width int, dark bool, args ...string) (*tab, *process) {
+	t.Helper()
+	b := start(t)
+	run := begin(t, drey(t, t.TempDir(), append(args, "--seed", "1", "--out", "runs/schools", "--page=127.0.0.1:0")...))
+	p := b.open(t, run.line(t, "dashboard: "), width, dark)
+	p.click("tbody a", "schools")
+	return p, run
+}
+
+// TestLocalProgress checks the pages of a fit and of a warmup while drey runs them. Neither ends by itself.
+func TestLocalProgress(t *testing.T) {
+	p, run := watch(t, 1440, false, "fit", "eight-schools", "--steps", "1000000000")
+	p.until(patience, `document.querySelector('[aria-label="Loss"] canvas') && `+tile("Loss")+" === "+legendValue("Loss", "loss"))
+	p.expect(`document.querySelector('.headline .badge').innerText`, "fitting")
+	p.expect(visibleCards, "Loss")
+	p.snapshot("fitting", 1440)
+	p.close()
+	run.kill()
+
+	p, _ = watch(t, 390, false, "run", "eight-schools", "--chains", "2", "--warmup", "100000000")
+	p.sees("step size")
+	p.expect(visibleCards, "Warmup")
+	p.snapshot("local-warmup", 390)
 }

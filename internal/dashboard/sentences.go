@@ -56,7 +56,9 @@ func sentenceOf(text string, party transport.PartyID, attributes []transport.Att
 			values[a.Key] = formatNumber(x)
 		}
 	}
-	values["by"] = transport.PartyID(values["by"]).Name()
+	if values["by"] = transport.PartyID(values["by"]).Name(); values["by"] == "client" { // the name of the shared certificate
+		values["by"] = ""
+	}
 	out, ok := fill(sentences[text], values)
 	if !ok {
 		out = plainSentence(text, attributes, values)
@@ -89,7 +91,7 @@ func plainSentence(text string, attributes []transport.Attribute, values map[str
 	for _, a := range attributes {
 		if a.Key == "reason" || a.Key == "error" {
 			reasons = append(reasons, a.Value)
-		} else if !slices.Contains([]string{"epoch", "subject", "program"}, a.Key) { // these mean nothing to users
+		} else if values[a.Key] != "" && !slices.Contains([]string{"epoch", "subject", "program"}, a.Key) { // these mean nothing to users
 			details = append(details, strings.ReplaceAll(a.Key, "_", " ")+" "+values[a.Key])
 		}
 	}

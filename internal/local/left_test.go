@@ -35,17 +35,17 @@ func TestSecondsLeft(t *testing.T) {
 	}
 }
 
-// TestFirstEstimate follows a chain whose first 100 transitions take 0.25 s each and the others 5 ms, 34.5 s in all.
-// The mean since the start would predict 8 minutes.
+// TestFirstEstimate follows a chain whose first 100 transitions take 2.5 s each and the others 50 ms, 345 s in all.
+// The mean since the start would predict 80 minutes.
 func TestFirstEstimate(t *testing.T) {
 	var p progressReporter
 	first := int64(0)
 	for n := int64(1); n < 1000; n++ {
 		c := at(n, 7)
-		c.WarmupTime = time.Duration(min(n, 100))*250*time.Millisecond + time.Duration(max(0, n-100))*5*time.Millisecond
+		c.WarmupTime = time.Duration(min(n, 100))*2500*time.Millisecond + time.Duration(max(0, n-100))*50*time.Millisecond
 		chains := []chainProgress{c}
 		p.observe(chains)
-		got, want := secondsLeft(chains, c.WarmupTime.Seconds()), 0.005*float64(2000-n)
+		got, want := secondsLeft(chains, c.WarmupTime.Seconds()), 0.05*float64(2000-n)
 		if first == 0 && !math.IsNaN(got) {
 			first = n
 		}
@@ -53,7 +53,7 @@ func TestFirstEstimate(t *testing.T) {
 			t.Fatalf("after %d transitions: %v s left, want %v", n, got, want)
 		}
 	}
-	if first == 0 || first > 150 {
+	if first == 0 || first > 200 {
 		t.Errorf("the first estimate came after %d transitions", first)
 	}
 }

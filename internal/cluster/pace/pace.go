@@ -1,7 +1,8 @@
 // Package pace estimates the time that a warmup transition takes, for predicting the end of a run.
 //
-// The mean since the start is a poor predictor. Until the mass matrix is first adapted, trajectories can be a hundred
-// times as long as later ones. The estimate therefore skips the first transitions, and then uses only recent ones.
+// The mean since the start is a poor predictor. It includes compilation, the barriers between the short first windows,
+// and trajectories from before the mass matrix was adapted. The estimate therefore skips the first transitions, and then
+// uses only recent ones.
 package pace
 
 import "math"
@@ -10,8 +11,9 @@ const (
 	// The first skippedShare of warmup is skipped, but at most maxSkipped transitions: the default schedule of Stan has
 	// adapted the mass matrix once by then.
 	skippedShare, maxSkipped = 0.2, 100
-	// growth is the ratio of transitions between two marks. The estimate covers the last 17 % to 31 % of them.
-	growth = 1.2
+	// Two marks are at least the ratio growth of transitions and minSeconds apart. Over a shorter time, barriers and
+	// scheduling dominate, and sampling has no barriers.
+	growth, minSeconds = 1.2, 5
 )
 
 // Warmup tracks the progress of a warmup. The zero value has no observations.
@@ -28,14 +30,14 @@ func (w *Warmup) Observe(transitions, planned, seconds float64) {
 		return
 	}
 	w.last = mark{transitions, seconds}
-	if transitions >= growth*w.newer.transitions {
+	if w.newer.transitions == 0 || transitions >= growth*w.newer.transitions && seconds >= w.newer.seconds+minSeconds {
 		w.older, w.newer = w.newer, w.last
 	}
 }
 
 // Seconds returns the recent time per transition, or NaN if it is too early to tell.
 func (w *Warmup) Seconds() float64 {
-	if w.older.transitions == 0 || w.last.seconds <= w.older.seconds {
+	if w.older.transitions == 0 {
 		return math.NaN()
 	}
 	return (w.last.seconds - w.older.seconds) / (w.last.transitions - w.older.transitions)

@@ -175,7 +175,7 @@ export function run(main, id, trouble) {
     bar.firstElementChild.style.width = 100 * Math.min(1, part) + '%';
     bar.setAttribute('aria-valuenow', String(Math.floor(100 * part)));
     const made = r.fit && !r.committed ? '' : `${whole(r.committed)} of ${whole(r.target)} draws`;
-    say(far, [r.warmup ? warmupProgress(r.warmup) : made, r.seconds ? duration(r.seconds) : '', r.left && !r.ended && !r.fit ? `about ${duration(r.left)} left` : '', r.by && 'by ' + r.by].filter(Boolean).join(' · '));
+    say(far, [r.warmup ? warmupProgress(r.warmup) : made, r.seconds ? duration(r.seconds) : '', r.left && !r.ended && !r.fit ? `${r.warmup ? 'up to' : 'about'} ${duration(r.left)} left` : '', r.by && 'by ' + r.by].filter(Boolean).join(' · '));
     orders(r);
     arrange(r);
     list(figures, tiles(r), ([name]) => name, ([name]) => h('div', {}, h('dt', {}, name), h('dd')), (e, [, text, tone]) => {
