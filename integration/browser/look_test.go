@@ -82,9 +82,9 @@ func TestManualPictures(t *testing.T) {
 		return
 	}
 	for _, width := range widths {
-		p, run := watch(t, width, width < 500, "run", "eight-schools-centred", "--chains", "8", "--draws", "1000000", "--stop-ess", "20000")
+		p, run := watch(t, width, width < 500, "run", "eight-schools-centred", "--chains", "8", "--draws", "8000", "--thin", "10", "--stop-ess", "20000")
 		p.until(3*patience, `document.querySelectorAll('.picture svg').length === 4`)
-		time.Sleep(8 * time.Second) // curves grow
+		p.until(3*patience, `document.querySelector('.bar.wide').ariaValueNow >= 30`)
 		p.snapshot("manual", width)
 		p.close()
 		run.kill()

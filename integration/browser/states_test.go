@@ -189,6 +189,7 @@ func checkUnconverged(p *tab, rhat, ess string) {
 		.map((e) => e.textContent + ' ' + getComputedStyle(e).fill)`
 	p.expect(`new Set(`+inTrace+`.map((key) => key.replace(/^\d+/, ''))).size`, 8.0)
 	p.expect(`new Set([...`+inTrace+`, ...`+inRanks+`]).size`, 8.0)
+	p.expect(`[...document.querySelectorAll('svg')].some((e) => e.textContent.includes('E-BFMI'))`, false) // Chains has the run's
 	p.expect(`document.querySelector('.chains .legend').innerText.includes('a chain')`, true)
 }
 

@@ -48,11 +48,12 @@ func fitOf(f *results.Fit, run *store.Run) *Fit {
 	return out
 }
 
-// add appends a loss, unless there has been no step since the last one. It may be called on a copy of a Fit that others
+// add appends a loss, unless it is still the last one. It may be called on a copy of a Fit that others
 // are reading.
 func (f *Fit) add(steps int, x float64) {
 	n := len(f.At)
-	if steps == 0 || n > 0 && steps <= f.At[n-1] || math.IsNaN(x) || math.IsInf(x, 0) {
+	f.Steps = max(f.Steps, steps)
+	if steps == 0 || n > 0 && (steps <= f.At[n-1] || loss(x) == f.Losses[n-1]) || math.IsNaN(x) || math.IsInf(x, 0) {
 		return
 	}
 	if n >= 4*maxPoints { // keep every other point
@@ -62,7 +63,7 @@ func (f *Fit) add(steps int, x float64) {
 			f.At, f.Losses = append(f.At, at[i]), append(f.Losses, losses[i])
 		}
 	}
-	f.Steps, f.At, f.Losses = max(f.Steps, steps), append(f.At, steps), append(f.Losses, loss(x))
+	f.At, f.Losses = append(f.At, steps), append(f.Losses, loss(x))
 }
 
 // storedFit caches the state of a fit that another process writes.

@@ -40,6 +40,8 @@ func (h *History) Record(s *transport.RunStatus, chains int) {
 	defer h.mu.Unlock()
 	if n := len(h.points); n > 0 && draws < h.points[n-1].draws { // the run was restarted
 		h.points, h.every = nil, 0
+	} else if _, ess := s.Worst(); n > 0 && ess == h.points[n-1].ess { // the new draws are not yet in the diagnostics
+		return
 	} else if n > 0 && draws < h.points[n-1].draws+math.Max(h.every, 1e-9) {
 		if draws > h.points[n-1].draws && s.State.Ended() { // always keep the final point
 			h.points = append(h.points, pointOf(s, draws))

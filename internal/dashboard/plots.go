@@ -66,7 +66,7 @@ func plotOf(r *http.Request, d *store.Reader, l *traceCache) (p canvas.Figure, e
 		if err != nil {
 			return p, err
 		}
-		return plot.Energy(x[0]), nil
+		return plot.EnergyOfPart(x[0]), nil
 	default:
 		return p, transport.Errorf(transport.NotFound, "page", "unknown plot %q: want ranks, density, pairs or energy", kind)
 	}

@@ -159,6 +159,9 @@ export function run(main, id, trouble) {
     pairsCard.hidden = densityCard.hidden || r.parameters.length < 2;
     energyPart.hidden = Boolean(r.fit) || !(r.chains.ebfmi || []).some((/** @type {number|null} */ x) => x !== null);
     chainsCard.hidden = Boolean(r.fit) || !r.chains.chain || !chosen;
+    makers.hidden = r.nodes.length + r.events.length === 0;
+    chainsCard.className = makers.hidden ? 'card' : 'card half';
+    makers.className = chainsCard.hidden ? 'card' : 'card half';
   }
 
   /** Shows how a run is, in some frames: all in one would be a jerk on a slow machine. @param {any} r */
@@ -207,9 +210,6 @@ export function run(main, id, trouble) {
       [n.packs, n.chains || '–', number(n.acceptance), n.behind || ''].forEach((t, i) => say(e.children[i + 1], t));
       e.classList.toggle('bad', r.troubled.some((/** @type {any} */ t) => t.worker === n.worker) || !n.worker);
     });
-    makers.hidden = r.nodes.length + r.events.length === 0;
-    chainsCard.className = makers.hidden ? 'card' : 'card half';
-    makers.className = chainsCard.hidden ? 'card' : 'card half';
     list(log, [...r.events].reverse().slice(0, 30), (e) => e.at + e.text + e.detail, (e) => h('li', { title: e.detail }, h('time', {}, new Date(e.at).toLocaleTimeString()), h('span', {}, e.sentence || e.text)), (e, x) => e.classList.toggle('bad', x.level >= 4));
   }
 

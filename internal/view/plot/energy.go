@@ -11,6 +11,13 @@ import (
 // Energy plots the marginal energy distribution, centred, against the distribution of energy transitions (Betancourt
 // 2016). energies is chains × draws. Much narrower transitions mean a low E-BFMI: the chains explore the tails slowly.
 func Energy(energies [][]float64) canvas.Figure {
+	return energy(energies, bfmiText(diag.EBFMI(energies)))
+}
+
+// EnergyOfPart is Energy for a part of a run's draws. It omits their E-BFMI, which would differ from the run's.
+func EnergyOfPart(energies [][]float64) canvas.Figure { return energy(energies, "") }
+
+func energy(energies [][]float64, bfmi string) canvas.Figure {
 	return canvas.Figure{Title: "Energy plot", Draw: func(c *canvas.Canvas) {
 		var levels, changes [][]float64
 		for _, chain := range energies {
@@ -31,7 +38,7 @@ func Energy(energies [][]float64) canvas.Figure {
 		low, high := bulk(a, 1)
 		low2, high2 := bulk(b, 1)
 		low, high = min(low, low2), max(high, high2)
-		top := energyLegend(c, bfmiText(diag.EBFMI(energies))) + gap(c, 10)
+		top := energyLegend(c, bfmi) + gap(c, 10)
 		p := panel{x: axisOf(4, c.Width-rightEdge, []float64{low, high}), y: unitAxis(c, top, top+panelHeight(c, 200))}
 		p.drawXAxis(c)
 		var curves []curve
