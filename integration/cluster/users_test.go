@@ -51,8 +51,8 @@ func (s *sharedCluster) worker(t *testing.T) *process {
 	return start(t, "worker", "--cluster", s.url, "--certs", s.as("worker").certs, "--slots", "1")
 }
 
-// TestUsers is a small version of TestLoadOfUsers.
-func TestUsers(t *testing.T) { shareCluster(t, 2, 2, 3) }
+// TestUsersShareCluster is a small version of TestLoadOfUsers.
+func TestUsersShareCluster(t *testing.T) { shareCluster(t, 2, 2, 3) }
 
 // TestLoadOfUsers: of 100 runs under 10 credentials at once none starves, quotas hold, and no credential can change
 // another's run.
