@@ -31,7 +31,7 @@ RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 .PHONY: docs reference test-site test-manual
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel dist test-browser check-page
-.PHONY: formulas traps kernels image test-kubernetes test-load test-cmdstan test-clients bench-stan bench-structured lint-python
+.PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients bench-stan bench-structured lint-python
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' Makefile
@@ -74,6 +74,9 @@ image: ## build the container image as dist/image and dist/image.tar, without Do
 
 test-kubernetes: ## a cluster on real Kubernetes, with lost nodes and an upgrade: as root, about five minutes
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/kubernetes -kubernetes
+
+test-objects: ## s3:// and gs:// against SeaweedFS (weed in the PATH) on loopback; ROWS=10000000 for the full test of many rows
+	go run ./internal/dev/gotest $(TIMEOUT) -run '^TestObjectStorage' -parallel 4 ./integration/cluster -objects $(if $(ROWS),-object-rows $(ROWS))
 
 wheel: ## build the Python wheels in dist/, for all platforms or with HERE=1 for this one
 	PYTHONPATH=python/backend python3 -m drey_build dist $(if $(HERE),here)

@@ -85,6 +85,7 @@ nav:
       - clusters/kubernetes.md
       - clusters/slurm.md
       - clusters/ssh.md
+      - clusters/object-storage.md
       - clusters/dashboard.md
       - clusters/security.md
       - clusters/operations.md

@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"github.com/drey-sampler/drey/internal/cli/languages"
+	_ "github.com/drey-sampler/drey/internal/format/objectstore/cloud" // s3:// and gs://
 )
 
 func main() { os.Exit(languages.Main(program(), os.Args)) }

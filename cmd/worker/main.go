@@ -6,6 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/internal/daemon"
+	_ "github.com/drey-sampler/drey/internal/format/objectstore/cloud" // s3:// and gs://
 )
 
 func main() {

@@ -92,7 +92,7 @@ func start(t *testing.T, args ...string) *process {
 func begin(t *testing.T, cmd *exec.Cmd) *process {
 	t.Helper()
 	p := &process{cmd: cmd, out: &buffer{}, exited: make(chan struct{})}
-	p.cmd.Env = append(os.Environ(), "DREY_CLUSTER=", "DREY_CERTS=")
+	p.cmd.Env = append(cmd.Environ(), "DREY_CLUSTER=", "DREY_CERTS=")
 	p.cmd.Stdout, p.cmd.Stderr = p.out, p.out
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)

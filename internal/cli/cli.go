@@ -21,6 +21,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drey-sampler/drey/internal/cluster/provision"
+	"github.com/drey-sampler/drey/internal/format/archive"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/screen"
@@ -173,7 +174,7 @@ func (p *Program) Run(ctx context.Context, args []string, s Streams) int {
 		}
 		return c.execute(ctx, c.root(), args)
 	})
-	err = errors.Join(err, c.clear())
+	err = errors.Join(err, c.clear(), c.archived.Close())
 	var broken *crash
 	var other *ended
 	switch {
@@ -204,7 +205,7 @@ func statusOf(err error) int {
 	var use *usageError
 	var input *plan.InputError
 	switch {
-	case errors.As(err, &use), errors.As(err, &input):
+	case errors.As(err, &use), errors.As(err, &input), errors.As(err, new(archive.RefusedError)):
 		return ExitUsage
 	case errors.Is(err, errInterrupted):
 		return ExitInterrupted

@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/auth"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/cluster/provision"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
@@ -37,11 +38,15 @@ type clusterFlags struct {
 	output     outputFlags        // the command's output flags, if it has any
 	busy       func(o outputFlags, text func() string) (end func())
 	open       func(command string, at runLocation, f func(*fitted.Run) error) error
+	fetch      func(ctx context.Context, url string) (dir string, err error) // a run in object storage
 }
 
 // cluster returns cluster flags with no values set.
 func (c *command) cluster() *clusterFlags {
-	return &clusterFlags{out: c.Err, scratch: &c.tempDirs, busy: c.busyFunc, open: c.withRun}
+	return &clusterFlags{out: c.Err, scratch: &c.tempDirs, busy: c.busyFunc, open: c.withRun,
+		fetch: func(ctx context.Context, url string) (string, error) {
+			return c.fetchRun(ctx, c.archived.Open, url, outputFlags{})
+		}}
 }
 
 // add defines the flags.
@@ -217,6 +222,9 @@ func findRun(ctx context.Context, conn *client.Client, args []string) (r transpo
 // isClusterRun reports whether an argument names a cluster run rather than a local directory: --cluster is given, or
 // there is a default cluster and no such directory.
 func (c *clusterFlags) isClusterRun(word string) bool {
+	if objectstore.IsURL(word) {
+		return false
+	}
 	if c.url != "" || c.address() == "" {
 		return c.url != ""
 	}
@@ -245,8 +253,8 @@ type runLocation struct {
 // localLocation returns the location of a local run directory.
 func localLocation(dir string) runLocation { return runLocation{dir, dir, dir} }
 
-// withDirectory calls f with the run that args name, by default the latest. A cluster run is downloaded for the
-// duration of the call. The latest run is the cluster's if --cluster is given or there is no local run.
+// withDirectory calls f with the run that args name, by default the latest. A cluster's or an archived run is
+// downloaded. The latest run is the cluster's if --cluster is given or there is no local run.
 func (c *clusterFlags) withDirectory(ctx context.Context, args []string, f func(runLocation) error) error {
 	if len(args) == 0 && c.url == "" {
 		dir, err := latestRun()
@@ -258,7 +266,11 @@ func (c *clusterFlags) withDirectory(ctx context.Context, args []string, f func(
 		}
 	}
 	if len(args) > 0 && !c.isClusterRun(args[0]) {
-		return f(localLocation(args[0]))
+		dir, err := c.fetch(ctx, args[0])
+		if err != nil {
+			return err
+		}
+		return f(runLocation{dir, args[0], args[0]})
 	}
 	return c.withRun(ctx, args, func(conn *client.Client, r transport.RunSummary) error { return c.withDownload(ctx, conn, r.Run, f) })
 }

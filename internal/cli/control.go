@@ -12,7 +12,6 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/view/summary"
-	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -105,29 +104,4 @@ func logLine(l *transport.LogRecord) string {
 		out += " " + a.Key + "=" + value
 	}
 	return out
-}
-
-func (c *command) pull() *cobra.Command {
-	f := c.cluster()
-	cmd := &cobra.Command{
-		Use: "pull RUN DIR [flags]", Short: "Download a run from a cluster into a run directory", Args: arguments("RUN", "DIR"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := requireEmpty("pull:", args[1]); err != nil {
-				return err
-			}
-			return f.withRun(cmd.Context(), args, func(conn *client.Client, r transport.RunSummary) error {
-				if err := f.pull(cmd.Context(), conn, r.Run, args[1]); err != nil {
-					return clusterError(err)
-				}
-				f.recordDownload(r.Run, args[1])
-				if run, err := store.ReadRun(args[1]); err == nil && run.State == store.Running {
-					c.note(fmt.Sprintf("%s is still running: %s has the draws so far", r.Run, args[1]))
-				}
-				return nil
-			})
-		},
-	}
-	cmd.Flags().SortFlags = false
-	f.add(cmd.Flags())
-	return cmd
 }

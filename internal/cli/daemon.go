@@ -113,6 +113,7 @@ func (c *command) coordinator() *cobra.Command {
 			if cfg.NATS != "" && cmd.Flags().Changed("listen") {
 				return usage("--listen applies to the embedded server, which --nats replaces: leave one of them out")
 			}
+			cfg.Archive = cmp.Or(cfg.Archive, os.Getenv(archiveVariable))
 			if err := cfg.Validate(); err != nil {
 				return asUsage(err)
 			}
@@ -133,11 +134,15 @@ func (c *command) coordinator() *cobra.Command {
 	f.StringVar(&cfg.PageURL, "page-url", "", "public `URL` of the dashboard, if it is behind a proxy")
 	f.Var(daysFlag{&cfg.Keep}, "keep", "retention `time` of finished runs, such as 30d; "+
 		"runs that were never downloaded stay twice as long (default: until drey rm)")
+	f.StringVar(&cfg.Archive, "archive", "", "copy each finished run to this `URL`, s3://BUCKET/PATH or gs://BUCKET/PATH (default: $"+archiveVariable+")")
 	f.StringVar(&cfg.Limits, "limits", "", "`file` of per-user core limits: lines like \"16 ann\", "+
 		"\"32 bob carol\" for both together, \"8 *\" for each other user")
 	flags.add(f)
 	return cmd
 }
+
+// archiveVariable is the default of --archive, for coordinators that drey up or a chart starts.
+const archiveVariable = "DREY_ARCHIVE"
 
 // daysFlag is a duration flag that also accepts days, as in 30d.
 type daysFlag struct{ time *time.Duration }

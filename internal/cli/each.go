@@ -14,6 +14,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/remote"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -45,7 +47,10 @@ func matchingFiles(flags *runFlags) ([]string, error) {
 	if flags.data.path == "" {
 		return nil, usage("%s: --each needs files, in quotes: --data 'shops/*.csv'", flags.command)
 	}
-	files, err := filepath.Glob(flags.data.path)
+	files, err := datafile.Glob(flags.data.path)
+	if errors.As(err, new(*objectstore.Error)) {
+		return nil, usage("%s: --data %w", flags.command, err)
+	}
 	if err != nil || len(files) == 0 {
 		return nil, usage("%s: --data %s: no file matches", flags.command, flags.data.path)
 	}
@@ -53,7 +58,7 @@ func matchingFiles(flags *runFlags) ([]string, error) {
 }
 
 // eachTable returns the path of the output table, and creates its directory.
-func eachTable(cfg plan.Config, model string) (string, error) {
+func eachTable(ctx context.Context, cfg plan.Config, model string) (string, error) {
 	to := cfg.Dir
 	if to == "" {
 		to = defaultDir(model, *cfg.Seed) + ".csv"
@@ -61,8 +66,11 @@ func eachTable(cfg plan.Config, model string) (string, error) {
 	if !strings.EqualFold(filepath.Ext(to), ".csv") {
 		return "", usage("run: --out %s: with --each the name must end in .csv", to)
 	}
-	if _, err := os.Stat(to); err == nil && !cfg.Overwrite {
+	if export.Exists(ctx, to) && !cfg.Overwrite {
 		return "", usage("--out %s already exists: replace it with --overwrite, or choose another", to)
+	}
+	if objectstore.IsURL(to) {
+		return to, objectstore.CheckWritable(ctx, to)
 	}
 	return to, asUsage(os.MkdirAll(filepath.Dir(to), 0o755))
 }
@@ -78,11 +86,11 @@ func (c *command) sampleEach(ctx context.Context, m *Model, flags *runFlags, clu
 		in.data.path = file
 		return c.bind(m, in)
 	}
-	cfg, err := c.eachConfig(m, flags, func() (plan.Model, error) { return bind(files[0]) })
+	cfg, err := c.eachConfig(ctx, m, flags, func() (plan.Model, error) { return bind(files[0]) })
 	if err != nil {
 		return err
 	}
-	to, err := eachTable(cfg, m.Name)
+	to, err := eachTable(ctx, cfg, m.Name)
 	if err != nil {
 		return err
 	}
@@ -126,7 +134,7 @@ func (c *command) withFitter(
 }
 
 // eachConfig returns the configuration that all fits share. first returns the model of the first file, for --like.
-func (c *command) eachConfig(m *Model, flags *runFlags, first func() (plan.Model, error)) (cfg plan.Config, err error) {
+func (c *command) eachConfig(ctx context.Context, m *Model, flags *runFlags, first func() (plan.Model, error)) (cfg plan.Config, err error) {
 	cfg = flags.configFor(m)
 	if cfg.Seed == nil {
 		if cfg.Seed, err = plan.DrawSeed(); err != nil {
@@ -140,7 +148,7 @@ func (c *command) eachConfig(m *Model, flags *runFlags, first func() (plan.Model
 	if err != nil {
 		return cfg, err
 	}
-	return flags.warmStart(cfg, bound)
+	return c.warmStart(ctx, flags, cfg, bound)
 }
 
 // fileCounter returns a function to call for each finished file, which periodically prints the count.
@@ -161,7 +169,7 @@ func (c *command) fileCounter(o outputFlags, files int) func() {
 // reportEach writes the table and prints the overview. It returns an error if any file is missing from the table or
 // failed.
 func (c *command) reportEach(ctx context.Context, all *summary.Each, asJSON bool) error {
-	if err := export.WriteFile(all.Place, func(w io.Writer) error { return all.WriteCSV(w) }); err != nil {
+	if err := export.WriteOrKeep(all.Place, func(w io.Writer) error { return all.WriteCSV(w) }); err != nil {
 		return err
 	}
 	c.reportProblems(all)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"os"
 	"strings"
@@ -42,7 +43,7 @@ func (r *runFlags) strategy() (bool, error) {
 }
 
 // warmStart applies --like to the configuration of a run of a model.
-func (r *runFlags) warmStart(cfg plan.Config, m plan.Model) (_ plan.Config, err error) {
+func (c *command) warmStart(ctx context.Context, r *runFlags, cfg plan.Config, m plan.Model) (_ plan.Config, err error) {
 	if r.like == "" {
 		return cfg, nil
 	}
@@ -51,7 +52,11 @@ func (r *runFlags) warmStart(cfg plan.Config, m plan.Model) (_ plan.Config, err 
 			return cfg, usage("%s: --like sets the initial values and the mass matrix: leave out --%s", r.command, name)
 		}
 	}
-	d, err := results.Open(r.like)
+	dir, err := c.fetchRun(ctx, c.archived.Open, r.like, r.output)
+	if err != nil {
+		return cfg, err
+	}
+	d, err := results.Open(dir)
 	if err != nil {
 		return cfg, usage("--like: %w", err)
 	}

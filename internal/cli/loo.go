@@ -13,6 +13,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -101,7 +102,12 @@ func compareArgs(cmd *cobra.Command, args []string) error {
 		return usage("compare: at least two run directories are needed: usage: %s", cmd.UseLine())
 	}
 	for i := range args {
-		if args[i] = filepath.Clean(args[i]); slices.Contains(args[:i], args[i]) {
+		if objectstore.IsURL(args[i]) {
+			args[i] = strings.TrimSuffix(args[i], "/")
+		} else {
+			args[i] = filepath.Clean(args[i])
+		}
+		if slices.Contains(args[:i], args[i]) {
 			return usage("compare: %s is named twice", args[i])
 		}
 	}
@@ -121,12 +127,18 @@ func (c *command) saveLikelihood(ctx context.Context, r *fitted.Run, out string)
 	if err := c.free(out); err != nil {
 		return err
 	}
-	if out == "" && r.Name != r.Dir {
+	if out == "" && r.Name != r.Dir && !objectstore.IsURL(r.Name) {
 		return usage("loo: --keep: %s is a run of a cluster: pass --out DIR to say where to save its log likelihood", r.Name)
 	}
-	path := cmp.Or(out, filepath.Join(r.Dir, store.LogLikelihood))
+	path, err := c.archived.Create(ctx, cmp.Or(out, filepath.Join(r.Dir, store.LogLikelihood)), false)
+	if err != nil {
+		return err
+	}
 	saved, sites, err := r.SaveLikelihood(ctx, path)
 	if err != nil {
+		return err
+	}
+	if path, err = c.saveRun(ctx, path, outputFlags{}); err != nil {
 		return err
 	}
 	return say(c.Out, fmt.Sprintf("%s × %s of the log likelihood of %s, in %s (%s export reads it)\n",

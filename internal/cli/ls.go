@@ -19,6 +19,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/convergence"
 	"github.com/drey-sampler/drey/internal/view/summary"
@@ -45,8 +46,12 @@ func (c *command) ls() *cobra.Command {
 			if here {
 				dir := append(args, runsDir)[0]
 				none = fmt.Sprintf("%s has no runs: %s run starts one; --cluster nats://HOST:PORT lists those of a cluster", dir, c.Name)
-				runs, err = localRuns(dir, len(args) > 0)
-				addConvergence(cmd.Context(), runs)
+				if objectstore.IsURL(dir) {
+					runs, err = archivedRuns(cmd.Context(), dir)
+				} else {
+					runs, err = localRuns(dir, len(args) > 0)
+					addConvergence(cmd.Context(), runs)
+				}
 			} else {
 				err = f.connect(cmd.Context(), func(conn *client.Client) error {
 					list, err := conn.List(cmd.Context())

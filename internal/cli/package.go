@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/frontend/golang"
 	"github.com/drey-sampler/drey/internal/frontend/golang/tracer"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -67,7 +68,7 @@ func (c *command) packageOf(root *cobra.Command, args []string) (p userPackage, 
 // takesRun reports whether predict's argument is a run rather than a package. Both are directories.
 func takesRun(args []string, word string) bool {
 	_, err := os.Stat(filepath.Join(word, "run.json"))
-	return err == nil || slices.ContainsFunc(args, func(a string) bool { return a == "--cluster" || strings.HasPrefix(a, "--cluster=") })
+	return err == nil || objectstore.IsURL(word) || slices.ContainsFunc(args, func(a string) bool { return a == "--cluster" || strings.HasPrefix(a, "--cluster=") })
 }
 
 // userPackage is a package with a model, and the arguments to pass to its program.

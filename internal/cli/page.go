@@ -69,7 +69,11 @@ func (c *command) openClusterDashboard(ctx context.Context, m *provision.Cluster
 }
 
 // serveFolder serves the dashboard of a folder of runs until the command is interrupted.
-func (c *command) serveFolder(ctx context.Context, dir string) error {
+func (c *command) serveFolder(ctx context.Context, name string) error {
+	dir, err := c.fetchRun(ctx, c.archived.Open, name, outputFlags{})
+	if err != nil {
+		return err
+	}
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return usage("page: %s is not a directory of runs: %s run creates one", dir, c.Name)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/forecast"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/summary"
@@ -53,8 +54,12 @@ func (c *command) predict() *cobra.Command {
 			return optional("DIR")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ofModel := f.Prior && cluster.url == "" && (len(args) == 0 && !c.BuiltIn || len(args) > 0 && !isDirectory(args[0]))
+			ofModel := f.Prior && cluster.url == "" && (len(args) == 0 && !c.BuiltIn || len(args) > 0 && !isDirectory(args[0]) && !objectstore.IsURL(args[0]))
 			if err := f.check(c, ofModel); err != nil {
+				return err
+			}
+			var err error
+			if f.Dir, err = c.archived.Create(cmd.Context(), f.Dir, false); err != nil {
 				return err
 			}
 			if ofModel {
@@ -142,7 +147,8 @@ func (f *predictFlags) newData() *predict.NewData {
 }
 
 func (c *command) predictRun(ctx context.Context, run *fitted.Run, f predictFlags) (err error) {
-	temporary := run.Name != run.Dir && f.Dir == "" // the draws go into the fetched copy of a cluster's run
+	// The draws go into the fetched copy of a cluster's run. An archived run gets them unless only a table is wanted.
+	temporary := run.Name != run.Dir && f.Dir == "" && (f.to != "" || !objectstore.IsURL(run.Name))
 	if temporary && f.to == "" {
 		return usage("predict: %s is a run on a cluster: keep the draws with --out DIR, or write a table with --to FILE.csv", run.Name)
 	}
@@ -159,12 +165,16 @@ func (c *command) predictRun(ctx context.Context, run *fitted.Run, f predictFlag
 			return err
 		}
 	}
-	kind, where := "posterior", fmt.Sprintf("in %s (%s summary and %[2]s export read it)", cmp.Or(f.Dir, run.Dir+"/"+p.Role), c.call())
+	kind, where := "posterior", "summarised in "+f.to
 	if f.Prior {
 		kind = "prior"
 	}
-	if temporary {
-		where = "summarised in " + f.to
+	if !temporary {
+		place, err := c.saveRun(ctx, cmp.Or(f.Dir, run.Dir+"/"+p.Role), outputFlags{})
+		if err != nil {
+			return err
+		}
+		where = fmt.Sprintf("in %s (%s summary and %[2]s export read it)", place, c.call())
 	}
 	s := &p.Draws.Run().Settings
 	return say(c.Out, fmt.Sprintf("%s × %s of %s, %s\n",
@@ -213,6 +223,9 @@ func (c *command) predictPrior(ctx context.Context, args []string, f predictFlag
 		return err
 	}
 	defer func() { err = errors.Join(err, draws.Close()) }()
+	if dir, err = c.saveRun(ctx, dir, outputFlags{}); err != nil {
+		return err
+	}
 	if f.to != "" {
 		p, err := predict.Existing(c.host("predict").Wrap(draws, bound), f.newData())
 		if err == nil {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -30,9 +31,7 @@ func (c *command) resume() *cobra.Command {
 			}
 			show := c.display(*o)
 			more.Stage, more.LiveDiagnostics = show.stage, show.figures
-			return c.continueRun(args[0], "resume", *o, func(m plan.Model, update func(local.Progress)) (*local.Result, error) {
-				return local.Continue(cmd.Context(), args[0], more, m, update)
-			})
+			return c.continueRun(cmd.Context(), args[0], "resume", *o, more)
 		},
 	}
 	cmd.Flags().SortFlags = false
@@ -61,9 +60,7 @@ func (c *command) extend() *cobra.Command {
 			}
 			show := c.display(*o)
 			more.Stage, more.LiveDiagnostics = show.stage, show.figures
-			return c.continueRun(args[0], "extend", *o, func(m plan.Model, update func(local.Progress)) (*local.Result, error) {
-				return local.Continue(cmd.Context(), args[0], more, m, update)
-			})
+			return c.continueRun(cmd.Context(), args[0], "extend", *o, more)
 		},
 	}
 	cmd.Flags().SortFlags = false
@@ -83,11 +80,15 @@ func (c *command) noteResumed(err error, run transport.RunID, o outputFlags) err
 }
 
 // continueRun opens a run's model, continues the run and prints its summary.
-func (c *command) continueRun(dir, verb string, o outputFlags, run func(plan.Model, func(local.Progress)) (*local.Result, error)) (err error) {
+func (c *command) continueRun(ctx context.Context, name, verb string, o outputFlags, more local.ContinueOptions) (err error) {
+	dir, err := c.fetchRun(ctx, c.archived.Edit, name, o)
+	if err != nil {
+		return err
+	}
 	end := c.busy(o, "reading the run")
-	m, err := c.reopen(verb, localLocation(dir))
+	m, err := c.reopen(verb, runLocation{dir, name, name})
 	if err == nil {
-		err = c.requireLocalStates(dir)
+		err = c.requireLocalStates(dir, name)
 	}
 	end()
 	if err != nil {
@@ -95,22 +96,24 @@ func (c *command) continueRun(dir, verb string, o outputFlags, run func(plan.Mod
 	}
 	defer func() { err = errors.Join(err, m.Rows.Close()) }()
 	show := c.display(o)
-	show.begin(fmt.Sprintf("%s: %s %s", m.Name, verb, dir))
+	show.begin(fmt.Sprintf("%s: %s %s", m.Name, verb, name))
 	if stored, err := store.ReadRun(dir); err == nil {
 		if notice := plan.VersionNotice(stored, verb == "extend"); notice != "" {
 			c.note(notice)
 		}
 	}
-	r, err := c.runChains(show.update, func(update func(local.Progress)) (*local.Result, error) { return run(m, update) })
-	return c.finish(r, err, dir, o)
+	r, err := c.runChains(show.update, func(update func(local.Progress)) (*local.Result, error) {
+		return local.Continue(ctx, dir, more, m, update)
+	})
+	return c.finish(ctx, r, err, dir, o)
 }
 
 // requireLocalStates rejects predictive draws, which have no chain states, and a downloaded cluster run, whose states
 // are held by the coordinators.
-func (c *command) requireLocalStates(dir string) error {
+func (c *command) requireLocalStates(dir, name string) error {
 	run, err := store.ReadRun(dir)
 	if err == nil && slices.Contains([]fitted.Kind{fitted.FromPrior, fitted.Predictions}, fitted.KindOf(run)) {
-		return usage("%s holds predictive draws, which can't be continued: make new ones with %s predict", dir, c.call())
+		return usage("%s holds predictive draws, which can't be continued: make new ones with %s predict", name, c.call())
 	}
 	if err != nil || run.Cluster == "" {
 		return asUsage(err)
@@ -118,5 +121,5 @@ func (c *command) requireLocalStates(dir string) error {
 	return usage("%s is run %s of a cluster, which holds the states of its chains: "+
 		"continue it there with %s resume %s --cluster URL or %s extend %s --draws N --cluster URL, "+
 		"then download it again with %s pull",
-		dir, run.Cluster, c.Name, run.Cluster, c.Name, run.Cluster, c.Name)
+		name, run.Cluster, c.Name, run.Cluster, c.Name, run.Cluster, c.Name)
 }

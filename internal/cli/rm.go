@@ -11,6 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/format/archive"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -48,7 +50,16 @@ func (c *command) rm() *cobra.Command {
 // remove removes the named runs. It finds all of them before it removes any.
 func (c *command) remove(ctx context.Context, f *rmFlags, words []string) error {
 	var here, there []string
+	var archived []*archive.Run
 	for _, word := range words {
+		if objectstore.IsURL(word) {
+			r, err := archive.Find(ctx, word)
+			if err != nil {
+				return err
+			}
+			archived = append(archived, r)
+			continue
+		}
 		dir := ""
 		if f.cluster.url == "" {
 			dir = runDir(word, f.cluster.address() == "")
@@ -67,11 +78,14 @@ func (c *command) remove(ctx context.Context, f *rmFlags, words []string) error 
 	if err != nil {
 		return err
 	}
+	for _, r := range archived {
+		lines = append(lines, fmt.Sprintf("%s: %s", r.URL(), phrase.Bytes(r.Size())))
+	}
 	if len(there) == 0 {
 		if err := c.confirmRemoval(lines, f.yes); err != nil {
 			return err
 		}
-		return removeHere(here)
+		return removeStored(ctx, here, archived)
 	}
 	return f.cluster.connect(ctx, func(conn *client.Client) error {
 		var runs []transport.RunID
@@ -100,7 +114,7 @@ func (c *command) remove(ctx context.Context, f *rmFlags, words []string) error 
 				return clusterError(err)
 			}
 		}
-		return removeHere(here)
+		return removeStored(ctx, here, archived)
 	})
 }
 
@@ -137,7 +151,12 @@ func removable(dirs []string) (lines []string, err error) {
 	return lines, nil
 }
 
-func removeHere(dirs []string) error {
+func removeStored(ctx context.Context, dirs []string, archived []*archive.Run) error {
+	for _, r := range archived {
+		if err := r.Remove(ctx); err != nil {
+			return err
+		}
+	}
 	for _, dir := range dirs {
 		if err := store.Remove(dir, store.Options{}); err != nil {
 			return asUsage(err)

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/drey-sampler/drey/internal/format/archive"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/internal/view/progress"
@@ -24,6 +25,8 @@ type command struct {
 	outcome     string         // the run's description and warnings, for --notify
 	eventWriter *events        // the JSON event writer on Err, or nil
 	jsonLog     *slog.Logger   // a daemon's log on Err if that is JSON, or nil
+
+	archived archive.Workspaces // local copies of runs in object storage
 	shutdown
 	tempDirs
 }

@@ -94,12 +94,22 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o runTa
 	if err := flags.data.downloadDataSet(ctx, cluster); err != nil {
 		return err
 	}
+	if cluster.url != "" {
+		flags.leaveRowsToWorkers(m)
+	}
+	out, err := c.archived.Create(ctx, flags.config.Dir, flags.config.Overwrite) // before the data, which may take long
+	if err != nil {
+		return err
+	}
+	if out != flags.config.Dir {
+		flags.config.Dir, flags.config.Overwrite = out, false
+	}
 	model, err := c.bindModel(m, flags.inputs(), flags.output)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, model.Rows.Close()) }()
-	cfg, err := flags.warmStart(flags.configFor(m), model)
+	cfg, err := c.warmStart(ctx, flags, flags.configFor(m), model)
 	if err != nil {
 		return err
 	}
@@ -138,7 +148,7 @@ func (c *command) sampleLocally(ctx context.Context, cfg plan.Config, model plan
 	r, err := c.runChains(show.update, func(update func(local.Progress)) (*local.Result, error) {
 		return local.Run(shown.ctx, cfg, model, update)
 	})
-	return c.finish(r, err, cfg.Dir, o)
+	return c.finish(ctx, r, err, cfg.Dir, o)
 }
 
 // clusterRun is a run to make on a cluster, with its output flags.
@@ -180,9 +190,7 @@ func (c *command) sampleOnCluster(ctx context.Context, cluster *clusterFlags, o 
 			return err
 		}
 		how, place := summaryOptions{prob: defaultProb, outputFlags: o.outputFlags}, at
-		if at == cfg.Dir {
-			cluster.recordDownload(id, at)
-		} else {
+		if at != cfg.Dir {
 			how.run, how.latest, place = string(id), false, fmt.Sprintf("%s at %s", id, natsclient.Redacted(cluster.address()))
 			c.note(fmt.Sprintf("the draws stay on the cluster, because %s can't be written here: %s pull %s DIR downloads them", runsDir, c.Name, id))
 		}
@@ -191,6 +199,12 @@ func (c *command) sampleOnCluster(ctx context.Context, cluster *clusterFlags, o 
 				return err
 			}
 			evidence.Ensure(r)
+			if at == cfg.Dir {
+				if place, err = c.saveRun(ctx, at, o.outputFlags); err != nil {
+					return err
+				}
+				cluster.recordDownload(id, at)
+			}
 			return c.report(r.Draws, place, how)
 		})
 	})
@@ -277,12 +291,17 @@ func chainsWithoutDraws(d results.Draws) string {
 	return fmt.Sprintf(" (no draws yet: chains %s)", phrase.Some(none, 8))
 }
 
-// finish reports a run that has ended, successfully or not.
-func (c *command) finish(r *local.Result, cause error, dir string, o outputFlags) (err error) {
+// finish saves and reports a run that has ended, successfully or not.
+func (c *command) finish(ctx context.Context, r *local.Result, cause error, dir string, o outputFlags) (err error) {
+	if r != nil {
+		defer func() { err = errors.Join(err, r.Draws.Close()) }()
+	}
+	if dir, err = c.saveRun(ctx, dir, o); err != nil {
+		return err
+	}
 	if r == nil {
 		return cause
 	}
-	defer func() { err = errors.Join(err, r.Draws.Close()) }()
 	if cause != nil {
 		if errors.Is(cause, errInterrupted) {
 			return fmt.Errorf("%w: %s of each chain kept in %s%s; to continue: %s resume %s", errInterrupted, summary.Count(r.Draws.Len(store.Sampling), "draw"), dir, chainsWithoutDraws(r.Draws), c.call(), dir)

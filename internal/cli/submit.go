@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/remote"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -110,6 +111,9 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 	if err := errors.Join(flags.ranges(), flags.run.resolve()); err != nil {
 		return err
 	}
+	if objectstore.IsURL(flags.terms.Folder) {
+		return usage("submit: --shared-folder takes a directory: workers read object storage without it, if --data is there")
+	}
 	if flags.terms.Folder != "" {
 		if flags.terms.Folder, err = filepath.Abs(flags.terms.Folder); err != nil {
 			return err
@@ -126,7 +130,8 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 	if err := flags.run.data.downloadDataSet(ctx, &flags.cluster); err != nil {
 		return err
 	}
-	return c.withBoundModel(m, flags.run, func(cfg plan.Config, model plan.Model) error {
+	flags.run.leaveRowsToWorkers(m)
+	return c.withBoundModel(ctx, m, flags.run, func(cfg plan.Config, model plan.Model) error {
 		return flags.cluster.connect(ctx, func(conn *client.Client) error {
 			defer c.busy(flags.run.output, "submitting the run")()
 			id, _, err := submitRun(ctx, conn, cfg, model, flags.terms, cmp.Or(flags.name, m.Name))
@@ -145,13 +150,13 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 }
 
 // withBoundModel calls f with the configuration and the model that the flags describe.
-func (c *command) withBoundModel(m *Model, flags *runFlags, f func(plan.Config, plan.Model) error) (err error) {
+func (c *command) withBoundModel(ctx context.Context, m *Model, flags *runFlags, f func(plan.Config, plan.Model) error) (err error) {
 	model, err := c.bindModel(m, flags.inputs(), flags.output)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, model.Rows.Close()) }()
-	cfg, err := flags.warmStart(flags.configFor(m), model)
+	cfg, err := c.warmStart(ctx, flags, flags.configFor(m), model)
 	if err != nil {
 		return err
 	}
@@ -172,7 +177,7 @@ func (c *command) submitEach(ctx context.Context, m *Model, flags *submitFlags) 
 		var problems []error
 		for _, file := range files {
 			flags.run.data.path = file
-			err := c.withBoundModel(m, flags.run, func(cfg plan.Config, model plan.Model) error {
+			err := c.withBoundModel(ctx, m, flags.run, func(cfg plan.Config, model plan.Model) error {
 				id, _, err := submitRun(ctx, conn, cfg, model, flags.terms, cmp.Or(flags.name, m.Name)+"-"+dataSetName(file))
 				if err == nil {
 					_, err = fmt.Fprintf(c.Out, "%s\t%s\n", id, file)

@@ -41,9 +41,10 @@ func (p closers) close() error {
 // process is a running coordinator.
 type process struct {
 	config.Coordinator
-	scaler *autoscale.Scaler // nil without autoscaling
-	limits *limitsFile       // nil without quotas
-	access *access           // nil without credentials
+	scaler   *autoscale.Scaler // nil without autoscaling
+	archiver *archiver         // nil without an archive
+	limits   *limitsFile       // nil without quotas
+	access   *access           // nil without credentials
 
 	diagnostics *convergence.Cache // of runs that have ended
 }

@@ -49,6 +49,12 @@ func (c *process) shell(r *replica.Replica, t transport.Transport, log *slog.Log
 	if c.scaler != nil {
 		cfg.Coming = c.scaler.Coming
 	}
+	if c.archiver, err = c.newArchiver(t, scratch, log); err != nil {
+		return nil, err
+	}
+	if c.archiver != nil {
+		cfg.Archived = c.archiver.archived
+	}
 	if cfg.Sink, err = sink.New(keeps); err != nil {
 		return nil, err
 	}
@@ -61,6 +67,9 @@ func (c *process) follow(ctx context.Context, sh *shell.Shell, r *replica.Replic
 	var joining sync.WaitGroup
 	if c.scaler != nil {
 		joining.Go(func() { c.scaler.Run(following, demand(sh)) })
+	}
+	if c.archiver != nil {
+		joining.Go(func() { c.archiver.run(following, func() bool { return sh.Stats().Leads }) })
 	}
 	var refused error
 	if len(c.Peers) > 1 {

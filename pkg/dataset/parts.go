@@ -61,6 +61,16 @@ func (b *Bound) Part(i int, float tensor.DType) ([]Column, error) {
 	if err != nil {
 		return nil, err
 	}
+	if !slices.EqualFunc(part.Columns, b.Columns, func(a, b Column) bool { return a.Name == b.Name }) {
+		return nil, fmt.Errorf("part %d of the data has other columns than the first", i)
+	}
+	for k, c := range part.Columns {
+		if c.DType == tensor.F64 && b.Columns[k].DType == tensor.F32 { // mixed precision
+			if part.Columns[k], err = c.Rounded(); err != nil {
+				return nil, err
+			}
+		}
+	}
 	return part.Columns, nil
 }
 

@@ -73,20 +73,10 @@ func (f Function) NewOfParts(p Precision, name string, parts Parts) (*Model, err
 func (m *Model) Partly() bool { return m.data.Partly() }
 
 // PartColumns returns the model's columns for the rows of part i. It is safe for concurrent use if Parts.Part is.
-func (m *Model) PartColumns(i int) ([]Column, error) {
-	columns, err := m.data.Part(i, m.Float)
-	if err != nil {
-		return nil, err
-	}
-	for k, c := range columns {
-		if c.DType != m.Columns[k].DType { // Mixed
-			if columns[k], err = c.Rounded(); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return columns, nil
-}
+func (m *Model) PartColumns(i int) ([]Column, error) { return m.data.Part(i, m.Float) }
+
+// PartEncoding returns what another process needs to compute PartColumns from the same data.
+func (m *Model) PartEncoding() *dataset.Encoding { return m.data.Encoding(m.Float) }
 
 // Over returns the model restricted to a subset of its rows. columns are the model's columns with the elements of those
 // rows.

@@ -63,6 +63,20 @@ func owned(name string) bool {
 	return segment || index || gathered(name)
 }
 
+// IsRunFile reports whether a slash-separated path within a run directory names a part of the run, or of draws derived
+// from it. The lock and temporary files do not count.
+func IsRunFile(name string) bool {
+	if dir, rest, ok := strings.Cut(name, "/"); ok {
+		return isDerived(dir) && IsRunFile(rest)
+	}
+	return owned(name) && name != lockFile && !strings.HasSuffix(name, tempSuffix)
+}
+
+// isDerived reports whether name is that of a subdirectory with draws derived from the run's.
+func isDerived(name string) bool {
+	return name == PosteriorPredictive || name == PriorPredictive || name == Predictions || name == LogLikelihood
+}
+
 // gathered reports whether name is that of a table or a states file.
 func gathered(name string) bool {
 	_, draws := numbered(name, drawsName)
@@ -123,7 +137,7 @@ func removal(dir, instead string) ([]string, error) {
 		name := e.Name()
 		path := filepath.Join(dir, name)
 		switch {
-		case e.IsDir() && (name == PosteriorPredictive || name == PriorPredictive || name == Predictions || name == LogLikelihood):
+		case e.IsDir() && isDerived(name):
 			if holder := inUse(path); holder != "" {
 				return nil, inUseError(path, holder)
 			}

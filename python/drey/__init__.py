@@ -28,7 +28,10 @@ __all__ = ["Error", "InputError", "LogDensity", "ModelError", "OptionError", "Ru
 
 @briefly
 def open(directory: str | os.PathLike[str]) -> Posterior:
-    """Opens the directory of a run, whatever made it: this package, drey's command line, or an earlier version."""
+    """Opens the directory of a run, whatever made it: this package, drey's command line, or an earlier version.
+
+    A string such as "s3://bucket/runs/first" or "gs://…" opens a run in object storage.
+    """
     from drey import results
 
     return results.open(directory)

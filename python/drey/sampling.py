@@ -39,8 +39,8 @@ def sample(
     name is both, give the model's by its position.
 
     Without options there are 4 chains of 1000 kept draws after at most 1000 of warmup, with a seed that is drawn. The run's files are in
-    dir, or else in a temporary directory that goes with the result. With cluster="nats://HOST:PORT" the run is made there.
-    progress=False shows nothing.
+    dir, which may be "s3://…" or "gs://…", or else in a temporary directory that goes with the result. With cluster="nats://HOST:PORT" the
+    run is made there. progress=False shows nothing.
 
     Ctrl-C, or a notebook's stop button, ends the run and returns what was drawn.
     """

@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/format/arviz"
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/dates"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -56,7 +57,11 @@ func writeGroups(ctx context.Context, run *fitted.Run, path string, o Options) e
 	if o.Format == NetCDF {
 		return WriteFile(path, func(w io.Writer) error { return arviz.WriteNetCDF(w, groups, attributes) })
 	}
-	return writeFolder(path, func(dir string) error { return arviz.WriteZarr(dir, groups, attributes) })
+	write := func(dir string) error { return arviz.WriteZarr(dir, groups, attributes) }
+	if objectstore.IsURL(path) {
+		return uploadFolder(ctx, path, write)
+	}
+	return writeFolder(path, write)
 }
 
 // collector collects the groups of a run.

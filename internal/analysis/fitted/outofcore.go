@@ -69,12 +69,18 @@ func (ref dataReference) bind(build PartsModel, memory int64) (plan.Model, error
 		return plan.Model{}, err
 	}
 	source := filepath.Base(ref.Path)
-	if ref.Path, err = filepath.Abs(ref.Path); err != nil {
-		return plan.Model{}, err
+	if table.Objects() == nil {
+		if ref.Path, err = filepath.Abs(ref.Path); err != nil {
+			return plan.Model{}, err
+		}
 	}
 	text, err := json.MarshalIndent(ref, "", "  ")
 	if err != nil {
 		return plan.Model{}, err
 	}
-	return plan.OutOfCore(m, parts, datafile.Room(memory), plan.Document{Text: append(text, '\n'), Source: source})
+	out, err := plan.OutOfCore(m, parts, datafile.Room(memory), plan.Document{Text: append(text, '\n'), Source: source})
+	if err == nil {
+		out.Rows.InObjects(table.Objects())
+	}
+	return out, err
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/auth"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
@@ -99,7 +100,8 @@ type Coordinator struct {
 	Page    string // HOST:PORT of the dashboard; "" disables it
 	PageURL string // its public URL if it is behind a proxy; "" means Page
 
-	Keep time.Duration // retention of finished runs, as in shell.Config; 0 means forever
+	Keep    time.Duration // retention of finished runs, as in shell.Config; 0 means forever
+	Archive string        // URL in object storage to which ended runs are copied; "" for none
 
 	LeaderTimeout time.Duration // election timeout; 0 means DefaultLeaderTimeout
 }
@@ -121,6 +123,9 @@ func (c *Coordinator) Validate() error {
 	}
 	if c.Keep != 0 && c.Keep < minKeep {
 		problems = append(problems, fmt.Errorf("--keep %v: want at least %v", c.Keep, minKeep))
+	}
+	if _, err := objectstore.Parse(c.Archive); c.Archive != "" && err != nil {
+		problems = append(problems, fmt.Errorf("--archive %w", err))
 	}
 	if c.NATS == "" && !isAddress(c.Listen) {
 		problems = append(problems, fmt.Errorf("--listen %q: want HOST:PORT", c.Listen))

@@ -7,16 +7,17 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 )
 
 // A Delta Lake table is a folder of Parquet files with a transaction log (github.com/delta-io/delta, PROTOCOL.md).
 // Deleted and updated rows stay on disk in files that the log has removed, so reading all files would bring them back.
 
 // liveFiles drops the files that the transaction log of a Delta table has removed. Other files are kept.
-func liveFiles(files []string) ([]string, error) {
+func (o Options) liveFiles(files []string) ([]string, error) {
 	tables := map[string]map[string]bool{}
 	for _, file := range files {
 		root := tableRoot(file)
@@ -24,41 +25,44 @@ func liveFiles(files []string) ([]string, error) {
 			continue
 		}
 		var err error
-		if tables[root], err = replayLog(root); err != nil {
+		if tables[root], err = o.replayLog(root); err != nil {
 			return nil, err
 		}
 	}
 	now := slices.DeleteFunc(slices.Clone(files), func(file string) bool {
 		table := tables[tableRoot(file)]
-		return table != nil && !table[filepath.Clean(file)]
+		return table != nil && !table[child(parent(file), filepath.Base(file))]
 	})
 	if len(now) == 0 {
-		return nil, fmt.Errorf("%s: all rows of the table are deleted", filepath.Dir(files[0]))
+		return nil, fmt.Errorf("%s: all rows of the table are deleted", parent(files[0]))
 	}
 	return now, nil
 }
 
 // tableRoot returns the folder of a file's table: its first ancestor that is not a partition.
 func tableRoot(file string) string {
-	dir := filepath.Dir(file)
+	dir := parent(file)
 	for {
 		if _, _, part := partition(filepath.Base(dir)); !part {
 			return dir
 		}
-		dir = filepath.Dir(dir)
+		dir = parent(dir)
 	}
 }
 
 // replayLog returns the files in the current snapshot of a Delta table, or nil if dir is not one.
-func replayLog(dir string) (map[string]bool, error) {
-	log := filepath.Join(dir, "_delta_log")
-	commits, _ := filepath.Glob(filepath.Join(log, "*.json")) // the pattern is valid
+func (o Options) replayLog(dir string) (map[string]bool, error) {
+	log := child(dir, "_delta_log")
+	commits, err := o.glob(child(log, "*.json"))
+	if errors.As(err, new(*objectstore.Error)) {
+		return nil, err
+	}
 	if len(commits) == 0 {
 		return nil, nil
 	}
 	files := map[string]bool{}
 	for version := range commits {
-		text, err := os.ReadFile(filepath.Join(log, fmt.Sprintf("%020d.json", version)))
+		text, err := o.content(child(log, fmt.Sprintf("%020d.json", version)))
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, deltaError(dir, "its log no longer starts at version 0")
 		} else if err != nil {
@@ -86,7 +90,7 @@ func applyCommit(dir string, text []byte, files map[string]bool) error {
 		case err != nil:
 			return deltaError(dir, fmt.Sprintf("its log is damaged (%v)", err))
 		case action.Remove != nil:
-			delete(files, filepath.Join(dir, filepath.FromSlash(unescape(action.Remove.Path))))
+			delete(files, child(dir, unescape(action.Remove.Path)))
 		}
 		if action.Add == nil {
 			continue
@@ -94,7 +98,7 @@ func applyCommit(dir string, text []byte, files map[string]bool) error {
 		if len(action.Add.DeletionVector) > 0 && string(action.Add.DeletionVector) != "null" {
 			return deltaError(dir, "some rows of its files are deleted")
 		}
-		files[filepath.Join(dir, filepath.FromSlash(unescape(action.Add.Path)))] = true
+		files[child(dir, unescape(action.Add.Path))] = true
 	}
 }
 

@@ -32,8 +32,17 @@ func partsOf(path string) ([]string, error) {
 			return nil, fmt.Errorf("%s: no such files", path)
 		}
 	}
+	return Options{}.inOrder(parts)
+}
+
+// inOrder returns the files that are parts of the table, in natural order.
+func (o Options) inOrder(parts []string) ([]string, error) {
 	slices.SortFunc(parts, func(a, b string) int { return strings.Compare(sortKey(a), sortKey(b)) })
-	return liveFiles(parts)
+	return o.liveFiles(parts)
+}
+
+func strayFolder(path, name string) error {
+	return fmt.Errorf("%s: holds the folder %s: a folder of data has nothing but the parts of one table, or folders such as year=2024 with them", path, name)
 }
 
 // filesIn returns the files in a folder and in its partition subfolders.
@@ -50,7 +59,7 @@ func filesIn(path string) (files []string, err error) {
 		case !e.IsDir():
 			files = append(files, inside)
 		case !part:
-			return nil, fmt.Errorf("%s: holds the folder %s: a folder of data has nothing but the parts of one table, or folders such as year=2024 with them", path, e.Name())
+			return nil, strayFolder(path, e.Name())
 		default:
 			more, err := filesIn(inside)
 			if err != nil {
@@ -89,8 +98,8 @@ func sortKey(name string) string {
 func (o Options) readParts(path string, files []string) (Columns, error) {
 	size := int64(0)
 	for _, file := range files {
-		if info, err := os.Stat(file); err == nil {
-			size += info.Size()
+		if bytes, _, err := o.stat(file); err == nil {
+			size += bytes
 		}
 	}
 	if err := fits(path, size); err != nil {

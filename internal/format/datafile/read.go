@@ -33,6 +33,7 @@ const formats = ".json, .csv, .tsv, .txt, .jsonl, .parquet, .arrow, .feather, .x
 //   - .R and .rdump: numbers, vectors and arrays in the format of R's dump, as CmdStan reads it.
 //   - .npy: one array, named after the file; .npz: its arrays.
 //   - A folder, or a pattern such as part-*.csv: the rows of all files, in the order of their names.
+//   - s3://BUCKET/PATH and gs://BUCKET/PATH: any of these in object storage.
 //   - "-", and a pipe: standard input, by its content.
 //
 // What doesn't fit in the memory that is free is refused before it is read, or unpacked.
@@ -42,6 +43,8 @@ func Read(path string) (Columns, error) { return Options{}.Read(path) }
 type Options struct {
 	Sheet   string // the worksheet to read
 	Decimal string // the decimal mark of text tables, Comma or Point; the other separates thousands
+
+	listing *listing // set by locate for a URL
 }
 
 // The decimal marks.
@@ -55,7 +58,7 @@ func (o Options) Read(path string) (Columns, error) {
 	if path == "-" {
 		return o.readPipe("standard input", os.Stdin)
 	}
-	parts, err := partsOf(path)
+	o, parts, err := o.locate(path)
 	if err != nil {
 		return nil, err
 	}
@@ -66,8 +69,8 @@ func (o Options) Read(path string) (Columns, error) {
 }
 
 func (o Options) readFile(path string) (Columns, error) {
-	info, statErr := os.Stat(path)
-	if statErr == nil && info.Mode()&(os.ModeNamedPipe|os.ModeCharDevice) != 0 {
+	size, kind, statErr := o.stat(path)
+	if statErr == nil && kind&(os.ModeNamedPipe|os.ModeCharDevice) != 0 {
 		f, err := os.Open(path)
 		if err != nil {
 			return nil, fmt.Errorf("%s: can't be read: %w", path, err)
@@ -79,18 +82,20 @@ func (o Options) readFile(path string) (Columns, error) {
 	if err != nil {
 		return nil, err
 	}
-	if statErr == nil && k.text && !k.zipped && info.Size() >= int64(largeText) {
+	if statErr == nil && k.text && !k.zipped && size >= int64(largeText) {
 		if cols, err := o.readLarge(path); !errors.Is(err, errNotStreamable) {
 			return finishColumns(path, cols, err)
 		}
 	}
 	if statErr == nil {
-		if err := fits(path, info.Size()); err != nil {
+		if err := fits(path, size); err != nil {
 			return nil, err
 		}
 	}
-	data, err := os.ReadFile(path)
+	data, err := o.content(path)
 	switch {
+	case err != nil && o.listing != nil: // it names the URL
+		return nil, err
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("%s: no such file", path)
 	case err != nil:
@@ -166,7 +171,7 @@ var textExtensions = []string{".csv", ".tsv", ".tab", ".txt", ".dat"}
 // been a folder.
 func (o Options) formatAt(path string) (fileFormat, error) {
 	k, err := o.formatByName(path)
-	if _, gone := os.Stat(path); err != nil && filepath.Ext(path) == "" && errors.Is(gone, fs.ErrNotExist) {
+	if _, _, gone := o.stat(path); err != nil && filepath.Ext(path) == "" && errors.Is(gone, fs.ErrNotExist) {
 		err = fmt.Errorf("%s: no such file", path)
 	}
 	return k, err

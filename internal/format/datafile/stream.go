@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"os"
 	"strings"
 	"unicode/utf8"
 
@@ -23,11 +22,11 @@ var errNotStreamable = errors.New("the head of the file does not determine its d
 
 // readLarge streams a large text table.
 func (o Options) readLarge(path string) (Columns, error) {
-	info, err := os.Stat(path)
+	size, _, err := o.stat(path)
 	if err != nil {
 		return nil, errNotStreamable // the fallback reports the error
 	}
-	text, err := o.openStream(path, reopened(path), info.Size()) // Column.Spelled may read it later
+	text, err := o.openStream(path, o.readerAt(path), size) // Column.Spelled may read it later
 	if err != nil {
 		return nil, err
 	}

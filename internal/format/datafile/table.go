@@ -12,7 +12,9 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/format/parquet"
+	"github.com/drey-sampler/drey/internal/text/message"
 )
 
 // Table is a table in one or more files that is read one part at a time. A part is a Parquet row group, an Arrow record
@@ -26,6 +28,8 @@ type Table struct {
 	texts  map[string]bool    // columns that are text in some files only
 	errs   map[string]error   // unusable columns
 	parts  []tablePart
+
+	objects *Objects // nil for local files
 
 	mu     sync.Mutex              // guards truths
 	truths map[truthKey]*[2]string // caches booleanWords
@@ -54,15 +58,26 @@ func (o Options) Open(path string) (*Table, error) {
 	if path == "-" {
 		return nil, ErrWhole
 	}
-	paths, err := filesAt(path)
+	o, paths, err := o.filesAt(path)
 	if err != nil {
 		return nil, err
 	}
+	return o.openFiles(paths, len(paths) > 1 || paths[0] != path)
+}
+
+// openFiles opens the files of a table. split says that they come from a folder or a pattern.
+func (o Options) openFiles(paths []string, split bool) (*Table, error) {
 	t := &Table{like: map[string]*Column{}, floats: map[string]bool{}, texts: map[string]bool{}, errs: map[string]error{},
 		truths: map[truthKey]*[2]string{}}
 	var folders partitions
-	if len(paths) > 1 || paths[0] != path {
+	if split {
 		folders = partitionsOf(paths)
+	}
+	if o.listing != nil {
+		t.objects = &Objects{Split: split, Sheet: o.Sheet, Decimal: o.Decimal}
+		for _, path := range paths {
+			t.objects.Files = append(t.objects.Files, o.listing.objects[path])
+		}
 	}
 	for i, path := range paths {
 		f, err := o.openPart(path)
@@ -84,7 +99,7 @@ func (o Options) openPart(path string) (tableFile, error) {
 	if err != nil {
 		return tableFile{}, err
 	}
-	info, err := os.Stat(path)
+	size, mode, err := o.stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return tableFile{}, fmt.Errorf("%s: no such file", path)
 	}
@@ -95,14 +110,14 @@ func (o Options) openPart(path string) (tableFile, error) {
 		return slices.ContainsFunc(endings, func(end string) bool { return strings.HasSuffix(strings.ToLower(path), end) })
 	}
 	switch {
-	case !info.Mode().IsRegular():
+	case !mode.IsRegular():
 		return tableFile{}, ErrWhole
 	case ends(".parquet", ".pq"):
-		return openParquet(path, reopened(path), info.Size())
+		return openParquet(path, o.readerAt(path), size)
 	case ends(".arrow", ".feather", ".ipc"):
-		return openArrow(path, reopened(path), info.Size())
-	case kind.text && !kind.zipped && info.Size() >= int64(largeText):
-		if f, err := o.openText(path, reopened(path), info.Size()); !errors.Is(err, errNotStreamable) {
+		return openArrow(path, o.readerAt(path), size)
+	case kind.text && !kind.zipped && size >= int64(largeText):
+		if f, err := o.openText(path, o.readerAt(path), size); !errors.Is(err, errNotStreamable) {
 			return f, err
 		}
 	}
@@ -139,19 +154,22 @@ func (o Options) openWhole(path string) (tableFile, error) {
 	return out, nil
 }
 
-// filesAt returns the files of a folder or a pattern, or path itself.
-func filesAt(path string) ([]string, error) {
-	paths, err := partsOf(path)
+// filesAt is locate, but returns path itself for a single file.
+func (o Options) filesAt(path string) (Options, []string, error) {
+	o, paths, err := o.locate(path)
 	if paths == nil && err == nil {
 		paths = []string{path}
 	}
-	return paths, err
+	return o, paths, err
 }
 
 // Files returns the files that Read would read for a path, a folder or a pattern. All must exist and have a known
 // extension, and there must be no partition columns.
 func Files(path string) ([]string, error) {
-	paths, err := filesAt(path)
+	if objectstore.IsURL(path) {
+		return nil, message.Errorf("%s is in object storage, where runs can read it: pass it as --data", path)
+	}
+	_, paths, err := Options{}.filesAt(path)
 	if folders := partitionsOf(paths); len(folders.columns) > 0 && !slices.Equal(paths, []string{path}) {
 		return nil, fmt.Errorf("%s: the column %s is in the names of its folders, and only files are stored: write the table into one file", path, folders.columns[0].Name)
 	}
@@ -171,19 +189,18 @@ func (o Options) Size(path string) (int64, error) {
 	if path == "-" {
 		return 0, nil
 	}
-	paths, err := filesAt(path)
+	o, paths, err := o.filesAt(path)
 	if err != nil {
 		return 0, err
 	}
 	size := int64(0)
 	for _, path := range paths {
-		info, err := os.Stat(path)
-		if err != nil || !info.Mode().IsRegular() {
+		bytes, mode, err := o.stat(path)
+		if err != nil || !mode.IsRegular() {
 			continue // reading reports the error
 		}
-		bytes := info.Size()
 		if ending := strings.ToLower(filepath.Ext(path)); ending == ".parquet" || ending == ".pq" {
-			if f, err := parquet.Open(reopened(path), info.Size()); err == nil {
+			if f, err := parquet.Open(o.readerAt(path), bytes); err == nil {
 				bytes = parquetSize(f)
 			}
 		}
@@ -206,6 +223,9 @@ func (path reopened) ReadAt(b []byte, at int64) (int, error) {
 
 func openParquet(path string, r io.ReaderAt, size int64) (tableFile, error) {
 	f, err := parquet.Open(r, size)
+	if errors.As(err, new(*objectstore.Error)) {
+		return tableFile{}, err
+	}
 	if err != nil {
 		return tableFile{}, fmt.Errorf("%s: not a Parquet file: %w", path, err)
 	}

@@ -7,7 +7,6 @@ import (
 	"hash/crc32"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -84,33 +83,16 @@ func Scratch() (string, error) {
 
 // fill writes all shards concurrently.
 func (k *Cached) fill(ctx context.Context, t Table, change func(*Shard) ([]dataset.Column, error)) error {
-	if err := k.write(ctx, t, 0, change); err != nil { // the first shard determines the columns
+	write := func(s *Shard) error { return k.write(s, change) }
+	if err := visit(ctx, t, 0, write); err != nil { // the first shard determines the columns
 		return err
 	}
-	var next atomic.Int64
-	var all sync.WaitGroup
-	errs := make([]error, min(runtime.GOMAXPROCS(0), len(k.sums)))
-	for w := range errs {
-		all.Go(func() {
-			for i := int(next.Add(1)); i < len(k.sums) && errs[w] == nil; i = int(next.Add(1)) {
-				errs[w] = k.write(ctx, t, i, change)
-			}
-			if errs[w] != nil {
-				next.Add(int64(len(k.sums))) // stops the other goroutines
-			}
-		})
-	}
-	all.Wait()
-	return errors.Join(errs...)
+	return Scan(ctx, t, 1, write)
 }
 
 // write writes a shard.
-func (k *Cached) write(ctx context.Context, t Table, i int, change func(*Shard) ([]dataset.Column, error)) error {
-	s, err := t.Read(ctx, i)
-	if err != nil {
-		return err
-	}
-	defer s.Release()
+func (k *Cached) write(s *Shard, change func(*Shard) ([]dataset.Column, error)) error {
+	i := s.First / Size
 	columns, err := change(s)
 	if err != nil {
 		return err

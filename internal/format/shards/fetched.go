@@ -19,6 +19,9 @@ const Bundle = 16
 // is corrupt in the cache is fetched again.
 type Fetched struct {
 	*Cached
+	// Sequential makes Pick fetch all bundles in order first, for a source that is slow to read in any other order.
+	Sequential bool
+
 	fetch   func(ctx context.Context, bundle int) ([]byte, error)
 	bundles []bundle
 }

@@ -46,6 +46,11 @@ func (k *Cached) Pick(ctx context.Context, rows []int, dst [][]byte) error {
 
 // Pick implements Picker. It fetches missing bundles.
 func (f *Fetched) Pick(ctx context.Context, rows []int, dst [][]byte) error {
+	for i := 0; f.Sequential && i < len(f.bundles); i++ {
+		if err := f.ensureBundle(ctx, i, false); err != nil {
+			return err
+		}
+	}
 	return pick(ctx, rows, func(i int) error { return f.check(ctx, i, f.Read) }, func(i int) error { return f.row(rows[i], i, dst) })
 }
 

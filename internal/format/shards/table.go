@@ -3,8 +3,12 @@ package shards
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
+	"runtime"
 	"slices"
+	"sync"
+	"sync/atomic"
 
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -59,6 +63,37 @@ func Room(t Table) int {
 		return k.Room()
 	}
 	return Count(t)
+}
+
+// Scan calls f with the shards of a table from the given one on, concurrently and roughly in order.
+func Scan(ctx context.Context, t Table, from int, f func(*Shard) error) error {
+	var next atomic.Int64
+	var all sync.WaitGroup
+	count := Count(t)
+	errs := make([]error, min(runtime.GOMAXPROCS(0), count))
+	for w := range errs {
+		all.Go(func() {
+			for errs[w] == nil {
+				i := from + int(next.Add(1)) - 1
+				if i >= count {
+					return
+				}
+				errs[w] = visit(ctx, t, i, f)
+			}
+			next.Add(int64(count)) // stops the other goroutines
+		})
+	}
+	all.Wait()
+	return errors.Join(errs...)
+}
+
+func visit(ctx context.Context, t Table, i int, f func(*Shard) error) error {
+	s, err := t.Read(ctx, i)
+	if err != nil {
+		return err
+	}
+	defer s.Release()
+	return f(s)
 }
 
 // Digest is the SHA-256 of a shard's columns: their names, dtypes, shapes and elements.

@@ -72,7 +72,8 @@ func (j *Job) Put(ctx context.Context, inputs transport.Objects, m *transport.Ma
 	if folder != "" {
 		folder = filepath.Join(folder, rowsSubfolder)
 	}
-	if t := j.Config.Rows; t != nil {
+	source := sourceOf(j.Config.Rows)
+	if t := j.Config.Rows; t != nil && source == nil {
 		store := func(data []byte) (transport.Object, error) { return putBundle(ctx, inputs, data) }
 		if j.Folder != "" {
 			store = func(data []byte) (transport.Object, error) { return writeBundle(folder, data) }
@@ -82,7 +83,7 @@ func (j *Job) Put(ctx context.Context, inputs transport.Objects, m *transport.Ma
 			return err
 		}
 	}
-	text, err := j.encode(tableOf(j.Config.Rows), folderOf(folder, bundles), m.Inits, inits)
+	text, err := j.encode(outOfCore{tableOf(j.Config.Rows), folderOf(folder, bundles), source}, m.Inits, inits)
 	if err != nil {
 		return err
 	}
@@ -191,7 +192,7 @@ func Get(ctx context.Context, inputs transport.Objects, m *transport.Manifest) (
 	if err != nil {
 		return nil, fmt.Errorf("the program: %w", err)
 	}
-	table, files, err := tableIn(text)
+	rows, err := outOfCoreIn(text)
 	if err != nil {
 		return nil, fmt.Errorf("the program: %w", err)
 	}
@@ -200,7 +201,7 @@ func Get(ctx context.Context, inputs transport.Objects, m *transport.Manifest) (
 	if float := b.Manifest.Float; m.Precision != float && (j.Precision != bundle.Mixed || float != string(bundle.F64)) {
 		return nil, fmt.Errorf("the manifest has precision %q, the program %q", m.Precision, b.Manifest.Float)
 	}
-	info := b.Manifest.Columns
+	info, table := b.Manifest.Columns, rows.Table
 	own := m.Columns[:min(len(info), len(m.Columns))]
 	if table == nil {
 		own = m.Columns
@@ -214,9 +215,12 @@ func Get(ctx context.Context, inputs transport.Objects, m *transport.Manifest) (
 	if err := j.check(); err != nil || table == nil {
 		return j, err
 	}
-	if files != nil {
-		j.Config.Rows, err = files.rows(table)
-	} else {
+	switch {
+	case rows.Source != nil:
+		j.Config.Rows, err = objectRows(ctx, rows.Source, table)
+	case rows.Folder != nil:
+		j.Config.Rows, err = rows.Folder.rows(table)
+	default:
 		j.Config.Rows, err = getRows(inputs, table, m.Columns[len(own):])
 	}
 	return j, err

@@ -25,11 +25,7 @@ type object struct {
 	Programs map[string]string `json:"programs"`
 	Sources  []string          `json:"sources,omitempty"` // Job.Sources
 	Rows     *rows             `json:"rows,omitempty"`
-	// Table describes the columns of the out-of-core rows, which are stored in the objects that follow the data
-	// columns.
-	Table []bundle.ColumnInfo `json:"table,omitempty"`
-	// Folder holds those rows instead, if they are not stored as objects.
-	Folder *folder `json:"folder,omitempty"`
+	outOfCore
 }
 
 // rows names the columns of a bundle.Surrogate. It is nil if the bundle has none.
@@ -62,9 +58,9 @@ func programs(b *bundle.Bundle) []namedProgram {
 }
 
 // encode returns the program object for a job's bundle and its initialisation programs.
-func (j *Job) encode(table []bundle.ColumnInfo, files *folder, specs []transport.InitSpec, inits []*tensor.Func) ([]byte, error) {
+func (j *Job) encode(table outOfCore, specs []transport.InitSpec, inits []*tensor.Func) ([]byte, error) {
 	b := j.Bundle
-	o := object{Format: formatName, Version: formatVersion, Manifest: b.Manifest, Programs: map[string]string{}, Table: table, Folder: files}
+	o := object{Format: formatName, Version: formatVersion, Manifest: b.Manifest, Programs: map[string]string{}, outOfCore: table}
 	o.Sources = j.Sources
 	print := func(name string, f *tensor.Func) (err error) {
 		if o.Programs[name], err = stablehlo.Print(f); err != nil {

@@ -30,13 +30,19 @@ func tableOf(t shards.Table) (out []bundle.ColumnInfo) {
 	return out
 }
 
-// tableIn reads back what tableOf and folderOf put into a program object.
-func tableIn(text []byte) ([]bundle.ColumnInfo, *folder, error) {
-	var o struct {
-		Table  []bundle.ColumnInfo `json:"table"`
-		Folder *folder             `json:"folder"`
-	}
-	return o.Table, o.Folder, json.Unmarshal(text, &o)
+// outOfCore is the part of a program object that describes rows that do not fit in memory.
+type outOfCore struct {
+	// Table describes their columns, which are stored in the objects that follow the data columns.
+	Table []bundle.ColumnInfo `json:"table,omitempty"`
+	// Folder or Source has the rows instead, if they are not stored as objects.
+	Folder *folder        `json:"folder,omitempty"`
+	Source *shards.Source `json:"source,omitempty"`
+}
+
+// outOfCoreIn reads that part of a program object.
+func outOfCoreIn(text []byte) (o outOfCore, err error) {
+	err = json.Unmarshal(text, &o)
+	return o, err
 }
 
 // putRows stores all bundles of a table.
@@ -69,14 +75,23 @@ func getRows(inputs transport.Objects, info []bundle.ColumnInfo, at []transport.
 	return lazyTable(info, len(at), func(ctx context.Context, i int) ([]byte, error) { return get(ctx, inputs, at[i], maxColumn) })
 }
 
-// lazyTable returns a table whose bundles are fetched on first use and cached on disk.
-func lazyTable(info []bundle.ColumnInfo, bundles int, fetch func(ctx context.Context, i int) ([]byte, error)) (shards.Table, error) {
+// columnsOf is the inverse of tableOf.
+func columnsOf(info []bundle.ColumnInfo) ([]dataset.Column, error) {
 	columns := make([]dataset.Column, len(info))
 	for i, c := range info {
 		columns[i] = dataset.Column{Name: c.Name, DType: tensor.ParseDType(c.DType), Shape: c.Shape}
 		if columns[i].DType == tensor.Invalid {
 			return nil, fmt.Errorf("rows of the data: column %q has the type %q", c.Name, c.DType)
 		}
+	}
+	return columns, nil
+}
+
+// lazyTable returns a table whose bundles are fetched on first use and cached on disk.
+func lazyTable(info []bundle.ColumnInfo, bundles int, fetch func(ctx context.Context, i int) ([]byte, error)) (shards.Table, error) {
+	columns, err := columnsOf(info)
+	if err != nil {
+		return nil, err
 	}
 	dir, err := shards.Scratch()
 	if err != nil {
@@ -116,9 +131,9 @@ const (
 
 // fetchWithRetry fetches a bundle for a running job.
 func fetchWithRetry(ctx context.Context, i int, fetch func(ctx context.Context, i int) ([]byte, error)) ([]byte, error) {
-	for tries := 0; ; tries++ {
+	for began := time.Now(); ; {
 		data, err := fetch(ctx, i)
-		if err == nil || transport.KindOf(err) == transport.Invalid || tries > int(retryTimeout/retryInterval) {
+		if err == nil || transport.KindOf(err) == transport.Invalid || time.Since(began) > retryTimeout {
 			return data, err
 		}
 		select {

@@ -22,7 +22,8 @@ type folder struct {
 	Bundles []string `json:"bundles"` // SHA-256 of each, in hexadecimal
 }
 
-// ErrFolder means that this machine cannot read a run's shared folder, although others may.
+// ErrFolder means that this machine cannot read a run's shared folder, although others may. The error of one that
+// cannot read its rows in object storage matches it too.
 var ErrFolder = message.New("this worker can't read the rows of the data, which are in a shared folder: mount that here, or submit the run without --shared-folder")
 
 // rowsSubfolder is the subdirectory of the user's folder that holds the files. Nothing outside it is ever removed.
@@ -35,7 +36,8 @@ func SharedRows(ctx context.Context, inputs transport.Objects, m *transport.Mani
 	if err != nil {
 		return nil, err
 	}
-	_, f, err := tableIn(text)
+	o, err := outOfCoreIn(text)
+	f := o.Folder
 	if err != nil || f == nil || filepath.Base(f.Path) != rowsSubfolder || f.check() != nil {
 		return nil, nil // no worker can have read them
 	}

@@ -81,6 +81,8 @@ type Config struct {
 
 	lanes  bool // XLA workers will run it, regardless of Engine
 	stored bool // the settings come from a stored run, whose defaults are already resolved
+	// workersRead says that a cluster's workers will read rows in object storage themselves, so planning keeps no copy.
+	workersRead bool
 
 	like string // ID of the run passed to WarmStart
 	// series says that the plan serves many data sets, so its programs must not depend on the modes of any one.

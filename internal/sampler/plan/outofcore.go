@@ -1,13 +1,14 @@
 package plan
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"io"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -17,11 +18,13 @@ import (
 
 // Rows is the data of an out-of-core model, whose own columns are empty because the rows do not fit in memory.
 type Rows struct {
-	table  shards.Table   // with the model's columns
-	room   int64          // memory budget in bytes
-	files  Document       // origin of the rows, for the run's directory
-	kept   *shards.Cached // the prepared copy that passes read
+	table  shards.Table // with the model's columns
+	room   int64        // memory budget in bytes
+	files  Document     // origin of the rows, for the run's directory
+	kept   shards.Table // the prepared rows that passes read
 	digest string
+
+	objects *datafile.Objects // the files, if they are in object storage
 }
 
 // OutOfCore returns an out-of-core model, whose data come in parts with a memory budget of room bytes. files describes
@@ -33,6 +36,10 @@ func OutOfCore(m *model.Model, parts model.Parts, room int64, files Document) (M
 	}
 	return Model{Model: m, Rows: &Rows{table: table, room: room, files: files}}, nil
 }
+
+// InObjects records that the rows come from files in object storage, if objects is not nil. A cluster's workers then read
+// them there.
+func (r *Rows) InObjects(objects *datafile.Objects) { r.objects = objects }
 
 // Len returns the number of rows.
 func (r *Rows) Len() int { return shards.Rows(r.table) }
@@ -57,7 +64,10 @@ func (r *Rows) Close() error {
 	}
 	kept := r.kept
 	r.kept = nil
-	return kept.Close()
+	if file, ok := kept.(io.Closer); ok {
+		return file.Close()
+	}
+	return nil
 }
 
 // prepare checks all rows of a model's data, and stores the columns that the sum over rows needs where passes can read
@@ -72,16 +82,15 @@ func (r *Rows) prepare(m Model, cfg Config) (*surrogate.Rows, error) {
 	if err != nil {
 		return nil, err
 	}
-	dir, err := shards.Scratch()
-	if err != nil {
-		return nil, err
+	models := func(x *shards.Shard) (*shardModel, error) {
+		if x.Rows != first.Rows { // the last shard
+			return newShardModel(m, cfg, x)
+		}
+		return some, nil
 	}
 	digests, totals := make([]shards.Digest, shards.Count(r.table)), make([][]float64, shards.Count(r.table))
-	kept, err := shards.Cache(context.Background(), r.table, dir, func(x *shards.Shard) ([]model.Column, error) {
-		of, err := some, error(nil)
-		if x.Rows != first.Rows { // the last shard
-			of, err = newShardModel(m, cfg, x)
-		}
+	convert := func(x *shards.Shard) ([]model.Column, error) {
+		of, err := models(x)
 		if err != nil {
 			return nil, err
 		}
@@ -90,19 +99,37 @@ func (r *Rows) prepare(m Model, cfg Config) (*surrogate.Rows, error) {
 		columns, sums, err := of.part(x)
 		totals[i] = sums
 		return columns, err
-	})
+	}
+	var prepared shards.Table
+	if r.objects != nil && cfg.workersRead {
+		prepared, err = r.stream(m, convert, models)
+	} else {
+		prepared, err = r.cache(convert)
+	}
 	if err != nil {
 		return nil, err
 	}
-	kept.Hold(r.room / 2)
-	r.digest, r.kept = digestOfShards(digests), kept
-	out := &surrogate.Rows{Table: kept, Totals: make([]float64, len(totals[0]))}
+	r.digest, r.kept = digestOfShards(digests), prepared
+	out := &surrogate.Rows{Table: prepared, Totals: make([]float64, len(totals[0]))}
 	for _, sums := range totals {
 		for i, x := range sums {
 			out.Totals[i] += x
 		}
 	}
 	return out, nil
+}
+
+// cache writes the converted rows to a temporary file.
+func (r *Rows) cache(convert func(*shards.Shard) ([]model.Column, error)) (*shards.Cached, error) {
+	dir, err := shards.Scratch()
+	if err != nil {
+		return nil, err
+	}
+	kept, err := shards.Cache(context.Background(), r.table, dir, convert)
+	if err == nil {
+		kept.Hold(r.room / 2)
+	}
+	return kept, err
 }
 
 // shardModel is the model compiled for one shard's number of rows.
@@ -112,11 +139,8 @@ type shardModel struct {
 	cut   *reduce.Cut
 }
 
-// minRows is the minimum number of rows in a sum over rows.
-const minRows = 2
-
 func newShardModel(m Model, cfg Config, x *shards.Shard) (*shardModel, error) {
-	s := &shardModel{Model: m.Over(padRows(x.Columns, minRows))}
+	s := &shardModel{Model: m.Over(shards.Padded(x.Columns))}
 	b, err := model.Compile(s.Model, cfg.ModelOptions(nil))
 	if err != nil {
 		return nil, err
@@ -133,7 +157,7 @@ func newShardModel(m Model, cfg Config, x *shards.Shard) (*shardModel, error) {
 // part checks a shard. It returns the columns that the sum over rows needs, and the terms of the sum that depend only
 // on data.
 func (s *shardModel) part(x *shards.Shard) (columns []model.Column, totals []float64, err error) {
-	full := s.Over(padRows(x.Columns, minRows))
+	full := s.Over(shards.Padded(x.Columns))
 	if err := s.check.run(full); err != nil {
 		return nil, nil, fmt.Errorf("in the rows from %d on: %w", x.First, err)
 	}
@@ -141,35 +165,17 @@ func (s *shardModel) part(x *shards.Shard) (columns []model.Column, totals []flo
 	for i := range part.Totals {
 		part.Totals[i] *= float64(x.Rows) / float64(full.Columns[0].Shape[0])
 	}
-	for i, a := range part.Columns {
-		var c model.Column
-		if p := s.cut.ColumnParam(i); p > 0 {
-			c = x.Columns[p-1]
-		} else {
-			c = firstRows(model.ColumnOf("", a), x.Rows)
-		}
-		c.Name = fmt.Sprint("column:", i)
-		columns = append(columns, c)
-	}
-	return columns, part.Totals, nil
+	computed := slices.DeleteFunc(part.Columns, func(a *tensor.Array) bool { return a == nil })
+	return shards.Projected(x, s.origins(), computed), part.Totals, nil
 }
 
-// padRows returns columns with at least the given number of rows, by repeating a single row.
-func padRows(columns []model.Column, rows int) []model.Column {
-	out := slices.Clone(columns)
-	for i, c := range out {
-		if c.Shape[0] < rows {
-			out[i].Shape, out[i].Bytes = append([]int{rows}, c.Shape[1:]...), bytes.Repeat(c.Bytes, rows)
-		}
+// origins returns the index of the model's column that each of the cut's columns is, or -1 if it is computed.
+func (s *shardModel) origins() []int {
+	out := make([]int, len(s.cut.Columns))
+	for i := range out {
+		out[i] = s.cut.ColumnParam(i) - 1
 	}
 	return out
-}
-
-// firstRows returns the first rows of a column.
-func firstRows(c model.Column, rows int) model.Column {
-	row := len(c.Bytes) / c.Shape[0]
-	c.Shape, c.Bytes = append([]int{rows}, c.Shape[1:]...), c.Bytes[:rows*row]
-	return c
 }
 
 // sum returns the digest of all rows.

@@ -90,7 +90,7 @@ func (c Config) OnCluster(opts ClusterOptions) Config {
 		lanes = lanes || opts.Lanes
 		c.Engine = engines.Wasm // the workers' engine may not exist on the submitting machine
 	}
-	c.lanes = c.lanes || lanes
+	c.lanes, c.workersRead = c.lanes || lanes, opts.Folder == ""
 	return c
 }
 

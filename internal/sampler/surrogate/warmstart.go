@@ -22,6 +22,9 @@ const (
 	chordSteps = 8
 )
 
+// SubsetShards returns the largest number of shards in the subset of a table with count shards.
+func SubsetShards(count int) int { return (count + partShards/2) / partShards }
+
 // warmStart returns a point near the maximum and its penalty. If the subset is uninformative, it returns start and no
 // penalty.
 func (f *optimizer) warmStart(rows *mapreduce.Holder, all int, start []float64) (x, penalty []float64, err error) {

@@ -3,6 +3,7 @@ package reduce
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -51,6 +52,40 @@ func (c *Cut) Of(data func(param int) *tensor.Array) Part {
 		out.Totals = append(out.Totals, s.array(n.Results()[0]).Float64s()[0])
 	}
 	return out
+}
+
+// Computed returns the program for the Columns of Part that are not parameters, or nil if there are none. Its parameters
+// are those of the log density with the indices in params.
+func (c *Cut) Computed() (f *tensor.Func, params []int, err error) {
+	k, region := c.cut, &tensor.Region{}
+	needed := map[*tensor.Node]bool{}
+	for _, v := range k.leaves {
+		if paramOf(v) == 0 {
+			region.Results, needed[v.Node()] = append(region.Results, v), true
+		}
+	}
+	if len(region.Results) == 0 {
+		return nil, nil, nil
+	}
+	for _, n := range slices.Backward(k.f.Body.Nodes) {
+		if needed[n] {
+			region.Nodes = append(region.Nodes, n)
+			for _, v := range n.In {
+				needed[v.Node()] = true
+			}
+		}
+	}
+	slices.Reverse(region.Nodes)
+	var in []tensor.Param
+	for i, p := range k.f.Body.Params {
+		if needed[p.Node()] || i == 1 { // a program needs a parameter, even if its results are constant
+			region.Params, params, in = append(region.Params, p), append(params, i), append(in, k.f.In[i])
+		}
+	}
+	f, err = tensor.Trace("columns", k.f.Float, in, func(args []tensor.Value) []tensor.Value {
+		return tensor.CopyRegion(region, tensor.Env{}, args, nil)
+	})
+	return f, params, err
 }
 
 // CutMany is CutRows for data that are not in memory. totals holds the sums of Part.Totals over all parts. The Columns

@@ -16,6 +16,7 @@ from drey import flags, process
 from drey.errors import InputError, briefly
 from drey.results import labelled
 from drey.results.analysis import _Analyses
+from drey.results.archived import local_directory
 from drey.results.commands import Commands
 from drey.results.groups import Groups, columns, joined
 from drey.results.program import manifest
@@ -37,7 +38,7 @@ class Posterior(_Analyses, Mapping[str, "npt.NDArray[Any]"]):
     _origin: Origin | None = None
 
     def __init__(self, directory: str, origin: Origin | None = None) -> None:
-        self.directory = directory
+        self.directory = directory = local_directory(directory, self)
         self._origin = origin
         self.told: set[str] = set()
         """What was said of the draws already: a note is shown once."""

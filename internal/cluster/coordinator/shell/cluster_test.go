@@ -24,20 +24,21 @@ import (
 
 // cluster is a coordinator with a journal, a sink and workers over a bus in memory, all in virtual time.
 type cluster struct {
-	t       *testing.T
-	dir     string
-	version string // of the coordinator
-	bus     *memory.Bus
-	files   store.Options
-	decider shelltest.Decider
-	plan    faulty.Plan                       // of workers' and coordinator's connections; none where it has no seed
-	wrap    func(shell.Machine) shell.Machine // wraps the state machine that the shell sees
-	verify  func(_, _, _ []byte) error        // of manifests
-	log     *lines
-	slow    time.Duration       // delay of each object that the coordinator puts
-	limits  *coordinator.Limits // nil: there are none
-	keep    time.Duration       // retention of ended runs; 0 means for ever
-	members shell.Membership    // nil: the coordinator is alone
+	t        *testing.T
+	dir      string
+	version  string // of the coordinator
+	bus      *memory.Bus
+	files    store.Options
+	decider  shelltest.Decider
+	plan     faulty.Plan                       // of workers' and coordinator's connections; none where it has no seed
+	wrap     func(shell.Machine) shell.Machine // wraps the state machine that the shell sees
+	verify   func(_, _, _ []byte) error        // of manifests
+	log      *lines
+	slow     time.Duration       // delay of each object that the coordinator puts
+	limits   *coordinator.Limits // nil: there are none
+	keep     time.Duration       // retention of ended runs; 0 means for ever
+	archived func(transport.RunID) bool
+	members  shell.Membership // nil: the coordinator is alone
 
 	client  transport.Transport
 	inputs  [][]byte // objects that were put
@@ -148,7 +149,7 @@ func (c *cluster) start() {
 	}
 	c.link = faulty.Wrap(c.bus.Connect(), c.faults())
 	cfg := shell.Config{Name: "coordinator", Version: c.version, Machine: j, Transport: &slowly{c.link, c.slow}, Sink: s, Decide: c.decider.Decide, Verify: c.verify, Log: log}
-	cfg.Keep = c.keep
+	cfg.Keep, cfg.Archived = c.keep, c.archived
 	cfg.Restricted = func(p transport.PartyID) bool { return p == "stranger" }
 	if c.members != nil {
 		cfg.Membership = c.members

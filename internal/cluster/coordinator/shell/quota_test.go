@@ -3,6 +3,7 @@ package shell_test
 import (
 	"context"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -212,5 +213,27 @@ func TestKeep(t *testing.T) {
 		runs(20*time.Minute, waiting, other)
 		runs(40*time.Minute, waiting, other)
 		runs(20*time.Minute, waiting)
+	})
+}
+
+// TestKeepUntilArchived checks that the retention period does not remove a run that is not yet in the archive.
+func TestKeepUntilArchived(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var archived atomic.Bool
+		c := newCluster(t)
+		c.keep, c.archived = 5*time.Minute, func(transport.RunID) bool { return archived.Load() }
+		c.start()
+		defer c.stop()
+		run := c.submit(smallRun())
+		_, kill := c.work(shelltest.WorkerConfig{})
+		c.ended(run)
+		kill()
+		for _, want := range []int{1, 0} {
+			time.Sleep(15 * time.Minute)
+			if reply, err := ask[*transport.RunList](c, &transport.Runs{Command: c.next()}); err != nil || len(reply.Runs) != want {
+				t.Fatalf("%+v, %v; want %d runs", reply, err, want)
+			}
+			archived.Store(true)
+		}
 	})
 }

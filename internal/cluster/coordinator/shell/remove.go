@@ -24,6 +24,7 @@ type storageService struct {
 	out           *outbox
 	sharedRows    func(context.Context, transport.Objects, *transport.Manifest) ([]string, error) // Config.SharedRows
 	retention     time.Duration                                                                   // Config.Keep
+	archived      func(transport.RunID) bool                                                      // Config.Archived
 	peersUpgraded func() bool                                                                     // whether every coordinator can decode the latest command format
 	restricted    func(transport.PartyID) bool                                                    // Config.Restricted
 

@@ -42,6 +42,9 @@ func (d *storageService) enforceRetention(ctx context.Context) error {
 		}
 	})
 	for _, run := range over {
+		if d.archived != nil && !d.archived(transport.RunID(run)) {
+			continue
+		}
 		out, err := d.proposer.propose(ctx, &coordinator.Remove{Run: run})
 		if err != nil {
 			return err

@@ -62,6 +62,8 @@ type Config struct {
 	// Keep is the retention period of finished runs that have been downloaded; others are kept twice as long. 0 keeps
 	// runs until they are removed.
 	Keep time.Duration
+	// Archived, if not nil, reports whether a run has been copied elsewhere. Keep applies only to such runs.
+	Archived func(transport.RunID) bool
 	// OnLead, if not nil, is called each time this coordinator becomes the leader and starts serving requests.
 	OnLead func()
 	// Faulty, if not nil, is called with the reason each time a pack cannot be leased.
@@ -232,6 +234,7 @@ func (s *Shell) newTerm(number uint64) *leaderTerm {
 	}
 	t.perform = r.perform
 	r.status.convergence = s.cfg.Convergence
+	r.storage.archived = s.cfg.Archived
 	r.storage.retention, r.storage.peersUpgraded = s.cfg.Keep, r.leases.useAssign.Load
 	t.View(func(m *coordinator.Machine) { r.leases.useAssign.Store(s.cfg.Membership == nil || m.UsesAssign()) })
 	return r

@@ -1,0 +1,77 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/format/archive"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+func (c *command) pull() *cobra.Command {
+	f, overwrite := c.cluster(), false
+	cmd := &cobra.Command{
+		Use: "pull RUN DIR [flags]", Short: "Download a run from a cluster into a run directory", Args: arguments("RUN", "DIR"),
+		Long: "Download a run from a cluster into a run directory.\n" +
+			"Either may be in object storage, as s3://BUCKET/PATH or gs://BUCKET/PATH. If DIR is, RUN may also be a local run.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, from, to := cmd.Context(), args[0], args[1]
+			switch {
+			case overwrite && !objectstore.IsURL(to):
+				return usage("pull: --overwrite is for object storage: choose a new or empty directory")
+			case objectstore.IsURL(to) && f.url == "" && isDirectory(from):
+				defer c.busy(outputFlags{}, "uploading the run")()
+				return archive.Upload(ctx, from, to, overwrite)
+			}
+			dir, err := c.archived.Create(ctx, to, overwrite)
+			if err != nil {
+				return err
+			}
+			if err := requireEmpty("pull:", dir); err != nil {
+				return err
+			}
+			if objectstore.IsURL(from) {
+				return c.pullArchived(ctx, from, dir)
+			}
+			return f.withRun(ctx, args, func(conn *client.Client, r transport.RunSummary) error {
+				return c.pullFromCluster(ctx, f, conn, r.Run, dir)
+			})
+		},
+	}
+	cmd.Flags().SortFlags = false
+	cmd.Flags().BoolVar(&overwrite, "overwrite", false, "replace the run at DIR, if that is in object storage")
+	f.add(cmd.Flags())
+	return cmd
+}
+
+func (c *command) pullFromCluster(ctx context.Context, f *clusterFlags, conn *client.Client, run transport.RunID, dir string) error {
+	if err := f.pull(ctx, conn, run, dir); err != nil {
+		return clusterError(err)
+	}
+	place, err := c.saveRun(ctx, dir, outputFlags{})
+	if err != nil {
+		return err
+	}
+	f.recordDownload(run, dir)
+	if stored, err := store.ReadRun(dir); err == nil && stored.State == store.Running {
+		c.note(fmt.Sprintf("%s is still running: %s has the draws so far", run, place))
+	}
+	return nil
+}
+
+func (c *command) pullArchived(ctx context.Context, url, dir string) error {
+	end := c.busy(outputFlags{}, "fetching the run")
+	r, err := archive.Open(ctx, url)
+	if err == nil {
+		err = r.Download(ctx, dir)
+	}
+	if end(); err == nil {
+		_, err = c.saveRun(ctx, dir, outputFlags{})
+	}
+	return err
+}

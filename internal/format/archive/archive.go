@@ -1,0 +1,209 @@
+// Package archive keeps runs in object storage. An archived run has the files of its directory under a URL, so the
+// services' own tools can copy it too. run.json is written last, so an interrupted upload is never taken for a run, and
+// a run is replaced atomically (ADR 0067).
+package archive
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/internal/text/message"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+const runFile = "run.json"
+
+// RefusedError is an error in what was asked, as opposed to a failure of the storage.
+type RefusedError struct{ error }
+
+// Unwrap returns the reason.
+func (e RefusedError) Unwrap() error { return e.error }
+
+func refuse(format string, args ...any) error { return RefusedError{message.Errorf(format, args...)} }
+
+// Run is what a URL holds of a run: all of it, an unfinished upload, or nothing.
+type Run struct {
+	folder *objectstore.Folder
+}
+
+// Open lists the files at a URL.
+func Open(ctx context.Context, url string) (*Run, error) {
+	if at, err := objectstore.Parse(url); err != nil {
+		return nil, RefusedError{err}
+	} else if at.Key == "" {
+		return nil, refuse("%s is a whole bucket: name a folder in it", url)
+	}
+	folder, err := objectstore.ReadFolder(ctx, url)
+	return &Run{folder}, err
+}
+
+// Find is Open for a URL that must hold something of a run.
+func Find(ctx context.Context, url string) (*Run, error) {
+	r, err := Open(ctx, url)
+	if err == nil && !r.Exists() {
+		err = r.requireWhole()
+	}
+	return r, err
+}
+
+// List returns the runs and the unfinished uploads in a folder, or the folder itself if it is one.
+func List(ctx context.Context, url string) (out []*Run, err error) {
+	folder, err := objectstore.ReadFolder(ctx, url)
+	if err != nil {
+		return nil, err
+	}
+	if r := (&Run{folder}); r.Exists() {
+		return []*Run{r}, nil
+	}
+	within, err := folder.Subfolders(ctx)
+	for _, f := range within {
+		if r := (&Run{f}); r.Exists() {
+			out = append(out, r)
+		}
+	}
+	return out, err
+}
+
+// URL returns the run's URL, without a trailing slash.
+func (r *Run) URL() string { return r.folder.URL }
+
+// Whole reports whether all files of the run are there.
+func (r *Run) Whole() bool {
+	_, ok := r.folder.Files[runFile]
+	return ok
+}
+
+// Exists reports whether there is a run, or an unfinished upload or removal of one.
+func (r *Run) Exists() bool {
+	_, unfinished := r.folder.Unfinished()
+	return unfinished || r.Whole()
+}
+
+// Size returns the size of the run's files in bytes.
+func (r *Run) Size() (n int64) {
+	for _, name := range r.files() {
+		n += r.folder.Files[name].Size
+	}
+	return n
+}
+
+// files returns the names of the run's files, with run.json first. Other objects, such as exports, are never read or
+// removed.
+func (r *Run) files() []string {
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.folder.Files)), func(name string) bool { return !store.IsRunFile(name) })
+	if i := slices.Index(names, runFile); i > 0 {
+		names[0], names[i] = names[i], names[0]
+	}
+	return names
+}
+
+// requireWhole returns an error that says what the URL holds instead of a run.
+func (r *Run) requireWhole() error {
+	switch {
+	case r.Whole():
+		return nil
+	case r.Exists():
+		return refuse("%s is not a whole run: its upload or removal is in progress, or was interrupted", r.URL())
+	}
+	return refuse("there is no run at %s", r.URL())
+}
+
+// unchanged is the modification time of downloaded files, by which Workspaces.Save recognises those that it need not
+// upload.
+var unchanged = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// download writes the named files to a directory. Those called run.json come last, as in an upload.
+func (r *Run) download(ctx context.Context, dir string, names []string) error {
+	rest, last := splitLast(names)
+	for _, some := range [][]string{rest, last} {
+		err := objectstore.Each(ctx, some, func(ctx context.Context, name string) error {
+			return r.folder.Files[name].Download(ctx, filepath.Join(dir, filepath.FromSlash(name)))
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// splitLast separates the files called run.json from the others. The run's own follows those of its predictions.
+func splitLast(names []string) (rest, last []string) {
+	for _, name := range names {
+		if path.Base(name) == runFile {
+			last = append(last, name)
+		} else {
+			rest = append(rest, name)
+		}
+	}
+	slices.SortStableFunc(last, func(a, b string) int { return strings.Count(b, "/") - strings.Count(a, "/") })
+	return rest, last
+}
+
+// Download writes the run to a directory, which must be empty or missing.
+func (r *Run) Download(ctx context.Context, dir string) error {
+	if err := r.requireWhole(); err != nil {
+		return err
+	}
+	err := r.download(ctx, dir, r.files())
+	if errors.Is(err, objectstore.ErrChanged) || errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s was changed during the download: try again (%w)", r.URL(), err)
+	}
+	return err
+}
+
+// Inspect calls f with a temporary directory that has enough of the run to show its progress: only run.json if it is
+// done.
+func (r *Run) Inspect(ctx context.Context, f func(dir string)) (err error) {
+	if err := r.requireWhole(); err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "drey-run-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	names := r.files()
+	if err := r.download(ctx, dir, names[:1]); err != nil {
+		return err
+	}
+	if run, err := store.ReadRun(dir); err == nil && run.State != store.Done {
+		needless := func(name string) bool { return name == store.DataFile || strings.Contains(name, "/") }
+		if err := r.download(ctx, dir, slices.DeleteFunc(names[1:], needless)); err != nil {
+			return err
+		}
+	}
+	f(dir)
+	return nil
+}
+
+// Remove deletes the run. If it is interrupted, what remains is not a run, and Remove can be called again.
+func (r *Run) Remove(ctx context.Context) error { return r.folder.Remove(ctx, r.files()) }
+
+// identity is the part of run.json that says which run it is, and how long.
+type identity struct {
+	ID       string
+	Settings struct{ Draws int }
+}
+
+// identity returns that of a whole run, and the zero value for any other.
+func (r *Run) identity(ctx context.Context) (id identity, err error) {
+	if !r.Whole() {
+		return id, nil
+	}
+	text, err := r.folder.Files[runFile].ReadAll(ctx)
+	if err == nil && json.Unmarshal(text, &id) != nil {
+		id = identity{} // a damaged run can only be overwritten
+	}
+	return id, err
+}

@@ -1,0 +1,102 @@
+package cloud
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+)
+
+// timeoutVariable overrides defaultTimeout.
+const (
+	timeoutVariable = "DREY_STORAGE_TIMEOUT"
+	defaultTimeout  = 30 * time.Second
+)
+
+// idleTimeout returns how long a request may go without sending or receiving a byte.
+func idleTimeout() (time.Duration, error) {
+	text := os.Getenv(timeoutVariable)
+	if text == "" {
+		return defaultTimeout, nil
+	}
+	d, err := time.ParseDuration(text)
+	if err != nil || d <= 0 {
+		return 0, fmt.Errorf("%s=%s: want a time with its unit, like 30s or 2m", timeoutVariable, text)
+	}
+	return d, nil
+}
+
+// watchdog cancels requests that make no progress. A deadline for the whole request would not suit both small objects
+// and large ones on a slow connection.
+type watchdog struct {
+	next    s3.HTTPClient
+	timeout time.Duration
+}
+
+// stalled is the error of such a request.
+type stalled time.Duration
+
+func (s stalled) Error() string {
+	return fmt.Sprintf("the server sent nothing for %v (%s sets that limit)", time.Duration(s), timeoutVariable)
+}
+
+// Timeout makes the SDK retry the request.
+func (stalled) Timeout() bool { return true }
+
+func (w watchdog) Do(r *http.Request) (*http.Response, error) {
+	ctx, cancel := context.WithCancelCause(r.Context())
+	timer := time.AfterFunc(w.timeout, func() { cancel(stalled(w.timeout)) })
+	progress := func() { timer.Reset(w.timeout) }
+	end := func() {
+		timer.Stop()
+		cancel(nil)
+	}
+	r = r.WithContext(ctx)
+	if r.Body != nil && r.Body != http.NoBody {
+		r.Body = &watchedBody{r.Body, ctx, progress, func() {}}
+	}
+	response, err := w.next.Do(r)
+	if err != nil {
+		defer end()
+		return nil, causeOf(ctx, err)
+	}
+	progress()
+	response.Body = &watchedBody{response.Body, ctx, progress, end}
+	return response, nil
+}
+
+// causeOf replaces the error of a request that the watchdog cancelled.
+func causeOf(ctx context.Context, err error) error {
+	if cause := context.Cause(ctx); errors.As(cause, new(stalled)) {
+		return cause
+	}
+	return err
+}
+
+// watchedBody reports the progress of a request's or a response's body.
+type watchedBody struct {
+	io.ReadCloser
+	ctx              context.Context
+	progress, closed func()
+}
+
+func (b *watchedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if n > 0 {
+		b.progress()
+	}
+	if err != nil && err != io.EOF {
+		err = causeOf(b.ctx, err)
+	}
+	return n, err
+}
+
+func (b *watchedBody) Close() error {
+	defer b.closed()
+	return b.ReadCloser.Close()
+}
