@@ -155,7 +155,7 @@ func (x *Executable) NewSession() (engine.Session, error) {
 		return nil, fmt.Errorf("wasm: %s: no memory", x.f.Name)
 	}
 	for _, d := range x.initial {
-		copy(mem[d.Offset:], d.Bytes)
+		d.CopyTo(mem)
 	}
 	s := &session{x: x, mod: mod, mem: mem, held: held, run: mod.ExportedFunction("run"), stack: make([]uint64, 1), fuel: firstFuel}
 	s.ctx = &callContext{Context: context.Background(), session: s}

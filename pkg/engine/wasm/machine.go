@@ -21,7 +21,7 @@ func (x *Executable) newMachineSession() *session {
 		s.mem = x.zeros()
 	}
 	for _, d := range x.initial {
-		copy(s.mem[d.Offset:], d.Bytes)
+		d.CopyTo(s.mem)
 	}
 	return s
 }

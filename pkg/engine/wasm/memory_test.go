@@ -75,3 +75,18 @@ func TestProgramsAreSmall(t *testing.T) {
 	}
 	runtime.KeepAlive(all)
 }
+
+// TestLargeIota checks the elements of Iotas that are written into each session, along each axis.
+func TestLargeIota(t *testing.T) {
+	in := []tensor.Param{{Name: "x", DType: tensor.F64}}
+	f, err := tensor.Trace("f", tensor.F64, in, func(v []tensor.Value) (out []tensor.Value) {
+		for axis, d := range []tensor.DType{tensor.I32, tensor.F64, tensor.F32} {
+			out = append(out, tensor.In(v[0], tensor.Iota(d, axis, 41, 40, 43)))
+		}
+		return out
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	sameBits(t, "iotas", f, []*tensor.Array{tensor.NewArray(tensor.F64, nil)})
+}

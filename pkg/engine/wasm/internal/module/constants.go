@@ -1,11 +1,25 @@
 package module
 
-import "github.com/drey-sampler/drey/pkg/tensor"
+import (
+	"encoding/binary"
+
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
 
 // Segment is a part of the memory that a session begins with.
 type Segment struct {
 	Offset int
 	Bytes  []byte
+	fill   func(dst []byte) // replaces Bytes if not nil
+}
+
+// CopyTo writes the segment into a session's memory.
+func (s *Segment) CopyTo(mem []byte) {
+	if s.fill != nil {
+		s.fill(mem[s.Offset:])
+	} else {
+		copy(mem[s.Offset:], s.Bytes)
+	}
 }
 
 // memory is what a module has beside a plan's arrays: constants, and room for what its code keeps.
@@ -39,7 +53,7 @@ func (m *memory) pool(bits uint64) int {
 	if !ok {
 		at = m.alloc(8)
 		m.consts[bits], m.fixed[at] = at, true
-		m.initial = append(m.initial, Segment{at, littleEndian(tensor.F64, []uint64{bits})})
+		m.initial = append(m.initial, Segment{Offset: at, Bytes: littleEndian(tensor.F64, []uint64{bits})})
 	}
 	return at
 }
@@ -47,6 +61,11 @@ func (m *memory) pool(bits uint64) int {
 func (m *memory) constantArray(n *tensor.Node) int {
 	if at, ok := m.arrays[n]; ok {
 		return at
+	}
+	if size := tensor.NumElements(n.Shape); n.Op == tensor.OpIota && size >= largeIota {
+		m.arrays[n] = m.alloc(size * n.DType.Size())
+		m.initial = append(m.initial, Segment{Offset: m.arrays[n], fill: iotaWriter(n.DType, n.Shape, n.Attr.Axis)})
+		return m.arrays[n]
 	}
 	bits := []uint64(nil)
 	if n.Op == tensor.OpConst {
@@ -56,8 +75,31 @@ func (m *memory) constantArray(n *tensor.Node) int {
 	}
 	at := m.alloc(len(bits) * n.DType.Size())
 	m.arrays[n] = at
-	m.initial = append(m.initial, Segment{at, littleEndian(n.DType, bits)})
+	m.initial = append(m.initial, Segment{Offset: at, Bytes: littleEndian(n.DType, bits)})
 	return at
+}
+
+// largeIota is the number of elements from which an Iota is written straight into each session. Otherwise merely
+// compiling a program with large matrices would take much of the memory that running it does.
+const largeIota = 1 << 16
+
+// iotaWriter returns a function that writes an Iota to the start of dst.
+func iotaWriter(d tensor.DType, shape []int, axis int) func(dst []byte) {
+	size := d.Size()
+	return func(dst []byte) {
+		dst = dst[:tensor.NumElements(shape)*size]
+		run := tensor.Strides(shape)[axis] * size
+		var word [8]byte
+		for i := range shape[axis] {
+			binary.LittleEndian.PutUint64(word[:], tensor.EncodeFloat(d, float64(i)))
+			for at := i * run; at < (i+1)*run; at += size {
+				copy(dst[at:], word[:size])
+			}
+		}
+		for period, at := shape[axis]*run, shape[axis]*run; at < len(dst); at += period {
+			copy(dst[at:], dst[:period])
+		}
+	}
 }
 
 func iotaBits(n *tensor.Node) []uint64 {
@@ -87,7 +129,7 @@ func (m *memory) pair(low, high uint64) int {
 	if !ok {
 		at = m.alloc(16)
 		m.pairs[key] = at
-		m.initial = append(m.initial, Segment{at, littleEndian(tensor.U64, key[:])})
+		m.initial = append(m.initial, Segment{Offset: at, Bytes: littleEndian(tensor.U64, key[:])})
 	}
 	return at
 }
@@ -98,7 +140,7 @@ func (m *memory) quad(bits uint64) int {
 	if !ok {
 		at = m.alloc(32)
 		m.quads[bits] = at
-		m.initial = append(m.initial, Segment{at, littleEndian(tensor.U64, []uint64{bits, bits, bits, bits})})
+		m.initial = append(m.initial, Segment{Offset: at, Bytes: littleEndian(tensor.U64, []uint64{bits, bits, bits, bits})})
 	}
 	return at
 }
