@@ -89,6 +89,7 @@ nav:
       - clusters/dashboard.md
       - clusters/security.md
       - clusters/operations.md
+      - clusters/isolation.md
       - clusters/pipelines.md
   - Gallery:
       - gallery/examples.md
