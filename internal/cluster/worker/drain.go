@@ -55,7 +55,7 @@ func (w *worker) reportEnd(l *lease) {
 	}
 	short, refused := errors.AsType[transport.Shortage](cause)
 	if refused {
-		w.cfg.Log.Warn("pack refused", args...)
+		w.cfg.Log.Info("pack refused", args...) // the coordinator tells the run's user
 	} else {
 		w.cfg.Log.Error("pack failed", args...)
 	}

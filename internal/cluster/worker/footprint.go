@@ -2,16 +2,19 @@ package worker
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"sync/atomic"
 
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// A run's memory becomes known in three steps, each before what it covers is allocated: the data as they are fetched,
-// a lower bound for the gradient before it is compiled, and the rest before the first session is opened.
+// A run's memory becomes known in two steps, each before what it covers is allocated: the data as they are fetched,
+// and the rest once the program is compiled.
 
 // footprint is the memory of a run, in bytes.
 type footprint struct {
@@ -70,14 +73,29 @@ func (w *worker) onDevice() bool {
 	return strings.HasPrefix(name, "xla:") && name != "xla:cpu"
 }
 
-// checkGradient returns an error if a run's gradient cannot fit. Compiling a program with huge arrays can itself take
-// much memory. There is one gradient in the session that initialises chains, and one on the slot.
+// checkGradient returns an error if a lower bound on a run's memory exceeds the limit. There is one gradient in the
+// session that initialises chains, and one on the slot.
 func (w *worker) checkGradient(r *run) error {
 	if w.memory.limit == 0 || w.onDevice() {
 		return nil
 	}
 	peak, _ := compiled.PeakBytes(r.job.Bundle.LogDensity.Body)
 	return w.memory.expect(r, r.footprint.inputs+int64(min(2*peak, 1<<60)), 0)
+}
+
+// compileWithin compiles a run's program, unless that might itself exceed the limit: XLA's compiler evaluates constant
+// arrays. That of wasm does not, and yields the exact need.
+func (w *worker) compileWithin(r *run, g *transport.Grant) error {
+	if w.cfg.Engine.Name() != engines.Wasm {
+		if err := w.checkGradient(r); err != nil {
+			return err
+		}
+	}
+	err := w.compileRun(r, g)
+	if err != nil && w.checkGradient(r) != nil { // it exceeds wasm's address space, so no other worker would do
+		return fmt.Errorf("%w, and the worker has %s for runs", err, phrase.Bytes(w.memory.limit))
+	}
+	return err
 }
 
 // reserveProgram reserves what the packs of a compiled run share, if there is room for one of them as well.

@@ -91,7 +91,7 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 		}
 		r.job.Limit(w.cfg.Memory)
 	}
-	if err = w.compileRun(r, g); err == nil {
+	if err = w.compileWithin(r, g); err == nil {
 		err = w.reserveProgram(ctx, r)
 	}
 	if err != nil {
@@ -103,9 +103,6 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 
 // compileRun compiles the program of a run whose job has been loaded. After an error the caller closes the run.
 func (w *worker) compileRun(r *run, g *transport.Grant) (err error) {
-	if err := w.checkGradient(r); err != nil {
-		return err
-	}
 	cfg, manifest := r.job.Config, r.manifest
 	r.watchdog = w.newWatchdog(r.job)
 	if r.batchSize = int(manifest.Width); !w.cfg.Lanes && r.job.Bundle.Surrogate == nil { // with a surrogate, chains share passes over the rows
