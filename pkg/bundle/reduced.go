@@ -123,9 +123,12 @@ func (r *Reduced) sums(mixed bool) (*tensor.Func, error) {
 	if s == nil || err != nil {
 		return r.LogDensity, err
 	}
+	if r.Density == nil && s.Func.Body.Contains(tensor.OpWhile) {
+		return r.LogDensity, nil // JAX's gradients of its scans and special functions are faster than those of their loops
+	}
 	g, err := WithGradient(s.Func, mixed && r.Density != nil)
 	if err != nil && r.Density == nil {
-		return r.LogDensity, nil // it has loops that cannot be differentiated, such as JAX's incomplete gamma functions
+		return r.LogDensity, nil
 	}
 	if err != nil {
 		return nil, err

@@ -145,7 +145,7 @@ func sameDensity(t *testing.T, b *model.Bundle, columns []model.Column, r *model
 	}
 }
 
-// TestReduceKeepsGradients: where a model was imported with a gradient that its log density doesn't have, or can't have for a loop of
+// TestReduceKeepsGradients: where a model was imported with a gradient that its log density doesn't have, or with a loop of
 // unknown length, it keeps its rows.
 func TestReduceKeepsGradients(t *testing.T) {
 	m, err := model.New("one scale", tensor.F64, oneScale, staysData(300))

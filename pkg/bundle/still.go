@@ -37,8 +37,11 @@ func StillOf(own *tensor.Func, moves []bool) (*Still, error) {
 	for i := range before.Out {
 		rest.In[len(f.In)+i].Name = stillPrefix + strconv.Itoa(i)
 	}
-	if rest, err = WithGradient(simplify.Run(rest), false); err != nil {
-		return nil, nil // it has loops that cannot be differentiated, as in Reduced.sums
+	if rest = simplify.Run(rest); rest.Body.Contains(tensor.OpWhile) {
+		return nil, nil // the loop's own derivative is lost, as in Reduced.sums
+	}
+	if rest, err = WithGradient(rest, false); err != nil {
+		return nil, nil
 	}
 	rest, err = tensor.TraceLike(rest, func(args []tensor.Value) []tensor.Value {
 		out := rest.ApplyWith(nil, args...)

@@ -151,10 +151,10 @@ func (a *adaptive) forward(args []tensor.Value) []tensor.Value {
 // advance attempts a step. The next attempt overwrites what a rejected step has written.
 func (a *adaptive) advance(s path, times tensor.Value, uses []tensor.Value) path {
 	rest := times.Row(s.Next).Sub(s.Time)
-	ends := s.Length.Ge(rest)
+	still := rest.Le(0) // a repeated output time; a decreasing one gives NaN
+	ends := s.Length.Ge(rest).Or(still)
 	h := tensor.Select(ends, rest, s.Length)
 	y, e := a.by.step(a.f, s.Time, h, s.Y, uses)
-	still := rest.Le(0) // a repeated output time; a decreasing one gives NaN
 	y = tensor.Select(still, tensor.Select(rest.Lt(0), math.NaN(), s.Y), y)
 	size := tensor.Select(still, 0.0, a.error(e, s.Y.Abs().Max(y.Abs()), s.Rounding.Or(s.Tried.Ge(a.most/4)))) // small values get a quarter of the step budget
 	good := size.Le(1)

@@ -367,6 +367,13 @@ func (b *builder) multi(op Op, attr *Attr, in []Value, results []spec, regions .
 	return out
 }
 
+// Contains reports whether r or a region nested in it has an instruction with the given operation.
+func (r *Region) Contains(op Op) bool {
+	return slices.ContainsFunc(r.Nodes, func(n *Node) bool {
+		return n.Op == op || slices.ContainsFunc(n.Regions, func(inner *Region) bool { return inner.Contains(op) })
+	})
+}
+
 // NumResults returns the number of results of a While, Cond, Scan or Call; OpGet instructions select them.
 func (n *Node) NumResults() int {
 	if n.several == nil {

@@ -122,6 +122,12 @@ func IsAlong(at Value, rows, length int) bool {
 	return known && row.Op == OpIota && len(row.Shape) == 1 && row.Shape[0] == rows && int(each[0]) == length
 }
 
+// IsSparseRead reports whether n reads only a small part of a large array.
+func (n *Node) IsSparseRead() bool {
+	const minArray, minRatio = 32, 4
+	return (n.Op == OpTake || n.Op == OpDynamicSlice) && n.In[0].Size() >= max(minArray, minRatio*NumElements(n.Shape))
+}
+
 // TakeLanes is like Take with indices of shape [n, lanes…]: the last axes of x are lanes (batch axes), each with its
 // own indices. It gathers the elements that Scatter would write, and the indexed axis gets length n. Indices are
 // clamped.

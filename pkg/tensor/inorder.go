@@ -4,7 +4,7 @@ import "slices"
 
 // For is a sequential loop whose body is traced rather than unrolled. body runs for the I32 scalar i from first to last
 // inclusive. changed lists the variables that it assigns, which must keep their shapes. Reverse-mode differentiation
-// stores them at every step, so prefer Scan if each step adds one element to a long vector.
+// stores them at every step, except long arrays of which a step only reads and sets a few elements.
 func For(first, last int, body func(i Value), changed ...*Value) {
 	if last < first {
 		return

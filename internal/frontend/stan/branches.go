@@ -18,6 +18,12 @@ type condition struct {
 	lanes *values.Lanes // the lanes in which it was evaluated
 }
 
+// conditionsKnown reports whether the current conditions, from the given depth on, depend only on data. The active
+// lanes then are exactly those in which they hold.
+func (m *interpreter) conditionsKnown(depth int) bool {
+	return !slices.ContainsFunc(m.conditions[depth:], func(c condition) bool { return !c.holds.Known() })
+}
+
 // branch runs an if statement. then is the code that follows it.
 func (m *interpreter) branch(s *syntax.If, then *continuation) outcome {
 	cond := m.state.InLanes(m.eval(s.Cond))
@@ -113,6 +119,8 @@ func hasReturn(s syntax.Statement) (found bool) {
 
 // joinOutcomes merges the outcomes of two branches. A branch that returns no value has rejected the parameters.
 func (m *interpreter) joinOutcomes(yes, no outcome, value func() *values.Value) outcome {
+	values.RequireRectangular(yes.value)
+	values.RequireRectangular(no.value)
 	switch {
 	case yes.signal != no.signal:
 		panic(&values.VectorizeError{Reason: "some iterations of a loop end it, and others don't"})
@@ -155,14 +163,14 @@ type sideEffects struct {
 	written []firstWrite
 }
 
-// side runs one branch and then restores the variables of the current lanes. Variables that the lanes share are changed
-// only where the condition holds: see maskStore.
+// side runs one branch and then restores the variables of the current lanes. Variables that the lanes share, and windows,
+// are changed only where the condition holds: see maskStore and storeInScan.
 func (m *interpreter) side(holds *values.Value, f func() outcome) sideEffects {
 	start, declared := m.snapshot(), m.declared
 	out := sideEffects{changed: map[*variable]*values.Value{}}
 	m.underCondition(holds, func() *values.Value { out.outcome = f(); return nil })
 	for _, c := range m.changes[start.changes:] {
-		if v := c.of; v.lanes == m.state.Lanes && v.number <= declared && out.changed[v] == nil {
+		if v := c.of; v.lanes == m.state.Lanes && v.window == nil && v.number <= declared && out.changed[v] == nil {
 			out.changed[v] = v.value
 			m.set(v, c.was)
 		}

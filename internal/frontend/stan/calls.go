@@ -1,6 +1,7 @@
 package stan
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -21,14 +22,24 @@ func (m *interpreter) call(e *syntax.Call) *values.Value {
 		return m.laplace(e)
 	}
 	if library.IsHigherOrder(e.Name) {
-		return library.CallHigherOrder(m.state, e.Name, m.callee(e), m.values(e.Args[1:]))
-	}
-	if indices := library.SliceFunctions[e.Name]; indices != nil && e.UserFunc == nil { // read only the selected elements, which matters for dependences in loops
-		if x, ok := e.Args[0].(*syntax.Variable); ok && x.Type().PartTypes() == nil {
-			return m.load(x.Name, e.Type(), indices(m.state, m.scope.find(x.Name).shape(), m.values(e.Args[1:])))
+		args := m.values(e.Args[1:])
+		for _, c := range m.conditions {
+			args = library.IdleUnless(m.state, c.holds, e.Name, args)
 		}
+		return library.CallHigherOrder(m.state, e.Name, m.callee(e), args)
 	}
-	args := m.values(e.Args)
+	if library.SliceFunctions[e.Name] != nil && e.UserFunc == nil && e.Args[0].Type().PartTypes() == nil {
+		return m.slice(e)
+	}
+	if x := sizeQueryOf(e); x != nil { // which reads no elements
+		v := m.scope.find(x.Name)
+		sizes := &values.Value{Type: x.Type(), Shape: v.shape()}
+		if v.lengths != nil {
+			sizes.Lengths = m.state.InLanes(v.lengths)
+		}
+		return library.Find(e.Name).CallRagged(m.state, []*values.Value{sizes})
+	}
+	args := m.raggedValues(e.Args)
 	name, suffix := library.SplitSuffix(e.Name)
 	if e.UserFunc != nil {
 		return m.callUser(e.UserFunc, args, m.areVars(e.Args), suffix == "" || unnormalised(suffix))
@@ -37,6 +48,9 @@ func (m *interpreter) call(e *syntax.Call) *values.Value {
 		return m.function(f, args)
 	}
 	f := library.FindDistribution(name)
+	if slices.ContainsFunc(args, isRagged) {
+		return m.raggedDensityCall(f, e, args)
+	}
 	if suffix == "_rng" {
 		return m.callRNG(e.Name, args, func(s *values.State, a []*values.Value, k rng.Key) *values.Value { return f.Sample(s, e.Type(), a, k) })
 	}
@@ -48,6 +62,20 @@ func (m *interpreter) call(e *syntax.Call) *values.Value {
 	return out
 }
 
+// slice calls one of library.SliceFunctions. Of a variable it reads only the selected elements, which matters for
+// dependences in loops.
+func (m *interpreter) slice(e *syntax.Call) *values.Value {
+	indices := func(shape []int, lengths *values.Value) []values.Index {
+		return library.SliceFunctions[e.Name](m.state, cmp.Or(lengths, values.Int(shape[0])), m.values(e.Args[1:]))
+	}
+	if x, ok := e.Args[0].(*syntax.Variable); ok {
+		v := m.scope.find(x.Name)
+		return m.load(x.Name, e.Type(), indices(v.shape(), v.lengths))
+	}
+	x := m.evalRagged(e.Args[0])
+	return m.index(x, e.Type(), indices(x.Shape, x.Lengths))
+}
+
 func unnormalised(suffix string) bool { return suffix == "_lupdf" || suffix == "_lupmf" }
 
 func isDensity(suffix string) bool {
@@ -57,10 +85,13 @@ func isDensity(suffix string) bool {
 // function calls a built-in function that does not belong to a distribution.
 func (m *interpreter) function(f *library.Function, args []*values.Value) *values.Value {
 	if f.Random != nil {
-		return m.callRNG(f.Name, args, f.Random)
+		return m.callRNG(f.Name, rectangular(args), f.Random)
 	}
 	if f.Jacobian != nil {
-		m.addTerm(&term{pos: m.pos, jacobian: true, value: f.Jacobian(m.state, args)})
+		m.addTerm(&term{pos: m.pos, jacobian: true, value: f.Jacobian(m.state, rectangular(args))})
+	}
+	if m.padding {
+		return f.CallRagged(m.state, args)
 	}
 	return f.Call(m.state, args)
 }
@@ -97,7 +128,7 @@ func (m *interpreter) closure(f *syntax.Function) library.Callee {
 		m.state, m.conditions, m.terms = s, nil, nil
 		m.opaque++
 		defer func() { m.state, m.conditions, m.terms, m.opaque = space, when, terms, m.opaque-1 }()
-		return m.unlessRejected(m.callUser(f, a, make([]bool, len(a)), false))
+		return m.unlessRejected(values.RequireRectangular(m.callUser(f, a, make([]bool, len(a)), false)))
 	}
 }
 

@@ -99,7 +99,6 @@ model { vector[30] y = z; int n = 0;
 		"line 4: sequential, compiled once, 29 iterations: its iterations depend on each other through y",
 		"line 5: unrolled, 3 iterations: its iterations depend on each other through y",
 		"line 6: vectorised, 30 iterations in 3 copies",
-		"line 7: unrolled, 2 iterations",
 		"line 8: " + runsAsWhile,
 	}
 	if got := d.Loops(); !slices.Equal(got, want) {

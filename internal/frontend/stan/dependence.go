@@ -30,6 +30,11 @@ type dependence struct {
 	lanes    *values.Lanes // the lanes of the loop
 }
 
+// dependsThrough is the reason for a loop-carried dependence through v.
+func dependsThrough(v *variable) string {
+	return "its iterations depend on each other through " + v.name
+}
+
 // access is a kind of access to elements.
 type access int
 
@@ -42,12 +47,14 @@ const (
 // trackAccesses logs accesses to elements of v. at holds their offsets, equally many for each current lane. It panics
 // with a dependence if running the iterations at once would change the order of conflicting accesses.
 func (m *interpreter) trackAccesses(v *variable, at []int, kind access) {
-	if len(at) == 0 || m.probing || m.recorder != nil && m.recorder.note(m, v, at, kind) {
+	if len(at) == 0 || m.probing {
 		return
 	}
 	count := len(at) / m.state.Lanes.Len()
 	for i, p := range at {
-		m.trackAccess(v, p, i/count, kind)
+		if p != values.None {
+			m.trackAccess(v, p, i/count, kind)
+		}
 	}
 }
 
@@ -57,9 +64,9 @@ func (m *interpreter) trackAccess(v *variable, p, lane int, kind access) {
 		if kind == writing {
 			m.markWritten(firstWrite{v, p})
 		} else if !c.written[p] && v.log != nil { // an earlier iteration of an inner loop may write it
-			panic(&dependence{"its iterations depend on each other through " + v.name, v, v.log.by})
+			panic(&dependence{dependsThrough(v), v, v.log.by})
 		} else if !c.written[p] {
-			panic(&dependence{"its iterations depend on each other through " + v.name, c.original, v.lanes})
+			panic(&dependence{dependsThrough(v), c.original, v.lanes})
 		}
 	}
 	w, here := v.log, m.state.Lanes
@@ -71,7 +78,7 @@ func (m *interpreter) trackAccess(v *variable, p, lane int, kind access) {
 			continue // reads commute with reads, and additions with additions
 		}
 		if in := last[p].After(here, lane); in != nil {
-			panic(&dependence{"its iterations depend on each other through " + v.name, v, in})
+			panic(&dependence{dependsThrough(v), v, in})
 		}
 	}
 	last := &[][]values.Access{w.read, w.written, w.added}[kind][p]
@@ -101,6 +108,4 @@ type accessUndo struct {
 }
 
 // tracked reports whether accesses to a variable must be logged.
-func (m *interpreter) tracked(v *variable) bool {
-	return v.log != nil || v.private != nil || m.recorder != nil && m.recorder.of[v] != nil
-}
+func (m *interpreter) tracked(v *variable) bool { return v.log != nil || v.private != nil }

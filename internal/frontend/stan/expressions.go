@@ -13,6 +13,11 @@ var uninitialized = math.NaN()
 
 // eval returns the value of an expression, either in the current lanes or shared by all of them.
 func (m *interpreter) eval(e syntax.Expr) *values.Value {
+	return values.RequireRectangular(m.evalRagged(e))
+}
+
+// evalRagged is eval for callers that accept a ragged value.
+func (m *interpreter) evalRagged(e syntax.Expr) *values.Value {
 	switch e := e.(type) {
 	case *syntax.Number:
 		if e.IsInt {
@@ -24,11 +29,12 @@ func (m *interpreter) eval(e syntax.Expr) *values.Value {
 	case *syntax.Variable, *syntax.Indexed, *syntax.TupleProjection:
 		return m.access(e)
 	case *syntax.Unary:
-		return m.state.Unary(e.Op, m.eval(e.X))
+		x := m.evalRagged(e.X)
+		return m.state.Unary(e.Op, x).WithLengths(x.Lengths)
 	case *syntax.Binary:
 		return m.binary(e)
 	case *syntax.Transpose:
-		return m.state.Transpose(m.eval(e.X))
+		return m.transpose(m.evalRagged(e.X))
 	case *syntax.Ternary:
 		return m.ternary(e)
 
@@ -72,9 +78,9 @@ func (m *interpreter) promoted(list []syntax.Expr, t syntax.Type) []*values.Valu
 // binary evaluates a binary operator. && and || short-circuit, since their right operand may otherwise be invalid, as
 // in n > 1 && x[n-1] > 0.
 func (m *interpreter) binary(e *syntax.Binary) *values.Value {
-	x := m.eval(e.X)
+	x := m.evalRagged(e.X)
 	if e.Op != "&&" && e.Op != "||" {
-		return m.state.Binary(e.Op, x, m.eval(e.Y))
+		return m.operator(e.Op, x, m.evalRagged(e.Y))
 	}
 	x = m.state.InLanes(x)
 	if !x.Known() {
@@ -180,32 +186,49 @@ func (m *interpreter) access(e syntax.Expr) *values.Value {
 		return m.eval(p.X).Parts[p.Index-1]
 	}
 	x := e.(*syntax.Indexed)
-	return m.index(m.eval(x.X), e.Type(), m.indices(x.Indices))
+	return m.index(m.evalRagged(x.X), e.Type(), m.indices(x.Indices))
 }
 
 // index applies indices to a value. t is the type of the result.
 func (m *interpreter) index(v *values.Value, t syntax.Type, by []values.Index) *values.Value {
-	return values.MapParts(t, []*values.Value{m.state.InLanes(v)}, func(_ syntax.Type, a []*values.Value) *values.Value {
-		if values.HasTracedIndex(by) {
+	if values.HasTracedIndex(by) {
+		m.checkTracedIndices(values.RequireRectangular(v).Shape, by)
+		return values.MapParts(t, []*values.Value{m.state.InLanes(v)}, func(_ syntax.Type, a []*values.Value) *values.Value {
 			return m.state.TakeTraced(a[0], by)
+		})
+	}
+	return values.MapParts(t, []*values.Value{v}, func(_ syntax.Type, a []*values.Value) *values.Value {
+		x := m.state.Take(a[0], m.resolve(a[0].Type, a[0].Shape, a[0].Lengths, by))
+		if v.Parts != nil {
+			values.RequireRectangular(x)
 		}
-		return m.state.Take(a[0], m.state.Resolve(a[0].Type, a[0].Shape, by))
+		return x
 	})
+}
+
+// checkTracedIndices rejects the parameters or the draw where a traced index is out of range.
+func (m *interpreter) checkTracedIndices(shape []int, by []values.Index) {
+	m.withLiterals(func(s *values.State) { m.rejectUnless(s.InRange(shape, by), "an index is out of range") })
 }
 
 // load applies indices to a variable. t is the type of the result.
 func (m *interpreter) load(name string, t syntax.Type, by []values.Index) *values.Value {
 	if t.PartTypes() != nil {
-		return values.Tuple(t, func(i int, part syntax.Type) *values.Value { return m.load(partName(name, t, i), part, by) })
+		return values.Tuple(t, func(i int, part syntax.Type) *values.Value {
+			return values.RequireRectangular(m.load(partName(name, t, i), part, by))
+		})
 	}
 	v := m.scope.find(name)
 	switch {
 	case len(by) == 0:
 		return m.read(v)
 	case values.HasTracedIndex(by):
-		return m.state.TakeTraced(m.read(v), by)
+		if v.record != nil {
+			v.record.anywhere = true
+		}
+		return m.index(m.read(v), t, by)
 	}
-	return m.take(v, m.state.Resolve(v.typ, v.shape(), by))
+	return m.take(v, m.resolve(v.typ, v.shape(), v.lengths, by))
 }
 
 // baseVariable returns the variable that an expression indexes, and the indices, with those of x[i][j] in one list. The
@@ -237,7 +260,7 @@ func (m *interpreter) indices(list []syntax.Index) []values.Index {
 			to **values.Value
 		}{{by.Expr, &out[i].Value}, {by.From, &out[i].From}, {by.To, &out[i].To}} {
 			if x.e != nil {
-				*x.to = m.eval(x.e)
+				*x.to = m.evalRagged(x.e)
 			}
 		}
 	}

@@ -15,7 +15,6 @@ func (m *interpreter) generate(b *boundProgram, h handler) {
 	if g == nil {
 		return
 	}
-	defer func(whiles []syntax.Pos) { m.whiles = whiles }(m.whiles) // this block is not differentiated
 	m.terms, m.level = nil, autodiffLevel{}
 	_, draws := h.key()
 	skip := !draws && !slices.ContainsFunc(g.Statements, func(s syntax.Statement) bool { return !onlyRandom(s, b.random) && statementDependsOn(s, b.random) })

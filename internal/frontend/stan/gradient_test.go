@@ -3,25 +3,22 @@ package stan
 import (
 	"fmt"
 	"math"
-	"strings"
 	"testing"
 )
 
-// TestWhileGradient checks that a loop of unknown length is refused, by its own line, only if the gradient needs it.
+// TestWhileGradient checks loops whose lengths depend on parameters against closed forms.
 func TestWhileGradient(t *testing.T) {
-	const text = `parameters { real<lower=0> a; }
-model {
-  real root = 1; real other = a; int n = 0;
-  while (n < a) n += 1;
-  while (abs(root * root - a) > 1e-10) root = (root + a / root) / 2;
-  while (other > 1) other /= 2;
-  a ~ lognormal(%s, 1);
-}`
-	densityOf(t, fmt.Sprintf(text, "n"), nil)
-	for used, want := range map[string]string{"root + n": "line 5, column 3: the log density depends on this loop", "other": "line 6,"} {
-		if _, err := readDensity(fmt.Sprintf(text, used), nil); !strings.HasPrefix(fmt.Sprint(err), want) {
-			t.Errorf("%s: %v", used, err)
-		}
+	const text = `functions { real root(real a) { real x = 1; while (1) { x = (x + a / x) / 2; if (abs(x * x - a) < 1e-15 * a) return x; } } }
+parameters { vector<lower=0>[3] a; } model { %s }`
+	for got, want := range map[string]string{
+		"real x = 1; while (abs(x * x - a[1]) > 1e-15 * a[1]) x = (x + a[1] / x) / 2; target += x;": "target += sqrt(a[1]);",
+		"for (i in 1:3) 1.5 ~ normal(root(a[i]), 0.1);":                                             "1.5 ~ normal(sqrt(a), 0.1);",
+		"real x = 1; for (i in 1:20) x = root(x + a[1]); target += x;":                              "real x = 1; for (i in 1:20) x = sqrt(x + a[1]); target += x;",
+		"real x = 1; int n = 0; while (x > 1e-18) { target += x; n += 1; x *= a[2] / n; }":          "target += exp(a[2]);",
+	} {
+		t.Run(got, func(t *testing.T) {
+			compare(t, densityOf(t, fmt.Sprintf(text, got), nil), densityOf(t, fmt.Sprintf(text, want), nil))
+		})
 	}
 }
 

@@ -63,6 +63,18 @@ func (*dryRunHandler) record(string, tensor.Value, bool) {}
 
 func (t *dryRunHandler) key() (rng.Key, bool) { return fixedKey(t.any, 0), true }
 
+// sumHandler is a dryRunHandler that adds up the log density.
+type sumHandler struct {
+	dryRunHandler
+	sum tensor.Value
+}
+
+func (h *sumHandler) observe(name string, d dist.Distribution, y tensor.Value) {
+	h.factor(name, d.LogProb(y))
+}
+
+func (h *sumHandler) factor(_ string, v tensor.Value) { h.sum = h.sum.Add(v.Sum()) }
+
 // fixedKey returns a random key with the constant seed n+1.
 func fixedKey(trace tensor.Value, n int) rng.Key { return seededKey(trace, 0, n) }
 

@@ -60,7 +60,7 @@ func (c *inductionVariable) enter(m *interpreter, steps *values.Lanes) {
 // value after the last iteration.
 func (c *inductionVariable) end(m *interpreter, steps *values.Lanes, guess bool) *values.Value {
 	ends := m.state.Broadcast(c.inner.value, steps)
-	depend := &values.VectorizeError{Reason: "its iterations depend on each other through " + c.outer.name}
+	depend := &values.VectorizeError{Reason: dependsThrough(c.outer)}
 	if !ends.Known() {
 		panic(depend)
 	}

@@ -35,13 +35,14 @@ type interpreter struct {
 	level       autodiffLevel
 	jacobians   []func() tensor.Value // of the parameters' transforms, which target() includes
 	strategies  *strategyCache
-	recorder    *accessRecorder
+	padding     bool                   // values may be ragged: see ragged.go
+	scansWanted bool                   // a long sequential loop should fail the enclosing vectorization, rather than be unrolled in it
+	copies      int                    // how many times the enclosing loops are unrolled
+	failedScans map[failedScan]string  // with the reasons
 	keys        func() (rng.Key, bool) // returns the random key, or false if there is none
 	printed     []string               // output of print statements
 	rejection   rejection              // set once the generated quantities have run
 	dimension   int                    // number of elements of the parameters so far
-	whiles      []syntax.Pos           // the loops whose lengths depend on parameters
-	detached    []syntax.Pos           // those whose results count as constants: see checkGradient
 	loopRuns    []loopRun
 	source      *syntax.Source
 	watcher     *watcher  // nil unless the arguments of print and reject are wanted
@@ -52,7 +53,7 @@ type interpreter struct {
 // newInterpreter returns an interpreter with the data and transformed data in scope.
 func (b *boundProgram) newInterpreter(space *values.State) *interpreter {
 	m := &interpreter{state: space, strategies: b.loops, seed: b.seed, rejection: rejection{first: values.Real(0)}, scope: &scope{names: map[string]*variable{}}}
-	m.source = b.source
+	m.source, m.copies, m.failedScans = b.source, 1, map[failedScan]string{}
 	for name, v := range b.known {
 		m.scope.names[name] = &variable{name: name, typ: v.Type, value: v}
 	}
@@ -108,7 +109,7 @@ func (m *interpreter) declare(name string, x *values.Value, varies bool) {
 	}
 	if x.Parts == nil {
 		m.declared++
-		m.scope.names[name] = &variable{name: name, number: m.declared, typ: x.Type, lanes: m.state.Lanes, value: x, isVar: varies}
+		m.scope.names[name] = &variable{name: name, number: m.declared, typ: x.Type, lanes: m.state.Lanes, value: x.WithLengths(nil), lengths: x.Lengths, isVar: varies}
 	}
 }
 
@@ -129,6 +130,26 @@ func (m *interpreter) scoped(f func() outcome) outcome {
 	m.scope = &scope{outer, map[string]*variable{}}
 	defer func() { m.scope = outer }()
 	return f()
+}
+
+// position is where in the program the interpreter is, and how it traces there.
+type position struct {
+	scope                         *scope
+	pos                           syntax.Pos
+	lanes                         *values.Lanes
+	trace                         tensor.Value
+	loopIndices                   []tensor.Value
+	padding, scansWanted, probing bool
+	copies                        int
+}
+
+func (m *interpreter) position() position {
+	return position{m.scope, m.pos, m.state.Lanes, m.state.Trace, m.loopIndices, m.padding, m.scansWanted, m.probing, m.copies}
+}
+
+func (m *interpreter) restore(p position) {
+	m.scope, m.pos, m.state.Lanes, m.state.Trace, m.loopIndices = p.scope, p.pos, p.lanes, p.trace, p.loopIndices
+	m.padding, m.scansWanted, m.probing, m.copies = p.padding, p.scansWanted, p.probing, p.copies
 }
 
 // inLaneSubset runs f in a subset of the current lanes.

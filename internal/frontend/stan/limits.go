@@ -36,7 +36,7 @@ func (m *interpreter) countParameters(n int) {
 func (m *interpreter) checkIterations(from, to *values.Value) {
 	total := 0.0
 	for l := range m.state.Lanes.Len() {
-		if n := to.Lane(l)[0] - from.Lane(l)[0] + 1; n > 0 {
+		if n := to.Lane(l)[0] - from.Lane(l)[0] + 1; n > 0 && m.state.Lanes.IsActive(l) {
 			total += n
 		}
 	}

@@ -15,8 +15,11 @@ type loopStrategy struct {
 	sequential bool
 	reason     string          // why the loop is sequential
 	tooLarge   bool            // the reason is a limit
+	costly     bool            // the reason is a solver or a long inner loop, so even a short loop should become a scan
 	private    map[string]bool // variables that are privatized: each iteration has its own copy
 	sizes      [][]int         // per iteration, the sizes that vary; iterations with equal sizes are vectorized together
+	padded     bool            // sizes holds classes of sizes, within which values are padded
+	unpaddable bool
 }
 
 // strategyCache holds the strategies of a program's loops. It is safe for concurrent use by several traces.
@@ -38,7 +41,7 @@ func (l *strategyCache) get(s *syntax.For) loopStrategy {
 func (l *strategyCache) put(s *syntax.For, k loopStrategy) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	k.sizes = nil // another call may have different sizes
+	k.sizes, k.padded = nil, false // another call may have different sizes
 	l.byLoop[s] = k
 }
 
@@ -47,12 +50,25 @@ type iterations struct {
 	*syntax.For
 	container    *values.Value   // of a foreach loop; nil for a range
 	tracedBounds []*values.Value // set if the range depends on parameters or random numbers; the lists below are then empty
-	parentLane   []int           // the enclosing lane of each iteration
+	parentLane   []int           // the enclosing lane of each iteration; this and index are empty inside a scan
 	index        []float64       // the value of the loop variable, or the index into the container
+	first        []float64       // per enclosing lane, the first index
+	counts       []int           // and the number of iterations
 }
 
-// forceUnroll unrolls every loop. Tests use it as the reference for the other strategies.
-var forceUnroll bool
+// padded returns the indices of a scan in which each enclosing lane has the same number of steps.
+func (it *iterations) padded(steps int) []float64 {
+	at := make([]float64, 0, steps*len(it.first))
+	for _, first := range it.first {
+		for t := range steps {
+			at = append(at, first+float64(t))
+		}
+	}
+	return at
+}
+
+// Tests set forceUnroll to get a reference for the other strategies, and forceScan to make scans of short loops too.
+var forceUnroll, forceScan bool
 
 // forLoop runs a for loop: vectorized if possible, else as a scan, else unrolled. then is the code that follows it.
 func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
@@ -60,31 +76,117 @@ func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
 	if it.tracedBounds != nil {
 		return m.forAsWhile(s, it.tracedBounds, then)
 	}
-	if len(it.index) == 0 {
+	if slices.Max(it.counts) == 0 {
 		return outcome{}
 	}
 	how := m.strategies.get(s)
 	if forceUnroll || m.tooShortToVectorize(it) {
 		return m.unroll(it, then, how.reason)
 	}
-	if !how.sequential && len(it.index) > 1 && !m.state.Lanes.IsScan() {
-		how.sequential = !m.vectorize(it, &how)
-		if !m.probing {
+	vectorizable := len(it.index) > 1 && !forceScan
+	if vectorizable && !how.sequential {
+		scans := m.scansWanted || m.state.Lanes == nil && m.state.Trace.IsValid()
+		if how.sequential = !m.vectorizeLoop(it, &how, scans); !m.probing {
 			m.strategies.put(s, how)
 		}
 		if !how.sequential {
-			m.noteLoop(loopRun{s.Pos, runsVectorized, len(it.index), ""})
 			return outcome{}
 		}
 	}
-	if m.lowerToScan(it) {
-		m.noteLoop(loopRun{s.Pos, runsAsScan, len(it.index), how.reason})
+	if m.wantsScan(s, it.counts, how.costly) {
+		rest, failure := m.tryScan(s, func() *continuation { return m.scanFor(it, how.reason) })
+		if failure == "" {
+			return m.afterLoop(rest, then)
+		}
+		how.reason = failure
+	}
+	if how.costly && vectorizable && m.vectorizeLoop(it, &loopStrategy{}, false) { // with its inner loops unrolled
 		return outcome{}
 	}
-	if how.tooLarge && m.state.Trace.IsValid() && len(it.index) > maxUnrolled*m.state.Lanes.Len() && !hasReturn(s.Body) && !hasJump(s.Body, false) {
+	if how.tooLarge && m.state.Trace.IsValid() && len(it.index) > maxUnrolled*m.state.Lanes.Len() && !leavesLoop(s.Body) {
 		panic(syntax.Limitf(s.Pos, "this loop is too long to unroll, and too large to vectorise: %s", how.reason))
 	}
 	return m.unroll(it, then, how.reason)
+}
+
+// vectorizeLoop reports whether it could vectorize a loop. If scans is set, it fails where an inner loop should be a scan.
+func (m *interpreter) vectorizeLoop(it *iterations, how *loopStrategy, scans bool) bool {
+	defer m.restore(m.position())
+	m.scansWanted = scans
+	done := m.vectorize(it, how)
+	if done {
+		m.noteLoop(loopRun{it.Pos, runsVectorized, len(it.index), ""})
+	}
+	return done
+}
+
+// Loops are unrolled up to these lengths, and up to these numbers of copies together with the unrolled loops around them.
+// Inside a scan, the alternative may be to vectorize them.
+const (
+	maxShortLoop, maxShortCopies             = 16, 256
+	maxShortLoopInScan, maxShortCopiesInScan = 4, 64
+)
+
+// wantsScan reports whether a loop that is not vectorized should become a scan. counts has its iterations in each
+// current lane. Inside a vectorized loop, it makes that one fail instead, so that both become scans.
+func (m *interpreter) wantsScan(loop syntax.Statement, counts []int, costly bool) bool {
+	lanes, n := m.state.Lanes, slices.Max(counts)
+	long := n > maxShortLoop || n*m.copies > maxShortCopies || costly && n > 1 || forceScan
+	switch {
+	case !m.state.Trace.IsValid():
+		return false
+	case lanes.IsScan():
+		ragged := slices.ContainsFunc(lanes.ActiveLanes(), func(l int) bool { return counts[l] != n })
+		return ragged || n > maxShortLoopInScan || n*m.copies > maxShortCopiesInScan || forceScan
+	case lanes != nil && long && m.scansWanted && !m.usesOnlyData(loop):
+		panic(&values.VectorizeError{Reason: "it contains a long sequential loop", Scan: true})
+	}
+	return lanes == nil && long
+}
+
+// failedScan identifies a loop that could not become a scan inside so many others.
+type failedScan struct {
+	pos   syntax.Pos
+	depth int
+}
+
+// tryScan calls trace, which traces a loop once and returns what must follow it. If that fails, it undoes everything and
+// returns the reason. Any error in the program counts as such a failure, since the loop may never reach it.
+func (m *interpreter) tryScan(loop syntax.Statement, trace func() *continuation) (rest *continuation, failure string) {
+	key := failedScan{loop.Position(), len(m.loopIndices)}
+	if failure = m.failedScans[key]; failure != "" {
+		return nil, failure
+	}
+	start, position := m.snapshot(), m.position()
+	defer func() {
+		m.restore(position)
+		if e, ok := vectorizeFailure(recover(), nil).(*values.VectorizeError); ok {
+			m.rollback(start)
+			m.failedScans[key], failure = e.Reason, e.Reason
+		}
+	}()
+	return trace(), ""
+}
+
+// scanFor traces a for loop as a scan.
+func (m *interpreter) scanFor(it *iterations, reason string) *continuation {
+	run := func(body syntax.Statement) {
+		loop := *it.For
+		if loop.Body = body; m.usesOnlyData(&loop) {
+			m.runOnData(&loop)
+			return
+		}
+		l := &scan{m: m, pos: it.Pos, body: body, loop: it, counts: it.counts}
+		l.knownPart(&loop)
+		l.run(reason)
+	}
+	if !leavesLoop(it.Body) {
+		run(it.Body)
+		return &continuation{scope: m.scope}
+	}
+	return m.withExitFlags(it.Pos, it.Body, func(body syntax.Statement, running syntax.Expr) {
+		run(&syntax.If{Pos: it.Pos, Cond: running, Then: body})
+	})
 }
 
 func (m *interpreter) iterations(s *syntax.For) *iterations {
@@ -107,13 +209,18 @@ func (m *interpreter) iterations(s *syntax.For) *iterations {
 		return it
 	}
 	m.checkIterations(from, to)
-	for l := range m.state.Lanes.Len() {
+	lanes := m.state.Lanes
+	it.first, it.counts = make([]float64, lanes.Len()), make([]int, lanes.Len())
+	for l := range lanes.Len() {
 		first, last := from.Lane(l)[0], to.Lane(l)[0]
-		if n := last - first; n != n && m.state.Lanes.IsActive(l) {
+		if n := last - first; n != n && lanes.IsActive(l) {
 			values.Fail("the range of this loop has no value yet")
 		}
-		for x := first; x <= last; x++ {
-			it.parentLane, it.index = append(it.parentLane, l), append(it.index, x)
+		if it.first[l] = first; lanes.IsActive(l) && last >= first {
+			it.counts[l] = int(last-first) + 1
+		}
+		for k := 0; k < it.counts[l] && !lanes.IsScan(); k++ {
+			it.parentLane, it.index = append(it.parentLane, l), append(it.index, first+float64(k))
 		}
 	}
 	return it
@@ -122,7 +229,7 @@ func (m *interpreter) iterations(s *syntax.For) *iterations {
 // isSizeQuery reports whether an expression depends only on sizes, which no assignment can change.
 func isSizeQuery(e syntax.Expr) bool {
 	if c, ok := e.(*syntax.Call); ok {
-		return slices.Contains([]string{"size", "rows", "cols", "num_elements", "dims"}, c.Name)
+		return slices.Contains(library.SizeFunctions, c.Name)
 	}
 	_, name := e.(*syntax.Variable)
 	return !name && !slices.ContainsFunc(syntax.Children(e), func(x syntax.Expr) bool { return !isSizeQuery(x) })
@@ -168,7 +275,7 @@ func assignedNames(s syntax.Statement) []string {
 func (m *interpreter) assignedVariables(s syntax.Statement) []*variable {
 	var out []*variable
 	for _, name := range assignedNames(s) {
-		if v := m.scope.find(name); v != nil && v.value.Size() > 0 {
+		if v := m.scope.find(name); v != nil && !slices.Contains(v.shape(), 0) {
 			out = append(out, v)
 		}
 	}

@@ -1,16 +1,17 @@
 package stan
 
 import (
-	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// FuzzLoops compares random programs, with whichever loop strategies they get, against the same programs unrolled.
+// FuzzLoops compares random programs, with whichever loop strategies they get, with their sequential evaluation.
 func FuzzLoops(f *testing.F) {
 	for seed := range uint64(10) {
 		f.Add(seed)
@@ -22,11 +23,76 @@ func FuzzLoops(f *testing.F) {
 				t.Log(text)
 			}
 		}()
-		quick := densityOf(t, text, data)
-		forceUnroll = true
-		defer func() { forceUnroll = false }()
-		compare(t, quick, densityOf(t, text, data))
+		compareStrategies(t, text, data)
 	})
+}
+
+// compareStrategies compares a program as it is compiled with the same program with all loops as scans, and with its
+// sequential evaluation. The parameters must be unconstrained.
+func compareStrategies(t *testing.T, text string, data model.Data) {
+	t.Helper()
+	quick := densityOf(t, text, data)
+	forceScan = true
+	defer func() { forceScan = false }()
+	compare(t, quick, densityOf(t, text, data))
+
+	r := rand.New(rand.NewPCG(3, 4))
+	q, direction := make([]float64, quick.dim), make([]float64, quick.dim)
+	for i := range q {
+		q[i], direction[i] = r.NormFloat64()/2, r.NormFloat64()
+	}
+	plain := func(step float64) float64 {
+		at := slices.Clone(q)
+		for i := range at {
+			at[i] += step * direction[i]
+		}
+		return evaluateSequentially(t, text, data, at)
+	}
+	value, gradient := quick.at(t, q)
+	if want := plain(0); !close(value, want) {
+		t.Errorf("log density %v, want %v", value, want)
+	}
+	const h = 1e-6
+	slope := 0.0
+	for i, g := range gradient {
+		slope += g * direction[i]
+	}
+	if want := (plain(h) - plain(-h)) / (2 * h); !(math.Abs(slope-want) <= 1e-5*(1+math.Abs(want))+1e-9*math.Abs(value)) {
+		t.Errorf("directional derivative %v, want %v", slope, want)
+	}
+}
+
+// evaluateSequentially returns the log density with the parameters as known values. Nothing is traced: each statement is
+// executed when control reaches it, as in Stan.
+func evaluateSequentially(t *testing.T, text string, data model.Data, q []float64) (logDensity float64) {
+	t.Helper()
+	defer func() { forceUnroll = false }()
+	forceUnroll = true
+	p, err := Read(text, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, err := p.with(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := b.newInterpreter(&values.State{Float: tensor.F64})
+	m.level = autodiffLevel{localsAreVars: true, propto: true}
+	if err := m.catch(func() {
+		for _, d := range declarations(b.tree.Parameters) {
+			shape := m.shape(d.Type)
+			n := tensor.NumElements(shape)
+			m.declare(d.Name, values.FromSlice(d.Type.Type(), shape, q[:n]), true)
+			q = q[n:]
+		}
+		m.run(b.tree.Model.Statements, nil)
+	}); err != nil {
+		t.Fatal(err)
+	}
+	for _, term := range m.terms {
+		logDensity += term.value.Numbers[0]
+	}
+	return logDensity
 }
 
 // TestScratch checks that a loop is vectorized even if each iteration fills a shared scratch array sequentially, or a
@@ -47,72 +113,4 @@ model {
 	forceUnroll = true
 	defer func() { forceUnroll = false }()
 	compare(t, few, densityOf(t, text, data(4)))
-}
-
-// randomProgram returns a program whose loops read and write elements at random, sometimes with dependences between
-// iterations.
-func randomProgram(seed uint64) (string, model.Data) {
-	g := &writer{Rand: rand.New(rand.NewPCG(seed, 9))}
-	n := 17 + g.IntN(3)
-	index, y := make([]int, n), make([]float64, n)
-	for i := range index {
-		index[i], y[i] = 1+g.IntN(n), g.NormFloat64()
-	}
-	var loops string
-	for range 1 + g.IntN(2) {
-		loops += fmt.Sprintf("  for (i in %d:N) {\n%s  }\n", 1+2*g.IntN(2), g.block([]string{"i"}, 0))
-	}
-	return `functions { real f(vector x, int n) { for (j in 1:3) if (x[j] > 0.3 || j == n) return j * x[j]; return 0; } }
-data { int N; array[N] int g; vector[N] y; }
-parameters { vector[3] p; vector[N] z; }
-model {
-  vector[N] u = z; vector[N] v = rep_vector(0.1, N); matrix[N, 2] w = rep_matrix(0.2, N, 2); vector[2] a = [0.1, 0.2]';
-  real s = 0; real last = 1; int at = 0;
-` + loops + `  p ~ std_normal(); z ~ std_normal(); target += at - 0.01 * (dot_self(u) + dot_product(v, y) + y' * w * a + square(s) + square(last));
-}`, model.Data{"N": n, "g": index, "y": y}
-}
-
-// writer generates random statements. Its methods take the variables of the enclosing loops: the first runs over the
-// rows, the others up to 2.
-type writer struct{ *rand.Rand }
-
-func (g *writer) pick(choices ...string) string { return choices[g.IntN(len(choices))] }
-
-// filled replaces I by a row index, and J by 1 or 2.
-func (g *writer) filled(text string, loops []string) string {
-	return strings.NewReplacer("I", loops[0], "J", g.pick(append([]string{"1", "2"}, slices.Repeat(loops[1:], 4)...)...)).Replace(text)
-}
-
-func (g *writer) value(loops []string) string {
-	if g.IntN(2) == 0 { // these create no dependence between iterations
-		return g.filled(g.pick("p[1]", "0.3 * p[J]", "y[I]", "z[I]", "0.5 * u[I]", "0.4 * v[I]", "w[I, J]", "0.2 * f(p, g[I])", "0.1 * f(y[1:3], g[I])"), loops)
-	}
-	return g.filled(g.pick("tanh(v[g[I]])", "0.5 * u[g[I]]", "0.3 * last", "(I > 1 ? 0.5 * v[I - 1] : p[3])", "(I > 2 ? 0.2 * w[I - 2][J] : 0.1)", "tanh(s)", "0.5 * a[J]",
-		"0.3 * sum(a)", "z[1 + at % 17]", "0.1 * sum(z[1:(1 + g[I] % 3)])", "(z[I] > 0 ? log(z[I]) : y[I])", "0.2 * u[min(I + 1, rows(u))]", "z[I] * y[I]", "p[2]",
-		"0.2 * sum(row(w, I))", "0.1 * sum(head(v, 2))", "0.3 * sub_col(w, I, J, 1)[1]", "0.2 * tail(a, 1)[1]"), loops)
-}
-
-func (g *writer) block(loops []string, depth int) string {
-	var out string
-	for range 1 + g.IntN(4-depth) {
-		out += strings.Repeat("  ", depth+2) + g.statement(loops, depth) + "\n"
-	}
-	return out
-}
-
-func (g *writer) statement(loops []string, depth int) string {
-	condition := g.filled(g.pick("y[I] > 0", "z[I] > 0", "g[I] % 2 == J - 1", "p[J] > 0", "I > 1 && y[I - 1] < z[I]"), loops)
-	switch kind := g.IntN(12); {
-	case kind < 2 && depth < 2:
-		return "if (" + condition + ") {\n" + g.block(loops, depth+1) + "}" + g.pick("", " else {\n"+g.block(loops, depth+1)+"}")
-	case kind < 4 && depth < 2:
-		j := fmt.Sprint("j", depth)
-		body := g.block(append(slices.Clip(loops), j), depth+1)
-		return "for (" + j + " in 1:" + g.pick("2", "(1 + g[i] % 2)") + ") {\n" + body + g.pick("", "", "if ("+condition+") break;") + "}"
-	case kind == 4 && depth == 0:
-		return "if (" + condition + ") continue;"
-	}
-	e := g.value(loops) + " + " + g.value(loops)
-	return strings.ReplaceAll(g.filled(g.pick("u[I] = E;", "v[I] = E;", "w[I, J] = E;", "s += 0.1 * (E);", "last = E;", "v[g[I]] += 0.1 * (E);", "y[I] ~ normal(E, 2);",
-		"a[J] = E;", "a = [E, p[2]]';", "w[I] = a' * 0.5;", "u[g[I]] = E;", "at += g[I];", "1 ~ bernoulli_logit(E);", "target += sin(E);", "s = s - 0.1 * (E);"), loops), "E", e)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
@@ -79,11 +80,31 @@ func (d *Debugger) Profiles() (lines []string, err error) {
 	return lines, nil
 }
 
+// traceDensity traces the log density, without Jacobians, as a function of one placeholder for all parameters. prepare
+// configures the interpreter.
+func (b *boundProgram) traceDensity(prepare func(*interpreter)) (*tensor.Func, error) {
+	var problem error
+	f, err := tensor.Trace("stan", tensor.F64, []tensor.Param{{Name: "any", DType: tensor.F64}}, func(in []tensor.Value) []tensor.Value {
+		h := &sumHandler{dryRunHandler{in[0]}, tensor.In(in[0], 0.0)}
+		m := b.newInterpreter(&values.State{Float: tensor.F64, Trace: in[0]})
+		prepare(m)
+		problem = m.catch(func() {
+			m.logDensity(b, h)
+			m.emitSites(b, h)
+		})
+		return []tensor.Value{h.sum}
+	})
+	if problem != nil {
+		return nil, problem
+	}
+	return f, err
+}
+
 // share returns the fraction of the operations of nodes that were traced within the spans.
 func (p *profiler) share(nodes []*tensor.Node, spans []span) float64 {
 	inScans := make([]float64, len(p.scans))
 	for i, s := range p.scans {
-		inScans[i] = new(profiler).share(s.body.Nodes, spans)
+		inScans[i] = (&profiler{scans: p.scans[:i]}).share(s.body.Nodes, spans)
 	}
 	inside, total := 0.0, 0.0
 	for _, n := range nodes {

@@ -181,18 +181,14 @@ func leavesOf(d *syntax.Declaration) (out []*syntax.Declaration) {
 // dryRun runs the program with placeholders for its parameters.
 func (b *boundProgram) dryRun() error {
 	var problem error
-	var whiles []syntax.Pos
 	_, err := tensor.Trace("stan", tensor.F64, []tensor.Param{{Name: "any", DType: tensor.F64}}, func(in []tensor.Value) []tensor.Value {
 		h := &dryRunHandler{any: in[0]}
 		m := b.newInterpreter(&values.State{Float: tensor.F64, Trace: in[0], Constants: b.constants})
 		problem = b.execute(m, h)
-		b.notes, b.loopRuns, whiles = append(b.notes, truncateLines(m.printed)...), m.loopRuns, m.whiles
+		b.notes, b.loopRuns = append(b.notes, truncateLines(m.printed)...), m.loopRuns
 		return in
 	})
-	if err := cmp.Or(problem, err); err != nil {
-		return err
-	}
-	return b.checkGradient(whiles)
+	return cmp.Or(problem, err)
 }
 
 // columns returns the model's data fields: the declared data and the other constant arrays that the traces need.

@@ -47,23 +47,30 @@ func (m *interpreter) inLanes(t *term) *values.Value {
 	return m.state.SumTo(t.value, m.state.Lanes)
 }
 
-// takeChecks removes the _rng argument checks from m.terms[first:] and returns their sum as one term, which a traced
-// while loop carries in its state.
-func (m *interpreter) takeChecks(first int) *term {
-	sum, whats := &term{pos: m.pos, rngCheck: true, value: values.Real(0)}, []string{}
+// termKinds counts the kinds of terms that takeTerms keeps apart.
+const termKinds = 3
+
+// takeTerms removes m.terms[first:] and returns the sums of the _rng argument checks, of the other checks and of the
+// remaining terms, which a traced while loop carries in its state. A sum without terms is nil.
+func (m *interpreter) takeTerms(first int) (sums [termKinds]*term) {
 	m.withLiterals(func(s *values.State) {
 		for _, t := range m.terms[first:] {
-			if !t.rngCheck {
-				continue
+			sum := &sums[2]
+			if t.rngCheck {
+				sum = &sums[0]
+			} else if t.reason != "" {
+				sum = &sums[1]
 			}
-			if sum.pos, sum.value = t.pos, s.Binary("+", sum.value, m.inLanes(t)); !slices.Contains(whats, t.reason) {
-				whats = append(whats, t.reason)
+			if *sum == nil {
+				*sum = &term{reason: t.reason, rngCheck: t.rngCheck, value: values.Real(0)}
+			} else if !strings.Contains((*sum).reason, t.reason) {
+				(*sum).reason += ", or " + t.reason
 			}
+			(*sum).pos, (*sum).value = t.pos, s.Binary("+", (*sum).value, m.inLanes(t))
 		}
 	})
-	m.terms = append(m.terms[:first:first], slices.DeleteFunc(slices.Clone(m.terms[first:]), isRNGCheck)...)
-	sum.reason = strings.Join(whats, ", or ")
-	return sum
+	m.terms = m.terms[:first:first]
+	return sums
 }
 
 // rejection says why a draw's generated quantities are NaN.

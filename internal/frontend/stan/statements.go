@@ -6,7 +6,6 @@ import (
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
-	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // signal says how control leaves a statement.
@@ -79,7 +78,7 @@ func (m *interpreter) statement(s syntax.Statement, then *continuation) outcome 
 		if s.Value == nil {
 			return outcome{signal: sigReturn}
 		}
-		return outcome{signal: sigReturn, value: m.state.InLanes(m.eval(s.Value)).As(m.returnType)}
+		return outcome{signal: sigReturn, value: m.state.InLanes(m.evalRagged(s.Value)).As(m.returnType)}
 	case *syntax.Block:
 		return m.block(s, then)
 	case *syntax.PrintStmt:
@@ -91,12 +90,13 @@ func (m *interpreter) statement(s syntax.Statement, then *continuation) outcome 
 }
 
 func (m *interpreter) declaration(s *syntax.Declaration) {
-	x := m.uninitializedOf(s.Type)
+	x := m.uninitializedRagged(s.Type)
 	if s.Value != nil {
-		x = values.MapParts(x.Type, []*values.Value{x, m.state.InLanes(m.eval(s.Value)).As(x.Type)}, func(_ syntax.Type, a []*values.Value) *values.Value {
+		x = values.MapParts(x.Type, []*values.Value{x, m.state.InLanes(m.evalRagged(s.Value)).As(x.Type)}, func(_ syntax.Type, a []*values.Value) *values.Value {
 			if !slices.Equal(a[0].Shape, a[1].Shape) {
 				values.Fail("%s is declared with %s, and its value has %s", s.Name, values.FormatShape(a[0].Shape), values.FormatShape(a[1].Shape))
 			}
+			m.state.SameLengths(a[0].Lengths, a[1].Lengths)
 			return a[1]
 		})
 	}
@@ -104,14 +104,13 @@ func (m *interpreter) declaration(s *syntax.Declaration) {
 }
 
 func (m *interpreter) assign(s *syntax.Assignment) {
-
 	if x := m.summand(s); x != nil {
 		m.storeTo(s.LHS, x, true)
 		return
 	}
-	x := m.eval(s.Value)
+	x := m.evalRagged(s.Value)
 	if s.Op != "" {
-		x = m.state.Binary(s.Op, m.eval(s.LHS), x)
+		x = m.operator(s.Op, m.evalRagged(s.LHS), x)
 	}
 	m.storeTo(s.LHS, x, false)
 }
@@ -121,7 +120,7 @@ func (m *interpreter) assign(s *syntax.Assignment) {
 func (m *interpreter) summand(s *syntax.Assignment) *values.Value {
 	name, by := baseVariable(s.LHS)
 	v := m.scope.find(name)
-	if v == nil || v.log == nil || m.state.Lanes == nil || v.lanes == m.state.Lanes {
+	if v == nil || v.record == nil && !v.isSum && (v.log == nil || m.state.Lanes == nil || v.lanes == m.state.Lanes) {
 		return nil
 	}
 	if slices.ContainsFunc(by, func(i syntax.Index) bool { return i.Expr != nil && isMultiIndex(i) }) { // an element that a multi-index repeats is incremented only once
@@ -136,13 +135,16 @@ func (m *interpreter) summand(s *syntax.Assignment) *values.Value {
 	if op != "+" && op != "-" || mentions(value, name) {
 		return nil
 	}
-	x := m.state.InLanes(m.eval(value))
+	at := m.indices(by)
+	if values.HasTracedIndex(at) {
+		return nil
+	}
+	x := m.state.InLanes(m.evalRagged(value))
 	if op == "-" {
 		x = m.state.Unary("-", x)
 	}
-	shape := m.state.Resolve(v.typ, v.shape(), m.indices(by)).Shape
-	if len(x.Shape) == 0 && len(shape) > 0 {
-		x = m.state.Binary("+", values.FromSlice(syntax.Of(syntax.Vector), shape, make([]float64, tensor.NumElements(shape))), x)
+	if p := m.resolve(v.typ, v.shape(), v.lengths, at); len(x.Shape) == 0 && len(p.Shape) > 0 {
+		x = m.state.Binary("+", values.FromSlice(syntax.Of(syntax.Vector), p.Shape, make([]float64, p.Count)), x).WithLengths(p.Lengths)
 	}
 	return x
 }
@@ -174,19 +176,32 @@ func (m *interpreter) storeAt(name string, by []values.Index, x *values.Value, a
 	case x.Parts != nil:
 	case values.HasTracedIndex(by):
 		m.storeTraced(v, by, x)
-	case len(by) == 0:
+	case len(by) == 0 && v.lengths == nil:
 		m.store(v, values.SelectAll(v.typ, v.shape()), x, add)
 	default:
-		m.store(v, m.state.Resolve(v.typ, v.shape(), by), x, add)
+		m.store(v, m.resolve(v.typ, v.shape(), v.lengths, by), x, add)
 	}
 }
 
 // storeTraced assigns to elements whose indices depend on parameters.
 func (m *interpreter) storeTraced(v *variable, by []values.Index, x *values.Value) {
-	if v.lanes != m.state.Lanes || m.tracked(v) || v.window != nil {
+	if v.lanes != m.state.Lanes || m.tracked(v) || v.lengths != nil {
 		panic(&values.VectorizeError{Reason: "an index depends on parameters"})
 	}
-	m.set(v, m.state.PutTraced(v.value, by, m.state.InLanes(x)))
+	x = values.RequireRectangular(m.state.InLanes(x))
+	m.checkTracedIndices(v.shape(), by)
+	if v.record != nil {
+		v.record.anywhere = true
+	}
+	if v.window == nil {
+		m.set(v, m.state.PutTraced(v.value, by, x))
+		return
+	}
+	whole := v.value.Reshaped(v.typ, v.shape()...)
+	if mask := m.mask(v.lanes); mask != nil {
+		x = m.state.Select(mask, x, m.state.TakeTraced(whole, by))
+	}
+	m.set(v, m.state.PutTraced(whole, by, x).Reshaped(v.value.Type, v.value.Shape...))
 }
 
 // sameExpr reports whether two expressions are syntactically equal.

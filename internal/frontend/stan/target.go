@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/library"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
@@ -33,6 +34,7 @@ type observation struct {
 	family    *library.Distribution
 	args      []*values.Value // the variate, then the parameters
 	low, high *values.Value   // truncation bounds, or nil
+	active    []bool          // in a scan, the steps that make it; nil means all
 }
 
 // addTerm adds a term to the log density.
@@ -62,11 +64,13 @@ func (m *interpreter) masked(x *values.Value) *values.Value {
 func (m *interpreter) incrementTarget(s *syntax.TargetIncrement) {
 	if call, ok := s.Value.(*syntax.Call); ok && !s.Jacobian && call.UserFunc == nil {
 		if name, suffix := library.SplitSuffix(call.Name); library.FindDistribution(name) != nil && isDensity(suffix) {
-			m.density(&observation{family: library.FindDistribution(name)}, call.Args, unnormalised(suffix))
+			m.density(&observation{family: library.FindDistribution(name)}, call.Args, unnormalised(suffix), func(args []syntax.Expr) syntax.Statement {
+				return &syntax.TargetIncrement{Pos: s.Pos, Value: typed(&syntax.Call{Name: call.Name, Args: args}, call.Type())}
+			})
 			return
 		}
 	}
-	m.addTerm(&term{pos: s.Pos, jacobian: s.Jacobian, value: m.eval(s.Value)})
+	m.addTerm(&term{pos: s.Pos, jacobian: s.Jacobian, value: m.state.Fill(m.evalRagged(s.Value), 0)})
 }
 
 func (m *interpreter) tilde(s *syntax.Tilde) {
@@ -79,10 +83,14 @@ func (m *interpreter) tilde(s *syntax.Tilde) {
 		o.high = m.state.InLanes(m.eval(s.Upper))
 	}
 	if s.UserFunc == nil {
-		m.density(o, list, true)
+		m.density(o, list, true, func(args []syntax.Expr) syntax.Statement {
+			element := *s
+			element.Variate, element.Args = args[0], args[1:]
+			return &element
+		})
 		return
 	}
-	o.args = m.values(list)
+	o.args = m.raggedValues(list)
 	x := m.callUser(s.UserFunc, o.args, m.areVars(list), true)
 	if o.low != nil || o.high != nil {
 		x = m.truncated(s, o, x)
@@ -115,22 +123,30 @@ func (m *interpreter) truncated(s *syntax.Tilde, o *observation, x *values.Value
 
 // density adds the log density of list[0] given the remaining arguments; drops says whether constants are dropped. A
 // known variate with traced parameters becomes an observed site, which prediction and drey loo use. Its density
-// is traced later, so a profiler, which counts it where it stands, gets a plain term.
-func (m *interpreter) density(o *observation, list []syntax.Expr, drops bool) {
+// is traced later, so a profiler, which counts it where it stands, gets a plain term. If arguments are ragged, element
+// returns the same statement for one element of each.
+func (m *interpreter) density(o *observation, list []syntax.Expr, drops bool, element func([]syntax.Expr) syntax.Statement) {
 	at := m.pos
-	for _, v := range m.values(list) {
+	for _, v := range m.raggedValues(list) {
 		o.args = append(o.args, m.state.InLanes(v))
+	}
+	if slices.ContainsFunc(o.args, isRagged) {
+		m.perElement(o.family, list, o.args, element)
+		return
 	}
 	if o.family.Empty(o.args) {
 		return
 	}
 	m.checkArguments(o.family, list, o.args, true)
 	all := slices.Concat(o.args, []*values.Value{orInfinite(o.low, -1), orInfinite(o.high, 1)})
-	if o.args[0].Known() && !values.AllKnown(all) && len(m.conditions) == 0 && o.family.Observable() && m.profiler == nil {
+	if o.args[0].Known() && !values.AllKnown(all) && m.conditionsKnown(0) && o.family.Observable() && m.profiler == nil {
 		o.name, _ = baseVariable(list[0])
+		o.name, _, _ = strings.Cut(o.name, "#") // see perElement
+		if m.state.Lanes.IsScan() {
+			o.active = m.state.Lanes.Active
+		}
 		o.args[0] = m.state.Broadcast(o.args[0], m.state.Lanes) // it counts once per iteration, even if all share it
 		m.terms = append(m.terms, &term{pos: at, observation: o})
-
 	} else {
 		x := m.state.Apply(all, o.logDensity)
 		if i := slices.IndexFunc(x.Numbers, isImpossible); i >= 0 && len(m.conditions) == 0 {

@@ -1,11 +1,13 @@
 package stan
 
 import (
+	"slices"
+
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 )
 
-// This file unrolls loops: the fallback for those that can be neither vectorized nor lowered to a scan.
+// This file unrolls loops: short ones, and those that can be neither vectorized nor lowered to a scan.
 
 // maxUnrolled limits the number of iterations of an unrolled loop.
 const maxUnrolled = 2000
@@ -40,7 +42,7 @@ func (m *interpreter) step(l sequentialLoop) outcome {
 func (m *interpreter) runToCommonExit(out outcome) outcome {
 	edge, open := m.fallOff, m.loop
 	defer func() { m.fallOff, m.loop = edge, open }()
-	for l := open; l != nil && out.signal != sigReturn && (hasReturn(l.body) || hasJump(l.body, false)); l = l.outer {
+	for l := open; l != nil && out.signal != sigReturn && leavesLoop(l.body); l = l.outer {
 		if out.signal == sigContinue {
 			if len(m.conditions) > 0 {
 				m.forks++
@@ -65,22 +67,24 @@ func (m *interpreter) runToCommonExit(out outcome) outcome {
 type unrolledLoop struct {
 	*iterations
 	lanes  *values.Lanes // the enclosing lanes
-	byLane [][]float64   // the values of the loop variable in each of them
 	then   *continuation
 	reason string
 }
 
 func (m *interpreter) unroll(it *iterations, then *continuation, why string) outcome {
-	run := loopRun{it.Pos, runsUnrolled, len(it.index), why}
-	if m.state.Lanes.IsScan() {
-		run.reason = "it is inside a sequential loop"
+	run, longest := loopRun{it.Pos, runsUnrolled, 0, why}, slices.Max(it.counts)
+	for l, n := range it.counts {
+		if run.iterations += n; !m.state.Lanes.IsActive(l) {
+			it.counts[l] = longest // an inactive step does not end the loop early
+		}
+	}
+	if m.state.Lanes.IsScan() && longest <= maxShortLoopInScan {
+		run.reason = "it is short"
 	}
 	m.noteLoop(run)
-	l := &unrolledLoop{it, m.state.Lanes, make([][]float64, m.state.Lanes.Len()), then, why}
-	for i, lane := range it.parentLane {
-		l.byLane[lane] = append(l.byLane[lane], it.index[i])
-	}
-	return m.unrollFrom(l, 0)
+	defer func(copies int) { m.copies = copies }(m.copies)
+	m.copies = min(m.copies*longest, maxUnrolled)
+	return m.unrollFrom(&unrolledLoop{it, m.state.Lanes, then, why}, 0)
 }
 
 // unrollFrom runs a loop from iteration k on, in the current lanes, which are the loop's own or a subset of them.
@@ -90,8 +94,8 @@ func (m *interpreter) unrollFrom(l *unrolledLoop, k int) outcome {
 		var on []int
 		var at []float64
 		for lane, h := range home {
-			if x := l.byLane[h]; k < len(x) {
-				on, at = append(on, lane), append(at, x[k])
+			if k < l.counts[h] {
+				on, at = append(on, lane), append(at, l.first[h]+float64(k))
 			}
 		}
 		switch {
@@ -99,7 +103,7 @@ func (m *interpreter) unrollFrom(l *unrolledLoop, k int) outcome {
 			return outcome{}
 		case len(on) < len(home):
 			return m.continueIn(on, func() outcome { return m.unrollFrom(l, k) })
-		case k == maxUnrolled && m.state.Trace.IsValid():
+		case k == maxUnrolled && m.state.Trace.IsValid() && !m.usesOnlyData(l.For):
 			panic(syntax.Errorf(l.Pos, "this loop has more than %d iterations that must be unrolled, since %s", maxUnrolled, l.reason))
 		}
 		scope := m.scope

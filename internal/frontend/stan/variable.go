@@ -9,23 +9,29 @@ import (
 
 // variable is a variable of the running program.
 type variable struct {
-	name     string
-	number   int // position in the order of declaration
-	typ      syntax.Type
-	lanes    *values.Lanes // the lanes in which it was declared; it has a value in each
-	value    *values.Value
-	log      *accessLog // set while an enclosing vectorized loop assigns to it
-	private  *privateCopy
-	window   *slidingWindow // set for a recurrence inside a scan
-	isVar    bool           // see autodiffLevel
-	set      string         // a set, such as simplex, that it is known to lie in
-	unshared bool           // no other value shares its elements, so they can be changed in place
+	name    string
+	number  int // position in the order of declaration
+	typ     syntax.Type
+	lanes   *values.Lanes // the lanes in which it was declared; it has a value in each
+	value   *values.Value
+	log     *accessLog // set while an enclosing vectorized loop assigns to it
+	private *privateCopy
+	lengths *values.Value // set if it is ragged
+	// The next four are for a variable that stands for an outer one inside a scan.
+	dims   []int         // of the outer variable
+	record *accessRecord // set while the scan is analysed
+	window *window       // set if value holds only some elements, or is updated in place
+	isSum  bool          // the steps only add to it
+
+	isVar    bool   // see autodiffLevel
+	set      string // a set, such as simplex, that it is known to lie in
+	unshared bool   // no other value shares its elements, so they can be changed in place
 }
 
 // shape returns the dimensions of the variable.
 func (v *variable) shape() []int {
 	if v.window != nil {
-		return v.window.shape
+		return v.dims
 	}
 	return v.value.Shape
 }
@@ -45,29 +51,22 @@ func (s *scope) find(name string) *variable {
 	return nil
 }
 
-// flatOffsets returns the offsets of a selection within the elements of all of v's lanes, equally many for each current
-// lane.
-func (m *interpreter) flatOffsets(v *variable, p *values.Selection) []int {
-	here := m.state.Lanes
-	at := here.IndicesIn(v.lanes)
-	size := v.value.Size()
-	out := make([]int, 0, len(at)*p.Count)
-	for l, home := range at {
-		for _, i := range p.Lane(l) {
-			out = append(out, home*size+i)
-		}
-	}
-	return out
-}
-
 // read returns the value of a variable.
 func (m *interpreter) read(v *variable) *values.Value {
-	if v.window != nil {
-		return m.readWindow(v, values.SelectAll(v.typ, v.shape()))
+	if v.lengths != nil {
+		return m.take(v, m.resolve(v.typ, v.shape(), v.lengths, nil))
+	}
+	return m.readPadded(v)
+}
+
+// readPadded is read, but returns all elements of a ragged variable, as a rectangular value.
+func (m *interpreter) readPadded(v *variable) *values.Value {
+	if v.record != nil || v.window != nil {
+		return m.takeInScan(v, values.SelectAll(v.typ, v.shape()))
 	}
 	v.unshared = false
 	if m.tracked(v) {
-		m.trackAccesses(v, m.flatOffsets(v, values.SelectAll(v.typ, v.value.Shape)), reading)
+		m.trackAccesses(v, m.state.FlatOffsets(v.lanes, v.value.Size(), values.SelectAll(v.typ, v.value.Shape)), reading)
 	}
 	return m.state.InLanes(v.value)
 }
@@ -116,44 +115,52 @@ func (m *interpreter) rollbackWrites(to snapshot) []firstWrite {
 
 // take returns elements of a variable. Only these count as read, which matters for dependences in loops.
 func (m *interpreter) take(v *variable, p *values.Selection) *values.Value {
-	if v.window != nil {
-		return m.readWindow(v, p)
+	if v.record != nil || v.window != nil {
+		return m.takeInScan(v, p)
 	}
 	if m.tracked(v) {
-		m.trackAccesses(v, m.flatOffsets(v, p), reading)
+		m.trackAccesses(v, m.state.FlatOffsets(v.lanes, v.value.Size(), p), reading)
 	}
-	return m.state.Take(m.state.InLanes(v.value), p)
+	return m.state.Take(v.value, p)
 }
 
 // store assigns to elements of a variable, or adds to them.
 func (m *interpreter) store(v *variable, p *values.Selection, x *values.Value, add bool) {
 	x = m.state.InLanes(x)
 	if !slices.Equal(x.Shape, p.Shape) {
+		checkResultShape(v, x)
 		values.Fail("the sizes of an assignment differ: %s has %s, and the value %s", v.name, values.FormatShape(p.Shape), values.FormatShape(x.Shape))
 	}
-	if p.Count == 0 {
-		return
-	}
-	if v.window != nil {
-		m.storeWindow(v, p, x, add)
-		return
-	}
-	if !m.state.Trace.IsValid() && m.state.Lanes == nil {
+	m.state.SameLengths(p.Lengths, x.Lengths)
+	switch x = x.WithLengths(nil); {
+	case p.Count == 0:
+	case m.state.Lanes.IsScan():
+		m.storeInScan(v, p, x, add)
+	case !m.state.Trace.IsValid() && m.state.Lanes == nil:
 		m.overwrite(v, p, x)
-		return
+	default:
+		m.storeInLanes(v, p, m.maskStore(v, p, x, add), add)
 	}
-	x = m.maskStore(v, p, x, add)
-	if whole := !p.PerLane && slices.Equal(p.Shape, v.value.Shape) && p.IsPrefix(); whole && !add && v.lanes == m.state.Lanes && !m.tracked(v) {
+}
+
+// storeInLanes is store outside scans.
+func (m *interpreter) storeInLanes(v *variable, p *values.Selection, x *values.Value, add bool) {
+	if !add && isWhole(p, v) && v.lanes == m.state.Lanes && !m.tracked(v) {
 		m.set(v, x.As(v.typ))
 		return
 	}
-	at := m.flatOffsets(v, p)
+	at := m.state.FlatOffsets(v.lanes, v.value.Size(), p)
 	kind := writing
 	if add {
 		kind = adding
 	}
 	m.trackAccesses(v, at, kind)
 	m.set(v, m.state.Put(m.state.Broadcast(v.value, v.lanes), at, x, add))
+}
+
+// isWhole reports whether a selection is all of a variable, in its own shape and order.
+func isWhole(p *values.Selection, v *variable) bool {
+	return !p.PerLane && slices.Equal(p.Shape, v.shape()) && p.IsPrefix()
 }
 
 // overwrite is store for sequential code in transformed data, which is never rolled back. It writes in place, so that
@@ -178,7 +185,7 @@ func (m *interpreter) maskStore(v *variable, p *values.Selection, x *values.Valu
 		if add {
 			x = m.state.Select(c.holds, x, values.FromSlice(x.Type, x.Shape, make([]float64, x.Size())))
 		} else {
-			x = m.state.Select(c.holds, x, m.take(v, p))
+			x = m.state.Select(c.holds, x, m.take(v, p).WithLengths(nil))
 		}
 	}
 	return x

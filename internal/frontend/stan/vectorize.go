@@ -2,6 +2,7 @@ package stan
 
 import (
 	"maps"
+	"math/bits"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
@@ -40,16 +41,16 @@ func (m *interpreter) vectorize(it *iterations, how *loopStrategy) bool {
 		m.rollback(start)
 		switch c := conflict.(type) {
 		case *dependence:
-			how.reason = c.reason
+			how.reason, how.costly = c.reason, false
 			if how.private[c.variable.name] || c.variable.value.Size()*len(it.index) > maxPrivateElements {
 				return false
 			}
 			how.private[c.variable.name] = true
 		case *values.VectorizeError:
-			if how.reason, how.tooLarge = c.Reason, c.Limit; c.Sizes != nil && how.splitBySize(c, a.lanes) {
+			if how.reason, how.tooLarge, how.costly = c.Reason, c.Limit, c.Scan; c.Sizes != nil && how.splitBySize(c, a.lanes) {
 				continue
 			}
-			if len(counters) == 0 {
+			if len(counters) == 0 || c.Scan {
 				return false
 			}
 			counters = nil // perhaps they are sums of traced values rather than induction variables
@@ -63,6 +64,10 @@ const maxPrivateElements = 1 << 22
 // splitBySize records the sizes that differ between iterations. It reports false if grouping by size won't help.
 func (k *loopStrategy) splitBySize(c *values.VectorizeError, inner *values.Lanes) bool {
 	n := inner.Len()
+	if k.padded { // some operation needs the exact size
+		k.padded, k.unpaddable, k.sizes = false, true, nil
+		return true
+	}
 	if len(k.sizes) > 0 && len(k.sizes[0]) > 8 {
 		return false
 	}
@@ -88,8 +93,17 @@ func (k *loopStrategy) splitBySize(c *values.VectorizeError, inner *values.Lanes
 	for i := range k.sizes {
 		k.sizes[i] = append(k.sizes[i], size[i])
 	}
+	if !k.unpaddable && len(k.groups(n)) > maxSizeGroups { // group by the order of magnitude, and pad within each group
+		for i := range k.sizes {
+			k.sizes[i] = []int{bits.Len(uint(max(size[i], 0))) / 2}
+		}
+		k.padded = true
+	}
 	return true
 }
+
+// maxSizeGroups is the number of different sizes up to which the body is traced for each.
+const maxSizeGroups = 8
 
 // groups returns the groups of iterations that have equal sizes, or nil if all do.
 func (k *loopStrategy) groups(n int) [][]int {
@@ -121,16 +135,17 @@ type vectorization struct {
 // If guess is set, the pass only probes the increments of the induction variables.
 func (m *interpreter) tryVectorize(a *vectorization, guess bool) (conflict any) {
 	var watched, copies []*variable
-	outer, place, guessing := m.scope, m.pos, m.probing
+	start := m.position()
 	defer func() {
 		for _, v := range watched {
 			v.log = nil
 		}
-		m.scope, m.state.Lanes, m.pos, m.probing = outer, a.lanes.Parent, place, guessing
+		m.restore(start)
 		conflict = vectorizeFailure(recover(), a.lanes)
 	}()
 	vars := m.assignedVariables(a.Body)
-	m.scope, m.probing = &scope{outer, map[string]*variable{}}, guessing || guess
+	m.scope, m.probing = &scope{m.scope, map[string]*variable{}}, m.probing || guess
+	m.padding = m.padding || a.strategy.padded
 	for _, c := range a.inductions {
 		c.enter(m, a.lanes)
 	}
@@ -206,7 +221,7 @@ func vectorizeFailure(r any, inner *values.Lanes) any {
 func (m *interpreter) privatize(v *variable, inner *values.Lanes) *variable {
 	m.declared++
 	c := &variable{
-		name: v.name, number: m.declared, typ: v.typ, isVar: v.isVar, lanes: inner, value: unassigned(v.typ, v.value.Shape),
+		name: v.name, number: m.declared, typ: v.typ, isVar: v.isVar, lengths: v.lengths, lanes: inner, value: unassigned(v.typ, v.value.Shape),
 		private: &privateCopy{original: v, written: make([]bool, v.value.Size()*inner.Len())},
 	}
 	m.scope.names[v.name] = c
@@ -235,7 +250,7 @@ func (m *interpreter) copyOut(c *variable, inner *values.Lanes) {
 		from[i] = by[p]
 	}
 	flat, here := m.state.Broadcast(c.value, inner).Flatten(), m.state.Lanes
-	if slices.ContainsFunc(m.conditions, func(c condition) bool { return c.lanes != v.lanes && c.lanes.Within(v.lanes) }) || m.recorder != nil && m.recorder.of[v] != nil {
+	if slices.ContainsFunc(m.conditions, func(c condition) bool { return c.lanes != v.lanes && c.lanes.Within(v.lanes) }) {
 		panic(&values.VectorizeError{Reason: "each iteration writes " + v.name + ", which those of a loop further out share"})
 	}
 	m.state.Lanes = nil // the offsets run across all lanes

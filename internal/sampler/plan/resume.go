@@ -23,7 +23,11 @@ func (m Model) CheckAgainst(r *store.Run, b *model.Bundle, versions store.Versio
 	if p := string(m.Precision()); r.Settings.Precision != p {
 		problems = append(problems, fmt.Errorf("the run has precision %s, the model %s", r.Settings.Precision, p))
 	}
-	problems = append(problems, m.SameData(r))
+	// A Stan model's columns include the index tables and other constants of its compiled loops, which vary between
+	// versions. Its declared data come from the run's own copy.
+	if m.Language != model.Stan || version.SamePrograms(r.Versions, versions) {
+		problems = append(problems, m.SameData(r))
+	}
 	for _, f := range r.Files {
 		if f.Role == "program" && f.SHA256 != digestOf(m.File.Text) {
 			problems = append(problems, fmt.Errorf("its %s was changed", f.Name))

@@ -1,6 +1,10 @@
 package grad
 
-import "github.com/drey-sampler/drey/pkg/tensor"
+import (
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
 
 // custom reports whether a Call has a custom derivative.
 func custom(n *tensor.Node) bool {
@@ -26,6 +30,9 @@ func (f *frame) call(n *tensor.Node) {
 		}
 		return
 	}
+	if slices.ContainsFunc(results[1:], f.has) {
+		requireCompleteDerivative(n)
+	}
 	args := f.mapped(n.In)
 	args = append(args, f.mapped(results)...)
 	var cts []tensor.Value
@@ -46,6 +53,14 @@ func (f *frame) call(n *tensor.Node) {
 			f.add(v, linOf(got[i]), false)
 			i++
 		}
+	}
+}
+
+// requireCompleteDerivative fails for a Call whose custom VJP runs a While, as those of adaptive ODE solvers do. Such a
+// Call returns its tape after its result, and the VJP ignores the tape's cotangents. Second derivatives need them.
+func requireCompleteDerivative(n *tensor.Node) {
+	if vjp := n.Attr.Custom.VJP; vjp != nil && vjp.Body.Contains(tensor.OpWhile) {
+		tensor.Fail("grad", "%s has only a first derivative, in reverse mode", n.Attr.Name)
 	}
 }
 

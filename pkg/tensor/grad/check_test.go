@@ -14,8 +14,6 @@ type problem struct {
 	shapes [][]int
 	draw   func(r *rand.Rand, param int) float64
 	fn     func(x []tensor.Value) []tensor.Value
-	// forwardOnly is for programs without a reverse mode.
-	forwardOnly bool
 }
 
 func normalDraw(r *rand.Rand, _ int) float64 { return r.NormFloat64() }
@@ -98,19 +96,14 @@ func check(t *testing.T, p problem, seed uint64) *tensor.Func {
 	}
 	f := mustTrace(t, in, func(x []tensor.Value) []tensor.Value { return scalar(p.fn(x)) })
 	forward, err := ForwardGradient(f, wrt...)
-	g := must(t, forward, err)
-	if !p.forwardOnly {
-		rev, err := ValueAndGrad(f, wrt...)
-		g = must(t, rev, err)
-		agree(t, "forward and reverse", mustRun(t, forward, args)[2:], mustRun(t, g, args)[2:], 1e-11)
-		checkVJP(t, f, g, args, wrt)
-	}
+	forward = must(t, forward, err)
+	g, err := ValueAndGrad(f, wrt...)
+	g = must(t, g, err)
+	agree(t, "forward and reverse", mustRun(t, forward, args)[2:], mustRun(t, g, args)[2:], 1e-11)
+	checkVJP(t, f, g, args, wrt)
 	checkJVP(t, f, g, args, r)
 	grads := mustRun(t, g, args)
 	differences(t, f, args, 0, grads[1][0], func(i, k int) []float64 { return []float64{grads[2+i][k]} })
-	if p.forwardOnly {
-		return f
-	}
 	for i := range wrt {
 		if len(args[i].Bits) > 0 {
 			checkHessian(t, f, g, args, i, grads)

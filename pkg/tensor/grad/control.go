@@ -7,7 +7,8 @@ import (
 )
 
 // scanTape is what the forward copy of a Scan saves for the reverse pass, stacked over the steps: the carries before
-// each step, which suffice to recompute it, and the results of instructions that cost more than a load.
+// each step, which suffice to recompute it, and the results of instructions that cost more than a load. Reads of a few
+// elements of a large array are saved too, so that a carry that is updated in place need not be.
 type scanTape struct {
 	before []tensor.Value
 	costly []*tensor.Node
@@ -19,7 +20,7 @@ func (r *reverse) scanForward(n *tensor.Node, in []tensor.Value) []tensor.Value 
 	nc, body := n.Attr.Index, n.Regions[0]
 	tape := &scanTape{}
 	for _, m := range body.Nodes {
-		if isCostly(m.Op) {
+		if isCostly(m.Op) || m.IsSparseRead() {
 			tape.costly = append(tape.costly, m)
 		}
 	}
@@ -69,8 +70,8 @@ func (f *frame) scan(n *tensor.Node) {
 		s.dense[s.body.Results[i]] = f.has(v) && f.at(v).dense
 	}
 	f.facts.enter(n)
-	live := f.liveCarries(n)
-	wanted := f.scanWanted(n, live)
+	live := f.liveCarries(s.body, results, s.nc)
+	wanted := f.wantedResults(s.body, results, s.nc, live)
 	reach := f.act.reaching(s.body, wanted)
 	var init []tensor.Value
 	for _, k := range live {
@@ -193,14 +194,14 @@ func countUses(r *tensor.Region, uses map[tensor.Value]int) {
 	}
 }
 
-// scanWanted returns the body results of a Scan that receive cotangents.
-func (f *frame) scanWanted(n *tensor.Node, carries []int) []tensor.Value {
-	body, nc := n.Regions[0], n.Attr.Index
+// wantedResults returns the results of a loop's body that receive cotangents. The first nc of the loop's results are
+// carries.
+func (f *frame) wantedResults(body *tensor.Region, results []tensor.Value, nc int, carries []int) []tensor.Value {
 	var out []tensor.Value
 	for _, k := range carries {
 		out = append(out, body.Results[k])
 	}
-	for i, v := range n.Results()[nc:] {
+	for i, v := range results[nc:] {
 		if f.has(v) {
 			out = append(out, body.Results[nc+i])
 		}
@@ -208,12 +209,11 @@ func (f *frame) scanWanted(n *tensor.Node, carries []int) []tensor.Value {
 	return out
 }
 
-// liveCarries returns the carries of a Scan whose cotangent is not zero at every step: those whose final value has one,
+// liveCarries returns the carries of a loop whose cotangent is not zero at every step: those whose final value has one,
 // and those that lead to them.
-func (f *frame) liveCarries(n *tensor.Node) []int {
-	nc, body := n.Attr.Index, n.Regions[0]
+func (f *frame) liveCarries(body *tensor.Region, results []tensor.Value, nc int) []int {
 	live := make([]bool, nc)
-	for k, v := range n.Results()[:nc] {
+	for k, v := range results[:nc] {
 		live[k] = f.has(v)
 	}
 	for {
@@ -223,7 +223,7 @@ func (f *frame) liveCarries(n *tensor.Node) []int {
 				carries = append(carries, k)
 			}
 		}
-		reach := f.act.reaching(body, f.scanWanted(n, carries))
+		reach := f.act.reaching(body, f.wantedResults(body, results, nc, carries))
 		news := false
 		for k, p := range body.Params[:nc] {
 			if f.act[p] && reach[p] && !live[k] {

@@ -1,6 +1,7 @@
 package grad
 
 import (
+	"math"
 	"strings"
 	"testing"
 
@@ -78,7 +79,7 @@ func controlProblems() map[string]problem {
 			plain := tensor.CallN("plain", &tensor.Custom{}, x, primal)
 			return append(append(v, j...), plain...)
 		}},
-		"while": {shapes: [][]int{{}, {2}}, draw: between(0.5, 1.5), forwardOnly: true, fn: func(x values) values {
+		"while": {shapes: [][]int{{}, {2}}, draw: between(0.5, 1.5), fn: func(x values) values {
 			type carry struct{ I, S, Other tensor.Value }
 			c := tensor.While(carry{tensor.In(x[0], 0), x[0], x[1]}, func(c carry) tensor.Value { return c.I.Lt(4) }, func(c carry) carry {
 				return carry{c.I.Add(1), c.S.Mul(x[1].Sum()).Tanh(), c.Other.Add(c.S)}
@@ -88,13 +89,49 @@ func controlProblems() map[string]problem {
 	}
 }
 
-func TestReverseThroughWhileIsAnError(t *testing.T) {
-	f := mustTrace(t, []tensor.Param{{Name: "x", DType: tensor.F64}}, func(x values) values {
-		return values{tensor.While(x[0], func(c tensor.Value) tensor.Value { return c.Lt(9) }, func(c tensor.Value) tensor.Value { return c.Mul(2) })}
+// TestWhileCheckpoints compares reverse mode through a While with forward mode, at lengths around those at which each
+// level of checkpoints fills up.
+func TestWhileCheckpoints(t *testing.T) {
+	const width = checkpointElements / minCheckpoints // of a carry that leaves the fewest checkpoints
+	params := []tensor.Param{{Name: "x", DType: tensor.F64}, {Name: "n", DType: tensor.I32}}
+	f := mustTrace(t, params, func(x values) values {
+		ballast := tensor.In(x[0], tensor.Zeros(tensor.I32, width))
+		end := tensor.WhileN(values{tensor.In(x[0], 0), x[0], ballast},
+			func(c values) tensor.Value { return c[0].Lt(x[1]) },
+			func(c values) values {
+				return values{c[0].Add(1), c[1].Add(c[1].Mul(c[0].Float()).Mul(x[0]).Sin().Div(1000)), c[2].SetRow(c[0], c[0])}
+			})
+		return values{end[1]}
 	})
-	_, err := ValueAndGrad(f, 0)
-	if err == nil || !strings.Contains(err.Error(), "Scan") || !strings.Contains(err.Error(), "forward mode") {
-		t.Errorf("error %v, want one that names Scan and forward mode", err)
+	reverse, err := ValueAndGrad(f, 0)
+	reverse = must(t, reverse, err)
+	forward, err := JVP(f, 0)
+	forward = must(t, forward, err)
+	number := func(d tensor.DType, x float64) *tensor.Array { return tensor.ArrayOf(d, nil, []float64{x}) }
+	for _, n := range []float64{0, 1, 2, 16, 17, 33, 256, 257, 300} {
+		in := []*tensor.Array{number(tensor.F64, 0.3), number(tensor.I32, n)}
+		got, want := mustRun(t, reverse, in)[1][0], mustRun(t, forward, append(in, number(tensor.F64, 1)))[1][0]
+		if math.Abs(got-want) > 1e-12*math.Abs(want) {
+			t.Errorf("%v iterations: derivative %v, want %v", n, got, want)
+		}
+	}
+}
+
+// TestCarryUpdatedInPlace checks that the tape of a loop that changes two elements of a long array per step holds no
+// copies of that array.
+func TestCarryUpdatedInPlace(t *testing.T) {
+	const n = 100
+	f := mustTrace(t, []tensor.Param{{Name: "x", DType: tensor.F64, Shape: []int{n}}}, func(x values) values {
+		end, _ := tensor.ScanN(x, values{tensor.Iota(tensor.I32, 0, n, 2).Mul(7).Rem(n)}, n, false, func(c, at values) (values, values) {
+			return values{c[0].Scatter(0, at[0], c[0].At(at[0].Add(1)).Square())}, nil
+		})
+		return values{end[0].Sum()}
+	})
+	g, err := ValueAndGrad(f, 0)
+	for _, node := range must(t, g, err).Body.Nodes {
+		if size := tensor.NumElements(node.Shape); size > 2*n {
+			t.Errorf("%s has %d elements", node.Op, size)
+		}
 	}
 }
 

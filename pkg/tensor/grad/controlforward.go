@@ -42,6 +42,7 @@ func (f *forward) callTangents(n *tensor.Node, in, out []tensor.Value) {
 	if c := n.Attr.Custom; c.JVP != nil {
 		got = c.JVP.ApplyWith(nil, append(args, ts...)...)
 	} else {
+		requireCompleteDerivative(n)
 		got = transpose(c.VJP, args, ts)
 	}
 	i := 0

@@ -73,26 +73,40 @@ func scatterJVP(s *site) lin {
 }
 
 // replaceVJP is the VJP of Scatter. An update receives the cotangent at its index, unless it was dropped or overwritten
-// by a later update.
+// by a later update. The cotangent is read before it is changed, so that an engine can change it in place.
 func replaceVJP(s *site, ct lin) {
 	axis, idx, full := s.Attr.Axis, s.x[1], ct.value()
 	size := s.x[2].Shape()
-	s.to(0, func() lin { return fullLin(full.Scatter(axis, idx, tensor.Zeros(s.DType, size...))) })
 	s.to(2, func() lin {
 		if s.x[0].Dim(axis) == 0 || idx.Size() == 0 {
 			return zeroLike(s.x[2])
 		}
-		number := tensor.Iota(tensor.I32, 0, idx.Shape()...)
-		rows := slices.Clone(idx.Shape())
-		rows[0] = s.x[0].Dim(axis)
 		axes := []int{axis}
 		for k := len(size) - (idx.Rank() - 1); k < len(size); k++ {
 			axes = append(axes, k)
 		}
-		last := tensor.In(full, tensor.Full(-1, rows...)).Scatter(0, idx, number)
-		stays := last.TakeLanes(idx, 0).Eq(number).BroadcastInDim(size, axes)
+		stays := surviving(tensor.In(full, idx), s.x[0].Dim(axis)).BroadcastInDim(size, axes)
 		return fullLin(tensor.Select(stays, full.TakeLanes(idx, axis), 0.0))
 	})
+	s.to(0, func() lin { return fullLin(full.Scatter(axis, idx, tensor.Zeros(s.DType, size...))) })
+}
+
+// surviving returns which updates of a Scatter into an axis of length n are neither dropped nor overwritten.
+func surviving(idx tensor.Value, n int) tensor.Value {
+	count := idx.Dim(0)
+	if count*count > n {
+		number, rows := tensor.Iota(tensor.I32, 0, idx.Shape()...), slices.Clone(idx.Shape())
+		rows[0] = n
+		return tensor.In(idx, tensor.Full(-1, rows...)).Scatter(0, idx, number).TakeLanes(idx, 0).Eq(number)
+	}
+	inside := idx.Ge(0).And(idx.Lt(n))
+	if count == 1 {
+		return inside
+	}
+	// Comparing all pairs is cheaper than a pass over the axis.
+	pairs := append([]int{count}, idx.Shape()...)
+	later := tensor.Iota(tensor.I32, 0, pairs...).Gt(tensor.Iota(tensor.I32, 1, pairs...))
+	return inside.And(idx.ExpandDims(1).Eq(idx.ExpandDims(0)).And(later).Any(0).Not())
 }
 
 func replaceJVP(s *site) lin {
@@ -127,8 +141,8 @@ func dynamicUpdateVJP(s *site, ct lin) {
 	at := operands(s.x[2:])
 	full := ct.value()
 	size := s.x[1].Shape()
-	s.to(0, func() lin { return fullLin(full.DynamicUpdate(tensor.Zeros(s.DType, size...), at...)) })
 	s.to(1, func() lin { return fullLin(full.DynamicSlice(at, size...)) })
+	s.to(0, func() lin { return fullLin(full.DynamicUpdate(tensor.Zeros(s.DType, size...), at...)) })
 }
 
 func dynamicUpdateJVP(s *site) lin {

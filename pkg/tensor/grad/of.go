@@ -37,7 +37,7 @@ func Through(fn func(x tensor.Value) tensor.Value, x tensor.Value) (value, gradi
 
 // needsCopy reports whether the reverse pass through n needs Values that the original trace does not provide.
 func (r *reverse) needsCopy(n *tensor.Node) bool {
-	if n.Op != tensor.OpScan && (n.Op != tensor.OpCall || custom(n)) {
+	if n.Op != tensor.OpScan && n.Op != tensor.OpWhile && (n.Op != tensor.OpCall || custom(n)) {
 		return false
 	}
 	return r.act.any(n.Results())

@@ -8,7 +8,9 @@ type reverse struct {
 	act   activity
 	facts *facts
 	tapes map[*tensor.Node]*scanTape
-	again bool // the derivative will be differentiated again, so an incidental zero must keep its derivative
+	// iterations has the number of iterations of each While.
+	iterations map[*tensor.Node]tensor.Value
+	again      bool // the derivative will be differentiated again, so an incidental zero must keep its derivative
 }
 
 // forward copies a region into the current trace, recording what the reverse pass needs.
@@ -25,6 +27,9 @@ func (r *reverse) forwardTaped(body *tensor.Region, args []tensor.Value, taped m
 		if n.Op == tensor.OpScan && r.act.any(n.Results()) {
 			return r.scanForward(n, in), true
 		}
+		if n.Op == tensor.OpWhile && r.act.any(n.Results()) {
+			return r.whileForward(n, in), true
+		}
 		if n.Op == tensor.OpCall && !custom(n) && r.act.any(n.Results()) {
 			return r.forward(n.Regions[0], in), true
 		}
@@ -40,7 +45,8 @@ type frame struct {
 
 func newReverse() *reverse {
 	act := activity{}
-	return &reverse{env: tensor.Env{}, act: act, facts: newFacts(act), tapes: map[*tensor.Node]*scanTape{}}
+	return &reverse{env: tensor.Env{}, act: act, facts: newFacts(act), tapes: map[*tensor.Node]*scanTape{},
+		iterations: map[*tensor.Node]tensor.Value{}}
 }
 
 func (r *reverse) frame() *frame { return &frame{r, map[tensor.Value]*accum{}} }
@@ -108,7 +114,8 @@ func (f *frame) region(body *tensor.Region) {
 func (f *frame) node(n *tensor.Node) {
 	switch n.Op {
 	case tensor.OpWhile:
-		tensor.Fail("grad", "reverse mode through a While of unknown length: use Scan, whose length is static, or forward mode")
+		f.while(n)
+		return
 	case tensor.OpScan:
 		f.scan(n)
 		return

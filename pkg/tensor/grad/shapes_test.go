@@ -154,9 +154,6 @@ func TestSinglePrecision(t *testing.T) {
 				"Hessian": func() (*tensor.Func, error) { return Hessian(f, 0) },
 			}
 			for mode, make := range programs {
-				if p.forwardOnly && mode != "forward" {
-					continue
-				}
 				g, err := make()
 				if err != nil {
 					t.Errorf("%s, %s: %v", name, mode, err)

@@ -54,10 +54,27 @@ func newSplit(body *tensor.Region, state []tensor.Value, steps int) *split {
 		}
 		for _, v := range n.Results() {
 			s.needs[v], s.moves[v], s.maker[v] = needs, moves, n
-			s.large = s.large || moves && v.Size() > largest/steps
 		}
+		s.large = s.large || moves && footprint(n) > largest/steps
 	}
 	return s
+}
+
+// footprint returns the size of the largest Value that an instruction computes, in its regions too. The gradient of a
+// Scan may store a Value of its body for every step.
+func footprint(n *tensor.Node) (size int) {
+	for _, r := range n.Regions {
+		for _, inner := range r.Nodes {
+			size = max(size, footprint(inner))
+		}
+	}
+	if n.Op == tensor.OpScan {
+		size *= n.Attr.Length
+	}
+	for _, v := range n.Results() {
+		size = max(size, v.Size())
+	}
+	return size
 }
 
 // operands returns the Values that an instruction reads, including those that its regions capture.
@@ -265,7 +282,12 @@ func (s *split) loop() {
 			carried, next, init = append(carried, k), append(next, s.body.Results[k]), append(init, s.state[k])
 		}
 	}
-	wanted := next
+	wanted := slices.Clip(next)
+	for _, n := range s.pending(s.body.Results) {
+		if n.IsSparseRead() && !s.free(n.In[0]) { // vectorising it would store the whole array for every step
+			wanted = append(wanted, n.Results()[0])
+		}
+	}
 	if s.large {
 		wanted = s.body.Results
 	} else if len(carried) == 0 {

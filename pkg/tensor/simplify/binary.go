@@ -2,6 +2,7 @@ package simplify
 
 import (
 	"math"
+	"slices"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -58,7 +59,35 @@ func (g *graph) rewriteAdd(x, y *node) *node {
 	if g.exact {
 		return nil
 	}
+	if n := g.addInPlace(x, y); n != nil {
+		return g.better(n)
+	}
+	if n := g.addInPlace(y, x); n != nil {
+		return g.better(n)
+	}
 	return g.better(g.addPieces(x, y))
+}
+
+// addInPlace rewrites x + y in a loop as an update of x, if y is zero except for a small part. JAX's derivatives of
+// indexing have that form, which costs a pass over x in every iteration.
+func (g *graph) addInPlace(x, y *node) *node {
+	if !x.home.loop || y.op != tensor.OpDynamicUpdate && y.op != tensor.OpScatterAdd || !isNumber(y.in[0], 0) {
+		return nil
+	}
+	in := slices.Clone(y.in)
+	in[0] = x
+	update := in[1]
+	if y.op == tensor.OpScatterAdd {
+		update = in[2]
+	}
+	if 4*tensor.NumElements(update.shape) > tensor.NumElements(x.shape) {
+		return nil
+	}
+	if y.op == tensor.OpDynamicUpdate {
+		old := g.make(tensor.OpDynamicSlice, &tensor.Attr{Shape: update.shape}, x.dtype, update.shape, slices.Delete(slices.Clone(in), 1, 2)...)
+		in[1] = g.binary(tensor.OpAdd, old, update)
+	}
+	return g.make(y.op, y.attr, y.dtype, y.shape, in...)
 }
 
 func (g *graph) rewriteSub(x, y *node) *node {

@@ -6,6 +6,8 @@
 //
 //   - x + 0 → x, x - (-0) → x, and the sum of one element → that element: a zero may keep its sign.
 //   - A sum of zero-padded pieces → one concatenation, and negation moves inside zero padding: likewise.
+//   - In a loop, x + (zeros with a few elements set or added to) → an update of x: likewise, and repeated indices are
+//     added to x one by one.
 //   - The sum over a broadcast axis of length n → n·x: one rounding instead of n.
 //   - log(exp x) → x and log1p(expm1 x) → x: no overflow, no rounding.
 //   - pow(x, 2) → x·x, pow(x, 1) → x, pow(x, 0) → 1, pow(x, -1) → 1/x.

@@ -152,33 +152,35 @@ func indexValue(s *values.State, v *values.Value, by ...values.Index) *values.Va
 // slicing returns the row of a function that is equivalent to indexing.
 func slicing(name, takes string) builtin {
 	return builtin{name, takes, func(s *values.State, a []*values.Value) *values.Value {
-		return indexValue(s, a[0], SliceFunctions[name](s, a[0].Shape, a[1:])...)
+		return indexValue(s, a[0], SliceFunctions[name](s, values.Int(a[0].Shape[0]), a[1:])...)
 	}}
 }
 
-// SliceFunctions maps each slicing function to the equivalent indices, given the shape of its first argument and the
+// SliceFunctions maps each slicing function to the equivalent indices, given the length of its first argument and the
 // other arguments.
-var SliceFunctions = map[string]func(s *values.State, shape []int, a []*values.Value) []values.Index{
-	"head": func(_ *values.State, _ []int, a []*values.Value) []values.Index {
+var SliceFunctions = map[string]func(s *values.State, length *values.Value, a []*values.Value) []values.Index{
+	"head": func(_ *values.State, _ *values.Value, a []*values.Value) []values.Index {
 		return []values.Index{{From: values.Int(1), To: a[0]}}
 	},
-	"tail": func(s *values.State, shape []int, a []*values.Value) []values.Index {
-		return []values.Index{{From: s.Binary("-", values.Int(shape[0]+1), a[0]), To: values.Int(shape[0])}}
+	"tail": func(s *values.State, length *values.Value, a []*values.Value) []values.Index {
+		return []values.Index{{From: s.Binary("-", s.Binary("+", length, values.Int(1)), a[0]), To: length}}
 	},
-	"segment": func(s *values.State, _ []int, a []*values.Value) []values.Index {
+	"segment": func(s *values.State, _ *values.Value, a []*values.Value) []values.Index {
 		return []values.Index{indexRange(s, a[0], a[1])}
 	},
-	"row": func(_ *values.State, _ []int, a []*values.Value) []values.Index { return []values.Index{{Value: a[0]}} },
-	"col": func(_ *values.State, _ []int, a []*values.Value) []values.Index {
+	"row": func(_ *values.State, _ *values.Value, a []*values.Value) []values.Index {
+		return []values.Index{{Value: a[0]}}
+	},
+	"col": func(_ *values.State, _ *values.Value, a []*values.Value) []values.Index {
 		return []values.Index{{}, {Value: a[0]}}
 	},
-	"sub_row": func(s *values.State, _ []int, a []*values.Value) []values.Index {
+	"sub_row": func(s *values.State, _ *values.Value, a []*values.Value) []values.Index {
 		return []values.Index{{Value: a[0]}, indexRange(s, a[1], a[2])}
 	},
-	"sub_col": func(s *values.State, _ []int, a []*values.Value) []values.Index {
+	"sub_col": func(s *values.State, _ *values.Value, a []*values.Value) []values.Index {
 		return []values.Index{indexRange(s, a[0], a[2]), {Value: a[1]}}
 	},
-	"block": func(s *values.State, _ []int, a []*values.Value) []values.Index {
+	"block": func(s *values.State, _ *values.Value, a []*values.Value) []values.Index {
 		return []values.Index{indexRange(s, a[0], a[2]), indexRange(s, a[1], a[3])}
 	},
 }

@@ -100,6 +100,6 @@ func (d decomposition) all(s *values.State, a []*values.Value) *values.Value {
 // requireNoLanes prevents the vectorization of the enclosing loop, for an operation that can't be batched.
 func requireNoLanes(s *values.State, why string) {
 	if s.Lanes != nil {
-		panic(&values.VectorizeError{Reason: why})
+		panic(&values.VectorizeError{Reason: why, Scan: true})
 	}
 }

@@ -106,6 +106,8 @@ func CallHigherOrder(s *values.State, name string, f Callee, a []*values.Value) 
 		return f(s, slices.Concat([]*values.Value{a[0], values.Int(1), values.Int(a[0].Shape[0])}, a[2:]))
 	case !s.Trace.IsValid(): // fold the call, since the program may use the result as a size
 		return s.Fold(nil, func(s *values.State, _ []*values.Value) *values.Value { return CallHigherOrder(s, name, f, a) })
+	case s.Lanes.IsScan():
+		return s.AtStep(a, func(s *values.State, a []*values.Value) *values.Value { return CallHigherOrder(s, name, f, a) })
 	case name == "integrate_1d":
 		return integrate1D(s, f, a)
 	}
@@ -114,6 +116,27 @@ func CallHigherOrder(s *values.State, name string, f Callee, a []*values.Value) 
 		return solveAlgebraic(s, name, f, a)
 	}
 	return solveODE(s, name, f, a)
+}
+
+// IdleUnless returns the arguments of a solver, replaced by harmless ones where a condition does not hold. Both branches
+// of a traced condition are run, and a solver could take long on the values of the other, or give them NaN gradients.
+func IdleUnless(s *values.State, holds *values.Value, name string, a []*values.Value) []*values.Value {
+	if name == "map_rect" || strings.HasPrefix(name, "reduce_sum") {
+		return a
+	}
+	start := -2 // the index of the initial time, which the output times follow
+	if strings.HasPrefix(name, "dae") {
+		start = 2
+	} else if slices.Contains(odeSolvers, strings.TrimSuffix(name, "_tol")) {
+		start = 1
+	}
+	out := slices.Clone(a)
+	for i, v := range a {
+		if v.Parts == nil && v.Size() > 0 && (!v.Known() || i == start || i == start+1) {
+			out[i] = s.Select(holds, v, values.FromSlice(v.Type, v.Shape, slices.Repeat([]float64{1}, v.Size())))
+		}
+	}
+	return out
 }
 
 // callInRegion calls f inside the traced loop or branch that x belongs to.
@@ -133,9 +156,6 @@ func controlValue(v *values.Value) float64 {
 
 // integrate1D evaluates integrate_1d, with one lane per quadrature node.
 func integrate1D(s *values.State, f Callee, a []*values.Value) *values.Value {
-	if s.Lanes.IsScan() {
-		requireNoLanes(s, "each has an integral")
-	}
 	tolerance := 0x1p-26 // Stan's default: the square root of the machine epsilon
 	if len(a) == 6 {
 		tolerance = controlValue(a[5])

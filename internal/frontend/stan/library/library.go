@@ -24,10 +24,11 @@ type builtin struct {
 
 // Function is a built-in function.
 type Function struct {
-	Name       string
-	signatures []signature
-	eval       evalFunc
-	complex    *complexOverload // if nil, complex arguments are accepted only where the signatures name them
+	Name        string
+	signatures  []signature
+	eval        evalFunc
+	elementwise bool             // each element of the result depends only on the same elements of the arguments
+	complex     *complexOverload // if nil, complex arguments are accepted only where the signatures name them
 	// Random replaces Call for a _rng function, and is nil for all others.
 	Random RNGFunc
 	params []param // of Random, for RNGChecks
@@ -45,6 +46,9 @@ var functions = sync.OnceValue(func() map[string]*Function {
 		for _, f := range list {
 			out[f.name] = &Function{Name: f.name, signatures: signatures(f.takes), eval: f.eval}
 		}
+	}
+	for _, f := range elementwise {
+		out[f.name].elementwise = true
 	}
 	for _, f := range append(transforms(), hmmLatentRNG()) {
 		out[f.Name] = f

@@ -1,6 +1,7 @@
 package values
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -132,12 +133,15 @@ func (s *State) zip(kind syntax.Kind, f func(x, y float64) float64, x, y *Value)
 func (s *State) intDivide(op string, x, y *Value) *Value {
 	x, y = s.InLanes(x), s.InLanes(y)
 	if x.Known() && y.Known() {
+		for i, divisor := range y.Numbers {
+			if divisor == 0 && y.Lanes.IsActive(i/y.Size()) {
+				Fail("an int is divided by 0")
+			}
+		}
 		return s.zip(syntax.Int, func(x, y float64) float64 {
 			switch {
-			case x != x || y != y:
-				return x + y // uninitialized
-			case y == 0:
-				Fail("an int is divided by 0")
+			case x != x || y != y || y == 0:
+				return x + y // uninitialized, or unused
 			case op == "%":
 				return float64(int64(x) % int64(y))
 			}
@@ -217,6 +221,22 @@ func (s *State) Select(cond, x, y *Value) *Value {
 	}
 	if !slices.Equal(x.Shape, y.Shape) {
 		Fail("sizes differ: %s and %s", FormatShape(x.Shape), FormatShape(y.Shape))
+	}
+	if cond, x, y := s.InLanes(cond), s.InLanes(x), s.InLanes(y); AllKnown([]*Value{cond, x, y}) && len(cond.Shape) == 0 {
+		out := &Value{Type: x.Type, Shape: x.Shape, Lanes: cmp.Or(cond.Lanes, x.Lanes, y.Lanes)}
+		if out.Type.Kind == syntax.Int {
+			out.Type.Kind = kind
+		}
+		Reserve(out.Lanes, out.Shape...)
+		out.Numbers = make([]float64, 0, out.Size()*out.Lanes.Len())
+		for l := range out.Lanes.Len() {
+			if cond.Lane(l)[0] != 0 {
+				out.Numbers = append(out.Numbers, x.Lane(l)...)
+			} else {
+				out.Numbers = append(out.Numbers, y.Lane(l)...)
+			}
+		}
+		return out
 	}
 	return s.Map(kind, []*Value{x, y, cond}, func(v []tensor.Value) tensor.Value { return tensor.Select(v[2].Ne(0.0), v[0], v[1]) })
 }

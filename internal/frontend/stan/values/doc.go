@@ -5,5 +5,6 @@
 //
 // A value may also have lanes, one for each iteration of a vectorized loop. Every operation is batched over the lanes,
 // as with jax.vmap, so that a loop over rows becomes one operation on all rows. An operation that can't be batched
-// panics with a VectorizeError, and the interpreter in package stan then tries another strategy for the loop.
+// panics with a VectorizeError, and the interpreter in package stan then tries another strategy for the loop. In a
+// scan, only known values have all lanes at once (scan.go).
 package values

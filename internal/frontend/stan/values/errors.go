@@ -25,6 +25,7 @@ type VectorizeError struct {
 	Sizes []int
 	Lanes *Lanes
 	Limit bool // all iterations together exceed a limit
+	Scan  bool // an iteration is costly to trace, so the loop should become a scan even if it is short
 }
 
 func (c *VectorizeError) Error() string { return c.Reason }

@@ -1,6 +1,7 @@
 package values
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
@@ -20,7 +21,11 @@ type Selection struct {
 	PerLane bool  // each lane has its own offsets
 	Shape   []int
 	Type    syntax.Type
+	Lengths *Value // set if the selection is ragged
 }
+
+// None is an offset that selects nothing: reading it gives an arbitrary value, and writing it has no effect.
+const None = -1
 
 // SelectAll selects all elements.
 func SelectAll(t syntax.Type, shape []int) *Selection {
@@ -48,6 +53,11 @@ type axis struct {
 
 // Resolve returns the selection that indices make from a container. Dimensions without an index are taken whole.
 func (s *State) Resolve(t syntax.Type, shape []int, by []Index) *Selection {
+	return s.resolve(t, shape, by, false)
+}
+
+// resolve is Resolve. If pad is set, the first dimension of the selection may be ragged.
+func (s *State) resolve(t syntax.Type, shape []int, by []Index, pad bool) *Selection {
 	if len(by) > len(shape) {
 		Fail("%d indices of something with %d", len(by), len(shape))
 	}
@@ -58,13 +68,13 @@ func (s *State) Resolve(t syntax.Type, shape []int, by []Index) *Selection {
 		if k < len(by) {
 			index = by[k]
 		}
-		axes[k] = s.axis(index, size)
-		own = own || axes[k].indices.Lanes != nil
+		axes[k] = s.axis(index, size, pad)
+		own, pad = own || axes[k].indices.Lanes != nil, pad && axes[k].single
 	}
 	p := &Selection{PerLane: own, Type: indexedType(t, axes)}
 	for _, a := range axes {
 		if !a.single {
-			p.Shape = append(p.Shape, a.indices.Size())
+			p.Shape, p.Lengths = append(p.Shape, a.indices.Size()), cmp.Or(p.Lengths, a.indices.Lengths)
 		}
 	}
 	p.Count = tensor.NumElements(p.Shape)
@@ -85,7 +95,14 @@ func appendOffsets(out, shape []int, axes []axis, lane, base int) []int {
 	if len(axes) == 0 {
 		return append(out, base)
 	}
-	for _, x := range axes[0].indices.Lane(lane) {
+	lengths := axes[0].indices.Lengths
+	for k, x := range axes[0].indices.Lane(lane) {
+		if lengths != nil && float64(k) >= lengths.Lane(lane)[0] {
+			for range count(axes[1:]) {
+				out = append(out, None)
+			}
+			continue
+		}
 		i := int(x)
 		if x != x || i < 1 || i > shape[0] {
 			if axes[0].indices.Lanes.IsActive(lane) {
@@ -96,6 +113,15 @@ func appendOffsets(out, shape []int, axes []axis, lane, base int) []int {
 		out = appendOffsets(out, shape[1:], axes[1:], lane, base*shape[0]+i-1)
 	}
 	return out
+}
+
+// count returns the number of elements that axes select.
+func count(axes []axis) int {
+	n := 1
+	for _, a := range axes {
+		n *= a.indices.Size()
+	}
+	return n
 }
 
 // outOfRange reports an invalid index. With lanes it only fails the vectorization, since a sequential loop might never
@@ -110,11 +136,16 @@ func outOfRange(x float64, size int, lanes bool) {
 	Fail("the index %v is out of range: there are elements 1 to %d", x, size)
 }
 
-func (s *State) axis(index Index, size int) axis {
+func (s *State) axis(index Index, size int, pad bool) axis {
 	if index.Value != nil {
 		v := s.InLanes(index.Value)
 		if !v.Known() {
 			Fail("an index depends on parameters")
+		}
+		if !pad {
+			RequireRectangular(v)
+		} else if v.Lengths != nil {
+			v = s.Broadcast(v, s.Lanes).WithLengths(v.Lengths)
 		}
 		return axis{v, len(v.Shape) == 0}
 	}
@@ -128,38 +159,34 @@ func (s *State) axis(index Index, size int) axis {
 	if !from.Known() || !to.Known() {
 		Fail("the end of a range depends on parameters")
 	}
-	return axis{s.Range(from, to), false}
+	return axis{s.span(from, to, pad), false}
 }
 
-// Range returns the ints from:to. The range must have the same length in all active lanes.
-func (s *State) Range(from, to *Value) *Value {
-	l := from.Lanes
-	if to.Lanes != nil {
-		l = to.Lanes
-	}
-	out := &Value{Type: syntax.ArrayOf(syntax.Of(syntax.Int), 1), Lanes: l, Numbers: []float64{}}
-	sizes := make([]int, l.Len())
-	size, differ := -1, false
-	for i := range sizes {
-		if n := to.Lane(i)[0] - from.Lane(i)[0]; n != n && l.IsActive(i) {
+// span returns the ints from:to, which may be ragged if pad is set.
+func (s *State) span(from, to *Value, pad bool) *Value {
+	l := cmp.Or(from.Lanes, to.Lanes)
+	lengths := &Value{Type: syntax.Of(syntax.Int), Lanes: l, Numbers: make([]float64, l.Len())}
+	for i := range l.Len() {
+		n := to.Lane(i)[0] - from.Lane(i)[0] + 1
+		if n != n && l.IsActive(i) {
 			Fail("the end of a range has no value yet")
 		}
-		sizes[i] = max(0, int(to.Lane(i)[0]-from.Lane(i)[0])+1)
-		if l.IsActive(i) {
-			differ = differ || size >= 0 && sizes[i] != size
-			size = sizes[i]
+		if n > 0 {
+			lengths.Numbers[i] = n
 		}
 	}
-	Reserve(l, max(size, 0))
-	for i := range sizes {
+	size, lengths := s.Width(lengths)
+	out := &Value{Type: syntax.ArrayOf(syntax.Of(syntax.Int), 1), Shape: []int{size}, Lanes: l, Lengths: lengths}
+	if !pad {
+		RequireRectangular(out)
+	}
+	Reserve(l, size)
+	out.Numbers = make([]float64, 0, size*l.Len())
+	for i := range l.Len() {
 		for k := range size {
 			out.Numbers = append(out.Numbers, from.Lane(i)[0]+float64(k))
 		}
 	}
-	if differ {
-		panic(&VectorizeError{Reason: "the sizes of slices differ between the iterations of a loop", Sizes: sizes, Lanes: l})
-	}
-	out.Shape = []int{max(size, 0)}
 	return out
 }
 
@@ -199,51 +226,54 @@ func IndexedType(t syntax.Type, single []bool) syntax.Type {
 	return out
 }
 
-// Take returns the selected elements of v, which is in the current lanes.
+// Take returns the selected elements of v, which is in the current lanes or in any that enclose them.
 func (s *State) Take(v *Value, p *Selection) *Value {
-	out := &Value{Type: p.Type, Shape: p.Shape, Lanes: v.Lanes}
+	out := &Value{Type: p.Type, Shape: p.Shape, Lanes: v.Lanes, Lengths: p.Lengths}
 	if p.PerLane {
 		out.Lanes = s.Lanes
 	}
-	if v.Known() {
+	switch {
+	case p.Count == 0:
+		out.Numbers, out.Lanes = []float64{}, nil
+	case v.Known():
 		Reserve(out.Lanes, p.Shape...)
 		out.Numbers = make([]float64, 0, p.Count*out.Lanes.Len())
-		for l := range out.Lanes.Len() {
-			from := v.Lane(l)
+		for l, home := range out.Lanes.IndicesIn(v.Lanes) {
+			from := v.Lane(home)
 			for _, i := range p.Lane(l) {
-				out.Numbers = append(out.Numbers, from[i])
+				if i == None {
+					out.Numbers = append(out.Numbers, 1) // valid as an index, a size or a scale
+				} else {
+					out.Numbers = append(out.Numbers, from[i])
+				}
 			}
 		}
-		return out
+	case p.PerLane && s.Lanes.IsScan():
+		out.Traced = s.takeStep(v.Traced.Reshape(-1), p).Reshape(p.Shape...)
+	default:
+		out.Traced = s.takeLanes(v, p, out.Lanes).Reshape(out.tracedShape()...)
 	}
-	if p.Count == 0 {
-		out.Numbers, out.Lanes = []float64{}, nil
-		return out
-	}
-	if out.Lanes.IsScan() {
-		return s.takeStep(v, p)
-	}
+	return s.InLanes(out)
+}
+
+// takeLanes gathers the selected elements of a traced value for each of the lanes l.
+func (s *State) takeLanes(v *Value, p *Selection, l *Lanes) tensor.Value {
 	width := p.width(v.Shape)
-	rows := v.Size() / width
+	rows, homes := v.Size()/width, []int{0}
+	if l.HasAxis() {
+		homes = l.IndicesIn(v.Lanes)
+	}
 	var at []int
-	for l := range out.Lanes.Len() {
-		base := 0
-		if v.Lanes != nil {
-			base = l * rows
-		}
-		places := p.Lane(l)
-		for i := 0; i < len(places); i += width {
-			at = append(at, base+places[i]/width)
+	for lane, home := range homes {
+		offsets := p.Lane(lane)
+		for i := 0; i < len(offsets); i += width {
+			at = append(at, home*rows+max(offsets[i], 0)/width)
 		}
 	}
-	x := v.Traced
 	if width > 1 {
-		x = x.Reshape(-1, width)
-	} else {
-		x = x.Reshape(-1)
+		return s.takeRows(v.Traced.Reshape(-1, width), at)
 	}
-	out.Traced = s.takeRows(x, at).Reshape(out.tracedShape()...)
-	return out
+	return s.takeRows(v.Traced.Reshape(-1), at)
 }
 
 // width returns the size of the largest trailing sub-array that is always selected whole, and can be gathered with one
@@ -275,7 +305,8 @@ func (p *Selection) inRows(width int) bool {
 }
 
 // Put returns v with x assigned, or added, to some elements. at holds the offsets in v for each current lane in turn,
-// and x is in the current lanes or shared by all. If an offset is repeated, the last assignment wins.
+// and x is in the current lanes or shared by all. If an offset is repeated, the last assignment wins. In a scan, use
+// PutStep.
 func (s *State) Put(v *Value, at []int, x *Value, add bool) *Value {
 	count := len(at) / s.Lanes.Len()
 	out := &Value{Type: v.Type, Shape: v.Shape, Lanes: v.Lanes}
@@ -284,7 +315,9 @@ func (s *State) Put(v *Value, at []int, x *Value, add bool) *Value {
 		for l := range s.Lanes.Len() {
 			from := x.Lane(l)
 			for i, p := range at[l*count : (l+1)*count] {
-				if y := from[min(i, len(from)-1)]; add {
+				if y := from[min(i, len(from)-1)]; p == None {
+					continue
+				} else if add {
 					out.Numbers[p] += y
 				} else {
 					out.Numbers[p] = y
@@ -292,9 +325,6 @@ func (s *State) Put(v *Value, at []int, x *Value, add bool) *Value {
 			}
 		}
 		return out
-	}
-	if s.Lanes.IsScan() {
-		return s.putStep(v, at, x)
 	}
 	u := tensor.In(s.Trace, s.Tensor(x))
 	if x.Lanes != nil {
@@ -310,7 +340,7 @@ func (s *State) Put(v *Value, at []int, x *Value, add bool) *Value {
 		out.Traced = u.Reshape(out.tracedShape()...)
 	case add && isIota(at, total):
 		out.Traced = base.Add(u.Reshape(out.tracedShape()...))
-	case add && total == 1:
+	case add && total == 1 && !slices.Contains(at, None):
 		out.Traced = base.Add(u.Sum())
 	case add: // scatter into zeros, so that the gradient needs no copy of base
 		out.Traced = base.Add(tensor.In(s.Trace, tensor.Full(0.0, total)).ScatterAdd(0, s.indices(at), u).Reshape(out.tracedShape()...))
@@ -323,14 +353,4 @@ func (s *State) Put(v *Value, at []int, x *Value, add bool) *Value {
 // IsPrefix reports whether the selection is the first Count elements, in order.
 func (p *Selection) IsPrefix() bool { return isIota(p.Offsets, p.Count) }
 
-func isIota(at []int, n int) bool {
-	if len(at) != n {
-		return false
-	}
-	for i, p := range at {
-		if p != i {
-			return false
-		}
-	}
-	return true
-}
+func isIota(at []int, n int) bool { return len(at) == n && (n == 0 || at[0] == 0 && isRun(at)) }

@@ -9,7 +9,8 @@ type Lanes struct {
 	Parent     *Lanes // the lanes of the enclosing loop, or those of which these are a subset
 	ParentLane []int  // the lane of Parent that each lane belongs to
 	// Step is the index of the current step if the loop is a scan. A traced value then belongs to one step and has no
-	// lane axis, whereas a known value still holds all steps.
+	// lane axis, whereas a known value still holds all steps. Parent is then nil or a scan too, and each of its lanes
+	// has the same number of steps.
 	Step tensor.Value
 	// Active marks the steps whose results are used; nil means all. The others compute arbitrary values.
 	Active []bool
@@ -30,6 +31,19 @@ func (l *Lanes) Len() int {
 		return 1
 	}
 	return len(l.ParentLane)
+}
+
+// Steps returns the number of steps of a scan.
+func (l *Lanes) Steps() int { return l.Len() / l.Parent.Len() }
+
+// ActiveLanes returns the lanes whose results are used.
+func (l *Lanes) ActiveLanes() (these []int) {
+	for i := range l.Len() {
+		if l.IsActive(i) {
+			these = append(these, i)
+		}
+	}
+	return these
 }
 
 // IndicesIn returns, for each lane, the lane of its ancestor up that it belongs to. If up is nil, all are 0.

@@ -1,66 +1,287 @@
 package values
 
 import (
+	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// stepOffsets returns the offsets for the current step of a scan, after subtracting base times the step. They are
-// returned as numbers if all active steps agree, and otherwise as a tensor.
-func (s *State) stepOffsets(at []int, count, base int) (same []int, index tensor.Value) {
-	l := s.Lanes
-	differ := false
-	all := make([]float64, 0, len(at))
-	for i := range l.Len() {
-		here := make([]int, count)
-		for k := range here {
-			here[k] = at[i*count+k] - i*base
-			all = append(all, float64(here[k]))
-		}
-		if l.IsActive(i) {
-			differ = differ || same != nil && !slices.Equal(here, same)
-			same = here
-		}
-	}
-	if !differ && same != nil {
-		return same, index
-	}
-	c := s.constant(tensor.I32, []int{l.Len(), count}, all)
-	return nil, tensor.In(l.Step, c).At(l.Step)
+// This file has the operations that are special inside a scan. A known value has a lane for every step of all
+// enclosing scans. Where it meets a traced value, it becomes a table that the program indexes with the steps.
+
+// table holds an entry for each combination of the steps of some nested scans.
+type table struct {
+	numbers []float64
+	scans   []*Lanes // outermost first
 }
 
-// takeStep is Take for a traced value inside a scan.
-func (s *State) takeStep(v *Value, p *Selection) *Value {
-	out := &Value{Type: p.Type, Shape: p.Shape, Lanes: s.Lanes}
-	at := p.Offsets
+// tableOf returns x, which has an entry for each of the lanes l, without the scans along which it is constant. If
+// wildcards is set, NaN equals any number.
+func tableOf(l *Lanes, x []float64, wildcards bool) table {
+	var all []*Lanes
+	for ; l != nil; l = l.Parent {
+		all = slices.Insert(all, 0, l)
+	}
+	t, inner := table{numbers: x}, len(x)
+	for _, scan := range all {
+		inner /= scan.Steps()
+		if merged := mergeRows(t.numbers, scan.Steps(), inner, wildcards); merged != nil {
+			t.numbers = merged
+		} else {
+			t.scans = append(t.scans, scan)
+		}
+	}
+	return t
+}
+
+// mergeRows returns an array of shape [outer, rows, width] without its middle axis, or nil if it varies along that.
+func mergeRows(x []float64, rows, width int, wildcards bool) []float64 {
+	out := []float64{}
+	for ; len(x) > 0; x = x[rows*width:] {
+		out = append(out, x[:width]...)
+		merged := out[len(out)-width:]
+		for i := 1; i < rows; i++ {
+			for k, y := range x[i*width : (i+1)*width] {
+				switch {
+				case math.Float64bits(y) == math.Float64bits(merged[k]), wildcards && y != y:
+				case wildcards && merged[k] != merged[k]:
+					merged[k] = y
+				default:
+					return nil
+				}
+			}
+		}
+	}
+	return out
+}
+
+// lookUp returns a table's entry for the current steps.
+func (s *State) lookUp(t table, d tensor.DType, shape ...int) tensor.Value {
+	var steps []int
+	for _, scan := range t.scans {
+		steps = append(steps, scan.Steps())
+	}
+	x := s.constant(d, slices.Concat(steps, shape), t.numbers)
+	for _, scan := range t.scans {
+		x = tensor.In(scan.Step, x).At(scan.Step)
+	}
+	return x
+}
+
+// currentStep returns the current step's part of x, which has the shape and lanes of v.
+func (s *State) currentStep(d tensor.DType, v *Value, x []float64) tensor.Value {
+	if s.Placeholder.IsValid() {
+		if d == tensor.Invalid {
+			d = s.Float
+		}
+		return s.Placeholder.Convert(d).BroadcastTo(v.Shape...)
+	}
+	if v.Lanes.Active != nil && slices.ContainsFunc(x, math.IsNaN) { // only a table without NaN can be a column of data
+		x = slices.Clone(x)
+		for i, y := range x {
+			if y != y && !v.Lanes.Active[i/v.Size()] {
+				x[i] = 1
+			}
+		}
+	}
+	return s.lookUp(tableOf(v.Lanes, x, false), d, v.Shape...)
+}
+
+// stepIndex addresses elements of a vector in the current step.
+type stepIndex struct {
+	count  int
+	static []int        // the offsets, if they are the same in all active steps
+	start  tensor.Value // otherwise the first of them, if they are consecutive
+	each   tensor.Value // otherwise all of them
+}
+
+// stepIndex returns the cheapest index for a selection from size elements. For a read, None may become any offset.
+func (s *State) stepIndex(p *Selection, size int, read bool) stepIndex {
+	index := stepIndex{count: p.Count}
 	if !p.PerLane {
-		at = slices.Repeat(p.Offsets, s.Lanes.Len())
+		index.static = p.Offsets
+		return index
 	}
-	same, index := s.stepOffsets(at, p.Count, 0)
-	flat := v.Traced.Reshape(-1)
-	if same != nil {
-		out.Traced = s.takeRows(flat, same).Reshape(p.Shape...)
-	} else {
-		out.Traced = flat.Take(index, 0).Reshape(p.Shape...)
+	x := make([]float64, len(p.Offsets))
+	for i, at := range p.Offsets {
+		if x[i] = float64(at); read && at == None || !s.Lanes.IsActive(i/p.Count) {
+			x[i] = math.NaN()
+		}
+	}
+	t := tableOf(s.Lanes, x, true)
+	starts := runStarts(t.numbers, p.Count, size)
+	for i, y := range t.numbers {
+		if y != y && starts != nil {
+			t.numbers[i] = starts[i/p.Count] + float64(i%p.Count)
+		} else if y != y {
+			t.numbers[i] = 0
+		}
+	}
+	switch {
+	case t.scans == nil:
+		for _, y := range t.numbers {
+			index.static = append(index.static, int(y))
+		}
+	case starts != nil && p.Count > 1:
+		index.start = s.lookUp(table{starts, t.scans}, tensor.I32)
+	default:
+		index.each = s.lookUp(t, tensor.I32, p.Count)
+	}
+	return index
+}
+
+// runStarts returns the first offset of each row of count offsets, or nil unless all rows are consecutive and lie
+// within size. NaN equals any offset.
+func runStarts(offsets []float64, count, size int) (starts []float64) {
+	for row := range slices.Chunk(offsets, count) {
+		start := 0.0
+		if k := slices.IndexFunc(row, func(y float64) bool { return y == y }); k >= 0 {
+			start = row[k] - float64(k)
+		}
+		for k, y := range row {
+			if y == y && y != start+float64(k) || start < 0 || int(start)+count > size {
+				return nil
+			}
+		}
+		starts = append(starts, start)
+	}
+	return starts
+}
+
+// read returns the addressed elements of a vector.
+func (s *State) read(x tensor.Value, index stepIndex) tensor.Value {
+	switch {
+	case index.start.IsValid():
+		return x.DynamicSlice([]any{index.start}, index.count)
+	case index.each.IsValid():
+		return x.Take(index.each, 0)
+	}
+	at := make([]int, index.count)
+	for i, offset := range index.static {
+		at[i] = max(offset, 0)
+	}
+	return s.takeRows(x, at)
+}
+
+// shortVector is the size up to which a vector is rebuilt, with selections or concatenation, instead of being updated
+// in place. That can be vectorized over an enclosing loop, and lets the simplifier see which elements are new.
+const shortVector = 8
+
+// write returns the vector x with the addressed elements replaced by u.
+func (s *State) write(x tensor.Value, index stepIndex, u tensor.Value) tensor.Value {
+	size, at := x.Size(), index.static
+	switch {
+	case index.start.IsValid():
+		return x.DynamicUpdate(u, index.start)
+	case index.each.IsValid() && index.count == 1 && size <= shortVector:
+		return tensor.Select(tensor.Iota(tensor.I32, 0, size).Eq(index.each), u, x)
+	case index.each.IsValid():
+		return x.Scatter(0, index.each, u)
+	case at[0] == None || !isRun(at):
+		return x.Scatter(0, s.indices(at), u)
+	case len(at) == size:
+		return u
+	case size > shortVector*max(shortVector, len(at)):
+		return x.DynamicUpdate(u, at[0])
+	}
+	var parts []any
+	if at[0] > 0 {
+		parts = append(parts, x.Slice(0, 0, at[0]))
+	}
+	if parts = append(parts, u); at[0]+len(at) < size {
+		parts = append(parts, x.Slice(0, at[0]+len(at), size))
+	}
+	return tensor.Concat(0, parts...)
+}
+
+// isRun reports whether offsets are consecutive.
+func isRun(at []int) bool {
+	for i, offset := range at {
+		if offset != at[0]+i {
+			return false
+		}
+	}
+	return true
+}
+
+// takeStep is Take for a traced vector and a selection that differs between steps.
+func (s *State) takeStep(x tensor.Value, p *Selection) tensor.Value {
+	if s.Placeholder.IsValid() {
+		return s.Placeholder.BroadcastTo(p.Count)
+	}
+	return s.read(x, s.stepIndex(p, x.Size(), true))
+}
+
+// PutStep is Put in a scan: it returns v with x assigned, or added, to a selection. If mask is not nil, v changes only
+// where that is nonzero. Otherwise any element of v may change in the inactive steps.
+func (s *State) PutStep(v *Value, p *Selection, x *Value, add bool, mask *Value) *Value {
+	if v.Known() && x.Known() && mask == nil {
+		return s.Put(s.Broadcast(v, s.Lanes), s.FlatOffsets(s.Lanes, v.Size(), p), x, add)
+	}
+	if s.Placeholder.IsValid() {
+		return s.Wrap(v.Type, v.Shape, s.Lanes, s.Placeholder)
+	}
+	traced := func(v *Value) tensor.Value { return tensor.In(s.Lanes.Step, s.Tensor(v)) }
+	base, u := traced(v).Reshape(-1), traced(x).Reshape(-1).BroadcastTo(p.Count)
+	index := s.stepIndex(p, v.Size(), false)
+	repeats := add && p.Count > 1 && !index.start.IsValid() && (index.static == nil || !isRun(index.static))
+	if repeats {
+		if mask != nil {
+			u = tensor.Select(traced(mask).Ne(0.0), u, 0.0)
+		}
+		if index.static != nil {
+			index.each = s.indices(index.static)
+		}
+		return s.Wrap(v.Type, v.Shape, s.Lanes, base.ScatterAdd(0, index.each, u).Reshape(v.Shape...))
+	}
+	if add {
+		u = s.read(base, index).Add(u)
+	}
+	if mask != nil {
+		u = tensor.Select(traced(mask).Ne(0.0), u, s.read(base, index))
+	}
+	return s.Wrap(v.Type, v.Shape, s.Lanes, s.write(base, index, u).Reshape(v.Shape...))
+}
+
+// FlatOffsets returns the offsets of a selection within the elements of all the lanes home, which have size elements
+// each. There are equally many for each current lane.
+func (s *State) FlatOffsets(home *Lanes, size int, p *Selection) []int {
+	out := make([]int, 0, s.Lanes.Len()*p.Count)
+	for l, h := range s.Lanes.IndicesIn(home) {
+		for _, i := range p.Lane(l) {
+			if i != None {
+				i += h * size
+			}
+			out = append(out, i)
+		}
 	}
 	return out
 }
 
-// putStep is Put for a traced value inside a scan. v has a value for each step.
-func (s *State) putStep(v *Value, at []int, x *Value) *Value {
-	count := len(at) / s.Lanes.Len()
-	out := &Value{Type: v.Type, Shape: v.Shape, Lanes: s.Lanes}
-	same, index := s.stepOffsets(at, count, v.Size())
-	u := tensor.In(s.Lanes.Step, s.Tensor(x)).BroadcastTo(x.Shape...).Reshape(-1).BroadcastTo(count)
-	if same != nil && isIota(same, v.Size()) {
-		out.Traced = u.Reshape(v.Shape...)
-		return out
+// AtStep calls f, an operation that can't have lanes, for the current step of a scan. Known arguments that differ
+// between steps become traced. Outside a scan it just calls f.
+func (s *State) AtStep(args []*Value, f func(s *State, args []*Value) *Value) *Value {
+	if !s.Lanes.IsScan() {
+		return f(s, args)
 	}
-	if same != nil {
-		index = s.indices(same)
+	single, here := *s, make([]*Value, len(args))
+	single.Lanes = nil
+	for i, v := range args {
+		here[i] = MapParts(v.Type, []*Value{s.InLanes(v)}, func(_ syntax.Type, a []*Value) *Value { return s.withoutLanes(a[0]) })
 	}
-	base := tensor.In(s.Lanes.Step, s.Tensor(v))
-	out.Traced = base.Reshape(-1).Scatter(0, index, u).Reshape(v.Shape...)
-	return out
+	out := f(&single, here)
+	return MapParts(out.Type, []*Value{out}, func(_ syntax.Type, a []*Value) *Value { return s.Broadcast(a[0], s.Lanes) })
+}
+
+// withoutLanes returns v in the current step.
+func (s *State) withoutLanes(v *Value) *Value {
+	if v.Known() {
+		active := v.Lanes.ActiveLanes()
+		if !slices.ContainsFunc(active, func(l int) bool { return !sameBits(v.Lane(l), v.Lane(active[0])) }) {
+			return FromSlice(v.Type, v.Shape, v.Lane(active[0]))
+		}
+	}
+	return &Value{Type: v.Type, Shape: v.Shape, Traced: tensor.In(s.Trace, s.Tensor(v))}
 }

@@ -24,6 +24,9 @@ type State struct {
 	// Column returns a pooled constant as an input of the traced program. It is nil while the constants are being
 	// collected.
 	Column func(name string) tensor.Value
+	// Placeholder, if valid, is a traced scalar that stands for every known array. It makes a trace cheaper whose
+	// operations will be discarded.
+	Placeholder tensor.Value
 }
 
 // InLanes returns v in the current lanes. A value without lanes is returned as it is.
@@ -47,7 +50,7 @@ func (s *State) in(v *Value, l *Lanes) *Value {
 
 // gatherLanes returns a value in the lanes l that consists of the given lanes of v.
 func (s *State) gatherLanes(v *Value, at []int, l *Lanes) *Value {
-	out := &Value{Type: v.Type, Shape: v.Shape, Lanes: l}
+	out := &Value{Type: v.Type, Shape: v.Shape, Lanes: l, Lengths: v.Lengths}
 	if v.Known() {
 		Reserve(l, v.Shape...)
 		out.Numbers = make([]float64, 0, v.Size()*len(at))
@@ -56,7 +59,14 @@ func (s *State) gatherLanes(v *Value, at []int, l *Lanes) *Value {
 		}
 		return out
 	}
-	out.Traced = s.takeRows(v.Traced, at)
+	switch {
+	case l.IsScan():
+		out.Traced = v.Traced
+	case v.Lanes.IsScan():
+		cannotVectorize("a loop over data uses a value that depends on parameters")
+	default:
+		out.Traced = s.takeRows(v.Traced, at)
+	}
 	return out
 }
 
@@ -115,8 +125,7 @@ func (s *State) knownTensor(d tensor.DType, v *Value, x []float64) tensor.Value 
 	if !v.Lanes.IsScan() {
 		return s.constant(d, v.tracedShape(), x)
 	}
-	all := s.constant(d, slices.Concat([]int{v.Lanes.Len()}, v.Shape), x)
-	return tensor.In(v.Lanes.Step, all).At(v.Lanes.Step)
+	return s.currentStep(d, v, x)
 }
 
 // Indices returns an int or an array of ints, minus base, as I32. Stan numbers categories from 1, drey from 0.
@@ -147,6 +156,8 @@ func (s *State) constant(d tensor.DType, shape []int, x []float64) tensor.Value 
 		return tensor.Lift(tensor.ArrayOf(d, nil, x[:1]))
 	case same:
 		return tensor.Lift(tensor.ArrayOf(d, nil, x[:1])).BroadcastTo(shape...)
+	case len(x) > maxLiterals && s.Placeholder.IsValid():
+		return s.Placeholder.Convert(d).BroadcastTo(shape...)
 	case len(x) > maxLiterals && s.Constants != nil:
 		if name := s.Constants.find(d, shape, x); name != "" && s.Column != nil {
 			return s.Column(name)

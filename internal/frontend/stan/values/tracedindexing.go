@@ -22,10 +22,10 @@ func (s *State) tracedOffsets(v *Value, by []Index) (at tensor.Value, like *Valu
 			index = by[k]
 		}
 		if index.Value != nil && !index.Value.Known() {
-			i := s.InLanes(index.Value)
+			i := RequireRectangular(s.InLanes(index.Value))
 			axes[k] = axis{i, len(i.Shape) == 0}
 		} else {
-			axes[k] = s.axis(index, size)
+			axes[k] = s.axis(index, size, false)
 		}
 		if axes[k].indices.Lanes != nil {
 			like.Lanes = axes[k].indices.Lanes
@@ -53,6 +53,18 @@ func (s *State) tracedOffsets(v *Value, by []Index) (at tensor.Value, like *Valu
 		at = at.Add(s.Indices(a.indices, 1).Reshape(shape...).Mul(strides[k]))
 	}
 	return at, like
+}
+
+// InRange returns 1 if all traced indices of a container lie within its shape, and otherwise 0.
+func (s *State) InRange(shape []int, by []Index) *Value {
+	all := Bool(true)
+	for k, index := range by {
+		if i := index.Value; i != nil && !i.Known() {
+			inside := s.Binary("&&", s.Binary(">=", i, Int(1)), s.Binary("<=", i, Int(shape[k])))
+			all = s.Binary("&&", all, s.Binary("==", s.Sum(inside), Int(i.Size())))
+		}
+	}
+	return all
 }
 
 // TakeTraced is Take for traced indices. v is in the current lanes.

@@ -18,6 +18,8 @@ type Value struct {
 	Traced tensor.Value
 	// Parts holds the parts of a tuple or complex value: see syntax.Type.PartTypes.
 	Parts []*Value
+	// Lengths is set for a ragged value, whose first dimension differs between lanes: see ragged.go.
+	Lengths *Value
 }
 
 // Known reports whether the value is independent of the parameters.

@@ -1,0 +1,160 @@
+package stan
+
+import (
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
+)
+
+// This file finds out how values flow between the steps of a scan. Indices are known while a loop is traced, so the
+// analysis is exact for each element (array dataflow analysis: Feautrier 1991, "Dataflow analysis of array and scalar
+// references"). window.go uses its result.
+
+// accessRecord lists the accesses that the body of a scan makes to one variable, in program order.
+type accessRecord struct {
+	lanes      *values.Lanes // the steps
+	size       int           // of the variable
+	conditions int           // how many conditions enclose the loop
+	sites      []accessSite
+	sumOnly    bool // all accesses add to the variable
+	replaced   bool // some assignment is to the whole variable
+	anywhere   bool // some index depends on parameters
+	wholeReads int
+}
+
+// accessSite is one access in all steps.
+type accessSite struct {
+	*values.Selection
+	kind   access
+	active []bool
+	copies int // lanes of the access per step; more than 1 for a read in an inner loop
+}
+
+// record notes an access to v, if a scan is being analysed.
+func (m *interpreter) record(v *variable, p *values.Selection, kind access) {
+	r, here := v.record, m.state.Lanes
+	if r == nil {
+		return
+	}
+	whole := !p.PerLane && p.Count == r.size
+	r.sumOnly = r.sumOnly && kind == adding
+	if whole && kind == reading {
+		r.wholeReads++
+	}
+	r.replaced = r.replaced || whole && kind == writing
+	if kind == writing && !m.conditionsKnown(r.conditions) { // the old value may stay, so it is read
+		kind = adding
+	}
+	if !p.PerLane {
+		here = r.lanes
+	}
+	r.sites = append(r.sites, accessSite{p, kind, here.Active, here.Len() / r.lanes.Len()})
+}
+
+// maxWholeReads limits the elements that the analysis lists for reads of a whole array, as when it is passed to a
+// function.
+const maxWholeReads = 1 << 22
+
+// needsAll reports whether every step needs the whole variable.
+func (r *accessRecord) needsAll() bool {
+	return r.anywhere || !r.replaced && r.wholeReads*r.size*r.lanes.Len() > maxWholeReads
+}
+
+// use summarises what one step does with one element.
+type use struct {
+	element, lane int32
+	previous      int32 // index of the last use of the element in an earlier step of the same run of the loop, or -1
+	next          int32 // the lane that takes the element's value from this step, or -1
+	exposed       bool  // the step reads it before writing it
+	written       bool
+	dirty         bool // this step or an earlier one writes it
+	final         bool // no later step writes it
+}
+
+// dataflow holds the uses of a variable's elements in each step.
+type dataflow struct {
+	uses  []use
+	first []int // uses[first[lane]:first[lane+1]] belong to a lane
+	// The maxima of the elements that one step uses, that pass between two steps, and that one run of the loop uses.
+	perStep, live, perRun int
+}
+
+func (d *dataflow) of(lane int) []use { return d.uses[d.first[lane]:d.first[lane+1]] }
+
+// analyse returns the dataflow of the recorded accesses.
+func (r *accessRecord) analyse() *dataflow {
+	d, steps := &dataflow{}, r.lanes.Steps()
+	latest := make([]int32, r.size) // 1 + the index of each element's latest use
+	start, distinct := 0, 0         // of the current run
+	for lane := range r.lanes.Len() {
+		if d.first = append(d.first, len(d.uses)); lane%steps == 0 {
+			start, distinct = len(d.uses), 0
+		}
+		r.visit(lane, func(element int, kind access) {
+			if at := int(latest[element]); at <= d.first[lane] {
+				u := use{element: int32(element), lane: int32(lane), previous: int32(at - 1), next: -1, exposed: kind != writing}
+				if at <= start {
+					u.previous = -1
+					distinct++
+				}
+				d.uses = append(d.uses, u)
+				latest[element] = int32(len(d.uses))
+			}
+			u := &d.uses[latest[element]-1]
+			u.written = u.written || kind != reading
+		})
+		d.perStep, d.perRun = max(d.perStep, len(d.uses)-d.first[lane]), max(d.perRun, distinct)
+	}
+	d.first = append(d.first, len(d.uses))
+	d.link(r.sumOnly)
+	return d
+}
+
+// visit calls f for the elements that a step accesses, in order.
+func (r *accessRecord) visit(lane int, f func(element int, kind access)) {
+	for _, site := range r.sites {
+		for l := lane * site.copies; l < (lane+1)*site.copies; l++ {
+			if site.active != nil && !site.active[l] {
+				continue
+			}
+			for _, element := range site.Lane(l) {
+				if element != values.None {
+					f(element, site.kind)
+				}
+			}
+		}
+	}
+}
+
+// link connects each use to the step that takes its value, and finds the final writes. The summands of a sum are
+// independent, and all final.
+func (d *dataflow) link(sum bool) {
+	rewritten := make([]bool, len(d.uses)) // by a later step
+	for i := len(d.uses) - 1; i >= 0; i-- {
+		u := &d.uses[i]
+		u.exposed, u.final = u.exposed && !sum, u.written && (sum || !rewritten[i])
+		if u.previous >= 0 {
+			rewritten[u.previous] = rewritten[i] || u.written
+		}
+	}
+	change := make([]int, len(d.first)) // in the number of live elements
+	for i := range d.uses {
+		u := &d.uses[i]
+		if u.dirty = u.written; u.previous >= 0 && d.uses[u.previous].dirty {
+			if u.dirty = true; u.exposed {
+				d.uses[u.previous].next = u.lane
+				change[d.uses[u.previous].lane]++
+				change[u.lane]--
+			}
+		}
+	}
+	live := 0
+	for _, n := range change {
+		live += n
+		d.live = max(d.live, live)
+	}
+	// In x[t] = f(x[t-1], x[t-2]), the second step takes x[t-2] from the first, as all later steps do.
+	for _, u := range d.uses {
+		if d.live > 0 && u.exposed && u.previous >= 0 && d.uses[u.previous].lane == u.lane-1 {
+			d.uses[u.previous].next = u.lane
+		}
+	}
+}
