@@ -48,15 +48,14 @@ func (a *accum) total(base tensor.Value) lin {
 // layers groups the pieces into lists along one axis that do not overlap, each in order of position.
 func (a *accum) layers() [][]piece {
 	var merged []piece
-next:
+	index := map[[3]int]int{}
 	for _, p := range a.pieces {
-		for i, q := range merged {
-			if p.axis == q.axis && p.lo == q.lo && p.hi == q.hi {
-				merged[i].l = q.l.plus(p.l)
-				continue next
-			}
+		key := [3]int{p.axis, p.lo, p.hi}
+		if i, ok := index[key]; ok {
+			merged[i].l = merged[i].l.plus(p.l)
+		} else {
+			index[key], merged = len(merged), append(merged, p)
 		}
-		merged = append(merged, p)
 	}
 	slices.SortStableFunc(merged, func(p, q piece) int {
 		if p.axis != q.axis {

@@ -329,16 +329,25 @@ func magnitude(l lin, v tensor.Value) tensor.Value {
 
 // sumOf adds terms of one shape: equal factors first, then the terms of fewest axes.
 func sumOf(terms []lin) lin {
-	out := slices.Clone(terms[:0:0])
-merge:
+	type key struct {
+		v, factor tensor.Value
+		axes      uint64 // as bits
+	}
+	var out []lin
+	index := map[key]int{}
 	for _, t := range terms {
-		for i, o := range out {
-			if !t.zero && !o.zero && t.v == o.v && t.factor == o.factor && slices.Equal(t.axes, o.axes) {
-				out[i] = o.plus(t)
-				continue merge
-			}
+		k := key{v: t.v, factor: t.factor}
+		for _, axis := range t.axes {
+			k.axes |= 1 << axis
 		}
-		out = append(out, t)
+		switch i, ok := index[k]; {
+		case t.zero:
+			out = append(out, t)
+		case ok && !out[i].zero:
+			out[i] = out[i].plus(t)
+		default:
+			index[k], out = len(out), append(out, t)
+		}
 	}
 	slices.SortStableFunc(out, func(a, b lin) int { return len(a.axes) - len(b.axes) })
 	sum := out[0]

@@ -17,6 +17,7 @@ type addend struct {
 
 // addends decomposes factor times element at of each row of v into addends.
 func (r *rowwise) addends(v tensor.Value, at int, factor term) []addend {
+	r.work += len(factor.of)
 	if r.isFixed(v) {
 		return []addend{{factor: r.weigh(factor, one.times(r.rows, r.column(v, at)))}}
 	}
@@ -155,6 +156,7 @@ func (r *rowwise) squared(z tensor.Value, at int, factor term) []addend {
 			break
 		}
 		factor = factor.times(r.rows, constant(1), append(s.of, s.of...)...)
+		r.work += len(factor.of)
 		s.of = nil
 		scale = scale.with(r.rows, s)
 	}

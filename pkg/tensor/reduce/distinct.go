@@ -21,14 +21,13 @@ type distinctRows struct {
 // distinct, or that mix rows.
 func (w *rewriter) distinctRowsOf(r *rowwise, all []addend) (out []*distinctRows, left []addend) {
 	for _, a := range all {
-		g := r.groupingOf(a.rest)
-		if !g.rowwise {
+		if !r.groupingOf(a.rest).rowwise {
 			left = append(left, a)
 			continue
 		}
-		data := union(r.indices(a.factor), g.data...)
+		data := union(r.indices(a.factor), r.inputsOf(a.rest).data...)
 		same := func(k *distinctRows) bool {
-			return len(k.data) == len(data) && !slices.ContainsFunc(data, func(v tensor.Value) bool { return !slices.Contains(k.data, v) })
+			return len(k.data) == len(data) && len(union(k.data, data...)) == len(data)
 		}
 		if i := slices.IndexFunc(out, same); i >= 0 {
 			out[i].of = append(out[i].of, a)

@@ -141,9 +141,9 @@ func (r *rowwise) indices(terms ...term) []tensor.Value {
 	for _, t := range terms {
 		for _, l := range t.of {
 			if !l.shared {
-				by = union(by, r.groupingOf(l.v).by...)
+				by = append(by, r.inputsOf(l.v).indices...)
 			}
 		}
 	}
-	return by
+	return union(by)
 }

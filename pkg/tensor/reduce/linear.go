@@ -96,6 +96,7 @@ func (r *rowwise) scaled(v tensor.Value, at int, f term) ([]term, bool) {
 	terms, ok := r.linear(v, at)
 	for i := range terms {
 		terms[i] = terms[i].with(r.rows, f)
+		r.work += len(terms[i].of)
 	}
 	return terms, ok
 }

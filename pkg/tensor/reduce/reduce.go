@@ -134,7 +134,7 @@ const maxRowWidth = 16
 // sum returns the emitter that replaces the sum n, or nil if n should be left alone.
 func (w *rewriter) sum(s *source, n *tensor.Node) (func(*emission) tensor.Value, Sum) {
 	rows := n.In[0].Dim(0)
-	if rows < 2 || n.In[0].Size() > maxRowWidth*rows {
+	if rows < 2 || n.In[0].Size() > maxRowWidth*rows || s.exhausted() {
 		return nil, Sum{}
 	}
 	r := newRowwise(s, rows)

@@ -58,6 +58,7 @@ type rowwise struct {
 	*source
 	rows     int
 	known    map[tensor.Value]grouping
+	inputs   map[tensor.Value]rowInputs // cache of inputsOf
 	numbers  map[tensor.Value][]float64 // elements of fixed Values
 	sizes    map[tensor.Value]int       // for each index, the length of the longest array that it indexes
 	within   map[tensor.Value][]int     // for each Value, the operands that were decomposed into addends
@@ -73,19 +74,29 @@ const maxSteps = 2000
 // step counts a step and reports whether it is within the limit.
 func (r *rowwise) step() bool {
 	r.steps++
+	if r.work += visitWork; r.exhausted() {
+		r.steps += maxSteps
+	}
 	return r.steps <= maxSteps
 }
 
+// Each sum is analyzed on its own, back to the data, so a chain of sums that depend on each other takes quadratic time
+// or more. The work on a program is therefore limited to baseWork, some tenths of a second, plus workPerNode for each
+// instruction; later sums stay as they are. Copying a leaf counts as 1, and visiting a Value as visitWork.
+const baseWork, workPerNode, visitWork = 8 << 20, 64, 16
+
+// exhausted reports whether no more sums are to be analyzed.
+func (s *source) exhausted() bool { return s.work > baseWork+workPerNode*len(s.fixed) }
+
 func newRowwise(s *source, rows int) *rowwise {
-	return &rowwise{source: s, rows: rows, known: map[tensor.Value]grouping{}, numbers: map[tensor.Value][]float64{}, sizes: map[tensor.Value]int{}, within: map[tensor.Value][]int{}, costs: map[tensor.Value]bool{}}
+	return &rowwise{source: s, rows: rows, known: map[tensor.Value]grouping{}, inputs: map[tensor.Value]rowInputs{},
+		numbers: map[tensor.Value][]float64{}, sizes: map[tensor.Value]int{}, within: map[tensor.Value][]int{}, costs: map[tensor.Value]bool{}}
 }
 
 // grouping describes what the elements of a Value depend on, apart from shared Values.
 type grouping struct {
-	rowwise bool           // each row depends only on that row of the data
-	grouped bool           // and only through indices
-	by      []tensor.Value // those indices, in order of first use
-	data    []tensor.Value // all fixed Values that it uses, including indices, in order of first use
+	rowwise bool // each row depends only on that row of the data
+	grouped bool // and only through indices
 }
 
 func (r *rowwise) groupingOf(v tensor.Value) grouping {
@@ -98,10 +109,11 @@ func (r *rowwise) groupingOf(v tensor.Value) grouping {
 }
 
 func (r *rowwise) group(v tensor.Value) grouping {
+	r.work += visitWork
 	n := v.Node()
 	by, ok := byRow(n, r.rows)
-	if r.isFixed(v) && !(n.Op == tensor.OpBroadcast && ok && !by[0]) {
-		return grouping{rowwise: true, data: []tensor.Value{v}}
+	if r.isColumn(v, by, ok) {
+		return grouping{rowwise: true}
 	}
 	if !ok {
 		return grouping{}
@@ -115,7 +127,6 @@ func (r *rowwise) group(v tensor.Value) grouping {
 			if !r.isFixed(in) {
 				return grouping{}
 			}
-			g.by, g.data = union(g.by, in), union(g.data, in)
 			r.sizes[in] = max(r.sizes[in], n.In[0].Dim(0))
 			g.grouped = g.grouped && in.Rank() == 1
 			continue
@@ -125,18 +136,63 @@ func (r *rowwise) group(v tensor.Value) grouping {
 			return grouping{}
 		}
 		g.grouped = g.grouped && part.grouped
-		g.by, g.data = union(g.by, part.by...), union(g.data, part.data...)
 	}
 	return g
 }
 
-func union(to []tensor.Value, more ...tensor.Value) []tensor.Value {
-	for _, v := range more {
-		if !slices.Contains(to, v) {
-			to = append(to[:len(to):len(to)], v)
+// isColumn reports whether v is fixed and not the same for all rows by broadcasting. by and ok are byRow's results.
+func (r *rowwise) isColumn(v tensor.Value, by []bool, ok bool) bool {
+	return r.isFixed(v) && !(v.Node().Op == tensor.OpBroadcast && ok && !by[0])
+}
+
+// rowInputs lists the fixed Values that a row-wise Value uses, in order of first use.
+type rowInputs struct {
+	indices []tensor.Value
+	data    []tensor.Value // including indices
+}
+
+// inputsOf returns the inputs of v, or none if v is not row-wise.
+func (r *rowwise) inputsOf(v tensor.Value) rowInputs {
+	out, ok := r.inputs[v]
+	if ok || !r.groupingOf(v).rowwise {
+		return out
+	}
+	seen := map[tensor.Value]bool{}
+	var visit func(v tensor.Value)
+	visit = func(v tensor.Value) {
+		if seen[v] {
+			return
+		}
+		seen[v] = true
+		r.work += visitWork
+		n := v.Node()
+		by, ok := byRow(n, r.rows)
+		if r.isColumn(v, by, ok) {
+			out.data = append(out.data, v)
+			return
+		}
+		for i, in := range n.In {
+			switch {
+			case by[i] && n.Op == tensor.OpTake && i == 1:
+				out.indices, out.data = append(out.indices, in), append(out.data, in)
+			case by[i]:
+				visit(in)
+			}
 		}
 	}
-	return to
+	visit(v)
+	r.inputs[v] = rowInputs{union(out.indices), union(out.data)}
+	return r.inputs[v]
+}
+
+// union returns the distinct Values of to and more, in order of first appearance.
+func union(to []tensor.Value, more ...tensor.Value) []tensor.Value {
+	has := map[tensor.Value]bool{}
+	return slices.DeleteFunc(slices.Concat(to, more), func(v tensor.Value) bool {
+		repeated := has[v]
+		has[v] = true
+		return repeated
+	})
 }
 
 // rowSubset evaluates per-row Values for different rows than the original program: a selection of them, or one per

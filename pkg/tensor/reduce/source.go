@@ -16,6 +16,7 @@ type source struct {
 	// position is valid only for HoistFixed and HoistSums, where the data are symbolic.
 	position tensor.Value
 	policy   hoistPolicy
+	work     int // see baseWork
 }
 
 func newSource(f *tensor.Func, data func(param int) *tensor.Array) *source {

@@ -33,7 +33,7 @@ func (s *source) symbolicSum(n *tensor.Node) *symbolicSum {
 		return nil
 	}
 	rows := n.In[0].Dim(0)
-	if rows < s.policy.minRows || n.In[0].Size() > maxRowWidth*rows {
+	if rows < s.policy.minRows || n.In[0].Size() > maxRowWidth*rows || s.exhausted() {
 		return nil
 	}
 	r, out := newRowwise(s, rows), &symbolicSum{n: n}

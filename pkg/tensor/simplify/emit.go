@@ -37,9 +37,11 @@ type emitter struct {
 
 // region emits the nodes of r with values for its parameters and returns its results.
 func (e *emitter) region(r *region, args []tensor.Value) []tensor.Value {
+	r.open = true
+	defer func() { r.open = false }()
 	for i, p := range r.params {
 		if i < len(args) {
-			p.places = append(p.places, placed{r, args[i]})
+			p.setValue(r, args[i])
 		}
 	}
 	for _, n := range r.order {
@@ -48,38 +50,28 @@ func (e *emitter) region(r *region, args []tensor.Value) []tensor.Value {
 	out := make([]tensor.Value, len(r.results))
 	for i, n := range r.results {
 		if n.live {
-			out[i] = n.valueIn(r)
+			out[i] = n.value()
 		}
 	}
 	return out
 }
 
-// valueIn returns the copy of n that region r sees.
-func (n *node) valueIn(r *region) tensor.Value {
-	for at := r; at != nil; at = at.parent {
-		for _, p := range n.places {
-			if p.region == at && p.value.IsValid() {
-				return p.value
-			}
+// value returns the innermost copy of n that the current region sees. It forgets those of finished regions.
+func (n *node) value() tensor.Value {
+	for ; len(n.places) > 0; n.places = n.places[:len(n.places)-1] {
+		if p := n.places[len(n.places)-1]; p.region.open {
+			return p.value
 		}
 	}
 	return tensor.Value{}
 }
 
-func (n *node) setValue(r *region, v tensor.Value) {
-	for i := range n.places {
-		if n.places[i].region == r {
-			n.places[i].value = v
-			return
-		}
-	}
-	n.places = append(n.places, placed{r, v})
-}
+func (n *node) setValue(r *region, v tensor.Value) { n.places = append(n.places, placed{r, v}) }
 
-func (e *emitter) operands(n *node, which []int, r *region) []tensor.Value {
+func (e *emitter) operands(n *node, which []int) []tensor.Value {
 	out := make([]tensor.Value, len(which))
 	for k, i := range which {
-		out[k] = n.in[i].valueIn(r)
+		out[k] = n.in[i].value()
 	}
 	return out
 }
@@ -98,7 +90,7 @@ func (e *emitter) node(n *node, r *region) {
 	}
 	e.in = e.in[:0]
 	for _, x := range n.in {
-		e.in = append(e.in, x.valueIn(r))
+		e.in = append(e.in, x.value())
 	}
 	n.setValue(r, tensor.Emit(n.op, n.attr, e.in...))
 }
@@ -114,7 +106,7 @@ func (e *emitter) own(v tensor.Value) tensor.Value {
 // control emits an instruction with regions, without the operands and results that nothing needs.
 func (e *emitter) control(n *node, r *region) {
 	keep, ins := n.liveResults(), n.liveInputs()
-	in := e.operands(n, ins, r)
+	in := e.operands(n, ins)
 	var out []tensor.Value
 	switch n.op {
 	case tensor.OpWhile:

@@ -38,8 +38,8 @@ type node struct {
 	results []*node   // its OpGet nodes
 
 	live   bool
-	demand []*region // regions that use it
-	places []placed
+	demand []*region // regions that use it, some more than once
+	places []placed  // set by place; then, during emission, a stack of its copies in the open regions
 }
 
 // placed is a node's copy in a region.
@@ -57,6 +57,8 @@ type region struct {
 	params  []*node
 	results []*node
 	order   []*node // the nodes that place assigns here
+	needs   *node   // the last node that settle found this region to need
+	open    bool    // it is being emitted
 }
 
 // key identifies equal instructions. Operands are given by seq + 1; more than three and attributes are in rest.

@@ -28,6 +28,7 @@ func (g *graph) place() {
 		for _, p := range n.places {
 			p.region.order = append(p.region.order, n)
 		}
+		n.places = n.places[:0]
 	}
 	for i := 0; i < maxRenumber && g.renumber(); i++ {
 	}
@@ -66,7 +67,7 @@ func (n *node) use(r *region) {
 	if n.op == tensor.OpGet {
 		n = n.in[0]
 	}
-	if !slices.Contains(n.demand, r) {
+	if len(n.demand) == 0 || n.demand[len(n.demand)-1] != r {
 		n.demand = append(n.demand, r)
 	}
 }
@@ -77,16 +78,21 @@ func (n *node) settle() {
 		n.places = []placed{{region: n.home}}
 		return
 	}
-	for i, r := range n.demand {
-		n.demand[i] = n.hoist(r)
-	}
-	for !n.isView() && n.meet() {
-	}
-	for i, r := range n.demand {
-		if !n.isView() && slices.ContainsFunc(n.demand, r.isInside) || slices.Contains(n.demand[:i], r) {
-			continue
+	uses := n.demand
+	n.demand = n.demand[:0] // it grows no faster than uses is read
+	for _, r := range uses {
+		for r = n.hoist(r); r.needs != n; r = n.hoist(r.parent) {
+			r.needs = n
+			if n.isView() || !r.bothBranchesNeed(n) {
+				n.demand = append(n.demand, r)
+				break
+			}
 		}
-		n.places = append(n.places, placed{region: r})
+	}
+	for _, r := range n.demand {
+		if n.isView() || !r.outerNeeds(n) {
+			n.places = append(n.places, placed{region: r})
+		}
 	}
 }
 
@@ -98,26 +104,17 @@ func (n *node) hoist(r *region) *region {
 	return r
 }
 
-// meet hoists n above a Cond if both branches need it, and reports whether it found such a Cond. Otherwise n would
-// appear twice, and be recomputed in any other Cond that needs it.
-func (n *node) meet() bool {
-	for i, r := range n.demand {
-		if r.owner == nil || r.owner.op != tensor.OpCond || r != r.owner.regions[0] {
-			continue
-		}
-		if j := slices.Index(n.demand, r.owner.regions[1]); j >= 0 {
-			n.demand[i] = n.hoist(r.parent)
-			n.demand = slices.Delete(n.demand, j, j+1)
-			return true
-		}
-	}
-	return false
+// bothBranchesNeed reports whether r is a branch of a Cond that needs n in both. n is then hoisted above the Cond.
+// Otherwise it would appear twice, and be recomputed in any other Cond that needs it.
+func (r *region) bothBranchesNeed(n *node) bool {
+	c := r.owner
+	return c != nil && c.op == tensor.OpCond && c.regions[0].needs == n && c.regions[1].needs == n
 }
 
-// isInside reports whether r is a region within outer, at any depth.
-func (r *region) isInside(outer *region) bool {
+// outerNeeds reports whether a region around r, at any depth, needs n.
+func (r *region) outerNeeds(n *node) bool {
 	for r = r.parent; r != nil; r = r.parent {
-		if r == outer {
+		if r.needs == n {
 			return true
 		}
 	}
