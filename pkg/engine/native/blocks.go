@@ -2,12 +2,6 @@ package native
 
 import "slices"
 
-// bits is a set of numbers.
-type bits []uint64
-
-func (b bits) has(i int32) bool { return i >= 0 && b[i>>6]>>(i&63)&1 != 0 }
-func (b bits) add(i int32)      { b[i>>6] |= 1 << (i & 63) }
-
 // Uses of a value after an instruction: at one of its block, in later blocks, or none.
 const (
 	later = 1 << 30
@@ -115,36 +109,35 @@ func (m *machine) live() {
 			}
 		}
 	}
-	words := int(n+63) / 64
-	reads, writes := make([]bits, len(m.blocks)), make([]bits, len(m.blocks))
-	for k, b := range m.blocks {
-		reads[k], writes[k], b.liveIn, b.liveOut = make(bits, words), make(bits, words), make(bits, words), make(bits, words)
-		for i := range b.code {
-			b.code[i].values(func(o *operand) {
-				if s := m.shared[o.v]; s >= 0 && !writes[k].has(s) {
-					reads[k].add(s)
-				}
-			})
-			if d := b.code[i].dst; d != noValue && m.shared[d] >= 0 {
-				writes[k].add(m.shared[d])
-			}
-		}
-	}
-	for changed := true; changed; {
+	for first, changed := true, true; changed; first = false {
 		changed = false
 		for k, b := range slices.Backward(m.blocks) {
+			var out *set
 			for _, to := range m.ways(k) {
-				for w, x := range m.blocks[to].liveIn {
-					b.liveOut[w] |= x
-				}
+				out = out.union(m.blocks[to].liveIn)
 			}
-			for w := range b.liveIn {
-				if x := reads[k][w] | b.liveOut[w]&^writes[k][w]; x != b.liveIn[w] {
-					b.liveIn[w], changed = x, true
-				}
+			if !first && b.liveOut.includes(out) {
+				continue
+			}
+			b.liveOut = out
+			if in := m.liveBefore(b); first || !b.liveIn.includes(in) {
+				b.liveIn, changed = in, true
 			}
 		}
 	}
+}
+
+// liveBefore returns the values that a block begins with, given those that it ends with.
+func (m *machine) liveBefore(b *block) *set {
+	live := b.liveOut
+	for k := len(b.code) - 1; k >= 0; k-- {
+		i := &b.code[k]
+		if i.dst != noValue {
+			live = live.with(m.shared[i.dst], false)
+		}
+		i.values(func(o *operand) { live = live.with(m.shared[o.v], true) })
+	}
+	return live
 }
 
 // uses notes the next use of each value that a block reads or writes, and drops what nobody needs.

@@ -25,8 +25,8 @@ type block struct {
 	entries   int  // how many ways lead here
 	loop      int  // the last block that goes back to this one, -1 for none
 	innermost bool
-	liveIn    bits
-	liveOut   bits
+	liveIn    *set
+	liveOut   *set
 
 	at     int     // in the machine code, -1 before it is written
 	states []state // at the ends of the ways here

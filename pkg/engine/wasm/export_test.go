@@ -3,6 +3,7 @@ package wasm
 import (
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/native"
+	"github.com/drey-sampler/drey/pkg/engine/wasm/internal/module"
 	"github.com/drey-sampler/drey/pkg/engine/wasm/internal/schedule"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -14,8 +15,16 @@ func init() { onlyMachineCode = true }
 func LowerLimits() (restore func()) {
 	all, fuel := limits, firstFuel
 	firstFuel = 1e-9
-	limits = schedule.Limits{Rows: 8, Heavy: 1, Long: 1, Brief: limits.Brief, Chain: 6, Block: 1, Body: 1, Matrix: 1, Part: 1, Large: 2}
+	limits = schedule.Limits{Rows: 8, Heavy: 1, Long: 1, Brief: limits.Brief, Chain: 6, Block: 1, Body: 1, Matrix: 1, Part: 1, Large: 2,
+		Packed: 3, Search: limits.Search, Pending: 16}
 	return func() { limits, firstFuel = all, fuel }
+}
+
+// LowerBudgets makes the passes treat small programs as they treat very long ones.
+func LowerBudgets() (restore func()) {
+	before := limits
+	limits.Packed, limits.Search, limits.Pending = 8, 100, 32
+	return func() { limits = before }
 }
 
 // EveryRoutine makes the module's machine code call a routine for each loop that there is one for.
@@ -59,6 +68,16 @@ func Pipelines(f *tensor.Func) ([]int, error) {
 	}
 	visit(p.Root)
 	return out, nil
+}
+
+// Steps returns the number of look-ups and comparisons that planning a program and ordering its code take.
+func Steps(f *tensor.Func) (int, error) {
+	p, err := planOf(f, engine.Options{}, 2)
+	if err != nil {
+		return 0, err
+	}
+	m := module.Write(p, kernels(), true)
+	return p.Steps + m.Steps, nil
 }
 
 // Memory returns the bytes that a program's arrays take.

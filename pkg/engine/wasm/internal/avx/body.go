@@ -17,6 +17,8 @@ type body struct {
 	pointers map[string]*pointer
 	order    []*pointer
 	sums     map[*schedule.LaneSum]native.Reg
+	sumOf    map[*tensor.Node]*schedule.LaneSum
+	foldOf   map[*tensor.Node]*schedule.Fold
 
 	count    int // elements in the vector: four, or what is left of a row
 	unit     int // which of the vectors that are written in turn
@@ -24,10 +26,10 @@ type body struct {
 	uses     map[tensor.Value][]int
 	values   [2]map[tensor.Value]*inVector // by unit
 	held     [16]*inVector
-	locked   [16]bool // by the instruction that is being written
-	reserved [16]bool // by sums
-	spilled  []*inVector
-	free     []int // places in memory
+	locked   [16]bool      // by the instruction that is being written
+	reserved [16]bool      // by sums
+	spilled  map[int][]int // places in memory, by the position of their last use
+	free     []int         // places in memory
 	next     fetching
 	quads    *schedule.Leaf // the indices that come in quads in the code that is being written
 }
@@ -39,9 +41,16 @@ type inVector struct {
 	place int   // -1 if not in memory
 }
 
-// plan notes where results are needed.
+// plan notes where results are needed, and how each reduction accumulates.
 func (b *body) plan() {
-	b.uses = map[tensor.Value][]int{}
+	b.sumOf, b.foldOf = map[*tensor.Node]*schedule.LaneSum{}, map[*tensor.Node]*schedule.Fold{}
+	for _, s := range b.l.Sums {
+		b.sumOf[s.Node] = s
+	}
+	for _, f := range b.l.Folds {
+		b.foldOf[f.Node] = f
+	}
+	b.uses, b.spilled = map[tensor.Value][]int{}, map[int][]int{}
 	for at, n := range b.l.Nodes {
 		for i := range n.In {
 			if v, ok := b.l.Made(n, i); ok {
@@ -119,13 +128,8 @@ func (b *body) drop() {
 			b.held[r], v.reg = nil, -1
 		}
 	}
-	b.spilled = slices.DeleteFunc(b.spilled, func(v *inVector) bool {
-		if v.after(b.now) >= 0 {
-			return false
-		}
-		b.free = append(b.free, v.place)
-		return true
-	})
+	b.free = append(b.free, b.spilled[b.now]...)
+	delete(b.spilled, b.now)
 }
 
 // after returns the first position after now at which v is needed, -1 if there is none.
@@ -161,7 +165,8 @@ func (b *body) room() native.Reg {
 	if v := b.held[best]; v != nil {
 		if v.place < 0 {
 			v.place = b.spill()
-			b.spilled = append(b.spilled, v)
+			last := v.uses[len(v.uses)-1]
+			b.spilled[last] = append(b.spilled[last], v.place)
 			b.Store(native.At(native.Memory, v.place), native.Reg(best))
 		}
 		b.held[best], v.reg = nil, -1
@@ -328,10 +333,7 @@ func (b *body) store(s schedule.Access, x native.Reg) {
 // reduce adds the vector to a sum.
 func (b *body) reduce(n *tensor.Node) {
 	x := b.operand(n, 0)
-	for _, s := range b.l.Sums {
-		if s.Node != n {
-			continue
-		}
+	if s := b.sumOf[n]; s != nil {
 		r, ok := b.sums[s]
 		at := native.At(native.Memory, b.s.Sums[s])
 		if !ok {
@@ -350,11 +352,7 @@ func (b *body) reduce(n *tensor.Node) {
 		}
 		return
 	}
-	for _, f := range b.l.Folds {
-		if f.Node == n {
-			b.fold(f, x)
-		}
-	}
+	b.fold(b.foldOf[n], x)
 }
 
 // fold combines the vector with an accumulator in memory.

@@ -1,6 +1,10 @@
 package module
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/engine/wasm/internal/schedule"
+)
 
 // A processor begins what stands at most some 250 instructions ahead. Where a long piece of straight code waits for one number after
 // another, what it could do meanwhile has to stand that near. So the statements of such code are written in the order in which a
@@ -9,24 +13,29 @@ import "slices"
 // atOnce is about the number of instructions that a processor begins in a cycle.
 const atOnce = 4
 
+// A block is ordered in windows, to keep the cost linear. One ends at windowStatements statements, or when
+// Limits.Pending memory accesses are pending. Both are well beyond what a CPU looks ahead.
+const windowStatements = 8192
+
 // arranger writes code in its new order.
 type arranger struct {
 	reader
 	out      []byte
-	least    int                    // instructions of a block that is put in order
+	limits   schedule.Limits
 	constant func(address int) bool // whether static memory there stays as it is
 	block    []statement
+	steps    int // comparisons of memory accesses
 
 	// By local: the statement of the block that wrote it last, that proved its bounds, -1 for none, and those that have read it since.
 	written, proved []int
 	read            [][]int
 }
 
-// arrange returns the code of a function in a better order. Blocks with fewer instructions than least stay.
-func arrange(a *asm, least int, constant func(address int) bool) []byte {
+// arrange returns the code of a function in a better order, and the comparisons that it took. Short blocks stay.
+func arrange(a *asm, limits schedule.Limits, constant func(address int) bool) (code []byte, steps int) {
 	n := len(a.types)
 	s := &arranger{
-		reader: reader{code: a.code, base: int(a.base), version: make([]int, n)}, constant: constant, least: least, out: make([]byte, 0, len(a.code)),
+		reader: reader{code: a.code, base: int(a.base), version: make([]int, n)}, constant: constant, limits: limits, out: make([]byte, 0, len(a.code)),
 		written: make([]int, n), proved: make([]int, n), read: make([][]int, n),
 	}
 	for i := range n {
@@ -46,7 +55,7 @@ func arrange(a *asm, least int, constant func(address int) bool) []byte {
 		}
 	}
 	s.flush(false)
-	return s.out
+	return s.out, s.steps
 }
 
 func (s *arranger) write(x statement) { s.out = append(s.out, s.code[x.from:x.to]...) }
@@ -59,18 +68,22 @@ func (s *arranger) flush(asIs bool) {
 	for _, x := range b {
 		work += x.work
 	}
-	if asIs || work < s.least {
+	if asIs || work < s.limits.Block {
 		for _, x := range b {
 			s.write(x)
 		}
 		return
 	}
-	s.order(b)
+	for len(b) > 0 {
+		b = b[s.order(b[:min(len(b), windowStatements)]):]
+	}
 }
 
-// order writes the statements of a block when what they need is there, the first ones first.
-func (s *arranger) order(b []statement) {
+// order writes the statements of the first window of b when what they need is there, the first ones first. It returns
+// their number.
+func (s *arranger) order(b []statement) int {
 	after, open := s.edges(b)
+	b = b[:len(open)]
 	start := make([]int, len(b)) // the earliest cycle
 	var due [][]int              // by cycle
 	wait := func(i int) {
@@ -109,14 +122,14 @@ func (s *arranger) order(b []statement) {
 			}
 		}
 	}
+	return len(b)
 }
 
 // edge says that a statement follows another after so many cycles.
 type edge struct{ to, latency int }
 
-// edges returns what follows each statement, and how many each one follows.
+// edges returns what follows each statement of the first window of b, and how many each one follows.
 func (s *arranger) edges(b []statement) (after [][]edge, open []int) {
-	after, open = make([][]edge, len(b)), make([]int, len(b))
 	add := func(from, to, latency int) {
 		if from >= 0 && from != to {
 			after[from] = append(after[from], edge{to, latency})
@@ -125,12 +138,18 @@ func (s *arranger) edges(b []statement) (after [][]edge, open []int) {
 	}
 	m := memoryOrder{b: b, add: add}
 	for i, x := range b {
+		if len(m.seen) >= s.limits.Pending {
+			b = b[:i]
+			break
+		}
+		after, open = append(after, nil), append(open, 0)
 		s.orderLocals(b, i, add)
 		for _, a := range x.accesses {
 			if a.base >= 0 {
 				add(s.proved[a.base], i, 0)
 			}
 			if a.store || a.base != s.base || !s.constant(a.offset) {
+				s.steps += len(m.seen)
 				m.access(a, i)
 			}
 		}

@@ -126,9 +126,10 @@ func (e *emitter) settle(body *schedule.Region) (undo func()) {
 		return func() {}
 	}
 	var settled []tensor.Value
-	for _, v := range e.scope {
+	for _, i := range e.wide {
+		v := e.scope[i]
 		x, ok := e.locals[v]
-		if d := v.DType(); !ok || d != tensor.U64 && d != tensor.I64 || e.homes[v] != 0 {
+		if !ok || e.homes[v] != 0 {
 			continue
 		}
 		e.homes[v] = e.alloc(8)

@@ -16,8 +16,10 @@ type emitter struct {
 	p       *schedule.Plan
 	locals  map[tensor.Value]local // scalars that are in a local here
 	offsets map[string]local       // of views with dynamic starts, by what they are made of
+	keys    []string               // all that were added to offsets, in order
 	homes   map[tensor.Value]int   // addresses of scalars from around a long loop
 	scope   []tensor.Value         // what was added to locals, so that leaving a region takes it out again
+	wide    []int                  // the indices in scope of 64-bit integers
 	resume  local                  // number of the pipeline that was suspended and is being returned to
 	runs    map[int]*Runs          // by parameter of indices
 	kernels *native.Kernels        // machine code for large matrices, nil if there is none
@@ -95,6 +97,9 @@ func (e *emitter) item(it *schedule.Item) {
 // remember notes that v is in local x until the current region ends.
 func (e *emitter) remember(v tensor.Value, x local) {
 	e.locals[v] = x
+	if d := v.DType(); d == tensor.U64 || d == tensor.I64 {
+		e.wide = append(e.wide, len(e.scope))
+	}
 	e.scope = append(e.scope, v)
 }
 
@@ -236,7 +241,7 @@ func (e *emitter) dynamic(w schedule.View) local {
 	}
 	x := e.a.newLocal(tI32)
 	e.a.set(x)
-	e.offsets[key] = x
+	e.offsets[key], e.keys = x, append(e.keys, key)
 	return x
 }
 

@@ -22,6 +22,7 @@ type Module struct {
 	Concurrent bool          // some call may use several threads
 	Safepoints []*Safepoint  // by the number of a call; nil for most
 	Budget     int           // address of the i64 that the host sets to PollWork at a safepoint, 0 if there is none
+	Steps      int           // comparisons that ordering the code took
 	body       []byte
 }
 
@@ -29,10 +30,11 @@ type Module struct {
 func Write(p *schedule.Plan, k *native.Kernels, often bool) *Module {
 	e := newEmitter(p, k)
 	e.program()
+	steps := 0
 	if often {
-		e.a.code = arrange(e.a, p.Options.Limits.Block, e.isConstant)
+		e.a.code, steps = arrange(e.a, p.Options.Limits, e.isConstant)
 	}
-	m := &Module{Runs: e.runs, Calls: e.natives, Loops: e.codes, Concurrent: e.concurrent, body: e.a.body()}
+	m := &Module{Runs: e.runs, Calls: e.natives, Loops: e.codes, Concurrent: e.concurrent, Steps: steps, body: e.a.body()}
 	m.Safepoints, m.Budget = make([]*Safepoint, len(m.Calls)), e.safepoints.budget
 	for call, s := range e.safepoints.byCall {
 		m.Safepoints[call] = s

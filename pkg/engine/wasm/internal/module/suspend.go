@@ -158,6 +158,9 @@ func (e *emitter) forget(mark int) {
 	for _, v := range e.scope[mark:] {
 		delete(e.locals, v)
 	}
-	e.scope = slices.Clip(e.scope[:mark])
-	clear(e.offsets)
+	wide, _ := slices.BinarySearch(e.wide, mark)
+	e.scope, e.wide = e.scope[:mark], e.wide[:wide]
+	if len(e.offsets) > 0 {
+		e.offsets = map[string]local{} // attempt may go back to the old one
+	}
 }

@@ -16,24 +16,32 @@ func (p *Plan) concurrent(rp *Region) {
 			p.concurrent(sub)
 		}
 	}
-	for i := 0; i < len(rp.Items); i++ {
-		if !p.isPart(rp.Items[i]) {
-			continue
+	var done []*Item
+	for rest := rp.Items; len(rest) > 0; {
+		moved := 0
+		if p.isPart(rest[0]) {
+			rest, moved = p.group(rest)
 		}
-		r := &run{p: p, made: map[*tensor.Node]bool{}}
-		independent := func(it *Item) bool { return p.isPart(it) && !slices.ContainsFunc(it.Nodes, r.uses) }
-		before, behind, end := r.collect(rp.Items, i, independent)
-		if len(r.stages) < 2 {
-			rp.Items[i].After = r.after
-			continue
-		}
-		group := &Item{Kind: Pipeline, Parts: r.stages, After: r.after}
-		for _, part := range group.Parts {
-			group.Stages, group.Nodes = append(group.Stages, part.Stages...), append(group.Nodes, part.Nodes...)
-		}
-		rp.Items = slices.Concat(rp.Items[:i], before, []*Item{group}, behind, rp.Items[end:])
-		i += len(before)
+		done, rest = append(done, rest[:moved+1]...), rest[moved+1:]
 	}
+	rp.Items = done
+}
+
+// group joins the first item with the later pipelines that are independent of it. It returns the new items, and the
+// number of those that moved before the group.
+func (p *Plan) group(items []*Item) ([]*Item, int) {
+	r := &run{p: p, made: map[*tensor.Node]bool{}}
+	independent := func(it *Item) bool { return p.isPart(it) && !slices.ContainsFunc(it.Nodes, r.uses) }
+	before, behind, end := r.collect(items, independent)
+	if len(r.stages) < 2 {
+		items[0].After = r.after
+		return items, 0
+	}
+	group := &Item{Kind: Pipeline, Parts: r.stages, After: r.after}
+	for _, part := range group.Parts {
+		group.Stages, group.Nodes = append(group.Stages, part.Stages...), append(group.Nodes, part.Nodes...)
+	}
+	return replaceHead(items, end, slices.Concat(before, []*Item{group}, behind)), len(before)
 }
 
 // isPart reports whether an item is a pipeline that is worth a thread.

@@ -189,12 +189,11 @@ func sameSqueezed(a, b []int) bool { return slices.Equal(Squeezed(a), Squeezed(b
 // item's index through where.
 func (s *scheduler) join(at int, n *tensor.Node, domain []int, lanes int) int {
 	key := fmt.Sprint(domain, lanes)
-	for _, i := range s.loops[key] {
-		if i >= at {
-			s.rp.Items[i].Nodes = append(s.rp.Items[i].Nodes, n)
-			*s.p.where.at(n) = s.rp.Items[i]
-			return i
-		}
+	if k, _ := slices.BinarySearch(s.loops[key], at); k < len(s.loops[key]) {
+		i := s.loops[key][k]
+		s.rp.Items[i].Nodes = append(s.rp.Items[i].Nodes, n)
+		*s.p.where.at(n) = s.rp.Items[i]
+		return i
 	}
 	it := &Item{Kind: Loop, Nodes: []*tensor.Node{n}, Domain: domain, Lanes: lanes}
 	s.rp.Items = append(s.rp.Items, it)

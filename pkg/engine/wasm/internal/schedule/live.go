@@ -1,71 +1,17 @@
 package schedule
 
 import (
-	"math/bits"
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Values that live in memory are numbered; Values that must share one place (a loop's parameters and results) share one
-// number. An edge says that two of them may not overlap in memory: hard, always; soft, unless the second lies exactly
-// delta bytes after the first.
-
-type memID int
-
-type pair [2]memID // the smaller number first
-
-// liveness numbers the Values in memory and finds out which interfere. Of many that live side by side almost all do: they are sets of bits.
+// liveness numbers the Values in memory, and finds out which interfere by walking the program backward.
 type liveness struct {
+	interference
 	p    *Plan
 	ids  map[tensor.Value]memID
-	size []int   // bytes
 	outs []memID // of the Func's results
-
-	// By number, with which each has an edge. Until settle has run only one of the two need have it, and near has hard ones alone.
-	near, level []bitset     // all edges; soft ones whose second may lie where the first does
-	soft        map[pair]int // second minus first, in bytes, of the other soft ones
-}
-
-// bitset is a set of memIDs.
-type bitset []uint64
-
-func (b *bitset) add(i memID) {
-	for int(i)/64 >= len(*b) {
-		*b = append(*b, 0)
-	}
-	(*b)[i/64] |= 1 << (i % 64)
-}
-
-func (b bitset) del(i memID) {
-	if int(i)/64 < len(b) {
-		b[i/64] &^= 1 << (i % 64)
-	}
-}
-
-func (b bitset) has(i memID) bool { return int(i)/64 < len(b) && b[i/64]>>(i%64)&1 != 0 }
-
-func (b bitset) remove(c bitset) {
-	for i := range min(len(b), len(c)) {
-		b[i] &^= c[i]
-	}
-}
-
-func (b *bitset) union(c bitset) {
-	if len(*b) < len(c) {
-		*b = append(*b, make(bitset, len(c)-len(*b))...)
-	}
-	for i, w := range c {
-		(*b)[i] |= w
-	}
-}
-
-func (b bitset) each(f func(memID)) {
-	for i, w := range b {
-		for ; w != 0; w &= w - 1 {
-			f(memID(64*i + bits.TrailingZeros64(w)))
-		}
-	}
 }
 
 // read is an access of an item to a Value in memory.
@@ -78,32 +24,31 @@ type read struct {
 }
 
 func newLiveness(p *Plan, donated map[int]int) *liveness {
-	l := &liveness{p: p, ids: map[tensor.Value]memID{}, soft: map[pair]int{}}
+	l := &liveness{p: p, ids: map[tensor.Value]memID{}}
+	l.hard, l.soft = map[pair]bool{}, map[pair]int{}
 	body := p.Func.Body
+	var params []memID
 	for _, v := range body.Params {
-		l.number(v)
+		params = append(params, l.number(v))
 	}
 	l.collect(p.Root)
-	var end bitset
-	for i, v := range body.Params {
-		for _, w := range body.Params[:i] {
-			l.hard(l.ids[v], l.ids[w])
+	l.results(body, donated)
+	l.branch(func() { l.tick(slices.Concat(params, l.outs)...) })
+	l.branch(func() {
+		for i, id := range params {
+			if _, ok := donated[i]; !ok {
+				l.setLive(true, id)
+			}
 		}
-		if _, ok := donated[i]; !ok {
-			end.add(l.ids[v])
-		}
-	}
-	l.results(body, donated, end)
-	in := l.region(p.Root, end)
-	for _, v := range body.Params {
-		l.near[l.ids[v]].union(in)
-	}
-	l.settle()
+		l.yields(body.Results, l.outs)
+		l.region(p.Root)
+		l.tick(params...)
+	})
 	return l
 }
 
 // results numbers the places of the Func's results; a donated parameter's place is that of its result.
-func (l *liveness) results(body *tensor.Region, donated map[int]int, end bitset) {
+func (l *liveness) results(body *tensor.Region, donated map[int]int) {
 	param := map[int]int{}
 	for in, out := range donated {
 		param[out] = in
@@ -115,21 +60,11 @@ func (l *liveness) results(body *tensor.Region, donated map[int]int, end bitset)
 		}
 		l.outs = append(l.outs, l.place(v.Size()*v.DType().Size()))
 	}
-	for i, a := range l.outs {
-		for _, b := range l.outs[:i] {
-			l.hard(a, b)
-		}
-		for _, v := range body.Params {
-			l.hard(a, l.ids[v])
-		}
-	}
-	l.yields(body.Results, l.outs)
 }
 
 func (l *liveness) place(bytes int) memID {
-	l.size = append(l.size, max(8, bytes))
-	l.near, l.level = append(l.near, nil), append(l.level, nil)
-	return memID(len(l.size) - 1)
+	l.of = append(l.of, lifetime{size: max(8, bytes)})
+	return memID(len(l.of) - 1)
 }
 
 func (l *liveness) number(v tensor.Value) memID {
@@ -263,14 +198,15 @@ func (l *liveness) itemReads(it *Item) []read {
 		return l.resultReads(n.In)
 	}
 	var out []read
+	offsets := inPlaceOffsets(n)
 	for i, x := range n.In {
 		if w := l.p.View(x); l.p.InLocal(w.Root) && !takesLocals(n.Op) {
 			out = append(out, read{v: w.Root, at: -1}) // templates read operands from memory
 		}
 		k := len(out)
 		out = l.memoryReads(out, x)
-		if at := inPlaceAt(n, i); at >= 0 && len(out) == k+1 && out[k].v == x {
-			out[k].at, out[k].by = at, n
+		if i < len(offsets) && len(out) == k+1 && out[k].v == x {
+			out[k].at, out[k].by = offsets[i], n
 		}
 	}
 	return out
@@ -281,24 +217,19 @@ func takesLocals(op tensor.Op) bool {
 	return op == tensor.OpConcat || op == tensor.OpPad || op == tensor.OpDynamicUpdate
 }
 
-// inPlaceAt returns the byte offset within the result of template n where operand i may already lie, or -1.
-func inPlaceAt(n *tensor.Node, i int) int {
-	switch n.Op {
-	case tensor.OpDynamicUpdate, tensor.OpScatterAdd, tensor.OpScatter:
-		if i == 0 {
-			return 0
-		}
-	case tensor.OpConcat:
-		if tensor.NumElements(n.Shape[:n.Attr.Axis]) != 1 {
-			return -1
-		}
-		at := 0
-		for _, x := range n.In[:i] {
-			at += x.Size()
-		}
-		return at * n.DType.Size()
+// inPlaceOffsets returns the byte offsets within the result of template n where its first operands may already lie.
+func inPlaceOffsets(n *tensor.Node) (offsets []int) {
+	if n.Op.IsUpdate() {
+		return []int{0}
 	}
-	return -1
+	if n.Op == tensor.OpConcat && tensor.NumElements(n.Shape[:n.Attr.Axis]) == 1 {
+		at := 0
+		for _, x := range n.In {
+			offsets = append(offsets, at)
+			at += x.Size() * n.DType.Size()
+		}
+	}
+	return offsets
 }
 
 func (l *liveness) loopReads(it *Item) []read {
@@ -341,220 +272,148 @@ func (p *Plan) InRegister(it *Item, n *tensor.Node, i int) bool {
 // Standalone reports whether reduction n has a loop of its own, which reads its operand from memory.
 func Standalone(n *tensor.Node) bool { return n.Op.IsReduction() && standalone(n) }
 
-// hard says that two Values may not overlap.
-func (l *liveness) hard(a, b memID) { l.near[a].add(b) }
-
-// edge says that b may not overlap a unless it lies exactly delta bytes after it.
-func (l *liveness) edge(a, b memID, delta int) {
-	if delta == 0 {
-		l.level[a].add(b)
-		return
-	}
-	if a > b {
-		a, b, delta = b, a, -delta
-	}
-	if old, ok := l.soft[pair{a, b}]; ok && old != delta {
-		l.hard(a, b)
-	}
-	l.soft[pair{a, b}] = delta
-}
-
-// settle gives each edge to both of its Values, once all are known. One that is hard and soft, or has two distances, is hard.
-func (l *liveness) settle() {
-	symmetric(l.near)
-	symmetric(l.level)
-	for p := range l.soft {
-		if l.level[p[0]].has(p[1]) || l.near[p[0]].has(p[1]) {
-			delete(l.soft, p)
-			l.near[p[0]].add(p[1])
-			l.near[p[1]].add(p[0])
-		}
-	}
-	for a := range l.near {
-		l.level[a].remove(l.near[a])
-		l.near[a].union(l.level[a])
-	}
-	for p := range l.soft {
-		l.near[p[0]].add(p[1])
-		l.near[p[1]].add(p[0])
-	}
-}
-
-// symmetric adds a to the set of b where b is in that of a.
-func symmetric(sets []bitset) {
-	for a := range sets {
-		sets[a].each(func(b memID) { sets[b].add(memID(a)) })
-	}
-}
-
-// region walks a region backward. live holds what is needed after it; the return value what is needed before.
-func (l *liveness) region(rp *Region, live bitset) bitset {
-	live = slices.Clone(live)
-	l.addReads(&live, l.resultReads(rp.Results))
+// region walks a region backward: the live set changes from what is needed after it to what is needed before.
+func (l *liveness) region(rp *Region) {
+	l.addReads(l.resultReads(rp.Results))
 	for _, it := range slices.Backward(rp.Items) {
-		for _, n := range slices.Backward(it.After) {
-			l.defineScalar(n, &live)
+		l.scalars(it.After)
+		switch it.Kind {
+		case While:
+			l.while(it)
+		case Cond:
+			l.cond(it)
+		default:
+			l.item(it)
 		}
-		live = l.item(it, live)
 	}
-	for _, n := range slices.Backward(rp.First) {
-		l.defineScalar(n, &live)
-	}
-	return live
+	l.scalars(rp.First)
 }
 
-// defineScalar accounts for scalar instructions: what they read, and the copy in memory of those that have one.
-func (l *liveness) defineScalar(n *tensor.Node, live *bitset) {
-	defer func() { l.addReads(live, l.scalarReads(n)) }()
-	if id, ok := l.ids[n.Results()[0]]; ok {
-		live.del(id)
-		l.near[id].union(*live)
+// scalars accounts for scalar instructions: what they read, and the copy in memory of those that have one.
+func (l *liveness) scalars(ns []*tensor.Node) {
+	for _, n := range slices.Backward(ns) {
+		if id, ok := l.ids[n.Results()[0]]; ok {
+			l.define(id)
+		}
+		l.addReads(l.scalarReads(n))
 	}
 }
 
-func (l *liveness) addReads(live *bitset, reads []read) {
+func (l *liveness) addReads(reads []read) {
 	for _, r := range reads {
-		live.add(l.ids[r.v])
+		l.setLive(true, l.ids[r.v])
 	}
 }
 
-func (l *liveness) item(it *Item, live bitset) bitset {
-	switch it.Kind {
-	case While:
-		return l.while(it, live)
-	case Cond:
-		return l.cond(it, live)
-	}
-	var defs []memID
+// define records that Values come to life together, beside all that are live.
+func (l *liveness) define(defs ...memID) {
+	l.tick(defs...)
+	l.setLive(false, defs...)
+}
+
+// item accounts for a loop, a template or a pipeline.
+func (l *liveness) item(it *Item) {
+	var defs, reductions []memID
 	for _, n := range it.Nodes {
 		if id, ok := l.ids[n.Results()[0]]; ok {
-			defs = append(defs, id)
-		}
-	}
-	l.define(defs, live)
-	reads := l.itemReads(it)
-	for _, n := range it.Nodes {
-		d, ok := l.ids[n.Results()[0]]
-		if !ok {
-			continue
-		}
-		for _, r := range reads {
-			switch {
-			case r.at >= 0 && r.by == n:
-				l.edge(d, l.ids[r.v], r.at)
-			case r.safe && it.Kind == Loop && !n.Op.IsReduction():
-				l.edge(d, l.ids[r.v], 0)
-			default:
-				l.hard(d, l.ids[r.v])
+			if defs = append(defs, id); n.Op.IsReduction() {
+				reductions = append(reductions, id)
 			}
 		}
 	}
-	for _, r := range reads {
-		if id := l.ids[r.v]; !slices.Contains(defs, id) { // a stage of a pipeline may read what another one makes
-			live.add(id)
+	var safe, inPlace []read
+	for _, r := range l.itemReads(it) {
+		switch {
+		case r.at >= 0:
+			inPlace = append(inPlace, r)
+		case r.safe:
+			safe = append(safe, r)
+		default:
+			l.setLive(true, l.ids[r.v])
 		}
 	}
-	return live
+	l.tick(defs...)
+	l.addReads(safe)
+	for _, d := range defs {
+		l.of[d].level = append(l.of[d].level, l.now)
+	}
+	l.tick(reductions...)
+	for _, r := range inPlace {
+		for _, d := range defs {
+			if l.p.Steps++; d == l.ids[r.by.Results()[0]] {
+				l.allow(d, l.ids[r.v], r.at)
+			} else {
+				l.forbid(d, l.ids[r.v])
+			}
+		}
+	}
+	l.addReads(inPlace)
+	l.tick()
+	l.setLive(false, defs...) // last, because a stage of a pipeline may read what another one makes
 }
 
-// define records that defs come to life while live (and each other) are.
-func (l *liveness) define(defs []memID, live bitset) {
-	all := slices.Clone(live)
-	for _, d := range defs {
-		all.add(d)
+// idsOf returns the numbers of Values.
+func (l *liveness) idsOf(vs []tensor.Value) []memID {
+	out := make([]memID, len(vs))
+	for i, v := range vs {
+		out[i] = l.ids[v]
 	}
-	for _, d := range defs {
-		l.near[d].union(all)
-		live.del(d)
-	}
+	return out
 }
 
-func (l *liveness) cond(it *Item, live bitset) bitset {
-	n := it.Nodes[0]
-	var gets []memID
-	for _, g := range n.Results() {
-		gets = append(gets, l.ids[g])
-	}
-	l.define(gets, live)
+func (l *liveness) cond(it *Item) {
+	gets := l.idsOf(it.Nodes[0].Results())
+	l.define(gets...)
 	if len(it.IDs) > 0 { // the way back to a suspended pipeline reads the predicate again
-		l.addReads(&live, l.itemReads(it))
+		l.addReads(l.itemReads(it))
 	}
-	out := slices.Clone(live)
+	var needed []memID
 	for _, arm := range it.Regions {
 		l.yields(arm.Results, gets)
-		out.union(l.region(arm, live))
+		needed = append(needed, l.branch(func() { l.region(arm) })...)
 	}
-	l.addReads(&out, l.itemReads(it))
-	return out
+	l.setLive(true, needed...)
+	l.addReads(l.itemReads(it))
 }
 
 // yields records the copies from results to their places: a place is written while the other results are still read.
 func (l *liveness) yields(results []tensor.Value, places []memID) {
-	all, bySize := bitset{}, map[int]*bitset{}
-	of := map[tensor.Value][]memID{} // the places of a result
-	for j, d := range places {
-		if bySize[l.size[d]] == nil {
-			bySize[l.size[d]] = new(bitset)
+	sources := map[memID][]tensor.Value{}
+	l.branch(func() {
+		for i, v := range results {
+			root, d := l.p.View(v).Root, places[i]
+			l.of[d].receives = append(l.of[d].receives, receipt{v, root == v, sources})
+			l.setLive(true, d)
+			if src, ok := l.ids[root]; ok && !IsConstant(root) {
+				l.setLive(true, src)
+				if len(sources[src]) < 2 && !slices.Contains(sources[src], v) {
+					sources[src] = append(sources[src], v)
+				}
+			}
 		}
-		bySize[l.size[d]].add(d)
-		all.add(d)
-		of[results[j]] = append(of[results[j]], d)
-	}
-	for i, v := range results {
-		w := l.p.View(v)
-		src, ok := l.ids[w.Root]
-		if !ok || IsConstant(w.Root) {
-			continue
-		}
-		var same bitset // copies exchange whole blocks, through scratch memory if need be
-		if set := bySize[l.size[src]]; set != nil {
-			same = slices.Clone(*set)
-		}
-		others := slices.Clone(all)
-		others.remove(same)
-		for _, d := range of[v] {
-			same.del(d)
-			others.del(d)
-		}
-		if w.Root == v {
-			same.add(places[i])
-		}
-		l.level[src].union(same)
-		l.near[src].union(others)
-	}
+		l.tick()
+	})
 }
 
-func (l *liveness) while(it *Item, live bitset) bitset {
+func (l *liveness) while(it *Item) {
 	n := it.Nodes[0]
-	condRP, bodyRP := it.Regions[0], it.Regions[1]
-	var carried []memID
-	for _, g := range n.Results() {
-		carried = append(carried, l.ids[g])
-	}
-	l.define(carried, live) // live now: after the loop, carried left out
-	head := slices.Clone(live)
-	l.captured(&head, it)
-	for _, c := range carried {
-		head.del(c)
-	}
+	cond, body := it.Regions[0], it.Regions[1]
+	carried := l.idsOf(n.Results())
+	l.define(carried...)
+	l.captured(it)
+	l.setLive(false, carried...)
+	l.yields(body.Results, carried)
+	l.branch(func() {
+		l.setLive(true, l.branch(func() { l.region(body) })...)
+		l.tick(carried...)
+		l.region(cond)
+	})
 	l.yields(n.In, carried)
-	l.yields(bodyRP.Results, carried)
-	in := l.region(bodyRP, head)
-	in.union(head)
-	for _, c := range carried {
-		in.add(c)
-	}
-	for _, c := range carried {
-		l.near[c].union(in)
-	}
-	l.region(condRP, in)
-	out := head
-	l.addReads(&out, l.itemReads(it))
-	return out
+	l.addReads(l.itemReads(it))
 }
 
-// captured adds what the regions of a loop read and do not define themselves.
-func (l *liveness) captured(out *bitset, it *Item) {
+// captured makes live what the regions of a loop read and do not define themselves.
+func (l *liveness) captured(it *Item) {
 	inside := map[memID]bool{}
 	var reads []read
 	var visit func(rp *Region)
@@ -586,7 +445,7 @@ func (l *liveness) captured(out *bitset, it *Item) {
 	}
 	for _, r := range reads {
 		if id := l.ids[r.v]; !inside[id] {
-			out.add(id)
+			l.setLive(true, id)
 		}
 	}
 }

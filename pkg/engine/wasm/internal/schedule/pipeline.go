@@ -17,48 +17,65 @@ func (p *Plan) pipelines(rp *Region) {
 			p.pipelines(sub)
 		}
 	}
-	for i := 0; i < len(rp.Items); i++ {
-		if n := p.stageRows(rp.Items[i]); n >= p.Options.Limits.Rows {
-			moved := p.join(rp, i, n)
-			if n < p.Options.Limits.Large {
-				i += moved
+	var done []*Item
+	for rest := rp.Items; len(rest) > 0; {
+		settled := 1
+		if n := p.stageRows(rest[0]); n >= p.Options.Limits.Rows {
+			var moved int
+			if rest, moved = p.join(rest, n); n < p.Options.Limits.Large {
+				settled += moved
 			} else if moved > 0 {
-				i-- // what moved may be another long pass
+				settled = 0 // what moved may be another long pass
 			}
 		}
+		done, rest = append(done, rest[:settled]...), rest[settled:]
 	}
+	rp.Items = done
 }
 
-// join makes a pipeline of item i and what can follow it over the same n rows: so the gradients of several chains in one
-// program read the data once. It returns the number of items that moved before it.
-func (p *Plan) join(rp *Region, i, n int) int {
+// join makes a pipeline of the first item and what can follow it over the same n rows: so the gradients of several chains in one
+// program read the data once. It returns the new items, and the number of those that moved before the pipeline.
+func (p *Plan) join(items []*Item, n int) ([]*Item, int) {
 	r := &run{p: p, n: n, made: map[*tensor.Node]bool{}}
-	before, behind, end := r.collect(rp.Items, i, func(it *Item) bool { return p.stageRows(it) == n && r.fits(it) })
+	before, behind, end := r.collect(items, func(it *Item) bool { return p.stageRows(it) == n && r.fits(it) })
 	if len(r.stages) < 2 && Work(r.stages) < p.Options.Limits.Heavy {
-		rp.Items[i].After = r.after
-		return 0
+		items[0].After = r.after
+		return items, 0
 	}
 	pl := &Item{Kind: Pipeline, Stages: r.stages, Rows: n, After: r.after, Heavy: Work(r.stages) >= p.Options.Limits.Heavy}
 	for _, s := range r.stages {
 		pl.Nodes = append(pl.Nodes, s.Nodes...)
 	}
-	rp.Items = slices.Concat(rp.Items[:i], before, []*Item{pl}, behind, rp.Items[end:])
-	return len(before)
+	return replaceHead(items, end, slices.Concat(before, []*Item{pl}, behind)), len(before)
 }
 
-// collect adds items[i] to the run, and the later items that joins accepts, the last of which is items[end-1]. Of the items
+// replaceHead replaces items[:end] in place by at most as many others, without moving the rest.
+func replaceHead(items []*Item, end int, head []*Item) []*Item {
+	items = items[end-len(head):]
+	copy(items, head)
+	return items
+}
+
+// nearSearch is how many items after the last stage the search examines once Limits.Search is spent. Until then it goes
+// on to the end of the region, which is quadratic.
+const nearSearch = 8
+
+// collect adds items[0] to the run, and the later items that joins accepts, the last of which is items[end-1]. Of the items
 // in between, it returns those that need nothing of the run and can move before it, and those that must move behind it.
-func (r *run) collect(items []*Item, i int, joins func(*Item) bool) (before, behind []*Item, end int) {
-	r.add(items[i])
+func (r *run) collect(items []*Item, joins func(*Item) bool) (before, behind []*Item, end int) {
+	r.add(items[0])
 	late := &run{p: r.p, made: map[*tensor.Node]bool{}}
 	var moved [2]int // how many of each lie before the last stage
-	end = i + 1
-	for k, it := range items[i+1:] {
+	end = 1
+	for k, it := range items[1:] {
+		if r.p.looked > r.p.Options.Limits.Search && k+1-end >= nearSearch {
+			break
+		}
 		stays := late.needs(it)
 		switch {
 		case !stays && joins(it):
 			r.add(it)
-			moved, end = [2]int{len(before), len(behind)}, i+k+2
+			moved, end = [2]int{len(before), len(behind)}, k+2
 		case stays || r.needs(it) || len(behind) > 0 && changes(it):
 			late.note(it)
 			behind = append(behind, it)
@@ -103,6 +120,7 @@ func (r *run) needs(it *Item) bool {
 }
 
 func (r *run) uses(n *tensor.Node) bool {
+	r.p.looked++
 	if slices.ContainsFunc(n.In, r.isMade) {
 		return true
 	}

@@ -1,17 +1,22 @@
 package schedule
 
-import (
-	"slices"
-
-	"github.com/drey-sampler/drey/pkg/tensor"
-)
+import "github.com/drey-sampler/drey/pkg/tensor"
 
 // class is a set of Values that share one buffer, each at its own offset.
 type class struct {
 	members []memID
-	size    int
-	addr    int
-	near    *class // that was placed last among those that this one interferes with
+	index   []*box // of the members: complete binary trees of descending heights
+	bytes   span   // offsets that the members cover
+	addr    int    // of the buffer's first byte
+	live    spans  // when any member is live; set by assign
+}
+
+// box is a node of a bounding-volume hierarchy over the members of a class, in ticks and bytes. Members join in the order
+// of time (updates) or of address (concatenation), so the boxes of neighbours are tight.
+type box struct {
+	ticks, bytes span
+	id           memID // of a leaf
+	left, right  *box
 }
 
 // placement gives every Value in memory its address.
@@ -22,61 +27,75 @@ type placement struct {
 	top   int // end of static memory
 }
 
-func newPlacement(l *liveness, start int) *placement {
-	pl := &placement{l: l}
-	for i, n := range l.size {
-		pl.class = append(pl.class, &class{members: []memID{memID(i)}, size: n})
-		pl.off = append(pl.off, 0)
+func newPlacement(l *liveness) *placement {
+	pl := &placement{l: l, class: make([]*class, len(l.of)), off: make([]int, len(l.of)), top: firstAddress}
+	for id := range l.of {
+		pl.add(&class{}, memID(id), 0)
 	}
 	pl.mergeYields(l.p.Func.Body.Results, l.outs)
 	pl.mergeControl(l.p.Root)
 	pl.mergeInPlace(l.p.Root)
 	pl.mergeInits(l.p.Root)
-	pl.assign(start)
+	pl.assign()
 	return pl
 }
 
-func (pl *placement) addr(id memID) int { return pl.class[id].addr + pl.off[id] }
+func (pl *placement) addr(id memID) int {
+	c := pl.class[id]
+	return c.addr + pl.off[id] - c.bytes.from
+}
 
-// merge tries to put b at delta bytes after a; it reports whether they are there now.
-func (pl *placement) merge(a, b memID, delta int) bool {
+// leaf returns the box of a Value at an offset.
+func (pl *placement) leaf(id memID, off int) box {
+	t := &pl.l.of[id]
+	return box{ticks: t.spans.hull(), bytes: span{off, off + t.size}, id: id}
+}
+
+// add makes a Value a member of c.
+func (pl *placement) add(c *class, id memID, off int) {
+	b := pl.leaf(id, off)
+	pl.class[id], pl.off[id] = c, off
+	c.members, c.bytes, c.index = append(c.members, id), c.bytes.hull(b.bytes), append(c.index, &b)
+	for n := len(c.members); n%2 == 0; n /= 2 {
+		k := len(c.index) - 2
+		x, y := c.index[k], c.index[k+1]
+		c.index = append(c.index[:k], &box{ticks: x.ticks.hull(y.ticks), bytes: x.bytes.hull(y.bytes), left: x, right: y})
+	}
+}
+
+// merge puts b at delta bytes after a, unless members of their classes would conflict. The smaller class moves.
+func (pl *placement) merge(a, b memID, delta int) {
+	if len(pl.class[a].members) < len(pl.class[b].members) {
+		a, b, delta = b, a, -delta
+	}
 	ca, cb := pl.class[a], pl.class[b]
 	if ca == cb {
-		return pl.off[b] == pl.off[a]+delta
+		return
 	}
 	shift := pl.off[a] + delta - pl.off[b] // of b's class within a's
-	if shift < 0 {
-		return pl.merge(b, a, -delta)
-	}
 	for _, m := range cb.members {
-		for _, n := range ca.members {
-			if pl.l.near[m].has(n) && pl.conflict(n, m, pl.off[m]+shift-pl.off[n]) {
-				return false
+		moved := pl.leaf(m, pl.off[m]+shift)
+		for _, tree := range ca.index {
+			if pl.conflict(tree, &moved) {
+				return
 			}
 		}
 	}
 	for _, m := range cb.members {
-		pl.off[m] += shift
-		pl.class[m] = ca
+		pl.add(ca, m, pl.off[m]+shift)
 	}
-	ca.members = append(ca.members, cb.members...)
-	ca.size = max(ca.size, cb.size+shift)
-	return true
 }
 
-// conflict reports whether m, with which n has an edge, may not lie delta bytes after it.
-func (pl *placement) conflict(n, m memID, delta int) bool {
-	if delta >= pl.l.size[n] || -delta >= pl.l.size[m] {
+// conflict reports whether a leaf conflicts with any in a tree.
+func (pl *placement) conflict(tree, leaf *box) bool {
+	pl.l.p.Steps++
+	switch {
+	case !tree.ticks.overlaps(leaf.ticks) || !tree.bytes.overlaps(leaf.bytes):
 		return false
+	case tree.left == nil:
+		return pl.l.conflict(tree.id, leaf.id, leaf.bytes.from-tree.bytes.from)
 	}
-	if pl.l.level[n].has(m) {
-		return delta != 0
-	}
-	if n > m {
-		n, m, delta = m, n, -delta
-	}
-	allowed, soft := pl.l.soft[pair{n, m}]
-	return !soft || allowed != delta
+	return pl.conflict(tree.right, leaf) || pl.conflict(tree.left, leaf)
 }
 
 func (pl *placement) mergeYields(results []tensor.Value, places []memID) {
@@ -87,23 +106,15 @@ func (pl *placement) mergeYields(results []tensor.Value, places []memID) {
 	}
 }
 
-func (pl *placement) ids(vs []tensor.Value) []memID {
-	out := make([]memID, len(vs))
-	for i, v := range vs {
-		out[i] = pl.l.ids[v]
-	}
-	return out
-}
-
 // mergeControl lets loop bodies and branches compute their results where they belong, outer instructions first.
 func (pl *placement) mergeControl(rp *Region) {
 	for _, it := range rp.Items {
 		switch it.Kind {
 		case While:
-			pl.mergeYields(it.Regions[1].Results, pl.ids(it.Nodes[0].Results()))
+			pl.mergeYields(it.Regions[1].Results, pl.l.idsOf(it.Nodes[0].Results()))
 		case Cond:
 			for _, arm := range it.Regions {
-				pl.mergeYields(arm.Results, pl.ids(it.Nodes[0].Results()))
+				pl.mergeYields(arm.Results, pl.l.idsOf(it.Nodes[0].Results()))
 			}
 		}
 		for _, sub := range it.Regions {
@@ -117,8 +128,8 @@ func (pl *placement) mergeInPlace(rp *Region) {
 	for _, it := range rp.Items {
 		if it.Kind == Template {
 			n := it.Nodes[0]
-			for i, x := range n.In {
-				if at := inPlaceAt(n, i); at >= 0 && pl.l.p.View(x).Root == x {
+			for i, at := range inPlaceOffsets(n) {
+				if x := n.In[i]; pl.l.p.View(x).Root == x {
 					if id, ok := pl.l.ids[x]; ok {
 						pl.merge(pl.l.ids[n.Results()[0]], id, at)
 					}
@@ -134,56 +145,10 @@ func (pl *placement) mergeInPlace(rp *Region) {
 func (pl *placement) mergeInits(rp *Region) {
 	for _, it := range rp.Items {
 		if it.Kind == While {
-			pl.mergeYields(it.Nodes[0].In, pl.ids(it.Nodes[0].Results()))
+			pl.mergeYields(it.Nodes[0].In, pl.l.idsOf(it.Nodes[0].Results()))
 		}
 		for _, sub := range it.Regions {
 			pl.mergeInits(sub)
 		}
 	}
-}
-
-// CacheLine is the number of bytes that caches read at a time.
-const CacheLine = 64
-
-// alignedFrom is the size, in bytes, from which on a class begins with a line of the caches: vectors then lie within lines.
-const alignedFrom = 256
-
-// assign gives each class the lowest address where it meets no class it interferes with.
-func (pl *placement) assign(start int) {
-	pl.top = start
-	done := map[*class]bool{}
-	var placed []*class // by address
-	for _, c := range pl.class {
-		if done[c] {
-			continue
-		}
-		done[c] = true
-		c.addr = pl.lowest(c, start, placed)
-		pl.top = max(pl.top, c.addr+c.size)
-		at, _ := slices.BinarySearchFunc(placed, c.addr, func(o *class, addr int) int { return o.addr - addr })
-		placed = slices.Insert(placed, at, c)
-	}
-}
-
-func (pl *placement) lowest(c *class, start int, placed []*class) int {
-	var near bitset
-	for _, m := range c.members {
-		near.union(pl.l.near[m])
-	}
-	near.each(func(n memID) { pl.class[n].near = c })
-	round := 15
-	if c.size >= alignedFrom {
-		round = CacheLine - 1
-	}
-	at := (start + round) &^ round
-	for _, o := range placed {
-		if o.near != c {
-			continue
-		}
-		if at+c.size <= o.addr {
-			break
-		}
-		at = max(at, (o.addr+o.size+round)&^round)
-	}
-	return at
 }

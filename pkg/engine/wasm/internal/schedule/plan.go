@@ -55,6 +55,8 @@ type Plan struct {
 	In, Out []Slot // of parameters and results
 	Top     int    // end of the arrays in memory
 	Options Options
+	// Steps counts the look-ups and comparisons of planning, which must stay about linear in the size of the program.
+	Steps int
 
 	views  byNode[View]
 	used   byNode[bool]
@@ -64,6 +66,7 @@ type Plan struct {
 	short  map[tensor.Value]bool // arrays of which memory has a block of rows
 	unused map[tensor.Value]bool // parameters that nothing reads
 	words  map[*tensor.Node]bool // whether integers and truth values belong to F32s
+	looked int                   // instructions examined in the search for stages of pipelines
 	live   *liveness
 	places *placement
 }
@@ -94,11 +97,18 @@ type Limits struct {
 	// Large is the number of rows from which indices are clamped when they are put, and the items that a pipeline
 	// displaces may form pipelines too.
 	Large int
+	// Packed is the number of buffers that are placed by first fit, whose cost is quadratic.
+	Packed int
+	// Search is the number of instructions that the search for stages of pipelines examines, in about 0.1 s, before it
+	// confines itself to nearby items.
+	Search int
+	// Pending is the number of memory accesses that each new one is compared with when a block is put in order.
+	Pending int
 }
 
 // Usual are the limits of all programs but those of tests.
 var Usual = Limits{Rows: 64, Heavy: 300_000, Long: 6000, Brief: 250, Chain: 60, Block: 250, Body: 100, Matrix: 20,
-	Part: 500_000, Large: 4096}
+	Part: 500_000, Large: 4096, Packed: 2048, Search: 1 << 19, Pending: 512}
 
 // Slot is where a parameter or result lies in memory.
 type Slot struct {
@@ -154,7 +164,7 @@ func New(f *tensor.Func, o Options) (*Plan, error) {
 	p.markBacked(p.Root)
 	p.shorten()
 	p.live = newLiveness(p, o.Donated)
-	p.places = newPlacement(p.live, firstAddress)
+	p.places = newPlacement(p.live)
 	p.Top = p.places.top
 	p.slots(f, below)
 	return p, nil
@@ -239,6 +249,7 @@ func isFusedReduction(n *tensor.Node) bool {
 // are plain blocks of memory, and dynamic slices whose source is updated before their last use.
 func (p *Plan) chooseSolid(r *tensor.Region) {
 	p.solidUnlessBlock(r.Results)
+	updates := newUpdateIndex(p, r)
 	for i, n := range r.Nodes {
 		if !p.used.of(n) {
 			continue
@@ -247,7 +258,7 @@ func (p *Plan) chooseSolid(r *tensor.Region) {
 		case tensor.OpWhile:
 			p.solidUnlessBlock(n.In)
 		case tensor.OpDynamicSlice, tensor.OpSlice:
-			if v := n.Results()[0]; (n.Op == tensor.OpDynamicSlice || IsScalar(v)) && p.updatedLater(r.Nodes[i+1:], n) {
+			if v := n.Results()[0]; (n.Op == tensor.OpDynamicSlice || IsScalar(v)) && updates.clobbers(i) {
 				p.solid[v] = true
 			}
 		case tensor.OpReshape:
@@ -298,57 +309,4 @@ func (p *Plan) solidOperand(v tensor.Value) {
 			p.solid[v] = true
 		}
 	}
-}
-
-// updatedLater reports whether, before the last use of dynamic slice n in nodes, its source is the operand of an update.
-func (p *Plan) updatedLater(nodes []*tensor.Node, n *tensor.Node) bool {
-	src := p.View(n.In[0]).Root
-	v := n.Results()[0]
-	updated := false
-	for _, m := range nodes {
-		if (updated || m.Op.IsUpdate() && m.In[0] == src) && p.mentions(m, v) { // a row that goes to another row of its array, too
-			return true
-		}
-		updated = updated || p.updates(m, src)
-	}
-	return updated && slices.ContainsFunc(n.Results(), func(r tensor.Value) bool { return p.used.of(r.Node()) }) && p.escapes(nodes, v)
-}
-
-func (p *Plan) escapes(nodes []*tensor.Node, v tensor.Value) bool {
-	return !slices.ContainsFunc(nodes, func(m *tensor.Node) bool { return p.mentions(m, v) })
-}
-
-// mentions reports whether m, or an instruction in its regions, uses v or a view of it.
-func (p *Plan) mentions(m *tensor.Node, v tensor.Value) bool {
-	uses := func(w tensor.Value) bool {
-		for w != v {
-			if n := w.Node(); IsView(n.Op) {
-				w = n.In[0]
-				continue
-			}
-			return false
-		}
-		return true
-	}
-	if slices.ContainsFunc(m.In, uses) {
-		return true
-	}
-	for _, r := range m.Regions {
-		if slices.ContainsFunc(r.Results, uses) || slices.ContainsFunc(r.Nodes, func(k *tensor.Node) bool { return p.mentions(k, v) }) {
-			return true
-		}
-	}
-	return false
-}
-
-func (p *Plan) updates(m *tensor.Node, src tensor.Value) bool {
-	if m.Op.IsUpdate() && m.In[0] == src {
-		return true
-	}
-	for _, r := range m.Regions {
-		if slices.ContainsFunc(r.Nodes, func(k *tensor.Node) bool { return p.updates(k, src) }) {
-			return true
-		}
-	}
-	return (m.Op == tensor.OpWhile) && slices.Contains(m.In, src)
 }

@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -11,7 +12,7 @@ import (
 // of a density for example, is waited for where it stands, unless what does not need it comes first or, in straight code, among it
 // (arrange).
 func (p *Plan) sink(rp *Region) {
-	s := &sinker{p: p, rp: rp, slots: map[tensor.Value]int{}, updated: map[tensor.Value][]int{}}
+	s := &sinker{p: p, rp: rp, slots: map[tensor.Value]int{}, updated: updateSites{}}
 	lists := s.lists()
 	for slot, ns := range lists {
 		for _, n := range ns {
@@ -28,7 +29,7 @@ func (p *Plan) sink(rp *Region) {
 	}
 	for i, it := range rp.Items {
 		s.reads(it.Nodes, func(v tensor.Value) { use(v, i) })
-		s.updates(it.Nodes, i)
+		s.updated.note(it.Nodes, i)
 		for _, sub := range it.Regions {
 			p.sink(sub)
 		}
@@ -36,14 +37,14 @@ func (p *Plan) sink(rp *Region) {
 	for _, v := range rp.Results {
 		s.read(v, func(v tensor.Value) { use(v, len(rp.Items)) })
 	}
-	straight := p.stretches(rp)
+	straight := newStretchTree(p.stretches(rp))
 	sunk := make([][]*tensor.Node, len(lists))
 	for slot, ns := range slices.Backward(lists) {
 		for _, n := range slices.Backward(ns) {
 			to := slot
 			if at, ok := first[n.Results()[0]]; ok {
 				to = s.beforeUpdate(n, slot, max(slot, at))
-				to = busiest(straight, slot, to)
+				to = straight.busiest(slot, to)
 			}
 			sunk[to] = append(sunk[to], n)
 			s.reads([]*tensor.Node{n}, func(v tensor.Value) { use(v, to) })
@@ -62,30 +63,8 @@ func (p *Plan) sink(rp *Region) {
 type sinker struct {
 	p       *Plan
 	rp      *Region
-	slots   map[tensor.Value]int   // of the region's scalars: 0 before all items, i+1 after item i
-	updated map[tensor.Value][]int // the items that may update an array, ascending
-}
-
-// updates notes which arrays the instructions of an item, or those in their regions, may update.
-func (s *sinker) updates(ns []*tensor.Node, item int) {
-	note := func(v tensor.Value) {
-		if at := s.updated[v]; len(at) == 0 || at[len(at)-1] < item {
-			s.updated[v] = append(at, item)
-		}
-	}
-	for _, n := range ns {
-		switch {
-		case n.Op.IsUpdate():
-			note(n.In[0])
-		case n.Op == tensor.OpWhile:
-			for _, v := range n.In {
-				note(v)
-			}
-		}
-		for _, r := range n.Regions {
-			s.updates(r.Nodes, item)
-		}
-	}
+	slots   map[tensor.Value]int // of the region's scalars: 0 before all items, i+1 after item i
+	updated updateSites          // by item
 }
 
 // beforeUpdate returns the first slot from slot on, at most to, whose next item updates an array that scalar n reads: there n is
@@ -101,9 +80,8 @@ func (s *sinker) beforeUpdate(n *tensor.Node, slot, to int) int {
 	if !w.Root.IsValid() || IsConstant(w.Root) {
 		return to
 	}
-	items := s.updated[w.Root]
-	if i, _ := slices.BinarySearch(items, slot); i < len(items) {
-		return min(items[i], to)
+	if item, ok := s.updated.next(w.Root, slot); ok {
+		return min(item, to)
 	}
 	return to
 }
@@ -195,19 +173,40 @@ func (p *Plan) straightWork(it *Item) int {
 	return -1
 }
 
-// busiest returns the slot from slot to to where a scalar finds most to share its time with: the first one of the longest stretch.
-func busiest(rows []stretch, slot, to int) int {
-	best, work := to, -1
-	for _, r := range rows {
-		if r.last >= slot && r.first <= to && r.work >= work {
-			work = r.work
-			best = max(slot, r.first)
-			if r.work == 0 {
-				best = min(to, r.last)
-			}
-		}
+// stretchTree is a segment tree over the stretches of a region. Its second half holds them in order, and element i
+// before that is the busier of elements 2i and 2i+1.
+type stretchTree []stretch
+
+func newStretchTree(all []stretch) stretchTree {
+	t := append(make(stretchTree, len(all), 2*len(all)), all...)
+	for i := len(all) - 1; i > 0; i-- {
+		t[i] = busier(t[2*i], t[2*i+1])
 	}
-	return best
+	return t
+}
+
+// busier returns the stretch with more work, or else the later one.
+func busier(a, b stretch) stretch {
+	if cmp.Or(a.work-b.work, a.first-b.first) > 0 {
+		return a
+	}
+	return b
+}
+
+// busiest returns the slot from slot to to where a scalar finds most to share its time with: the first one of the longest stretch.
+func (t stretchTree) busiest(slot, to int) int {
+	leaf := func(slot int) int {
+		i, _ := slices.BinarySearchFunc(t[len(t)/2:], slot, func(r stretch, slot int) int { return r.last - slot })
+		return len(t)/2 + i
+	}
+	best := stretch{work: -1}
+	for lo, hi := leaf(slot), leaf(to); lo <= hi; lo, hi = (lo+1)/2, (hi-1)/2 {
+		best = busier(best, busier(t[lo], t[hi]))
+	}
+	if best.work == 0 {
+		return min(to, best.last)
+	}
+	return max(slot, best.first)
 }
 
 // InlineCopy is the number of bytes up to which a copy is written out: beyond it memory.copy is quicker.

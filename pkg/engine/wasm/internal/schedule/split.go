@@ -1,10 +1,6 @@
 package schedule
 
-import (
-	"slices"
-
-	"github.com/drey-sampler/drey/pkg/tensor"
-)
+import "github.com/drey-sampler/drey/pkg/tensor"
 
 // A processor looks some 250 instructions ahead. Where each row has a long chain of instructions that wait for each other, as exp and log1p of it have,
 // that is no more than two vectors of rows, and much of the time nothing is ready. So a loop with a long chain becomes several over the same rows, in a
@@ -15,26 +11,31 @@ const widestRow = 64
 
 // split splits the long loops of a region, and of the regions inside.
 func (p *Plan) split(rp *Region) {
-	for i := 0; i < len(rp.Items); i++ {
-		it := rp.Items[i]
+	var items []*Item
+	for _, it := range rp.Items {
 		for _, sub := range it.Regions {
 			p.split(sub)
 		}
-		if !p.splits(it) {
-			continue
-		}
-		at := p.cut(it)
-		if at == 0 {
-			continue
-		}
-		rest := &Item{Kind: Loop, Nodes: slices.Clone(it.Nodes[at:]), Domain: it.Domain, Lanes: it.Lanes, After: it.After}
-		it.Nodes, it.After = it.Nodes[:at:at], nil
-		for _, n := range rest.Nodes {
-			*p.where.at(n) = rest
-		}
-		rp.Items = slices.Insert(rp.Items, i+1, rest)
-		i-- // the first part may be long still
+		items = p.appendParts(items, it)
 	}
+	rp.Items = items
+}
+
+// appendParts appends an item, or the parts that it is split into.
+func (p *Plan) appendParts(items []*Item, it *Item) []*Item {
+	at := 0
+	if p.splits(it) {
+		at = p.cut(it)
+	}
+	if at == 0 {
+		return append(items, it)
+	}
+	rest := &Item{Kind: Loop, Nodes: it.Nodes[at:], Domain: it.Domain, Lanes: it.Lanes, After: it.After}
+	it.Nodes, it.After = it.Nodes[:at:at], nil
+	for _, n := range rest.Nodes {
+		*p.where.at(n) = rest
+	}
+	return p.appendParts(p.appendParts(items, it), rest)
 }
 
 // splits reports whether a loop is long enough, and can be a stage of a pipeline.
@@ -61,12 +62,16 @@ func (p *Plan) cut(it *Item) int {
 	}
 	n := len(it.Nodes)
 	best, fewest := 0, mostPassed+1
-	for at := n / 3; at <= n-n/3; at++ {
-		passed := 0
-		for _, m := range it.Nodes[:at] {
-			if last[m.Results()[0]] >= at {
-				passed++
-			}
+	passed, ending := 0, make([]int, n) // the values that cross before instruction at; how many each one is the last to read
+	for at := 1; at <= n-n/3; at++ {
+		p.Steps++
+		passed -= ending[at-1]
+		if end := last[it.Nodes[at-1].Results()[0]]; end >= at {
+			passed++
+			ending[end]++
+		}
+		if at < n/3 {
+			continue
 		}
 		if passed < fewest || passed == fewest && max(at-n/2, n/2-at) < max(best-n/2, n/2-best) {
 			best, fewest = at, passed

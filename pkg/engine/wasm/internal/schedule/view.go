@@ -26,6 +26,7 @@ type DynTerm struct {
 
 // View returns what v is a view of: itself where it has memory of its own.
 func (p *Plan) View(v tensor.Value) View {
+	p.Steps++
 	n := v.Node()
 	if len(n.Shape) == 0 && !IsView(n.Op) {
 		return View{Root: v}
