@@ -43,3 +43,22 @@ func TestErrorMessages(t *testing.T) {
 		}
 	}
 }
+
+// TestExternalFunctions checks that a function without a body is an error unless the data avoid its calls.
+func TestExternalFunctions(t *testing.T) {
+	const head = `functions { real outside(real x); }
+data { int on; }
+transformed data { real m = 1; if (on) m = outside(2); }
+parameters { real a; }
+`
+	for _, c := range []struct {
+		model string
+		on    int
+		runs  bool
+	}{{"a ~ normal(m, 1);", 0, true}, {"a ~ normal(m, 1);", 1, false}, {"if (on) target += outside(a);", 0, false}} {
+		_, err := readDensity(head+"model { "+c.model+" }", model.Data{"on": c.on})
+		if c.runs != (err == nil) || err != nil && !strings.Contains(err.Error(), "outside is declared and nowhere defined") {
+			t.Errorf("%s with on = %d: %v", c.model, c.on, err)
+		}
+	}
+}

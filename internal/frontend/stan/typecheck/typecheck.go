@@ -53,6 +53,7 @@ func Program(p *syntax.Program) (err error) {
 	}()
 	c := &checker{functions: map[string][]*syntax.Function{}, scopes: []map[string]*variable{{}}}
 	c.declare(p.Functions)
+	c.external(p)
 	for _, f := range p.Functions {
 		if f.Body != nil {
 			c.define(f)
@@ -129,13 +130,6 @@ func (c *checker) declare(list []*syntax.Function) {
 		case f.Body != nil:
 			old.Body, old.Args = f.Body, f.Args
 			f.Body = nil
-		}
-	}
-	for name, fs := range c.functions {
-		for _, f := range fs {
-			if f.Body == nil {
-				fail(f.Pos, "%s is declared and nowhere defined", name)
-			}
 		}
 	}
 }
