@@ -28,7 +28,7 @@ func (p *Program) New(precision model.Precision, name string, data model.Data) (
 // Files returns the names of the program's files, as the limits of its while loops index them.
 func (d *Debugger) Files() []string { return d.b.source.Files() }
 
-// Pedantic returns warnings like those of stanc --warn-pedantic, followed by a line on which of its checks drey lacks.
+// Pedantic returns warnings like those of stanc --warn-pedantic.
 func (p *Program) Pedantic() []string { return pedantic.Warnings(p.tree) }
 
 // How a loop runs.

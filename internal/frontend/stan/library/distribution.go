@@ -177,5 +177,15 @@ func (d *Distribution) ParameterSet(i int) string {
 	return d.params[i].set
 }
 
+// Violated describes the domain of parameter i if the density rejects the number x there. Otherwise, and for NaN, it
+// returns "".
+func (d *Distribution) Violated(i int, x float64) string {
+	switch set := d.ParameterSet(i); {
+	case set == Probability && (x < 0 || x > 1), set == Positive && (x < 0 || x == 0 && d.params[i].domain == positive.domain):
+		return set
+	}
+	return ""
+}
+
 // ordinal reports whether the parameters are a linear predictor for each variate and a vector of cutpoints.
 func (d *Distribution) ordinal() bool { return d.Categorical && slices.Contains(d.params, cutpoints) }

@@ -13,9 +13,6 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 )
 
-// omitted names the checks of stanc that this package lacks.
-const omitted = "drey does not check for use before assignment, for constant arguments outside their domain, or inside functions"
-
 // parameter is a parameter with its uses.
 type parameter struct {
 	*syntax.Declaration
@@ -28,17 +25,28 @@ type warning struct {
 	text string
 }
 
-type checker struct {
-	parameters map[string]*parameter
-	// sources holds, for each variable, the parameters that its value may depend on.
-	sources  map[string][]string
-	hasPrior map[string]bool // the parameter may contribute to the variate of a density
-	warnings []warning
+// findings are shared by the checkers of a program.
+type findings struct {
+	hasPrior  map[string]bool // the parameter may contribute to the variate of a density
+	functions map[*syntax.Function]*checker
+	warnings  []warning
 }
 
-// Warnings returns the warnings in order of position, followed by a line that says what is not checked.
+// checker checks the blocks of a program, or the body of one function.
+type checker struct {
+	*findings
+	parameters map[string]*parameter // empty in a function
+	// sources holds, for each variable, the parameters that its value may depend on.
+	sources map[string][]string
+}
+
+// Warnings returns the warnings in order of position.
 func Warnings(p *syntax.Program) (lines []string) {
-	c := &checker{parameters: map[string]*parameter{}, sources: map[string][]string{}, hasPrior: map[string]bool{}}
+	all := &findings{hasPrior: map[string]bool{}, functions: map[*syntax.Function]*checker{}}
+	c := &checker{findings: all, parameters: map[string]*parameter{}, sources: map[string][]string{}}
+	for _, f := range p.Functions {
+		all.functions[f] = &checker{findings: all, sources: map[string][]string{}}
+	}
 	walk(func(s syntax.Statement) {
 		if d, ok := s.(*syntax.Declaration); ok {
 			c.parameters[d.Name], c.sources[d.Name] = &parameter{Declaration: d}, []string{d.Name}
@@ -48,7 +56,15 @@ func Warnings(p *syntax.Program) (lines []string) {
 	for grown := true; grown; { // a loop may carry a dependence back to an earlier statement
 		grown = false
 		walk(func(s syntax.Statement) { grown = c.propagate(s) || grown }, p.TransformedParameters, p.Model)
+		for f, inner := range all.functions {
+			walk(func(s syntax.Statement) { grown = inner.propagate(s) || grown }, f.Body)
+		}
 	}
+	for f, inner := range all.functions {
+		walk(inner.statement, f.Body)
+		all.unassigned(f.Body)
+	}
+	all.unassigned(p.TransformedData, p.TransformedParameters, p.Model, p.GeneratedQuantities)
 	walk(c.statement, p.Parameters, p.TransformedParameters, p.Model)
 	for name, x := range c.parameters {
 		switch {
@@ -66,7 +82,7 @@ func Warnings(p *syntax.Program) (lines []string) {
 	for _, w := range c.warnings {
 		lines = append(lines, w.at.Place()+": "+w.text)
 	}
-	return append(slices.Compact(lines), omitted)
+	return slices.Compact(lines)
 }
 
 func walk(f func(syntax.Statement), blocks ...*syntax.Block) {
@@ -77,7 +93,7 @@ func walk(f func(syntax.Statement), blocks ...*syntax.Block) {
 	}
 }
 
-func (c *checker) warn(at syntax.Pos, format string, args ...any) {
+func (c *findings) warn(at syntax.Pos, format string, args ...any) {
 	c.warnings = append(c.warnings, warning{at, fmt.Sprintf(format, args...)})
 }
 
@@ -87,7 +103,7 @@ func (c *checker) sourcesOf(e syntax.Expr) (names []string) {
 	case *syntax.Variable:
 		return c.sources[e.Name]
 	case *syntax.Call:
-		if slices.Contains([]string{"size", "rows", "cols", "num_elements", "dims"}, e.Name) {
+		if readsOnlySizes(e) {
 			return nil
 		}
 	}
@@ -98,19 +114,48 @@ func (c *checker) sourcesOf(e syntax.Expr) (names []string) {
 	return slices.Compact(names)
 }
 
-// propagate passes the sources of an assigned value on to its variable, and reports whether any of them is new.
+func readsOnlySizes(e *syntax.Call) bool {
+	return slices.Contains([]string{"size", "rows", "cols", "num_elements", "dims"}, e.Name)
+}
+
+// propagate passes the sources of an assigned value on to its variable, and those of arguments on to the functions that
+// a statement calls. It reports whether any of them is new.
 func (c *checker) propagate(s syntax.Statement) (grown bool) {
-	var name string
-	var value syntax.Expr
 	switch s := s.(type) {
 	case *syntax.Declaration:
-		name, value = s.Name, s.Value
+		grown = c.addSources(s.Name, c.sourcesOf(s.Value))
 	case *syntax.Assignment:
-		name, value = variableOf(s.LHS), s.Value
+		grown = c.addSources(variableOf(s.LHS), c.sourcesOf(s.Value))
+	case *syntax.Tilde:
+		grown = c.pass(s.UserFunc, append([]syntax.Expr{s.Variate}, s.Args...))
 	}
-	for _, source := range c.sourcesOf(value) {
-		if !slices.Contains(c.sources[name], source) {
-			c.sources[name], grown = append(c.sources[name], source), true
+	for todo := slices.Clone(syntax.Expressions(s)); len(todo) > 0; todo = append(todo[1:], syntax.Children(todo[0])...) {
+		if call, ok := todo[0].(*syntax.Call); ok && call.UserFunc != nil && !takesFunction(call) {
+			grown = c.pass(call.UserFunc, call.Args) || grown
+		}
+	}
+	return grown
+}
+
+// takesFunction reports whether the user-defined function of a call is an argument, as that of a solver is.
+func takesFunction(call *syntax.Call) bool {
+	called, _ := library.SplitSuffix(call.Name)
+	defined, _ := library.SplitSuffix(call.UserFunc.Name)
+	return called != defined
+}
+
+// pass gives the arguments of f, which may be nil, the sources of args. It reports whether any of them is new.
+func (c *checker) pass(f *syntax.Function, args []syntax.Expr) (grown bool) {
+	for i := 0; f != nil && i < len(args); i++ {
+		grown = c.functions[f].addSources(f.Args[i].Name, c.sourcesOf(args[i])) || grown
+	}
+	return grown
+}
+
+func (c *checker) addSources(name string, sources []string) (grown bool) {
+	for _, source := range sources {
+		if at, known := slices.BinarySearch(c.sources[name], source); !known {
+			c.sources[name], grown = slices.Insert(c.sources[name], at, source), true
 		}
 	}
 	return grown
@@ -213,7 +258,9 @@ func (c *checker) density(at syntax.Pos, family string, variate syntax.Expr, arg
 		return
 	}
 	for i, a := range args {
-		if x := math.Abs(constant(a)); x > 10 || x > 0 && x < 0.1 {
+		if domain := d.Violated(i, constant(a)); domain != "" {
+			c.warn(at, "argument %d of %s must be %s, but is %s", i+1, family, domain, syntax.Format(a))
+		} else if x := math.Abs(constant(a)); x > 10 || x > 0 && x < 0.1 {
 			c.warn(at, "the argument %s suggests parameters that are not on unit scale", syntax.Format(a))
 		}
 		c.constrained(at, a, d.ParameterSet(i), fmt.Sprintf("argument %d of %s", i+1, family))
