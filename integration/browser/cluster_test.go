@@ -48,9 +48,9 @@ func newCluster(t *testing.T, workers int) *cluster {
 	return c
 }
 
-// addWorker starts a worker of one core.
+// addWorker starts a worker of one core and 1 GB.
 func (c *cluster) addWorker() {
-	c.workers = append(c.workers, begin(c.t, drey(c.t, c.home, "worker", "--cluster", strings.Join(c.urls, ","), "--certs", filepath.Join(c.certs, "worker"), "--slots", "1")))
+	c.workers = append(c.workers, begin(c.t, drey(c.t, c.home, "worker", "--cluster", strings.Join(c.urls, ","), "--certs", filepath.Join(c.certs, "worker"), "--slots", "1", "--max-memory", "1GB")))
 }
 
 // must returns what a command prints, which ends well.

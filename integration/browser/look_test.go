@@ -5,9 +5,9 @@ package browser
 import (
 	"flag"
 	"fmt"
+	"os"
 	"path/filepath"
 	"testing"
-	"time"
 )
 
 var pictures = flag.String("pictures", "", "write pictures of the page into this directory")
@@ -53,40 +53,42 @@ func TestKeyboard(t *testing.T) {
 	p.sees("possibly in a separate mode")
 }
 
-// TestPictures writes those of a cluster's page, to be looked at.
+// largeModel needs several gigabytes for its covariance matrix.
+const largeModel = `transformed data { int N = 8000; array[N] real x = linspaced_array(N, 0, 10); }
+parameters { real<lower=0> rho; vector[N] z; }
+model { rho ~ inv_gamma(5, 5); z ~ std_normal(); cholesky_decompose(add_diag(gp_exp_quad_cov(x, 1.0, rho), 1e-6)) * z ~ std_normal(); }`
+
+// TestPictures writes screenshots of a cluster's dashboard, to be looked at. docs/pictures/page.png and page-phone.png are
+// cut from those named run.
 func TestPictures(t *testing.T) {
 	if *pictures == "" {
 		return
 	}
-	b, c := start(t), newCluster(t, 3)
-	c.must("submit", "radon", "--seed", "1")
-	c.must("submit", "eight-schools-centred", "--seed", "1", "--chains", "12", "--draws", "10000000", "--name", "schools", "--stop-ess", "20000")
-	for _, width := range []int{1440, 1024, 390} {
-		p := b.open(t, c.must("page", "--link"), width, width == 390)
-		p.sees("schools")
-		p.picture(filepath.Join(*pictures, fmt.Sprintf("runs-%d.png", width)))
-		p.click("tbody a", "schools")
-		p.until(patience, `document.querySelectorAll('.picture svg').length === 4`)
-		time.Sleep(4 * time.Second) // curves grow
-		p.picture(filepath.Join(*pictures, fmt.Sprintf("run-%d.png", width)))
-		p.click("nav a", "Workers")
-		p.sees("busy")
-		p.picture(filepath.Join(*pictures, fmt.Sprintf("workers-%d.png", width)))
-		p.close()
-	}
-}
-
-// TestManualPictures writes the screenshots from which docs/pictures/page.png and page-phone.png are cut.
-func TestManualPictures(t *testing.T) {
-	if *pictures == "" {
-		return
-	}
+	b, c := start(t), newCluster(t, 2)
+	c.must("certs", c.certs, "--user", "ann")
+	ann := filepath.Join(c.certs, "ann")
+	id := c.must("submit", "eight-schools-centred", "--certs", ann, "--seed", "1", "--draws", "1000000", "--name", "schools", "--stop-ess", "4000")
 	for _, width := range widths {
-		p, run := watch(t, width, width < 500, "run", "eight-schools-centred", "--chains", "8", "--draws", "8000", "--thin", "10", "--stop-ess", "20000")
-		p.until(3*patience, `document.querySelectorAll('.picture svg').length === 4`)
-		p.until(3*patience, `document.querySelector('.bar.wide').ariaValueNow >= 30`)
-		p.snapshot("manual", width)
+		p := b.open(t, c.must("page", "--link"), width, width < 500)
+		p.click("tbody a", "schools")
+		p.until(3*patience, `document.querySelectorAll('.picture svg').length === 4 && parseFloat(`+tile("Smallest ESS")+`) > 700`)
+		p.snapshot("run", width)
+		p.click("nav a", "Workers")
+		p.sees("leapfrog steps per second")
+		p.snapshot("workers", width)
 		p.close()
-		run.kill()
 	}
+	c.must("stop", id)
+	if err := os.WriteFile(filepath.Join(c.home, "large.stan"), []byte(largeModel), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	c.must("submit", "large.stan", "--seed", "1")
+	p := b.open(t, c.must("page", "--link"), 1440, false)
+	p.click("tbody a", "large")
+	p.until(3*patience, `document.querySelector('.headline .badge.failed')`)
+	p.sees("it lacks memory")
+	p.snapshot("memory", 1440)
+	p.click("nav a", "Runs")
+	p.sees("schools")
+	p.snapshot("runs", 1440)
 }

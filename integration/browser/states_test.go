@@ -178,6 +178,7 @@ func checkUnconverged(p *tab, rhat, ess string) {
 	p.expect(tile("Largest R-hat"), rhat)
 	p.expect(legendValue("R-hat", "largest"), rhat)
 	p.expect(tile("Smallest ESS"), ess)
+	p.expect(`document.querySelector('.parameters tbody tr').cells[3].innerText`, ess)
 	p.expect(legendValue("Effective", "smallest"), ess)
 	p.expect(`(() => { // the R-hat axis has even steps from 1
 		const ticks = [...new Set(document.querySelector('[aria-label="R-hat"] canvas').labels.filter((l) => l.align === 'right').map((l) => +l.text))].filter(isFinite);

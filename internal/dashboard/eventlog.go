@@ -96,6 +96,7 @@ func (j *eventLog) forget() {
 // Log messages that are too frequent to show.
 const (
 	leaseGranted = "lease granted"
+	packRefused  = "pack refused" // lacksMemory says it once
 	ruleFails    = "stop rule does not hold yet"
 )
 
@@ -103,6 +104,7 @@ const (
 const (
 	workerRegistered = "worker registered"
 	packFailed       = "pack failed"
+	lacksMemory      = "worker lacks memory"
 	packTakenOver    = "pack taken over" // stands for a lease that is granted after another was lost
 )
 
@@ -128,7 +130,11 @@ func (j *eventLog) record(l *transport.LogRecord) {
 	case workerRegistered:
 		j.hosts[worker] = attributes["host"]
 	case packFailed:
-		j.trouble(l.Run, string(l.Party)).Failure = strings.TrimSuffix(attributes["reason"], ".")
+		j.trouble(l.Run, string(l.Party)).Failure = "the run failed on it: " + strings.TrimSuffix(attributes["reason"], ".")
+	case lacksMemory:
+		j.trouble(l.Run, worker).Failure = "it lacks memory: " + attributes["reason"]
+	case packRefused:
+		return
 	case leaseExpired, leaseOvertaken, leaseReplaced:
 		j.lost[worker]++
 		j.trouble(l.Run, worker).Lost++

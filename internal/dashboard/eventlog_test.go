@@ -40,14 +40,16 @@ func TestTroubledWorkers(t *testing.T) {
 	for _, l := range []*transport.LogRecord{
 		logged(workerRegistered, "worker", "w2", "host", "node-2"), logged(packFailed, "pack", "0", "reason", "out of memory"),
 		logged(leaseExpired, "worker", "w2", "pack", "1"), other,
+		logged(lacksMemory, "worker", "w5", "reason", "a pack needs 4 GB"), logged(packRefused, "pack", "0"),
 	} {
 		j.record(l)
 	}
-	fleet := []Worker{{Name: "w1", Host: "node-1"}, {Name: "w3", Host: "node-3", Silent: 7}, {Name: "w4", Silent: 9}}
+	fleet := []Worker{{Name: "w1", Host: "node-1"}, {Name: "w3", Host: "node-3", Silent: 7}, {Name: "w4", Silent: 9}, {Name: "w5"}}
 	status := &transport.RunStatus{State: transport.Sampling, Leases: []transport.LeaseStatus{{Worker: "w3"}}}
 	want := []Outlier{
 		{Worker: "w1", Host: "node-1", Why: []string{"the run failed on it: out of memory"}},
 		{Worker: "w3", Host: "node-3", Why: []string{"no heartbeat for 7 s"}},
+		{Worker: "w5", Why: []string{"it lacks memory: a pack needs 4 GB"}},
 		{Worker: "w2", Host: "node-2", Why: []string{"it has left the cluster", "packs reassigned to other workers: 1"}},
 	}
 	if got := troubledWorkers(&RunDetail{Status: status, Workers: j.withTroubles("r", fleet)}); !reflect.DeepEqual(got, want) {

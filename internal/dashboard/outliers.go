@@ -157,7 +157,7 @@ func outlyingWorkers(all []Worker) []Outlier {
 			why = append(why, "it has left the cluster")
 		}
 		if w.Failure != "" {
-			why = append(why, "the run failed on it: "+w.Failure)
+			why = append(why, w.Failure)
 		}
 		if w.Lost > 0 {
 			why = append(why, fmt.Sprintf("packs reassigned to other workers: %d", w.Lost))

@@ -31,6 +31,7 @@ var sentences = map[string]string{
 	leaseReplaced:      "Worker {worker} lost pack {pack}, because it was restarted",
 	packTakenOver:      "Worker {worker} took over pack {pack}",
 	packFailed:         "Pack {pack} failed on worker {party}[: {reason}]",
+	lacksMemory:        "Worker {worker}[ on {host}] lacks memory[: {reason}]",
 	"worker":           "Worker {party} reported an error[ in pack {pack}][: {error}]",
 
 	"a block is sent again": "Worker {party} sent block {block} of pack {pack} again",

@@ -71,7 +71,7 @@ type Worker struct {
 	Runs     []transport.RunID `json:"runs"`  // runs of which it holds packs
 	Lost     int               `json:"lost"`  // packs reassigned from it since the dashboard started
 	Taken    int               `json:"taken"` // packs reassigned to it
-	Failure  string            `json:"-"`     // in a RunDetail: why the run last failed on it
+	Failure  string            `json:"-"`     // in a RunDetail: why it last failed on the run, or refused it
 	Gone     bool              `json:"-"`     // in a RunDetail: it is no longer registered
 }
 

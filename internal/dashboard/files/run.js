@@ -159,12 +159,13 @@ export function run(main, id, trouble) {
     pairsCard.hidden = densityCard.hidden || r.parameters.length < 2;
     energyPart.hidden = Boolean(r.fit) || !(r.chains.ebfmi || []).some((/** @type {number|null} */ x) => x !== null);
     chainsCard.hidden = Boolean(r.fit) || !r.chains.chain || !chosen;
+    nodes.parentElement.hidden = r.nodes.length === 0;
     makers.hidden = r.nodes.length + r.events.length === 0;
     chainsCard.className = makers.hidden ? 'card' : 'card half';
     makers.className = chainsCard.hidden ? 'card' : 'card half';
   }
 
-  /** Shows how a run is, in some frames: all in one would be a jerk on a slow machine. @param {any} r */
+  /** Shows a run. All its numbers change in one frame, so that they agree; the chains' dots, which are slow, follow. @param {any} r */
   async function show(r) {
     now = r;
     waiting.remove();
@@ -185,13 +186,11 @@ export function run(main, id, trouble) {
       say(e.lastElementChild, text);
       e.className = tone;
     });
-    list(notes, [r.error, r.notice, ...r.advice].filter(Boolean), (t) => t, (t) => h('li', {}, t), (e, t) => e.classList.toggle('bad', t === r.error));
+    list(notes, [r.error, r.notice, ...r.advice].filter(Boolean), (t) => t, (t) => h('li', {}, t === r.error && r.state === 'failed' ? 'The run failed: ' + t : t), (e, t) => e.classList.toggle('bad', t === r.error));
     troubled.show(r.troubled);
     warmup.show(r.warmup);
     losses.show(r.fit, r.ended);
-    await frame();
-    await curves(r);
-    await frame();
+    curves(r);
     const known = r.parameters.filter((/** @type {any} */ p) => !p.name.startsWith('stat:'));
     const rows = known.slice(0, SHOWN);
     more.hidden = known.length <= SHOWN;
@@ -203,25 +202,23 @@ export function run(main, id, trouble) {
     });
     if (!parameter && rows.length) choose(rows[0].name);
     offerPairs();
-    await frame();
-    dots.show(r);
-    await frame();
     list(nodes, r.nodes, (n) => n.worker, (n) => h('tr', {}, h('th', { scope: 'row' }, n.worker || 'unassigned'), ...Array.from({ length: 4 }, () => h('td.number'))), (e, n) => {
       [n.packs, n.chains || '–', number(n.acceptance), n.behind || ''].forEach((t, i) => say(e.children[i + 1], t));
       e.classList.toggle('bad', r.troubled.some((/** @type {any} */ t) => t.worker === n.worker) || !n.worker);
     });
     list(log, [...r.events].reverse().slice(0, 30), (e) => e.at + e.text + e.detail, (e) => h('li', { title: e.detail }, h('time', {}, new Date(e.at).toLocaleTimeString()), h('span', {}, e.sentence || e.text)), (e, x) => e.classList.toggle('bad', x.level >= 4));
+    await frame();
+    dots.show(r);
   }
 
   /** @param {any} r */
-  async function curves(r) {
+  function curves(r) {
     const x = r.history;
     const draws = x.draws || [];
     const own = (/** @type {'rhat'|'ess'} */ of) => x.parameters.map((/** @type {any} */ p, /** @type {number} */ i) => ({ name: p.name, values: p[of] || [], ink: 'series-' + (i % SERIES) }));
     const nested = r.nested === null ? [] : [{ name: 'nested, largest', values: x.nested || [], ink: 'muted', dash: true }];
     rhats.show(draws, [{ name: 'largest', values: x.rhat || [], ink: 'band', wide: true }, ...own('rhat'), ...nested], [{ value: r.rule.rhat || MAX_RHAT, text: r.rule.rhat ? 'stops at ' + r.rule.rhat : 'threshold: ' + MAX_RHAT }]);
     say(estimator, r.final ? 'Bulk ESS, as in the summary.' : 'A live estimate, from batch means.');
-    await frame();
     esses.show(draws, [{ name: 'smallest', values: x.ess || [], ink: 'band', wide: true }, ...own('ess')], r.rule.ess ? [{ value: r.rule.ess, text: 'stops at ' + ess(r.rule.ess) }] : []);
   }
 
