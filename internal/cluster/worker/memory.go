@@ -30,6 +30,7 @@ type memory struct {
 type account struct {
 	reserved int64
 	slot     int64 // of its sessions on one slot
+	packs    int   // that have reserved memory
 	need     int64 // with one pack on one slot, as far as it is known yet
 }
 
@@ -45,6 +46,10 @@ const (
 	claimPatience   = 5 * time.Second        // after this even small sessions give way to a claim
 	shortageBackoff = 500 * time.Millisecond // coordinators of earlier versions offer the same pack again at once
 )
+
+// newcomerShare is the fraction of the limit that only a run's first pack may take. A long run with many packs thus leaves
+// room for small ones.
+const newcomerShare = 8
 
 // expect records what a run needs at least, and what of that is for its sessions on a slot. It returns an error if that
 // exceeds the limit.
@@ -84,11 +89,22 @@ func (m *memory) totals() (reserved, slot int64) {
 
 // reserve sets memory aside for a run, and waits until the slots have made room for it.
 func (m *memory) reserve(ctx context.Context, r *run, bytes int64) error {
+	return m.reserveFor(ctx, r, bytes, 0)
+}
+
+// reservePack is reserve for one of the run's packs, and releasePack undoes it.
+func (m *memory) reservePack(ctx context.Context, r *run) error {
+	return m.reserveFor(ctx, r, r.footprint.pack, 1)
+}
+
+func (m *memory) releasePack(r *run) { m.releaseFor(r, r.footprint.pack, 1) }
+
+func (m *memory) reserveFor(ctx context.Context, r *run, bytes int64, packs int) error {
 	if m.limit == 0 {
 		return nil
 	}
 	for begin := time.Now(); ; {
-		err := m.tryReserve(r, bytes)
+		err := m.tryReserve(r, bytes, packs)
 		if err == nil {
 			break
 		}
@@ -102,28 +118,33 @@ func (m *memory) reserve(ctx context.Context, r *run, bytes int64) error {
 	}
 	err := m.take(ctx, 0)
 	if err != nil {
-		m.release(r, bytes)
+		m.releaseFor(r, bytes, packs)
 	}
 	return err
 }
 
-func (m *memory) tryReserve(r *run, bytes int64) error {
+func (m *memory) tryReserve(r *run, bytes int64, packs int) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	a := m.account(r)
-	if reserved, slot := m.totals(); reserved+bytes+slot > m.limit {
+	a, limit := m.account(r), m.limit
+	if a.packs > 0 {
+		limit -= limit / newcomerShare
+	}
+	if reserved, slot := m.totals(); reserved+bytes+slot > limit {
 		return m.shortage(a)
 	}
-	a.reserved += bytes
+	a.reserved, a.packs = a.reserved+bytes, a.packs+packs
 	return nil
 }
 
 // release returns part of a run's reservation.
-func (m *memory) release(r *run, bytes int64) {
+func (m *memory) release(r *run, bytes int64) { m.releaseFor(r, bytes, 0) }
+
+func (m *memory) releaseFor(r *run, bytes int64, packs int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if a := m.accounts[r]; a != nil {
-		a.reserved -= bytes
+		a.reserved, a.packs = a.reserved-bytes, a.packs-packs
 	}
 }
 

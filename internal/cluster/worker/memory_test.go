@@ -51,3 +51,18 @@ func TestMemoryTurns(t *testing.T) {
 		}
 	})
 }
+
+// TestRoomForNewcomers checks that the packs of one run stop short of the limit, and that another run gets the rest.
+func TestRoomForNewcomers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &memory{limit: 800, evict: func(bool) {}, accounts: map[*run]*account{}}
+		long, short := &run{footprint: footprint{pack: 100}}, &run{footprint: footprint{pack: 100}}
+		packs := 0
+		for m.reservePack(t.Context(), long) == nil {
+			packs++
+		}
+		if err := m.reservePack(t.Context(), short); packs != 7 || err != nil {
+			t.Errorf("the long run has %d packs, want 7; the short one: %v", packs, err)
+		}
+	})
+}

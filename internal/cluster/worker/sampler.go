@@ -15,10 +15,10 @@ func (w *worker) sample(l *lease) error {
 		return err
 	}
 	defer func() { w.logError(l, w.runs.close(r)) }()
-	if err := w.memory.reserve(l.ctx, r, r.footprint.pack); err != nil {
+	if err := w.memory.reservePack(l.ctx, r); err != nil {
 		return err
 	}
-	defer w.memory.release(r, r.footprint.pack)
+	defer w.memory.releasePack(r)
 	context.AfterFunc(l.ctx, r.watchdog.Hold())
 	return w.afterInterrupt(r, w.sampleRun(l, r))
 }

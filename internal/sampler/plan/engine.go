@@ -6,6 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/engine/xla"
 )
@@ -50,6 +51,9 @@ func (p *Plan) choose() error {
 	}
 	var err error
 	if c.wasm, err = chain.GradientSeconds(p.Engine, p.Run.Bundle, p.Run.Columns, max(1, p.Chain.Batch), threads, math.Inf(1)); err != nil {
+		if watchdog.ErrorIn(err) != nil { // the chains may never come near the origin, and wasm can interrupt them
+			return nil
+		}
 		name := xla.Prefix + platform
 		return p.use(platform, p.Config.batch(name, p.Run.Read), fmt.Sprintf("engine auto: %s: %v", name, err))
 	}

@@ -254,8 +254,10 @@ func (t trouble) lost() string {
 	text := fmt.Sprintf("%d workers in a row died while they ran it, before it stored another block (the last: %s)",
 		len(t.losses), last.info.describe(last.worker))
 	if last.info.memory > 0 {
-		text += fmt.Sprintf("; it may need more memory than the %s that were foreseen, of %s for runs",
-			phrase.Bytes(t.need), phrase.Bytes(last.info.memory))
+		text += fmt.Sprintf("; it may need more than the %s of memory that this worker had for runs", phrase.Bytes(last.info.memory))
+	}
+	if last.info.memory > 0 && t.need > 0 {
+		text += fmt.Sprintf(", though only %s were foreseen", phrase.Bytes(t.need))
 	}
 	return text
 }
