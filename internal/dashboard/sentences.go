@@ -35,7 +35,6 @@ var sentences = map[string]string{
 	"worker":           "Worker {party} reported an error[ in pack {pack}][: {error}]",
 
 	"a block is sent again": "Worker {party} sent block {block} of pack {pack} again",
-	"worker lacks memory":   "Worker {worker}[ on {host}] has no memory for the run[: {reason}]",
 	"block refused":         "Block {block} of pack {pack} was rejected[: {reason}]",
 
 	"blocks are made again, for the state after them is lost": "Pack {pack} repeats its blocks from {from}, because a checkpoint was lost",
