@@ -105,7 +105,8 @@ func testManyRows(t *testing.T, s *seaweed) {
 	run, resident, stored := strings.TrimSpace(string(out)), int(usage.Maxrss)<<10, scan(t, dir)
 	t.Logf("%d MB of rows; the submitter made %d requests for them in %v of CPU time, with at most %d MB resident; the coordinator has %d kB",
 		size/1e6, laptop.gets.Load(), submit.ProcessState.UserTime()+submit.ProcessState.SystemTime(), resident/1e6, stored/1e3)
-	if stored > size/4 || runtime.GOOS == "linux" && *objectRows >= 1e7 && resident > size {
+	const baseline = 100e6 // bytes: less than a submitter takes for few rows
+	if stored > size/4 || runtime.GOOS == "linux" && *objectRows >= 1e7 && resident > baseline+size {
 		t.Error("the coordinator or the submitter holds the rows")
 	}
 	s.must(t, http.MethodPut, "rows/part-999.parquet", readFile(t, filepath.Join(local, "part-0.parquet"))) // not part of the run
