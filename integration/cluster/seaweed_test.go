@@ -58,22 +58,16 @@ func startSeaweed(t *testing.T) *seaweed {
 	writeFile(t, config, fmt.Sprintf(`{"identities": [{"name": "test", "credentials": [{"accessKey": %q, "secretKey": %q}],
 		"actions": ["Admin", "Read", "Write", "List"]}]}`, accessKey, secretKey))
 	s.args = []string{"server", "-s3", "-dir=" + s.dir, "-s3.config=" + config, "-ip=127.0.0.1", "-ip.bind=127.0.0.1",
-		"-master.telemetry=false", "-master.peers=none", "-s3.port.iceberg=0", "-master.volumeSizeLimitMB=512", "-volume.max=32"}
+		"-master.telemetry=false", "-master.peers=none", "-s3.port.iceberg=0", "-master.volumeSizeLimitMB=512", "-volume.max=32",
+		"-s3.localSocket=s3.sock", "-filer.localSocket=filer.sock"}
 	free := addresses(t, 4)
 	for i, name := range []string{"s3", "master", "volume", "filer"} {
 		port := int(netip.MustParseAddrPort(free[i]).Port())
 		s.args = append(s.args, fmt.Sprintf("-%s.port=%d", name, port), fmt.Sprintf("-%s.port.grpc=%d", name, port+1))
-		t.Cleanup(func() { removeSockets(name, port) })
 	}
 	s.address = free[0]
 	s.start(t)
 	return s
-}
-
-// removeSockets removes the files that a killed server leaves in /tmp.
-func removeSockets(name string, port int) {
-	_ = os.Remove(fmt.Sprintf("/tmp/seaweedfs-%s-%d.sock", name, port))
-	_ = os.Remove(fmt.Sprintf("/tmp/seaweedfs-%s-grpc-%d.sock", name, port+1))
 }
 
 // start starts the server, or starts it again from its disk, and waits until it stores objects.
