@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -86,7 +86,7 @@ func (w *worker) checkGradient(r *run) error {
 // compileWithin compiles a run's program, unless that might itself exceed the limit: XLA's compiler evaluates constant
 // arrays. That of wasm does not, and yields the exact need.
 func (w *worker) compileWithin(r *run, g *transport.Grant) error {
-	if w.cfg.Engine.Name() != engines.Wasm {
+	if w.cfg.Engine.Name() != (wasm.Engine{}).Name() {
 		if err := w.checkGradient(r); err != nil {
 			return err
 		}
