@@ -307,16 +307,17 @@ func TestObjectStorageKilled(t *testing.T) {
 // testSignalUploads: a run that is terminated is uploaded, and can be resumed from there.
 func testSignalUploads(t *testing.T, s *seaweed) {
 	m, run := s.machine(t), s3("signal")
-	p := begin(t, m.command(t, "run", "eight-schools", "--progress", "json", "--chains", "1", "--draws", "1000000", "--thin", "100", "--out", run))
-	p.says(t, `"event":"progress"`)
-	p.signal(t, syscall.SIGTERM)
-	<-p.exited
-	if !strings.Contains(p.out.String(), "drey resume "+run) {
-		t.Fatalf("the interrupted run said:\n%s", p.out)
+	terminate := func(args ...string) (stored string) {
+		p := begin(t, m.command(t, append(args, "--progress", "json")...))
+		p.says(t, `"event":"progress"`)
+		p.signal(t, syscall.SIGTERM)
+		if <-p.exited; !strings.Contains(p.out.String(), "drey resume "+run) {
+			t.Fatalf("the interrupted run said:\n%s", p.out)
+		}
+		return string(s.must(t, http.MethodGet, "signal/run.json", nil))
 	}
-	before := string(s.must(t, http.MethodGet, "signal/run.json", nil))
-	m.must(t, "resume", run, "--max-time", "1s", "--quiet")
-	if string(s.must(t, http.MethodGet, "signal/run.json", nil)) == before {
+	first := terminate("run", "eight-schools", "--chains", "1", "--draws", "1000000", "--thin", "100", "--out", run)
+	if terminate("resume", run) == first {
 		t.Error("the resumed run was not uploaded")
 	}
 }

@@ -64,6 +64,8 @@ func startSeaweed(t *testing.T) *seaweed {
 	for i, name := range []string{"s3", "master", "volume", "filer"} {
 		port := int(netip.MustParseAddrPort(free[i]).Port())
 		s.args = append(s.args, fmt.Sprintf("-%s.port=%d", name, port), fmt.Sprintf("-%s.port.grpc=%d", name, port+1))
+		socket := filepath.Join(os.TempDir(), fmt.Sprintf("seaweedfs-%s-grpc-%d.sock", name, port+1))
+		t.Cleanup(func() { _ = os.Remove(socket) }) // a killed server leaves it, and no flag moves it
 	}
 	s.address = free[0]
 	s.start(t)
