@@ -60,6 +60,7 @@ func Trace(name string, float DType, in []Param, fn func(args []Value) []Value) 
 		specs[i] = spec{p.DType, append([]int(nil), p.Shape...)}
 	}
 	body := b.trace(specs, true, func(p []Value) []Value {
+		b.root = b.cur
 		for i := range p {
 			p[i].n.Attr = &Attr{Index: i, Name: in[i].Name}
 			b.params[p[i].n] = in[i]
@@ -67,11 +68,28 @@ func Trace(name string, float DType, in []Param, fn func(args []Value) []Value) 
 		return fn(p)
 	})
 	body.Results = b.adoptResults(body, body.Results)
-	f = &Func{Name: name, Float: float, In: append([]Param(nil), in...), Body: body, ids: b.nextID}
+	f = &Func{Name: name, Float: float, Body: body, ids: b.nextID}
+	for _, p := range body.Params {
+		f.In = append(f.In, b.params[p.n])
+	}
 	for _, v := range body.Results {
 		f.Out = append(f.Out, Param{DType: v.n.DType, Shape: v.n.Shape})
 	}
 	return f, nil
+}
+
+// NewInput appends a parameter to the Func that v is being traced for, and returns it. It serves callers that find out
+// during the trace which inputs they need.
+func NewInput(v Value, p Param) Value {
+	b := v.node("input").owner
+	if b == nil {
+		Fail("input", "%s belongs to no trace", v)
+	}
+	attr := &Attr{Index: len(b.root.Params), Name: p.Name}
+	n := &Node{Op: OpParam, Attr: attr, DType: p.DType, Shape: append([]int(nil), p.Shape...), owner: b, region: b.root, ID: b.nextID}
+	b.nextID++
+	b.params[n], b.root.Params = p, append(b.root.Params, Value{n})
+	return Value{n}
 }
 
 // TraceLike traces a variant of f: a Func of the same name, float type and parameters.

@@ -105,6 +105,7 @@ type builder struct {
 	nextID  int
 	adopted map[adoptKey]Value
 	params  map[*Node]Param // of the program
+	root    *Region         // its body
 	slab    []Node          // preallocated nodes: allocating them one by one costs about 5% of compile time
 	places  []Value         // likewise, for operands
 }

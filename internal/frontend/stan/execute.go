@@ -26,10 +26,13 @@ func (m *interpreter) logDensity(b *boundProgram, h handler) {
 	if len(m.jacobians) == 0 {
 		m.addDummyParameter(b, h)
 	}
-	m.transformed(b, h)
-	if b.tree.Model != nil {
-		m.scoped(func() outcome { return m.run(b.tree.Model.Statements, nil) })
-	}
+	m.runStage(b, false, func(m *interpreter) {
+		m.transformed(b)
+		if b.tree.Model != nil {
+			m.scoped(func() outcome { return m.run(b.tree.Model.Statements, nil) })
+		}
+	})
+	m.outputs(b, h, b.tree.TransformedParameters)
 }
 
 // parameters runs the parameters block.
@@ -41,7 +44,7 @@ func (m *interpreter) parameters(b *boundProgram, h handler) {
 }
 
 // transformed runs the transformed parameters block.
-func (m *interpreter) transformed(b *boundProgram, h handler) {
+func (m *interpreter) transformed(b *boundProgram) {
 	t := b.tree.TransformedParameters
 	if t == nil {
 		return
@@ -49,7 +52,6 @@ func (m *interpreter) transformed(b *boundProgram, h handler) {
 	m.run(t.Statements, nil)
 	for _, d := range declarations(t) {
 		m.validate(d)
-		m.output(h, d.Name, m.scope.names[d.Name].value, false)
 	}
 }
 
@@ -88,9 +90,12 @@ func (m *interpreter) parameter(d *syntax.Declaration, h handler) {
 // siteName returns a variable's name in the output: t:1 for a part of a tuple, as in Stan.
 func siteName(variable string) string { return strings.ReplaceAll(variable, ".", ":") }
 
-// output passes a non-empty variable to the handler.
-func (m *interpreter) output(h handler, name string, v *values.Value, random bool) {
-	if v.Size() > 0 {
-		h.record(siteName(name), tensor.In(m.state.Trace, m.state.Tensor(v)), random)
+// outputs passes the non-empty variables of a block to the handler.
+func (m *interpreter) outputs(b *boundProgram, h handler, block *syntax.Block) {
+	for _, d := range declarations(block) {
+		if m.pos = d.Pos; m.scope.names[d.Name].value.Size() > 0 {
+			x := tensor.In(m.state.Trace, m.state.Tensor(m.scope.names[d.Name].value))
+			h.record(siteName(d.Name), x, block == b.tree.GeneratedQuantities && b.random[rootName(d.Name)])
+		}
 	}
 }

@@ -16,7 +16,20 @@ func (m *interpreter) generate(b *boundProgram, h handler) {
 		return
 	}
 	m.terms, m.level = nil, autodiffLevel{}
-	_, draws := h.key()
+	if _, draws := h.key(); draws && statementDependsOn(g, nil) {
+		m.generatedQuantities(b, true)
+	} else {
+		m.runStage(b, true, func(m *interpreter) { m.generatedQuantities(b, false) })
+		if draws {
+			m.rejection = m.rejected()
+		}
+	}
+	m.outputs(b, h, g)
+}
+
+// generatedQuantities computes the variables of that block. draws says whether random numbers are available.
+func (m *interpreter) generatedQuantities(b *boundProgram, draws bool) {
+	g := b.tree.GeneratedQuantities
 	skip := !draws && !slices.ContainsFunc(g.Statements, func(s syntax.Statement) bool { return !onlyRandom(s, b.random) && statementDependsOn(s, b.random) })
 	for _, s := range g.Statements {
 		m.pos = s.Position()
@@ -36,8 +49,7 @@ func (m *interpreter) generate(b *boundProgram, h handler) {
 	}
 	for _, d := range declarations(g) {
 		m.pos = d.Pos
-		name, _, _ := strings.Cut(d.Name, ".")
-		m.output(h, d.Name, m.generated(m.scope.names[d.Name].value), b.random[name])
+		m.set(m.scope.names[d.Name], m.generated(m.scope.names[d.Name].value))
 	}
 }
 

@@ -75,6 +75,9 @@ func (h *sumHandler) observe(name string, d dist.Distribution, y tensor.Value) {
 
 func (h *sumHandler) factor(_ string, v tensor.Value) { h.sum = h.sum.Add(v.Sum()) }
 
+// noKey is the key function of a trace without random numbers.
+func noKey() (rng.Key, bool) { return rng.Key{}, false }
+
 // fixedKey returns a random key with the constant seed n+1.
 func fixedKey(trace tensor.Value, n int) rng.Key { return seededKey(trace, 0, n) }
 

@@ -112,7 +112,8 @@ func (d *Instance) trace(params []tensor.Param, host func(in []tensor.Value) *ou
 		m.keys, m.level = h.key, autodiffLevel{localsAreVars: true, propto: true}
 		problem = m.catch(func() {
 			m.parameters(d.b, h)
-			m.transformed(d.b, h)
+			m.transformed(d.b)
+			m.outputs(d.b, h, d.b.tree.TransformedParameters)
 			h.block = GeneratedQuantities
 			m.generate(d.b, h)
 		})

@@ -35,6 +35,7 @@ type interpreter struct {
 	level       autodiffLevel
 	jacobians   []func() tensor.Value // of the parameters' transforms, which target() includes
 	strategies  *strategyCache
+	stages      *stageCache            // nil if blocks are interpreted anew
 	padding     bool                   // values may be ragged: see ragged.go
 	scansWanted bool                   // a long sequential loop should fail the enclosing vectorization, rather than be unrolled in it
 	copies      int                    // how many times the enclosing loops are unrolled

@@ -79,6 +79,7 @@ type boundProgram struct {
 	known     map[string]*values.Value // data and transformed data
 	constants *values.Constants
 	loops     *strategyCache
+	stages    *stageCache
 	random    map[string]bool // the generated quantities that depend on random numbers
 	notes     []string
 	loopRuns  []loopRun           // of the dry run
@@ -90,6 +91,7 @@ type boundProgram struct {
 // with reads and transforms the data.
 func (p *Program) with(data model.Data) (*boundProgram, error) {
 	b := &boundProgram{Program: p, known: map[string]*values.Value{}, constants: values.NewConstants(), loops: newStrategyCache(), levels: map[string][]string{}, random: randomNames(p.tree.GeneratedQuantities)}
+	b.stages = newStageCache(p.tree)
 	err := b.read(data)
 	if err == nil {
 		err = b.transform()
@@ -184,6 +186,7 @@ func (b *boundProgram) dryRun() error {
 	_, err := tensor.Trace("stan", tensor.F64, []tensor.Param{{Name: "any", DType: tensor.F64}}, func(in []tensor.Value) []tensor.Value {
 		h := &dryRunHandler{any: in[0]}
 		m := b.newInterpreter(&values.State{Float: tensor.F64, Trace: in[0], Constants: b.constants})
+		m.stages = b.stages
 		problem = b.execute(m, h)
 		b.notes, b.loopRuns = append(b.notes, truncateLines(m.printed)...), m.loopRuns
 		return in
@@ -247,6 +250,7 @@ func (b *boundProgram) columns() ([]dataset.Field, model.Data) {
 func (b *boundProgram) run(c *model.Context, in model.Inputs) {
 	space := &values.State{Float: in.Float(), Constants: b.constants, Column: in.Numbers}
 	m := b.newInterpreter(space)
+	m.stages = b.stages
 	if err := b.execute(m, &modelHandler{c: c}); err != nil {
 		panic(&tensor.Error{Msg: b.source.WithLine(err).Error()})
 	}

@@ -120,6 +120,12 @@ func (s *State) zip(kind syntax.Kind, f func(x, y float64) float64, x, y *Value)
 	}
 	n := out.Size()
 	out.Numbers = make([]float64, n*out.Lanes.Len())
+	if n == 1 {
+		for l := range out.Numbers {
+			out.Numbers[l] = f(x.Numbers[min(l, len(x.Numbers)-1)], y.Numbers[min(l, len(y.Numbers)-1)])
+		}
+		return out
+	}
 	for l := range out.Lanes.Len() {
 		a, b := x.Lane(l), y.Lane(l)
 		for i := range n {

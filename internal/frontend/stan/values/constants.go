@@ -67,6 +67,19 @@ func (c *Constants) find(d tensor.DType, shape []int, x []float64) string {
 	return c.Arrays[len(c.Arrays)-1].Name
 }
 
+// Named returns the array of a name that find has returned.
+func (c *Constants) Named(name string) Constant {
+	return c.Arrays[slices.IndexFunc(c.Arrays, func(a Constant) bool { return a.Name == name })]
+}
+
+// DTypeIn returns the array's dtype in a program with the given float type.
+func (c Constant) DTypeIn(float tensor.DType) tensor.DType {
+	if c.DType == tensor.Invalid {
+		return float
+	}
+	return c.DType
+}
+
 // nameOf names a new array after the data variable that it equals, unless that name is taken.
 func (c *Constants) nameOf(shape []int, x []float64) string {
 	for _, n := range c.named {

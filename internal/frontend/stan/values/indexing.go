@@ -83,45 +83,48 @@ func (s *State) resolve(t syntax.Type, shape []int, by []Index, pad bool) *Selec
 		lanes = s.Lanes
 	}
 	Reserve(lanes, p.Shape...)
-	p.Offsets = make([]int, 0, lanes.Len()*p.Count)
-	for l := range lanes.Len() {
-		p.Offsets = appendOffsets(p.Offsets, shape, axes, l, 0)
+	p.Offsets = make([]int, lanes.Len()*p.Count)
+	if p.Count > 0 {
+		repeats, strides := p.Count, tensor.Strides(shape)
+		for k, a := range axes {
+			repeats /= a.indices.Size()
+			a.addOffsets(p, shape[k], strides[k], repeats)
+		}
 	}
 	return p
 }
 
-// appendOffsets appends the offsets of one lane, in row-major order.
-func appendOffsets(out, shape []int, axes []axis, lane, base int) []int {
-	if len(axes) == 0 {
-		return append(out, base)
-	}
-	lengths := axes[0].indices.Lengths
-	for k, x := range axes[0].indices.Lane(lane) {
-		if lengths != nil && float64(k) >= lengths.Lane(lane)[0] {
-			for range count(axes[1:]) {
-				out = append(out, None)
-			}
-			continue
+// addOffsets adds the contribution of one axis to the offsets of a selection. Each of its indices applies to repeats
+// consecutive offsets.
+func (a axis) addOffsets(p *Selection, size, stride, repeats int) {
+	v, n := a.indices, a.indices.Size()
+	for lane, at := 0, 0; at < len(p.Offsets); lane++ {
+		indices, length := v.Numbers, n
+		if v.Lanes != nil {
+			indices = indices[lane*n:]
 		}
-		i := int(x)
-		if x != x || i < 1 || i > shape[0] {
-			if axes[0].indices.Lanes.IsActive(lane) {
-				outOfRange(x, shape[0], axes[0].indices.Lanes != nil)
-			}
-			i = 1
+		if v.Lengths != nil {
+			length = int(v.Lengths.Numbers[lane])
 		}
-		out = appendOffsets(out, shape[1:], axes[1:], lane, base*shape[0]+i-1)
+		for end := at + p.Count; at < end; {
+			for k, x := range indices[:n] {
+				if k < length && !(x >= 1 && x <= float64(size)) {
+					if v.Lanes.IsActive(lane) {
+						outOfRange(x, size, v.Lanes != nil)
+					}
+					x = 1
+				}
+				for range repeats {
+					if k >= length {
+						p.Offsets[at] = None
+					} else if p.Offsets[at] != None {
+						p.Offsets[at] += (int(x) - 1) * stride
+					}
+					at++
+				}
+			}
+		}
 	}
-	return out
-}
-
-// count returns the number of elements that axes select.
-func count(axes []axis) int {
-	n := 1
-	for _, a := range axes {
-		n *= a.indices.Size()
-	}
-	return n
 }
 
 // outOfRange reports an invalid index. With lanes it only fails the vectorization, since a sequential loop might never
@@ -238,8 +241,9 @@ func (s *State) Take(v *Value, p *Selection) *Value {
 	case v.Known():
 		Reserve(out.Lanes, p.Shape...)
 		out.Numbers = make([]float64, 0, p.Count*out.Lanes.Len())
+		size := v.Size()
 		for l, home := range out.Lanes.IndicesIn(v.Lanes) {
-			from := v.Lane(home)
+			from := v.Numbers[home*size:]
 			for _, i := range p.Lane(l) {
 				if i == None {
 					out.Numbers = append(out.Numbers, 1) // valid as an index, a size or a scale
@@ -315,11 +319,9 @@ func (s *State) Put(v *Value, at []int, x *Value, add bool) *Value {
 		for l := range s.Lanes.Len() {
 			from := x.Lane(l)
 			for i, p := range at[l*count : (l+1)*count] {
-				if y := from[min(i, len(from)-1)]; p == None {
-					continue
-				} else if add {
+				if y := from[min(i, len(from)-1)]; p != None && add {
 					out.Numbers[p] += y
-				} else {
+				} else if p != None {
 					out.Numbers[p] = y
 				}
 			}

@@ -46,8 +46,12 @@ func (l *Lanes) ActiveLanes() (these []int) {
 	return these
 }
 
-// IndicesIn returns, for each lane, the lane of its ancestor up that it belongs to. If up is nil, all are 0.
+// IndicesIn returns, for each lane, the lane of its ancestor up that it belongs to. If up is nil, all are 0. The
+// caller must not change the result.
 func (l *Lanes) IndicesIn(up *Lanes) []int {
+	if l != nil && up != nil && l.Parent == up {
+		return l.ParentLane
+	}
 	at := make([]int, l.Len())
 	if up == nil {
 		return at

@@ -86,6 +86,16 @@ func (s *State) Fill(v *Value, x float64) *Value {
 		return v
 	}
 	row := v.Size() / v.Shape[0]
+	if v.Known() {
+		out := *s.Broadcast(v.WithLengths(nil), s.Lanes)
+		out.Numbers = slices.Clone(out.Numbers)
+		for l, n := range v.Lengths.Numbers {
+			for lane, i := out.Lane(l), max(int(n), 0)*row; i < len(lane); i++ {
+				lane[i] = x
+			}
+		}
+		return &out
+	}
 	position := make([]float64, v.Size())
 	for i := range position {
 		position[i] = float64(i / row)

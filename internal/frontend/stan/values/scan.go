@@ -63,7 +63,17 @@ func (s *State) lookUp(t table, d tensor.DType, shape ...int) tensor.Value {
 	for _, scan := range t.scans {
 		steps = append(steps, scan.Steps())
 	}
-	x := s.constant(d, slices.Concat(steps, shape), t.numbers)
+	var x tensor.Value
+	if all := slices.Concat(steps, shape); len(steps) < 2 {
+		x = s.constant(d, all, t.numbers)
+	} else { // the outermost scan is most often vectorized, which wants its axis last
+		columns := s.Transpose(FromSlice(syntax.Of(syntax.Matrix), []int{all[0], len(t.numbers) / all[0]}, t.numbers))
+		axes := []int{len(all) - 1}
+		for k := range len(all) - 1 {
+			axes = append(axes, k)
+		}
+		x = s.constant(d, append(slices.Clone(all[1:]), all[0]), columns.Numbers).Transpose(axes...)
+	}
 	for _, scan := range t.scans {
 		x = tensor.In(scan.Step, x).At(scan.Step)
 	}
@@ -104,10 +114,14 @@ func (s *State) stepIndex(p *Selection, size int, read bool) stepIndex {
 		index.static = p.Offsets
 		return index
 	}
-	x := make([]float64, len(p.Offsets))
-	for i, at := range p.Offsets {
-		if x[i] = float64(at); read && at == None || !s.Lanes.IsActive(i/p.Count) {
-			x[i] = math.NaN()
+	x := make([]float64, 0, len(p.Offsets))
+	for l := range s.Lanes.Len() {
+		for _, at := range p.Lane(l) {
+			if read && at == None || !s.Lanes.IsActive(l) {
+				x = append(x, math.NaN())
+			} else {
+				x = append(x, float64(at))
+			}
 		}
 	}
 	t := tableOf(s.Lanes, x, true)

@@ -45,6 +45,11 @@ func (s *State) in(v *Value, l *Lanes) *Value {
 	if v.Lanes == nil || v.Lanes == l {
 		return v
 	}
+	if l.IsScan() && !v.Known() {
+		out := *v
+		out.Lanes = l
+		return &out
+	}
 	return s.gatherLanes(v, l.IndicesIn(v.Lanes), l)
 }
 
@@ -53,20 +58,21 @@ func (s *State) gatherLanes(v *Value, at []int, l *Lanes) *Value {
 	out := &Value{Type: v.Type, Shape: v.Shape, Lanes: l, Lengths: v.Lengths}
 	if v.Known() {
 		Reserve(l, v.Shape...)
-		out.Numbers = make([]float64, 0, v.Size()*len(at))
-		for _, i := range at {
-			out.Numbers = append(out.Numbers, v.Lane(i)...)
+		n := v.Size()
+		out.Numbers = make([]float64, n*len(at))
+		for l, i := range at {
+			if n == 1 {
+				out.Numbers[l] = v.Numbers[i]
+			} else {
+				copy(out.Numbers[l*n:], v.Numbers[i*n:(i+1)*n])
+			}
 		}
 		return out
 	}
-	switch {
-	case l.IsScan():
-		out.Traced = v.Traced
-	case v.Lanes.IsScan():
+	if v.Lanes.IsScan() {
 		cannotVectorize("a loop over data uses a value that depends on parameters")
-	default:
-		out.Traced = s.takeRows(v.Traced, at)
 	}
+	out.Traced = s.takeRows(v.Traced, at)
 	return out
 }
 
@@ -164,6 +170,15 @@ func (s *State) constant(d tensor.DType, shape []int, x []float64) tensor.Value 
 		}
 	}
 	return tensor.Lift(tensor.ArrayOf(d, shape, x))
+}
+
+// Pooled returns an array of the pool.
+func (s *State) Pooled(name string) tensor.Value {
+	if s.Column != nil {
+		return s.Column(name)
+	}
+	c := s.Constants.Named(name)
+	return tensor.Lift(tensor.ArrayOf(c.DTypeIn(s.Float), c.Shape, c.X))
 }
 
 // Fold applies f to known values by tracing it as a separate program and evaluating that. The result is known.
