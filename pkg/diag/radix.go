@@ -39,7 +39,14 @@ const indexBits = 64 - digits*digitBits
 // 1998, "The Art of Computer Programming" 3, section 5.2.5), then sorts the few values whose keys collide.
 func (r *radix) sort(order []int32, sorted, values []float64) {
 	n := len(values)
-	if n == 0 {
+	if n <= shortRun {
+		for i := range order {
+			order[i] = int32(i)
+		}
+		sortRun(order, values)
+		for i, at := range order {
+			sorted[i] = values[at]
+		}
 		return
 	}
 	r.packed, r.spare = sized(r.packed, n), sized(r.spare, n)

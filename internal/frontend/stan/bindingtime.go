@@ -21,16 +21,22 @@ func rootName(name string) string {
 	return root
 }
 
-// tracedNames returns the variables that may be traced at some point of a statement.
-func (m *interpreter) tracedNames(s syntax.Statement) nameSet {
-	traced, mentioned := nameSet{}, map[string]bool{}
+// mentionedNames returns the variables that a statement reads or assigns to.
+func mentionedNames(s syntax.Statement) map[string]bool {
+	names := map[string]bool{}
 	syntax.Walk(s, func(s syntax.Statement) bool {
 		for _, e := range syntax.Expressions(s) {
-			addNames(mentioned, e)
+			addNames(names, e)
 		}
 		return true
 	})
-	for name := range mentioned {
+	return names
+}
+
+// tracedNames returns the variables that may be traced at some point of a statement.
+func (m *interpreter) tracedNames(s syntax.Statement) nameSet {
+	traced := nameSet{}
+	for name := range mentionedNames(s) {
 		if v := m.scope.find(name); v != nil && !v.value.Known() {
 			traced[name] = true
 		}

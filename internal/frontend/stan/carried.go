@@ -27,7 +27,7 @@ const maxSelected = 64
 // carry reads what the steps need of a variable.
 func (m *interpreter) carry(v *variable, r *accessRecord, w *window) *carried {
 	c := &carried{outer: v, window: w, sum: r.sumOnly && !r.needsAll()}
-	c.plain = w.elements == nil && w.fixed && (r.size <= maxSelected || r.replaced)
+	c.plain = r.size == 1 || w.elements == nil && w.fixed && (r.size <= maxSelected || r.replaced)
 	switch {
 	case c.sum:
 	case r.needsAll():

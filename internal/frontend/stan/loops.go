@@ -18,8 +18,8 @@ type loopStrategy struct {
 	costly     bool            // the reason is a solver or a long inner loop, so even a short loop should become a scan
 	private    map[string]bool // variables that are privatized: each iteration has its own copy
 	sizes      [][]int         // per iteration, the sizes that vary; iterations with equal sizes are vectorized together
-	padded     bool            // sizes holds classes of sizes, within which values are padded
-	unpaddable bool
+	padded     bool            // ragged values are padded
+	exact      bool            // sizes holds exact sizes in spite of that, rather than their orders of magnitude
 }
 
 // strategyCache holds the strategies of a program's loops. It is safe for concurrent use by several traces.
@@ -41,7 +41,7 @@ func (l *strategyCache) get(s *syntax.For) loopStrategy {
 func (l *strategyCache) put(s *syntax.For, k loopStrategy) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	k.sizes, k.padded = nil, false // another call may have different sizes
+	k.sizes, k.padded, k.exact = nil, false, false // another call may have different sizes
 	l.byLoop[s] = k
 }
 
@@ -98,7 +98,11 @@ func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
 		if failure == "" {
 			return m.afterLoop(rest, then)
 		}
-		how.reason = failure
+		if how.reason = failure; m.state.Lanes.IsScan() && !hasReturn(s.Body) {
+			if _, failure = m.tryScan(s.Body, func() *continuation { m.atStep(s); return nil }); failure == "" {
+				return outcome{}
+			}
+		}
 	}
 	if how.costly && vectorizable && m.vectorizeLoop(it, &loopStrategy{}, false) { // with its inner loops unrolled
 		return outcome{}

@@ -64,8 +64,8 @@ const maxPrivateElements = 1 << 22
 // splitBySize records the sizes that differ between iterations. It reports false if grouping by size won't help.
 func (k *loopStrategy) splitBySize(c *values.VectorizeError, inner *values.Lanes) bool {
 	n := inner.Len()
-	if k.padded { // some operation needs the exact size
-		k.padded, k.unpaddable, k.sizes = false, true, nil
+	if k.padded && !k.exact { // some operation needs exact sizes; the others are still padded
+		k.exact, k.sizes = true, nil
 		return true
 	}
 	if len(k.sizes) > 0 && len(k.sizes[0]) > 8 {
@@ -93,7 +93,7 @@ func (k *loopStrategy) splitBySize(c *values.VectorizeError, inner *values.Lanes
 	for i := range k.sizes {
 		k.sizes[i] = append(k.sizes[i], size[i])
 	}
-	if !k.unpaddable && len(k.groups(n)) > maxSizeGroups { // group by the order of magnitude, and pad within each group
+	if !k.padded && len(k.groups(n)) > maxSizeGroups { // group by the order of magnitude, and pad within each group
 		for i := range k.sizes {
 			k.sizes[i] = []int{bits.Len(uint(max(size[i], 0))) / 2}
 		}

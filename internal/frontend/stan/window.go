@@ -47,7 +47,7 @@ func newWindow(r *accessRecord) (w *window, dependent bool) {
 	}
 	d := r.analyse()
 	switch {
-	case r.size == 1, r.sumOnly && d.perRun <= 2*d.perStep,
+	case r.sumOnly && d.perRun <= 2*d.perStep,
 		d.live > 0 && d.perRun <= max(smallWindow, 2*(d.live+d.perStep)), d.live > max(maxWaiting, 4*d.perStep):
 		w.fix(d)
 	default:

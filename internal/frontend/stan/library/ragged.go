@@ -52,6 +52,8 @@ func (f *Function) CallRagged(s *values.State, a []*values.Value) *values.Value 
 		return f.Call(s, padded)
 	case f.Name == "mean" && list:
 		return s.Binary("/", s.Sum(s.Fill(a[0], 0)).As(t), lengths)
+	case f.Name == "crossprod":
+		return f.Call(s, []*values.Value{s.Fill(a[0], 0)})
 	case f.Name == "reverse" && list:
 		return reverseRagged(s, a[0])
 	case list && slices.Contains(prefixFunctions, f.Name), f.elementwise:

@@ -169,6 +169,8 @@ func (s *State) read(x tensor.Value, index stepIndex) tensor.Value {
 	switch {
 	case index.start.IsValid():
 		return x.DynamicSlice([]any{index.start}, index.count)
+	case s.selects(x, index):
+		return tensor.Select(tensor.Iota(tensor.I32, 0, x.Size()).Eq(index.each), x, 0.0).Sum().Reshape(1)
 	case index.each.IsValid():
 		return x.Take(index.each, 0)
 	}
@@ -180,8 +182,14 @@ func (s *State) read(x tensor.Value, index stepIndex) tensor.Value {
 }
 
 // shortVector is the size up to which a vector is rebuilt, with selections or concatenation, instead of being updated
-// in place. That can be vectorized over an enclosing loop, and lets the simplifier see which elements are new.
+// in place. That lets the simplifier see which elements are new.
 const shortVector = 8
+
+// selects reports whether one element of x is better accessed with a mask than with its index. That holds in an inner
+// scan, because the outer one is usually vectorized, which would turn the index into a gather.
+func (s *State) selects(x tensor.Value, index stepIndex) bool {
+	return index.each.IsValid() && index.count == 1 && x.Size() <= shortVector && s.Lanes.Parent != nil
+}
 
 // write returns the vector x with the addressed elements replaced by u.
 func (s *State) write(x tensor.Value, index stepIndex, u tensor.Value) tensor.Value {
@@ -189,7 +197,7 @@ func (s *State) write(x tensor.Value, index stepIndex, u tensor.Value) tensor.Va
 	switch {
 	case index.start.IsValid():
 		return x.DynamicUpdate(u, index.start)
-	case index.each.IsValid() && index.count == 1 && size <= shortVector:
+	case s.selects(x, index):
 		return tensor.Select(tensor.Iota(tensor.I32, 0, size).Eq(index.each), u, x)
 	case index.each.IsValid():
 		return x.Scatter(0, index.each, u)
@@ -283,14 +291,14 @@ func (s *State) AtStep(args []*Value, f func(s *State, args []*Value) *Value) *V
 	single, here := *s, make([]*Value, len(args))
 	single.Lanes = nil
 	for i, v := range args {
-		here[i] = MapParts(v.Type, []*Value{s.InLanes(v)}, func(_ syntax.Type, a []*Value) *Value { return s.withoutLanes(a[0]) })
+		here[i] = MapParts(v.Type, []*Value{s.InLanes(v)}, func(_ syntax.Type, a []*Value) *Value { return s.WithoutLanes(a[0]) })
 	}
 	out := f(&single, here)
 	return MapParts(out.Type, []*Value{out}, func(_ syntax.Type, a []*Value) *Value { return s.Broadcast(a[0], s.Lanes) })
 }
 
-// withoutLanes returns v in the current step.
-func (s *State) withoutLanes(v *Value) *Value {
+// WithoutLanes returns v in the current step of a scan.
+func (s *State) WithoutLanes(v *Value) *Value {
 	if v.Known() {
 		active := v.Lanes.ActiveLanes()
 		if !slices.ContainsFunc(active, func(l int) bool { return !sameBits(v.Lane(l), v.Lane(active[0])) }) {

@@ -60,6 +60,9 @@ func lowerNode(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 			if isFewRows(n) {
 				return []tensor.Value{byRows(n.Attr.Axis, x)}, true
 			}
+			if isManyRows(n) {
+				return []tensor.Value{byFourRows(n.Attr.Axis, x)}, true
+			}
 			return []tensor.Value{lanesLast(n.Attr, x)}, true
 		}
 	case tensor.OpTake:
@@ -122,6 +125,25 @@ func isFewRows(n *tensor.Node) bool {
 // byRows returns such a sum with whole rows at a time, where each column would gather its own lanes.
 func byRows(axis int, x tensor.Value) tensor.Value {
 	return laneSum(x.Dim(axis), func(i int) tensor.Value { return x.Slice(axis, i, i+1).Squeeze(axis) })
+}
+
+// isManyRows is isFewRows for a longer axis, such as the trials of subjects side by side.
+func isManyRows(n *tensor.Node) bool {
+	shape, at := n.In[0].Shape(), n.Attr
+	return n.DType.IsFloat() && at.Axis2 == at.Axis+1 && shape[at.Axis] > mostRows && tensor.NumElements(shape[at.Axis2:]) >= shortestRow
+}
+
+// byFourRows returns such a sum by adding up blocks of four rows in order. Each row of a block is one lane.
+func byFourRows(axis int, x tensor.Value) tensor.Value {
+	shape, rows := x.Shape(), x.Dim(axis)
+	blocks := x.Slice(axis, 0, rows/4*4).Reshape(slices.Concat(shape[:axis], []int{rows / 4, 4}, shape[axis+1:])...)
+	lanes := tensor.Emit(tensor.OpReduceSum, &tensor.Attr{Axis: axis, Axis2: axis + 1, Order: tensor.SumIndex}, blocks)
+	return laneSum(4+rows%4, func(i int) tensor.Value {
+		if i < 4 {
+			return lanes.Slice(axis, i, i+1).Squeeze(axis)
+		}
+		return x.Slice(axis, rows/4*4+i-4, rows/4*4+i-3).Squeeze(axis)
+	})
 }
 
 // InBounds in Attr.Index marks a gather whose indices are known to lie within the axis.
