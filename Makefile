@@ -160,7 +160,7 @@ test-load: ## load tests: 10,000 chains with changing workers, large fetches dur
 bench: ## Go benchmarks; BENCH=Schools selects some
 	$(GOBENCH)
 
-bench-stan: ## ten Stan programs with drey and with CmdStan: about 13 minutes
+bench-stan: ## the Stan programs of bench/peers/stan, with drey and with CmdStan: about an hour
 	sh bench/peers/setup.sh && sh bench/peers/setup-cmdstan.sh
 	go build -o bin/drey ./cmd/drey
 	$(RECORDER) bench/.venv/bin/python bench/peers/stan_programs.py bin/drey

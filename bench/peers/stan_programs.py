@@ -13,6 +13,7 @@ import numpy as np
 
 import cmdstan_bench
 import datasets
+import loop_data
 import measure
 import recipe
 from cmdstan_bench import WORK, Array
@@ -47,6 +48,8 @@ def states(rows: int, change: float) -> Array:
 
 
 def data_of(name: str) -> dict[str, Array]:
+    if name in loop_data.SIMULATIONS:
+        return loop_data.SIMULATIONS[name]()
     series = {"garch": garch(), "mixture": states(1000, 0.5), "hidden-states": states(500, 0.1)}
     return {"y": series[name]} if name in series else datasets.load(name)
 

@@ -19,7 +19,7 @@ func (l Language) LoopHint() string {
 	case Go:
 		return "a Go loop is unrolled, whereas model.Scan and tensor.Scan compile their body once"
 	case Stan:
-		return "a loop is unrolled if its iterations depend on each other and differ in their sizes, so give them the same sizes, or vectorise it"
+		return "drey check lists the loops that are unrolled, and why"
 	case NumPyro:
 		return "a Python loop is unrolled, whereas numpyro.contrib.control_flow.scan compiles its body once"
 	case PyMC:

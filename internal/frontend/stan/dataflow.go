@@ -75,6 +75,7 @@ type dataflow struct {
 	first []int // uses[first[lane]:first[lane+1]] belong to a lane
 	// The maxima of the elements that one step uses, that pass between two steps, and that one run of the loop uses.
 	perStep, live, perRun int
+	wait                  int // the most steps between writing an element and reading it
 }
 
 func (d *dataflow) of(lane int) []use { return d.uses[d.first[lane]:d.first[lane+1]] }
@@ -143,6 +144,7 @@ func (d *dataflow) link(sum bool) {
 				d.uses[u.previous].next = u.lane
 				change[d.uses[u.previous].lane]++
 				change[u.lane]--
+				d.wait = max(d.wait, int(u.lane-d.uses[u.previous].lane))
 			}
 		}
 	}

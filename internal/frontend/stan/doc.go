@@ -3,14 +3,14 @@
 //
 // There is no code generator. An interpreter runs the program by partial evaluation (Jones, Gomard and Sestoft 1993):
 // whatever depends only on data is computed at once and is "known", and whatever depends on parameters is "traced",
-// that is, recorded as tensor operations. Sizes, indices and most conditions are therefore concrete, and no static
+// that is, recorded as tensor operations. Sizes, indices and most conditions are therefore concrete, and little static
 // analysis is needed. A condition on parameters runs both branches and selects between their results (branches.go).
 //
 // A for loop is compiled in the first of three ways that works (loops.go):
 //
 //   - vectorized, with one lane per iteration, if no iteration depends on another (vectorize.go, dependence.go);
-//   - lowered to a scan, whose body is traced once (scan.go, recurrence.go);
-//   - unrolled (unroll.go).
+//   - lowered to a scan, whose body is traced once, and which may contain other scans (scan.go);
+//   - unrolled, if it is short or nothing else works (unroll.go).
 //
 // The subpackages are the stages: syntax parses, typecheck checks types, library has the built-in functions and
 // distributions, pedantic warns about likely mistakes, values has the operations on known and traced values, and

@@ -61,7 +61,7 @@ func (m *interpreter) traceStage(b *boundProgram, run func(m *interpreter)) *sta
 	s, params := &stage{results: map[tensor.Value]int{}}, []tensor.Param{{DType: m.state.Float}}
 	for _, name := range slices.Sorted(maps.Keys(m.scope.names)) {
 		if v := m.scope.names[name].value; !v.Known() {
-			s.inputs, params = append(s.inputs, name), append(params, tensor.Param{DType: v.Traced.DType(), Shape: v.Shape})
+			s.inputs, params = append(s.inputs, name), append(params, tensor.Param{DType: m.state.Float, Shape: v.Shape})
 		}
 	}
 	var problem, err error

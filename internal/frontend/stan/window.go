@@ -35,8 +35,9 @@ type window struct {
 	outputs []int // per result slot, and per run or step like elements: the element that it is stored in
 }
 
-// A window is fixed if the loop uses at most smallWindow elements, or if more than maxWaiting would wait in it.
-const smallWindow, maxWaiting = 8, 64
+// A window is fixed if the loop uses at most smallWindow elements, or if many wait, and for more than maxWait
+// steps.
+const smallWindow, maxWait = 8, 64
 
 // newWindow lays out the window for the recorded accesses. dependent reports whether steps need each other's results.
 func newWindow(r *accessRecord) (w *window, dependent bool) {
@@ -48,7 +49,7 @@ func newWindow(r *accessRecord) (w *window, dependent bool) {
 	d := r.analyse()
 	switch {
 	case r.sumOnly && d.perRun <= 2*d.perStep,
-		d.live > 0 && d.perRun <= max(smallWindow, 2*(d.live+d.perStep)), d.live > max(maxWaiting, 4*d.perStep):
+		d.live > 0 && d.perRun <= max(smallWindow, 2*(d.live+d.perStep)), d.live > 4*d.perStep && d.wait > maxWait:
 		w.fix(d)
 	default:
 		w.slide(d)

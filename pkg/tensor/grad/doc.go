@@ -1,6 +1,8 @@
 // Package grad implements automatic differentiation of tensor programs: reverse mode, forward mode and Hessians, each a
 // map from Func to Func.
 //
+// A While of unknown length is differentiated in reverse mode by checkpointing.
+//
 // A derivative is itself a program, so the maps compose. Where no derivative exists, these conventions apply: min and
 // max give half to each of two equal operands, min and max reductions share equally among ties, and |x| has derivative
 // 0 at 0. Comparisons, rounding, integers and StopGradient have derivative 0.

@@ -31,6 +31,31 @@ func traced(t testing.TB, fn body) *tensor.Func {
 	return f
 }
 
+// TestAddInPlace checks that adding one row to a loop's carry does not take a pass over all rows.
+func TestAddInPlace(t *testing.T) {
+	type v = tensor.Value
+	loop := func(add func(sum, i, x v) v) body {
+		return func(p params) v {
+			end, _ := tensor.Scan(p.y, [2]v{p.i, p.x}, func(sum v, row [2]v) (v, v) { return add(sum, row[0], row[1].Reshape(1)), row[1] })
+			return end
+		}
+	}
+	for name, pair := range map[string][2]body{
+		"slice": {
+			loop(func(sum, i, x v) v { return sum.Add(tensor.ZerosLike(sum).DynamicUpdate(x, i)) }),
+			loop(func(sum, i, x v) v { return sum.DynamicUpdate(sum.DynamicSlice([]any{i}, 1).Add(x), i) }),
+		},
+		"scatter": {
+			loop(func(sum, i, x v) v { return tensor.ZerosLike(sum).ScatterAdd(0, i.Reshape(1), x).Add(sum) }),
+			loop(func(sum, i, x v) v { return sum.ScatterAdd(0, i.Reshape(1), x) }),
+		},
+	} {
+		if got, want := Run(traced(t, pair[0])).String(), Run(traced(t, pair[1])).String(); got != want {
+			t.Errorf("%s: got\n%s\nwant\n%s", name, got, want)
+		}
+	}
+}
+
 // TestRules gives programs in pairs: the first must simplify to what the second is, written directly.
 func TestRules(t *testing.T) {
 	type v = tensor.Value

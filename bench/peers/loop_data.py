@@ -1,0 +1,53 @@
+"""Simulates the data of the programs in stan/ that have nested loops."""
+
+from collections.abc import Callable
+
+import numpy as np
+
+import recipe
+from cmdstan_bench import Array
+
+
+def noise(rows: int, columns: int) -> Array:
+    """Standard normal numbers."""
+    return np.asarray(recipe.normal(np.arange(rows * columns))).reshape(rows, columns)
+
+
+def learning(subjects: int = 30, trials: int = 100) -> dict[str, Array]:
+    """Choices between two options, of which the second pays more."""
+    uniform = np.asarray(recipe.uniform(np.arange(subjects * trials) + 2**32)).reshape(subjects, trials)
+    reward, choice = noise(subjects, trials), np.zeros((subjects, trials), dtype=np.int64)
+    q, each, rate = np.zeros((subjects, 2)), np.arange(subjects), np.linspace(0.15, 0.5, subjects)
+    for t in range(trials):
+        choice[:, t] = uniform[:, t] < 1 / (1 + np.exp(1.5 * (q[:, 0] - q[:, 1])))
+        reward[:, t] += 0.5 * choice[:, t]
+        q[each, choice[:, t]] += rate * (reward[:, t] - q[each, choice[:, t]])
+    return {"T": np.asarray(trials), "trials": trials - each % 7, "y": choice + 1, "reward": reward}
+
+
+def renewal(regions: int = 6, days: int = 60, delays: int = 14) -> dict[str, Array]:
+    """Daily cases, with about a Poisson distribution's noise."""
+    lag = np.arange(delays, 0, -1)
+    interval = lag * np.exp(-lag / 2)
+    interval /= interval.sum()
+    infections = np.full((regions, days), 40.0)
+    for t in range(1, days):
+        past = infections[:, max(0, t - delays) : t]
+        infections[:, t] = np.exp(np.linspace(0.4, 0.7, regions) - 0.01 * (t + 1)) * (past @ interval[-past.shape[1] :])
+    cases = np.maximum(0, np.round(infections + np.sqrt(infections) * noise(regions, days)))
+    return {"T": np.asarray(days), "D": np.asarray(delays), "interval": interval, "y": cases}
+
+
+def dosing(subjects: int = 10, doses: int = 6) -> dict[str, Array]:
+    """Log concentrations, by Euler's method."""
+    gut, blood, capacity = np.zeros(subjects), np.zeros(subjects), np.exp(np.linspace(-0.3, 0.3, subjects))
+    y, step = 0.1 * noise(subjects, doses), 0.002
+    for k in range(doses):
+        gut += 1
+        for _ in range(1000):
+            gut, blood = gut - step * gut, blood + step * (gut - capacity * blood / (2 + blood))
+        y[:, k] += np.log(blood)
+    return {"T": np.asarray(doses), "doses": doses - np.arange(subjects) % 3, "y": y}
+
+
+SIMULATIONS: dict[str, Callable[[], dict[str, Array]]] = {"learning": learning, "renewal": renewal, "dosing": dosing}

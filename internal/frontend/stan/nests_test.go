@@ -1,0 +1,154 @@
+package stan
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// nestProgram wraps the statements of a model block. S subjects have up to T rows each.
+const nestProgram = `functions {
+  vector decay(real t, vector y, real rate) { return [-rate * y[1], rate * y[1] - y[2] / (1 + square(y[2]))]'; }
+  real between_rng(real low, real mu) { while (1) { real x = normal_rng(mu, 1); if (x > low) return x; } }
+  int first_of(array[] int x) { for (k in 1:size(x)) if (x[k] == 2) return k; return 0; }
+}
+data { int S; int T; array[S] int n; array[S, T] int pick; matrix[S, T] y; }
+parameters { vector[S] a; matrix[3, T] z; }
+model { a ~ std_normal(); to_vector(z) ~ std_normal(); %s }`
+
+// nests are the shapes of loops in widely used programs.
+var nests = map[string]string{
+	"reinforcement learning": `for (s in 1:S) { vector[2] q = [0, 0]';
+    for (t in 1:n[s]) { pick[s, t] ~ categorical_logit(q); q[pick[s, t]] += inv_logit(a[s]) * (y[s, t] - q[pick[s, t]]); } }`,
+	"capture-recapture": `real lp = 0; for (s in 1:S) { int first = first_of(pick[s]); vector[T] chi; chi[T] = 1;
+    for (k in 1:(T - 1)) chi[T - k] = 0.3 + 0.5 * inv_logit(a[s] + z[1, k]) * chi[T - k + 1];
+    if (first > 0) lp += log(chi[first]); } target += lp;`,
+	"ragged panel": `int at = 0; vector[sum(n)] all; for (s in 1:S) { real level = a[s];
+    for (t in 1:n[s]) { at += 1; level = 0.5 * level + z[2, t]; all[at] = level; } } all ~ student_t(4, 0, 2);`,
+	"renewal equation": `matrix[T, S] x; for (s in 1:S) { x[1, s] = a[s];
+    for (t in 2:T) x[t, s] = tanh(dot_product(x[1:(t - 1), s], tail(y[s], t - 1))); y[s, 1:n[s]] ~ normal(x[1:n[s], s], 1); }`,
+	"walk of vectors": `matrix[3, T] x; x[:, 1] = z[:, 1]; for (t in 2:T) x[:, t] = 0.9 * x[:, t - 1] + z[:, t]; to_vector(x) ~ cauchy(0, 3);`,
+	"ratings": `vector[S] r = a; for (t in 1:T) for (s in 1:S) { int other = 1 + (s * t) % S;
+    y[s, t] ~ normal(r[s] - r[other], 1); r[s] += 0.1 * tanh(y[s, t] - r[other]); }`,
+	"first passage": `for (s in 1:S) { real x = a[s]; for (t in 1:T) { x += z[3, t]; if (x > 1) break; target += -0.1 * square(x); } }`,
+	"merge of events": `for (s in 1:S) { int t = 1; real x = a[s];
+    while (t <= n[s]) { x = sin(x) + y[s, t]; t += pick[s, t]; } target += -square(x); }`,
+	"missing-data patterns": `real x = a[1]; for (t in 1:T) { real sum = 0; for (s in 1:S) { int k = 1 + s % 3;
+    sum += log_determinant(add_diag(tcrossprod(z[1:k, 1:2]), 1 + square(x + a[s]))); } x = sin(sum / S); } target += x;`,
+}
+
+// dosing solves an ODE from event to event.
+const dosing = `for (s in 1:S) { vector[2] x = [1, 0]'; for (t in 1:n[s]) {
+  if (t > 1) x = ode_rk45_tol(decay, x, t - 1, {t}, 1e-10, 1e-10, 200, exp(a[s]))[1];
+  if (pick[s, t] == 1) x[1] += 1; else y[s, t] ~ normal(x[2], 1); } }`
+
+// nestData returns data with rows of different lengths.
+func nestData(subjects, rows int) model.Data {
+	n := make([]int, subjects)
+	pick, y := model.Array{Shape: []int{subjects, rows}}, model.Array{Shape: []int{subjects, rows}}
+	for s := range n {
+		n[s] = rows - s*s%7%rows
+		for t := range rows {
+			x := math.Sin(float64((s + 3) * (t + 1) * (t + 2)))
+			y.F64, pick.I64 = append(y.F64, x), append(pick.I64, int64(1.5+x/2+0.5))
+		}
+	}
+	return model.Data{"S": subjects, "T": rows, "n": n, "pick": pick, "y": y}
+}
+
+// instructions counts the instructions of a region, and returns the size of its largest value.
+func instructions(r *tensor.Region) (count, largest int) {
+	for _, n := range r.Nodes {
+		count, largest = count+1, max(largest, tensor.NumElements(n.Shape))
+		for _, inner := range n.Regions {
+			more, size := instructions(inner)
+			count, largest = count+more, max(largest, size)
+		}
+	}
+	return count, largest
+}
+
+// TestNestsAreRight compares each nest with its sequential evaluation, also with 0, 1 and 2 subjects or rows.
+func TestNestsAreRight(t *testing.T) {
+	for name, statements := range nests {
+		for _, size := range [][2]int{{3, 18}, {2, 2}, {1, 3}, {0, 2}} {
+			if size[0] == 0 && strings.Contains(statements, "a[1]") {
+				continue
+			}
+			t.Run(fmt.Sprint(name, size), func(t *testing.T) {
+				compareStrategies(t, fmt.Sprintf(nestProgram, statements), nestData(size[0], size[1]))
+			})
+		}
+	}
+	text, data := fmt.Sprintf(nestProgram, dosing), nestData(3, 3)
+	scanned := densityOf(t, text, data)
+	forceUnroll = true
+	defer func() { forceUnroll = false }()
+	compare(t, scanned, densityOf(t, text, data))
+}
+
+// TestNestsAreTracedOnce checks that the size of a program does not depend on that of its data, and that its gradient
+// stores no copy of a long array for each step.
+func TestNestsAreTracedOnce(t *testing.T) {
+	check := func(name, statements string) {
+		text := fmt.Sprintf(nestProgram, statements)
+		few, _ := instructions(densityOf(t, text, nestData(20, 20)).f.Body)
+		for _, size := range [][2]int{{200, 20}, {20, 100}} {
+			many, largest := instructions(densityOf(t, text, nestData(size[0], size[1])).f.Body)
+			if many > few*5/4 {
+				t.Errorf("%s: %d instructions for 20 × 20 rows, and %d for %v", name, few, many, size)
+			}
+			if quadratic := name == "renewal equation" || name == "dosing"; !quadratic && largest > 10*size[0]*size[1] {
+				t.Errorf("%s: a value has %d elements for %v rows", name, largest, size)
+			}
+		}
+	}
+	for name, statements := range nests {
+		check(name, statements)
+	}
+	check("dosing", dosing)
+}
+
+// TestObservedInNest checks that the data of a ragged nest are one observed site, without the padding.
+func TestObservedInNest(t *testing.T) {
+	data := nestData(20, 20)
+	m, _ := debuggerOf(t, fmt.Sprintf(nestProgram, nests["reinforcement learning"]), data)
+	b, err := model.Compile(m, model.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows := 0
+	for _, n := range data["n"].([]int) {
+		rows += n
+	}
+	if site := b.Manifest.Site("pick of line 9"); site == nil || !slices.Equal(site.Shape, []int{rows}) {
+		t.Errorf("got %+v, want %d observations", site, rows)
+	}
+}
+
+// TestRejectionSamplingIsTracedOnce checks generated quantities that draw from a truncated distribution for each row.
+func TestRejectionSamplingIsTracedOnce(t *testing.T) {
+	_, d := debuggerOf(t, fmt.Sprintf(nestProgram, "")+`generated quantities { vector[S] x; vector[2] count = [0, 0]';
+  for (s in 1:S) { count[categorical_rng([0.5, 0.5]')] += 1; x[s] = s % 2 ? between_rng(0, a[s]) : -between_rng(1, a[s]); } }`, nestData(80, 2))
+	for _, line := range d.Loops() {
+		if strings.Contains(line, runsUnrolled) && !strings.Contains(line, "160 iterations") {
+			t.Error(line)
+		}
+	}
+}
+
+// TestTracedIndexOutOfRange checks that an index which depends on parameters is not clamped.
+func TestTracedIndexOutOfRange(t *testing.T) {
+	for _, statement := range []string{"target += x[a > 0 ? 3 : 1];", "x[a > 0 ? 0 : 2] = a; target += x[1];"} {
+		d := densityOf(t, "parameters { real a; } model { vector[2] x = [5, 6]'; "+statement+" }", nil)
+		inside, _ := d.at(t, []float64{-1})
+		if outside, _ := d.at(t, []float64{1}); inside != 5 || !math.IsInf(outside, -1) {
+			t.Errorf("%s: got %v and %v, want 5 and -Inf", statement, inside, outside)
+		}
+	}
+}
