@@ -7,9 +7,9 @@ data {
   array[N, T] int y;
 }
 parameters {
-  vector[N] log_start;
-  vector[N] log_r;
-  real decline;
+  vector<offset=3, multiplier=0.3>[N] log_start;
+  vector<offset=0.5, multiplier=0.05>[N] log_r;
+  real<offset=0.01, multiplier=0.001> decline;
 }
 model {
   log_start ~ normal(3, 1);
