@@ -51,11 +51,11 @@ def speed_cell(results: Results, cases: list[Case]) -> str:
 
 
 def speed_up(results: Results, case: Case, rivals: list[Case]) -> tuple[float, bool] | None:
-    """Returns the speed-up over the fastest rival, and whether it is only an upper bound because some have not run."""
+    """Returns the speed-up over the fastest rival, and whether it is only an upper bound because some did not finish."""
     ours, best = finished(results, case), fastest(results, rivals)
     if ours is None or best is None:
         return None
-    return ours.speed / results[best].speed, any(rival not in results for rival in rivals)
+    return ours.speed / results[best].speed, not all(finished(results, rival) for rival in rivals)
 
 
 def ratio_cell(ratio: tuple[float, bool] | None, missing: str = "") -> str:
