@@ -8,7 +8,7 @@ import (
 )
 
 // Names of the solver calls that package ode emits. Their results are the solution at each time, followed by what the
-// backward pass needs: the steps' times and lengths, their initial states, their end times, and the step count.
+// backward pass needs: ring buffers of the steps' times, lengths, initial states and end times, and the step count.
 const (
 	dormandPrince = "ode.DormandPrince"
 	rosenbrock    = "ode.Rosenbrock"
@@ -66,7 +66,7 @@ func ended(in, out []tensor.Value) tensor.Value {
 		}
 	}
 	solution, before, taken := out[0], out[3], out[5]
-	last := before.Row(taken.Sub(1).Max(0)).Abs().MaxOver()
+	last := before.Row(taken.Sub(1).Max(0).Rem(before.Dim(0))).Abs().MaxOver()
 	grows := last.Gt(in[0].Abs().MaxOver().Max(1.0).Mul(growth))
 	gaveUp := finite.And(solution.IsFinite().All().Not())
 	return tensor.Select(gaveUp, tensor.Select(grows, unbounded, tooManySteps), reachedAll)

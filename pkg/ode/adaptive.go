@@ -33,6 +33,11 @@ const (
 	largest = 10.0
 )
 
+// Programs often allow a million steps, and clearing so long a tape costs far more than a short solve, as from one dose
+// to the next. The tape is therefore shorter, and the reverse pass solves again for earlier steps, at most maxReplays
+// times.
+const stepsPerOutput, maxReplays = 64, 256
+
 // pair is an embedded pair: a step with an error estimate.
 type pair interface {
 	// step returns y after a step of length h from y at t, and the estimate of its error.
@@ -61,6 +66,7 @@ type adaptive struct {
 	once *tensor.Func // a step: (t, h, y, uses…) → y after it
 	back *tensor.Func // its derivative: (t, h, y, uses…, cotangent) → y after it, cotangents of y and of the floats of uses
 	m    int          // number of output times
+	tape int          // number of steps that the forward pass records
 }
 
 // number returns a setting, or its default if it is 0.
@@ -76,6 +82,7 @@ func number[T int | float64](method, what string, x, standard T) T {
 
 func (a *adaptive) solve(p *problem) tensor.Value {
 	a.m = p.times.Dim(0)
+	a.tape = min(a.most, max(defaultMaxSteps, stepsPerOutput*a.m, a.most/maxReplays))
 	r := tensor.RegionOf(p.start, []tensor.Param{{DType: p.start.DType()}, {DType: p.start.DType(), Shape: p.start.Shape()}},
 		func(v []tensor.Value) []tensor.Value { return []tensor.Value{p.derivative(v[0], v[1])} })
 	uses := r.Captures()
@@ -119,7 +126,8 @@ func must(f *tensor.Func, err error) *tensor.Func {
 	return f
 }
 
-// path is the state of the forward pass. The last four fields record the accepted steps for the reverse pass.
+// path is the state of the forward pass. The last four fields record the latest accepted steps for the reverse pass,
+// as ring buffers.
 type path struct {
 	Time, Length, Y tensor.Value // Length is the next step size
 	Tried, Taken    tensor.Value // i32, steps
@@ -132,17 +140,31 @@ type path struct {
 	Ends            tensor.Value // i32, which of the times a step ends at, or -1
 }
 
-func (a *adaptive) forward(args []tensor.Value) []tensor.Value {
+// integrate takes steps until the last output time, or as long as more holds.
+func (a *adaptive) integrate(args []tensor.Value, more func(s path) tensor.Value) path {
 	y, t0, times, uses := args[0], args[1], args[2], args[3:]
 	rows := func(n int) tensor.Value { return tensor.Zeros(y.DType(), append([]int{n}, y.Shape()...)...) }
 	init := path{
 		Time: t0, Length: a.first(t0, y, uses), Y: y, Tried: tensor.Lift(int32(0)), Taken: tensor.Lift(int32(0)), Next: tensor.Lift(int32(0)),
 		Expected: tensor.In(y, math.Inf(1)), Rounding: tensor.Lift(false), Out: rows(a.m),
-		Times: tensor.Zeros(y.DType(), a.most), Lengths: tensor.Zeros(y.DType(), a.most), Ys: rows(a.most), Ends: tensor.Zeros(tensor.I32, a.most),
+		Times: tensor.Zeros(y.DType(), a.tape), Lengths: tensor.Zeros(y.DType(), a.tape), Ys: rows(a.tape), Ends: tensor.Zeros(tensor.I32, a.tape),
 	}
-	end := tensor.While(init,
-		func(s path) tensor.Value { return s.Next.Lt(a.m).And(s.Tried.Lt(a.most)) },
+	return tensor.While(init,
+		func(s path) tensor.Value { return s.Next.Lt(a.m).And(more(s)) },
 		func(s path) path { return a.advance(s, times, uses) })
+}
+
+// row returns the place of a step in the tape.
+func (a *adaptive) row(step tensor.Value) tensor.Value {
+	if a.tape == a.most {
+		return step
+	}
+	return step.Rem(a.tape)
+}
+
+func (a *adaptive) forward(args []tensor.Value) []tensor.Value {
+	y := args[0]
+	end := a.integrate(args, func(s path) tensor.Value { return s.Tried.Lt(a.most) })
 	reached := tensor.Iota(tensor.I32, 0, a.m).Lt(end.Next).Reshape(append([]int{a.m}, slices.Repeat([]int{1}, y.Rank())...)...)
 	out := tensor.Select(reached.BroadcastTo(end.Out.Shape()...), end.Out, math.NaN())
 	return []tensor.Value{out, end.Times, end.Lengths, end.Ys, end.Ends, end.Taken}
@@ -161,7 +183,7 @@ func (a *adaptive) advance(s path, times tensor.Value, uses []tensor.Value) path
 	factor := tensor.Select(size.Gt(0), size.Pow(-1/a.by.order()).Mul(safety).Clamp(least, largest), largest)
 	factor = tensor.Select(size.IsFinite(), factor, least)
 	next := h.Mul(factor)
-	one := good.Convert(tensor.I32)
+	one, row := good.Convert(tensor.I32), a.row(s.Taken)
 	return path{
 		Expected: tensor.Select(good, math.Inf(1), size.Mul(factor).Mul(factor).Mul(factor)), // a loose bound: the error scales with h⁵
 		Rounding: s.Rounding.Or(size.Gt(s.Expected.Max(1))),
@@ -170,8 +192,8 @@ func (a *adaptive) advance(s path, times tensor.Value, uses []tensor.Value) path
 		Y:        tensor.Select(good, y, s.Y),
 		Tried:    s.Tried.Add(1), Taken: s.Taken.Add(one), Next: s.Next.Add(tensor.Select(ends, one, int32(0))),
 		Out:   s.Out.SetRow(s.Next, y),
-		Times: s.Times.SetRow(s.Taken, s.Time), Lengths: s.Lengths.SetRow(s.Taken, h), Ys: s.Ys.SetRow(s.Taken, s.Y),
-		Ends: s.Ends.SetRow(s.Taken, tensor.Select(ends, s.Next, int32(-1))),
+		Times: s.Times.SetRow(row, s.Time), Lengths: s.Lengths.SetRow(row, h), Ys: s.Ys.SetRow(row, s.Y),
+		Ends: s.Ends.SetRow(row, tensor.Select(ends, s.Next, int32(-1))),
 	}
 }
 
@@ -218,30 +240,45 @@ type returning struct {
 
 func (a *adaptive) reverse(args, out, ct []tensor.Value) []tensor.Value {
 	t0, times, uses := args[1], args[2], args[3:]
-	solution, starts, lengths, ys, ends, taken := out[0], out[1], out[2], out[3], out[4], out[5]
-	init := returning{Left: taken, Y: tensor.ZerosLike(args[0])}
+	solution := out[0]
+	end := returning{Left: out[5], Y: tensor.ZerosLike(args[0])}
 	for _, v := range uses {
 		if v.DType().IsFloat() {
-			init.Uses = append(init.Uses, tensor.ZerosLike(v))
+			end.Uses = append(end.Uses, tensor.ZerosLike(v))
 		}
 	}
-	end := tensor.While(init,
-		func(s returning) tensor.Value { return s.Left.Gt(0) },
-		func(s returning) returning {
-			k := s.Left.Sub(1)
-			at := ends.Row(k)
-			y := s.Y.Add(tensor.Select(at.Ge(0), ct[0].Row(at.Max(0)), 0.0))
-			in := slices.Concat([]tensor.Value{starts.Row(k), lengths.Row(k), ys.Row(k)}, uses, []tensor.Value{y})
-			got, moved := a.back.ApplyWith(nil, in...)[1:], lengths.Row(k).Gt(0)
-			next := returning{Left: k, Y: tensor.Select(moved, got[0], y)}
-			for i, v := range got[1:] {
-				next.Uses = append(next.Uses, s.Uses[i].Add(tensor.Select(moved, v, 0.0)))
-			}
-			return next
+	tape := path{Times: out[1], Lengths: out[2], Ys: out[3], Ends: out[4]}
+	end = a.unwind(end, tape, uses, ct[0])
+	if a.tape < a.most {
+		end = tensor.While(end, func(s returning) tensor.Value { return s.Left.Gt(0) }, func(s returning) returning {
+			return a.unwind(s, a.integrate(args, func(p path) tensor.Value { return p.Taken.Lt(s.Left).And(p.Tried.Lt(a.most)) }), uses, ct[0])
 		})
+	}
 	// The cotangents of the output times and of t0 follow from dy/dt at those times.
 	_, slopes := tensor.ScanN(nil, []tensor.Value{times, solution, ct[0]}, a.m, false, func(_, x []tensor.Value) ([]tensor.Value, []tensor.Value) {
 		return nil, []tensor.Value{a.f.at(x[0], x[1], uses).Mul(x[2]).Sum()}
 	})
 	return slices.Concat([]tensor.Value{end.Y, a.f.at(t0, args[0], uses).Mul(end.Y).Sum().Neg(), slopes[0]}, end.Uses)
+}
+
+// unwind backpropagates through the steps on a tape. ct is the cotangent of the solution.
+func (a *adaptive) unwind(from returning, tape path, uses []tensor.Value, ct tensor.Value) returning {
+	first := tensor.In(from.Left, int32(0))
+	if a.tape < a.most { // a rejected step may have overwritten the oldest
+		first = from.Left.Sub(a.tape - 1).Max(0)
+	}
+	return tensor.While(from,
+		func(s returning) tensor.Value { return s.Left.Gt(first) },
+		func(s returning) returning {
+			k := a.row(s.Left.Sub(1))
+			at := tape.Ends.Row(k)
+			y := s.Y.Add(tensor.Select(at.Ge(0), ct.Row(at.Max(0)), 0.0))
+			in := slices.Concat([]tensor.Value{tape.Times.Row(k), tape.Lengths.Row(k), tape.Ys.Row(k)}, uses, []tensor.Value{y})
+			got, moved := a.back.ApplyWith(nil, in...)[1:], tape.Lengths.Row(k).Gt(0)
+			next := returning{Left: s.Left.Sub(1), Y: tensor.Select(moved, got[0], y)}
+			for i, v := range got[1:] {
+				next.Uses = append(next.Uses, s.Uses[i].Add(tensor.Select(moved, v, 0.0)))
+			}
+			return next
+		})
 }

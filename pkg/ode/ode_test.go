@@ -218,3 +218,16 @@ func TestRest(t *testing.T) {
 	}, 0.3)
 	close(t, "a pendulum at rest", value, []float64{0.3, 0}, 1e-5)
 }
+
+// TestLongSolve checks the gradient of a solve that takes several times as many steps as its tape holds.
+func TestLongSolve(t *testing.T) {
+	const end, frequency = 100, 1.3
+	value, gradient := of(t, func(p tensor.Value) tensor.Value {
+		spring := func(_, y tensor.Value) tensor.Value {
+			return tensor.Stack(0, y.At(1), y.At(0).Mul(p.At(0).Square()).Neg())
+		}
+		return ode.Solve(spring, []float64{1, 0}, 0, []float64{end}, ode.DormandPrince{RelTol: 1e-10, AbsTol: 1e-10, MaxSteps: 100_000}).At(0).Slice(0, 0, 1)
+	}, frequency)
+	close(t, "value", value, []float64{math.Cos(frequency * end)}, 1e-7)
+	close(t, "gradient", gradient, []float64{-end * math.Sin(2*frequency*end)}, 1e-6)
+}

@@ -23,6 +23,11 @@ func (m *interpreter) call(e *syntax.Call) *values.Value {
 	}
 	if library.IsHigherOrder(e.Name) {
 		args := m.values(e.Args[1:])
+		if e.Name == "map_rect" {
+			if out := m.mapRectAsLoop(e, args); out != nil {
+				return out
+			}
+		}
 		for _, c := range m.conditions {
 			args = library.IdleUnless(m.state, c.holds, e.Name, args)
 		}

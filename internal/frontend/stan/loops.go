@@ -98,14 +98,9 @@ func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
 		if failure == "" {
 			return m.afterLoop(rest, then)
 		}
-		if how.reason = failure; m.state.Lanes.IsScan() && !hasReturn(s.Body) {
-			if _, failure = m.tryScan(s.Body, func() *continuation { m.atStep(s); return nil }); failure == "" {
-				return outcome{}
-			}
+		if how.reason = failure; m.vectorizeInstead(it, how.costly) {
+			return outcome{}
 		}
-	}
-	if how.costly && vectorizable && m.vectorizeLoop(it, &loopStrategy{}, false) { // with its inner loops unrolled
-		return outcome{}
 	}
 	if how.tooLarge && m.state.Trace.IsValid() && len(it.index) > maxUnrolled*m.state.Lanes.Len() && !leavesLoop(s.Body) {
 		panic(syntax.Limitf(s.Pos, "this loop is too long to unroll, and too large to vectorise: %s", how.reason))
@@ -124,18 +119,31 @@ func (m *interpreter) vectorizeLoop(it *iterations, how *loopStrategy, scans boo
 	return done
 }
 
+// vectorizeInstead tries to vectorize a loop that could not become a scan, and reports whether it did.
+func (m *interpreter) vectorizeInstead(it *iterations, costly bool) bool {
+	if !m.state.Lanes.IsScan() {
+		return costly && m.vectorizeLoop(it, &loopStrategy{}, false) // with its inner loops unrolled
+	}
+	if hasReturn(it.Body) {
+		return false
+	}
+	_, failure := m.tryScan(it.Body, func() *continuation { m.atStep(it.For); return nil })
+	return failure == ""
+}
+
 // Loops are unrolled up to these lengths, and up to these numbers of copies together with the unrolled loops around them.
 // Inside a scan, the alternative may be to vectorize them.
 const (
 	maxShortLoop, maxShortCopies             = 16, 256
 	maxShortLoopInScan, maxShortCopiesInScan = 4, 64
+	maxCostlyCopies                          = 2 // see loopStrategy.costly
 )
 
 // wantsScan reports whether a loop that is not vectorized should become a scan. counts has its iterations in each
 // current lane. Inside a vectorized loop, it makes that one fail instead, so that both become scans.
 func (m *interpreter) wantsScan(loop syntax.Statement, counts []int, costly bool) bool {
 	lanes, n := m.state.Lanes, slices.Max(counts)
-	long := n > maxShortLoop || n*m.copies > maxShortCopies || costly && n > 1 || forceScan
+	long := n > maxShortLoop || n*m.copies > maxShortCopies || costly && n*m.copies > maxCostlyCopies || forceScan
 	switch {
 	case !m.state.Trace.IsValid():
 		return false

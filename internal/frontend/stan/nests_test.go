@@ -15,10 +15,11 @@ import (
 const nestProgram = `functions {
   vector decay(real t, vector y, real rate) { return [-rate * y[1], rate * y[1] - y[2] / (1 + square(y[2]))]'; }
   real between_rng(real low, real mu) { while (1) { real x = normal_rng(mu, 1); if (x > low) return x; } }
+  vector shard(vector all, vector own, array[] real x, array[] int n) { return [normal_lpdf(x[1:n[1]] | own[1], exp(all[1])), own[1]]'; }
   int first_of(array[] int x) { for (k in 1:size(x)) if (x[k] == 2) return k; return 0; }
 }
 data { int S; int T; array[S] int n; array[S, T] int pick; matrix[S, T] y; }
-parameters { vector[S] a; matrix[3, T] z; }
+transformed data { array[S, T] real rows = to_array_2d(y); } parameters { vector[S] a; matrix[3, T] z; }
 model { a ~ std_normal(); to_vector(z) ~ std_normal(); %s }`
 
 // nests are the shapes of loops in widely used programs.
@@ -38,6 +39,8 @@ var nests = map[string]string{
 	"first passage": `for (s in 1:S) { real x = a[s]; for (t in 1:T) { x += z[3, t]; if (x > 1) break; target += -0.1 * square(x); } }`,
 	"merge of events": `for (s in 1:S) { int t = 1; real x = a[s];
     while (t <= n[s]) { x = sin(x) + y[s, t]; t += pick[s, t]; } target += -square(x); }`,
+	"shards": `array[S] vector[1] own; array[S, 1] int sizes; own[:, 1] = to_array_1d(a); sizes[:, 1] = n;
+    target += sin(map_rect(shard, z[:, 1], own, rows, sizes));`,
 	"missing-data patterns": `real x = a[1]; for (t in 1:T) { real sum = 0; for (s in 1:S) { int k = 1 + s % 3;
     sum += log_determinant(add_diag(tcrossprod(z[1:k, 1:2]), 1 + square(x + a[s]))); } x = sin(sum / S); } target += x;`,
 }
@@ -126,7 +129,7 @@ func TestObservedInNest(t *testing.T) {
 	for _, n := range data["n"].([]int) {
 		rows += n
 	}
-	if site := b.Manifest.Site("pick of line 9"); site == nil || !slices.Equal(site.Shape, []int{rows}) {
+	if site := b.Manifest.Site("pick of line 10"); site == nil || !slices.Equal(site.Shape, []int{rows}) {
 		t.Errorf("got %+v, want %d observations", site, rows)
 	}
 }

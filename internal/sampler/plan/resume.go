@@ -25,7 +25,7 @@ func (m Model) CheckAgainst(r *store.Run, b *model.Bundle, versions store.Versio
 	}
 	// A Stan model's columns include the index tables and other constants of its compiled loops, which vary between
 	// versions. Its declared data come from the run's own copy.
-	if m.Language != model.Stan || version.SamePrograms(r.Versions, versions) {
+	if m.Language != model.Stan || version.SamePrograms(r.Versions, versions) && len(r.MadeBy) == 0 {
 		problems = append(problems, m.SameData(r))
 	}
 	for _, f := range r.Files {
