@@ -30,6 +30,9 @@ const (
 	maxExpansions, settled = 4, 1
 	// The linear term is the mean over this many pairs of draws, so that it follows the mass of a skewed distribution.
 	linearPairs = 8
+	// The map ignores the transformed elements of θ that are no component's scale, such as a residual sd or a correlation.
+	// With more than maxOtherScales of them, as with three correlated slopes, the pilot chain would only reject it slowly.
+	maxOtherScales = 3
 )
 
 // stage is the conditional distribution of a component's effects. Along vectors[i], it has the precision values[i] + e^−2t,
@@ -105,6 +108,9 @@ func (p *problem) newSpectral(s *structure.Structure) *spectral {
 		} else {
 			scales = append(scales, element)
 		}
+	}
+	if len(scales) > len(components)+maxOtherScales {
+		return nil
 	}
 	for i, c := range components {
 		components[i].scale = slices.Index(scales, s.Global[c.scale])
