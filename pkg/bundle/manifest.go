@@ -1,6 +1,10 @@
 package bundle
 
-import "github.com/drey-sampler/drey/pkg/dataset"
+import (
+	"strings"
+
+	"github.com/drey-sampler/drey/pkg/dataset"
+)
 
 // Manifest describes a bundle: what its programs take and what their results mean.
 type Manifest struct {
@@ -108,6 +112,10 @@ func (m *Manifest) Kept() []SiteInfo {
 
 // IsLatent reports whether the site is part of the position.
 func (s *SiteInfo) IsLatent() bool { return s.Kind == Latent || s.Kind == Auxiliary }
+
+// IsReal reports whether the site is known to have no constraint. Stored runs and exported models give the support only
+// as the text Constraint.
+func (s *SiteInfo) IsReal() bool { return strings.Contains(s.Constraint, "real") }
 
 // ColumnInfos describes columns.
 func ColumnInfos(columns []dataset.Column) []ColumnInfo {

@@ -96,7 +96,7 @@ func (ChEES) Tick(k rng.Key, t Target, e bundle.Env, p Params, s ChEESState) (Ch
 		func() ChEESState {
 			s, energyError := s, leaf.Energy.Sub(s.HMC.StartEnergy)
 			from := s.HMC.Chain.Position
-			s.HMC.Accept, s.HMC.Diverging = energyError.Neg().Min(0.0).Exp(), energyError.Le(maxEnergyError).Not()
+			s.HMC.Accept, s.HMC.Diverging = energyError.Neg().Min(0.0).Exp(), energyError.Le(MaxEnergyError).Not()
 			takes := k.With(rng.PurposeTrajectory).Series().Uniform(0).Lt(s.HMC.Accept)
 			s = tensor.Cond(e.Warming.And(early(e).Not()),
 				func() ChEESState {

@@ -125,7 +125,7 @@ func metropolis(k rng.Key, at, leaf Point, startEnergy tensor.Value) acceptResul
 	next := tensor.Cond(uniform(accept, words[0], words[1]).Lt(accept),
 		func() Point { return leaf },
 		func() Point { return at })
-	return acceptResult{next, accept, energyError.Le(maxEnergyError).Not()}
+	return acceptResult{next, accept, energyError.Le(MaxEnergyError).Not()}
 }
 
 // End finishes the transition. HMC reports no tree depth.

@@ -87,7 +87,7 @@ func (s LAPSState) unadjusted(leaf Point) LAPSState {
 	climb := leaf.LogDensity.Sub(m.Chain.LogDensity).Sub(2 + 2*math.Sqrt(dim)).Max(0.0)
 	allowed := s.bias().Pow(errorPower).Mul(errorShare * dim).Sqrt().Add(climb)
 	m.Accept = acceptProb(energyError.Abs().Div(allowed).Mul(-errorRate))
-	m.Diverging = energyError.IsFinite().And(energyError.Le(climb.Add(maxEnergyError))).Not()
+	m.Diverging = energyError.IsFinite().And(energyError.Le(climb.Add(MaxEnergyError))).Not()
 	m.Chain, m.Direction = either(m.Diverging, m.Chain, leaf), tensor.Select(m.Diverging, 0.0, m.Direction)
 	x, g := m.Chain.Position, m.Chain.Gradient
 	s.Told = s.Told.Add(tensor.Concat(0, x, g, x.Mul(g)).Sub(s.Told).Mul(momentWeight))

@@ -155,7 +155,7 @@ func (s MAMSState) energyError(leaf Point) tensor.Value {
 // accept makes the Metropolis test at the end of a trajectory.
 func (s MAMSState) accept(k rng.Key, e bundle.Env, leaf Point) MAMSState {
 	energyError := s.energyError(leaf)
-	s.Accept, s.Diverging = acceptProb(energyError.Neg()), energyError.Le(maxEnergyError).Not()
+	s.Accept, s.Diverging = acceptProb(energyError.Neg()), energyError.Le(MaxEnergyError).Not()
 	s.Chain = either(uniforms(k.With(rng.PurposeTrajectory), s.Accept)[0].Lt(s.Accept), leaf, s.Chain)
 	s.Length = tensor.Cond(e.Warming.And(early(e).Not()).And(s.Accept.Gt(0.0)), s.adaptLength, func() LengthAdaptation { return s.Length })
 	return s

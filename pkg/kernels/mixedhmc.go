@@ -160,7 +160,7 @@ func (c MixedHMC) integrate(k rng.Key, t Target, e bundle.Env, p Params, s Mixed
 	return tickResult[MixedState]{tensor.Cond(done,
 		func() MixedState {
 			s, energyError := s, leaf.Energy.Sub(h.StartEnergy)
-			s.HMC.Accept, s.HMC.Diverging = acceptProb(energyError.Neg()), energyError.Le(maxEnergyError).Not()
+			s.HMC.Accept, s.HMC.Diverging = acceptProb(energyError.Neg()), energyError.Le(MaxEnergyError).Not()
 			takes := uniforms(k.With(rng.PurposeTrajectory), energyError)[0].Lt(s.HMC.Accept)
 			s.HMC.Chain = either(takes, leaf, s.HMC.Chain)
 			s.Position = tensor.Select(takes, tensor.Select(given.Holds, given.Held, leaf.Position), s.Position)

@@ -35,9 +35,11 @@ type NUTS struct {
 // Default limits: Stan's and NumPyro's.
 const (
 	defaultMaxTreeDepth = 10
-	treeDepthLimit      = 20     // leaf numbers must stay below 2^24
-	maxEnergyError      = 1000.0 // a larger energy error is a divergence
+	treeDepthLimit      = 20 // leaf numbers must stay below 2^24
 )
+
+// MaxEnergyError is the energy error above which a trajectory is divergent, as in Stan.
+const MaxEnergyError = 1000.0
 
 // DefaultNUTS returns the defaults.
 func DefaultNUTS() NUTS { return NUTS{MaxTreeDepth: defaultMaxTreeDepth} }

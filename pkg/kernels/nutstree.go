@@ -16,7 +16,7 @@ func maxEnergyDrop(d tensor.DType) float64 {
 // logarithmic, and relative to the reference energy.
 func (s NUTSState) addLeaf(leaf Point, u tensor.Value) NUTSState {
 	energyError := leaf.Energy.Sub(s.StartEnergy)
-	s.Diverging = energyError.Le(maxEnergyError).Not()
+	s.Diverging = energyError.Le(MaxEnergyError).Not()
 	s = s.rescale(leaf.Energy)
 	weight := s.Reference.Sub(leaf.Energy).Exp()
 	accept := tensor.Cond(s.Reference.Lt(s.StartEnergy),

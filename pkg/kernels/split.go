@@ -20,13 +20,15 @@ import (
 // Hamiltonian Monte Carlo revisited".
 type Split struct{}
 
+// A trajectory of Split lasts SplitDuration, a quarter period. That varies by up to the share SplitJitter, so that no
+// coordinate returns to its start in every trajectory.
 const (
-	quarterPeriod = math.Pi / 2
-	// splitJitter varies the duration, so that no coordinate returns to its start in every trajectory.
-	splitJitter = 0.15
-	// maxSplitSteps bounds a trajectory while warmup tries tiny step sizes, as NUTS's default tree depth does.
-	maxSplitSteps = 1024.0
+	SplitDuration = math.Pi / 2
+	SplitJitter   = 0.15
 )
+
+// maxSplitSteps bounds a trajectory while warmup tries tiny step sizes, as NUTS's default tree depth does.
+const maxSplitSteps = 1024.0
 
 // Validate returns nil: the kernel has no settings.
 func (Split) Validate() error { return nil }
@@ -44,8 +46,8 @@ func (Split) Refresh(t Target, e bundle.Env, s HMCState) HMCState { return HMC{}
 func (Split) Begin(k rng.Key, t Target, e bundle.Env, p Params, s HMCState) HMCState {
 	z, energy := sampleMomentum(k.With(rng.PurposeMomentum), p.Metric, s.Chain)
 	u := k.With(rng.PurposeJitter).Uniform(2)
-	steps := tensor.Div(quarterPeriod, p.StepSize).Add(u.At(0)).Floor().Max(1.0)
-	duration := u.At(1).Mul(2 * splitJitter).Add(1 - splitJitter).Mul(quarterPeriod)
+	steps := tensor.Div(SplitDuration, p.StepSize).Add(u.At(0)).Floor().Max(1.0)
+	duration := u.At(1).Mul(2 * SplitJitter).Add(1 - SplitJitter).Mul(SplitDuration)
 	s.Step = tensor.Select(steps.Gt(maxSplitSteps), p.StepSize, duration.Div(steps))
 	s.Left, s.Steps = steps.Min(maxSplitSteps).Convert(tensor.I32), tensor.In(energy, 0)
 	s.Moving, s.StartEnergy, s.Chain.Energy = z, energy, energy

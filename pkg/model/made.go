@@ -1,6 +1,9 @@
 package model
 
 import (
+	"fmt"
+	"strings"
+
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -42,6 +45,15 @@ type DroppedRows struct {
 	Count   int
 	Of      int      // rows that the data had
 	Columns []string // in which values are missing
+}
+
+// Note returns the entry of Model.Notes that reports the rows.
+func (d *DroppedRows) Note() string {
+	rows := "rows"
+	if d.Count == 1 {
+		rows = "row"
+	}
+	return fmt.Sprintf("dropped %d %s with missing values in %s", d.Count, rows, strings.Join(d.Columns, " or "))
 }
 
 // FunctionFor returns the Function of a model that is generated for each data set, so that its programs depend on the

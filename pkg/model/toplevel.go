@@ -213,7 +213,7 @@ const fewestLocalScales = 10
 // have more elements than degrees of freedom, have not.
 func mayBeEffects(s *SiteInfo) bool {
 	size := tensor.NumElements(s.Shape)
-	return size == s.UnconstrainedSize && (size >= fewestLocalScales || size > 1 && strings.Contains(s.Constraint, "real"))
+	return size == s.UnconstrainedSize && (size >= fewestLocalScales || size > 1 && s.IsReal())
 }
 
 // factorSites returns the flat sites whose priors a factor adds up, in the order of the model. It returns nil if a

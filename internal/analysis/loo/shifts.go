@@ -3,7 +3,6 @@ package loo
 import (
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -52,7 +51,7 @@ func (k *priorChecker) shifts(site string, logPrior []float64) (out priorShifts,
 		shift := diag.PowerShift(x, logPrior)
 		out.shifts, largest = append(out.shifts, shift), max(largest, math.Abs(shift))
 	}
-	if largest < screeningShare*threshold(1) || strings.Contains(k.bundle.Manifest.Site(site).Constraint, "real") {
+	if largest < screeningShare*threshold(1) || k.bundle.Manifest.Site(site).IsReal() {
 		return out, nil
 	}
 	for _, logs := range onOtherScales(out.values, logPrior) {

@@ -106,9 +106,8 @@ func readModelFrame(all columnUses, data model.Data, float tensor.DType) *modelF
 		fail(-1, "the data have no rows")
 	}
 	if gaps != nil {
-		t.omitted = fmt.Sprintf("dropped %s with missing values in %s", count(len(keep)-t.rows, "row"),
-			strings.Join(gaps, " or "))
 		t.dropped = &model.DroppedRows{Count: len(keep) - t.rows, Of: len(keep), Columns: gaps}
+		t.omitted = t.dropped.Note()
 		for _, c := range t.columns {
 			c.data = selectRows(c.data, rows)
 		}

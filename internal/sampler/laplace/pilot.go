@@ -4,17 +4,17 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/pkg/kernels"
 )
 
 // This file runs a pilot chain of kernels.Split in the map's coordinates, on the host. It adapts the step size, and
 // measures whether the map is worth using.
 
 const (
-	quarterPeriod = math.Pi / 2
+	quarterPeriod = kernels.SplitDuration
 	// maxSteps bounds the leapfrog steps per draw. A map that needs more is too poor to be trusted in its tails.
 	maxSteps = 16
-	// maxEnergyError is the energy error from which a trajectory counts as divergent, as in Stan.
-	maxEnergyError = 1000
 	// largeEnergyError marks a trajectory that has met an error of the map.
 	largeEnergyError = 30
 	// The tail check starts trajectories tailDistance standard deviations out. Their mean acceptance probability must be
@@ -51,7 +51,7 @@ func (c *pilot) state(q []float64) state {
 // trajectory returns a proposal and its energy error.
 func (c *pilot) trajectory(from state) (to state, energyError float64) {
 	steps := max(1, int(quarterPeriod/c.step+c.Float64()))
-	kick, drift := rotation(quarterPeriod * (0.85 + float64(0.3*c.Float64())) / float64(steps))
+	kick, drift := rotation(quarterPeriod * (1 - kernels.SplitJitter + float64(2*kernels.SplitJitter*c.Float64())) / float64(steps))
 	momentum := c.normals(len(from.q))
 	to, energyError = from, from.value-dot(momentum, momentum)/2
 	for range steps {
@@ -102,7 +102,7 @@ func (c *pilot) run(draws int, gain float64) report {
 			c.now = to
 		}
 		r.rejection += (1 - acceptance) / n
-		if energyError > maxEnergyError {
+		if energyError > kernels.MaxEnergyError {
 			r.divergences++
 		}
 		if energyError > largeEnergyError {
@@ -149,7 +149,7 @@ func (c *pilot) reachesTails(elements []int, states [][]float64) bool {
 				q := slices.Clone(states[i%len(states)])
 				q[k] = sign * tailDistance
 				_, energyError := c.trajectory(c.state(q))
-				if accepted += exp(min(0, -energyError)); energyError > maxEnergyError {
+				if accepted += exp(min(0, -energyError)); energyError > kernels.MaxEnergyError {
 					return false
 				}
 				if i == attempts-1 && accepted < needed {

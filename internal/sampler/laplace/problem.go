@@ -3,7 +3,6 @@ package laplace
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/drey-sampler/drey/internal/sampler/sparse"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
@@ -88,7 +87,7 @@ func reorder(g sparse.Graph, order []int) sparse.Graph {
 func isTransformed(m *bundle.Manifest, element int) bool {
 	for _, s := range m.Sites {
 		if s.IsLatent() && element >= s.Offset && element < s.Offset+s.UnconstrainedSize {
-			return s.Constraint != "" && !strings.Contains(s.Constraint, "real")
+			return s.Constraint != "" && !s.IsReal()
 		}
 	}
 	return false
