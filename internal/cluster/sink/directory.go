@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -115,7 +117,14 @@ func (cfg *Config) openPath(run transport.RunID, m *transport.Manifest) (Blocks,
 		return nil, err
 	}
 	about.Cluster = string(run)
-	return store.CreateBlocks(path, about, nil, packs, false, cfg.Files)
+	return store.CreateBlocks(path, about, nil, packs, unbegun(path), cfg.Files)
+}
+
+// unbegun reports whether a directory has no part of a run, but at most the lock and temporary files of a coordinator that
+// was killed while it created it. One that has lost its run.json and still has draws must not be replaced.
+func unbegun(path string) bool {
+	entries, err := os.ReadDir(path)
+	return err == nil && !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return store.IsRunFile(e.Name()) })
 }
 
 // Check returns an error of kind Invalid unless a run directory can be created from a manifest.
