@@ -11,7 +11,8 @@
 // A lease (Gray & Cheriton 1989) is a worker's right to sample a pack for a limited time. It expires unless it is
 // renewed (expiry.go). Its epoch is a fencing token: the ledger rejects blocks from a lease that is no longer held. The
 // leader assigns packs by weighted fair sharing (scheduler.go), subject to per-user quotas (quota.go), under
-// which packs take turns (turns.go). A pack that stops making progress, a straggler, may get a second lease; the first holder to commit a block keeps it.
+// which packs take turns (turns.go). A pack that stops making progress, a straggler, may get a second lease; the first
+// holder to commit a block keeps it.
 //
 // Commands may be duplicated, reordered or lost, so every command is idempotent:
 //

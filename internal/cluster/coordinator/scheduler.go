@@ -11,6 +11,13 @@ type SchedulerInput struct {
 	Age func(PackRef) uint64
 }
 
+// exchanging reports whether a pending pack is under one of a run's quotas. It may be about to replace a lease, and a
+// second exchange of that lease would exceed the quota.
+func (t *SchedulerInput) exchanging(run RunID) bool {
+	shared := func(q *Quota) bool { return slices.Contains(t.Claims[run].Quotas, q) }
+	return slices.ContainsFunc(t.Pending, func(p PackRef) bool { return slices.ContainsFunc(t.Claims[p.Run].Quotas, shared) })
+}
+
 // Claim is a run's entitlement to workers.
 type Claim struct {
 	Weight uint64   // relative share, at least 1: a run with 4 gets twice as much as one with 2

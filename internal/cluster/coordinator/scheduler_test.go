@@ -294,3 +294,21 @@ func randomSpec(rng *rand.Rand) Spec {
 	spec.CheckEvery = uint32(rng.Intn(2) * 3)
 	return spec
 }
+
+// TestOneExchangeAtATime checks that a lease under a quota does not both move to another worker and give way to another
+// pack, which would make two leases of one.
+func TestOneExchangeAtATime(t *testing.T) {
+	s := newSharing(t, sampling(2, 1000))
+	s.terms.Claims["r"] = Claim{Weight: 1, Quotas: []*Quota{{"ann", 1}}}
+	s.terms.Age = func(PackRef) uint64 { return 1e6 }
+	s.join("a", 1, 64)
+	s.make()
+	ask := func(w WorkerID, pending ...PackRef) []PackRef {
+		s.terms.Pending = pending
+		take, _ := s.m.Schedule(&Acquire{w, 1, s.n + 1, 64, 0}, s.terms)
+		return take
+	}
+	if free, moving := ask("a"), ask("a", PackRef{"r", 0}); len(free) != 1 || len(moving) != 0 {
+		t.Errorf("the holder of pack 0 takes %v, and %v while that pack moves", free, moving)
+	}
+}

@@ -22,7 +22,7 @@ func (m *Machine) rotate(w *worker, runs []*contender, rations *quotaUsage, t *S
 		return nil, nil
 	}
 	for _, c := range runs {
-		if rations.hasRoom(c.Quotas) && c.Fit == Fits {
+		if rations.hasRoom(c.Quotas) && c.Fit == Fits || t.exchanging(c.id) {
 			continue
 		}
 		age := c.times.worked() + m.now - c.times.since - c.timeLimit.from
