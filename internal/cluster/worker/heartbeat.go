@@ -2,7 +2,6 @@ package worker
 
 import (
 	"context"
-	"runtime/metrics"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -50,7 +49,7 @@ func (p *rateMeter) update(now time.Time, leapfrogs int64, used time.Duration, s
 }
 
 // sendHeartbeats publishes periodic heartbeats, an extra one as soon as a program is compiled (its run may end before
-// the next), and a final one when ctx ends.
+// the next) or memory runs short, and a final one when ctx ends.
 func (w *worker) sendHeartbeats(ctx context.Context) error {
 	ticker := time.NewTicker(heartbeatInterval)
 	defer ticker.Stop()
@@ -119,14 +118,4 @@ func (w *worker) sendHeartbeat(ctx context.Context, m *transport.Heartbeat) {
 	if err := transport.Send(ctx, w.transport, m); err != nil && ctx.Err() == nil {
 		w.logError(nil, err)
 	}
-}
-
-// memoryBytes returns the memory that the Go runtime has mapped.
-func memoryBytes() uint64 {
-	s := []metrics.Sample{{Name: "/memory/classes/total:bytes"}}
-	metrics.Read(s)
-	if s[0].Value.Kind() != metrics.KindUint64 {
-		return 0
-	}
-	return s[0].Value.Uint64()
 }

@@ -78,7 +78,10 @@ func Run(ctx context.Context, t transport.Transport, cfg Config) error {
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
 	var services sync.WaitGroup
-	for _, serve := range []func(context.Context) error{w.listen(transport.Notices), w.listen(transport.Decisions), w.acquire, w.renew, w.sendHeartbeats, w.servePeers, w.exitWhenIdle} {
+	for _, serve := range []func(context.Context) error{
+		w.listen(transport.Notices), w.listen(transport.Decisions), w.acquire, w.renew, w.sendHeartbeats, w.watchResident,
+		w.servePeers, w.exitWhenIdle,
+	} {
 		services.Go(func() {
 			if err := chain.Guard(func() error { return serve(life) }); err != nil {
 				w.cfg.Log.Error("a part of the worker failed", "worker", cfg.Name, "error", err)

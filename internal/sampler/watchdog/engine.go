@@ -44,13 +44,14 @@ func (e watchedEngine) Compile(f *tensor.Func, opt engine.Options) (engine.Execu
 	if err != nil {
 		return nil, err
 	}
-	return &executable{Executable: x, w: e.w, interpreted: e.Name() == "reference"}, nil
+	return &executable{Executable: x, w: e.w, interpreted: e.Name() == "reference", onCPU: e.Name() == "xla:cpu"}, nil
 }
 
 type executable struct {
 	engine.Executable
 	w           *Watchdog
 	interpreted bool
+	onCPU       bool           // XLA's calls use the process's CPU time
 	abandoned   atomic.Bool    // some call was left running
 	calls       sync.WaitGroup // counts those calls
 }
@@ -69,6 +70,9 @@ func (x *executable) NewSession() (engine.Session, error) {
 		return nil, err
 	}
 	m := &monitor{Watchdog: x.w}
+	if _, polls := s.(engine.Poller); polls || x.onCPU {
+		m.cpuTime = cpuTime
+	}
 	switch s := s.(type) {
 	case engine.Poller:
 		s.SetPoll(m.poll)

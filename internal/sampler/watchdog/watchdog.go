@@ -4,7 +4,8 @@
 // Whether a loop ends is undecidable, so the rule is a time limit. It applies to one execution of one open loop, whose
 // number of iterations the program does not fix (cost.Bound). A gradient that is slow for any other reason may take
 // as long as it needs. XLA does not say which loop it is in: there the limit applies to a whole call of the engine, if
-// the model has an open loop.
+// the model has an open loop. Unless the call runs on an accelerator, the process must also have used that much CPU time
+// during it, so that a busy machine does not make a loop seem endless.
 package watchdog
 
 import (
@@ -159,15 +160,23 @@ type monitor struct {
 	*Watchdog
 	elapsed, longest time.Duration // of the current call, and of those before it
 	unwantedSince    time.Time
+	// cpuTime returns the process's CPU time. It is nil if that says nothing about the progress of a call.
+	cpuTime  func() time.Duration
+	cpuBegan time.Duration // at the first poll of the current call
 }
+
+// starved reports whether the process has had less CPU time than the timeout during the current call.
+func (m *monitor) starved() bool { return m.cpuTime != nil && m.cpuTime()-m.cpuBegan < m.cfg.Timeout }
 
 // poll is the function for engine.Poller.
 func (m *monitor) poll(p *engine.Progress) error {
 	if p.Elapsed == 0 {
-		m.longest = max(m.longest, m.elapsed)
+		if m.longest = max(m.longest, m.elapsed); m.cpuTime != nil {
+			m.cpuBegan = m.cpuTime()
+		}
 	}
 	m.elapsed = p.Elapsed
-	if e := m.suspect(p.Loops, m.cfg.Timeout); e != nil && m.cfg.Timeout > 0 {
+	if e := m.suspect(p.Loops, m.cfg.Timeout); e != nil && m.cfg.Timeout > 0 && !m.starved() {
 		e.Endless = true
 		return e
 	}

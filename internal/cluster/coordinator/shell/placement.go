@@ -41,12 +41,17 @@ type loss struct {
 	worker transport.PartyID
 	info   workerInfo
 	at     time.Time
+	memory bool // the worker was short of memory, and held no run that needs more than this one
 }
 
 const (
-	// A run fails after maxLosses in a row, each of a worker that got it after the previous loss. One loss earlier it is
-	// kept apart from other such runs, so that those that merely shared its workers do not fail with it.
-	maxLosses = 3
+	// A run fails after so many losses in a row, each of a worker that got it after the previous loss. A worker that dies
+	// with memory to spare was more likely preempted or killed by someone, so it takes many of those.
+	maxMemoryLosses = 3
+	maxLosses       = 10
+	// After suspectLosses a run is kept apart from other such runs, so that those that merely shared its workers do not
+	// fail with it.
+	suspectLosses = 2
 
 	fullBackoff  = 5 * time.Second  // before a worker whose memory was taken is offered the run again
 	nowhereGrace = 3 * time.Second  // for a larger worker to register
@@ -76,9 +81,11 @@ func (p *placement) observe(a coordinator.Action) {
 		if a.Why != coordinator.Expired {
 			return
 		}
-		l := loss{transport.PartyID(a.Worker), p.workers.info(a.Worker), time.Now()}
+		l := loss{worker: transport.PartyID(a.Worker), info: p.workers.info(a.Worker), at: time.Now()}
 		p.change(a.Run, func(h *history) {
-			if h.joined[a.Worker] == h.round {
+			if h.joined[a.Worker] == h.round && !l.info.left {
+				l.memory = slices.Contains(l.info.pressing, a.Run) && !slices.ContainsFunc(l.info.pressing,
+					func(other coordinator.RunID) bool { return p.runs[other] != nil && p.runs[other].need > h.need })
 				h.losses, h.round = append(h.losses, l), h.round+1
 			}
 		})
@@ -89,6 +96,19 @@ func (p *placement) observe(a coordinator.Action) {
 	case coordinator.RunRemoved:
 		p.forget(a.Run)
 	}
+}
+
+// pressingRuns returns the runs in a heartbeat if the worker uses three quarters of the memory that it has for them.
+func pressingRuns(beat *transport.Heartbeat, limit uint64) (runs []coordinator.RunID) {
+	if limit == 0 || beat.MemoryBytes < limit/4*3 {
+		return nil
+	}
+	for _, pack := range beat.Packs {
+		if run := coordinator.RunID(pack.Lease.Run); !slices.Contains(runs, run) {
+			runs = append(runs, run)
+		}
+	}
+	return runs
 }
 
 func (p *placement) forget(run coordinator.RunID) {
@@ -153,7 +173,7 @@ func (p *placement) restrict(worker coordinator.WorkerID, in *coordinator.Schedu
 		case !t.refused.IsZero():
 			claim.Fit = coordinator.Crowded
 		}
-		if in.Claims[run] = claim; len(t.losses) == maxLosses-1 && claim.Fit != coordinator.Unfit {
+		if in.Claims[run] = claim; len(t.losses) >= suspectLosses && claim.Fit != coordinator.Unfit {
 			suspects = append(suspects, run)
 		}
 	}
@@ -183,6 +203,10 @@ type trouble struct {
 
 func (t trouble) tooLargeFor(limit uint64) bool { return limit > 0 && t.need > limit }
 
+func (t trouble) memoryLosses() []loss {
+	return slices.DeleteFunc(slices.Clone(t.losses), func(l loss) bool { return !l.memory })
+}
+
 func (p *placement) trouble(run coordinator.RunID, worker coordinator.WorkerID) (t trouble) {
 	p.mu.Lock()
 	if h := p.runs[run]; h != nil {
@@ -198,7 +222,7 @@ func (p *placement) trouble(run coordinator.RunID, worker coordinator.WorkerID) 
 // verdict returns why a run must fail, or "".
 func (p *placement) verdict(run coordinator.RunID) string {
 	t := p.trouble(run, "")
-	if len(t.losses) >= maxLosses {
+	if len(t.losses) >= maxLosses || len(t.memoryLosses()) >= maxMemoryLosses {
 		return t.lost() + ". Look at that machine's log; drey resume tries again"
 	}
 	if !t.anyone {
@@ -253,10 +277,13 @@ func (t trouble) lost() string {
 	last := t.losses[len(t.losses)-1]
 	text := fmt.Sprintf("%d workers in a row died while they ran it, before it stored another block (the last: %s)",
 		len(t.losses), last.info.describe(last.worker))
-	if last.info.memory > 0 {
-		text += fmt.Sprintf("; it may need more than the %s of memory that this worker had for runs", phrase.Bytes(last.info.memory))
+	short := t.memoryLosses()
+	if len(short) == 0 {
+		return text
 	}
-	if last.info.memory > 0 && t.need > 0 {
+	text += fmt.Sprintf("; %d of them had run short of memory, so it may need more than their %s for runs",
+		len(short), phrase.Bytes(short[len(short)-1].info.memory))
+	if t.need > 0 {
 		text += fmt.Sprintf(", though only %s were foreseen", phrase.Bytes(t.need))
 	}
 	return text
@@ -266,7 +293,7 @@ func (t trouble) lost() string {
 func (p *placement) notice(run coordinator.RunID, leases int) string {
 	t := p.trouble(run, "")
 	switch {
-	case len(t.losses) >= maxLosses-1:
+	case len(t.losses) >= suspectLosses:
 		return t.lost()
 	case !t.anyone || leases > 0:
 		return ""

@@ -28,6 +28,8 @@ type workerInfo struct {
 	capacity uint32  // total packs it accepts, as of its last lease request
 	rate     float64 // leapfrog steps per second, from its last heartbeat
 	left     bool    // it has announced its exit
+
+	pressing []coordinator.RunID // the runs that it held at its last heartbeat, if it was then short of memory
 	lastSeen time.Time
 	rows     map[transport.RunID]heldRows // its data shards, for runs with data-parallel passes
 }
