@@ -3,6 +3,7 @@ package manifests
 
 import (
 	_ "embed"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -11,6 +12,7 @@ import (
 type Cluster struct {
 	Name, Namespace, Image string
 	PullSecret             string // "" for none
+	StoragePort            int    // a TCP port that pods may reach anywhere; 0 for none
 	Coordinators           int    // one or three
 	Workers                int    // at most
 	GPU                    bool
@@ -35,7 +37,11 @@ const (
 	imageWord     = "REGISTRY/IMAGE:TAG"
 	secretWord    = "PULLSECRET"
 	workersWord   = "9999"
+	portWord      = "65432"
 )
+
+// storageRule matches the egress rule for StoragePort.
+var storageRule = regexp.MustCompile(`(?m)^ *- ports:\n *- port: ` + portWord + `\n`)
 
 // Of returns the objects of a cluster: those that have to be done before the others are made, and the others.
 func Of(c *Cluster) (before, objects string) {
@@ -50,11 +56,14 @@ func Of(c *Cluster) (before, objects string) {
 	if c.PullSecret == "" {
 		text = strings.ReplaceAll(text, "      imagePullSecrets:\n        - name: \""+secretWord+"\"\n", "")
 	}
+	if c.StoragePort == 0 {
+		text = storageRule.ReplaceAllString(text, "")
+	}
 	if !strings.Contains(c.Image, "/") { // as in the chart: it would come from Docker Hub's official images
 		text = strings.ReplaceAll(text, "imagePullPolicy: IfNotPresent", "imagePullPolicy: Never")
 	}
 	own := strings.NewReplacer(namespaceWord, c.Namespace, nameWord, c.Name, imageWord, c.Image, secretWord, c.PullSecret,
-		workersWord, strconv.Itoa(c.Workers))
+		workersWord, strconv.Itoa(c.Workers), portWord, strconv.Itoa(c.StoragePort))
 	for object := range strings.SplitSeq(own.Replace(text), "---\n") {
 		if strings.Contains(object, "helm.sh/hook:") {
 			before += object + "---\n"

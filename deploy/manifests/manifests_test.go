@@ -3,6 +3,7 @@ package manifests
 import (
 	"flag"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -18,13 +19,16 @@ func release(c *Cluster) *helm.Release {
 	if c.GPU {
 		workers = map[string]any{"cpu": map[string]any{"max": 0}, "cuda": map[string]any{"max": c.Workers, "image": map[string]any{"tag": tag}}}
 	}
-	var secrets []any
+	var secrets, egress []any
+	if c.StoragePort != 0 {
+		egress = []any{map[string]any{"ports": []any{map[string]any{"port": c.StoragePort}}}}
+	}
 	if c.PullSecret != "" {
 		secrets = []any{c.PullSecret}
 	}
 	return &helm.Release{Name: c.Name, Namespace: c.Namespace, Values: map[string]any{
 		"image":        map[string]any{"repository": repository, "tag": tag, "pullSecrets": secrets},
-		"coordinators": map[string]any{"count": c.Coordinators}, "workers": workers,
+		"coordinators": map[string]any{"count": c.Coordinators}, "workers": workers, "extraEgress": egress,
 	}}
 }
 
@@ -47,6 +51,7 @@ func rendered(t *testing.T, c *Cluster, workers bool) string {
 // TestFiles: the files are what the chart makes.
 func TestFiles(t *testing.T) {
 	words := Cluster{Name: nameWord, Namespace: namespaceWord, Image: imageWord, PullSecret: secretWord, Coordinators: 1, Workers: 9999}
+	words.StoragePort, _ = strconv.Atoi(portWord)
 	several, gpu := words, words
 	several.Coordinators, gpu.GPU = 3, true
 	for file, want := range map[string]string{
@@ -67,7 +72,7 @@ func TestFiles(t *testing.T) {
 func TestOf(t *testing.T) {
 	for _, c := range []Cluster{
 		{Name: "drey", Namespace: "default", Image: "drey:1", Coordinators: 1, Workers: 10},
-		{Name: "name", Namespace: "image", Image: "registry.example.org/team/drey:2.0", PullSecret: "pull", Coordinators: 3, Workers: 1, GPU: true},
+		{Name: "name", Namespace: "image", Image: "registry.example.org/team/drey:2.0", PullSecret: "pull", StoragePort: 443, Coordinators: 3, Workers: 1, GPU: true},
 	} {
 		before, objects := Of(&c)
 		var first, others []string

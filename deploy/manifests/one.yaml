@@ -222,6 +222,8 @@ spec:
         - {protocol: TCP, port: 53}
         - {protocol: UDP, port: 5353}
         - {protocol: TCP, port: 5353}
+    - ports:
+      - port: 65432
 ---
 # Workers: to the coordinators' NATS, and nowhere else; metrics from anywhere in the cluster.
 apiVersion: networking.k8s.io/v1
@@ -250,6 +252,8 @@ spec:
         - {protocol: TCP, port: 53}
         - {protocol: UDP, port: 5353}
         - {protocol: TCP, port: 5353}
+    - ports:
+      - port: 65432
 ---
 # The leading coordinator sets how many workers there are, and says of those that don't start what they wait for.
 apiVersion: v1

@@ -320,6 +320,7 @@ var badInput = []struct {
 	{"down", 2, []string{"there is no cluster on this machine"}},
 	{"up k8s --name A", 2, []string{"--name", "lower-case letters"}},
 	{"up k8s --image drey:2 --registry localhost:5000", 2, []string{"--image", "--registry", "leave one"}},
+	{"up k8s --storage-port 0", 2, []string{"--storage-port", "1 to 65535"}},
 	{"up k8s --pull-secret A:B", 2, []string{"--pull-secret", "name of a Secret"}},
 	{"image --registry localhost:5000 --to drey.tar", 2, []string{"--registry", "--to", "leave one"}},
 	{"image --tag a/b", 2, []string{`--tag "a/b"`}},

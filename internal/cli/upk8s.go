@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"math"
 	"regexp"
 	"strings"
 
@@ -48,6 +49,9 @@ func (c *command) upKubernetes() *cobra.Command {
 			if !objectName.MatchString(want.PullSecret) {
 				return usage("--pull-secret %q: want the name of a Secret", want.PullSecret)
 			}
+			if cmd.Flags().Changed("storage-port") && (want.StoragePort < 1 || want.StoragePort > math.MaxUint16) {
+				return usage("--storage-port %d: want 1 to %d", want.StoragePort, math.MaxUint16)
+			}
 			if want.GPU && want.Workers == 0 {
 				want.Workers = 1
 			}
@@ -61,6 +65,7 @@ func (c *command) upKubernetes() *cobra.Command {
 	addRegistryFlag(f, &want.Registry)
 	f.StringVar(&want.Image, "image", "", "`NAME:TAG` of an existing drey image, instead of building one")
 	f.StringVar(&want.PullSecret, "pull-secret", "", "`name` of a Secret with the nodes' credentials for the registry")
+	f.IntVar(&want.StoragePort, "storage-port", 0, "let the pods connect to this TCP `port` of any host, for object storage: usually 443")
 	f.StringVar(&where.Context, "context", "", "`name` of the kubeconfig context (default: the current one)")
 	f.StringVar(&where.Namespace, "namespace", "", "`name` of the namespace, created if necessary (default: the context's)")
 	f.StringVar(&name, "name", name, "name of the cluster, for --cluster and drey down")

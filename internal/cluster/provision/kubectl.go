@@ -32,6 +32,8 @@ type Options struct {
 
 	Registry   string `json:"-"`                     // where to push a new image
 	PullSecret string `json:"pull_secret,omitempty"` // name of a Secret with the nodes' credentials for the registry
+
+	StoragePort int `json:"storage_port,omitempty"` // TCP port that the network policies open for object storage
 }
 
 // errNoKubectl means that kubectl is not installed.

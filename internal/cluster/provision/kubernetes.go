@@ -96,6 +96,7 @@ func (k *Kubernetes) plan(ctx context.Context, c *Cluster, want Options, p Publi
 		k.Workers, k.GPU = want.Workers, want.GPU
 	}
 	k.Workers, k.PullSecret = cmp.Or(k.Workers, defaultWorkers), cmp.Or(want.PullSecret, k.PullSecret)
+	k.StoragePort = cmp.Or(want.StoragePort, k.StoragePort)
 	all, _ := k.nodes(ctx) // a user who may not list them gets one coordinator, and an image for amd64
 	if s.Spec.Replicas == 0 {
 		k.Coordinators = all.coordinatorCount()
@@ -106,7 +107,7 @@ func (k *Kubernetes) plan(ctx context.Context, c *Cluster, want Options, p Publi
 // manifests returns the cluster's objects in two parts: those that must complete first, and the rest.
 func (k *Kubernetes) manifests(name string) (before, objects string) {
 	return manifests.Of(&manifests.Cluster{
-		Name: name, Namespace: k.Namespace, Image: k.Image, PullSecret: k.PullSecret,
+		Name: name, Namespace: k.Namespace, Image: k.Image, PullSecret: k.PullSecret, StoragePort: k.StoragePort,
 		Coordinators: k.Coordinators, Workers: k.Workers, GPU: k.GPU,
 	})
 }
