@@ -33,7 +33,7 @@ func openShared(t *testing.T, users []string, flags ...string) *sharedCluster {
 	t.Parallel()
 	dir, address := t.TempDir(), addresses(t, 1)[0]
 	s := &sharedCluster{url: "nats://" + address, certs: filepath.Join(dir, "certs")}
-	user{}.must(t, "certs", s.certs, "--user", strings.Join(users, ","), "--admin", "root")
+	user{}.must(t, "certs", s.certs, "--user", strings.Join(users, ","), "--admin", "root", "--reader", "guest")
 	s.coordinator = start(t, append([]string{
 		"coordinator", "--dir", filepath.Join(dir, "data"), "--listen", address, "--page", "none", "--certs", s.as("coordinator").certs,
 	}, flags...)...)
@@ -104,7 +104,19 @@ func shareCluster(t *testing.T, users, runsEach, workers int) {
 			t.Errorf("%s: %d lines of %d begin alike", runs[i][0], alike(got, want), strings.Count(want, "\n"))
 		}
 	}
+	s.readOnly(t, string(runs[0][0]), want)
 	s.removeAndRevoke(t, names, runs)
+}
+
+// readOnly checks that a reader gets a run's draws and log, and cannot remove it.
+func (s *sharedCluster) readOnly(t *testing.T, run, draws string) {
+	guest := s.as("guest")
+	if guest.must(t, "export", run, "--format", "csv") != draws || guest.must(t, "logs", run) == "" {
+		t.Errorf("a reader gets other draws of %s, or no log", run)
+	}
+	if _, said, err := guest.run(t, "rm", run, "--yes"); err == nil || !strings.Contains(said, "not change anything") {
+		t.Errorf("a reader removes a run: %v: %s", err, said)
+	}
 }
 
 // changeNothing checks that each of a user's requests to change the runs of others is refused.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,7 +15,7 @@ import (
 )
 
 func (c *command) certs() *cobra.Command {
-	var hosts, users, admins, clients, revoked []string
+	var hosts, readers, users, admins, clients, revoked []string
 	secrets := ""
 	cmd := &cobra.Command{
 		Use: "certs DIR [flags]", Short: "Create a trial set of TLS certificates and keys for a cluster",
@@ -26,13 +27,13 @@ func (c *command) certs() *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			all := append([]string{"localhost", "127.0.0.1", "::1"}, hosts...)
-			if secrets != "" && len(users)+len(admins)+len(revoked) > 0 {
-				return usage("certs: --user, --admin and --revoke need a DIR, not --secrets")
+			if secrets != "" && len(readers)+len(users)+len(admins)+len(revoked) > 0 {
+				return usage("certs: --reader, --user, --admin and --revoke need a DIR, not --secrets")
 			}
 			if secrets != "" {
 				return c.storeCertsAsSecrets(cmd.Context(), secrets, all)
 			}
-			people := append(identities(auth.User, users), identities(auth.Client, append(admins, clients...))...)
+			people := slices.Concat(identities(auth.Reader, readers), identities(auth.User, users), identities(auth.Client, append(admins, clients...)))
 			switch {
 			case len(revoked) > 0 && len(people) > 0:
 				return usage("certs: --revoke creates no certificates: use a command of its own")
@@ -54,6 +55,7 @@ func (c *command) certs() *cobra.Command {
 	cmd.Flags().StringSliceVar(&hosts, "hosts", nil, "comma-separated host `names` and addresses of the coordinators, besides localhost")
 	cmd.Flags().StringSliceVar(&users, "user", nil, "also create a certificate for each `person` (comma-separated), "+
 		"who may change only their own runs; only those if DIR has certificates")
+	cmd.Flags().StringSliceVar(&readers, "reader", nil, "like --user, but each `person` may change nothing")
 	cmd.Flags().StringSliceVar(&admins, "admin", nil, "like --user, but each `person` may change all runs and drain workers")
 	cmd.Flags().StringSliceVar(&clients, "client", nil, "an older name of --admin: each `person` is an administrator")
 	cmd.Flags().StringSliceVar(&revoked, "revoke", nil, "revoke the certificate in DIR/`NAME`; coordinators need no restart")
@@ -74,10 +76,10 @@ func (c *command) personalCerts(dir string, people []auth.Identity) error {
 		if err := auth.WritePerson(dir, id, time.Now()); err != nil {
 			return asUsage(err)
 		}
-		rights := "a user, who may change only their own runs"
-		if id.Role == auth.Client {
-			rights = "an administrator, who may change all runs"
-		}
+		rights := map[auth.Role]string{
+			auth.Reader: "a reader, who may change nothing", auth.User: "a user, who may change only their own runs",
+			auth.Client: "an administrator, who may change all runs",
+		}[id.Role]
 		if err := say(c.Out, fmt.Sprintf("%s: the --certs directory of %s, %s\n", filepath.Join(dir, id.Name), id.Name, rights)); err != nil {
 			return err
 		}

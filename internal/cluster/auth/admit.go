@@ -25,7 +25,7 @@ func Admit(user string, state *tls.ConnectionState, revoked *Revocations) (*Subj
 	if !id.Covers(party) {
 		return nil, fmt.Errorf("the certificate of %s %s does not cover party %.80s: it covers %s and %s-…", id.Role, id.Name, party, id.Name, id.Name)
 	}
-	if id.Role == User && (!IsUser(party) || party.Name() != id.Name) { // ann must not act as ann-marie
+	if id.Role.Personal() && (!IsUser(party) || party.Name() != id.Name) { // ann must not act as ann-marie
 		return nil, fmt.Errorf("the certificate of %s %s does not cover party %.80s: want %s and 7 characters", id.Role, id.Name, party, id.Name+userMark)
 	}
 	return SubjectsOf(id.Role, party)

@@ -21,9 +21,14 @@ const (
 	Client      Role = "client" // an administrator: submits runs, changes those of anyone, and drains workers
 	User        Role = "user"   // submits runs, and changes only its own
 	Viewer      Role = "viewer" // watches runs and reads results; read-only
+	Reader      Role = "reader" // a Viewer without direct access to JetStream, whose certificate older versions reject
 )
 
-// Roles returns the roles that have a shared credential in a generated set: all but User.
+// Personal reports whether a role is for people who need not be trusted. Their parties are marked (party.go), and they
+// reach JetStream only through natsclient.Relay.
+func (r Role) Personal() bool { return r == User || r == Reader }
+
+// Roles returns the roles that have a shared credential in a generated set: all but the personal ones.
 func Roles() []Role { return []Role{Coordinator, Server, Worker, Client, Viewer} }
 
 // Identity is the role and name in a certificate.
@@ -38,7 +43,7 @@ func IdentityOf(cert *x509.Certificate) (Identity, error) {
 	if !transport.IsToken(id.Name) {
 		return id, fmt.Errorf("the certificate's common name %q is no name: want 1 to %d letters, digits, - and _", id.Name, transport.MaxToken)
 	}
-	roles := append(Roles(), User)
+	roles := append(Roles(), User, Reader)
 	if units := cert.Subject.OrganizationalUnit; len(units) == 1 && slices.Contains(roles, Role(units[0])) {
 		if id.Role = Role(units[0]); id == (Identity{User, string(Client)}) {
 			return id, fmt.Errorf("a %s can't be called %s: it would own the runs of that shared certificate", User, Client)
@@ -74,6 +79,10 @@ func SubjectsOf(role Role, party transport.PartyID) (*Subjects, error) {
 		return userSubjects(party), nil
 	case Viewer:
 		return viewerSubjects(party), nil
+	case Reader:
+		s := watcherSubjects(party)
+		s.Publish = append(s.Publish, natsclient.RelayReadSubjects(party))
+		return s, nil
 	}
 	return nil, fmt.Errorf("a %s connects to nobody", role)
 }

@@ -16,8 +16,8 @@ func HasAuthority(dir string) bool {
 	return err == nil
 }
 
-// WritePerson adds a credentials directory for a person to a cluster's set. The role is User or Client, and the signing
-// key is that of all clients.
+// WritePerson adds a credentials directory for a person to a cluster's set. The role is Reader, User or Client. The
+// last two get the signing key of all clients.
 func WritePerson(dir string, id Identity, now time.Time) error {
 	name := id.Name
 	if name == "" || !transport.IsToken(string(transport.NewPartyID(name))) {
@@ -47,7 +47,7 @@ func WritePerson(dir string, id Identity, now time.Time) error {
 		return err
 	}
 	signing, err := optional(filepath.Join(dir, string(Client), SigningFile))
-	if err == nil && signing != nil {
+	if err == nil && signing != nil && id.Role != Reader {
 		err = write(at, SigningFile, signing)
 	}
 	return err

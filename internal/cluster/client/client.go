@@ -65,7 +65,7 @@ func DialThrough(ctx context.Context, through natsclient.Dialer, at string, cred
 	var signing *auth.SigningKey
 	if credentials != nil {
 		cfg.TLS, signing = credentials.ClientTLS(), credentials.Signing
-		cfg.Relayed = credentials.Identity.Role == auth.User
+		cfg.Relayed = credentials.Identity.Role.Personal()
 		if role := credentials.Identity.Role; role == auth.Worker || role == auth.Server {
 			return nil, transport.Errorf(transport.Invalid, "connect", "the credentials are those of a %s, not of a client", role)
 		}
@@ -88,7 +88,7 @@ func DialThrough(ctx context.Context, through natsclient.Dialer, at string, cred
 	if err != nil {
 		return nil, errors.Join(err, t.Close())
 	}
-	c.viewer = credentials != nil && credentials.Identity.Role == auth.Viewer
+	c.viewer = credentials != nil && (credentials.Identity.Role == auth.Viewer || credentials.Identity.Role == auth.Reader)
 	return c, nil
 }
 

@@ -41,6 +41,9 @@ const maxRelayed = 64
 // RelaySubjects returns the subjects on which a party with Config.Relayed must be allowed to publish.
 func RelaySubjects(party transport.PartyID) string { return relayPrefix(party) + ">" }
 
+// RelayReadSubjects returns those of RelaySubjects that suffice for reading.
+func RelayReadSubjects(party transport.PartyID) string { return relayPrefix(party) + apiVerb + ".>" }
+
 func relayPrefix(party transport.PartyID) string { return relayRoot + string(party) + "." }
 
 // Relay serves connections with Config.Relayed, over a connection of its own, until stop is called. Several relays
