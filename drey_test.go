@@ -13,7 +13,6 @@ import (
 	"github.com/drey-sampler/drey"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 func schoolsData() drey.Data {

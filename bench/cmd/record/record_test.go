@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/benchtable"
@@ -49,18 +50,18 @@ func TestCPUModel(t *testing.T) {
 	}
 }
 
-// TestStanPrograms: the one benchmark in Python prints the markers and the columns that the manual has.
+// TestStanPrograms: a benchmark in Python prints the markers and the columns that the manual has.
 func TestStanPrograms(t *testing.T) {
 	script, err := os.ReadFile("../../peers/stan_programs.py")
 	if err != nil {
 		t.Fatal(err)
 	}
-	header := regexp.MustCompile(`manual = \["(.*?)"`).FindSubmatch(script)
-	markers := regexp.MustCompile(`"(<!-- table.*?)", \*manual, "(.*?)"`).FindSubmatch(script)
-	if header == nil || markers == nil {
+	call := regexp.MustCompile(`print_table\("(.*?)", \("(.*?)"\)`).FindStringSubmatch(string(script))
+	if call == nil {
 		t.Fatal("the script prints no marked table")
 	}
-	if err := benchtable.Check("../../../docs", fmt.Sprintf("%s\n%s\n%s\n", markers[1], header[1], markers[2])); err != nil {
+	table := fmt.Sprintf("<!-- table: %s -->\n| %s |\n<!-- end of table -->\n", call[1], strings.ReplaceAll(call[2], `", "`, " | "))
+	if err := benchtable.Check("../../../docs", table); err != nil {
 		t.Error(err)
 	}
 }

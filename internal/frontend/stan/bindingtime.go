@@ -83,13 +83,13 @@ func (traced nameSet) spread(s syntax.Statement, always bool) {
 // decidesExit reports whether a traced condition decides if the body of a loop runs to its end.
 func (traced nameSet) decidesExit(body syntax.Statement) (found bool) {
 	syntax.Walk(body, func(s syntax.Statement) bool {
-		found = found || mayExit(s) && !isReturn(s) && slices.ContainsFunc(syntax.Expressions(s), traced.reach)
-		return !found
+		_, isReturn := s.(*syntax.Return)
+		exits := !found && !isReturn && mayExit(s) // which an inner loop does only by returning
+		found = found || exits && slices.ContainsFunc(syntax.Expressions(s), traced.reach)
+		return exits
 	})
 	return found
 }
-
-func isReturn(s syntax.Statement) bool { _, ok := s.(*syntax.Return); return ok }
 
 // reach reports whether an expression may be traced.
 func (traced nameSet) reach(e syntax.Expr) bool {

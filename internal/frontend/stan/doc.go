@@ -6,7 +6,7 @@
 // that is, recorded as tensor operations. Sizes, indices and most conditions are therefore concrete, and little static
 // analysis is needed. A condition on parameters runs both branches and selects between their results (branches.go).
 //
-// A for loop is compiled in the first of three ways that works (loops.go):
+// A for loop is compiled in the first of three ways that works (strategy.go):
 //
 //   - vectorized, with one lane per iteration, if no iteration depends on another (vectorize.go, dependence.go);
 //   - lowered to a scan, whose body is traced once, and which may contain other scans (scan.go);
