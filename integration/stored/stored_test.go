@@ -65,9 +65,9 @@ func must(t *testing.T, program string, args ...string) (out, said string) {
 // unpack writes what the archive has under one of its folders to a directory of the test's, and returns it.
 func unpack(t *testing.T, folder string) string {
 	t.Helper()
-	archive := "stored.tar.gz"
-	if folder == "kernels" || folder == "formula" || folder == "columns" || folder == "map" {
-		archive = folder + ".tar.gz"
+	archive := folder + ".tar.gz"
+	if _, err := os.Stat(filepath.Join("testdata", archive)); err != nil {
+		archive = "stored.tar.gz"
 	}
 	f, err := os.Open(filepath.Join("testdata", archive))
 	if err != nil {
