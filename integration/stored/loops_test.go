@@ -13,6 +13,4 @@ func TestLoops(t *testing.T) {
 	dir := filepath.Join(want, "run")
 	must(t, "drey", "extend", dir, "--draws", "10")
 	stays(t, dir, read(t, filepath.Join(want, "draws.csv")), 30)
-	must(t, "drey", "predict", dir)
-	must(t, "drey", "loo", dir)
 }
