@@ -61,6 +61,9 @@ func (p Plugin) call(fn uintptr, args unsafe.Pointer) error {
 	m := textArgs{head: headOf[textArgs](), object: failed}
 	dl.Call(p.api.errorMessage, unsafe.Pointer(&m), 0)
 	err := errors.New(strings.TrimSpace(dl.Text(m.data, m.n)))
+	if p.isExhausted(failed, err.Error()) {
+		err = exhausted{err}
+	}
 	d := handleArgs{head: headOf[handleArgs](), object: failed}
 	dl.Call(p.api.errorDestroy, unsafe.Pointer(&d), 0)
 	return err
