@@ -53,6 +53,7 @@ nav:
       - models/go.md
       - models/stan.md
       - models/python.md
+      - models/python-libraries.md
       - models/numpyro-export.md
       - models/data-files.md
       - models/missing-data.md

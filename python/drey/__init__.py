@@ -10,6 +10,8 @@ from __future__ import annotations
 import os
 from typing import TYPE_CHECKING
 
+from drey import meridian as meridian
+from drey import pymc as pymc
 from drey.cluster import Run, submit
 from drey.each import sample_each
 from drey.errors import Error, InputError, ModelError, OptionError, briefly

@@ -66,17 +66,26 @@ def describe(command: str = "run") -> str:
     return "\n".join(lines)
 
 
-def arguments(options: Mapping[str, Any], directory: str) -> list[str]:
-    """Returns options as arguments of the program; those that are None are left out. What the program reads from files goes into the directory."""
+def arguments(options: Mapping[str, Any], directory: str, command: str = "run") -> list[str]:
+    """Returns options as arguments of a command; those that are None are left out. What the program reads from files goes into the directory."""
     out = []
     for name, value in options.items():
         flag = "--" + name.replace("_", "-")
         if value is None:
             continue
         value = files.write(name, value, directory) or value
-        values = value if isinstance(value, (list, tuple, set, frozenset)) else [value]
-        out += [f"{flag}={_text(v)}" for v in values]
+        if isinstance(value, (list, tuple, set, frozenset)):
+            out += [f"{flag}={_element(_text(v), name, command)}" for v in value]
+        else:
+            out.append(f"{flag}={_text(value)}")
     return out
+
+
+def _element(text: str, option: str, command: str) -> str:
+    """Returns one element of a list, quoted as in CSV if the command would split it at its commas."""
+    if any(c in text for c in ',"') and any(in_python(f["name"]) == option and f["type"] == "list" for f in description(command)["flags"]):
+        return '"' + text.replace('"', '""') + '"'
+    return text
 
 
 def _text(value: Any) -> str:

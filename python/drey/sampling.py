@@ -33,10 +33,10 @@ def sample(
 ) -> Posterior:
     """Draws from the posterior of a model.
 
-    model is the name of one of drey's own ("eight-schools"), the path of a .drey file, a model of PyMC or bambi, or one of NumPyro, whose
-    arguments follow it as for mcmc.run. Without one it is the PyMC model within whose context this is called. Keywords that are parameters
-    of the model are its data. All others are options: the flags of `drey run`, with underscores (print(drey.options()) lists them). Where a
-    name is both, give the model's by its position.
+    model is the name of one of drey's own ("eight-schools"), the path of a .drey or .stan file, the text of a Stan program, a model of PyMC
+    or bambi, or one of NumPyro, whose arguments follow it as for mcmc.run. Without one it is the PyMC model within whose context this is called.
+    Keywords that are parameters of the model are its data. All others are options: the flags of `drey run`, with underscores
+    (print(drey.options()) lists them). Where a name is both, give the model's by its position.
 
     Without options there are 4 chains of 1000 kept draws after at most 1000 of warmup, with a seed that is drawn. The run's files are in
     dir, which may be "s3://…" or "gs://…", or else in a temporary directory that goes with the result. With cluster="nats://HOST:PORT" the
@@ -74,9 +74,13 @@ def fit(
 
 def _make(command: str, model: Any, args: Sequence[Any], keywords: Mapping[str, Any]) -> Posterior:
     with tempfile.TemporaryDirectory(prefix="drey-") as inputs:
-        todo = task.prepare(command, model, args, keywords, inputs)
-        with displays.shown(todo.display):
-            return sample_there(todo) if command == "run" and "cluster" in todo.options else _sample_here(todo)
+        return run(task.prepare(command, model, args, keywords, inputs))
+
+
+def run(todo: task.Task) -> Posterior:
+    """Runs a task here, or on the cluster that its options name."""
+    with displays.shown(todo.display):
+        return sample_there(todo) if todo.command == "run" and "cluster" in todo.options else _sample_here(todo)
 
 
 @briefly

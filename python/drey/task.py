@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
-from drey import flags, messages, models, process
+from drey import flags, messages, models, process, stan
 from drey import progress as displays
 from drey.errors import OptionError
 
@@ -32,7 +32,7 @@ class Task:
 
     def arguments(self, *more: str) -> list[str]:
         """Returns the program's arguments."""
-        return [*self.command.split(), *more, *flags.arguments(self.options, self.inputs), "--", self.model]
+        return [*self.command.split(), *more, *flags.arguments(self.options, self.inputs, self.command), "--", self.model]
 
     def error(self, outcome: process.Outcome) -> Exception:
         """Returns why the program ended: if it was for an option that it hasn't, in Python's words."""
@@ -48,9 +48,10 @@ def prepare(command: str, model: Any, args: Sequence[Any], keywords: Mapping[str
     """Returns what is to be run, with files for it in the directory inputs."""
     model = models.current() if model is None else model
     if models.named(model):
+        path = stan.as_file(model, inputs)
         if args:
-            raise OptionError(f"{os.fspath(model)} takes no arguments: data=FILE gives it other data")
-        return Task(command, os.fspath(model), keywords, inputs)
+            raise OptionError(f"{path.removeprefix(inputs + os.sep)} takes no arguments: data=FILE gives it other data")
+        return Task(command, path, keywords, inputs)
     data, rest = models.divide(model, args, keywords, flags.known(command))
     labels = {name: rest.pop(name) for name in models.LABELS if name in rest}
     fit_params = command.endswith("fit") and rest.get("params") != "fixed" and rest.get("guide") not in ("pathfinder", "coupling")

@@ -46,9 +46,10 @@ def check_precision(precision):
     return np.dtype("float64" if precision == "f64" else "float32")
 
 
-def write(path, manifest, programs, data, given, dims=None):
+def write(path, manifest, programs, data, given, dims=None, constant=()):
     """Writes a program file. programs maps names to (text, names of results), data names to arrays; given are the names of
-    those that programs take as they come, dims has the names of the dimensions of some.
+    those that programs take as they come, dims has the names of the dimensions of some, and constant names those that
+    belong to constant_data even if a site observes the same values.
 
     The file appears whole or not at all.
     """
@@ -66,6 +67,7 @@ def write(path, manifest, programs, data, given, dims=None):
         "columns": [
             {"name": name, "dtype": dtype_name(x.dtype), "shape": list(x.shape), "given": name in given}
             | ({"dims": dims[name]} if name in (dims or {}) else {})
+            | ({"constant": True} if name in constant else {})
             | add(f"data/{i}.npy", _npy(x))
             for i, (name, x) in enumerate(data.items())
         ],

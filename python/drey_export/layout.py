@@ -2,6 +2,7 @@
 
 import datetime
 import math
+import sys
 
 import jax
 import jax.numpy as jnp
@@ -124,4 +125,19 @@ def _described(labels):
         return [text.replace("T", " ") for text in np.datetime_as_string(array, unit=unit).tolist()], array.dtype.name
     if array.dtype.kind in "biuf":
         return [str(x) for x in array], array.dtype.name
-    return [str(x) for x in values], "str"
+    return _of_pandas(values) or ([str(x) for x in values], "str")
+
+
+def _of_pandas(values):
+    """Periods, durations or times with a zone as text, and pandas' name of their type. None for other labels."""
+    pd = sys.modules.get("pandas")
+    if pd is None or not values or not all(isinstance(x, (datetime.datetime, datetime.timedelta, np.timedelta64, pd.Period)) for x in values):
+        return None
+    index = pd.Index(values)
+    if index.dtype == object:  # of several zones or frequencies
+        return None
+    try:
+        kind = str(pd.api.types.pandas_dtype(str(index.dtype)))
+    except TypeError:  # a zone without a name
+        kind = str(index.tz_convert("UTC").dtype)
+    return [str(x) for x in index], kind

@@ -7,7 +7,8 @@ import jax
 import jax.numpy as jnp
 import numpy as np
 
-from drey_export import betainc, checks, conversions, file, index_guards, indices, initvals, layout, observations, sampled_indices, samplers, special, whole
+from drey_export import betainc, checks, constants, conversions, file, index_guards, indices, layout, observations, sampled_indices, samplers, special, whole
+from drey_export import initvals as starts
 from drey_export.errors import ExportError, located, tracing
 from drey_export.lowering import Programs, spec
 from drey_export.predict import WHICH, key_of
@@ -26,21 +27,27 @@ _WORDS = {
 _NOT_SUMMED = "in PyMC the model has to do that, with pymc.Mixture for labels or pymc_extras.marginalize"
 
 
-def pymc_model(model, path="model.drey", *, name=None, precision="f64", shifts=None, without=(), drawn=()):
+def pymc_model(
+    model, path="model.drey", *, name=None, precision="f64", shifts=None, without=(), drawn=(), initvals=(), transformed=False, predictive=True
+):
     """Writes a pymc.Model as the program file `path`.
 
     The log density is the one that PyMC samples, by PyMC's own way to JAX, with JAX's gradient. Sites, dims, coords and deterministic
     values are the model's. precision is 'f64', which needs jax_enable_x64, or 'f32', which needs pytensor's floatX to be float32. shifts
     has variables of the model, by names of latent sites, that are added to the values of these where they are stored; without names
-    deterministic sites that are not stored. Chains draw all discrete latent sites, and a run says so of those that drawn doesn't name. Raises ExportError for what can't be exported.
+    deterministic sites that are not stored. Chains draw all discrete latent sites, and a run says so of those that drawn doesn't name.
+
+    initvals is a list of pymc.sample's dicts of initial values, one for all chains or one for each; with [{}] chains start at PyMC's
+    initial point. transformed also stores the unconstrained values, such as sigma_log__. predictive=False makes a file that can
+    only be sampled, which takes less time. Raises ExportError for what can't be exported.
     """
     name = name or getattr(model, "name", "") or "model"
     file.check_name(name)
-    export = _Model(model, file.check_precision(precision), shifts or {}, without)
+    export = _Model(model, file.check_precision(precision), shifts or {}, without, transformed)
     asked = whole.asked(drawn, export.whole)
     unasked = [k for k in export.whole if k not in asked]
     with tracing(), checks.enforced(model.check_bounds), betainc.differentiable():
-        programs, outputs = export.trace_programs()
+        programs, outputs = export.trace_programs(starts.resolved(model, initvals), predictive)
     for bad in indices.of_programs(programs):  # PyMC raises for updates, too
         raise replace(bad, line=line_of_index(model, bad.index) or bad.line).error()
     index_guards.install(programs, updates=True)
@@ -60,22 +67,26 @@ def pymc_model(model, path="model.drey", *, name=None, precision="f64", shifts=N
         "unavailable": export.unavailable,
         **({"notes": notes} if notes else {}),
     }
-    file.write(path, manifest, lowered, programs.data, programs.given, dims)
+    file.write(path, manifest, lowered, programs.data, programs.given, dims, constants.of_pymc(model))
 
 
 class _Model:
     """A PyMC model on its way into a file."""
 
-    def __init__(self, model, float_dtype, shifts, without):
+    def __init__(self, model, float_dtype, shifts, without, transformed):
         self.model, self.unavailable, self.shifts = model, {}, shifts
         self.observed = list(dict.fromkeys(model.observed_RVs))  # PyMC 5 lists them anew when it predicts
         self.deterministics = [v for v in model.deterministics if v.name not in without]
+        self.unconstrained = [v for v in model.value_vars if v.name not in model.named_vars] if transformed else []
         self.whole = {v.name: v for v in model.free_RVs if v.dtype.startswith(("int", "uint", "bool"))}  # chains draw these
         for v in self.whole.values():
             if "Multinomial" in type(v.owner.op).__name__:
                 raise ExportError(
                     f"{v.name}{_place(v)}: the elements of a {_distribution(v)} can't be drawn one at a time: write it as Binomial or Categorical sites"
                 )
+        for v in model.free_RVs:
+            if any(base.__name__ == "BARTRV" for base in type(v.owner.op).__mro__):
+                raise ExportError(f"{v.name}{_place(v)}: BART has no density, and needs its own step method: sample it with pymc.sample")
         for v in self.observed:
             if any(base.__name__ == "SimulatorRV" for base in type(v.owner.op).__mro__):
                 raise ExportError(f"{v.name}{_place(v)}: a Simulator has no density: sample it with pymc.sample_smc")
@@ -95,7 +106,7 @@ class _Model:
             shapes = {k: np.shape(start[v.name]) for k, v in self.values.items()}
         return shapes
 
-    def trace_programs(self):
+    def trace_programs(self, initvals, predictive):
         """The programs, and the results of the one that constrains."""
         model, inputs, position = self.model, list(self.values.values()), self.layout.spec()
         programs = Programs({})
@@ -104,12 +115,27 @@ class _Model:
         density = _jaxified(inputs, [checks.total_log_density(model, scored)])
         programs.add("log_density", layout.with_gradient(partial(self._log_density, density), self.layout, False), [position])
         stored = [*model.free_RVs, *self.deterministics]
-        outputs = programs.add("constrain", self._named(stored, _jaxified(inputs, model.replace_rvs_by_values(self._stored(stored)))), [position])
-        pointwise = _jaxified(inputs, model.logp(vars=scored, jacobian=False, sum=False))
-        programs.add("site_log_density", self._named(scored, pointwise, self.layout.float), [position])
-        self._add_unconstrain(programs, outputs)
-        if self.whole or initvals.variables(model):
-            self._add_start(programs, self._named(scored, pointwise, self.layout.float))
+        constrain = _jaxified(inputs, [*model.replace_rvs_by_values(self._stored(stored)), *self.unconstrained])
+        outputs = programs.add("constrain", self._named([*stored, *self.unconstrained], constrain), [position])
+        densities = None
+        if predictive or self.whole:
+            densities = self._named(scored, _jaxified(inputs, model.logp(vars=scored, jacobian=False, sum=False)), self.layout.float)
+            programs.add("site_log_density", densities, [position])
+        if predictive:
+            self._add_unconstrain(programs, outputs)
+        if self.whole or initvals or starts.variables(model):
+            self._add_start(programs, densities, initvals)
+        if predictive:
+            self._add_draws(programs)
+        programs.add("data_check", observations.of_pymc(model), [])
+        programs.drop_unused()
+        programs.data |= observations.columns_of_pymc(model)
+        return programs, outputs
+
+    def _add_draws(self, programs):
+        """The programs that draw from the posterior predictive distribution and from the prior."""
+        model, position = self.model, self.layout.spec()
+        stored = [*model.free_RVs, *self.deterministics]
         for which, drawn, arguments in (
             ("predictive", [*self.deterministics, *self.observed], [position, *WHICH]),
             ("prior", [*stored, *self.observed], WHICH),
@@ -121,10 +147,6 @@ class _Model:
                 said = str(e).strip().splitlines() or [type(e).__name__]
                 instead = "sample_posterior_predictive(result)" if which == "predictive" else "sample_prior_predictive()"
                 self.unavailable[which] = f"PyMC's JAX can't draw from the model: {said[0].rstrip('.')}. In Python, pymc.{instead} can"
-        programs.add("data_check", observations.of_pymc(model), [])
-        programs.drop_unused()
-        programs.data |= observations.columns_of_pymc(model)
-        return programs, outputs
 
     def place_of(self, operations):
         """FILE:LINE of the model's first operation with one of these names, or ''."""
@@ -143,17 +165,17 @@ class _Model:
         parts = self.layout.split(position)
         return sum((whole.barrier(parts[k]) for k in self.whole), jnp.asarray(density(*self._parts(position))[0]))
 
-    def _add_start(self, programs, densities):
+    def _add_start(self, programs, densities, initvals):
         """The program that moves a position to PyMC's initial point, if the model has an initval, and gives the other discrete sites
         values: draws given the rest, or else PyMC's own starts.
         """
-        given = initvals.variables(self.model)
-        points = initvals.initial_points(self.model, _place) if given else {}
+        given = starts.variables(self.model, initvals)
+        points = starts.initial_points(self.model, _place, initvals) if given or initvals else {}
         drawn = {k: rv for k, rv in self.whole.items() if rv not in given}
 
         def program(first, position, *which):
             parts = self.layout.split(position)
-            parts |= initvals.jittered(points, parts, self.whole, which[:3])
+            parts |= starts.jittered(points, parts, self.whole, which[:3], len(initvals) > 1)
 
             def inside(more):
                 found = densities(self.layout.join(parts | more), None)

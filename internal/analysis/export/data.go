@@ -2,11 +2,15 @@ package export
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"path/filepath"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -61,9 +65,21 @@ func floats(x []float64) []store.Float {
 	return out
 }
 
-// isConstant reports whether a column is complete, and no site observed it.
-func isConstant(col *datafile.Column, t *fitted.Table) bool {
-	return col.Err == nil && !fitted.IsObserved(col, t.Observed)
+// programLabels returns what the program file of a run says about its data, or nothing if the run has none.
+func programLabels(in *fitted.Inputs, t *fitted.Table) (dreyfile.Labels, error) {
+	if in.Dir == "" || !fitted.Keeps(t.Info, store.ProgramFile) {
+		return dreyfile.Labels{}, nil
+	}
+	labels, err := dreyfile.ReadLabels(filepath.Join(in.Dir, store.ProgramFile))
+	if errors.Is(err, fs.ErrNotExist) { // a directory may have been copied in part
+		err = nil
+	}
+	return labels, err
+}
+
+// isConstant reports whether a column is complete, and is not only what a site observed.
+func isConstant(col *datafile.Column, t *fitted.Table, program dreyfile.Labels) bool {
+	return col.Err == nil && (program.Constant[col.Name] || !fitted.IsObserved(col, t.Observed))
 }
 
 // WriteData writes the data of a run as one line of JSON.
@@ -71,6 +87,10 @@ func WriteData(w io.Writer, in *fitted.Inputs) error {
 	t, err := in.Table()
 	if err != nil {
 		return fmt.Errorf("%s: %w", in.Name, err)
+	}
+	program, err := programLabels(in, t)
+	if err != nil {
+		return err
 	}
 	out := runData{Observed: map[string]array{}, Constant: map[string]array{}}
 	if t.Unknown != nil {
@@ -80,7 +100,7 @@ func WriteData(w io.Writer, in *fitted.Inputs) error {
 		out.Observed[o.Site.Name] = array{dimensions(o.Site.Shape), o.Site.DType, o.Site.Dims, o.Site.Coords, floats(o.Values)}
 	}
 	for i := range t.Columns {
-		if col := &t.Columns[i]; isConstant(col, t) {
+		if col := &t.Columns[i]; isConstant(col, t, program) {
 			if out.Constant[col.Name], err = arrayOf(col); err != nil {
 				return err
 			}

@@ -281,13 +281,17 @@ func (e *collector) data(later *fitted.Run) error {
 	if len(observed.Variables) > 0 {
 		e.groups = append(e.groups, observed)
 	}
-	e.constant(constantData, t)
+	program, err := programLabels(e.run.Inputs, t)
+	if err != nil {
+		return err
+	}
+	e.constant(constantData, t, program.Constant)
 	if later != nil {
 		rows, err := later.Rows()
 		if err != nil {
 			return err
 		}
-		e.constant("predictions_constant_data", rows)
+		e.constant("predictions_constant_data", rows, nil)
 	}
 	return nil
 }
@@ -300,12 +304,12 @@ func addObserved(g *arviz.Group, o loo.Observation) {
 	}, 0, o.Site)
 }
 
-// constant adds a group with the columns that no site observes. Factors and dates become text.
-func (e *collector) constant(name string, t *fitted.Table) {
+// constant adds a group with the columns that no site observes, and those in always. Factors and dates become text.
+func (e *collector) constant(name string, t *fitted.Table, always map[string]bool) {
 	g := arviz.Group{Name: name}
 	for i := range t.Columns {
 		col := &t.Columns[i]
-		if col.Err != nil && col.Partial == nil || fitted.IsObserved(col, t.Observed) {
+		if col.Err != nil && col.Partial == nil || !always[col.Name] && fitted.IsObserved(col, t.Observed) {
 			continue
 		}
 		v := arviz.Variable{Name: col.Name, DType: store.F64, Shape: col.Shape}

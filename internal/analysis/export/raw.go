@@ -6,9 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -16,7 +14,6 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/format/arviz"
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -105,13 +102,10 @@ func (e *collector) typedData(name string) (note string, err error) {
 }
 
 // addTypedColumns adds the columns that no site observed, with the types and dimensions that the model gives them.
-func (e *collector) addTypedColumns(g *arviz.Group, t *fitted.Table) (err error) {
-	var program dreyfile.Labels
-	if e.run.Dir != "" && fitted.Keeps(t.Info, store.ProgramFile) {
-		program, err = dreyfile.ReadLabels(filepath.Join(e.run.Dir, store.ProgramFile))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // a directory may have been copied in part
-			return err
-		}
+func (e *collector) addTypedColumns(g *arviz.Group, t *fitted.Table) error {
+	program, err := programLabels(e.run.Inputs, t)
+	if err != nil {
+		return err
 	}
 	sites, coords := slices.Clone(t.Info.Schema.Sites), map[string][]string{}
 	for _, o := range t.Observed {
@@ -124,7 +118,7 @@ func (e *collector) addTypedColumns(g *arviz.Group, t *fitted.Table) (err error)
 	byName := func(a, b datafile.Column) int { return strings.Compare(a.Name, b.Name) }
 	for _, col := range slices.SortedFunc(slices.Values(t.Columns), byName) {
 		dtype, ofProgram := program.DTypes[col.Name]
-		if !isConstant(&col, t) || ofProgram && plan.Unnamed(col.Name) {
+		if !isConstant(&col, t, program) || ofProgram && plan.Unnamed(col.Name) {
 			continue
 		}
 		v, err := typedVariable(&col)

@@ -58,6 +58,8 @@ type column struct {
 	Shape []int    `json:"shape"`
 	Dims  []string `json:"dims"`
 	Given bool     `json:"given"`
+	// Constant puts the column in ArviZ's constant_data even if a site observes the same values.
+	Constant bool `json:"constant"`
 	entry
 }
 

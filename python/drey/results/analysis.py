@@ -222,7 +222,7 @@ class _Analyses:
         """Runs a command on the run's directory, or on another one, and returns its output."""
         commands = Commands(directory or self._run_directory(), self.told)
         with tempfile.TemporaryDirectory(prefix="drey-") as scratch:
-            return commands.run(task, command, *flags.arguments(options, scratch), scratch=scratch)
+            return commands.run(task, command, *flags.arguments(options, scratch, command), scratch=scratch)
 
     def _prediction_table(self, **rows: Any) -> DataFrame:
         frames.pandas()

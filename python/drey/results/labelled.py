@@ -22,7 +22,7 @@ def available() -> bool:
 
 
 @functools.cache
-def _arviz_0() -> bool:
+def arviz_0() -> bool:
     """Reports whether the ArviZ that is installed is one before 1.0, which has a type of its own."""
     from importlib import metadata
 
@@ -34,7 +34,7 @@ def _arviz_0() -> bool:
 
 def wanted() -> type | None:
     """Returns the type that ArviZ expects results to have, if it, or else xarray, has been imported."""
-    module, name = ("arviz", "InferenceData") if _arviz_0() else ("xarray", "DataTree")
+    module, name = ("arviz", "InferenceData") if arviz_0() else ("xarray", "DataTree")
     found = getattr(sys.modules.get(module), name, None)
     return found if isinstance(found, type) else None
 
@@ -78,13 +78,37 @@ def _typed(labels: Any, kind: str | None) -> Any:
             return labels
         case "bool":
             return np.array([label == "True" for label in labels])
+        case _ if kind.startswith(("period", "timedelta")) or "," in kind:
+            return _pandas_index(labels, kind)
         case _:
             return np.array(labels).astype(kind)
 
 
+def _pandas_index(labels: Any, kind: str) -> Any:
+    """Returns periods, durations or times with a zone; kind is pandas' name of their type."""
+    import pandas as pd
+
+    if kind.startswith("datetime"):  # their offsets from UTC differ where there is daylight saving time
+        return pd.to_datetime(labels, utc=True, format="ISO8601").astype(kind)
+    return (pd.PeriodIndex if kind.startswith("period") else pd.TimedeltaIndex)(labels, dtype=kind)
+
+
+def storable(results: Any) -> Any:
+    """Returns results with text for the coordinates that netCDF has no type for: periods and times with a zone."""
+    import numpy as np
+
+    def convert(group: Any) -> Any:
+        odd = {dim: index for dim, index in group.indexes.items() if index.dtype.kind in "MO" and not isinstance(index.dtype, np.dtype)}
+        return group.assign_coords({dim: [str(x) for x in index] for dim, index in odd.items()})
+
+    if not arviz_0():
+        return results.map_over_datasets(convert)
+    return type(results)(attrs=results.attrs, **{name: convert(results[name]) for name in results.groups()})
+
+
 def tree(datasets: Mapping[str, Any]) -> Any:
     """Returns what ArviZ expects results to be: an arviz.InferenceData, or from ArviZ 1 on an xarray.DataTree."""
-    if _arviz_0():
+    if arviz_0():
         return _imported("arviz").InferenceData(**datasets)
     return _imported("xarray").DataTree.from_dict(dict(datasets))
 
@@ -105,7 +129,7 @@ def is_group(value: Any) -> bool:
 
 def put(into: Any, name: str, data: Any) -> None:
     """Puts a group into the tree, or in the place of the one that it has."""
-    if not _arviz_0():
+    if not arviz_0():
         import xarray as xr
 
         into[name] = data if isinstance(data, xr.DataTree) else xr.DataTree(data)
@@ -117,7 +141,7 @@ def put(into: Any, name: str, data: Any) -> None:
 
 def remove(of: Any, name: str) -> None:
     """Takes a group out of the tree, if it is there."""
-    if _arviz_0() and name in of._groups_all:
+    if arviz_0() and name in of._groups_all:
         delattr(of, name)
-    elif not _arviz_0() and name in of.children:
+    elif not arviz_0() and name in of.children:
         del of[name]

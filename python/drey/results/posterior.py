@@ -7,6 +7,7 @@ import functools
 import json
 import os
 import shutil
+import sys
 import tempfile
 import weakref
 from collections.abc import Iterator, Mapping
@@ -104,7 +105,7 @@ class Posterior(_Analyses, Mapping[str, "npt.NDArray[Any]"]):
         return pd.DataFrame(columns(self._drawn.drawn(), numbered=names == "index"))
 
     def __getitem__(self, name: str) -> Any:
-        if name in self._draws or "/" not in name and name not in self._drawn:
+        if name in self._draws or "/" not in name and name not in self:
             return self._draws[name]
         return self._tree[name] if "/" in name else getattr(self, name)
 
@@ -115,7 +116,17 @@ class Posterior(_Analyses, Mapping[str, "npt.NDArray[Any]"]):
         return len(self._draws)
 
     def __contains__(self, name: object) -> bool:
-        return name in self._draws or isinstance(name, str) and name in self._drawn
+        return name in self._draws or isinstance(name, str) and (name in self._drawn or name in vars(self).get("_tree", ()))
+
+    def items(self) -> Any:
+        """Returns the sites with their draws. xarray, which takes the result for a DataTree, gets the groups, as in tree.update(post)."""
+        if sys._getframe(1).f_globals.get("__name__", "").startswith("xarray."):
+            return self._whole().items()
+        return super().items()
+
+    def to_netcdf(self, *args: Any, **kwargs: Any) -> Any:
+        """Writes the groups that have been computed, as ArviZ does. Periods and times with a zone are written as text."""
+        return labelled.storable(self._whole()).to_netcdf(*args, **kwargs)
 
     def __repr__(self) -> str:
         run, main = self.run, self._drawn.main
@@ -182,7 +193,8 @@ class Posterior(_Analyses, Mapping[str, "npt.NDArray[Any]"]):
         return self._tree
 
     def __setattr__(self, name: str, value: Any) -> None:
-        if name.startswith("_") and not hasattr(type(self), name) and labelled.wanted() is not None:
+        private = name.startswith("_") and not hasattr(type(self), name) and labelled.wanted() is not None
+        if private or name in ("attrs", "encoding", "name") and labelled.available():
             setattr(self._tree, name, value)
         elif labelled.is_group(value):
             labelled.put(self._tree, name, value)

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 SNAPSHOT = Path(__file__).with_name("api.txt")
-MODULES = ["drey", "drey.results", "drey_export"]
+MODULES = ["drey", "drey.meridian", "drey.pymc", "drey.results", "drey_export"]
 PROTOCOLS = {"__init__", "__call__", "__getitem__", "__iter__", "__len__", "__contains__", "__enter__", "__exit__"}
 
 
