@@ -28,7 +28,7 @@ GOBENCH  = go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 # With RECORD=1, a benchmark writes its tables into the manual.
 RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 
-.PHONY: docs reference test-site test-manual
+.PHONY: docs reference test-site test-manual test-libraries
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel dist test-browser check-page
 .PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients bench-stan bench-structured lint-python
@@ -67,6 +67,9 @@ test-xla: ## install XLA's CPU plugin and run the XLA tests
 
 test-python: ## the Python package's tests; needs JAX, NumPyro and pytest
 	sh python/test.sh
+
+test-libraries: build ## pymc-marketing, CausalPy, HSSM, Bambi, pymc-extras, Meridian and Jupyter; CASES=hssm selects some
+	DREY_BINARY=$(CURDIR)/bin/drey sh python/tests/libraries/run.sh $(CASES)
 
 image: ## build the container image as dist/image and dist/image.tar, without Docker; TAG=2 sets its tag
 	mkdir -p dist
