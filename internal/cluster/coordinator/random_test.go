@@ -10,9 +10,6 @@ import (
 
 // histories returns the number of random histories of a test.
 func histories() int64 {
-	if testing.Short() {
-		return 60
-	}
 	return require.Size[int64](150, 700)
 }
 

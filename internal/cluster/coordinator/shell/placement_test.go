@@ -64,6 +64,7 @@ func TestRunKillsWorkers(t *testing.T) {
 				!strings.Contains(got, "worker victim") || strings.Contains(got, "short of memory") != (deaths == 3) {
 				t.Errorf("the run failed with %q", got)
 			}
+			c.work(shelltest.WorkerConfig{Name: "survivor", Packs: 64, Slots: 8}) // the last victim may be dead too
 			c.ended(other)
 			if _, err := ask[*transport.Done](c, &transport.Resume{Command: c.next(), Run: killer}); err != nil {
 				t.Fatal(err)
