@@ -251,10 +251,9 @@ def _effect_options(
 ) -> dict[str, Any]:
     if isinstance(values, str):
         values = [values]
-    # --values is read as CSV, and a category may contain a comma.
-    quoted = None if values is None else ['"' + str(value).replace('"', '""') + '"' for value in values]
+    texts = None if values is None else [str(value) for value in values]
     held = [f"{name}={value}" for name, value in (at or {}).items()]
-    return {"of": of, "values": quoted, "by": by, "at": held, "fitted_groups": fitted, "prob": prob}
+    return {"of": of, "values": texts, "by": by, "at": held, "fitted_groups": fitted, "prob": prob}
 
 
 def _rendered(render: Render, name: str) -> str:
