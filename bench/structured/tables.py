@@ -51,7 +51,7 @@ def speed_cell(results: Results, cases: list[Case]) -> str:
 
 
 def speed_up(results: Results, case: Case, rivals: list[Case]) -> tuple[float, bool] | None:
-    """Returns the speed-up over the fastest rival, and whether it is only an upper bound because some did not finish."""
+    """Returns the speed-up over the fastest rival, and whether it is only an upper bound, as some did not finish."""
     ours, best = finished(results, case), fastest(results, rivals)
     if ours is None or best is None:
         return None

@@ -133,7 +133,7 @@ func TestMap(t *testing.T) {
 			Quantities: quantities("mu", "tau", "omega", "sigma", "theta[0]"),
 		},
 		"factors": {
-			Model:      bind(t, "factors", manyFactors, model.Data{"y": make([]int, 420)}),
+			Model: bind(t, "factors", manyFactors, model.Data{"y": make([]int, 420)}),
 			Quantities: append(quantities("mu", "tau3", "tau4", "tau7", "tau12"),
 				sampling.Quantity{Name: "theta3[0]", Site: "theta3"}, sampling.Quantity{Name: "theta12[0]", Site: "theta12"}),
 		},

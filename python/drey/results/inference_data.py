@@ -90,7 +90,7 @@ def _dataset(arrays: Mapping[str, Any], labels: Mapping[str, Any], attrs: Mappin
     """Returns arrays as an xarray.Dataset; drawn says whether their first dimensions are chain and draw."""
     from pymc.backends import arviz as backend
 
-    leading = {} if drawn else {"default_dims" if labelled.arviz_0() else "sample_dims": []}
+    leading: dict[str, Any] = {} if drawn else {"default_dims" if labelled.arviz_0() else "sample_dims": []}
     make = getattr(backend, "dict_to_dataset_drop_incompatible_coords", backend.dict_to_dataset)
     with warnings.catch_warnings():
         warnings.filterwarnings(
