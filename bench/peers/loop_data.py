@@ -15,7 +15,8 @@ def noise(rows: int, columns: int) -> Array:
 def learning(subjects: int = 30, trials: int = 100) -> dict[str, Array]:
     """Choices between two options, of which the second pays more."""
     uniform = np.asarray(recipe.uniform(np.arange(subjects * trials) + 2**32)).reshape(subjects, trials)
-    reward, choice: Array = noise(subjects, trials), np.zeros((subjects, trials), dtype=np.int64)
+    reward = noise(subjects, trials)
+    choice: Array = np.zeros((subjects, trials), dtype=np.int64)
     q, each, rate = np.zeros((subjects, 2)), np.arange(subjects), np.linspace(0.15, 0.5, subjects)
     for t in range(trials):
         choice[:, t] = uniform[:, t] < 1 / (1 + np.exp(1.5 * (q[:, 0] - q[:, 1])))
