@@ -19,7 +19,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// ReadData reads a data file in the format that its extension names: JSON, CSV, Excel, Parquet, Arrow, Feather, Stata
+// ReadData reads a data file in the format that its extension names: JSON, CSV, Excel, ODS, Parquet, Arrow, SPSS, R, Stata
 // or NumPy. A column that no model can use, such as one with text or missing values, is represented by an error.
 func ReadData(path string) (Data, error) {
 	return fitted.ReadData(golang.DataPath(path, os.Getenv(golang.PackageVariable)), datafile.Options{})

@@ -203,7 +203,7 @@ var badInput = []struct {
 	{"run schools --save mu --exclude mu", 2, []string{`"mu"`, "both"}},
 	{"run schools --exclude mu,tau,theta", 2, []string{"no site is left"}},
 	{"run schools --data nowhere.json", 2, []string{"--data", "nowhere.json", "no such file"}},
-	{"run schools --data data.xls", 2, []string{"data.xls", "unknown kind"}},
+	{"run schools --data data.xls", 2, []string{"data.xls", "save it as .xlsx"}},
 	{"run schools --data missing.json", 2, []string{`"sigma" is missing`}},
 	{"run schools --data misspelt.json", 2, []string{`"sigmaa"`, `did you mean "sigma"?`}},
 	{"run schools --data extra.json", 2, []string{`"weather"`, "columns: y, sigma"}},

@@ -33,7 +33,7 @@ type dataFile struct {
 // add defines --data and its flags.
 func (d *dataFile) add(f *pflag.FlagSet, what string) {
 	f.StringVar(&d.path, "data", "", what)
-	f.StringVar(&d.how.Sheet, "sheet", "", "`name` of the worksheet, if --data is an Excel file")
+	f.StringVar(&d.how.Sheet, "sheet", "", "`name` of the worksheet or R data frame, if --data has several")
 	f.Var(&choiceFlag{&d.how.Decimal, []string{datafile.Comma, datafile.Point}}, "decimal", "decimal separator in --data, if it is ambiguous")
 }
 

@@ -123,6 +123,7 @@ var foreign = map[string][]string{
 	"pkg/transport/natsclient":             {"github.com/nats-io/nats.go"},
 	"internal/format/objectstore/cloud":    {"github.com/aws/aws-sdk-go-v2", "golang.org/x/oauth2"},
 	"internal/format/arrow":                {"github.com/klauspost/compress", "github.com/pierrec/lz4/v4"},
+	"internal/format/datafile":             {"github.com/klauspost/compress", "github.com/mikelolasagasti/xz", "golang.org/x/text"},
 	"internal/format/parquet":              {"github.com/andybalholm/brotli", "github.com/klauspost/compress", "github.com/pierrec/lz4/v4"},
 	"internal/cluster/coordinator/replica": {"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt"},
 	"internal/cluster/image":               {"github.com/klauspost/compress", "golang.org/x/crypto/x509roots/fallback"},

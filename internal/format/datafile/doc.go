@@ -1,5 +1,6 @@
 // Package datafile reads data files into named columns: JSON (RFC 8259), CSV (RFC 4180) and other delimited text, Excel
-// workbooks (ECMA-376), Parquet, Arrow IPC and Feather, Stata's .dta, and NumPy's .npy and .npz.
+// workbooks (ECMA-376), OpenDocument spreadsheets, Parquet, Arrow IPC and Feather, the files of SPSS, Stata and R, and
+// NumPy's .npy and .npz.
 //
 // [Read] loads a whole table, and [Options.Open] returns a [Table] that is read one part at a time. For text files the
 // dialect (separator, decimal mark, header row) and the type of each column are inferred. Input that can be read in two

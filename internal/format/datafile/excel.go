@@ -62,7 +62,7 @@ func (r excelRow) displayed() []string {
 func (o Options) parseExcel(file string, data []byte) (Columns, error) {
 	z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
-		return nil, fmt.Errorf("%s: not an .xlsx file: %w", file, err)
+		return nil, notA(file, "an .xlsx file", data)
 	}
 	x := &excel{path: file, files: map[string]*zip.File{}, epoch: time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)}
 	for _, f := range z.File {
@@ -72,10 +72,15 @@ func (o Options) parseExcel(file string, data []byte) (Columns, error) {
 	if err != nil {
 		return nil, err
 	}
+	return o.sheetTable(file, names, func(i int) ([]excelRow, error) { return x.sheet(places[i]) })
+}
+
+// sheetTable returns the table of a workbook, given the names of its sheets and a function that reads one.
+func (o Options) sheetTable(file string, names []string, read func(i int) ([]excelRow, error)) (Columns, error) {
 	if o.Sheet != "" && !slices.Contains(names, o.Sheet) {
 		return nil, fmt.Errorf("%s: has no sheet %s (sheets: %s)", file, quote(o.Sheet), phrase.Some(names, 12))
 	}
-	rows, about, err := x.table(o.Sheet, names, places)
+	rows, about, err := chooseSheet(file, o.Sheet, names, read)
 	if err != nil {
 		return nil, err
 	}
@@ -86,14 +91,14 @@ func (o Options) parseExcel(file string, data []byte) (Columns, error) {
 	return cols, err
 }
 
-// table returns the rows of the wanted sheet, or of the only one with a table, and a note about ignored sheets.
-func (x *excel) table(wanted string, names, places []string) (rows []excelRow, about string, err error) {
+// chooseSheet returns the rows of the wanted sheet, or of the only one with a table, and a note about ignored sheets.
+func chooseSheet(file, wanted string, names []string, read func(i int) ([]excelRow, error)) (rows []excelRow, about string, err error) {
 	found := ""
-	for i, place := range places {
+	for i := range names {
 		if wanted != "" && names[i] != wanted {
 			continue
 		}
-		sheet, err := x.sheet(place)
+		sheet, err := read(i)
 		if err != nil {
 			return nil, "", err
 		}
@@ -108,7 +113,7 @@ func (x *excel) table(wanted string, names, places []string) (rows []excelRow, a
 			}
 			about = fmt.Sprintf("the sheet %s has no table and is left out", quote(other))
 		default:
-			return nil, "", message.Errorf("%s: the sheets %s and %s have data: a data file is one table: --sheet NAME says which it is", x.path, quote(found), quote(names[i]))
+			return nil, "", message.Errorf("%s: the sheets %s and %s have data: a data file is one table: --sheet NAME says which it is", file, quote(found), quote(names[i]))
 		}
 	}
 	return rows, about, nil

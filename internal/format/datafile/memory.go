@@ -92,3 +92,28 @@ func (b *budget) take(size int64) error {
 }
 
 type overrun struct{ error }
+
+// allowance limits what the short forms of a file, such as repeated cells, may expand to. The limits are those of
+// decompress.
+type allowance struct {
+	budget
+	growth int64
+}
+
+// newAllowance returns the allowance of a file of size bytes.
+func newAllowance(path string, size int) *allowance {
+	return &allowance{budget{path: path, free: freeMemory()}, max(freeGrowth, maxExpansion*int64(size))}
+}
+
+// take reserves size bytes. If it returns an error it reserves nothing.
+func (a *allowance) take(size int) error {
+	if int64(size) > a.growth-a.size {
+		return fmt.Errorf("%s: expands to more than %s, which suggests a corrupt or malicious file: if it is intact, save the table as .csv or .parquet",
+			a.path, phrase.Bytes(a.growth))
+	}
+	if err := within(a.path, a.size+int64(size), a.free); err != nil {
+		return err
+	}
+	a.size += int64(size)
+	return nil
+}

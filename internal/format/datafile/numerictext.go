@@ -160,7 +160,7 @@ func (c *Column) decimalMark(all []amount) (byte, error) {
 // decimalMarkHint tells the user how to resolve an ambiguous decimal mark.
 func (c *Column) decimalMarkHint() string {
 	switch ending := strings.TrimSuffix(strings.ToLower(c.File), ".gz"); {
-	case strings.HasPrefix(filepath.Ext(ending), ".xls"):
+	case strings.HasPrefix(filepath.Ext(ending), ".xls"), strings.HasSuffix(ending, "ods"):
 		return "it is text in the workbook: convert it to a number there"
 	case slices.Contains(textExtensions, filepath.Ext(ending)):
 		return "--decimal comma or --decimal point says which it is"

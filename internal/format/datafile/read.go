@@ -17,7 +17,7 @@ import (
 )
 
 // formats lists the supported extensions, for messages.
-const formats = ".json, .csv, .tsv, .txt, .jsonl, .parquet, .arrow, .feather, .xlsx, .dta, .R, .npy or .npz, and then .gz or .zip if it is packed"
+const formats = ".json, .csv, .tsv, .txt, .jsonl, .parquet, .arrow, .feather, .xlsx, .ods, .sav, .dta, .rds, .RData, .R, .npy or .npz, and then .gz or .zip if it is packed"
 
 // Read reads a data file by its name's ending. Errors name the file, the place in it and what to do; one that is a
 // column's alone is its Err.
@@ -27,9 +27,11 @@ const formats = ".json, .csv, .tsv, .txt, .jsonl, .parquet, .arrow, .feather, .x
 //     and Infinity that Python writes, are those numbers. A name that begins with _ is a comment. Or rows: an array of objects, or
 //     an object in each line.
 //   - CSV and other tables of text: a header line; a column of integers, of numbers, of true and false, of yes and no, or else of text.
-//     Commas, semicolons, tabs, bars or spaces separate columns. Excel's .xlsx is read alike.
+//     Commas, semicolons, tabs, bars or spaces separate columns. The sheets of .xlsx and .ods files are read alike.
 //   - Parquet and Arrow (file or stream), which Feather is, and Stata: columns of numbers, booleans, text, and lists of equal lengths. The
 //     column of the index that pandas adds is left out.
+//   - SPSS's .sav and .zsav, and R's .rds and .RData: a table with its value labels, factors, dates and missing values. An R file may
+//     also hold named vectors and arrays.
 //   - .R and .rdump: numbers, vectors and arrays in the format of R's dump, as CmdStan reads it.
 //   - .npy: one array, named after the file; .npz: its arrays.
 //   - A folder, or a pattern such as part-*.csv: the rows of all files, in the order of their names.
@@ -41,7 +43,7 @@ func Read(path string) (Columns, error) { return Options{}.Read(path) }
 
 // Options resolves what a file leaves ambiguous. With the zero value it is inferred, and a true ambiguity is an error.
 type Options struct {
-	Sheet   string // the worksheet to read
+	Sheet   string // the worksheet to read, or the data frame of an R file
 	Decimal string // the decimal mark of text tables, Comma or Point; the other separates thousands
 
 	listing *listing // set by locate for a URL
@@ -114,10 +116,11 @@ func (o Options) readPipe(name string, r io.Reader) (Columns, error) {
 	if int64(len(data)) > free/copies {
 		return nil, tooLarge(name, "more than "+phrase.Bytes(free/copies), free)
 	}
-	if bytes.HasPrefix(data, []byte{0x1f, 0x8b}) {
-		if data, err = gunzip(name, data); err != nil {
-			return nil, err
-		}
+	if data, err = uncompressed(name, data); err != nil {
+		return nil, err
+	}
+	if err := unsupportedContent(name, data); err != nil {
+		return nil, err
 	}
 	return fileFormat{parse: o.parserOf(data)}.columns(name, data)
 }
@@ -134,12 +137,18 @@ func (o Options) parserOf(data []byte) func(path string, data []byte) (Columns, 
 		return parseNPY
 	case begins("PK") && bytes.Contains(data, []byte("xl/workbook.xml")):
 		return o.parseExcel
+	case begins("PK") && isODS(data):
+		return o.parseODS
 	case begins("PK") && bytes.Contains(data, []byte(".npy")):
 		return parseNPZ
 	case begins("PK"):
 		return o.parseZip
 	case isStata(data):
 		return parseStata
+	case isSPSS(data):
+		return parseSPSS
+	case isRData(data):
+		return o.parseRData
 	}
 	if text := bytes.TrimLeft(charset.Decode(data), " \t\r\n"); len(text) > 0 && (text[0] == '{' || text[0] == '[') {
 		return parseJSON
@@ -181,7 +190,7 @@ func (o Options) formatAt(path string) (fileFormat, error) {
 func (o Options) formatByName(path string) (fileFormat, error) {
 	base := strings.ToLower(filepath.Base(path))
 	plain := strings.TrimSuffix(base, ".gz")
-	k := fileFormat{zipped: plain != base}
+	k, sheets := fileFormat{zipped: plain != base}, false
 	switch filepath.Ext(plain) {
 	case ".json":
 		k.parse = parseJSON
@@ -196,7 +205,13 @@ func (o Options) formatByName(path string) (fileFormat, error) {
 	case ".parquet", ".pq":
 		k.parse = parseParquet
 	case ".xlsx", ".xlsm":
-		k.parse = o.parseExcel
+		k.parse, sheets = o.parseExcel, true
+	case ".ods", ".fods":
+		k.parse, sheets = o.parseODS, true
+	case ".rds", ".rdata", ".rda":
+		k.parse, sheets = o.parseRData, true
+	case ".sav", ".zsav":
+		k.parse = parseSPSS
 	case ".dta":
 		k.parse = parseStata
 	case ".r", ".rdump":
@@ -208,12 +223,11 @@ func (o Options) formatByName(path string) (fileFormat, error) {
 			k.parse, k.text = o.parseCSV, true
 			break
 		}
-		return k, fmt.Errorf("%s: unknown kind of data file: the name must end in %s", path, formats)
+		return k, unsupportedName(path, filepath.Ext(plain))
 	}
-	workbook := strings.HasPrefix(filepath.Ext(plain), ".xls")
 	switch {
-	case o.Sheet != "" && !workbook && !k.archive:
-		return k, message.Errorf("%s: --sheet is for .xlsx: leave it out", path)
+	case o.Sheet != "" && !sheets && !k.archive:
+		return k, message.Errorf("%s: --sheet is for .xlsx, .ods and R files: leave it out", path)
 	case o.Decimal != "" && !k.text && !k.archive:
 		return k, message.Errorf("%s: --decimal is for tables of text, such as .csv: leave it out", path)
 	}
