@@ -69,6 +69,7 @@ nav:
       - workflow/marginal-effects.md
       - workflow/cross-validation.md
       - workflow/prior-sensitivity.md
+      - workflow/reports.md
       - workflow/exports.md
       - workflow/refitting.md
   - Inference:

@@ -139,8 +139,8 @@ func compareExports(t *testing.T, posteriors []*drey.Posterior) {
 func compareReports(t *testing.T, posteriors []*drey.Posterior) {
 	command(t, "report run --to command.html")
 	results := func(path string) string { // what precedes and follows them names files and commands
-		_, text, _ := strings.Cut(read(path), "<h2>The answer")
-		text, _, _ = strings.Cut(text, "<h2>Can the answer be trusted")
+		_, text, _ := strings.Cut(read(path), "<h2>Estimates")
+		text, _, _ = strings.Cut(text, "<h2>Diagnostics")
 		return text
 	}
 	for _, p := range posteriors {
@@ -148,7 +148,7 @@ func compareReports(t *testing.T, posteriors []*drey.Posterior) {
 		must(0, p.Report(t.Context(), "library.html", o))
 		same(t, "report", results("library.html"), results("command.html"))
 	}
-	if text := results("command.html"); !strings.Contains(text, "Forecast:") || !strings.Contains(text, "Does the model fit?") {
+	if text := results("command.html"); !strings.Contains(text, "<h3>Forecast") || !strings.Contains(text, "<h2>Posterior predictive checks") {
 		t.Error("the report lacks the forecast or the predictive checks")
 	}
 }

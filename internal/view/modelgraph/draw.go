@@ -19,6 +19,7 @@ const (
 	border      = 11.0 // padding of a plate, for each nesting level
 	label       = 15.0 // line height of a plate's label
 	arrowhead   = 7.0
+	besideLabel = 24.0 // how much wider a site is than a plate's label
 )
 
 // page is a layout with sizes in pixels.
@@ -36,32 +37,40 @@ type page struct {
 func Draw(g *model.Structure) canvas.Figure {
 	l := layOut(g)
 	return canvas.Figure{Title: "Model graph", Draw: func(c *canvas.Canvas) {
-		p := page{layout: l, canvas: c, node: narrowest, height: 40, margin: 24}
-		nested := 0.0 // deepest nesting of plates
-		for _, s := range g.Sites {
-			p.node = min(widest, max(p.node, max(c.Measure(screen.Printable(s.Name), letters), c.Measure(caption(s), captionSize))+26))
-			nested = max(nested, float64(len(s.Plates)))
-		}
-		p.spread = p.node + aside + 2*border*nested
-		p.step = p.height + 56 + (border+label)*nested
-		if c.Terminal { // text must fall on character rows
-			p.height, p.margin = 4*canvas.LineHeight, 0
-			p.step = p.height + 2*canvas.LineHeight*(1+nested)
-		}
-		c.Width = 2*p.margin + p.spread*float64(max(unit, p.width))/unit
-		c.Extend(2*p.margin + p.step*float64(p.lastRow()+1))
+		p := newPage(l, c)
 		for _, x := range p.boxes {
 			p.plate(x)
 		}
-		for i, parents := range p.parent {
-			for _, from := range parents {
-				p.edge(from, i)
-			}
+		for _, line := range p.routes() {
+			p.edge(line)
 		}
 		for i, s := range g.Sites {
 			p.site(i, s)
 		}
 	}}
+}
+
+// newPage sizes a layout for its texts, and the canvas for the layout.
+func newPage(l *layout, c *canvas.Canvas) *page {
+	p := &page{layout: l, canvas: c, node: narrowest, height: 40, margin: 24}
+	nested := 0.0 // deepest nesting of plates
+	for _, s := range l.graph.Sites {
+		p.node = max(p.node, c.Measure(screen.Printable(s.Name), letters)+26, c.Measure(caption(s), captionSize)+26)
+		nested = max(nested, float64(len(s.Plates)))
+	}
+	for _, x := range l.boxes {
+		p.node = max(p.node, c.Measure(screen.Printable(p.plateText(x)), captionSize)+besideLabel)
+	}
+	p.node = min(widest, p.node)
+	p.spread = p.node + aside + 2*border*nested
+	p.step = p.height + 56 + (border+label)*nested
+	if c.Terminal { // text must fall on character rows
+		p.height, p.margin = 4*canvas.LineHeight, 0
+		p.step = p.height + 2*canvas.LineHeight*(1+nested)
+	}
+	c.Width = 2*p.margin + p.spread*float64(max(unit, p.width))/unit
+	c.Extend(2*p.margin + p.step*float64(p.lastRow()+1))
+	return p
 }
 
 func (p *page) lastRow() (last int) {
@@ -76,20 +85,44 @@ func (p *page) centre(x, row int) (cx, cy float64) {
 	return p.margin + p.spread*(float64(x)/unit+0.5), p.margin + p.step*(float64(row)+0.5)
 }
 
-func (p *page) plate(x box) {
+// rectangle is an area in pixels.
+type rectangle struct{ left, top, right, bottom float64 }
+
+func (p *page) siteArea(i int) rectangle {
+	x, y := p.centre(p.sites[i].x, p.sites[i].top)
+	return rectangle{x - p.node/2, y - p.height/2, x + p.node/2, y + p.height/2}
+}
+
+func (p *page) plateArea(x box) rectangle {
 	around := border * float64(x.inner+1)
 	left, top := p.centre(x.x, x.top)
 	right, bottom := p.centre(x.x+x.width-unit, x.bottom)
-	left, right = left-p.node/2-around, right+p.node/2+around
-	top, bottom = top-p.height/2-around, bottom+p.height/2+around+label*float64(x.inner+1)
-	p.canvas.Path(canvas.Style{Ink: canvas.Muted, Width: 1}, rounded(left, top, right, bottom, 6))
-	text := x.name
+	return rectangle{
+		left - p.node/2 - around, top - p.height/2 - around,
+		right + p.node/2 + around, bottom + p.height/2 + around + label*float64(x.inner+1),
+	}
+}
+
+// labelArea is in a plate's bottom right corner, and narrower than a site, so that an edge can leave that beside it.
+func (p *page) labelArea(x box) rectangle {
+	r := p.plateArea(x)
+	width := min(p.canvas.Measure(screen.Printable(p.plateText(x)), captionSize), p.node-besideLabel)
+	return rectangle{r.right - 7 - width, r.bottom - label, r.right - 7, r.bottom}
+}
+
+func (p *page) plateText(x box) string {
 	for _, info := range p.graph.Plates {
 		if info.Name == x.name {
-			text = fmt.Sprintf("%s: %d", x.name, info.Size)
+			return fmt.Sprintf("%s: %d", x.name, info.Size)
 		}
 	}
-	p.text(right-7, bottom-5, text, right-left-14, canvas.Font{Ink: canvas.Muted, Size: captionSize, Anchor: canvas.End})
+	return x.name
+}
+
+func (p *page) plate(x box) {
+	r, at := p.plateArea(x), p.labelArea(x)
+	p.canvas.Path(canvas.Style{Ink: canvas.Muted, Width: 1}, rounded(r.left, r.top, r.right, r.bottom, 6))
+	p.text(at.right, at.bottom-5, p.plateText(x), at.right-at.left+0.5, canvas.Font{Ink: canvas.Muted, Size: captionSize, Anchor: canvas.End})
 }
 
 // rounded returns a rectangle with rounded corners.
@@ -104,18 +137,9 @@ func rounded(left, top, right, bottom, radius float64) (out []canvas.Point) {
 	return append(out, out[0])
 }
 
-// edge draws an arrow from the bottom of one site to the top of another.
-func (p *page) edge(from, to int) {
-	x1, y1 := p.centre(p.sites[from].x, p.sites[from].top)
-	x2, y2 := p.centre(p.sites[to].x, p.sites[to].top)
-	y1, y2 = y1+p.height/2, y2-p.height/2-1
-	bend := min((y2-y1)/2, 0.6*p.step)
-	line := make([]canvas.Point, 41)
-	for i := range line { // a Bézier curve with vertical tangents at both ends
-		t := float64(i) / float64(len(line)-1)
-		u := 1 - t
-		line[i] = canvas.Point{X: u*u*(u+3*t)*x1 + t*t*(t+3*u)*x2, Y: u*u*u*y1 + 3*u*u*t*(y1+bend) + 3*u*t*t*(y2-bend) + t*t*t*y2}
-	}
+// edge draws a route, with an arrowhead at its end.
+func (p *page) edge(line []canvas.Point) {
+	x2, y2 := line[len(line)-1].X, line[len(line)-1].Y
 	style := canvas.Style{Ink: canvas.Muted, Width: 1.1}
 	if p.canvas.Terminal {
 		p.canvas.Path(style, line)

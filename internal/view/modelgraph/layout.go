@@ -7,8 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// perRow is the largest number of sites in a row.
-const perRow = 8
+// perRow is the largest number of sites in a row. More would be too small to read on a printed page.
+const perRow = 5
 
 // unit is the width of a site in columns. It is two, so that a site can be centred below two others.
 const unit = 2

@@ -10,83 +10,132 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/text/dates"
-	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/summary"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// maxColumns is how many columns the report describes.
-const maxColumns = 12
+const (
+	maxColumns = 40 // that the report describes
+	maxLevels  = 8  // of a factor whose levels are listed
+)
 
-// describeData describes the data in one sentence. The number of rows is the most common length of a column.
-func describeData(t *fitted.Table) string {
+// rowCount returns the most common length of a column, or 0 without data.
+func rowCount(t *fitted.Table) (rows int) {
 	sizes := map[int]int{}
 	for i := range t.Columns {
 		if col := &t.Columns[i]; len(col.Shape) > 0 {
 			sizes[col.Shape[0]]++
 		}
 	}
-	rows := 0
 	for n, columns := range sizes {
 		if columns > sizes[rows] || columns == sizes[rows] && n > rows {
 			rows = n
 		}
 	}
-	if rows == 0 {
-		return "The model has no data."
-	}
-	text := summary.Count(rows, "row")
-	if i := slices.IndexFunc(t.Info.Files, func(f store.Input) bool { return f.Name == store.DataFile && f.Source != "" }); i >= 0 {
-		text += " of " + t.Info.Files[i].Source
-	}
-	var parts []string
-	for i := range t.Columns {
-		if col := &t.Columns[i]; len(col.Shape) > 0 {
-			parts = append(parts, describeColumn(t, col, rows))
-		}
-	}
-	if n := len(parts); n > maxColumns {
-		parts = append(parts[:maxColumns], summary.Count(n-maxColumns, "more column"))
-	}
-	return text + ": " + phrase.List(parts) + "."
+	return rows
 }
 
-// describeColumn gives a column's shape, levels or range.
-func describeColumn(t *fitted.Table, col *datafile.Column, rows int) string {
-	name := col.Name
-	if col.Shape[0] != rows {
-		name = fmt.Sprintf("%s with %s", name, summary.Count(col.Shape[0], "element"))
+// describeData returns descriptive statistics of the data that the model used.
+func describeData(data *fitted.Table) []Block {
+	if len(data.Columns) == 0 {
+		return []Block{{Text: "The model has no data."}}
 	}
-	if len(col.Shape) > 1 {
-		return fmt.Sprintf("%s with %s", name, summary.Count(col.Len()/max(1, col.Shape[0]), "column"))
-	}
-	if col.Groups != nil {
-		if len(col.Groups) > 5 {
-			return fmt.Sprintf("%s with %s", name, summary.Count(len(col.Groups), "level"))
+	t := &Table{Header: []string{"Variable", "Values", "Summary"}, Prose: true}
+	for i := range data.Columns[:min(maxColumns, len(data.Columns))] {
+		col := &data.Columns[i]
+		size := "1"
+		if len(col.Shape) > 0 {
+			size = strings.Join(fitted.Texts(len(col.Shape), func(k int) string { return strconv.Itoa(col.Shape[k]) }), " × ")
 		}
-		return fmt.Sprintf("%s (%s)", name, strings.Join(col.Groups, ", "))
+		t.Rows = append(t.Rows, []string{col.Name, size, describeColumn(col, data.IsDate(col.Name))})
+	}
+	caption := "The data that the model used."
+	if len(data.Columns) > maxColumns {
+		caption = fmt.Sprintf("The first %d of the %d variables that the model used.", maxColumns, len(data.Columns))
+	}
+	return []Block{{Table: t, Caption: caption}}
+}
+
+// describeColumn gives the counts of a factor's levels, or the mean, standard deviation and range of numbers.
+func describeColumn(col *datafile.Column, isDate bool) string {
+	if col.Groups != nil {
+		return describeLevels(col)
 	}
 	x := fitted.Original(col)
 	known := slices.DeleteFunc(slices.Clone(x), math.IsNaN)
 	if len(known) == 0 {
-		return name
+		return ""
 	}
-	text := func(v float64) string { return strconv.FormatFloat(v, 'g', 4, 64) }
-	if t.IsDate(col.Name) {
-		text = dates.Text
-	} else if slices.Max(known) < 1e7 && slices.Max(known) >= 1e4 {
-		text = func(v float64) string { return strconv.FormatFloat(v, 'f', 0, 64) }
-	}
-	out := fmt.Sprintf("%s from %s to %s", name, text(slices.Min(known)), text(slices.Max(known)))
-	if !slices.ContainsFunc(known, func(v float64) bool { return v != 0 && v != 1 }) {
-		ones := 0.0
-		for _, v := range known {
-			ones += v
-		}
-		out = fmt.Sprintf("%s (1 in %.0f %% of the rows)", name, 100*ones/float64(len(known)))
+	var out string
+	switch low, high, m := slices.Min(known), slices.Max(known), mean(known); {
+	case isDate:
+		out = dates.Text(low) + " to " + dates.Text(high)
+	case low == high:
+		out = significant(low, 15)
+	case isBinary(known):
+		out = fmt.Sprintf("1 in %.0f (%.0f %%), otherwise 0", m*float64(len(known)), 100*m)
+	default:
+		spread := standardDeviation(known)
+		out = fmt.Sprintf("mean %s, SD %s, from %s to %s", resolved(m, spread), resolved(spread, spread), resolved(low, spread), resolved(high, spread))
 	}
 	if missing := len(x) - len(known); missing > 0 {
-		out += fmt.Sprintf(" (%d missing)", missing)
+		out += fmt.Sprintf("; %d missing", missing)
 	}
 	return out
+}
+
+func describeLevels(col *datafile.Column) string {
+	counts := map[string]int{}
+	for row := range col.Len() {
+		counts[col.Text(row)]++
+	}
+	least, most := col.Len(), 0
+	var parts []string
+	for _, level := range col.Groups {
+		least, most = min(least, counts[level]), max(most, counts[level])
+		parts = append(parts, fmt.Sprintf("%s (%d)", level, counts[level]))
+	}
+	switch {
+	case len(parts) <= maxLevels:
+		return strings.Join(parts, ", ")
+	case least == most:
+		return fmt.Sprintf("%d levels, with %s each", len(parts), summary.Count(most, "row"))
+	}
+	return fmt.Sprintf("%d levels, with %d to %d rows each", len(parts), least, most)
+}
+
+func isBinary(x []float64) bool {
+	return !slices.ContainsFunc(x, func(v float64) bool { return v != 0 && v != 1 })
+}
+
+func mean(x []float64) (sum float64) {
+	for _, v := range x {
+		sum += v
+	}
+	return sum / float64(len(x))
+}
+
+// standardDeviation has the divisor n − 1.
+func standardDeviation(x []float64) float64 {
+	m, sum := mean(x), 0.0
+	for _, v := range x {
+		sum += (v - m) * (v - m)
+	}
+	return math.Sqrt(sum / float64(len(x)-1))
+}
+
+// resolved formats x to the third significant digit of spread, and with at least two digits of its own.
+func resolved(x, spread float64) string {
+	digits := 4.0
+	if extra := math.Floor(math.Log10(math.Abs(x))) - math.Floor(math.Log10(spread)); math.Abs(extra) < 400 { // not NaN or infinite
+		digits = min(15, max(2, 3+extra))
+	}
+	return significant(x, int(digits))
+}
+
+// significant rounds x to some significant digits, but keeps all before the point.
+func significant(x float64, digits int) string {
+	if size := math.Abs(x); size >= math.Pow10(digits-1) && size < 1e15 {
+		return strconv.FormatFloat(x, 'f', 0, 64)
+	}
+	return strconv.FormatFloat(x, 'g', digits, 64)
 }

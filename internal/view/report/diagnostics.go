@@ -1,22 +1,31 @@
 package report
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"slices"
-	"strings"
+	"strconv"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/internal/view/runplot"
 	"github.com/drey-sampler/drey/internal/view/summary"
+	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// diagnostics returns the warnings about a run. If there are none it says which checks were made and which were
-// not, since only the former are evidence.
+// diagnostics returns what the checks of a run found, and a table of their values.
 func diagnostics(s *results.Summary) []Block {
+	return append(verdict(s), convergenceTable(s))
+}
+
+// verdict returns the warnings about a run. If there are none it says which checks were made and which were not, since
+// only the former are evidence.
+func verdict(s *results.Summary) []Block {
 	priors := summary.PriorCheck(s)
-	dropped := "Note: " + summary.DroppedRows(s) // the section on the data has it
+	dropped := "Note: " + summary.DroppedRows(s) // the section on the model has it
 	if notes := slices.DeleteFunc(summary.NotesWithHelp(s), func(note string) bool { return note == dropped }); len(notes) > 0 {
 		out := []Block{{Text: "The diagnostics found problems:"}, {Warnings: notes}}
 		if priors != "" {
@@ -24,7 +33,7 @@ func diagnostics(s *results.Summary) []Block {
 		}
 		return out
 	}
-	names, findings := samplerChecks(s)
+	names := samplerChecks(s)
 	if s.TailCheck() != nil {
 		names = append(names, "unexplored tails")
 	}
@@ -35,41 +44,112 @@ func diagnostics(s *results.Summary) []Block {
 	if len(names) > 0 {
 		text = fmt.Sprintf("These checks found no problems: %s.", phrase.List(names))
 	}
-	return []Block{
-		{Text: strings.Join(slices.Concat([]string{text}, findings, []string{priors}), " ")},
-		{Text: "They do not show whether the model suits the data."},
-	}
+	return []Block{{Text: sentences(text, priors, "These checks do not show whether the model suits the data.")}}
 }
 
-// samplerChecks returns the names of the sampler's diagnostics that apply to a run without warnings, and a sentence on
-// each.
-func samplerChecks(s *results.Summary) (names, findings []string) {
-	add := func(name, format string, args ...any) {
-		names, findings = append(names, name), append(findings, fmt.Sprintf(format, args...))
+// extremes are the worst diagnostics among a run's parameters. Each is NaN if it does not apply.
+type extremes struct {
+	rHat, essBulk, essTail, ebfmi, paretoK float64
+	divergences                            bool // the kernel detects them
+}
+
+func extremesOf(s *results.Summary) extremes {
+	nan := math.NaN()
+	e := extremes{rHat: nan, essBulk: nan, essTail: nan, ebfmi: nan, paretoK: nan}
+	if s.Fit != nil { // draws of a guide are independent: R-hat and ESS say nothing about them
+		e.paretoK = float64(s.Fit.ParetoK)
+		return e
 	}
-	if f := s.Fit; f != nil { // draws of a guide are independent: R-hat and ESS say nothing about them
-		if k := float64(f.ParetoK); !math.IsNaN(k) {
-			add("Pareto k", "The importance weights of the approximation have a Pareto k of %.2f.", k)
-		}
-		return names, findings
-	}
-	worst := math.NaN()
 	for i := range s.Parameters {
-		if rHat := s.Parameters[i].RHat; !math.IsNaN(rHat) && !(rHat <= worst) {
-			worst = rHat
+		p := &s.Parameters[i]
+		if !math.IsNaN(p.RHat) && !(p.RHat <= e.rHat) {
+			e.rHat = max(1, p.RHat)
+		}
+		if p.Kind != store.Auxiliary && p.SD != 0 && !math.IsNaN(p.ESSTail) && !(p.ESSTail >= e.essTail) {
+			e.essTail = p.ESSTail
 		}
 	}
-	if !math.IsNaN(worst) {
-		add("R-hat", "%s agree (R-hat is at most %.3f).", summary.Count(s.Run.Settings.Chains, "chain"), max(1, worst))
+	traits := settings.TraitsOf(s.Run.Settings.Kernel)
+	if len(s.EBFMI) > 0 && traits.Trajectory == settings.TreeTrajectory {
+		e.ebfmi = slices.Min(s.EBFMI)
 	}
-	if ess := s.MinESS(); !math.IsNaN(ess) {
-		add("effective sample size", "The smallest effective sample size is %.0f.", ess)
+	e.essBulk, e.divergences = s.MinESS(), !traits.NoDivergenceCheck
+	return e
+}
+
+// samplerChecks returns the names of the sampler's diagnostics that apply to a run.
+func samplerChecks(s *results.Summary) (names []string) {
+	e := extremesOf(s)
+	for _, check := range []struct {
+		name    string
+		applies bool
+	}{
+		{"Pareto k", !math.IsNaN(e.paretoK)}, {"R-hat", !math.IsNaN(e.rHat)}, {"effective sample size", !math.IsNaN(e.essBulk)},
+		{"divergences", e.divergences}, {"step halving", s.Fit == nil && s.Halving != nil},
+	} {
+		if check.applies {
+			names = append(names, check.name)
+		}
 	}
-	if !settings.TraitsOf(s.Run.Settings.Kernel).NoDivergenceCheck {
-		add("divergences", "No trajectory diverged.")
+	return names
+}
+
+// convergenceTable has the worst value of each diagnostic beside its threshold. It is empty if none applies.
+func convergenceTable(s *results.Summary) Block {
+	e, t := extremesOf(s), &Table{Header: []string{"Diagnostic", "Value", "Should be"}}
+	add := func(name string, value float64, decimals int, wanted string) {
+		if !math.IsNaN(value) {
+			t.Rows = append(t.Rows, []string{name, strconv.FormatFloat(value, 'f', decimals, 64), wanted})
+		}
 	}
-	if h := s.Halving; h != nil {
-		add("step halving", "%s needed halved steps, but they do not cluster in a narrow region.", summary.Count(h.Transitions, "transition"))
+	enough := fmt.Sprint("at least ", diag.MinESSPerChain*s.Run.Settings.Chains)
+	if s.Superchains > 0 { // many short chains have other thresholds, which the warnings apply
+		add("Largest nested R-hat", e.rHat, 3, "near 1")
+		enough = ""
+	} else {
+		add("Largest R-hat", e.rHat, 3, fmt.Sprint("at most ", diag.MaxRHat))
 	}
-	return names, findings
+	add("Smallest bulk effective sample size (ESS)", e.essBulk, 0, enough)
+	add("Smallest tail ESS", e.essTail, 0, enough)
+	if e.divergences {
+		add("Divergent transitions", float64(s.Divergences), 0, "0")
+	}
+	if s.Fit == nil && s.Halving != nil {
+		add("Transitions with halved steps", float64(s.Halving.Transitions), 0, "not in one narrow region")
+	}
+	add("Smallest E-BFMI of a chain", e.ebfmi, 2, fmt.Sprint("at least ", diag.MinEBFMI))
+	add("Pareto k of the importance weights", e.paretoK, 2, "at most 0.7")
+	if t.Rows == nil {
+		return Block{}
+	}
+	return Block{Table: t, Caption: "Diagnostics of the draws."}
+}
+
+// chainPlots returns the trace plots, and the other diagnostic plots collapsed.
+func (b *builder) chainPlots(ctx context.Context) (out []Block) {
+	if b.summary.Fit != nil { // its draws are independent
+		if p, err := runplot.Draw(ctx, b.run, runplot.Options{Kind: runplot.Loss}); err == nil {
+			out = append(out, figure(p, "The loss during the optimisation. It should level off."))
+		}
+		return out
+	}
+	more := Block{Summary: "More diagnostic plots"}
+	for _, kind := range []struct{ name, caption string }{
+		{runplot.Trace, "Trace plots of the parameters with the worst diagnostics. Chains that agree look alike."},
+		{runplot.Rank, "Rank plots: how each chain's draws rank among all draws. If the chains agree, the bars are near the line."},
+		{runplot.Pair, "Pair plots: draws of two parameters. Red ones mark divergent transitions."},
+		{runplot.Energy, "Energy plot: transitions much narrower than the marginal energy mean that chains explore the tails slowly."},
+	} {
+		if kind.name == runplot.Pair && b.summary.Divergences == 0 {
+			continue
+		}
+		// Not every kind applies: a model with one parameter has no pairs.
+		options := runplot.Options{Kind: kind.name, Prob: b.Prob, Quiet: true, Summary: b.summary}
+		if p, err := runplot.Draw(ctx, b.run, options); err == nil && kind.name == runplot.Trace {
+			out = append(out, figure(p, kind.caption))
+		} else if err == nil {
+			more.Details = append(more.Details, figure(p, kind.caption))
+		}
+	}
+	return append(out, more)
 }

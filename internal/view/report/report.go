@@ -1,8 +1,8 @@
 // Package report writes a run as a self-contained HTML page, or as a PDF of that page.
 //
-// The report follows the steps of a Bayesian analysis, for readers who did not run it: the model and its graph, the
-// data, the posterior, posterior predictive checks, convergence diagnostics, and how to reproduce the draws. Build
-// collects these in a Document, whose plots become inline SVG. The page has no scripts and loads nothing.
+// The report is laid out as the appendix of a paper: the model with its priors, the data, the estimates, posterior
+// predictive checks, convergence diagnostics, a methods paragraph, and how to reproduce the draws. Build collects these
+// in a Document, whose plots become inline SVG. The page has no scripts and loads nothing.
 package report
 
 import (
@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -39,6 +40,8 @@ type builder struct {
 	summary *results.Summary
 	data    *fitted.Table
 	model   *model.Model // nil if it is not available
+	source  string       // the formula or Stan program; "" for other models
+	spec    formula.Description
 }
 
 // Build returns the report of a posterior sample.
@@ -51,9 +54,15 @@ func Build(ctx context.Context, run *fitted.Run, o Options) (*Document, error) {
 		return nil, err
 	} else if err != nil {
 		m.Model = nil
-		run.Notef("Note: the report has no model graph, since the model is not available: %s", err)
+		run.Notef("Note: the report has no priors or model graph, since the model is not available: %s", err)
 	}
 	b := &builder{Options: o, run: run, model: m.Model}
+	if b.source, err = sourceOf(run, m); err != nil {
+		return nil, err
+	}
+	if m.Model != nil && m.Priors != nil {
+		b.spec = formula.DescriptionOf(m.Priors())
+	}
 	ctx, end := run.Busy(ctx, "making the report")
 	defer end()
 	if b.summary, err = run.Summarise(o.Prob); err != nil {
@@ -65,18 +74,19 @@ func Build(ctx context.Context, run *fitted.Run, o Options) (*Document, error) {
 	if b.data, err = run.Table(); err != nil {
 		return nil, err
 	}
-	posterior, err := b.posterior(ctx)
+	estimates, err := b.estimates(ctx)
 	if err != nil {
 		return nil, err
 	}
 	date, _, _ := strings.Cut(run.Info.Created, "T")
 	d := &Document{Title: cmp.Or(o.Title, run.Info.Model), Subtitle: summary.About(b.summary) + ", " + date, Sections: []Section{
-		{"The question", b.question()},
-		{"The data", []Block{{Text: strings.TrimSpace(describeData(b.data) + " " + summary.DroppedRows(b.summary))}}},
-		{"The answer", posterior},
-		{"Does the model fit?", b.predictiveChecks(ctx)},
-		{"Can the answer be trusted?", append(diagnostics(b.summary), b.chainPlots(ctx))},
-		{"How to reproduce it", b.reproduction()},
+		{"Model", b.specification()},
+		{"Data", describeData(b.data)},
+		{"Estimates", estimates},
+		{"Posterior predictive checks", b.predictiveChecks(ctx)},
+		{"Diagnostics", append(diagnostics(b.summary), b.chainPlots(ctx)...)},
+		{"Methods", b.methods()},
+		{"Reproducibility", b.reproduction()},
 	}}
 	d.Sections = slices.DeleteFunc(d.Sections, func(s Section) bool { return len(s.Blocks) == 0 })
 	return d, context.Cause(ctx) // sections omit what fails, which must not hide an interrupt

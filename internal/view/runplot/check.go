@@ -61,6 +61,22 @@ func predictiveCheck(ctx context.Context, run *fitted.Run, o Options) (p canvas.
 	return plot.Check(site, panels, o.Prob), nil
 }
 
+// CheckDataOf returns a site's observations and some of its replicates in a run of replicated data.
+func CheckDataOf(replicated *fitted.Run, site string) (c plot.CheckData, err error) {
+	owner, err := replicated.DataOwner()
+	if err != nil {
+		return c, err
+	}
+	data, err := owner.Table()
+	if err != nil {
+		return c, err
+	}
+	if site, err = checkedSite(data, replicated.Info, []string{site}); err != nil {
+		return c, err
+	}
+	return checkOf(owner, data, replicated.Draws, site)
+}
+
 // checkedSite returns the named site, or else the first observed one that is not a scalar.
 func checkedSite(data *fitted.Table, replicated *store.Run, named []string) (string, error) {
 	if len(data.Observed) == 0 {

@@ -33,11 +33,7 @@ func intervals(run *fitted.Run, o Options) (canvas.Figure, error) {
 	if o.Sort != summary.Model {
 		summary.Sort(s, selected, o.Sort)
 	}
-	if len(selected) > MaxParameters {
-		run.Notef(firstParameters, MaxParameters, len(selected))
-		selected = selected[:MaxParameters]
-	}
-	return plot.Intervals(IntervalsOf(s, selected), fmt.Sprintf("median and %.4g %% interval", 100*o.Prob)), nil
+	return plot.IntervalPanels(arrange(run, s, selected, o), fmt.Sprintf("median and %.4g %% interval", 100*o.Prob)), nil
 }
 
 // selectSites returns the summaries of the named sites or elements. Their Observed is NaN unless it is known.

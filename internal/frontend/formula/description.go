@@ -1,0 +1,68 @@
+package formula
+
+import "strings"
+
+// Description is the lines of model.Model.Priors in fields, for tables. See describePriors.
+type Description struct {
+	Families []FamilyDescription
+	Priors   []PriorDescription
+}
+
+// FamilyDescription is the family of a response, or of a mixture component.
+type FamilyDescription struct {
+	Response, Family string
+	Link             string // "" for a compositional family
+}
+
+// PriorDescription is the prior of a site.
+type PriorDescription struct {
+	Site, Distribution, Meaning string
+	Interval                    string // the central 90 %, as "-1 to 1"; "" if it is unknown
+}
+
+// DescriptionOf splits the lines that a formula's model has as its Priors.
+func DescriptionOf(lines []string) (d Description) {
+	for _, line := range lines {
+		if site, rest, ok := strings.Cut(line, " ~ "); ok {
+			p := PriorDescription{Site: site}
+			p.Distribution, rest, _ = strings.Cut(rest, ": ")
+			p.Meaning, p.Interval, _ = strings.Cut(rest, "; 90 % from ")
+			d.Priors = append(d.Priors, p)
+			continue
+		}
+		var f FamilyDescription
+		f.Response, line, _ = strings.Cut(line, ": family ")
+		f.Family, line, _ = strings.Cut(line, ", ")
+		if link, ok := strings.CutPrefix(line, "link "); ok {
+			f.Link, _, _ = strings.Cut(link, ",")
+		}
+		d.Families = append(d.Families, f)
+	}
+	return d
+}
+
+// AsWritten returns the text of a stored formula without the lines that Stored adds to it.
+func AsWritten(stored string) string {
+	var out strings.Builder
+	for line := range strings.Lines(stored) {
+		if !strings.HasPrefix(line, graphPrefix+`"`) && strings.TrimSpace(line) != "prior "+autoscaledPriors {
+			out.WriteString(line)
+		}
+	}
+	return strings.TrimSpace(out.String())
+}
+
+// Equations returns the statements of a formula that have terms, on one line and without its family, priors and levels.
+func Equations(text string) string {
+	var out []string
+	for all, at := []rune(text), 0; at < len(all); {
+		end := endOf(all, at)
+		words := strings.Fields(string(all[at:end]))
+		line := strings.Join(words, " ")
+		isPrior := len(words) > 1 && words[0] == "prior" && !strings.ContainsAny(words[1][:1], "~|")
+		if at = end + 1; strings.Contains(line, "~") && !isPrior && line[0] != '#' {
+			out = append(out, line)
+		}
+	}
+	return strings.Join(out, "; ")
+}
