@@ -1,6 +1,9 @@
 package formula
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Description is the lines of model.Model.Priors in fields, for tables. See describePriors.
 type Description struct {
@@ -39,6 +42,35 @@ func DescriptionOf(lines []string) (d Description) {
 		d.Families = append(d.Families, f)
 	}
 	return d
+}
+
+// ParameterLink is the link of a distributional parameter that has a linear predictor.
+type ParameterLink struct{ Parameter, Link string }
+
+// ParameterLinks returns those of the described formula, whose text is given. See predictDistParam.
+func (d Description) ParameterLinks(text string) (out []ParameterLink) {
+	var modelled []string // the left sides after the first, such as sigma or nu + sigma, also inside bf()
+	pieces := strings.Split(Equations(text), "~")
+	for i := 1; i < len(pieces)-1; i++ {
+		left := pieces[i][strings.LastIndexAny(pieces[i], ";,(")+1:]
+		modelled = append(modelled, strings.Fields(strings.ReplaceAll(left, "+", " "))...)
+	}
+	names := map[support]string{realLine: "identity", aboveOne: "logm1", proportion: "logit", positive: "log"}
+	for _, p := range distParams {
+		isNonlinear := func(q PriorDescription) bool {
+			return q.Meaning == "nonlinear parameter" && strings.HasSuffix(q.Site, p.name+"_Intercept")
+		}
+		if !slices.Contains(modelled, p.name) || slices.ContainsFunc(d.Priors, isNonlinear) {
+			continue
+		}
+		for _, f := range d.Families {
+			if override, ok := familyOverrides[f.Family+" "+p.name]; ok {
+				p = override
+			}
+		}
+		out = append(out, ParameterLink{p.name, names[p.support]})
+	}
+	return out
 }
 
 // AsWritten returns the text of a stored formula without the lines that Stored adds to it.

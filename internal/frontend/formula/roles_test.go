@@ -105,3 +105,17 @@ func TestDescriptionOf(t *testing.T) {
 		t.Errorf("equations %q", got)
 	}
 }
+
+func TestParameterLinks(t *testing.T) {
+	for text, want := range map[string][]ParameterLink{
+		"y ~ x + shape":                                     nil,
+		"y ~ x; nu + sigma ~ x; family student":             {{"sigma", "log"}, {"nu", "log"}},
+		"t ~ x\nzi ~ 0 + g\nfamily zero_inflated_poisson":   {{"zi", "logit"}},
+		"y ~ beta * x; beta ~ 1; prior beta ~ Normal(0, 1)": nil,
+	} {
+		_, b := built(t, text, rolesData())
+		if got := DescriptionOf(b.describePriors()).ParameterLinks(text); !slices.Equal(got, want) {
+			t.Errorf("%s: links %q, want %q", text, got, want)
+		}
+	}
+}

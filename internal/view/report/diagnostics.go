@@ -9,11 +9,13 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/runplot"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/svi"
 )
 
 // diagnostics returns what the checks of a run found, and a table of their values.
@@ -28,6 +30,9 @@ func verdict(s *results.Summary) []Block {
 	dropped := "Note: " + summary.DroppedRows(s) // the section on the model has it
 	if notes := slices.DeleteFunc(summary.NotesWithHelp(s), func(note string) bool { return note == dropped }); len(notes) > 0 {
 		out := []Block{{Text: "The diagnostics found problems:"}, {Warnings: notes}}
+		if !hasProblems(s) && s.Fit != nil {
+			out[0].Text = "The posterior was approximated, not sampled:"
+		}
 		if priors != "" {
 			out = append(out, Block{Text: priors})
 		}
@@ -40,12 +45,25 @@ func verdict(s *results.Summary) []Block {
 	if check := s.PriorCheck(); check.Checked {
 		names = append(names, "prior-data conflict")
 	}
-	text := "No check applies to these draws."
-	if len(names) > 0 {
-		text = fmt.Sprintf("These checks found no problems: %s.", phrase.List(names))
+	if names == nil {
+		return []Block{{Text: sentences("No check applies to these draws.", priors)}}
 	}
+	text := fmt.Sprintf("These checks found no problems: %s.", phrase.List(names))
 	return []Block{{Text: sentences(text, priors, "These checks do not show whether the model suits the data.")}}
 }
+
+// maxParetoK is the largest Pareto k at which importance weights are reliable (Vehtari et al. 2024).
+const maxParetoK = 0.7
+
+// hasProblems reports whether a run has warnings. An approximation always has one on its accuracy, even a good one.
+func hasProblems(s *results.Summary) bool {
+	return slices.ContainsFunc(summary.Warnings(s), func(w message.Warning) bool {
+		return w.Kind != message.VariationalAccuracy || s.Fit != nil && s.Fit.ParetoK > maxParetoK
+	})
+}
+
+// isMode reports whether a run is a point estimate, which has no intervals.
+func isMode(s *results.Summary) bool { return s.Fit != nil && s.Fit.Guide == svi.GuideDelta }
 
 // extremes are the worst diagnostics among a run's parameters. Each is NaN if it does not apply.
 type extremes struct {
@@ -118,7 +136,7 @@ func convergenceTable(s *results.Summary) Block {
 		add("Transitions with halved steps", float64(s.Halving.Transitions), 0, "not in one narrow region")
 	}
 	add("Smallest E-BFMI of a chain", e.ebfmi, 2, fmt.Sprint("at least ", diag.MinEBFMI))
-	add("Pareto k of the importance weights", e.paretoK, 2, "at most 0.7")
+	add("Pareto k of the importance weights", e.paretoK, 2, fmt.Sprint("well below ", maxParetoK))
 	if t.Rows == nil {
 		return Block{}
 	}

@@ -76,7 +76,7 @@ pre{white-space:pre-wrap;overflow-wrap:anywhere;background:var(--faint);padding:
 summary{cursor:pointer;color:var(--muted);margin:14px 0}
 summary:focus-visible{outline:2px solid var(--series-0)}
 @page{margin:18mm}
-@media print{body{font-size:14px}table,caption,figcaption{font-size:12px}main{padding:0;max-width:none}h2,h3,caption{break-after:avoid}figure,tr,li,.short{break-inside:avoid}.table,.picture{overflow:visible}summary{display:none}}
+@media print{body{font-size:14px}table,caption,figcaption{font-size:12px}main{padding:0;max-width:none}h2,h2+p,h3,caption{break-after:avoid}figure,tr,li,.short{break-inside:avoid}.table,.picture{overflow:visible}summary{display:none}}
 `
 
 // HTML returns the page.

@@ -31,8 +31,10 @@ func figure(p canvas.Figure, caption string) Block { return Block{Figure: &p, Ca
 
 // estimates has tables and plots of the parameters, and any forecast.
 func (b *builder) estimates(ctx context.Context) (out []Block, err error) {
-	if len(summary.Warnings(b.summary)) > 0 {
+	if hasProblems(b.summary) {
 		out = append(out, Block{Warnings: []string{"This run has warnings. Read the section Diagnostics before you rely on these estimates."}})
+	} else if b.summary.Fit != nil && !isMode(b.summary) {
+		out = append(out, Block{Warnings: []string{"These estimates are approximate. The section Diagnostics says how far they can be trusted."}})
 	}
 	all, err := summary.Named(b.summary, b.Sites)
 	if err != nil {
@@ -64,27 +66,33 @@ func (b *builder) regressionEstimates(all []*results.Parameter) (out []Block) {
 		}
 		out = append(out, Block{Heading: title})
 		tables := b.parameterTable(parameters, title+b.scaleNote(role))
-		switch {
-		case role <= formula.RoleCoefficient:
+		if role >= formula.RoleGroupEffect && len(b.Sites) == 0 {
+			tables = []Block{{Summary: "Table of " + summary.Count(len(parameters), "value"), Details: tables}}
+		}
+		switch role {
+		case formula.RoleIntercept, formula.RoleCoefficient:
 			out = slices.Concat(out, tables, b.intervalPlots(title, panels))
-		case role < formula.RoleGroupEffect || len(b.Sites) > 0 && role == formula.RoleLatent:
-			out = append(out, tables...)
-		case role == formula.RoleGroupEffect: // caterpillar plots
-			for _, p := range panels {
-				slices.SortStableFunc(p.Rows, func(a, b plot.Interval) int { return cmp.Compare(b.Middle, a.Middle) })
-				out = append(out, b.intervalPlots("Deviations of the groups from the population-level effect, sorted", []plot.IntervalPanel{p})...)
-			}
-			fallthrough
+		case formula.RoleGroupEffect:
+			out = slices.Concat(out, b.caterpillarPlots(panels), tables)
 		default:
-			out = append(out, Block{Summary: "Table of " + summary.Count(len(parameters), "value"), Details: tables})
+			out = append(out, tables...)
 		}
 	}
 	return out
 }
 
-// scaleNote says which scale the effects of a role are on, if the formula has one link.
+// caterpillarPlots has a figure for each panel of group-level effects, sorted by their medians.
+func (b *builder) caterpillarPlots(panels []plot.IntervalPanel) (out []Block) {
+	for _, p := range panels {
+		slices.SortStableFunc(p.Rows, func(x, y plot.Interval) int { return cmp.Compare(y.Middle, x.Middle) })
+		out = append(out, b.intervalPlots("Deviations of the groups from the population-level effect, sorted", []plot.IntervalPanel{p})...)
+	}
+	return out
+}
+
+// scaleNote says which scale the effects of a role are on, if the formula has only one link.
 func (b *builder) scaleNote(role formula.Role) string {
-	if role == formula.RoleFamily || role == formula.RoleHyperparameter || role == formula.RoleLatent || len(b.spec.Families) != 1 {
+	if role > formula.RoleGroupCorrelation && role != formula.RoleGroupEffect || len(b.spec.Families) != 1 || len(b.parameterLinks()) > 0 {
 		return ""
 	}
 	if link := b.spec.Families[0].Link; link != "" && link != "identity" {
@@ -116,7 +124,7 @@ func (b *builder) siteEstimates(ctx context.Context, all []*results.Parameter) (
 		}
 		out = append(out, b.intervalPlots(site[0].Site, []plot.IntervalPanel{{Rows: runplot.IntervalsOf(b.summary, site)}})...)
 	}
-	if len(scalars) > 0 {
+	if len(scalars) > 0 && !isMode(b.summary) {
 		parameters, err := runplot.DrawsOf(ctx, b.run.Draws, scalars[:min(maxDensities, len(scalars))])
 		if err != nil {
 			return nil, err
@@ -132,6 +140,9 @@ func (b *builder) dotsAndLines() string {
 
 // intervalPlots returns a figure of the panels that are small enough to read, and a note on the others.
 func (b *builder) intervalPlots(title string, panels []plot.IntervalPanel) (out []Block) {
+	if isMode(b.summary) {
+		return nil
+	}
 	limit := maxElements
 	if len(b.Sites) > 0 {
 		limit = runplot.MaxParameters
@@ -160,7 +171,7 @@ var columnTitles = map[string]string{"": "Parameter", "mean": "Mean", "mode": "M
 func (b *builder) parameterTable(all []*results.Parameter, title string) []Block {
 	header, cells := summary.Cells(b.summary, all[:min(maxListed, len(all))])
 	caption := fmt.Sprintf("%s: posterior means, standard deviations and %.4g %% credible intervals.", title, 100*b.Prob)
-	if slices.Contains(header, "mode") {
+	if isMode(b.summary) {
 		caption = title + " at the posterior mode."
 	}
 	for i, name := range header {

@@ -10,7 +10,6 @@ import (
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/summary"
-	"github.com/drey-sampler/drey/pkg/svi"
 )
 
 // The methods paragraph, for a paper. It states only what the run records, and claims no convergence that the
@@ -75,6 +74,9 @@ func (b *builder) modelSentences() string {
 	if families != nil {
 		out = append(out, "We used "+phrase.List(families)+".")
 	}
+	if links := b.parameterLinks(); links != nil {
+		out = append(out, "The other links were "+phrase.List(links)+".")
+	}
 	if events := assignments(b.run.Info.Events); events != "" {
 		out = append(out, "We modelled the probability of "+events+".")
 	}
@@ -112,7 +114,7 @@ func (b *builder) inferenceSentence() string {
 	s, run := b.summary, b.run.Info
 	software, draws := strings.TrimSpace("drey "+run.Versions.Drey), summary.Count(s.Draws*run.Settings.Chains, "draw")
 	switch {
-	case s.Fit != nil && s.Fit.Guide == svi.GuideDelta:
+	case isMode(s):
 		return fmt.Sprintf("We estimated the posterior mode with %s, in %s of optimisation.", software, summary.Count(s.Fit.Steps, "step"))
 	case s.Fit != nil:
 		return fmt.Sprintf("We did not sample the posterior, but fitted an approximation (%s) to it with %s, in %s of optimisation, and took %s from that.",
@@ -161,14 +163,16 @@ func (b *builder) convergenceSentences() string {
 		text = phrase.List(parts)
 		text = strings.ToUpper(text[:1]) + text[1:] + "."
 	}
-	if len(summary.Warnings(s)) > 0 {
+	if hasProblems(s) {
 		return sentences(text, "The diagnostics raised warnings, so the estimates may be unreliable.")
+	} else if s.Fit != nil && !isMode(s) {
+		return sentences(text, "An approximation may understate the uncertainty.")
 	}
 	return text
 }
 
 func (b *builder) intervalSentence() string {
-	if f := b.summary.Fit; f != nil && f.Guide == svi.GuideDelta {
+	if isMode(b.summary) {
 		return ""
 	}
 	return fmt.Sprintf("We report posterior means with equal-tailed %.4g %% credible intervals.", 100*b.Prob)

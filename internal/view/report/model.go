@@ -90,6 +90,7 @@ func (b *builder) facts() (facts [][2]string) {
 		add("Family", f.Family)
 		add("Link", f.Link)
 	}
+	add("Other links", strings.Join(b.parameterLinks(), ", "))
 	add("Modelled event", assignments(b.run.Info.Events))
 	add("Reference levels", assignments(b.run.Info.ReferenceLevels))
 	add("Groups", strings.Join(b.groupingFactors(), ", "))
@@ -104,6 +105,14 @@ func (b *builder) facts() (facts [][2]string) {
 		add("Rows used", text)
 	}
 	return facts
+}
+
+// parameterLinks names the link of each distributional parameter that has a formula.
+func (b *builder) parameterLinks() (out []string) {
+	for _, p := range b.spec.ParameterLinks(b.source) {
+		out = append(out, p.Link+" for "+p.Parameter)
+	}
+	return out
 }
 
 // modelName returns the name and the language of a model that is not a formula.
