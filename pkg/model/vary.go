@@ -16,6 +16,7 @@ type varying struct {
 	name          string
 	names         []string       // of the random effects of each group
 	times         []tensor.Value // the covariate of each effect
+	starts        []int          // the first effect of each linear predictor after the first
 	others        []Groups
 	shares        []tensor.Value // membership weights of others
 	concentration float64
@@ -57,6 +58,11 @@ func AlsoIn(other Groups, share any) VaryOption {
 	return func(v *varying) { v.others, v.shares = append(v.others, other), append(v.shares, tensor.Lift(share)) }
 }
 
+// NextPredictor separates the effects of one linear predictor from those of the next, in VaryJointly.
+func NextPredictor() VaryOption {
+	return func(v *varying) { v.starts = append(v.starts, len(v.names)) }
+}
+
 // Vary declares random effects (group-level effects) and returns their contribution to the linear predictor of each
 // row. The term (1 + price | shop) of lme4 and brms is
 //
@@ -67,6 +73,21 @@ func AlsoIn(other Groups, share any) VaryOption {
 // effect. By default the effects are partially non-centred: non-centred where the data are weak and centred where they
 // are strong. Predictions sample the effects of new groups from the population distribution.
 func (c *Context) Vary(by Groups, sd dist.Distribution, options ...VaryOption) tensor.Value {
+	all := c.vary(by, sd, options)
+	if len(all) > 1 {
+		tensor.Fail("Vary", "effects of %q are in several linear predictors: use VaryJointly", by.plate)
+	}
+	return all[0]
+}
+
+// VaryJointly is Vary for random effects that are correlated across linear predictors, like (1 | p | shop) in brms.
+// NextPredictor separates their effects, which need distinct names. The result has shape [predictors, rows].
+func (c *Context) VaryJointly(by Groups, sd dist.Distribution, options ...VaryOption) tensor.Value {
+	return tensor.Stack(0, anys(c.vary(by, sd, options))...)
+}
+
+// vary declares random effects and returns their contribution to each linear predictor.
+func (c *Context) vary(by Groups, sd dist.Distribution, options []VaryOption) (sums []tensor.Value) {
 	v := varying{concentration: 1}
 	for _, o := range options {
 		o(&v)
@@ -79,6 +100,8 @@ func (c *Context) Vary(by Groups, sd dist.Distribution, options ...VaryOption) t
 		tensor.Fail("Vary", "effects of %q have a plate of their own, and are in plate %q: declare them outside", by.plate, c.plates[0].Name)
 	case len(v.names) == 0:
 		tensor.Fail("Vary", "no effect varies by %q: add model.Level(), or model.Slope(name, x)", by.plate)
+	case len(slices.Compact(slices.Concat([]int{0}, v.starts, []int{len(v.names)}))) < len(v.starts)+2:
+		tensor.Fail("Vary", "a linear predictor has no effect that varies by %q: remove its NextPredictor", by.plate)
 	case v.centred && v.standardised:
 		tensor.Fail("Vary", "effects of %q are Centred or Standardised, not both", by.plate)
 	case slices.ContainsFunc(v.others, func(g Groups) bool { return g.plate != by.plate }):
@@ -90,13 +113,22 @@ func (c *Context) Vary(by Groups, sd dist.Distribution, options ...VaryOption) t
 		own = own.Add(r.At(other.Value).Sub(r.At(by.Value)).Mul(v.byRow(v.shares[i])))
 	}
 	if len(v.names) == 1 {
-		return own.Mul(v.times[0])
+		return []tensor.Value{own.Mul(v.times[0])}
 	}
-	sum := own.Take(0, -1).Mul(v.times[0])
-	for i := 1; i < len(v.names); i++ {
-		sum = sum.Add(own.Take(i, -1).Mul(v.times[i]))
+	for i, x := range v.times {
+		if term := own.Take(i, -1).Mul(x); v.predictor(i) == len(sums) {
+			sums = append(sums, term)
+		} else {
+			sums[len(sums)-1] = sums[len(sums)-1].Add(term)
+		}
 	}
-	return sum
+	return sums
+}
+
+// predictor returns the index of the linear predictor that an effect belongs to.
+func (v *varying) predictor(effect int) int {
+	n, _ := slices.BinarySearch(v.starts, effect+1)
+	return n
 }
 
 // byRow reshapes a per-row value so that it broadcasts with the row's effects.

@@ -39,6 +39,13 @@ func (v *varying) steps(by Groups, prior dist.Distribution, factor tensor.Value)
 		return dist.AffineTransform(0.0, factor.Mul(factor.Square().Mul(information).Add(1.0).Rsqrt()))
 	}
 	information := x.MatMul(x.Transpose()).Mul(says.Div(float64(by.Len()))) // of an average group: one matrix for all
+	if v.starts != nil {                                                    // the rows inform each linear predictor separately
+		same := make([]bool, k*k)
+		for i := range same {
+			same[i] = v.predictor(i/k) == v.predictor(i%k)
+		}
+		information = tensor.Select(tensor.Lift(same).Reshape(k, k), information, 0.0)
+	}
 	one := tensor.In(factor, tensor.Eye(k))
 	inverse := factor.Transpose().MatMul(information).MatMul(factor).Add(one).Cholesky().TriangularSolve(one, true, false)
 	return dist.LowerCholeskyAffineTransform(make([]float64, k), factor.MatMul(inverse.Transpose().MatMul(inverse).Cholesky()))
