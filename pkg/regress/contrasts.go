@@ -1,6 +1,7 @@
 package regress
 
 import (
+	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -37,8 +38,46 @@ func Helmert(b tensor.Value, axis int) tensor.Value {
 		}
 		weights[j*(n+1)+j+1] = float64(j + 1)
 	}
-	last := b.Rank() - 1
-	return b.SwapAxes(axis, last).MatMul(tensor.Lift(weights).Reshape(n, n+1)).SwapAxes(axis, last)
+	return contrasted(b, axis, weights)
+}
+
+// Polynomial applies orthogonal polynomial contrasts (R's contr.poly): the linear, quadratic and higher trends over
+// equally spaced levels.
+func Polynomial(b tensor.Value, axis int) tensor.Value {
+	return contrasted(b, axis, slices.Concat(PolynomialContrasts(b.Dim(axis)+1)...))
+}
+
+// PolynomialContrasts returns the columns of R's contr.poly(levels). They are accurate for up to 20 levels.
+func PolynomialContrasts(levels int) (columns [][]float64) {
+	n := float64(levels)
+	before, p, ratio := make([]float64, levels), slices.Repeat([]float64{1 / math.Sqrt(n)}, levels), 0.0
+	for k := 1.0; k < n; k++ { // the three-term recurrence of the orthonormal discrete Chebyshev polynomials
+		next, length := make([]float64, levels), k/2*math.Sqrt((n*n-k*k)/(4*k*k-1))
+		for i := range next {
+			next[i] = (float64((float64(i)-(n-1)/2)*p[i]) - float64(ratio*before[i])) / length
+		}
+		before, p, ratio, columns = p, next, length, append(columns, next)
+	}
+	return columns
+}
+
+// contrasted multiplies an axis of b by a contrast matrix, given column by column.
+func contrasted(b tensor.Value, axis int, columns []float64) tensor.Value {
+	n, last := b.Dim(axis), b.Rank()-1
+	return b.SwapAxes(axis, last).MatMul(tensor.Lift(columns).Reshape(n, n+1)).SwapAxes(axis, last)
+}
+
+// Interval returns for each element of x the index of its interval among increasing breaks: 0 below the first break,
+// len(breaks) above the last. With right, intervals include their right end, as in R's cut; otherwise their left end.
+func Interval(x tensor.Value, breaks []float64, right bool) tensor.Value {
+	if len(breaks) == 0 {
+		return tensor.ZerosLike(x).Convert(tensor.I32)
+	}
+	beyond := tensor.Value.Ge
+	if right {
+		beyond = tensor.Value.Gt
+	}
+	return beyond(x.Float().ExpandDims(-1), breaks).Convert(tensor.I32).Sum(-1)
 }
 
 // TensorProduct returns the row-wise Kronecker product of two bases, which is the basis of their interaction.
