@@ -103,3 +103,42 @@ func TestFormulaOfOtherRows(t *testing.T) {
 		t.Errorf("a new class has the standard deviation %v", sd)
 	}
 }
+
+// TestTermsInNewRows checks that some of the fitted rows, given as new ones, get the predictions that they had. Knots,
+// breaks, means and levels would differ if they were computed from those rows alone.
+func TestTermsInNewRows(t *testing.T) {
+	all, some, picked := map[string][]float64{}, map[string][]float64{}, []int{17, 4, 9}
+	for i := range 24 {
+		x := float64(i)
+		for name, v := range map[string]float64{"x": math.Sin(x), "z": 1 + x/7, "w": float64(i % 3), "g": float64(i % 4), "y": math.Cos(3 * x)} {
+			all[name] = append(all[name], v)
+		}
+	}
+	data, rows := drey.Data{}, drey.Data{}
+	for name, column := range all {
+		for _, i := range picked {
+			some[name] = append(some[name], column[i])
+		}
+		data[name], rows[name] = column, some[name]
+	}
+	delete(rows, "y")
+	post, err := drey.Formula(t.Context(), `y ~ cut(x, 3) + C(factor(w), poly) + scale(z, scale = FALSE) + ifelse(x > mean(x), log(z, 2), 0) +
+		te(x, z, k = 3) + s(z, bs = "cc", k = 4) + (1 | gr(g, by = g > 1)); prior sigma ~ constant(1e-6)`,
+		data, drey.Seed(1), drey.Chains(1), drey.Warmup(5), drey.Draws(2))
+	if err != nil {
+		t.Fatal(err)
+	}
+	fitted, err := post.Predict(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	predicted, err := post.PredictRows(t.Context(), rows)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for k, i := range picked {
+		if got, want := predicted.Draws("y").Chains(k)[0][0], fitted.Draws("y").Chains(i)[0][0]; !(math.Abs(got-want) < 1e-5) {
+			t.Errorf("row %d is predicted as %v, and as %v among the fitted rows", i, got, want)
+		}
+	}
+}

@@ -15,6 +15,7 @@ func (n *node) arguments(needed int, names ...string) arguments {
 	out, next := arguments{}, 0
 	for _, a := range n.args {
 		if a.key != "" && !slices.Contains(names, a.key) {
+			rejectListed(unsupportedArguments[n.name], a.at, "the argument %s of "+n.name+"()", a.key)
 			fail(a.at, "%s has no argument %s: it takes %s", n.name, a.key, strings.Join(names, ", "))
 		}
 		if a.key != "" {
@@ -78,35 +79,44 @@ func (a arguments) integer(name string, otherwise, least, most int) int {
 }
 
 // boolean returns an argument that is TRUE or FALSE; an absent one is false.
-func (a arguments) boolean(name string) bool {
+func (a arguments) boolean(name string) bool { return a.booleanOr(name, false) }
+
+// booleanOr returns an argument that is TRUE or FALSE, or otherwise if it is absent.
+func (a arguments) booleanOr(name string, otherwise bool) bool {
 	n := a[name]
 	if n == nil {
-		return false
+		return otherwise
 	}
-	word := strings.ToLower(n.name)
-	if n.op != "column" || !slices.Contains([]string{"true", "false", "t", "f"}, word) {
+	if !n.isBoolean() {
 		fail(n.at, "%s is %s: want TRUE or FALSE", name, n)
 	}
-	return word[0] == 't'
+	return strings.ToLower(n.name)[0] == 't'
 }
 
-// constant returns the value of a numeric literal, which may be negated.
-func (n *node) constant() float64 {
-	if n.op == "-" && len(n.args) == 1 {
-		return -n.args[0].constant()
-	}
-	if n.op != "number" {
-		fail(n.at, "%s is not a number", n)
-	}
-	return n.value
+func (n *node) isBoolean() bool {
+	return n.op == "column" && slices.Contains([]string{"true", "false", "t", "f"}, strings.ToLower(n.name))
 }
 
-// elements returns the elements of c(…) or cbind(…), or n itself.
-func (n *node) elements() []*node {
-	if n.isCall("c", "cbind") {
-		return n.args
+// elements returns the elements of a vector, such as c(0, 2:4), or n itself.
+func (n *node) elements() (all []*node) {
+	switch {
+	case n.op == ":" || n.isCall("seq"):
+		return n.sequence()
+	case !n.isCall("c", "cbind"):
+		return []*node{n}
 	}
-	return []*node{n}
+	for _, a := range n.args {
+		all = append(all, a.elements()...)
+	}
+	return all
+}
+
+// words returns the word of each element of a vector.
+func (n *node) words() (all []string) {
+	for _, element := range n.elements() {
+		all = append(all, element.word())
+	}
+	return all
 }
 
 // word returns the value of a string literal, or the text of a bare name or number.

@@ -1,34 +1,19 @@
 package formula
 
 import (
-	"maps"
 	"math"
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// functions maps the elementwise functions of a formula to methods of tensor.Value.
-var functions = map[string]string{
-	"I": "", "log": "Log", "exp": "Exp", "sqrt": "Sqrt", "abs": "Abs", "log1p": "Log1p", "expm1": "Expm1",
-	"sin": "Sin", "cos": "Cos", "tan": "Tan", "tanh": "Tanh", "floor": "Floor", "ceiling": "Ceil",
-	"inv_logit": "Sigmoid", "plogis": "Sigmoid", "log2": "Log", "log10": "Log",
-}
-
-// logBases holds the natural logarithm of the base of log2 and log10.
-var logBases = map[string]float64{"log2": math.Ln2, "log10": math.Ln10}
-
 // operators maps binary operators and functions of two arguments to methods of tensor.Value.
 var operators = map[string]string{"+": "Add", "-": "Sub", "*": "Mul", "/": "Div", "^": "Pow", "&": "Mul", "pmin": "Min",
-	"pmax": "Max"}
+	"pmax": "Max", "fmin": "Min", "fmax": "Max", "pow": "Pow", "atan2": "Atan2"}
 
 var comparisons = map[string]string{"==": "Eq", "!=": "Ne", "<": "Lt", "<=": "Le", ">": "Gt", ">=": "Ge"}
-
-// scalings lists the functions that subtract the mean, and whether they also divide by the standard deviation.
-var scalings = map[string]bool{"scale": true, "standardize": true, "standardise": true, "center": false, "centre": false}
 
 // number compiles an arithmetic expression that has a value in each row.
 func (b *builder) number(n *node) expr {
@@ -41,13 +26,30 @@ func (b *builder) number(n *node) expr {
 		return b.function(n)
 	case "text":
 		fail(n.at, "%s is a string, not a number", n)
+	case "censored":
+		return b.censoredByStatus(n.args[0])
+	case "!":
+		return method(b.truth(n.args[0]), "Not").then("Float")
+	case "|", "||":
+		return method(b.truth(n.args[0]), "Or", b.truth(n.args[1])).then("Float")
+	case "%in%":
+		return b.number(membership(n))
+	case "%/%":
+		return method(b.number(n.args[0]), "Div", b.operand(n.args[1])).then("Floor")
+	case "%%":
+		quotient := b.number(binaryNode("%/%", n.args[0], n.args[1]))
+		return method(b.number(n.args[0]), "Sub", method(quotient, "Mul", b.operand(n.args[1])))
+	case "dot", "intercept", "uncentred", "~":
+		fail(n.at, "%s is not allowed inside a function or a nonlinear formula", n)
 	}
 	switch {
 	case len(n.args) == 1:
 		return method(b.number(n.args[0]), "Neg")
 	case comparisons[n.op] != "" && n.args[1].op == "text":
-		c := b.fixedLevels(n.args[0])
+		c := b.asFactor(n.args[0])
 		return method(c.expr(), comparisons[n.op], b.level(c, n.args[1])).then("Float")
+	case (n.op == "==" || n.op == "!=") && n.args[0].op == "text":
+		return b.number(binaryNode(n.op, n.args[1], n.args[0]))
 	case comparisons[n.op] != "":
 		return method(b.number(n.args[0]), comparisons[n.op], b.operand(n.args[1])).then("Float")
 	case n.op == "^" && n.args[1].String() == "2":
@@ -79,7 +81,11 @@ func (b *builder) columnNumber(n *node) expr {
 		return lifted(math.Pi)
 	}
 	c := b.column(n.name)
-	switch {
+	switch x, isConstant := namedConstants[n.name]; {
+	case c == nil && isConstant:
+		return lifted(x)
+	case c == nil:
+		fail(n.at, "%s is not allowed here", n.name)
 	case c.levels == nil && c.partial():
 		fail(n.at, "%s has imputed values: write mi(%[1]s), as a term of its own or in an interaction", n.name)
 	case c.levels == nil:
@@ -93,43 +99,6 @@ func (b *builder) columnNumber(n *node) expr {
 	}
 	c.field.Levels = c.levels
 	return method(c.expr(), "Float")
-}
-
-func (b *builder) function(n *node) expr {
-	if name, ok := functions[n.name]; ok {
-		x := b.number(n.soleArgument())
-		if name != "" {
-			x = method(x, name)
-		}
-		if base, ok := logBases[n.name]; ok {
-			x = method(x, "Div", base)
-		}
-		return x
-	}
-	if divides, ok := scalings[n.name]; ok {
-		x := b.number(n.soleArgument())
-		m := momentsOf(b.compute(x, n.soleArgument()))
-		if !divides {
-			return method(x, "Sub", m.mean)
-		} else if m.sd == 0 {
-			fail(n.at, "%s is %v in all rows and cannot be scaled", n.soleArgument(), m.mean)
-		}
-		return method(x, "Sub", m.mean).then("Div", m.sd*math.Sqrt(float64(b.rows)/float64(b.rows-1)))
-	}
-	if name := operators[n.name]; name != "" {
-		a := n.arguments(2, "x", "y")
-		return method(b.number(a["x"]), name, b.operand(a["y"]))
-	}
-	terms := slices.Concat(factorCalls, strings.Fields("poly bs ns me mi s t2 gp ar offset"))
-	if n.isCall(terms...) {
-		fail(n.at, "%s() must be a term of its own", n.name)
-	}
-	all := slices.Concat(slices.Sorted(maps.Keys(functions)), slices.Sorted(maps.Keys(scalings)), terms)
-	if near := spelling.Nearest(n.name, all); near != "" {
-		fail(n.at, "unknown function %s: did you mean %s?", n.name, near)
-	}
-	fail(n.at, "unknown function %s: the functions are log, exp, sqrt, scale, I, poly, bs, ns, s, factor and more", n.name)
-	return nil
 }
 
 // compute evaluates an expression without parameters on the model frame, in row-major order. It fails unless all
@@ -154,7 +123,13 @@ func (b *builder) compute(e expr, source *node) []float64 {
 // evalRows evaluates an expression without parameters on the given values of the columns.
 func evalRows(e expr, rows int, values func(*column) []float64) []float64 {
 	x, _ := tensor.Static(eval.Constant(func(trace tensor.Value) tensor.Value {
-		v := tensor.In(trace, e.eval(&scope{column: func(c *column) any { return tensor.In(trace, tensor.Lift(values(c))) }}))
+		v := tensor.In(trace, e.eval(&scope{column: func(c *column) any {
+			x := tensor.In(trace, tensor.Lift(values(c)))
+			if c.levels != nil {
+				return x.Convert(tensor.I32)
+			}
+			return x
+		}})).Float()
 		if v.Rank() == 0 {
 			return v.BroadcastTo(rows)
 		}

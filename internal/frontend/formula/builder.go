@@ -3,6 +3,7 @@ package formula
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -18,6 +19,9 @@ type builder struct {
 	unversioned bool // see Formula
 	priors      []priorSpec
 	used        map[int]bool // by index into priors
+	rescor      residualCorrelation
+	joint       []*jointEffects
+	expansions  int // of the functions in definitions
 
 	graphs []adjacency
 	times  map[string]bool    // the columns that latent series run over
@@ -51,13 +55,18 @@ func (f *Formula) New(p model.Precision, name string, data model.Data) (*model.M
 // build compiles the formula.
 func (f *Formula) build(data model.Data, float tensor.DType) (_ *builder, err error) {
 	defer f.recovered(&err)
-	responses := f.responses(func(name string) bool { _, ok := lookUp(data, name); return ok })
+	f, dot := f.resolved(data)
+	responses := f.responses(func(name string) bool { return hasColumn(data, name) })
 	b := &builder{
 		modelFrame: readModelFrame(f.ordered(usesOf(responses, f.interpret(responses, data))), data, float),
 		program:    program{idents: map[string]bool{}, defined: map[string]expr{}}, significantDigits: f.digits,
 		centring: f.centring, priors: f.priors, used: map[int]bool{}, imputed: map[*column]expr{},
 		bambi: f.defaults == bambiPriors, unversioned: f.unversioned, events: map[string]string{},
 		references: map[string]string{}, graphs: f.graphs, times: timeColumns(responses), steps: map[string]float64{},
+		rescor: f.rescor,
+	}
+	if dot != nil {
+		b.note("the dot stands for " + phrase.Names(slices.DeleteFunc(dot, func(name string) bool { return b.column(name) == nil })))
 	}
 	if f.unversioned {
 		b.stored = data
@@ -66,6 +75,15 @@ func (f *Formula) build(data model.Data, float tensor.DType) (_ *builder, err er
 		b.withField(c)
 	}
 	b.bindAreas(responses)
+	b.inspectAll(responses)
+	b.emitResponses(responses)
+	b.completeJoint()
+	b.rejectUnusedPriors()
+	return b, nil
+}
+
+// inspectAll inspects the responses, and gives them prefixes if there are several.
+func (b *builder) inspectAll(responses []*response) {
 	own := 0 // responses other than imputed predictors
 	for i, o := range responses {
 		if o.familySpec != nil && o.familySpec.isCall("mixture") {
@@ -85,9 +103,7 @@ func (f *Formula) build(data model.Data, float tensor.DType) (_ *builder, err er
 			o.prefix = o.baseName() + "_"
 		}
 	}
-	b.emitResponses(responses)
-	b.rejectUnusedPriors()
-	return b, nil
+	b.resolveRescor(responses)
 }
 
 // ordered applies the "levels" statements to the columns. Naming a column that the formula lacks is an error.
@@ -112,19 +128,16 @@ func isImputedPredictor(all []*response, of *response) bool {
 	})
 }
 
-// emitResponses emits the models of all responses. As in brms, the Gaussian responses of one mvbind() have correlated
-// residuals.
+// emitResponses emits the models of all responses. As in brms, the Gaussian responses of one mvbind(), or of a sum of
+// formula objects, have correlated residuals.
 func (b *builder) emitResponses(responses []*response) {
 	for rest := responses; len(rest) > 0; {
-		o, n := rest[0], 0
+		o := rest[0]
 		if o.family.isCompositional() && o.family.name() != logisticNormal {
 			b.emitCompositional(rest)
 			return
 		}
-		for n < len(rest) && rest[n].multivariate && rest[n].statement == o.statement && rest[n].family.isGaussian() &&
-			rest[n].components == nil && len(o.additions) == 0 {
-			n++
-		}
+		n := b.correlated(rest)
 		if n > 1 {
 			b.multivariateNormal(rest[:n])
 		} else {

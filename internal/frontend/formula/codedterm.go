@@ -205,12 +205,15 @@ func (e *codedTerm) columnMoments(sums, squares []float64, rows float64, added b
 }
 
 // plates returns a context with a plate for each dimension of the coefficients. Later plates are outer dimensions.
-func (e *codedTerm) plates() expr {
-	var context expr = rootContext()
+func (e *codedTerm) plates() expr { return e.platesIn(rootContext()) }
+
+// platesIn is plates around the dimensions of another context.
+func (e *codedTerm) platesIn(context expr) expr {
 	if e.basis != nil {
 		context = labelledPlate(context, fmt.Sprintf("%s_basis%d", e.basis.name, len(e.basis.labels)), e.basis.labels)
 	}
-	suffixes := map[string]string{treatment: "compared", sumToZero: "sum", helmert: "helmert", cellMeans: "level"}
+	suffixes := map[string]string{treatment: "compared", sumToZero: "sum", helmert: "helmert", polynomial: "degree",
+		cellMeans: "level"}
 	for _, c := range slices.Backward(e.factors) {
 		name := c.name + "_" + suffixes[c.contrast]
 		if c.contrast == treatment && c.reference > 0 {
@@ -228,7 +231,7 @@ func (e *codedTerm) contribution(x expr) expr {
 		switch c.contrast {
 		case treatment:
 			x = call("regress.Treatment", x, axis, c.reference)
-		case sumToZero, helmert:
+		case sumToZero, helmert, polynomial:
 			x = call("regress."+c.contrast, x, axis)
 		}
 		indices = append(indices, c.expr())

@@ -22,9 +22,9 @@ func (f *family) isCompositional() bool {
 
 // compositionalFamily returns the name of the formula's family if it is compositional, and "" otherwise.
 func (f *Formula) compositionalFamily() string {
-	for _, n := range f.families {
+	for _, n := range f.allFamilies() {
 		if name := findFamily(n).name(); findFamily(n).isCompositional() && !n.isCall("mixture") {
-			if len(f.families) > 1 {
+			if len(f.allFamilies()) > 1 {
 				fail(n.at, "family %s cannot be combined with other responses", name)
 			}
 			return name

@@ -69,7 +69,45 @@ func (t *modelFrame) complete(rows model.Data) (model.Data, error) {
 			return nil, fmt.Errorf("%s, and fit the model again: an area needs no rows for that", c.graph.lacks(c, unknown))
 		}
 	}
+	for _, check := range t.checks {
+		if err := check(rows); err != nil {
+			return nil, err
+		}
+	}
 	return rows, nil
+}
+
+// evaluator returns a function that evaluates an expression without parameters on any rows, after applying round to
+// their values. It reports false if a column is missing or unusable.
+func (t *modelFrame) evaluator(e expr, round func(float64) float64) func(model.Data) ([]float64, bool) {
+	sources, origins := leaves[columnRef](e), map[*column]float64{}
+	for _, ref := range sources {
+		if c := ref.column; c.field.Scaling.Date { // all dates count from the first one in the model frame
+			days, _ := bindColumn(t.data(), c.field)
+			origins[c] = days.Done.Back(0, days.F64[0]) - c.numbers[0]
+		}
+	}
+	return func(data model.Data) ([]float64, bool) {
+		numbers, rows := map[*column][]float64{}, 0
+		for _, ref := range sources {
+			c := ref.column
+			a, ok := bindColumn(data, c.field)
+			if !ok || rows > 0 && a.Shape[0] != rows {
+				return nil, false
+			}
+			rows, numbers[c] = a.Shape[0], slices.Clone(floats(a))
+			for i, x := range numbers[c] {
+				if c.field.Scaling.Date {
+					x = a.Done.Back(0, x) - origins[c]
+				}
+				numbers[c][i] = round(x)
+			}
+		}
+		if rows == 0 {
+			return nil, false
+		}
+		return evalRows(e, rows, func(c *column) []float64 { return numbers[c] }), true
+	}
 }
 
 // allMissing reports whether a column is missing in every row.

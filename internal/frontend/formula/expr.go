@@ -32,7 +32,7 @@ type scope struct {
 	column    func(*column) any
 }
 
-// literal is a constant: an int, a float64, a string, a []float64 or nil. It may also be a package-level variable.
+// literal is a constant: a bool, an int, a float64, a string, a []float64 or nil. It may also be a package-level variable.
 type literal struct {
 	source string
 	value  any
@@ -181,6 +181,19 @@ func usesPackage(e expr, name string) bool {
 		slices.ContainsFunc(c.operands(), func(e expr) bool { return usesPackage(e, name) }))
 }
 
+// leaves returns the variables or the column references in e.
+func leaves[T expr](e expr) (all []T) {
+	if leaf, ok := e.(T); ok {
+		return []T{leaf}
+	}
+	if c, ok := e.(*callExpr); ok {
+		for _, operand := range c.operands() {
+			all = append(all, leaves[T](operand)...)
+		}
+	}
+	return all
+}
+
 func joinExprs(all []expr, format func(expr) string) string {
 	texts := make([]string, len(all))
 	for i, e := range all {
@@ -189,7 +202,7 @@ func joinExprs(all []expr, format func(expr) string) string {
 	return strings.Join(texts, ", ")
 }
 
-// toExprs converts the arguments of a call. An int, float64, string, []float64 or nil becomes a literal; an []expr,
+// toExprs converts the arguments of a call. A bool, int, float64, string, []float64 or nil becomes a literal; an []expr,
 // []int or []string is spread over several arguments.
 func toExprs(args []any) (out []expr) {
 	for _, arg := range args {
@@ -200,6 +213,8 @@ func toExprs(args []any) (out []expr) {
 			out = append(out, x)
 		case int:
 			out = append(out, literal{strconv.Itoa(x), x})
+		case bool:
+			out = append(out, literal{strconv.FormatBool(x), x})
 		case float64:
 			out = append(out, numberLiteral(x))
 		case string:

@@ -1,6 +1,8 @@
 package formula
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,10 +14,11 @@ import (
 
 // The contrasts of a factor, named after the functions of package regress that apply them.
 const (
-	treatment = "Treatment"
-	sumToZero = "Sum"
-	helmert   = "Helmert"
-	cellMeans = "" // no contrasts: one coefficient per level
+	treatment  = "Treatment"
+	sumToZero  = "Sum"
+	helmert    = "Helmert"
+	polynomial = "Polynomial"
+	cellMeans  = "" // no contrasts: one coefficient per level
 )
 
 // factor is a categorical variable of a term, with its contrasts.
@@ -33,6 +36,12 @@ func (c factor) labels() []string {
 		return c.levels
 	case sumToZero:
 		return c.levels[:len(c.levels)-1]
+	case polynomial: // R's names
+		labels := []string{"L", "Q", "C"}
+		for len(labels) < len(c.levels)-1 {
+			labels = append(labels, "^"+strconv.Itoa(len(labels)+1))
+		}
+		return labels[:len(c.levels)-1]
 	}
 	return slices.Delete(slices.Clone(c.levels), c.reference, c.reference+1)
 }
@@ -48,6 +57,10 @@ func (c factor) weights(j int, f func(level int, weight float64)) {
 			f(level, -1)
 		}
 		f(j+1, float64(j+1))
+	case c.contrast == polynomial:
+		for level, weight := range regress.PolynomialContrasts(len(c.levels))[j] {
+			f(level, weight)
+		}
 	case c.contrast == treatment && j >= c.reference:
 		f(j+1, 1)
 	default:
@@ -75,34 +88,109 @@ func (b *builder) factor(n *node) (_ factor, ok bool) {
 	if n.op == "column" && b.column(n.name) != nil && b.column(n.name).levels != nil {
 		return factor{b.fixedLevels(n), n.name, treatment, 0}, true
 	}
+	if c := b.computedFactor(n); c != nil {
+		return factor{c, c.field.Name, treatment, 0}, true
+	}
 	if !n.isCall(factorCalls...) || n.isCall("mo") {
 		return factor{}, false
 	}
-	names := []string{"x", "contrast", "ref", "levels", "ordered"}
-	if n.isCall("T", "relevel") {
-		names[1], names[2] = names[2], names[1]
+	x, a := unwrapFactor(n)
+	c := factor{b.asFactor(x), "", treatment, 0}
+	if c.name = c.field.Name; a["levels"] != nil && x.op != "column" {
+		c.column = b.reordered(c.column, a["levels"])
 	}
-	a := n.arguments(1, names...)
-	c := factor{b.fixedLevels(a["x"]), a["x"].name, treatment, 0}
-	c.name = c.field.Name
+	if given := a["labels"]; given != nil {
+		labelled := *c.column
+		labelled.levels, labelled.computed, labelled.ordered = labelsOf(given, len(c.levels)), c.expr(), true
+		c.column = &labelled
+	}
 	if how := a["contrast"]; how != nil {
-		word := strings.TrimPrefix(strings.ToLower(how.name), "contr.")
-		if c.contrast = camel(word); !slices.Contains([]string{treatment, sumToZero, helmert}, c.contrast) {
-			fail(how.at, "unknown contrast %s: the contrasts are treatment, sum and helmert", how.word())
-		}
-		if how.op == "call" && c.contrast == treatment && len(how.args) == 1 && how.args[0].op == "text" {
-			a["ref"] = how.args[0]
-		}
-	}
-	if n.isCall("S") {
-		c.contrast = sumToZero
+		b.setContrast(&c, how)
+	} else if a.boolean("ordered") && len(c.levels) > 2 {
+		b.note(fmt.Sprintf("%s has treatment contrasts; C(%s, poly) gives the polynomial ones that R would use", n, x))
 	}
 	if ref := a["ref"]; ref != nil && c.contrast != treatment {
 		fail(ref.at, "only treatment contrasts have a reference level")
 	} else if ref != nil {
-		c.reference = b.level(c.column, ref)
+		c.reference = b.referenceLevel(c.column, ref, x != n.args[0])
 	}
 	return c, true
+}
+
+// unwrapFactor returns the expression inside nested factorCalls, such as relevel(factor(w), ref = "3"), and their
+// other arguments. The outermost call wins.
+func unwrapFactor(n *node) (x *node, all arguments) {
+	all = arguments{}
+	for x = n; x.isCall(factorCalls...) && (x == n || !x.isCall("mo")); {
+		names := []string{"x", "contrast", "ref", "levels", "ordered", "labels", "contr"}
+		if x.isCall("T", "relevel") {
+			names[1], names[2] = names[2], names[1]
+		} else if x.isCall("factor", "ordered") && len(x.args) > 1 && len(x.args[1].elements()) > 1 { // R's order
+			names = []string{"x", "levels", "labels", "ordered", "contrast", "ref"}
+		}
+		a := x.arguments(1, names...)
+		if a["contrast"] = cmp.Or(a["contrast"], a["contr"]); x.isCall("S") {
+			a["contrast"] = &node{op: "column", name: "sum", at: x.at}
+		} else if x.isCall("ordered", "as.ordered") {
+			a["ordered"] = &node{op: "column", name: "TRUE", at: x.at}
+		}
+		for name, value := range a {
+			all[name] = cmp.Or(all[name], value)
+		}
+		x = a["x"]
+	}
+	return x, all
+}
+
+// reordered returns a factor with its levels in the given order. Those that do not occur are dropped.
+func (b *builder) reordered(c *column, given *node) *column {
+	order, places := given.words(), make([]float64, len(c.levels))
+	for i, level := range c.levels {
+		if places[i] = float64(slices.Index(order, level)); places[i] < 0 {
+			fail(given.at, "%s has the level %q, which levels lacks", c.field.Name, level)
+		}
+	}
+	label := func(place float64) string { return order[int(place)] }
+	return b.occurringLevels(categorical{c.field.Name, call("tensor.Lift", places).then("At", c.expr()), label, true}, given)
+}
+
+// maxPolynomialLevels is the number of levels up to which regress.PolynomialContrasts is accurate.
+const maxPolynomialLevels = 20
+
+// setContrast applies the contrast argument of C(): sum, contr.sum, contr.sum(3) or Treatment("b").
+func (b *builder) setContrast(c *factor, how *node) {
+	switch word := strings.TrimPrefix(strings.ToLower(how.name), "contr."); word {
+	case "treatment":
+		if c.contrast = treatment; how.op == "call" && len(how.args) == 1 && how.args[0].op == "text" {
+			c.reference = b.level(c.column, how.args[0])
+		} else if i := slices.IndexFunc(how.args, func(a *node) bool { return a.key == "base" }); i >= 0 {
+			c.reference = arguments{"base": how.args[i]}.integer("base", 1, 1, len(c.levels)) - 1
+		}
+	case "sas":
+		c.reference = len(c.levels) - 1
+	case "sum", "helmert":
+		c.contrast = camel(word)
+	case "poly":
+		if requireOrdered(c.column, how.at, "contr.poly"); len(c.levels) > maxPolynomialLevels || len(how.args) > 1 {
+			fail(how.at, "polynomial contrasts take at most %d equally spaced levels: use poly(%s, 3) for numbers",
+				maxPolynomialLevels, c.name)
+		}
+		c.contrast = polynomial
+	default:
+		fail(how.at, "the contrast %s is not supported: the contrasts are treatment, SAS, sum, helmert and poly", how.word())
+	}
+}
+
+// referenceLevel returns the index of the level that ref names. As in R's relevel(factor(w), 2), a number is the
+// position of the level if it applies to a call, or if no level has that name.
+func (b *builder) referenceLevel(c *column, ref *node, ofCall bool) int {
+	if ref.op != "number" || !ofCall && slices.Contains(c.levels, ref.word()) {
+		return b.level(c, ref)
+	}
+	if ref.value < 1 || ref.value > float64(len(c.levels)) || !counts.contains(ref.value) {
+		fail(ref.at, "ref = %s is a position among the %d levels of %s; a level's name needs quotes", ref, len(c.levels), c.field.Name)
+	}
+	return int(ref.value) - 1
 }
 
 // groupingFactor returns the interaction of some columns as a factor. A column that other terms use as a number gets a
@@ -227,10 +315,7 @@ func (b *builder) spline(n *node) expr {
 	x, sorted := b.sortedValues(a["x"], n, 2)
 	knots, inner := []float64{sorted[0], sorted[len(sorted)-1]}, a.integer("df", least, least, maxBasisSize)-least
 	if given := a["knots"]; given != nil {
-		for _, k := range given.elements() {
-			knots = append(knots, k.constant())
-		}
-		inner = 0
+		knots, inner = append(knots, b.constants(given)...), 0
 	}
 	for k := range inner {
 		place := float64(k+1) / float64(inner+1) * float64(len(sorted)-1)
@@ -253,8 +338,10 @@ func (b *builder) spline(n *node) expr {
 
 // monotonic returns mo(x), a monotonic effect of an ordered factor (Bürkner & Charpentier 2020).
 func (b *builder) monotonic(n *node, p *linearPredictor) covariate {
-	c := b.fixedLevels(n.arguments(1, "x", "levels")["x"])
-	name := "mo(" + n.args[0].name + ")"
+	n.arguments(1, "x", "levels")
+	x, _ := unwrapFactor(n)
+	x.column("mo")
+	c, name := b.fixedLevels(x), "mo("+x.name+")"
 	if requireOrdered(c, n.at, name); len(c.levels) < 3 {
 		fail(n.at, "%s has %s, but mo() needs at least 3: use the column itself", n.args[0], count(len(c.levels), "level"))
 	}

@@ -118,7 +118,7 @@ var families = []family{
 		return call("dist.Weibull", method(in["mu"], "Div", meanOverScale), in["shape"])
 	}}},
 	{"inverse.gaussian wald", positiveLinks + " inverse_squared 1/mu^2", positive, direct{"dist.Wald", "mu shape"}},
-	{"beta", probabilityLinks, proportion, betaLikelihood},
+	{"beta betar beta_family", probabilityLinks, proportion, betaLikelihood},
 	{"zero_inflated_beta", probabilityLinks, rightOpenUnit, inflated{"regress.ZeroInflated", betaLikelihood, "zi"}},
 	{"zero_one_inflated_beta", probabilityLinks, closedUnit,
 		inflated{"regress.ZeroOneInflated", betaLikelihood, "zoi coi"}},
@@ -129,7 +129,7 @@ var families = []family{
 	{"binomial", probabilityLinks, counts, binomialLikelihood},
 	{"beta_binomial", probabilityLinks, counts, betaBinomialLikelihood},
 	{"poisson", positiveLinks, counts, poissonLikelihood},
-	{"negbinomial negativebinomial nbinom", positiveLinks, counts, negbinomialLikelihood},
+	{"negbinomial negativebinomial nbinom nbinom2 nb", positiveLinks, counts, negbinomialLikelihood},
 	{"geometric", positiveLinks, counts, reparameterised{"mu", func(in familyInputs) expr {
 		return call("dist.NegativeBinomial2", in["mu"], 1)
 	}}},
@@ -194,6 +194,7 @@ func findFamily(n *node) *family {
 			return &families[i]
 		}
 	}
+	rejectListed(unsupportedFamilies, n.at, "family %s", n.name)
 	if near := spelling.Nearest(n.name, all); near != "" {
 		fail(n.at, "unknown family %s: did you mean %s?", n.name, near)
 	}
@@ -207,9 +208,33 @@ func (f *family) linkOf(spec *node) string {
 	if spec == nil || len(spec.args) == 0 {
 		return all[0]
 	}
-	n := spec.arguments(1, "link")["link"]
+	rest := *spec
+	rest.args = slices.DeleteFunc(slices.Clone(spec.args), isDefaultFamilyOption)
+	n := rest.arguments(0, "link")["link"]
+	if n == nil {
+		return all[0]
+	}
 	if !slices.Contains(all, n.word()) {
 		fail(n.at, "family %s has the link %s, not %s", f.name(), strings.Join(all, " or "), n.word())
 	}
 	return n.word()
+}
+
+// isDefaultFamilyOption reports whether an argument of a family is one of brms's besides the link. It fails unless the
+// argument has its default value.
+func isDefaultFamilyOption(a *node) bool {
+	name, isLink := strings.CutPrefix(a.key, "link_")
+	i := slices.IndexFunc(distParams, func(d distParam) bool { return d.name == name })
+	switch {
+	case isLink && i >= 0:
+		if link := map[support]string{positive: "log", proportion: "logit", realLine: "identity"}[distParams[i].support]; a.word() != link {
+			fail(a.at, "%s = %s is not supported: the link of %s is %s", a.key, a, name, link)
+		}
+		return true
+	case a.key == "threshold" && a.word() != "flexible":
+		fail(a.at, "threshold = %s is not supported: thresholds are flexible", a)
+	case a.key == "refcat":
+		fail(a.at, "refcat is not supported: the reference is the first level, which --levels sets")
+	}
+	return a.key == "threshold" || a.key == "link_disc"
 }

@@ -2,6 +2,7 @@ package formula
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -24,6 +25,11 @@ type Formula struct {
 	// the meaning that it had then: the priors are Bambi's, pi is always the constant, and the by variable of a smooth
 	// is always a factor.
 	unversioned bool
+	stored      bool // it is the formula of a stored run
+
+	rescor  residualCorrelation
+	objects int // calls of bf() so far
+	latest  int // the statement of the last one's response
 }
 
 // The rules for default priors, as "prior bambi" names them.
@@ -33,7 +39,10 @@ const (
 )
 
 // statement is a line with a ~: a response or a parameter on the left, its terms on the right.
-type statement struct{ left, right *node }
+type statement struct {
+	left, right *node
+	family      *node // as bf() gives it; nil for that of the family statement
+}
 
 // priorSpec is a prior given by the user.
 type priorSpec struct {
@@ -59,7 +68,7 @@ const priorDigits = 4
 func Read(text string) (*Formula, error) { return read(text, false) }
 
 func read(text string, stored bool) (_ *Formula, err error) {
-	f := &Formula{Text: strings.TrimSpace(text), digits: priorDigits}
+	f := &Formula{Text: strings.TrimSpace(text), digits: priorDigits, stored: stored}
 	defer f.recovered(&err)
 	f.cutGraphs()
 	all := []rune(f.Text)
@@ -102,21 +111,36 @@ func (f *Formula) Stored() string {
 // Unversioned reports whether the formula comes from a stored run that uses Bambi's priors implicitly.
 func (f *Formula) Unversioned() bool { return f.unversioned }
 
-// endOf returns the end of the statement that starts at at: a semicolon, or the end of a line that does not end with a
-// plus. A comment extends to the end of its line.
+// startsSetting matches a statement that is no formula.
+var startsSetting = regexp.MustCompile(`^\s*(family|prior|levels) +[^\s=~|+*:,)]`)
+
+// endOf returns the end of the statement that starts at at: a semicolon, or the end of a line. As in R, a formula goes
+// on after an operator and inside parentheses. A comment extends to the end of its line.
 func endOf(text []rune, at int) int {
 	var quote, last rune
 	line, _, _ := strings.Cut(string(text[at:]), "\n")
 	// levels may contain an apostrophe or end with a plus
 	names := strings.HasPrefix(strings.TrimSpace(line), "levels ") && !strings.Contains(line, "c(")
+	isFormula, depth := !names && !startsSetting.MatchString(line) && !strings.HasPrefix(strings.TrimSpace(line), "#"), 0
 	for i := at; i < len(text); i++ {
 		switch c := text[i]; {
+		case c == '\n' && isFormula && quote == 0 && (depth > 0 || strings.ContainsRune("~-*/:|,", last)) &&
+			!startsSetting.MatchString(string(text[i:min(i+80, len(text))])):
 		case c == '\n' && (last != '+' || quote != 0 || names), c == ';' && quote == 0:
 			return i
 		case c == quote:
 			quote = 0
 		case quote == 0 && !names && strings.ContainsRune("`'\"", c), c == '#' && last == 0:
 			quote = c
+		case quote == 0 && isFormula && c == '#':
+			for i+1 < len(text) && text[i+1] != '\n' {
+				i++
+			}
+			continue
+		case quote == 0 && c == '(':
+			depth++
+		case quote == 0 && c == ')':
+			depth--
 		}
 		if !unicode.IsSpace(text[i]) {
 			last = text[i]
@@ -141,12 +165,13 @@ func (f *Formula) line(p *parser) {
 		f.centring = strings.NewReplacer("-", "", "centered", "centred").Replace(line)
 	case word == "family":
 		p.at += len(word)
-		for f.families = []*node{p.expression(0)}; p.accept(","); {
-			f.families = append(f.families, p.expression(0))
-		}
-		if p.space(); p.at < len(p.text) {
-			fail(p.at, "a family is written as poisson, or with its link as bernoulli(probit)")
-		}
+		f.families = readFamilies(p)
+	case slices.Contains(formulaObjects, calledFunction(line)):
+		f.addObjects(p.parseAll("formula objects are added with +, as in bf(y ~ x) + poisson()"))
+	case slices.Contains(fitFunctions, calledFunction(line)):
+		fail(at, "give the formula without %s(…); --family, --prior and --data take the other arguments", calledFunction(line))
+	case word == "prior" && slices.Contains([]string{"prior", "set_prior", "c"}, calledFunction(rest)):
+		fail(at, "brms's prior(…) is not supported: write NAME ~ DISTRIBUTION, as in b ~ normal(0, 1) for class b")
 	case word == "prior" && slices.Contains([]string{autoscaledPriors, bambiPriors},
 		strings.ToLower(strings.TrimSpace(rest))):
 		f.defaults = strings.ToLower(strings.TrimSpace(rest))
@@ -167,8 +192,20 @@ func (f *Formula) line(p *parser) {
 			at: at}).parseAll("the response comes before ~; put `a name` with spaces in backticks")
 		p.at += tilde + 1
 		f.statements = append(f.statements,
-			statement{left, p.parseAll("terms are added with +; put `a name` with spaces in backticks")})
+			statement{left: left, right: p.parseAll("terms are added with +; put `a name` with spaces in backticks")})
 	}
+}
+
+// readFamilies parses the text after "family".
+func readFamilies(p *parser) (all []*node) {
+	p.accept("=")
+	for all = []*node{plainFamily(p.expression(0))}; p.accept(","); {
+		all = append(all, plainFamily(p.expression(0)))
+	}
+	if p.space(); p.at < len(p.text) {
+		fail(p.at, "a family is written as poisson, or with its link as bernoulli(probit)")
+	}
+	return all
 }
 
 // readOrder parses the text after "levels": taste = bad|fair|good, or c("bad", …) for levels that contain a | or a
@@ -181,10 +218,8 @@ func readOrder(p *parser, text string) levelOrder {
 		all[i] = strings.TrimSpace(all[i])
 	}
 	if strings.HasPrefix(all[0], "c(") {
-		p.at, all = at+len([]rune(name))+1, nil
-		for _, n := range p.parseAll("levels are one list").elements() {
-			all = append(all, n.word())
-		}
+		p.at = at + len([]rune(name)) + 1
+		all = p.parseAll("levels are one list").words()
 	}
 	for _, level := range all {
 		if ok = ok && level != ""; slices.Contains(o.levels, level) {
@@ -232,8 +267,11 @@ func (f *Formula) recovered(err *error) {
 func (f *Formula) TargetAccept() float64 {
 	var narrows func(n *node) bool
 	narrows = func(n *node) bool {
-		return n.op == "|" || n.op == "||" || n.isCall("s", "t2", "gp", "me") || n.isCall(fieldCalls...) ||
-			slices.ContainsFunc(n.args, narrows)
+		if n.op == "call" {
+			return n.isCall(smoothCalls...) || n.isCall("me") || n.isCall(fieldCalls...) ||
+				n.isCall("cs") && slices.ContainsFunc(n.args, narrows)
+		}
+		return n.op == "|" || n.op == "||" || slices.ContainsFunc(n.args, narrows)
 	}
 	if slices.ContainsFunc(f.statements, func(s statement) bool { return narrows(s.right) }) {
 		return settings.FunnelTargetAccept

@@ -50,7 +50,7 @@ func newLibrary() map[string]any {
 		"model.Coords": model.Coords, "model.Dims": model.Dims, "model.Level": model.Level, "model.Slope": model.Slope,
 		"model.Uncorrelated": model.Uncorrelated, "model.LKJ": model.LKJ, "model.Centred": model.Centred,
 		"model.Called": model.Called,
-		"model.AlsoIn": model.AlsoIn, "model.Standardised": model.Standardised,
+		"model.AlsoIn": model.AlsoIn, "model.Standardised": model.Standardised, "model.NextPredictor": model.NextPredictor,
 
 		"regress.Treatment": regress.Treatment, "regress.Sum": regress.Sum, "regress.Helmert": regress.Helmert,
 		"regress.TensorProduct": regress.TensorProduct,
@@ -75,6 +75,10 @@ func newLibrary() map[string]any {
 		"regress.ConditionalDirichletMultinomial": regress.ConditionalDirichletMultinomial,
 		"regress.ExtendedBeta":                    regress.ExtendedBeta, "regress.Mixture": regress.Mixture,
 		"regress.OrderedIntercepts": regress.OrderedIntercepts, "regress.Panel": regress.Panel,
+		"regress.ARMA": regress.ARMA, "regress.PanelARMA": regress.PanelARMA, "regress.Interval": regress.Interval,
+		"regress.Polynomial": regress.Polynomial, "regress.TensorSmooth": regress.TensorSmooth,
+		"regress.CubicMargin": regress.CubicMargin, "regress.CyclicMargin": regress.CyclicMargin,
+		"regress.Penalised.Basis": regress.Penalised.Basis, "regress.Penalised.Scales": regress.Penalised.Scales,
 
 		"gmrf.Areas": gmrf.Areas, "gmrf.Levels": gmrf.Levels, "gmrf.Times": gmrf.Times, "gmrf.Periods": gmrf.Periods,
 		"gmrf.BYM2": gmrf.BYM2, "gmrf.ICAR": gmrf.ICAR, "gmrf.CAR": gmrf.CAR, "gmrf.IID": gmrf.IID,
@@ -84,7 +88,9 @@ func newLibrary() map[string]any {
 
 		"gp.HilbertSpace": gp.HilbertSpace, "gp.SquaredExponential": gp.SquaredExponential, "gp.Within": gp.Within,
 
-		"tensor.Lift": tensor.Lift, "tensor.Stack": tensor.Stack,
+		"tensor.Lift": tensor.Lift, "tensor.Stack": tensor.Stack, "tensor.Select": tensor.Select,
+		"tensor.Value.Or": tensor.Value.Or, "tensor.Value.Not": tensor.Value.Not, "tensor.Value.Sign": tensor.Value.Sign,
+		"tensor.Value.Trunc": tensor.Value.Trunc, "tensor.Value.MatMul": tensor.Value.MatMul,
 
 		"tensor.Value.Add": tensor.Value.Add, "tensor.Value.Sub": tensor.Value.Sub, "tensor.Value.Mul": tensor.Value.Mul,
 		"tensor.Value.Div": tensor.Value.Div, "tensor.Value.Pow": tensor.Value.Pow, "tensor.Value.Neg": tensor.Value.Neg,
@@ -116,6 +122,7 @@ func newLibrary() map[string]any {
 		"*model.Context.Impute": (*model.Context).Impute, "*model.Context.Plate": (*model.Context).Plate,
 		"*model.Context.Scale": (*model.Context).Scale,
 		"*model.Context.Vary":  (*model.Context).Vary, "*model.Context.Correlation": (*model.Context).Correlation,
-		"gp.Kernel.Scale": gp.Kernel.Scale,
+		"*model.Context.VaryJointly": (*model.Context).VaryJointly,
+		"gp.Kernel.Scale":            gp.Kernel.Scale,
 	}
 }

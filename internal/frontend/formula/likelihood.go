@@ -62,11 +62,52 @@ func (b *builder) applyAdditionTerms(o *response, in familyInputs) {
 	}
 }
 
-// autoregressive returns the distribution of a Gaussian response with autoregressive residuals, ar().
+// seriesArguments returns the arguments of ar(), ma() or arma().
+func seriesArguments(n *node) arguments {
+	orders := map[string][]string{"ar": {"p"}, "ma": {"q"}, "arma": {"p", "q"}}[n.name]
+	a := n.arguments(0, slices.Concat([]string{"time", "gr"}, orders, []string{"cov"})...)
+	if a["time"] == nil {
+		fail(n.at, "%s() without a time is not supported: name a column that increases along the rows, as in %[1]s(day)", n.name)
+	}
+	if a.boolean("cov") {
+		fail(a["cov"].at, "cov = TRUE is not supported: without it the series starts at 0, and ar1(time) is a stationary latent series")
+	}
+	return a
+}
+
+// lagCoefficients declares the autoregressive (ar) or moving-average (ma) coefficients of a response's residuals.
+func (b *builder) lagCoefficients(o *response, kind string, order int) expr {
+	if order == 0 {
+		return call("tensor.Lift", []float64{0})
+	}
+	lags := make([]string, order)
+	for i := range lags {
+		lags[i] = fmt.Sprint(i + 1)
+	}
+	p := parameter{
+		name: o.prefix + kind, prior: call("dist.Uniform", -1, 1), description: "autoregressive coefficients of the residuals",
+		plates: labelledPlate(rootContext(), o.prefix+"lag", lags),
+	}
+	if order > 1 { // stationary or invertible coefficients may then exceed 1
+		p.prior = call("dist.Normal", 0, 1)
+	}
+	if kind == "ma" {
+		p.description, p.plates = "moving-average coefficients of the residuals", labelledPlate(rootContext(), o.prefix+"ma_lag", lags)
+		if order > 1 || b.userPrior(p.name) != nil {
+			p.unit = 0.01 // start where the process is invertible: elsewhere its states overflow
+		}
+	}
+	return b.declare(p)
+}
+
+// autoregressive returns the distribution of a Gaussian response with ARMA residuals: ar(), ma() or arma().
 func (b *builder) autoregressive(o *response, in familyInputs) expr {
 	n := o.mean.autoregression
-	a := n.arguments(1, "time", "gr", "p")
-	time, remedy := b.column(a["time"].column("ar")), "; ar("+a["time"].String()+", group) has a series for each group"
+	a := seriesArguments(n)
+	time, remedy := b.column(a["time"].column(n.name)), "; "+n.name+"("+a["time"].String()+", group) has a series for each group"
+	if time == nil {
+		fail(a["time"].at, "%s() takes a column of times, not %s", n.name, a["time"])
+	}
 	var by *column
 	groups, latest := make([]float64, b.rows), map[float64]float64{}
 	if a["gr"] != nil {
@@ -75,23 +116,28 @@ func (b *builder) autoregressive(o *response, in familyInputs) expr {
 	}
 	for i, now := range time.numbers {
 		if before, ok := latest[groups[i]]; ok && !(now > before) {
-			fail(n.at, "ar() needs the rows in time order, but %s in %s is not after the one before%s", a["time"],
+			fail(n.at, "%s() needs the rows in time order, but %s in %s is not after the one before%s", n.name, a["time"],
 				time.rowName(i), remedy)
 		}
 		latest[groups[i]] = now
 	}
-	lags := make([]string, a.integer("p", 1, 1, 30))
-	for i := range lags {
-		lags[i] = fmt.Sprint(i + 1)
+	const maxLags = 30
+	p, q := 0, 0
+	switch n.name {
+	case "ar":
+		p = a.integer("p", 1, 1, maxLags)
+	case "ma":
+		q = a.integer("q", 1, 1, maxLags)
+	default:
+		p = a.integer("p", 1, 0, maxLags)
+		q = a.integer("q", 1, max(0, 1-p), maxLags)
 	}
-	prior := call("dist.Uniform", -1, 1)
-	if len(lags) > 1 { // stationary coefficients may then exceed 1
-		prior = call("dist.Normal", 0, 1)
+	ar := b.lagCoefficients(o, "ar", p)
+	if q > 0 && by != nil {
+		return call("regress.PanelARMA", by.expr(), method(time.expr(), "Float"), in["mu"], ar, b.lagCoefficients(o, "ma", q), in["sigma"])
+	} else if q > 0 {
+		return call("regress.ARMA", method(time.expr(), "Float"), in["mu"], ar, b.lagCoefficients(o, "ma", q), in["sigma"])
 	}
-	ar := b.declare(parameter{
-		name: o.prefix + "ar", prior: prior, description: "autoregressive coefficients of the residuals",
-		plates: labelledPlate(rootContext(), o.prefix+"lag", lags),
-	})
 	if by != nil {
 		return call("regress.Panel", by.expr(), method(time.expr(), "Float"), in["mu"], ar, in["sigma"])
 	}
@@ -106,7 +152,8 @@ func (b *builder) truncated(o *response, d expr) expr {
 	}
 	a, bounds := n.arguments(0, "lb", "ub"), [2]expr{}
 	for k, name := range []string{"lb", "ub"} {
-		if a[name] == nil {
+		if a[name] == nil || a[name].String() == []string{"-Inf", "Inf"}[k] && b.column("Inf") == nil {
+			delete(a, name)
 			continue
 		}
 		bounds[k] = b.operand(a[name])

@@ -321,6 +321,44 @@ var features = []struct {
 		return normal(y[i], []float64{2 + 3, -2 + 9, 2 + 6, -2 + 12}[i], 2) // a:a, a:c, b:b and b:c occur
 	}},
 	{"y ~ 0 + x + (1 | x)", at{"sigma": {2}, "x": {1}, "sd_factor(x)": {2}, "r_factor(x)": {1, 2, 3, 4}}, "y", func(i int) float64 { return normal(y[i], x[i]+2*(x[i]+1), 2) }},
+	{"y ~ 0 + Intercept + x; prior b ~ Normal(0, 1)", at{"Intercept": {0.5}, "x": {2}, "sigma": {2}}, "y Intercept_base", func(i int) float64 {
+		return normal(y[i], 0.5+2*x[i], 2) + normal(0.5, 0, 1)/4
+	}},
+	{"y ~ 0 + (1 | p | g); sigma ~ 0 + (0 + poly(x, 1, raw = TRUE) | p | g)", at{"sd_g": {2, 0.3}, "cor_g": {0.6}, "r_g": {1, 2, -1, 0.5}}, "y", func(i int) float64 {
+		z := [][]float64{{1, 2}, {-1, 0.5}}[i%2]
+		return normal(y[i], 2*z[0], math.Exp(0.3*(0.6*z[0]+0.8*z[1])*x[i]))
+	}},
+	{"y ~ 0 + (1 | gr(three, by = x == 1))", at{"sigma": {2}, "sd_three_x == 1_FALSE": {2}, "sd_three_x == 1_TRUE": {3}, "r_three_x == 1_FALSE": {7, 1, -1}, "r_three_x == 1_TRUE": {0.5, 7, 7}}, "y",
+		func(i int) float64 { return normal(y[i], []float64{1.5, 2, -2}[three[i]], 2) }},
+	{"three ~ cs(x); family sratio; prior threshold ~ Normal(0, 1)" + ordered, at{"x": {0.3, -0.2}, "threshold": {1, -0.5}}, "three", func(i int) float64 {
+		first, second := logistic(1-0.3*x[i]), logistic(-0.5+0.2*x[i])
+		return math.Log([]float64{first, (1 - first) * second, (1 - first) * (1 - second)}[three[i]])
+	}},
+	{"three ~ x + cs(g); family acat" + ordered, at{"x": {0.3}, "g": {0.4, -0.2}, "threshold": {1, -0.5}}, "three", func(i int) float64 {
+		eta, g := 0.3*(x[i]-1.5), float64(i%2)-0.5
+		first, second := math.Exp(eta+0.4*g-1), math.Exp(eta-0.2*g+0.5)
+		return math.Log([]float64{1, first, first * second}[three[i]] / (1 + first + first*second))
+	}},
+	// The residuals y - x are 0, -1, 3 and 3, and those of price are -0.5, -2, 2 and -3. Innovations follow Box and Jenkins.
+	{"y ~ 0 + x + ma(y)", at{"x": {1}, "ma": {0.5}, "sigma": {2}}, "y", func(i int) float64 { return normal([]float64{0, -1, 3.5, 1.25}[i], 0, 2) }},
+	{"price ~ 0 + x + arma(y, p = 2, q = 1)", at{"x": {1}, "ar": {0.6, 0.1}, "ma": {0.5}, "sigma": {2}}, "price", func(i int) float64 {
+		return normal([]float64{-0.5, -1.45, 3.975, -5.9875}[i], 0, 2)
+	}},
+	{"price ~ 0 + x + arma(y, g)", at{"x": {1}, "ar": {0.6}, "ma": {0.5}, "sigma": {2}}, "price", func(i int) float64 {
+		return normal([]float64{-0.5, -2, 2.55, -0.8}[i], 0, 2)
+	}},
+	{"Surv(y, 1 + (x > 1)) ~ 0 + price; family exponential", at{"price": {0.5}}, "y", func(i int) float64 {
+		return -y[i]*math.Exp(-0.5*price[i]) - float64(i%2)*0.5*price[i]
+	}},
+	{"Surv(little, y, g == 'b') ~ 0 + price; family exponential", at{"price": {0.5}}, "y", func(i int) float64 {
+		return -0.95*y[i]*math.Exp(-0.5*price[i]) - float64(i%2)*0.5*price[i]
+	}},
+	{"little | weights(20) ~ 0 + price; family binomial", at{"price": {0.5}}, "round(little * 20)", func(i int) float64 {
+		return lgamma(21) - lgamma(y[i]+1) - lgamma(21-y[i]) + y[i]*math.Log(logistic(0.5*price[i])) + (20-y[i])*math.Log(logistic(-0.5*price[i]))
+	}},
+	{"y ~ 0 + cut(x, c(-1, 0, 2, 2.5, 3)) + I(x > 2 | !price); prior b ~ Normal(0, 1)", at{"cut(x)": {1, 2, 3}, "I(x > 2 | !price)": {0.5}, "sigma": {2}}, "y", func(i int) float64 {
+		return normal(y[i], []float64{2, 3.5, 1, 2}[i], 2)
+	}},
 	{"y ~ 0 + (1 | mm(g, three, weights = cbind(y, x)))", at{"sigma": {2}, "sd_mm_g_three": {2}, "r_mm_g_three": {1, -1, 3}}, "y", func(i int) float64 {
 		r := []float64{2, -2, 6}
 		return normal(y[i], (y[i]*r[i%2]+x[i]*r[three[i]])/(x[i]+y[i]), 2)

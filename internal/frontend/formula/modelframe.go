@@ -34,10 +34,17 @@ type column struct {
 	numbers []float64 // as the model sees them; level indices for a factor
 
 	derive func(model.Data) (dataset.Array, bool) // computes it from other columns; nil unless it is derived
+	// computed is the expression for the codes of a factor that the model computes, and that is in no model frame.
+	computed expr
 }
 
 // expr returns the expression that reads the column.
-func (c *column) expr() expr { return columnRef{c} }
+func (c *column) expr() expr {
+	if c.computed != nil {
+		return c.computed
+	}
+	return columnRef{c}
+}
 
 func (c *column) partial() bool { return c.field.Kind == dataset.Partial }
 
@@ -54,7 +61,9 @@ type modelFrame struct {
 	notes   []string // on how columns were read, such as a type that was guessed
 	columns []*column
 	rows    int
-	omitted string // describes the dropped rows; "" if there are none
+	float   tensor.DType             // in which a run stores its data
+	checks  []func(model.Data) error // of new rows
+	omitted string                   // describes the dropped rows; "" if there are none
 	// stored holds the data of an unversioned run, and is otherwise nil. It includes the run's derived factors, whose
 	// levels would now be sorted differently.
 	stored  model.Data
@@ -68,9 +77,16 @@ func (t *modelFrame) column(name string) *column {
 	return nil
 }
 
+// note adds a note, unless the frame has it.
+func (t *modelFrame) note(text string) {
+	if !slices.Contains(t.notes, text) {
+		t.notes = append(t.notes, text)
+	}
+}
+
 // readModelFrame extracts the formula's columns from the data. As in R, rows with a missing value are dropped.
 func readModelFrame(all columnUses, data model.Data, float tensor.DType) *modelFrame {
-	t := &modelFrame{}
+	t := &modelFrame{float: float}
 	var gaps []string
 	var keep []bool
 	for _, u := range all {

@@ -12,7 +12,7 @@ import (
 
 // node is a node of a formula's syntax tree: a column, a number, a string, an operator or a call.
 type node struct {
-	op            string // "column", "number", "text", "call", or an operator
+	op            string // "column", "number", "text", "call", "dot" or an operator; see also rightSide.add
 	name          string // of a column or function, or the value of a string
 	value         float64
 	args          []*node
@@ -24,8 +24,10 @@ type node struct {
 // String returns the canonical text of the expression, which is also its name in the output.
 func (n *node) String() string {
 	switch n.op {
-	case "column":
+	case "column", "dot", "intercept", "uncentred":
 		return n.name
+	case "censored":
+		return "!" + n.args[0].operand()
 	case "number":
 		return strconv.FormatFloat(n.value, 'g', -1, 64)
 	case "text":
@@ -81,11 +83,19 @@ type parser struct {
 const maxDepth = 200
 
 // precedence lists the binary operators, from the loosest binding to the tightest.
-var precedence = [][]string{{"||", "|"}, {"&"}, {"==", "!=", "<=", ">=", "<", ">"}, {"+", "-"}, {"*", "/"}, {"%in%"}, {":"}}
+var precedence = [][]string{{"||", "|"}, {"&&", "&"}, {"==", "!=", "<=", ">=", "<", ">"}, {"+", "-"}, {"*", "/"},
+	{"%in%", "%%", "%/%"}, {":"}}
 
+// comparisonLevel is the level of the comparisons in precedence. As in R, ! applies to a whole comparison.
+const comparisonLevel = 2
+
+// space skips white space and comments.
 func (p *parser) space() {
-	for p.at < len(p.text) && unicode.IsSpace(p.text[p.at]) {
-		p.at++
+	for comment := false; p.at < len(p.text); p.at++ {
+		c := p.text[p.at]
+		if comment = c == '#' || comment && c != '\n'; !comment && !unicode.IsSpace(c) {
+			return
+		}
 	}
 }
 
@@ -103,6 +113,9 @@ func (p *parser) accept(text string) bool {
 func (p *parser) parseAll(hint string) *node {
 	n := p.expression(0)
 	if p.space(); p.at < len(p.text) {
+		if p.text[p.at] == ',' {
+			hint = "R's other arguments are flags, such as --family and --data, or terms, such as offset(…) and y | weights(w)"
+		}
 		fail(p.at, "unexpected %q: %s", string(p.text[p.at]), hint)
 	}
 	return n
@@ -121,7 +134,7 @@ func (p *parser) expression(level int) *node {
 		if i < 0 {
 			return x
 		}
-		x = &node{op: precedence[level][i], args: []*node{x, p.expression(level + 1)}, at: at}
+		x = &node{op: strings.Replace(precedence[level][i], "&&", "&", 1), args: []*node{x, p.expression(level + 1)}, at: at}
 	}
 }
 
@@ -135,7 +148,16 @@ func (p *parser) unary() *node {
 	if p.accept("-") {
 		return &node{op: "-", args: []*node{p.unary()}, at: at}
 	}
+	if p.accept("+") {
+		return p.unary()
+	}
+	if p.accept("!") {
+		return &node{op: "!", args: []*node{p.expression(comparisonLevel)}, at: at}
+	}
 	x := p.primary()
+	if p.accept("[") {
+		fail(p.at-1, "indexing with [ is not supported: write the column or function alone, and select rows in the data")
+	}
 	if p.accept("^") || p.accept("**") {
 		return &node{op: "^", args: []*node{x, p.unary()}, at: at}
 	}
@@ -168,9 +190,10 @@ func (p *parser) primary() *node {
 		return &node{op: "text", name: string(p.text[at+1 : p.at-1]), at: at}
 	case unicode.IsDigit(c) || c == '.' && at+1 < len(p.text) && unicode.IsDigit(p.text[at+1]):
 		return p.number()
-	case c == '.':
-		fail(at, "the dot is not supported; name the columns: a + b + c")
-	case !unicode.IsLetter(c) && c != '_':
+	case c == '.' && (at+1 == len(p.text) || !isNameRune(p.text[at+1])):
+		p.at++
+		return &node{op: "dot", name: ".", at: at}
+	case !isNameRune(c):
 		fail(at, "unexpected %q: a term is a column, a function of one, or (… | group)", string(c))
 	}
 	return p.nameOrCall()
@@ -184,17 +207,35 @@ func (p *parser) number() *node {
 	if err != nil {
 		fail(at, "%s is not a number", string(p.text[at:max(p.at, at+1)]))
 	}
+	if p.at < len(p.text) && p.text[p.at] == 'L' { // R's suffix for integers
+		p.at++
+	}
 	return &node{op: "number", value: x, at: at}
+}
+
+func isNameRune(c rune) bool {
+	return unicode.IsLetter(c) || unicode.IsDigit(c) || c == '_' || c == '.'
+}
+
+// name parses a name. It drops R's qualifiers: the package in splines::ns, and the data frame in d$x.
+func (p *parser) name() string {
+	at := p.at
+	for p.at < len(p.text) && isNameRune(p.text[p.at]) {
+		p.at++
+	}
+	for _, qualifier := range []string{"::", "$"} {
+		if next := p.at + len(qualifier); next < len(p.text) && string(p.text[p.at:next]) == qualifier && isNameRune(p.text[next]) {
+			p.at = next
+			return p.name()
+		}
+	}
+	return string(p.text[at:p.at])
 }
 
 // nameOrCall parses a column name or a function call.
 func (p *parser) nameOrCall() *node {
 	at := p.at
-	for p.at < len(p.text) && (unicode.IsLetter(p.text[p.at]) || unicode.IsDigit(p.text[p.at]) ||
-		strings.ContainsRune("_.", p.text[p.at])) {
-		p.at++
-	}
-	name := string(p.text[at:p.at])
+	name := p.name()
 	if !p.accept("(") {
 		return &node{op: "column", name: name, at: at}
 	}
@@ -203,13 +244,25 @@ func (p *parser) nameOrCall() *node {
 		if len(call.args) > 0 && !p.accept(",") {
 			fail(p.at, "a ')' is missing after the arguments of %s", name)
 		}
-		a := p.expression(0)
+		a := p.argument()
 		if a.op == "column" && p.accept("=") {
 			key := a.name
-			a = p.expression(0)
+			a = p.argument()
 			a.key = key
 		}
 		call.args = append(call.args, a)
 	}
 	return call
+}
+
+// argument parses an expression or, as in bf(y ~ x), a formula with one side or two.
+func (p *parser) argument() *node {
+	var sides []*node
+	if !p.accept("~") {
+		if sides = []*node{p.expression(0)}; !p.accept("~") {
+			return sides[0]
+		}
+	}
+	at := p.at - 1
+	return &node{op: "~", args: append(sides, p.expression(0)), at: at}
 }

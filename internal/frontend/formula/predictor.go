@@ -44,6 +44,11 @@ func (b *builder) declareFixedEffects(p *linearPredictor, intercept bool) {
 	if !intercept || !p.fixed.has(nil) {
 		return
 	}
+	b.declareIntercept(p)
+}
+
+// declareIntercept declares the intercept of a linear predictor, after its slopes.
+func (b *builder) declareIntercept(p *linearPredictor) {
 	level := parameter{
 		name: p.prefix + "Intercept", aliases: []string{"b_" + p.prefix + "Intercept"},
 		description: "intercept, with centred predictors", centre: p.centre, intercept: true,
@@ -52,6 +57,11 @@ func (b *builder) declareFixedEffects(p *linearPredictor, intercept bool) {
 	if b.current.nonlinearParam(p.name) == p { // as in brms, a nonlinear parameter's prior is not centred
 		level.aliases, level.description, level.centre = append(level.aliases, strings.TrimSuffix(p.prefix, "_")),
 			"nonlinear parameter", nil
+	}
+	if p.uncentred { // one of brms's class b
+		if level.aliases = append(level.aliases, p.prefix+"b"); b.userPrior(append(level.aliases, level.name)...) != nil {
+			level.description, level.centre = "intercept", nil
+		}
 	}
 	if level.centre == nil && p.scale.centre == 0 && b.userPrior(append(level.aliases, level.name)...) == nil {
 		level.intercept = false
@@ -152,6 +162,7 @@ func (e *codedTerm) describe() string {
 	return map[string]string{
 		treatment: "difference from " + c.levels[c.reference], sumToZero: "difference from the mean of all levels",
 		helmert: "each level against the earlier ones", cellMeans: "one coefficient per level",
+		polynomial: "linear, quadratic and higher trends over the levels",
 	}[c.contrast]
 }
 
@@ -209,33 +220,20 @@ func (b *builder) declareRandomEffects(p *linearPredictor, g randomEffect) {
 		fail(g.at, "%s is %q in all rows: a grouping factor needs at least two levels", groups, by.levels[0])
 	}
 	terms := b.codeTerms(g.terms, p)
-	parameterisation, why := b.parameterisation(p, by, terms)
+	v := varyCall{by: by, correlated: g.correlated, memberships: options}
+	if g.strata != nil {
+		b.declareStratified(p, g, by, terms)
+		return
+	} else if g.id != "" && g.correlated {
+		b.declareJoint(p, g, v, terms)
+		return
+	}
+	var why, first string
+	v.parameterisation, why = b.parameterisation(p, by, terms)
 	b.comment("Random effects by %s.%s", groups, why)
-	coefficients, widths, first := b.randomCoefficients(p, g, terms)
-	name := p.prefix + groups
-	if slices.ContainsFunc(b.summaries, func(s priorSummary) bool { return s.name == "sd_"+name }) {
-		// (1 | g) + (0 + x | g)
-		name += "_" + first
-	}
-	prior, _ := b.priorOf(parameter{
-		name: "sd_" + name, aliases: []string{"sd"}, prior: call("dist.HalfNormal", array(widths, []int{len(widths)})),
-		description: "standard deviation of the random effects", support: positive, plates: rootContext(),
-	})
-	if len(coefficients) > 1 && !g.correlated {
-		options = append(options, call("model.Uncorrelated"))
-	} else if len(coefficients) > 1 {
-		if x := b.lkjConcentration("cor_"+name, "correlations of the random effects"); x != 1 {
-			options = append(options, call("model.LKJ", x))
-		}
-	}
-	if parameterisation != nil {
-		options = append(options, parameterisation)
-	}
-	if name != groups {
-		options = append(options, call("model.Called", name))
-	}
-	effects := b.define("by "+name, method(rootContext(), "Vary", by.expr(), prior, coefficients, options))
-	p.summands = append(p.summands, effects)
+	v.coefficients, v.widths, first = b.randomCoefficients(p, g, terms, "")
+	v.name = b.randomEffectName(p.prefix+groups, first)
+	p.summands = append(p.summands, b.define("by "+v.name, b.vary("Vary", v)))
 }
 
 // parameterisation returns the option of Context.Vary that selects the centred or non-centred parameterisation, or
@@ -253,11 +251,14 @@ func (b *builder) parameterisation(p *linearPredictor, by *column, terms []*code
 }
 
 // randomCoefficients returns the random intercept and slopes as options of Context.Vary, the scales of the priors of
-// their standard deviations, and the name of the first.
-func (b *builder) randomCoefficients(p *linearPredictor, g randomEffect, effects []*codedTerm) (parts []expr, widths []float64, first string) {
+// their standard deviations, and the name of the first. Their labels begin with prefix.
+func (b *builder) randomCoefficients(p *linearPredictor, g randomEffect, effects []*codedTerm, prefix string) (parts []expr, widths []float64, first string) {
 	if g.terms.has(nil) {
 		parts, widths, first = []expr{call("model.Level")},
 			[]float64{b.rounded(cmp.Or(p.scale.groupWidth, p.defaultWidth()))}, "Intercept"
+		if prefix != "" {
+			parts[0] = call("model.Slope", prefix+first, floatLiteral(1))
+		}
 	}
 	if !b.bambi {
 		b.setScales(effects, g.terms.has(nil), nil)
@@ -267,7 +268,7 @@ func (b *builder) randomCoefficients(p *linearPredictor, g randomEffect, effects
 			fail(e.at, "%s has %d coefficients for each group: for nested groups write (1 | a:b)", e.name, len(e.sd))
 		}
 		for cell, sd := range e.sd {
-			parts = append(parts, call("model.Slope", e.label(cell), e.designColumn(cell)))
+			parts = append(parts, call("model.Slope", prefix+e.label(cell), e.designColumn(cell)))
 			if b.bambi {
 				widths = append(widths, b.rounded(cmp.Or(p.scale.groupWidth, priorWidth*p.scale.unit)/cmp.Or(sd, 1)))
 				continue

@@ -105,7 +105,7 @@ func oneLine(text string) string {
 }
 
 // reserved lists the identifiers of the generated file and Go's keywords.
-const reserved = "c d dist drey gmrf gp model regress tensor nil float64 main Model Rows " +
+const reserved = "c d dist drey gmrf gp model regress tensor nil true false float64 main Model Rows " +
 	"break case chan const continue default defer else fallthrough for func go goto if import interface map " +
 	"package range return select struct switch type var"
 

@@ -1,6 +1,7 @@
 package formula
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 // inspect determines the column, family, link and prior scale of a response, and validates them.
 func (b *builder) inspect(o *response) {
 	b.current = o
+	b.countSuccesses(o)
 	o.column = b.responseColumn(o)
 	name := o.column.field.Name
 	if o.familySpec != nil {
@@ -54,39 +56,61 @@ func (b *builder) inspect(o *response) {
 // may lack its operands.
 func (b *builder) responseColumn(o *response) *column {
 	n := o.node
-	if n.isCall("log") && n.soleArgument().op == "column" && b.column(n.soleArgument().name).field.Scaling.Log {
+	if n.isLogOfColumn() && b.column(n.soleArgument().name) != nil && b.column(n.soleArgument().name).field.Scaling.Log {
 		n = n.soleArgument()
 	}
-	if n.isCall(factorCalls...) {
-		n = n.args[0]
+	isFactor := n.isCall(factorCalls...)
+	if isFactor {
+		x, a := unwrapFactor(n)
+		if given := cmp.Or(a["labels"], a["ref"]); given != nil && (x != n.args[0] || a["labels"] != nil) {
+			fail(given.at, "labels and ref are not supported in a response: --levels sets the order of its levels")
+		}
+		if x.op == "column" || a["levels"] == nil {
+			n = x
+		}
 	}
 	if c := b.column(n.name); n.op == "column" && c != nil {
 		return c
 	}
-	e := b.number(n)
-	b.compute(e, n)
-	sources := slices.DeleteFunc(slices.Clone(b.columns), func(c *column) bool { return !mentions(n, c.field.Name) })
-	if len(sources) == 0 {
+	c := b.computedFactor(n)
+	if c == nil && isFactor {
+		c = b.asFactor(o.node)
+	}
+	field, e := dataset.Field{Name: n.String(), Optional: true}, expr(nil)
+	if c != nil {
+		field.Name, field.Kind, field.Levels, e = o.responseName(), dataset.Groups, c.levels, c.expr()
+	} else {
+		e = b.number(n)
+		b.compute(e, n)
+	}
+	if leaves[columnRef](e) == nil {
 		fail(n.at, "the left side of ~ must contain a column of the data")
 	}
-	return b.withField(b.derived(dataset.Field{Name: n.String(), Optional: true},
-		func(data model.Data) (dataset.Array, bool) {
-			numbers := map[*column][]float64{}
-			for _, c := range sources {
-				a, ok := bindColumn(data, c.field)
-				if !ok {
-					return a, false
-				}
-				numbers[c] = floats(a)
-			}
-			rows := len(numbers[sources[0]])
-			return dataset.Array{Shape: []int{rows}, F64: evalRows(e, rows, func(c *column) []float64 { return numbers[c] })}, true
-		}))
+	values := b.evaluator(e, func(x float64) float64 { return x })
+	if c != nil {
+		values = b.evaluator(e, b.stored32)
+	}
+	out := b.withField(b.derived(field, func(data model.Data) (dataset.Array, bool) {
+		x, ok := values(data)
+		a := dataset.Array{Shape: []int{len(x)}, F64: x}
+		for i := 0; c != nil && i < len(x); i++ {
+			a.F64, a.Text = nil, append(a.Text, c.levels[int(x[i])])
+		}
+		return a, ok
+	}))
+	out.ordered = out.ordered || c != nil && c.ordered
+	return out
 }
+
+// responseName returns the name of a response that is a computed factor. It has no commas, which --sites and struct
+// tags would split it at.
+func (o *response) responseName() string { return strings.ReplaceAll(o.node.String(), ",", ";") }
 
 // defaultFamily returns the family that the response's values and addition terms suggest.
 func (o *response) defaultFamily() string {
 	switch c := o.column; {
+	case o.survival:
+		return "cox"
 	case o.additions["trials"] != nil:
 		return "binomial"
 	case o.additions["rate"] != nil:
@@ -126,12 +150,13 @@ func (b *builder) checkFamilyTerms(o *response) {
 		if name := strings.TrimSuffix(p.name, o.number); o.distParams[name] == p && !f.has(name) {
 			fail(p.at, "family %s has no parameter %s: choose another with --family", f.name(), p.name)
 		}
+		o.checkCategorySpecific(p)
 		if p.autoregression != nil &&
 			(p != o.mean || f.name() != "gaussian" || len(o.additions) > 0 || o.distParams["sigma"] != nil ||
 				o.multivariate || o.number != "") {
 			fail(p.autoregression.at,
-				"ar() models the residuals of a single gaussian response without addition terms or a formula for sigma: "+
-					"ar1() is a latent series for any model")
+				"%s() models the residuals of a single gaussian response without addition terms or a formula for sigma: "+
+					"ar1() is a latent series for any model", p.autoregression.name)
 		}
 	}
 	allowed := map[string]bool{
@@ -189,7 +214,10 @@ func (b *builder) emitPredictors(o *response) familyInputs {
 		}
 	}
 	if ordinal {
-		in["cuts"] = b.thresholds(o)
+		specific := b.declareCategorySpecific(o)
+		if in["cuts"] = b.thresholds(o); specific != nil {
+			in["cuts"] = method(in["cuts"], "Sub", specific)
+		}
 	}
 	if o.family.has("baseline") {
 		in["baseline"], in["knots"] = b.baselineHazard(o)
@@ -267,21 +295,29 @@ func (b *builder) locations(o *response) (sums []*linearPredictor) {
 	return sums
 }
 
-// thresholds declares the thresholds of an ordinal family. As in brms, their prior applies with centred predictors,
-// and only those of the cumulative families are ordered.
-func (b *builder) thresholds(o *response) expr {
+// thresholdLabels names the thresholds of an ordinal response after the categories that they separate.
+func (o *response) thresholdLabels() (labels []string) {
 	levels := o.column.levels
 	if o.family.has("hu") { // the hurdle models the first category
 		levels = levels[1:]
 	}
-	var labels []string
 	for i, level := range levels[1:] {
 		labels = append(labels, levels[i]+"|"+level)
 	}
+	return labels
+}
+
+// thresholds declares the thresholds of an ordinal family. As in brms, their prior applies with centred predictors,
+// and only those of the cumulative families are ordered.
+func (b *builder) thresholds(o *response) expr {
+	labels := o.thresholdLabels()
 	p := parameter{
 		name: o.prefix + "threshold", prior: call("dist.Normal", 0, 2.5), centre: o.mean.centre,
 		description: "thresholds between categories, with centred predictors", intercept: true, threshold: true,
 		plates: labelledPlate(rootContext(), o.prefix+"between", labels),
+	}
+	if o.mean.uncentred && b.userPrior(p.name) != nil {
+		p.centre, p.description = nil, "thresholds between categories"
 	}
 	if s := o.mean.scale; !b.bambi {
 		// Twice an intercept's width: thresholds reach into both tails, and many ordered ones would pull each other in.

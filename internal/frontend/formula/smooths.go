@@ -6,23 +6,74 @@ import (
 	"strings"
 )
 
-// smooth is a penalised spline, s(x) or t2(x, z). In its mixed-model form (Wood 2017, section 5.8), the null space of
+// smooth is a penalised spline, s(x), t2(x, z) or te(x, z). In its mixed-model form (Wood 2017, section 5.8), the null space of
 // the penalty becomes fixed effects and the rest becomes normal coefficients with an unknown standard deviation.
 type smooth struct {
 	covariates []*node
 	by         []factor // a factor whose levels each get a curve, if any
 	byNumeric  *node    // a covariate that multiplies the curve, or nil
-	k          int
+	bases      []string // of each covariate
+	sizes      []int    // k of each covariate
+	knots      *node
 }
 
-// smooth interprets a call of s() or t2(). As in mgcv, the by variable is a factor or numeric.
-func (b *builder) smooth(n *node) smooth {
-	of, named := n.split("k", "by")
-	if len(of) > 2 {
-		fail(n.at, "%s() takes one column or two", n.name)
+var smoothOptions = []string{"k", "by", "bs", "m", "knots"}
+
+func smoothCovariates(n *node) []*node {
+	of, _ := n.split(smoothOptions...)
+	return of
+}
+
+// setBases sets the basis and its size for each covariate, with mgcv's defaults.
+func (s *smooth) setBases(n *node, named arguments) {
+	d := len(s.covariates)
+	if d > 3 || d == 3 && !n.isCall("te") {
+		fail(n.at, "%s() of %d columns is not supported: s() and t2() take one or two, and te() up to three", n.name, d)
 	}
-	// mgcv's defaults
-	s := smooth{covariates: of, k: named.integer("k", []int{10, 5}[len(of)-1], 4, maxBasisSize/len(of)/len(of))}
+	total, sizes := 1, perCovariate(named["k"], d)
+	for i, bs := range perCovariate(named["bs"], d) {
+		basis, k, least, most := basisOf(bs, n), 5, 3, maxBasisSize
+		if d == 1 && !n.isCall("te") {
+			k = 10
+		}
+		if basis == cyclic || basis == pSpline && d > 1 {
+			least = 4
+		}
+		if basis == pSpline {
+			most /= d * d
+		}
+		if sizes[i] != nil && sizes[i].String() != "-1" {
+			k = arguments{"k": sizes[i]}.integer("k", k, least, most)
+		}
+		if basis == pSpline && k == 3 { // a cubic P-spline has at least 4 functions
+			basis = cubicSpline
+		}
+		s.bases, s.sizes, total = append(s.bases, basis), append(s.sizes, k), total*k
+	}
+	if total > maxTensorSize {
+		fail(n.at, "%s has %d basis functions, and the limit is %d: lower k", n, total, maxTensorSize)
+	}
+	if m := named["m"]; m != nil && slices.ContainsFunc(m.words(), func(order string) bool { return order != "2" }) {
+		fail(m.at, "m = %s is not supported: smooths penalise the second derivative, and rw1(x) the first", m)
+	}
+	if s.knots != nil && s.bases[0] == pSpline {
+		fail(s.knots.at, `knots are supported for te() and for bs = "cr" or "cc"`)
+	}
+}
+
+// unit returns the scale of the prior for the wiggliness of a smooth, whose term is e.
+func (s smooth) unit(p *linearPredictor, e *codedTerm) float64 {
+	if s.byNumeric == nil {
+		return p.scale.unit
+	}
+	return p.scale.unit / cmp.Or(momentsOf(e.covariates[len(e.covariates)-1].values).rms(), 1)
+}
+
+// smooth interprets a call of s(), t2() or te(). As in mgcv, the by variable is a factor or numeric.
+func (b *builder) smooth(n *node) smooth {
+	of, named := n.split(smoothOptions...)
+	s := smooth{covariates: of, knots: named["knots"]}
+	s.setBases(n, named)
 	if g := named["by"]; g != nil && b.unversioned {
 		s.by = []factor{{b.fixedLevels(g), g.name, cellMeans, 0}}
 	} else if g != nil {
@@ -62,9 +113,11 @@ func (b *builder) withUnpenalisedPart(effects []*codedTerm, p *linearPredictor, 
 		return effects
 	}
 	s := b.smooth(n)
-	lines := termList{{s.covariates[0]}}
-	if len(s.covariates) == 2 {
-		lines = termList{{s.covariates[0]}, {s.covariates[1]}, s.covariates}
+	var lines termList
+	for i, x := range s.covariates {
+		if s.bases[i] != cyclic {
+			lines = lines.plus(termList{{x}}).plus(lines.times(termList{{x}}))
+		}
 	}
 	if s.byNumeric != nil {
 		lines = append(termList{nil}, lines...)
@@ -90,7 +143,7 @@ func (b *builder) withUnpenalisedPart(effects []*codedTerm, p *linearPredictor, 
 
 // centred returns a covariate of a smooth minus its mean.
 func (b *builder) centred(x, in *node) covariate {
-	e, sorted := b.sortedValues(x, in, 4)
+	e, sorted := b.sortedValues(x, in, 3)
 	m := momentsOf(sorted)
 	e = method(e, "Sub", b.roundToWidth(m.mean, m.sd))
 	return covariate{name: x.String(), expr: e, values: b.compute(e, x)}
@@ -100,10 +153,15 @@ func (b *builder) centred(x, in *node) covariate {
 // a smooth of each, each smooth times the other covariate, and the product of both smooths.
 func (b *builder) declarePenalisedPart(p *linearPredictor, n *node) {
 	s := b.smooth(n)
-	of, k := s.covariates, s.k
+	if s.bases[0] != pSpline {
+		b.declareTensorSmooth(p, s, n)
+		return
+	}
+	of := s.covariates
 	var bases, lines []covariate
-	for _, x := range of {
+	for i, x := range of {
 		e, sorted := b.sortedValues(x, n, 4)
+		k := s.sizes[i]
 		bases = append(bases, b.basis("s("+x.String()+")", call("regress.Smooth", e, sorted[0], sorted[len(sorted)-1], k),
 			n))
 		lines = append(lines, covariate{name: x.String(),
@@ -115,10 +173,7 @@ func (b *builder) declarePenalisedPart(p *linearPredictor, n *node) {
 	}
 	for _, factors := range parts {
 		e := b.smoothTerm(s, n.at, factors...)
-		name, unit := p.prefix+e.name, p.scale.unit
-		if s.byNumeric != nil {
-			unit /= cmp.Or(momentsOf(e.covariates[len(e.covariates)-1].values).rms(), 1)
-		}
+		name, unit := p.prefix+e.name, s.unit(p, e)
 		sd := b.declare(parameter{
 			name: "sd_" + name, aliases: []string{"sds"}, prior: halfT(4, b.rounded(priorWidth*unit)),
 			description: "wiggliness of the smooth", support: positive, unit: unit,

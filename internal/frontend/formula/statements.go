@@ -17,6 +17,7 @@ type response struct {
 	nonlinearParams []*linearPredictor          // the parameters of that right side
 	distParams      map[string]*linearPredictor // distributional parameters that have a formula
 	multivariate    bool                        // it is part of an mvbind()
+	survival        bool                        // it is the time of a Surv()
 	statement       *node                       // the whole left side
 	prefix          string                      // of its parameters' names, if there are several responses
 	familySpec      *node                       // the family as the user wrote it; nil for the default
@@ -59,7 +60,7 @@ type linearPredictor struct {
 // that has a parameter of this name, and otherwise starts a new response.
 func (f *Formula) responses(isColumn func(name string) bool) []*response {
 	var all, last []*response
-	mixed := slices.ContainsFunc(f.families, func(n *node) bool { return n.isCall("mixture") })
+	mixed := slices.ContainsFunc(f.allFamilies(), func(n *node) bool { return n.isCall("mixture") })
 	isParameter := func(n *node) bool {
 		return n.op == "column" && last != nil &&
 			(isDistParam(n.name) || mixed && isComponentParam(n.name) ||
@@ -72,6 +73,9 @@ func (f *Formula) responses(isColumn func(name string) bool) []*response {
 			}
 			continue
 		}
+		if s.left.op == "column" && last != nil && !isColumn(s.left.name) {
+			rejectListed(unsupportedParameters, s.left.at, "a formula for %s", s.left.name)
+		}
 		last = responsesOf(s, f.compositionalFamily())
 		all = append(all, last...)
 	}
@@ -83,10 +87,10 @@ func (f *Formula) responses(isColumn func(name string) bool) []*response {
 		if o.nonlinearParams == nil {
 			o.mean, o.nonlinear = &linearPredictor{rightSide: parseTerms(o.nonlinear), at: o.nonlinear.at}, nil
 		}
-		if len(f.families) > 0 {
+		if len(f.families) > 0 && o.familySpec == nil {
 			o.familySpec = f.families[min(i, len(f.families)-1)]
 		}
-		if len(o.componentParams) > 0 && !o.familySpec.isCall("mixture") {
+		if len(o.componentParams) > 0 && (o.familySpec == nil || !o.familySpec.isCall("mixture")) {
 			fail(o.node.at, "%s is of family %s, which is not a mixture", o.node, o.familySpec)
 		}
 	}
@@ -132,7 +136,11 @@ func responsesOf(s statement, whole string) (out []*response) {
 	left, said := s.left, map[string]*node{}
 	if left.op == "|" {
 		for _, n := range left.args[1].summands() {
+			if name, ok := strings.CutPrefix(n.name, "resp_"); ok && n.op == "call" {
+				n = &node{op: "call", name: name, args: n.args, at: n.at}
+			}
 			if !n.isCall(additionTerms...) {
+				rejectListed(unsupportedAdditions, n.at, "the addition term %s()", n.name)
 				fail(n.at, "the addition terms are %s(), not %s", strings.Join(additionTerms, "(), "), n)
 			}
 			said[n.name] = n
@@ -149,6 +157,10 @@ func responsesOf(s statement, whole string) (out []*response) {
 		}
 		left, said["trials"] = y, &node{op: "call", name: "trials", args: []*node{n}, at: n.at}
 	}
+	survival := left.isCall("Surv")
+	if survival {
+		left = survivalTime(left, said)
+	}
 	nodes := []*node{left}
 	if whole != "" {
 		nodes = partsOf(left, whole)
@@ -158,7 +170,7 @@ func responsesOf(s statement, whole string) (out []*response) {
 	for _, n := range nodes {
 		out = append(out, &response{node: n, additions: said, nonlinear: s.right,
 			distParams: map[string]*linearPredictor{}, componentParams: map[string]*linearPredictor{},
-			multivariate: len(nodes) > 1, statement: s.left})
+			multivariate: len(nodes) > 1, statement: s.left, familySpec: s.family, survival: survival})
 	}
 	return out
 }
@@ -182,9 +194,11 @@ func (o *response) predictors() []*linearPredictor {
 
 // factors returns the variables of all terms, except those of grouping factors and latent fields.
 func (s *rightSide) factors() []*node {
-	all := slices.Concat(slices.Concat(s.fixed...), s.offsets, s.smooths)
+	all := slices.Concat(slices.Concat(s.fixed...), slices.Concat(s.specific...), s.offsets, s.smooths)
 	for _, g := range s.random {
-		all = append(all, slices.Concat(g.terms...)...)
+		if all = append(all, slices.Concat(g.terms...)...); g.strata != nil {
+			all = append(all, callNode("factor", g.strata.positional()))
+		}
 	}
 	if s.autoregression != nil {
 		all = append(all, s.autoregression)

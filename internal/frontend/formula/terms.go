@@ -93,22 +93,34 @@ type randomEffect struct {
 	by         term // the interaction of its columns is the grouping factor
 	correlated bool
 	at         int
+	id         string // effects with the same id are correlated across linear predictors
+	strata     *node  // a factor whose levels have their own covariance matrices; nil for one matrix
 }
+
+var (
+	smoothCalls = []string{"s", "t2", "te", "gp"}
+	seriesCalls = []string{"ar", "ma", "arma"}
+)
 
 // rightSide holds the terms on the right side of a formula, by kind.
 type rightSide struct {
 	fixed          termList
 	random         []randomEffect
 	offsets        []*node
-	smooths        []*node // s(), t2() and gp()
-	autoregression *node   // ar()
+	smooths        []*node  // smoothCalls
+	autoregression *node    // one of seriesCalls
+	specific       termList // in cs()
+	uncentred      bool     // a prior that the user gives the intercept applies at 0, as for brms's 0 + Intercept
+	named          bool     // the intercept is written as Intercept, so that 0 does not remove it
 	fields         [][]fieldFactor
 }
 
 // parseTerms expands the right side of a formula. The intercept is included unless it is removed.
 func parseTerms(n *node) rightSide {
 	s := rightSide{fixed: termList{nil}}
-	s.add(n, true)
+	if s.add(n, true); s.named {
+		s.fixed = s.fixed.plus(termList{nil})
+	}
 	slices.SortStableFunc(s.fixed, func(a, b term) int { return len(a) - len(b) })
 	for _, t := range s.fixed {
 		if isField(t) {
@@ -135,14 +147,25 @@ func (s *rightSide) add(n *node, plus bool) {
 			fail(n.at, "a random effect needs parentheses: y ~ x + (1 | g)")
 		}
 		s.addRandomEffect(n)
-	case n.isCall("offset", "s", "t2", "gp", "ar") && !plus:
+	case (n.isCall("offset", "cs") || n.isCall(smoothCalls...) || n.isCall(seriesCalls...) || n.op == "intercept") && !plus:
 		fail(n.at, "%s cannot be removed", n)
 	case n.isCall("offset"):
 		s.offsets = append(s.offsets, n.soleArgument())
-	case n.isCall("s", "t2", "gp"):
+	case n.op == "intercept" || n.op == "uncentred": // see Formula.resolved and Formula.addArguments
+		s.uncentred, s.named = true, s.named || n.op == "intercept"
+	case n.isCall("s") && len(n.args) == 2 && n.args[1].key == "bs" && n.args[1].word() == "re":
+		s.addRandomEffect(binaryNode("|", numberNode(1, n.at), n.args[0]))
+	case n.isCall(smoothCalls...):
 		s.smooths = append(s.smooths, n)
-	case n.isCall("ar"):
+	case n.isCall(seriesCalls...):
+		if s.autoregression != nil && !(n.isCall("ar") && s.autoregression.isCall("ar")) {
+			fail(n.at, "the residuals can have only one autocorrelation term: arma(time, p = 1, q = 1) has both parts")
+		}
 		s.autoregression = n
+	case n.isCall("cs"):
+		if s.specific = s.specific.plus(expand(n.soleArgument())); s.specific.has(nil) {
+			fail(n.at, "cs(1) is not supported: the thresholds are category-specific intercepts, and groups shift all alike")
+		}
 	default:
 		l := expand(n)
 		if n.op == "number" && n.value == 0 {
@@ -156,26 +179,34 @@ func (s *rightSide) add(n *node, plus bool) {
 	}
 }
 
-// addRandomEffect adds (terms | group). The nested grouping a/b stands for a and a:b.
+// addRandomEffect adds (terms | group) or (terms | id | group). The nested grouping a/b stands for a and a:b.
 func (s *rightSide) addRandomEffect(n *node) {
-	inner := parseTerms(n.args[0])
+	g, terms := randomEffect{correlated: n.op == "|", at: n.at}, n.args[0]
+	if terms.op == "|" && !terms.parenthesised {
+		terms, g.id = terms.args[0], terms.args[1].word()
+	}
+	inner := parseTerms(terms)
+	if inner.specific != nil {
+		fail(n.at, "cs() is not supported before |: random effects are the same for all thresholds")
+	}
 	if len(inner.random) > 0 || len(inner.offsets) > 0 || len(inner.smooths) > 0 || inner.autoregression != nil ||
 		inner.fields != nil {
 		fail(n.at, "only ordinary terms are allowed before |")
 	}
-	if len(inner.fixed) == 0 {
+	if g.terms = inner.fixed; len(g.terms) == 0 {
 		fail(n.at, "the random effect has no terms")
 	}
 	for _, by := range expand(n.args[1]) {
-		for _, f := range by {
-			if f.op != "column" && !(f.isCall("mm") && len(by) == 1) {
-				fail(f.at, "a grouping column must follow |, not %s", f)
+		g, all := g, termList{by}
+		if len(by) == 1 && by[0].isCall("gr") {
+			g, all = g.withOptions(by[0])
+		}
+		for _, by := range all {
+			if g.by = groupingColumns(by); len(by) == 0 {
+				fail(n.at, "a grouping column must follow |")
 			}
+			s.random = append(s.random, g)
 		}
-		if len(by) == 0 {
-			fail(n.at, "a grouping column must follow |")
-		}
-		s.random = append(s.random, randomEffect{inner.fixed, by, n.op == "|", n.at})
 	}
 }
 
@@ -189,9 +220,14 @@ func expand(n *node) termList {
 }
 
 func expandOperator(n *node) termList {
+	if comparisons[n.op] != "" && n.parenthesised {
+		return termList{{n}}
+	}
 	switch n.op {
 	case "column", "call":
 		return termList{{n}}
+	case "intercept":
+		fail(n.at, "%s must be a term of its own: 0 + %[1]s + x", n)
 	case "text":
 		fail(n.at, "%s is a string: write a column name with spaces in backticks, `%s`", n, n.name)
 	case "|", "||":

@@ -2,6 +2,7 @@ package formula
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -27,17 +28,18 @@ type columnUses []*columnUse
 type interpretation struct {
 	piColumn bool // pi is a column, not the constant
 	byFactor bool // the by variable of a smooth is a factor even if it is numeric
+	data     model.Data
 }
 
 // interpret resolves the ambiguities for the given data. As in R, a column hides the constant pi. One with another
 // spelling, such as PI, does so only if pi is a variable of a term, which the constant could not be.
 func (f *Formula) interpret(responses []*response, data model.Data) interpretation {
 	if f.unversioned {
-		return interpretation{byFactor: true}
+		return interpretation{byFactor: true, data: data}
 	}
 	_, exact := data["pi"]
 	_, similar := lookUp(data, "pi")
-	return interpretation{piColumn: exact || similar && slices.ContainsFunc(responses, func(o *response) bool {
+	return interpretation{data: data, piColumn: exact || similar && slices.ContainsFunc(responses, func(o *response) bool {
 		return slices.ContainsFunc(o.expressions(), func(n *node) bool { return n.op == "column" && n.name == "pi" })
 	})}
 }
@@ -52,7 +54,8 @@ func (all *columnUses) of(n *node) *columnUse {
 }
 
 // factorCalls are the functions that treat a column as a factor.
-var factorCalls = []string{"factor", "as.factor", "ordered", "C", "S", "T", "relevel", "mo"}
+var factorCalls = []string{"factor", "as.factor", "ordered", "C", "S", "T", "relevel", "mo", "as.ordered", "as.character", "as_factor",
+	"droplevels"}
 
 // usesOf finds the columns that a formula uses.
 func usesOf(responses []*response, r interpretation) (all columnUses) {
@@ -79,7 +82,7 @@ func usesOf(responses []*response, r interpretation) (all columnUses) {
 				continue
 			}
 			u.isResponse, u.partial = true, o.additions["mi"] != nil
-			u.logged = o.node.isCall("log") && o.node.soleArgument().op == "column" && u.count == 1
+			u.logged = o.node.isLogOfColumn() && u.count == 1
 			if o.familySpec != nil && o.node.op == "column" && findFamily(o.familySpec).support == categories {
 				u.asFactor++
 			}
@@ -109,30 +112,34 @@ func (o *response) expressions() []*node {
 func (all *columnUses) find(n *node, o *response) {
 	switch {
 	case n.op == "column":
-		if o.nonlinearParam(n.name) == nil && (n.name != "pi" || o.interpretation.piColumn) {
+		if o.nonlinearParam(n.name) == nil && !o.interpretation.isConstant(n) {
 			all.of(n)
 		}
 	case n.isCall(factorCalls...):
-		plain, named := n.split("levels", "ref", "contrast", "ordered")
-		u := all.of(&node{name: plain[0].column(n.name), at: plain[0].at})
-		u.asFactor++
-		if l := named["levels"]; l != nil {
-			u.levels = nil
-			for _, level := range l.elements() {
-				u.levels = append(u.levels, level.word())
-			}
+		x, a := unwrapFactor(n)
+		if all.findFactor(x, o); a["levels"] != nil && x.op == "column" {
+			all.named(x.name).levels = a["levels"].words()
 		}
+	case n.isCall(interactionCalls...):
+		parts, _ := n.split("sep", "drop")
+		for _, part := range parts {
+			all.findFactor(part, o)
+		}
+	case n.op == "%in%":
+		all.find(membership(n), o)
+	case n.isCall(conversionCalls...) && n.soleArgument().isCall("as.character"):
+		all.find(n.soleArgument().soleArgument(), o)
 	case comparisons[n.op] != "" && n.args[0].op == "column" && n.args[1].op == "text" && !isNumber(n.args[1].word()):
 		all.of(n.args[0]).asFactor++ // dose == '5 mg'
-	case n.isCall("ar"):
-		a := n.arguments(1, "time", "gr", "p")
+	case n.isCall(seriesCalls...):
+		a := seriesArguments(n)
 		if all.find(a["time"], o); a["gr"] != nil {
 			var by termList
 			if a["gr"].op != "number" {
 				by = expand(a["gr"])
 			}
 			if len(by) != 1 || len(by[0]) == 0 || slices.ContainsFunc(by[0], func(f *node) bool { return f.op != "column" }) {
-				fail(a["gr"].at, "ar() groups its series by a column or by a:b; set the order with p = 2")
+				fail(a["gr"].at, "%s() groups its series by a column or by a:b; set the order with p = 2 or q = 2", n.name)
 			}
 			all.groups(by[0], o)
 		}
@@ -146,15 +153,70 @@ func (all *columnUses) find(n *node, o *response) {
 			all.find(a["y2"], o)
 		}
 	default:
-		for _, a := range n.args {
-			if a.key == "by" && a.op == "column" && o.interpretation.byFactor {
-				all.of(a).asFactor++
-			} else if !slices.Contains([]string{"raw", "sigma", "intercept", "bs"}, a.key) {
-				// these are options, not columns
-				all.find(a, o)
-			}
+		all.findInArguments(n, o)
+	}
+}
+
+// optionNames are the named arguments whose values are never columns.
+var optionNames = strings.Fields("raw sigma intercept bs na.rm right include.lowest ordered_result labels")
+
+// findInArguments records the columns in the operands of an operator or the arguments of a function.
+func (all *columnUses) findInArguments(n *node, o *response) {
+	if n.op == "call" && !n.isCall(additionTerms...) {
+		rejectUnknown(n)
+	}
+	_, isScaling := scalings[n.name]
+	for i, a := range n.args {
+		rejectListed(unsupportedArguments[n.name], a.at, "the argument %s of "+n.name+"()", a.key)
+		switch {
+		case a.key == "by" && a.op == "column" && o.interpretation.byFactor:
+			all.of(a).asFactor++
+		case slices.Contains(optionNames, a.key), isScaling && i > 0 && a.isBoolean():
+		default:
+			all.findInVector(a, o)
 		}
 	}
+}
+
+// findInVector is find for an argument that may be a vector, such as knots, breaks or weights.
+func (all *columnUses) findInVector(n *node, o *response) {
+	if !n.isCall("c", "cbind", "list", "seq") {
+		all.find(n, o)
+		return
+	}
+	for _, a := range n.args {
+		all.findInVector(a, o)
+	}
+}
+
+// findFactor records the columns of an expression that is used as a factor.
+func (all *columnUses) findFactor(n *node, o *response) {
+	if n.op == "column" {
+		all.of(n).asFactor++
+	} else {
+		all.find(n, o)
+	}
+}
+
+func (all columnUses) named(name string) *columnUse {
+	return all[slices.IndexFunc(all, func(u *columnUse) bool { return u.name == name })]
+}
+
+// isConstant reports whether a name is one of R's constants, and not a column.
+func (r interpretation) isConstant(n *node) bool {
+	if n.name == "pi" {
+		return !r.piColumn
+	}
+	if n.name == "NA" && !hasColumn(r.data, n.name) {
+		fail(n.at, "NA is not supported: clear those cells in the data, and their rows are dropped")
+	}
+	_, ok := namedConstants[n.name]
+	return (ok || n.name == "Inf") && !hasColumn(r.data, n.name)
+}
+
+// isLogOfColumn reports whether n is the natural logarithm of a column.
+func (n *node) isLogOfColumn() bool {
+	return n.isCall("log") && len(n.args) < 2 && n.soleArgument().op == "column"
 }
 
 // groups records the columns of a grouping factor.
@@ -172,7 +234,7 @@ func (all *columnUses) groups(by term, o *response) {
 			u.asFactor, u.needed, u.sharedIndex = u.asFactor+1, true, membersName(members)
 		}
 		if w := named["weights"]; w != nil {
-			all.find(w, o)
+			all.findInVector(w, o)
 			for _, u := range *all {
 				u.needed = u.needed || mentions(w, u.name)
 			}
