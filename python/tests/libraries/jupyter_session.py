@@ -8,6 +8,7 @@ import http.client
 import json
 import os
 import secrets
+import signal
 import socket
 import subprocess
 import sys
@@ -65,7 +66,7 @@ class Session:
             return response.read()
 
     def run(self, code, stop_at=None):
-        """Returns what a cell displays. The stop button is pressed once that contains stop_at."""
+        """Returns what a cell displays. The stop button is pressed at the fifth update that contains stop_at."""
         header = {"msg_id": secrets.token_hex(8), "msg_type": "execute_request", "session": "test", "version": "5.3"}
         request = {"header": header, "parent_header": {}, "metadata": {}, "content": {"code": code, "silent": False}}
         self.channels.send(json.dumps(request | {"channel": "shell"}))
@@ -80,7 +81,8 @@ class Session:
                 return shown
             if "data" in content:
                 shown.append(content["data"])
-                if stop_at and stop_at in content["data"]["text/plain"]:
+                # At the first such update there may be no draws yet, and an interrupt then has nothing to return.
+                if stop_at and sum(stop_at in data["text/plain"] for data in shown) == 5:
                     self.post(f"{self.kernel}/interrupt")
                     stop_at = None
 
@@ -104,6 +106,7 @@ def check(session, cluster):
 
 
 def main():
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # so that the servers end, too
     port, address, token = free_port(), f"127.0.0.1:{free_port()}", secrets.token_hex(16)
     with contextlib.ExitStack() as stack:
         home = stack.enter_context(tempfile.TemporaryDirectory())
