@@ -30,29 +30,45 @@ func factorRows(p *panel)
 //go:noescape
 func factorDots(p *panel)
 
-// choleskyAVX2 is cholesky, four columns at a time.
+// cachedElements is how much of the factor is kept in the second-level cache: half of a megabyte.
+const cachedElements = 1 << 16
+
+// choleskyAVX2 is cholesky, four columns at a time. It finishes a block of rows that fits in the cache before it begins
+// the next (the bordered, or up-looking, order), which changes no sum.
 func choleskyAVX2(l, a []float64, n int) {
 	clearAbove(l, n)
 	p := &panel{stride: 8 * n}
 	var pause pause
-	for j := 0; j < n; j += 4 {
-		p.before, p.top = 8*j, unsafe.Pointer(&l[j*n])
-		size := min(4, n-j)
-		p.group(size)
-		factorDots(p)
-		p.diagonal(l[j*n+j:], a[j*n+j:], n, size)
-		p.group(4)
-		for i := j + 4; i < n; i += 4 * p.groups {
-			p.rows, p.a = unsafe.Pointer(&l[i*n]), unsafe.Pointer(&a[i*n+j])
-			p.groups = min((n-i)/4, 1+longest/(16*(j+4)))
-			if p.groups == 0 {
-				p.group(n - i)
-				p.groups = 1
+	for top, bottom := 0, 0; top < n; top = bottom {
+		bottom = min(n, top+max(4, min(256, cachedElements/(top+128))&^3))
+		for j := 0; j < bottom; j += 4 {
+			p.before, p.top = 8*j, unsafe.Pointer(&l[j*n])
+			if j < top {
+				p.recall(l[j*n+j:], n)
+			} else {
+				size := min(4, n-j)
+				p.group(size)
+				factorDots(p)
+				p.diagonal(l[j*n+j:], a[j*n+j:], n, size)
 			}
-			factorRows(p)
-			pause.after(16 * p.groups * (j + 4))
+			p.group(4)
+			for i := max(top, j+4); i < bottom; i += 4 * p.groups {
+				p.rows, p.a = unsafe.Pointer(&l[i*n]), unsafe.Pointer(&a[i*n+j])
+				if p.groups = (bottom - i) / 4; p.groups == 0 {
+					p.group(bottom - i)
+					p.groups = 1
+				}
+				factorRows(p)
+				pause.after(16 * p.groups * (j + 4))
+			}
 		}
 	}
+}
+
+// recall reads a block on the diagonal that has been written before.
+func (p *panel) recall(l []float64, n int) {
+	p.pivot = [4]float64{l[0], l[n+1], l[2*n+2], l[3*n+3]}
+	p.cross = [6]float64{l[n], l[2*n], l[2*n+1], l[3*n], l[3*n+1], l[3*n+2]}
 }
 
 // group sets the offsets of a group that has so many rows, at most four. The last stands for those that are missing: it is computed again.

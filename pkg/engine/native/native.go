@@ -15,11 +15,13 @@ type Kernels struct {
 	Solve, SolveTransposed func(x, l []float64, n int)
 	// Multiply makes a product of matrices that lie in mem.
 	Multiply func(mem []float64, p Product)
+	// Substitute solves a triangular system with many right-hand sides that lies in mem.
+	Substitute func(mem []float64, s System)
 }
 
 // Portable returns the functions in Go.
 func Portable() *Kernels {
-	return &Kernels{"portable", cholesky, choleskyVJP, solve, solveTransposed, multiply}
+	return &Kernels{"portable", cholesky, choleskyVJP, solve, solveTransposed, multiply, substitute}
 }
 
 // AdjointRoom returns how many elements CholeskyVJP wants beside a matrix of n rows.

@@ -11,5 +11,5 @@ func Vectors() *Kernels {
 	if cpu.X86.HasAVX512F {
 		width = widestTile
 	}
-	return &Kernels{"AVX2", choleskyAVX2, choleskyVJPAVX2, solveAVX2, solveTransposedAVX2, width.multiply}
+	return &Kernels{"AVX2", choleskyAVX2, choleskyVJPAVX2, solveAVX2, solveTransposedAVX2, width.multiply, width.substitute}
 }

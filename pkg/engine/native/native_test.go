@@ -20,8 +20,8 @@ func forms() []*native.Kernels {
 	return all
 }
 
-// sizes of matrices: every remainder of the groups of four rows, and one whose rows take more than a call.
-var sizes = []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 15, 16, 17, 18, 39, 102}
+// sizes of matrices: every remainder of the groups of four rows, and one with two blocks of rows.
+var sizes = []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 15, 16, 17, 18, 39, 102, 267}
 
 // matrix returns a positive definite matrix, or one with a negative pivot.
 func matrix(r *rand.Rand, n int, definite bool) *tensor.Array {

@@ -10,7 +10,8 @@ type Product struct {
 	A, B, Out            Matrix
 	Rows, Inner, Columns int
 	Lanes                bool // sums have four lanes; else they are in the order of the index
-	Scratch              int  // where there are ProductRoom(Inner) elements
+	Scratch              int  // where there are Room() elements
+	Blocked              bool // blocks of both factors are copied to fit the cache, which pays for large ones
 }
 
 // A tile of the result stays in registers: so many rows, and at most so many columns.
@@ -21,8 +22,28 @@ const (
 	line = 8
 )
 
-// ProductRoom returns how many elements a product wants beside its matrices: some columns of B, and a tile for each lane.
+// A blocked product copies slabColumns columns of B at a time, and about blockElements elements of A: a quarter of a
+// second-level cache (Goto and van de Geijn 2008, "Anatomy of high-performance matrix multiplication").
+const (
+	slabColumns   = 256
+	blockElements = 1 << 15
+)
+
+// ProductRoom returns the scratch elements that a product needs unless it is blocked: some columns of B, and a tile for each lane.
 func ProductRoom(inner int) int { return (inner+4*tileRows)*widestTile + line }
+
+// Room returns the number of scratch elements that the product needs.
+func (p Product) Room() int {
+	if !p.Blocked {
+		return ProductRoom(p.Inner)
+	}
+	return ProductRoom(p.Inner) + (min(slabColumns, p.Columns)+p.blockRows())*p.Inner + line
+}
+
+// blockRows returns how many rows of A a blocked product copies at a time.
+func (p Product) blockRows() int {
+	return tileRows * max(1, min(p.Rows, blockElements/p.Inner)/tileRows)
+}
 
 // multiply is the definition of package tensor/eval.
 func multiply(mem []float64, p Product) {

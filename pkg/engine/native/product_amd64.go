@@ -24,44 +24,82 @@ func tileAVX512(t *tile)
 type tiled int
 
 func (w tiled) multiply(mem []float64, p Product) {
-	scratch := mem[p.Scratch:][:ProductRoom(p.Inner)]
-	scratch = scratch[-uintptr(unsafe.Pointer(&scratch[0]))%(8*line)/8:]
-	var pause pause
-	for j := 0; j < p.Columns; j += int(w) {
+	scratch := aligned(mem[p.Scratch:][:p.Room()])
+	m := &multiplication{Product: p, mem: mem, sums: scratch[:4*tileRows*widestTile], packed: scratch[4*tileRows*widestTile:]}
+	if p.Blocked {
+		m.blocks(int(w))
+		return
+	}
+	down := 8 * p.A.Down
+	for j, width := 0, int(w); j < p.Columns; j += width {
 		if p.Columns-j <= widestTile/2 {
-			w = widestTile / 2
+			width = widestTile / 2
 		}
-		w.columns(mem, &p, j, scratch, &pause)
+		panel := m.packed[:p.Inner*width]
+		p.B.pack(mem, panel, j, min(width, p.Columns-j), width)
+		for i := 0; i < p.Rows; i += tileRows {
+			last := p.Rows - i - 1 // a missing row is the last again
+			m.tile.rows = [...]int{min(1, last) * down, min(2, last) * down, min(3, last) * down}
+			m.write(mem, p.A.At+i*p.A.Down, p.A.Across, panel, width, i, j)
+		}
 	}
 }
 
-// columns makes those of a tile's width, from the first on.
-func (w tiled) columns(mem []float64, p *Product, first int, scratch []float64, pause *pause) {
-	width := int(w)
-	panel, sums, columns := scratch[:p.Inner*width], scratch[p.Inner*width:][:4*tileRows*width], min(width, p.Columns-first)
-	p.pack(mem, panel, first, columns, width)
-	down := 8 * p.A.Down
-	t := tile{rows: [...]int{down, 2 * down, 3 * down}, b: &panel[0], nextA: 8 * p.A.Across, nextB: 8 * width, count: p.Inner}
-	for i := 0; i < p.Rows; i += tileRows {
-		pause.after(p.Inner * width)
-		rows, a, out := min(tileRows, p.Rows-i), p.A.At+i*p.A.Down, p.Out.At+i*p.Out.Down+first
-		for r := rows; r < tileRows; r++ { // a row that is missing is the last again
-			t.rows[r-1] = (rows - 1) * down
+// aligned returns the part of x that begins with a cache line.
+func aligned(x []float64) []float64 { return x[-uintptr(unsafe.Pointer(&x[0]))%(8*line)/8:] }
+
+// multiplication is a product in progress.
+type multiplication struct {
+	Product
+	mem, sums, packed []float64
+	tile              tile
+	pause             pause
+}
+
+// blocks multiplies copies of both factors: a block of A stays in the cache while the panels of a slab of B pass it.
+func (m *multiplication) blocks(width int) {
+	step, transposed := m.blockRows(), Matrix{m.A.At, m.A.Across, m.A.Down}
+	block, slab := m.packed[:step*m.Inner], aligned(m.packed[step*m.Inner:])
+	m.tile.rows = [...]int{8, 16, 24}
+	for left := 0; left < m.Columns; left += slabColumns {
+		right := min(left+slabColumns, m.Columns)
+		panel := func(j int) []float64 { return slab[(j-left)*m.Inner:][:width*m.Inner] }
+		for j := left; j < right; j += width {
+			m.B.pack(m.mem, panel(j), j, min(width, right-j), width)
 		}
-		switch {
-		case p.Lanes:
-			w.byLanes(&t, p, mem, a, scratch)
-		case rows == tileRows && columns == width:
-			t.a, t.out, t.nextOut = &mem[a], &mem[out], 8*p.Out.Down
-			w.run(&t)
-			continue
-		default:
-			t.a, t.out, t.nextOut = &mem[a], &sums[0], 8*width
-			w.run(&t)
+		for top := 0; top < m.Rows; top += step {
+			bottom := min(top+step, m.Rows)
+			for i := top; i < bottom; i += tileRows {
+				transposed.pack(m.mem, block[(i-top)*m.Inner:][:tileRows*m.Inner], i, min(tileRows, bottom-i), tileRows)
+			}
+			for j := left; j < right; j += width {
+				for i := top; i < bottom; i += tileRows {
+					m.write(block, (i-top)*m.Inner, tileRows, panel(j), width, i, j)
+				}
+			}
 		}
-		for r := range rows {
-			copy(mem[out+r*p.Out.Down:][:columns], sums[r*width:])
-		}
+	}
+}
+
+// write computes the tile at row i and column j. The first row of A begins at a[at], and its elements are across apart.
+func (m *multiplication) write(a []float64, at, across int, panel []float64, width, i, j int) {
+	m.pause.after(m.Inner * width)
+	t, w := &m.tile, tiled(width)
+	rows, columns, out := min(tileRows, m.Rows-i), min(width, m.Columns-j), m.Out.At+i*m.Out.Down+j
+	t.a, t.b, t.out = &a[at], &panel[0], &m.sums[0]
+	t.nextA, t.nextB, t.nextOut, t.count = 8*across, 8*width, 8*width, m.Inner
+	switch {
+	case m.Lanes:
+		m.byLanes(a, at, across, panel, width)
+	case rows == tileRows && columns == width:
+		t.out, t.nextOut = &m.mem[out], 8*m.Out.Down
+		w.run(t)
+		return
+	default:
+		w.run(t)
+	}
+	for r := range rows {
+		copy(m.mem[out+r*m.Out.Down:][:columns], m.sums[r*width:])
 	}
 }
 
@@ -73,40 +111,45 @@ func (w tiled) run(t *tile) {
 	}
 }
 
-// pack copies some columns of B, from the first on, to a panel with rows of a width. What is left of a row is 0: numbers that are nearly that would be slow.
-func (p *Product) pack(mem, panel []float64, first, columns, width int) {
+// pack copies some columns of x, from the first on, to a panel with rows of a width. The rest of a row is 0, since
+// subnormal numbers there would be slow.
+func (x Matrix) pack(mem, panel []float64, first, columns, width int) {
 	if columns < width {
 		clear(panel)
 	}
-	at := p.B.At + first*p.B.Across
-	if p.B.Across == 1 {
-		for k := range p.Inner {
-			copy(panel[k*width:][:columns], mem[at+k*p.B.Down:])
+	at := x.At + first*x.Across
+	if x.Across == 1 && columns > 4 {
+		for to := 0; to < len(panel); to, at = to+width, at+x.Down {
+			copy(panel[to:][:columns], mem[at:])
 		}
 		return
 	}
+	for ; columns >= 4; columns, at, panel = columns-4, at+4*x.Across, panel[4:] {
+		for to, from, next := 0, at, x.Across; to < len(panel); to, from = to+width, from+x.Down {
+			row := panel[to:][:4]
+			row[0], row[1], row[2], row[3] = mem[from], mem[from+next], mem[from+2*next], mem[from+3*next]
+		}
+	}
 	for c := range columns {
-		for to, from, down := c, at+c*p.B.Across, p.B.Down; to < len(panel); to, from = to+width, from+down {
+		for to, from := c, at+c*x.Across; to < len(panel); to, from = to+width, from+x.Down {
 			panel[to] = mem[from]
 		}
 	}
 }
 
-// byLanes makes a tile for each lane, of every fourth product, and joins them in the first. The tile's first factor is at a; the scratch has the panel, and
-// then the tiles.
-func (w tiled) byLanes(t *tile, p *Product, mem []float64, a int, scratch []float64) {
-	width := int(w)
-	n, sums := tileRows*width, scratch[p.Inner*width:]
-	t.nextA, t.nextB, t.nextOut = 4*8*p.A.Across, 4*8*width, 8*width
+// byLanes makes a tile for each lane, of every fourth product, and joins them in the first.
+func (m *multiplication) byLanes(a []float64, at, across int, panel []float64, width int) {
+	t, n := &m.tile, tileRows*width
+	t.nextA, t.nextB = 4*8*across, 4*8*width
 	for lane := range 4 {
-		if t.count = (p.Inner - lane + 3) / 4; t.count == 0 {
-			clear(sums[lane*n:][:n])
+		if t.count = (m.Inner - lane + 3) / 4; t.count == 0 {
+			clear(m.sums[lane*n:][:n])
 			continue
 		}
-		t.a, t.b, t.out = &mem[a+lane*p.A.Across], &scratch[lane*width], &sums[lane*n]
-		w.run(t)
+		t.a, t.b, t.out = &a[at+lane*across], &panel[lane*width], &m.sums[lane*n]
+		tiled(width).run(t)
 	}
-	joinTiles(&sums[0], 8*n)
+	joinTiles(&m.sums[0], 8*n)
 }
 
 // joinTiles puts (l0+l2)+(l1+l3) of four tiles of so many bytes into the first.

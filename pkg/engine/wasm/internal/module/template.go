@@ -50,7 +50,9 @@ func (e *emitter) linearAlgebra(n *tensor.Node) {
 			e.dot(n, e.accessOf(n.In[0]), e.accessOf(n.In[1]), e.resultAccess(n))
 		}
 	case tensor.OpTriangularSolve:
-		e.triangularSolve(n, e.accessOf(n.In[0]), e.accessOf(n.In[1]), e.resultAccess(n))
+		if !e.callSubstitution(n) {
+			e.triangularSolve(n, e.accessOf(n.In[0]), e.accessOf(n.In[1]), e.resultAccess(n))
+		}
 	default:
 		panic(fmt.Sprintf("wasm: no template for %s", n.Op))
 	}
