@@ -168,11 +168,31 @@ func (x Value) Cholesky() Value {
 
 // CholeskyVJP returns the cotangent of the lower triangle of A, given its Cholesky factor x = L and the cotangent ct of
 // L. An element below the diagonal accounts for both symmetric entries of A. It reads the lower triangles of x and ct;
-// the upper triangle of the result is zero. It uses the unblocked algorithm of Murray (2016), arXiv 1602.07527.
+// the upper triangle of the result is zero. It uses the algorithms of Murray (2016), arXiv 1602.07527: the unblocked
+// one up to 256 rows, and beyond that the blocked one, recursively, so that most of the work is matrix products.
 func (x Value) CholeskyVJP(ct any) Value {
 	x.node("cholesky_vjp")
-	return emit(OpCholeskyVJP, nil, x, Lift(ct))
+	c := Lift(ct)
+	if x.Rank() < 2 || x.Dim(-1) <= unblockedRows || x.Dim(-2) != x.Dim(-1) || !slices.Equal(x.Shape(), c.Shape()) {
+		return emit(OpCholeskyVJP, nil, x, c)
+	}
+	r, n := x.Rank(), x.Dim(-1)
+	half := n / 32 * 16 // whole tiles of the products
+	blocks := func(v Value) (v11, v21, v22 Value) {
+		top, bottom := v.Slice(r-2, 0, half), v.Slice(r-2, half, n)
+		return top.Slice(r-1, 0, half), bottom.Slice(r-1, 0, half), bottom.Slice(r-1, half, n)
+	}
+	l11, l21, l22 := blocks(x)
+	c11, c21, c22 := blocks(c)
+	f22 := l22.CholeskyVJP(c22)
+	c21 = c21.Sub(f22.Add(f22.SwapAxes(-1, -2)).MatMul(l21))
+	f12 := l11.TriangularSolve(c21.SwapAxes(-1, -2), true, true)
+	f11 := l11.CholeskyVJP(c11.Sub(f12.MatMul(l21)))
+	return Concat(r-2, Concat(r-1, f11, ZerosLike(f12)), Concat(r-1, f12.SwapAxes(-1, -2), f22))
 }
+
+// unblockedRows is the size of the largest triangle whose adjoint is one instruction. It fits in a second-level cache.
+const unblockedRows = 256
 
 // TriangularSolve returns X with A·X = b (or Aᵀ·X = b where transpose is set), A = x triangular over the last two axes:
 // lower if lower is set, else upper. The other triangle is not read. b has the batch axes of x and rank at least two, or

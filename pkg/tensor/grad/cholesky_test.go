@@ -27,7 +27,7 @@ func wellConditioned(x tensor.Value) tensor.Value {
 
 // TestCholeskyAdjoint: the operation is the formula, alone and in batches, and does not read the upper triangles.
 func TestCholeskyAdjoint(t *testing.T) {
-	for _, shape := range [][]int{{1, 1}, {2, 2}, {3, 3}, {8, 8}, {3, 13, 13}, {40, 40}} {
+	for _, shape := range [][]int{{1, 1}, {2, 2}, {3, 3}, {8, 8}, {3, 13, 13}, {40, 40}, {257, 257}} {
 		in := []tensor.Param{{Name: "x", DType: tensor.F64, Shape: shape}, {Name: "ct", DType: tensor.F64, Shape: shape}}
 		f := mustTrace(t, in, func(x values) values {
 			l := wellConditioned(x[0]).Cholesky()

@@ -115,6 +115,8 @@ func (r *reader) compositeOp(c *operation, op tensor.Op, in []tensor.Value) tens
 		a.Axis, a.Reverse = c.integer("axis"), c.boolean("reverse", false)
 	case tensor.OpCholesky:
 		a.Lower = true
+	case tensor.OpCholeskyVJP:
+		return in[0].CholeskyVJP(in[1]) // which splits a large one
 	}
 	return tensor.Emit(op, a, in...)
 }
