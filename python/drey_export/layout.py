@@ -8,6 +8,7 @@ import jax
 import jax.numpy as jnp
 import numpy as np
 
+from drey_export.cholesky import with_fast_cholesky
 from drey_export.errors import ExportError
 from drey_export.lowering import dtype_name, line, widened
 
@@ -62,7 +63,7 @@ def with_gradient(density, layout, forward_mode):
         if forward_mode:
             return forwards(position, data)
         try:
-            value, gradient = jax.value_and_grad(scalar)(position, data)
+            value, gradient = jax.value_and_grad(with_fast_cholesky(scalar))(position, data)
         except ValueError as e:
             if "everse-mode" not in str(e):
                 raise
