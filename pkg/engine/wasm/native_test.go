@@ -35,7 +35,11 @@ func TestKernelsOfMatrices(t *testing.T) {
 				square := tensor.DotGeneral(v[0], v[0], []int{0, 1}, []int{3}, []int{0, 1}, []int{3})
 				l := square.Add(tensor.In(square, 1.0).BroadcastTo(n).Diag()).Cholesky()
 				b := v[1].Sum(3).ExpandDims(3)
-				return []tensor.Value{l, tensor.Emit(tensor.OpCholeskyVJP, nil, l, v[1]), l.TriangularSolve(b, true, false), l.TriangularSolve(b, true, true)}
+				u, many := l.SwapAxes(2, 3), v[1].Reverse(2)
+				return []tensor.Value{
+					l, tensor.Emit(tensor.OpCholeskyVJP, nil, l, v[1]), l.TriangularSolve(b, true, false), l.TriangularSolve(b, true, true),
+					l.TriangularSolve(many, true, false), l.TriangularSolve(many, true, true), u.TriangularSolve(many, false, false), u.TriangularSolve(many, false, true),
+				}
 			})
 			if err != nil {
 				t.Fatal(err)
@@ -50,7 +54,7 @@ func TestKernelsOfProducts(t *testing.T) {
 	everyKernel(t, func(t *testing.T) {
 		defer wasm.LowerLimits()()
 		r := rand.New(rand.NewPCG(9, 10))
-		for _, n := range [][3]int{{2, 2, 2}, {5, 3, 17}, {8, 22, 32}} {
+		for _, n := range [][3]int{{2, 2, 2}, {5, 3, 17}, {8, 22, 32}, {97, 677, 98}} {
 			args := []*tensor.Array{random(r, n[0], n[1]), random(r, n[1], n[2]), random(r, n[2], n[1]), random(r, n[0], n[2])}
 			var in []tensor.Param
 			for _, a := range args {
